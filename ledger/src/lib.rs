@@ -12,6 +12,7 @@ pub mod chain;
 pub mod checkpoint;
 pub mod codec;
 pub mod fsck;
+mod handover;
 pub mod hash;
 mod keyfile;
 mod log;
@@ -36,6 +37,7 @@ pub use chain::{
 pub use checkpoint::{Checkpoint, CheckpointError, LogKey, Vkey};
 pub use codec::{Label, TreePath};
 pub use fsck::{Problem, Progress, RebuildError, Report, fsck_dir, rebuild_dir};
+pub use handover::{BadHandover, Handover};
 pub use hash::{BlockHash, BucketId, Hash, TxId};
 pub use keyfile::SealedKey;
 pub use mempool::{Draft, Pending, Statement};
