@@ -19,6 +19,7 @@ mod search;
 mod sessions;
 mod sites;
 mod status;
+mod tokens;
 
 pub use coins::*;
 pub use create::*;
@@ -34,6 +35,7 @@ pub use search::*;
 pub use sessions::*;
 pub use sites::*;
 pub use status::*;
+pub use tokens::*;
 
 use crate::error::{Error, Kind};
 use crate::name::{BucketKind, BucketName};

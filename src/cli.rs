@@ -18,7 +18,7 @@ Files:    put (p)      get (g)      remove (r)  search        export
 Ledger:   log          verify       accept      sync          integrity
           proof        witness      block       mine          forget
 Sites:    publish      follow
-Coins:    wallet       send
+Coins:    wallet       send         token
 Node:     ui           node         stop          status        doctor
           login
 Nodes:    invite       join         leave         nodes
@@ -221,6 +221,8 @@ pub enum Command {
     Wallet(cmd::wallet::Args),
     /// Send coins
     Send(cmd::send::Args),
+    /// Record who owns a content, and who may use it
+    Token(cmd::token::Args),
     /// Print a block
     Block(cmd::block::Args),
     /// Seal a block now
@@ -272,6 +274,7 @@ impl Command {
             Command::Ui(_) | Command::Login(_) | Command::Publish(_) => None,
             Command::Follow(args) if !args.is_of_all() => None,
             Command::Wallet(args) if args.makes_key() => None,
+            Command::Token(args) if args.is_mint() => None,
             Command::Verify(args) if args.is_offline() => None,
             Command::List(args) if args.is_of_all() => None,
             Command::Delete(_) | Command::Mount(_) | Command::Unmount(_) | Command::Check(_) | Command::Compact(_) => {

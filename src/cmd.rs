@@ -37,6 +37,7 @@ pub mod send;
 pub mod status;
 pub mod stop;
 pub mod sync;
+pub mod token;
 pub mod ui;
 pub mod unmount;
 pub mod verify;
@@ -231,6 +232,7 @@ fn run_once(context: &Context, command: &Command) -> Result<u8> {
         Command::Sync(args) => sync::run(context, args).map(|()| 0),
         Command::Wallet(args) => wallet::run(context, args).map(|()| 0),
         Command::Send(args) => send::run(context, args).map(|()| 0),
+        Command::Token(args) => token::run(context, args).map(|()| 0),
         Command::Block(args) => block::run(context, args).map(|()| 0),
         Command::Mine(args) => block::mine(context, args).map(|()| 0),
         Command::Publish(args) => publish::run(context, args).map(|()| 0),

@@ -37,10 +37,12 @@ mod mounts;
 mod nodes;
 mod pairs;
 mod peering;
+mod people;
 mod places;
 mod proofs;
 mod purse;
 mod repair;
+mod rotation;
 mod samples;
 mod sealer;
 mod search;
@@ -48,6 +50,8 @@ mod sessions;
 mod set_back;
 mod settings;
 mod sites;
+mod token_list;
+mod tokens;
 
 pub use conditions::Conditions;
 pub use encryption::key_file;
@@ -82,7 +86,7 @@ use std::time::{Duration, SystemTime};
 use tokio::sync::watch;
 use wizefs_fs::AnyBucket;
 use wizefs_fs::cipher::BucketKeys;
-use wizefs_ledger::{BucketId, Ledger, Space, Wallet};
+use wizefs_ledger::{BucketId, Ledger, Owner, Space};
 
 /// Why this process opened the root.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -102,7 +106,9 @@ pub struct Node {
     /// Somebody wants the node to stay after its last mount.
     stays: AtomicBool,
     ledger: Arc<Ledger>,
-    wallet: Wallet,
+    wallet: Owner,
+    /// Whether the file of a wallet may still have to get its new key.
+    is_rotating: Mutex<bool>,
     registry: Mutex<Registry>,
     /// Buckets in use. Each is opened when it is first needed.
     open: Mutex<BTreeMap<BucketName, Arc<OpenBucket>>>,
@@ -203,8 +209,7 @@ impl Node {
         let mut registry = Registry::open(root.path())?;
         buckets::sweep(&root, &mut registry)?;
         phase("opening the ledger");
-        let (ledger, wallet) = keys::open_ledger(&root, &registry, config.stamp_bits)?;
-        let ledger = Arc::new(ledger);
+        let ledger = Arc::new(keys::open_ledger(&root, &registry, config.stamp_bits)?);
         let node = Arc::new_cyclic(|node| Node {
             sealer: sealer::Sealer::new(node.clone()),
             events: events::Events::new(),
@@ -213,8 +218,9 @@ impl Node {
             role,
             stays: AtomicBool::new(false),
             sessions: Arc::default(),
+            wallet: *ledger.own(),
+            is_rotating: Mutex::new(true),
             ledger,
-            wallet,
             registry: Mutex::new(registry),
             open: Mutex::new(BTreeMap::new()),
             unlocked: Mutex::default(),
@@ -242,6 +248,7 @@ impl Node {
         });
         node.uncover_folders();
         node.forget_gone_mounts()?;
+        node.finish_rotations();
         node.sealer.start()?;
         Ok(node)
     }

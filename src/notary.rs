@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use wizefs_fs::{BucketPath, Change, ChangeSink, Op, Row, RowVisitor, SinkError};
 use wizefs_ledger::store::StoreError;
-use wizefs_ledger::{BucketId, Draft, FileOp, Ledger, LedgerError, Space, Standing, Statement, TreePath, Wallet};
+use wizefs_ledger::{BucketId, Draft, FileOp, Ledger, LedgerError, Space, Standing, Statement, TreePath, TxId, Wallet};
 
 /// Changes that may wait for the other nodes of a chain.
 const MOST_PENDING: u64 = 60_000;
@@ -11,7 +11,8 @@ const MOST_PENDING: u64 = 60_000;
 /// Takes the changes of one bucket.
 pub struct Notary {
     ledger: Arc<Ledger>,
-    wallet: Wallet,
+    /// None for the ledger's own wallet, whose key may change.
+    wallet: Option<Wallet>,
     bucket: BucketId,
     /// Why the ledger accepts no changes of this bucket, if that is so.
     unknown: Option<&'static str>,
@@ -23,6 +24,14 @@ impl Notary {
     /// # Errors
     /// The ledger cannot be read.
     pub fn new(ledger: Arc<Ledger>, wallet: Wallet, bucket: BucketId) -> Result<Notary, LedgerError> {
+        Ok(Notary { wallet: Some(wallet), ..Notary::own(ledger, bucket)? })
+    }
+
+    /// As [`Notary::new`], with the wallet of the ledger, whichever key that has.
+    ///
+    /// # Errors
+    /// The ledger cannot be read.
+    pub fn own(ledger: Arc<Ledger>, bucket: BucketId) -> Result<Notary, LedgerError> {
         let unknown = match ledger.bucket(&bucket)? {
             None => Some(
                 "the ledger does not know this bucket: it belongs to another root folder, or is older than the bucket",
@@ -30,7 +39,7 @@ impl Notary {
             Some(known) if known.record.closed => Some("according to the ledger, this bucket was deleted"),
             Some(_) => None,
         };
-        Ok(Notary { ledger, wallet, bucket, unknown })
+        Ok(Notary { ledger, wallet: None, bucket, unknown })
     }
 
     /// Remove the notes of a deleted bucket, because nobody needs them and they contain names of files.
@@ -44,6 +53,13 @@ impl Notary {
     /// Refuse changes if the ledger would refuse each of them, because they would be recorded nowhere.
     fn check_known(&self) -> Result<(), SinkError> {
         self.unknown.map_or(Ok(()), |why| Err(SinkError::Broken(why.into())))
+    }
+
+    fn state(&self, drafts: Vec<Draft>, rows: &[wizefs_ledger::Row]) -> Result<Vec<TxId>, LedgerError> {
+        match &self.wallet {
+            Some(wallet) => self.ledger.submit(wallet, drafts, rows),
+            None => self.ledger.submit_own(drafts, rows),
+        }
     }
 
     fn draft(&self, change: &Change) -> Result<Draft, SinkError> {
@@ -66,7 +82,7 @@ impl Notary {
     /// bug. The other changes are still recorded, and `verify` names the files that differ.
     fn submit_singly(&self, changes: &[Change], rows: &[Row]) -> Result<(), SinkError> {
         for change in changes {
-            match self.ledger.submit(&self.wallet, vec![self.draft(change)?], &self.rows(Some(change.number), &[])) {
+            match self.state(vec![self.draft(change)?], &self.rows(Some(change.number), &[])) {
                 Ok(_) => {}
                 Err(LedgerError::Refused(why)) => {
                     tracing::error!(change = change.number, op = ?change.op, %why, "the ledger refuses a change");
@@ -75,7 +91,7 @@ impl Notary {
             }
         }
         let last = changes.last().map(|change| change.number);
-        self.ledger.submit(&self.wallet, Vec::new(), &self.rows(last, rows)).map_err(trouble)?;
+        self.state(Vec::new(), &self.rows(last, rows)).map_err(trouble)?;
         Ok(())
     }
 }
@@ -122,9 +138,11 @@ impl ChangeSink for Notary {
         }
         let drafts = changes.iter().map(|change| self.draft(change)).collect::<Result<Vec<_>, _>>()?;
         let last = changes.last().map(|change| change.number);
-        match self.ledger.submit(&self.wallet, drafts, &self.rows(last, rows)) {
+        match self.state(drafts, &self.rows(last, rows)) {
             Ok(_) => Ok(()),
             Err(LedgerError::Refused(why)) => {
+                // Without a valid key, every change would be refused and then skipped.
+                self.ledger.signer().map_err(trouble)?;
                 tracing::warn!(%why, "a batch is refused; its changes are submitted one by one");
                 self.submit_singly(changes, rows)
             }

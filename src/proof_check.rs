@@ -17,7 +17,7 @@ use wizefs_fs::hashing::Hashed;
 use wizefs_fs::{Hashes, cipher};
 use wizefs_ledger::{
     Checkpoint, ConsistencyFile, Content, EntryNode, FileOp, Policy, ProofError, ProofFile, Put, StateProof,
-    Transaction, Trust,
+    TokenProof, Transaction, Trust,
 };
 
 /// The standing of a file that is the current version.
@@ -120,6 +120,31 @@ pub fn check_state(file: &Path, text: &str, policy: &Policy) -> Result<Verified>
     Ok(verified)
 }
 
+/// Check a file against the proof of who owns its content.
+///
+/// # Errors
+/// As [`check`].
+pub fn check_token(file: &Path, text: &str, policy: &Policy) -> Result<Verified> {
+    let proof = TokenProof::parse(text).map_err(refuted)?;
+    let (token, key) = proof.check().map_err(refuted)?;
+    let mut verified = judged("token", policy, &proof.coinbase.checkpoint)?;
+    let found = hashed(file)?;
+    if found.hashes.sha256 != proof.token.0 {
+        return Err(differs(file));
+    }
+    verified.txid = Some(token.mint.to_string());
+    verified.size = Some(found.size);
+    verified.sha256 = Some(proof.token.to_string());
+    verified.token = Some(api::Ownership {
+        block: proof.block,
+        name: token.title,
+        owner: token.owner.address().to_string(),
+        owner_key: key.to_string(),
+        users: token.lent.iter().map(Into::into).collect(),
+    });
+    Ok(verified)
+}
+
 /// Check that a small file, whose bytes are in memory, was the current version in the log of its proofs.
 ///
 /// # Errors
@@ -171,6 +196,7 @@ fn judged(kind: &'static str, policy: &Policy, note: &str) -> Result<Verified> {
         sha256: None,
         range: None,
         state: None,
+        token: None,
         exit: if signer == "trusted" { 0 } else { Kind::Untrusted.exit() },
     })
 }
@@ -265,7 +291,8 @@ fn compare_content(claim: &Claim<'_>, size: u64, blake3: &[u8; 32], agrees: &dyn
     if equal { Ok(()) } else { Err(differs(path)) }
 }
 
-fn hashed(path: &Path) -> Result<Hashed<std::io::Sink>> {
+/// Size and hashes of a file.
+pub(crate) fn hashed(path: &Path) -> Result<Hashed<std::io::Sink>> {
     let mut file = File::open(path).map_err(|e| missing(path, &e))?;
     let (mut hashing, mut chunk) = (wizefs_fs::hashing::plain(), vec![0; CHUNK]);
     let found = loop {
@@ -320,6 +347,7 @@ fn differs(file: &Path) -> Error {
     damaged(format!("{} differs from the proven content", file.display()))
 }
 
-fn missing(file: &Path, error: &std::io::Error) -> Error {
+/// The error if a file cannot be read.
+pub(crate) fn missing(file: &Path, error: &std::io::Error) -> Error {
     Error::io(Kind::FileMissing, format!("cannot read {}", file.display()), error).without_hint()
 }

@@ -25,6 +25,7 @@ mod proofs;
 mod ranges;
 mod sessions;
 mod sites;
+mod tokens;
 mod ui;
 mod v0;
 mod v0_put;
@@ -69,6 +70,7 @@ fn routes() -> Routes {
         .merge(desk::routes())
         .merge(sessions::routes())
         .merge(sites::routes())
+        .merge(tokens::routes())
         .merge(ui::routes())
         .merge(v0::routes())
         .merge(nodes::routes())

@@ -1,5 +1,9 @@
 //! The wallets of a root folder: key files in one folder, each named by its file.
 
+mod keyring;
+
+pub(crate) use keyring::Keyring;
+
 use crate::error::{Error, Kind, Result};
 use crate::passphrase::{PassArgs, Passphrase, Secret};
 use crate::root::Root;
@@ -15,7 +19,7 @@ const TAKEN: [&str; 2] = ["log.key", "node.key"];
 pub struct Kept {
     /// Its name.
     pub name: String,
-    /// Its address.
+    /// The address of its key. After a rotation, only the ledger knows the wallet's own address.
     pub address: AddressHash,
     /// Its key file.
     pub file: WalletFile,

@@ -328,7 +328,8 @@ impl Cluster {
 fn has_sealed_alone(me: u64, ledger: &Ledger) -> Result<bool, LedgerError> {
     let last = ledger.tip().header;
     let wallet = ledger.nodes().and_then(|nodes| Some(nodes.get(me)?.wallet));
-    Ok(last.certificate == CertificateKind::Solo && Some(last.sealer) == wallet && ledger.local(VOTE)?.is_none())
+    let is_sealer = Some(ledger.first_key(&last.sealer)?) == wallet;
+    Ok(last.certificate == CertificateKind::Solo && is_sealer && ledger.local(VOTE)?.is_none())
 }
 
 /// Get the blocks above a height, as many as fit into one answer to [`Message::GetBlocks`].

@@ -32,6 +32,7 @@ mod copy;
 mod forget;
 pub(crate) mod history;
 pub(crate) mod index;
+mod keys;
 mod merge;
 mod open;
 mod prove;
@@ -42,9 +43,11 @@ mod submit;
 #[cfg(test)]
 pub(crate) mod tests;
 pub(crate) mod tip;
+mod tokens;
 
 pub use copy::Arrival;
 pub use forget::Forgotten;
+pub use keys::Owner;
 pub use merge::{Adopted, MergedBlock, Standing};
 pub(crate) use merge::{may_recover, may_seal};
 pub(crate) use open::{FIRST_PENDING, GENESIS, LATEST_CHECKPOINT, TIP, verifier};
@@ -178,7 +181,9 @@ pub struct Ledger {
     /// Directory of the files beside the store; none for a store in memory.
     dir: Option<PathBuf>,
     reserve: Option<Reserve>,
-    wallet: Wallet,
+    wallet: Owner,
+    /// The keys that this node holds for its wallet.
+    keys: Mutex<Vec<Wallet>>,
     log_key: LogKey,
     genesis: Genesis,
     chain: Hash,

@@ -24,6 +24,7 @@ mod rebuild;
 mod repeats;
 mod replay;
 mod rows;
+mod sealers;
 mod signatures;
 #[cfg(test)]
 mod tests;

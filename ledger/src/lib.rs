@@ -32,7 +32,7 @@ pub use block::{Block, DEFAULT_STAMP_BITS, Genesis, Header, MAX_STAMP_BITS};
 pub use bucket_key::BucketKey;
 pub use chain::{
     Adopted, Arrival, Bundle, Forgotten, History, Ledger, LedgerError, Logged, MergedBlock, OpenError, OpenOptions,
-    Order, Row, Space, Standing,
+    Order, Owner, Row, Space, Standing,
 };
 pub use checkpoint::{Checkpoint, CheckpointError, LogKey, Vkey};
 pub use codec::{Label, TreePath};
@@ -41,10 +41,13 @@ pub use handover::{BadHandover, Handover};
 pub use hash::{BlockHash, BucketId, Hash, TxId};
 pub use keyfile::SealedKey;
 pub use mempool::{Draft, Pending, Statement};
-pub use proof::{ConsistencyFile, ConsistencyProof, InclusionProof, Policy, ProofError, ProofFile, StateProof, Trust};
-pub use state::{Bucket, BucketRecord, Counts, Entry, EntryNode, Leaf, StoredValue};
+pub use proof::{
+    ConsistencyFile, ConsistencyProof, InclusionProof, Policy, ProofError, ProofFile, StateProof, TokenProof, Trust,
+};
+pub use state::{Bucket, BucketRecord, Counts, Entry, EntryNode, Leaf, Loan, StoredValue, Token};
 pub use transaction::{
     Authored, Body, BucketKind, Cause, Coinbase, Content, Envelope, Evidence, FileBody, FileOp, Hashes, MAX_NODES,
-    NodeRecord, Nodes, Output, OutputRef, Pair, Put, RULES, Role, Transaction, Transfer,
+    MAX_SEATS, MAX_TITLE, Mint, NodeRecord, Nodes, Output, OutputRef, Pair, Put, RULES, Role, TokenId, TokenOp,
+    Transaction, Transfer,
 };
 pub use wallet::{KeyError, PublicKey, Signature, Wallet, WalletFile};

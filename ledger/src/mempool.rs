@@ -4,9 +4,10 @@ use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::sync::Arc;
 
 use crate::codec::Label;
+use crate::handover::Handover;
 use crate::hash::{BucketId, TxId};
 use crate::state::{Effect, Overlay};
-use crate::transaction::{BucketKind, Cause, FileOp, Nodes, Pair, Transaction};
+use crate::transaction::{BucketKind, Cause, FileOp, Nodes, Pair, TokenOp, Transaction};
 use crate::wallet::PublicKey;
 
 /// A statement to be signed: a transaction without what only the ledger knows (chain, author, sequence number, `prior`).
@@ -62,6 +63,10 @@ pub enum Statement {
     Nodes(Nodes),
     /// A key gets another value, or none.
     KeyValue(Pair),
+    /// A change of a token.
+    Token(TokenOp),
+    /// A wallet gets a new key.
+    Rotate(Handover),
 }
 
 /// Which transactions are pending: numbers `first..next`. A number belongs to one pending transaction until that is sealed or

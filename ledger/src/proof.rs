@@ -5,12 +5,14 @@ use crate::hash::Hash;
 mod file;
 mod policy;
 mod state;
+mod token;
 mod witness;
 
 pub use file::{ConsistencyFile, Logged, ProofError, ProofFile};
 pub use policy::{BadPolicy, Policy, Trust};
 pub(crate) use state::RowProof;
 pub use state::{Standing, StateProof};
+pub use token::TokenProof;
 
 /// A proof that a leaf is in a log.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -1,4 +1,4 @@
-//! The state: what is true now, according to the chain. Entries, buckets, unspent outputs, author sequences.
+//! The state: what is true now, according to the chain. Entries, buckets, unspent outputs, tokens, keys, author sequences.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, HashMap};
@@ -6,20 +6,26 @@ use std::ops::ControlFlow;
 
 use borsh::{BorshDeserialize, BorshSerialize};
 
+use crate::address::AddressHash;
 use crate::codec::{Label, TreePath, decode};
 use crate::hash::{BucketId, Hash, TxId};
 use crate::store::{Column, Direction, Read, StoreError, Visitor};
-use crate::transaction::{BucketKind, FileOp, Nodes, OutputRef};
+use crate::transaction::{BucketKind, FileOp, Nodes, OutputRef, TokenId};
 use crate::wallet::PublicKey;
 
 pub(crate) mod apply;
+mod keys;
 mod leaf;
 pub(crate) mod map;
 mod node;
 mod proof;
+mod token;
 
+pub(crate) use keys::KeyRecord;
 pub use leaf::Leaf;
 pub(crate) use proof::MapProof;
+pub(crate) use token::TokenChange;
+pub use token::{Loan, Token};
 
 /// Identifies a directory for as long as it exists, even if it is renamed. The root directory of a bucket has the bucket's id.
 /// Any other directory has SHA-256("wizefs dir v1\0" || txid || depth as u32 little-endian) of the transaction that created or
@@ -215,6 +221,24 @@ pub(crate) mod row {
         [b"k\x01", &author.0[..], key].concat()
     }
 
+    pub(crate) fn token(id: &TokenId) -> Vec<u8> {
+        [b"t", &id.0[..]].concat()
+    }
+
+    /// Row with the last transaction that changed a token. It stays after a burn.
+    pub(crate) fn last_token_change(id: &TokenId) -> Vec<u8> {
+        [b"h\0", &id.0[..]].concat()
+    }
+
+    pub(crate) fn token_change(txid: &TxId) -> Vec<u8> {
+        [b"h\x01", &txid.0[..]].concat()
+    }
+
+    /// Row of a key, by its address. It exists once the key took part in a rotation.
+    pub(crate) fn key(address: &AddressHash) -> Vec<u8> {
+        [b"w", &address.0[..]].concat()
+    }
+
     pub(crate) fn counts(bucket: &BucketId) -> Vec<u8> {
         [b"c", &bucket.0[..]].concat()
     }
@@ -239,7 +263,7 @@ pub(crate) mod row {
 
     /// The row's key in the state map; none for counts and names, which only repeat other rows.
     pub(crate) fn map_key(row: &[u8]) -> Option<Hash> {
-        let hashed = matches!(row.first(), Some(b'e' | b'b' | b'a' | b'o' | b'm' | b'k' | b'r'));
+        let hashed = matches!(row.first(), Some(b'e' | b'b' | b'a' | b'o' | b'm' | b'k' | b'r' | b't' | b'h' | b'w'));
         hashed.then(|| Hash::of(&[STATE_DOMAIN, row]))
     }
 }

@@ -4,6 +4,7 @@ use borsh::{BorshDeserialize, BorshSerialize};
 
 use crate::address::AddressHash;
 use crate::codec::{DecodeError, Label, MAX_TRANSACTION, TreePath, decode_versioned, encode};
+use crate::handover::Handover;
 use crate::hash::{BlockHash, BucketId, Hash, TxId};
 use crate::wallet::{PublicKey, Signature, Wallet};
 
@@ -12,11 +13,13 @@ mod content;
 mod nodes;
 mod pair;
 mod rules;
+mod token;
 
 pub use coins::{Output, OutputRef, Transfer};
 pub use content::{Content, Hashes};
 pub use nodes::{MAX_NODES, NodeRecord, Nodes, RULES, Role};
 pub use pair::{MAX_KEY, MAX_VALUE, Pair, Part};
+pub use token::{MAX_SEATS, MAX_TITLE, Mint, TokenId, TokenOp};
 
 /// Prefix of the bytes that the author of a transaction signs.
 pub const TRANSACTION_DOMAIN: &[u8] = b"wizefs tx v1\0";
@@ -73,8 +76,7 @@ pub struct Authored {
     pub signature: Signature,
 }
 
-/// What an author states. Tags 17 to 31 are reserved for: stake, token, grant, name, key-value (21, in use), message, rotation of the
-/// wallet key, rotation of the log key (in this order).
+/// What an author states. Tags 17, 19, 20, 22 and 24 are reserved for: stake, grant, name, message, rotation of the log key.
 #[derive(Debug, Clone, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 #[borsh(use_discriminant = true)]
 #[repr(u8)]
@@ -109,8 +111,12 @@ pub enum Body {
     } = 5,
     /// Which nodes the chain has.
     Nodes(Nodes) = 16,
+    /// A change of a token.
+    Token(TokenOp) = 18,
     /// A key gets another value, or none.
     KeyValue(Pair) = 21,
+    /// A wallet gets a new key. The wallet need not be the author's, because both keys have signed the handover.
+    Rotate(Handover) = 23,
 }
 
 /// Kind of a bucket, with the numbers of `wizefs.conf`.
@@ -327,6 +333,22 @@ impl Transaction {
         }
     }
 
+    /// What it states; `None` for a transfer or a coinbase.
+    pub fn body(&self) -> Option<&Body> {
+        match &self.envelope {
+            Envelope::Authored(authored) => Some(&authored.body),
+            _ => None,
+        }
+    }
+
+    /// The change of a token it states, if it is one.
+    pub fn token(&self) -> Option<&TokenOp> {
+        match self.body()? {
+            Body::Token(op) => Some(op),
+            _ => None,
+        }
+    }
+
     /// The change in a bucket it states, if it is one.
     pub fn file(&self) -> Option<&FileBody> {
         match &self.envelope {
@@ -355,19 +377,21 @@ impl Transaction {
         Hash::of(&[TRANSACTION_DOMAIN, &bytes[..bytes.len().saturating_sub(Signature::LENGTH)]])
     }
 
-    /// A transfer's canonical bytes with this signature, which is not checked here.
+    /// The canonical bytes with this signature, which is not checked here.
     pub fn signed_with(mut self, signature: Signature) -> Vec<u8> {
-        if let Envelope::Transfer(transfer) = &mut self.envelope {
-            transfer.signature = signature;
+        match &mut self.envelope {
+            Envelope::Authored(authored) => authored.signature = signature,
+            Envelope::Transfer(transfer) => transfer.signature = signature,
+            Envelope::Coinbase(_) => {}
         }
         encode(&self)
     }
 
-    /// A transfer's canonical bytes, signed with the author's wallet.
+    /// The canonical bytes, signed with the author's wallet.
     pub fn signed_by(mut self, wallet: &Wallet) -> Vec<u8> {
         match self.envelope {
-            Envelope::Transfer(_) => self.sign(wallet),
-            _ => encode(&self),
+            Envelope::Coinbase(_) => encode(&self),
+            _ => self.sign(wallet),
         }
     }
 
@@ -395,7 +419,9 @@ impl Body {
             Body::Hand { .. } => [4, 0],
             Body::Copies { .. } => [5, 0],
             Body::Nodes(_) => [16, 0],
+            Body::Token(_) => [18, 0],
             Body::KeyValue(_) => [21, 0],
+            Body::Rotate(_) => [23, 0],
         }
     }
 }

@@ -14,9 +14,11 @@ use crate::codec::{Label, MAX_TRANSACTION, TreePath, decode, encode};
 use crate::hash::{Hash, decode_hex, encode_hex};
 use crate::log::root_of;
 use crate::mine::stamp;
-use crate::state::{Entry, EntryNode, EntryVersion, Leaf, directory_id, row};
+use crate::state::{Entry, EntryNode, EntryVersion, Leaf, Loan, Token, directory_id, row};
 use crate::transaction::*;
 use crate::wallet::{PublicKey, Signature, Wallet};
+
+const LOAN: Loan = Loan { address: AddressHash([8; 20]), until_us: 1_800_000_000_000_000 };
 
 fn wallet() -> Wallet {
     Wallet::from_secret(&[1; 32]).unwrap()
@@ -118,6 +120,9 @@ fn transactions() -> Vec<(&'static str, Transaction)> {
     };
     let chain = genesis().chain_id();
     let unsigned = |envelope| Transaction { version: Version::V1, chain, envelope };
+    let (token, next) = (Hash([0x52; 32]), Wallet::from_secret(&[2; 32]).unwrap());
+    let mint =
+        Mint { bucket: Transaction::id(&create().to_bytes()), path: path("a/b.txt"), title: "B".into(), seats: 2 };
     vec![
         ("create", create()),
         ("put", file(1, None, FileOp::Put(put()))),
@@ -133,7 +138,18 @@ fn transactions() -> Vec<(&'static str, Transaction)> {
         ("delete", authored(10, Body::DeleteBucket { bucket: Hash([5; 32]) })),
         ("transfer", signed(unsigned(Envelope::Transfer(transfer)))),
         ("coinbase", unsigned(Envelope::Coinbase(coinbase))),
+        ("mint", authored(11, Body::Token(TokenOp::Mint(mint.clone())))),
+        ("lend", authored(12, Body::Token(TokenOp::Lend { token, to: LOAN.address, until_us: LOAN.until_us }))),
+        ("give", authored(13, Body::Token(TokenOp::Give { token, to: *next.public() }))),
+        ("burn", authored(14, Body::Token(TokenOp::Burn { token }))),
+        ("mint-opened", authored(15, Body::Token(TokenOp::MintOpened { mint, token, salt: [5; 32] }))),
+        ("rotate", authored(16, Body::Rotate(crate::Handover::sign(&wallet(), &next)))),
     ]
+}
+
+fn token() -> Token {
+    let (version, owner, blake3) = (EntryVersion::V1, *wallet().public(), hashes().blake3);
+    Token { version, mint: Hash([6; 32]), owner, size: 5, blake3, title: "B".into(), seats: 2, lent: vec![LOAN] }
 }
 
 fn header() -> Header {
@@ -212,6 +228,7 @@ fn vectors() -> String {
         ("entry.row".into(), encode_hex(&entry_row)),
         ("entry.key".into(), row::map_key(&entry_row).unwrap().to_string()),
         ("entry.value".into(), encode_hex(&encode(&entry))),
+        ("token.value".into(), encode_hex(&encode(&token()))),
         ("block.bytes".into(), encode_hex(&block.to_bytes())),
         ("block.hash".into(), block.hash().to_string()),
         ("log.root-of-3".into(), log.root.to_string()),

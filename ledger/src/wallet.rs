@@ -36,12 +36,21 @@ impl PublicKey {
         AddressHash::of(self)
     }
 
+    /// Whether this is a point of the curve. A mistyped key is not.
+    pub fn is_valid(&self) -> bool {
+        self.point().is_some()
+    }
+
+    fn point(&self) -> Option<secp256k1::PublicKey> {
+        let mut point = [4; 65];
+        point[1..].copy_from_slice(&self.0);
+        secp256k1::PublicKey::from_byte_array_uncompressed(point).ok()
+    }
+
     /// Whether `signature` is the low-S signature of this key over SHA-256 of the concatenated `parts`. This uses libsecp256k1,
     /// which takes 40 us; k256, which signs, would take 114.
     pub fn verify(&self, parts: &[&[u8]], signature: &Signature) -> bool {
-        let mut point = [4; 65];
-        point[1..].copy_from_slice(&self.0);
-        let Ok(key) = secp256k1::PublicKey::from_byte_array_uncompressed(point) else { return false };
+        let Some(key) = self.point() else { return false };
         let Ok(signature) = secp256k1::ecdsa::Signature::from_compact(&signature.0) else { return false };
         let mut digest = Sha256::new();
         feed(&mut digest, parts);

@@ -18,6 +18,9 @@ pub struct Wallet {
     pub balance: u64,
     /// Whether a passphrase protects its key.
     pub sealed: bool,
+    /// Whether this is an old key of a wallet. It can do nothing.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub retired: bool,
 }
 
 /// `wizefs wallet list`.
@@ -126,4 +129,30 @@ pub struct Block {
     pub nonce: u64,
     /// Its transactions.
     pub transactions: Vec<LogLine>,
+}
+
+/// The passphrase of a wallet, if it has one.
+#[derive(Clone, Default, Serialize, Deserialize, utoipa::ToSchema)]
+pub struct WalletPassphrase {
+    /// As text.
+    pub passphrase: Option<String>,
+    /// Or its exact bytes, in Base64.
+    #[schema(value_type = Option<String>)]
+    pub passphrase_b64: Option<super::Passphrase>,
+}
+
+impl std::fmt::Debug for WalletPassphrase {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("WalletPassphrase")
+    }
+}
+
+/// `wizefs wallet rotate`.
+#[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
+pub struct Rotated {
+    /// The transaction.
+    #[serde(flatten)]
+    pub sent: Sent,
+    /// The wallet. It shows its new key once the transaction is final.
+    pub wallet: Wallet,
 }

@@ -59,6 +59,12 @@ pub struct LogLine {
     /// The receivers of a transfer, without what returns to its author.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub to: Vec<super::Receiver>,
+    /// What happened to a token. A `mint`, `give`, `lend` or `burn` without it came too late, and changed nothing.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub token: Option<super::TokenEvent>,
+    /// Address of the wallet that got a new key. A `rotate` without it came too late.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rotated: Option<String>,
 }
 
 /// A line of `wizefs verify`.

@@ -2,8 +2,8 @@
 
 use crate::api::{BlockEvent, LogLine, Receiver, TxStatus, V, WirePath, hex, text_and_bytes, time};
 use wizefs_ledger::{
-    Authored, Block, Body, BucketId, Cause, Content, Envelope, Evidence, FileBody, FileOp, Logged, Put, Transaction,
-    TreePath,
+    Authored, Block, Body, BucketId, Cause, Content, Envelope, Evidence, FileBody, FileOp, Logged, Put, TokenOp,
+    Transaction, TreePath,
 };
 
 /// The head of a block.
@@ -26,7 +26,8 @@ pub(crate) fn bucket_id(logged: &Logged) -> Option<BucketId> {
             Body::CreateBucket { .. } => logged.txid,
             Body::DeleteBucket { bucket } | Body::Hand { bucket, .. } | Body::Copies { bucket, .. } => *bucket,
             Body::File(file) => file.bucket,
-            Body::Nodes(_) | Body::KeyValue(_) => return None,
+            Body::Token(op) => op.mint()?.bucket,
+            Body::Nodes(_) | Body::KeyValue(_) | Body::Rotate(_) => return None,
         }),
         Envelope::Transfer(_) | Envelope::Coinbase(_) => None,
     }
@@ -66,6 +67,8 @@ pub(crate) fn line(logged: &Logged, bucket: Option<String>) -> LogLine {
         evidence: None,
         amount: None,
         to: Vec::new(),
+        token: None,
+        rotated: None,
     };
     match logged.transaction.as_ref().map(|tx| &tx.envelope) {
         None => {}
@@ -89,6 +92,13 @@ pub(crate) fn line(logged: &Logged, bucket: Option<String>) -> LogLine {
             Body::Hand { .. } => "hand".clone_into(&mut line.op),
             Body::Copies { .. } => "copies".clone_into(&mut line.op),
             Body::Nodes(_) => "nodes".clone_into(&mut line.op),
+            Body::Token(TokenOp::Mint(mint) | TokenOp::MintOpened { mint, .. }) => {
+                fill_path(&mut line, "mint", mint.path.as_bytes())
+            }
+            Body::Token(TokenOp::Give { .. }) => "give".clone_into(&mut line.op),
+            Body::Token(TokenOp::Lend { .. }) => "lend".clone_into(&mut line.op),
+            Body::Token(TokenOp::Burn { .. }) => "burn".clone_into(&mut line.op),
+            Body::Rotate(_) => "rotate".clone_into(&mut line.op),
             Body::KeyValue(pair) => {
                 fill_path(&mut line, if pair.value.is_some() { "set" } else { "unset" }, &pair.key);
                 line.size = pair.value.as_ref().map(|part| part.0.len() as u64);

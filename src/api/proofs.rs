@@ -60,7 +60,7 @@ pub struct Witnessed {
 pub struct Verified {
     /// [`super::V`].
     pub v: u32,
-    /// `proof`, `consistency`, or `state` for a state proof alone.
+    /// `proof`, `consistency`, `token`, or `state` for a state proof alone.
     pub r#type: &'static str,
     /// Whether it is valid, apart from the signer.
     pub ok: bool,
@@ -97,6 +97,9 @@ pub struct Verified {
     pub range: Option<(u64, u64)>,
     /// The result of the state proof.
     pub state: Option<Standing>,
+    /// The result of a proof of ownership.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub token: Option<super::Ownership>,
     /// 0 or 27.
     pub exit: u8,
 }

@@ -1,7 +1,7 @@
 //! `wizefs log`.
 
 use super::{Context, complete};
-use crate::api::{LogLine, Status};
+use crate::api::{LogLine, Status, TokenEventKind};
 use crate::client::{segment, segments};
 use crate::error::{Kind, Result};
 use crate::interrupt::unless_interrupted;
@@ -91,6 +91,16 @@ fn query(args: &Args, next: Option<u64>, served: bool) -> String {
     format!("follow={}{from}{n}", args.follow && served)
 }
 
+/// The wallet that got a token, a loan or a new key.
+fn wallet_in(line: &LogLine) -> Option<String> {
+    match line.token.as_ref().map(|event| &event.what) {
+        Some(TokenEventKind::Transfer { to, .. }) => to.as_ref().map(|to| format!("to {to}")),
+        Some(TokenEventKind::UpdateUser { user, expires: 0, .. }) => Some(format!("ended for {user}")),
+        Some(TokenEventKind::UpdateUser { user, .. }) => Some(format!("to {user}")),
+        None => line.rotated.clone(),
+    }
+}
+
 fn cells(out: &Terminal, line: &LogLine, whole_chain: bool) -> Vec<String> {
     let dash = || out.dash().to_owned();
     let bucket = line.bucket.as_deref().unwrap_or_default();
@@ -98,7 +108,7 @@ fn cells(out: &Terminal, line: &LogLine, whole_chain: bool) -> Vec<String> {
         (Some(path), true) => format!("{bucket}/{path}"),
         (Some(path), false) => path.to_owned(),
         (None, _) if line.bucket.is_some() => bucket.to_owned(),
-        (None, _) => dash(),
+        (None, _) => wallet_in(line).unwrap_or_else(dash),
     };
     if let Some(from) = &line.from {
         let arrow = if line.op == "exchange" { "<->" } else { "->" };
@@ -111,7 +121,13 @@ fn cells(out: &Terminal, line: &LogLine, whole_chain: bool) -> Vec<String> {
     if let Some(cause @ ("foreign" | "recovered")) = line.cause.as_deref() {
         op = format!("{op} ({cause})");
     }
-    let content = match (line.blake3.as_deref(), line.evidence.as_deref(), line.amount) {
+    if ["mint", "give", "lend", "burn", "rotate"].contains(&op.as_str())
+        && line.token.is_none()
+        && line.rotated.is_none()
+    {
+        op += " (too late)";
+    }
+    let content = match (line.blake3.as_deref().or(line.sha256.as_deref()), line.evidence.as_deref(), line.amount) {
         (Some(hash), ..) => short(hash).to_owned(),
         (None, Some("open-writers"), _) => "still written".to_owned(),
         (None, _, Some(amount)) => count(amount, "coin"),

@@ -47,7 +47,7 @@ pub struct Args {
 
 /// The first lines of the files.
 const PROOF: &str = "c2sp.org/tlog-proof@v1\n";
-const STATE_PROOF: &str = "wizefs.invalid/state-proof@v1\n";
+pub(super) const STATE_PROOF: &str = "wizefs.invalid/state-proof@v1\n";
 
 /// Reads `FIRST-LAST`.
 pub(super) fn range(text: &str) -> std::result::Result<(u64, u64), String> {

@@ -1,5 +1,6 @@
 //! `wizefs send`.
 
+use super::wallet::known;
 use super::{Context, complete, standing};
 use crate::api::{Sent, TransferBytes, TransferRequest};
 use crate::error::{Error, Kind, Result};
@@ -44,15 +45,18 @@ pub struct Args {
 pub fn run(context: &Context, args: &Args) -> Result<()> {
     let sent: Sent = context.with_node(|client| {
         let root = Root::new(&context.config()?.root);
-        let from = wallets::find(&root, &args.from)?;
+        let from = known(client, &args.from)?;
         let to = match args.to.parse::<AddressHash>() {
             Ok(address) => address,
-            Err(_) => wallets::find(&root, &args.to)?.address,
+            Err(_) => {
+                let address = known(client, &args.to)?.address.parse();
+                address.map_err(|_| Error::new(Kind::Internal, "the node gave an address that is not valid"))?
+            }
         };
-        if from.address == to {
+        if from.address == to.to_string() {
             return Err(Error::new(Kind::Usage, "sender and receiver are the same address"));
         }
-        let wallet = from.open(&args.pass)?;
+        let wallet = wallets::find(&root, &from.name)?.open(&args.pass)?;
         let request = TransferRequest { from: wallet.public().to_string(), to: to.to_string(), amount: args.amount };
         wallets::until_unspent(|| {
             let draft: TransferBytes = client.call(Method::POST, "/v1/transfers/draft", Some(&request))?;

@@ -16,7 +16,7 @@ use std::ffi::OsString;
 use std::fs::File;
 use std::io::Read;
 use std::path::{Path, PathBuf};
-use wizefs_ledger::{ConsistencyFile, LogKey, Policy, StateProof, Vkey};
+use wizefs_ledger::{ConsistencyFile, LogKey, Policy, StateProof, TokenProof, Vkey};
 
 /// The most bytes to read of a proof, which somebody else has made: twice the largest slice.
 const MOST: u64 = 2 * slice::MOST;
@@ -129,6 +129,8 @@ fn run_offline(context: &Context, args: &Args, file: &Path, proof: &Path) -> Res
     let policy = policy(context, args.policy.as_deref(), &text)?;
     let verified = if ConsistencyFile::is_one(&text) {
         proof_check::check_consistency(file, &text, &policy)?
+    } else if TokenProof::is_one(&text) {
+        proof_check::check_token(file, &text, &policy)?
     } else if StateProof::is_one(&text) {
         proof_check::check_state(file, &text, &policy)?
     } else {
@@ -195,7 +197,9 @@ fn show_verified(out: &Terminal, file: &Path, verified: &Verified) -> Result<()>
     let name = escape(&file.display().to_string());
     let time = verified.time.as_deref().map_or_else(String::new, |time| format!(" on {time}"));
     let what = match (&verified.op, verified.range) {
-        (None, _) if verified.state.is_some() => format!("as recorded in the log of {} entries", verified.log_size),
+        (None, _) if verified.state.is_some() || verified.token.is_some() => {
+            format!("as recorded in the log of {} entries", verified.log_size)
+        }
         (None, _) => format!("the log of {} entries continues it", verified.log_size),
         (Some(op), None) => format!("{op} {}{time}", escape(verified.path.text())),
         (Some(op), Some((first, last))) => {
@@ -204,6 +208,10 @@ fn show_verified(out: &Terminal, file: &Path, verified: &Verified) -> Result<()>
     };
     if !out.quiet {
         out.line(&format!("{} {name}: {what}", out.mark(true)))?;
+        if let Some(token) = &verified.token {
+            out.line(&format!("  owned by {} at block {}", token.owner, token.block))?;
+            token.users.iter().try_for_each(|user| out.line(&format!("  lent to {}", super::token::loan(user))))?;
+        }
         if let Some(state) = &verified.state {
             let place = escape(&format!("{}/{}", state.bucket, state.path.text()));
             let is = if state.standing == "current" { "the current version of" } else { "gone: there is no" };

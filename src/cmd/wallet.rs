@@ -1,8 +1,8 @@
 //! `wizefs wallet`.
 
-use super::{Context, complete};
+use super::{Context, complete, standing};
 use crate::api::{self, Wallet as Line, Wallets};
-use crate::client::segment;
+use crate::client::{Client, segment};
 use crate::error::{Error, Kind, Result};
 use crate::passphrase::{PassArgs, Secret};
 use crate::root::Root;
@@ -10,11 +10,12 @@ use crate::stdin;
 use crate::terminal::Table;
 use crate::text_file;
 use crate::wallets;
+use axum::http::Method;
 use clap_complete::engine::ArgValueCompleter;
 use std::fs::File;
 use std::io::Read;
 use std::path::{Path, PathBuf};
-use wizefs_ledger::{Wallet, WalletFile};
+use wizefs_ledger::{AddressHash, Wallet, WalletFile};
 use zeroize::Zeroizing;
 
 /// The most bytes to read of a key.
@@ -27,7 +28,8 @@ Examples:
   wizefs wallet list
   wizefs wallet new savings --passphrase  a key with a passphrase
   wizefs wallet export default -o key     a copy of the key file
-  wizefs wallet import other key          import one")]
+  wizefs wallet import other key          import one
+  wizefs wallet rotate                    a new key, if somebody may have seen the old one")]
 pub struct Args {
     #[command(subcommand)]
     what: What,
@@ -54,6 +56,15 @@ enum What {
         #[arg(value_name = "WALLET", default_value = wallets::DEFAULT,
               add = ArgValueCompleter::new(complete::wallets))]
         wallet: String,
+    },
+    /// Give a wallet a new key. Its name, its address and all that it owns stay, and the old key can do nothing
+    Rotate {
+        /// Name or address
+        #[arg(value_name = "WALLET", default_value = wallets::DEFAULT,
+              add = ArgValueCompleter::new(complete::wallets))]
+        wallet: String,
+        #[command(flatten)]
+        pass: PassArgs,
     },
     /// Import a key: a key file, or 64 hex digits, in a file or on standard input (-)
     Import {
@@ -104,10 +115,8 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
             keep(context, name, &wallet, new_passphrase(name, *passphrase, pass)?)
         }
         What::List {} => list(context),
-        What::Show { wallet } => {
-            let uri = format!("/v1/wallets/{}", segment(wallet.as_bytes()));
-            show(context, &context.with_node(|client| client.get(&uri))?)
-        }
+        What::Show { wallet } => show(context, &context.with_node(|client| known(client, wallet))?),
+        What::Rotate { wallet, pass } => rotate(context, wallet, pass),
         What::Import { name, file, passphrase, pass } => {
             let (wallet, opened) = import(file, pass)?;
             // A sealed key is not stored in plain form.
@@ -118,6 +127,42 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
             keep(context, name, &wallet, passphrase)
         }
         What::Export { wallet, output, reveal, pass } => export(context, wallet, output.as_ref(), *reveal, pass),
+    }
+}
+
+/// A wallet here, by name or address, as the node knows it.
+pub(super) fn known(client: &Client, name: &str) -> Result<Line> {
+    client.get(&format!("/v1/wallets/{}", segment(name.as_bytes())))
+}
+
+/// Ask for the passphrase of a wallet, if it has one, so that the node can sign with it.
+pub(super) fn passphrase_of(context: &Context, name: &str, pass: &PassArgs) -> Result<api::WalletPassphrase> {
+    let kept = wallets::find(&root(context)?, name)?;
+    let opened = kept.is_sealed().then(|| wallets::open(&kept.file, &pass.read(&format!("wallet {name}"))?));
+    let passphrase_b64 = opened.transpose()?.map(|(_, secret)| api::Passphrase(secret));
+    Ok(api::WalletPassphrase { passphrase: None, passphrase_b64 })
+}
+
+fn rotate(context: &Context, wallet: &str, pass: &PassArgs) -> Result<()> {
+    let rotated: api::Rotated = context.with_node(|client| {
+        let name = known(client, wallet)?.name;
+        client.call(Method::POST, &format!("/v1/wallets/{name}/rotate"), Some(&passphrase_of(context, &name, pass)?))
+    })?;
+    let (out, api::Rotated { sent, wallet: Line { name, .. } }) = (&context.out, &rotated);
+    if sent.block.is_none() {
+        out.warn("the old key is valid until the change is final: wizefs sync says why it is not");
+    }
+    if out.json {
+        return out.document(&rotated);
+    }
+    out.done(&format!("the wallet {name} has a new key and the same address: {}", standing(sent.block)));
+    out.hint(&format!("your backups have only the old key: wizefs wallet export {name} -o FILE"));
+    out.id(&sent.txid)
+}
+
+fn warn_if_retired(context: &Context, wallet: &Line) {
+    if wallet.retired {
+        context.out.warn(&format!("{} is a retired key: its wallet has a new one", wallet.name));
     }
 }
 
@@ -160,6 +205,7 @@ fn list(context: &Context) -> Result<()> {
     }
     let mut table = Table::new(&["WALLET", "ADDRESS", "COINS", "PASSPHRASE"], &[false, false, true]);
     for wallet in wallets.wallets {
+        warn_if_retired(context, &wallet);
         let sealed = if wallet.sealed { "yes" } else { "no" };
         table.row(&context.out, vec![wallet.name, wallet.address, wallet.balance.to_string(), sealed.to_owned()])?;
     }
@@ -170,6 +216,7 @@ fn show(context: &Context, wallet: &Line) -> Result<()> {
     if context.out.json {
         return context.out.document(wallet);
     }
+    warn_if_retired(context, wallet);
     context.out.line(&format!("wallet      {}", wallet.name))?;
     context.out.line(&format!("address     {}", wallet.address))?;
     context.out.line(&format!("public key  {}", wallet.public_key))?;
@@ -204,7 +251,13 @@ fn import(file: &Path, pass: &PassArgs) -> Result<(Wallet, Option<Secret>)> {
 }
 
 fn export(context: &Context, name: &str, output: Option<&PathBuf>, reveal: bool, pass: &PassArgs) -> Result<()> {
-    let kept = wallets::find(&root(context)?, name)?;
+    let root = root(context)?;
+    let mut kept = wallets::find(&root, name);
+    if kept.is_err() && name.parse::<AddressHash>().is_ok() {
+        // Only the ledger knows the address of a wallet that was rotated.
+        kept = wallets::find(&root, &context.with_node(|client| known(client, name))?.name);
+    }
+    let kept = kept?;
     if let Some(output) = output {
         let wallet = match &kept.file {
             WalletFile::Plain(wallet) => {
@@ -217,7 +270,7 @@ fn export(context: &Context, name: &str, output: Option<&PathBuf>, reveal: bool,
                 wallet.address()
             }
         };
-        context.out.done(&format!("the key of {wallet} is in {}", output.display()));
+        context.out.done(&format!("the key of {} is in {}", kept.name, output.display()));
         if context.out.json {
             let file = output.display().to_string();
             context.out.document(&serde_json::json!({"v": api::V, "address": wallet.to_string(), "file": file}))?;

@@ -55,7 +55,7 @@ impl Node {
 
     pub(super) fn state_on_ledger(&self, statement: Statement) -> Result<BucketId> {
         let draft = Draft { time_us: jiff::Timestamp::now().as_microsecond().unsigned_abs(), statement };
-        let txids = self.ledger.submit(&self.wallet, vec![draft], &[]).map_err(errors::ledger)?;
+        let txids = self.ledger.submit_own(vec![draft], &[]).map_err(errors::ledger)?;
         txids.first().copied().ok_or_else(|| Error::new(Kind::Internal, "the ledger gave no transaction id"))
     }
 

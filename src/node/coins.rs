@@ -27,7 +27,7 @@ struct Draft {
 }
 
 impl Prepared {
-    fn keep(&self, transaction: Transaction) -> Hash {
+    pub(super) fn keep(&self, transaction: Transaction) -> Hash {
         let handle = transaction.signing_hash();
         let mut kept = self.0.lock();
         kept.retain(|_, draft| draft.since.elapsed() < PATIENCE);
@@ -54,18 +54,43 @@ impl Prepared {
     }
 }
 
-fn line(kept: &Kept, balance: u64) -> api::Wallet {
-    api::Wallet {
-        v: api::V,
-        name: kept.name.clone(),
-        address: kept.address.to_string(),
-        public_key: kept.file.public().to_string(),
-        balance,
-        sealed: kept.is_sealed(),
-    }
-}
-
 impl Node {
+    fn wallet_line(&self, kept: &Kept, balance: u64) -> Result<api::Wallet> {
+        let retired = self.is_retired(kept)?;
+        Ok(api::Wallet {
+            v: api::V,
+            name: kept.name.clone(),
+            address: kept.address.to_string(),
+            public_key: kept.file.public().to_string(),
+            balance: if retired { 0 } else { balance },
+            sealed: kept.is_sealed(),
+            retired,
+        })
+    }
+
+    fn is_retired(&self, kept: &Kept) -> Result<bool> {
+        Ok(self.ledger.final_key(&kept.file.public()).map_err(errors::ledger)? != kept.file.public())
+    }
+
+    /// The wallets here, with the addresses that they keep over rotations.
+    fn kept_wallets(&self) -> Result<Vec<Kept>> {
+        let with_address = |kept: Kept| Ok(Kept { address: self.address_of(&kept.address)?, ..kept });
+        wallets::list(&self.root)?.into_iter().map(with_address).collect()
+    }
+
+    /// One of them, by name or address.
+    pub(super) fn kept_wallet(&self, name: &str) -> Result<Kept> {
+        if let Ok(address) = name.parse::<AddressHash>() {
+            for kept in self.kept_wallets()? {
+                if kept.address == address && !self.is_retired(&kept)? {
+                    return Ok(kept);
+                }
+            }
+        }
+        let kept = wallets::find(&self.root, name)?;
+        Ok(Kept { address: self.address_of(&kept.address)?, ..kept })
+    }
+
     /// How many coins an address can spend.
     ///
     /// # Errors
@@ -79,10 +104,10 @@ impl Node {
     /// # Errors
     /// The folder or the ledger cannot be read.
     pub fn wallets(&self) -> Result<Vec<api::Wallet>> {
-        let kept = wallets::list(&self.root)?;
+        let kept = self.kept_wallets()?;
         let balances = self.ledger.balances(kept.iter().map(|kept| kept.address)).map_err(errors::ledger)?;
         let balance_of = |kept: &Kept| balances.get(&kept.address).copied().unwrap_or_default();
-        Ok(kept.iter().map(|kept| line(kept, balance_of(kept))).collect())
+        kept.iter().map(|kept| self.wallet_line(kept, balance_of(kept))).collect()
     }
 
     /// Addresses of the wallets kept here, sorted by name.
@@ -90,7 +115,7 @@ impl Node {
     /// # Errors
     /// The folder cannot be read.
     pub fn wallet_addresses(&self) -> Result<Vec<AddressHash>> {
-        Ok(wallets::list(&self.root)?.into_iter().map(|kept| kept.address).collect())
+        Ok(self.kept_wallets()?.into_iter().map(|kept| kept.address).collect())
     }
 
     /// Show one wallet kept here, by name or address.
@@ -98,8 +123,8 @@ impl Node {
     /// # Errors
     /// [`Kind::NotFound`] if there is none.
     pub fn wallet_named(&self, name: &str) -> Result<api::Wallet> {
-        let kept = wallets::find(&self.root, name)?;
-        Ok(line(&kept, self.balance(&kept.address)?))
+        let kept = self.kept_wallet(name)?;
+        self.wallet_line(&kept, self.balance(&kept.address)?)
     }
 
     /// Draft a transfer for the owner of `from` to sign.
@@ -144,7 +169,7 @@ impl Node {
         self.sent(&txid)
     }
 
-    fn sent(&self, txid: &TxId) -> Result<api::Sent> {
+    pub(super) fn sent(&self, txid: &TxId) -> Result<api::Sent> {
         let block = self.ledger.transaction(txid).map_err(errors::ledger)?.and_then(|logged| logged.block);
         let status = if block.is_some() { api::TxStatus::Final } else { api::TxStatus::Pending };
         Ok(api::Sent { v: api::V, txid: txid.to_string(), status, block })
@@ -155,7 +180,7 @@ impl Node {
     /// # Errors
     /// [`Kind::Passphrase`] if the wallet has one; as [`Node::transfer`].
     pub fn send(&self, from: &str, to: AddressHash, amount: u64, mine_now: bool) -> Result<api::Sent> {
-        let kept = wallets::find(&self.root, from)?;
+        let kept = self.kept_wallet(from)?;
         let WalletFile::Plain(wallet) = &kept.file else {
             return Err(Error::new(Kind::Passphrase, format!("wallet {} has a passphrase", kept.name)));
         };

@@ -250,7 +250,7 @@ impl Node {
             // It was handed over to this node since it was last open.
             self.end_copy(&conf.origin, &id)?;
         }
-        let notary = Notary::new(Arc::clone(&self.ledger), self.wallet.clone(), id).map_err(errors::ledger)?;
+        let notary = Notary::own(Arc::clone(&self.ledger), id).map_err(errors::ledger)?;
         Ok(self.sealer.sink(self, Arc::new(notary)))
     }
 

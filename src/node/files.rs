@@ -25,7 +25,7 @@ pub struct Recorded {
     /// Bytes of the stored file, which is larger than its content if it is encrypted.
     recorded_size: u64,
     /// BLAKE3 of the stored file.
-    blake3: [u8; 32],
+    pub(super) blake3: [u8; 32],
     /// The revision of the ledger before the record was read.
     revision: u64,
 }

@@ -12,13 +12,14 @@ use crate::notary::Notary;
 use crate::wallets;
 use serde::Deserialize;
 use std::collections::HashMap;
+use std::collections::hash_map::Entry;
 use std::ops::ControlFlow;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 use wizefs_fs::BucketPath;
 use wizefs_fs::cipher::BucketKeys;
-use wizefs_ledger::{BucketId, History, LedgerError, Logged, Order, Report, Standing};
+use wizefs_ledger::{Body, BucketId, History, LedgerError, Logged, Order, PublicKey, Report, Standing};
 
 /// How long a follower waits for a block before it checks whether its reader is still there.
 const FOLLOW_PATIENCE: Duration = Duration::from_secs(1);
@@ -191,14 +192,15 @@ impl Node {
                 transactions.push(names.line(self, &logged)?);
             }
         }
+        let sealer = self.address_of(&header.sealer.address())?.to_string();
         Ok(api::Block {
             v: api::V,
             height: header.height,
             hash: block.hash().to_string(),
             previous: header.previous.to_string(),
             time: api::time(i64::try_from(header.time_us).unwrap_or(i64::MAX)),
-            node: names.node_of(self, &header.sealer.address().to_string()),
-            sealer: header.sealer.address().to_string(),
+            node: names.node_of(self, &sealer),
+            sealer,
             first_index: header.first_index,
             count: header.count,
             log_root: header.log_root.to_string(),
@@ -294,6 +296,8 @@ fn problem_of(problem: wizefs_ledger::Problem) -> api::Problem {
 #[derive(Default)]
 pub(super) struct Names {
     buckets: HashMap<BucketId, Known>,
+    /// Addresses of wallets, by their keys.
+    authors: HashMap<PublicKey, String>,
     /// Names of the chain's nodes, by the addresses of their wallets. `None` before they were looked up.
     nodes: Option<HashMap<String, String>>,
 }
@@ -311,10 +315,34 @@ impl Names {
             Some(keys) => log_line::line(&opened_transaction(&keys, logged), bucket),
             None => log_line::line(logged, bucket),
         };
+        self.add_from_state(node, logged, &mut line)?;
         let own = node.wallet.address().to_string();
         line.wallet = (line.author.as_deref() == Some(own.as_str())).then(|| wallets::DEFAULT.to_owned());
         line.node = line.author.as_ref().and_then(|author| self.node_of(node, author));
         Ok(line)
+    }
+
+    /// Add what the transaction alone does not say: the wallet of its key, and whether a change of a token or a key took effect.
+    fn add_from_state(&mut self, node: &Node, logged: &Logged, line: &mut api::LogLine) -> Result<()> {
+        let Some(transaction) = &logged.transaction else { return Ok(()) };
+        if let Some(key) = transaction.author() {
+            line.author = Some(match self.authors.entry(*key) {
+                Entry::Occupied(known) => known.get().clone(),
+                Entry::Vacant(new) => new.insert(node.address_of(&key.address())?.to_string()).clone(),
+            });
+        }
+        match transaction.body() {
+            Some(Body::Token(_)) => {
+                if let Some(id) = node.ledger.token_changed_by(&logged.txid).map_err(errors::ledger)? {
+                    (line.sha256, line.token) = (Some(id.to_string()), node.token_event(&id, logged)?);
+                }
+            }
+            Some(Body::Rotate(handover)) if node.has_handover(handover)? => {
+                line.rotated = Some(node.address_of(&handover.old.address())?.to_string());
+            }
+            _ => {}
+        }
+        Ok(())
     }
 
     /// Get the name of the machine whose wallet has this address, if the chain has several machines.

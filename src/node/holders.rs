@@ -77,7 +77,7 @@ impl Node {
     pub(super) fn state_copies(&self, bucket: BucketId, copies: u8) -> Result<()> {
         let time_us = jiff::Timestamp::now().as_microsecond().unsigned_abs();
         let statement = Statement::Copies { bucket, copies };
-        self.ledger.submit(&self.wallet, vec![Draft { time_us, statement }], &[]).map(drop).map_err(errors::ledger)
+        self.ledger.submit_own(vec![Draft { time_us, statement }], &[]).map(drop).map_err(errors::ledger)
     }
 
     /// Whether a node has all files of a bucket, as of a position in the log.

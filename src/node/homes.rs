@@ -56,7 +56,7 @@ impl Node {
         }
         let time_us = jiff::Timestamp::now().as_microsecond().unsigned_abs();
         let statement = Statement::Hand { bucket: bucket.id, owner: new.wallet };
-        self.ledger.submit(&self.wallet, vec![Draft { time_us, statement }], &[]).map_err(errors::ledger)?;
+        self.ledger.submit_own(vec![Draft { time_us, statement }], &[]).map_err(errors::ledger)?;
         self.seal()?;
         tracing::info!(bucket = %name, %node, force, "handed over");
         drop(_one_at_a_time);

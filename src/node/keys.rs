@@ -7,7 +7,7 @@ use crate::root::Root;
 use crate::wallets;
 use std::fs::File;
 use std::path::Path;
-use wizefs_ledger::{KeyError, Ledger, LogKey, OpenOptions, Wallet};
+use wizefs_ledger::{KeyError, Ledger, LedgerError, LogKey, OpenOptions, Wallet};
 
 /// With this many pending transactions, new changes wait for a block.
 const MEMPOOL_LIMIT: u64 = 16_384;
@@ -15,7 +15,7 @@ const MEMPOOL_LIMIT: u64 = 16_384;
 const BEGUN: &str = ".log.key";
 
 /// Open the chain, or create it with new keys on first use.
-pub(super) fn open_ledger(root: &Root, registry: &Registry, stamp_bits: u8) -> Result<(Ledger, Wallet)> {
+pub(super) fn open_ledger(root: &Root, registry: &Registry, stamp_bits: u8) -> Result<Ledger> {
     let (folder, begun) = (root.ledger(), root.wallets().join(BEGUN));
     let is_first = is_first_use(root, registry, &begun)?;
     if !is_first && is_empty(&folder)? {
@@ -25,14 +25,18 @@ pub(super) fn open_ledger(root: &Root, registry: &Registry, stamp_bits: u8) -> R
     let wallet = key(&root.wallets().join(wallets::DEFAULT), is_first, Wallet::load, Wallet::generate, Wallet::save)?;
     let log_path = if is_first { begun.clone() } else { root.log_key() };
     let log_key = key(&log_path, is_first, LogKey::load, LogKey::generate, LogKey::save)?;
-    let options =
-        OpenOptions { wallet: wallet.clone(), log_key, create: is_first, stamp_bits, mempool_limit: MEMPOOL_LIMIT };
+    let options = OpenOptions { wallet, log_key, create: is_first, stamp_bits, mempool_limit: MEMPOOL_LIMIT };
     let ledger = Ledger::open(&folder, options).map_err(|e| errors::open_ledger(&folder, e))?;
     if is_first {
         let named = std::fs::rename(&begun, root.log_key()).and_then(|()| File::open(root.wallets())?.sync_all());
         named.map_err(|e| Error::io(Kind::ConfigSave, format!("cannot make {}", root.log_key().display()), &e))?;
     }
-    Ok((ledger, wallet))
+    wallets::Keyring::of(root, wallets::DEFAULT).plain_keys().into_iter().for_each(|key| ledger.hold_key(key));
+    if let Err(LedgerError::Refused(why)) = ledger.signer() {
+        let hint = format!("restore {} from a copy that was made after wizefs wallet rotate", root.wallets().display());
+        return Err(Error::new(Kind::ConfigOpen, why).hint(hint));
+    }
+    Ok(ledger)
 }
 
 /// Whether this root never had a chain. If a ledger has vanished, or its disk is not mounted, wizefs must not create a new one.

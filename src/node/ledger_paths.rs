@@ -34,9 +34,11 @@ pub(super) fn opened_transaction(keys: &BucketKeys, logged: &Logged) -> Logged {
     let put = |put: &Put| Put { path: path(&put.path), content: opened_content(keys, &put.content), ..put.clone() };
     let mut logged = logged.clone();
     let transaction = logged.transaction.as_mut();
-    if let Some(Transaction { envelope: Envelope::Authored(authored), .. }) = transaction
-        && let wizefs_ledger::Body::File(file) = &mut authored.body
-    {
+    let Some(Transaction { envelope: Envelope::Authored(authored), .. }) = transaction else { return logged };
+    if let wizefs_ledger::Body::Token(wizefs_ledger::TokenOp::MintOpened { mint, .. }) = &mut authored.body {
+        mint.path = path(&mint.path);
+    }
+    if let wizefs_ledger::Body::File(file) = &mut authored.body {
         file.op = match &file.op {
             FileOp::Put(new) => FileOp::Put(put(new)),
             FileOp::Accept(new) => FileOp::Accept(put(new)),

@@ -203,7 +203,7 @@ impl Node {
             }
             let time_us = jiff::Timestamp::now().as_microsecond().unsigned_abs();
             let draft = Draft { time_us, statement: Statement::Nodes(nodes.clone()) };
-            self.ledger.submit(&self.wallet, vec![draft], &[]).map_err(errors::ledger)?;
+            self.ledger.submit_own(vec![draft], &[]).map_err(errors::ledger)?;
             self.seal()?;
             if self.ledger.nodes().as_ref() == Some(&nodes) {
                 return Ok(nodes);

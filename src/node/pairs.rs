@@ -29,7 +29,7 @@ impl Node {
             let parts = Pair::setting(key, *value).map_err(|what| Error::new(Kind::Usage, what))?;
             drafts.extend(parts.into_iter().map(|pair| Draft { time_us, statement: Statement::KeyValue(pair) }));
         }
-        self.ledger.submit(&self.wallet, drafts, &[]).map_err(errors::ledger)?;
+        self.ledger.submit_own(drafts, &[]).map_err(errors::ledger)?;
         self.seal()
     }
 

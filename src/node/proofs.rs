@@ -28,18 +28,21 @@ pub struct LastWitnessed {
 }
 
 impl Node {
-    /// With other nodes the block that vouches for the state is asked for; one with other things in it may come instead.
-    fn prove_state(&self, bucket: &BucketId, path: &TreePath) -> Result<StateProof> {
+    /// Make a proof of the state, which needs an empty block after it. With other nodes, that block is requested, and one with
+    /// transactions may come instead.
+    pub(super) fn with_next_block<T>(&self, prove: impl Fn() -> Result<T, LedgerError>) -> Result<T> {
         const TRIES: usize = 20;
+        let mut proven = prove();
         for _ in 1..TRIES {
-            match self.ledger.prove_state(bucket, path) {
-                Err(LedgerError::Refused(_)) if self.ledger.standing() == Standing::Together => {
-                    self.seal_empty_block()?
-                }
-                proven => return proven.map_err(errors::ledger),
+            if !matches!(proven, Err(LedgerError::Refused(_))) || self.ledger.standing() != Standing::Together {
+                break;
             }
+            self.seal_empty_block()?;
+            proven = prove();
         }
-        self.ledger.prove_state(bucket, path).map_err(errors::ledger)
+        // A node that is alone may have sealed the block itself.
+        self.sealer.announce(self);
+        proven.map_err(errors::ledger)
     }
 }
 
@@ -69,11 +72,7 @@ impl Node {
         if path.is_root() {
             return Err(Error::new(Kind::NotAFile, format!("{name} is a bucket: name a file in it")));
         }
-        let state = state.then(|| self.prove_state(&id, &path_there)).transpose()?;
-        if state.is_some() {
-            // `prove_state` may have sealed a block.
-            self.sealer.announce(self);
-        }
+        let state = state.then(|| self.with_next_block(|| self.ledger.prove_state(&id, &path_there))).transpose()?;
         let current = match &state {
             Some(state) => state.check().map_err(|e| Error::new(Kind::LedgerDamaged, e.to_string()))?.entry,
             None => self.ledger.entry(&id, &path_there).map_err(errors::ledger)?,

@@ -5,10 +5,10 @@ use super::history::Names;
 use crate::api::{self, log_line};
 use crate::error::{Error, Kind, Result};
 use crate::node::errors;
-use crate::passphrase::Passphrase;
-use crate::wallets;
+use crate::passphrase::{Passphrase, Secret};
+use crate::wallets::{self, Kept};
 use std::ops::ControlFlow;
-use wizefs_ledger::{AddressHash, Envelope, History, Order, Transaction, Wallet};
+use wizefs_ledger::{AddressHash, Envelope, History, Order, Transaction, Wallet, WalletFile};
 
 /// The most transactions that are looked at for those of an address.
 const MOST: u64 = 200_000;
@@ -30,7 +30,7 @@ impl Node {
     /// # Errors
     /// [`Kind::Passphrase`] if it is missing or wrong; as [`Node::transfer`].
     pub fn send_from(&self, name: &str, to: AddressHash, amount: u64, passphrase: Option<&str>) -> Result<api::Sent> {
-        let kept = wallets::find(&self.root, name)?;
+        let kept = self.kept_wallet(name)?;
         if kept.address == to {
             return Err(Error::new(Kind::Usage, "sender and receiver are the same address"));
         }
@@ -51,13 +51,14 @@ impl Node {
     pub fn wallet_log(&self, name: &str, n: usize) -> Result<Vec<api::LogLine>> {
         let address = match name.parse::<AddressHash>() {
             Ok(address) => address,
-            Err(_) => wallets::find(&self.root, name)?.address,
+            Err(_) => self.kept_wallet(name)?.address,
         };
+        let addresses = self.ledger.addresses(&address).map_err(errors::ledger)?;
         let (mut found, mut left) = (Vec::new(), MOST);
         let visited = self.ledger.visit_history(&History::All, Order::NewestFirst, None, &mut |logged| {
             left -= 1;
             found.extend(logged.filter(|logged| {
-                logged.transaction.as_ref().is_some_and(|transaction| is_about(transaction, &address))
+                logged.transaction.as_ref().is_some_and(|transaction| is_about(transaction, &addresses))
             }));
             if left == 0 || found.len() >= n { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
         });
@@ -91,15 +92,27 @@ impl Node {
     }
 }
 
+/// The key of a wallet, and the passphrase that opened it.
+pub(super) fn unlock(kept: &Kept, pass: &api::WalletPassphrase) -> Result<(Wallet, Option<Secret>)> {
+    let given = match (&kept.file, &pass.passphrase, &pass.passphrase_b64) {
+        (WalletFile::Plain(wallet), ..) => return Ok((wallet.clone(), None)),
+        (_, Some(text), _) => typed(text),
+        (_, _, Some(bytes)) => Passphrase::new(bytes.0.clone(), &bytes.0),
+        _ => return Err(Error::new(Kind::Passphrase, format!("wallet {} has a passphrase", kept.name))),
+    };
+    wallets::open(&kept.file, &given).map(|(wallet, secret)| (wallet, Some(secret)))
+}
+
 fn typed(text: &str) -> Passphrase {
     Passphrase::new(text.as_bytes().to_vec().into(), text.as_bytes())
 }
 
-fn is_about(transaction: &Transaction, address: &AddressHash) -> bool {
+fn is_about(transaction: &Transaction, addresses: &[AddressHash]) -> bool {
     match &transaction.envelope {
-        Envelope::Coinbase(coinbase) => coinbase.address == *address,
+        Envelope::Coinbase(coinbase) => addresses.contains(&coinbase.address),
         Envelope::Transfer(transfer) => {
-            transfer.author.address() == *address || transfer.outputs.iter().any(|output| output.address == *address)
+            addresses.contains(&transfer.author.address())
+                || transfer.outputs.iter().any(|output| addresses.contains(&output.address))
         }
         Envelope::Authored(_) => false,
     }

@@ -131,6 +131,7 @@ impl Sealer {
                 fs.retire(*last);
             }
         }
+        node.finish_rotations();
         self.announce(node);
     }
 

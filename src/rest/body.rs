@@ -78,6 +78,11 @@ impl Sent {
         super::parse(self.0.as_ref().map_err(Error::clone)?)
     }
 
+    /// As [`Sent::json`], for a request whose fields are all optional, so that it needs no body.
+    pub(super) fn json_or_default<T: DeserializeOwned + Default>(&self) -> Result<T> {
+        if self.0.as_ref().is_ok_and(Bytes::is_empty) { Ok(T::default()) } else { self.json() }
+    }
+
     /// The bytes in it.
     pub(super) fn bytes(self) -> Result<Bytes> {
         self.0

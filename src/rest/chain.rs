@@ -166,7 +166,7 @@ async fn prepare(State(node): State<Arc<Node>>, sent: Sent) -> Response {
         let Prepare { from, to, amount, pubkey } = body(&sent, "Please check your prepare request")?;
         let (sender, to) = parties(&from, &to)?;
         let key: PublicKey = pubkey.parse().map_err(|_| bad("Please check your prepare request"))?;
-        if key.address() != sender {
+        if node.address_of(&key.address())? != node.address_of(&sender)? {
             return Err(bad("Sender address is not the public key's"));
         }
         let handle = node.prepare_transfer(&key, to, amount)?;

@@ -33,6 +33,11 @@ pub(super) fn routes() -> Routes {
                 .query::<WalletLogQuery>()
                 .lines::<api::LogLine>(),
         )
+        .post(
+            "/v1/wallets/{name}/rotate",
+            rotate,
+            about("Give a wallet a new key").body::<api::WalletPassphrase>().reply::<api::Rotated>(),
+        )
         .get("/v1/samples", samples, about("One value a minute for a day").reply::<api::Samples>())
         .get("/v1/doctor", doctor, about("What wizefs doctor finds").reply::<api::Doctor>())
         .post("/v1/doctor/fix", fix, about("Repair what is safe to repair").reply::<api::Doctor>())
@@ -83,6 +88,10 @@ async fn send(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response {
         node.send_from(&name_in(&uri), to, amount, passphrase.as_deref())
     })
     .await
+}
+
+async fn rotate(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response {
+    answer(move || node.rotate(&name_in(&uri), &sent.json_or_default()?)).await
 }
 
 async fn log(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): QueryParams<WalletLogQuery>) -> Response {

@@ -3,8 +3,8 @@
 //! The host name of a request chooses the site. Files are found as GitHub Pages finds them. Nothing else of the node can be
 //! reached under such a name, and a site can neither read another one nor leave anything in the browser that outlives it.
 
-use super::{blocking, content};
-use crate::api::SiteNote;
+use super::{blocking, content, tokens};
+use crate::api::{PUBLIC_TOKENS, SiteNote};
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, is_left_out};
 use crate::node::Node;
@@ -42,7 +42,10 @@ pub(crate) const DAMAGED: &str = "wizefs-page";
 pub(super) async fn serve(node: Arc<Node>, site: Option<String>, request: Request) -> Response {
     let mut reply = match refused(&node, &request) {
         Some((status, why)) => plain(status, why),
-        None => page(node, site, request).await,
+        None => match request.uri().path().strip_prefix(PUBLIC_TOKENS).map(str::to_owned) {
+            Some(id) => tokens::public(node, id).await,
+            None => page(node, site, request).await,
+        },
     };
     let head = reply.headers_mut();
     PRIVATE.iter().for_each(|name| drop(head.remove(*name)));

@@ -74,7 +74,7 @@ fn the_page_has_every_command_with_its_flags_and_no_other() {
     let mut commands = commands();
     for row in table(&page, "Commands") {
         let usage = codes(&row[0])[0];
-        let words = if ["wallet", "bucket"].contains(&usage.split(' ').next().unwrap()) { 2 } else { 1 };
+        let words = if commands.contains_key(usage.split(' ').next().unwrap()) { 1 } else { 2 };
         let name: Vec<&str> = usage.split(' ').take(words).collect();
         let rest: Vec<&str> = usage.split(' ').skip(words).collect();
         let command = commands.remove(&name.join(" ")).unwrap_or_else(|| panic!("{usage} is no command"));
@@ -208,6 +208,12 @@ fn json_has_the_fields_that_the_page_promises() {
     check("wallet list", "wallet list");
     check("wallet show", "wallet show");
     check("send", "send default w 3");
+    check("wallet rotate", "wallet rotate w");
+    check("token mint", "token mint a.bin");
+    check("token lend", "token lend a.bin w --until 1d");
+    check("token show", "token show a.bin");
+    check("token list", "token list");
+    check("token proof", "token proof a.bin");
     check("accept", "accept docs/b.txt");
     check("remove", "remove b.txt docs");
     check("status", "status");

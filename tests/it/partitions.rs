@@ -12,10 +12,10 @@ use std::process::Command;
 const NAMES: [&str; 3] = ["office", "lab", "vault"];
 
 /// A network that exists as long as this value and the processes in it.
-struct Network(File);
+pub(crate) struct Network(File);
 
 impl Network {
-    fn new() -> io::Result<Network> {
+    pub(crate) fn new() -> io::Result<Network> {
         let made = std::thread::spawn(|| {
             // SAFETY: only this thread gets another network, and it ends at once.
             unsafe { unshare_unsafe(UnshareFlags::NEWNET) }?;
@@ -25,7 +25,7 @@ impl Network {
     }
 
     /// Work in this network. Processes that are started stay in it.
-    fn within<T: Send>(&self, work: impl FnOnce() -> T + Send) -> T {
+    pub(crate) fn within<T: Send>(&self, work: impl FnOnce() -> T + Send) -> T {
         let work = || {
             move_into_link_name_space(self.0.as_fd(), Some(LinkNameSpaceType::Network)).unwrap();
             work()
@@ -34,7 +34,7 @@ impl Network {
     }
 
     #[track_caller]
-    fn ip(&self, line: &str) {
+    pub(crate) fn ip(&self, line: &str) {
         let ran = self.within(|| Command::new("ip").args(line.split(' ')).output().unwrap());
         Ran::from(ran).expect(0);
     }

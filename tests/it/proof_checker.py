@@ -2,7 +2,7 @@
 
 usage: proof_checker.py VKEY CONTENT PROOF...
 Prints `ok` or `refused: why` for each proof: that the log's key signed a checkpoint of a log whose entry at the stated
-index is the extra data, and that the extra data holds the SHA-256 of CONTENT.
+index is the extra data, and that the extra data holds the SHA-256 of CONTENT. A proof of ownership goes to token_checker.py.
 """
 import base64
 import hashlib
@@ -110,7 +110,13 @@ def main():
     for name in sys.argv[3:]:
         try:
             with open(name, encoding="utf-8", newline="") as proof:
-                check(proof.read(), vkey, digest)
+                text = proof.read()
+            if text.startswith("wizefs.invalid/state-proof"):
+                import token_checker  # Only here, because it builds on this file.
+
+                print(token_checker.verdict(text, vkey, digest))
+                continue
+            check(text, vkey, digest)
             print("ok")
         except (Refused, UnicodeDecodeError) as why:
             print(f"refused: {why}")

@@ -51,12 +51,12 @@ fn between<'a>(text: &'a str, from: &str, to: &str) -> &'a str {
 }
 
 /// A user who has just built wizefs. The program is where `./start.sh` puts it, and the root folder is the default one.
-struct Reader {
+pub(crate) struct Reader {
     root: TestRoot,
 }
 
 impl Reader {
-    fn new(root: TestRoot) -> Reader {
+    pub(crate) fn new(root: TestRoot) -> Reader {
         let home = root.outside();
         fs::create_dir_all(home.join(".local/share/wize/fs")).unwrap();
         symlink(home.join(".local/share/wize/fs"), root.path("").components().as_path()).unwrap();
@@ -67,7 +67,7 @@ impl Reader {
     }
 
     /// Run a script in one shell. Its services use a free port, and curl connects to that instead of the default port.
-    fn shell(&self, script: &str) -> Ran {
+    pub(crate) fn shell(&self, script: &str) -> Ran {
         let home = self.root.outside();
         let mut shell = Command::new("bash");
         for (name, _) in std::env::vars_os().filter(|(name, _)| name.as_encoded_bytes().starts_with(b"WIZEFS_")) {
@@ -117,6 +117,7 @@ fn readme_and_tutorial_do_what_they_show() {
     let path = between(&readme, "```sh\n./start.sh\n", "```");
     reader.follow("README.md", path);
     reader.follow("docs/TUTORIAL.md", path);
+    reader.follow("docs/TOKENS.md", path);
     reader.root.run("unmount docs").expect(0);
     assert_eq!(reader.root.run("status --json").expect(0).json()["node"]["running"], false);
     assert!(reader.root.mounts().is_empty());

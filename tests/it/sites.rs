@@ -41,7 +41,7 @@ impl Sites {
     }
 
     /// Ask the port for strangers: status, head in lower case, and body.
-    fn get(&self, host: &str, path: &str, head: &str) -> (u16, String, String) {
+    pub(crate) fn get(&self, host: &str, path: &str, head: &str) -> (u16, String, String) {
         get(&self.open, host, path, head)
     }
 

@@ -15,9 +15,9 @@ impl Ledger {
     /// # Errors
     /// See [`LedgerError`].
     pub fn coins(&self, address: &AddressHash) -> Result<Vec<(OutputRef, u64)>> {
-        let mut coins = Vec::new();
+        let (mut coins, addresses) = (Vec::new(), self.addresses(address)?);
         self.outputs(&mut |place, output| {
-            if output.address == *address {
+            if addresses.contains(&output.address) {
                 coins.push((place, output.amount));
             }
         })?;
@@ -61,13 +61,16 @@ impl Ledger {
     /// # Errors
     /// See [`LedgerError`].
     pub fn balances(&self, addresses: impl IntoIterator<Item = AddressHash>) -> Result<HashMap<AddressHash, u64>> {
-        let mut balances: HashMap<AddressHash, u64> = addresses.into_iter().map(|address| (address, 0)).collect();
+        let wallets = addresses.into_iter().map(|address| Ok((address, self.addresses(&address)?)));
+        let wallets: Vec<(AddressHash, Vec<AddressHash>)> = wallets.collect::<Result<_>>()?;
+        let mut balances: HashMap<_, u64> = wallets.iter().flat_map(|(_, all)| all).map(|one| (*one, 0)).collect();
         self.outputs(&mut |_, output| {
             if let Some(balance) = balances.get_mut(&output.address) {
                 *balance = balance.saturating_add(output.amount);
             }
         })?;
-        Ok(balances)
+        let sum = |all: &[AddressHash]| all.iter().fold(0u64, |sum, one| sum.saturating_add(balances[one]));
+        Ok(wallets.iter().map(|(address, all)| (*address, sum(all))).collect())
     }
 
     /// An unsigned transfer of `amount` coins from the address of a key. It spends the largest outputs first, and returns the
@@ -80,10 +83,11 @@ impl Ledger {
         if amount == 0 {
             return refuse("the amount is 0".into());
         }
-        let mut coins = self.coins(&author.address())?;
+        let from = self.first_address(&author.address())?;
+        let mut coins = self.coins(&from)?;
         let balance = coins.iter().fold(0u64, |sum, (_, amount)| sum.saturating_add(*amount));
         if balance < amount {
-            return refuse(format!("{} has {balance} coins, not {amount}", author.address()));
+            return refuse(format!("{from} has {balance} coins, not {amount}"));
         }
         coins.sort_by_key(|(place, amount)| (std::cmp::Reverse(*amount), *place));
         let (mut inputs, mut spent) = (Vec::new(), 0u128);
@@ -96,8 +100,7 @@ impl Ledger {
         }
         let Some(change) = spent.checked_sub(u128::from(amount)) else {
             return refuse(format!(
-                "one transfer of {} can send at most {spent} coins, because its coins are in many small outputs: send less",
-                author.address()
+                "one transfer of {from} can send at most {spent} coins, because its coins are in many small outputs: send less"
             ));
         };
         let change = u64::try_from(change).map_err(|_| LedgerError::Refused("more change than coins".into()))?;
@@ -111,7 +114,7 @@ impl Ledger {
         Ok(Transaction { version: Version::V1, chain: self.chain, envelope: Envelope::Transfer(transfer) })
     }
 
-    /// Accept a signed transfer as canonical bytes, in a write that is not synced. Waits while the mempool is full. A transfer
+    /// Accept a signed transfer of coins, or change of a token, in a write that is not synced. Waits while the mempool is full. One
     /// that was already accepted succeeds again, because its client may have missed the first answer.
     ///
     /// # Errors
@@ -120,14 +123,17 @@ impl Ledger {
     pub fn submit_transfer(&self, bytes: Vec<u8>) -> Result<TxId> {
         let transaction = Transaction::from_bytes(&bytes).map_err(|error| LedgerError::Refused(error.to_string()))?;
         let refuse = |why: &str| Err(LedgerError::Refused(why.into()));
-        if !matches!(transaction.envelope, Envelope::Transfer(_)) {
-            return refuse("only transfers can be submitted");
+        if !matches!(transaction.envelope, Envelope::Transfer(_)) && transaction.token().is_none() {
+            return refuse("only transfers and changes of tokens can be submitted");
         }
         if transaction.chain != self.chain {
             return refuse("the transfer belongs to another chain");
         }
         if !transaction.signature_holds(&bytes) {
             return refuse("the transfer is not signed by its author");
+        }
+        if let Envelope::Authored(authored) = &transaction.envelope {
+            self.refuse_other_node(&authored.author)?;
         }
         self.revive()?;
         let _writer = self.wait_for_room()?;

@@ -2,9 +2,9 @@
 
 use super::index::index_rows;
 use super::*;
-use crate::state::{Entry, EntryNode, Look, Sealed, View, row, stored};
+use crate::state::{Entry, EntryNode, Look, Sealed, Token, View, row, stored};
 use crate::store::{Batch, SyncMode};
-use crate::transaction::{Authored, Body, Envelope, Erased, ErasedVersion};
+use crate::transaction::{Authored, Envelope, Erased, ErasedVersion};
 
 /// Key of the row of [`Column::Meta`] that names the bucket of the erased transaction at a log index. It exists as long as the
 /// bytes of that transaction may still be in the store's files.
@@ -49,20 +49,19 @@ impl Ledger {
         let Envelope::Authored(Authored { author, sequence, time_us, body, .. }) = &transaction.envelope else {
             return refuse("only transactions about files can be erased");
         };
-        let Body::File(file) = body else { return refuse("only transactions about files can be erased") };
         let updates = self.updates_of(place.index)?;
         let locks = (self.writer.lock(), self.sealer.lock());
         self.check_health()?;
         // Another call may have erased it since.
         self.final_transaction(txid)?;
-        self.refuse_current(&file.bucket, txid)?;
+        self.refuse_current(&place.bucket, txid)?;
         let version = ErasedVersion::V0;
         let kind = body.kind();
         let stub = Erased { version, author: *author, sequence: *sequence, time_us: *time_us, kind, updates };
         let mut batch = Batch::default();
         batch.put(Column::Transactions, place.index.to_be_bytes(), encode(&stub));
-        batch.put(Column::Meta, unpurged(place.index), encode(&file.bucket));
-        self.hide_entries(&file.bucket, txid, &mut batch)?;
+        batch.put(Column::Meta, unpurged(place.index), encode(&place.bucket));
+        self.hide_entries(&place.bucket, txid, &mut batch)?;
         index_rows(place.index, txid, &transaction, &mut |key, _| {
             // The row that leads from its id to its index stays. The rows that link it to this bucket and path are removed.
             if key.first() != Some(&b't') {
@@ -90,6 +89,8 @@ impl Ledger {
         self.make_room()?;
         // Its bytes from when it was pending, and the private rows that the file system wrote with it.
         let mut said = vec![(Column::Mempool, Vec::new()), (Column::Local, Vec::new())];
+        // The title of a burnt token.
+        said.push((Column::State, b"t".to_vec()));
         let mut done = Batch::default();
         for (key, bucket) in erased {
             said.push((Column::Transactions, key[UNPURGED.len()..].to_vec()));
@@ -125,7 +126,7 @@ impl Ledger {
         Ok(place)
     }
 
-    /// A transaction about a file that is sealed and not erased.
+    /// A change or mint of a file that is sealed and not erased.
     fn final_transaction(&self, txid: &TxId) -> Result<(Forgotten, Transaction)> {
         let refuse = |why: String| Err(LedgerError::Refused(why));
         let Some(logged) = self.transaction(txid)? else { return refuse(format!("there is no transaction {txid}")) };
@@ -133,7 +134,8 @@ impl Ledger {
             return refuse("it is still pending: only final transactions can be erased".into());
         };
         let Some(transaction) = logged.transaction else { return refuse("it is already erased".into()) };
-        let Some(bucket) = transaction.file().map(|file| file.bucket) else {
+        let minted_in = transaction.token().and_then(|op| Some(op.mint()?.bucket));
+        let Some(bucket) = transaction.file().map(|file| file.bucket).or(minted_in) else {
             return refuse("only transactions about files can be erased".into());
         };
         Ok((Forgotten { index, block, bucket }, transaction))
@@ -147,13 +149,20 @@ impl Ledger {
         Ok(updates.map_err(super::query::unmade)?.unwrap_or_default())
     }
 
-    /// Refuse if `txid` stated an entry of the bucket, in the sealed state or with the pending transactions. Once the deletion of
-    /// a bucket is sealed, none of its entries is current.
+    /// Refuse if `txid` stated a token or an entry of the bucket, in the sealed state or with the pending transactions. Once the
+    /// deletion of a bucket is sealed, none of its entries is current.
     fn refuse_current(&self, bucket: &BucketId, txid: &TxId) -> Result<()> {
+        let views: [&dyn View; 2] = [&Current(self), &Sealed(&*self.store)];
+        if let Some(id) = self.token_changed_by(txid)? {
+            for view in views {
+                if self.read(Look(view).row::<Token>(&row::token(&id)))?.is_some_and(|token| token.mint == *txid) {
+                    return Err(LedgerError::Refused("its token still exists: burn the token first".into()));
+                }
+            }
+        }
         if self.is_closed(bucket)? {
             return Ok(());
         }
-        let views: [&dyn View; 2] = [&Current(self), &Sealed(&*self.store)];
         for view in views {
             let mut current = false;
             self.stated_entries(view, bucket, txid, &mut |_, _, entry| {

@@ -51,7 +51,8 @@ pub(crate) fn bucket_of(txid: &TxId, transaction: &Transaction) -> Option<Bucket
         Body::CreateBucket { .. } => *txid,
         Body::DeleteBucket { bucket } | Body::Hand { bucket, .. } | Body::Copies { bucket, .. } => *bucket,
         Body::File(file) => file.bucket,
-        Body::Nodes(_) | Body::KeyValue(_) => return None,
+        Body::Token(op) => op.mint()?.bucket,
+        Body::Nodes(_) | Body::KeyValue(_) | Body::Rotate(_) => return None,
     })
 }
 

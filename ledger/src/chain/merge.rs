@@ -9,7 +9,7 @@ use crate::block::{CertificateKind, Header};
 use crate::mempool::{Draft, Statement};
 use crate::mine::stamp_soon;
 use crate::state::apply::{apply_or_void, apply_pending};
-use crate::state::{Effect, Overlay};
+use crate::state::{Effect, Look, Overlay};
 use crate::store::SyncMode;
 use crate::transaction::{Envelope, Role};
 use crate::wallet::PublicKey;
@@ -63,19 +63,19 @@ impl MergedBlock {
     }
 }
 
-/// Whether a block with this header may follow, given the chain's nodes: a single node seals by itself, several must agree.
-pub(crate) fn may_seal(genesis: &Genesis, nodes: Option<&Nodes>, header: &Header) -> bool {
-    match (nodes, header.certificate) {
-        (None, certificate) => header.sealer == genesis.wallet && certificate == CertificateKind::Solo,
-        (Some(nodes), CertificateKind::Solo) => nodes.seals(&header.sealer) && nodes.list.len() == 1,
-        (Some(nodes), CertificateKind::Raft) => nodes.seals(&header.sealer),
+/// Whether the wallet with the first key `sealer` may seal the next block: a single node seals by itself, several must agree.
+pub(crate) fn may_seal(genesis: &Genesis, nodes: Option<&Nodes>, sealer: &PublicKey, kind: CertificateKind) -> bool {
+    match (nodes, kind) {
+        (None, kind) => *sealer == genesis.wallet && kind == CertificateKind::Solo,
+        (Some(nodes), CertificateKind::Solo) => nodes.seals(sealer) && nodes.list.len() == 1,
+        (Some(nodes), CertificateKind::Raft) => nodes.seals(sealer),
     }
 }
 
 /// Whether a block that [`may_seal`] refuses may be one with which a node continued alone. Such a block must also state
 /// a new epoch.
-pub(crate) fn may_recover(nodes: Option<&Nodes>, header: &Header) -> bool {
-    header.certificate == CertificateKind::Solo && nodes.is_some_and(|nodes| nodes.seals(&header.sealer))
+pub(crate) fn may_recover(nodes: Option<&Nodes>, sealer: &PublicKey, kind: CertificateKind) -> bool {
+    kind == CertificateKind::Solo && nodes.is_some_and(|nodes| nodes.seals(sealer))
 }
 
 /// A decoded transaction of a lane: id, transaction, canonical bytes.
@@ -108,7 +108,7 @@ impl Ledger {
         let own = nodes.of(self.wallet.public()).filter(|node| node.role == Role::Miner).cloned();
         let own = own.ok_or_else(|| refused("this node does not seal blocks of the chain"))?;
         let statement = Statement::Nodes(Nodes { epoch: nodes.epoch + 1, list: vec![own], ..nodes });
-        self.submit(&self.wallet, vec![Draft { time_us, statement }], &[])?;
+        self.submit_own(vec![Draft { time_us, statement }], &[])?;
         let sealer = self.sealer.lock();
         self.check_health()?;
         self.seal_now(&sealer, u64::MAX)
@@ -144,8 +144,8 @@ impl Ledger {
                 let effects = match apply_or_void(&Layered { over: &over, base: &sealed }, txid, &transaction) {
                     Ok(effects) => effects,
                     Err(ApplyError::Store(error)) => return Err(self.unread(error)),
-                    // Its coins are spent. The node that accepted it sees that in the block, and drops it.
-                    Err(_) if matches!(transaction.envelope, Envelope::Transfer(_)) => continue,
+                    // Its wallet was faster through another node. The node that accepted it sees that, and drops it.
+                    Err(_) if !self.is_of_node(&transaction)? => continue,
                     // It was sealed before, or an earlier one is missing. The same is true of all that follow.
                     Err(_) => break,
                 };
@@ -157,8 +157,9 @@ impl Ledger {
         if taken.is_empty() && !is_always {
             return Ok(None);
         }
-        let laid = self.laid(&taken, self.wallet.public(), CertificateKind::Raft)?;
-        let block = Block::sign(stamp_soon(laid.header), &self.wallet);
+        let signer = self.final_signer()?;
+        let laid = self.laid(&taken, signer.public(), CertificateKind::Raft)?;
+        let block = Block::sign(stamp_soon(laid.header), &signer);
         Ok(Some(MergedBlock { block, transactions: taken.into_iter().map(|waiting| waiting.bytes).collect() }))
     }
 
@@ -178,7 +179,9 @@ impl Ledger {
             return Ok(Adopted::PassedOver);
         }
         let refused = |why: String| LedgerError::Refused(format!("block {}: {why}", merged.block.header.height));
-        self.judge_header(merged).map_err(|why| refused(why.into()))?;
+        let sealer = self.read(Look(&Sealed(&*self.store)).signs_for(&merged.block.header.sealer))?;
+        let sealer = sealer.ok_or_else(|| refused("the key of its sealer is retired".into()))?;
+        self.judge_header(merged, &sealer).map_err(|why| refused(why.into()))?;
         let stated = self.stated(&merged.transactions);
         if stated.len() != merged.transactions.len() {
             return Err(refused("a transaction is malformed, or not signed by its author".into()));
@@ -267,11 +270,13 @@ impl Ledger {
     }
 
     /// Check the header and signature of a block that follows the last one. The error is the broken rule.
-    fn judge_header(&self, merged: &MergedBlock) -> std::result::Result<(), &'static str> {
+    fn judge_header(&self, merged: &MergedBlock, sealer: &PublicKey) -> std::result::Result<(), &'static str> {
         let (header, live) = (&merged.block.header, self.live.lock());
         let is_stamped = merged.block.hash().leading_zero_bits() >= u32::from(self.genesis.stamp_bits);
         match () {
-            () if !may_seal(&self.genesis, live.nodes.as_ref(), header) => Err("its sealer may not seal it"),
+            () if !may_seal(&self.genesis, live.nodes.as_ref(), sealer, header.certificate) => {
+                Err("its sealer may not seal it")
+            }
             () if !is_stamped || !merged.block.signature_holds() => Err("its stamp or signature does not hold"),
             () if header.time_us < live.tip.header.time_us => Err("its time is before the previous block's"),
             () if merged.transactions.len() > MOST_MERGED => Err("it has more transactions than a block may have"),
@@ -289,6 +294,13 @@ impl Ledger {
         lay(&*self.store, parent, &taken, sealer, certificate).map_err(|error| self.unread(error))
     }
 
+    /// Whether this is a statement of a node's wallet. Those are never dropped, because they record files.
+    fn is_of_node(&self, transaction: &Transaction) -> Result<bool> {
+        let Envelope::Authored(authored) = &transaction.envelope else { return Ok(false) };
+        let wallet = self.first_key(&authored.author)?;
+        Ok(self.live.lock().nodes.as_ref().is_none_or(|nodes| nodes.of(&wallet).is_some()))
+    }
+
     /// Number of the first own transaction that stays pending when `taken` is sealed, which leads to the state `over`.
     fn first_left(&self, taken: &[Waiting], over: &Overlay) -> Result<u64> {
         let (mut first, left) = {
@@ -300,12 +312,12 @@ impl Ledger {
         let sealed = Sealed(&*self.store);
         for (number, waiting) in left {
             let transaction = waiting.transaction();
-            if !matches!(transaction.envelope, Envelope::Transfer(_)) {
+            if self.is_of_node(&transaction)? {
                 break;
             }
-            match apply(&Layered { over, base: &sealed }, waiting.txid, &transaction) {
-                // Its coins were spent through another node, so it would stay pending forever.
-                Err(ApplyError::Spent(_)) => first = number + 1,
+            match apply_pending(&Layered { over, base: &sealed }, waiting.txid, &transaction) {
+                // Its wallet was faster through another node, so it would stay pending forever.
+                Ok(effects) if effects.is_empty() => first = number + 1,
                 Err(ApplyError::Store(error)) => return Err(self.unread(error)),
                 _ => break,
             }

@@ -123,7 +123,7 @@ impl Ledger {
                 genesis
             }
         };
-        let live = load(&*store, &genesis).map_err(|error| match error {
+        let mut live = load(&*store, &genesis).map_err(|error| match error {
             StoreError::Corrupt(reason) => OpenError::Damaged(reason),
             other => OpenError::Store(other),
         })?;
@@ -132,8 +132,16 @@ impl Ledger {
             true => OpenError::WrongKey(key),
             false => OpenError::Damaged("the genesis parameters are not those of the last block".into()),
         };
+        let first_key = match Look(&Sealed(&*store)).first_key(options.wallet.public()) {
+            // A damaged ledger is only read.
+            Err(StoreError::Corrupt(reason)) => {
+                live.poisoned.get_or_insert(reason);
+                *options.wallet.public()
+            }
+            read => read?,
+        };
         // A node that is no longer one of several can still read the chain.
-        if live.nodes.is_none() && genesis.wallet != *options.wallet.public() {
+        if live.nodes.is_none() && genesis.wallet != first_key {
             return Err(other("wallet"));
         }
         if genesis.log_key != options.log_key.public() {
@@ -144,7 +152,8 @@ impl Ledger {
             store,
             dir: None,
             reserve: None,
-            wallet: options.wallet,
+            wallet: Owner(first_key),
+            keys: Mutex::new(vec![options.wallet]),
             log_key: options.log_key,
             genesis,
             mempool_limit: options.mempool_limit.max(1),
@@ -209,7 +218,7 @@ fn check_tip(
     let corrupt = |what: &str| Err(StoreError::Corrupt(format!("block {height}: {what}")));
     live.nodes = Look(&Sealed(store)).nodes()?;
     let header = &live.tip.header;
-    let is_sealer = live.nodes.is_some() || header.sealer == genesis.wallet;
+    let is_sealer = live.nodes.is_some() || Look(&Sealed(store)).first_key(&header.sealer)? == genesis.wallet;
     if header.height != height || header.chain != genesis.chain_id() || !is_sealer {
         return corrupt("its header belongs to another chain or height");
     }

@@ -4,10 +4,13 @@ use std::collections::HashMap;
 
 use super::*;
 use crate::log::{Stored, TILE, read_tile};
-use crate::proof::{ConsistencyFile, ConsistencyProof, InclusionProof, ProofFile, RowProof, StateProof};
-use crate::state::{Entry, EntryNode, row, stored};
+use crate::proof::{ConsistencyFile, ConsistencyProof, InclusionProof, ProofFile, RowProof, StateProof, TokenProof};
+use crate::state::{Entry, EntryNode, Look, Token, row, stored};
 use crate::store::{Batch, Read};
-use crate::transaction::{Envelope, OutputRef};
+use crate::transaction::{Envelope, OutputRef, TokenId};
+
+/// Proves one row of the state.
+type Prover<'a> = dyn Fn(Vec<u8>) -> Result<RowProof> + 'a;
 
 impl Ledger {
     /// Prove that entry `index` is in the log as it was at `size` entries.
@@ -68,25 +71,53 @@ impl Ledger {
         if path.is_root() {
             return Err(LedgerError::Refused("the root directory is not an entry".into()));
         }
+        let (block, rows, coinbase) = self.prove_rows(&|prove| {
+            let mut rows = vec![prove(row::bucket(bucket))?];
+            let mut directory = *bucket;
+            let closed = rows[0].value.as_deref().map(stored::<crate::state::BucketRecord>).transpose();
+            let closed = self.read(closed)?.is_none_or(|record| record.closed);
+            for name in path.components().take(if closed { 0 } else { usize::MAX }) {
+                let proof = prove(row::entry(bucket, &directory, name))?;
+                let entry = self.read(proof.value.as_deref().map(stored::<Entry>).transpose())?;
+                rows.push(proof);
+                match entry.map(|entry| entry.node) {
+                    Some(EntryNode::Directory { id, .. }) => directory = id,
+                    _ => break,
+                }
+            }
+            Ok(rows)
+        })?;
+        Ok(StateProof { block, bucket: *bucket, path: path.clone(), rows, coinbase })
+    }
+
+    /// Prove who owns a content after the last block. This may seal an empty block, as [`Ledger::prove_state`] does.
+    ///
+    /// # Errors
+    /// [`LedgerError::Refused`] if the content has no token then; or see [`LedgerError`].
+    pub fn prove_token(&self, id: &TokenId) -> Result<TokenProof> {
+        let (block, rows, coinbase) = self.prove_rows(&|prove| {
+            let sealed = Sealed(&*self.store);
+            let token = self.read(Look(&sealed).row::<Token>(&row::token(id)))?;
+            let owner = token.ok_or_else(|| LedgerError::Refused(format!("there is no token {id}")))?.owner.address();
+            let later = self.read(Look(&sealed).handovers_from(owner))?;
+            let later = later.iter().map(|handover| row::key(&handover.new.address()));
+            [row::token(id), row::key(&owner)].into_iter().chain(later).map(prove).collect()
+        })?;
+        Ok(TokenProof { block, token: *id, rows, coinbase })
+    }
+
+    /// Prove the rows that `choose` asks for. Returns the block after which they hold, and the proof of the next coinbase.
+    fn prove_rows(
+        &self,
+        choose: &dyn Fn(&Prover<'_>) -> Result<Vec<RowProof>>,
+    ) -> Result<(u64, Vec<RowProof>, ProofFile)> {
         self.revive()?;
         let sealer = self.sealer.lock();
         let tip = self.tip();
         let before = self.before_coinbase(&tip)?;
         let map: &dyn Read = before.as_ref().map_or(&*self.store, |before| before);
         let version = tip.header.height + u64::from(before.is_some());
-        let mut rows = vec![self.prove_row(map, version, row::bucket(bucket))?];
-        let mut directory = *bucket;
-        let closed = rows[0].value.as_deref().map(stored::<crate::state::BucketRecord>).transpose();
-        let closed = self.read(closed)?.is_none_or(|record| record.closed);
-        for name in path.components().take(if closed { 0 } else { usize::MAX }) {
-            let proof = self.prove_row(map, version, row::entry(bucket, &directory, name))?;
-            let entry = self.read(proof.value.as_deref().map(stored::<Entry>).transpose())?;
-            rows.push(proof);
-            match entry.map(|entry| entry.node) {
-                Some(EntryNode::Directory { id, .. }) => directory = id,
-                _ => break,
-            }
-        }
+        let rows = choose(&|row| self.prove_row(map, version, row))?;
         let next = if before.is_some() { tip } else { self.seal_locked(&sealer, 0)? };
         let block = next.header.height - 1;
         let (checkpoint, size) = self.newest_checkpoint();
@@ -94,7 +125,7 @@ impl Ledger {
         let coinbase = self.transaction_at(next.header.first_index)?;
         let coinbase = coinbase.map(|coinbase| self.prove_at(&coinbase.txid, checkpoint, size)).transpose()?.flatten();
         let missing = || LedgerError::Store(StoreError::Corrupt("the coinbase of the last block is missing".into()));
-        Ok(StateProof { block, bucket: *bucket, path: path.clone(), rows, coinbase: coinbase.ok_or_else(missing)? })
+        Ok((block, rows, coinbase.ok_or_else(missing)?))
     }
 
     /// Prove that a transaction is in the log of the checkpoint of a state proof.

@@ -27,11 +27,13 @@ impl Ledger {
             let view = Layered { over: &over, base: &sealed };
             let mut transaction = waiting.transaction();
             if let Envelope::Authored(authored) = &mut transaction.envelope
-                && authored.author == *self.wallet.public()
+                && self.first_key(&authored.author)? == *self.wallet.public()
             {
+                let signer = self.signer_in(&view)?;
+                authored.author = *signer.public();
                 authored.sequence = Look(&view).sequence(&authored.author).map_err(|error| self.unread(error))?;
                 transaction = self.with_priors(&Look(&view), transaction)?;
-                let bytes = transaction.sign(&self.wallet);
+                let bytes = transaction.sign(&signer);
                 batch.put(Column::Mempool, number.to_be_bytes(), bytes);
             }
             let effects = match apply_pending(&view, waiting.txid, &transaction) {
@@ -51,14 +53,16 @@ impl Ledger {
     /// Whether the first pending statement of this node does not continue its sequence on the chain.
     fn is_overtaken(&self) -> Result<bool> {
         let _sealer = self.sealer.lock();
-        let own = *self.wallet.public();
-        let sequence = |waiting: &Waiting| match waiting.transaction().envelope {
-            Envelope::Authored(authored) if authored.author == own => Some(authored.sequence),
-            _ => None,
-        };
+        let sealed = Sealed(&*self.store);
+        let key = self.final_key(self.wallet.public())?;
         let pending = self.live.lock().mempool.range(0, u64::MAX);
-        let Some(first) = pending.iter().find_map(|(_, waiting)| sequence(waiting)) else { return Ok(false) };
-        let next = Look(&Sealed(&*self.store)).sequence(&own).map_err(|error| self.unread(error))?;
-        Ok(first != next)
+        for (_, waiting) in pending {
+            if let Envelope::Authored(first) = waiting.transaction().envelope
+                && self.first_key(&first.author)? == *self.wallet.public()
+            {
+                return Ok(first.author != key || first.sequence != self.read(Look(&sealed).sequence(&key))?);
+            }
+        }
+        Ok(false)
     }
 }

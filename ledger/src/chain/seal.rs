@@ -9,7 +9,7 @@ use crate::log::put_tile;
 use parking_lot::MutexGuard;
 
 use crate::mine::stamp;
-use crate::state::{row, stored_nodes};
+use crate::state::{Look, row, stored_nodes};
 use crate::store::{Batch, Read, SyncMode};
 use crate::transaction::{Coinbase, Envelope, Nodes, Version};
 use crate::wallet::PublicKey;
@@ -81,7 +81,7 @@ impl Ledger {
         let sealed = self.still_true(sealed.into_iter().map(|(_, waiting)| waiting).collect())?;
         let waiting: Vec<&Waiting> = sealed.iter().map(|waiting| &**waiting).collect();
         let parent = Parent { genesis: &self.genesis, tip: Some(&tip), edge };
-        let made = assemble(&*self.store, parent, &waiting, &self.wallet, &self.log_key);
+        let made = assemble(&*self.store, parent, &waiting, &self.final_signer()?, &self.log_key);
         self.write_block(made.map_err(|error| self.unread(error))?, first_pending)
     }
 
@@ -132,7 +132,7 @@ pub(super) fn genesis_block(
     Ok(made.batch)
 }
 
-/// The coinbase of a block on this parent.
+/// The coinbase of a block on this parent. `sealer` is the first key of the sealer's wallet.
 pub(crate) fn coinbase(genesis: &Genesis, tip: Option<&Block>, sealer: &PublicKey) -> Transaction {
     let coinbase = Coinbase {
         height: tip.map_or(0, |tip| tip.header.height + 1),
@@ -189,7 +189,7 @@ pub(super) fn lay(
     certificate: CertificateKind,
 ) -> std::result::Result<Laid, StoreError> {
     let mut batch = Batch::default();
-    let coinbase = coinbase(parent.genesis, parent.tip, sealer);
+    let coinbase = coinbase(parent.genesis, parent.tip, &Look(&Sealed(read)).first_key(sealer)?);
     let height = parent.tip.map_or(0, |tip| tip.header.height + 1);
     let bytes = coinbase.to_bytes();
     let txid = Transaction::id(&bytes);

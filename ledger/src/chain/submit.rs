@@ -7,8 +7,8 @@ use super::*;
 use crate::mempool::{Draft, Statement};
 use crate::state::{Look, Memo, Overlay};
 use crate::store::{Batch, SyncMode};
-use crate::transaction::{Authored, Body, BucketKind, Envelope, FileBody, Version};
-use crate::wallet::Signature;
+use crate::transaction::{Authored, Body, BucketKind, Envelope, FileBody, TokenOp, Version};
+use crate::wallet::{PublicKey, Signature};
 
 /// From this number of items on, a second thread is worth its start.
 const WORTH_A_THREAD: usize = 16;
@@ -45,6 +45,34 @@ impl Ledger {
     /// # Errors
     /// See [`LedgerError`].
     pub fn submit(&self, author: &Wallet, drafts: Vec<Draft>, rows: &[Row]) -> Result<Vec<TxId>> {
+        self.submit_as(Some(author), drafts, rows)
+    }
+
+    /// As [`Ledger::submit`], for the wallet of this node, whichever key it has by then.
+    ///
+    /// # Errors
+    /// See [`LedgerError`].
+    pub fn submit_own(&self, drafts: Vec<Draft>, rows: &[Row]) -> Result<Vec<TxId>> {
+        self.submit_as(None, drafts, rows)
+    }
+
+    /// An unsigned change of a token, for a wallet that signs elsewhere. [`Ledger::submit_transfer`] takes the signed one.
+    ///
+    /// # Errors
+    /// [`LedgerError::Refused`] if it would be refused now; or see [`LedgerError`].
+    pub fn draft_token(&self, author: &PublicKey, op: TokenOp) -> Result<Transaction> {
+        let _writer = self.writer.lock();
+        let sequence = self.read(Look(&Current(self)).sequence(author))?;
+        let transaction =
+            self.complete(author, sequence, Draft { time_us: now_us(), statement: Statement::Token(op) })?;
+        match apply(&Current(self), Hash::ZERO, &transaction) {
+            Ok(_) => Ok(transaction),
+            Err(ApplyError::Store(error)) => Err(self.unread(error)),
+            Err(other) => Err(LedgerError::Refused(other.to_string())),
+        }
+    }
+
+    fn submit_as(&self, author: Option<&Wallet>, drafts: Vec<Draft>, rows: &[Row]) -> Result<Vec<TxId>> {
         if drafts.is_empty() {
             return self.write_local(rows).map(|()| Vec::new());
         }
@@ -52,7 +80,10 @@ impl Ledger {
         let _writer = self.wait_for_room()?;
         self.check_health()?;
         self.make_room()?;
-        let accepted = self.prepare(author, drafts)?;
+        let accepted = match author {
+            Some(author) => self.prepare(author, drafts)?,
+            None => self.prepare(&self.signer()?, drafts)?,
+        };
         let first = self.live.lock().mempool.span().next;
         let mut batch = local_batch(rows);
         for (number, waiting) in (first..).zip(&accepted) {
@@ -101,7 +132,7 @@ impl Ledger {
         let first = look.sequence(author.public()).map_err(|error| self.unread(error))?;
         let mut guesses = Vec::with_capacity(drafts.len());
         for (sequence, draft) in (first..).zip(drafts) {
-            let transaction = self.complete(author, sequence, draft)?;
+            let transaction = self.complete(author.public(), sequence, draft)?;
             guesses.push(self.with_priors(&look, transaction)?);
         }
         let signed = in_parallel(&guesses, |guess| {
@@ -142,7 +173,7 @@ impl Ledger {
     }
 
     /// A transaction that lacks only `prior`, `source` and its signature.
-    fn complete(&self, author: &Wallet, sequence: u64, draft: Draft) -> Result<Transaction> {
+    fn complete(&self, author: &PublicKey, sequence: u64, draft: Draft) -> Result<Transaction> {
         let body = match draft.statement {
             Statement::CreateBucket { name, kind } => Body::CreateBucket { name, kind },
             Statement::DeleteBucket { bucket } => Body::DeleteBucket { bucket },
@@ -152,6 +183,12 @@ impl Ledger {
                 pair.check_shape().map_err(|what| LedgerError::Refused(what.into()))?;
                 Body::KeyValue(pair)
             }
+            Statement::Token(op) => {
+                self.refuse_other_node(author)?;
+                op.check_shape().map_err(|what| LedgerError::Refused(what.into()))?;
+                Body::Token(op)
+            }
+            Statement::Rotate(handover) => Body::Rotate(handover),
             Statement::Nodes(nodes) => {
                 nodes.check_shape().map_err(|what| LedgerError::Refused(what.into()))?;
                 Body::Nodes(nodes)
@@ -164,7 +201,7 @@ impl Ledger {
         };
         let salt = random().map_err(|error| LedgerError::Store(StoreError::Io(error.to_string())))?;
         let signature = Signature::UNSIGNED;
-        let authored = Authored { author: *author.public(), sequence, time_us: draft.time_us, salt, body, signature };
+        let authored = Authored { author: *author, sequence, time_us: draft.time_us, salt, body, signature };
         Ok(Transaction { version: Version::V1, chain: self.chain, envelope: Envelope::Authored(authored) })
     }
 

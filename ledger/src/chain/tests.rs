@@ -17,6 +17,8 @@ mod hostile;
 mod merged;
 mod paths;
 mod proofs;
+mod rotations;
+mod tokens;
 
 pub(crate) fn options() -> OpenOptions {
     let wallet = Wallet::from_secret(&[1; 32]).unwrap();

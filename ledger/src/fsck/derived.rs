@@ -215,6 +215,9 @@ fn kind_of(row: &[u8]) -> &'static str {
         Some(b'a') => "an author's sequence number",
         Some(b'c') => "a bucket's counts",
         Some(b'n') => "a bucket's name",
+        Some(b't') => "a token",
+        Some(b'h') => "a token's history",
+        Some(b'w') => "a wallet's key",
         _ => "an unknown row",
     }
 }

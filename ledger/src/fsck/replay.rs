@@ -6,6 +6,7 @@ use std::path::Path;
 use std::thread;
 
 use super::rows::Rows;
+use super::sealers::Sealers;
 use super::signatures::{Signatures, Signed, queue};
 use super::trie::Trie;
 use super::{Progress, Report, erased_leaf};
@@ -18,7 +19,7 @@ use crate::log::{Edge, TILE, read_tile};
 use crate::state::apply::apply_or_void;
 use crate::state::{Effect, Look, row};
 use crate::store::{Column, Direction, Read, StoreError};
-use crate::transaction::{Authored, Body, Envelope, Erased, Nodes, Transaction};
+use crate::transaction::{Envelope, Erased, Transaction};
 use crate::wallet::PublicKey;
 
 /// The sealer of a block is not a node of the chain, or may not seal alone.
@@ -88,7 +89,7 @@ impl Run<'_> {
                 wanted: self.wanted,
                 report,
                 signatures: Signatures::start(scope, sender, &receiver),
-                nodes: None,
+                sealers: Sealers::default(),
                 sealer: self.genesis.wallet,
                 done: Replayed {
                     tip: None,
@@ -175,9 +176,8 @@ struct Replay<'s, 'a> {
     wanted: Option<u64>,
     report: &'a mut Report,
     signatures: Signatures<'s>,
-    /// The nodes, as stated in the blocks before this one; none in a chain of one node.
-    nodes: Option<Nodes>,
-    /// The sealer of this block.
+    sealers: Sealers,
+    /// The first key of the wallet that sealed this block.
     sealer: PublicKey,
     done: Replayed,
 }
@@ -218,11 +218,12 @@ impl Replay<'_, '_> {
         for problem in self.header_problems(height, &block) {
             self.report.add(Some(height), None, problem);
         }
-        let epoch = self.nodes.as_ref().map(|nodes| nodes.epoch);
-        let is_regular = may_seal(self.genesis, self.nodes.as_ref(), &block.header);
-        let may_go_on_alone = may_recover(self.nodes.as_ref(), &block.header);
+        let (epoch, nodes, kind) = (self.sealers.epoch(), self.sealers.nodes.as_ref(), block.header.certificate);
+        let sealer = self.sealers.signs_for(&block.header.sealer);
+        let is_regular = sealer.is_some_and(|sealer| may_seal(self.genesis, nodes, &sealer, kind));
+        let may_go_on_alone = sealer.is_some_and(|sealer| may_recover(nodes, &sealer, kind));
         // A chain of one node has one sealer, whatever a damaged header says.
-        self.sealer = if self.nodes.is_some() { block.header.sealer } else { self.genesis.wallet };
+        self.sealer = nodes.and(sealer).unwrap_or(self.genesis.wallet);
         let first = self.done.edge.size();
         let count = block.header.count;
         if block.header.first_index != first || count == 0 || block.header.log_size != first + u64::from(count) {
@@ -230,7 +231,7 @@ impl Replay<'_, '_> {
             return false;
         }
         let Some(leaves) = self.transactions(height, first, count) else { return false };
-        let is_recovery = may_go_on_alone && self.nodes.as_ref().map(|nodes| nodes.epoch) > epoch;
+        let is_recovery = may_go_on_alone && self.sealers.epoch() > epoch;
         if !is_regular && !is_recovery {
             self.report.add(Some(height), None, NOT_ITS_SEALER);
         }
@@ -371,9 +372,8 @@ impl Replay<'_, '_> {
         }
         if self.done.state_known {
             self.apply(height, index, txid, &transaction);
-        } else if let Envelope::Authored(Authored { body: Body::Nodes(nodes), .. }) = &transaction.envelope {
-            // It is unknown whether this statement came too late, but that is rare.
-            self.nodes = Some(nodes.clone());
+        } else {
+            self.sealers.see(&transaction, None);
         }
         let sum = &mut self.done.index;
         index_rows(index, &txid, &transaction, &mut |key, value| sum.add(&key, &value));
@@ -400,11 +400,7 @@ impl Replay<'_, '_> {
         if self.wanted == Some(index) {
             self.done.wanted = Some(effects.clone());
         }
-        if let Envelope::Authored(Authored { body: Body::Nodes(nodes), .. }) = &transaction.envelope
-            && effects.iter().any(|(row, _)| *row == row::nodes())
-        {
-            self.nodes = Some(nodes.clone());
-        }
+        self.sealers.see(transaction, Some(&effects));
         for (row, value) in effects {
             match (row::map_key(&row), &value) {
                 (None, _) => {}

@@ -15,7 +15,7 @@ use crate::state::{BucketRecord, Entry, EntryNode, MapProof, row};
 use crate::transaction::Envelope;
 
 /// The first line of the file.
-const FIRST_LINE: &str = "wizefs.invalid/state-proof@v1";
+pub(super) const FIRST_LINE: &str = "wizefs.invalid/state-proof@v1";
 
 /// A row of the state, and its proof.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -60,15 +60,9 @@ impl StateProof {
     /// # Errors
     /// Something is not valid.
     pub fn check(&self) -> Result<Standing> {
-        let logged = self.coinbase.check()?;
-        let Envelope::Coinbase(coinbase) = &logged.transaction.envelope else {
-            return Err(ProofError::Refuted("the entry for the block is not a coinbase"));
-        };
-        if self.block.checked_add(1) != Some(coinbase.height) {
-            return Err(ProofError::Refuted("the coinbase does not belong to the next block"));
-        }
+        let (root, checkpoint) = state_root(self.block, &self.coinbase)?;
         let mut rows = self.rows.iter();
-        let bucket = prove(rows.next(), &row::bucket(&self.bucket), &coinbase.previous_state)?;
+        let bucket = prove(rows.next(), &row::bucket(&self.bucket), &root)?;
         let bucket = bucket.ok_or(ProofError::Refuted("there is no such bucket"))?;
         let bucket: BucketRecord = decode(bucket).map_err(|_| ProofError::Refuted("the bucket's row is malformed"))?;
         let mut directory = self.bucket;
@@ -76,7 +70,7 @@ impl StateProof {
         let mut found = None;
         while let Some(name) = names.next().filter(|_| !bucket.closed) {
             let key = row::entry(&self.bucket, &directory, name);
-            let value = prove(rows.next(), &key, &coinbase.previous_state)?;
+            let value = prove(rows.next(), &key, &root)?;
             let entry: Option<Entry> =
                 value.map(decode).transpose().map_err(|_| ProofError::Refuted("the row of an entry is malformed"))?;
             match entry.as_ref().map(|entry| &entry.node) {
@@ -88,7 +82,7 @@ impl StateProof {
             }
         }
         match rows.next() {
-            None => Ok(Standing { bucket, entry: found, checkpoint: logged.checkpoint }),
+            None => Ok(Standing { bucket, entry: found, checkpoint }),
             Some(_) => Err(ProofError::Refuted("it has rows beyond the path")),
         }
     }
@@ -101,21 +95,7 @@ impl StateProof {
     /// The text of the file.
     pub fn to_text(&self) -> String {
         let path = STANDARD.encode(self.path.as_bytes());
-        let mut text = format!("{FIRST_LINE}\nblock {}\nbucket {}\npath {path}\n", self.block, self.bucket);
-        for RowProof { row, value, proof } in &self.rows {
-            let row = STANDARD.encode(row);
-            text += &match (value, &proof.leaf) {
-                (Some(value), _) => format!("row {row} value {}\n", STANDARD.encode(value)),
-                (None, None) => format!("row {row} empty\n"),
-                (None, Some((key, value))) => {
-                    format!("row {row} other {} {}\n", STANDARD.encode(key.0), STANDARD.encode(value.0))
-                }
-            };
-            push_hashes(&mut text, &proof.siblings);
-        }
-        text.push('\n');
-        text.push_str(&self.coinbase.to_text());
-        text
+        to_text(self.block, &format!("bucket {}\npath {path}", self.bucket), &self.rows, &self.coinbase)
     }
 
     /// Parse the text of a file.
@@ -123,6 +103,26 @@ impl StateProof {
     /// # Errors
     /// It does not have this format.
     pub fn parse(text: &str) -> Result<StateProof> {
+        let Parts { block, subject, rows, coinbase } = Parts::parse(text, &["bucket ", "path "])?;
+        let bucket = hex_field(subject[0], "bucket")?;
+        let path = STANDARD.decode(subject[1]).ok().and_then(|path| TreePath::new(path).ok());
+        let path = path.filter(|path| !path.is_root()).ok_or(ProofError::Malformed("path"))?;
+        Ok(StateProof { block, bucket, path, rows, coinbase })
+    }
+}
+
+/// What the text of every state proof has.
+pub(super) struct Parts<'a> {
+    pub(super) block: u64,
+    /// The values of the lines that say what the proof is about.
+    pub(super) subject: Vec<&'a str>,
+    pub(super) rows: Vec<RowProof>,
+    pub(super) coinbase: ProofFile,
+}
+
+impl<'a> Parts<'a> {
+    /// Parse a proof whose subject has lines with these beginnings.
+    pub(super) fn parse(text: &'a str, names: &[&'static str]) -> Result<Parts<'a>> {
         let (head, coinbase) = text.split_once("\n\n").ok_or(ProofError::Malformed("no empty line"))?;
         let mut lines = head.split('\n').peekable();
         if lines.next() != Some(FIRST_LINE) {
@@ -130,15 +130,7 @@ impl StateProof {
         }
         let mut field = |name| lines.next().and_then(|line| line.strip_prefix(name)).ok_or(ProofError::Malformed(name));
         let block = decimal(field("block ")?).ok_or(ProofError::Malformed("block"))?;
-        let bucket = field("bucket ")?;
-        // Each proof has one text, so upper-case digits are refused.
-        let bucket: Hash = bucket
-            .parse()
-            .ok()
-            .filter(|hash: &Hash| hash.to_string() == bucket)
-            .ok_or(ProofError::Malformed("bucket"))?;
-        let path = STANDARD.decode(field("path ")?).ok().and_then(|path| TreePath::new(path).ok());
-        let path = path.filter(|path| !path.is_root()).ok_or(ProofError::Malformed("path"))?;
+        let subject = names.iter().copied().map(field).collect::<Result<_>>()?;
         let mut rows = Vec::new();
         while let Some(line) = lines.next() {
             let mut row = row_line(line).ok_or(ProofError::Malformed("row"))?;
@@ -147,13 +139,49 @@ impl StateProof {
             }
             rows.push(row);
         }
-        Ok(StateProof { block, bucket, path, rows, coinbase: ProofFile::parse(coinbase)? })
+        Ok(Parts { block, subject, rows, coinbase: ProofFile::parse(coinbase)? })
     }
 }
 
+/// The text of a state proof.
+pub(super) fn to_text(block: u64, subject: &str, rows: &[RowProof], coinbase: &ProofFile) -> String {
+    let mut text = format!("{FIRST_LINE}\nblock {block}\n{subject}\n");
+    for RowProof { row, value, proof } in rows {
+        let row = STANDARD.encode(row);
+        text += &match (value, &proof.leaf) {
+            (Some(value), _) => format!("row {row} value {}\n", STANDARD.encode(value)),
+            (None, None) => format!("row {row} empty\n"),
+            (None, Some((key, value))) => {
+                format!("row {row} other {} {}\n", STANDARD.encode(key.0), STANDARD.encode(value.0))
+            }
+        };
+        push_hashes(&mut text, &proof.siblings);
+    }
+    text.push('\n');
+    text.push_str(&coinbase.to_text());
+    text
+}
+
+/// A hash in the subject. Each proof has one text, so upper-case digits are refused.
+pub(super) fn hex_field(text: &str, name: &'static str) -> Result<Hash> {
+    text.parse().ok().filter(|hash: &Hash| hash.to_string() == text).ok_or(ProofError::Malformed(name))
+}
+
+/// The state root after a block, from the proof of the next coinbase, and the checkpoint that authenticates it.
+pub(super) fn state_root(block: u64, coinbase: &ProofFile) -> Result<(Hash, Checkpoint)> {
+    let logged = coinbase.check()?;
+    let Envelope::Coinbase(coinbase) = &logged.transaction.envelope else {
+        return Err(ProofError::Refuted("the entry for the block is not a coinbase"));
+    };
+    if block.checked_add(1) != Some(coinbase.height) {
+        return Err(ProofError::Refuted("the coinbase does not belong to the next block"));
+    }
+    Ok((coinbase.previous_state, logged.checkpoint))
+}
+
 /// The value that is proven for the expected row.
-fn prove<'a>(proof: Option<&'a RowProof>, row: &[u8], root: &Hash) -> Result<Option<&'a [u8]>> {
-    let proof = proof.ok_or(ProofError::Refuted("a row on the way to the path is missing"))?;
+pub(super) fn prove<'a>(proof: Option<&'a RowProof>, row: &[u8], root: &Hash) -> Result<Option<&'a [u8]>> {
+    let proof = proof.ok_or(ProofError::Refuted("a row is missing"))?;
     let key = row::map_key(row).ok_or(ProofError::Refuted("the state map does not contain a row"))?;
     let value = proof.value.as_deref();
     if proof.row != row || !proof.proof.verify(root, &key, value.map(|value| Hash::of(&[value]))) {

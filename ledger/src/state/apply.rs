@@ -8,10 +8,11 @@ use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
 use super::{
-    BucketRecord, Counts, DirectoryId, Effect, Entry, EntryNode, EntryVersion, Leaf, Look, Place, StoredValue, View,
-    directory_id, row,
+    BucketRecord, Counts, DirectoryId, Effect, Entry, EntryNode, EntryVersion, KeyRecord, Leaf, Look, Place,
+    StoredValue, View, directory_id, row,
 };
 use crate::codec::{Label, TreePath, encode};
+use crate::handover::Handover;
 use crate::hash::{BucketId, Hash, TxId};
 use crate::store::{StoreError, Visitor};
 use crate::transaction::{
@@ -19,6 +20,8 @@ use crate::transaction::{
     Transfer,
 };
 use crate::wallet::PublicKey;
+
+mod tokens;
 
 /// Why a transaction does not apply.
 #[derive(Debug, thiserror::Error)]
@@ -61,15 +64,15 @@ pub(crate) fn apply_or_void(view: &dyn View, txid: TxId, transaction: &Transacti
     };
     let Envelope::Authored(Authored { author, sequence, .. }) = &transaction.envelope else { return Err(refused) };
     let look = Look(view);
-    if look.nodes()?.is_none() || look.sequence(author)? != *sequence {
+    if look.nodes()?.is_none() || look.sequence(author)? != *sequence || look.signs_for(author)?.is_none() {
         return Err(refused);
     }
     Ok(vec![(row::author(author), Some(encode(&(sequence + 1))))])
 }
 
-/// As [`apply_or_void`], for a transaction that was accepted earlier. It has no effects if its coins were spent through another
-/// node since then, or if the chain has used its sequence number for another statement, which happens after the ledger was
-/// replaced by an older copy.
+/// As [`apply_or_void`], for a transaction that was accepted earlier. It has no effects if its coins were spent or its key was
+/// retired through another node since then, or if the chain has used its sequence number for another statement. That happens when
+/// a wallet is used on two nodes at once, and after the ledger was replaced by an older copy.
 pub(crate) fn apply_pending(view: &dyn View, txid: TxId, transaction: &Transaction) -> Result<Vec<Effect>, ApplyError> {
     let refused = match apply_or_void(view, txid, transaction) {
         Err(refused @ (ApplyError::Spent(_) | ApplyError::Refused(_) | ApplyError::Prior)) => refused,
@@ -77,8 +80,10 @@ pub(crate) fn apply_pending(view: &dyn View, txid: TxId, transaction: &Transacti
     };
     let look = Look(view);
     let is_overtaken = match &transaction.envelope {
-        Envelope::Transfer(_) => matches!(refused, ApplyError::Spent(_)),
-        Envelope::Authored(authored) => look.sequence(&authored.author)? > authored.sequence,
+        Envelope::Transfer(_) => true,
+        Envelope::Authored(authored) => {
+            look.sequence(&authored.author)? > authored.sequence || look.signs_for(&authored.author)?.is_none()
+        }
         Envelope::Coinbase(_) => false,
     };
     if is_overtaken && look.nodes()?.is_some() { Ok(Vec::new()) } else { Err(refused) }
@@ -120,38 +125,70 @@ impl Step<'_> {
     }
 
     fn authored(&mut self, authored: &Authored) -> Result<(), ApplyError> {
+        let author = &self.wallet_of(&authored.author)?;
         let next = self.look().sequence(&authored.author)?;
         if authored.sequence != next {
             return refuse(format!("sequence number {} instead of {next}", authored.sequence));
         }
         self.set(row::author(&authored.author), encode(&(next + 1)));
         match &authored.body {
-            Body::CreateBucket { name, kind } => self.create_bucket(name, *kind, &authored.author),
+            Body::CreateBucket { name, kind } => self.create_bucket(name, *kind, author),
             Body::DeleteBucket { bucket } => {
-                let mut record = self.open_bucket(bucket, &authored.author)?;
+                let mut record = self.open_bucket(bucket, author)?;
                 record.closed = true;
                 self.remove(row::name(&record.name));
                 self.set(row::bucket(bucket), encode(&record));
                 Ok(())
             }
-            Body::File(file) => self.file(file, &authored.author),
-            Body::Hand { bucket, owner } => self.hand(bucket, owner, &authored.author),
+            Body::File(file) => self.file(file, author),
+            Body::Hand { bucket, owner } => self.hand(bucket, owner, author),
             Body::Copies { bucket, copies } => {
                 if *copies == 0 {
                     return refuse("the files of a bucket must be on one node at least");
                 }
-                self.open_bucket(bucket, &authored.author)?;
+                self.open_bucket(bucket, author)?;
                 self.set(row::copies(bucket), encode(&(EntryVersion::V1, copies)));
                 Ok(())
             }
-            Body::KeyValue(pair) => self.set_pair(pair, &authored.author),
+            Body::KeyValue(pair) => self.set_pair(pair, author),
+            Body::Token(op) => self.token(op, author),
+            Body::Rotate(handover) => self.rotate(handover, author),
             Body::Nodes(nodes) => {
+                for node in &nodes.list {
+                    if self.look().first_key(&node.wallet)? != node.wallet {
+                        return refuse(format!("node {} has a key of another wallet", node.name));
+                    }
+                }
                 let before = self.look().nodes()?;
-                nodes.check_follows(before.as_ref(), &authored.author).map_err(ApplyError::Refused)?;
+                nodes.check_follows(before.as_ref(), author).map_err(ApplyError::Refused)?;
                 self.set(row::nodes(), encode(&(EntryVersion::V1, nodes)));
                 Ok(())
             }
         }
+    }
+
+    /// The first key of the wallet for which `key` signs.
+    fn wallet_of(&self, key: &PublicKey) -> Result<PublicKey, ApplyError> {
+        self.look().signs_for(key)?.map_or_else(|| refuse("the key is retired: its wallet has a new one"), Ok)
+    }
+
+    fn rotate(&mut self, handover: &Handover, author: &PublicKey) -> Result<(), ApplyError> {
+        let Handover { old, new, .. } = handover;
+        let (first, nodes) = (self.wallet_of(old)?, self.look().nodes()?.unwrap_or_default());
+        if !handover.holds() {
+            return refuse("the handover is not signed by both keys");
+        }
+        // A node could not continue without its new key.
+        if let Some(node) = nodes.of(&first).filter(|_| first != *author) {
+            return refuse(format!("only node {} can change its key", node.name));
+        }
+        if self.look().key(&new.address())?.is_some() || self.look().sequence(new)? > 0 || nodes.of(new).is_some() {
+            return refuse("the new key was used before");
+        }
+        let record = |retired| encode(&KeyRecord { version: EntryVersion::V1, first, retired });
+        self.set(row::key(&old.address()), record(Some(handover.clone())));
+        self.set(row::key(&new.address()), record(None));
+        Ok(())
     }
 
     fn create_bucket(&mut self, name: &Label, kind: BucketKind, owner: &PublicKey) -> Result<(), ApplyError> {
@@ -243,12 +280,14 @@ impl Step<'_> {
     }
 
     fn transfer(&mut self, transfer: &Transfer) -> Result<(), ApplyError> {
-        let owner = transfer.author.address();
+        let owner = self.wallet_of(&transfer.author)?.address();
         let mut spent: u128 = 0;
         for input in &transfer.inputs {
             match self.look().row::<Output>(&row::output(input))? {
                 None => return Err(ApplyError::Spent(*input)),
-                Some(output) if output.address != owner => return refuse("an input belongs to another wallet"),
+                Some(output) if self.look().first_address(&output.address)? != owner => {
+                    return refuse("an input belongs to another wallet");
+                }
                 Some(output) => spent += u128::from(output.amount),
             }
             self.remove(row::output(input));

@@ -8,7 +8,7 @@ use crate::codec::Label;
 use crate::transaction::{NodeRecord, Role};
 
 /// The wallet of a node. Number 1 created the chain.
-fn wallet(number: u64) -> Wallet {
+pub(super) fn wallet(number: u64) -> Wallet {
     Wallet::from_secret(&[number as u8; 32]).unwrap()
 }
 
@@ -25,16 +25,16 @@ fn nodes(numbers: &[u64]) -> Nodes {
     Nodes { rules: 1, epoch: 0, last: 9, list: numbers.iter().map(record).collect() }
 }
 
-fn state(ledger: &Ledger, author: &Wallet, statement: Statement) -> Result<TxId> {
+pub(super) fn state(ledger: &Ledger, author: &Wallet, statement: Statement) -> Result<TxId> {
     Ok(ledger.submit(author, vec![Draft { time_us: 1, statement }], &[])?[0])
 }
 
-fn create_as(ledger: &Ledger, author: &Wallet, name: &str) -> BucketId {
+pub(super) fn create_as(ledger: &Ledger, author: &Wallet, name: &str) -> BucketId {
     state(ledger, author, Statement::CreateBucket { name: Label::new(name).unwrap(), kind: BucketKind::Loopback })
         .unwrap()
 }
 
-fn open(rows: Rows, number: u64) -> (Ledger, Arc<MemoryStore>) {
+pub(super) fn open(rows: Rows, number: u64) -> (Ledger, Arc<MemoryStore>) {
     let store = Arc::new(MemoryStore::new(rows));
     let ledger = Ledger::open_store(store.clone(), OpenOptions { wallet: wallet(number), ..options() }).unwrap();
     assert_eq!(ledger.poisoned(), None);
@@ -42,12 +42,12 @@ fn open(rows: Rows, number: u64) -> (Ledger, Arc<MemoryStore>) {
 }
 
 /// Several nodes that share a chain.
-struct Cluster {
+pub(super) struct Cluster {
     nodes: Vec<(Ledger, Arc<MemoryStore>)>,
 }
 
 impl Cluster {
-    fn new(count: u64) -> Cluster {
+    pub(super) fn new(count: u64) -> Cluster {
         let store = Arc::new(MemoryStore::default());
         let ledger = Ledger::open_store(store.clone(), options()).unwrap();
         create(&ledger, "old").unwrap();
@@ -60,7 +60,7 @@ impl Cluster {
         Cluster { nodes: std::iter::once((ledger, store)).chain(others).collect() }
     }
 
-    fn ledger(&self, number: u64) -> &Ledger {
+    pub(super) fn ledger(&self, number: u64) -> &Ledger {
         &self.nodes[number as usize - 1].0
     }
 
@@ -71,7 +71,7 @@ impl Cluster {
     }
 
     /// Merge until nothing is pending, each time through another node.
-    fn settle(&self) {
+    pub(super) fn settle(&self) {
         for number in (1..=self.nodes.len() as u64).cycle().take(50) {
             let Some(merged) = self.proposed_by(number) else { break };
             let merged = MergedBlock::from_bytes(&merged.to_bytes()).unwrap();

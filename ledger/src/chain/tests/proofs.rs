@@ -156,7 +156,7 @@ fn the_state_is_proven_anew_without_another_block_until_something_happens() {
 fn nothing_is_at_a_path_of_a_deleted_bucket() {
     let fixture = history();
     let draft = Draft { time_us: 1, statement: Statement::DeleteBucket { bucket: fixture.bucket } };
-    fixture.ledger.submit(&fixture.ledger.wallet, vec![draft], &[]).unwrap();
+    fixture.ledger.submit_own(vec![draft], &[]).unwrap();
     fixture.seal().unwrap();
     let proof = fixture.ledger.prove_state(&fixture.bucket, &path("a.txt")).unwrap();
     let standing = proof.check().unwrap();

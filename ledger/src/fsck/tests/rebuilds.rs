@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::fsck::rebuild::rebuild;
+use crate::mempool::{Draft, Statement};
 use crate::store::crash::{CrashStore, Unsynced};
 use crate::store::rocks::RocksStore;
 
@@ -16,6 +17,16 @@ fn holed(holes: &[usize]) -> Stored {
         fixture.submit((0..60).map(|number| put(&format!("many/{number}"), number)).collect());
         fixture.seal();
     }
+    let mint = crate::Mint {
+        bucket: fixture.bucket,
+        path: crate::TreePath::new("many/1").unwrap(),
+        title: "One".into(),
+        seats: 1,
+    };
+    let [old, new] = [8, 9].map(|number| crate::Wallet::from_secret(&[number; 32]).unwrap());
+    let stated = [Statement::Token(crate::TokenOp::Mint(mint)), Statement::Rotate(crate::Handover::sign(&old, &new))];
+    fixture.ledger.submit_own(stated.map(|statement| Draft { time_us: 1, statement }).into(), &[]).unwrap();
+    fixture.seal();
     for hole in holes {
         fixture.ledger.forget(&gone[*hole]).unwrap();
     }
