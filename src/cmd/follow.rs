@@ -63,7 +63,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         let fetcher = Fetcher::new(url)?;
         let name = name_of(args, &fetcher)?;
         let key = args.key.as_deref().map(vkey).transpose()?;
-        let done = context.with_node(|client| follow(context, client, fetcher, &name, key))?;
+        let done = context.with_node(|client| follow(context, client, fetcher, &name, key, true))?;
         return tell(context, &done);
     }
     context.with_node(|client| {
@@ -71,7 +71,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         let (mut done, mut failed) = (Vec::new(), None);
         for Site { name, note, .. } in all.sites {
             let Some(from) = &note.from else { continue };
-            match Fetcher::new(from).and_then(|fetcher| follow(context, client, fetcher, &name, None)) {
+            match Fetcher::new(from).and_then(|fetcher| follow(context, client, fetcher, &name, None, false)) {
                 Ok(one) => done.push(one),
                 Err(error) if matches!(error.kind, Kind::Signal(_)) => return Err(error),
                 // The others are followed all the same.
@@ -165,12 +165,14 @@ struct Version {
     standing: Option<Standing>,
 }
 
+/// With `check_all`, a site without a new version is compared with its sums completely.
 fn follow(
     context: &Context,
     client: &Client,
     mut fetcher: Fetcher,
     name: &BucketName,
     key: Option<Vkey>,
+    check_all: bool,
 ) -> Result<Done> {
     let before = known(client, name)?;
     refuse_other(client, name, before.as_ref())?;
@@ -187,6 +189,10 @@ fn follow(
     let root = context.config()?.root;
     let mut spool = Spool::new(&root)?;
     let fetched = fetch(context, &mut fetcher, &mut spool, &version.sums, &there)?;
+    if check_all && fetched.is_empty() && note.size == Some(version.size) {
+        fetch(context, &mut fetcher, &mut spool, &version.sums, &Listing::default())?;
+        spool.clear()?;
+    }
     expect_room(&root, spool.length())?;
     // Nothing has changed until here.
     let from = fetcher.address();
