@@ -210,7 +210,7 @@ fn large_files_and_many_files_need_little_memory() {
     root.run("unmount safe").expect(0);
 }
 
-/// Writes random records of a file, syncs each, and notes which, until the node is killed.
+/// Notes a random part of a file, writes it and syncs it, until the node is killed.
 const WRITER: &str = r#"
 import os, random, sys
 random.seed(int(sys.argv[2]))
@@ -218,9 +218,9 @@ file = os.open(sys.argv[1], os.O_RDWR | os.O_CREAT, 0o644)
 notes = open(sys.argv[3], "w", buffering=1)
 while True:
     at, byte = random.randrange(64), random.randrange(1, 256)
+    print(at, byte, file=notes)
     os.pwrite(file, bytes([byte]) * 1000, at * 1000)
     os.fsync(file)
-    print(at, byte, file=notes)
 "#;
 
 /// `WIZEFS_TEST_KILLS` changes how often.
@@ -228,31 +228,32 @@ while True:
 fn no_kill_takes_what_was_synced() {
     let Some(root) = root_with_safe() else { return };
     let kills = std::env::var("WIZEFS_TEST_KILLS").map_or(5, |count| count.parse().unwrap());
-    let (mut expected, notes) = ([0; 64], root.outside().join("notes"));
+    let (mut expected, notes) = (vec![0; 64_000], root.outside().join("notes"));
+    let file = root.mnt("safe", "file");
+    root.run("mount safe --passfile pass").expect(0);
     for seed in 0..kills {
-        root.run("mount safe --passfile pass").expect(0);
-        let file = root.mnt("safe", "file");
-        let content = fs::read(&file).unwrap_or_default();
-        let is_lost = |at: &usize| expected[*at] != 0 && content[at * 1000..][..1000] != [expected[*at]; 1000];
-        let lost: Vec<_> = (0..64).filter(is_lost).collect();
-        // One write was on its way.
-        assert!(lost.len() <= 1 && lost.iter().all(|at| !content[at * 1000..][..1000].contains(&0)), "{lost:?}");
-        lost.iter().for_each(|at| expected[*at] = 0);
         let mut writer = Command::new("python3");
         writer.args(["-c", WRITER]).arg(&file).arg(seed.to_string()).arg(&notes);
         let writer = writer.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
-        let synced = || fs::read_to_string(&notes).unwrap_or_default();
-        root.wait_for("writes", || synced().lines().count() as u64 > 20 + seed % 30);
+        let noted = || fs::read_to_string(&notes).unwrap_or_default();
+        root.wait_for("writes", || noted().lines().count() as u64 > 20 + seed % 30);
         root.kill_node();
         finish(writer);
-        let synced = synced();
-        fs::remove_file(&notes).unwrap();
-        for line in synced.lines() {
+        // Each write but the last one was synced.
+        let mut synced = Vec::new();
+        for line in noted().lines() {
             let (at, byte) = line.split_once(' ').unwrap();
-            expected[at.parse::<usize>().unwrap()] = byte.parse().unwrap();
+            synced.clone_from(&expected);
+            expected[at.parse::<usize>().unwrap() * 1000..][..1000].fill(byte.parse().unwrap());
         }
+        fs::remove_file(&notes).unwrap();
+        root.run("mount safe --passfile pass").expect(0);
+        let mut found = fs::read(&file).unwrap();
+        found.resize(found.len().max(expected.len()), 0);
+        let wrong = (0..found.len()).find(|at| found[*at] != synced[*at] && found[*at] != expected[*at]);
+        assert_eq!(wrong, None, "after kill {seed}");
+        expected = found;
     }
-    root.run("mount safe --passfile pass").expect(0);
     root.run("verify safe").expect(0);
     root.run("unmount safe").expect(0);
 }
