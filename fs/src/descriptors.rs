@@ -38,6 +38,14 @@ pub(crate) fn raise_limit() -> Option<u64> {
     }
 }
 
+/// Make the kernel's table of descriptors large enough for `count` of them. Otherwise it doubles while programs create files, and
+/// each time they wait for many milliseconds.
+pub(crate) fn grow_table(any: impl AsFd, count: usize) {
+    if let Err(errno) = rustix::io::fcntl_dupfd_cloexec(any, i32::try_from(count).unwrap_or(i32::MAX)) {
+        tracing::debug!(%errno, "the table of descriptors grows when it is needed");
+    }
+}
+
 /// Fill the reserve. Returns whether it is full. A partial reserve is closed again, because the next open needs the descriptors.
 pub(crate) fn fill_reserve() -> bool {
     if IS_WHOLE.load(Ordering::Relaxed) {
@@ -86,6 +94,12 @@ pub fn through_procfs<T>(fd: impl AsFd, act: impl FnOnce(&Path) -> T) -> T {
 /// # Errors
 /// The error of the system call.
 pub fn reopen(fd: impl AsFd, flags: OFlags) -> FsResult<File> {
+    // This is faster than procfs, but needs the permission to search the directory.
+    if flags.contains(OFlags::DIRECTORY)
+        && let Ok(dir) = rustix::fs::openat(&fd, ".", flags | OFlags::CLOEXEC, Mode::empty())
+    {
+        return Ok(dir.into());
+    }
     let open =
         |path: &Path| with_reserve(|| Ok(rustix::fs::openat(CWD, path, flags | OFlags::CLOEXEC, Mode::empty())?));
     Ok(through_procfs(fd, open)?.into())

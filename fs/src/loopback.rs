@@ -51,6 +51,7 @@ impl LoopbackFs {
 
     /// The directory has been mounted at `mountpoint`.
     pub fn mounted(&self, mountpoint: &Path) {
+        self.recorder.inodes.expect_many();
         if self.recorder.shared {
             self.twice.mounted(self.recorder.inodes.root(), mountpoint);
         }

@@ -74,3 +74,40 @@ fn a_file_is_made_written_and_closed_in_four_requests() {
     assert!(more.values().sum::<u64>() <= 410, "{more:?}");
     root.run("unmount docs").expect(0);
 }
+
+// docs: SEMANTICS#caches
+#[test]
+fn the_kernel_keeps_what_was_written_into_an_encrypted_bucket() {
+    let Some(root) = TestRoot::with_fuse() else { return };
+    let passfile = root.outside().join("passphrase");
+    fs::write(&passfile, "a long passphrase").unwrap();
+    root.run(&format!("create docs --encrypt --mount --passfile {}", passfile.display())).expect(0);
+    for number in 0..10 {
+        let file = root.mnt("docs", &number.to_string());
+        fs::write(&file, [number; 8192]).unwrap();
+        root.run("sync").expect(0);
+        assert_eq!(fs::read(&file).unwrap(), [number; 8192]);
+    }
+    // The kernel may drop some pages at any time.
+    let reads = requests(&root).get("read").copied().unwrap_or(0);
+    assert!(reads < 5, "{reads} requests to read");
+    root.run("unmount docs").expect(0);
+}
+
+// docs: SEMANTICS#direct-reads-and-writes
+#[test]
+fn data_passes_through_the_node_on_request() {
+    let Some(root) = TestRoot::with_fuse() else { return };
+    assert!(
+        root.command(&["create", "docs", "--mount"])
+            .env("WIZEFS_PASSTHROUGH", "off")
+            .output()
+            .unwrap()
+            .status
+            .success()
+    );
+    fs::write(root.mnt("docs", "a"), "content").unwrap();
+    assert_eq!(requests(&root).get("write"), Some(&1));
+    root.run("verify docs").expect(0);
+    root.run("unmount docs").expect(0);
+}

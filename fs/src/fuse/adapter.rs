@@ -28,7 +28,7 @@ thread_local! {
 
 impl Filesystem for Adapter {
     fn init(&mut self, _req: &Request, config: &mut KernelConfig) -> io::Result<()> {
-        features::negotiate(config, self.checked);
+        features::negotiate(config, self.checked, self.trust.exclusive);
         Ok(())
     }
 

@@ -3,9 +3,8 @@
 use fuser::{InitFlags, KernelConfig};
 
 /// Features that are requested if the kernel has them.
-const WANTED: [InitFlags; 11] = [
+const WANTED: [InitFlags; 10] = [
     InitFlags::FUSE_ATOMIC_O_TRUNC,
-    InitFlags::FUSE_AUTO_INVAL_DATA,
     InitFlags::FUSE_DO_READDIRPLUS,
     InitFlags::FUSE_READDIRPLUS_AUTO,
     InitFlags::FUSE_PARALLEL_DIROPS,
@@ -21,11 +20,13 @@ const WANTED: [InitFlags; 11] = [
 /// Largest write that the kernel may send, in bytes. The kernel lowers it to its own limit.
 const WRITE_BYTES_MAX: u32 = 1024 * 1024;
 
-/// Request the features. With `checked`, the kernel checks permissions.
-pub(super) fn negotiate(config: &mut KernelConfig, checked: bool) {
+/// Request the features. With `checked`, the kernel checks permissions. With `exclusive`, nothing else changes the backing.
+pub(super) fn negotiate(config: &mut KernelConfig, checked: bool, exclusive: bool) {
     // If access control lists are enabled, the kernel always checks permissions.
     let lists = checked.then_some(InitFlags::FUSE_POSIX_ACL);
-    for flag in WANTED.into_iter().chain(lists) {
+    // The kernel then drops the cached content of a file whenever its modification time changes, also after its own writes.
+    let distrust = (!exclusive).then_some(InitFlags::FUSE_AUTO_INVAL_DATA);
+    for flag in WANTED.into_iter().chain(lists).chain(distrust) {
         if let Err(missing) = config.add_capabilities(flag) {
             tracing::debug!(?missing, "kernel without a feature");
         }

@@ -195,7 +195,7 @@ fn start(
         // This must be decided before the first file is opened.
         if let Some(bucket) = bucket.inner() {
             let possible = passthrough::is_possible(&session, &*bucket.recorder().inodes.root().fd()?)?;
-            bucket.vfs().pass_through(possible && !is_sealed);
+            bucket.vfs().pass_through(possible && !is_sealed && !passthrough::is_switched_off());
             bucket.vfs().mounted(mountpoint);
         }
         session.spawn().map_err(|error| FsError::os(at(mountpoint), error))

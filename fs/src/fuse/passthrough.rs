@@ -91,7 +91,10 @@ impl Backings {
     pub(super) fn forgotten(&self, ino: Ino) {
         let mut state = self.state.lock();
         if state.known.get(&ino).is_some_and(Known::is_idle) {
-            state.known.remove(&ino);
+            let known = state.known.remove(&ino);
+            // Unlock first, because the disk may now free the file.
+            drop(state);
+            drop(known);
         }
     }
 }
@@ -136,6 +139,11 @@ fn registered<T>(path: &OwnedFd, register: impl Fn(&OwnedFd) -> io::Result<T>) -
 fn refuses_always(error: &io::Error) -> bool {
     let always = [Errno::LOOP, Errno::OPNOTSUPP, Errno::INVAL, Errno::PERM, Errno::NOTTY, Errno::BADF];
     Errno::from_io_error(error).is_some_and(|errno| always.contains(&errno))
+}
+
+/// Whether the environment asks that all data passes through the node.
+pub(super) fn is_switched_off() -> bool {
+    std::env::var_os("WIZEFS_PASSTHROUGH").is_some_and(|value| value == "off")
 }
 
 /// Whether the kernel can pass files of the backing `dir` through on the session behind `device`. This is tried with a nameless

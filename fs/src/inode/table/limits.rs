@@ -1,7 +1,7 @@
 //! Limits the number of descriptors and the memory of the inodes in use.
 
 use super::{InodeTable, Slots};
-use crate::descriptors::{raise_limit, with_reserve};
+use crate::descriptors::{grow_table, raise_limit, with_reserve};
 use crate::error::FsResult;
 use crate::inode::Inode;
 use std::sync::Arc;
@@ -23,6 +23,13 @@ pub(super) fn descriptors_max() -> usize {
 }
 
 impl InodeTable {
+    /// Prepare for as many open descriptors as a mount may keep.
+    pub(crate) fn expect_many(&self) {
+        if let Ok(root) = self.root.fd() {
+            grow_table(root, self.most.load(Ordering::Relaxed));
+        }
+    }
+
     pub(super) fn keep_room(&self) {
         if self.descriptors.load(Ordering::Relaxed) >= self.close_at.load(Ordering::Relaxed) {
             self.close_idle();
