@@ -6,7 +6,7 @@ use std::io::ErrorKind;
 use std::path::Path;
 use std::process::Command;
 
-/// One line: processor, cores, memory, kernel, file system.
+/// One line: processor, cores, memory, kernel, file system, and how idle cores wait.
 pub(crate) fn describe(dir: &Path) -> Result<String> {
     let field = |file: &str, name: &str| -> Result<String> {
         let text = fs::read_to_string(file)?;
@@ -22,11 +22,19 @@ pub(crate) fn describe(dir: &Path) -> Result<String> {
     let file_system = file_system.lines().next_back().unwrap_or_default();
     let load = fs::read_to_string("/proc/loadavg")?;
     Ok(format!(
-        "{cores} cores of {processor}, {} GiB, Linux {}, {file_system}; load average at the end {}",
+        "{cores} cores of {processor}, {} GiB, Linux {}, {file_system}, {}; load average at the end {}",
         memory >> 20,
         kernel.trim(),
+        halt_polling(),
         load.split(' ').next().unwrap_or_default()
     ))
+}
+
+/// Whether an idle core polls before it sleeps, which shortens each request to a file system over FUSE.
+fn halt_polling() -> String {
+    let read = |path: &str| fs::read_to_string(path).map_or("unknown".to_owned(), |text| text.trim().to_owned());
+    let driver = read("/sys/devices/system/cpu/cpuidle/current_driver");
+    format!("idle driver {driver}, guest_halt_poll_ns {}", read("/sys/module/haltpoll/parameters/guest_halt_poll_ns"))
 }
 
 /// The output of a command.

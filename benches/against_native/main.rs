@@ -26,7 +26,7 @@ mod report;
 mod work;
 
 use node::Node;
-use places::Place;
+use places::{ENCRYPTED, INDIRECT, Place};
 use report::Report;
 use std::path::PathBuf;
 use std::time::Instant;
@@ -89,7 +89,8 @@ fn bench(options: &Options, dir: &std::path::Path) -> Result<()> {
     let material = Material::make(options.tree.as_deref(), &base.path().join("material"), &options.load)?;
     let node = Node::start(&base.path().join("root"))?;
     let encrypted = Node::start_encrypted(&base.path().join("encrypted"))?;
-    let places = places::all(base.path(), &node, &encrypted)?;
+    let indirect = Node::start_indirect(&base.path().join("indirect"))?;
+    let places = places::all(base.path(), &[("wizefs", &node), (INDIRECT, &indirect), (ENCRYPTED, &encrypted)])?;
     let mut report = Report::default();
     let mut names = 0_u32..;
     for round in 0..options.rounds {
@@ -118,6 +119,7 @@ fn bench(options: &Options, dir: &std::path::Path) -> Result<()> {
     drop(places);
     node.stop()?;
     encrypted.stop()?;
+    indirect.stop()?;
     match options.million {
         Some(files) => million::walk(&base.path().join("million"), files),
         None => Ok(()),
@@ -136,7 +138,7 @@ fn measure(workload: &Workload, place: &Place<'_>, node: &Node, job: &Job<'_>, r
     let start = Instant::now();
     let steps = (workload.run)(job)?;
     let time = start.elapsed();
-    if matches!(place, Place::Wizefs(_)) {
+    if place.name() == "wizefs" {
         report.asked(workload, steps, &asked, &node.requests()?);
     }
     report.add(workload, place.name(), time, place.settle()?);

@@ -14,8 +14,16 @@ const BUCKET: &str = "bench";
 /// Number of the kernel's requests by name.
 pub(crate) type Requests = BTreeMap<String, u64>;
 
+#[derive(Clone, Copy, PartialEq)]
+enum Kind {
+    Plain,
+    Indirect,
+    Encrypted,
+}
+
 pub(crate) struct Node {
     root: PathBuf,
+    kind: Kind,
     pid: u64,
     stopped: bool,
 }
@@ -27,17 +35,22 @@ impl Node {
 
     /// Start a node whose bucket is encrypted.
     pub(crate) fn start_encrypted(root: &Path) -> Result<Node> {
-        Node::start_with(root, &["--extpass", "echo bench"], |_| Ok(()))
+        Node::start_with(root, Kind::Encrypted, |_| Ok(()))
+    }
+
+    /// Start a node that reads and writes files for the kernel, as the node of an ordinary user does.
+    pub(crate) fn start_indirect(root: &Path) -> Result<Node> {
+        Node::start_with(root, Kind::Indirect, |_| Ok(()))
     }
 
     /// Start a node whose bucket has the files that `fill` creates in its backing directory.
     pub(crate) fn start_over(root: &Path, fill: impl FnOnce(&Path) -> Result<()>) -> Result<Node> {
-        Node::start_with(root, &[], fill)
+        Node::start_with(root, Kind::Plain, fill)
     }
 
-    /// With a passphrase, the bucket is encrypted.
-    fn start_with(root: &Path, passphrase: &[&str], fill: impl FnOnce(&Path) -> Result<()>) -> Result<Node> {
-        let mut node = Node { root: root.to_owned(), pid: 0, stopped: true };
+    fn start_with(root: &Path, kind: Kind, fill: impl FnOnce(&Path) -> Result<()>) -> Result<Node> {
+        let mut node = Node { root: root.to_owned(), kind, pid: 0, stopped: true };
+        let passphrase: &[&str] = if kind == Kind::Encrypted { &["--extpass", "echo bench"] } else { &[] };
         let encrypt: &[&str] = if passphrase.is_empty() { &[] } else { &["--encrypt"] };
         node.wizefs(&[&["create", BUCKET], encrypt, passphrase].concat())?;
         fill(&node.backing())?;
@@ -56,7 +69,11 @@ impl Node {
     }
 
     fn wizefs(&self, args: &[&str]) -> Result<String> {
-        said(Command::new(env!("CARGO_BIN_EXE_wizefs")).arg("--root").arg(&self.root).args(args))
+        let mut command = Command::new(env!("CARGO_BIN_EXE_wizefs"));
+        if self.kind == Kind::Indirect {
+            command.env("WIZEFS_PASSTHROUGH", "off");
+        }
+        said(command.arg("--root").arg(&self.root).args(args))
     }
 
     fn status(&self) -> Result<serde_json::Value> {

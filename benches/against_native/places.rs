@@ -15,6 +15,8 @@ const PASSTHROUGH_HP: &str = "WIZEFS_BENCH_PASSTHROUGH_HP";
 
 /// How the tables call a mounted encrypted bucket.
 pub(crate) const ENCRYPTED: &str = "wizefs, encrypted";
+/// How they call a bucket whose data passes through the node.
+pub(crate) const INDIRECT: &str = "wizefs, no passthrough";
 
 /// A directory to work in.
 pub(crate) enum Place<'a> {
@@ -22,10 +24,8 @@ pub(crate) enum Place<'a> {
     Native(PathBuf),
     /// A mount of another file system over FUSE.
     Other(Other),
-    /// A mounted bucket, recording.
-    Wizefs(&'a Node),
-    /// The same with encrypted files.
-    Encrypted(&'a Node),
+    /// A mounted bucket that records, and its name in the tables.
+    Wizefs(&'static str, &'a Node),
 }
 
 /// Mounts a backing at a mountpoint.
@@ -39,7 +39,7 @@ pub(crate) struct Other {
 }
 
 /// All available places. Those that are not installed are missing in the tables.
-pub(crate) fn all<'a>(base: &Path, node: &'a Node, encrypted: &'a Node) -> Result<Vec<Place<'a>>> {
+pub(crate) fn all<'a>(base: &Path, nodes: &[(&'static str, &'a Node)]) -> Result<Vec<Place<'a>>> {
     let native = base.join("native");
     fs::create_dir(&native)?;
     let mut places = vec![Place::Native(native)];
@@ -54,7 +54,7 @@ pub(crate) fn all<'a>(base: &Path, node: &'a Node, encrypted: &'a Node) -> Resul
             Err(e) => eprintln!("SKIPPED: no {name} to compare with: {e}"),
         }
     }
-    places.extend([Place::Wizefs(node), Place::Encrypted(encrypted)]);
+    places.extend(nodes.iter().map(|(name, node)| Place::Wizefs(name, node)));
     for place in &places {
         spread(&place.backing())?;
     }
@@ -99,15 +99,14 @@ impl Place<'_> {
         match self {
             Place::Native(_) => "native",
             Place::Other(other) => other.name,
-            Place::Wizefs(_) => "wizefs",
-            Place::Encrypted(_) => ENCRYPTED,
+            Place::Wizefs(name, _) => name,
         }
     }
 
     pub(crate) fn dir(&self) -> PathBuf {
         match self {
             Place::Native(dir) | Place::Other(Other { mountpoint: dir, .. }) => dir.clone(),
-            Place::Wizefs(node) | Place::Encrypted(node) => node.mounted(),
+            Place::Wizefs(_, node) => node.mounted(),
         }
     }
 
@@ -115,7 +114,7 @@ impl Place<'_> {
     fn backing(&self) -> PathBuf {
         match self {
             Place::Native(dir) | Place::Other(Other { backing: dir, .. }) => dir.clone(),
-            Place::Wizefs(node) | Place::Encrypted(node) => node.backing(),
+            Place::Wizefs(_, node) => node.backing(),
         }
     }
 
@@ -126,7 +125,7 @@ impl Place<'_> {
                 rustix::fs::syncfs(fs::File::open(self.backing())?)?;
                 Ok(Duration::ZERO)
             }
-            Place::Wizefs(node) | Place::Encrypted(node) => node.sync(),
+            Place::Wizefs(_, node) => node.sync(),
         }
     }
 }

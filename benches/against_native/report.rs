@@ -1,7 +1,7 @@
 //! Medians, ratios and means, as tables in Markdown.
 
 use crate::node::Requests;
-use crate::places::{ENCRYPTED, Place};
+use crate::places::{ENCRYPTED, INDIRECT, Place};
 use crate::work::{WORKLOADS, Workload};
 use crate::{Options, Result};
 use std::collections::HashMap;
@@ -75,25 +75,22 @@ impl Report {
             options.rounds, load.small_files, load.large_mib, load.random, load.rows
         )?;
         self.print_speeds(&mut out, &others)?;
-        for other in others.iter().filter(|name| **name != "wizefs") {
-            if let Some(mean) = self.mean_speed("wizefs", other) {
-                writeln!(out, "\nwizefs is {mean:.2} times as fast as {other} (geometric mean).")?;
-            }
+        writeln!(out)?;
+        for other in ["bindfs", "gocryptfs", "passthrough_hp"] {
+            self.print_comparison(&mut out, "wizefs", other)?;
         }
-        self.print_encrypted(&mut out)?;
+        for other in ["gocryptfs", INDIRECT] {
+            self.print_comparison(&mut out, ENCRYPTED, other)?;
+        }
         self.print_requests(&mut out)
     }
 
-    /// Compare the two file systems that encrypt.
-    fn print_encrypted(&self, out: &mut impl Write) -> Result<()> {
-        let speed = |workload: &Workload| self.speed(workload, ENCRYPTED, "gocryptfs");
-        let speeds = WORKLOADS.iter().filter_map(|workload| Some((speed(workload)?, workload.name)));
+    /// Compare two places in the mean, and in the workload that is worst for the first one.
+    fn print_comparison(&self, out: &mut impl Write, place: &'static str, other: &'static str) -> Result<()> {
+        let speeds = WORKLOADS.iter().filter_map(|workload| Some((self.speed(workload, place, other)?, workload.name)));
         let slowest = speeds.min_by(|one, other| one.0.total_cmp(&other.0));
-        if let (Some(mean), Some((least, name))) = (self.mean_speed(ENCRYPTED, "gocryptfs"), slowest) {
-            writeln!(
-                out,
-                "\nAn encrypted bucket is {mean:.2} times as fast as gocryptfs, and {least:.2} times in \"{name}\"."
-            )?;
+        if let (Some(mean), Some((least, name))) = (self.mean_speed(place, other), slowest) {
+            writeln!(out, "- {place} / {other}: {mean:.2} in the geometric mean, and at least {least:.2} ({name})")?;
         }
         Ok(())
     }
