@@ -33,8 +33,8 @@ pub(crate) fn seen_row(bucket: &BucketId) -> Vec<u8> {
 }
 
 /// Make the rows that delete what only copies have.
-pub(crate) fn rows_of_copy(bucket: &BucketId) -> [wizefs_ledger::Row; 2] {
-    [(seen_row(bucket), None), (bucket_key(bucket, LAST, &[]), None)]
+pub(crate) fn rows_of_copy(bucket: &BucketId) -> [wizefs_ledger::Row; 3] {
+    [(seen_row(bucket), None), (behind_row(bucket), None), (bucket_key(bucket, LAST, &[]), None)]
 }
 
 thread_local! {
@@ -78,7 +78,7 @@ impl Follower {
     pub(crate) fn new(ledger: Arc<Ledger>, bucket: BucketId, home: Option<String>) -> Follower {
         let why = match home {
             Some(home) => format!("this is a copy: files are changed on {home}"),
-            None => "this machine was set back: the files are brought up to date first".to_owned(),
+            None => "the newest files are still being fetched from the other machines".to_owned(),
         };
         Follower { ledger, bucket, why }
     }

@@ -5,6 +5,7 @@
 
 mod aside;
 mod backing;
+mod behind;
 mod buckets;
 mod coins;
 mod conditions;

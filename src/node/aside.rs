@@ -6,14 +6,14 @@ use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::follower::{self, ToDo};
 use crate::name::{BucketKind, BucketName};
-use crate::notary::{Notary, bucket_key};
+use crate::notary::bucket_key;
 use crate::registry::BucketConf;
 use std::ffi::OsStr;
 use std::fs::File;
 use std::ops::ControlFlow;
 use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
-use wizefs_fs::{AnyBucket, BucketPath, FoundKind};
+use wizefs_fs::{AnyBucket, BucketPath, Found, FoundKind};
 use wizefs_ledger::{Bucket, BucketId, Content, FileOp, History, Order, TreePath};
 
 /// Folder for the files of an archive until all of them are unpacked.
@@ -23,12 +23,7 @@ impl Node {
     /// Turn a bucket of this node into a copy. Nothing is lost, because files that are not on the chain are first
     /// stored in the new bucket `NAME.NODE`.
     pub(super) fn leave_home(&self, name: &BucketName, bucket: &Bucket) -> Result<()> {
-        let lifecycle = self.lifecycle.lock();
-        if self.mount_state(name).0 != api::MountState::Unmounted {
-            self.unmount_now(name, true)?;
-        }
-        self.close_bucket(name)?;
-        drop(lifecycle);
+        self.reopen(name, &|| Ok(()))?;
         // Seal what is pending. Otherwise it would look as if it were on the chain. It comes too late to change
         // anything there.
         self.seal()?;
@@ -37,15 +32,11 @@ impl Node {
         let fs = used.stored();
         let mut differing = Vec::new();
         self.find_own(&fs, bucket, &BucketPath::default(), &mut differing)?;
-        let own: Vec<_> = differing.iter().filter(|(_, is_recorded)| !is_recorded).map(|(path, _)| path).collect();
+        let own: Vec<_> = differing.iter().filter(|(_, is_recorded)| !is_recorded).map(|(found, _)| found).collect();
         if !own.is_empty() {
             let aside = self.bucket_for_own(name)?;
-            for path in &own {
-                let mode = fs.inspect(path).map_err(errors::fs)?.map(|found| found.mode);
-                let found = fs.check_content(path, &[0; 32]).map_err(errors::fs)?;
-                let content = fs.open_for_parts(path, found.size, &found.hashes.blake3).map_err(errors::fs)?;
-                self.put(&aside, path, mode, &mut content.reader())?;
-            }
+            own.iter().try_for_each(|found| self.store_aside(&fs, found, &aside))?;
+            self.seal_or_keep()?;
             tracing::warn!(bucket = %name, files = own.len(), %aside, "changed only here: stored in a separate bucket");
         }
         if !matches!(fs, AnyBucket::Loopback(_)) {
@@ -54,66 +45,70 @@ impl Node {
             drop(fs);
             drop(used);
             drop(open);
-            return self.become_folder(name, &bucket.id, &folder);
+            return self.reopen(name, &|| self.become_folder(name, &bucket.id, &folder));
         }
         self.leave_key(name)?;
-        let to_do = differing.iter().map(|(path, _)| follower::to_do(&bucket.id, path.as_bytes(), ToDo::Read));
+        let to_do = differing.iter().map(|(found, _)| follower::to_do(&bucket.id, found.path.as_bytes(), ToDo::Read));
         // Delete the last change number, because the new home numbers the changes.
         let rows: Vec<_> = to_do.chain([(bucket_key(&bucket.id, b'#', &[]), None)]).collect();
         self.ledger.write_local(&rows).map_err(errors::ledger)
     }
 
-    /// Collect the files at or below a folder whose content differs from the chain's, and whether it is an older one from the chain.
+    /// Store a file or link in the bucket `aside`.
+    fn store_aside(&self, fs: &AnyBucket, found: &Found, aside: &BucketName) -> Result<()> {
+        let (aside, path) = (self.bucket(aside)?, &found.path);
+        let aside = aside.fs()?;
+        if let (Some(target), AnyBucket::Loopback(aside)) = (&found.target, &*aside) {
+            self.make_way(aside, path)?;
+            return aside.make_symlink(path, target).map_err(errors::fs);
+        }
+        let checked = fs.check_content(path, &[0; 32]).map_err(errors::fs)?;
+        let content = fs.open_for_parts(path, checked.size, &checked.hashes.blake3).map_err(errors::fs)?;
+        aside.put(path, Some(found.mode), &mut content.reader()).map(drop).map_err(errors::fs)
+    }
+
+    /// Collect what differs from the chain below a folder, and whether it may be dropped: a folder, or an older recorded content.
     fn find_own(
         &self,
-        copy: &AnyBucket,
+        fs: &AnyBucket,
         bucket: &Bucket,
         folder: &BucketPath,
-        own: &mut Vec<(BucketPath, bool)>,
+        own: &mut Vec<(Found, bool)>,
     ) -> Result<()> {
-        for found in copy.list(folder).map_err(errors::fs)? {
-            match found.kind {
-                FoundKind::Directory => self.find_own(copy, bucket, &found.path, own)?,
-                FoundKind::File => {
-                    let path = TreePath::new(found.path.as_bytes());
-                    let path = path.map_err(|e| Error::new(Kind::BadPath, e.to_string()))?;
-                    let entry = self.ledger.entry(&bucket.id, &path).map_err(errors::ledger)?;
-                    let there = match entry.as_ref().and_then(|entry| entry.leaf()).map(|leaf| &leaf.content) {
-                        Some(Content::File { hashes: Some(hashes), .. }) => Some(hashes.blake3),
-                        _ => None,
-                    };
-                    let known = match copy {
-                        AnyBucket::Loopback(files) => files.known_content(&found.path).map_err(errors::fs)?,
-                        _ => None,
-                    };
-                    let known = known.map(|hashes| hashes.blake3);
-                    let here = match (known, there) {
-                        (None, Some(there)) => {
-                            Some(copy.check_content(&found.path, &there).map_err(errors::fs)?.hashes.blake3)
-                        }
-                        (known, _) => known,
-                    };
-                    if there.is_none() || here != there {
-                        // If another node became the home, the chain also has changes that came too late.
-                        let is_recorded = bucket.record.owner == *self.wallet.public()
-                            && here.is_some_and(|here| self.was_recorded(&bucket.id, path, &here));
-                        own.push((found.path, is_recorded));
-                    }
+        for found in fs.list(folder).map_err(errors::fs)? {
+            let path = TreePath::new(found.path.as_bytes()).map_err(|e| Error::new(Kind::BadPath, e.to_string()))?;
+            let entry = self.ledger.entry(&bucket.id, &path).map_err(errors::ledger)?;
+            let blake3 = match found.kind {
+                FoundKind::Directory => {
+                    self.find_own(fs, bucket, &found.path, own)?;
+                    own.extend(entry.is_none().then_some((found, true)));
+                    continue;
                 }
-                _ => {}
+                FoundKind::File => Some(blake3_of(fs, &found.path)?),
+                _ if found.target.is_some() => None,
+                _ => continue,
+            };
+            let is_same = |content: &Content| match content {
+                Content::File { hashes, .. } => hashes.is_some_and(|hashes| Some(hashes.blake3) == blake3),
+                Content::Symlink { target } => found.target.as_ref() == Some(target),
+            };
+            if !entry.as_ref().and_then(|entry| entry.leaf()).is_some_and(|leaf| is_same(&leaf.content)) {
+                // If another node became the home, the chain also has changes that came too late.
+                let is_recorded =
+                    bucket.record.owner == *self.wallet.public() && self.was_recorded(&bucket.id, path, &is_same);
+                own.push((found, is_recorded));
             }
         }
         Ok(())
     }
 
-    /// Whether the chain says that a file had this content at some time.
-    fn was_recorded(&self, bucket: &BucketId, path: TreePath, blake3: &[u8; 32]) -> bool {
+    /// Whether the chain says that a path had a certain content at some time.
+    fn was_recorded(&self, bucket: &BucketId, path: TreePath, is_same: &dyn Fn(&Content) -> bool) -> bool {
         let mut is_recorded = false;
         let history = History::Path(*bucket, path);
         let visited = self.ledger.visit_history(&history, Order::NewestFirst, None, &mut |logged| {
             let file = logged.as_ref().and_then(|logged| logged.transaction.as_ref()).and_then(|tx| tx.file());
-            let put = file.and_then(|file| if let FileOp::Put(put) = &file.op { Some(&put.content) } else { None });
-            is_recorded |= matches!(put, Some(Content::File { hashes: Some(hashes), .. }) if hashes.blake3 == *blake3);
+            is_recorded |= file.is_some_and(|file| matches!(&file.op, FileOp::Put(put) if is_same(&put.content)));
             if is_recorded { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
         });
         visited.is_ok() && is_recorded
@@ -153,9 +148,7 @@ impl Node {
 
     /// Continue a bucket that was an archive as a folder. An adopted archive stays where it is.
     fn become_folder(&self, name: &BucketName, id: &BucketId, unpacked: &Path) -> Result<()> {
-        let _one_at_a_time = self.lifecycle.lock();
         let old = self.conf(name)?;
-        self.close_bucket(name)?;
         let mut registry = self.registry.lock();
         let backing = registry.own_backing(name, BucketKind::Loopback);
         let moved = match std::fs::remove_dir_all(&backing) {
@@ -168,13 +161,14 @@ impl Node {
         registry.put_bucket(&BucketConf { id: id.to_string(), ..conf })?;
         drop(registry);
         // The notes are about the files of the archive.
-        Notary::clear(&self.ledger, id).map_err(errors::ledger)?;
+        self.ledger.clear_local(&bucket_key(id, b'r', &[])).map_err(errors::ledger)?;
+        self.ledger.write_local(&[(bucket_key(id, b'#', &[]), None)]).map_err(errors::ledger)?;
         if !old.adopted
             && let Err(error) = std::fs::remove_file(&old.originpath)
         {
             tracing::warn!(bucket = %name, %error, "its former archive stays");
         }
-        tracing::info!(bucket = %name, "was an archive, and is a folder now, because another node changes it");
+        tracing::info!(bucket = %name, "was an archive, and continues as a folder");
         Ok(())
     }
 
@@ -195,4 +189,14 @@ impl Node {
         }
         Err(Error::new(Kind::BucketExists, format!("too many buckets are called {first}")))
     }
+}
+
+/// Get the hash of a file. It is read only if the bucket's table does not have it.
+fn blake3_of(fs: &AnyBucket, path: &BucketPath) -> Result<[u8; 32]> {
+    if let AnyBucket::Loopback(files) = fs
+        && let Some(known) = files.known_content(path).map_err(errors::fs)?
+    {
+        return Ok(known.blake3);
+    }
+    Ok(fs.check_content(path, &[0; 32]).map_err(errors::fs)?.hashes.blake3)
 }

@@ -344,7 +344,7 @@ impl Node {
     }
 
     /// Like [`Node::close_bucket`], for a caller that holds the lock `opening`.
-    fn close_unopened(&self, name: &BucketName) -> Result<()> {
+    pub(super) fn close_unopened(&self, name: &BucketName) -> Result<()> {
         let Some(bucket) = self.open.lock().get(name).cloned() else { return Ok(()) };
         let fs = alone(&bucket)?;
         let closed = fs.close();

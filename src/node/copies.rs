@@ -13,15 +13,18 @@ use crate::notary::Notary;
 use crate::registry::BucketConf;
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 use tokio::sync::Notify;
 use wizefs_fs::sealed::open_stored;
 use wizefs_fs::{AnyBucket, BucketPath, ChangeSink, Verified};
-use wizefs_ledger::{Bucket, BucketId, FileOp, History, Order, TreePath};
+use wizefs_ledger::{Bucket, BucketId, FileOp, History, Nodes, Order, TreePath};
 
 /// Interval between checks for something to copy.
 const LOOK: Duration = Duration::from_millis(500);
+/// Pause after an update, so that several blocks are handled together.
+const REST: Duration = Duration::from_millis(100);
 /// Time after which a failed update is tried again.
 const AGAIN: Duration = Duration::from_secs(3);
 /// How long a mount waits for a copy that makes no progress.
@@ -31,11 +34,31 @@ const ROWS: usize = 4096;
 /// Number of paths that are updated before their data is synced.
 const PATHS: usize = 512;
 
+/// What the task that updates copies shares with the node.
+#[derive(Default)]
+pub(super) struct Copying {
+    /// Signalled when somebody waits for a copy.
+    pub(super) wanted: Notify,
+    /// Signalled when the chain has a new block.
+    pub(super) grown: Notify,
+    /// Number of paths that were updated since the node started.
+    updated: AtomicU64,
+    /// Number of finished rounds through all buckets.
+    rounds: AtomicU64,
+}
+
 /// Keep the copies on this node up to date with the chain, until the node stops.
-pub(super) async fn keep(node: Weak<Node>, woken: Arc<Notify>) {
+pub(super) async fn keep(node: Weak<Node>, copying: Arc<Copying>) {
     let (mut height, mut failed) = (None, None::<Instant>);
     loop {
-        let is_woken = tokio::time::timeout(LOOK, woken.notified()).await.is_ok();
+        let grown = async {
+            tokio::time::sleep(REST).await;
+            tokio::time::timeout(LOOK, copying.grown.notified()).await
+        };
+        let is_woken = tokio::select! {
+            () = copying.wanted.notified() => true,
+            _ = grown => false,
+        };
         let Some(node) = node.upgrade().filter(|node| !node.is_stopping()) else { return };
         let now = node.ledger.tip().header.height;
         if height == Some(now) && !is_woken && failed.is_none_or(|failed| failed.elapsed() < AGAIN) {
@@ -55,6 +78,7 @@ pub(super) async fn keep(node: Weak<Node>, woken: Arc<Notify>) {
             }
         };
         height = Some(now);
+        copying.rounds.fetch_add(1, Ordering::Relaxed);
     }
 }
 
@@ -62,29 +86,17 @@ impl Node {
     /// Update all copies from the chain. Returns whether all of them are complete.
     fn follow_others(&self) -> Result<bool> {
         let Some(nodes) = self.ledger.nodes() else { return Ok(true) };
-        let own = nodes.of(self.wallet.public()).map(|node| node.number);
+        if self.peering.links().is_set_back() {
+            // The chain here is old, too.
+            return Ok(false);
+        }
         let mut is_done = true;
         for bucket in self.ledger.buckets().map_err(errors::ledger)? {
-            let name = BucketName::new(bucket.record.name.as_str())?;
-            if bucket.record.owner == *self.wallet.public() {
-                if self.is_behind(&bucket.id)? {
-                    is_done &= self.bring_back(&name, &bucket)?;
-                } else if self.ledger.local(&seen_row(&bucket.id)).map_err(errors::ledger)?.is_some() {
-                    // It was a copy until it was handed over to this node.
-                    self.take_home(&name, &bucket)?;
-                }
-                continue;
-            }
             if self.is_stopping() {
                 return Ok(false);
             }
-            let is_here = self.registry.lock().contains(&name);
-            let wanted = holders(&nodes, &bucket, self.copies_wanted(&bucket)?);
-            if !is_here && !own.is_some_and(|own| wanted.contains(&own)) {
-                continue;
-            }
-            let followed = self.follow_home(&name, &bucket).inspect_err(|error| {
-                tracing::warn!(bucket = %name, %error, "the copy here is out of date");
+            let followed = self.follow_bucket(&nodes, &bucket.id).inspect_err(|error| {
+                tracing::warn!(bucket = %bucket.record.name, %error, "the copy here is out of date");
             });
             is_done &= followed.unwrap_or(false);
         }
@@ -92,22 +104,38 @@ impl Node {
         Ok(is_done)
     }
 
-    pub(super) fn follow_home(&self, name: &BucketName, bucket: &Bucket) -> Result<bool> {
-        let is_here = self.registry.lock().contains(name);
-        if !is_here {
-            self.make_copy(name, bucket)?;
-        } else if self.was_home(&bucket.id)? {
-            // This node was its home until another one took over.
-            let mounted = self.mount_request(name);
-            self.leave_home(name, bucket)?;
-            let _one_at_a_time = self.lifecycle.lock();
-            self.mount_again(name, mounted);
+    /// Update the files of a bucket, if this node needs them from the others. Returns whether it has all that it needs.
+    fn follow_bucket(&self, nodes: &Nodes, id: &BucketId) -> Result<bool> {
+        // Its home may have changed while other buckets were copied.
+        let (name, bucket) = self.bucket_by_id(id)?;
+        let is_here = self.registry.lock().contains(&name);
+        if bucket.record.owner == *self.wallet.public() {
+            let is_handed = !is_here && !bucket.record.closed && bucket.counts.files > 0 && !self.was_home(id)?;
+            return if is_handed || self.is_behind(id)? { self.bring_up_to_date(&name, &bucket) } else { Ok(true) };
         }
-        let open = self.stored_bucket(name)?;
-        if open.id != bucket.id {
+        let wanted = holders(nodes, &bucket, self.copies_wanted(&bucket)?);
+        let is_wanted = self.own_number().is_some_and(|own| wanted.contains(&own));
+        if is_here || is_wanted { self.follow_home(&name, &bucket) } else { Ok(true) }
+    }
+
+    fn bucket_by_id(&self, id: &BucketId) -> Result<(BucketName, Bucket)> {
+        let bucket = self.ledger.bucket(id).map_err(errors::ledger)?;
+        let bucket = bucket.ok_or_else(|| Error::new(Kind::BucketUnknown, "there is no such bucket"))?;
+        Ok((BucketName::new(bucket.record.name.as_str())?, bucket))
+    }
+
+    /// Make the files of a bucket what the chain says. Returns whether all of them are.
+    pub(super) fn follow_home(&self, name: &BucketName, bucket: &Bucket) -> Result<bool> {
+        self.make_copy(name, bucket)?;
+        let open = self.open.lock().get(name).map(|open| open.id);
+        if open.map_or_else(|| bucket_id(&self.conf(name)?), Ok)? != bucket.id {
             let text = format!("another bucket of this node is called {name}");
             return Err(Error::new(Kind::BucketExists, text));
         }
+        if self.was_home(&bucket.id)? || !self.is_copy(&bucket.id)? {
+            self.leave_home(name, bucket)?;
+        }
+        let open = self.stored_bucket(name)?;
         self.note_changes(&open.id, &open.fs()?.stored())?;
         let (mut tried, mut has_copied) = (BTreeSet::new(), false);
         loop {
@@ -116,7 +144,7 @@ impl Node {
                 self.drop_arriving(name);
             }
             if paths.is_empty() || self.is_stopping() {
-                return Ok(tried.is_empty());
+                return Ok(paths.is_empty() && tried.is_empty());
             }
             let used = open.fs()?;
             let fs = used.stored();
@@ -125,6 +153,7 @@ impl Node {
             };
             let done = self.make_true(copy, bucket, &paths);
             has_copied = true;
+            self.peering.copying.updated.fetch_add(done.len() as u64, Ordering::Relaxed);
             let through = fs.sync().map_err(errors::fs)?.through;
             fs.persist().map_err(errors::fs)?;
             let rows: Vec<_> = done.iter().map(|path| follower::done(&open.id, path)).collect();
@@ -136,12 +165,26 @@ impl Node {
         }
     }
 
-    /// Create a folder for the copy of a bucket. Members of an archive become files in it.
-    pub(super) fn make_copy(&self, name: &BucketName, bucket: &Bucket) -> Result<()> {
+    /// Keep a copy of another node's bucket from now on, because this node is about to become its home.
+    pub(crate) fn keep_copy(&self, id: &BucketId) -> Result<()> {
+        self.have_newest()?;
+        let (name, bucket) = self.bucket_by_id(id)?;
+        self.make_copy(&name, &bucket).map(|()| self.peering.wake_copying())
+    }
+
+    /// Create a folder for the copy of a bucket, unless it has one. Members of an archive become files in it.
+    fn make_copy(&self, name: &BucketName, bucket: &Bucket) -> Result<()> {
+        if self.registry.lock().contains(name) {
+            return Ok(());
+        }
+        let (size, id) = (self.ledger.size(), &bucket.id);
+        self.note_below(id, &TreePath::root())?;
+        // This row makes it a copy, so it is written before anybody can open the bucket.
+        self.ledger.write_local(&[(seen_row(id), Some(size.to_be_bytes().to_vec()))]).map_err(errors::ledger)?;
         let backing = self.registry.lock().own_backing(name, BucketKind::Loopback);
         super::backing::make(BucketKind::Loopback, &backing)?;
         let conf = BucketConf::new(name.clone(), BucketKind::Loopback, backing, false);
-        self.registry.lock().put_bucket(&BucketConf { id: bucket.id.to_string(), ..conf })?;
+        self.registry.lock().put_bucket(&BucketConf { id: id.to_string(), ..conf })?;
         tracing::info!(bucket = %name, "copying it from another node");
         Ok(())
     }
@@ -246,10 +289,6 @@ impl Node {
         if home.is_some() || self.is_behind(&id)? {
             return Ok(Arc::new(Follower::new(Arc::clone(&self.ledger), id, home)));
         }
-        if self.ledger.nodes().is_some() && self.ledger.local(&seen_row(&id)).map_err(errors::ledger)?.is_some() {
-            // It was handed over to this node since it was last open.
-            self.end_copy(&conf.origin, &id)?;
-        }
         let notary = Notary::own(Arc::clone(&self.ledger), id).map_err(errors::ledger)?;
         Ok(self.sealer.sink(self, Arc::new(notary)))
     }
@@ -279,24 +318,34 @@ impl Node {
         }
         let Some(bucket) = self.ledger.bucket_named(name.as_str()).map_err(errors::ledger)? else { return Ok(()) };
         if self.other_node(&bucket.record.owner).is_none() {
-            return Ok(());
+            return self.wait_until_writable(name);
         }
-        if !self.registry.lock().contains(name) {
-            self.make_copy(name, &bucket)?;
+        self.make_copy(name, &bucket)?;
+        let size = self.ledger.size();
+        if !self.wait_for_copying(STUCK, &|| Ok(self.copied(&bucket.id)? >= Some(size)))? {
+            tracing::warn!(bucket = %name, "not everything in it could be copied yet");
         }
-        let (mut left, mut moved) = (None, Instant::now());
-        while moved.elapsed() < STUCK && !self.is_stopping() {
-            let now = (self.to_do_in(&bucket.id)?, self.peering.links().received());
-            if now.0 == Some(0) {
-                return Ok(());
-            }
-            if left != Some(now) {
-                (left, moved) = (Some(now), Instant::now());
-            }
-            std::thread::sleep(Duration::from_millis(100));
-        }
-        tracing::warn!(bucket = %name, "not everything in it could be copied yet");
         Ok(())
+    }
+
+    /// Wait until something is done, or copying has made no progress for `patience`. Returns whether it is done.
+    pub(super) fn wait_for_copying(&self, patience: Duration, is_done: &dyn Fn() -> Result<bool>) -> Result<bool> {
+        let progress = || (self.peering.copying.updated.load(Ordering::Relaxed), self.peering.links().received());
+        let (mut last, mut moved) = (progress(), Instant::now());
+        let rounds = || self.peering.copying.rounds.load(Ordering::Relaxed);
+        // After the present round and a whole one, all files were tried. Later progress may be that of other buckets.
+        let enough = rounds() + 2;
+        self.peering.wake_copying();
+        while !is_done()? {
+            if last != progress() && rounds() < enough {
+                (last, moved) = (progress(), Instant::now());
+            }
+            if moved.elapsed() > patience || self.is_stopping() {
+                return Ok(false);
+            }
+            std::thread::sleep(Duration::from_millis(20));
+        }
+        Ok(true)
     }
 
     /// Wait a moment until the copy of a bucket has the change that its home has just made for a client of this node.
@@ -321,15 +370,16 @@ impl Node {
         if known.is_some_and(|known| known.record.owner == *self.wallet.public()) && !self.is_behind(bucket)? {
             return Ok(Some(self.ledger.size()));
         }
-        let is_whole = self.to_do_in(bucket)? == Some(0);
-        Ok(self.marked_until(bucket)?.filter(|_| is_whole))
+        // The position is read first, because paths are marked before it grows.
+        let seen = self.marked_until(bucket)?;
+        let marked = follower::all_to_do(&self.ledger, bucket, 1, &BTreeSet::new()).map_err(errors::ledger)?;
+        Ok(seen.filter(|_| marked.is_empty()))
     }
 
-    /// Count the marked paths of a copy. `None` before they were marked for the first time.
-    pub(super) fn to_do_in(&self, bucket: &BucketId) -> Result<Option<usize>> {
-        let is_seen = self.ledger.local(&seen_row(bucket)).map_err(errors::ledger)?.is_some();
+    /// Count the marked paths of a copy.
+    pub(super) fn to_do_in(&self, bucket: &BucketId) -> Result<u64> {
         let to_do = follower::all_to_do(&self.ledger, bucket, usize::MAX, &BTreeSet::new()).map_err(errors::ledger)?;
-        Ok(is_seen.then_some(to_do.len()))
+        Ok(to_do.len() as u64)
     }
 
     /// Delete what arrived of large files that are no longer needed.
@@ -365,9 +415,7 @@ impl Node {
     /// # Errors
     /// [`Kind::BucketUnknown`] and [`Kind::FileMissing`] if it is not here; [`Kind::Damaged`] if the content differs.
     pub(crate) fn content(&self, id: &BucketId, path: &BucketPath, size: u64, blake3: &[u8; 32]) -> Result<Verified> {
-        let bucket = self.ledger.bucket(id).map_err(errors::ledger)?;
-        let bucket = bucket.ok_or_else(|| Error::new(Kind::BucketUnknown, "there is no such bucket"))?;
-        let name = BucketName::new(bucket.record.name.as_str())?;
+        let (name, bucket) = self.bucket_by_id(id)?;
         if bucket.record.kind == wizefs_ledger::BucketKind::Sealed {
             let backing = self.conf(&name)?.originpath;
             let state = self.registry.lock().state_dir(&name);

@@ -128,7 +128,7 @@ impl Node {
     }
 
     /// Sees to it that all above a path are folders.
-    fn make_way(&self, copy: &LoopbackBucket, path: &BucketPath) -> Result<()> {
+    pub(super) fn make_way(&self, copy: &LoopbackBucket, path: &BucketPath) -> Result<()> {
         let Some((above, _)) = path.split_last().filter(|(above, _)| !above.is_root()) else { return Ok(()) };
         let found = copy.inspect(&above).map_err(errors::fs)?;
         if found.as_ref().is_some_and(|found| found.kind == FoundKind::Directory) {
@@ -193,8 +193,11 @@ impl Node {
     /// Requests the content of a file from the other nodes.
     pub(super) fn arriving(&self, bucket: &Bucket, path: &TreePath, wanted: Wanted, from: u64) -> Result<Arriving<'_>> {
         let (links, runtime) = (self.peering.links(), self.peering.runtime()?);
-        let nodes = self.ledger.nodes().map(|nodes| nodes.list).unwrap_or_default();
-        let mut others: Vec<_> = nodes.into_iter().filter(|node| node.wallet != *self.wallet.public()).collect();
+        let mut others = self.others();
+        if self.is_copy(&bucket.id)? {
+            // A machine that is gone would cost seconds for each file, and a copy tries again anyway.
+            others.retain(|node| links.heard(node.number).0);
+        }
         // First the nodes that are reachable and sent what they were asked for, and of these the bucket's home.
         others.sort_by_key(|node| {
             let is_bad = !links.heard(node.number).0 || links.is_doubted(node.number);

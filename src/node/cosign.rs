@@ -99,7 +99,7 @@ impl Node {
     }
 }
 
-/// Get the name of a node in its cosignatures.
+/// Get the name of a node in its cosignatures. Its number would not do, because that changes when it is set back.
 fn witness_name(origin: &str, node: &NodeRecord) -> String {
-    format!("{origin}/{}", node.number)
+    format!("{origin}/{}", node.name)
 }

@@ -150,7 +150,7 @@ impl Node {
             return Ok(None);
         }
         match self.key(&conf.origin) {
-            Err(_) if self.home_of(conf)?.is_some() => Ok(None),
+            Err(_) if self.home_of(conf)?.is_some() || self.is_behind(&bucket_id(conf)?)? => Ok(None),
             key => key.map(Some),
         }
     }
@@ -172,6 +172,13 @@ impl Node {
         let state = self.registry.lock().state_dir(name);
         replace(&state.join(KEY_FILE), &file)?;
         self.unlocked.lock().insert(name.clone(), Unlocked { key, file });
+        Ok(())
+    }
+
+    /// Unlock a bucket with the key that it had a moment ago. Its key file is read again, because a newer one may have arrived.
+    pub(super) fn unlock_again(&self, name: &BucketName, key: BucketKey) -> Result<()> {
+        let file = self.key_files(&self.conf(name)?).iter().find_map(|path| std::fs::read(path).ok());
+        self.unlocked.lock().insert(name.clone(), Unlocked { key, file: file.ok_or_else(|| locked(name))? });
         Ok(())
     }
 
@@ -385,6 +392,10 @@ impl Node {
         if let Some(home) = self.home_of(&conf)? {
             let error = Error::new(Kind::Refused, format!("{name} is a copy: its home is {home}"));
             return Err(error.hint(format!("run it there: wizefs bucket passwd {name}")));
+        }
+        if self.peering.links().is_set_back() || self.is_behind(&bucket_id(&conf)?)? {
+            let error = Error::new(Kind::Busy, format!("{name} is not up to date on this machine yet"));
+            return Err(error.hint("start the other machines, and try again"));
         }
         let was_open = self.open.lock().contains_key(name);
         let key = match (self.recovered(&conf, request)?, &request.old) {

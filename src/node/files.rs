@@ -93,6 +93,7 @@ impl Node {
         if path.is_root() {
             return Err(Error::new(Kind::BadPath, "choose a name for the file in the bucket"));
         }
+        self.wait_until_writable(name)?;
         let bucket = self.bucket(name)?;
         let fs = bucket.fs()?;
         self.require(conditions, &bucket, &fs, path)?;

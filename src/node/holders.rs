@@ -31,7 +31,8 @@ impl Node {
         Ok(self.ledger.copies(&bucket.id).map_err(errors::ledger)?.unwrap_or(COPIES))
     }
 
-    fn known(&self, name: &BucketName) -> Result<Bucket> {
+    /// Get the bucket that has this name on the chain.
+    pub(super) fn known(&self, name: &BucketName) -> Result<Bucket> {
         let known = self.ledger.bucket_named(name.as_str()).map_err(errors::ledger)?;
         known.ok_or_else(|| Error::new(Kind::BucketUnknown, format!("there is no bucket {name}")))
     }

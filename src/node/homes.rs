@@ -5,14 +5,11 @@ use super::peering::beside;
 use super::{Node, errors};
 use crate::api;
 use crate::error::{Error, Kind, Result};
-use crate::follower;
 use crate::name::BucketName;
-use crate::notary::bucket_key;
-use std::collections::BTreeSet;
-use std::ops::ControlFlow;
+use crate::peer::place;
 use std::time::{Duration, Instant};
 use wizefs_cluster::Cluster;
-use wizefs_ledger::{Bucket, BucketId, Draft, History, Order, Statement};
+use wizefs_ledger::{Draft, Statement};
 
 /// How long the new home may take to fetch the files that it lacks.
 const PATIENCE: Duration = Duration::from_secs(60);
@@ -26,8 +23,9 @@ impl Node {
     /// home lacks files; [`Kind::Refused`] on a node that is not the home, unless `force`; [`Kind::NotFinal`]. An archive
     /// becomes a folder.
     pub fn hand(&self, name: &BucketName, node: &str, force: bool) -> Result<api::Handed> {
-        let unknown = || Error::new(Kind::BucketUnknown, format!("there is no bucket {name}"));
-        let bucket = self.ledger.bucket_named(name.as_str()).map_err(errors::ledger)?.ok_or_else(unknown)?;
+        // Without a majority, the statement would stay pending, and take effect at any later time.
+        self.have_newest()?;
+        let bucket = self.known(name)?;
         let nodes = self.ledger.nodes().map(|nodes| nodes.list).unwrap_or_default();
         let new = nodes.iter().find(|known| known.name.as_str() == node).ok_or_else(|| {
             let error = Error::new(Kind::NotFound, format!("the chain has no node {node}"));
@@ -48,6 +46,11 @@ impl Node {
             None if !force => self.expect_copied(name, new.number, node)?,
             None => {}
         }
+        let mut missing = 0;
+        if new.wallet == *self.wallet.public() {
+            self.expect_copy(name)?;
+            missing = self.to_do_in(&bucket.id)?;
+        }
         let is_own = bucket.record.owner == *self.wallet.public();
         let _one_at_a_time = self.lifecycle.lock();
         if is_own {
@@ -60,7 +63,7 @@ impl Node {
         self.seal()?;
         tracing::info!(bucket = %name, %node, force, "handed over");
         drop(_one_at_a_time);
-        let missing = if new.wallet == *self.wallet.public() { self.take_home(name, &bucket)? } else { 0 };
+        self.wait_until_writable(name)?;
         Ok(handed(missing))
     }
 
@@ -73,6 +76,7 @@ impl Node {
         }
         self.record_all(&conf)?;
         let (id, size, until) = (bucket_id(&conf)?, self.ledger.size(), Instant::now() + PATIENCE);
+        self.peering.runtime()?.block_on(self.peering.links().ask_to_copy(number, &id))?;
         loop {
             let asked = self.peering.runtime()?.block_on(self.peering.links().copied(number, &id));
             match asked {
@@ -85,74 +89,6 @@ impl Node {
                 _ => std::thread::sleep(Duration::from_millis(200)),
             }
         }
-    }
-
-    /// Turn a copy into the bucket itself, after the chain has made this node its home. Returns the number of files
-    /// that were never copied.
-    pub(super) fn take_home(&self, name: &BucketName, bucket: &Bucket) -> Result<u64> {
-        if !self.registry.lock().contains(name) {
-            self.make_copy(name, bucket)?;
-        }
-        let missing = follower::all_to_do(&self.ledger, &bucket.id, usize::MAX, &BTreeSet::new());
-        let missing = missing.map_err(errors::ledger)?.len();
-        let _one_at_a_time = self.lifecycle.lock();
-        let is_copy = self.ledger.local(&follower::seen_row(&bucket.id)).map_err(errors::ledger)?.is_some();
-        if self.was_home(&bucket.id)? && !is_copy {
-            // Another thread has already done this.
-            return Ok(0);
-        }
-        let mounted = self.mount_request(name);
-        if self.mount_state(name).0 != api::MountState::Unmounted {
-            self.unmount_now(name, true)?;
-        }
-        self.close_bucket(name)?;
-        self.end_copy(name, &bucket.id)?;
-        // The mount of a copy was read-only.
-        self.mount_again(name, mounted);
-        tracing::info!(bucket = %name, missing, "changed on this node from now on");
-        Ok(missing as u64)
-    }
-
-    /// Mount a bucket as before, after it became a copy or stopped being one. For a caller that holds the lifecycle lock.
-    pub(super) fn mount_again(&self, name: &BucketName, request: Option<api::MountRequest>) {
-        if let Some(request) = request
-            && let Err(error) = self.mount_now(name, &request)
-        {
-            tracing::warn!(bucket = %name, %error, "not mounted again");
-        }
-    }
-
-    /// Whether this node numbers the changes of a bucket, or did so until another node became its home.
-    pub(super) fn was_home(&self, bucket: &BucketId) -> Result<bool> {
-        Ok(self.ledger.local(&bucket_key(bucket, b'#', &[])).map_err(errors::ledger)?.is_some())
-    }
-
-    /// Delete the rows that only copies have. The numbers of changes continue from the last one on the chain.
-    pub(super) fn end_copy(&self, name: &BucketName, bucket: &BucketId) -> Result<()> {
-        self.drop_arriving(name);
-        let last = self.last_change_in(bucket)?.to_be_bytes().to_vec();
-        let to_do = follower::all_to_do(&self.ledger, bucket, usize::MAX, &BTreeSet::new()).map_err(errors::ledger)?;
-        let mut rows = vec![(bucket_key(bucket, b'#', &[]), Some(last))];
-        rows.extend(to_do.iter().map(|(path, _)| follower::done(bucket, path)));
-        rows.extend(follower::rows_of_copy(bucket));
-        self.ledger.write_local(&rows).and_then(|()| self.ledger.sync()).map_err(errors::ledger)
-    }
-
-    /// Get the number of the last change that the chain has in a bucket.
-    pub(super) fn last_change_in(&self, bucket: &BucketId) -> Result<u64> {
-        let mut last = 0;
-        let history = History::Bucket(*bucket);
-        let visited = self.ledger.visit_history(&history, Order::NewestFirst, None, &mut |logged| {
-            let file = logged.as_ref().and_then(|logged| logged.transaction.as_ref()).and_then(|tx| tx.file());
-            match file {
-                Some(file) => {
-                    last = file.change;
-                    ControlFlow::Break(())
-                }
-                None => ControlFlow::Continue(()),
-            }
-        });
-        visited.map_err(errors::ledger).map(|()| last)
     }
 
     /// Continue without the other nodes, after a majority was lost for good.
@@ -174,9 +110,11 @@ impl Node {
             Cluster::adopt_ordered(&node.ledger).map_err(errors::ledger)?;
             Cluster::clear(&node.ledger).map_err(errors::ledger)?;
             let time_us = jiff::Timestamp::now().as_microsecond().unsigned_abs();
+            node.end_set_back()?;
             node.ledger.restate().map_err(errors::ledger)?;
             let block = node.ledger.recover(time_us).map_err(errors::ledger)?;
             node.forget_set_back()?;
+            place::forget(&node.ledger)?;
             node.sealer.announce(&node);
             Ok(block.header.height)
         });

@@ -12,7 +12,6 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::{Duration, Instant};
 use tokio::runtime::Handle;
-use tokio::sync::Notify;
 use wizefs_cluster::{Cluster, Listener, Timing};
 use wizefs_ledger::{BucketId, Ledger, Standing};
 
@@ -59,8 +58,8 @@ pub(crate) struct Peering {
     trouble: Mutex<Option<String>>,
     /// Since when the other nodes have refused this one, because its key is not on their chain.
     refused: Mutex<Option<Instant>>,
-    /// Wakes the task that updates copies.
-    copying: Arc<Notify>,
+    /// The task that updates copies.
+    pub(super) copying: Arc<copies::Copying>,
     /// Whether [`tend`] runs. A node that is alone does not need it.
     is_tended: AtomicBool,
     /// The runtime for the connections to other nodes.
@@ -111,7 +110,7 @@ impl Peering {
 
     /// Update the copies now.
     pub(super) fn wake_copying(&self) {
-        self.copying.notify_one();
+        self.copying.wanted.notify_one();
     }
 
     /// Get the reason why this node no longer follows the others, if it does not.
@@ -137,6 +136,7 @@ impl Listener for Heard {
     fn adopted(&self, changes: &[(BucketId, u64)]) {
         if let Some(node) = self.0.upgrade() {
             node.sealer.sealed(&node, changes);
+            node.peering.copying.grown.notify_one();
         }
     }
 
@@ -165,8 +165,10 @@ impl Node {
         if is_final {
             return Ok(());
         }
-        // The chain may have used the numbers of these statements, if this node was set back to an old copy of its root.
-        self.ledger.restate().map_err(errors::ledger)?;
+        // The chain may have used the numbers of these statements, if this node was set back and nobody noticed it.
+        if !self.peering.links.is_set_back() {
+            self.ledger.restate().map_err(errors::ledger)?;
+        }
         Err(self.not_final())
     }
 
@@ -273,6 +275,9 @@ impl Node {
     /// [`Kind::PortTaken`]; the node's keys cannot be used.
     pub(crate) async fn begin_peering(self: &Arc<Node>, open: Open) -> Result<()> {
         self.peering.open.get_or_init(|| open);
+        if self.has_others() {
+            self.notice_set_back()?;
+        }
         let listen = *self.peering.listen.lock();
         if listen != Listen::Off && self.ledger.standing() != Standing::Gone {
             self.open_port(None).await?;

@@ -7,7 +7,7 @@ use crate::error::{Error, Kind, Result};
 use crate::follower::{self, ToDo};
 use crate::name::BucketName;
 use crate::peer::Wanted;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use wizefs_fs::{AnyBucket, BucketPath};
 use wizefs_ledger::{BucketId, Content, EntryNode, TreePath};
 
@@ -67,22 +67,14 @@ impl Node {
     /// # Errors
     /// [`Kind::Unreachable`] if no node sends it.
     pub(crate) fn wait_for_copy(&self, name: &BucketName, id: &BucketId) -> Result<()> {
-        let (mut left, mut moved) = (None, Instant::now());
-        while !self.is_stopping() {
-            let now = (self.to_do_in(id)?, self.peering.links().received());
-            if now.0 == Some(0) {
-                return Ok(());
-            }
-            if left != Some(now) {
-                (left, moved) = (Some(now), Instant::now());
-            }
-            if moved.elapsed() > STUCK {
-                let text = format!("no reachable node has the recorded content of {name}");
-                return Err(Error::new(Kind::Unreachable, text).hint("wizefs nodes shows which ones are away"));
-            }
-            std::thread::sleep(Duration::from_millis(100));
+        if self.wait_for_copying(STUCK, &|| Ok(self.copied(id)?.is_some()))? {
+            return Ok(());
         }
-        Err(Error::new(Kind::Stopping, "the node is stopping"))
+        if self.is_stopping() {
+            return Err(Error::new(Kind::Stopping, "the node is stopping"));
+        }
+        let text = format!("no reachable node has the recorded content of {name}");
+        Err(Error::new(Kind::Unreachable, text).hint("wizefs nodes shows which ones are away"))
     }
 
     /// Replace a file of a bucket of this node with the recorded content, which another node has.

@@ -3,8 +3,9 @@
 //! Order: cut the mempool, sync the buckets with changes below the cut, seal, end their intents. A block is sealed every 500 ms
 //! while there is work, or when it has 4,096 transactions. If sealing is slow, the pause grows up to 5 s.
 
-use super::{Node, errors, peering};
+use super::{Node, errors, peering, set_back};
 use crate::error::{Error, Kind, Result};
+use crate::peer::Links;
 use parking_lot::{Condvar, Mutex};
 use std::fs::File;
 use std::io::ErrorKind;
@@ -81,7 +82,8 @@ impl Sealer {
 
     /// The sink for the changes of a bucket. It passes them to the notary, and wakes the sealer.
     pub(super) fn sink(&self, node: &Node, notary: Arc<dyn ChangeSink>) -> Arc<dyn ChangeSink> {
-        Arc::new(WakingSink { notary, ledger: Arc::clone(&node.ledger), shared: Arc::clone(&self.shared) })
+        let links = Arc::clone(node.peering.links());
+        Arc::new(WakingSink { notary, links, ledger: Arc::clone(&node.ledger), shared: Arc::clone(&self.shared) })
     }
 
     /// Wake the sealer for work that did not come through a bucket.
@@ -242,9 +244,10 @@ impl Drop for Sealer {
     }
 }
 
-/// A sink whose submits wake the sealer.
+/// A sink whose submits wake the sealer. It admits no changes while the machine is set back, because its files may be old.
 struct WakingSink {
     notary: Arc<dyn ChangeSink>,
+    links: Arc<Links>,
     ledger: Arc<wizefs_ledger::Ledger>,
     shared: Arc<Shared>,
 }
@@ -255,6 +258,9 @@ impl ChangeSink for WakingSink {
     }
 
     fn admits(&self) -> Result<(), SinkError> {
+        if self.links.is_set_back() {
+            return Err(SinkError::Elsewhere(set_back::TROUBLE.to_owned()));
+        }
         self.notary.admits()
     }
 

@@ -1,6 +1,6 @@
 //! A machine whose root folder was replaced by an old copy. It has forgotten votes, and blocks that it had confirmed.
 //!
-//! Such a machine neither votes nor confirms anything. It asks the others for a new number, and begins anew under that. A majority
+//! Such a machine neither votes nor changes files. It asks the others for a new number, and begins again under that. A majority
 //! without this machine must agree, so they have everything that was ever final.
 
 use super::peering::beside;
@@ -8,13 +8,12 @@ use super::{Node, errors};
 use crate::error::{Error, Kind, Result};
 use crate::follower;
 use crate::name::BucketName;
-use crate::notary::bucket_key;
 use crate::peer::{Ways, place};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::timeout;
 use wizefs_cluster::{Cluster, Message, Peers, unpack_blocks};
-use wizefs_ledger::{Adopted, Bucket, BucketId, BucketKind, NodeRecord, Nodes, Role};
+use wizefs_ledger::{Adopted, BucketId, NodeRecord, Nodes, Role};
 
 /// The private row of a machine that was set back: its number, and the height of its last block when that was noticed.
 const ROW: &[u8] = b"peer/set-back";
@@ -22,8 +21,8 @@ const ROW: &[u8] = b"peer/set-back";
 const PATIENCE: Duration = Duration::from_secs(20);
 
 /// What this machine says about itself.
-pub(super) const TROUBLE: &str = "this machine was set back to an old copy of its root folder, and has no vote until a majority of \
-    the machines is there without it. Start the others, and it continues by itself";
+pub(super) const TROUBLE: &str = "this machine was set back to an old copy of its root folder. It has no vote and changes no files \
+    until a majority of the machines is there without it. Start the others, and it continues by itself";
 /// What to do on any machine.
 pub(super) const HINT: &str = "start the other machines, and it continues by itself. If they are gone for good: wizefs recover, on \
     the machine with the highest block";
@@ -35,15 +34,12 @@ impl Node {
     /// The ledger or the root folder cannot be used.
     pub(super) async fn may_take_part(self: &Arc<Node>) -> Result<bool> {
         let node = Arc::clone(self);
-        let looked = beside(move || {
-            if node.peering.links().is_set_back() || place::is_copied(&node.root, &node.ledger)? {
-                return node.note_set_back();
-            }
-            place::renew(&node.root, &node.ledger)
-        });
-        looked.await?;
+        beside(move || match node.notice_set_back()? {
+            true => Ok(()),
+            false => place::renew(&node.root, &node.ledger),
+        })
+        .await?;
         let Some((number, height)) = self.set_back_as()? else { return Ok(true) };
-        self.peering.links().set_back(true);
         let others = self.others();
         let mut reached = 0;
         for other in &others {
@@ -53,13 +49,15 @@ impl Node {
                 Err(_) => tracing::debug!(node = %other.name, "it does not answer"),
             }
         }
+        let node = Arc::clone(self);
+        let returning = beside(move || node.end_set_back().map(|()| true));
         if self.own_number() != Some(number) {
-            return self.return_to_others().map(|()| true);
+            return returning.await;
         }
         if Cluster::has_only_vote(number, &self.ledger).map_err(errors::ledger)? {
             // Nobody else can agree on anything. If all others have no later block, nothing was forgotten.
             let is_newest = reached == others.len() && self.ledger.tip().header.height == height;
-            return if is_newest { self.return_to_others().map(|()| true) } else { Ok(false) };
+            return if is_newest { returning.await } else { Ok(false) };
         }
         for other in others.iter().filter(|other| other.role == Role::Miner) {
             match timeout(PATIENCE, self.peering.links().renumber(other.number)).await {
@@ -71,7 +69,8 @@ impl Node {
         Ok(false)
     }
 
-    fn others(&self) -> Vec<NodeRecord> {
+    /// Get the other nodes of the chain.
+    pub(super) fn others(&self) -> Vec<NodeRecord> {
         let nodes = self.ledger.nodes().unwrap_or_default();
         nodes.list.into_iter().filter(|node| node.wallet != *self.wallet.public()).collect()
     }
@@ -87,61 +86,54 @@ impl Node {
         Ok(numbers.map(|(number, height)| (u64::from_be_bytes(*number), u64::from_be_bytes(*height))))
     }
 
-    /// Remember that this machine was set back, also after a restart.
-    fn note_set_back(&self) -> Result<()> {
-        if self.set_back_as()?.is_some() {
-            return Ok(());
+    /// Find out whether this machine was set back. If so, it accepts no changes of files from now on, also after a restart.
+    pub(super) fn notice_set_back(&self) -> Result<bool> {
+        if self.set_back_as()?.is_none() {
+            if !self.peering.links().is_set_back() && !place::is_copied(&self.root, &self.ledger)? {
+                return Ok(false);
+            }
+            let height = self.ledger.tip().header.height;
+            tracing::error!(height, "{TROUBLE}");
+            let row = [self.own_number().unwrap_or_default().to_be_bytes(), height.to_be_bytes()].concat();
+            let written = self.ledger.write_local(&[(ROW.to_vec(), Some(row))]);
+            written.and_then(|()| self.ledger.sync()).map_err(errors::ledger)?;
         }
-        let height = self.ledger.tip().header.height;
-        tracing::error!(height, "{TROUBLE}");
-        let row = [self.own_number().unwrap_or_default().to_be_bytes(), height.to_be_bytes()].concat();
-        self.ledger.write_local(&[(ROW.to_vec(), Some(row))]).and_then(|()| self.ledger.sync()).map_err(errors::ledger)
+        self.peering.links().set_back(true);
+        Ok(true)
     }
 
-    /// Take part again, because nothing that was final can be missing here any more.
-    fn return_to_others(&self) -> Result<()> {
+    /// Accept changes again, because no further blocks that were final can be expected.
+    pub(super) fn end_set_back(&self) -> Result<()> {
+        let Some((_, height)) = self.set_back_as()? else { return Ok(()) };
+        let mut behind = Vec::new();
+        for bucket in self.ledger.buckets().map_err(errors::ledger)? {
+            let is_here = self.registry.lock().contains(&BucketName::new(bucket.record.name.as_str())?);
+            let is_old = !is_here || self.last_change_in(&bucket.id)?.is_some_and(|last| last.block > height);
+            if is_old && bucket.record.owner == *self.wallet.public() {
+                self.mark_behind(&bucket.id)?;
+                behind.push(bucket.id);
+            }
+        }
+        // Pending changes of old files must not replace newer ones. Their contents are stored in a separate bucket later.
+        let pending = self.ledger.pending_changes(u64::MAX);
+        if pending.iter().any(|(bucket, _)| behind.contains(bucket)) {
+            pending.iter().try_for_each(|(bucket, _)| self.mark_behind(bucket))?;
+            self.ledger.truncate_pending(0, &[]).map_err(errors::ledger)?;
+        }
         self.ledger.restate().map_err(errors::ledger)?;
-        self.note_behind()?;
         place::renew(&self.root, &self.ledger)?;
         self.forget_set_back()?;
-        tracing::info!("this machine was set back, and has everything again that was final");
+        tracing::info!("this machine was set back, and takes part again");
         self.peering.wake_copying();
         Ok(())
     }
 
-    /// Mark the buckets of this node whose last changes are on the chain, but not here.
-    fn note_behind(&self) -> Result<()> {
-        for bucket in self.ledger.buckets().map_err(errors::ledger)? {
-            // An encrypted bucket is left out, because its files can only be replaced while it is unlocked.
-            let is_own = bucket.record.owner == *self.wallet.public() && bucket.record.kind != BucketKind::Sealed;
-            let row = self.ledger.local(&bucket_key(&bucket.id, b'#', &[])).map_err(errors::ledger)?;
-            let here = row.and_then(|row| row.try_into().ok()).map(u64::from_be_bytes);
-            if is_own && here.is_none_or(|here| here < self.last_change_in(&bucket.id).unwrap_or(u64::MAX)) {
-                let row = (follower::behind_row(&bucket.id), Some(Vec::new()));
-                self.ledger.write_local(&[row]).map_err(errors::ledger)?;
-            }
-        }
-        Ok(())
-    }
-
-    /// Whether the files of a bucket are being brought up to date, because this node was set back.
-    pub(super) fn is_behind(&self, bucket: &BucketId) -> Result<bool> {
-        // A node that is alone cannot have been set back without losing its history, too.
-        let has_nodes = self.ledger.nodes().is_some();
-        Ok(has_nodes && self.ledger.local(&follower::behind_row(bucket)).map_err(errors::ledger)?.is_some())
-    }
-
-    /// Fetch the files of a bucket of this node that are on the chain, but not here, as for a copy. Returns whether that is done.
-    pub(super) fn bring_back(&self, name: &BucketName, bucket: &Bucket) -> Result<bool> {
-        let is_whole = self.follow_home(name, bucket)?;
-        let links = self.peering.links();
-        // If all others are there, and none has the rest, nobody has it.
-        if !is_whole && !self.others().iter().all(|other| links.heard(other.number).0) {
-            return Ok(false);
-        }
-        self.ledger.write_local(&[(follower::behind_row(&bucket.id), None)]).map_err(errors::ledger)?;
-        self.take_home(name, bucket)?;
-        Ok(true)
+    /// Treat a bucket of this node as a copy, until its files are as the chain says.
+    fn mark_behind(&self, id: &BucketId) -> Result<()> {
+        let Some(bucket) = self.ledger.bucket(id).map_err(errors::ledger)? else { return Ok(()) };
+        let name = BucketName::new(bucket.record.name.as_str())?;
+        let rows = [(follower::behind_row(id), Some(Vec::new()))];
+        self.reopen(&name, &|| self.ledger.write_local(&rows).map_err(errors::ledger))
     }
 
     /// Forget that this machine was set back.

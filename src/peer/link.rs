@@ -392,6 +392,12 @@ impl Links {
         serde_json::from_slice(&reply).map_err(|e| Error::new(Kind::Failed, e.to_string()))
     }
 
+    /// Ask another node to keep a copy of a bucket.
+    pub(crate) async fn ask_to_copy(self: &Arc<Links>, node: u64, bucket: &BucketId) -> Result<()> {
+        let mut sender = self.sender(node).await?;
+        look_up(&mut sender, Method::POST, &format!("/peer/copied/{bucket}"), Vec::new()).await.map(drop)
+    }
+
     /// Ask another node which copies it has: for each, what [`Links::copied`] returns.
     pub(crate) async fn copies(self: &Arc<Links>, node: u64) -> Result<Copies> {
         let mut sender = self.sender(node).await?;

@@ -65,7 +65,7 @@ pub(super) fn router(node: Arc<Node>) -> Router {
         .route("/peer/blocks", get(blocks))
         .route("/peer/content/{bucket}/{*path}", get(content))
         .route("/peer/mine", post(mine))
-        .route("/peer/copied/{bucket}", get(copied))
+        .route("/peer/copied/{bucket}", get(copied).post(copy))
         .route("/peer/copies", get(copies))
         .route("/peer/cosign", post(cosign))
         .route("/peer/newest", get(newest))
@@ -136,15 +136,16 @@ async fn mine(State(node): Shared, Extension(caller): Extension<Caller>, Query(a
     answer(&node, caller, author.of(Message::Mine)).await
 }
 
+fn hash_in(text: &str) -> Result<Hash> {
+    text.parse().map_err(|_| Error::new(Kind::Usage, "an id has 64 hexadecimal digits"))
+}
+
 async fn copied(State(node): Shared, Extension(caller): Extension<Caller>, Path(bucket): Path<String>) -> Response {
-    if let Err(error) = caller.number(&node) {
-        return error.into_response();
-    }
-    let found = blocking(move || {
-        let bucket = bucket.parse::<Hash>().map_err(|_| Error::new(Kind::Usage, "not the id of a bucket"))?;
-        node.copied(&bucket)
-    });
-    found.await.map(Json).into_response()
+    blocking(move || caller.number(&node).and_then(|_| node.copied(&hash_in(&bucket)?))).await.map(Json).into_response()
+}
+
+async fn copy(State(node): Shared, Extension(caller): Extension<Caller>, Path(bucket): Path<String>) -> Response {
+    blocking(move || caller.number(&node).and_then(|_| node.keep_copy(&hash_in(&bucket)?))).await.into_response()
 }
 
 async fn copies(State(node): Shared, Extension(caller): Extension<Caller>) -> Response {

@@ -67,7 +67,8 @@ pub(crate) fn check_due(node: &Arc<Node>) -> Result<()> {
         let age = age(bucket);
         let is_old = |days: u32| age.is_none_or(|hours| hours >= i64::from(days) * 24);
         let is_copy = || has_copies && node.has_old_copy(&bucket.origin, DAYS_OF_COPIES) && is_old(DAYS_OF_COPIES);
-        let can_be_read = bucket.importing.is_none() && bucket.locked != Some(true);
+        // A copy is checked without its key.
+        let can_be_read = bucket.importing.is_none() && (bucket.locked != Some(true) || bucket.home.is_some());
         can_be_read && (days > 0 && is_old(days) || is_copy())
     };
     let Some(bucket) = buckets.iter().find(is_due) else { return Ok(()) };

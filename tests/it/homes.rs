@@ -130,6 +130,27 @@ fn an_old_home_that_comes_back_keeps_what_only_it_had() {
     assert!(!fs::exists(roots[0].path("buckets/docs/data/only-here")).unwrap());
 }
 
+#[test]
+fn a_new_home_without_a_copy_fetches_the_files_first() {
+    let roots = machines(&["office", "lab", "vault"]);
+    expect_votes(&roots[0], 3);
+    for bucket in ["asked", "forced", "given"] {
+        roots[0].run_long(&format!("create {bucket} --copies 1")).expect(0);
+        put(&roots[0], bucket, "a").expect(0);
+        roots[0].run_long(&format!("hand {bucket} lab")).expect(0);
+    }
+    expect_there(&roots[1], "asked", "a");
+    // Now only the former home has the files.
+    roots[1].kill_node();
+    assert_eq!(roots[2].run_long("hand forced vault --force --json").expect(0).json()["missing"], 0);
+    roots[0].run_long("hand given vault --force").expect(0);
+    for bucket in ["forced", "given"] {
+        expect_there(&roots[2], bucket, "a");
+        put(&roots[2], bucket, "b").expect(0);
+        roots[2].run_long(&format!("verify {bucket}")).expect(0);
+    }
+}
+
 // docs: CLUSTER#proofs-of-several-machines
 #[test]
 fn a_proof_needs_a_majority_of_the_machines() {

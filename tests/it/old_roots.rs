@@ -1,7 +1,7 @@
 //! Roots that were copied: a machine is set back to an old copy of its root, or two copies run at the same time.
 
-use crate::agreement::{Finals, eventually, expect_agreement, put_finally};
-use crate::cluster::{expect_votes, machines, put, status};
+use crate::agreement::{Finals, eventually, expect_agreement, master, put_finally};
+use crate::cluster::{expect_votes, joined, machines, name_of, nodes, put, status};
 use crate::root::{Ran, TestRoot, finish};
 use std::fs;
 use std::path::Path;
@@ -21,7 +21,126 @@ fn save(root: &TestRoot) {
 /// Replace the root of a node that does not run by its copy.
 fn set_back(root: &TestRoot) {
     fs::remove_dir_all(root.path("")).unwrap();
-    copy(&root.outside().join("saved"), &root.path(""));
+    fs::rename(root.outside().join("saved"), root.path("")).unwrap();
+}
+
+/// Wait until all three machines have the files of a bucket.
+fn expect_copies(home: &TestRoot, bucket: &str) {
+    eventually("the copies", || {
+        let copies = home.run_long(&format!("bucket copies {bucket} --json")).expect(0).json();
+        let is_final = status(home)["ledger"]["pending"] == 0;
+        is_final && copies["nodes"].as_array().unwrap().iter().all(|node| node["complete"] == true)
+    });
+}
+
+/// Run a script in a mount, and return its output.
+fn shell(root: &TestRoot, bucket: &str, script: &str) -> String {
+    let output = Command::new("sh").args(["-ec", script]).current_dir(root.mnt(bucket, "")).output();
+    Ran::from(output.unwrap()).expect(0).stdout
+}
+
+// docs: CLUSTER#old-copies-of-a-root
+#[test]
+fn machines_that_are_set_back_one_after_the_other_get_what_they_lack() {
+    let roots = machines(&NAMES);
+    let (all, mut finals) = (roots.iter().collect::<Vec<_>>(), Finals::default());
+    expect_votes(all[0], 3);
+    let policy = all[0].run("nodes --policy").expect(0).stdout;
+    let first = master(&all);
+    let home = all[first];
+    home.run_long("create docs").expect(0);
+    for (file, old) in [("one", all[(first + 1) % 3]), ("two", home)] {
+        old.run_long("stop").expect(0);
+        save(old);
+        old.run("node").expect(0);
+        put_finally(home, "docs", file);
+        expect_copies(home, "docs");
+        finals.notice(old);
+        old.kill_node();
+        set_back(old);
+        old.run("node").expect(0);
+    }
+    eventually("the home to take files", || put(home, "docs", "three").code == 0);
+    eventually("three votes", || nodes(home).iter().all(|node| node["role"] != "follower"));
+    let now = home.run("nodes --policy").expect(0).stdout;
+    assert!(policy.lines().filter(|line| line.starts_with("witness")).all(|line| now.contains(line)), "{policy}{now}");
+    expect_agreement(&all, &finals);
+}
+
+#[test]
+fn a_home_that_is_set_back_changes_nothing_until_buckets_of_all_kinds_are_up_to_date() {
+    const BUCKETS: [(&str, &str); 3] = [("docs", ""), ("notes.zip", ""), ("safe", " --passfile pass")];
+    let Some(office) = TestRoot::with_fuse() else { return };
+    let roots = joined(vec![office, TestRoot::new(), TestRoot::new()], &NAMES);
+    let (office, all) = (&roots[0], roots.iter().collect::<Vec<_>>());
+    expect_votes(office, 3);
+    fs::write(office.outside().join("pass"), "correct horse").unwrap();
+    fs::write(office.outside().join("next"), "battery staple").unwrap();
+    for bucket in ["docs", "notes.zip", "safe --encrypt --passfile pass"] {
+        office.run_long(&format!("create {bucket}")).expect(0);
+    }
+    let change_all = |script: &str| {
+        for (bucket, flags) in BUCKETS {
+            office.run_long(&format!("mount {bucket}{flags}")).expect(0);
+            shell(office, bucket, script);
+            office.run_long(&format!("unmount {bucket}")).expect(0);
+        }
+    };
+    change_all("mkdir old; echo 1 >old/a; echo 2 >edited; echo 3 >gone; echo 4 >same; ln -s gone link");
+    office.run_long("stop").expect(0);
+    save(office);
+    change_all("mv old new; echo 5 >>edited; rm gone link; echo 6 >added");
+    office.run_long("bucket passwd safe --passfile pass --new-passfile next").expect(0);
+    BUCKETS.iter().for_each(|(bucket, _)| expect_copies(office, bucket));
+    all.iter().for_each(|root| root.kill_node());
+    set_back(office);
+
+    office.run_long("mount safe --passfile pass").expect(0);
+    assert_eq!(shell(office, "safe", "cat edited"), "2\n");
+    assert!(fs::write(office.mnt("safe", "edited"), "based on an old file").is_err());
+    assert!(office.run_long("remove edited docs").expect(1).stderr.contains("old copy"));
+    office.run_long("bucket passwd safe --passfile pass --new-passfile pass").expect(13);
+    all[1..].iter().for_each(|root| drop(root.run("node").expect(0)));
+    for (bucket, flags) in BUCKETS {
+        eventually("the home to take files", || put(office, bucket, "z").code == 0);
+        // The encrypted bucket is still mounted.
+        office.run_long(&format!("mount {bucket}{flags}")).expect(if bucket == "safe" { 7 } else { 0 });
+        let found = shell(office, bucket, "echo 7 >>edited; mv same new; echo * $(cat added edited new/*)");
+        assert_eq!(found, "added edited new z 6 2 5 7 1 4\n", "{bucket}");
+    }
+    office.run_long("unmount safe").expect(0);
+    office.run_long("mount safe --passfile pass").expect(12);
+    office.run_long("mount safe --passfile next").expect(0);
+    assert_eq!(status(office)["buckets"].as_array().unwrap().len(), 3, "nothing was stored aside");
+    expect_agreement(&all, &Finals::default());
+}
+
+#[test]
+fn a_change_that_was_made_before_a_restored_disk_was_noticed_is_stored_aside() {
+    let roots = machines(&NAMES);
+    let (office, all) = (&roots[0], roots.iter().collect::<Vec<_>>());
+    expect_votes(office, 3);
+    office.run_long("create docs").expect(0);
+    office.run_long("stop").expect(0);
+    save(office);
+    // A snapshot of a disk has the same inodes, so the machine itself notices nothing.
+    let place = office.outside().join("saved/ledger/place");
+    fs::remove_file(&place).unwrap();
+    fs::hard_link(office.path("ledger/place"), place).unwrap();
+    put_finally(office, "docs", "a");
+    expect_copies(office, "docs");
+    for other in &all[1..] {
+        eventually("the others to know its height", || nodes(other).iter().all(|node| node["behind"] == 0));
+    }
+    all.iter().for_each(|root| root.kill_node());
+    set_back(office);
+    fs::write(office.outside().join("a"), "without the others").unwrap();
+    assert_eq!(office.run_long("put a docs --json").expect(0).json()["status"], "pending");
+    all[1..].iter().for_each(|root| drop(root.run("node").expect(0)));
+    let aside = format!("get a docs.{} -", name_of(office));
+    eventually("the separate bucket", || office.run_long(&aside).stdout == "without the others");
+    eventually("the final file", || office.run_long("get a docs -").stdout == "a");
+    expect_agreement(&all, &Finals::default());
 }
 
 #[test]

@@ -1,0 +1,121 @@
+//! Buckets of this node that are behind the chain, because they were just handed over to it, or because its root was set back.
+//!
+//! Such a bucket is treated as a copy until it has all files that the other nodes can send. Only then can it be changed.
+
+use super::peering::PATIENCE;
+use super::{Node, errors};
+use crate::api;
+use crate::error::Result;
+use crate::follower;
+use crate::name::BucketName;
+use crate::notary::bucket_key;
+use std::collections::BTreeSet;
+use std::ops::ControlFlow;
+use wizefs_ledger::{Bucket, BucketId, History, Order};
+
+/// The last final change in a bucket.
+pub(super) struct LastChange {
+    /// Its number within the bucket.
+    number: u64,
+    /// The height of its block.
+    pub(super) block: u64,
+}
+
+impl Node {
+    /// Whether a bucket of this node must get files from the others before it is changed.
+    pub(super) fn is_behind(&self, bucket: &BucketId) -> Result<bool> {
+        Ok(self.is_copy(bucket)? || self.was_set_back(bucket)?)
+    }
+
+    fn was_set_back(&self, bucket: &BucketId) -> Result<bool> {
+        // A node that is alone cannot have been set back without losing its history, too.
+        let has_nodes = self.ledger.nodes().is_some();
+        Ok(has_nodes && self.ledger.local(&follower::behind_row(bucket)).map_err(errors::ledger)?.is_some())
+    }
+
+    /// Whether this node numbers the changes of a bucket, or did so until another node became its home.
+    pub(super) fn was_home(&self, bucket: &BucketId) -> Result<bool> {
+        Ok(self.ledger.local(&bucket_key(bucket, b'#', &[])).map_err(errors::ledger)?.is_some())
+    }
+
+    /// Wait until a bucket can be changed, if this node is its home. If that takes too long, the change itself is refused.
+    pub(super) fn wait_until_writable(&self, name: &BucketName) -> Result<()> {
+        if self.ledger.nodes().is_none() {
+            return Ok(());
+        }
+        let is_ready = || {
+            let bucket = self.ledger.bucket_named(name.as_str()).map_err(errors::ledger)?;
+            let Some(own) = bucket.filter(|bucket| bucket.record.owner == *self.wallet.public()) else {
+                return Ok(true);
+            };
+            Ok(!self.peering.links().is_set_back() && !self.is_behind(&own.id)?)
+        };
+        if !is_ready()? {
+            self.wait_for_copying(PATIENCE, &is_ready)?;
+            // The bucket is mounted again under this lock.
+            drop(self.lifecycle.lock());
+        }
+        Ok(())
+    }
+
+    /// Fetch what a bucket of this node lacks, and then let it be changed. Returns whether that is done.
+    pub(super) fn bring_up_to_date(&self, name: &BucketName, bucket: &Bucket) -> Result<bool> {
+        let is_last_try = self.has_all_holders(&bucket.id)?;
+        let is_whole = self.follow_home(name, bucket)?;
+        if !is_whole && (!is_last_try || self.is_stopping()) {
+            return Ok(false);
+        }
+        self.reopen(name, &|| self.end_copy(name, &bucket.id))?;
+        tracing::info!(bucket = %name, is_whole, "changed on this node from now on");
+        Ok(true)
+    }
+
+    /// Whether all nodes are there from which files of a bucket can be expected. A former home may be gone for good.
+    fn has_all_holders(&self, bucket: &BucketId) -> Result<bool> {
+        let are_all_there = self.others().iter().all(|other| self.peering.links().heard(other.number).0);
+        Ok(are_all_there || !self.was_set_back(bucket)? && self.have_newest().is_ok())
+    }
+
+    /// Close a bucket that becomes a copy, or stops being one, and run `change`. Afterwards, it is mounted as it was before.
+    pub(super) fn reopen(&self, name: &BucketName, change: &dyn Fn() -> Result<()>) -> Result<()> {
+        let _one_at_a_time = self.lifecycle.lock();
+        let (mounted, key) = (self.mount_request(name), self.key(name).ok());
+        if self.mount_state(name).0 != api::MountState::Unmounted {
+            self.unmount_now(name, true)?;
+        }
+        let opened_by_nobody = self.opening.lock();
+        let changed = self.close_unopened(name).and_then(|()| change());
+        drop(opened_by_nobody);
+        let Some(request) = mounted else { return changed };
+        let request = api::MountRequest { passfile: None, ..request };
+        let unlocked = key.map_or(Ok(()), |key| self.unlock_again(name, key));
+        if let Err(error) = unlocked.and_then(|()| self.mount_now(name, &request)) {
+            tracing::warn!(bucket = %name, %error, "not mounted again");
+            self.lock_again(name);
+        }
+        changed
+    }
+
+    /// Delete the rows that only copies have. The numbers of changes continue from the last one on the chain.
+    fn end_copy(&self, name: &BucketName, bucket: &BucketId) -> Result<()> {
+        self.drop_arriving(name);
+        let last = self.last_change_in(bucket)?.map_or(0, |last| last.number);
+        let to_do = follower::all_to_do(&self.ledger, bucket, usize::MAX, &BTreeSet::new()).map_err(errors::ledger)?;
+        let mut rows = vec![(bucket_key(bucket, b'#', &[]), Some(last.to_be_bytes().to_vec()))];
+        rows.extend(to_do.iter().map(|(path, _)| follower::done(bucket, path)));
+        rows.extend(follower::rows_of_copy(bucket));
+        self.ledger.write_local(&rows).and_then(|()| self.ledger.sync()).map_err(errors::ledger)
+    }
+
+    /// Get the last final change in a bucket.
+    pub(super) fn last_change_in(&self, bucket: &BucketId) -> Result<Option<LastChange>> {
+        let mut last = None;
+        let visited = self.ledger.visit_history(&History::Bucket(*bucket), Order::NewestFirst, None, &mut |logged| {
+            last = logged.as_ref().and_then(|logged| {
+                Some(LastChange { number: logged.transaction.as_ref()?.file()?.change, block: logged.block? })
+            });
+            if last.is_some() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+        });
+        visited.map_err(errors::ledger).map(|()| last)
+    }
+}
