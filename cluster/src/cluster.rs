@@ -39,6 +39,8 @@ pub struct Timing {
     pub patience: (Duration, Duration),
     /// Time after which pending transactions, and requests for a block, are sent again.
     pub again: Duration,
+    /// Time after which a voter that is away gives its vote to a node that has none.
+    pub away: Duration,
 }
 
 impl Default for Timing {
@@ -47,6 +49,7 @@ impl Default for Timing {
             heartbeat: Duration::from_millis(400),
             patience: (Duration::from_millis(1200), Duration::from_millis(2000)),
             again: Duration::from_secs(3),
+            away: Duration::from_secs(24 * 60 * 60),
         }
     }
 }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use openraft::{ChangeMembers, EmptyNode};
+use tokio::time::Instant;
 use wizefs_ledger::{Nodes, Role};
 
 use crate::cluster::Cluster;
@@ -13,6 +14,9 @@ use crate::cluster::Cluster;
 const LOOK: Duration = Duration::from_millis(500);
 /// Maximum number of entries of raft's log that a node may lack to get a vote.
 const CAUGHT_UP: u64 = 20;
+
+/// Since when nodes lack entries of raft's log, by node and its last entry.
+type Lagging = BTreeMap<(u64, Option<u64>), Instant>;
 
 /// How many of the nodes vote. The number is always odd, because one more voter would not survive more failures, but
 /// would make it easier to lose the majority.
@@ -25,12 +29,20 @@ fn votes(nodes: usize) -> usize {
 }
 
 /// Choose the voters: the master, then the present voters, then nodes that have caught up. A master that the chain no
-/// longer lists is replaced by another node.
-fn voters(nodes: &Nodes, master: u64, now: &BTreeSet<u64>, caught_up: &BTreeSet<u64>) -> BTreeSet<u64> {
+/// longer lists is replaced by another node. Nodes that have been away for long come last.
+fn voters(
+    nodes: &Nodes,
+    master: u64,
+    now: &BTreeSet<u64>,
+    caught_up: &BTreeSet<u64>,
+    away: &BTreeSet<u64>,
+) -> BTreeSet<u64> {
     let miners: Vec<u64> = nodes.list.iter().filter(|node| node.role == Role::Miner).map(|node| node.number).collect();
     let mut able: Vec<u64> =
         miners.iter().copied().filter(|node| now.contains(node) || caught_up.contains(node)).collect();
-    able.sort_by_key(|node| (*node != master, !now.contains(node), !caught_up.contains(node), *node));
+    able.sort_by_key(|node| {
+        (*node != master, away.contains(node), !now.contains(node), !caught_up.contains(node), *node)
+    });
     let most = votes(miners.len()).min(able.len());
     able.truncate(if most.is_multiple_of(2) { most.saturating_sub(1) } else { most });
     able.into_iter().collect()
@@ -39,11 +51,13 @@ fn voters(nodes: &Nodes, master: u64, now: &BTreeSet<u64>, caught_up: &BTreeSet<
 impl Cluster {
     /// Change raft's members step by step until they match the chain. A failed step is tried again later.
     pub(crate) async fn keep_members(self: Arc<Cluster>) {
+        let mut lagging = BTreeMap::new();
         loop {
             tokio::time::sleep(LOOK).await;
-            if self.master() == Some(self.me)
-                && let Some(nodes) = self.ledger.nodes()
-                && let Err(error) = self.take_step(&nodes).await
+            if self.master() != Some(self.me) {
+                lagging.clear();
+            } else if let Some(nodes) = self.ledger.nodes()
+                && let Err(error) = self.take_step(&nodes, &mut lagging).await
             {
                 tracing::debug!(error, "the members are not yet those of the chain");
             }
@@ -51,17 +65,20 @@ impl Cluster {
     }
 
     /// Make one change of membership, if one is needed.
-    async fn take_step(&self, nodes: &Nodes) -> Result<(), String> {
+    async fn take_step(&self, nodes: &Nodes, lagging: &mut Lagging) -> Result<(), String> {
         let metrics = self.raft.metrics().borrow().clone();
         let known: BTreeSet<u64> = metrics.membership_config.nodes().map(|(node, _)| *node).collect();
         let voting: BTreeSet<u64> = metrics.membership_config.voter_ids().collect();
         let new = nodes.list.iter().map(|node| node.number).filter(|node| !known.contains(node));
         let new: BTreeMap<u64, EmptyNode> = new.map(|node| (node, EmptyNode::new())).collect();
         let last = metrics.last_log_index.unwrap_or_default();
-        let replicated = metrics.replication.iter().flatten();
+        let replicated = metrics.replication.iter().flatten().map(|(node, log)| (*node, log.map(|log| log.index)));
+        let since = |place| (place, lagging.get(&place).copied().unwrap_or_else(Instant::now));
+        *lagging = replicated.clone().filter(|(_, index)| *index < Some(last)).map(since).collect();
+        let away = lagging.iter().filter(|(_, since)| since.elapsed() > self.timing.away).map(|((node, _), _)| *node);
         let is_near = |index: Option<u64>| index.is_some_and(|index| index + CAUGHT_UP >= last);
-        let caught_up = replicated.filter(|(_, matched)| is_near(matched.map(|log| log.index))).map(|(node, _)| *node);
-        let wanted = voters(nodes, self.me, &voting, &caught_up.chain([self.me]).collect());
+        let caught_up = replicated.filter(|(_, index)| is_near(*index)).map(|(node, _)| node);
+        let wanted = voters(nodes, self.me, &voting, &caught_up.chain([self.me]).collect(), &away.collect());
         let gone: BTreeSet<u64> =
             known.iter().copied().filter(|node| nodes.get(*node).is_none() && !voting.contains(node)).collect();
         // If the master fails during a change, two sets of voters remain, and both must agree.
@@ -99,7 +116,7 @@ mod tests {
     fn an_odd_number_of_nodes_votes_and_a_second_machine_never_makes_it_worse() {
         fn check(list: &[u64], master: u64, now: &[u64], caught_up: &[u64], expect: &[u64]) {
             let set = |numbers: &[u64]| numbers.iter().copied().collect::<BTreeSet<u64>>();
-            let found = voters(&nodes(list), master, &set(now), &set(caught_up));
+            let found = voters(&nodes(list), master, &set(now), &set(caught_up), &set(&[]));
             assert_eq!(found, set(expect), "{list:?} {master} {now:?} {caught_up:?}");
         }
         check(&[1], 1, &[1], &[1], &[1]);

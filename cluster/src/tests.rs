@@ -184,7 +184,8 @@ impl Trial {
         let ledger = open(&store, machine);
         let is_dead = Arc::new(AtomicBool::new(false));
         let gate = Arc::new(Gate { me: number, is_dead: Arc::clone(&is_dead), world: Arc::clone(&self.world) });
-        let node = Cluster::start(number, ledger, gate, Arc::new(Silent), Timing::default()).await.unwrap();
+        let timing = Timing { away: Duration::from_secs(30), ..Timing::default() };
+        let node = Cluster::start(number, ledger, gate, Arc::new(Silent), timing).await.unwrap();
         self.world.running.lock().insert(number, Running { node, store, is_dead });
     }
 
@@ -407,6 +408,19 @@ fn a_node_that_was_set_back_begins_anew_under_another_number() {
         trial.kill(1).await;
         let stated = trial.create(3).unwrap();
         trial.settle(&[last, stated]).await;
+    });
+}
+
+#[test]
+fn a_voter_that_is_away_for_long_is_replaced_by_a_node_without_a_vote() {
+    simulate(6, || async {
+        let mut trial = Trial::new(6, 4, 0).await;
+        let node = trial.node(1);
+        let away = node.voters()[2];
+        trial.kill(away).await;
+        let stated = trial.create(1).unwrap();
+        trial.until("another voter", || node.voters().len() == 3 && !node.voters().contains(&away)).await;
+        trial.settle(&[stated]).await;
     });
 }
 
