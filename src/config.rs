@@ -116,6 +116,7 @@ impl ListenArgs {
                 ("--listen", typed(self.listen, variables.listen)),
                 ("--grpc-listen", typed(self.grpc_listen, variables.grpc_listen)),
                 ("--chain-listen", typed(self.chain_listen, variables.chain_listen)),
+                ("--key-listen", typed(self.key_listen, variables.key_listen)),
                 ("--site-listen", typed(self.site_listen, variables.site_listen)),
             ],
             token: self.token_file.is_some() && self.token_file != variables.token_file,
@@ -163,7 +164,7 @@ struct Variables {
 
 /// What a command line requires of a node.
 struct Wanted {
-    listen: [(&'static str, Option<Listen>); 4],
+    listen: [(&'static str, Option<Listen>); 5],
     token: bool,
     tls: bool,
 }
@@ -171,7 +172,7 @@ struct Wanted {
 impl Wanted {
     /// The first option that `node` does not fulfil.
     fn missing(&self, node: &NodeStatus) -> Option<&'static str> {
-        let has = [&node.rest, &node.grpc, &node.chain, &node.sites];
+        let has = [&node.rest, &node.grpc, &node.chain, &node.keys, &node.sites];
         let mut addresses = self.listen.iter().zip(has);
         let other = addresses.find(|((_, flag), has)| flag.is_some_and(|flag| !flag.is_met_by(has.as_deref())));
         other

@@ -406,6 +406,7 @@ impl Node {
                 unsettled,
             },
             buckets,
+            nodes: self.nodes().nodes,
             requests: self.requests(),
         })
     }

@@ -16,6 +16,9 @@ pub struct Status {
     pub ledger: LedgerStatus,
     /// The buckets.
     pub buckets: Vec<BucketStatus>,
+    /// The machines that keep the chain. Empty until another one joins.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub nodes: Vec<super::NodeLine>,
     /// Requests of the kernel for each mount, by the names of FUSE. Reads and writes that bypass the node are not included.
     #[serde(default)]
     pub requests: BTreeMap<BucketName, BTreeMap<String, u64>>,

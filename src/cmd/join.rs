@@ -27,7 +27,7 @@ pub struct Args {
     /// HOST:PORT/TOKEN
     #[arg(value_name = "INVITATION")]
     invitation: Invitation,
-    /// Name of this machine on the chain [default: its host name]
+    /// Name of this machine on the chain [default: its host name, or the one given with --name]
     #[arg(long = "as", value_name = "NAME", value_parser = label)]
     name: Option<Label>,
     /// This machine was a node of the same chain, and the others continued without it. Files that only it has are stored in
@@ -72,7 +72,8 @@ fn join(context: &Context, args: &Args, config: &Config) -> Result<Joined> {
     context.warn_of_owner(config);
     let _lock = RootLock::wait(&root, || true)?;
     let listen = free_address(config.peer_listen, &args.invitation)?;
-    let name = args.name.clone().unwrap_or_else(crate::node::own_name);
+    let host = args.listen.names.first().and_then(|host| label(host.split('.').next()?).ok());
+    let name = args.name.clone().or(host).unwrap_or_else(crate::node::own_name);
     let joining = Joining { name, listen, again: args.again };
     let bar = terminal::Progress::start(&context.out, "fetching the chain", Measure::Bytes, None);
     let heard = |bytes| bar.set(bytes, 0);

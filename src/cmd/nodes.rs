@@ -1,14 +1,15 @@
 //! `wizefs nodes`.
 
 use super::Context;
-use crate::api::{NodeLine, NodeList, NodePolicy};
+use crate::api::{CopyList, CopyState, NodeLine, NodeList, NodePolicy};
 use crate::error::Result;
 use crate::terminal::Table;
 
 /// The machines that keep this history.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-The master merges what all nodes record into blocks. A block is final when a majority of the nodes with a vote has it.
+The master merges what all nodes record into blocks. A block is final when a majority of the nodes with a vote has it. \
+COPIES says how many copies of other machines' buckets are complete.
 
 Examples:
   wizefs nodes
@@ -38,8 +39,9 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         out.hint("only this machine keeps the history; wizefs invite adds another one");
         return Ok(());
     }
-    let mut table =
-        Table::new(&["NODE", "ROLE", "STATE", "BLOCK", "BEHIND", "ADDRESS"], &[false, false, false, true, true]);
+    let copies: CopyList = context.with_node(|client| client.get("/v1/nodes/copies"))?;
+    let heads = ["NODE", "ROLE", "STATE", "BLOCK", "BEHIND", "COPIES", "ADDRESS"];
+    let mut table = Table::new(&heads, &[false, false, false, true, true, true]);
     for node in &list.nodes {
         let number = |number: Option<u64>| number.map_or_else(|| out.dash().to_owned(), |number| number.to_string());
         let cells = vec![
@@ -48,11 +50,19 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
             state(node).to_owned(),
             number(node.height),
             number(node.behind),
+            copies_on(node, &copies).unwrap_or_else(|| out.dash().to_owned()),
             node.address.clone().unwrap_or_else(|| out.dash().to_owned()),
         ];
         table.row(out, cells)?;
     }
     table.flush(out)
+}
+
+/// Say how many of the copies that a node keeps for the others are complete. `None` if it keeps none, or is away.
+fn copies_on(node: &NodeLine, list: &CopyList) -> Option<String> {
+    let kept = list.buckets.iter().flat_map(|bucket| &bucket.copies).filter(|copy| copy.node == node.name);
+    let (all, complete) = (kept.clone().count(), kept.filter(|copy| copy.state == CopyState::Complete).count());
+    (node.reachable && all > 0).then(|| format!("{complete}/{all}"))
 }
 
 fn state(node: &NodeLine) -> &'static str {

@@ -1,7 +1,7 @@
 //! `wizefs status`.
 
 use super::Context;
-use crate::api::{BucketStatus, MountState, Status};
+use crate::api::{BucketStatus, CopyLine, CopyList, CopyState, MountState, NodeLine, NodeRole, Status};
 use crate::error::Result;
 use crate::terminal::{Table, Terminal, count, short, size};
 
@@ -19,7 +19,27 @@ pub struct Args {}
 /// As `Node::status`.
 pub fn run(context: &Context, _args: &Args) -> Result<()> {
     let status: Status = context.with_node(|client| client.get("/v1/status"))?;
-    if context.out.json { context.out.document(&status) } else { show(&context.out, &status) }
+    if context.out.json {
+        return context.out.document(&status);
+    }
+    show(&context.out, &status)?;
+    if status.nodes.len() > 1 {
+        let list: CopyList = context.with_node(|client| client.get("/v1/nodes/copies"))?;
+        let is_complete = |copy: &CopyLine| copy.state == CopyState::Complete;
+        for bucket in list.buckets.iter().filter(|one| !one.copies.is_empty() && !one.copies.iter().any(is_complete)) {
+            let home = bucket.home.as_deref().unwrap_or("its home");
+            context.out.warn(&format!("no reachable machine besides {home} has all files of {}", bucket.bucket));
+        }
+    }
+    Ok(())
+}
+
+/// Describe the machines in one line.
+fn nodes_line(nodes: &[NodeLine]) -> String {
+    let away: Vec<&str> = nodes.iter().filter(|node| !node.reachable).map(|node| node.name.as_str()).collect();
+    let master = nodes.iter().find(|node| node.role == NodeRole::Master).map_or("not elected", |node| &node.name);
+    let line = format!("nodes   {} of {} reachable   master {master}", nodes.len() - away.len(), nodes.len());
+    if away.is_empty() { line } else { format!("{line}   away: {}", away.join(", ")) }
 }
 
 fn show(out: &Terminal, status: &Status) -> Result<()> {
@@ -34,6 +54,9 @@ fn show(out: &Terminal, status: &Status) -> Result<()> {
             ))?;
         }
         None => out.line(&format!("node    not running   v{}", node.version))?,
+    }
+    if status.nodes.len() > 1 {
+        out.line(&nodes_line(&status.nodes))?;
     }
     let ledger = &status.ledger;
     let sealed = ledger.head_time.as_deref().map(|time| out.time(time)).unwrap_or_default();

@@ -143,7 +143,10 @@ impl Listener for Heard {
     fn disagrees(&self, why: &str) {
         tracing::error!(why, "this node no longer follows the others");
         if let Some(node) = self.0.upgrade() {
-            *node.peering.trouble.lock() = Some(format!("this node disagrees with the others: {why}"));
+            let text = format!(
+                "this node disagrees with the others: {why}. To get their chain: wizefs join INVITATION --again"
+            );
+            *node.peering.trouble.lock() = Some(text);
         }
     }
 }

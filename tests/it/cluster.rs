@@ -107,6 +107,10 @@ fn without_a_majority_nothing_is_lost_and_nothing_is_called_final() {
     roots[2].kill_node();
     let stored = put(&roots[0], "docs", "a").expect(0).json();
     assert_eq!(stored["status"], "pending");
+    assert_eq!(status(&roots[0])["nodes"].as_array().unwrap().len(), 3);
+    let shown = roots[0].run("status").expect(0);
+    assert!(shown.stdout.contains("1 of 3 reachable") && shown.stdout.contains("away: lab, vault"), "{shown:?}");
+    assert!(shown.stderr.contains("has all files of docs"), "{shown:?}");
     assert_eq!(roots[0].run_long("sync --json").expect(62).error(), (62, "not-final".to_owned()));
     roots[0].run_long("create other").expect(62);
     assert_eq!(roots[0].run("get a docs -").expect(0).stdout, "a", "files are read as ever");
@@ -154,7 +158,7 @@ fn a_laptop_without_a_vote_has_the_history_and_its_own_buckets() {
     let roots = machines(&["office", "lab"]);
     let laptop = TestRoot::new();
     let line = roots[0].run("invite --wallet --at 127.0.0.1:0").expect(0).stdout;
-    laptop.run_long(&format!("{} --as laptop", line.trim().strip_prefix("wizefs ").unwrap())).expect(0);
+    laptop.run_long(&format!("{} --name laptop", line.trim().strip_prefix("wizefs ").unwrap())).expect(0);
     let role = || nodes(&roots[0]).iter().find(|node| node["name"] == "laptop").map(|node| node["role"].clone());
     assert_eq!(role(), Some("wallet".into()));
     laptop.run("create own").expect(0);

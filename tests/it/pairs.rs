@@ -15,6 +15,7 @@ pub(crate) fn keys(root: TestRoot) -> Service {
 #[test]
 fn the_requests_of_hraftd_work_on_a_single_machine() {
     let keys = keys(TestRoot::new());
+    assert!(keys.root.run("node --key-listen off").expect(8).stderr.contains("already running"));
     keys.check("POST", "/key", r#"{"user1": "batman"}"#, (200, ""));
     keys.check("GET", "/key/user1", "", (200, r#"{"user1":"batman"}"#));
     keys.check("GET", "/key/nobody", "", (200, r#"{"nobody":""}"#));
