@@ -25,6 +25,8 @@ use wizefs_ledger::{Hash, RULES};
 const MOST: usize = 32 << 20;
 /// Maximum size of a request from a machine that is not on the chain, in bytes.
 const MOST_OF_STRANGERS: usize = 16 << 10;
+/// Maximum number of hashes in one inventory.
+const MOST_HASHES: usize = 500;
 /// Maximum number of pieces of the chain that wait for the network.
 const AHEAD: usize = 4;
 
@@ -60,6 +62,8 @@ pub(super) fn router(node: Arc<Node>) -> Router {
         .route("/peer/raft/vote", post(vote))
         .route("/peer/raft/catch-up", post(catch_up))
         .route("/peer/tx", post(lane))
+        .route("/peer/tx/{id}", get(transaction))
+        .route("/peer/inv", get(inventory))
         .route("/peer/block", post(new_block))
         .route("/peer/block/{hash}", get(block))
         .route("/peer/blocks", get(blocks))
@@ -200,9 +204,9 @@ async fn lane(
 }
 
 async fn block(State(node): Shared, Extension(caller): Extension<Caller>, Path(hash): Path<String>) -> Response {
-    match hash.parse::<Hash>() {
+    match hash_in(&hash) {
         Ok(hash) => answer(&node, caller, Message::GetBlock(hash)).await,
-        Err(_) => Error::new(Kind::Usage, "not the hash of a block").into_response(),
+        Err(error) => error.into_response(),
     }
 }
 
@@ -218,6 +222,28 @@ async fn blocks(State(node): Shared, Extension(caller): Extension<Caller>, Query
     // This also works while this node does not take part in sealing.
     let blocks = blocking(move || blocks_after(node.ledger(), query.after).map_err(errors::ledger));
     blocks.await.into_response()
+}
+
+/// List the hashes of the blocks above a height.
+async fn inventory(State(node): Shared, Extension(caller): Extension<Caller>, Query(query): Query<After>) -> Response {
+    let hashes = blocking(move || {
+        caller.number(&node)?;
+        let heights = (query.after.saturating_add(1)..=node.ledger().tip().header.height).take(MOST_HASHES);
+        let blocks = heights.filter_map(|height| node.ledger().block(height).transpose());
+        blocks.map(|block| Ok(block.map_err(errors::ledger)?.hash().to_string())).collect::<Result<Vec<_>>>()
+    });
+    hashes.await.map(Json).into_response()
+}
+
+/// Send a final transaction.
+async fn transaction(State(node): Shared, Extension(caller): Extension<Caller>, Path(id): Path<String>) -> Response {
+    let found = blocking(move || {
+        caller.number(&node)?;
+        let logged = node.ledger().transaction(&hash_in(&id)?).map_err(errors::ledger)?;
+        let found = logged.filter(|logged| logged.block.is_some()).and_then(|logged| logged.transaction);
+        found.map(|found| found.to_bytes()).ok_or_else(|| Error::new(Kind::NotFound, "there is no such transaction"))
+    });
+    found.await.into_response()
 }
 
 /// Send a part of a file as a bao slice, if this node has the requested content.

@@ -1,7 +1,7 @@
 //! A node of the chain that lies. It has the key and the address of a real node, and sends wrong blocks, wrong bytes, or nothing.
 
 use crate::agreement::{Finals, eventually, expect_agreement, put_finally};
-use crate::cluster::{expect_votes, machines, status};
+use crate::cluster::{expect_votes, machines, put, status};
 use crate::crash::seed;
 use crate::load::Random;
 use crate::root::TestRoot;
@@ -165,6 +165,25 @@ fn a_node_that_sends_wrong_blocks_wrong_bytes_or_nothing_harms_nobody() {
     liar.runtime.shutdown_timeout(Duration::from_secs(5));
     all[2].run("node").expect(0);
     expect_agreement(&all, &finals);
+}
+
+// docs: PROTOCOL#messages
+#[test]
+fn a_node_lists_its_blocks_and_sends_each_block_and_transaction() {
+    let roots = machines(&["office", "lab"]);
+    roots[0].run_long("create docs").expect(0);
+    let txid = put(&roots[0], "docs", "a").expect(0).json()["txid"].as_str().unwrap().to_owned();
+    eventually("the file to be final", || roots[0].run_long("sync").code == 0);
+    let (lab, (address, key)) = (Liar::instead_of(&roots[1]), place(&roots[0]));
+    let mut sender = lab.runtime.block_on(lab.connect(address, key));
+    let mut get = |path: &str| lab.runtime.block_on(ask(&mut sender, "GET", path, Vec::new()));
+    let hashes: Vec<String> = serde_json::from_slice(&get("/peer/inv?after=0").1).unwrap();
+    assert_eq!(status(&roots[0])["ledger"]["height"], hashes.len());
+    let block = get(&format!("/peer/block/{}", hashes.last().unwrap())).1;
+    let block = wizefs_ledger::MergedBlock::from_bytes(&block).unwrap();
+    assert_eq!(block.transactions, [get(&format!("/peer/tx/{txid}")).1]);
+    assert_eq!((get(&format!("/peer/tx/{}", hashes[0])).0, get("/peer/tx/7").0), (404, 400));
+    assert_eq!(get(&format!("/peer/inv?after={}", u64::MAX)).1, b"[]");
 }
 
 /// Send altered blocks and bytes to each route of a node. It must refuse or ignore them.
