@@ -160,23 +160,34 @@ up() {
 
 # Three nodes, each with a root of its own below $WIZEFS_CLUSTER, that reach one another on loopback.
 run_cluster() {
-    install_missing build
-    find_rust
+    prepare build
     build
-    local top="${WIZEFS_CLUSTER:-$HOME/.local/share/wize/cluster}" name line
-    export WIZEFS_LISTEN=off WIZEFS_GRPC_LISTEN=off
-    mkdir -p "$top"
+    local top="${WIZEFS_CLUSTER:-$HOME/.local/share/wize/cluster}" port=11000 name line
     for name in office lab vault; do
-        if ! grep -q peer-listen "$top/$name/node.conf" 2>/dev/null; then
+        # The addresses are in node.conf, so that a node has them again when a later command starts it.
+        (umask 077 && mkdir -p "$top/$name")
+        [ -e "$top/$name/node.conf" ] ||
+            printf '{"listen": "off", "grpc-listen": "off", "key-listen": "127.0.0.1:%s"}\n' "$port" >"$top/$name/node.conf"
+        port=$((port + 1))
+        if [ "$name" = office ] || grep -q peer-listen "$top/$name/node.conf"; then
+            "$wizefs" --root "$top/$name" node --quiet
+        else
             line=$("$wizefs" --root "$top/office" invite --as office --at 127.0.0.1:0 --quiet)
-            [ "$name" = office ] || "$wizefs" --root "$top/$name" join "${line#wizefs join }" --as "$name"
+            "$wizefs" --root "$top/$name" join "${line#wizefs join }" --as "$name" --quiet
         fi
+    done
+    # A node can be lost only when all three have a vote.
+    local deadline=$((SECONDS + 60))
+    until [ "$("$wizefs" --root "$top/office" nodes | grep -cE '(master|voter) +(this one|reachable)')" = 3 ]; do
+        [ $SECONDS -lt $deadline ] || die "the nodes do not find one another: see $top/office/node.log"
+        sleep 0.2
     done
     say ""
     "$wizefs" --root "$top/office" nodes
     say ""
     say "try:     alias office='$wizefs --root $top/office' lab='$wizefs --root $top/lab' vault='$wizefs --root $top/vault'"
     say "         office create docs; office put README.md docs; lab log"
+    say "         curl -XPOST localhost:11000/key -d '{\"user1\": \"batman\"}'; curl 'localhost:11001/key/user1?level=linearizable'"
     say "         kill -9 \$(cat $top/office/node.lock); lab create notes; lab nodes; office nodes"
     say "to end:  office stop; lab stop; vault stop; rm -r $top"
 }
@@ -427,6 +438,7 @@ run_soak() {
     export WIZEFS_REQUIRE_FUSE=1 WIZEFS_SOAK_MINUTES="${WIZEFS_SOAK_MINUTES:-60}"
     export WIZEFS_TEST_FSX="${WIZEFS_TEST_FSX:-1000000}" WIZEFS_TEST_ENTRIES="${WIZEFS_TEST_ENTRIES:-1000000}"
     export WIZEFS_TEST_EXAMPLES="${WIZEFS_TEST_EXAMPLES:-200}" WIZEFS_TEST_ROUNDS="${WIZEFS_TEST_ROUNDS:-200}"
+    export WIZEFS_TEST_FROZEN_SECONDS="${WIZEFS_TEST_FROZEN_SECONDS:-60}" WIZEFS_SEEDS="${WIZEFS_SEEDS:-1000}"
     export WIZEFS_TEST_KILLS="${WIZEFS_TEST_KILLS:-1000}"
     cargo test --release --locked --test it -- --nocapture \
         soak suites listing openapi encrypted cluster_kills key_history faulty &&

@@ -1,6 +1,6 @@
 //! One of three machines is frozen, has a slow or a full disk, or a wrong clock. The others go on, and nothing final is lost.
 //!
-//! `WIZEFS_TEST_ROUNDS` changes how much is stored while a master is frozen.
+//! `WIZEFS_TEST_FROZEN_SECONDS` is the least time for which a master is frozen.
 
 use crate::agreement::{Finals, eventually, expect_agreement, master, put_finally};
 use crate::cluster::{expect_votes, joined, machines, nodes, put};
@@ -12,7 +12,7 @@ use rustix::process::Signal;
 use std::fs::{self, OpenOptions};
 use std::io::Write;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 const NAMES: [&str; 3] = ["office", "lab", "vault"];
 
@@ -37,7 +37,8 @@ fn a_frozen_master_is_replaced_and_follows_when_it_wakes() {
     fs::write(all[frozen].outside().join("asked"), "asked").unwrap();
     let asked = all[frozen].start(&format!("put asked {}", NAMES[frozen]));
     all[frozen].signal(Signal::STOP);
-    for round in 0..parameter("WIZEFS_TEST_ROUNDS").unwrap_or(1) {
+    let until = Instant::now() + Duration::from_secs(parameter("WIZEFS_TEST_FROZEN_SECONDS").unwrap_or(0));
+    for round in (0..).take_while(|round| *round == 0 || Instant::now() < until) {
         for other in others(frozen) {
             put_finally(all[other], NAMES[other], &format!("while-frozen{round}"));
             finals.notice(all[other]);
