@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
-"""Compares three wizefs nodes with three members of etcd, all on this machine: benches/cluster/run.py [WIZEFS]
+"""Compares three wizefs nodes with three members of etcd, all on this machine: benches/cluster/run.py [WIZEFS [PART...]]
 
+The parts are writes, kills and files. Without one, all are measured. TMPDIR chooses the disk.
 Needs wrk and etcd (Debian: apt-get install wrk etcd-server; or micromamba create -p DIR -c conda-forge etcd, with DIR/bin in PATH).
-WIZEFS_LOAD_SECONDS (10), WIZEFS_KILLS (20) and WIZEFS_FILES (20000) change how long it takes. Everything stays below one temporary
-directory and on loopback.
+WIZEFS_LOAD_SECONDS (10), WIZEFS_KILLS (100), WIZEFS_FILES (5000) and WIZEFS_LOAD_MIB (512) change how long it takes. Everything
+stays below one temporary directory and on loopback.
 """
 import json
 import os
@@ -16,10 +17,12 @@ import sys
 import tempfile
 import time
 import urllib.request
+from concurrent.futures import ThreadPoolExecutor
 
 SECONDS = int(os.environ.get("WIZEFS_LOAD_SECONDS", 10))
-KILLS = int(os.environ.get("WIZEFS_KILLS", 20))
-FILES = int(os.environ.get("WIZEFS_FILES", 20_000))
+KILLS = int(os.environ.get("WIZEFS_KILLS", 100))
+FILES = int(os.environ.get("WIZEFS_FILES", 5000))
+MIB = int(os.environ.get("WIZEFS_LOAD_MIB", 512))
 NAMES = ["office", "lab", "vault"]
 # Each request has a key of its own. As base64, which etcd expects, every text of 12 digits is valid.
 LOAD = """
@@ -79,10 +82,13 @@ class Wizefs:
     def __init__(self, folder, program):
         self.folder, self.program = folder, program
         self.ports = [free_port() for _ in NAMES]
-        for at, name in enumerate(NAMES):
-            line = self.run(0, "invite", "--at", "127.0.0.1:0").split()[-1]
-            if at:
-                self.run(at, "join", line, "--as", name)
+
+    def begin(self):
+        self.start(0)
+        self.put(0, "first")
+        print(f"wizefs: memory of a lone node: {resident(self.pid(0)):.0f} MiB")
+        for at in [1, 2]:
+            self.run(at, "join", self.run(0, "invite", "--at", "127.0.0.1:0").split()[-1], "--as", NAMES[at])
         until("three votes", lambda: [node["role"] for node in self.nodes(0)].count("voter") == 2)
 
     def run(self, at, *line):
@@ -96,8 +102,8 @@ class Wizefs:
     def url(self, at):
         return f"http://127.0.0.1:{self.ports[at]}"
 
-    def put(self, at, key):
-        return post(self.url(at) + "/key", json.dumps({key: "x" * 1024}))
+    def put(self, at, key, timeout=15):
+        return post(self.url(at) + "/key", json.dumps({key: "x" * 1024}), timeout)
 
     def pid(self, at):
         with open(f"{self.folder}/{NAMES[at]}/node.lock", encoding="ascii") as lock:
@@ -131,6 +137,8 @@ class Etcd:
         self.folder, self.program = folder, program
         self.ports, self.peers = [free_port() for _ in NAMES], [free_port() for _ in NAMES]
         self.running = [None] * 3
+
+    def begin(self):
         for at in range(3):
             self.start(at)
         until("etcd", lambda: self.put(0, "first"))
@@ -151,9 +159,9 @@ class Etcd:
     def url(self, at):
         return f"http://127.0.0.1:{self.ports[at]}"
 
-    def put(self, at, key):
+    def put(self, at, key, timeout=15):
         # Any text whose length is a multiple of four is valid base64.
-        return post(self.url(at) + self.path, json.dumps({"key": key.ljust(12, "0"), "value": "x" * 1368}))
+        return post(self.url(at) + self.path, json.dumps({"key": key.ljust(12, "0"), "value": "x" * 1368}), timeout)
 
     def pid(self, at):
         return self.running[at].pid
@@ -183,14 +191,14 @@ class Etcd:
             member.wait()
 
 
-def load(cluster, connections, start):
-    """Requests per second, median and 99th percentile in ms, and errors, of writes to one member."""
+def load(cluster, leader, connections, start):
+    """Requests per second, median and 99th percentile in ms, and errors, of writes to the leader."""
     script = f"{cluster.folder}/load.lua"
     with open(script, "w", encoding="ascii") as file:
         file.write(f"START = {start}\nBODY = '{cluster.body}'\n{LOAD}")
     threads = "2" if connections > 1 else "1"
     line = ["wrk", "-t", threads, "-c", str(connections), "-d", f"{SECONDS}s", "--timeout", "30s", "-s", script]
-    done = subprocess.run([*line, cluster.url(0) + cluster.path], check=True, capture_output=True, text=True).stdout
+    done = subprocess.run([*line, cluster.url(leader) + cluster.path], check=True, capture_output=True, text=True).stdout
     return done.split("RESULT ")[1].strip()
 
 
@@ -201,75 +209,105 @@ def outages(cluster):
         leader = cluster.leader()
         other = (leader + 1) % 3
         cluster.kill(leader)
-        found.append(until("the next leader", lambda: cluster.put(other, f"kill{round_}")))
+        # etcd lets a request that it has passed to the dead leader wait for 7 s, so the client asks again.
+        found.append(until("the next leader", lambda: cluster.put(other, f"kill{round_}", timeout=0.25)))
         cluster.start(leader)
-        until("it to be back", lambda: cluster.position(leader) >= cluster.position(other))
+        until("it to be back", lambda: cluster.put(leader, "back", timeout=1))
     return sorted(found)
 
 
-def catching_up(cluster):
-    """Transactions per second that a member gets which was away."""
-    before = cluster.position(2)
-    cluster.kill(2)
-    load(cluster, 256, 1 << 30)
-    missing = cluster.position(0) - before
-    cluster.start(2)
-    return missing / until("it to catch up", lambda: cluster.position(2) >= before + missing), missing
+def catching_up(cluster, leader):
+    """Transactions per second that a member gets which was away, from the start of its process."""
+    away = (leader + 1) % 3
+    before = cluster.position(away)
+    cluster.kill(away)
+    load(cluster, leader, 256, 1 << 30)
+    missing, begun = cluster.position(leader) - before, time.monotonic()
+    cluster.start(away)
+    until("it to catch up", lambda: cluster.position(away) >= before + missing)
+    return missing / (time.monotonic() - begun), missing
 
 
-def measure(cluster):
-    print(f"{cluster.name}: memory of each at the start: {[round(resident(cluster.pid(at))) for at in range(3)]} MiB")
+def latency(work):
+    """Median and 99th percentile of 200 calls, as text."""
+    found = sorted(until("a write", lambda: work(number)) * 1000 for number in range(200))
+    return f"median {found[100]:.1f} ms, 99 % {found[197]:.1f} ms"
+
+
+def memory(cluster, when):
+    print(f"{cluster.name}: memory of each {when}: {[round(resident(cluster.pid(at))) for at in range(3)]} MiB")
+
+
+def writes(cluster):
+    memory(cluster, "at the start")
+    leader = cluster.leader()
+    print(f"{cluster.name}: a value of 1 KiB through a follower: {latency(lambda n: cluster.put((leader + 1) % 3, f'one{n}'))}")
     for number, connections in enumerate([1, 16, 64, 256]):
         print(f"{cluster.name}: {connections} clients: writes/s, median ms, 99 % ms, errors: "
-              f"{load(cluster, connections, number * 10_000_000)}")
-    rate, missing = catching_up(cluster)
+              f"{load(cluster, leader, connections, number * 10_000_000)}")
+    memory(cluster, "after these writes")
+    rate, missing = catching_up(cluster, leader)
     print(f"{cluster.name}: catching up with {missing} transactions: {rate:.0f}/s")
+
+
+def kills(cluster):
     found = outages(cluster)
     print(f"{cluster.name}: next write after kill -9 of the leader, {KILLS} times: median {statistics.median(found):.1f} s, "
-          f"longest {found[-1]:.1f} s")
-    print(f"{cluster.name}: memory of each at the end: {[round(resident(cluster.pid(at))) for at in range(3)]} MiB")
+          f"longest {found[-1]:.1f} s, {sum(seconds > 5 for seconds in found)} over 5 s")
 
 
 def files(cluster):
-    """What etcd has no counterpart for: small files on all nodes until they are final, and a large one until it is copied."""
+    """What etcd has no counterpart for: files until they are final, and until they are copied."""
+    small, large = f"{cluster.folder}/small", f"{cluster.folder}/large"
+    with open(small, "wb") as file:
+        file.write(os.urandom(1024))
+    cluster.run(1, "create", "docs")
+    print("wizefs: the command put with 1 KiB on a follower:",
+          latency(lambda n: json.loads(cluster.run(1, "put", small, f"docs/{n}", "--json"))["status"] == "final"))
+    with open(large, "wb") as file:
+        for _ in range(MIB):
+            file.write(os.urandom(1 << 20))
+    cluster.run(1, "put", large, "docs")
+    os.remove(large)
+    begun = time.monotonic()
+    cluster.run(1, "sync", "--copies", "3")
+    print(f"wizefs: {MIB} MiB copied to two nodes: {(MIB << 20) / (time.monotonic() - begun) / 1e6:.0f} MB/s each")
+    many_files(cluster)
+
+
+def many_files(cluster):
+    """Each node adopts a folder of small files at the same time."""
     tree = f"{cluster.folder}/tree"
     os.mkdir(tree)
     for number in range(FILES):
         with open(f"{tree}/{number}", "w", encoding="ascii") as file:
             file.write(f"{number}")
+    os.sync()
     before, begun = cluster.position(0), time.monotonic()
-    lines = [[cluster.program, "--root", f"{cluster.folder}/{name}", "create", name, "--from", tree] for name in NAMES]
-    for importing in [subprocess.Popen(line, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) for line in lines]:
-        importing.wait()
+    with ThreadPoolExecutor(3) as pool:
+        list(pool.map(lambda at: cluster.run(at, "create", NAMES[at], "--from", tree), range(3)))
+    until("everything to be final", lambda: cluster.position(0) >= before + 3 * FILES)
+    print(f"wizefs: {3 * FILES} files of three nodes at once: {3 * FILES / (time.monotonic() - begun):.0f} final transactions/s")
     for at in range(3):
-        until("everything to be final", lambda: not json.loads(cluster.run(at, "status", "--json"))["ledger"]["pending"])
-    made = cluster.position(0) - before
-    print(f"wizefs: {made} files of three nodes at once: {made / (time.monotonic() - begun):.0f} final transactions/s")
-    large, size = f"{cluster.folder}/large", 1 << 30
-    with open(large, "wb") as file:
-        for _ in range(size >> 20):
-            file.write(os.urandom(1 << 20))
-    cluster.run(0, "create", "docs")
-    cluster.run(0, "put", large, "docs")
-    copy = f"{cluster.folder}/lab/buckets/docs/data/large"
-    seconds = until("the copy", lambda: os.path.exists(copy))
-    print(f"wizefs: 1 GiB copied to two nodes {seconds:.1f} s after the put: {size / seconds / 1e6:.0f} MB/s each")
+        cluster.run(at, "sync", "--copies", "3")
+    print(f"wizefs: until each is on the two other nodes: {6 * FILES / (time.monotonic() - begun):.0f} copied files/s")
 
 
 def main():
     program = sys.argv[1] if len(sys.argv) > 1 else f"{os.environ['CARGO_TARGET_DIR']}/release/wizefs"
+    parts = {"writes": writes, "kills": kills, "files": files}
     for needed in ["wrk", "etcd", program]:
         shutil.which(needed) or sys.exit(f"missing: {needed}")
     print(f"{os.cpu_count()} processors, load {os.getloadavg()[0]:.1f} before")
-    for make, binary in [(Wizefs, program), (Etcd, "etcd")]:
-        with tempfile.TemporaryDirectory(prefix="wizefs-cluster-") as folder:
-            cluster = make(folder, binary)
-            try:
-                measure(cluster)
-                if make is Wizefs:
-                    files(cluster)
-            finally:
-                cluster.end()
+    for part in [parts.get(name) or sys.exit(__doc__) for name in sys.argv[2:] or parts]:
+        for make, binary in [(Wizefs, program)] + ([] if part is files else [(Etcd, "etcd")]):
+            with tempfile.TemporaryDirectory(prefix="wizefs-cluster-") as folder:
+                cluster = make(folder, binary)
+                try:
+                    cluster.begin()
+                    part(cluster)
+                finally:
+                    cluster.end()
 
 
 if __name__ == "__main__":
