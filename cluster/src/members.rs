@@ -43,6 +43,10 @@ fn voters(
     able.sort_by_key(|node| {
         (*node != master, away.contains(node), !now.contains(node), !caught_up.contains(node), *node)
     });
+    if able.len() > 1 && able.len() < now.len() {
+        // A node that is still catching up takes a free place. Otherwise the master could be left with the only vote.
+        able.extend(miners.iter().find(|node| !able.contains(node)));
+    }
     let most = votes(miners.len()).min(able.len());
     able.truncate(if most.is_multiple_of(2) { most.saturating_sub(1) } else { most });
     able.into_iter().collect()
@@ -51,21 +55,23 @@ fn voters(
 impl Cluster {
     /// Change raft's members step by step until they match the chain. A failed step is tried again later.
     pub(crate) async fn keep_members(self: Arc<Cluster>) {
-        let mut lagging = BTreeMap::new();
+        let (mut lagging, mut grown) = (Lagging::new(), self.chain.grown.subscribe());
         loop {
-            tokio::time::sleep(LOOK).await;
-            if self.master() != Some(self.me) {
-                lagging.clear();
-            } else if let Some(nodes) = self.ledger.nodes()
-                && let Err(error) = self.take_step(&nodes, &mut lagging).await
-            {
-                tracing::debug!(error, "the members are not yet those of the chain");
+            match self.ledger.nodes().filter(|_| self.master() == Some(self.me)) {
+                None => lagging.clear(),
+                Some(nodes) => match self.take_step(&nodes, &mut lagging).await {
+                    Ok(true) => continue,
+                    Ok(false) => {}
+                    Err(error) => tracing::debug!(error, "the members are not yet those of the chain"),
+                },
             }
+            // A new block may list other nodes.
+            drop(tokio::time::timeout(LOOK, grown.changed()).await);
         }
     }
 
-    /// Make one change of membership, if one is needed.
-    async fn take_step(&self, nodes: &Nodes, lagging: &mut Lagging) -> Result<(), String> {
+    /// Make one change of membership, if one is needed. Returns whether it was.
+    async fn take_step(&self, nodes: &Nodes, lagging: &mut Lagging) -> Result<bool, String> {
         let metrics = self.raft.metrics().borrow().clone();
         let known: BTreeSet<u64> = metrics.membership_config.nodes().map(|(node, _)| *node).collect();
         let voting: BTreeSet<u64> = metrics.membership_config.voter_ids().collect();
@@ -87,10 +93,10 @@ impl Cluster {
             () if !new.is_empty() => ChangeMembers::AddNodes(new),
             () if !wanted.is_empty() && (wanted != voting || is_halfway) => ChangeMembers::ReplaceAllVoters(wanted),
             () if !gone.is_empty() => ChangeMembers::RemoveNodes(gone),
-            () => return Ok(()),
+            () => return Ok(false),
         };
         tracing::info!(?change, "the members change");
-        self.raft.change_membership(change, true).await.map(drop).map_err(|error| error.to_string())
+        self.raft.change_membership(change, true).await.map(|_| true).map_err(|error| error.to_string())
     }
 }
 
@@ -125,6 +131,7 @@ mod tests {
         check(&[1, 2, 3], 1, &[1], &[1, 2, 3], &[1, 2, 3]);
         check(&[1, 2, 3, 4], 2, &[1, 2, 3], &[2, 3, 4], &[1, 2, 3]);
         check(&[1, 2, 4], 1, &[1, 2, 3], &[1, 2, 4], &[1, 2, 4]);
+        check(&[1, 2, 4], 1, &[1, 2, 3], &[1, 2], &[1, 2, 4]);
         // Of the two that stay, the first does not answer.
         check(&[1, 2], 2, &[1, 2, 3], &[2, 3], &[2]);
         check(&[2], 1, &[1], &[1, 2], &[2]);

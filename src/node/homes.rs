@@ -100,7 +100,10 @@ impl Node {
         let others: Vec<_> = nodes.nodes.iter().filter(|node| !node.own).collect();
         let links = self.peering().links();
         let away = others.iter().filter(|node| !node.reachable || links.has_no_voice(node.number)).count();
-        if 2 * (away + usize::from(links.is_set_back())) < nodes.nodes.len() {
+        let are_most_there = 2 * (away + usize::from(links.is_set_back())) < nodes.nodes.len();
+        // Those that are there may be the ones without a vote.
+        let node = std::sync::Arc::clone(self);
+        if are_most_there && (links.is_set_back() || beside(move || node.have_newest()).await.is_ok()) {
             let error = Error::new(Kind::Refused, "a majority of the nodes is still reachable");
             return Err(error.hint("to remove a node that is gone: wizefs leave NODE"));
         }
