@@ -134,6 +134,7 @@ pub struct Node {
     day: samples::Day,
     checks: findings::Checks,
     imports: imports::Imports,
+    values: pairs::Queue,
     /// Transfers that wait for a signature.
     prepared: coins::Prepared,
     rest: Mutex<Option<SocketAddr>>,
@@ -234,6 +235,7 @@ impl Node {
             day: samples::Day::default(),
             checks: findings::Checks::default(),
             imports: imports::Imports::default(),
+            values: pairs::Queue::default(),
             prepared: coins::Prepared::default(),
             rest: Mutex::new(None),
             grpc: Mutex::new(None),

@@ -56,7 +56,7 @@ pub(crate) enum End {
 
 /// The proven bytes at the beginning of `first..=last`, and how the slice ends after them.
 pub(crate) fn decode_beginning(slice: &[u8], root: &[u8; 32], size: u64, first: u64, last: u64) -> (Vec<u8>, End) {
-    let mut content = Vec::new();
+    let mut content = Vec::with_capacity(slice.len());
     let Some((stated, mut encoded)) = slice.split_first_chunk::<8>() else { return (content, End::Short) };
     if u64::from_le_bytes(*stated) != size || first > last || last >= size || last - first >= MOST {
         return (content, End::Wrong);

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Compares three wizefs nodes with three members of etcd, all on this machine: benches/cluster/run.py [WIZEFS [PART...]]
 
-The parts are writes, kills and files. Without one, all are measured. TMPDIR chooses the disk.
+The parts are alone, writes, kills and files. Without one, all are measured. TMPDIR chooses the disk.
 Needs wrk and etcd (Debian: apt-get install wrk etcd-server; or micromamba create -p DIR -c conda-forge etcd, with DIR/bin in PATH).
 WIZEFS_LOAD_SECONDS (10), WIZEFS_KILLS (100), WIZEFS_FILES (5000) and WIZEFS_LOAD_MIB (512) change how long it takes. Everything
 stays below one temporary directory and on loopback.
@@ -84,9 +84,6 @@ class Wizefs:
         self.ports = [free_port() for _ in NAMES]
 
     def begin(self):
-        self.start(0)
-        self.put(0, "first")
-        print(f"wizefs: memory of a lone node: {resident(self.pid(0)):.0f} MiB")
         for at in [1, 2]:
             self.run(at, "join", self.run(0, "invite", "--at", "127.0.0.1:0").split()[-1], "--as", NAMES[at])
         until("three votes", lambda: [node["role"] for node in self.nodes(0)].count("voter") == 2)
@@ -125,7 +122,8 @@ class Wizefs:
 
     def end(self):
         for at in range(3):
-            self.run(at, "stop")
+            if os.path.exists(f"{self.folder}/{NAMES[at]}"):
+                self.run(at, "stop")
 
 
 class Etcd:
@@ -238,16 +236,29 @@ def memory(cluster, when):
     print(f"{cluster.name}: memory of each {when}: {[round(resident(cluster.pid(at))) for at in range(3)]} MiB")
 
 
+def clients(cluster, leader):
+    for number, connections in enumerate([1, 16, 64, 256]):
+        print(f"{cluster.name}: {connections} clients: writes/s, median ms, 99 % ms, errors: "
+              f"{load(cluster, leader, connections, number * 10_000_000)}")
+
+
 def writes(cluster):
     memory(cluster, "at the start")
     leader = cluster.leader()
     print(f"{cluster.name}: a value of 1 KiB through a follower: {latency(lambda n: cluster.put((leader + 1) % 3, f'one{n}'))}")
-    for number, connections in enumerate([1, 16, 64, 256]):
-        print(f"{cluster.name}: {connections} clients: writes/s, median ms, 99 % ms, errors: "
-              f"{load(cluster, leader, connections, number * 10_000_000)}")
+    clients(cluster, leader)
     memory(cluster, "after these writes")
     rate, missing = catching_up(cluster, leader)
     print(f"{cluster.name}: catching up with {missing} transactions: {rate:.0f}/s")
+
+
+def alone(cluster):
+    """A node that has invited nobody, for comparison."""
+    cluster.start(0)
+    cluster.put(0, "first")
+    print(f"wizefs alone: memory at the start: {resident(cluster.pid(0)):.0f} MiB")
+    clients(cluster, 0)
+    print(f"wizefs alone: memory after these writes: {resident(cluster.pid(0)):.0f} MiB")
 
 
 def kills(cluster):
@@ -295,16 +306,17 @@ def many_files(cluster):
 
 def main():
     program = sys.argv[1] if len(sys.argv) > 1 else f"{os.environ['CARGO_TARGET_DIR']}/release/wizefs"
-    parts = {"writes": writes, "kills": kills, "files": files}
+    parts = {"alone": alone, "writes": writes, "kills": kills, "files": files}
     for needed in ["wrk", "etcd", program]:
         shutil.which(needed) or sys.exit(f"missing: {needed}")
     print(f"{os.cpu_count()} processors, load {os.getloadavg()[0]:.1f} before")
     for part in [parts.get(name) or sys.exit(__doc__) for name in sys.argv[2:] or parts]:
-        for make, binary in [(Wizefs, program)] + ([] if part is files else [(Etcd, "etcd")]):
+        for make, binary in [(Wizefs, program)] + ([] if part in [alone, files] else [(Etcd, "etcd")]):
             with tempfile.TemporaryDirectory(prefix="wizefs-cluster-") as folder:
                 cluster = make(folder, binary)
                 try:
-                    cluster.begin()
+                    if part is not alone:
+                        cluster.begin()
                     part(cluster)
                 finally:
                     cluster.end()

@@ -35,7 +35,7 @@ pub trait Listener: Send + Sync + 'static {
 pub struct Timing {
     /// Interval between heartbeats of the master.
     pub heartbeat: Duration,
-    /// Minimum and maximum silence of the master before another one is elected.
+    /// Limits of a node's random wait before an election. If a master is silent, openraft first waits for the maximum, too.
     pub patience: (Duration, Duration),
     /// Time after which pending transactions, and requests for a block, are sent again.
     pub again: Duration,
@@ -47,7 +47,7 @@ impl Default for Timing {
     fn default() -> Timing {
         Timing {
             heartbeat: Duration::from_millis(400),
-            patience: (Duration::from_millis(1200), Duration::from_millis(2000)),
+            patience: (Duration::from_millis(900), Duration::from_millis(1600)),
             again: Duration::from_secs(3),
             away: Duration::from_secs(24 * 60 * 60),
         }

@@ -21,9 +21,19 @@ impl Cluster {
     /// Send the pending transactions below `cut` to the master, and wait for at most `patience` until they are final.
     /// Returns whether they are. Their data must already be on disk.
     pub fn order(&self, cut: u64, patience: Duration) -> bool {
+        self.hand_in_below(cut);
+        self.ledger.wait_sealed(cut, patience)
+    }
+
+    /// As [`Cluster::order`], without waiting.
+    pub fn hand_in_below(&self, cut: u64) {
         self.ready.fetch_max(cut, Ordering::AcqRel);
         self.handing.notify_one();
-        self.ledger.wait_sealed(cut, patience)
+    }
+
+    /// Whether the pending transactions below `cut` are already being sent to the master.
+    pub fn is_handed_in(&self, cut: u64) -> bool {
+        self.ready.load(Ordering::Acquire) >= cut
     }
 
     /// Ask the master for a block, even an empty one, and wait for it for at most `patience`. Returns whether it came.
@@ -77,13 +87,18 @@ impl Cluster {
                 self.handing.notified().await;
                 continue;
             }
-            let lane = blocking(|| self.ledger.lane(ready));
+            let (lane, master) = (blocking(|| self.ledger.lane(ready)), self.master());
             let is_taken = self.ask_master(Message::Lane(lane)).await.is_ok();
             self.is_stuck.store(!is_taken, Ordering::Release);
             let patience = if is_taken { self.timing.again } else { self.timing.heartbeat };
-            let sealed = grown.wait_for(|_| self.ledger.pending().first > first);
-            // The result does not matter, because the next round checks again what is pending.
-            drop(timeout(patience, sealed).await);
+            let mut metrics = self.raft.metrics();
+            // The next round checks again what is pending. A new master does not have what the old one took.
+            tokio::select! {
+                biased;
+                _ = grown.wait_for(|_| self.ledger.pending().first > first) => {}
+                Ok(_) = metrics.wait_for(|metrics| metrics.current_leader != master) => {}
+                () = sleep(patience) => {}
+            }
         }
     }
 

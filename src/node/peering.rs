@@ -157,12 +157,11 @@ impl Node {
         &self.peering
     }
 
-    /// Wait until the pending transactions below `cut` are final. Their data must already be on disk.
+    /// Wait until the pending transactions below `cut` are final. They and their data must already be on disk.
     ///
     /// # Errors
     /// [`Kind::NotFinal`] if a majority is not reachable. The transactions stay pending, and become final once it is.
     pub(super) fn order(&self, cut: u64, patience: Duration) -> Result<()> {
-        self.ledger.sync().map_err(errors::ledger)?;
         let until = Instant::now() + patience;
         let is_final = self.cluster_by(until).is_some_and(|cluster| cluster.order(cut, left_until(until)));
         if is_final {
@@ -311,8 +310,10 @@ impl Node {
 /// Take part in the cluster exactly while the chain has several nodes and this is one of them.
 async fn tend(node: Weak<Node>) {
     let (mut since, mut greeted) = (Instant::now(), None::<Instant>);
+    // A node that starts takes part at once.
+    let mut pause = Duration::ZERO;
     loop {
-        tokio::time::sleep(LOOK).await;
+        tokio::time::sleep(std::mem::replace(&mut pause, LOOK)).await;
         let Some(node) = node.upgrade().filter(|node| !node.is_stopping()) else { return };
         let standing = node.ledger.standing();
         let cluster = node.peering.cluster();
@@ -324,9 +325,7 @@ async fn tend(node: Weak<Node>) {
                 if let Err(error) = take_part(&node).await {
                     tracing::error!(%error, "this node cannot seal with the others");
                 }
-                if node.peering.links.is_set_back() {
-                    greet_in_turn(&node, &mut greeted);
-                }
+                greet_in_turn(&node, &mut greeted);
             }
             // This node was set back, or has a new number because of that.
             (Standing::Together, Some(cluster))

@@ -93,7 +93,13 @@ impl Sealer {
 
     /// Seal what is pending now. With several nodes, wait for the others for at most `patience`.
     pub(super) fn seal(&self, node: &Node, patience: Duration) -> Result<()> {
+        let asked = node.ledger.pending().next;
         let mut took = self.sealing.lock();
+        if node.has_others() && node.peering.cluster().is_some_and(|cluster| cluster.is_handed_in(asked)) {
+            // Another thread has synced these changes together with its own.
+            drop(took);
+            return node.order(asked, patience);
+        }
         let start = Instant::now();
         let end = node.ledger.pending().next;
         for (id, _) in node.ledger.pending_changes(end) {
@@ -105,6 +111,8 @@ impl Sealer {
                 break;
             }
             if node.ledger.standing() == Standing::Together {
+                node.ledger.sync().map_err(errors::ledger)?;
+                node.peering.cluster().inspect(|cluster| cluster.hand_in_below(end));
                 // Release the lock, so that other threads can send their changes during the wait.
                 drop(took);
                 return node.order(end, patience);

@@ -80,17 +80,17 @@ async fn fetch(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): Quer
 }
 
 async fn store(State(node): State<Arc<Node>>, sent: Sent) -> Response {
-    let stored = blocking(move || {
+    let stored = async {
         let Pairs(pairs) = sent.json()?;
         let pairs: Vec<_> = pairs.iter().map(|(key, value)| (key.as_bytes(), Some(value.as_bytes()))).collect();
-        if pairs.is_empty() { Ok(()) } else { node.set_values(&pairs) }
-    });
+        if pairs.is_empty() { Ok(()) } else { node.set_values(&pairs).await }
+    };
     empty(stored.await)
 }
 
 async fn remove(State(node): State<Arc<Node>>, uri: Uri) -> Response {
     let key = key_in(&uri);
-    empty(blocking(move || node.set_values(&[(&key, None)])).await)
+    empty(node.set_values(&[(&key, None)]).await)
 }
 
 fn empty(done: Result<()>) -> Response {

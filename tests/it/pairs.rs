@@ -38,6 +38,23 @@ fn the_requests_of_hraftd_work_on_a_single_machine() {
 }
 
 #[test]
+fn each_of_many_clients_at_once_gets_its_own_result() {
+    let keys = &keys(TestRoot::new());
+    std::thread::scope(|scope| {
+        for client in 0..16 {
+            scope.spawn(move || {
+                for round in 0..4 {
+                    let pair = format!(r#"{{"k{client}":"{round}"}}"#);
+                    keys.check("POST", "/key", &pair, (200, ""));
+                    assert_eq!(keys.ask("POST", "/key", "", r#"{"": "no key"}"#).0, 400);
+                    keys.check("GET", &format!("/key/k{client}"), "", (200, &pair));
+                }
+            });
+        }
+    });
+}
+
+#[test]
 fn a_value_is_set_on_any_machine_and_read_on_all_of_them() {
     let roots = machines(&["office", "lab", "vault"]);
     expect_votes(&roots[0], 3);
