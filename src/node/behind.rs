@@ -2,7 +2,7 @@
 //!
 //! Such a bucket is treated as a copy until it has all files that the other nodes can send. Only then can it be changed.
 
-use super::peering::PATIENCE;
+use super::peering::{PATIENCE, SHORT_PATIENCE};
 use super::{Node, errors};
 use crate::api;
 use crate::error::Result;
@@ -11,6 +11,7 @@ use crate::name::BucketName;
 use crate::notary::bucket_key;
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
+use tokio::time::timeout;
 use wizefs_ledger::{Bucket, BucketId, History, Order};
 
 /// The last final change in a bucket.
@@ -60,9 +61,15 @@ impl Node {
 
     /// Fetch what a bucket of this node lacks, and then let it be changed. Returns whether that is done.
     pub(super) fn bring_up_to_date(&self, name: &BucketName, bucket: &Bucket) -> Result<bool> {
-        let is_last_try = self.has_all_holders(&bucket.id)?;
-        let is_whole = self.follow_home(name, bucket)?;
-        if !is_whole && (!is_last_try || self.is_stopping()) {
+        let mut is_whole = self.follow_home(name, bucket)?;
+        if !is_whole {
+            // The rest is given up only after a try for which its holders were there.
+            if !self.has_all_holders(&bucket.id)? {
+                return Ok(false);
+            }
+            is_whole = self.follow_home(name, bucket)?;
+        }
+        if self.is_stopping() {
             return Ok(false);
         }
         self.reopen(name, &|| self.end_copy(name, &bucket.id))?;
@@ -72,8 +79,11 @@ impl Node {
 
     /// Whether all nodes are there from which files of a bucket can be expected. A former home may be gone for good.
     fn has_all_holders(&self, bucket: &BucketId) -> Result<bool> {
-        let are_all_there = self.others().iter().all(|other| self.peering.links().heard(other.number).0);
-        Ok(are_all_there || !self.was_set_back(bucket)? && self.have_newest().is_ok())
+        self.have_newest()?;
+        let (others, links) = (self.others(), self.peering.links());
+        let greeted = others.iter().map(|other| async { timeout(SHORT_PATIENCE, links.greet(other.number)).await });
+        let answers = self.peering.runtime()?.block_on(futures_util::future::join_all(greeted));
+        Ok(answers.iter().all(|answer| matches!(answer, Ok(Ok(())))) || !self.was_set_back(bucket)?)
     }
 
     /// Close a bucket that becomes a copy, or stops being one, and run `change`. Afterwards, it is mounted as it was before.

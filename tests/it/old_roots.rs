@@ -33,6 +33,10 @@ fn expect_copies(home: &TestRoot, bucket: &str) {
     });
 }
 
+fn sees_three_votes(root: &TestRoot) -> bool {
+    nodes(root).iter().all(|node| node["role"] != "follower")
+}
+
 /// Run a script in a mount, and return its output.
 fn shell(root: &TestRoot, bucket: &str, script: &str) -> String {
     let output = Command::new("sh").args(["-ec", script]).current_dir(root.mnt(bucket, "")).output();
@@ -50,6 +54,7 @@ fn machines_that_are_set_back_one_after_the_other_get_what_they_lack() {
     let home = all[first];
     home.run_long("create docs").expect(0);
     for (file, old) in [("one", all[(first + 1) % 3]), ("two", home)] {
+        eventually("three votes", || all.iter().all(|root| sees_three_votes(root)));
         old.run_long("stop").expect(0);
         save(old);
         old.run("node").expect(0);
@@ -61,7 +66,7 @@ fn machines_that_are_set_back_one_after_the_other_get_what_they_lack() {
         old.run("node").expect(0);
     }
     eventually("the home to take files", || put(home, "docs", "three").code == 0);
-    eventually("three votes", || nodes(home).iter().all(|node| node["role"] != "follower"));
+    eventually("its vote", || sees_three_votes(home));
     let now = home.run("nodes --policy").expect(0).stdout;
     assert!(policy.lines().filter(|line| line.starts_with("witness")).all(|line| now.contains(line)), "{policy}{now}");
     expect_agreement(&all, &finals);
