@@ -265,8 +265,7 @@ fn write_private(path: &Path, bytes: &[u8]) -> io::Result<()> {
     };
     let id: [u8; 8] = random().map_err(io::Error::other)?;
     let temporary = directory.join(format!(".{:016x}.tmp", u64::from_be_bytes(id)));
-    create_private(&temporary, bytes)?;
-    let named = give_name(&temporary, path, bytes);
+    let named = create_private(&temporary, bytes).and_then(|()| give_name(&temporary, path, bytes));
     match fs::remove_file(&temporary) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => return named.and(Err(error)),
         _ => named?,

@@ -138,7 +138,7 @@ fn until(text: &str) -> std::result::Result<jiff::Timestamp, String> {
 /// [`Kind::NotFound`] if the content has no token; [`Kind::Refused`] if the rules do not allow a change; [`Kind::Passphrase`].
 pub fn run(context: &Context, args: &Args) -> Result<()> {
     let out = &context.out;
-    context.with_node(|client| {
+    let done = context.with_node(|client| {
         let change = |token: &Token, action: &str, request: TokenRequest, pass: &PassArgs, done: &str| {
             let pass =
                 token.wallet.as_ref().map(|name| super::wallet::passphrase_of(context, name, pass)).transpose()?;
@@ -176,6 +176,11 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
             }
             What::Proof { which, output } => prove(out, client, &token(which)?, output.as_deref()),
         }
+    });
+    // A mistyped path of this machine looks like ORIGIN/PATH.
+    done.map_err(|error| match error.kind {
+        Kind::BucketUnknown => Error::new(error.kind, format!("there is no such file here, and {}", error.message)),
+        _ => error,
     })
 }
 

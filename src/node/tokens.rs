@@ -126,7 +126,7 @@ impl Node {
         let sent = self.sent(txid)?;
         let Some(id) = self.ledger.token_changed_by(txid).map_err(errors::ledger)? else {
             let error = Error::new(Kind::Refused, "nothing was changed, because another machine was faster");
-            return Err(error.hint("wizefs token show says who owns the token now"));
+            return Err(error.hint("wizefs token list shows who owns the token now"));
         };
         let token = match self.token_now(&id, Some(&self.people()?)) {
             Err(error) if error.kind == Kind::NotFound => None,

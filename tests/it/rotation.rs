@@ -6,6 +6,7 @@ use crate::sites::{Sites, write};
 use crate::tokens::{mint_photo, refused};
 use serde_json::Value;
 use std::fs;
+use wizefs_ledger::{Draft, Handover, Ledger, LogKey, OpenOptions, Statement, Wallet};
 
 fn wallet(root: &TestRoot, name: &str) -> Value {
     root.run(&format!("wallet show {name} --json")).expect(0).json()
@@ -60,6 +61,18 @@ fn programs_write_and_readers_follow_a_site_while_the_key_changes() {
     root.run("integrity").expect(0);
 }
 
+/// Do the steps of a rotation up to the block, and return the new key.
+fn leave_pending_rotation(root: &TestRoot) -> Wallet {
+    let (old, new) = (Wallet::load(&root.path("wallets/default")).unwrap(), Wallet::generate().unwrap());
+    new.save(&root.path(format!("wallets/.keys/default/{}", new.address()))).unwrap();
+    let statement = Statement::Rotate(Handover::sign(&old, &new));
+    let options = OpenOptions::new(old, LogKey::load(&root.path("wallets/log.key")).unwrap());
+    let ledger = Ledger::open(&root.path("ledger"), options).unwrap();
+    ledger.submit_own(vec![Draft { time_us: 1, statement }], &[]).unwrap();
+    ledger.sync().unwrap();
+    new
+}
+
 #[test]
 fn the_ledger_decides_which_key_is_valid_after_a_crash() {
     let root = TestRoot::new();
@@ -80,6 +93,10 @@ fn the_ledger_decides_which_key_is_valid_after_a_crash() {
     fs::write(&file, &old).unwrap();
     put(&root, "docs", "b").expect(0);
     assert_eq!(fs::read(&file).unwrap(), new);
+    // The rotation is recorded, but no block has it yet.
+    let next = leave_pending_rotation(&root);
+    put(&root, "docs", "pending").expect(0);
+    assert_eq!(Wallet::load(&file).unwrap().public(), next.public());
     // The new key alone is enough, and the old one alone is not.
     fs::remove_dir_all(root.path("wallets/.keys")).unwrap();
     put(&root, "docs", "c").expect(0);

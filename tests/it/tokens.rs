@@ -40,6 +40,7 @@ fn a_token_is_minted_lent_given_and_burnt() {
     }
     refused(&root, &format!("token mint {stored}"), 1, "already has a token");
     refused(&root, "token mint nothing.jpg", 11, "there is no file");
+    refused(&root, "token show pictures/photo.jpg", 6, "no such file here");
     refused(&root, "token give photo.jpg nobody", 1, "there is no contact");
     refused(&root, &format!("token give photo.jpg {}", "5".repeat(128)), 2, "not valid");
     root.run("token lend photo.jpg eve --until 2001-01-01").expect(2);
