@@ -166,6 +166,9 @@ fn an_encrypted_file_is_minted_only_on_request_and_keeps_its_name_secret() {
     for file in ["root/mnt/safe/hidden-name", "photo.jpg"] {
         refused(&root, &format!("token mint {file}"), 1, "--open");
     }
+    for line in ["create unsafe", "put photo.jpg unsafe", "token mint photo.jpg", "token burn safe/hidden-name"] {
+        root.run(line).expect(0);
+    }
     root.run("token mint safe/hidden-name --open").expect(0);
     assert_eq!((&shown(&root)["size"], &shown(&root)["path"]), (&json!(9000), &json!("hidden-name")));
     root.run("unmount safe").expect(0);

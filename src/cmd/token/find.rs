@@ -82,18 +82,25 @@ pub(super) fn recorded(out: &Terminal, client: &Client, named: &OsStr) -> Result
         let owner = token.owner_name.unwrap_or(token.owner);
         return Err(Error::new(Kind::Refused, format!("this content already has a token, which {owner} owns")));
     }
-    let mut place = None;
+    search(client, &buckets, &id)?.map_or_else(|| store(out, client, &own_bucket(client, &buckets)?, file, &id), Ok)
+}
+
+/// Find a content in the buckets of this machine. A copy that is not encrypted comes first, because it needs no `--open`.
+fn search(client: &Client, buckets: &[BucketStatus], id: &str) -> Result<Option<(BucketName, WirePath)>> {
+    let (mut plain, mut encrypted) = (None, None);
     client.lines(Method::GET, &format!("/v1/search?pattern={id}"), None::<&()>, |found: Match, _| {
-        let is_there =
-            |bucket: &&BucketStatus| bucket.home.is_none() && found.bucket.as_deref() == Some(bucket.origin.as_str());
+        let bucket = buckets.iter().find(|bucket| found.bucket.as_deref() == Some(bucket.origin.as_str()));
+        let Some(bucket) = bucket.filter(|bucket| found.current && bucket.home.is_none()) else { return Ok(()) };
         // The search also finds names. It has no SHA-256 for an encrypted file.
-        let is_same = found.sha256.as_ref().map_or(!found.path.text().contains(&id), |sha256| *sha256 == id);
-        if place.is_none() && found.current && is_same {
-            place = buckets.iter().find(is_there).map(|bucket| (bucket.origin.clone(), found.path));
-        }
+        let place = match found.sha256 {
+            Some(sha256) if sha256 == id => &mut plain,
+            None if !found.path.text().contains(id) => &mut encrypted,
+            _ => return Ok(()),
+        };
+        place.get_or_insert((bucket.origin.clone(), found.path));
         Ok(())
     })?;
-    place.map_or_else(|| store(out, client, &own_bucket(client, &buckets)?, file, &id), Ok)
+    Ok(plain.or(encrypted))
 }
 
 /// The bucket `tokens`, which is created if need be. It gets a number if that name is taken by another kind of bucket, by a
