@@ -122,6 +122,7 @@ fn machines_change_their_keys_at_once_and_keep_their_buckets_and_votes() {
     assert_eq!(put(&roots[2], "other", "b").expect(0).json()["status"], "final");
     roots[0].run("node").expect(0);
     expect_one_history(&roots.iter().collect::<Vec<_>>());
-    assert_eq!(roots[0].run("log -n 1 --json").expect(0).json()["node"], "vault");
+    let log = roots[0].run("log --json").expect(0).json_lines();
+    assert_eq!(log.iter().find(|line| line["path"] == "b").unwrap()["node"], "vault");
     roots[0].run("integrity").expect(0);
 }
