@@ -44,6 +44,7 @@ missing_packages() {
     has python3 || echo python3
     python3 -c 'import cryptography' 2>/dev/null || /usr/bin/python3 -c 'import cryptography' 2>/dev/null || echo python3-cryptography
     python3 -c 'import venv, ensurepip' 2>/dev/null || echo python3-venv
+    has age || echo age
     has cadaver || echo cadaver
     has curl || echo curl
     has openssl || echo openssl

@@ -17,6 +17,7 @@ Buckets:  create (c)   delete (d)   mount (m)   unmount (u)   list (ls)   check
 Files:    put (p)      get (g)      remove (r)  search        export
 Ledger:   log          verify       accept      sync          integrity
           proof        witness      block       mine          forget
+People:   contact      share        open        chat          box
 Sites:    publish      follow
 Coins:    wallet       send         token
 Node:     ui           node         stop          status        doctor
@@ -213,6 +214,16 @@ pub enum Command {
     Witness(cmd::witness::Args),
     /// Check the whole chain, from its first block
     Integrity(cmd::integrity::Args),
+    /// Manage the people to whom you give files and write
+    Contact(cmd::contact::Args),
+    /// Give a file to people, sealed for each of them
+    Share(cmd::share::Args),
+    /// Open a sealed file that came by mail or on a stick
+    Open(cmd::open::Args),
+    /// Read and write signed, sealed messages
+    Chat(cmd::chat::Args),
+    /// Manage boxes, in which sealed letters wait
+    Box(cmd::boxes::Args),
     /// Serve a folder as a web site, and prove all its pages
     Publish(cmd::publish::Args),
     /// Keep a checked copy of a site
@@ -262,7 +273,11 @@ pub enum Command {
 impl Command {
     /// Whether the command reads input that can be read only once (standard input, a pipe), so that it cannot be restarted.
     pub fn reads_once(&self) -> bool {
-        matches!(self, Command::Put(args) if args.reads_once())
+        match self {
+            Command::Put(args) => args.reads_once(),
+            // A message that is stored already must not be sent again.
+            other => matches!(other, Command::Share(_) | Command::Chat(_) | Command::Contact(_)),
+        }
     }
 
     /// How the command fails if its root folder is missing. `None` for commands that create a root or need none.
@@ -271,6 +286,9 @@ impl Command {
             Command::Create(_) | Command::Node(_) | Command::Mine(_) | Command::Stop(_) | Command::Doctor(_) => None,
             Command::Completions(_) | Command::Man(_) | Command::Export(_) | Command::Bucket(_) => None,
             Command::Invite(_) | Command::Join(_) => None,
+            Command::Open(_) => None,
+            Command::Contact(args) if args.makes_root() => None,
+            Command::Box(args) if args.makes_root() => None,
             Command::Ui(_) | Command::Login(_) | Command::Publish(_) => None,
             Command::Follow(args) if !args.is_of_all() => None,
             Command::Wallet(args) if args.makes_key() => None,

@@ -2,11 +2,14 @@
 
 pub mod accept;
 pub mod block;
+pub mod boxes;
 pub mod bucket;
+pub mod chat;
 pub mod check;
 pub mod compact;
 mod complete;
 pub mod completions;
+pub mod contact;
 pub mod create;
 pub mod delete;
 pub mod doctor;
@@ -26,6 +29,7 @@ pub mod man;
 pub mod mount;
 pub mod node;
 pub mod nodes;
+pub mod open;
 pub mod proof;
 pub mod publish;
 pub mod put;
@@ -34,6 +38,8 @@ pub mod remove;
 pub mod repair;
 pub mod search;
 pub mod send;
+mod sending;
+pub mod share;
 pub mod status;
 pub mod stop;
 pub mod sync;
@@ -235,6 +241,11 @@ fn run_once(context: &Context, command: &Command) -> Result<u8> {
         Command::Token(args) => token::run(context, args).map(|()| 0),
         Command::Block(args) => block::run(context, args).map(|()| 0),
         Command::Mine(args) => block::mine(context, args).map(|()| 0),
+        Command::Contact(args) => contact::run(context, args).map(|()| 0),
+        Command::Share(args) => share::run(context, args).map(|()| 0),
+        Command::Open(args) => open::run(context, args),
+        Command::Chat(args) => chat::run(context, args).map(|()| 0),
+        Command::Box(args) => boxes::run(context, args).map(|()| 0),
         Command::Publish(args) => publish::run(context, args).map(|()| 0),
         Command::Follow(args) => follow::run(context, args).map(|()| 0),
         Command::Forget(args) => forget::run(context, args).map(|()| 0),

@@ -82,7 +82,7 @@ pub struct ListenArgs {
     /// Where the other nodes of the chain reach this one: ADDRESS:PORT, port 0 for any free one [default: off]
     #[arg(long, value_name = "ADDR", env = "WIZEFS_PEER_LISTEN", hide_env = true)]
     pub peer_listen: Option<Listen>,
-    /// Where everybody may read the published sites, and nothing else: ADDRESS:PORT, or off [default: off]
+    /// Where everybody reaches published sites, tokens, your card and boxes: ADDRESS:PORT, or off [default: off]
     #[arg(long, value_name = "ADDR", env = "WIZEFS_SITE_LISTEN", hide_env = true)]
     pub site_listen: Option<Listen>,
     /// Require the token in this file from clients on TCP; created if it is missing
@@ -235,7 +235,7 @@ pub struct Config {
     pub key_listen: Listen,
     /// Address for the other nodes of the chain.
     pub peer_listen: Listen,
-    /// Only published sites, for everybody.
+    /// Published sites, tokens, the card and boxes, for everybody.
     pub site_listen: Listen,
     /// Leading zero bits of every block hash, for a chain that does not exist yet.
     pub stamp_bits: u8,

@@ -33,6 +33,7 @@ mod joining;
 mod keys;
 pub(crate) mod ledger_paths;
 mod listing;
+mod mail;
 mod mountpoint;
 mod mounts;
 mod nodes;
@@ -63,6 +64,7 @@ pub use history::{LogQuery, integrity_of_folder, rebuild_folder};
 pub use imports::Started;
 pub use in_place::uncovered;
 pub use listing::ListQuery;
+pub(crate) use mail::PASSPHRASE;
 pub use mountpoint::{ALLOW_OTHERS, may_allow_other, our_mounts};
 pub(crate) use nodes::own_name;
 pub(crate) use peering::Opening;
@@ -142,6 +144,7 @@ pub struct Node {
     chain: Mutex<Option<SocketAddr>>,
     keys: Mutex<Option<SocketAddr>>,
     sites: sites::KnownSites,
+    mail: mail::Mail,
     fingerprint: Mutex<Option<String>>,
     token: AtomicBool,
     /// Counters for the metrics.
@@ -242,6 +245,7 @@ impl Node {
             chain: Mutex::new(None),
             keys: Mutex::new(None),
             sites: sites::KnownSites::default(),
+            mail: mail::Mail::default(),
             fingerprint: Mutex::new(None),
             token: AtomicBool::new(false),
             counters: counters::Counters::default(),

@@ -4,7 +4,7 @@
 //! that a crash leaves the old or the new text. A file that cannot be understood is an error with its name, and is never
 //! overwritten.
 
-use crate::api::SiteNote;
+use crate::api::{BucketRole, SiteNote};
 use crate::config::unreadable;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketKind, BucketName};
@@ -75,6 +75,9 @@ pub struct BucketConf {
     /// How browsers get the bucket as a site.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub site: Option<SiteNote>,
+    /// What the node keeps in the bucket.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub role: Option<BucketRole>,
 }
 
 impl BucketConf {
@@ -92,6 +95,7 @@ impl BucketConf {
             passfile: None,
             source: None,
             site: None,
+            role: None,
         }
     }
 

@@ -4,6 +4,7 @@
 
 mod auth;
 pub(crate) mod body;
+mod boxes;
 mod buckets;
 mod chain;
 mod content;
@@ -15,6 +16,7 @@ mod files;
 mod forward;
 mod history;
 mod hot_files;
+mod mail;
 mod middleware;
 mod monitoring;
 mod nodes;
@@ -67,6 +69,7 @@ fn routes() -> Routes {
         .merge(events::routes())
         .merge(files::routes())
         .merge(history::routes())
+        .merge(mail::routes())
         .merge(desk::routes())
         .merge(sessions::routes())
         .merge(sites::routes())
@@ -103,11 +106,16 @@ fn all(node: &Arc<Node>) -> Router<Arc<Node>> {
     routes().router().fallback(others)
 }
 
-/// Published sites and nothing else, for everybody.
+/// Published sites, the card and the boxes, for everybody.
 pub fn site_router(node: Arc<Node>, guard: Arc<Guard>) -> Router {
     let serve = move |request: Request| {
         let (node, guard) = (Arc::clone(&node), Arc::clone(&guard));
-        async move { middleware::site(node, guard.site(request.headers()), request).await }
+        async move {
+            match boxes::is_mail(request.uri().path()) {
+                true => boxes::serve(node, request).await,
+                false => middleware::site(node, guard.site(request.headers()), request).await,
+            }
+        }
     };
     Router::new().fallback(serve)
 }

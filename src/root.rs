@@ -60,6 +60,11 @@ impl Root {
         self.wallets().join("log.key")
     }
 
+    /// The keys that open letters.
+    pub fn sealing_key(&self) -> PathBuf {
+        self.wallets().join("sealing.key")
+    }
+
     /// One folder for each bucket.
     pub fn buckets(&self) -> PathBuf {
         self.0.join("buckets")

@@ -158,6 +158,7 @@ async fn serve(
     // Sites are for everybody, and a proxy in front of this port adds TLS.
     let sites = sites.map(|tcp| rest(tcp, rest::site_router(Arc::clone(node), guard(Listen::Off)), None));
 
+    let courier = tokio::spawn(Arc::clone(node).carry_mail());
     let is_service = first.is_none();
     let result = match begin(node, first, reporter).await {
         Ok(ready) => {
@@ -175,7 +176,7 @@ async fn serve(
     node.request_stop();
     socket::remove(node.root().path());
     ended.send_replace(true);
-    for task in [Some(own), public, chain, keys, sites, grpc].into_iter().flatten() {
+    for task in [Some(own), public, chain, keys, sites, grpc, Some(courier)].into_iter().flatten() {
         if task.await.is_err() {
             tracing::error!("a listener failed");
         }

@@ -1,6 +1,6 @@
 //! Types for `wizefs create`: the request, its progress and the result.
 
-use super::{ErrorBody, Passphrase, SiteNote, WirePath};
+use super::{BucketRole, ErrorBody, Passphrase, SiteNote, WirePath};
 use crate::name::{BucketKind, BucketName};
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
@@ -35,6 +35,9 @@ pub struct Create {
     /// The site that the bucket is for. Only the node itself says this.
     #[serde(skip)]
     pub site: Option<SiteNote>,
+    /// What the node keeps in the bucket. Only the node itself says this.
+    #[serde(skip)]
+    pub role: Option<BucketRole>,
 }
 
 impl Create {
@@ -49,6 +52,7 @@ impl Create {
             passphrase: None,
             recovery: None,
             site: None,
+            role: None,
         }
     }
 }

@@ -1,6 +1,6 @@
 //! Types for `/v1/events`.
 
-use super::LogLine;
+use super::{LogLine, MessageEvent};
 use crate::name::BucketName;
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
@@ -21,6 +21,8 @@ pub enum Event {
     Verify(VerifyEvent),
     /// `import`: an import that needs no client has begun or ended.
     Import(ImportEvent),
+    /// `message`: a conversation or a contact has changed.
+    Message(MessageEvent),
 }
 
 impl Event {
@@ -33,6 +35,7 @@ impl Event {
             Event::Unmount(_) => "unmount",
             Event::Verify(_) => "verify",
             Event::Import(_) => "import",
+            Event::Message(_) => "message",
         }
     }
 }

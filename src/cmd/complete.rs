@@ -78,6 +78,14 @@ pub(super) fn wallets(current: &OsStr) -> Vec<CompletionCandidate> {
     offer(current, kept.into_iter().map(|wallet| wallet.name.into_bytes()).collect())
 }
 
+/// Names of contacts, unless the messages are encrypted.
+pub(super) fn contacts(current: &OsStr) -> Vec<CompletionCandidate> {
+    let conf = known().into_iter().find(|conf| conf.role == Some(crate::api::BucketRole::Messages));
+    let folders = conf.and_then(|conf| std::fs::read_dir(conf.originpath).ok()).into_iter().flatten().flatten();
+    let people = folders.filter(|folder| folder.path().join("card").is_file());
+    offer(current, people.map(|folder| folder.file_name().into_vec()).collect())
+}
+
 fn known() -> Vec<BucketConf> {
     let Some(registry) = config().and_then(|config| Registry::open(&config.root).ok()) else { return Vec::new() };
     registry.names().filter_map(|name| registry.bucket(name).ok()).collect()

@@ -5,7 +5,7 @@ use crate::api::Stored;
 use crate::client::{Client, segment, segments};
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, bucket_path};
-use crate::terminal::{Measure, Progress, size};
+use crate::terminal::{Measure, Progress, Terminal, size};
 use clap_complete::engine::ArgValueCompleter;
 use rustix::fs::{CWD, RenameFlags, renameat_with};
 use std::ffi::{OsStr, OsString};
@@ -109,11 +109,32 @@ fn fetch(
     Ok((stored, mode.unwrap_or(0o644)))
 }
 
+/// Fetch a file into a new one, or to standard output for `-`.
+pub(super) fn save(out: &Terminal, client: &Client, uri: &str, dest: &Path) -> Result<()> {
+    let progress = Progress::start(out, format!("writing {}", dest.display()), Measure::Bytes, None);
+    if dest == "-" {
+        return fetch(client, uri, &progress, |chunk| out.raw(chunk)).map(drop);
+    }
+    let mut part = Part::for_new(dest)?;
+    let (_, mode) = fetch(client, uri, &progress, |chunk| part.write(chunk))?;
+    part.keep(dest, mode, false)
+}
+
+/// Refuse a destination at which something is.
+pub(super) fn expect_free(dest: &Path) -> Result<()> {
+    dest.symlink_metadata().map_or(Ok(()), |_| Err(exists(dest).hint("choose another name or folder")))
+}
+
+/// Whether a destination is meant as a folder.
+pub(super) fn is_folder(dest: &Path) -> bool {
+    dest.is_dir() || dest.as_os_str().as_bytes().ends_with(b"/")
+}
+
 /// DEST itself, or if it is a folder, the file in it.
-fn place(dest: Option<&Path>, name: &OsStr) -> PathBuf {
+pub(super) fn place(dest: Option<&Path>, name: &OsStr) -> PathBuf {
     match dest {
         None => PathBuf::from(name),
-        Some(dest) if dest.is_dir() || dest.as_os_str().as_bytes().ends_with(b"/") => dest.join(name),
+        Some(dest) if is_folder(dest) => dest.join(name),
         Some(dest) => dest.to_owned(),
     }
 }
@@ -133,13 +154,20 @@ fn tell(context: &Context, stored: &Stored, dest: &str, stdout_used: bool) -> Re
 }
 
 /// A file beside the destination. It gets its name when it is complete, and is removed otherwise.
-struct Part {
+pub(super) struct Part {
     path: PathBuf,
     file: File,
     kept: bool,
 }
 
 impl Part {
+    /// For a destination that must not exist. Its folders are created.
+    pub(super) fn for_new(dest: &Path) -> Result<Part> {
+        expect_free(dest)?;
+        dest.parent().map_or(Ok(()), std::fs::create_dir_all).map_err(|e| cannot_write(dest, &e))?;
+        Part::new(dest)
+    }
+
     fn new(dest: &Path) -> Result<Part> {
         let mut random = [0; 8];
         rustix::rand::getrandom(&mut random, rustix::rand::GetRandomFlags::empty())
@@ -152,11 +180,11 @@ impl Part {
         Ok(Part { path, file, kept: false })
     }
 
-    fn write(&mut self, chunk: &[u8]) -> Result<()> {
+    pub(super) fn write(&mut self, chunk: &[u8]) -> Result<()> {
         self.file.write_all(chunk).map_err(|e| cannot_write(&self.path, &e))
     }
 
-    fn keep(mut self, dest: &Path, mode: u32, force: bool) -> Result<()> {
+    pub(super) fn keep(mut self, dest: &Path, mode: u32, force: bool) -> Result<()> {
         let mode = rustix::fs::Mode::from_raw_mode(mode & 0o777);
         rustix::fs::fchmod(&self.file, mode).map_err(|e| cannot_write(dest, &e.into()))?;
         let flags = if force { RenameFlags::empty() } else { RenameFlags::NOREPLACE };

@@ -124,7 +124,7 @@ impl Args {
 }
 
 /// Reads `--until`.
-fn until(text: &str) -> std::result::Result<jiff::Timestamp, String> {
+pub(super) fn until(text: &str) -> std::result::Result<jiff::Timestamp, String> {
     let now = jiff::Zoned::now();
     let local = || text.parse::<jiff::civil::DateTime>()?.to_zoned(now.time_zone().clone());
     let later = || now.checked_add(text.parse::<jiff::Span>()?);

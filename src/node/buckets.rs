@@ -100,6 +100,7 @@ impl Node {
         drop(registry);
         self.forget_checks(name);
         self.forget_site(name);
+        self.forget_roles();
         bury(&grave);
         if let Err(error) = Notary::clear(&self.ledger, &id) {
             tracing::warn!(bucket = %name, %error, "the ledger's folder still has notes about its files");

@@ -421,6 +421,7 @@ impl Node {
             let state = self.registry.lock().state_dir(&name);
             return open_stored(&backing, &state, path, size, blake3).map_err(errors::fs);
         }
+        self.refuse_private(&name)?;
         let bucket = self.bucket(&name)?;
         let content = bucket.fs()?.open_for_parts(path, size, blake3).map_err(errors::fs)?;
         Ok(content)

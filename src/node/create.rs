@@ -110,6 +110,7 @@ impl Node {
         (conf.importing, conf.source) = (adopts || source.is_some(), source);
         conf.passfile.clone_from(&request.passfile);
         conf.site.clone_from(&request.site);
+        conf.role = request.role;
         // Do not hold the registry's lock here. If the mempool is full, this waits for the sealer, which reads the registry.
         let id = self.register_on_ledger(name, kind, key.is_some())?;
         request.copies.map_or(Ok(()), |copies| self.state_copies(id, copies))?;

@@ -47,7 +47,7 @@ fn failed(name: &BucketName, error: KeyError) -> Error {
 }
 
 /// Replace a file of mode 0600 in one step.
-fn replace(path: &Path, bytes: &[u8]) -> Result<()> {
+pub(super) fn replace(path: &Path, bytes: &[u8]) -> Result<()> {
     let temporary = path.with_extension("key.tmp");
     let write = || -> std::io::Result<()> {
         let mut file = OpenOptions::new().write(true).create(true).truncate(true).mode(0o600).open(&temporary)?;

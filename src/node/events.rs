@@ -118,6 +118,12 @@ impl Events {
         self.tell(height, Event::Import(api::ImportEvent { v: api::V, time: now(), bucket, ended }));
     }
 
+    /// A conversation or a contact has changed.
+    pub(super) fn message(&self, height: u64, who: &str, id: Option<&str>) {
+        let (who, id) = (who.to_owned(), id.map(str::to_owned));
+        self.tell(height, Event::Message(api::MessageEvent { v: api::V, time: now(), who, id }));
+    }
+
     /// This node's own events from the cursor on, up to the first one that follows a block that was not sent yet. Skips forgotten
     /// events, and those of another process.
     fn own_after(&self, cursor: &mut Cursor) -> Vec<(Cursor, Event)> {

@@ -69,6 +69,9 @@ impl Node {
             let error = Error::new(Kind::Refused, format!("{name} is a copy: its home is {home}"));
             return Err(error.hint(format!("run it there: wizefs bucket copies {name} {copies}")));
         }
+        if copies > 1 {
+            self.refuse_readable_copy(name)?;
+        }
         self.state_copies(bucket.id, copies)?;
         self.seal()?;
         self.copies(name)

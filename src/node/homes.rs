@@ -35,6 +35,7 @@ impl Node {
         if bucket.record.owner == new.wallet {
             return Ok(handed(0));
         }
+        self.refuse_private(name)?;
         match self.other_node(&bucket.record.owner) {
             Some(home) if !force => {
                 let error = Error::new(Kind::Refused, format!("{name} is changed on {home}"));

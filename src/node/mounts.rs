@@ -123,6 +123,7 @@ impl Node {
             tracing::warn!(bucket = %name, "one of its two key files is not as it was: {error}");
         }
         tracing::info!(bucket = %name, mountpoint = %place.path.display(), "mounted");
+        self.wake_courier();
         self.events.mounted(self.height(), name, &place.path, bucket.fs()?.is_read_only() || read_only);
         Ok(api::Mounted {
             v: api::V,

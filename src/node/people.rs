@@ -21,12 +21,13 @@ impl Node {
         let kept = wallets::list(&self.root)?.into_iter().map(|kept| (kept.name, kept.file.public(), true));
         let nodes = self.ledger.nodes().unwrap_or_default().list;
         let nodes = nodes.into_iter().map(|node| (node.name.to_string(), node.wallet, false));
+        let contacts = self.contact_keys().into_iter().map(|(name, key)| (name, key, false));
         let person = |(name, key, is_kept): (String, PublicKey, bool)| {
             let address = self.ledger.first_address(&key.address())?;
             Ok(Person { name, address, key, is_here: is_kept && self.ledger.final_key(&key)? == key })
         };
         let mut people: Vec<Person> =
-            kept.chain(nodes).map(person).collect::<Result<_, _>>().map_err(errors::ledger)?;
+            kept.chain(contacts).chain(nodes).map(person).collect::<Result<_, _>>().map_err(errors::ledger)?;
         people.sort_by_key(|person| (!person.is_here, person.name != wallets::DEFAULT));
         Ok(people)
     }

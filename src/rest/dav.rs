@@ -9,6 +9,8 @@ mod file;
 mod locks;
 mod request;
 
+pub(super) use request::destination;
+
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, bucket_path};
 use crate::node::Node;

@@ -1,13 +1,15 @@
 //! Passes requests that change the files of a bucket to the node that is its home.
 
-use super::{blocking, dav, segment};
+use super::body::Upload;
+use super::{blocking, dav, rest_of, segment};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::Node;
 use axum::Router;
 use axum::body::Body;
-use axum::extract::Request;
+use axum::extract::{Request, State};
 use axum::http::{HeaderMap, Method, Uri, header};
+use axum::middleware::{Next, from_fn_with_state};
 use axum::response::{IntoResponse, Response};
 use std::sync::Arc;
 
@@ -27,7 +29,23 @@ const OWN_FIELDS: [header::HeaderName; 8] = [
 pub(crate) fn home_router(node: &Arc<Node>) -> Router {
     let dav = dav::Dav::new(Arc::clone(node));
     let others = move |request: Request| dav::serve(dav.clone(), request);
-    super::files::routes().router().fallback(others).with_state(Arc::clone(node))
+    let routes = super::files::routes().router().fallback(others);
+    routes.layer(from_fn_with_state(Arc::clone(node), unless_private)).with_state(Arc::clone(node))
+}
+
+/// Refuse requests of other nodes about the messages of this one.
+async fn unless_private(State(node): State<Arc<Node>>, request: Request, next: Next) -> Result<Response> {
+    let source = rest_of(request.uri(), if dav::is_dav(request.uri().path()) { 1 } else { 2 });
+    let target = dav::destination(request.headers()).map(|path| path.as_bytes().to_vec()).unwrap_or_default();
+    for place in [source, target] {
+        let bucket = place.split(|byte| *byte == b'/').find(|part| !part.is_empty()).unwrap_or_default();
+        if let Ok(name) = BucketName::new(&String::from_utf8_lossy(bucket))
+            && let Err(error) = node.refuse_private(&name)
+        {
+            return Upload::of_body(request.into_body()).refuse(error).await;
+        }
+    }
+    Ok(next.run(request).await)
 }
 
 /// The bucket whose files a request changes.

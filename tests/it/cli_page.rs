@@ -63,7 +63,7 @@ fn positionals(command: &Command) -> String {
     let name = |arg: &Arg| {
         let name = arg.get_value_names().unwrap()[0].to_string();
         // A proof needs a path, unless it is about the whole log.
-        if !arg.is_required_set() && name != "ORIGIN/PATH" { format!("[{name}]") } else { name }
+        if !arg.is_required_set() && command.get_name() != "proof" { format!("[{name}]") } else { name }
     };
     command.get_positionals().map(name).collect::<Vec<_>>().join(" ")
 }
@@ -216,6 +216,13 @@ fn json_has_the_fields_that_the_page_promises() {
     check("token proof", "token proof a.bin");
     check("accept", "accept docs/b.txt");
     check("remove", "remove b.txt docs");
+    check("contact card", "contact card");
+    check("contact add", &format!("contact add me {}", root.run("contact card --age").expect(0).stdout));
+    check("contact list", "contact list");
+    check("share", "share docs/a.bin me");
+    check("open", "open a.bin.age opened");
+    check("box add", "box add bob --at http://localhost");
+    check("box list", "box list");
     check("status", "status");
     check("node", "node");
     check("stop", "stop");

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 /// A node that answers within this time is not blocked, because a slow body may take longer.
 const AT_ONCE: Duration = PATIENCE;
 
-fn connect(rest: &Service) -> TcpStream {
+pub(crate) fn connect(rest: &Service) -> TcpStream {
     let stream = TcpStream::connect(&rest.address).unwrap();
     stream.set_write_timeout(Some(AT_ONCE)).unwrap();
     stream
@@ -25,10 +25,38 @@ fn expect_serving(rest: &Service) {
 }
 
 /// The status of the reply; none if the connection is closed without one.
-fn status(stream: &mut TcpStream) -> Option<u16> {
+pub(crate) fn status(stream: &mut TcpStream) -> Option<u16> {
     let mut reply = Vec::new();
     drop(stream.read_to_end(&mut reply));
     String::from_utf8_lossy(&reply).split(' ').nth(1)?.parse().ok()
+}
+
+/// Ask for a path that exists with endless heads, and on connections that are half closed.
+pub(crate) fn flood_with_heads(rest: &Service, path: &str) {
+    // Endless header fields are refused before they are read completely.
+    for field in [format!("X: {}\r\n", "y".repeat(1000)), "A: b\r\n".to_owned()] {
+        let mut stream = connect(rest);
+        stream.write_all(format!("GET {path} HTTP/1.1\r\nHost: localhost\r\n").as_bytes()).unwrap();
+        let mut sent = 0;
+        while stream.write_all(field.as_bytes()).is_ok() && sent < 64 << 20 {
+            sent += field.len();
+        }
+        assert!(sent < 32 << 20, "{sent} bytes of fields were taken");
+        assert!(matches!(status(&mut stream), None | Some(431 | 400)), "a flood is answered");
+    }
+    let mut stream = connect(rest);
+    stream
+        .write_all(format!("GET /{} HTTP/1.1\r\nHost: localhost\r\n\r\n", "x".repeat(200_000)).as_bytes())
+        .unwrap_or(());
+    assert!(matches!(status(&mut stream), None | Some(414 | 431 | 400)));
+
+    // Half-closed connections are either answered or closed, and none stays open.
+    for _ in 0..100 {
+        let mut stream = connect(rest);
+        stream.write_all(format!("GET {path} HTTP/1.1\r\nHost: localhost\r\n\r\n").as_bytes()).unwrap();
+        stream.shutdown(Shutdown::Write).unwrap();
+        assert!(matches!(status(&mut stream), None | Some(200)));
+    }
 }
 
 // docs: SECURITY#limits-of-the-services
@@ -55,30 +83,7 @@ fn slow_bodies_header_floods_and_half_closed_connections_leave_the_node_serving(
     }
     expect_serving(&rest);
 
-    // Endless header fields are refused before they are read completely.
-    for field in [format!("X: {}\r\n", "y".repeat(1000)), "A: b\r\n".to_owned()] {
-        let mut stream = connect(&rest);
-        stream.write_all(b"GET /healthz HTTP/1.1\r\nHost: localhost\r\n").unwrap();
-        let mut sent = 0;
-        while stream.write_all(field.as_bytes()).is_ok() && sent < 64 << 20 {
-            sent += field.len();
-        }
-        assert!(sent < 32 << 20, "{sent} bytes of fields were taken");
-        assert!(matches!(status(&mut stream), None | Some(431 | 400)), "a flood is answered");
-    }
-    let mut stream = connect(&rest);
-    stream
-        .write_all(format!("GET /{} HTTP/1.1\r\nHost: localhost\r\n\r\n", "x".repeat(200_000)).as_bytes())
-        .unwrap_or(());
-    assert!(matches!(status(&mut stream), None | Some(414 | 431 | 400)));
-
-    // Half-closed connections are either answered or closed, and none stays open.
-    for _ in 0..100 {
-        let mut stream = connect(&rest);
-        stream.write_all(b"GET /healthz HTTP/1.1\r\nHost: localhost\r\n\r\n").unwrap();
-        stream.shutdown(Shutdown::Write).unwrap();
-        assert!(matches!(status(&mut stream), None | Some(200)));
-    }
+    flood_with_heads(&rest, "/healthz");
     expect_serving(&rest);
     drop(held);
     expect_serving(&rest);

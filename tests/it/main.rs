@@ -4,6 +4,9 @@
 
 mod agreement;
 mod attributes;
+mod box_kills;
+mod box_strangers;
+mod boxes;
 mod broken_joins;
 mod cli_page;
 mod cluster;
@@ -53,6 +56,7 @@ mod log_monitor;
 mod lying_peer;
 mod lz;
 mod manual;
+mod message_keys;
 mod module_order;
 mod monitoring;
 mod mount;
@@ -76,6 +80,7 @@ mod root;
 mod rotation;
 mod same_names;
 mod search;
+mod share;
 mod sites;
 mod soak;
 mod startup_errors;

@@ -109,7 +109,7 @@ impl Transfer {
 }
 
 /// The destination of a COPY or MOVE, which must be in a bucket.
-fn destination(headers: &HeaderMap) -> Result<BucketPath> {
+pub(in crate::rest) fn destination(headers: &HeaderMap) -> Result<BucketPath> {
     let uri = headers.get("destination").and_then(|value| value.to_str().ok()?.parse::<Uri>().ok());
     let uri = uri.ok_or_else(|| Error::new(Kind::Usage, "the field Destination has no address"))?;
     let place = if is_dav(uri.path()) { place(&uri)? } else { BucketPath::ROOT };

@@ -1,0 +1,127 @@
+//! `wizefs box`.
+
+use super::{Context, sending};
+use crate::api::{self, BoxLine, Boxes, NewBox};
+use crate::client::segment;
+use crate::error::Result;
+use crate::terminal::{Table, Terminal, short, size};
+use axum::http::Method;
+
+/// Manage boxes, in which sealed letters wait for their recipient.
+#[derive(Debug, clap::Args)]
+#[command(after_help = "\
+A box is on a node that others can reach: your own, or that of a friend. Its host cannot read the letters.
+
+Examples:
+  wizefs node --site-listen 0.0.0.0:8080              on the host
+  wizefs box add bob --at http://example.org:8080     prints a line for Bob alone
+  wizefs box use LINE                                 Bob: fetch from this box, and put it on the card")]
+pub struct Args {
+    #[command(subcommand)]
+    what: What,
+}
+
+#[derive(Debug, clap::Subcommand)]
+enum What {
+    /// Let somebody's letters wait on this node
+    Add {
+        /// What you call the owner of the box
+        #[arg(value_name = "NAME")]
+        name: String,
+        /// How much may wait, such as 500M [default: 1G]
+        #[arg(long, value_name = "SIZE", value_parser = bytes)]
+        quota: Option<u64>,
+        /// Where others reach this node [default: the address of --site-listen]
+        #[arg(long, value_name = "URL")]
+        at: Option<String>,
+    },
+    /// Use a box that somebody keeps for you
+    Use {
+        /// What box add has printed
+        #[arg(value_name = "LINE", required = true)]
+        line: Vec<String>,
+    },
+    /// List the boxes that you keep, and those that you use
+    List,
+    /// Remove a box with the letters in it, or stop using one
+    Remove {
+        /// The name of a box that you keep, or the id of one that you use
+        #[arg(value_name = "NAME")]
+        name: String,
+    },
+}
+
+impl Args {
+    /// Whether the command may be the first one in a root folder.
+    pub fn makes_root(&self) -> bool {
+        matches!(self.what, What::Add { .. } | What::Use { .. })
+    }
+}
+
+/// Reads a size with a binary unit.
+fn bytes(text: &str) -> std::result::Result<u64, String> {
+    let text = text.to_ascii_uppercase();
+    let (number, unit) = text.split_at(text.find(|c: char| !c.is_ascii_digit()).unwrap_or(text.len()));
+    let unit = unit.trim().trim_end_matches('B').trim_end_matches('I');
+    let power = ["", "K", "M", "G", "T"].iter().position(|known| *known == unit);
+    let bytes = power.and_then(|power| number.parse::<u64>().ok()?.checked_mul(1 << (10 * power)));
+    bytes.ok_or_else(|| "expected a whole number with a unit, such as 500M or 2G".into())
+}
+
+/// Do what the subcommand says.
+///
+/// # Errors
+/// As `Node::add_box`, `Node::use_box` and `Node::remove_box`.
+pub fn run(context: &Context, args: &Args) -> Result<()> {
+    let (out, uri) = (&context.out, |name: &str| format!("/v1/boxes/{}", segment(name.as_bytes())));
+    context.with_node(|client| {
+        let boxes: Boxes = match &args.what {
+            What::Add { name, quota, at } => {
+                let added: BoxLine =
+                    client.call(Method::PUT, &uri(name), Some(&NewBox { quota: *quota, at: at.clone() }))?;
+                out.done(&format!("{name} has a box here. Give this line to {name} alone, because it empties the box"));
+                return if out.json {
+                    out.document(&added)
+                } else {
+                    out.line(&format!("wizefs box use {}", added.line))
+                };
+            }
+            What::Use { line } => {
+                let boxes =
+                    client.call(Method::POST, "/v1/boxes", Some(&BoxLine { v: api::V, line: line.join(" ") }))?;
+                sending::exchange(out, client)?;
+                out.done("letters for you wait in this box from now on");
+                out.hint("give others your new card: wizefs contact card -o FILE");
+                boxes
+            }
+            What::Remove { name } => {
+                let boxes = client.call(Method::DELETE, &uri(name), None::<&()>)?;
+                out.done(&format!("the box {name} is removed"));
+                boxes
+            }
+            What::List if out.json => client.get("/v1/boxes")?,
+            What::List => return list(out, &client.get("/v1/boxes")?),
+        };
+        if out.json { out.document(&boxes) } else { Ok(()) }
+    })
+}
+
+fn list(out: &Terminal, boxes: &Boxes) -> Result<()> {
+    if boxes.hosted.is_empty() && boxes.used.is_empty() {
+        out.hint("there are no boxes yet: wizefs box --help");
+        return Ok(());
+    }
+    let mut table = Table::new(&["BOX", "LETTERS", "SIZE", "QUOTA", "WHERE"], &[false, true, true, true]);
+    for kept in &boxes.hosted {
+        table.row(
+            out,
+            vec![kept.name.clone(), kept.letters.to_string(), size(kept.bytes), size(kept.quota), "here".into()],
+        )?;
+    }
+    for used in &boxes.used {
+        let (dash, place) = (out.dash(), format!("yours, at {}", used.at));
+        table.row(out, [short(&used.id), dash, dash, dash, &place].map(str::to_owned).into())?;
+        used.problem.iter().for_each(|problem| out.warn(problem));
+    }
+    table.flush(out)
+}

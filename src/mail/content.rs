@@ -1,0 +1,102 @@
+//! A file in a letter: what the note says about it, and the comparison of its bytes with that and with the sender's ledger.
+
+use super::sealing::damaged;
+use super::{invalid, is_hex};
+use crate::api::{hex, unhex};
+use crate::error::{Error, Result};
+use crate::{proof_check, slice};
+use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
+use std::io::{self, Cursor, Read};
+use wizefs_fs::{BucketPath, cipher};
+use wizefs_ledger::{Content, FileOp, Hashes, Policy, ProofFile, Trust, Vkey};
+
+/// The longest name with its folders, in bytes.
+const NAME_BYTES: usize = 1024;
+
+/// What a note says about a file.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+pub(crate) struct FileNote {
+    pub(crate) name: String,
+    pub(crate) size: u64,
+    pub(crate) sha256: String,
+    /// The first and last byte, if this is a part of a file.
+    pub(crate) range: Option<[u64; 2]>,
+    /// The length of the bao slice that the letter has in place of that part.
+    pub(crate) slice: Option<u64>,
+    /// The proof that the sender's log has the whole file.
+    pub(crate) proof: Option<String>,
+    /// What opens the commitment in that proof, if the file is in an encrypted bucket.
+    pub(crate) open: Option<String>,
+}
+
+impl FileNote {
+    pub(super) fn is_valid(&self) -> bool {
+        let is_path = BucketPath::new(self.name.as_str()).is_ok_and(|path| !path.is_root());
+        let fits = |[first, last]: [u64; 2]| first <= last && Some(last - first) == self.size.checked_sub(1);
+        is_path
+            && self.name.len() <= NAME_BYTES
+            && is_hex(&self.sha256, 64)
+            && self.range.is_none_or(fits)
+            && self.slice.is_some() == (self.range.is_some() && self.proof.is_some())
+            && self.slice.is_none_or(|length| length <= slice::MOST + (1 << 20))
+    }
+
+    /// The size and the hashes in the proof, if the log with this verifier key has signed it.
+    fn recorded(&self, log: &str) -> Option<(u64, Hashes)> {
+        let proof = ProofFile::parse(self.proof.as_ref()?).ok()?;
+        let trust = Policy::of_logs(vec![Vkey::parse(log)?]).judge(&proof.checkpoint).ok()?;
+        let proven = proof.check().ok().filter(|_| matches!(trust, Trust::Trusted(_)))?;
+        let change = proven.transaction.file().filter(|change| change.is_sealed == self.open.is_some())?;
+        let (FileOp::Put(put) | FileOp::Accept(put)) = &change.op else { return None };
+        let Content::File { size, hashes } = &put.content else { return None };
+        Some((*size, (*hashes)?))
+    }
+
+    /// What the ledger has as the second hash of this content.
+    fn commitment(&self) -> Option<[u8; 32]> {
+        let sha256 = unhex(&self.sha256)?;
+        let Some(open) = &self.open else { return Some(sha256) };
+        Some(cipher::commitment(&proof_check::opening_of(open).ok()?, &sha256))
+    }
+
+    /// Read this file from a letter. `log` is the verifier key of the sender.
+    pub(crate) fn read<'a>(&'a self, letter: &'a mut dyn Read, log: &str) -> Result<Checked<'a>> {
+        let unproven = || invalid(format!("{} is not what its sender's ledger has recorded", self.name));
+        let recorded = self.proof.as_ref().map(|_| self.recorded(log).ok_or_else(unproven)).transpose()?;
+        let content: Box<dyn Read> = match (recorded, self.range.zip(self.slice)) {
+            (Some((size, hashes)), Some(([first, last], length))) => {
+                let mut encoded = Vec::new();
+                letter.take(length).read_to_end(&mut encoded).map_err(|_| damaged())?;
+                Box::new(Cursor::new(slice::decode(&encoded, &hashes.blake3, size, first, last).ok_or_else(unproven)?))
+            }
+            (Some((_, hashes)), None) if self.commitment() != Some(hashes.sha256) => return Err(unproven()),
+            _ => Box::new(letter.take(self.size)),
+        };
+        Ok(Checked { note: self, content, hash: Sha256::new(), size: 0, fault: None })
+    }
+}
+
+/// The bytes of a file. Reading fails at their end if they are not those of the note.
+pub(crate) struct Checked<'a> {
+    note: &'a FileNote,
+    content: Box<dyn Read + 'a>,
+    hash: Sha256,
+    size: u64,
+    /// Why reading has failed.
+    pub(crate) fault: Option<Error>,
+}
+
+impl Read for Checked<'_> {
+    fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
+        let count = self.content.read(out).inspect_err(|_| self.fault = Some(damaged()))?;
+        self.hash.update(&out[..count]);
+        self.size += count as u64;
+        let is_end = count == 0 && !out.is_empty();
+        if is_end && (self.size != self.note.size || hex(&self.hash.clone().finalize()) != self.note.sha256) {
+            self.fault = Some(invalid(format!("{} is not the file that its sender has signed", self.note.name)));
+            return Err(io::ErrorKind::InvalidData.into());
+        }
+        Ok(count)
+    }
+}

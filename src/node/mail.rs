@@ -1,0 +1,55 @@
+//! Contacts, conversations and boxes, as files in two ordinary buckets.
+//!
+//! The files are the only state. Each step is final before the next one begins, and does no harm if it is repeated. So a killed node
+//! loses and doubles nothing.
+
+mod attachments;
+mod boxes;
+mod contacts;
+mod conversation;
+mod courier;
+mod host;
+mod identity;
+mod outbox;
+mod receive;
+mod roles;
+mod send;
+mod store;
+
+pub(crate) use contacts::PASSPHRASE;
+
+use super::Node;
+use crate::api::BucketRole;
+use crate::name::BucketName;
+use parking_lot::Mutex;
+use std::collections::BTreeMap;
+use tokio::sync::{Notify, watch};
+
+/// What the node keeps in memory about mail. The locks are taken in this order, and before all others of the node.
+#[derive(Default)]
+pub(super) struct Mail {
+    /// One message is sealed at a time, so that the outbox has them in order.
+    sealing: Mutex<()>,
+    /// One change of contacts or conversations at a time. Nobody waits for the network or for a large file with it.
+    turn: Mutex<()>,
+    /// One change of the keys or the card at a time.
+    identity: Mutex<()>,
+    host: host::Host,
+    /// One bucket gets its role at a time.
+    creating: Mutex<()>,
+    /// The buckets with a role; `None` until somebody asks.
+    roles: Mutex<Option<BTreeMap<BucketRole, BucketName>>>,
+    errands: Mutex<BTreeMap<courier::Errand, courier::Attempts>>,
+    /// Changes when a contact is added or removed.
+    contacts_changed: watch::Sender<()>,
+    /// Wakes the courier.
+    work: Notify,
+}
+
+impl Node {
+    /// Report a change in a conversation to watchers and to the courier.
+    fn mail_changed(&self, who: &str, id: Option<&str>) {
+        self.events.message(self.height(), who, id);
+        self.mail.work.notify_one();
+    }
+}

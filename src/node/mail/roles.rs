@@ -1,0 +1,121 @@
+//! Finds and creates the buckets `messages` and `boxes`, and keeps `messages` from the other machines of a chain.
+
+use super::identity::CARD;
+use super::store::Store;
+use crate::api::{self, BucketRole};
+use crate::error::{Error, Kind, Result};
+use crate::mail::card::Card;
+use crate::mail::signed::Signed;
+use crate::name::BucketName;
+use crate::node::{Node, errors};
+use crate::registry::BucketConf;
+use std::ops::ControlFlow;
+
+const MESSAGES: &str = "messages";
+
+impl Node {
+    /// The bucket with this role, if there is one.
+    pub(super) fn store_of(&self, role: BucketRole) -> Option<Store<'_>> {
+        let mut roles = self.mail.roles.lock();
+        let known = roles.get_or_insert_with(|| {
+            let registry = self.registry.lock();
+            registry.names().filter_map(|name| Some((registry.bucket(name).ok()?.role?, name.clone()))).collect()
+        });
+        known.get(&role).map(|bucket| Store { node: self, bucket: bucket.clone() })
+    }
+
+    /// The bucket of messages, if there is one. A bucket that was restored without its role gets it back.
+    pub(super) fn message_store(&self) -> Result<Option<Store<'_>>> {
+        if self.store_of(BucketRole::Messages).is_none() && self.root.sealing_key().exists() {
+            let _one_at_a_time = self.mail.creating.lock();
+            for name in self.bucket_names().iter().filter(|name| name.as_str().split('-').next() == Some(MESSAGES)) {
+                if self.store_of(BucketRole::Messages).is_none() {
+                    self.adopt_for_messages(name)?;
+                }
+            }
+        }
+        Ok(self.store_of(BucketRole::Messages))
+    }
+
+    /// Read the roles again, after a bucket was created or deleted.
+    pub(in crate::node) fn forget_roles(&self) {
+        *self.mail.roles.lock() = None;
+    }
+
+    /// The bucket with this role, which is created on first use. A name that is taken gets a number.
+    pub(super) fn made_store(&self, role: BucketRole) -> Result<Store<'_>> {
+        let _one_at_a_time = self.mail.creating.lock();
+        let wanted = if role == BucketRole::Messages { MESSAGES } else { "boxes" };
+        let mut number = 1;
+        loop {
+            if let Some(store) = self.store_of(role) {
+                return Ok(store);
+            }
+            let name = BucketName::new(&if number == 1 { wanted.to_owned() } else { format!("{wanted}-{number}") })?;
+            let given = self.offer_role(name, role);
+            self.forget_roles();
+            given?;
+            number += 1;
+        }
+    }
+
+    /// Give the bucket of this name a role, unless it is used for something else.
+    fn offer_role(&self, name: BucketName, role: BucketRole) -> Result<()> {
+        let is_private = role == BucketRole::Messages;
+        if self.home_elsewhere(&name)?.is_some() {
+            return Ok(());
+        }
+        if !self.bucket_state(&name).0 {
+            let request = api::Create { role: Some(role), copies: is_private.then_some(1), ..api::Create::new(name) };
+            return self.create(&request, &mut |_| ControlFlow::Continue(())).map(drop);
+        }
+        if is_private { self.adopt_for_messages(&name) } else { Ok(()) }
+    }
+
+    fn adopt_for_messages(&self, name: &BucketName) -> Result<()> {
+        if self.is_meant_for_messages(name)? {
+            let _one_at_a_time = self.lifecycle.lock();
+            let conf = BucketConf { role: Some(BucketRole::Messages), ..self.conf(name)? };
+            self.registry.lock().put_bucket(&conf)?;
+            self.forget_roles();
+        }
+        Ok(())
+    }
+
+    /// Whether the user has prepared a bucket: it is encrypted and empty, or it has the card of this root.
+    fn is_meant_for_messages(&self, name: &BucketName) -> Result<bool> {
+        let status = self.bucket_status(name)?;
+        if status.home.is_some() {
+            return Ok(false);
+        }
+        if status.importing.is_some() {
+            return Err(Error::new(Kind::BucketImporting, format!("{name} is not completely imported yet")));
+        }
+        if status.files == 0 {
+            return Ok(status.locked.is_some());
+        }
+        let text = match (Store { node: self, bucket: name.clone() }).read(CARD) {
+            Err(error) if error.kind == Kind::Passphrase => return Err(error),
+            text => text.ok().flatten().unwrap_or_default(),
+        };
+        Ok(Signed::<Card>::parse(&text).is_ok_and(|card| card.address == self.wallet().0))
+    }
+
+    /// Refuse to let another machine read or change the messages of this one.
+    pub(crate) fn refuse_private(&self, name: &BucketName) -> Result<()> {
+        if self.store_of(BucketRole::Messages).is_none_or(|store| store.bucket != *name) {
+            return Ok(());
+        }
+        let error = Error::new(Kind::Refused, format!("{name} has the private messages of one machine"));
+        Err(error.hint("other machines keep copies of it only if it is encrypted"))
+    }
+
+    /// Refuse copies of the messages on other machines, unless they are encrypted.
+    pub(in crate::node) fn refuse_readable_copy(&self, name: &BucketName) -> Result<()> {
+        let known = self.ledger.bucket_named(name.as_str()).map_err(errors::ledger)?;
+        match known {
+            Some(known) if self.is_encrypted(&known.id)? => Ok(()),
+            _ => self.refuse_private(name),
+        }
+    }
+}
