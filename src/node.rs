@@ -51,6 +51,7 @@ mod search;
 mod sessions;
 mod set_back;
 mod settings;
+mod site_upload;
 mod sites;
 mod token_list;
 mod tokens;
@@ -213,6 +214,7 @@ impl Node {
         root.create()?;
         let mut registry = Registry::open(root.path())?;
         buckets::sweep(&root, &mut registry)?;
+        site_upload::sweep(&root);
         phase("opening the ledger");
         let ledger = Arc::new(keys::open_ledger(&root, &registry, config.stamp_bits)?);
         let node = Arc::new_cyclic(|node| Node {

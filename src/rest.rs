@@ -13,6 +13,7 @@ mod dav;
 mod desk;
 mod events;
 mod files;
+mod form;
 mod forward;
 mod history;
 mod hot_files;
@@ -28,10 +29,9 @@ mod ranges;
 mod sessions;
 mod sites;
 mod tokens;
-mod ui;
+pub(crate) mod ui;
 mod v0;
 mod v0_put;
-mod v0_putfile;
 
 use crate::api;
 // The former name of `api`, which other programs may use.
@@ -52,7 +52,6 @@ use parking_lot::Mutex;
 use percent_encoding::percent_decode_str;
 use serde::{Deserialize, Serialize};
 use std::sync::{Arc, LazyLock};
-pub(crate) use ui::checker;
 
 /// The largest JSON body, in bytes. The content of a `put` is streamed instead.
 const JSON_LIMIT: usize = 2 << 20;

@@ -12,8 +12,11 @@ import { gzipSync } from 'node:zlib';
 const here = dirname(fileURLToPath(import.meta.url));
 const source = (name) => join(here, 'src', name);
 /** The most bytes, compressed: what a browser loads first, and the page that checks proofs. */
-const MOST = { 'app.js + app.css': 80 * 1024, 'check.html': 50 * 1024 };
-const PACKAGES = ['preact', '@preact/signals', '@preact/signals-core', '@noble/curves', '@noble/hashes'];
+const MOST = { 'app.js + app.css + en.js': 80 * 1024, 'app.js + app.css + de.js': 80 * 1024, 'check.html': 50 * 1024 };
+const PACKAGES = [
+  'preact', '@preact/signals', '@preact/signals-core', '@noble/curves', '@noble/hashes', 'age-encryption', '@noble/ciphers',
+  '@noble/post-quantum', '@scure/base',
+];
 
 /** Most visits do not need the checker, so it is a file of its own. */
 const CHECKER = './proof.js';
@@ -37,11 +40,11 @@ const bundle = async (entry, format = 'esm') => {
 const hash = (text) => `'sha256-${createHash('sha256').update(text).digest('base64')}'`;
 
 /** One file that works from a disk. Its own policy lets it load nothing and send nothing. */
-const checker = async () => {
-  const script = (await bundle('src/proof/page.ts', 'iife')).replaceAll('</script', '<\\/script');
+const offline = async (folder) => {
+  const script = (await bundle(`src/${folder}/page.ts`, 'iife')).replaceAll('</script', '<\\/script');
   const style = readFileSync(source('proof/page.css'), 'utf8');
   const policy = `default-src 'none'; script-src ${hash(script)}; style-src ${hash(style)}; form-action 'none'; base-uri 'none'`;
-  const page = readFileSync(source('proof/page.html'), 'utf8');
+  const page = readFileSync(source(`${folder}/page.html`), 'utf8');
   const parts = { POLICY: policy, STYLE: style, SCRIPT: script };
   return page.replace(/@(POLICY|STYLE|SCRIPT)@/g, (_, name) => parts[name]);
 };
@@ -92,8 +95,11 @@ const files = {
   'manifest.json': readFileSync(source('manifest.json'), 'utf8'),
   'app.css': readFileSync(source('app.css'), 'utf8'),
   'app.js': await bundle('src/main.tsx'),
+  'en.js': await bundle('src/texts/en.ts'),
+  'de.js': await bundle('src/texts/de.ts'),
   'proof.js': await bundle('src/proof/all.ts'),
-  'check.html': await checker(),
+  'check.html': await offline('proof'),
+  'open.html': await offline('sealed'),
   'licences.txt': licences(),
 };
 for (const [name, text] of Object.entries(files)) writeFileSync(join(out, name), text);

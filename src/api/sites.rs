@@ -73,3 +73,24 @@ pub struct SiteChanged {
     #[serde(flatten)]
     pub site: Site,
 }
+
+/// A site was published. The numbers are null for a bucket that is served as it is.
+#[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
+pub struct Published {
+    /// [`super::V`].
+    pub v: u32,
+    /// Its name, and that of its bucket.
+    pub name: BucketName,
+    /// Its address for browsers on this machine; null if the node has no port for them.
+    pub url: Option<String>,
+    /// The transaction that recorded `SHA256SUMS`.
+    pub txid: Option<String>,
+    /// How many files the site has.
+    pub files: Option<u64>,
+    /// How many of them were new or changed.
+    pub stored: Option<u64>,
+    /// How many files were removed.
+    pub removed: Option<u64>,
+    /// The public address of the site, if its links lead there and not to the copy.
+    pub links_to: Option<String>,
+}

@@ -1,7 +1,7 @@
 //! `wizefs publish`.
 
 use super::{Context, complete};
-use crate::api::{Proof, Site, SiteChange, SiteChanged, Status, Staying, Stored, V, unhex};
+use crate::api::{Proof, Published, Site, SiteChange, SiteChanged, Status, Staying, Stored, V, unhex};
 use crate::client::{Client, segment};
 use crate::config::ListenArgs;
 use crate::error::{Error, Kind, Result};
@@ -166,9 +166,9 @@ fn tell(context: &Context, site: &Site, done: Option<Done>) -> Result<()> {
     let (txid, files) = done.as_ref().map(|done| (done.txid.as_str(), done.files)).unzip();
     if context.out.json {
         let (stored, removed) = done.as_ref().map(|done| (done.stored, done.removed)).unzip();
-        return context.out.document(&json!({
-            "v": V, "name": site.name, "url": site.url, "txid": txid, "files": files, "stored": stored, "removed": removed,
-        }));
+        let (name, url, txid) = (site.name.clone(), site.url.clone(), txid.map(str::to_owned));
+        let links_to = done.and_then(|done| done.links_to);
+        return context.out.document(&Published { v: V, name, url, txid, files, stored, removed, links_to });
     }
     let what = match &done {
         None => site.name.to_string(),
@@ -208,6 +208,7 @@ struct Done {
     files: u64,
     stored: u64,
     removed: u64,
+    links_to: Option<String>,
 }
 
 fn publish(
@@ -238,7 +239,7 @@ fn publish(
     change(client, name, &SiteChange { serve: true, ..SiteChange::default() })?;
     surprises.tell(context, source, name);
     let (stored, removed) = (filling.stored, filling.removed);
-    Ok(Done { txid, files: files.len() as u64, stored, removed })
+    Ok(Done { txid, files: files.len() as u64, stored, removed, links_to: surprises.links_to() })
 }
 
 /// Read a file, and store it if the site does not have it.
@@ -329,12 +330,17 @@ impl Surprises {
         }
     }
 
+    /// The public address, if links lead there.
+    fn links_to(&self) -> Option<String> {
+        self.public.as_ref().filter(|_| self.links > 0).map(Base::to_string)
+    }
+
     fn tell(&self, context: &Context, source: &Source, name: &BucketName) {
         if !self.lines.is_empty() {
             let lines: Vec<String> = self.lines.iter().map(ToString::to_string).collect();
             context.out.warn(&format!("these lines of _redirects have no effect: {}", lines.join(", ")));
         }
-        let Some(public) = self.public.as_ref().filter(|_| self.links > 0) else { return };
+        let Some(public) = self.links_to() else { return };
         let links = count(self.links as u64, "link");
         context.out.warn(&format!("{links} of this site lead to {public}, and not to the copy"));
         let source = match source {

@@ -30,12 +30,15 @@ pub struct Args {
     /// Print the link instead of opening it
     #[arg(long)]
     print: bool,
-    /// Use a window of its own, if Chromium, Chrome, Edge or Brave is installed
+    /// Use a separate window, if wizefs-desktop, Chromium, Chrome, Edge or Brave is installed
     #[arg(long)]
     window: bool,
     /// Save the page that checks proofs to a new FILE, and open nothing
     #[arg(long, value_name = "FILE")]
     save_checker: Option<PathBuf>,
+    /// Save the page that opens files sealed with a passphrase to a new FILE, and open nothing
+    #[arg(long, value_name = "FILE", conflicts_with = "save_checker")]
+    save_opener: Option<PathBuf>,
     #[command(flatten)]
     listen: ListenArgs,
 }
@@ -46,7 +49,10 @@ pub struct Args {
 /// As `server::run`; [`Kind::PortTaken`] if the running node has no REST port.
 pub fn run(context: &Context, args: &Args) -> Result<()> {
     if let Some(file) = &args.save_checker {
-        return save_checker(context, file);
+        return save_page(context, file, rest::ui::CHECKER, "checks proofs");
+    }
+    if let Some(file) = &args.save_opener {
+        return save_page(context, file, rest::ui::OPENER, "opens sealed files");
     }
     let config = context.serving_config(&args.listen)?;
     let client = match Client::running(&config)? {
@@ -67,7 +73,14 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     if context.out.json {
         return context.out.document(&json!({"v": V, "url": url}));
     }
-    if !args.print && has_screen() && open(&url, args.window) {
+    let may_open = !args.print && has_screen();
+    // Only a browser lets people accept the node's own certificate.
+    let is_for_desktop = may_open && args.window && status.node.tls.is_none();
+    if is_for_desktop && launch(Command::new("wizefs-desktop").env("WIZEFS_ROOT", &config.root)) {
+        context.out.done("the interface opens in its own window");
+        return Ok(());
+    }
+    if may_open && open(&url, args.window) {
         context.out.done("the interface opens in your browser");
         context.out.hint("wizefs ui --print shows a link for another browser");
         return Ok(());
@@ -100,18 +113,19 @@ fn has_screen() -> bool {
 /// Browsers that can show a page without their own bars.
 const WITH_WINDOWS: [&str; 4] = ["chromium", "google-chrome", "microsoft-edge", "brave-browser"];
 
-/// Whether a browser could be started. It goes on when this terminal is closed.
+/// Whether the program could be started. It continues when this terminal is closed.
+fn launch(command: &mut Command) -> bool {
+    command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).process_group(0).spawn().is_ok()
+}
+
+/// Whether a browser could be started.
 fn open(url: &str, window: bool) -> bool {
-    let start = |program: &str, argument: &str| {
-        let mut command = Command::new(program);
-        command.arg(argument).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).process_group(0);
-        command.spawn().is_ok()
-    };
+    let start = |program: &str, argument: &str| launch(Command::new(program).arg(argument));
     let app = format!("--app={url}");
     (window && WITH_WINDOWS.iter().any(|browser| start(browser, &app))) || start("xdg-open", url)
 }
 
-fn save_checker(context: &Context, file: &Path) -> Result<()> {
+fn save_page(context: &Context, file: &Path, page: &str, does: &str) -> Result<()> {
     let failed = |e: std::io::Error| match e.kind() {
         std::io::ErrorKind::AlreadyExists => {
             Error::new(Kind::FileExists, format!("{} already exists", file.display())).hint("choose another name")
@@ -119,11 +133,11 @@ fn save_checker(context: &Context, file: &Path) -> Result<()> {
         _ => Error::io(Kind::Failed, format!("cannot write {}", file.display()), &e),
     };
     let mut saved = OpenOptions::new().write(true).create_new(true).open(file).map_err(failed)?;
-    saved.write_all(rest::checker()).map_err(failed)?;
+    saved.write_all(rest::ui::page(page)).map_err(failed)?;
     if context.out.json {
         return context.out.document(&json!({"v": V, "file": file}));
     }
-    context.out.done(&format!("saved the page that checks proofs in {}", file.display()));
+    context.out.done(&format!("saved the page that {does} in {}", file.display()));
     Ok(())
 }
 

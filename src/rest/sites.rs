@@ -1,18 +1,31 @@
 //! `/v1` routes about sites. [`super::pages`] serves the sites themselves.
 
 use crate::api;
+use crate::error::Result;
+use crate::name::bucket_path;
 use crate::node::Node;
-use crate::rest::body::Sent;
+use crate::rest::body::{self, QueryParams, Sent, Upload};
+use crate::rest::form::Form;
 use crate::rest::openapi::{Routes, about};
-use crate::rest::{answer, bucket_at};
+use crate::rest::{answer, blocking, bucket_at, json};
+use axum::body::Body;
 use axum::extract::State;
-use axum::http::Uri;
+use axum::http::{HeaderMap, Uri};
 use axum::response::{IntoResponse, Response};
+use percent_encoding::percent_decode_str;
 use std::sync::Arc;
 
 pub(super) fn routes() -> Routes {
     Routes::new()
         .get("/v1/sites", list, about("All sites").reply::<api::Sites>())
+        .put(
+            "/v1/sites/{name}",
+            publish,
+            about("Publish the files of a form as a site; the name of each file is its percent-encoded path")
+                .query::<PublishQuery>()
+                .upload("multipart/form-data")
+                .reply::<api::Published>(),
+        )
         .put(
             "/v1/buckets/{bucket}/site",
             change,
@@ -29,6 +42,42 @@ pub(super) fn routes() -> Routes {
 
 async fn list(State(node): State<Arc<Node>>) -> Response {
     answer(move || Ok(node.sites())).await
+}
+
+#[derive(Debug, serde::Deserialize, utoipa::IntoParams)]
+struct PublishQuery {
+    /// The public address of the site: links to it lead to the copy instead.
+    base: Option<String>,
+}
+
+async fn publish(
+    State(node): State<Arc<Node>>,
+    QueryParams(query): QueryParams<PublishQuery>,
+    uri: Uri,
+    headers: HeaderMap,
+    content: Body,
+) -> Result<Response> {
+    let _place = body::place().await?;
+    let site = match blocking(move || node.upload_site(bucket_at(&uri, 2)?)).await {
+        Ok(site) => site,
+        Err(error) => return Upload::of_body(content).refuse(error).await,
+    };
+    let runtime = tokio::runtime::Handle::current();
+    let published = blocking(move || {
+        let mut next = Some(runtime.block_on(Form::open(&headers, content))?);
+        while let Some(form) = next {
+            let path: Vec<u8> = percent_decode_str(&form.name).collect();
+            let (mut file, rest) = form.content();
+            let added = bucket_path(&path).and_then(|path| site.add(&path, &mut file));
+            if let Err(error) = file.settle(added) {
+                runtime.block_on(rest.drain());
+                return Err(error);
+            }
+            next = runtime.block_on(rest.next())?;
+        }
+        site.publish(query.base.as_deref())
+    });
+    Ok(json(&published.await?))
 }
 
 async fn change(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response {

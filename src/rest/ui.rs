@@ -13,19 +13,24 @@ use std::sync::OnceLock;
 /// A file of the interface: its name, its media type and its content.
 type File = (&'static str, &'static str, &'static [u8]);
 
-const FILES: [File; 8] = [
+const FILES: [File; 11] = [
     ("", "text/html; charset=utf-8", include_bytes!("../../ui/dist/index.html")),
     ("app.js", "text/javascript; charset=utf-8", include_bytes!("../../ui/dist/app.js")),
+    ("en.js", "text/javascript; charset=utf-8", include_bytes!("../../ui/dist/en.js")),
+    ("de.js", "text/javascript; charset=utf-8", include_bytes!("../../ui/dist/de.js")),
     ("proof.js", "text/javascript; charset=utf-8", include_bytes!("../../ui/dist/proof.js")),
     ("app.css", "text/css; charset=utf-8", include_bytes!("../../ui/dist/app.css")),
     ("icon.svg", "image/svg+xml", include_bytes!("../../ui/dist/icon.svg")),
     ("manifest.json", "application/manifest+json", include_bytes!("../../ui/dist/manifest.json")),
     ("licences.txt", "text/plain; charset=utf-8", include_bytes!("../../ui/dist/licences.txt")),
     (CHECKER, "text/html; charset=utf-8", include_bytes!("../../ui/dist/check.html")),
+    (OPENER, "text/html; charset=utf-8", include_bytes!("../../ui/dist/open.html")),
 ];
 
 /// The page that checks proofs without a node. It has its own policy, and is saved instead of shown.
-const CHECKER: &str = "check.html";
+pub(crate) const CHECKER: &str = "check.html";
+/// The same for the page that opens sealed files.
+pub(crate) const OPENER: &str = "open.html";
 
 /// What the page may do: load its own files, ask this node, and show previews, in which nothing runs.
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src 'self' blob:; \
@@ -41,9 +46,9 @@ pub(super) fn routes() -> Routes {
     )
 }
 
-/// The page that checks proofs, for `wizefs ui --save-checker`.
-pub(crate) fn checker() -> &'static [u8] {
-    FILES.iter().find(|(name, ..)| *name == CHECKER).map_or(&[], |(.., content)| content)
+/// A page that `wizefs ui` saves.
+pub(crate) fn page(wanted: &str) -> &'static [u8] {
+    FILES.iter().find(|(name, ..)| *name == wanted).map_or(&[], |(.., content)| content)
 }
 
 async fn begin() -> Redirect {
@@ -57,7 +62,7 @@ async fn serve(uri: Uri, headers: HeaderMap) -> Response {
         return Error::new(Kind::NotFound, format!("the interface has no file {name}")).into_response();
     };
     let (name, media, content) = FILES[at];
-    let kept = if name == CHECKER { "attachment; filename=\"check.html\"" } else { "inline" };
+    let kept = if [CHECKER, OPENER].contains(&name) { &format!("attachment; filename=\"{name}\"") } else { "inline" };
     let tag = format!("\"{}\"", &blake3::hash(content).to_hex()[..16]);
     let says = |field: &header::HeaderName, word: &str| {
         headers.get(field).and_then(|value| value.to_str().ok()).is_some_and(|text| text.contains(word))

@@ -388,3 +388,32 @@ fn the_output_of_generators_works_unchanged() {
         sha256sum(&root.path(format!("buckets/{generator}-copy/data"))).expect(0);
     }
 }
+
+#[test]
+fn a_form_replaces_a_site_only_when_all_of_it_is_good() {
+    let root = TestRoot::new();
+    root.run("create docs").expect(0);
+    write(&root.path(".site-uploads/blog"), &[("left-by-a-crash", "")]);
+    let sites = Sites::start(root, "");
+    let send = |name: &str, paths: &[&str], text: &str, end: &str| {
+        let part = |path| {
+            format!("--E\r\nContent-Disposition: form-data; name=\"filename\"; filename=\"{path}\"\r\n\r\n{text}\r\n")
+        };
+        let form = paths.iter().map(part).collect::<String>() + end;
+        sites
+            .rest
+            .ask("PUT", &format!("/v1/sites/{name}"), "Content-Type: multipart/form-data; boundary=E\r\n", &form)
+            .0
+    };
+    assert_eq!(send("blog", &["index.html", "a/%22b%22.txt"], "first", "--E--\r\n"), 200);
+    assert_eq!(sites.get("blog.localhost", "/a/%22b%22.txt", "").2, "first");
+    for bad in ["../out", "%2E%2E/out", "index.html", "index.html/below", "a%00", "."] {
+        assert_eq!(send("blog", &["index.html", bad, "last"], "second", "--E--\r\n"), 400, "{bad}");
+    }
+    assert_eq!(send("blog", &["index.html", "last"], "second", ""), 400, "the form is cut off");
+    assert_eq!(send("blog?base=nonsense", &["index.html"], "second", "--E--\r\n"), 400);
+    assert_eq!(send("docs", &["index.html"], "second", "--E--\r\n"), 409, "a bucket of the user is never filled");
+    assert_eq!(sites.get("blog.localhost", "/", "").2, "first");
+    assert_eq!(fs::read_dir(sites.root().path(".site-uploads")).unwrap().count(), 0);
+    sha256sum(&sites.root().path("buckets/blog/data")).expect(0);
+}

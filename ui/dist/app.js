@@ -1117,7 +1117,7 @@ var upload = (path2, content, options = {}) => new Promise((resolve, reject) => 
   for (const [name, value] of Object.entries(heads(options.headers ?? {}))) sending.setRequestHeader(name, value);
   sending.upload.addEventListener("progress", (event) => options.sent?.(event.loaded));
   sending.addEventListener("load", () => {
-    if (sending.status < 300) resolve();
+    if (sending.status < 300) resolve(sending.responseText);
     else reject(fromBody(sending.responseText, sending.status));
   });
   sending.addEventListener("error", () => reject(new Failure("unreachable", "the upload was interrupted")));
@@ -1560,935 +1560,13 @@ var setScheme = (wanted2) => {
   applyScheme();
 };
 
-// src/texts/de.ts
-var one = (count, single, several) => count === 1 ? single : several;
-var checker = {
-  title: "Einen Nachweis prüfen",
-  stays: "Nichts, was Sie hier ablegen, verlässt diesen Computer.",
-  drop: "Legen Sie die Datei und ihren Nachweis hier ab, in beliebiger Reihenfolge, oder wählen Sie sie aus. Der Nachweis endet auf .tlog-proof oder .proof.html:",
-  theFile: "Datei",
-  theProof: "Nachweis",
-  theState: "Nachweis, dass es die aktuelle Fassung war",
-  theKey: "Schlüssel des Protokolls",
-  isThere: "vorhanden",
-  startOver: "Von vorn beginnen",
-  reading: "Die Datei wird gelesen",
-  needsProof: (name) => `${name} ist da. Der Nachweis fehlt noch: eine Datei, die auf .tlog-proof oder .proof.html endet.`,
-  needsFile: "Der Nachweis ist so weit gültig. Fügen Sie jetzt die Datei hinzu, um die es geht.",
-  matches: (name) => `${name} ist genau das, was aufgezeichnet wurde`,
-  other: (name) => `${name} ist nicht das, was aufgezeichnet wurde: Der Inhalt ist ein anderer`,
-  fact: (op, path2) => `${path2}: ${op}`,
-  recordedAt: (time) => `Aufgezeichnet am ${time}`,
-  recordedAs: (path2, author, index, size2) => `als ${path2}, von ${author}, Eintrag ${index} eines Protokolls mit ${size2} Einträgen`,
-  wasCurrent: (path2, block) => `Es war die aktuelle Fassung von ${path2} nach Block ${block}`,
-  wasOther: (path2, block) => `Nach Block ${block} hatte ${path2} einen anderen Inhalt`,
-  wasAbsent: (path2, block) => `Nach Block ${block} gab es ${path2} nicht`,
-  trusted: "Das Protokoll ist mit dem Schlüssel unterschrieben, den Sie angegeben haben",
-  untrusted: (keys) => `Wessen Protokoll ist das? Sie haben noch keinen Schlüssel dafür angegeben. Unterschrieben ist es mit ${keys}.`,
-  haveKey: "Ich habe einen Schlüssel vom Besitzer des Protokolls",
-  keyOfLog: "Schlüssel des Protokolls. Er beginnt mit wizefs.invalid/",
-  takeKey: "Diesen Schlüssel verwenden",
-  limits: "Das zeigt nicht, wer die Datei geschrieben hat, dass die Uhr richtig ging oder dass sie nicht auch anderswo aufgezeichnet wurde.",
-  refused: "Dieser Nachweis ist nicht gültig",
-  unreadable: "Eine Datei kann nicht gelesen werden",
-  localAndUtc: (local2, utc) => `${local2} Ihrer Zeit (${utc} UTC)`,
-  ownCopy: "Verwenden Sie Ihre eigene Kopie dieser Seite. Wer Ihnen einen Nachweis gibt, könnte Ihnen auch ein falsches Prüfprogramm geben. Ihre SHA-256 steht in den Versionshinweisen von wizefs.",
-  ops: {
-    put: "Inhalt aufgezeichnet",
-    remove: "entfernt",
-    rename: "umbenannt",
-    exchange: "vertauscht",
-    mkdir: "Ordner angelegt",
-    rmdir: "Ordner entfernt",
-    accept: "Zustand bestätigt"
-  },
-  why: {
-    notProof: "Er beginnt nicht wie ein Nachweis.",
-    malformed: "Er ist abgeschnitten oder wurde verändert.",
-    notInLog: "Was er sagt, steht nicht in dem Protokoll, das er nennt.",
-    otherLog: "Seine Teile oder der Schlüssel gehören zu verschiedenen Protokollen.",
-    badLogSignature: "Das Protokoll ist nicht mit dem Schlüssel unterschrieben, den Sie angegeben haben.",
-    badKey: "Der Schlüssel des Protokolls ist nicht vollständig.",
-    badAuthor: "Die Unterschrift des Verfassers ist falsch.",
-    notFile: "Es geht darin nicht um eine Datei.",
-    badState: "Der Nachweis der aktuellen Fassung passt nicht zusammen."
-  }
-};
-var de = {
-  checker,
-  screens: {
-    folders: "Ordner",
-    check: "Nachweis prüfen",
-    ledger: "Protokoll",
-    wallet: "Geldbörse",
-    status: "Zustand",
-    computers: "Computer",
-    settings: "Einstellungen"
-  },
-  menu: "Hauptmenü",
-  skip: "Zum Inhalt springen",
-  loading: "Wird geladen…",
-  search: "Suchen, oder Datei ablegen",
-  hashing: "Die Datei wird gelesen",
-  justNow: "gerade eben",
-  details: "Einzelheiten",
-  tryAgain: "Noch einmal versuchen",
-  close: "Schließen",
-  cancel: "Abbrechen",
-  save: "Speichern",
-  copy: "Kopieren",
-  copied: "Kopiert",
-  more: "Mehr",
-  moreOf: (name) => `Mehr zu ${name}`,
-  nodeGone: "wizefs antwortet nicht",
-  startIt: "Diese Seite macht weiter, sobald es wieder da ist. Wählen Sie wizefs im Menü Ihres Desktops, oder geben Sie ein:",
-  noSession: "Öffnen Sie diese Seite aus wizefs",
-  noSessionText: "Diese Seite gehört dem Benutzer, der wizefs gestartet hat. Wählen Sie wizefs im Menü Ihres Desktops, oder geben Sie ein:",
-  linkUsed: "Dieser Link wurde schon benutzt",
-  linkUsedText: "Wenn Sie es nicht waren, hat vielleicht jemand anders auf diesem Computer die Seite geöffnet. Melden Sie alle ab und öffnen Sie sie dann neu:",
-  signOutAll: "Alle abmelden",
-  goOn: "Das war ich",
-  folders: "Ordner",
-  addFolder: "Ordner hinzufügen",
-  archive: "(Archiv)",
-  files: (count, shown) => `${shown} ${one(count, "Datei", "Dateien")}`,
-  entries: (count, shown) => `${shown} ${one(count, "Eintrag", "Einträge")}`,
-  connected: "Andere Programme finden ihn unter",
-  notConnected: "Nicht verbunden: Was andere Programme jetzt darin ändern, wird nicht aufgezeichnet",
-  isLocked: "Gesperrt: Nur die Passphrase öffnet ihn",
-  unlock: "Entsperren",
-  unlockTitle: (name) => `${name} entsperren`,
-  lock: "Sperren",
-  passphraseForgotten: "Ich habe die Passphrase vergessen",
-  withFileText: "Die Wiederherstellungsdatei öffnet den Ordner ohne Passphrase. Wählen Sie damit eine neue. Ohne diese Datei lässt sich der Ordner nicht öffnen.",
-  recoveryFile: "Wiederherstellungsdatei",
-  changePassphrase: "Passphrase ändern",
-  oldPassphrase: "Bisherige Passphrase",
-  passphraseChanged: (name) => `${name} öffnet sich ab jetzt mit der neuen Passphrase`,
-  recoveryTitle: (name) => `Eine Wiederherstellungsdatei für ${name}`,
-  recoveryText: "Wenn die Passphrase verloren ist, öffnet nur diese Datei den Ordner, und ohne sie kann Ihnen niemand helfen. Wer die Datei hat, kann den Ordner lesen. Bewahren Sie sie deshalb nicht auf diesem Computer auf, sondern zum Beispiel auf einem Stick im Tresor.",
-  saveRecovery: "Wiederherstellungsdatei speichern",
-  recoverySaved: (name) => `${name} ist in Ihren Downloads. Bringen Sie sie an einen sicheren Ort`,
-  withoutRecovery: "Ohne sie weitermachen",
-  copyOf: (home) => `Eine Kopie zum Lesen. Geändert wird der Ordner auf ${home}`,
-  connect: "Verbinden",
-  disconnect: "Trennen",
-  compact: "Archiv verkleinern",
-  checkNow: "Jetzt prüfen",
-  seeIt: "Ansehen",
-  neverChecked: "Aufgezeichnet und seitdem nicht geprüft",
-  checkExplained: "Öffnen Sie einen Ordner, um seine Dateien zu sehen oder eine nachzuweisen. Jetzt prüfen vergleicht jedes Byte darin mit dem, was aufgezeichnet wurde.",
-  allMatches: "Alles stimmt überein",
-  checking: (files) => `Wird geprüft: bisher ${files}`,
-  importing: (files, bytes) => `Wird aufgezeichnet: bisher ${files}, ${bytes}`,
-  importFailed: "Das Aufzeichnen ist stehen geblieben",
-  damagedFiles: (count, shown) => `${shown} ${one(count, "Datei ist", "Dateien sind")} beschädigt`,
-  missingFiles: (count, shown) => `${shown} ${one(count, "Datei fehlt", "Dateien fehlen")}`,
-  foreignFiles: (count, shown) => `${shown} ${one(count, "Datei wurde", "Dateien wurden")} von außen geändert`,
-  findings: "Was gefunden wurde",
-  whatToDo: "Wenn Sie die richtige Kopie einer Datei haben, öffnen Sie die Datei und legen Sie die Kopie zurück. Wenn der jetzige Inhalt stimmt, behalten Sie ihn: Auch das wird unterschrieben und aufgezeichnet.",
-  checkedEntries: (entries) => `${entries} geprüft`,
-  signGone: "Sie soll weg sein",
-  deleteFolder: "Aus wizefs entfernen",
-  deleteTitle: (name) => `${name} entfernen`,
-  deleteErases: (files) => `Das löscht ${files}. Es kann nicht rückgängig gemacht werden.`,
-  deleteKeeps: (place2) => `Ihr Ordner bleibt, wo er ist: ${place2}. Nur wizefs zeichnet ihn nicht mehr auf.`,
-  typeName: (name) => `Geben Sie ${name} ein, um fortzufahren`,
-  deleteFiles: (files) => `${files} löschen`,
-  release: "Nicht mehr aufzeichnen",
-  whichFolder: "Bei welchem Ordner möchten Sie den Inhalt beweisen können?",
-  whichFolderWhy: "wizefs zeichnet jede Datei darin auf, und von da an jede Änderung. Später können Sie zeigen, was in einer Datei stand und wann.",
-  oneOfMine: "Einer von meinen Ordnern",
-  aNewOne: "Ein neuer Ordner",
-  nameOfFolder: "Name des neuen Ordners",
-  makeFolder: "Anlegen",
-  encrypt: "Verschlüsseln, sodass ihn nur eine Passphrase öffnet",
-  encryptText: "Namen und Inhalte sind auf der Festplatte und in jeder Kopie verschlüsselt. Wählen Sie mehrere Wörter, die nichts miteinander zu tun haben. Nach ihnen wird bei jedem Öffnen des Ordners gefragt.",
-  newPassphrase: "Neue Passphrase",
-  passphraseAgain: "Dieselbe noch einmal",
-  showPassphrase: "Zeigen, was ich schreibe",
-  passphrasesDiffer: "Die beiden sind nicht gleich",
-  encryptFolder: (name) => `${name} verschlüsselt kopieren`,
-  encryptCopies: "wizefs macht eine verschlüsselte Kopie. Ihr eigener Ordner bleibt, wie er ist, und kann dort weiter von jedem gelesen werden.",
-  folderAbove: "Einen Ordner höher",
-  noPlaces: "Hier gibt es keine Ordner und keine Zip-Archive. Gehen Sie einen Ordner höher, oder legen Sie einen neuen an.",
-  recordFolder: (name) => `${name} aufzeichnen`,
-  record: "Aufzeichnen",
-  staysThere: "Ihre Dateien bleiben, wo sie sind. wizefs merkt sich, woran man sie erkennt, nicht was darin steht: Machen Sie weiter Sicherungskopien.",
-  alreadyHere: "Wird schon aufgezeichnet",
-  imported: (files, bytes) => `${files} aufgezeichnet, ${bytes}`,
-  mayClose: "Sie können diese Seite schließen. wizefs macht weiter.",
-  offers: "Was Sie als Nächstes tun können",
-  openFolder: (name) => `${name} öffnen`,
-  path: "Pfad",
-  files0: "Dateien",
-  name: "Name",
-  size: "Größe",
-  changed: "Geändert",
-  state: "Zustand",
-  filter: "Nur Namen zeigen mit",
-  noMatch: "Nichts gefunden.",
-  emptyFolder: "Dieser Ordner ist leer. Legen Sie Dateien hier ab, oder wählen Sie oben Dateien hinzufügen.",
-  newSubfolder: "Neuer Unterordner",
-  addFiles: "Dateien hinzufügen",
-  addWholeFolder: "Ganzen Ordner hinzufügen",
-  matches: "stimmt überein",
-  isDamaged: "beschädigt",
-  isMissing: "fehlt",
-  isForeign: "von außen geändert",
-  isPending: "wird aufgezeichnet",
-  isRecorded: "aufgezeichnet",
-  statesExplained: "Aufgezeichnet: Das Protokoll kennt die Datei. Stimmt überein: Seitdem hat eine Prüfung jedes Byte verglichen.",
-  notRecordedKind: "nicht aufgezeichnet: keine Datei",
-  upload: "Hochladen",
-  uploadingNow: (done, all2, sent, bytes) => `${done} von ${all2} Dateien, ${sent} von ${bytes}`,
-  uploaded: (files, skipped, failed) => `${files} gespeichert${skipped ? `, ${skipped} übersprungen` : ""}${failed ? `, ${failed} fehlgeschlagen` : ""}`,
-  nameTaken: "Der Name ist vergeben",
-  nameTakenText: (path2) => `${path2} gibt es schon. Was soll damit und mit anderen solchen Dateien geschehen? Eine ersetzte Datei behält ihre Geschichte, aber nicht den alten Inhalt.`,
-  replaceAll: "Ersetzen",
-  keepBoth: "Beide behalten",
-  skipAll: "Überspringen",
-  download: "Herunterladen",
-  rename: "Umbenennen oder verschieben",
-  newName: "Neuer Name",
-  moveHint: "Beginnen Sie mit /, um sie zu verschieben: /Briefe/2026/Bericht.txt",
-  deleteFile: "Löschen",
-  deleteFileTitle: (name) => `${name} löschen`,
-  deleteFileText: "wizefs behält die Geschichte der Datei, nicht ihren Inhalt. Ohne eine andere Kopie ist der Inhalt verloren.",
-  noPreview: "Für diese Datei gibt es keine Vorschau.",
-  previewOf: (name) => `Inhalt von ${name}`,
-  beginning: (size2) => `Die ersten ${size2}`,
-  edit: "Text ändern",
-  history: "Geschichte",
-  oldCopy: "wizefs behält Tatsachen, keine alten Fassungen. Haben Sie eine alte Kopie, zum Beispiel in einer Sicherung? Vergleichen Sie sie, dann wird der Eintrag markiert, zu dem sie gehört.",
-  compareCopy: "Kopie vergleichen",
-  isThisVersion: (name) => `${name} ist diese Fassung`,
-  isNoVersion: (name) => `${name} ist keine dieser Fassungen`,
-  foreignText: "Dieser Inhalt kam nicht über wizefs, deshalb steht noch niemand dafür ein.",
-  damagedText: "Etwas hat die Datei ohne wizefs geändert: ein Mensch, ein Programm oder die Festplatte. Haben Sie die richtige Kopie, zum Beispiel in einer Sicherung? Sie wird mit der Aufzeichnung verglichen, bevor sie gespeichert wird.",
-  allDiffers: "Die Datei ist nicht das, was aufgezeichnet wurde",
-  bytesDiffer: (first, end, block) => `Die Bytes ${first} bis ${end} sind nicht das, was in Block ${block} aufgezeichnet wurde`,
-  moreRanges: (count) => `und ${count} weitere ${one(count, "Stelle", "Stellen")}`,
-  whereDamaged: "Wo die Datei beschädigt ist",
-  haveRightCopy: "Ich habe die richtige Kopie",
-  signIt: "So behalten, wie sie jetzt ist",
-  checkAgain: "Noch einmal prüfen",
-  makeProof: "Nachweis erstellen",
-  proofShows: (name) => `Ein Nachweis zeigt jedem, dass ${name} genau diesen Inhalt hatte, und seit wann. Dazu braucht man auch die Datei.`,
-  proofAsPage: "Als eine Seite speichern",
-  proofAsFiles: "Als Dateien speichern",
-  proofKeep: "Schicken Sie die Seite zusammen mit der Datei. Wer die Seite im Browser öffnet und die Datei darauf ablegt, sieht das Ergebnis, ohne wizefs und ohne Netz.",
-  ownKey: "Der Schlüssel Ihres Protokolls",
-  ownKeyText: "Nennen Sie ihn auf einem anderen Weg, zum Beispiel am Telefon. Dann weiß der Empfänger, dass der Nachweis von Ihnen ist.",
-  proofOf: (name) => `Nachweis für ${name}`,
-  proofMade: (time) => `Erstellt am ${time}`,
-  proofKey: (key) => `Das Protokoll hat diesen Schlüssel. Vergleichen Sie ihn mit dem, den sein Besitzer Ihnen nennt: ${key}`,
-  whereProofs: "Um selbst einen Nachweis zu erstellen, öffnen Sie eine Ihrer Dateien und wählen Sie Nachweis erstellen.",
-  saveChecker: "Diese Seite für später speichern",
-  keptCheckpoint: "Ein Prüfpunkt, den Sie aufbewahrt haben",
-  keptCheckpointText: "Vergleichen Sie ihn mit dem heutigen Protokoll, um zu sehen, dass davor nichts geändert oder weggelassen wurde.",
-  chooseCheckpoint: "Prüfpunkt vergleichen",
-  onlyGrew: (size2) => `Das Protokoll setzt ihn fort und hat jetzt ${size2} Einträge`,
-  notContinued: "Das Protokoll setzt diesen Prüfpunkt nicht fort.",
-  ops: {
-    put: "Inhalt aufgezeichnet",
-    remove: "entfernt",
-    rename: "umbenannt",
-    exchange: "vertauscht",
-    mkdir: "Ordner angelegt",
-    rmdir: "Ordner entfernt",
-    accept: "Zustand bestätigt",
-    create: "Ordner hinzugefügt",
-    delete: "Ordner freigegeben",
-    transfer: "sendete",
-    coinbase: "versiegelte einen Block für",
-    nodes: "änderte die Liste der Computer",
-    erased: "löschte einen Eintrag"
-  },
-  nobody: "niemand",
-  thisNodeSigned: "dieser Computer",
-  from: (name) => `von ${name}`,
-  causeForeign: "von außen geändert",
-  inFolder: "in",
-  coins: (amount) => `${amount.toLocaleString("de")} ${one(amount, "Münze", "Münzen")}`,
-  notFinal: "noch in keinem Block",
-  signedBy: (name) => `unterschrieben von ${name}`,
-  signedHere: "unterschrieben von diesem Computer",
-  block: (height) => `Block ${height}`,
-  transaction: (id) => `Eintrag ${id}`,
-  ledgerExplained: "Alles, was aufgezeichnet wurde, das Neueste zuerst. Niemand kann es später unbemerkt ändern. Einträge werden zusammen in Blöcken versiegelt.",
-  newestBlocks: "Neueste Blöcke",
-  inAll: (count) => `Insgesamt ${count} Einträge.`,
-  waiting: (count) => `${count} warten auf den nächsten Block.`,
-  what: "Was",
-  when: "Wann",
-  fields: "Alle Felder",
-  rawBytes: "Unterschriebene Bytes",
-  checkLedger: "Das ganze Protokoll prüfen",
-  checkedSoFar: (done, all2) => `${done} von ${all2} Einträgen geprüft`,
-  ledgerFine: (count) => `Alle ${count} Einträge sind so, wie sie unterschrieben wurden`,
-  ledgerDamaged: (count) => `Das Protokoll hat ${count} ${one(count, "Fehler", "Fehler")}`,
-  erase: "Inhalt des Eintrags löschen",
-  eraseText: "Das löscht Pfad, Größe und Prüfsummen dieses Eintrags für immer. Dass hier etwas aufgezeichnet wurde, bleibt sichtbar.",
-  eraseNow: "Für immer löschen",
-  whereRecorded: (name) => `Wo ${name} aufgezeichnet wurde`,
-  resultsFor: (text2) => `Gefunden für ${text2}`,
-  contentUnknown: "Eine Datei mit diesem Inhalt wurde hier nie aufgezeichnet.",
-  isThereNow: "jetzt da",
-  wasThere: "war da",
-  addressOf: (address) => `Adresse ${address}`,
-  coinsExplained: "Wer Blöcke des Protokolls versiegelt, bekommt Münzen. Um Dateien aufzuzeichnen, zu prüfen oder nachzuweisen, brauchen Sie keine.",
-  newWallet: "Neue Geldbörse",
-  sealNow: "Jetzt einen Block schließen",
-  hasPassphrase: "mit einer Passphrase geschützt",
-  send: "Senden",
-  copyAddress: "Adresse kopieren",
-  sendFrom: (name) => `Münzen von ${name} senden`,
-  receiver: "Adresse des Empfängers",
-  noAddress: "Das ist keine Adresse. Fehlt ein Buchstabe?",
-  amount: "Münzen",
-  passphrase: "Passphrase",
-  passphraseIfWanted: "Passphrase, wenn Sie eine möchten",
-  passphraseLost: "Ohne die Passphrase sind die Münzen verloren.",
-  tooMuch: (balance) => `Das ist mehr als die ${balance}, die da sind`,
-  remains: (sent, rest) => `Sie senden ${sent}, ${rest} bleiben`,
-  sendCoins: (count) => `${count} senden`,
-  cameAndWent: "Was kam und ging",
-  cameAndWentOf: (name) => `Was kam und ging: ${name}`,
-  nothingYet: "Noch nichts.",
-  nodeWorks: "wizefs arbeitet",
-  version: "Version",
-  runsSince: "Läuft seit",
-  transactions: "Einträge im Protokoll",
-  waitingNow: "Wartet auf das Aufzeichnen",
-  checkpoint: "Prüfpunkt",
-  checkpointWhy: "Jemand könnte sagen, Sie hätten die ganze Geschichte gestern geschrieben. Ein Prüfpunkt ist die Antwort: eine kleine Datei, die alles bisher Aufgezeichnete festhält. Schicken Sie sie jemandem, dem Sie vertrauen, oder legen Sie sie auf einen Stick.",
-  checkpointWhere: "Die Datei ist in Ihren Downloads. Nachweis prüfen vergleicht sie später mit dem Protokoll.",
-  checkpointKept: (size2) => `Aufbewahrt, mit ${size2} Einträgen`,
-  checkpointNone: "Noch keiner wurde aufbewahrt",
-  keepCheckpoint: "Prüfpunkt aufbewahren",
-  lastDay: "Der letzte Tag",
-  recordedChart: "Einträge im Protokoll",
-  waitingChart: "Wartend",
-  memoryChart: "Arbeitsspeicher",
-  diskChart: "Freier Speicherplatz",
-  between: (least, most) => `${least} bis ${most}`,
-  asTable: "Als Tabelle",
-  doctor: "Ist dieser Computer bereit?",
-  fix: "Beheben, was behoben werden kann",
-  checksFine: (count) => `${count} ${one(count, "Punkt ist", "Punkte sind")} in Ordnung`,
-  checks: {
-    buckets: "Ordner",
-    clock: "Uhr",
-    config: "Einstellungen",
-    disk: "Freier Speicherplatz",
-    folders: "Dateien von wizefs",
-    fuse: "Ordner verbinden",
-    helper: "Ordner verbinden",
-    keys: "Schlüssel",
-    ledger: "Protokoll",
-    mounts: "Verbundene Ordner",
-    node: "wizefs",
-    ports: "Adressen",
-    users: "Andere Benutzer dieses Computers"
-  },
-  addComputer: "Computer hinzufügen",
-  onlyThisComputer: "Ihre Ordner und ihre Geschichte sind nur auf diesem Computer. Mit zwei weiteren kann jeder der drei ausfallen, und nichts geht verloren.",
-  thisComputer: "Dieser Computer",
-  isAway: "Nicht erreichbar",
-  isBehind: (count, shown) => `${shown} ${one(count, "Block", "Blöcke")} zurück`,
-  hasHistory: "Hat die ganze Geschichte",
-  noAddressYet: "Die Adresse ist noch nicht bekannt",
-  allFinal: "Alles ist endgültig: Die meisten Computer haben es",
-  notFinalYet: (count, shown) => `${shown} ${one(count, "Änderung ist", "Änderungen sind")} noch nicht endgültig`,
-  tooFewComputers: "Zu wenige Computer sind erreichbar. Änderungen bleiben hier und werden endgültig, wenn genug wieder da sind",
-  takeAway: "Aus der Geschichte nehmen",
-  takeAwayTitle: (name) => `${name} herausnehmen`,
-  takeAwayText: (name) => `Die anderen machen ohne ${name} weiter. Dort bleiben die Dateien und die bisherige Geschichte, aber es gibt keine Änderungen mehr.`,
-  inviteText: "Auf dem anderen Computer muss wizefs installiert sein und noch keine Ordner haben. Sie bekommen eine Zeile dafür.",
-  inviteAddress: "Der andere Computer ist nicht in diesem Netz",
-  inviteAt: "Name oder Adresse, unter der er diesen erreicht",
-  makeInvitation: "Zeile erzeugen",
-  inviteLine: "Öffnen Sie wizefs auf dem anderen Computer, und fügen Sie diese Zeile auf der Seite Computer ein. In einem Terminal geht es auch:",
-  inviteOnce: "Die Zeile gilt einmal. Sie läuft ab:",
-  inviteSees: "Der andere Computer sieht Namen und Inhalt aller Ordner. Er erscheint auf dieser Seite, sobald er dabei ist.",
-  joinOthers: "Hat schon ein anderer Computer Ihre Geschichte?",
-  joinText: "Öffnen Sie dort diese Seite, und wählen Sie Computer hinzufügen. Sie zeigt eine Zeile. Kopieren Sie sie hierher, und zeigen Sie sie sonst niemandem: Wer sie zuerst hat, kann alle Ordner lesen.",
-  joinLine: "Die Zeile vom anderen Computer",
-  noInvitation: "Das ist keine solche Zeile. Sie beginnt mit wizefs join",
-  nameOfComputer: "Name dieses Computers für die anderen, wenn Sie einen anderen möchten",
-  joinMeans: "wizefs holt dann die ganze Geschichte. Diese Seite hält so lange an und macht von selbst weiter. Wer den anderen Computer benutzt, sieht auch die Ordner von diesem.",
-  join: "Beitreten",
-  joinByHand: "Dieses wizefs wurde so gestartet, wie es die Seite nicht wiederholen kann. Öffnen Sie auf diesem Computer ein Terminal, und fügen Sie diese Zeile ein:",
-  isJoining: (host) => `Die Geschichte von ${host} wird geholt. Diese Seite macht von selbst weiter`,
-  joinFailed: (host) => `Dieser Computer hat ${host} nicht bis zum Ende erreicht. Versuchen Sie es noch einmal, oder erzeugen Sie dort eine neue Zeile`,
-  joinNeedsNone: "Dieser Computer kann nicht beitreten, solange er eigene Ordner hat. Entfernen Sie sie zuerst aus wizefs; ihre Geschichte hier endet damit.",
-  lostForGood: "Sind die anderen Computer endgültig verloren?",
-  lostForGoodText: "Wenn sie wiederkommen, warten Sie auf sie. Wurden sie gestohlen oder zerstört, kann dieser Computer ohne sie weitermachen.",
-  goOnAlone: "Ohne sie weitermachen",
-  goOnAloneText: "Nehmen Sie dafür den Computer mit der neuesten Geschichte. Die Computer, die jetzt nicht erreichbar sind, gehören dann nicht mehr dazu. Die Geschichte zeigt diesen Schritt für immer.",
-  whichWhere: "Welcher Ordner ist wo",
-  noSharedFolder: "Noch hat kein Computer einen Ordner.",
-  folder: "Ordner",
-  changedOn: "Geändert auf",
-  copiesOn: "Kopien auf",
-  thatIsHere: "(dieser Computer)",
-  hasLeft: "ein Computer, der nicht mehr dabei ist",
-  noCopy: "keinem anderen Computer",
-  beingCopied: (name) => `${name}: wird kopiert`,
-  notAsked: (name) => `${name}: nicht erreichbar`,
-  handOver: "Übergeben",
-  handingOver: "Wird übergeben…",
-  handOverTitle: (name) => `${name} übergeben`,
-  handTo: "An welchen Computer?",
-  handOverText: (name) => `Von da an wird der Ordner auf ${name} geändert. Hier kann man ihn weiter lesen.`,
-  takeOver: "Übernehmen",
-  takeOverTitle: (name) => `${name} übernehmen`,
-  takeOverText: (name) => `Tun Sie das nur, wenn es ${name} endgültig nicht mehr gibt. Dieser Computer macht mit den Dateien weiter, die hierher kopiert wurden. Andere sind verloren.`,
-  thisBrowser: "Dieser Browser",
-  language: "Sprache",
-  colours: "Farben",
-  asSystem: "Wie das System",
-  light: "Hell",
-  dark: "Dunkel",
-  sessions: "Browser",
-  sessionsText: "Jeder Browser, der mit wizefs ui geöffnet wurde, darf diese Seite benutzen, bis er geschlossen wird oder 12 Stunden vergangen sind.",
-  whenStarted: "Wenn wizefs startet",
-  startAtLogin: "wizefs starten, wenn ich mich anmelde",
-  loginWhy: "Änderungen werden nur aufgezeichnet, solange wizefs läuft.",
-  noLogin: "Dieser Computer hat kein systemd für Benutzer, deshalb muss wizefs von Hand gestartet werden.",
-  connectAtStart: "Diese Ordner verbinden",
-  checkEvery: "Alle Dateien prüfen",
-  everyDays: (days) => days === 0 ? "nur wenn ich es sage" : one(days, "jeden Tag", `alle ${days} Tage`),
-  thisNode: "Für Administratoren",
-  rootFolder: "Stammordner",
-  token: "Token",
-  users: "Benutzer, die ihn verwenden dürfen",
-  everybody: "alle auf diesem Computer",
-  on: "an",
-  off: "aus",
-  changedInConf: "Das wird dort eingestellt, wo wizefs gestartet wird, in node.conf oder in der Datei users.",
-  kinds: {
-    "not-final": "Das ist gespeichert, aber noch nicht endgültig, weil andere Knoten nicht erreichbar sind",
-    failed: "Das hat nicht geklappt. Die Einzelheiten sagen, warum",
-    page: "Das hat nicht geklappt. Laden Sie die Seite neu",
-    "other-copy": "Auch diese Kopie ist nicht das, was aufgezeichnet wurde. Deshalb wurde sie nicht gespeichert",
-    "no-space": "Der Datenträger ist voll. Dateien entfernen geht noch",
-    usage: "wizefs versteht das nicht",
-    "not-found": "Hier ist nichts",
-    refused: "Das Protokoll nimmt das nicht an",
-    precondition: "Jemand anders hat es inzwischen geändert. Sehen Sie es noch einmal an",
-    spent: "Diese Münzen wurden gerade ausgegeben. Versuchen Sie es noch einmal",
-    "too-large": "Das ist zu groß",
-    "too-slow": "Die Verbindung ist zu langsam. Versuchen Sie es noch einmal",
-    overloaded: "Es gibt zu viel auf einmal zu tun. Versuchen Sie es gleich noch einmal",
-    "bucket-unknown": "Diesen Ordner gibt es nicht",
-    "bucket-exists": "Einen Ordner mit diesem Namen gibt es schon",
-    "bucket-name": "Ein Name hat Buchstaben ohne Umlaute, Ziffern, Punkte und Striche",
-    "bucket-importing": "Dieser Ordner ist noch nicht ganz aufgezeichnet. Warten Sie so lange",
-    "not-mounted": "Der Ordner ist nicht verbunden",
-    "already-mounted": "Der Ordner ist schon verbunden",
-    mountpoint: "An dieser Stelle kann der Ordner nicht verbunden werden",
-    "mountpoint-not-empty": "Wo dieser Ordner erscheinen würde, liegen Dateien. Räumen Sie sie zuerst weg",
-    "port-taken": "Ein anderes Programm benutzt die Adresse von wizefs. Beenden Sie es, und starten Sie wizefs neu",
-    "root-locked": "Ein anderes wizefs benutzt dieselben Dateien",
-    root: "wizefs kann seinen eigenen Ordner nicht benutzen",
-    unsupported: "Diese Art von Ordner kann das nicht",
-    archive: "Das Archiv ist beschädigt oder ungewöhnlich. Entpacken Sie es, und zeichnen Sie den Ordner auf",
-    "file-missing": "Diese Datei ist nicht mehr da",
-    "file-exists": "Etwas mit diesem Namen gibt es schon",
-    "not-a-file": "Das ist keine Datei",
-    "bad-path": "Dieser Name ist nicht möglich",
-    passphrase: "Die Passphrase fehlt oder ist falsch",
-    "not-recovery": "Das ist nicht die Wiederherstellungsdatei dieses Ordners",
-    busy: "Ein anderes Programm benutzt es. Schließen Sie es dort, und versuchen Sie es noch einmal",
-    "config-open": "Eine Datei mit Einstellungen kann nicht geöffnet werden",
-    "config-parse": "Eine Datei mit Einstellungen ist nicht zu verstehen",
-    "config-save": "Die Einstellungen können nicht gespeichert werden",
-    "config-change": "Das kann nicht geändert werden",
-    damaged: "Die Datei ist beschädigt: Sie ist nicht das, was aufgezeichnet wurde",
-    "ledger-damaged": "Das Protokoll ist beschädigt. Ändern Sie nichts, und fragen Sie jemanden, der wizefs kennt",
-    untrusted: "Es ist gültig, und niemand steht für den Unterzeichner ein",
-    background: "wizefs konnte nicht gestartet werden",
-    fuse: "Dieser Computer lässt wizefs keine Ordner verbinden. Die Seite Zustand sagt, was fehlt",
-    internal: "Das ist ein Fehler in wizefs. Bitte melden Sie ihn",
-    unreachable: "wizefs antwortet nicht",
-    stopping: "wizefs wird gerade beendet. Versuchen Sie es gleich noch einmal",
-    unauthorised: "Das dürfen Sie nicht. Öffnen Sie diese Seite aus wizefs",
-    interrupted: "Es wurde unterbrochen. Fangen Sie noch einmal an"
-  }
-};
-
-// src/texts/en.ts
-var one2 = (count, single, several) => count === 1 ? single : several;
-var checker2 = {
-  title: "Check a proof",
-  stays: "Nothing that you drop here leaves this computer.",
-  drop: "Drop the file and its proof here, in any order, or choose them. The proof ends in .tlog-proof or .proof.html:",
-  theFile: "File",
-  theProof: "Proof",
-  theState: "Proof that it was the current version",
-  theKey: "Key of the log",
-  isThere: "here",
-  startOver: "Start over",
-  reading: "Reading the file",
-  needsProof: (name) => `${name} is here. Its proof is still missing: a file that ends in .tlog-proof or .proof.html.`,
-  needsFile: "The proof is valid so far. Now add the file that it is about.",
-  matches: (name) => `${name} is exactly what was recorded`,
-  other: (name) => `${name} is not what was recorded: its content differs`,
-  fact: (op, path2) => `${path2}: ${op}`,
-  recordedAt: (time) => `Recorded ${time}`,
-  recordedAs: (path2, author, index, size2) => `as ${path2}, by ${author}, entry ${index} of a log of ${size2}`,
-  wasCurrent: (path2, block) => `It was the current version of ${path2} after block ${block}`,
-  wasOther: (path2, block) => `After block ${block}, ${path2} had another content`,
-  wasAbsent: (path2, block) => `After block ${block}, nothing was at ${path2}`,
-  trusted: "The log is signed with the key that you gave",
-  untrusted: (keys) => `Whose log is it? You have given no key for it yet. It is signed with ${keys}.`,
-  haveKey: "I have a key from the owner of the log",
-  keyOfLog: "Key of the log. It begins with wizefs.invalid/",
-  takeKey: "Use this key",
-  limits: "This does not show who wrote the file, that the clock was right, or that it was not recorded elsewhere, too.",
-  refused: "This proof is not valid",
-  unreadable: "A file cannot be read",
-  localAndUtc: (local2, utc) => `${local2} your time (${utc} UTC)`,
-  ownCopy: "Use your own copy of this page. Whoever hands you a proof could also hand you a false checker. Its SHA-256 stands in the release notes of wizefs.",
-  ops: {
-    put: "content recorded",
-    remove: "removed",
-    rename: "renamed",
-    exchange: "exchanged",
-    mkdir: "folder made",
-    rmdir: "folder removed",
-    accept: "state accepted"
-  },
-  why: {
-    notProof: "It does not begin as a proof does.",
-    malformed: "It is cut off or was changed.",
-    notInLog: "What it says is not in the log that it names.",
-    otherLog: "Its parts, or the key, belong to different logs.",
-    badLogSignature: "The log is not signed with the key that you gave.",
-    badKey: "The key of the log is not complete.",
-    badAuthor: "The signature of the author is wrong.",
-    notFile: "It is not about a file.",
-    badState: "The proof of the current version does not fit together."
-  }
-};
-var en = {
-  checker: checker2,
-  screens: {
-    folders: "Folders",
-    check: "Check a proof",
-    ledger: "Ledger",
-    wallet: "Wallet",
-    status: "Status",
-    computers: "Computers",
-    settings: "Settings"
-  },
-  menu: "Main",
-  skip: "Skip to content",
-  loading: "Loading…",
-  search: "Search, or drop a file to look it up",
-  hashing: "Reading the file",
-  justNow: "just now",
-  details: "Details",
-  tryAgain: "Try again",
-  close: "Close",
-  cancel: "Cancel",
-  save: "Save",
-  copy: "Copy",
-  copied: "Copied",
-  more: "More",
-  moreOf: (name) => `More for ${name}`,
-  nodeGone: "wizefs does not answer",
-  startIt: "This page goes on when it is back. Choose wizefs in the menu of your desktop, or type:",
-  noSession: "Open this page from wizefs",
-  noSessionText: "This page belongs to the user who runs wizefs. Choose wizefs in the menu of your desktop, or type:",
-  linkUsed: "This link was used already",
-  linkUsedText: "If it was not you, somebody else on this computer may have opened the page. Sign everybody out, then open it again:",
-  signOutAll: "Sign everybody out",
-  goOn: "It was me",
-  folders: "Folders",
-  addFolder: "Add a folder",
-  archive: "(archive)",
-  files: (count, shown) => `${shown} ${one2(count, "file", "files")}`,
-  entries: (count, shown) => `${shown} ${one2(count, "entry", "entries")}`,
-  connected: "Other programs find it at",
-  notConnected: "Not connected: what other programs change in it now is not recorded",
-  isLocked: "Locked: only its passphrase opens it",
-  unlock: "Unlock",
-  unlockTitle: (name) => `Unlock ${name}`,
-  lock: "Lock",
-  passphraseForgotten: "I have forgotten the passphrase",
-  withFileText: "The recovery file opens the folder without the passphrase. Choose a new passphrase with it. Without that file, the folder cannot be opened.",
-  recoveryFile: "Recovery file",
-  changePassphrase: "Change the passphrase",
-  oldPassphrase: "Passphrase until now",
-  passphraseChanged: (name) => `From now on, ${name} opens with the new passphrase`,
-  recoveryTitle: (name) => `A recovery file for ${name}`,
-  recoveryText: "If the passphrase is lost, only this file opens the folder, and nobody can help you without it. Whoever has the file can read the folder. So keep it away from this computer, for example on a stick in a safe.",
-  saveRecovery: "Save a recovery file",
-  recoverySaved: (name) => `${name} is in your downloads. Move it to a safe place`,
-  withoutRecovery: "Go on without one",
-  copyOf: (home) => `A copy to read. The folder is changed on ${home}`,
-  connect: "Connect",
-  disconnect: "Disconnect",
-  compact: "Make the archive smaller",
-  checkNow: "Check now",
-  seeIt: "See it",
-  neverChecked: "Recorded, and not checked since",
-  checkExplained: "Open a folder to see its files, or to make a proof of one. Check now compares every byte in it with what was recorded.",
-  allMatches: "Everything matches",
-  checking: (files) => `Checking: ${files} so far`,
-  importing: (files, bytes) => `Recording: ${files}, ${bytes} so far`,
-  importFailed: "Recording has stopped",
-  damagedFiles: (count, shown) => `${shown} ${one2(count, "file is", "files are")} damaged`,
-  missingFiles: (count, shown) => `${shown} ${one2(count, "file is", "files are")} missing`,
-  foreignFiles: (count, shown) => `${shown} ${one2(count, "file was", "files were")} changed from outside`,
-  findings: "What was found",
-  whatToDo: "If you have the right copy of a file, open the file and put the copy back. If the present content is right, keep it: that is signed and recorded, too.",
-  checkedEntries: (entries) => `${entries} checked`,
-  signGone: "It is meant to be gone",
-  deleteFolder: "Remove from wizefs",
-  deleteTitle: (name) => `Remove ${name}`,
-  deleteErases: (files) => `This erases ${files}. It cannot be undone.`,
-  deleteKeeps: (place2) => `Your folder stays where it is: ${place2}. Only wizefs stops recording it.`,
-  typeName: (name) => `Type ${name} to go on`,
-  deleteFiles: (files) => `Erase ${files}`,
-  release: "Stop recording it",
-  whichFolder: "Which folder do you want to be able to prove?",
-  whichFolderWhy: "wizefs records every file in it, and every change from then on. Later you can show what was in a file, and when.",
-  oneOfMine: "One of mine",
-  aNewOne: "A new one",
-  nameOfFolder: "Name of the new folder",
-  makeFolder: "Make it",
-  encrypt: "Encrypt it, so that only a passphrase opens it",
-  encryptText: "Names and contents are encrypted on the disk, and in every copy. Choose several words that do not belong together. They are asked for whenever the folder is opened.",
-  newPassphrase: "New passphrase",
-  passphraseAgain: "The same once more",
-  showPassphrase: "Show what I type",
-  passphrasesDiffer: "The two are not the same",
-  encryptFolder: (name) => `Make an encrypted copy of ${name}`,
-  encryptCopies: "wizefs makes an encrypted copy. Your own folder stays as it is, and anybody can still read it there.",
-  folderAbove: "Up one folder",
-  noPlaces: "There are no folders and no zip archives in here. Go up one folder, or make a new one.",
-  recordFolder: (name) => `Record ${name}`,
-  record: "Record it",
-  staysThere: "Your files stay where they are. wizefs remembers what identifies them, and not what is in them: go on making backups.",
-  alreadyHere: "Already recorded",
-  imported: (files, bytes) => `${files} recorded, ${bytes}`,
-  mayClose: "You may close this page. wizefs goes on.",
-  offers: "What you can do next",
-  openFolder: (name) => `Open ${name}`,
-  path: "Path",
-  files0: "Files",
-  name: "Name",
-  size: "Size",
-  changed: "Changed",
-  state: "State",
-  filter: "Show only names with",
-  noMatch: "Nothing matches.",
-  emptyFolder: "This folder is empty. Drop files here, or choose Add files above.",
-  newSubfolder: "New subfolder",
-  addFiles: "Add files",
-  addWholeFolder: "Add a whole folder",
-  matches: "matches",
-  isDamaged: "damaged",
-  isMissing: "missing",
-  isForeign: "changed from outside",
-  isPending: "being recorded",
-  isRecorded: "recorded",
-  statesExplained: "Recorded: the ledger knows the file. Matches: a check has compared every byte since.",
-  notRecordedKind: "not recorded: no file",
-  upload: "Upload",
-  uploadingNow: (done, all2, sent, bytes) => `${done} of ${all2} files, ${sent} of ${bytes}`,
-  uploaded: (files, skipped, failed) => `${files} stored${skipped ? `, ${skipped} skipped` : ""}${failed ? `, ${failed} failed` : ""}`,
-  nameTaken: "The name is taken",
-  nameTakenText: (path2) => `${path2} is there already. What shall happen with it, and with others like it? A replaced file keeps its history, and not its old content.`,
-  replaceAll: "Replace",
-  keepBoth: "Keep both",
-  skipAll: "Skip",
-  download: "Download",
-  rename: "Rename or move",
-  newName: "New name",
-  moveHint: "Begin with / to move it: /letters/2026/report.txt",
-  deleteFile: "Delete",
-  deleteFileTitle: (name) => `Delete ${name}`,
-  deleteFileText: "wizefs keeps the history of the file, and not its content. Without another copy, the content is lost.",
-  noPreview: "There is no preview of this file.",
-  previewOf: (name) => `Content of ${name}`,
-  beginning: (size2) => `The first ${size2}`,
-  edit: "Change the text",
-  history: "History",
-  oldCopy: "wizefs keeps facts, not old versions. Do you have an old copy, for example in a backup? Compare it, and the entry that it belongs to is marked.",
-  compareCopy: "Compare a copy",
-  isThisVersion: (name) => `${name} is this version`,
-  isNoVersion: (name) => `${name} is none of these versions`,
-  foreignText: "This content did not come through wizefs, so nobody vouches for it yet.",
-  damagedText: "Something changed the file without wizefs: a person, a program, or the disk. Do you have the right copy, for example in a backup? It is compared with the record before it is stored.",
-  allDiffers: "The file is not what was recorded",
-  bytesDiffer: (first, end, block) => `Bytes ${first} to ${end} are not what was recorded in block ${block}`,
-  moreRanges: (count) => `and ${count} more ${one2(count, "place", "places")}`,
-  whereDamaged: "Where the file is damaged",
-  haveRightCopy: "I have the right copy",
-  signIt: "Keep it as it is now",
-  checkAgain: "Check again",
-  makeProof: "Make a proof",
-  proofShows: (name) => `A proof shows anybody that ${name} had exactly this content, and since when. They need the file, too.`,
-  proofAsPage: "Save as one page",
-  proofAsFiles: "Save as files",
-  proofKeep: "Send the page together with the file. Whoever opens the page in a browser and drops the file on it sees the result, without wizefs and without a network.",
-  ownKey: "The key of your log",
-  ownKeyText: "Tell it to them in another way, for example on the phone. Then they know that the proof comes from you.",
-  proofOf: (name) => `Proof for ${name}`,
-  proofMade: (time) => `Made ${time}`,
-  proofKey: (key) => `The log has this key. Compare it with what its owner tells you: ${key}`,
-  whereProofs: "To make a proof yourself, open one of your files, and choose Make a proof.",
-  saveChecker: "Save this page for later",
-  keptCheckpoint: "A checkpoint that you kept",
-  keptCheckpointText: "Compare it with the ledger of today, to see that nothing before it was changed or left out.",
-  chooseCheckpoint: "Compare a checkpoint",
-  onlyGrew: (size2) => `The ledger continues it, and has ${size2} entries now`,
-  notContinued: "The ledger does not continue this checkpoint.",
-  ops: {
-    put: "content recorded",
-    remove: "removed",
-    rename: "renamed",
-    exchange: "exchanged",
-    mkdir: "folder made",
-    rmdir: "folder removed",
-    accept: "state accepted",
-    create: "folder added",
-    delete: "folder released",
-    transfer: "sent",
-    coinbase: "sealed a block for",
-    nodes: "changed the list of computers",
-    erased: "erased an entry"
-  },
-  nobody: "nobody",
-  thisNodeSigned: "this computer",
-  from: (name) => `from ${name}`,
-  causeForeign: "changed from outside",
-  inFolder: "in",
-  coins: (amount) => `${amount.toLocaleString("en")} ${one2(amount, "coin", "coins")}`,
-  notFinal: "not in a block yet",
-  signedBy: (name) => `signed by ${name}`,
-  signedHere: "signed by this computer",
-  block: (height) => `block ${height}`,
-  transaction: (id) => `Entry ${id}`,
-  ledgerExplained: "Everything that was recorded, the newest first. Nobody can change it later without being noticed. Entries are sealed together in blocks.",
-  newestBlocks: "Newest blocks",
-  inAll: (count) => `${count} entries in all.`,
-  waiting: (count) => `${count} wait for the next block.`,
-  what: "What",
-  when: "When",
-  fields: "All fields",
-  rawBytes: "Signed bytes",
-  checkLedger: "Check the whole ledger",
-  checkedSoFar: (done, all2) => `${done} of ${all2} entries checked`,
-  ledgerFine: (count) => `All ${count} entries are as they were signed`,
-  ledgerDamaged: (count) => `The ledger has ${count} ${one2(count, "problem", "problems")}`,
-  erase: "Erase what it says",
-  eraseText: "This erases path, size and hashes of this entry for good. That something was recorded here remains to be seen.",
-  eraseNow: "Erase it for good",
-  whereRecorded: (name) => `Where ${name} was recorded`,
-  resultsFor: (text2) => `Found for ${text2}`,
-  contentUnknown: "No file with this content was ever recorded here.",
-  isThereNow: "there now",
-  wasThere: "was there",
-  addressOf: (address) => `Address ${address}`,
-  coinsExplained: "Whoever seals blocks of the ledger gets coins. You need none to record, check or prove files.",
-  newWallet: "New wallet",
-  sealNow: "Seal a block now",
-  hasPassphrase: "protected by a passphrase",
-  send: "Send",
-  copyAddress: "Copy the address",
-  sendFrom: (name) => `Send coins from ${name}`,
-  receiver: "Address of the receiver",
-  noAddress: "This is not an address. Is a letter missing?",
-  amount: "Coins",
-  passphrase: "Passphrase",
-  passphraseIfWanted: "Passphrase, if you want one",
-  passphraseLost: "Without the passphrase, the coins are lost.",
-  tooMuch: (balance) => `That is more than the ${balance} that are there`,
-  remains: (sent, rest) => `You send ${sent}, ${rest} remain`,
-  sendCoins: (count) => `Send ${count}`,
-  cameAndWent: "What came and went",
-  cameAndWentOf: (name) => `What came and went: ${name}`,
-  nothingYet: "Nothing yet.",
-  nodeWorks: "wizefs works",
-  version: "Version",
-  runsSince: "Running since",
-  transactions: "Entries in the ledger",
-  waitingNow: "Waiting to be recorded",
-  checkpoint: "Checkpoint",
-  checkpointWhy: "Somebody could say that you wrote the whole history yesterday. A checkpoint answers that: a small file that fixes everything recorded up to now. Send it to somebody you trust, or keep it on a stick.",
-  checkpointWhere: "The file is in your downloads. Check a proof compares it with the ledger later.",
-  checkpointKept: (size2) => `Kept, with ${size2} entries`,
-  checkpointNone: "None was kept yet",
-  keepCheckpoint: "Keep a checkpoint",
-  lastDay: "The last day",
-  recordedChart: "Entries in the ledger",
-  waitingChart: "Waiting",
-  memoryChart: "Memory",
-  diskChart: "Free disk space",
-  between: (least, most) => `${least} to ${most}`,
-  asTable: "As a table",
-  doctor: "Is this computer ready?",
-  fix: "Fix what can be fixed",
-  checksFine: (count) => one2(count, "One thing is as it should be", `${count} things are as they should be`),
-  checks: {
-    buckets: "Folders",
-    clock: "Clock",
-    config: "Settings",
-    disk: "Free disk space",
-    folders: "Files of wizefs",
-    fuse: "Connecting folders",
-    helper: "Connecting folders",
-    keys: "Keys",
-    ledger: "Ledger",
-    mounts: "Connected folders",
-    node: "wizefs",
-    ports: "Addresses",
-    users: "Other users of this computer"
-  },
-  addComputer: "Add a computer",
-  onlyThisComputer: "Your folders and their history are on this computer alone. With two more computers, any one of the three can fail, and nothing is lost.",
-  thisComputer: "This computer",
-  isAway: "Cannot be reached",
-  isBehind: (count, shown) => `${shown} ${one2(count, "block", "blocks")} behind`,
-  hasHistory: "Has the whole history",
-  noAddressYet: "Its address is not known yet",
-  allFinal: "Everything is final: most of the computers have it",
-  notFinalYet: (count, shown) => `${shown} ${one2(count, "change is", "changes are")} not final yet`,
-  tooFewComputers: "Too few computers can be reached. Changes are kept here, and become final when enough are back",
-  takeAway: "Take it away from the history",
-  takeAwayTitle: (name) => `Take ${name} away`,
-  takeAwayText: (name) => `The others go on without ${name}. It keeps its files and the history up to now, and accepts no changes any more.`,
-  inviteText: "wizefs must be installed on the other computer, and have no folders there yet. You get one line for it.",
-  inviteAddress: "The other computer is not in this network",
-  inviteAt: "Name or address under which it reaches this one",
-  makeInvitation: "Make the line",
-  inviteLine: "On the other computer, open wizefs, and paste this line on the page Computers. In a terminal, it works as well:",
-  inviteOnce: "The line works once. It expires",
-  inviteSees: "That computer will see the names and contents of all folders. It appears on this page when it has joined.",
-  joinOthers: "Does another computer have your history already?",
-  joinText: "On that computer, open this page, and choose Add a computer. It shows a line. Copy it here, and show it to nobody else: whoever has it first can read all folders.",
-  joinLine: "The line from the other computer",
-  noInvitation: "This is not such a line. It begins with wizefs join",
-  nameOfComputer: "Name of this computer for the others, if you want another one",
-  joinMeans: "wizefs then fetches the whole history. This page stops for a while, and goes on by itself. Everybody who uses the other computer will see the folders of this one, too.",
-  join: "Join it",
-  joinByHand: "This wizefs was started in a way that the page cannot repeat. Open a terminal on this computer, and paste this line:",
-  isJoining: (host) => `Fetching the history of ${host}. This page goes on by itself`,
-  joinFailed: (host) => `This computer did not reach ${host} until the end. Try again, or make a new line there`,
-  joinNeedsNone: "This computer cannot join while it has folders of its own. Remove them from wizefs first; their history here ends with that.",
-  lostForGood: "Are the other computers lost for good?",
-  lostForGoodText: "If they come back, wait for them. If they were stolen or destroyed, this computer can go on without them.",
-  goOnAlone: "Go on without them",
-  goOnAloneText: "Choose the computer with the newest history for this. The computers that cannot be reached now do not belong to the history any more, and it shows this step forever.",
-  whichWhere: "Which folder is where",
-  noSharedFolder: "No computer has a folder yet.",
-  folder: "Folder",
-  changedOn: "Changed on",
-  copiesOn: "Copies on",
-  thatIsHere: "(this computer)",
-  hasLeft: "a computer that left",
-  noCopy: "no other computer",
-  beingCopied: (name) => `${name}: being copied`,
-  notAsked: (name) => `${name}: cannot be reached`,
-  handOver: "Hand over",
-  handingOver: "Handing over…",
-  handOverTitle: (name) => `Hand ${name} over`,
-  handTo: "To which computer?",
-  handOverText: (name) => `From then on, the folder is changed on ${name}. Here it can still be read.`,
-  takeOver: "Take over",
-  takeOverTitle: (name) => `Take ${name} over`,
-  takeOverText: (name) => `Do this only if ${name} is gone for good. This computer goes on with the files that were copied to it. Others are lost.`,
-  thisBrowser: "This browser",
-  language: "Language",
-  colours: "Colours",
-  asSystem: "As the system",
-  light: "Light",
-  dark: "Dark",
-  sessions: "Browsers",
-  sessionsText: "Every browser that was opened with wizefs ui may use this page until it is closed, or 12 hours have passed.",
-  whenStarted: "When wizefs starts",
-  startAtLogin: "Start wizefs when I log in",
-  loginWhy: "Changes are recorded only while wizefs runs.",
-  noLogin: "This computer has no systemd for users, so wizefs must be started by hand.",
-  connectAtStart: "Connect these folders",
-  checkEvery: "Check all files",
-  everyDays: (days) => days === 0 ? "only when I ask" : one2(days, "every day", `every ${days} days`),
-  thisNode: "For administrators",
-  rootFolder: "Root folder",
-  token: "Token",
-  users: "Users who may use it",
-  everybody: "everybody on this computer",
-  on: "on",
-  off: "off",
-  changedInConf: "These are set where wizefs is started, in node.conf, or in the file users.",
-  /** For each kind of failure in src/error.rs, and those of the page itself. */
-  kinds: {
-    "not-final": "This is stored, but not final yet, because other nodes cannot be reached",
-    failed: "That did not work. The details say why",
-    page: "That did not work. Load the page again",
-    "other-copy": "This copy is not what was recorded either, so it was not stored",
-    "no-space": "The disk is full. Removing files still works",
-    usage: "wizefs does not understand this",
-    "not-found": "There is nothing here",
-    refused: "The ledger refuses this",
-    precondition: "Somebody else has changed it since. Look at it again",
-    spent: "These coins were just spent. Try again",
-    "too-large": "This is too large",
-    "too-slow": "The connection is too slow. Try again",
-    overloaded: "There is too much to do at once. Try again in a moment",
-    "bucket-unknown": "There is no such folder",
-    "bucket-exists": "There is a folder with this name already",
-    "bucket-name": "A name has letters, digits, dots, and dashes",
-    "bucket-importing": "This folder is not recorded completely yet. Wait until it is",
-    "not-mounted": "The folder is not connected",
-    "already-mounted": "The folder is connected already",
-    mountpoint: "The folder cannot be connected at this place",
-    "mountpoint-not-empty": "There are files where this folder would appear. Move them away first",
-    "port-taken": "Another program uses the address of wizefs. End it, then start wizefs again",
-    "root-locked": "Another wizefs uses the same files",
-    root: "wizefs cannot use its own folder",
-    unsupported: "This kind of folder cannot do that",
-    archive: "The archive is damaged, or of an unusual kind. Unpack it, and record the folder",
-    "file-missing": "This file is not there any more",
-    "file-exists": "There is something with this name already",
-    "not-a-file": "This is not a file",
-    "bad-path": "This name is not possible",
-    passphrase: "The passphrase is missing or wrong",
-    "not-recovery": "This is not the recovery file of this folder",
-    busy: "Another program is using it. Close it there, and try again",
-    "config-open": "A settings file cannot be opened",
-    "config-parse": "A settings file cannot be understood",
-    "config-save": "The settings cannot be saved",
-    "config-change": "This cannot be changed",
-    damaged: "The file is damaged: it is not what was recorded",
-    "ledger-damaged": "The ledger is damaged. Change nothing, and ask somebody who knows wizefs",
-    untrusted: "It is valid, and nobody vouches for the signer",
-    background: "wizefs could not be started",
-    fuse: "This computer does not let wizefs connect folders. The page Status says what is missing",
-    internal: "This is a mistake in wizefs. Please report it",
-    unreachable: "wizefs does not answer",
-    stopping: "wizefs is stopping. Try again in a moment",
-    unauthorised: "You may not do this. Open this page from wizefs",
-    interrupted: "It was interrupted. Start it again"
-  }
-};
-
 // src/texts.ts
-var LANGUAGES = {
-  en: { name: "English", texts: en },
-  de: { name: "Deutsch", texts: de }
-};
+var LANGUAGES = { en: "English", de: "Deutsch" };
 var wanted = [localStorage.getItem(LANGUAGE) ?? "", ...navigator.languages];
 var known = wanted.map((tag) => tag.split("-")[0] ?? "").find((tag) => tag in LANGUAGES);
 var language = known ?? "en";
 var region = navigator.languages.find((tag) => tag.startsWith(language)) ?? language;
-var t4 = LANGUAGES[language]?.texts ?? en;
+var t4 = (await import(`/ui/${language}.js`))[language];
 
 // src/format.ts
 var later = (make) => {
@@ -2578,9 +1656,9 @@ var useTicket = async (ticket) => {
     else if (kind !== "unauthorised") throw error;
   }
 };
-var begin = async () => {
+var begin = async (place2 = "") => {
   const ticket = /^#ticket=([0-9a-f]+)$/.exec(location.hash)?.[1];
-  if (ticket) history.replaceState(null, "", location.pathname);
+  if (ticket) history.replaceState(null, "", location.pathname + place2);
   setToken(sessionStorage.getItem(KEPT) ?? "");
   if (ticket) await useTicket(ticket);
   if (await isIn()) {
@@ -2744,14 +1822,18 @@ var Mark = ({ state, children }) => /* @__PURE__ */ a4("span", { class: `mark ${
 var Title = ({ children }) => {
   const title = _2(null);
   y2(() => title.current?.focus({ preventScroll: true }), []);
+  const isGone = goneSince.value !== null;
+  y2(() => {
+    document.title = isGone ? t4.nodeGone : `${title.current?.textContent} - wizefs`;
+  });
   return /* @__PURE__ */ a4("h1", { ref: title, tabIndex: -1, children });
 };
-var Trouble = ({ failure, again }) => {
+var Trouble = ({ failure, again, isOpen }) => {
   if (!failure || failure.kind === "cancelled") return null;
   const known2 = t4.kinds[failure.kind] ?? t4.kinds.failed;
   return /* @__PURE__ */ a4("div", { class: "trouble", role: "alert", children: [
     /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "bad", children: known2 }) }),
-    /* @__PURE__ */ a4("details", { children: [
+    /* @__PURE__ */ a4("details", { open: isOpen, children: [
       /* @__PURE__ */ a4("summary", { children: t4.details }),
       /* @__PURE__ */ a4("p", { class: "copy", children: [
         failure.message,
@@ -2976,15 +2058,41 @@ var ChangePassphrase = ({ bucket, close }) => {
   ] }) });
 };
 
+// src/path.ts
+var encodeBytes = (base642) => Array.from(atob(base642), (char) => {
+  const isPlain = /[A-Za-z0-9._~/-]/.test(char);
+  return isPlain ? char : `%${char.charCodeAt(0).toString(16).padStart(2, "0").toUpperCase()}`;
+}).join("");
+var encode = (path2) => path2.split("/").map(encodeURIComponent).join("/");
+var pathOf = (named2) => named2.path_b64 ? encodeBytes(named2.path_b64) : encode(named2.path ?? "");
+var bytesOf = (path2) => {
+  const bytes = [];
+  const text2 = new TextEncoder();
+  for (const piece of path2.match(/%[0-9A-Fa-f]{2}|[^%]+|%/g) ?? []) {
+    if (/^%[0-9A-Fa-f]{2}$/.test(piece)) bytes.push(Number.parseInt(piece.slice(1), 16));
+    else bytes.push(...text2.encode(piece));
+  }
+  return Uint8Array.from(bytes);
+};
+var decode = (path2) => new TextDecoder().decode(bytesOf(path2));
+var named = (path2) => decode(path2).includes("�") ? { path_b64: btoa(String.fromCharCode(...bytesOf(path2))) } : { path: decode(path2) };
+var parent = (path2) => path2.split("/").slice(0, -1).join("/");
+var last = (path2) => path2.split("/").at(-1) ?? "";
+var join = (folder, name) => folder ? `${folder}/${name}` : name;
+
 // src/save.ts
-var saveAs = (name, content, media = "application/octet-stream") => {
-  const url2 = URL.createObjectURL(new Blob([content], { type: media }));
+var save = (url2, name) => {
   const anchor = document.createElement("a");
   anchor.href = url2;
   anchor.download = name;
   anchor.click();
+};
+var saveAs = (name, content, media = "application/octet-stream") => {
+  const url2 = URL.createObjectURL(new Blob([content], { type: media }));
+  save(url2, name);
   setTimeout(() => URL.revokeObjectURL(url2), 6e4);
 };
+var download = async (bucket, path2) => save((await post("/v1/downloads", { bucket, ...named(path2) })).url, "");
 
 // src/screens/recovery.tsx
 var justChosen = null;
@@ -2999,7 +2107,7 @@ var Recovery = ({ bucket, next }) => {
   y2(() => () => {
     justChosen = null;
   }, []);
-  const save = (event) => {
+  const save2 = (event) => {
     event.preventDefault();
     run(async () => {
       const { content } = await post(`/v1/buckets/${bucket}/recovery`, { passphrase: inBase64(passphrase) });
@@ -3009,7 +2117,7 @@ var Recovery = ({ bucket, next }) => {
   };
   return /* @__PURE__ */ a4($, { children: [
     /* @__PURE__ */ a4(Title, { children: t4.recoveryTitle(bucket) }),
-    /* @__PURE__ */ a4("form", { class: "narrow", onSubmit: save, children: [
+    /* @__PURE__ */ a4("form", { class: "narrow", onSubmit: save2, children: [
       /* @__PURE__ */ a4("p", { children: t4.recoveryText }),
       known2 === null && /* @__PURE__ */ a4(PassphraseField, { label: t4.passphrase, value: passphrase, change: setPassphrase }),
       /* @__PURE__ */ a4(Trouble, { failure }),
@@ -3132,6 +2240,28 @@ var OnePlace = ({ place: place2, label, open, choose, busy }) => {
   ] });
 };
 
+// src/screens/commands.tsx
+var COMMANDS = {
+  archive: "wizefs create NAME --kind lz",
+  mount: "wizefs mount FOLDER PLACE --read-only",
+  part: "wizefs proof FOLDER/FILE --range 0-999 -o part.proof",
+  copies: "wizefs bucket copies FOLDER 2",
+  repair: "wizefs repair FOLDER",
+  rebuild: "wizefs stop; wizefs integrity --rebuild",
+  exportKey: "wizefs wallet export default -o default.key",
+  importKey: "wizefs wallet import NAME default.key",
+  stop: "wizefs stop",
+  help: "wizefs --help"
+};
+var Commands = () => /* @__PURE__ */ a4("details", { class: "card", children: [
+  /* @__PURE__ */ a4("summary", { children: t4.inTerminal }),
+  /* @__PURE__ */ a4("p", { children: t4.inTerminalText }),
+  /* @__PURE__ */ a4("dl", { children: Object.entries(COMMANDS).map(([id, text2]) => /* @__PURE__ */ a4("div", { children: [
+    /* @__PURE__ */ a4("dt", { children: t4.commands[id] }),
+    /* @__PURE__ */ a4("dd", { children: /* @__PURE__ */ a4(Command, { text: text2 }) })
+  ] }, id)) })
+] });
+
 // src/screens/settings.tsx
 var changeLanguage = (wanted2) => {
   localStorage.setItem(LANGUAGE, wanted2);
@@ -3147,7 +2277,7 @@ var Look = () => {
     /* @__PURE__ */ a4("h2", { children: t4.thisBrowser }),
     /* @__PURE__ */ a4("label", { children: [
       t4.language,
-      /* @__PURE__ */ a4("select", { value: language, onChange: (event) => changeLanguage(event.currentTarget.value), children: Object.entries(LANGUAGES).map(([tag, { name }]) => /* @__PURE__ */ a4("option", { value: tag, lang: tag, children: name }, tag)) })
+      /* @__PURE__ */ a4("select", { value: language, onChange: (event) => changeLanguage(event.currentTarget.value), children: Object.entries(LANGUAGES).map(([tag, name]) => /* @__PURE__ */ a4("option", { value: tag, lang: tag, children: name }, tag)) })
     ] }),
     /* @__PURE__ */ a4("label", { children: [
       t4.colours,
@@ -3176,7 +2306,8 @@ var Settings = () => {
       /* @__PURE__ */ a4("h2", { children: t4.sessions }),
       /* @__PURE__ */ a4("p", { children: t4.sessionsText }),
       /* @__PURE__ */ a4("button", { type: "button", disabled: busy, onClick: () => run(endAll), children: t4.signOutAll })
-    ] })
+    ] }),
+    /* @__PURE__ */ a4(Commands, {})
   ] });
 };
 var LoginOffer = () => {
@@ -3430,7 +2561,7 @@ var text = (bucket) => {
 var Begun = ({ bucket: name }) => {
   const { data, failure, reload } = useData(() => ask("/v1/buckets"), []);
   const { data: status } = useData(() => ask("/v1/status"), []);
-  const bucket = data?.buckets.find((one3) => one3.origin === name);
+  const bucket = data?.buckets.find((one) => one.origin === name);
   const isDone = !!bucket && !bucket.importing;
   useProgress(!isDone, reload);
   return /* @__PURE__ */ a4($, { children: [
@@ -3783,26 +2914,6 @@ var GoOnAlone = ({ done }) => {
   ] });
 };
 
-// src/path.ts
-var encodeBytes = (base642) => Array.from(atob(base642), (char) => {
-  const isPlain = /[A-Za-z0-9._~/-]/.test(char);
-  return isPlain ? char : `%${char.charCodeAt(0).toString(16).padStart(2, "0").toUpperCase()}`;
-}).join("");
-var encode = (path2) => path2.split("/").map(encodeURIComponent).join("/");
-var pathOf = (named) => named.path_b64 ? encodeBytes(named.path_b64) : encode(named.path ?? "");
-var decode = (path2) => {
-  const bytes = [];
-  const text2 = new TextEncoder();
-  for (const piece of path2.match(/%[0-9A-Fa-f]{2}|[^%]+|%/g) ?? []) {
-    if (/^%[0-9A-Fa-f]{2}$/.test(piece)) bytes.push(Number.parseInt(piece.slice(1), 16));
-    else bytes.push(...text2.encode(piece));
-  }
-  return new TextDecoder().decode(Uint8Array.from(bytes));
-};
-var parent = (path2) => path2.split("/").slice(0, -1).join("/");
-var last = (path2) => path2.split("/").at(-1) ?? "";
-var join = (folder, name) => folder ? `${folder}/${name}` : name;
-
 // src/dav.ts
 var url = (bucket, path2) => `/dav/${bucket}/${path2}`;
 var makeFolder = async (bucket, folder, name) => {
@@ -3813,6 +2924,36 @@ var rename = async (bucket, path2, name) => {
   const headers = { destination: url(bucket, target), overwrite: "F" };
   await request(url(bucket, path2), { method: "MOVE", headers });
   return target;
+};
+
+// src/form.tsx
+var Ask = ({ title, action, isFinal, send: send2, close, children }) => {
+  const { busy, failure, run } = useWork();
+  const submit = (event) => {
+    event.preventDefault();
+    const form = new FormData(event.target);
+    run(() => send2((name) => String(form.get(name) ?? "")).then(close));
+  };
+  return /* @__PURE__ */ a4(Dialog, { title, close, children: /* @__PURE__ */ a4("form", { onSubmit: submit, autocomplete: "off", children: [
+    children,
+    /* @__PURE__ */ a4(Trouble, { failure, isOpen: true }),
+    /* @__PURE__ */ a4("div", { class: "row", children: [
+      /* @__PURE__ */ a4("button", { type: "submit", class: isFinal ? "danger" : "main", disabled: busy, children: action }),
+      /* @__PURE__ */ a4("button", { type: "button", onClick: close, children: t4.cancel })
+    ] })
+  ] }) });
+};
+var Choose2 = ({ label, isMain, isFolder, multiple, take }) => {
+  const input = _2(null);
+  const change2 = (field) => {
+    const [first, ...others] = field.files ?? [];
+    field.value = "";
+    if (first) take([first, ...others]);
+  };
+  return /* @__PURE__ */ a4($, { children: [
+    /* @__PURE__ */ a4("button", { type: "button", class: isMain ? "main" : "", onClick: () => input.current?.click(), children: label }),
+    /* @__PURE__ */ a4("input", { ref: input, type: "file", hidden: true, "aria-label": label, ...{ multiple, webkitdirectory: isFolder }, onChange: (event) => change2(event.currentTarget) })
+  ] });
 };
 
 // src/rows.tsx
@@ -4001,6 +3142,7 @@ var workAll = async () => {
   running = null;
 };
 var start = async (bucket, folder, items) => {
+  if (items.length === 0) throw new Failure("no-files", "there is no file to store");
   if (stop.signal.aborted) await running;
   const bytes = items.reduce((sum, item) => sum + item.file.size, 0);
   const jobs = items.map((item) => ({ ...item, bucket, folder }));
@@ -4046,7 +3188,7 @@ var walk = async (entry, found) => {
 };
 var dropped = async (data) => {
   const entries = Array.from(data.items, (item) => item.webkitGetAsEntry()).filter((entry) => entry !== null);
-  const plain = Array.from(data.files, (file) => ({ file, path: file.name }));
+  const plain = chosen(data.files);
   if (entries.length === 0) return plain;
   const found = [];
   for (const entry of entries) await walk(entry, found);
@@ -4288,7 +3430,7 @@ var Preview = ({ bucket, path: path2, bytes, blake3 }) => {
 var Text = ({ bucket, path: path2, shown, bytes }) => {
   const { busy, failure, run } = useWork();
   const [draft, setDraft] = s2(null);
-  const save = () => run(async () => {
+  const save2 = () => run(async () => {
     const headers = { "if-match": shown.tag ?? "*" };
     await request(fileUrl(bucket, path2), { method: "PUT", body: draft ?? "", headers });
     setDraft(null);
@@ -4299,7 +3441,7 @@ var Text = ({ bucket, path: path2, shown, bytes }) => {
       /* @__PURE__ */ a4("textarea", { "aria-label": label, value: draft, rows: 12, onInput: (event) => setDraft(event.currentTarget.value) }),
       /* @__PURE__ */ a4(Trouble, { failure }),
       /* @__PURE__ */ a4("div", { class: "row", children: [
-        /* @__PURE__ */ a4("button", { type: "button", class: "main", disabled: busy, onClick: save, children: t4.save }),
+        /* @__PURE__ */ a4("button", { type: "button", class: "main", disabled: busy, onClick: save2, children: t4.save }),
         /* @__PURE__ */ a4("button", { type: "button", onClick: () => setDraft(null), children: t4.cancel })
       ] })
     ] });
@@ -4312,16 +3454,6 @@ var Text = ({ bucket, path: path2, shown, bytes }) => {
 };
 
 // src/screens/file.tsx
-var download = async (bucket, path2) => {
-  const bytes = new TextEncoder().encode(decode(path2));
-  const isText = encodeURI(decode(path2)) !== "" && !decode(path2).includes("�");
-  const named = isText ? { path: decode(path2) } : { path_b64: btoa(String.fromCharCode(...bytes)) };
-  const { url: url2 } = await post("/v1/downloads", { bucket, ...named });
-  const anchor = document.createElement("a");
-  anchor.href = url2;
-  anchor.download = "";
-  anchor.click();
-};
 var OneFile = ({ bucket, path: path2 }) => {
   const { data, failure } = useData(() => ask(`/v1/buckets/${bucket}/entries/${path2}`), [bucket, path2]);
   const entry = data?.entries[0];
@@ -4512,14 +3644,7 @@ var Head = ({ bucket, folder, done }) => {
   const steps = folder ? folder.split("/") : [];
   const { failure, run } = useWork();
   const [names, setNames] = s2(false);
-  const add = (input) => {
-    const files = input.files ? chosen(input.files) : [];
-    input.value = "";
-    run(async () => {
-      await start(bucket, folder, files);
-      done();
-    });
-  };
+  const add = (files) => run(() => start(bucket, folder, chosen(files)).then(done));
   const title = decode(steps.at(-1) ?? bucket);
   return /* @__PURE__ */ a4("header", { class: "head", children: [
     /* @__PURE__ */ a4("nav", { "aria-label": t4.path, class: "crumbs", children: [
@@ -4530,29 +3655,11 @@ var Head = ({ bucket, folder, done }) => {
     ] }),
     /* @__PURE__ */ a4("div", { class: "row", children: [
       /* @__PURE__ */ a4("button", { type: "button", onClick: () => setNames(true), children: t4.newSubfolder }),
-      /* @__PURE__ */ a4(Choose2, { label: t4.addFiles, add }),
-      /* @__PURE__ */ a4(Choose2, { label: t4.addWholeFolder, add, whole: true })
+      /* @__PURE__ */ a4(Choose2, { label: t4.addFiles, take: add, isMain: true, multiple: true }),
+      /* @__PURE__ */ a4(Choose2, { label: t4.addWholeFolder, take: add, isFolder: true })
     ] }),
     /* @__PURE__ */ a4(Trouble, { failure }),
     names && /* @__PURE__ */ a4(NewSubfolder, { bucket, folder, close: () => setNames(false), done })
-  ] });
-};
-var Choose2 = ({ label, add, whole }) => {
-  const input = _2(null);
-  return /* @__PURE__ */ a4($, { children: [
-    /* @__PURE__ */ a4("button", { type: "button", class: whole ? "" : "main", onClick: () => input.current?.click(), children: label }),
-    /* @__PURE__ */ a4(
-      "input",
-      {
-        ref: input,
-        type: "file",
-        multiple: true,
-        hidden: true,
-        "aria-label": label,
-        onChange: (event) => add(event.currentTarget),
-        ...whole ? { webkitdirectory: true } : {}
-      }
-    )
   ] });
 };
 var NewSubfolder = ({ bucket, folder, close, done }) => {
@@ -4980,6 +4087,96 @@ var Result = ({ found }) => {
   ] });
 };
 
+// src/screens/sites.tsx
+var MOST_FILES = 1e5;
+var isHidden = (path2) => path2.split("/").some((part) => part.startsWith(".") && part !== ".well-known");
+var draftOf = (given) => {
+  const first = `${given[0]?.path.split("/")[0]}/`;
+  const top = given.every(({ path: path2 }) => path2.startsWith(first)) ? first : "";
+  const items = given.map(({ file, path: path2 }) => ({ file, path: path2.slice(top.length) })).filter(({ path: path2 }) => !isHidden(path2));
+  if (items.length === 0) throw new Failure("no-files", "there is no file to publish");
+  if (items.length > MOST_FILES) throw new Failure("too-large", "a site has at most 100,000 files");
+  const words = top.toLowerCase().normalize("NFD").replace(/\p{M}/gu, "").match(/[a-z0-9]+/g) ?? [];
+  return { name: words.join("-"), items, base: null };
+};
+var Sites = () => {
+  const { data, failure, reload } = useData(() => ask("/v1/sites"), []);
+  const { failure: unread, run } = useWork();
+  const [draft, setDraft] = s2(null);
+  const [last2, setLast] = s2(null);
+  const take = (items) => run(async () => setDraft(draftOf(await items)));
+  const drop = (event) => {
+    event.preventDefault();
+    if (event.dataTransfer) take(dropped(event.dataTransfer));
+  };
+  const done = (published) => {
+    setLast(published);
+    reload();
+  };
+  return /* @__PURE__ */ a4("div", { onDragOver: (event) => event.preventDefault(), onDrop: drop, children: [
+    /* @__PURE__ */ a4("header", { class: "head", children: /* @__PURE__ */ a4(Title, { children: t4.screens.sites }) }),
+    /* @__PURE__ */ a4("p", { children: t4.sites.explained }),
+    /* @__PURE__ */ a4("div", { class: "zone", children: [
+      /* @__PURE__ */ a4("p", { children: t4.sites.drop }),
+      /* @__PURE__ */ a4(Choose2, { label: t4.sites.choose, isFolder: true, take: (files) => take(chosen(files)) })
+    ] }),
+    /* @__PURE__ */ a4(Trouble, { failure: failure ?? unread }),
+    /* @__PURE__ */ a4("div", { role: "status", children: [
+      last2 && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "ok", children: t4.sites.published(last2.name) }) }),
+      last2?.base && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.sites.linksLeave(safe(last2.base)) }) })
+    ] }),
+    last2?.base && /* @__PURE__ */ a4("button", { type: "button", onClick: () => setDraft(last2), children: t4.sites.keepLinks }),
+    /* @__PURE__ */ a4("ul", { class: "cards", children: data?.sites.map((site) => /* @__PURE__ */ a4(Card3, { site, reload }, site.name)) }),
+    /* @__PURE__ */ a4("details", { children: [
+      /* @__PURE__ */ a4("summary", { children: t4.sites.forOthers }),
+      /* @__PURE__ */ a4("p", { children: t4.sites.forOthersText }),
+      /* @__PURE__ */ a4(Command, { text: "wizefs stop; wizefs node --site-listen 127.0.0.1:8080 --name example.org" }),
+      /* @__PURE__ */ a4("p", { children: t4.sites.followText }),
+      /* @__PURE__ */ a4(Command, { text: "wizefs follow https://blog.example.org/" })
+    ] }),
+    draft && data && /* @__PURE__ */ a4(Publish, { draft, sites: data.sites, close: () => setDraft(null), done })
+  ] });
+};
+var Card3 = ({ site, reload }) => {
+  const { failure, run } = useWork();
+  const change2 = site.served ? { method: "DELETE" } : { method: "PUT", json: { serve: true } };
+  return /* @__PURE__ */ a4("li", { class: "card", children: [
+    /* @__PURE__ */ a4("h2", { children: site.name }),
+    /* @__PURE__ */ a4("p", { children: site.served && site.url ? /* @__PURE__ */ a4("a", { href: site.url, target: "_blank", rel: "noreferrer", children: site.url }) : /* @__PURE__ */ a4(Mark, { state: "none", children: t4.sites.stopped }) }),
+    site.from && /* @__PURE__ */ a4("p", { class: "where", children: t4.sites.copyOf(safe(site.from)) }),
+    /* @__PURE__ */ a4(Trouble, { failure }),
+    /* @__PURE__ */ a4("div", { class: "row", children: [
+      /* @__PURE__ */ a4("a", { class: "button", href: link("folders", site.name), children: t4.sites.files }),
+      /* @__PURE__ */ a4("button", { type: "button", onClick: () => run(() => ask(`/v1/buckets/${site.name}/site`, change2).then(reload)), children: site.served ? t4.sites.stop : t4.sites.start })
+    ] })
+  ] });
+};
+var Publish = ({ draft: { items, base, name: suggested }, sites, close, done }) => {
+  const [name, setName] = s2(suggested);
+  const [sent, setSent] = s2(0);
+  const stop2 = A2(() => new AbortController(), []);
+  y2(() => () => stop2.abort(), []);
+  const bytes = items.reduce((sum, { file }) => sum + file.size, 0);
+  const replaces = sites.some((site) => site.name === name && site.filled && !site.from);
+  const send2 = async () => {
+    const form = new FormData();
+    for (const { file, path: path2 } of items) form.append("filename", file, encode(path2));
+    const url2 = `/v1/sites/${name}${base ? `?base=${encodeURIComponent(base)}` : ""}`;
+    const reply2 = await upload(url2, form, { sent: setSent, signal: stop2.signal }).finally(() => setSent(0));
+    done({ name, items, base: JSON.parse(reply2).links_to ?? null });
+  };
+  const title = t4.sites.publishTitle(t4.files(items.length, number(items.length)), size(bytes));
+  return /* @__PURE__ */ a4(Ask, { title, action: replaces ? t4.sites.replace(name) : t4.sites.publish, send: send2, close, children: [
+    /* @__PURE__ */ a4("label", { children: [
+      t4.sites.name,
+      /* @__PURE__ */ a4("input", { value: name, required: true, pattern: "[a-z0-9]([a-z0-9\\-]{0,61}[a-z0-9])?", onInput: (event) => setName(event.currentTarget.value) })
+    ] }),
+    /* @__PURE__ */ a4("p", { role: "status", children: replaces && /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.sites.replaces(name) }) }),
+    !items.some(({ path: path2 }) => path2 === "index.html") && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.sites.noIndex }) }),
+    sent > 0 && /* @__PURE__ */ a4("progress", { max: bytes, value: sent, "aria-label": t4.upload })
+  ] });
+};
+
 // src/address.ts
 var ALPHABET = "123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz";
 var LENGTH = 25;
@@ -5016,12 +4213,12 @@ var Wallet = ({ name }) => {
     ] }),
     /* @__PURE__ */ a4("p", { children: t4.coinsExplained }),
     /* @__PURE__ */ a4(Trouble, { failure: failure ?? unsealed, again: reload }),
-    /* @__PURE__ */ a4("ul", { class: "cards", children: data?.wallets.map((wallet) => /* @__PURE__ */ a4(Card3, { wallet, done: reload }, wallet.name)) }),
+    /* @__PURE__ */ a4("ul", { class: "cards", children: data?.wallets.map((wallet) => /* @__PURE__ */ a4(Card4, { wallet, done: reload }, wallet.name)) }),
     shown && /* @__PURE__ */ a4(Came, { name: shown, coins: data?.wallets.map((wallet) => wallet.balance) ?? [] }, shown),
     makes && /* @__PURE__ */ a4(NewWallet, { close: () => setMakes(false), done: reload })
   ] });
 };
-var Card3 = ({ wallet, done }) => {
+var Card4 = ({ wallet, done }) => {
   const [sends, setSends] = s2(false);
   return /* @__PURE__ */ a4("li", { class: "card", children: [
     /* @__PURE__ */ a4("h2", { children: /* @__PURE__ */ a4("a", { href: link("wallet", wallet.name), children: wallet.name }) }),
@@ -5147,7 +4344,7 @@ var UploadBar = () => {
 };
 
 // src/app.tsx
-var MENU = ["folders", "check", "ledger", "computers", "status", "wallet", "settings"];
+var MENU = ["folders", "check", "ledger", "sites", "computers", "status", "wallet", "settings"];
 var Screen = () => {
   const { screen, rest } = route.value;
   const [bucket = "", ...path2] = rest;
@@ -5168,6 +4365,8 @@ var Screen = () => {
       return /* @__PURE__ */ a4(Ledger, { kind: rest[0] ?? "", id: rest[1] ?? "" });
     case "wallet":
       return /* @__PURE__ */ a4(Wallet, { name: bucket });
+    case "sites":
+      return /* @__PURE__ */ a4(Sites, {});
     case "status":
       return /* @__PURE__ */ a4(Status, {});
     case "computers":
@@ -5181,11 +4380,13 @@ var Screen = () => {
   }
 };
 var Menu = () => {
+  const [isWhole, setWhole] = s2(false);
   const { screen } = route.value;
   const here = ["file", "add", "begun", "recovery", "findings", "search"].includes(screen) ? "folders" : screen;
-  return /* @__PURE__ */ a4("nav", { "aria-label": t4.menu, class: "menu", children: [
+  return /* @__PURE__ */ a4("nav", { "aria-label": t4.menu, class: isWhole ? "menu whole" : "menu", children: [
     /* @__PURE__ */ a4("b", { children: "wizefs" }),
-    MENU.map((id) => /* @__PURE__ */ a4("a", { href: link(id), "aria-current": here === id ? "page" : void 0, children: t4.screens[id] }, id))
+    MENU.map((id) => /* @__PURE__ */ a4("a", { href: link(id), "aria-current": here === id ? "page" : void 0, onClick: () => setWhole(false), children: t4.screens[id] }, id)),
+    /* @__PURE__ */ a4("button", { type: "button", "aria-expanded": isWhole, onClick: () => setWhole(!isWhole), children: isWhole ? t4.close : t4.more })
   ] });
 };
 var SearchField = () => {
@@ -5286,5 +4487,8 @@ var start2 = async () => {
   followAddress();
   followNode();
 };
+addEventListener("hashchange", ({ oldURL }) => {
+  if (location.hash.startsWith("#ticket=")) begin(new URL(oldURL).hash).catch(notice);
+});
 start2().catch(notice);
 J(/* @__PURE__ */ a4(App, {}), place);

@@ -5214,7 +5214,7 @@ var check = async (given, progress = () => {
   }
 };
 
-// src/proof/view.ts
+// src/dom.ts
 var element = (name, attributes, ...children) => {
   const made = document.createElement(name);
   for (const [attribute, value] of Object.entries(attributes)) made.setAttribute(attribute, value);
@@ -5223,6 +5223,15 @@ var element = (name, attributes, ...children) => {
 };
 var line = (state, mark, text2) => element("p", { class: `mark ${state}` }, element("span", { "aria-hidden": "true" }, mark), ` ${text2}`);
 var safe = (name) => name.replace(/[\p{Cc}\p{Cf}]/gu, "�");
+var receive = (zone, take) => {
+  zone.addEventListener("dragover", (event) => event.preventDefault());
+  zone.addEventListener("drop", (event) => {
+    event.preventDefault();
+    take(Array.from(event.dataTransfer?.files ?? []));
+  });
+};
+
+// src/proof/view.ts
 var times = (date, t, language) => {
   const local = date.toLocaleString(language, { dateStyle: "long", timeStyle: "medium" });
   return t.localAndUtc(local, date.toISOString().replace("T", " ").replace(/\.\d+Z$/, ""));
@@ -5278,13 +5287,6 @@ var listOf = (given, t) => {
   ];
   const shown = rows.filter(([, value]) => value).map(([name, value]) => element("li", {}, `${name}: ${value}`));
   return element("ul", { class: "given" }, ...shown);
-};
-var receive = (zone, take) => {
-  zone.addEventListener("dragover", (event) => event.preventDefault());
-  zone.addEventListener("drop", (event) => {
-    event.preventDefault();
-    take(Array.from(event.dataTransfer?.files ?? []));
-  });
 };
 var showChecker = (place, t, language, first = NOTHING) => {
   let given = first;

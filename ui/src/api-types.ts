@@ -80,6 +80,7 @@ export type Prepare = { amount: number; from: string; pubkey: string; to: string
 export type Problem = { block?: number | null; derived: boolean; index?: number | null; problem: string };
 export type Progress = { bytes: number; files: number };
 export type Proof = (WirePath) & ({ block?: number | null; bucket: BucketName; files?: (string)[]; index?: number | null; log_size: number; open?: string | null; proof?: string | null; state?: string | null; state_block?: number | null; txid?: string | null; v: number });
+export type Published = { files?: number | null; links_to?: string | null; name: BucketName; removed?: number | null; stored?: number | null; txid?: string | null; url?: string | null; v: number };
 export type Receiver = { address: string; amount: number };
 export type Recovered = { given_up: (string)[]; height: number; v: number };
 export type Recovery = { bucket: BucketName; content: string; v: number };

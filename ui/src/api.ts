@@ -111,19 +111,19 @@ export const all = async <T>(path: string, options: Request = {}): Promise<T[]> 
   return found;
 };
 
-/** Send a file, with progress, which `fetch` does not report. */
+/** Send a file, with progress, which `fetch` does not report. Returns the text of the reply. */
 export const upload = (
   path: string,
-  content: Blob,
+  content: Blob | FormData,
   options: { headers?: Record<string, string>; sent?: (bytes: number) => void; signal?: AbortSignal } = {},
-): Promise<void> =>
+): Promise<string> =>
   new Promise((resolve, reject) => {
     const sending = new XMLHttpRequest();
     sending.open('PUT', path);
     for (const [name, value] of Object.entries(heads(options.headers ?? {}))) sending.setRequestHeader(name, value);
     sending.upload.addEventListener('progress', (event) => options.sent?.(event.loaded));
     sending.addEventListener('load', () => {
-      if (sending.status < 300) resolve();
+      if (sending.status < 300) resolve(sending.responseText);
       else reject(fromBody(sending.responseText, sending.status));
     });
     sending.addEventListener('error', () => reject(new Failure('unreachable', 'the upload was interrupted')));

@@ -16,13 +16,14 @@ import { Ledger } from './screens/ledger.tsx';
 import { Recovery } from './screens/recovery.tsx';
 import { Search } from './screens/search.tsx';
 import { Settings } from './screens/settings.tsx';
+import { Sites } from './screens/sites.tsx';
 import { Status } from './screens/status.tsx';
 import { Wallet } from './screens/wallet.tsx';
 import { access, endAll, goOn } from './session.ts';
 import { t } from './texts.ts';
 import { UploadBar } from './upload-bar.tsx';
 
-const MENU = ['folders', 'check', 'ledger', 'computers', 'status', 'wallet', 'settings'] as const;
+const MENU = ['folders', 'check', 'ledger', 'sites', 'computers', 'status', 'wallet', 'settings'] as const;
 
 const Screen = (): JSX.Element => {
   const { screen, rest } = route.value;
@@ -36,6 +37,7 @@ const Screen = (): JSX.Element => {
     case 'check': return <Check />;
     case 'ledger': return <Ledger kind={rest[0] ?? ''} id={rest[1] ?? ''} />;
     case 'wallet': return <Wallet name={bucket} />;
+    case 'sites': return <Sites />;
     case 'status': return <Status />;
     case 'computers': return <Computers />;
     case 'settings': return <Settings />;
@@ -44,15 +46,18 @@ const Screen = (): JSX.Element => {
   }
 };
 
+/** A small screen shows the first four places, and a button for the others. */
 const Menu = (): JSX.Element => {
+  const [isWhole, setWhole] = useState(false);
   const { screen } = route.value;
   const here = ['file', 'add', 'begun', 'recovery', 'findings', 'search'].includes(screen) ? 'folders' : screen;
   return (
-    <nav aria-label={t.menu} class="menu">
+    <nav aria-label={t.menu} class={isWhole ? 'menu whole' : 'menu'}>
       <b>wizefs</b>
       {MENU.map((id) => (
-        <a key={id} href={link(id)} aria-current={here === id ? 'page' : undefined}>{t.screens[id]}</a>
+        <a key={id} href={link(id)} aria-current={here === id ? 'page' : undefined} onClick={() => setWhole(false)}>{t.screens[id]}</a>
       ))}
+      <button type="button" aria-expanded={isWhole} onClick={() => setWhole(!isWhole)}>{isWhole ? t.close : t.more}</button>
     </nav>
   );
 };

@@ -44,7 +44,7 @@ export const ago = (time: string, now: number): string => {
 };
 
 /** The local time, as somebody would write it down. */
-export const local = (time: string): string => dates().format(new Date(time));
+export const local = (time: string | number): string => dates().format(new Date(time));
 
 /** The local time and UTC, for proofs, print and tooltips. */
 export const exact = (time: string): string => {

@@ -18,5 +18,10 @@ const start = async (): Promise<void> => {
   followNode();
 };
 
+// A new link in an open page, as the desktop's window sends it: the page stays where it is.
+addEventListener('hashchange', ({ oldURL }) => {
+  if (location.hash.startsWith('#ticket=')) begin(new URL(oldURL).hash).catch(notice);
+});
+
 start().catch(notice);
 render(<App />, place);

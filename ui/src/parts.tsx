@@ -1,7 +1,7 @@
 // Small parts that every screen uses.
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { type Failure, failureOf } from './api.ts';
+import { type Failure, failureOf, goneSince } from './api.ts';
 import { ago, exact, local } from './format.ts';
 import { now } from './live.ts';
 import { notice } from './session.ts';
@@ -24,21 +24,25 @@ export const Mark = ({ state, children }: { state: State; children: ComponentChi
   <span class={`mark ${state}`}><span aria-hidden="true">{MARKS[state]}</span> {children}</span>
 );
 
-/** The title of a screen. It gets the focus, so that screen readers begin there. */
+/** The title of a screen. It gets the focus, so that screen readers begin there. It is also the title of the window. */
 export const Title = ({ children }: { children: ComponentChildren }): JSX.Element => {
   const title = useRef<HTMLHeadingElement>(null);
   useEffect(() => title.current?.focus({ preventScroll: true }), []);
+  const isGone = goneSince.value !== null;
+  useEffect(() => {
+    document.title = isGone ? t.nodeGone : `${title.current?.textContent} - wizefs`;
+  });
   return <h1 ref={title} tabIndex={-1}>{children}</h1>;
 };
 
 /** A failure in words, with what the node said below. */
-export const Trouble = ({ failure, again }: { failure: Failure | null; again?: () => void }): JSX.Element | null => {
+export const Trouble = ({ failure, again, isOpen }: { failure: Failure | null; again?: () => void; isOpen?: boolean }): JSX.Element | null => {
   if (!failure || failure.kind === 'cancelled') return null;
   const known = t.kinds[failure.kind as keyof typeof t.kinds] ?? t.kinds.failed;
   return (
     <div class="trouble" role="alert">
       <p><Mark state="bad">{known}</Mark></p>
-      <details>
+      <details open={isOpen}>
         <summary>{t.details}</summary>
         <p class="copy">{failure.message} <code>{failure.kind}</code></p>
         {failure.hint && <p class="copy">{failure.hint}</p>}

@@ -15,16 +15,22 @@ export const encode = (path: string): string => path.split('/').map(encodeURICom
 export const pathOf = (named: Named): string =>
   named.path_b64 ? encodeBytes(named.path_b64) : encode(named.path ?? '');
 
-/** A path for people. Bytes that are not UTF-8 become U+FFFD. */
-export const decode = (path: string): string => {
+const bytesOf = (path: string): Uint8Array => {
   const bytes: number[] = [];
   const text = new TextEncoder();
   for (const piece of path.match(/%[0-9A-Fa-f]{2}|[^%]+|%/g) ?? []) {
     if (/^%[0-9A-Fa-f]{2}$/.test(piece)) bytes.push(Number.parseInt(piece.slice(1), 16));
     else bytes.push(...text.encode(piece));
   }
-  return new TextDecoder().decode(Uint8Array.from(bytes));
+  return Uint8Array.from(bytes);
 };
+
+/** A path for people. Bytes that are not UTF-8 become U+FFFD. */
+export const decode = (path: string): string => new TextDecoder().decode(bytesOf(path));
+
+/** A path as the body of a request names it. */
+export const named = (path: string): Named =>
+  decode(path).includes('\u{fffd}') ? { path_b64: btoa(String.fromCharCode(...bytesOf(path))) } : { path: decode(path) };
 
 export const parent = (path: string): string => path.split('/').slice(0, -1).join('/');
 

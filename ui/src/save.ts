@@ -1,9 +1,22 @@
-// Gives the browser something that the page made, to store among the downloads.
-export const saveAs = (name: string, content: string | Uint8Array<ArrayBuffer>, media = 'application/octet-stream'): void => {
-  const url = URL.createObjectURL(new Blob([content], { type: media }));
+// Gives the browser something to store among the downloads.
+import type { DownloadAddress } from './api-types.ts';
+import { post } from './api.ts';
+import { named } from './path.ts';
+
+const save = (url: string, name: string): void => {
   const anchor = document.createElement('a');
   anchor.href = url;
   anchor.download = name;
   anchor.click();
+};
+
+/** Something that the page made. */
+export const saveAs = (name: string, content: BlobPart, media = 'application/octet-stream'): void => {
+  const url = URL.createObjectURL(new Blob([content], { type: media }));
+  save(url, name);
   setTimeout(() => URL.revokeObjectURL(url), 60_000);
 };
+
+/** A file of a bucket. The browser cannot send a token with a download, so the node makes an address that works once. */
+export const download = async (bucket: string, path: string): Promise<void> =>
+  save((await post<DownloadAddress>('/v1/downloads', { bucket, ...named(path) })).url, '');

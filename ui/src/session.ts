@@ -56,10 +56,10 @@ const useTicket = async (ticket: string): Promise<void> => {
   }
 };
 
-/** Take the ticket out of the address, before anything else can read it there, and open the session. */
-export const begin = async (): Promise<void> => {
+/** Take the ticket out of the address, before anything else can read it there, and open the session. `place` is shown then. */
+export const begin = async (place = ''): Promise<void> => {
   const ticket = /^#ticket=([0-9a-f]+)$/.exec(location.hash)?.[1];
-  if (ticket) history.replaceState(null, '', location.pathname);
+  if (ticket) history.replaceState(null, '', location.pathname + place);
   setToken(sessionStorage.getItem(KEPT) ?? '');
   if (ticket) await useTicket(ticket);
   if (await isIn()) {

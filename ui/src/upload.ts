@@ -4,7 +4,7 @@ import { Failure, ask, failureOf, fileUrl, upload } from './api.ts';
 import { encode, join } from './path.ts';
 
 export type Answer = 'replace' | 'both' | 'skip';
-type Item = { file: File; path: string };
+export type Item = { file: File; path: string };
 type Job = Item & { bucket: string; folder: string };
 export type Uploading = {
   files: number;
@@ -129,6 +129,7 @@ const workAll = async (): Promise<void> => {
 
 /** Store files below a folder of a bucket, after those that are already on their way. Paths are plain text. */
 export const start = async (bucket: string, folder: string, items: Item[]): Promise<void> => {
+  if (items.length === 0) throw new Failure('no-files', 'there is no file to store');
   // Those that were cancelled end first.
   if (stop.signal.aborted) await running;
   const bytes = items.reduce((sum, item) => sum + item.file.size, 0);
@@ -182,7 +183,7 @@ const walk = async (entry: FileSystemEntry, found: Item[]): Promise<void> => {
 export const dropped = async (data: DataTransfer): Promise<Item[]> => {
   // The list is empty after the first wait.
   const entries = Array.from(data.items, (item) => item.webkitGetAsEntry()).filter((entry) => entry !== null);
-  const plain = Array.from(data.files, (file) => ({ file, path: file.name }));
+  const plain = chosen(data.files);
   if (entries.length === 0) return plain;
   const found: Item[] = [];
   for (const entry of entries) await walk(entry, found);
@@ -190,7 +191,7 @@ export const dropped = async (data: DataTransfer): Promise<Item[]> => {
 };
 
 /** The files that were chosen. */
-export const chosen = (files: FileList): Item[] =>
+export const chosen = (files: Iterable<File>): Item[] =>
   Array.from(files, (file) => ({ file, path: file.webkitRelativePath || file.name }));
 
 addEventListener('beforeunload', (event) => {

@@ -1,7 +1,7 @@
 // Journeys 1 and 4: open the interface, and adopt a first folder.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { Node, launch, look, open } from './node.mjs';
+import { Node, launch, look, open, reach } from './node.mjs';
 
 let browser;
 before(async () => {
@@ -17,6 +17,13 @@ test('a link opens the page once, and does not stay in the address', async (t) =
   await page.getByRole('heading', { name: 'Which folder do you want to be able to prove?' }).waitFor();
   assert.ok(!page.url().includes('ticket'), page.url());
   assert.deepEqual(await look(page, 'first'), []);
+
+  // A new link in the same tab keeps the screen. On a phone, that screen is behind More.
+  await page.setViewportSize({ width: 390, height: 844 });
+  await page.getByRole('button', { name: 'More' }).click();
+  await page.getByRole('link', { name: 'Settings' }).click();
+  await Promise.all([page.waitForResponse(/sessions\/open/), page.goto(node.link())]);
+  assert.equal(await page.evaluate(() => location.hash), '#/settings');
 
   const again = await open(browser, url);
   await again.getByRole('heading', { name: 'This link was used already' }).waitFor();
@@ -39,16 +46,6 @@ test('the first load is small', async (t) => {
   t.diagnostic(`${(sent.bytes / 1024).toFixed(1)} KiB, something to see after ${Math.round(sent.paint)} ms`);
   assert.ok(sent.bytes > 0 && sent.bytes < 80 * 1024, `${sent.bytes} bytes`);
 });
-
-/** Press a key until the element has the focus. */
-const reach = async (page, element, key = 'Tab') => {
-  await element.waitFor();
-  for (let steps = 0; steps < 60; steps += 1) {
-    if (await element.evaluate((one) => one === document.activeElement)) return;
-    await page.keyboard.press(key);
-  }
-  assert.fail(`the keyboard does not reach ${element}`);
-};
 
 const withDocuments = (t) => {
   const node = new Node();

@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, truncateSync, writeFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
 import { join } from 'node:path';
-import { Node, launch, look, open } from './node.mjs';
+import { Node, launch, look, open, turn } from './node.mjs';
 
 const FILES = Number(process.env.WIZEFS_UI_FILES ?? 100_000);
 const MIB = 1024 * 1024;
@@ -67,22 +67,18 @@ test('nothing is asked while nobody looks at the page', async (t) => {
   await page.getByRole('link', { name: 'case' }).waitFor();
   const requests = [];
   page.on('request', (request) => requests.push(request.url()));
-  const turn = (state) => page.evaluate((now) => {
-    Object.defineProperty(document, 'visibilityState', { configurable: true, get: () => now });
-    document.dispatchEvent(new Event('visibilitychange'));
-  }, state);
   for (const place of ['Folders', 'Status', 'Computers', 'Ledger']) {
     await page.getByRole('link', { name: place, exact: true }).click();
     await page.getByRole('heading', { name: place, level: 1 }).waitFor();
     await page.clock.runFor(10_000);
-    await turn('hidden');
+    await turn(page, 'hidden');
     // What was asked before is answered.
     await page.clock.runFor(10_000);
     requests.length = 0;
     node.run('put', node.file(`${place}.txt`, place), 'case');
     await page.clock.runFor(600_000);
     assert.deepEqual(requests, [], `${place} while hidden`);
-    await turn('visible');
+    await turn(page, 'visible');
     await page.clock.runFor(5000);
     assert.notEqual(requests.length, 0, `${place} goes on`);
   }

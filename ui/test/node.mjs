@@ -1,4 +1,5 @@
 // A real node with a root of its own, and a real browser, for one journey.
+import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -100,6 +101,37 @@ export const drop = async (page, target, files) => {
   const devtools = await page.context().newCDPSession(page);
   const data = { items: [], files, dragOperationsMask: 1 };
   for (const type of ['dragEnter', 'dragOver', 'drop']) await devtools.send('Input.dispatchDragEvent', { type, x, y, data });
+};
+
+/** Make the page `hidden` or `visible`. A browser without a screen never hides one by itself. */
+export const turn = (page, state) => page.evaluate((now) => {
+  Object.defineProperty(document, 'visibilityState', { configurable: true, get: () => now });
+  document.dispatchEvent(new Event('visibilitychange'));
+}, state);
+
+/** Press a key until the element has the focus. */
+export const reach = async (page, element, key = 'Tab') => {
+  await element.waitFor();
+  for (let steps = 0; steps < 60; steps += 1) {
+    if (await element.evaluate((one) => one === document.activeElement)) return;
+    await page.keyboard.press(key);
+  }
+  assert.fail(`the keyboard does not reach ${element}`);
+};
+
+/** Use a button or a link with the keyboard alone. */
+export const press = async (page, name, role = 'button') => {
+  const dialog = page.getByRole('dialog');
+  await reach(page, ((await dialog.count()) > 0 ? dialog : page).getByRole(role, { name, exact: true, disabled: false }));
+  await page.keyboard.press('Enter');
+};
+
+/** Press a button that saves a file. Returns the path of that file in the home of the node. */
+export const saved = async (page, node, name, role) => {
+  const [download] = await Promise.all([page.waitForEvent('download', { timeout: 90_000 }), press(page, name, role)]);
+  const path = join(node.home, 'Downloads', download.suggestedFilename());
+  await download.saveAs(path);
+  return path;
 };
 
 /** What is cut off, or scrolls sideways. */

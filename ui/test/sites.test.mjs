@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { Node, launch, open } from './node.mjs';
+import { Node, drop, launch, look, open, press } from './node.mjs';
 
 const outputs = join(dirname(fileURLToPath(import.meta.url)), '../../tests/data/sites');
 let browser;
@@ -95,4 +95,39 @@ test('a site reaches neither the node nor another site', async () => {
   await page.getByRole('link', { name: 'ann' }).click();
   assert.equal(page.url(), `http://ann.localhost:${port}/`);
   assert.equal(await page.evaluate(() => document.cookie), 'secret=1');
+});
+
+test('a dropped folder becomes a site, is replaced, and is stopped', async (t) => {
+  const own = new Node();
+  t.after(() => own.end());
+  own.run('create', 'case');
+  const page = await open(browser, own.link());
+  await press(page, 'Sites', 'link');
+  await drop(page, page.getByText('Drop the folder of a site'), [join(outputs, 'hugo')]);
+  await page.getByLabel('Name of the site').fill('case');
+  await press(page, 'Publish');
+  await page.getByText('There is a folder with this name already').waitFor();
+  await page.getByLabel('Name of the site').fill('my-blog');
+  await press(page, 'Publish');
+  await page.getByText('Some of its links lead to https://blog.example/').waitFor();
+  await page.getByRole('link', { name: 'my-blog.localhost' }).waitFor();
+  assert.deepEqual(await look(page, 'sites'), []);
+  await press(page, 'Make them lead to this copy');
+  await press(page, 'Replace my-blog');
+  await page.getByText('Some of its links').waitFor({ state: 'detached' });
+  const same = own.json('publish', join(outputs, 'hugo'), 'my-blog', '--base', 'https://blog.example/');
+  assert.deepEqual([same.stored, same.removed], [0, 0], 'the command makes the same site');
+
+  for (const path of ['index.html', 'a/"ä" 100%.txt', '.git/config']) own.file(`My Blög/${path}`, '<h1>Second</h1>');
+  await page.getByLabel('Choose a folder').setInputFiles(join(own.home, 'My Blög'));
+  await page.getByRole('heading', { name: 'Publish 2 files' }).waitFor();
+  assert.deepEqual(await look(page, 'publish'), []);
+  await press(page, 'Replace my-blog');
+  await page.getByRole('dialog').waitFor({ state: 'detached' });
+  assert.deepEqual(own.run('get', 'SHA256SUMS', 'my-blog', '-').match(/(?<= {2}).*/g), ['a/"ä" 100%.txt', 'index.html']);
+  const [site] = await Promise.all([page.context().waitForEvent('page'), press(page, same.url, 'link')]);
+  await site.getByRole('heading', { name: 'Second' }).waitFor();
+  await press(page, 'Stop showing');
+  await page.getByText('Not shown').waitFor();
+  assert.equal((await site.reload()).status(), 404);
 });

@@ -1,21 +1,7 @@
 // The place where a proof is checked, without any library: the same in the interface and in the page that works from a disk.
 import { type Given, NOTHING, type Verdict, check, sort } from './check.ts';
+import { type Child, element, line, receive, safe } from '../dom.ts';
 import type { ProofTexts } from '../texts/en.ts';
-
-type Child = Node | string;
-
-const element = (name: string, attributes: Record<string, string>, ...children: Child[]): HTMLElement => {
-  const made = document.createElement(name);
-  for (const [attribute, value] of Object.entries(attributes)) made.setAttribute(attribute, value);
-  made.append(...children);
-  return made;
-};
-
-const line = (state: 'ok' | 'bad' | 'warn', mark: string, text: string): HTMLElement =>
-  element('p', { class: `mark ${state}` }, element('span', { 'aria-hidden': 'true' }, mark), ` ${text}`);
-
-/** Names may hold characters that turn the text around them. */
-const safe = (name: string): string => name.replace(/[\p{Cc}\p{Cf}]/gu, '\u{fffd}');
 
 const times = (date: Date, t: ProofTexts, language: string): string => {
   const local = date.toLocaleString(language, { dateStyle: 'long', timeStyle: 'medium' });
@@ -70,15 +56,6 @@ const listOf = (given: Given, t: ProofTexts): HTMLElement => {
   ];
   const shown = rows.filter(([, value]) => value).map(([name, value]) => element('li', {}, `${name}: ${value}`));
   return element('ul', { class: 'given' }, ...shown);
-};
-
-/** Take the files that are dropped on an element. */
-const receive = (zone: HTMLElement, take: (files: File[]) => unknown): void => {
-  zone.addEventListener('dragover', (event) => event.preventDefault());
-  zone.addEventListener('drop', (event) => {
-    event.preventDefault();
-    take(Array.from(event.dataTransfer?.files ?? []));
-  });
 };
 
 /** Build the checker in `place`. Nothing that is dropped leaves the page. */

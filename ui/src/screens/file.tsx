@@ -1,8 +1,8 @@
 // One file: what is in it, its state, and its history through renames.
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import type { DownloadAddress, Entries, Entry, LogLine } from '../api-types.ts';
-import { all, ask, fileUrl, post, request } from '../api.ts';
+import type { Entries, Entry, LogLine } from '../api-types.ts';
+import { all, ask, fileUrl, request } from '../api.ts';
 import * as dav from '../dav.ts';
 import { safe, size } from '../format.ts';
 import { digest } from '../hash.ts';
@@ -10,24 +10,13 @@ import { useData } from '../live.ts';
 import { Dialog, Mark, Moment, More, Trouble, useWork } from '../parts.tsx';
 import { decode, last, parent } from '../path.ts';
 import { go, link } from '../route.ts';
+import { download } from '../save.ts';
 import { Standing, What } from '../sentence.tsx';
 import { StateOf } from '../state.tsx';
 import { t } from '../texts.ts';
 import { Damage } from './damage.tsx';
 import { MakeProof } from './make-proof.tsx';
 import { Preview } from './preview.tsx';
-
-/** Let the browser fetch it. It cannot send a token with a download, so the node makes an address that works once. */
-const download = async (bucket: string, path: string): Promise<void> => {
-  const bytes = new TextEncoder().encode(decode(path));
-  const isText = encodeURI(decode(path)) !== '' && !decode(path).includes('\u{fffd}');
-  const named = isText ? { path: decode(path) } : { path_b64: btoa(String.fromCharCode(...bytes)) };
-  const { url } = await post<DownloadAddress>('/v1/downloads', { bucket, ...named });
-  const anchor = document.createElement('a');
-  anchor.href = url;
-  anchor.download = '';
-  anchor.click();
-};
 
 export const OneFile = ({ bucket, path }: { bucket: string; path: string }): JSX.Element => {
   const { data, failure } = useData(() => ask<Entries>(`/v1/buckets/${bucket}/entries/${path}`), [bucket, path]);

@@ -4,6 +4,7 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import type { Entries, Entry } from '../api-types.ts';
 import { ask } from '../api.ts';
 import * as dav from '../dav.ts';
+import { Choose } from '../form.tsx';
 import { number, safe, size } from '../format.ts';
 import { useData } from '../live.ts';
 import { Dialog, Mark, Time, Title, Trouble, useWork } from '../parts.tsx';
@@ -92,14 +93,7 @@ const Head = ({ bucket, folder, done }: { bucket: string; folder: string; done: 
   const steps = folder ? folder.split('/') : [];
   const { failure, run } = useWork();
   const [names, setNames] = useState(false);
-  const add = (input: HTMLInputElement): void => {
-    const files = input.files ? chosen(input.files) : [];
-    input.value = '';
-    run(async () => {
-      await start(bucket, folder, files);
-      done();
-    });
-  };
+  const add = (files: File[]): void => run(() => start(bucket, folder, chosen(files)).then(done));
   const title = decode(steps.at(-1) ?? bucket);
   return (
     <header class="head">
@@ -113,26 +107,12 @@ const Head = ({ bucket, folder, done }: { bucket: string; folder: string; done: 
       </nav>
       <div class="row">
         <button type="button" onClick={() => setNames(true)}>{t.newSubfolder}</button>
-        <Choose label={t.addFiles} add={add} />
-        <Choose label={t.addWholeFolder} add={add} whole />
+        <Choose label={t.addFiles} take={add} isMain multiple />
+        <Choose label={t.addWholeFolder} take={add} isFolder />
       </div>
       <Trouble failure={failure} />
       {names && <NewSubfolder bucket={bucket} folder={folder} close={() => setNames(false)} done={done} />}
     </header>
-  );
-};
-
-/** A button that opens the browser's own dialog for files. */
-const Choose = ({ label, add, whole }: { label: string; add: (input: HTMLInputElement) => void; whole?: boolean }): JSX.Element => {
-  const input = useRef<HTMLInputElement>(null);
-  return (
-    <>
-      <button type="button" class={whole ? '' : 'main'} onClick={() => input.current?.click()}>{label}</button>
-      <input
-        ref={input} type="file" multiple hidden aria-label={label} onChange={(event) => add(event.currentTarget)}
-        {...(whole ? { webkitdirectory: true } : {})}
-      />
-    </>
   );
 };
 

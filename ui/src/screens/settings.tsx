@@ -8,6 +8,7 @@ import { Title, Trouble, useWork } from '../parts.tsx';
 import { endAll } from '../session.ts';
 import { LANGUAGE, type Scheme, scheme, setScheme } from '../settings.ts';
 import { LANGUAGES, language, t } from '../texts.ts';
+import { Commands } from './commands.tsx';
 
 const changeLanguage = (wanted: string): void => {
   localStorage.setItem(LANGUAGE, wanted);
@@ -25,7 +26,7 @@ const Look = (): JSX.Element => {
       <h2>{t.thisBrowser}</h2>
       <label>{t.language}
         <select value={language} onChange={(event) => changeLanguage(event.currentTarget.value)}>
-          {Object.entries(LANGUAGES).map(([tag, { name }]) => <option key={tag} value={tag} lang={tag}>{name}</option>)}
+          {Object.entries(LANGUAGES).map(([tag, name]) => <option key={tag} value={tag} lang={tag}>{name}</option>)}
         </select>
       </label>
       <label>{t.colours}
@@ -58,6 +59,7 @@ export const Settings = (): JSX.Element => {
         <p>{t.sessionsText}</p>
         <button type="button" disabled={busy} onClick={() => run(endAll)}>{t.signOutAll}</button>
       </section>
+      <Commands />
     </>
   );
 };

@@ -1,4 +1,5 @@
 // Alle Texte auf Deutsch.
+import { sites, tokens } from './de-sharing.ts';
 import type { ProofTexts, Texts } from './en.ts';
 
 const one = (count: number, single: string, several: string): string => (count === 1 ? single : several);
@@ -53,10 +54,10 @@ export const checker: ProofTexts = {
 };
 
 export const de: Texts = {
-  checker,
+  checker, sites, tokens,
   screens: {
     folders: 'Ordner', check: 'Nachweis prüfen', ledger: 'Protokoll', wallet: 'Geldbörse', status: 'Zustand', computers: 'Computer',
-    settings: 'Einstellungen',
+    settings: 'Einstellungen', sites: 'Websites', tokens: 'Eigentum', messages: 'Post',
   },
   menu: 'Hauptmenü',
   skip: 'Zum Inhalt springen',
@@ -83,6 +84,7 @@ export const de: Texts = {
   goOn: 'Das war ich',
 
   folders: 'Ordner',
+  chooseInFolders: 'Datei in Ihren Ordnern auswählen',
   addFolder: 'Ordner hinzufügen',
   archive: '(Archiv)',
   files: (count, shown) => `${shown} ${one(count, 'Datei', 'Dateien')}`,
@@ -401,12 +403,21 @@ export const de: Texts = {
   everybody: 'alle auf diesem Computer',
   on: 'an',
   off: 'aus',
+  inTerminal: 'Was nur im Terminal geht',
+  inTerminalText: 'Kopieren Sie den Befehl und ersetzen Sie die Wörter in Großbuchstaben.',
+  commands: {
+    archive: 'Ein änderbares Zip-Archiv anlegen', mount: 'Einen Ordner anderswo verbinden, nur zum Lesen', part: 'Einen Teil einer Datei nachweisen',
+    copies: 'Wählen, wie viele Computer einen Ordner haben', repair: 'Dateien von einem anderen Computer reparieren',
+    rebuild: 'Den Index des Protokolls neu aufbauen', exportKey: 'Den Schlüssel einer Geldbörse sichern',
+    importKey: 'Einen gesicherten Schlüssel zurückholen', stop: 'wizefs beenden', help: 'Alle Befehle zeigen',
+  },
   changedInConf: 'Das wird dort eingestellt, wo wizefs gestartet wird, in node.conf oder in der Datei users.',
 
   kinds: {
     'not-final': 'Das ist gespeichert, aber noch nicht endgültig, weil andere Knoten nicht erreichbar sind',
     failed: 'Das hat nicht geklappt. Die Einzelheiten sagen, warum',
     page: 'Das hat nicht geklappt. Laden Sie die Seite neu',
+    'no-files': 'In diesem Ordner sind keine Dateien',
     'other-copy': 'Auch diese Kopie ist nicht das, was aufgezeichnet wurde. Deshalb wurde sie nicht gespeichert',
     'no-space': 'Der Datenträger ist voll. Dateien entfernen geht noch',
     usage: 'wizefs versteht das nicht',

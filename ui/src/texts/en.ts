@@ -1,4 +1,5 @@
 // All texts in English. Another language has the same fields; one that is missing does not compile.
+import { sites, tokens } from './en-sharing.ts';
 
 const one = (count: number, single: string, several: string): string => (count === 1 ? single : several);
 
@@ -56,10 +57,10 @@ export const checker = {
 export type ProofTexts = typeof checker;
 
 export const en = {
-  checker,
+  checker, sites, tokens,
   screens: {
     folders: 'Folders', check: 'Check a proof', ledger: 'Ledger', wallet: 'Wallet', status: 'Status', computers: 'Computers',
-    settings: 'Settings',
+    settings: 'Settings', sites: 'Sites', tokens: 'Ownership', messages: 'Messages',
   },
   menu: 'Main',
   skip: 'Skip to content',
@@ -86,6 +87,7 @@ export const en = {
   goOn: 'It was me',
 
   folders: 'Folders',
+  chooseInFolders: 'Choose a file in your folders',
   addFolder: 'Add a folder',
   archive: '(archive)',
   files: (count: number, shown: string) => `${shown} ${one(count, 'file', 'files')}`,
@@ -405,6 +407,13 @@ export const en = {
   everybody: 'everybody on this computer',
   on: 'on',
   off: 'off',
+  inTerminal: 'What only a terminal can do',
+  inTerminalText: 'Copy the command, and replace the words in capitals.',
+  commands: {
+    archive: 'Make a zip archive that can be changed', mount: 'Connect a folder elsewhere, read-only', part: 'Prove a part of a file',
+    copies: 'Choose how many computers keep a folder', repair: 'Repair files from another computer', rebuild: 'Rebuild the index of the ledger',
+    exportKey: 'Save the key of a wallet', importKey: 'Bring a saved key back', stop: 'Stop wizefs', help: 'List all commands',
+  },
   changedInConf: 'These are set where wizefs is started, in node.conf, or in the file users.',
 
   /** For each kind of failure in src/error.rs, and those of the page itself. */
@@ -412,6 +421,7 @@ export const en = {
     'not-final': 'This is stored, but not final yet, because other nodes cannot be reached',
     failed: 'That did not work. The details say why',
     page: 'That did not work. Load the page again',
+    'no-files': 'There are no files in this folder',
     'other-copy': 'This copy is not what was recorded either, so it was not stored',
     'no-space': 'The disk is full. Removing files still works',
     usage: 'wizefs does not understand this',

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { load } from '../checker.mjs';
 
 const { en } = await load('texts/en.ts');
-const { decode, encode, pathOf } = await load('path.ts');
+const { decode, encode, named, pathOf } = await load('path.ts');
 
 test('every kind of failure of the node has a sentence', () => {
   const source = readFileSync(new URL('../../../src/error.rs', import.meta.url), 'utf8');
@@ -17,5 +17,6 @@ test('every kind of failure of the node has a sentence', () => {
 test('paths keep their bytes', () => {
   for (const path of ['a/b c.txt', 'ä/%41#?.txt', '\u202e']) assert.equal(decode(encode(path)), path);
   assert.equal(pathOf({ path: 'a\u{fffd}', path_b64: Buffer.from([0x61, 0xff]).toString('base64') }), 'a%FF');
+  for (const path of ['a%FF', 'a%20b']) assert.equal(pathOf(named(path)), path);
   assert.equal(decode('a%FF'), 'a\u{fffd}');
 });

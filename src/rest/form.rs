@@ -1,4 +1,4 @@
-//! `POST /buckets/ORIGIN/putfile` of the predecessor: a form with a file, which streams.
+//! Forms with files, read as a stream: one file for the predecessor's `putfile`, and many for a site.
 
 use super::body::Upload;
 use crate::error::{Error, Kind, Result};
@@ -70,19 +70,8 @@ impl Form {
             error.hint("curl -F \"filename=@FILE\" sends one")
         })?;
         let held = Held::default();
-        let mut form = Multipart::new(held.clone().bounded(body), boundary);
-        while let Some(mut field) = form.next_field().await.map_err(broken)? {
-            held.understood();
-            if field.name() == Some(FIELD) {
-                let name = field.file_name().filter(|name| !name.is_empty()).map(str::to_owned);
-                let name = name.ok_or_else(|| Error::new(Kind::Usage, "the file in the form has no name"))?;
-                return Ok(Form { form, held, name, field });
-            }
-            while field.chunk().await.map_err(broken)?.is_some() {
-                held.understood();
-            }
-        }
-        Err(Error::new(Kind::Usage, format!("the form has no field called {FIELD}")))
+        let first = Rest(Multipart::new(held.clone().bounded(body), boundary), held).next().await?;
+        first.ok_or_else(|| Error::new(Kind::Usage, format!("the form has no field called {FIELD}")))
     }
 
     /// The content of the file, and then the rest of the form. Must be called on a thread of the runtime.
@@ -110,6 +99,23 @@ fn chain(error: &dyn std::error::Error) -> String {
 pub(super) struct Rest(Multipart<'static>, Held);
 
 impl Rest {
+    /// Read up to the content of the next file, if there is one.
+    pub(super) async fn next(self) -> Result<Option<Form>> {
+        let Rest(mut form, held) = self;
+        while let Some(mut field) = form.next_field().await.map_err(broken)? {
+            held.understood();
+            if field.name() == Some(FIELD) {
+                let name = field.file_name().filter(|name| !name.is_empty()).map(str::to_owned);
+                let name = name.ok_or_else(|| Error::new(Kind::Usage, "the file in the form has no name"))?;
+                return Ok(Some(Form { form, held, name, field }));
+            }
+            while field.chunk().await.map_err(broken)?.is_some() {
+                held.understood();
+            }
+        }
+        Ok(None)
+    }
+
     /// Read it, because a client that is still sending would take the closed connection for the answer.
     pub(super) async fn drain(mut self) {
         while let Ok(Some(mut field)) = self.0.next_field().await {
