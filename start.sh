@@ -7,6 +7,7 @@
 #   ./start.sh env      prints the settings for cargo by hand: eval "$(./start.sh env)"
 #   ./start.sh ui       builds the interface from ui/src: run it after changes there, and after a merge; needs Node.js 20
 #   ./start.sh ui-test  runs the journeys in a real browser, and saves pictures of each screen
+#   ./start.sh desktop  builds the window for the interface and its Debian package, and tries it on a virtual screen
 #   ./start.sh bench    runs a quick round of each benchmark
 #   ./start.sh figures  measures the ledger for docs/PERFORMANCE.md: a million transactions, 100,000 mounted files; some minutes
 #   ./start.sh soak     runs an hour of load, fsx and kills, and other tests at full size; WIZEFS_SOAK_MINUTES sets the time
@@ -39,6 +40,11 @@ missing_packages() {
     has cc || echo gcc
     has make || echo make
     has_libclang || echo clang libclang-dev
+    if [ "$1" = desktop ]; then
+        pkg-config --exists webkit2gtk-4.1 2>/dev/null || echo libwebkit2gtk-4.1-dev
+        has Xvfb && has wmctrl && has openbox && has dbus-daemon || echo xvfb wmctrl openbox dbus-daemon
+        /usr/bin/python3 -c 'import dbus, gi' 2>/dev/null || echo python3-dbus python3-gi
+    fi
     [ "$1" = test ] || return 0
     has git || echo git
     has python3 || echo python3
@@ -315,6 +321,19 @@ test_ui() {
         say "pictures of each screen: $CARGO_TARGET_DIR/ui"
 }
 
+# The window is not in the workspace, because it needs WebKitGTK. Clippy runs as its compiler, so its dependencies are compiled once.
+test_desktop() {
+    local target="$CARGO_TARGET_DIR/tools/desktop" job
+    (install_missing desktop) && cargo fmt --check --manifest-path desktop/Cargo.toml || return 1
+    for job in test build; do
+        RUSTC_WORKSPACE_WRAPPER=clippy-driver CLIPPY_ARGS=-Dwarnings \
+            cargo "$job" -q --release --locked --manifest-path desktop/Cargo.toml --target-dir "$target" || return 1
+    done
+    desktop/test.py "$wizefs" "$target/release/wizefs-desktop" "$CARGO_TARGET_DIR/ui" || return 1
+    say "program  $target/release/wizefs-desktop"
+    ! has dpkg-deb || { printf 'package  ' && desktop/deb.sh "$target/release/wizefs-desktop" "$CARGO_TARGET_DIR"; }
+}
+
 check_docs() { RUSTDOCFLAGS="-D warnings" cargo doc --release --locked --workspace --no-deps; }
 
 check_dependencies() {
@@ -392,6 +411,7 @@ run_tests() {
     step "tests" cargo test --release --locked --workspace --no-fail-fast
     step "build" cargo build --release --locked
     step "interface in a browser" test_ui
+    step "interface in its window" test_desktop
     step "examples" run_examples
     step "dependencies" check_dependencies
     step "nothing left behind" nothing_left_behind "$before"
@@ -505,11 +525,16 @@ ui-test)
     build
     test_ui
     ;;
+desktop)
+    prepare build
+    build
+    test_desktop
+    ;;
 bench) run_bench ;;
 figures) run_figures ;;
 soak) run_soak ;;
 deb) build_deb ;;
 systemd) try_systemd ;;
 docker) docker_up ;;
-*) sed -n '2,17s/^# \{0,1\}//p' start.sh; exit 2 ;;
+*) sed -n '2,18s/^# \{0,1\}//p' start.sh; exit 2 ;;
 esac

@@ -29,7 +29,7 @@ const ROOMS: [(&str, &[&str]); 7] = [
     ("fuser::", &["fs/src/fuse/"]),
     ("rawzip::", &["zip/"]),
     ("rocksdb::", &["ledger/src/store/rocks"]),
-    ("serde_json::", &["src/", "tests/it/", "benches/", "examples/"]),
+    ("serde_json::", &["src/", "desktop/", "tests/it/", "benches/", "examples/"]),
     ("axum::", &["src/", "examples/"]),
     ("tonic::", &["src/", "examples/"]),
     ("tokio::", &["src/", "cluster/", "examples/", "tests/it/lying_peer.rs"]),
@@ -88,7 +88,7 @@ pub(crate) fn top() -> &'static Path {
 /// Every Rust file except this one, which contains what it forbids, and the one generated from proto/wizefs.proto.
 pub(crate) fn sources() -> Vec<Source> {
     let mut found = Vec::new();
-    for room in ["src", "cluster", "fs", "zip", "ledger", "tests", "examples", "benches"] {
+    for room in ["src", "desktop/src", "cluster", "fs", "zip", "ledger", "tests", "examples", "benches"] {
         walk(&top().join(room), &mut found);
     }
     found.retain(|path| !path.ends_with("it/structure.rs") && !path.ends_with("grpc/generated.rs"));

@@ -1,0 +1,180 @@
+#!/usr/bin/python3
+"""Uses the window as a person does, on a virtual screen: desktop/test.py WIZEFS WIZEFS-DESKTOP FOLDER-FOR-PICTURES
+
+The screen, the session bus and the home folder belong to this test. It plays the tray and the service for notifications itself.
+"""
+import json
+import os
+import shlex
+import subprocess
+import sys
+import tempfile
+import time
+from pathlib import Path
+
+import dbus
+import dbus.service
+import gi
+from dbus.mainloop.glib import DBusGMainLoop
+from gi.repository import GLib
+
+WIZEFS, DESKTOP, PICTURES = (Path(path).resolve() for path in sys.argv[1:])
+TRAY, NOTIFICATIONS = "org.kde.StatusNotifierWatcher", "org.freedesktop.Notifications"
+# A bus that starts none of this machine's services.
+BUS = """<busconfig><listen>unix:dir={}</listen>
+<policy context="default"><allow own="*"/><allow send_destination="*"/><allow receive_sender="*"/></policy></busconfig>"""
+started = []
+
+
+class Panel(dbus.service.FallbackObject):
+    icons, notes = [], []
+
+    @dbus.service.method(TRAY, "s")
+    def RegisterStatusNotifierItem(self, name):
+        self.icons.append(name)
+
+    @dbus.service.method(dbus.PROPERTIES_IFACE, "s", "a{sv}")
+    def GetAll(self, _):
+        return {"IsStatusNotifierHostRegistered": True}
+
+    @dbus.service.method(NOTIFICATIONS, "susssasa{sv}i", "u")
+    def Notify(self, _program, _replaces, _icon, title, text, _actions, _hints, _timeout):
+        self.notes.append((title, text))
+        return len(self.notes)
+
+
+def start(*command):
+    started.append(subprocess.Popen(command, stdout=subprocess.PIPE, text=True))
+    return started[-1]
+
+
+def run(*command, check=True):
+    return subprocess.run(command, stdout=subprocess.PIPE, text=True, check=check, timeout=120).stdout.strip()
+
+
+def wizefs(*args, check=True):
+    return json.loads(run(WIZEFS, "--json", *args, check=check).split("\n")[-1])
+
+
+def until(what, happened):
+    for _ in range(1200):
+        while GLib.MainContext.default().iteration(False):
+            pass
+        if happened():
+            print("ok:", what, flush=True)
+            return
+        time.sleep(0.1)
+    picture("failure")
+    sys.exit(f"this did not happen: {what}; notifications: {Panel.notes}")
+
+
+def windows(title):
+    """The visible windows with this in their title. The list fails if a window closes while it is read."""
+    lines = run("wmctrl", "-l", check=False).splitlines()
+    return [line for line in lines if title in line.split(None, 3)[-1]]
+
+
+def shows(title):
+    until(f"the window shows {title}", lambda: windows(title))
+
+
+def picture(name):
+    """Save the screen. Returns whether it has the blue of the page's menu."""
+    gi.require_version("Gdk", "3.0")
+    from gi.repository import Gdk  # It connects to the screen when it is imported.
+
+    pixels = Gdk.pixbuf_get_from_window(Gdk.get_default_root_window(), 0, 0, 1280, 800)
+    pixels.savev(str(PICTURES / f"window-{name}.png"), "png", [], [])
+    return b"\x0b\x5c\xad" * 100 in pixels.get_pixels()
+
+
+def without_a_tray():
+    app = start(DESKTOP)
+    shows("Folders")
+    until("the page is drawn", lambda: picture("folders"))
+    wizefs("stop")
+    shows("does not answer")
+    # The entry in the menu.
+    run(WIZEFS, "ui", "--window", "--quiet")
+    shows("Folders")
+    until("there is only one window", lambda: len(windows("wizefs")) == 1)
+    run("wmctrl", "-c", "wizefs")
+    until("closing the window ends the program", lambda: app.poll() == 0)
+    assert wizefs("status")["node"]["running"]
+    wizefs("stop")
+
+
+def log_in(home):
+    """Start what systemd and the desktop start."""
+    assert start(DESKTOP, "--login").wait(120) == 0, "nothing starts while login is off"
+    if start(WIZEFS, "login", "on").wait(120) == 9:
+        print("SKIPPED: the login and the tray, because systemd is not installed")
+        sys.exit(0)
+    (home / "root/node.conf").write_text('{"mount": ["case"]}')
+    unit = (home / ".config/systemd/user/default.target.wants/wizefs.service").read_text()
+    start(*shlex.split(unit.split("ExecStart=")[1].split("\n")[0]), "--quiet")
+    if os.access("/dev/fuse", os.W_OK):
+        until("the folder is connected", (home / "root/mnt/case/report.txt").exists)
+    until("the node runs", (home / "root/node.sock").exists)
+    return start(DESKTOP, "--login")
+
+
+def with_a_tray(home, bus):
+    bus.request_name(TRAY)
+    app = log_in(home)
+    until("the icon is in the tray", lambda: Panel.icons)
+    # The check is repeated, because the program may not follow the node yet.
+    until("a check is reported", lambda: wizefs("verify", "case") and ("case", "Everything matches") in Panel.notes)
+    assert not windows("wizefs")
+    bus.call_blocking(Panel.icons[0], "/StatusNotifierItem", "org.kde.StatusNotifierItem", "Activate", "ii", (0, 0))
+    shows("Folders")
+    run("wmctrl", "-c", "wizefs")
+    until("closing the window hides it", lambda: not windows("wizefs"))
+    (home / "root/buckets/case/data/report.txt").write_text("changed")
+    wizefs("verify", "case", check=False)
+    until("damage is reported", lambda: ("case", "Some files are not what was recorded") in Panel.notes)
+    assert start(DESKTOP).wait(120) == 0
+    shows("Folders")
+    menu = dbus.Interface(bus.get_object(Panel.icons[0], "/MenuBar"), "com.canonical.dbusmenu")
+    _, (_, _, items) = menu.GetLayout(0, -1, [])
+    menu.Event(next(item for item, fields, _ in items if "Quit" in fields["label"]), "clicked", "", 0, ignore_reply=True)
+    until("Quit ends the program", lambda: app.poll() == 0)
+
+
+def begin_session(home):
+    path = f"{WIZEFS.parent}:{DESKTOP.parent}:{os.environ['PATH']}"
+    os.environ.clear()
+    os.environ.update(PATH=path, HOME=str(home), XDG_RUNTIME_DIR=str(home), LANG="C.UTF-8", NO_AT_BRIDGE="1", GSETTINGS_BACKEND="memory")
+    os.environ.update(WIZEFS_ROOT=str(home / "root"), WIZEFS_LISTEN="127.0.0.1:0", WIZEFS_GRPC_LISTEN="off")
+    screen = start("Xvfb", "-displayfd", "1", "-screen", "0", "1280x800x24", "-nolisten", "tcp", "-noreset")
+    os.environ["DISPLAY"] = ":" + screen.stdout.readline().strip()
+    (home / "bus.conf").write_text(BUS.format(home))
+    address = start("dbus-daemon", f"--config-file={home}/bus.conf", "--print-address").stdout.readline().strip()
+    os.environ.update(DBUS_SESSION_BUS_ADDRESS=address, DBUS_SYSTEM_BUS_ADDRESS=address)
+    start("openbox", "--startup", f"touch {home}/managed")
+    until("the screen is ready", (home / "managed").exists)
+    bus = dbus.bus.BusConnection(address, mainloop=DBusGMainLoop())
+    bus.request_name(NOTIFICATIONS)
+    Panel(bus, "/")
+    return bus
+
+
+def main(home):
+    try:
+        bus = begin_session(home)
+        (home / "report.txt").write_text("the report")
+        wizefs("create", "case")
+        wizefs("put", home / "report.txt", "case")
+        without_a_tray()
+        with_a_tray(home, bus)
+    finally:
+        run(WIZEFS, "--root", home / "root", "stop", "--quiet", check=False)
+        for process in reversed(started):
+            process.terminate()
+            process.wait()
+
+
+if __name__ == "__main__":
+    PICTURES.mkdir(parents=True, exist_ok=True)
+    with tempfile.TemporaryDirectory(prefix="wizefs-desktop-", ignore_cleanup_errors=True) as folder:
+        main(Path(folder))
