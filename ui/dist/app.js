@@ -2943,6 +2943,14 @@ var Ask = ({ title, action, isFinal, send: send2, close, children }) => {
     ] })
   ] }) });
 };
+var Until = ({ label, required }) => (
+  // Swedish dates have the form that the field wants.
+  /* @__PURE__ */ a4("label", { children: [
+    label,
+    /* @__PURE__ */ a4("input", { type: "date", name: "until", min: new Date(now.value).toLocaleDateString("sv"), max: "9998-12-31", required })
+  ] })
+);
+var untilOf = (field) => field("until") ? (/* @__PURE__ */ new Date(`${field("until")}T23:59:59`)).toISOString() : null;
 var Choose2 = ({ label, isMain, isFolder, multiple, take }) => {
   const input = _2(null);
   const change2 = (field) => {
@@ -3209,7 +3217,7 @@ var signer = (line) => {
 var signature = (line) => line.wallet === OWN ? t4.signedHere : t4.signedBy(signer(line));
 var verb = (line) => t4.ops[line.op] ?? line.op;
 var What = ({ line }) => /* @__PURE__ */ a4($, { children: [
-  /* @__PURE__ */ a4("b", { children: verb(line) }),
+  /* @__PURE__ */ a4("b", { children: line.token && line.sha256 ? /* @__PURE__ */ a4("a", { href: link("token", line.sha256), children: verb(line) }) : verb(line) }),
   line.from && /* @__PURE__ */ a4($, { children: [
     " ",
     t4.from(safe(line.from))
@@ -3453,6 +3461,64 @@ var Text = ({ bucket, path: path2, shown, bytes }) => {
   ] });
 };
 
+// src/screens/tokens.tsx
+var titleOf = (token2) => safe(token2.name) || short(token2.sha256);
+var ownerOf = (token2) => token2.wallet ? t4.tokens.yours(token2.wallet) : t4.tokens.ownedBy(safe(token2.owner_name ?? token2.owner));
+var Tokens = ({ after }) => {
+  const { data, failure, reload } = useData(() => ask(`/v1/tokens?n=120${after && `&after=${after}`}`), [after]);
+  const { busy, failure: unread, run } = useWork();
+  return /* @__PURE__ */ a4($, { children: [
+    /* @__PURE__ */ a4("header", { class: "head", children: [
+      /* @__PURE__ */ a4(Title, { children: t4.screens.tokens }),
+      /* @__PURE__ */ a4(Choose2, { label: t4.tokens.lookUp, take: ([file]) => run(async () => go("token", await digest(file))) })
+    ] }),
+    /* @__PURE__ */ a4("p", { children: t4.tokens.explained }),
+    busy && /* @__PURE__ */ a4(Mark, { state: "busy", children: t4.hashing }),
+    /* @__PURE__ */ a4(Trouble, { failure: failure ?? unread, again: reload }),
+    data?.tokens.length === 0 && /* @__PURE__ */ a4("div", { class: "empty", children: [
+      /* @__PURE__ */ a4("p", { children: t4.tokens.howTo }),
+      /* @__PURE__ */ a4("a", { class: "button", href: link("folders"), children: t4.chooseInFolders })
+    ] }),
+    /* @__PURE__ */ a4("ul", { class: "cards", children: data?.tokens.map((token2) => /* @__PURE__ */ a4("li", { class: "card", children: [
+      /* @__PURE__ */ a4("h2", { children: /* @__PURE__ */ a4("a", { href: link("token", token2.sha256), children: titleOf(token2) }) }),
+      /* @__PURE__ */ a4("p", { children: ownerOf(token2) }),
+      /* @__PURE__ */ a4("p", { class: "where", children: t4.tokens.seatsTaken(token2.users.length, token2.seats) })
+    ] }, token2.sha256)) }),
+    data?.next && /* @__PURE__ */ a4("a", { class: "button", href: link("tokens", data.next), children: t4.tokens.next })
+  ] });
+};
+var TokenLink = ({ sha256: sha2562 }) => {
+  const { data } = useData(() => ask(`/v1/tokens/${sha2562}`), [sha2562], false);
+  return data && /* @__PURE__ */ a4("p", { children: [
+    /* @__PURE__ */ a4("a", { href: link("token", sha2562), children: t4.tokens.hasToken(titleOf(data)) }),
+    ". ",
+    ownerOf(data)
+  ] });
+};
+var Mint = ({ bucket, path: path2, close }) => {
+  const { data } = useData(() => ask("/v1/buckets"), [], false);
+  const isEncrypted = data?.buckets.some(({ origin, locked }) => origin === bucket && typeof locked === "boolean");
+  const send2 = async (field) => {
+    const wanted2 = { bucket, ...named(path2), title: field("title"), seats: Number(field("seats")), open: field("open") !== "" };
+    go("token", (await post("/v1/tokens", wanted2)).sha256);
+  };
+  return /* @__PURE__ */ a4(Ask, { title: t4.tokens.mint, action: t4.tokens.mintNow, send: send2, close, children: [
+    /* @__PURE__ */ a4("p", { children: t4.tokens.mintText }),
+    /* @__PURE__ */ a4("label", { children: [
+      t4.tokens.title,
+      /* @__PURE__ */ a4("input", { name: "title", required: true, defaultValue: decode(last(path2)) })
+    ] }),
+    /* @__PURE__ */ a4("label", { children: [
+      t4.tokens.seats,
+      /* @__PURE__ */ a4("input", { name: "seats", type: "number", required: true, min: 0, max: 64, defaultValue: "1" })
+    ] }),
+    isEncrypted && /* @__PURE__ */ a4("label", { class: "tick", children: [
+      /* @__PURE__ */ a4("input", { type: "checkbox", name: "open", required: true }),
+      t4.tokens.reveals
+    ] })
+  ] });
+};
+
 // src/screens/file.tsx
 var OneFile = ({ bucket, path: path2 }) => {
   const { data, failure } = useData(() => ask(`/v1/buckets/${bucket}/entries/${path2}`), [bucket, path2]);
@@ -3476,6 +3542,7 @@ var OneFile = ({ bucket, path: path2 }) => {
         ", ",
         /* @__PURE__ */ a4(StateOf2, { entry })
       ] }),
+      entry.sha256 && /* @__PURE__ */ a4(TokenLink, { sha256: entry.sha256 }),
       /* @__PURE__ */ a4(Damage, { bucket, path: path2, entry }),
       /* @__PURE__ */ a4(Actions, { bucket, path: path2, entry }),
       entry.state !== "damaged" && /* @__PURE__ */ a4(Preview, { bucket, path: path2, bytes: entry.size, blake3: entry.blake3 ?? null })
@@ -3492,11 +3559,13 @@ var Actions = ({ bucket, path: path2, entry }) => {
       entry.blake3 && /* @__PURE__ */ a4("button", { type: "button", class: entry.state === "damaged" ? "" : "main", onClick: () => setAsks("proof"), children: t4.makeProof }),
       /* @__PURE__ */ a4("button", { type: "button", disabled: busy, onClick: () => run(() => download(bucket, path2)), children: t4.download }),
       /* @__PURE__ */ a4(More, { label: t4.moreOf(safe(decode(last(path2)))), children: [
+        /* @__PURE__ */ a4("button", { type: "button", onClick: () => setAsks("mint"), children: t4.tokens.mint }),
         /* @__PURE__ */ a4("button", { type: "button", onClick: () => setAsks("rename"), children: t4.rename }),
         /* @__PURE__ */ a4("button", { type: "button", onClick: () => setAsks("delete"), children: t4.deleteFile })
       ] })
     ] }),
     /* @__PURE__ */ a4(Trouble, { failure }),
+    asks === "mint" && /* @__PURE__ */ a4(Mint, { bucket, path: path2, close }),
     asks === "rename" && /* @__PURE__ */ a4(Rename, { bucket, path: path2, close }),
     asks === "delete" && /* @__PURE__ */ a4(Remove, { bucket, path: path2, close }),
     asks === "proof" && /* @__PURE__ */ a4(MakeProof, { bucket, path: path2, close })
@@ -4055,6 +4124,7 @@ var Search = ({ text: text2, file }) => {
     /* @__PURE__ */ a4(Title, { children: file ? t4.whereRecorded(safe(file)) : t4.resultsFor(isHash(text2) ? short(text2) : safe(text2)) }, file),
     /* @__PURE__ */ a4(Trouble, { failure, again: reload }),
     typeof block === "number" && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4("a", { href: link("ledger", "block", String(block)), children: t4.block(block) }) }),
+    isHash(text2) && /* @__PURE__ */ a4(TokenLink, { sha256: text2.toLowerCase() }),
     isAddress2 && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4("a", { href: link("wallet", text2), children: t4.addressOf(text2) }) }),
     data?.length === 0 && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "none", children: isHash(text2) ? t4.contentUnknown : t4.noMatch }) }),
     /* @__PURE__ */ a4("ul", { class: "results", children: data?.slice(0, 500).map((found) => /* @__PURE__ */ a4(Result, { found }, found.txid + pathOf(found))) })
@@ -4177,6 +4247,131 @@ var Publish = ({ draft: { items, base, name: suggested }, sites, close, done }) 
   ] });
 };
 
+// src/screens/token.tsx
+var loadPeople = async () => {
+  const { wallets } = await ask("/v1/wallets");
+  const { contacts } = await ask("/v1/contacts").catch(() => ({ contacts: [] }));
+  return [...wallets, ...contacts.flatMap(({ name, address }) => address ? [{ name, address }] : [])];
+};
+var OneToken = ({ id }) => {
+  const { data, failure, reload } = useData(() => ask(`/v1/tokens/${id}`), [id]);
+  const people = useData(loadPeople, [], false).data ?? [];
+  const [step, setStep] = s2(null);
+  const isMissing = failure?.kind === "not-found";
+  const token2 = isMissing ? null : data;
+  return /* @__PURE__ */ a4($, { children: [
+    /* @__PURE__ */ a4("header", { class: "head", children: /* @__PURE__ */ a4("nav", { "aria-label": t4.path, class: "crumbs", children: [
+      /* @__PURE__ */ a4("a", { href: link("tokens"), children: t4.screens.tokens }),
+      token2 ? /* @__PURE__ */ a4(Title, { children: titleOf(token2) }) : /* @__PURE__ */ a4(Title, { children: isMissing ? t4.tokens.none : t4.loading })
+    ] }) }),
+    isMissing ? /* @__PURE__ */ a4("p", { children: [
+      t4.tokens.noneText,
+      " ",
+      t4.tokens.howTo
+    ] }) : /* @__PURE__ */ a4(Trouble, { failure, again: reload }),
+    token2 && /* @__PURE__ */ a4($, { children: [
+      /* @__PURE__ */ a4(Facts, { token: token2, begin: setStep }),
+      /* @__PURE__ */ a4(Users, { token: token2, begin: setStep })
+    ] }),
+    /* @__PURE__ */ a4(History2, { id, people }),
+    token2 && step && /* @__PURE__ */ a4(Change, { token: token2, step, people, close: () => setStep(null), done: reload })
+  ] });
+};
+var Facts = ({ token: token2, begin: begin2 }) => {
+  const { failure, run } = useWork();
+  const prove = async () => saveAs(`${titleOf(token2)}.token`, await (await request(`/v1/tokens/${token2.sha256}/proof`)).text());
+  return /* @__PURE__ */ a4("section", { class: "card", children: [
+    /* @__PURE__ */ a4("h2", { children: ownerOf(token2) }),
+    token2.status === "pending" && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "busy", children: t4.notFinal }) }),
+    /* @__PURE__ */ a4("dl", { children: [
+      /* @__PURE__ */ a4("div", { children: [
+        /* @__PURE__ */ a4("dt", { children: t4.tokens.minted }),
+        /* @__PURE__ */ a4("dd", { children: token2.minted && /* @__PURE__ */ a4(Moment, { of: token2.minted }) })
+      ] }),
+      token2.bucket && token2.path && /* @__PURE__ */ a4("div", { children: [
+        /* @__PURE__ */ a4("dt", { children: t4.tokens.mintedFrom }),
+        /* @__PURE__ */ a4("dd", { children: [
+          /* @__PURE__ */ a4("a", { href: link("file", token2.bucket, pathOf(token2)), children: [
+            token2.bucket,
+            "/",
+            safe(token2.path)
+          ] }),
+          ", ",
+          size(token2.size)
+        ] })
+      ] }),
+      /* @__PURE__ */ a4("div", { children: [
+        /* @__PURE__ */ a4("dt", { children: t4.tokens.address }),
+        /* @__PURE__ */ a4("dd", { children: /* @__PURE__ */ a4("code", { children: token2.owner }) })
+      ] }),
+      /* @__PURE__ */ a4("div", { children: [
+        /* @__PURE__ */ a4("dt", { children: t4.tokens.hash }),
+        /* @__PURE__ */ a4("dd", { children: /* @__PURE__ */ a4("code", { children: token2.sha256 }) })
+      ] })
+    ] }),
+    /* @__PURE__ */ a4(Trouble, { failure }),
+    /* @__PURE__ */ a4("div", { class: "row", children: [
+      /* @__PURE__ */ a4("button", { type: "button", class: "main", onClick: () => run(prove), children: t4.tokens.prove }),
+      token2.wallet && /* @__PURE__ */ a4("button", { type: "button", onClick: () => begin2({ op: "give" }), children: t4.tokens.give.title }),
+      token2.wallet && /* @__PURE__ */ a4("button", { type: "button", onClick: () => begin2({ op: "burn" }), children: t4.tokens.burn.title })
+    ] }),
+    /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4("small", { children: t4.tokens.proofText }) })
+  ] });
+};
+var Users = ({ token: token2, begin: begin2 }) => /* @__PURE__ */ a4("section", { class: "card", children: [
+  /* @__PURE__ */ a4("h2", { children: t4.tokens.users }),
+  /* @__PURE__ */ a4("p", { children: t4.tokens.seatsTaken(token2.users.length, token2.seats) }),
+  token2.users.map(({ address, name, until, expired }) => /* @__PURE__ */ a4("p", { class: "command", children: [
+    /* @__PURE__ */ a4(Mark, { state: expired ? "warn" : "ok", children: (expired ? t4.tokens.expired : t4.tokens.mayUse)(safe(name ?? address), local(until)) }),
+    token2.wallet && /* @__PURE__ */ a4("button", { type: "button", onClick: () => begin2({ op: "end", to: address }), children: t4.tokens.end.title })
+  ] }, address)),
+  token2.wallet && token2.seats > 0 && /* @__PURE__ */ a4("button", { type: "button", onClick: () => begin2({ op: "lend" }), children: t4.tokens.lend.title })
+] });
+var Change = ({ token: token2, step: { op, to }, people, close, done }) => {
+  const send2 = async (field) => {
+    const typed = field("to").trim();
+    const wanted2 = { give: { to: typed }, lend: { to: typed, until: untilOf(field) }, end: { to, end: true }, burn: {} }[op];
+    await post(`/v1/tokens/${token2.sha256}/${op === "end" ? "lend" : op}`, { ...wanted2, passphrase: field("passphrase") || null });
+    done();
+  };
+  const { title, text: text2 } = t4.tokens[op];
+  return /* @__PURE__ */ a4(Ask, { title: titleOf(token2), action: title, isFinal: op === "give" || op === "burn", send: send2, close, children: [
+    /* @__PURE__ */ a4("p", { children: text2 }),
+    (op === "give" || op === "lend") && /* @__PURE__ */ a4("label", { children: [
+      t4.tokens.toWhom,
+      /* @__PURE__ */ a4("input", { name: "to", required: true, list: "people", spellcheck: false })
+    ] }),
+    /* @__PURE__ */ a4("datalist", { id: "people", children: people.filter(({ address }) => address !== token2.owner).map(({ name }) => /* @__PURE__ */ a4("option", { value: name }, name)) }),
+    op === "lend" && /* @__PURE__ */ a4(Until, { label: t4.tokens.lastDay, required: true }),
+    people.some(({ name, sealed }) => sealed && name === token2.wallet) && /* @__PURE__ */ a4("label", { children: [
+      t4.passphrase,
+      /* @__PURE__ */ a4("input", { name: "passphrase", type: "password", required: true })
+    ] })
+  ] });
+};
+var sentence = (happened, people) => {
+  const who = (address) => people.find((person) => person.address === address)?.name ?? address;
+  if (happened.event === "UpdateUser") {
+    const { user, expires } = happened.args;
+    return expires ? t4.tokens.wasLent(who(user), local(expires * 1e3)) : t4.tokens.wasEnded(who(user));
+  }
+  const { from, to } = happened.args;
+  if (!to) return t4.tokens.wasBurnt;
+  return from ? t4.tokens.wasGiven(who(from), who(to)) : t4.tokens.wasMinted(who(to));
+};
+var History2 = ({ id, people }) => {
+  const { data } = useData(() => ask(`/v1/tokens/${id}/events`), [id]);
+  if (!data?.events.length) return null;
+  return /* @__PURE__ */ a4("section", { children: [
+    /* @__PURE__ */ a4("h2", { children: t4.history }),
+    /* @__PURE__ */ a4("ol", { class: "line", children: data.events.map((event) => /* @__PURE__ */ a4("li", { children: [
+      /* @__PURE__ */ a4(Moment, { of: event.time }),
+      /* @__PURE__ */ a4("br", {}),
+      /* @__PURE__ */ a4("a", { href: link("ledger", "transaction", event.txid), children: sentence(event, people) })
+    ] }, event.txid)) })
+  ] });
+};
+
 // src/address.ts
 var ALPHABET = "123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz";
 var LENGTH = 25;
@@ -4220,6 +4415,9 @@ var Wallet = ({ name }) => {
 };
 var Card4 = ({ wallet, done }) => {
   const [sends, setSends] = s2(false);
+  const [rotates, setRotates] = s2(false);
+  const [isRotated, setRotated] = s2(false);
+  const rotate = (field) => post(`/v1/wallets/${wallet.name}/rotate`, { passphrase: field("passphrase") || null }).then(() => setRotated(true));
   return /* @__PURE__ */ a4("li", { class: "card", children: [
     /* @__PURE__ */ a4("h2", { children: /* @__PURE__ */ a4("a", { href: link("wallet", wallet.name), children: wallet.name }) }),
     /* @__PURE__ */ a4("p", { class: "big", children: t4.coins(wallet.balance) }),
@@ -4227,7 +4425,17 @@ var Card4 = ({ wallet, done }) => {
     wallet.sealed && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4("small", { children: t4.hasPassphrase }) }),
     /* @__PURE__ */ a4("div", { class: "row", children: [
       /* @__PURE__ */ a4("button", { type: "button", disabled: wallet.balance === 0, onClick: () => setSends(true), children: t4.send }),
-      /* @__PURE__ */ a4("button", { type: "button", onClick: () => void navigator.clipboard.writeText(wallet.address), children: t4.copyAddress })
+      /* @__PURE__ */ a4("button", { type: "button", onClick: () => void navigator.clipboard.writeText(wallet.address), children: t4.copyAddress }),
+      /* @__PURE__ */ a4("button", { type: "button", onClick: () => setRotates(true), children: t4.rotate })
+    ] }),
+    /* @__PURE__ */ a4("p", { role: "status", children: isRotated && /* @__PURE__ */ a4(Mark, { state: "ok", children: t4.rotated }) }),
+    isRotated && /* @__PURE__ */ a4(Command, { text: `wizefs wallet export ${wallet.name} -o new.key` }),
+    rotates && /* @__PURE__ */ a4(Ask, { title: t4.rotate, action: t4.rotate, isFinal: true, send: rotate, close: () => setRotates(false), children: [
+      /* @__PURE__ */ a4("p", { children: t4.rotateText }),
+      wallet.sealed && /* @__PURE__ */ a4("label", { children: [
+        t4.passphrase,
+        /* @__PURE__ */ a4("input", { name: "passphrase", type: "password", required: true })
+      ] })
     ] }),
     sends && /* @__PURE__ */ a4(Send, { wallet, close: () => setSends(false), done })
   ] });
@@ -4344,7 +4552,7 @@ var UploadBar = () => {
 };
 
 // src/app.tsx
-var MENU = ["folders", "check", "ledger", "sites", "computers", "status", "wallet", "settings"];
+var MENU = ["folders", "check", "ledger", "sites", "tokens", "computers", "status", "wallet", "settings"];
 var Screen = () => {
   const { screen, rest } = route.value;
   const [bucket = "", ...path2] = rest;
@@ -4367,6 +4575,10 @@ var Screen = () => {
       return /* @__PURE__ */ a4(Wallet, { name: bucket });
     case "sites":
       return /* @__PURE__ */ a4(Sites, {});
+    case "tokens":
+      return /* @__PURE__ */ a4(Tokens, { after: bucket });
+    case "token":
+      return /* @__PURE__ */ a4(OneToken, { id: bucket }, bucket);
     case "status":
       return /* @__PURE__ */ a4(Status, {});
     case "computers":
@@ -4382,7 +4594,7 @@ var Screen = () => {
 var Menu = () => {
   const [isWhole, setWhole] = s2(false);
   const { screen } = route.value;
-  const here = ["file", "add", "begun", "recovery", "findings", "search"].includes(screen) ? "folders" : screen;
+  const here = MENU.find((id) => id === screen) ?? (screen === "token" ? "tokens" : "folders");
   return /* @__PURE__ */ a4("nav", { "aria-label": t4.menu, class: isWhole ? "menu whole" : "menu", children: [
     /* @__PURE__ */ a4("b", { children: "wizefs" }),
     MENU.map((id) => /* @__PURE__ */ a4("a", { href: link(id), "aria-current": here === id ? "page" : void 0, onClick: () => setWhole(false), children: t4.screens[id] }, id)),

@@ -2018,8 +2018,10 @@ var Reader = class {
   }
 };
 var ALPHABET = "123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz";
-var address = (key) => {
-  const payload = join(Uint8Array.of(0), ripemd160(sha256(key)));
+var keyHash = (key) => ripemd160(sha256(key));
+var address = (key) => addressOf(keyHash(key));
+var addressOf = (hashed) => {
+  const payload = join(Uint8Array.of(0), hashed);
   let value = BigInt(`0x${hex(join(payload, hash(hash(payload)).subarray(0, 4)))}`);
   let encoded = "";
   while (value > 0n) {
@@ -3853,18 +3855,26 @@ var componentsOf = (path) => {
   return [...found, path.subarray(start)];
 };
 var isStateProof = (proof) => proof.startsWith("wizefs.invalid/state-proof@v1\n");
-var stateProof = (proof, trusted) => {
+var idOf = (digits) => {
+  need(/^[0-9a-f]{64}$/.test(digits), "malformed");
+  return Uint8Array.from(digits.match(/../g) ?? [], (pair) => Number.parseInt(pair, 16));
+};
+var partsOf = (proof, words, trusted) => {
+  need(isStateProof(proof), "malformed");
   const cut = proof.indexOf("\n\n");
-  const [, first = "", second = "", third = "", ...lines] = proof.slice(0, cut).split("\n");
-  need(isStateProof(proof) && first.startsWith("block ") && second.startsWith("bucket ") && third.startsWith("path "), "malformed");
-  const block = decimal(first.slice(6));
-  const bucket = second.slice(7);
-  need(/^[0-9a-f]{64}$/.test(bucket), "malformed");
-  const path = base64(third.slice(5));
+  const lines = proof.slice(0, cut).split("\n").slice(1);
+  const [height = "", ...subject] = ["block", ...words].map((word) => {
+    const line2 = lines.shift() ?? "";
+    need(line2.startsWith(`${word} `), "malformed");
+    return line2.slice(word.length + 1);
+  });
+  const block = decimal(height);
   const coinbase = logProof(proof.slice(cut + 2), trusted);
-  const root = stateBefore(coinbase, block);
-  const id = Uint8Array.from(bucket.match(/../g) ?? [], (digits) => Number.parseInt(digits, 16));
-  const rows = rowsOf(lines);
+  return { block, subject, rows: rowsOf(lines), root: stateBefore(coinbase, block), head: coinbase.head };
+};
+var stateProof = (proof, trusted) => {
+  const { block, subject: [bucket = "", encoded = ""], rows, root, head } = partsOf(proof, ["bucket", "path"], trusted);
+  const [id, path] = [idOf(bucket), base64(encoded)];
   const known = prove(rows.shift(), join(text.encode("b"), id), root);
   need(known, "badState");
   const names = isClosed(known) ? [] : componentsOf(path);
@@ -3879,7 +3889,38 @@ var stateProof = (proof, trusted) => {
   }
   need(rows.length === 0, "badState");
   const standing = { txid: found?.txid ?? null, sha256: found?.sha256 ?? null, isThere: found !== null };
-  return { block, bucket, path: new TextDecoder().decode(path), ...standing, head: coinbase.head };
+  return { block, bucket, path: new TextDecoder().decode(path), ...standing, head };
+};
+
+// src/proof/token.ts
+var isTokenProof = (proof) => isStateProof(proof) && /^.*\n.*\ntoken /.test(proof);
+var LATEST = 864e13;
+var successor = (value) => {
+  const reader = new Reader(value);
+  need(reader.u8() === 1, "malformed");
+  reader.take(64);
+  return reader.option(() => reader.take(128).subarray(64));
+};
+var tokenProof = (proof, trusted) => {
+  const { block, subject: [sha2562 = ""], rows, root, head } = partsOf(proof, ["token"], trusted);
+  const value = prove(rows.shift(), join(text.encode("t"), idOf(sha2562)), root);
+  need(value, "badState");
+  const reader = new Reader(value);
+  need(reader.u8() === 1, "malformed");
+  reader.take(32);
+  const owner = reader.take(64);
+  reader.take(8 + 32);
+  const title = new TextDecoder().decode(reader.bytes());
+  const [seats, length] = [reader.u8(), reader.u32()];
+  need(length <= seats, "malformed");
+  const lent = Array.from({ length }, () => ({ user: addressOf(reader.take(20)), until: new Date(Math.min(Number(reader.u64() / 1000n), LATEST)) }));
+  reader.end();
+  for (let key = owner; key; ) {
+    const record = prove(rows.shift(), join(text.encode("w"), keyHash(key)), root);
+    key = record && successor(record);
+  }
+  need(rows.length === 0, "badState");
+  return { block, sha256: sha2562, title, owner: address(owner), lent, head };
 };
 
 // node_modules/@noble/hashes/hmac.js
@@ -3905,12 +3946,12 @@ var _HMAC = class {
     let oHash;
     try {
       if (key.length > blockLen) {
-        const keyHash = hash2.create();
+        const keyHash2 = hash2.create();
         try {
-          hashedKey = new Uint8Array(_checkOutputLength(keyHash.outputLen));
-          keyHash.update(key).digestInto(hashedKey);
+          hashedKey = new Uint8Array(_checkOutputLength(keyHash2.outputLen));
+          keyHash2.update(key).digestInto(hashedKey);
         } finally {
-          keyHash.destroy();
+          keyHash2.destroy();
         }
       }
       pad.set(hashedKey ?? key);
@@ -5173,6 +5214,7 @@ var sort = async (given, file) => {
   if (file.size <= MOST) {
     const text2 = await file.text();
     if (text2.startsWith("c2sp.org/tlog-proof@v1\n")) return { ...given, proof: text2 };
+    if (isTokenProof(text2)) return { ...given, proof: text2 };
     if (isStateProof(text2)) return { ...given, state: text2 };
     if (/^wizefs\.invalid\/[0-9a-f]{64}\+[0-9a-f]{8}\+\S+\s*$/.test(text2)) return { ...given, key: text2 };
     const page = given.proof || given.state ? null : inPage(text2);
@@ -5184,16 +5226,18 @@ var judge = async (given, progress) => {
   const { file, proof, state } = given;
   const trusted = given.key ? verifierKey(given.key) : null;
   if (!proof && !state) return { kind: file ? "needsProof" : "nothing" };
-  const entry = proof ? logProof(proof, trusted) : null;
+  const owned = proof && isTokenProof(proof) ? tokenProof(proof, trusted) : null;
+  const entry = proof && !owned ? logProof(proof, trusted) : null;
   const recorded = entry && fileOf(entry);
-  const standing = state ? stateProof(state, trusted) : null;
-  const head = entry?.head ?? standing?.head;
+  const standing = state && !owned ? stateProof(state, trusted) : null;
+  const head = (owned ?? entry ?? standing)?.head;
   if (!head) return { kind: "nothing" };
   if (entry && standing && standing.head.origin !== head.origin) return { kind: "refused", why: "otherLog" };
-  const sha2562 = recorded ? recorded.sha256 : standing?.sha256 ?? null;
+  const sha2562 = (owned ?? recorded ?? standing)?.sha256;
   const isCurrent = standing !== null && (entry ? standing.txid === entry.txid : standing.isThere);
   const facts2 = {
     recorded,
+    owned,
     index: entry?.index ?? null,
     logSize: head.size,
     isTrusted: head.isTrusted,
@@ -5238,7 +5282,7 @@ var times = (date, t, language) => {
 };
 var facts = (verdict, given, t, language) => {
   if (!("logSize" in verdict)) return [];
-  const { recorded, state } = verdict;
+  const { recorded, owned, state } = verdict;
   const name = safe(given.file?.name ?? recorded?.path ?? state?.path ?? "");
   const found = [];
   if (verdict.kind === "match") found.push(line("ok", "✓", t.matches(name)));
@@ -5248,6 +5292,10 @@ var facts = (verdict, given, t, language) => {
     found.push(element("p", {}, t.recordedAt(times(recorded.time, t, language))));
     const size = verdict.logSize.toLocaleString(language);
     found.push(element("p", {}, t.recordedAs(safe(recorded.path), recorded.author, verdict.index ?? 0, size)));
+  }
+  if (owned && verdict.kind === "match") {
+    found.push(element("p", {}, t.owned(safe(owned.title), owned.owner, owned.block)));
+    found.push(...owned.lent.map(({ user, until }) => element("p", {}, t.lent(user, times(until, t, language)))));
   }
   if (state) {
     const [mark, sign] = state.isCurrent || !recorded ? ["ok", "✓"] : ["warn", "!"];

@@ -18,12 +18,14 @@ import { Search } from './screens/search.tsx';
 import { Settings } from './screens/settings.tsx';
 import { Sites } from './screens/sites.tsx';
 import { Status } from './screens/status.tsx';
+import { OneToken } from './screens/token.tsx';
+import { Tokens } from './screens/tokens.tsx';
 import { Wallet } from './screens/wallet.tsx';
 import { access, endAll, goOn } from './session.ts';
 import { t } from './texts.ts';
 import { UploadBar } from './upload-bar.tsx';
 
-const MENU = ['folders', 'check', 'ledger', 'sites', 'computers', 'status', 'wallet', 'settings'] as const;
+const MENU = ['folders', 'check', 'ledger', 'sites', 'tokens', 'computers', 'status', 'wallet', 'settings'] as const;
 
 const Screen = (): JSX.Element => {
   const { screen, rest } = route.value;
@@ -38,6 +40,8 @@ const Screen = (): JSX.Element => {
     case 'ledger': return <Ledger kind={rest[0] ?? ''} id={rest[1] ?? ''} />;
     case 'wallet': return <Wallet name={bucket} />;
     case 'sites': return <Sites />;
+    case 'tokens': return <Tokens after={bucket} />;
+    case 'token': return <OneToken key={bucket} id={bucket} />;
     case 'status': return <Status />;
     case 'computers': return <Computers />;
     case 'settings': return <Settings />;
@@ -50,7 +54,7 @@ const Screen = (): JSX.Element => {
 const Menu = (): JSX.Element => {
   const [isWhole, setWhole] = useState(false);
   const { screen } = route.value;
-  const here = ['file', 'add', 'begun', 'recovery', 'findings', 'search'].includes(screen) ? 'folders' : screen;
+  const here = MENU.find((id) => id === screen) ?? (screen === 'token' ? 'tokens' : 'folders');
   return (
     <nav aria-label={t.menu} class={isWhole ? 'menu whole' : 'menu'}>
       <b>wizefs</b>

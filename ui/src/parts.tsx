@@ -74,6 +74,7 @@ export const Dialog = ({ title, close, children }: DialogProps): JSX.Element => 
   useEffect(() => {
     const { current } = box;
     current?.showModal();
+    current?.querySelector<HTMLElement>('input, select, textarea')?.focus();
     return () => current?.close();
   }, []);
   return (

@@ -22,7 +22,7 @@ const verb = (line: LogLine): string => t.ops[line.op as keyof typeof t.ops] ?? 
 /** What happened to a file, for its own history. */
 export const What = ({ line }: { line: LogLine }): JSX.Element => (
   <>
-    <b>{verb(line)}</b>
+    <b>{line.token && line.sha256 ? <a href={link('token', line.sha256)}>{verb(line)}</a> : verb(line)}</b>
     {line.from && <> {t.from(safe(line.from))}</>}
     {typeof line.size === 'number' && <>, {size(line.size)}</>}
     {line.cause === 'foreign' && <> ({t.causeForeign})</>}

@@ -103,9 +103,14 @@ export class Reader {
 
 const ALPHABET = '123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz';
 
-/** The address of a public key: Base58 with a checksum. */
-export const address = (key: Uint8Array): string => {
-  const payload = join(Uint8Array.of(0), ripemd160(sha256(key)));
+export const keyHash = (key: Uint8Array): Uint8Array => ripemd160(sha256(key));
+
+/** The address of a public key. */
+export const address = (key: Uint8Array): string => addressOf(keyHash(key));
+
+/** The hash of a key in Base58, with a checksum. */
+export const addressOf = (hashed: Uint8Array): string => {
+  const payload = join(Uint8Array.of(0), hashed);
   let value = BigInt(`0x${hex(join(payload, hash(hash(payload)).subarray(0, 4)))}`);
   let encoded = '';
   while (value > 0n) {

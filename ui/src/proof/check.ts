@@ -3,6 +3,7 @@ import { digest } from '../hash.ts';
 import { Refused, type Why } from './bytes.ts';
 import { logProof, verifierKey } from './log.ts';
 import { type Standing, isStateProof, stateProof } from './state.ts';
+import { type Owned, isTokenProof, tokenProof } from './token.ts';
 import { type Recorded, fileOf } from './transaction.ts';
 
 export type Given = { file: File | null; proof: string | null; state: string | null; key: string | null };
@@ -16,6 +17,7 @@ export type Verdict =
   | {
       kind: 'match' | 'other' | 'fact';
       recorded: Recorded | null;
+      owned: Owned | null;
       index: number | null;
       logSize: number;
       isTrusted: boolean;
@@ -41,6 +43,7 @@ export const sort = async (given: Given, file: File): Promise<Given> => {
   if (file.size <= MOST) {
     const text = await file.text();
     if (text.startsWith('c2sp.org/tlog-proof@v1\n')) return { ...given, proof: text };
+    if (isTokenProof(text)) return { ...given, proof: text };
     if (isStateProof(text)) return { ...given, state: text };
     if (/^wizefs\.invalid\/[0-9a-f]{64}\+[0-9a-f]{8}\+\S+\s*$/.test(text)) return { ...given, key: text };
     // Such a page can be the file itself, for which somebody has another proof.
@@ -54,16 +57,18 @@ const judge = async (given: Given, progress: (part: number) => void): Promise<Ve
   const { file, proof, state } = given;
   const trusted = given.key ? verifierKey(given.key) : null;
   if (!proof && !state) return { kind: file ? 'needsProof' : 'nothing' };
-  const entry = proof ? logProof(proof, trusted) : null;
+  // A proof of ownership stands alone: a proof of a path may be about another content.
+  const owned = proof && isTokenProof(proof) ? tokenProof(proof, trusted) : null;
+  const entry = proof && !owned ? logProof(proof, trusted) : null;
   const recorded = entry && fileOf(entry);
-  const standing = state ? stateProof(state, trusted) : null;
-  const head = entry?.head ?? standing?.head;
+  const standing = state && !owned ? stateProof(state, trusted) : null;
+  const head = (owned ?? entry ?? standing)?.head;
   if (!head) return { kind: 'nothing' };
   if (entry && standing && standing.head.origin !== head.origin) return { kind: 'refused', why: 'otherLog' };
-  const sha256 = recorded ? recorded.sha256 : (standing?.sha256 ?? null);
+  const sha256 = (owned ?? recorded ?? standing)?.sha256;
   const isCurrent = standing !== null && (entry ? standing.txid === entry.txid : standing.isThere);
   const facts = {
-    recorded, index: entry?.index ?? null, logSize: head.size, isTrusted: head.isTrusted, keys: head.keys,
+    recorded, owned, index: entry?.index ?? null, logSize: head.size, isTrusted: head.isTrusted, keys: head.keys,
     state: standing && { ...standing, isCurrent },
   };
   if (!sha256) return { kind: 'fact', ...facts };

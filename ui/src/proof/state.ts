@@ -29,7 +29,7 @@ const rootOf = ({ leaf, siblings }: Row, key: Uint8Array): Uint8Array => {
 };
 
 /** The value of this row in the state with this root; null if there is none. */
-const prove = (found: Row | undefined, row: Uint8Array, root: Uint8Array): Uint8Array | null => {
+export const prove = (found: Row | undefined, row: Uint8Array, root: Uint8Array): Uint8Array | null => {
   need(found && same(found.row, row), 'badState');
   const key = keyOf(row);
   if (found.leaf && !found.value) {
@@ -117,18 +117,31 @@ const componentsOf = (path: Uint8Array): Uint8Array[] => {
 
 export const isStateProof = (proof: string): boolean => proof.startsWith('wizefs.invalid/state-proof@v1\n');
 
-export const stateProof = (proof: string, trusted: ReturnType<typeof verifierKey> | null): Standing => {
+export const idOf = (digits: string): Uint8Array => {
+  need(/^[0-9a-f]{64}$/.test(digits), 'malformed');
+  return Uint8Array.from(digits.match(/../g) ?? [], (pair) => Number.parseInt(pair, 16));
+};
+
+type Parts = { block: number; subject: string[]; rows: Row[]; root: Uint8Array; head: Entry['head'] };
+
+/** What all proofs of the state have. `words` begin the lines that say what the proof is about. */
+export const partsOf = (proof: string, words: string[], trusted: ReturnType<typeof verifierKey> | null): Parts => {
+  need(isStateProof(proof), 'malformed');
   const cut = proof.indexOf('\n\n');
-  const [, first = '', second = '', third = '', ...lines] = proof.slice(0, cut).split('\n');
-  need(isStateProof(proof) && first.startsWith('block ') && second.startsWith('bucket ') && third.startsWith('path '), 'malformed');
-  const block = decimal(first.slice(6));
-  const bucket = second.slice(7);
-  need(/^[0-9a-f]{64}$/.test(bucket), 'malformed');
-  const path = base64(third.slice(5));
+  const lines = proof.slice(0, cut).split('\n').slice(1);
+  const [height = '', ...subject] = ['block', ...words].map((word) => {
+    const line = lines.shift() ?? '';
+    need(line.startsWith(`${word} `), 'malformed');
+    return line.slice(word.length + 1);
+  });
+  const block = decimal(height);
   const coinbase = logProof(proof.slice(cut + 2), trusted);
-  const root = stateBefore(coinbase, block);
-  const id = Uint8Array.from(bucket.match(/../g) ?? [], (digits) => Number.parseInt(digits, 16));
-  const rows = rowsOf(lines);
+  return { block, subject, rows: rowsOf(lines), root: stateBefore(coinbase, block), head: coinbase.head };
+};
+
+export const stateProof = (proof: string, trusted: ReturnType<typeof verifierKey> | null): Standing => {
+  const { block, subject: [bucket = '', encoded = ''], rows, root, head } = partsOf(proof, ['bucket', 'path'], trusted);
+  const [id, path] = [idOf(bucket), base64(encoded)];
   const known = prove(rows.shift(), join(text.encode('b'), id), root);
   need(known, 'badState');
   const names = isClosed(known) ? [] : componentsOf(path);
@@ -143,5 +156,5 @@ export const stateProof = (proof: string, trusted: ReturnType<typeof verifierKey
   }
   need(rows.length === 0, 'badState');
   const standing = { txid: found?.txid ?? null, sha256: found?.sha256 ?? null, isThere: found !== null };
-  return { block, bucket, path: new TextDecoder().decode(path), ...standing, head: coinbase.head };
+  return { block, bucket, path: new TextDecoder().decode(path), ...standing, head };
 };

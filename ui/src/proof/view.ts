@@ -10,7 +10,7 @@ const times = (date: Date, t: ProofTexts, language: string): string => {
 
 const facts = (verdict: Verdict, given: Given, t: ProofTexts, language: string): Child[] => {
   if (!('logSize' in verdict)) return [];
-  const { recorded, state } = verdict;
+  const { recorded, owned, state } = verdict;
   const name = safe(given.file?.name ?? recorded?.path ?? state?.path ?? '');
   const found: Child[] = [];
   if (verdict.kind === 'match') found.push(line('ok', '✓', t.matches(name)));
@@ -20,6 +20,10 @@ const facts = (verdict: Verdict, given: Given, t: ProofTexts, language: string):
     found.push(element('p', {}, t.recordedAt(times(recorded.time, t, language))));
     const size = verdict.logSize.toLocaleString(language);
     found.push(element('p', {}, t.recordedAs(safe(recorded.path), recorded.author, verdict.index ?? 0, size)));
+  }
+  if (owned && verdict.kind === 'match') {
+    found.push(element('p', {}, t.owned(safe(owned.title), owned.owner, owned.block)));
+    found.push(...owned.lent.map(({ user, until }) => element('p', {}, t.lent(user, times(until, t, language)))));
   }
   if (state) {
     const [mark, sign] = state.isCurrent || !recorded ? (['ok', '✓'] as const) : (['warn', '!'] as const);

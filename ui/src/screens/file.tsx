@@ -17,6 +17,7 @@ import { t } from '../texts.ts';
 import { Damage } from './damage.tsx';
 import { MakeProof } from './make-proof.tsx';
 import { Preview } from './preview.tsx';
+import { Mint, TokenLink } from './tokens.tsx';
 
 export const OneFile = ({ bucket, path }: { bucket: string; path: string }): JSX.Element => {
   const { data, failure } = useData(() => ask<Entries>(`/v1/buckets/${bucket}/entries/${path}`), [bucket, path]);
@@ -38,6 +39,7 @@ export const OneFile = ({ bucket, path }: { bucket: string; path: string }): JSX
       {entry && (
         <>
           <p>{size(entry.size)}, <StateOf entry={entry} /></p>
+          {entry.sha256 && <TokenLink sha256={entry.sha256} />}
           <Damage bucket={bucket} path={path} entry={entry} />
           <Actions bucket={bucket} path={path} entry={entry} />
           {/* The node sends no damaged bytes. */}
@@ -51,7 +53,7 @@ export const OneFile = ({ bucket, path }: { bucket: string; path: string }): JSX
 
 const Actions = ({ bucket, path, entry }: { bucket: string; path: string; entry: Entry }): JSX.Element => {
   const { busy, failure, run } = useWork();
-  const [asks, setAsks] = useState<'rename' | 'delete' | 'proof' | null>(null);
+  const [asks, setAsks] = useState<'rename' | 'delete' | 'proof' | 'mint' | null>(null);
   const close = (): void => setAsks(null);
   return (
     <>
@@ -59,11 +61,13 @@ const Actions = ({ bucket, path, entry }: { bucket: string; path: string; entry:
         {entry.blake3 && <button type="button" class={entry.state === 'damaged' ? '' : 'main'} onClick={() => setAsks('proof')}>{t.makeProof}</button>}
         <button type="button" disabled={busy} onClick={() => run(() => download(bucket, path))}>{t.download}</button>
         <More label={t.moreOf(safe(decode(last(path))))}>
+          <button type="button" onClick={() => setAsks('mint')}>{t.tokens.mint}</button>
           <button type="button" onClick={() => setAsks('rename')}>{t.rename}</button>
           <button type="button" onClick={() => setAsks('delete')}>{t.deleteFile}</button>
         </More>
       </div>
       <Trouble failure={failure} />
+      {asks === 'mint' && <Mint bucket={bucket} path={path} close={close} />}
       {asks === 'rename' && <Rename bucket={bucket} path={path} close={close} />}
       {asks === 'delete' && <Remove bucket={bucket} path={path} close={close} />}
       {asks === 'proof' && <MakeProof bucket={bucket} path={path} close={close} />}

@@ -28,7 +28,7 @@ const load = async (bucket: string, path: string, bytes: number): Promise<Shown 
   const [kind, media] = TYPES[name.split('.').at(-1) ?? ''] ?? ['text', 'text/plain'];
   const url = fileUrl(bucket, path);
   if (kind !== 'text') {
-    if (bytes > MOST) return null;
+    if (bytes > MOST || (kind === 'pdf' && !navigator.pdfViewerEnabled)) return null;
     const content = await (await request(url)).arrayBuffer();
     return { kind, url: URL.createObjectURL(new Blob([content], { type: media })), text: '', tag: null };
   }

@@ -8,6 +8,7 @@ import { Mark, Time, Title, Trouble } from '../parts.tsx';
 import { pathOf } from '../path.ts';
 import { link } from '../route.ts';
 import { t } from '../texts.ts';
+import { TokenLink } from './tokens.tsx';
 
 const isHash = (text: string): boolean => /^[0-9a-f]{64}$/i.test(text);
 
@@ -32,6 +33,7 @@ export const Search = ({ text, file }: { text: string; file: string }): JSX.Elem
       <Title key={file}>{file ? t.whereRecorded(safe(file)) : t.resultsFor(isHash(text) ? short(text) : safe(text))}</Title>
       <Trouble failure={failure} again={reload} />
       {typeof block === 'number' && <p><a href={link('ledger', 'block', String(block))}>{t.block(block)}</a></p>}
+      {isHash(text) && <TokenLink sha256={text.toLowerCase()} />}
       {isAddress && <p><a href={link('wallet', text)}>{t.addressOf(text)}</a></p>}
       {data?.length === 0 && (
         <p><Mark state="none">{isHash(text) ? t.contentUnknown : t.noMatch}</Mark></p>

@@ -3,9 +3,10 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { LogLine, Sent, Wallet as OneWallet, Wallets } from '../api-types.ts';
 import { all, ask, post } from '../api.ts';
+import { Ask, type Fields } from '../form.tsx';
 import { number } from '../format.ts';
 import { useData } from '../live.ts';
-import { Dialog, Mark, More, Time, Title, Trouble, useWork } from '../parts.tsx';
+import { Command, Dialog, Mark, More, Time, Title, Trouble, useWork } from '../parts.tsx';
 import { link } from '../route.ts';
 import { Sentence } from '../sentence.tsx';
 import { t } from '../texts.ts';
@@ -38,6 +39,10 @@ export const Wallet = ({ name }: { name: string }): JSX.Element => {
 
 const Card = ({ wallet, done }: { wallet: OneWallet; done: () => void }): JSX.Element => {
   const [sends, setSends] = useState(false);
+  const [rotates, setRotates] = useState(false);
+  const [isRotated, setRotated] = useState(false);
+  const rotate = (field: Fields): Promise<void> =>
+    post(`/v1/wallets/${wallet.name}/rotate`, { passphrase: field('passphrase') || null }).then(() => setRotated(true));
   return (
     <li class="card">
       <h2><a href={link('wallet', wallet.name)}>{wallet.name}</a></h2>
@@ -47,7 +52,16 @@ const Card = ({ wallet, done }: { wallet: OneWallet; done: () => void }): JSX.El
       <div class="row">
         <button type="button" disabled={wallet.balance === 0} onClick={() => setSends(true)}>{t.send}</button>
         <button type="button" onClick={() => void navigator.clipboard.writeText(wallet.address)}>{t.copyAddress}</button>
+        <button type="button" onClick={() => setRotates(true)}>{t.rotate}</button>
       </div>
+      <p role="status">{isRotated && <Mark state="ok">{t.rotated}</Mark>}</p>
+      {isRotated && <Command text={`wizefs wallet export ${wallet.name} -o new.key`} />}
+      {rotates && (
+        <Ask title={t.rotate} action={t.rotate} isFinal send={rotate} close={() => setRotates(false)}>
+          <p>{t.rotateText}</p>
+          {wallet.sealed && <label>{t.passphrase}<input name="passphrase" type="password" required /></label>}
+        </Ask>
+      )}
       {sends && <Send wallet={wallet} close={() => setSends(false)} done={done} />}
     </li>
   );

@@ -1,0 +1,78 @@
+// A token from its registration to its end, with the keyboard.
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { test } from 'node:test';
+import { load } from './checker.mjs';
+import { Node, launch, look, open, press, reach, saved } from './node.mjs';
+
+const { tokenProof, verifierKey } = await load('proof/token.ts', 'proof/log.ts');
+
+const refusesEveryChange = (proof, vkey) => {
+  assert.equal(tokenProof(proof, verifierKey(vkey)).lent.length, 1);
+  for (let at = 0; at < proof.indexOf('\n\n'); at += 13) {
+    const changed = proof.slice(0, at) + (proof[at] === '1' ? '2' : '1') + proof.slice(at + 1);
+    assert.throws(() => tokenProof(changed, verifierKey(vkey)), { name: 'Refused' }, `character ${at}`);
+  }
+};
+
+test('a file is registered, lent, proven, given away and its token destroyed', async (t) => {
+  const [browser, node] = [await launch(), new Node()];
+  t.after(() => browser.close().finally(() => node.end()));
+  const song = node.file('song.txt', 'la la la');
+  node.run('create', 'works');
+  node.run('put', song, 'works');
+  const page = await open(browser, node.link());
+  const confirm = async (name) => {
+    await page.getByRole('dialog').waitFor();
+    await press(page, name);
+    await page.getByRole('dialog').waitFor({ state: 'detached' });
+  };
+  for (const name of ['Ownership', 'Choose a file in your folders', 'works', 'song.txt']) await press(page, name, 'link');
+  await reach(page, page.getByLabel('More for song.txt'));
+  await page.keyboard.press('Enter');
+  await press(page, 'Register as mine');
+  await page.getByLabel('Title').fill('Evening song');
+  await confirm('Register');
+  await press(page, 'Wallet', 'link');
+  await press(page, 'Change the key');
+  await confirm('Change the key');
+  const { address } = node.json('wallet', 'new', 'radio');
+
+  await press(page, 'Ownership', 'link');
+  await page.getByText('You own it').waitFor();
+  assert.deepEqual(await look(page, 'tokens'), []);
+  await press(page, 'Evening song', 'link');
+  await press(page, 'Lend it');
+  await page.getByLabel('To whom?').fill('nobody');
+  await page.getByLabel('Last day').fill('2090-02-01');
+  await press(page, 'Lend it');
+  await page.getByRole('alert').getByText('nobody').first().waitFor();
+  assert.deepEqual(await look(page, 'lend'), []);
+  await page.getByLabel('To whom?').fill('radio');
+  await confirm('Lend it');
+  await page.getByText('Lent to radio until 1 Feb 2090, 23:59:59').waitFor();
+  assert.deepEqual(await look(page, 'token'), []);
+
+  const proof = await saved(page, node, 'Save a proof of ownership');
+  refusesEveryChange(readFileSync(proof, 'utf8'), node.json('status').ledger.vkey);
+  await press(page, 'Check a proof', 'link');
+  await page.locator('#proof-files').setInputFiles([song, proof]);
+  await page.getByText(`the token Evening song belonged to ${node.json('wallet', 'show', 'default').address}`).waitFor();
+  await page.getByText(`Lent to ${address} until 1 February 2090`).waitFor();
+  await page.locator('#proof-files').setInputFiles(node.file('other.txt', 'la la lb'));
+  await page.getByText('other.txt is not what was recorded').waitFor();
+
+  await press(page, 'Ownership', 'link');
+  await page.getByLabel('Find the owner of a file').setInputFiles(song);
+  await press(page, 'End the loan');
+  await confirm('End the loan');
+  await page.getByText('Lent to nobody').waitFor();
+  await press(page, 'Give the token away');
+  await page.getByLabel('To whom?').fill('radio');
+  await confirm('Give the token away');
+  assert.equal(node.json('token', 'show', song).owner, address);
+  await press(page, 'Destroy the token');
+  await confirm('Destroy the token');
+  await page.getByRole('heading', { name: 'This content has no token' }).waitFor();
+  await page.getByText('Token destroyed').waitFor();
+});
