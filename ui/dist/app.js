@@ -1860,6 +1860,7 @@ var Dialog = ({ title, close, children }) => {
   y2(() => {
     const { current } = box;
     current?.showModal();
+    current?.querySelector("input, select, textarea")?.focus();
     return () => current?.close();
   }, []);
   return /* @__PURE__ */ a4("dialog", { ref: box, onCancel: close, "aria-label": title, children: [
@@ -2245,6 +2246,9 @@ var COMMANDS = {
   archive: "wizefs create NAME --kind lz",
   mount: "wizefs mount FOLDER PLACE --read-only",
   part: "wizefs proof FOLDER/FILE --range 0-999 -o part.proof",
+  sharePart: "wizefs share FOLDER/FILE CONTACT --range 0-999",
+  shareFolder: "wizefs share FOLDER/SUBFOLDER CONTACT",
+  boxes: "wizefs box list",
   copies: "wizefs bucket copies FOLDER 2",
   repair: "wizefs repair FOLDER",
   rebuild: "wizefs stop; wizefs integrity --rebuild",
@@ -2914,18 +2918,6 @@ var GoOnAlone = ({ done }) => {
   ] });
 };
 
-// src/dav.ts
-var url = (bucket, path2) => `/dav/${bucket}/${path2}`;
-var makeFolder = async (bucket, folder, name) => {
-  await request(url(bucket, join(folder, encode(name))), { method: "MKCOL" });
-};
-var rename = async (bucket, path2, name) => {
-  const target = name.startsWith("/") ? encode(name.slice(1)) : join(parent(path2), encode(name));
-  const headers = { destination: url(bucket, target), overwrite: "F" };
-  await request(url(bucket, path2), { method: "MOVE", headers });
-  return target;
-};
-
 // src/form.tsx
 var Ask = ({ title, action, isFinal, send: send2, close, children }) => {
   const { busy, failure, run } = useWork();
@@ -2964,8 +2956,348 @@ var Choose2 = ({ label, isMain, isFolder, multiple, take }) => {
   ] });
 };
 
+// src/screens/attach.tsx
+var MOST = 100;
+var namesIn = async ([bucket, ...folder], filter) => {
+  if (!bucket) return (await ask("/v1/buckets")).buckets.map(({ origin }) => `${origin}/`).filter((name) => name.includes(filter));
+  const { entries } = await ask(`/v1/buckets/${bucket}/entries/${encode(folder.join("/"))}?n=${MOST}&name=${encodeURIComponent(filter)}`);
+  return entries.map(({ path: path2, kind }) => last(path2 ?? "") + (kind === "directory" ? "/" : ""));
+};
+var Attach = ({ take, close }) => {
+  const [place2, setPlace] = s2([]);
+  const [filter, setFilter] = s2("");
+  const field = _2(null);
+  const { data, failure } = useData(() => namesIn(place2, filter), [place2, filter], false);
+  const { busy, failure: unstored, run } = useWork();
+  const [bucket = "", ...folder] = place2;
+  const enter = (next) => {
+    setPlace(next);
+    setFilter("");
+    field.current?.focus();
+  };
+  const choose = (name) => {
+    take({ bucket, path: [...folder, name].join("/") });
+    close();
+  };
+  const store2 = async (file) => {
+    await upload(fileUrl(bucket, encode([...folder, file.name].join("/"))), file, { headers: { "if-none-match": "*" } }).catch((error) => {
+      throw failureOf(error).kind === "precondition" ? new Failure("file-exists", file.name) : error;
+    });
+    choose(file.name);
+  };
+  return /* @__PURE__ */ a4(Dialog, { title: safe(place2.join("/")) || t4.chooseInFolders, close, children: [
+    /* @__PURE__ */ a4("label", { children: [
+      t4.filter,
+      /* @__PURE__ */ a4("input", { ref: field, type: "search", value: filter, onInput: (event) => setFilter(event.currentTarget.value) })
+    ] }),
+    bucket && /* @__PURE__ */ a4("div", { class: "row", children: [
+      /* @__PURE__ */ a4("button", { type: "button", onClick: () => enter(place2.slice(0, -1)), children: t4.folderAbove }),
+      /* @__PURE__ */ a4(Choose2, { label: t4.mail.storeHere, take: ([file]) => run(() => store2(file)) })
+    ] }),
+    busy && /* @__PURE__ */ a4("progress", { "aria-label": t4.upload }),
+    /* @__PURE__ */ a4(Trouble, { failure: failure ?? unstored }),
+    /* @__PURE__ */ a4("ul", { class: "places", children: data?.map((name) => /* @__PURE__ */ a4("li", { children: /* @__PURE__ */ a4("button", { type: "button", class: "plain", onClick: () => name.endsWith("/") ? enter([...place2, name.slice(0, -1)]) : choose(name), children: safe(name) }) }, name)) }),
+    data?.length === MOST && /* @__PURE__ */ a4("p", { children: t4.mail.moreNames })
+  ] });
+};
+
+// src/screens/letter.tsx
+var ANYBODY = "passphrase";
+var SEEN = "wizefs-seen-";
+var passphrases = /* @__PURE__ */ new Map();
+var IN_PAGE = 32 << 20;
+var nameOf = (who) => who === ANYBODY ? t4.mail.anybody : safe(who);
+var STATES2 = { waiting: "busy", posted: "busy", "by-hand": "warn", received: "ok", failed: "bad" };
+var Delivery = ({ message: { state, ended, removed, until, problem, mine } }) => {
+  if (ended) return /* @__PURE__ */ a4(Mark, { state: "none", children: [
+    t4.mail.ended(local(ended)),
+    " ",
+    mine && removed && t4.mail.removed
+  ] });
+  return /* @__PURE__ */ a4($, { children: [
+    mine && /* @__PURE__ */ a4(Mark, { state: STATES2[state], children: t4.mail.states[state] }),
+    " ",
+    problem && safe(problem),
+    " ",
+    until && t4.mail.until(local(until))
+  ] });
+};
+var linkTo = ({ bucket, path: path2 }) => link("file", bucket, encode(path2));
+var Attached = ({ file: { name, at, range, proven, size: bytes } }) => /* @__PURE__ */ a4("p", { class: "attached", children: [
+  at ? /* @__PURE__ */ a4("a", { href: linkTo(at), children: safe(name) }) : safe(name),
+  " ",
+  /* @__PURE__ */ a4("small", { children: [
+    size(bytes),
+    range && `, ${t4.mail.part(number(range[0] ?? 0), number(range[1] ?? 0))}`,
+    at && proven && `, ${t4.mail.proven}`
+  ] })
+] });
+var Letter = ({ message, reload }) => {
+  const { id, who, mine, text: text2, files, sealed, ended } = message;
+  const [ends, setEnds] = s2(false);
+  const end = () => ask(`/v1/messages/${encodeURIComponent(who)}/${id}`, { method: "DELETE" }).then(reload);
+  return /* @__PURE__ */ a4("li", { class: mine ? "card mine" : "card", children: [
+    /* @__PURE__ */ a4("p", { class: "where", children: [
+      /* @__PURE__ */ a4("b", { children: mine ? t4.mail.you : nameOf(who) }),
+      " ",
+      /* @__PURE__ */ a4(Moment, { of: message.time })
+    ] }),
+    text2 && /* @__PURE__ */ a4("p", { class: "written", dir: "auto", children: text2 }),
+    files.map((file) => /* @__PURE__ */ a4(Attached, { file }, file.name)),
+    /* @__PURE__ */ a4("p", { class: "where", children: /* @__PURE__ */ a4(Delivery, { message }) }),
+    sealed && !ended && /* @__PURE__ */ a4(ByHand, { message, sealed }),
+    /* @__PURE__ */ a4("p", { class: "command where", children: [
+      /* @__PURE__ */ a4("a", { href: linkTo(message.note), children: t4.mail.note }),
+      mine && files.length > 0 && !ended && /* @__PURE__ */ a4("button", { type: "button", class: "plain", onClick: () => setEnds(true), children: t4.mail.end })
+    ] }),
+    ends && /* @__PURE__ */ a4(Ask, { title: t4.mail.end, action: t4.mail.end, isFinal: true, send: end, close: () => setEnds(false), children: /* @__PURE__ */ a4("p", { children: t4.mail.endText }) })
+  ] });
+};
+var inPage = async (name, sealed) => {
+  const bytes = new Uint8Array(await sealed.arrayBuffer());
+  let text2 = "";
+  for (let at = 0; at < bytes.length; at += 8192) text2 += String.fromCharCode(...bytes.subarray(at, at + 8192));
+  const page = await (await request("/ui/open.html")).text();
+  return page.replace("<main>", () => `<main data-name="${encodeURIComponent(name)}" data-sealed="${btoa(text2)}">`);
+};
+var ByHand = ({ message: { id, who, files: [file] }, sealed }) => {
+  const { busy, failure, run } = useWork();
+  const name = file ? last(file.name) : id;
+  const content = async () => (await request(fileUrl(sealed.bucket, encode(sealed.path)))).blob();
+  const savePage = async () => saveAs(`${name}.html`, await inPage(name, await content()), "text/html");
+  const [fits, passphrase] = [(file?.size ?? 0) <= IN_PAGE, passphrases.get(id)];
+  return /* @__PURE__ */ a4($, { children: [
+    /* @__PURE__ */ a4("div", { class: "row", children: [
+      who === ANYBODY && fits && /* @__PURE__ */ a4("button", { type: "button", class: "main", disabled: busy, onClick: () => run(savePage), children: t4.proofAsPage }),
+      /* @__PURE__ */ a4("button", { type: "button", disabled: busy, onClick: () => run(async () => saveAs(`${name}.age`, await content())), children: t4.mail.saveSealed }),
+      who === ANYBODY && !fits && /* @__PURE__ */ a4("a", { class: "button", href: "/ui/open.html", download: "open.html", children: t4.mail.saveOpener })
+    ] }),
+    passphrase && /* @__PURE__ */ a4($, { children: [
+      /* @__PURE__ */ a4("p", { children: t4.mail.tellPassphrase }),
+      /* @__PURE__ */ a4(Command, { text: passphrase })
+    ] }),
+    /* @__PURE__ */ a4(Trouble, { failure })
+  ] });
+};
+
+// src/screens/messages.tsx
+var openSealed = async (file) => {
+  const { messages } = JSON.parse(await upload("/v1/letters", file));
+  go("messages", encodeURIComponent(messages[0]?.who ?? ""));
+};
+var Messages = () => {
+  const { data, failure, reload } = useData(() => ask("/v1/contacts"), []);
+  const { busy, failure: unopened, run } = useWork();
+  const [asks, setAsks] = s2(null);
+  const close = () => setAsks(null);
+  return /* @__PURE__ */ a4($, { children: [
+    /* @__PURE__ */ a4("header", { class: "head", children: [
+      /* @__PURE__ */ a4(Title, { children: t4.screens.messages }),
+      /* @__PURE__ */ a4("div", { class: "row", children: [
+        /* @__PURE__ */ a4(Choose2, { label: t4.mail.openSealed, take: ([file]) => run(() => openSealed(file)) }),
+        /* @__PURE__ */ a4("button", { type: "button", onClick: () => setAsks("card"), children: t4.mail.myCard }),
+        /* @__PURE__ */ a4("button", { type: "button", class: "main", onClick: () => setAsks("contact"), children: t4.mail.addContact })
+      ] })
+    ] }),
+    /* @__PURE__ */ a4("p", { children: t4.mail.explained }),
+    busy && /* @__PURE__ */ a4(Mark, { state: "busy", children: t4.hashing }),
+    failure?.kind === "passphrase" ? /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4("a", { href: link("folders"), children: t4.mail.locked }) }) : /* @__PURE__ */ a4(Trouble, { failure, again: reload }),
+    /* @__PURE__ */ a4(Trouble, { failure: unopened, isOpen: true }),
+    data?.contacts.length === 0 && /* @__PURE__ */ a4("p", { class: "empty", children: t4.mail.nobodyYet }),
+    /* @__PURE__ */ a4("ul", { class: "cards", children: data?.contacts.map((contact) => /* @__PURE__ */ a4(Person, { contact }, contact.name)) }),
+    /* @__PURE__ */ a4(Shares, {}),
+    /* @__PURE__ */ a4(Box, {}),
+    asks === "card" && /* @__PURE__ */ a4(MyCard, { close }),
+    asks === "contact" && /* @__PURE__ */ a4(AddContact, { close })
+  ] });
+};
+var Person = ({ contact: { name, request: request2, card_name: claimed, last: last2 } }) => /* @__PURE__ */ a4("li", { class: "card", children: [
+  /* @__PURE__ */ a4("h2", { children: /* @__PURE__ */ a4("a", { href: link("messages", encodeURIComponent(name)), children: request2 ? t4.mail.stranger(safe(claimed ?? name)) : safe(name) }) }),
+  /* @__PURE__ */ a4("p", { children: last2 ? safe((last2.text || last2.files[0]?.name || "").slice(0, 100).replace(/\s+/g, " ")) : t4.nothingYet }),
+  last2 && /* @__PURE__ */ a4("p", { class: "where", children: [
+    !last2.mine && localStorage.getItem(SEEN + last2.from) !== last2.id && /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.mail.isNew }),
+    " ",
+    /* @__PURE__ */ a4(Time, { of: last2.time })
+  ] })
+] });
+var saveCard = async (field) => {
+  const { name, card } = await post("/v1/card", { name: field("name").trim() || null });
+  saveAs(`${name}.card`, card);
+};
+var MyCard = ({ close }) => /* @__PURE__ */ a4(Ask, { title: t4.mail.myCard, action: t4.mail.saveCard, send: saveCard, close, children: [
+  /* @__PURE__ */ a4("p", { children: t4.mail.cardText }),
+  /* @__PURE__ */ a4("label", { children: [
+    t4.mail.nameOnCard,
+    /* @__PURE__ */ a4("input", { name: "name" })
+  ] })
+] });
+var LARGEST_CARD = 1 << 20;
+var AddContact = ({ stranger, close }) => {
+  const [file, setFile] = s2(void 0);
+  const send2 = async (field) => {
+    if (file && file.size > LARGEST_CARD) throw new Failure("too-large", "this file is too large for a card");
+    const who = encodeURIComponent(field("name").trim());
+    await ask(`/v1/contacts/${who}`, { method: "PUT", json: { card: file ? await textOf(file) : stranger } });
+    go("messages", who);
+  };
+  return /* @__PURE__ */ a4(Ask, { title: t4.mail.addContact, action: t4.mail.add, send: send2, close, children: [
+    !stranger && /* @__PURE__ */ a4("label", { children: [
+      t4.mail.theirCard,
+      /* @__PURE__ */ a4("input", { type: "file", required: true, onChange: (event) => setFile(event.currentTarget.files?.[0]) })
+    ] }),
+    /* @__PURE__ */ a4("label", { children: [
+      t4.mail.theirName,
+      /* @__PURE__ */ a4("input", { name: "name", required: true })
+    ] })
+  ] });
+};
+var textOf = (file) => new Promise((resolve, reject) => {
+  const reader = new FileReader();
+  reader.addEventListener("loadend", () => reader.error ? reject(reader.error) : resolve(String(reader.result)));
+  reader.readAsText(file);
+});
+var Shares = () => {
+  const { data } = useData(() => ask("/v1/shares"), []);
+  if (!data?.messages.length) return null;
+  return /* @__PURE__ */ a4("section", { class: "card", children: [
+    /* @__PURE__ */ a4("h2", { children: t4.mail.given }),
+    /* @__PURE__ */ a4("ul", { class: "results", children: data.messages.toReversed().map((message) => /* @__PURE__ */ a4("li", { children: [
+      /* @__PURE__ */ a4("a", { href: link("messages", encodeURIComponent(message.who)), children: [
+        nameOf(message.who),
+        ": ",
+        t4.mail.andMore(safe(message.files[0]?.name ?? ""), message.files.length - 1)
+      ] }),
+      /* @__PURE__ */ a4("br", {}),
+      /* @__PURE__ */ a4("small", { children: /* @__PURE__ */ a4(Delivery, { message }) })
+    ] }, message.id)) })
+  ] });
+};
+var Box = () => {
+  const { data, reload } = useData(() => ask("/v1/boxes"), []);
+  const [asks, setAsks] = s2(false);
+  const send2 = (field) => post("/v1/boxes", { line: field("line").replace(/wizefs box use|'/g, "").trim() }).then(reload);
+  return data && /* @__PURE__ */ a4("section", { class: "card", children: [
+    /* @__PURE__ */ a4("h2", { children: t4.mail.box }),
+    data.used.length === 0 && /* @__PURE__ */ a4("p", { children: t4.mail.noBox }),
+    data.used.map(({ id, at, problem }) => /* @__PURE__ */ a4("p", { children: [
+      /* @__PURE__ */ a4(Mark, { state: problem ? "warn" : "ok", children: t4.mail.waitsAt(safe(at)) }),
+      " ",
+      problem && safe(problem)
+    ] }, id)),
+    /* @__PURE__ */ a4("button", { type: "button", onClick: () => setAsks(true), children: t4.mail.chooseBox }),
+    asks && /* @__PURE__ */ a4(Ask, { title: t4.mail.chooseBox, action: t4.save, send: send2, close: () => setAsks(false), children: [
+      /* @__PURE__ */ a4("p", { children: t4.mail.boxText }),
+      /* @__PURE__ */ a4(Command, { text: "wizefs box add NAME" }),
+      /* @__PURE__ */ a4("label", { children: [
+        t4.mail.boxLine,
+        /* @__PURE__ */ a4("input", { name: "line", required: true, spellcheck: false })
+      ] })
+    ] })
+  ] });
+};
+
+// src/screens/conversation.tsx
+var PAGE = 50;
+var Conversation = ({ who }) => {
+  const [count, setCount] = s2(PAGE);
+  const { data, failure, reload } = useData(() => ask(`/v1/messages/${who}?n=${count}`), [who, count]);
+  const contact = useData(() => ask("/v1/contacts"), []).data?.contacts.find(({ name }) => name === decode(who));
+  const newest2 = data?.messages.at(-1);
+  y2(() => {
+    if (newest2 && !newest2.mine) localStorage.setItem(SEEN + newest2.from, newest2.id);
+    if (count === PAGE) scrollTo(0, document.body.scrollHeight);
+  }, [newest2?.id, contact?.name]);
+  return /* @__PURE__ */ a4("div", { class: "talk", children: [
+    /* @__PURE__ */ a4("header", { class: "head", children: /* @__PURE__ */ a4("nav", { "aria-label": t4.path, class: "crumbs", children: [
+      /* @__PURE__ */ a4("a", { href: link("messages"), children: t4.screens.messages }),
+      /* @__PURE__ */ a4(Title, { children: nameOf(decode(who)) })
+    ] }) }),
+    who === ANYBODY && /* @__PURE__ */ a4("p", { children: t4.mail.anybodyText }),
+    contact && /* @__PURE__ */ a4(About, { who, contact }),
+    /* @__PURE__ */ a4(Trouble, { failure, again: reload }),
+    data?.problems.map((problem) => /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "warn", children: safe(problem) }) }, problem)),
+    data?.messages.length === count && /* @__PURE__ */ a4("button", { type: "button", onClick: () => setCount(count * 2), children: t4.mail.older }),
+    data && /* @__PURE__ */ a4("ol", { "aria-live": "polite", "aria-relevant": "additions", children: data.messages.map((message) => /* @__PURE__ */ a4(Letter, { message, reload }, message.id)) }),
+    contact && !contact.request && /* @__PURE__ */ a4(Write, { who, done: reload })
+  ] });
+};
+var About = ({ who, contact }) => {
+  const [asks, setAsks] = s2(null);
+  const close = () => setAsks(null);
+  const remove = () => ask(`/v1/contacts/${who}`, { method: "DELETE" }).then(() => go("messages"));
+  const { title, text: text2 } = contact.request ? t4.mail.refuse : t4.mail.remove;
+  return /* @__PURE__ */ a4("details", { open: contact.request, children: [
+    /* @__PURE__ */ a4("summary", { children: t4.mail.whoIsIt }),
+    contact.request && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.mail.stranger(safe(contact.card_name ?? "")) }) }),
+    contact.code && /* @__PURE__ */ a4("p", { children: [
+      t4.mail.codeText,
+      /* @__PURE__ */ a4("br", {}),
+      /* @__PURE__ */ a4("code", { children: contact.code })
+    ] }),
+    /* @__PURE__ */ a4("div", { class: "row", children: [
+      contact.request && /* @__PURE__ */ a4("button", { type: "button", class: "main", onClick: () => setAsks("add"), children: t4.mail.accept }),
+      /* @__PURE__ */ a4("button", { type: "button", onClick: () => setAsks("remove"), children: title })
+    ] }),
+    asks === "add" && /* @__PURE__ */ a4(AddContact, { stranger: contact.name, close }),
+    asks === "remove" && /* @__PURE__ */ a4(Ask, { title, action: title, isFinal: true, send: remove, close, children: /* @__PURE__ */ a4("p", { children: text2 }) })
+  ] });
+};
+var placeOf = (file) => safe(`${file.bucket}/${file.path}`);
+var Write = ({ who, done }) => {
+  const [text2, setText] = s2("");
+  const [files, setFiles] = s2([]);
+  const [attaches, setAttaches] = s2(false);
+  const { busy, failure, run } = useWork();
+  const isReady = !busy && (text2.trim() !== "" || files.length > 0);
+  const without = (file) => files.filter((other) => placeOf(other) !== placeOf(file));
+  const send2 = () => run(async () => {
+    await post(`/v1/messages/${who}`, { text: text2, files });
+    setText("");
+    setFiles([]);
+    done();
+  });
+  return /* @__PURE__ */ a4($, { children: [
+    /* @__PURE__ */ a4("label", { children: [
+      t4.mail.write(nameOf(decode(who))),
+      /* @__PURE__ */ a4(
+        "textarea",
+        {
+          rows: 3,
+          value: text2,
+          readOnly: busy,
+          onInput: (event) => setText(event.currentTarget.value),
+          onKeyDown: (event) => event.key === "Enter" && event.ctrlKey && isReady && send2()
+        }
+      )
+    ] }),
+    files.map((file) => /* @__PURE__ */ a4("p", { class: "attached", children: [
+      placeOf(file),
+      " ",
+      /* @__PURE__ */ a4("button", { type: "button", class: "plain", onClick: () => setFiles(without(file)), children: t4.mail.detach })
+    ] }, placeOf(file))),
+    /* @__PURE__ */ a4(Trouble, { failure, isOpen: true }),
+    /* @__PURE__ */ a4("div", { class: "row", children: [
+      /* @__PURE__ */ a4("button", { type: "button", class: "main", disabled: !isReady, onClick: send2, children: t4.send }),
+      /* @__PURE__ */ a4("button", { type: "button", disabled: busy, onClick: () => setAttaches(true), children: t4.mail.attach })
+    ] }),
+    attaches && /* @__PURE__ */ a4(Attach, { take: (file) => setFiles([...without(file), file]), close: () => setAttaches(false) })
+  ] });
+};
+
+// src/dav.ts
+var url = (bucket, path2) => `/dav/${bucket}/${path2}`;
+var makeFolder = async (bucket, folder, name) => {
+  await request(url(bucket, join(folder, encode(name))), { method: "MKCOL" });
+};
+var rename = async (bucket, path2, name) => {
+  const target = name.startsWith("/") ? encode(name.slice(1)) : join(parent(path2), encode(name));
+  const headers = { destination: url(bucket, target), overwrite: "F" };
+  await request(url(bucket, path2), { method: "MOVE", headers });
+  return target;
+};
+
 // src/rows.tsx
-var PAGE = 200;
+var PAGE2 = 200;
 var ROW = 41;
 var AROUND = 800;
 var Page = ({ page, load: load3, needs, row, columns, height }) => {
@@ -2997,11 +3329,11 @@ var nearView = (top, pages, heightOf) => {
   return { first, last: last2 };
 };
 var Rows = ({ total, load: load3, needs, columns, row, first }) => {
-  const pages = Math.ceil(total / PAGE);
+  const pages = Math.ceil(total / PAGE2);
   const start3 = _2(null);
   const heights = _2([]);
   const [near, setNear] = s2({ first: 0, last: 0 });
-  const heightOf = (page) => heights.current[page] ?? Math.min(PAGE, total - page * PAGE) * ROW;
+  const heightOf = (page) => heights.current[page] ?? Math.min(PAGE2, total - page * PAGE2) * ROW;
   const between = (from, end) => {
     let sum = 0;
     for (let page = from; page < end; page += 1) sum += heightOf(page);
@@ -3029,9 +3361,9 @@ var Rows = ({ total, load: load3, needs, columns, row, first }) => {
   return /* @__PURE__ */ a4($, { children: [
     /* @__PURE__ */ a4("tbody", { ref: start3, children: /* @__PURE__ */ a4(Space, { columns, height: between(0, near.first) }) }),
     shown.map((page) => {
-      const from = page * PAGE;
+      const from = page * PAGE2;
       if (page === 0 && first) return /* @__PURE__ */ a4("tbody", { "data-page": page, children: first.map(row) }, page);
-      return /* @__PURE__ */ a4(Page, { page, load: () => load3(from, PAGE), needs: [...needs, from], columns, row, height: heightOf(page) }, page);
+      return /* @__PURE__ */ a4(Page, { page, load: () => load3(from, PAGE2), needs: [...needs, from], columns, row, height: heightOf(page) }, page);
     }),
     /* @__PURE__ */ a4("tbody", { children: /* @__PURE__ */ a4(Space, { columns, height: between(last2 + 1, pages) }) })
   ] });
@@ -3316,6 +3648,46 @@ var Damage = ({ bucket, path: path2, entry }) => {
   ] });
 };
 
+// src/screens/give.tsx
+var suggestion = () => {
+  const signs = Array.from(crypto.getRandomValues(new Uint8Array(16)), (byte) => "abcdefghijkmnpqrstuvwxyz23456789"[byte % 32]);
+  return signs.join("").replace(/.{4}(?!$)/g, "$&-");
+};
+var Give = ({ bucket, path: path2, close }) => {
+  const { data } = useData(() => ask("/v1/contacts"), [], false);
+  const [who, setWho] = s2("");
+  const [suggested] = s2(suggestion);
+  const send2 = async (field) => {
+    const passphrase = field("passphrase");
+    const wanted2 = passphrase ? { passphrase: inBase64(passphrase) } : { text: field("text"), until: untilOf(field) };
+    const { messages } = await post(`/v1/messages/${encodeURIComponent(who)}`, { files: [{ bucket, path: decode(path2) }], ...wanted2 });
+    for (const { id } of messages) passphrases.set(id, passphrase);
+    go("messages", encodeURIComponent(who));
+  };
+  return /* @__PURE__ */ a4(Ask, { title: t4.mail.giveTitle(safe(decode(last(path2)))), action: t4.mail.giveNow, send: send2, close, children: [
+    /* @__PURE__ */ a4("label", { children: [
+      t4.mail.toWhom,
+      /* @__PURE__ */ a4("select", { value: who, required: true, onChange: (event) => setWho(event.currentTarget.value), children: [
+        /* @__PURE__ */ a4("option", { value: "" }),
+        data?.contacts.filter(({ request: request2 }) => !request2).map(({ name }) => /* @__PURE__ */ a4("option", { value: name, children: safe(name) }, name)),
+        /* @__PURE__ */ a4("option", { value: ANYBODY, children: t4.mail.anybody })
+      ] })
+    ] }),
+    who === ANYBODY && /* @__PURE__ */ a4("label", { children: [
+      t4.mail.passphrase,
+      /* @__PURE__ */ a4("input", { name: "passphrase", required: true, spellcheck: false, defaultValue: suggested })
+    ] }),
+    data?.contacts.some(({ name, address }) => name === who && address) && /* @__PURE__ */ a4($, { children: [
+      /* @__PURE__ */ a4("label", { children: [
+        t4.mail.withText,
+        /* @__PURE__ */ a4("textarea", { name: "text", rows: 2 })
+      ] }),
+      /* @__PURE__ */ a4(Until, { label: t4.mail.lastDay, required: false })
+    ] }),
+    /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4("small", { children: t4.mail.giveText }) })
+  ] });
+};
+
 // src/screens/make-proof.tsx
 var escape = (text2) => text2.replace(/[&<>"']/g, (char) => `&#${char.charCodeAt(0)};`);
 var onePage = async (name, proof, vkey) => {
@@ -3377,7 +3749,7 @@ var TYPES = {
   mp4: ["film", "video/mp4"],
   webm: ["film", "video/webm"]
 };
-var MOST = 256 << 20;
+var MOST2 = 256 << 20;
 var TEXT = 256 << 10;
 var EDITABLE = 1 << 20;
 var load2 = async (bucket, path2, bytes) => {
@@ -3385,7 +3757,7 @@ var load2 = async (bucket, path2, bytes) => {
   const [kind, media] = TYPES[name.split(".").at(-1) ?? ""] ?? ["text", "text/plain"];
   const url2 = fileUrl(bucket, path2);
   if (kind !== "text") {
-    if (bytes > MOST) return null;
+    if (bytes > MOST2 || kind === "pdf" && !navigator.pdfViewerEnabled) return null;
     const content2 = await (await request(url2)).arrayBuffer();
     return { kind, url: URL.createObjectURL(new Blob([content2], { type: media })), text: "", tag: null };
   }
@@ -3558,6 +3930,7 @@ var Actions = ({ bucket, path: path2, entry }) => {
     /* @__PURE__ */ a4("div", { class: "row", children: [
       entry.blake3 && /* @__PURE__ */ a4("button", { type: "button", class: entry.state === "damaged" ? "" : "main", onClick: () => setAsks("proof"), children: t4.makeProof }),
       /* @__PURE__ */ a4("button", { type: "button", disabled: busy, onClick: () => run(() => download(bucket, path2)), children: t4.download }),
+      entry.blake3 && /* @__PURE__ */ a4("button", { type: "button", onClick: () => setAsks("give"), children: t4.mail.give }),
       /* @__PURE__ */ a4(More, { label: t4.moreOf(safe(decode(last(path2)))), children: [
         /* @__PURE__ */ a4("button", { type: "button", onClick: () => setAsks("mint"), children: t4.tokens.mint }),
         /* @__PURE__ */ a4("button", { type: "button", onClick: () => setAsks("rename"), children: t4.rename }),
@@ -3566,6 +3939,7 @@ var Actions = ({ bucket, path: path2, entry }) => {
     ] }),
     /* @__PURE__ */ a4(Trouble, { failure }),
     asks === "mint" && /* @__PURE__ */ a4(Mint, { bucket, path: path2, close }),
+    asks === "give" && /* @__PURE__ */ a4(Give, { bucket, path: path2, close }),
     asks === "rename" && /* @__PURE__ */ a4(Rename, { bucket, path: path2, close }),
     asks === "delete" && /* @__PURE__ */ a4(Remove, { bucket, path: path2, close }),
     asks === "proof" && /* @__PURE__ */ a4(MakeProof, { bucket, path: path2, close })
@@ -3647,7 +4021,7 @@ var Files = ({ bucket, path: path2, isFile }) => {
   const folder = isFile ? parent(path2) : path2;
   const [filter, setFilter] = s2("");
   const load3 = (from, count) => ask(entriesUrl(bucket, folder, filter, from, count));
-  const { data, failure, reload } = useData(() => load3(0, PAGE), [bucket, folder, filter]);
+  const { data, failure, reload } = useData(() => load3(0, PAGE2), [bucket, folder, filter]);
   const isLocked = failure?.kind === "passphrase";
   const total = data?.total ?? 0;
   const list = _2(null);
@@ -3713,7 +4087,10 @@ var Head = ({ bucket, folder, done }) => {
   const steps = folder ? folder.split("/") : [];
   const { failure, run } = useWork();
   const [names, setNames] = s2(false);
-  const add = (files) => run(() => start(bucket, folder, chosen(files)).then(done));
+  const add = (files) => run(async () => {
+    await start(bucket, folder, chosen(files));
+    done();
+  });
   const title = decode(steps.at(-1) ?? bucket);
   return /* @__PURE__ */ a4("header", { class: "head", children: [
     /* @__PURE__ */ a4("nav", { "aria-label": t4.path, class: "crumbs", children: [
@@ -3771,7 +4148,7 @@ var Drop = ({ bucket, folder, children }) => {
 };
 
 // src/screens/findings.tsx
-var STATES2 = {
+var STATES3 = {
   damaged: ["bad", t4.isDamaged],
   missing: ["bad", t4.isMissing],
   foreign: ["warn", t4.isForeign]
@@ -3802,7 +4179,7 @@ var Findings2 = ({ bucket }) => {
     !!data?.findings.length && /* @__PURE__ */ a4("p", { children: t4.whatToDo }),
     data?.findings.length === 0 && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "ok", children: t4.allMatches }) }),
     /* @__PURE__ */ a4("ul", { class: "results", children: data?.findings.slice(0, 1e3).map((found) => {
-      const [state, text2] = STATES2[found.difference];
+      const [state, text2] = STATES3[found.difference];
       const path2 = pathOf(found);
       return /* @__PURE__ */ a4("li", { class: "finding", children: [
         /* @__PURE__ */ a4(Mark, { state, children: text2 }),
@@ -4350,14 +4727,17 @@ var Change = ({ token: token2, step: { op, to }, people, close, done }) => {
   ] });
 };
 var sentence = (happened, people) => {
-  const who = (address) => people.find((person) => person.address === address)?.name ?? address;
+  const who = (address) => {
+    const name = people.find((person) => person.address === address)?.name;
+    return name === OWN ? t4.mail.you : name ?? address;
+  };
   if (happened.event === "UpdateUser") {
     const { user, expires } = happened.args;
     return expires ? t4.tokens.wasLent(who(user), local(expires * 1e3)) : t4.tokens.wasEnded(who(user));
   }
   const { from, to } = happened.args;
   if (!to) return t4.tokens.wasBurnt;
-  return from ? t4.tokens.wasGiven(who(from), who(to)) : t4.tokens.wasMinted(who(to));
+  return from ? t4.tokens.wasGiven(who(to)) : t4.tokens.wasMinted(who(to));
 };
 var History2 = ({ id, people }) => {
   const { data } = useData(() => ask(`/v1/tokens/${id}/events`), [id]);
@@ -4552,7 +4932,7 @@ var UploadBar = () => {
 };
 
 // src/app.tsx
-var MENU = ["folders", "check", "ledger", "sites", "tokens", "computers", "status", "wallet", "settings"];
+var MENU = ["folders", "check", "messages", "ledger", "sites", "tokens", "computers", "status", "wallet", "settings"];
 var Screen = () => {
   const { screen, rest } = route.value;
   const [bucket = "", ...path2] = rest;
@@ -4573,6 +4953,8 @@ var Screen = () => {
       return /* @__PURE__ */ a4(Ledger, { kind: rest[0] ?? "", id: rest[1] ?? "" });
     case "wallet":
       return /* @__PURE__ */ a4(Wallet, { name: bucket });
+    case "messages":
+      return bucket ? /* @__PURE__ */ a4(Conversation, { who: bucket }, bucket) : /* @__PURE__ */ a4(Messages, {});
     case "sites":
       return /* @__PURE__ */ a4(Sites, {});
     case "tokens":

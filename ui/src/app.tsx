@@ -9,10 +9,12 @@ import { AddFolder } from './screens/add-folder.tsx';
 import { Begun } from './screens/begun.tsx';
 import { Check } from './screens/check.tsx';
 import { Computers } from './screens/computers.tsx';
+import { Conversation } from './screens/conversation.tsx';
 import { Files } from './screens/files.tsx';
 import { Findings } from './screens/findings.tsx';
 import { Folders } from './screens/folders.tsx';
 import { Ledger } from './screens/ledger.tsx';
+import { Messages } from './screens/messages.tsx';
 import { Recovery } from './screens/recovery.tsx';
 import { Search } from './screens/search.tsx';
 import { Settings } from './screens/settings.tsx';
@@ -25,7 +27,7 @@ import { access, endAll, goOn } from './session.ts';
 import { t } from './texts.ts';
 import { UploadBar } from './upload-bar.tsx';
 
-const MENU = ['folders', 'check', 'ledger', 'sites', 'tokens', 'computers', 'status', 'wallet', 'settings'] as const;
+const MENU = ['folders', 'check', 'messages', 'ledger', 'sites', 'tokens', 'computers', 'status', 'wallet', 'settings'] as const;
 
 const Screen = (): JSX.Element => {
   const { screen, rest } = route.value;
@@ -39,6 +41,7 @@ const Screen = (): JSX.Element => {
     case 'check': return <Check />;
     case 'ledger': return <Ledger kind={rest[0] ?? ''} id={rest[1] ?? ''} />;
     case 'wallet': return <Wallet name={bucket} />;
+    case 'messages': return bucket ? <Conversation key={bucket} who={bucket} /> : <Messages />;
     case 'sites': return <Sites />;
     case 'tokens': return <Tokens after={bucket} />;
     case 'token': return <OneToken key={bucket} id={bucket} />;

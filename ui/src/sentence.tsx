@@ -7,7 +7,7 @@ import { link } from './route.ts';
 import { t } from './texts.ts';
 
 /** The wallet with which a node signs what happens in its folders. */
-const OWN = 'default';
+export const OWN = 'default';
 
 /** Who signed it: this computer, another wallet of it, or the beginning of an address. */
 export const signer = (line: LogLine): string => {

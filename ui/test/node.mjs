@@ -119,11 +119,19 @@ export const reach = async (page, element, key = 'Tab') => {
   assert.fail(`the keyboard does not reach ${element}`);
 };
 
+/** A new screen or dialog takes the focus after it is drawn. Wait for that. */
+const drawn = async (page) => {
+  for (let frames = 0; frames < 2; frames += 1) await page.evaluate(() => new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve))));
+};
+
 /** Use a button or a link with the keyboard alone. */
 export const press = async (page, name, role = 'button') => {
-  const dialog = page.getByRole('dialog');
-  await reach(page, ((await dialog.count()) > 0 ? dialog : page).getByRole(role, { name, exact: true, disabled: false }));
-  await page.keyboard.press('Enter');
+  const within = (await page.locator('dialog').count()) > 0 ? page.locator('dialog') : page;
+  const element = within.getByRole(role, { name, exact: true, disabled: false }).first();
+  await element.waitFor();
+  await drawn(page);
+  await reach(page, element);
+  await element.press('Enter');
 };
 
 /** Press a button that saves a file. Returns the path of that file in the home of the node. */

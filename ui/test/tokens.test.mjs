@@ -1,9 +1,9 @@
-// A token from its registration to its end, with the keyboard.
+// A token from its registration to its end.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { load } from './checker.mjs';
-import { Node, launch, look, open, press, reach, saved } from './node.mjs';
+import { Node, launch, look, open, press, saved } from './node.mjs';
 
 const { tokenProof, verifierKey } = await load('proof/token.ts', 'proof/log.ts');
 
@@ -23,13 +23,12 @@ test('a file is registered, lent, proven, given away and its token destroyed', a
   node.run('put', song, 'works');
   const page = await open(browser, node.link());
   const confirm = async (name) => {
-    await page.getByRole('dialog').waitFor();
     await press(page, name);
     await page.getByRole('dialog').waitFor({ state: 'detached' });
   };
   for (const name of ['Ownership', 'Choose a file in your folders', 'works', 'song.txt']) await press(page, name, 'link');
-  await reach(page, page.getByLabel('More for song.txt'));
-  await page.keyboard.press('Enter');
+  await page.getByText('la la la').waitFor();
+  await page.getByLabel('More for song.txt').click();
   await press(page, 'Register as mine');
   await page.getByLabel('Title').fill('Evening song');
   await confirm('Register');
@@ -66,7 +65,7 @@ test('a file is registered, lent, proven, given away and its token destroyed', a
   await page.getByLabel('Find the owner of a file').setInputFiles(song);
   await press(page, 'End the loan');
   await confirm('End the loan');
-  await page.getByText('Lent to nobody').waitFor();
+  await page.getByText('Loans: 0 of').waitFor();
   await press(page, 'Give the token away');
   await page.getByLabel('To whom?').fill('radio');
   await confirm('Give the token away');

@@ -15,6 +15,7 @@ import { Standing, What } from '../sentence.tsx';
 import { StateOf } from '../state.tsx';
 import { t } from '../texts.ts';
 import { Damage } from './damage.tsx';
+import { Give } from './give.tsx';
 import { MakeProof } from './make-proof.tsx';
 import { Preview } from './preview.tsx';
 import { Mint, TokenLink } from './tokens.tsx';
@@ -53,13 +54,14 @@ export const OneFile = ({ bucket, path }: { bucket: string; path: string }): JSX
 
 const Actions = ({ bucket, path, entry }: { bucket: string; path: string; entry: Entry }): JSX.Element => {
   const { busy, failure, run } = useWork();
-  const [asks, setAsks] = useState<'rename' | 'delete' | 'proof' | 'mint' | null>(null);
+  const [asks, setAsks] = useState<'rename' | 'delete' | 'proof' | 'give' | 'mint' | null>(null);
   const close = (): void => setAsks(null);
   return (
     <>
       <div class="row">
         {entry.blake3 && <button type="button" class={entry.state === 'damaged' ? '' : 'main'} onClick={() => setAsks('proof')}>{t.makeProof}</button>}
         <button type="button" disabled={busy} onClick={() => run(() => download(bucket, path))}>{t.download}</button>
+        {entry.blake3 && <button type="button" onClick={() => setAsks('give')}>{t.mail.give}</button>}
         <More label={t.moreOf(safe(decode(last(path))))}>
           <button type="button" onClick={() => setAsks('mint')}>{t.tokens.mint}</button>
           <button type="button" onClick={() => setAsks('rename')}>{t.rename}</button>
@@ -68,6 +70,7 @@ const Actions = ({ bucket, path, entry }: { bucket: string; path: string; entry:
       </div>
       <Trouble failure={failure} />
       {asks === 'mint' && <Mint bucket={bucket} path={path} close={close} />}
+      {asks === 'give' && <Give bucket={bucket} path={path} close={close} />}
       {asks === 'rename' && <Rename bucket={bucket} path={path} close={close} />}
       {asks === 'delete' && <Remove bucket={bucket} path={path} close={close} />}
       {asks === 'proof' && <MakeProof bucket={bucket} path={path} close={close} />}

@@ -93,7 +93,10 @@ const Head = ({ bucket, folder, done }: { bucket: string; folder: string; done: 
   const steps = folder ? folder.split('/') : [];
   const { failure, run } = useWork();
   const [names, setNames] = useState(false);
-  const add = (files: File[]): void => run(() => start(bucket, folder, chosen(files)).then(done));
+  const add = (files: File[]): void => run(async () => {
+    await start(bucket, folder, chosen(files));
+    done();
+  });
   const title = decode(steps.at(-1) ?? bucket);
   return (
     <header class="head">

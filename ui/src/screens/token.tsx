@@ -10,6 +10,7 @@ import { Mark, Moment, Title, Trouble, useWork } from '../parts.tsx';
 import { pathOf } from '../path.ts';
 import { link } from '../route.ts';
 import { saveAs } from '../save.ts';
+import { OWN } from '../sentence.tsx';
 import { t } from '../texts.ts';
 import { ownerOf, titleOf } from './tokens.tsx';
 
@@ -110,14 +111,17 @@ const Change = ({ token, step: { op, to }, people, close, done }: ChangeProps): 
 };
 
 const sentence = (happened: TokenEvent, people: Person[]): string => {
-  const who = (address: string): string => people.find((person) => person.address === address)?.name ?? address;
+  const who = (address: string): string => {
+    const name = people.find((person) => person.address === address)?.name;
+    return name === OWN ? t.mail.you : (name ?? address);
+  };
   if (happened.event === 'UpdateUser') {
     const { user, expires } = happened.args;
     return expires ? t.tokens.wasLent(who(user), local(expires * 1000)) : t.tokens.wasEnded(who(user));
   }
   const { from, to } = happened.args;
   if (!to) return t.tokens.wasBurnt;
-  return from ? t.tokens.wasGiven(who(from), who(to)) : t.tokens.wasMinted(who(to));
+  return from ? t.tokens.wasGiven(who(to)) : t.tokens.wasMinted(who(to));
 };
 
 const History = ({ id, people }: { id: string; people: Person[] }): JSX.Element | null => {

@@ -1,5 +1,5 @@
 // Alle Texte auf Deutsch.
-import { sites, tokens } from './de-sharing.ts';
+import { mail, sites, tokens } from './de-sharing.ts';
 import type { ProofTexts, Texts } from './en.ts';
 
 const one = (count: number, single: string, several: string): string => (count === 1 ? single : several);
@@ -56,7 +56,7 @@ export const checker: ProofTexts = {
 };
 
 export const de: Texts = {
-  checker, sites, tokens,
+  checker, mail, sites, tokens,
   screens: {
     folders: 'Ordner', check: 'Nachweis prüfen', ledger: 'Protokoll', wallet: 'Geldbörse', status: 'Zustand', computers: 'Computer',
     settings: 'Einstellungen', sites: 'Websites', tokens: 'Eigentum', messages: 'Post',
@@ -416,6 +416,7 @@ export const de: Texts = {
     archive: 'Ein änderbares Zip-Archiv anlegen', mount: 'Einen Ordner anderswo verbinden, nur zum Lesen', part: 'Einen Teil einer Datei nachweisen',
     copies: 'Wählen, wie viele Computer einen Ordner haben', repair: 'Dateien von einem anderen Computer reparieren',
     rebuild: 'Den Index des Protokolls neu aufbauen', exportKey: 'Den Schlüssel einer Geldbörse sichern',
+    sharePart: 'Jemandem einen Teil einer Datei geben', shareFolder: 'Jemandem einen ganzen Ordner geben', boxes: 'Die Postfächer hier zeigen',
     importKey: 'Einen gesicherten Schlüssel zurückholen', stop: 'wizefs beenden', help: 'Alle Befehle zeigen',
   },
   changedInConf: 'Das wird dort eingestellt, wo wizefs gestartet wird, in node.conf oder in der Datei users.',
@@ -428,7 +429,7 @@ export const de: Texts = {
     'other-copy': 'Auch diese Kopie ist nicht das, was aufgezeichnet wurde. Deshalb wurde sie nicht gespeichert',
     'no-space': 'Der Datenträger ist voll. Dateien entfernen geht noch',
     usage: 'wizefs versteht das nicht',
-    'not-found': 'Hier ist nichts',
+    'not-found': 'Das wurde nicht gefunden',
     refused: 'Das Protokoll nimmt das nicht an',
     precondition: 'Jemand anders hat es inzwischen geändert. Sehen Sie es noch einmal an',
     spent: 'Diese Münzen wurden gerade ausgegeben. Versuchen Sie es noch einmal',

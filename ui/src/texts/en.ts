@@ -1,5 +1,5 @@
 // All texts in English. Another language has the same fields; one that is missing does not compile.
-import { sites, tokens } from './en-sharing.ts';
+import { mail, sites, tokens } from './en-sharing.ts';
 
 const one = (count: number, single: string, several: string): string => (count === 1 ? single : several);
 
@@ -59,7 +59,7 @@ export const checker = {
 export type ProofTexts = typeof checker;
 
 export const en = {
-  checker, sites, tokens,
+  checker, mail, sites, tokens,
   screens: {
     folders: 'Folders', check: 'Check a proof', ledger: 'Ledger', wallet: 'Wallet', status: 'Status', computers: 'Computers',
     settings: 'Settings', sites: 'Sites', tokens: 'Ownership', messages: 'Messages',
@@ -418,6 +418,7 @@ export const en = {
   commands: {
     archive: 'Make a zip archive that can be changed', mount: 'Connect a folder elsewhere, read-only', part: 'Prove a part of a file',
     copies: 'Choose how many computers keep a folder', repair: 'Repair files from another computer', rebuild: 'Rebuild the index of the ledger',
+    sharePart: 'Give somebody a part of a file', shareFolder: 'Give somebody a whole folder', boxes: 'List the mailboxes on this computer',
     exportKey: 'Save the key of a wallet', importKey: 'Bring a saved key back', stop: 'Stop wizefs', help: 'List all commands',
   },
   changedInConf: 'These are set where wizefs is started, in node.conf, or in the file users.',
@@ -431,7 +432,7 @@ export const en = {
     'other-copy': 'This copy is not what was recorded either, so it was not stored',
     'no-space': 'The disk is full. Removing files still works',
     usage: 'wizefs does not understand this',
-    'not-found': 'There is nothing here',
+    'not-found': 'This was not found',
     refused: 'The ledger refuses this',
     precondition: 'Somebody else has changed it since. Look at it again',
     spent: 'These coins were just spent. Try again',

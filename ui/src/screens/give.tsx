@@ -1,0 +1,48 @@
+// "Give to somebody": seals one file for a contact, or with a passphrase for a person who has only a browser.
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+import type { Contacts, Messages } from '../api-types.ts';
+import { ask, post } from '../api.ts';
+import { Ask, type Fields, Until, untilOf } from '../form.tsx';
+import { safe } from '../format.ts';
+import { useData } from '../live.ts';
+import { decode, last } from '../path.ts';
+import { go } from '../route.ts';
+import { t } from '../texts.ts';
+import { ANYBODY, passphrases } from './letter.tsx';
+import { inBase64 } from './passphrase.tsx';
+
+/** 80 random bits that can be read out on the phone: 32 signs, without those that look alike. */
+const suggestion = (): string => {
+  const signs = Array.from(crypto.getRandomValues(new Uint8Array(16)), (byte) => 'abcdefghijkmnpqrstuvwxyz23456789'[byte % 32]);
+  return signs.join('').replace(/.{4}(?!$)/g, '$&-');
+};
+
+export const Give = ({ bucket, path, close }: { bucket: string; path: string; close: () => void }): JSX.Element => {
+  const { data } = useData(() => ask<Contacts>('/v1/contacts'), [], false);
+  const [who, setWho] = useState('');
+  const [suggested] = useState(suggestion);
+  const send = async (field: Fields): Promise<void> => {
+    const passphrase = field('passphrase');
+    const wanted = passphrase ? { passphrase: inBase64(passphrase) } : { text: field('text'), until: untilOf(field) };
+    const { messages } = await post<Messages>(`/v1/messages/${encodeURIComponent(who)}`, { files: [{ bucket, path: decode(path) }], ...wanted });
+    for (const { id } of messages) passphrases.set(id, passphrase);
+    go('messages', encodeURIComponent(who));
+  };
+  return (
+    <Ask title={t.mail.giveTitle(safe(decode(last(path))))} action={t.mail.giveNow} send={send} close={close}>
+      <label>{t.mail.toWhom}
+        <select value={who} required onChange={(event) => setWho(event.currentTarget.value)}>
+          <option value="" />
+          {data?.contacts.filter(({ request }) => !request).map(({ name }) => <option key={name} value={name}>{safe(name)}</option>)}
+          <option value={ANYBODY}>{t.mail.anybody}</option>
+        </select>
+      </label>
+      {who === ANYBODY && <label>{t.mail.passphrase}<input name="passphrase" required spellcheck={false} defaultValue={suggested} /></label>}
+      {data?.contacts.some(({ name, address }) => name === who && address) && (
+        <><label>{t.mail.withText}<textarea name="text" rows={2} /></label><Until label={t.mail.lastDay} required={false} /></>
+      )}
+      <p><small>{t.mail.giveText}</small></p>
+    </Ask>
+  );
+};

@@ -1,0 +1,87 @@
+// One message of a conversation: its text, its files, and how far it has come.
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+import type { FileAt, Message, MessageFile } from '../api-types.ts';
+import { ask, fileUrl, request } from '../api.ts';
+import { Ask } from '../form.tsx';
+import { local, number, safe, size } from '../format.ts';
+import { Command, Mark, Moment, Trouble, useWork } from '../parts.tsx';
+import { encode, last } from '../path.ts';
+import { link } from '../route.ts';
+import { saveAs } from '../save.ts';
+import { t } from '../texts.ts';
+
+/** The recipient of files that a passphrase opens. */
+export const ANYBODY = 'passphrase';
+/** Under this key and an address, the browser keeps the last message that it has shown. */
+export const SEEN = 'wizefs-seen-';
+/** The passphrases of messages that this page has sealed. They are stored nowhere. */
+export const passphrases = new Map<string, string>();
+/** A larger file does not go into the page that opens it, because browsers read such a page slowly. */
+const IN_PAGE = 32 << 20;
+
+export const nameOf = (who: string): string => (who === ANYBODY ? t.mail.anybody : safe(who));
+
+const STATES = { waiting: 'busy', posted: 'busy', 'by-hand': 'warn', received: 'ok', failed: 'bad' } as const;
+
+export const Delivery = ({ message: { state, ended, removed, until, problem, mine } }: { message: Message }): JSX.Element => {
+  if (ended) return <Mark state="none">{t.mail.ended(local(ended))} {mine && removed && t.mail.removed}</Mark>;
+  return <>{mine && <Mark state={STATES[state]}>{t.mail.states[state]}</Mark>} {problem && safe(problem)} {until && t.mail.until(local(until))}</>;
+};
+
+const linkTo = ({ bucket, path }: FileAt): string => link('file', bucket, encode(path));
+
+const Attached = ({ file: { name, at, range, proven, size: bytes } }: { file: MessageFile }): JSX.Element => (
+  <p class="attached">
+    {at ? <a href={linkTo(at)}>{safe(name)}</a> : safe(name)}{' '}
+    <small>{size(bytes)}{range && `, ${t.mail.part(number(range[0] ?? 0), number(range[1] ?? 0))}`}{at && proven && `, ${t.mail.proven}`}</small>
+  </p>
+);
+
+export const Letter = ({ message, reload }: { message: Message; reload: () => void }): JSX.Element => {
+  const { id, who, mine, text, files, sealed, ended } = message;
+  const [ends, setEnds] = useState(false);
+  const end = (): Promise<void> => ask(`/v1/messages/${encodeURIComponent(who)}/${id}`, { method: 'DELETE' }).then(reload);
+  return (
+    <li class={mine ? 'card mine' : 'card'}>
+      <p class="where"><b>{mine ? t.mail.you : nameOf(who)}</b> <Moment of={message.time} /></p>
+      {text && <p class="written" dir="auto">{text}</p>}
+      {files.map((file) => <Attached key={file.name} file={file} />)}
+      <p class="where"><Delivery message={message} /></p>
+      {sealed && !ended && <ByHand message={message} sealed={sealed} />}
+      <p class="command where">
+        <a href={linkTo(message.note)}>{t.mail.note}</a>
+        {mine && files.length > 0 && !ended && <button type="button" class="plain" onClick={() => setEnds(true)}>{t.mail.end}</button>}
+      </p>
+      {ends && <Ask title={t.mail.end} action={t.mail.end} isFinal send={end} close={() => setEnds(false)}><p>{t.mail.endText}</p></Ask>}
+    </li>
+  );
+};
+
+/** The page that opens sealed files, with one in it. */
+const inPage = async (name: string, sealed: Blob): Promise<string> => {
+  const bytes = new Uint8Array(await sealed.arrayBuffer());
+  let text = '';
+  for (let at = 0; at < bytes.length; at += 8192) text += String.fromCharCode(...bytes.subarray(at, at + 8192));
+  const page = await (await request('/ui/open.html')).text();
+  return page.replace('<main>', () => `<main data-name="${encodeURIComponent(name)}" data-sealed="${btoa(text)}">`);
+};
+
+const ByHand = ({ message: { id, who, files: [file] }, sealed }: { message: Message; sealed: FileAt }): JSX.Element => {
+  const { busy, failure, run } = useWork();
+  const name = file ? last(file.name) : id;
+  const content = async (): Promise<Blob> => (await request(fileUrl(sealed.bucket, encode(sealed.path)))).blob();
+  const savePage = async (): Promise<void> => saveAs(`${name}.html`, await inPage(name, await content()), 'text/html');
+  const [fits, passphrase] = [(file?.size ?? 0) <= IN_PAGE, passphrases.get(id)];
+  return (
+    <>
+      <div class="row">
+        {who === ANYBODY && fits && <button type="button" class="main" disabled={busy} onClick={() => run(savePage)}>{t.proofAsPage}</button>}
+        <button type="button" disabled={busy} onClick={() => run(async () => saveAs(`${name}.age`, await content()))}>{t.mail.saveSealed}</button>
+        {who === ANYBODY && !fits && <a class="button" href="/ui/open.html" download="open.html">{t.mail.saveOpener}</a>}
+      </div>
+      {passphrase && <><p>{t.mail.tellPassphrase}</p><Command text={passphrase} /></>}
+      <Trouble failure={failure} />
+    </>
+  );
+};

@@ -1,0 +1,124 @@
+// Two people exchange cards, messages and files, and a third one has only a browser.
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { after, before, test } from 'node:test';
+import { Node, launch, look, open, press, saved } from './node.mjs';
+
+let browser;
+before(async () => {
+  browser = await launch();
+});
+after(() => browser.close());
+
+const person = async (t, content = 'the plan') => {
+  const node = new Node();
+  t.after(() => node.end());
+  node.run('create', 'docs');
+  node.run('put', node.file('plan.txt', content), 'docs');
+  const page = await open(browser, node.link());
+  // Stamps and keys from passphrases are slow on purpose.
+  page.setDefaultTimeout(90_000);
+  return [node, page];
+};
+
+const toMessages = (page) => press(page, 'Messages', 'link');
+
+const addContact = async (page, name) => {
+  await page.getByLabel('A short name').fill(name);
+  await press(page, 'Add');
+  await page.getByRole('heading', { name, level: 1, exact: true }).waitFor();
+};
+
+const give = async (page, label) => {
+  for (const name of ['Folders', 'docs', 'plan.txt']) await press(page, name, 'link');
+  await press(page, 'Give to somebody');
+  await page.getByLabel('To whom?').selectOption({ label });
+};
+
+test('a first message goes by hand, and the next ones through a mailbox, with files', async (t) => {
+  const [[annNode, ann], [bobNode, bob], host] = [await person(t), await person(t), new Node()];
+  t.after(() => host.end());
+  host.run('node', '--site-listen', '127.0.0.1:0');
+  const takeBox = async (page, name) => {
+    await toMessages(page);
+    await press(page, 'Use a mailbox');
+    await page.getByLabel('The line that it prints').fill(host.run('box', 'add', name));
+    await press(page, 'Save');
+    await page.getByText('It is kept at').waitFor();
+  };
+  await toMessages(bob);
+  await press(bob, 'My card');
+  await bob.getByLabel('Your name').fill('Bob');
+  const card = await saved(bob, bobNode, 'Save the card');
+  await takeBox(ann, 'ann');
+  await press(ann, 'Add a contact');
+  await ann.getByLabel('The card that').setInputFiles(annNode.file('notepad.card', Buffer.from(`\ufeff${readFileSync(card)}`, 'utf16le')));
+  await addContact(ann, 'bob');
+  await ann.getByLabel('Your message').fill('Hello <b>Bob</b>');
+  await press(ann, 'Send');
+  const letter = await saved(ann, annNode, 'Save the sealed file');
+
+  await takeBox(bob, 'bob');
+  await bob.getByLabel('Open a sealed file').setInputFiles(letter);
+  await press(bob, 'Add as a contact');
+  await addContact(bob, 'ann');
+  await bob.getByText('Hello <b>Bob</b>', { exact: true }).waitFor();
+  await press(bob, 'Attach a file');
+  await press(bob, 'docs/');
+  await bob.getByRole('button', { name: 'plan.txt' }).waitFor();
+  assert.deepEqual(await look(bob, 'attach'), []);
+  await bob.getByLabel('Store another file here').setInputFiles(bobNode.file('offer.txt', 'my offer'));
+  await bob.getByRole('dialog').waitFor({ state: 'detached' });
+  await bob.getByLabel('Your message').fill('Here is the offer. May I see the plan?');
+  await bob.keyboard.press('Control+Enter');
+  await press(ann, 'offer.txt', 'link');
+  await ann.getByText('my offer').waitFor();
+
+  await give(ann, 'bob');
+  await ann.getByLabel('Last day').fill('2090-02-01');
+  assert.deepEqual(await look(ann, 'give'), []);
+  await press(ann, 'Seal and give');
+  await ann.getByText('signed receipt. Shared until 1 Feb 2090').waitFor();
+  await bob.getByRole('link', { name: 'plan.txt' }).waitFor();
+  assert.deepEqual(await look(ann, 'conversation'), []);
+  await press(ann, 'End sharing');
+  await press(ann, 'End sharing');
+  await bob.getByRole('link', { name: 'plan.txt' }).waitFor({ state: 'detached' });
+  const german = await open(browser, annNode.link(), { locale: 'de-DE' });
+  await press(german, 'Post', 'link');
+  await german.getByText('Die Freigabe endete').waitFor();
+  assert.deepEqual(await look(german, 'messages'), []);
+});
+
+test('somebody with only a browser opens a file that is sealed with a passphrase', async (t) => {
+  const content = randomBytes(200_000);
+  const [node, page] = await person(t, content);
+  await give(page, 'Somebody without wizefs');
+  await page.getByLabel('Passphrase that').fill('Grüße aus Köln');
+  await press(page, 'Seal and give');
+  await page.getByText('Tell them the passphrase').waitFor();
+  const [onePage, sealed] = [await saved(page, node, 'Save as one page'), await saved(page, node, 'Save the sealed file')];
+  assert.deepEqual(await look(page, 'sealed'), []);
+  node.run('stop');
+
+  const reader = await open(browser, `file://${onePage}`, { offline: true });
+  reader.setDefaultTimeout(90_000);
+  const answers = async (passphrase, text) => {
+    await reader.getByLabel('The passphrase').fill(passphrase);
+    await reader.keyboard.press('Enter');
+    await reader.getByText(text).waitFor();
+  };
+  await answers('wrong', 'The passphrase is wrong');
+  await answers('Grüße aus Köln'.normalize('NFD'), 'plan.txt is open');
+  assert.deepEqual(await look(reader, 'opener'), []);
+  assert.ok(readFileSync(await saved(reader, node, 'Save plan.txt', 'link')).equals(content));
+
+  node.run('ui', '--save-opener', 'open.html');
+  await reader.goto(`file://${node.home}/open.html`);
+  const cut = node.file('cut.age', readFileSync(sealed).subarray(0, -1));
+  for (const [file, text] of [[sealed, 'plan.txt is open'], [cut, 'The file is damaged'], [onePage, 'not a sealed file']]) {
+    await reader.getByLabel('Drop the sealed file').setInputFiles(file);
+    await answers('Grüße aus Köln', text);
+  }
+});
