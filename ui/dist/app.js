@@ -3033,7 +3033,7 @@ var Attached = ({ file: { name, at, range, proven, size: bytes } }) => /* @__PUR
   ] })
 ] });
 var Letter = ({ message, reload }) => {
-  const { id, who, mine, text: text2, files, sealed, ended } = message;
+  const { id, who, mine, text: text2, files, sealed, state, ended } = message;
   const [ends, setEnds] = s2(false);
   const end = () => ask(`/v1/messages/${encodeURIComponent(who)}/${id}`, { method: "DELETE" }).then(reload);
   return /* @__PURE__ */ a4("li", { class: mine ? "card mine" : "card", children: [
@@ -3045,12 +3045,12 @@ var Letter = ({ message, reload }) => {
     text2 && /* @__PURE__ */ a4("p", { class: "written", dir: "auto", children: text2 }),
     files.map((file) => /* @__PURE__ */ a4(Attached, { file }, file.name)),
     /* @__PURE__ */ a4("p", { class: "where", children: /* @__PURE__ */ a4(Delivery, { message }) }),
-    sealed && !ended && /* @__PURE__ */ a4(ByHand, { message, sealed }),
+    sealed && state === "by-hand" && !ended && /* @__PURE__ */ a4(ByHand, { message, sealed }),
     /* @__PURE__ */ a4("p", { class: "command where", children: [
       /* @__PURE__ */ a4("a", { href: linkTo(message.note), children: t4.mail.note }),
       mine && files.length > 0 && !ended && /* @__PURE__ */ a4("button", { type: "button", class: "plain", onClick: () => setEnds(true), children: t4.mail.end })
     ] }),
-    ends && /* @__PURE__ */ a4(Ask, { title: t4.mail.end, action: t4.mail.end, isFinal: true, send: end, close: () => setEnds(false), children: /* @__PURE__ */ a4("p", { children: t4.mail.endText }) })
+    ends && /* @__PURE__ */ a4(Ask, { title: t4.mail.end, action: t4.mail.end, isFinal: true, send: end, close: () => setEnds(false), children: /* @__PURE__ */ a4("p", { children: state === "by-hand" ? t4.mail.endByHand : t4.mail.endText }) })
   ] });
 };
 var inPage = async (name, sealed) => {

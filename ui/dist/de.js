@@ -107,6 +107,7 @@ var mail = {
   removed: "Das wizefs des Empfängers hat seine Kopie entfernt.",
   end: "Freigabe beenden",
   endText: "Das Ende wird aufgezeichnet. Eine Datei, die noch im Postfach liegt, wird gelöscht, und das wizefs des Empfängers entfernt seine Kopie. Andere Kopien lassen sich nicht zurückholen.",
+  endByHand: "Das Ende wird aufgezeichnet. Eine versiegelte Datei, die Sie verschickt haben, lässt sich weiterhin öffnen.",
   given: "Dateien, die Sie weitergegeben haben",
   andMore: (name, more) => more > 0 ? `${name} und ${more} weitere` : name,
   give: "Jemandem geben",

@@ -107,6 +107,7 @@ var mail = {
   removed: "Their wizefs has removed its copy.",
   end: "End sharing",
   endText: "The end is recorded. A file that still waits in a mailbox is deleted, and their wizefs removes its copy. Other copies cannot be taken back.",
+  endByHand: "The end is recorded. A sealed file that you have sent can still be opened.",
   given: "Files that you gave",
   andMore: (name, more) => more > 0 ? `${name} and ${more} more` : name,
   give: "Give to somebody",

@@ -45,6 +45,7 @@ test('a first message goes by hand, and the next ones through a mailbox, with fi
     await press(page, 'Use a mailbox');
     await page.getByLabel('The line that it prints').fill(host.run('box', 'add', name));
     await press(page, 'Save');
+    await page.getByRole('dialog').waitFor({ state: 'detached' });
     await page.getByText('It is kept at').waitFor();
   };
   await toMessages(bob);

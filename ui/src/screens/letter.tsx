@@ -39,7 +39,7 @@ const Attached = ({ file: { name, at, range, proven, size: bytes } }: { file: Me
 );
 
 export const Letter = ({ message, reload }: { message: Message; reload: () => void }): JSX.Element => {
-  const { id, who, mine, text, files, sealed, ended } = message;
+  const { id, who, mine, text, files, sealed, state, ended } = message;
   const [ends, setEnds] = useState(false);
   const end = (): Promise<void> => ask(`/v1/messages/${encodeURIComponent(who)}/${id}`, { method: 'DELETE' }).then(reload);
   return (
@@ -48,12 +48,12 @@ export const Letter = ({ message, reload }: { message: Message; reload: () => vo
       {text && <p class="written" dir="auto">{text}</p>}
       {files.map((file) => <Attached key={file.name} file={file} />)}
       <p class="where"><Delivery message={message} /></p>
-      {sealed && !ended && <ByHand message={message} sealed={sealed} />}
+      {sealed && state === 'by-hand' && !ended && <ByHand message={message} sealed={sealed} />}
       <p class="command where">
         <a href={linkTo(message.note)}>{t.mail.note}</a>
         {mine && files.length > 0 && !ended && <button type="button" class="plain" onClick={() => setEnds(true)}>{t.mail.end}</button>}
       </p>
-      {ends && <Ask title={t.mail.end} action={t.mail.end} isFinal send={end} close={() => setEnds(false)}><p>{t.mail.endText}</p></Ask>}
+      {ends && <Ask title={t.mail.end} action={t.mail.end} isFinal send={end} close={() => setEnds(false)}><p>{state === 'by-hand' ? t.mail.endByHand : t.mail.endText}</p></Ask>}
     </li>
   );
 };
