@@ -22,7 +22,7 @@ use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::io::Cursor;
 use std::os::unix::ffi::OsStrExt;
-use std::path::{Path, PathBuf};
+use std::path::{Component, Path, PathBuf};
 use wizefs_ledger::{Policy, Vkey};
 
 /// Serve a folder as a web site, and prove all its pages.
@@ -95,7 +95,9 @@ impl Source {
 
 /// `public` may have been meant as `./public`.
 fn mistaken(args: &Args, error: Error) -> Error {
-    let is_meant = matches!(error.kind, Kind::BucketUnknown | Kind::BucketName) && Path::new(&args.source).is_dir();
+    let source = Path::new(&args.source);
+    let is_bare = matches!(source.components().next(), Some(Component::Normal(_)));
+    let is_meant = matches!(error.kind, Kind::BucketUnknown | Kind::BucketName) && is_bare && source.is_dir();
     if is_meant { error.hint(format!("for the folder here: wizefs publish ./{}", pasted(&args.source))) } else { error }
 }
 

@@ -128,7 +128,8 @@ pub fn of_folder(folder: &Path) -> Result<Vec<SourceFile>> {
             let real = if is_link { linked(&top, &place)? } else { place.clone() };
             let found = std::fs::metadata(&real).map_err(|e| cannot(&place, &e))?;
             if found.is_dir() {
-                if above.contains(&real) {
+                // As bytes, because comparing parts takes minutes in a deep tree.
+                if above.iter().any(|folder| folder.as_os_str() == real.as_os_str()) {
                     return Err(odd(&place, "leads to a folder around it"));
                 }
                 left.push((real.clone(), path, [above.as_slice(), &[real]].concat()));

@@ -412,6 +412,7 @@ fn a_form_replaces_a_site_only_when_all_of_it_is_good() {
     }
     assert_eq!(send("blog", &["index.html", "last"], "second", ""), 400, "the form is cut off");
     assert_eq!(send("blog?base=nonsense", &["index.html"], "second", "--E--\r\n"), 400);
+    assert_eq!(send("blog?base=%00", &["index.html"], "second", "--E--\r\n"), 400);
     assert_eq!(send("docs", &["index.html"], "second", "--E--\r\n"), 409, "a bucket of the user is never filled");
     assert_eq!(sites.get("blog.localhost", "/", "").2, "first");
     assert_eq!(fs::read_dir(sites.root().path(".site-uploads")).unwrap().count(), 0);
