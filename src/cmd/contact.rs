@@ -95,8 +95,10 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
             added
         }
         What::Remove { name } => {
-            let removed: ContactChanged =
-                context.with_node(|client| client.call(Method::DELETE, &uri(name), None::<&()>))?;
+            let removed: ContactChanged = context.with_node(|client| {
+                let removed = client.call(Method::DELETE, &uri(name), None::<&()>)?;
+                sending::exchange(out, client).map(|()| removed)
+            })?;
             let rest =
                 if removed.contact.request { "with all messages" } else { "but the conversation stays in its bucket" };
             out.done(&format!("{name} is removed, {rest}"));

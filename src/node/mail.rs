@@ -40,6 +40,8 @@ pub(super) struct Mail {
     /// The buckets with a role; `None` until somebody asks.
     roles: Mutex<Option<BTreeMap<BucketRole, BucketName>>>,
     errands: Mutex<BTreeMap<courier::Errand, courier::Attempts>>,
+    /// When strangers were removed, by address. What they wrote before that is deleted from the box too.
+    dismissed: Mutex<BTreeMap<String, jiff::Timestamp>>,
     /// Changes when a contact is added or removed.
     contacts_changed: watch::Sender<()>,
     /// Wakes the courier.

@@ -15,7 +15,7 @@ pub(crate) struct Three {
 }
 
 /// A root whose blocks need no stamp. Mail makes many blocks, and the search for stamps yields to all other tests.
-fn quick_root() -> TestRoot {
+pub(crate) fn quick_root() -> TestRoot {
     let root = TestRoot::new();
     fs::create_dir(root.path("")).unwrap();
     fs::write(root.path("node.conf"), r#"{"stamp-bits": 0}"#).unwrap();
@@ -192,7 +192,7 @@ fn letters_wait_in_order_while_the_box_is_away_or_full() {
 // docs: MESSAGES#strangers
 #[test]
 fn a_stranger_gets_no_receipt_and_little_room_until_accepted() {
-    let (host, eve) = (host(), with_plan(TestRoot::new()));
+    let (host, eve) = (host(), with_plan(quick_root()));
     // Bob keeps his own box.
     let bob = &host.root;
     give_box(&host, "bob", bob);
@@ -208,6 +208,18 @@ fn a_stranger_gets_no_receipt_and_little_room_until_accepted() {
     bob.run(&format!("contact add eve {address}")).expect(0);
     eve.wait_for("the receipts", || each(&eve, "bob", "state") == ["received", "received"]);
     assert_eq!(each(bob, "eve", "text"), ["hi", "large"]);
+}
+
+#[test]
+fn a_removed_stranger_leaves_nothing_in_the_box() {
+    let (host, eve, bob) = (host(), with_plan(quick_root()), quick_root());
+    give_box(&host, "bob", &bob);
+    introduce(&eve, "bob", &bob);
+    shell(&eve, "seq 300000 | wizefs put - docs/large; wizefs share docs/large bob").expect(0);
+    let people = || bob.run("chat --json").expect(0).json()["contacts"].clone();
+    bob.run(&format!("contact remove {}", people()[0]["name"].as_str().unwrap())).expect(0);
+    assert_eq!(people(), serde_json::json!([]));
+    assert_eq!(host.root.run("box list --json").expect(0).json()["hosted"][0]["letters"], 0);
 }
 
 // docs: MESSAGES#for-programs

@@ -261,6 +261,9 @@ impl Node {
         let person = store.person(name)?.ok_or_else(|| unknown(name))?;
         let contact = store.contact(&person)?;
         store.cancel_queued(&person)?;
+        if person.is_stranger() {
+            self.mail.dismissed.lock().insert(person.name.clone(), jiff::Timestamp::now());
+        }
         store.remove(&if person.is_stranger() { person.folder } else { format!("{name}/{CARD}") })?;
         store.commit()?;
         self.retry_postponed();

@@ -45,6 +45,7 @@ impl Me<'_> {
         let mut turn = node.mail.turn.lock();
         let person = match self.sender(&letter.card)? {
             Some(person) => person,
+            None if !by_hand && self.is_dismissed(&note) => return Ok(None),
             None if note.kind == NoteKind::Message => self.new_stranger(&letter.card, by_hand)?,
             None => return Ok(None),
         };
@@ -81,6 +82,11 @@ impl Me<'_> {
             self.store.node.mail_changed(&person.name, None);
         }
         Ok(Some(person))
+    }
+
+    fn is_dismissed(&self, note: &Note) -> bool {
+        let dismissed = self.store.node.mail.dismissed.lock().get(&note.from).copied();
+        dismissed.is_some_and(|time| note.time.parse::<jiff::Timestamp>().is_ok_and(|written| written <= time))
     }
 
     fn new_stranger(&self, card: &Signed<Card>, by_hand: bool) -> Result<Person, Refusal> {
