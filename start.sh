@@ -177,7 +177,8 @@ run_cluster() {
             printf '{"listen": "off", "grpc-listen": "off", "key-listen": "127.0.0.1:%s"}\n' "$port" >"$top/$name/node.conf"
         port=$((port + 1))
         if [ "$name" = office ] || grep -q peer-listen "$top/$name/node.conf"; then
-            "$wizefs" --root "$top/$name" node --quiet
+            # In the root of a cluster, any command starts the node.
+            "$wizefs" --root "$top/$name" status --json >/dev/null
         else
             line=$("$wizefs" --root "$top/office" invite --as office --at 127.0.0.1:0 --quiet)
             "$wizefs" --root "$top/$name" join "${line#wizefs join }" --as "$name" --quiet
