@@ -34,7 +34,7 @@ impl Node {
         self.find_own(&fs, bucket, &BucketPath::default(), &mut differing)?;
         let own: Vec<_> = differing.iter().filter(|(_, is_recorded)| !is_recorded).map(|(found, _)| found).collect();
         if !own.is_empty() {
-            let aside = self.bucket_for_own(name)?;
+            let aside = self.bucket_for_own(name, self.ledger.copies(&bucket.id).map_err(errors::ledger)?)?;
             own.iter().try_for_each(|found| self.store_aside(&fs, found, &aside))?;
             self.seal_or_keep()?;
             tracing::warn!(bucket = %name, files = own.len(), %aside, "changed only here: stored in a separate bucket");
@@ -173,14 +173,14 @@ impl Node {
     }
 
     /// Create a bucket for the files that were changed only here.
-    fn bucket_for_own(&self, name: &BucketName) -> Result<BucketName> {
+    fn bucket_for_own(&self, name: &BucketName, copies: Option<u8>) -> Result<BucketName> {
         let nodes = self.ledger.nodes();
         let node = nodes.as_ref().and_then(|nodes| nodes.of(self.wallet.public())).map(|node| node.name.to_string());
         let first = format!("{name}.{}", node.unwrap_or_default());
         for number in 1..100 {
             let wanted = if number == 1 { first.clone() } else { format!("{first}-{number}") };
             let origin = BucketName::new(&wanted)?;
-            let request = api::Create { kind: Some(BucketKind::Loopback), ..api::Create::new(origin.clone()) };
+            let request = api::Create { kind: Some(BucketKind::Loopback), copies, ..api::Create::new(origin.clone()) };
             match self.create(&request, &mut |_| ControlFlow::Continue(())) {
                 Ok(_) => return Ok(origin),
                 Err(error) if error.kind == Kind::BucketExists => {}

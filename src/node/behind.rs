@@ -2,6 +2,7 @@
 //!
 //! Such a bucket is treated as a copy until it has all files that the other nodes can send. Only then can it be changed.
 
+use super::holders::holders;
 use super::peering::{PATIENCE, SHORT_PATIENCE};
 use super::{Node, errors};
 use crate::api;
@@ -61,6 +62,13 @@ impl Node {
 
     /// Fetch what a bucket of this node lacks, and then let it be changed. Returns whether that is done.
     pub(super) fn bring_up_to_date(&self, name: &BucketName, bucket: &Bucket) -> Result<bool> {
+        let has_copies =
+            !holders(&self.ledger.nodes().unwrap_or_default(), bucket, self.copies_wanted(bucket)?).is_empty();
+        if !has_copies && self.was_home(&bucket.id)? {
+            // A file that was renamed later exists only here, so nothing may be removed.
+            tracing::warn!(bucket = %name, "no other machine has its newer files: wizefs verify names them");
+            return self.reopen(name, &|| self.end_copy(name, &bucket.id)).map(|()| true);
+        }
         let mut is_whole = self.follow_home(name, bucket)?;
         if !is_whole {
             // The rest is given up only after a try for which its holders were there.

@@ -149,6 +149,27 @@ fn a_change_that_was_made_before_a_restored_disk_was_noticed_is_stored_aside() {
 }
 
 #[test]
+fn a_bucket_without_copies_keeps_its_old_files_when_its_home_is_set_back() {
+    let roots = machines(&NAMES[..2]);
+    let lab = &roots[1];
+    lab.run_long("create docs --copies 1").expect(0);
+    put_finally(lab, "docs", "old");
+    lab.run_long("stop").expect(0);
+    save(lab);
+    lab.run_long("remove old docs").expect(0);
+    put_finally(lab, "docs", "lost");
+    lab.kill_node();
+    set_back(lab);
+    eventually("the home to take files", || put(lab, "docs", "new").code == 0);
+    assert_eq!(fs::read_to_string(lab.path("buckets/docs/data/old")).unwrap(), "old");
+    assert!(lab.run_long("verify docs").expect(26).stdout.contains("docs/lost"));
+    for file in ["old", "lost"] {
+        lab.run_long(&format!("accept docs/{file}")).expect(0);
+    }
+    expect_agreement(&[&roots[0], lab], &Finals::default());
+}
+
+#[test]
 fn an_old_copy_does_not_help_to_forget_what_was_final() {
     let roots = machines(&NAMES);
     let (all, mut finals) = (roots.iter().collect::<Vec<_>>(), Finals::default());
