@@ -78,6 +78,7 @@ class Wizefs:
     """Three nodes, each with a root."""
 
     name, body, path = "wizefs", '{"k%s": "%s"}', "/key"
+    retry_after = 15
 
     def __init__(self, folder, program):
         self.folder, self.program = folder, program
@@ -130,6 +131,8 @@ class Etcd:
     """Three members."""
 
     name, body, path = "etcd", '{"key": "%s", "value": "%s"}', "/v3/kv/put"
+    # A request that was passed to a dead leader waits for seconds, so the client asks again.
+    retry_after = 0.25
 
     def __init__(self, folder, program):
         self.folder, self.program = folder, program
@@ -207,10 +210,9 @@ def outages(cluster):
         leader = cluster.leader()
         other = (leader + 1) % 3
         cluster.kill(leader)
-        # etcd lets a request that it has passed to the dead leader wait for 7 s, so the client asks again.
-        found.append(until("the next leader", lambda: cluster.put(other, f"kill{round_}", timeout=0.25)))
+        found.append(until("the next leader", lambda: cluster.put(other, f"kill{round_}", cluster.retry_after)))
         cluster.start(leader)
-        until("it to be back", lambda: cluster.put(leader, "back", timeout=1))
+        until("it to be back", lambda: cluster.put(leader, "back", cluster.retry_after))
     return sorted(found)
 
 

@@ -47,7 +47,7 @@ impl Default for Timing {
     fn default() -> Timing {
         Timing {
             heartbeat: Duration::from_millis(400),
-            patience: (Duration::from_millis(900), Duration::from_millis(1600)),
+            patience: (Duration::from_millis(800), Duration::from_millis(1200)),
             again: Duration::from_secs(3),
             away: Duration::from_secs(24 * 60 * 60),
         }
