@@ -56,7 +56,9 @@ impl Cluster {
     /// Change raft's members step by step until they match the chain. A failed step is tried again later.
     pub(crate) async fn keep_members(self: Arc<Cluster>) {
         let (mut lagging, mut grown) = (Lagging::new(), self.chain.grown.subscribe());
+        let newest = || self.ledger.nodes().map(|nodes| nodes.last);
         loop {
+            let known = newest();
             match self.ledger.nodes().filter(|_| self.master() == Some(self.me)) {
                 None => lagging.clear(),
                 Some(nodes) => match self.take_step(&nodes, &mut lagging).await {
@@ -65,12 +67,12 @@ impl Cluster {
                     Err(error) => tracing::debug!(error, "the members are not yet those of the chain"),
                 },
             }
-            // A new block may list other nodes.
-            drop(tokio::time::timeout(LOOK, grown.changed()).await);
+            // Only a new node is urgent. One that leaves needs a moment to learn that its last block is final.
+            drop(tokio::time::timeout(LOOK, grown.wait_for(|_| newest() != known)).await);
         }
     }
 
-    /// Make one change of membership, if one is needed. Returns whether it was.
+    /// Make one change of membership, if one is needed. Returns whether it added nodes.
     async fn take_step(&self, nodes: &Nodes, lagging: &mut Lagging) -> Result<bool, String> {
         let metrics = self.raft.metrics().borrow().clone();
         let known: BTreeSet<u64> = metrics.membership_config.nodes().map(|(node, _)| *node).collect();
@@ -89,14 +91,15 @@ impl Cluster {
             known.iter().copied().filter(|node| nodes.get(*node).is_none() && !voting.contains(node)).collect();
         // If the master fails during a change, two sets of voters remain, and both must agree.
         let is_halfway = metrics.membership_config.membership().get_joint_config().len() > 1;
+        let adds = !new.is_empty();
         let change = match () {
-            () if !new.is_empty() => ChangeMembers::AddNodes(new),
+            () if adds => ChangeMembers::AddNodes(new),
             () if !wanted.is_empty() && (wanted != voting || is_halfway) => ChangeMembers::ReplaceAllVoters(wanted),
             () if !gone.is_empty() => ChangeMembers::RemoveNodes(gone),
             () => return Ok(false),
         };
         tracing::info!(?change, "the members change");
-        self.raft.change_membership(change, true).await.map(|_| true).map_err(|error| error.to_string())
+        self.raft.change_membership(change, true).await.map(|_| adds).map_err(|error| error.to_string())
     }
 }
 

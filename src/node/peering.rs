@@ -340,8 +340,12 @@ async fn tend(node: Weak<Node>) {
                 }
             }
             (Standing::Alone | Standing::Gone, Some(cluster)) => {
+                greet_in_turn(&node, &mut greeted);
+                let is_refused = node.peering.refused.lock().is_some_and(|since| since.elapsed() > GREET);
                 let is_over = match standing {
                     Standing::Alone => cluster.members().len() < 2,
+                    // A master that has left may never hear of the next one.
+                    _ if is_refused => true,
                     _ => cluster.master() != Some(cluster.number()) && !cluster.is_counted().await,
                 };
                 if is_over || since.elapsed() > FAREWELL {
@@ -372,6 +376,7 @@ async fn take_part(node: &Arc<Node>) -> Result<()> {
 /// Leave the cluster, because this node is now the only one, or is no longer on the chain.
 async fn part(node: &Arc<Node>, standing: Standing) {
     node.end_sealing_together().await;
+    *node.peering.refused.lock() = None;
     if let Err(error) = Cluster::clear(&node.ledger) {
         tracing::warn!(%error, "cannot delete raft's rows from the ledger");
     }
