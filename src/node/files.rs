@@ -316,7 +316,13 @@ impl Node {
     pub fn accept(&self, name: &BucketName, path: &BucketPath) -> Result<api::Changed> {
         let bucket = self.bucket(name)?;
         let fs = bucket.fs()?;
-        let accepted = fs.accept(path);
+        let mut accepted = fs.accept(path);
+        if accepted.as_ref().is_err_and(|error| error.errno() == Errno::NOENT)
+            && let Some(entry) = self.ledger.entry(&bucket.id, &bucket.tree_path(path)?).map_err(errors::ledger)?
+            && let AnyBucket::Loopback(stored) = fs.stored()
+        {
+            accepted = stored.accept_loss(&bucket.stored_path(path)?, entry.is_directory());
+        }
         if let Err(error) = &accepted
             && error.errno() == Errno::NOENT
         {

@@ -38,6 +38,23 @@ impl LoopbackBucket {
         }
     }
 
+    /// Record that something is gone which only the ledger knows, because it never arrived on this machine.
+    ///
+    /// # Errors
+    /// `EEXIST` if something is there; the ledger accepts nothing.
+    pub fn accept_loss(&self, path: &BucketPath, is_directory: bool) -> FsResult<u64> {
+        self.admit_change(false)?;
+        let names = self.recorder.lock_names();
+        if self.find(path).is_ok() {
+            return Err(FsError::os(path.to_string(), Errno::EXIST));
+        }
+        let gone = Op::gone(is_directory, path.clone());
+        let number = self.recorder.emit(&names, Cause::Put, gone, Vec::new(), Vec::new());
+        drop(names);
+        self.recorder.stream.wait(number)?;
+        Ok(number)
+    }
+
     fn accept_content(&self, inode: &Arc<Inode>, stat: &Stat) -> FsResult<u64> {
         let before = Stat { mtime_ns: i64::MIN, ..*stat };
         let mut writing = inode.writing.lock();
