@@ -252,7 +252,7 @@ impl Cluster {
                     unpack(&bytes).map_err(|error| refuse(&error))?;
                 for entry in &rpc.entries {
                     if let EntryPayload::Normal(ordered) = &entry.payload {
-                        self.have_block(from, Hash(ordered.hash)).await?;
+                        self.have_block(from, ordered.height, Hash(ordered.hash)).await?;
                     }
                 }
                 self.raft.append_entries(rpc).await.map(|reply| pack(&reply)).map_err(|error| refuse(&error))
@@ -292,15 +292,23 @@ impl Cluster {
 
     /// Fetch an ordered block from the node `from`, if it is not here. The fetch continues even if that node stops
     /// waiting for the answer, so the block is here when it asks again.
-    async fn have_block(self: &Arc<Cluster>, from: u64, hash: Hash) -> Result<(), PeerError> {
+    async fn have_block(self: &Arc<Cluster>, from: u64, height: u64, hash: Hash) -> Result<(), PeerError> {
         let refuse = |error: &dyn std::fmt::Display| PeerError::Refused(error.to_string());
         let blocks = Blocks(Arc::clone(&self.ledger));
-        if blocking(|| blocks.has(&hash)).map_err(|error| refuse(&error))? {
+        if height <= self.ledger.tip().header.height
+            || blocking(|| blocks.has(&hash)).map_err(|error| refuse(&error))?
+        {
             return Ok(());
         }
         let cluster = Arc::clone(self);
         let fetched = tokio::spawn(async move {
-            let reply = cluster.peers.ask(from, Message::GetBlock(hash)).await?;
+            let reply = match cluster.peers.ask(from, Message::GetBlock(hash)).await {
+                // If another block took its height, the master has deleted it. Then that other block is needed.
+                Err(PeerError::Refused(_)) => {
+                    return cluster.chain.fetch(&[from], height).await.map_err(|e| refuse(&e));
+                }
+                reply => reply?,
+            };
             let block = MergedBlock::from_bytes(&reply).map_err(|error| PeerError::Refused(error.to_string()))?;
             if block.block.hash() != hash {
                 return Err(PeerError::Refused("the answer contains another block".into()));

@@ -224,10 +224,19 @@ impl Trial {
         self.finals.extend(stated.iter().filter(is_final));
     }
 
+    /// Describe each running node in one line.
+    fn describe(&self) -> String {
+        let line = |Running { node, .. }: &Running| {
+            let (height, pending) = (node.ledger.tip().header.height, node.ledger.pending().count());
+            format!("block {height}, {pending} pending, {}\n", *node.raft.metrics().borrow())
+        };
+        self.world.running.lock().values().map(line).collect()
+    }
+
     async fn until(&self, what: &str, mut is_so: impl FnMut() -> bool) {
         let begun = tokio::time::Instant::now();
         while !is_so() {
-            assert!(begun.elapsed() < RECOVERY, "{what}: not within two minutes");
+            assert!(begun.elapsed() < RECOVERY, "{what}: not within two minutes\n{}", self.describe());
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
     }
@@ -309,6 +318,25 @@ fn whatever_fails_nothing_final_is_lost_and_all_nodes_have_one_chain() {
             std::panic::resume_unwind(panic);
         }
     }
+}
+
+#[test]
+fn a_node_that_was_away_gets_past_a_block_that_was_ordered_and_passed_over() {
+    simulate(7, || async {
+        let mut trial = Trial::new(7, 3, 0).await;
+        trial.kill(3).await;
+        // A master that is restarted can order two blocks for one height.
+        let master = trial.node(1);
+        let txid = trial.state(&master.ledger, 1, Statement::Nodes(nodes(1..=3))).unwrap();
+        let lanes = [master.ledger.lane(u64::MAX), Vec::new()];
+        for block in lanes.map(|lane| master.ledger.propose(&[lane], true).unwrap().unwrap()) {
+            crate::blocks::Blocks(Arc::clone(&master.ledger)).keep(&block).unwrap();
+            let ordered = crate::runtime::Ordered { height: block.block.header.height, hash: block.block.hash().0 };
+            master.raft.client_write(ordered).await.unwrap();
+        }
+        let later = trial.create(1).unwrap();
+        trial.settle(&[txid, later]).await;
+    });
 }
 
 #[test]
