@@ -98,6 +98,8 @@ prepare() {
     install_missing "$1"
     find_rust
     use_rocksdb
+    # For jemalloc's Makefile, which otherwise builds a second library and debug information that wizefs does not use.
+    export MAKEFLAGS="${MAKEFLAGS:-} C_OBJS= EXTRA_CFLAGS=-g0"
 }
 
 find_rust() {
