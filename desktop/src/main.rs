@@ -68,14 +68,20 @@ fn run(at_login: bool) -> Result<()> {
     // One process runs for each root folder. When another one starts, the first one gets `StartCause::Init` again.
     let root = compute_checksum_for_data(ChecksumType::Sha256, node::root().as_os_str().as_bytes()).unwrap_or_default();
     let events = EventLoopBuilder::with_user_event().with_app_id(format!("invalid.wizefs.root{root}")).build();
-    if !events.gtk_app().is_remote() {
-        news::follow(events.create_proxy());
-        tray::show(events.create_proxy());
-    } else if at_login {
-        return Ok(());
+    if events.gtk_app().is_remote() {
+        return if at_login { Ok(()) } else { activate_first(events.gtk_app()) };
     }
+    news::follow(events.create_proxy());
+    tray::show(events.create_proxy());
     let mut desktop = Desktop { window: None, has_tray: false, starts_hidden: at_login };
     events.run(move |event, target, flow| *flow = desktop.handle(event, target))
+}
+
+/// Ask the process that runs already to show its window.
+fn activate_first(app: &gtk::Application) -> Result<()> {
+    app.activate();
+    // Another thread sends the request, which is lost if this process ends first.
+    Ok(app.dbus_connection().ok_or("there is no session bus")?.flush_sync(gtk::gio::Cancellable::NONE)?)
 }
 
 struct Desktop {
