@@ -49,7 +49,7 @@ fn code(here: &Path) -> Result<Vec<u8>, Box<dyn Error>> {
     Ok(code)
 }
 
-/// What reflection tells: the shapes, without the comments.
+/// What reflection serves: the shapes, without the comments.
 fn descriptors(here: &Path) -> Result<Vec<u8>, Box<dyn Error>> {
     Ok(protox::Compiler::new([here])?.open_file("wizefs.proto")?.encode_file_descriptor_set())
 }

@@ -68,8 +68,8 @@ impl Reporter {
     /// For a node whose starter reads from `pipe`. Repeats the last phase every `still`.
     fn background(pipe: PipeWriter, still: Duration) -> Reporter {
         let reporter = Reporter::new(Listener::Pipe(pipe, String::new()));
-        let told = Arc::clone(&reporter.0);
-        let thread = std::thread::Builder::new().name("still".to_owned()).spawn(move || told.repeat(still));
+        let shared = Arc::clone(&reporter.0);
+        let thread = std::thread::Builder::new().name("still".to_owned()).spawn(move || shared.repeat(still));
         if let Err(e) = thread {
             tracing::warn!(error = %e, "cannot repeat the progress, so a slow start may count as failed");
         }
@@ -229,7 +229,7 @@ fn listen(mut pipe: PipeReader, root: &Root, slow: &dyn Fn(&str)) -> Result<Valu
         Error::new(Kind::Background, format!("the background node {what}"))
             .hint(format!("see {}, or use --fg", log.display()))
     };
-    let (mut text, mut told) = (Vec::new(), String::new());
+    let (mut text, mut printed) = (Vec::new(), String::new());
     let start = Instant::now();
     let mut deadline = start + PATIENCE;
     loop {
@@ -247,9 +247,9 @@ fn listen(mut pipe: PipeReader, root: &Root, slow: &dyn Fn(&str)) -> Result<Valu
             match serde_json::from_slice(&line) {
                 Ok(Word::Phase(text)) => {
                     deadline = Instant::now() + PATIENCE;
-                    if start.elapsed() > MOMENT && told != text {
+                    if start.elapsed() > MOMENT && printed != text {
                         slow(&text);
-                        told = text;
+                        printed = text;
                     }
                 }
                 Ok(Word::Note(text)) => slow(&text),
@@ -286,7 +286,7 @@ mod tests {
     }
 
     #[test]
-    fn who_waits_for_something_slow_hears_that_it_goes_on() {
+    fn who_waits_for_something_slow_hears_that_it_continues() {
         let (mut reader, writer) = std::io::pipe().unwrap();
         let reporter = Reporter::background(writer, Duration::from_millis(1));
         reporter.phase("opening");

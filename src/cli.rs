@@ -96,15 +96,15 @@ impl Cli {
     pub(crate) fn with_flag(text: &str, flag: &str) -> String {
         let program = Cli::command();
         let mut words = text.split(' ').peekable();
-        let mut told = Vec::new();
+        let mut typed = Vec::new();
         while let Some(word) = words.next() {
-            told.push(word);
+            typed.push(word);
             // The word wizefs alone is only part of a sentence.
             if word == "wizefs" && words.peek().is_some_and(|next| program.find_subcommand(next).is_some()) {
-                told.push(flag);
+                typed.push(flag);
             }
         }
-        told.join(" ")
+        typed.join(" ")
     }
 }
 

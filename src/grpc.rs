@@ -164,9 +164,9 @@ fn unbroken(body: Body) -> Body {
 
 fn too_large() -> Status {
     let text = "a message contains at most 4 MiB; use PutStream and GetStream for larger files";
-    let told = status(&Error::new(Kind::TooLarge, text).hint("use PutStream or GetStream"));
+    let reported = status(&Error::new(Kind::TooLarge, text).hint("use PutStream or GetStream"));
     // The code that tonic itself uses for this.
-    Status::with_metadata(Code::OutOfRange, told.message(), told.metadata().clone())
+    Status::with_metadata(Code::OutOfRange, reported.message(), reported.metadata().clone())
 }
 
 /// Convert a failure to a gRPC status: code and message, with the kind, exit code and hint as metadata.
@@ -175,15 +175,15 @@ fn status(error: &Error) -> Status {
         tracing::warn!(kind = error.kind.name(), "{error}");
     }
     let mut more = MetadataMap::new();
-    let mut tell = |name: &'static str, value: &str| {
+    let mut add_field = |name: &'static str, value: &str| {
         // Text that a header cannot hold is left out.
         if let Ok(value) = MetadataValue::try_from(value) {
             more.insert(name, value);
         }
     };
-    tell("wizefs-kind", error.kind.name());
-    tell("wizefs-exit", &error.kind.exit().to_string());
-    tell("wizefs-hint", error.hint.as_deref().unwrap_or_default());
+    add_field("wizefs-kind", error.kind.name());
+    add_field("wizefs-exit", &error.kind.exit().to_string());
+    add_field("wizefs-hint", error.hint.as_deref().unwrap_or_default());
     Status::with_metadata(Code::from_i32(error.kind.grpc().into()), error.message.clone(), more)
 }
 
@@ -195,9 +195,9 @@ mod tests {
     fn a_status_says_what_the_command_line_says() {
         let missing = status(&Error::new(Kind::FileMissing, "there is no ä in docs"));
         assert_eq!((missing.code(), missing.message()), (Code::NotFound, "there is no ä in docs"));
-        let told = |name: &str| missing.metadata().get(name).unwrap().to_str().unwrap();
-        assert_eq!((told("wizefs-kind"), told("wizefs-exit")), ("file-missing", "11"));
-        assert_eq!(told("wizefs-hint"), "wizefs list ORIGIN shows the files");
+        let reported = |name: &str| missing.metadata().get(name).unwrap().to_str().unwrap();
+        assert_eq!((reported("wizefs-kind"), reported("wizefs-exit")), ("file-missing", "11"));
+        assert_eq!(reported("wizefs-hint"), "wizefs list ORIGIN shows the files");
         assert_eq!(status(&Error::new(Kind::Signal(2), "stopped")).code(), Code::Cancelled);
     }
 }

@@ -119,8 +119,8 @@ fn message(text: &str) -> String {
     if !first.ends_with(':') {
         return first.to_owned();
     }
-    let told: Vec<&str> = lines.map(str::trim).take_while(|line| !line.is_empty()).collect();
-    format!("{first} {}", told.join(", "))
+    let details: Vec<&str> = lines.map(str::trim).take_while(|line| !line.is_empty()).collect();
+    format!("{first} {}", details.join(", "))
 }
 
 /// Commands are silent unless asked. The background node logs what an operator should know. `WIZEFS_TRACE` takes a filter.
@@ -140,7 +140,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_mistake_is_told_in_one_line() {
+    fn a_mistake_is_reported_in_one_line() {
         fn check(given: &[&str], expect: &str) {
             let error = Cli::try_parse_from(["wizefs"].iter().chain(given)).err().unwrap();
             assert_eq!(message(&error.to_string()), expect, "{given:?}");

@@ -99,7 +99,7 @@ pub enum Role {
     Command,
     /// To serve mounts and requests until its last mount is gone.
     Mounts,
-    /// To serve until it is told to stop.
+    /// To serve until it is stopped.
     Service,
 }
 
@@ -292,7 +292,7 @@ impl Node {
         *self.chain.lock() = Some(address);
     }
 
-    /// Tell where the pairs of key and value listen of their own.
+    /// Note the address of the listener for keys and values.
     pub fn set_keys(&self, address: SocketAddr) {
         *self.keys.lock() = Some(address);
     }
@@ -472,7 +472,7 @@ impl Node {
     /// Record what programs did, and seal it; the others of several nodes are waited for a moment only.
     pub(crate) fn settle(&self) {
         if let Err(error) = self.settle_within(peering::SHORT_PATIENCE) {
-            // Closing tries it again, and tells.
+            // Closing tries it again, and reports the error.
             tracing::debug!(%error, "not everything is sealed");
         }
     }

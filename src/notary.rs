@@ -119,7 +119,7 @@ impl ChangeSink for Notary {
             Standing::Gone => {
                 return Err(SinkError::Elsewhere("this node has left the chain, and can only be read".into()));
             }
-            // Whoever makes changes would wait for a majority of the nodes; as on a full disk, they are told at once.
+            // Programs would have to wait for a majority of the nodes. They get an error at once, as on a full disk.
             Standing::Together if self.ledger.pending().count() >= MOST_PENDING => {
                 return Err(SinkError::NoSpace("too much waits for the other nodes".into()));
             }

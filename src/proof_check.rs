@@ -116,7 +116,7 @@ pub fn check_state(file: &Path, text: &str, policy: &Policy) -> Result<Verified>
         Some(EntryNode::Directory { .. }) if is_folder(file)? => CURRENT,
         Some(EntryNode::Directory { .. }) => return Err(no_folder(file)),
     };
-    verified.state = Some(told(&state, &found, standing));
+    verified.state = Some(standing_of(&state, &found, standing));
     Ok(verified)
 }
 
@@ -323,10 +323,10 @@ fn standing(text: &str, proven: &wizefs_ledger::proof::Logged) -> Result<Standin
         (None, Some(change)) if change.op.takes_away(&state.path) => ABSENT,
         _ => return Err(damaged(format!("at block {}, there was another version, or none", state.block))),
     };
-    Ok(told(&state, &found, standing))
+    Ok(standing_of(&state, &found, standing))
 }
 
-fn told(state: &StateProof, found: &wizefs_ledger::proof::Standing, standing: &'static str) -> Standing {
+fn standing_of(state: &StateProof, found: &wizefs_ledger::proof::Standing, standing: &'static str) -> Standing {
     let (bucket, path) = (found.bucket.name.to_string(), api::path_of(state.path.as_bytes()));
     Standing { block: state.block, bucket, path, standing }
 }

@@ -102,8 +102,8 @@ fn bound(address: SocketAddr) -> std::io::Result<TcpListener> {
     socket.listen(QUEUE)
 }
 
-/// Listen on the configured address. `tell` gets the actual address, with the port that the kernel chose.
-fn listener(listen: Listen, hint: Option<&str>, tell: impl FnOnce(SocketAddr)) -> Result<Option<TcpListener>> {
+/// Listen on the configured address. `note` gets the actual address, with the port that the kernel chose.
+fn listener(listen: Listen, hint: Option<&str>, note: impl FnOnce(SocketAddr)) -> Result<Option<TcpListener>> {
     let Listen::On(address) = listen else { return Ok(None) };
     let listener = bound(address).map_err(|e| {
         let error = taken(address, &e);
@@ -113,7 +113,7 @@ fn listener(listen: Listen, hint: Option<&str>, tell: impl FnOnce(SocketAddr)) -
         }
     })?;
     if let Ok(address) = listener.local_addr() {
-        tell(address);
+        note(address);
     }
     Ok(Some(listener))
 }
@@ -268,7 +268,7 @@ impl Signals {
                 _ = self.asked.recv() => {
                     let node = Arc::clone(node);
                     // The loop does not wait for it.
-                    drop(tokio::task::spawn_blocking(move || tell(&node)));
+                    drop(tokio::task::spawn_blocking(move || log_status(&node)));
                 }
                 _ = self.louder.recv() => tracing::info!("tracing: {}", trace::step()),
             }
@@ -277,7 +277,7 @@ impl Signals {
 }
 
 /// Log one line about the node. The level is `warn`, so that a node in the foreground shows the line too.
-fn tell(node: &Node) {
+fn log_status(node: &Node) {
     match node.status() {
         Ok(api::Status { ledger, buckets, .. }) => {
             let mounted = buckets.iter().filter(|bucket| bucket.state == api::MountState::Mounted).count();

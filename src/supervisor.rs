@@ -15,23 +15,23 @@ const PATIENCE: Duration = Duration::from_secs(60);
 
 /// Report that the node serves.
 pub fn ready() {
-    tell(&[NotifyState::Ready, NotifyState::Status("serving")]);
+    notify_systemd(&[NotifyState::Ready, NotifyState::Status("serving")]);
 }
 
 /// Report that the start continues.
 pub fn phase(text: &str) {
-    tell(&[NotifyState::Status(text), more_time()]);
+    notify_systemd(&[NotifyState::Status(text), more_time()]);
 }
 
 /// Report that the node stops.
 pub fn stopping() {
-    tell(&[NotifyState::Stopping, NotifyState::Status("unmounting and sealing")]);
+    notify_systemd(&[NotifyState::Stopping, NotifyState::Status("unmounting and sealing")]);
 }
 
 /// Until the result is dropped, ask the manager for more time as long as `done`, which counts the work, grows.
 pub fn more_time_while(done: impl Fn() -> u64 + Send + 'static) -> Sender<()> {
     let (stopping, ended) = channel();
-    let beat = move || ask_for_time(&ended, PATIENCE / 3, &done, &|| tell(&[more_time()]));
+    let beat = move || ask_for_time(&ended, PATIENCE / 3, &done, &|| notify_systemd(&[more_time()]));
     if let Err(e) = std::thread::Builder::new().name("stopping".to_owned()).spawn(beat) {
         tracing::warn!(error = %e, "the service manager may end the node before it has closed its buckets");
     }
@@ -60,11 +60,11 @@ pub async fn live() {
     let mut beat = tokio::time::interval((patience / 2).max(Duration::from_millis(1)));
     loop {
         beat.tick().await;
-        tell(&[NotifyState::Watchdog]);
+        notify_systemd(&[NotifyState::Watchdog]);
     }
 }
 
-fn tell(state: &[NotifyState<'_>]) {
+fn notify_systemd(state: &[NotifyState<'_>]) {
     if let Err(e) = notify(state) {
         tracing::debug!(error = %e, "the service manager does not listen");
     }

@@ -155,8 +155,8 @@ impl Terminal {
     pub fn error(&self, error: &Error) {
         let hint = error.hint.as_deref().map(|hint| self.pasted(hint));
         if self.json {
-            let told = Error { hint, ..error.clone() };
-            if let Ok(text) = serde_json::to_string(&ErrorBody::from(&told)) {
+            let printed = Error { hint, ..error.clone() };
+            if let Ok(text) = serde_json::to_string(&ErrorBody::from(&printed)) {
                 talk(&text);
             }
             return;

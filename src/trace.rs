@@ -109,9 +109,9 @@ impl Visit for Said {
 
 /// Whether stderr is the journal: systemd says so by its device and inode, which another redirection does not have.
 fn is_journal() -> bool {
-    let told = std::env::var("JOURNAL_STREAM").unwrap_or_default();
+    let journal_stream = std::env::var("JOURNAL_STREAM").unwrap_or_default();
     let stderr = rustix::fs::fstat(io::stderr());
-    stderr.is_ok_and(|stat| told == format!("{}:{}", stat.st_dev, stat.st_ino))
+    stderr.is_ok_and(|stat| journal_stream == format!("{}:{}", stat.st_dev, stat.st_ino))
 }
 
 /// Write to this file from now on, and rotate it when it is large. Stdout and stderr of the process go there too.

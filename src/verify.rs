@@ -48,12 +48,12 @@ pub struct Tell {
 pub fn run(
     node: &Node,
     scope: Option<(&BucketName, &BucketPath)>,
-    tell: Tell,
+    detail: Tell,
     emit: &mut dyn FnMut(&VerifyLine) -> ControlFlow<()>,
 ) -> Result<()> {
     let (start, time) = (Instant::now(), jiff::Timestamp::now().to_string());
     let mut summary = VerifySummary { v: api::V, ..VerifySummary::default() };
-    let mut told = start;
+    let mut reported_at = start;
     let scopes = match scope {
         Some((name, path)) => vec![(name.clone(), path.clone())],
         None => node.bucket_names().into_iter().map(|name| (name, BucketPath::ROOT)).collect(),
@@ -78,8 +78,8 @@ pub fn run(
         // Of an encrypted bucket, what is stored is compared: the ledger has stored paths and hashes.
         let (fs, stored) = (used.stored(), bucket.stored_path(&path)?);
         fs.drain().map_err(errors::fs)?;
-        let (emit, told) = (&mut emit, &mut told);
-        let mut check = Check { node, bucket: &bucket, fs: &fs, tell, told, emit, summary: &mut summary };
+        let (emit, reported_at) = (&mut emit, &mut reported_at);
+        let mut check = Check { node, bucket: &bucket, fs: &fs, detail, reported_at, emit, summary: &mut summary };
         if check.start(&stored)?.is_break() {
             return Ok(());
         }
@@ -105,9 +105,9 @@ struct Check<'a> {
     node: &'a Node,
     bucket: &'a OpenBucket,
     fs: &'a AnyBucket,
-    tell: Tell,
+    detail: Tell,
     /// When the progress was last reported.
-    told: &'a mut Instant,
+    reported_at: &'a mut Instant,
     emit: &'a mut dyn FnMut(&VerifyLine) -> ControlFlow<()>,
     summary: &'a mut VerifySummary,
 }
@@ -298,10 +298,10 @@ impl Check<'_> {
     }
 
     fn progress(&mut self) -> ControlFlow<()> {
-        if !self.tell.progress || self.told.elapsed() < PROGRESS_INTERVAL {
+        if !self.detail.progress || self.reported_at.elapsed() < PROGRESS_INTERVAL {
             return ControlFlow::Continue(());
         }
-        *self.told = Instant::now();
+        *self.reported_at = Instant::now();
         let (files, bytes) = (self.summary.files, self.summary.bytes);
         (self.emit)(&VerifyLine::Progress(VerifyProgress { v: api::V, files, bytes }))
     }
@@ -438,7 +438,7 @@ impl Check<'_> {
         let line = match verdict {
             Verdict::Ok => {
                 summary.ok += u64::from(!is_dir);
-                if !self.tell.verbose || is_dir {
+                if !self.detail.verbose || is_dir {
                     return Ok(ControlFlow::Continue(()));
                 }
                 VerifyLine::Ok(line)

@@ -90,7 +90,7 @@ fn main() -> Result<()> {
 fn stranger(node: &Node, file: &Path, place: &Path) -> Result<(u64, f64)> {
     let (proof, keys, nowhere) = (place.join("proof"), place.join("keys"), place.join("no/root"));
     node.wizefs(&["proof", "bench/tree/0/0", "-o", &proof.to_string_lossy()])?;
-    fs::write(&keys, node.status()?["ledger"]["vkey"].as_str().ok_or("the status tells no key")?)?;
+    fs::write(&keys, node.status()?["ledger"]["vkey"].as_str().ok_or("the status has no key")?)?;
     let mut times = Vec::new();
     for _ in 0..21 {
         let mut verify = Command::new(env!("CARGO_BIN_EXE_wizefs"));
@@ -258,7 +258,7 @@ impl Node {
     /// The peak memory of the node, in bytes.
     fn peak_memory(&self) -> Result<u64> {
         let status = fs::read_to_string(format!("/proc/{}/status", self.pid))?;
-        let line = status.lines().find_map(|line| line.strip_prefix("VmHWM:")).ok_or("the kernel tells no VmHWM")?;
+        let line = status.lines().find_map(|line| line.strip_prefix("VmHWM:")).ok_or("the kernel reports no VmHWM")?;
         Ok(line.trim().trim_end_matches(" kB").parse::<u64>()? * 1024)
     }
 

@@ -402,7 +402,7 @@ fn a_node_that_does_not_reach_the_master_gets_its_transactions_sealed() {
 }
 
 #[test]
-fn a_node_that_was_set_back_begins_anew_under_another_number() {
+fn a_node_that_was_set_back_begins_again_under_another_number() {
     simulate(5, || async {
         let mut trial = Trial::new(5, 3, 0).await;
         let old = MemoryStore::new(trial.world.running.lock()[&2].store.rows());

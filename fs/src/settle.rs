@@ -109,9 +109,9 @@ impl Recorder {
         writing.hashing = None;
         writing.refused = matches!(outcome, Ok(Outcome::Refused) | Err(_));
         let is_final = matches!(outcome, Ok(Outcome::Done(_))) && writing.dirty.is_none();
-        let told = is_final && std::mem::take(&mut writing.moves_unseen);
+        let was_unseen = is_final && std::mem::take(&mut writing.moves_unseen);
         drop(writing);
-        if told {
+        if was_unseen {
             self.attributes_changed(inode);
         }
         inode.hashed.notify_all();
@@ -385,14 +385,14 @@ impl Recorder {
     /// The path of a name. `None` if its directory was moved behind the mount, or if it is too deep to be recorded. Such a file
     /// is foreign, and must not prevent the report of others.
     fn path_of(&self, name: &Name) -> FsResult<Option<BucketPath>> {
-        let told = match self.recorded_path(&name.parent, &name.name) {
+        let found = match self.recorded_path(&name.parent, &name.name) {
             Err(error) if error.errno() == Errno::STALE => None,
-            told => told?,
+            found => found?,
         };
-        if told.is_none() {
+        if found.is_none() {
             tracing::warn!(name = %name.name.display(), "not recorded: moved behind the mount, or too deep");
         }
-        Ok(told)
+        Ok(found)
     }
 
     /// The directory with this id, found through the table if it is not in use. `None` if it does not exist.

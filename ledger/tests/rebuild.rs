@@ -80,7 +80,7 @@ fn write(dir: &Path, change: impl FnOnce(&mut Batch)) {
 }
 
 #[test]
-fn what_follows_from_the_chain_is_made_anew() {
+fn what_follows_from_the_chain_is_made_again() {
     let dir = tempfile::tempdir().unwrap();
     make(dir.path());
     assert!(check(dir.path()).problems.is_empty());
@@ -125,7 +125,7 @@ fn a_damaged_chain_is_not_built_upon() {
 }
 
 #[test]
-fn with_erased_transactions_tiles_and_index_are_made_anew() {
+fn with_erased_transactions_tiles_and_index_are_made_again() {
     let dir = tempfile::tempdir().unwrap();
     let first = make(dir.path());
     Ledger::open(dir.path(), options()).unwrap().forget(&first).unwrap();
@@ -203,7 +203,7 @@ fn flipped(dir: &Path, whole: &BTreeMap<String, Vec<u8>>, sound: &[(Column, Vec<
 }
 
 #[test]
-fn what_follows_from_the_chain_is_made_anew_also_when_its_files_cannot_be_read() {
+fn what_follows_from_the_chain_is_made_again_also_when_its_files_cannot_be_read() {
     let dir = tempfile::tempdir().unwrap();
     make(dir.path());
     let sound = derived(dir.path());

@@ -93,7 +93,7 @@ fn copy(left: &Left, wal: &[u8], block: usize) -> tempfile::TempDir {
 
 /// Open the copy, check it and continue it. It must contain the first of the submitted transactions without a gap, and the same
 /// blocks.
-fn goes_on(left: &Left, dir: &Path, blocks: usize, what: &str) {
+fn continues(left: &Left, dir: &Path, blocks: usize, what: &str) {
     let ledger = Ledger::open(dir, options()).unwrap();
     assert_eq!(ledger.poisoned(), None, "{what}");
     let height = ledger.tip().header.height as usize;
@@ -142,7 +142,7 @@ fn a_torn_tail_of_the_write_ahead_log_loses_only_what_was_not_synced() {
         let wal = &whole[..at as usize];
         let blocks = ends.iter().filter(|end| **end <= at).count() - 1;
         let what = format!("cut at {at} of {}", whole.len());
-        goes_on(&left, copy(&left, wal, blocks).path(), blocks, &what);
+        continues(&left, copy(&left, wal, blocks).path(), blocks, &what);
         // A sealed block that is lost is never sealed again with other content.
         if blocks + 1 < ends.len() {
             let beyond = copy(&left, wal, ends.len() - 1);
@@ -169,7 +169,7 @@ fn rot_in_the_write_ahead_log_is_a_torn_tail_or_is_noticed() {
             Ok(ledger) if ledger.poisoned().is_none() => {
                 assert!(sound, "{what}");
                 drop(ledger);
-                goes_on(&left, copy.path(), last, &what);
+                continues(&left, copy.path(), last, &what);
             }
             Ok(ledger) => {
                 assert!(!sound, "{what}");
@@ -180,7 +180,7 @@ fn rot_in_the_write_ahead_log_is_a_torn_tail_or_is_noticed() {
                 refuses(copy.path(), "", &what);
                 // After the bit is turned back, everything is there again.
                 fs::write(copy.path().join(left.wal.file_name().unwrap()), &whole).unwrap();
-                goes_on(&left, copy.path(), last, &what);
+                continues(&left, copy.path(), last, &what);
             }
         }
     }
@@ -188,7 +188,7 @@ fn rot_in_the_write_ahead_log_is_a_torn_tail_or_is_noticed() {
 
 // docs: OPERATIONS#repair
 #[test]
-fn a_damaged_tip_file_is_told_and_made_anew_from_a_whole_ledger_only() {
+fn a_damaged_tip_file_is_reported_and_made_again_from_a_whole_ledger_only() {
     let left = leave();
     let (whole, last) = (fs::read(&left.wal).unwrap(), left.sealed.len() - 1);
     let tip = &left.sealed[last].tip;
@@ -217,12 +217,12 @@ fn a_damaged_tip_file_is_told_and_made_anew_from_a_whole_ledger_only() {
         let report = rebuild_dir(copy.path(), &mut |_| ControlFlow::Continue(())).unwrap();
         assert_eq!(report.problems, vec![], "{what}");
         assert_eq!(&fs::read(copy.path().join("tip")).unwrap(), tip, "{what}");
-        goes_on(&left, copy.path(), last, &what);
+        continues(&left, copy.path(), last, &what);
     }
 }
 
 #[test]
-fn a_check_beside_a_node_tells_a_lost_end() {
+fn a_check_beside_a_node_reports_a_lost_end() {
     let left = leave();
     let copy = copy(&left, &fs::read(&left.wal).unwrap()[..left.sealed[1].end as usize], 1);
     let ledger = Ledger::open(copy.path(), options()).unwrap();

@@ -85,7 +85,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         request.passfile = args.passfile.as_deref().map(absolute).transpose()?;
     }
     let created = context.with_node(|client| create(context, client, &request))?;
-    tell(context, &created, request.from.as_deref().filter(|_| args.encrypt));
+    print_result(context, &created, request.from.as_deref().filter(|_| args.encrypt));
     if args.mount {
         return Err(mount_in_a_fresh_process(context, args, request.passphrase.as_ref()));
     }
@@ -149,7 +149,7 @@ fn in_memory(passphrase: &Passphrase) -> std::io::Result<File> {
 }
 
 /// Say what was created. `copied` is the folder of which an encrypted bucket has a copy.
-fn tell(context: &Context, created: &Created, copied: Option<&Path>) {
+fn print_result(context: &Context, created: &Created, copied: Option<&Path>) {
     let (name, place) = (&created.bucket, standing(created.block));
     context.out.done(&match created.imported {
         None => format!("bucket {name} created ({}), {place}", created.kind.as_str()),

@@ -64,7 +64,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         let name = name_of(args, &fetcher)?;
         let key = args.key.as_deref().map(vkey).transpose()?;
         let done = context.with_node(|client| follow(context, client, fetcher, &name, key, true))?;
-        return tell(context, &done);
+        return print_result(context, &done);
     }
     context.with_node(|client| {
         let all: Sites = client.get("/v1/sites")?;
@@ -84,7 +84,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         if context.out.json {
             context.out.document(&json!({"v": V, "sites": done.iter().map(Done::json).collect::<Vec<_>>()}))?;
         } else {
-            done.iter().try_for_each(|one| tell(context, one))?;
+            done.iter().try_for_each(|one| print_result(context, one))?;
         }
         if done.is_empty() && failed.is_none() {
             context.out.hint("wizefs follow URL begins to follow a site");
@@ -135,7 +135,7 @@ impl Done {
     }
 }
 
-fn tell(context: &Context, done: &Done) -> Result<()> {
+fn print_result(context: &Context, done: &Done) -> Result<()> {
     if context.out.json {
         return context.out.document(&done.json());
     }

@@ -60,7 +60,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
             Ok(stored)
         })?;
         drop(progress);
-        return tell(context, &stored, "standard output", true);
+        return print_result(context, &stored, "standard output", true);
     }
     let dest = place(args.dest.as_deref(), name);
     match dest.symlink_metadata() {
@@ -79,7 +79,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         Ok(stored)
     })?;
     drop(progress);
-    tell(context, &stored, &dest.display().to_string(), false)
+    print_result(context, &stored, &dest.display().to_string(), false)
 }
 
 fn fetch(
@@ -143,7 +143,7 @@ fn exists(dest: &Path) -> Error {
     Error::new(Kind::FileExists, format!("{} already exists", dest.display()))
 }
 
-fn tell(context: &Context, stored: &Stored, dest: &str, stdout_used: bool) -> Result<()> {
+fn print_result(context: &Context, stored: &Stored, dest: &str, stdout_used: bool) -> Result<()> {
     if context.out.json && !stdout_used {
         return context.out.document(stored);
     }

@@ -54,7 +54,7 @@ pub fn run(context: &Context, args: &Args) -> Result<u8> {
         }
     };
     drop(progress);
-    tell(context, &report)
+    print_result(context, &report)
 }
 
 fn ask(client: &Client, heard: &mut impl FnMut(Replayed)) -> Result<Integrity> {
@@ -69,7 +69,7 @@ fn ask(client: &Client, heard: &mut impl FnMut(Replayed)) -> Result<Integrity> {
     report.ok_or_else(|| Error::new(Kind::Unreachable, "the check ended early"))
 }
 
-fn tell(context: &Context, report: &Integrity) -> Result<u8> {
+fn print_result(context: &Context, report: &Integrity) -> Result<u8> {
     if context.out.json {
         context.out.document(report)?;
     } else {

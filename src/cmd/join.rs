@@ -62,7 +62,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     // The address was just saved, so do not look for a free port again.
     let listen = ListenArgs { peer_listen: None, ..args.listen.clone() };
     context.with_lasting_node(&listen, |client| wait_until_there(client, &joined))?;
-    tell(context, &joined)
+    print_result(context, &joined)
 }
 
 /// Replace the chain of this root, which no node uses now.
@@ -126,7 +126,7 @@ fn wait_until_there(client: &Client, joined: &Joined) -> Result<()> {
     })
 }
 
-fn tell(context: &Context, joined: &Joined) -> Result<()> {
+fn print_result(context: &Context, joined: &Joined) -> Result<()> {
     if context.out.json {
         let (name, host) = (joined.name.clone(), joined.host.clone());
         return context.out.document(&JoinedNode { v: V, name, host, height: joined.height });

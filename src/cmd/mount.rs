@@ -152,7 +152,7 @@ pub(super) fn mount(
     });
     let mounted = serde_json::from_value(ready.map_err(|e| quicker(e, since))?)
         .map_err(|e| Error::new(Kind::Internal, format!("the node's answer cannot be understood: {e}")))?;
-    tell(context, &mounted, notify).map(|()| 0)
+    print_result(context, &mounted, notify).map(|()| 0)
 }
 
 /// Another command became the node first, and may have stopped since. So this one starts again, and asks that node or becomes
@@ -173,7 +173,7 @@ fn ask(
 ) -> Result<()> {
     let uri = format!("/v1/buckets/{}/mount", segment(bucket.as_str().as_bytes()));
     let mounted = client.call(Method::POST, &uri, Some(request))?;
-    tell(context, &mounted, notify)
+    print_result(context, &mounted, notify)
 }
 
 /// Whether the bucket is already mounted there: mount(8) calls us again for lines of fstab that are mounted. After umount(8),
@@ -215,10 +215,10 @@ fn unmount_on_signal(client: &Client, bucket: &BucketName, stayed: Result<()>) -
 
 fn stay(context: &Context, config: &Config, first: FirstMount, notify: Option<i32>) -> Result<u8> {
     let out = context.out;
-    let told = Context { global: context.global.clone(), out };
+    let for_printing = Context { global: context.global.clone(), out };
     let reporter = Reporter::foreground(move |ready| match serde_json::from_value(ready) {
         Ok(mounted) => {
-            if let Err(e) = tell(&told, &mounted, notify) {
+            if let Err(e) = print_result(&for_printing, &mounted, notify) {
                 out.error(&e);
             }
         }
@@ -227,7 +227,7 @@ fn stay(context: &Context, config: &Config, first: FirstMount, notify: Option<i3
     super::ended(context, server::run(config, Some(first), &reporter)?)
 }
 
-fn tell(context: &Context, mounted: &Mounted, notify: Option<i32>) -> Result<()> {
+fn print_result(context: &Context, mounted: &Mounted, notify: Option<i32>) -> Result<()> {
     let Mounted { bucket, mountpoint, pid, recovered, bypassing, .. } = mounted;
     if mounted.cleared_stale {
         context.out.warn(&format!("cleared a dead mount of {bucket}, left by a node that was killed"));

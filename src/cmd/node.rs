@@ -54,11 +54,11 @@ pub fn run(context: &Context, args: &Args) -> Result<u8> {
     if !args.fg {
         let (root, slow) = (Root::new(&config.root), |text: &str| context.out.note(text));
         let ready = background::start(&root, &slow, |reporter| exit_code(server::run(&config, None, &reporter)))?;
-        return tell(context, ready).map(|()| 0);
+        return print_result(context, ready).map(|()| 0);
     }
-    let (out, told) = (context.out, Context { global: context.global.clone(), out: context.out });
+    let (out, for_printing) = (context.out, Context { global: context.global.clone(), out: context.out });
     let reporter = Reporter::foreground(move |ready| {
-        if let Err(e) = tell(&told, ready) {
+        if let Err(e) = print_result(&for_printing, ready) {
             out.error(&e);
         }
     });
@@ -71,7 +71,7 @@ fn set_trace(context: &Context, client: &Client, filter: &str) -> Result<()> {
     if context.out.json { context.out.document(&set) } else { Ok(()) }
 }
 
-fn tell(context: &Context, ready: serde_json::Value) -> Result<()> {
+fn print_result(context: &Context, ready: serde_json::Value) -> Result<()> {
     let status: Status = serde_json::from_value(ready)
         .map_err(|e| Error::new(Kind::Internal, format!("the node's answer cannot be understood: {e}")))?;
     if context.out.json {

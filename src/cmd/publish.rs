@@ -161,10 +161,10 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         let _staying: Staying = client.call(Method::POST, "/v1/stay", None::<&()>)?;
         known(client, &name)?.ok_or_else(|| Error::new(Kind::BucketUnknown, format!("the site {name} is gone again")))
     })?;
-    tell(context, &site, done)
+    print_result(context, &site, done)
 }
 
-fn tell(context: &Context, site: &Site, done: Option<Done>) -> Result<()> {
+fn print_result(context: &Context, site: &Site, done: Option<Done>) -> Result<()> {
     let (txid, files) = done.as_ref().map(|done| (done.txid.as_str(), done.files)).unzip();
     if context.out.json {
         let (stored, removed) = done.as_ref().map(|done| (done.stored, done.removed)).unzip();
@@ -239,7 +239,7 @@ fn publish(
     drop(progress);
     let txid = prove(client, &mut filling, &sums)?;
     change(client, name, &SiteChange { serve: true, ..SiteChange::default() })?;
-    surprises.tell(context, source, name);
+    surprises.print_warnings(context, source, name);
     let (stored, removed) = (filling.stored, filling.removed);
     Ok(Done { txid, files: files.len() as u64, stored, removed, links_to: surprises.links_to() })
 }
@@ -337,7 +337,7 @@ impl Surprises {
         self.public.as_ref().filter(|_| self.links > 0).map(Base::to_string)
     }
 
-    fn tell(&self, context: &Context, source: &Source, name: &BucketName) {
+    fn print_warnings(&self, context: &Context, source: &Source, name: &BucketName) {
         if !self.lines.is_empty() {
             let lines: Vec<String> = self.lines.iter().map(ToString::to_string).collect();
             context.out.warn(&format!("these lines of _redirects have no effect: {}", lines.join(", ")));

@@ -261,10 +261,10 @@ fn damaged(out: &Terminal, at: &str, path: &VerifyPath) -> Result<()> {
     let place = path.block.map_or_else(|| "the ledger".to_owned(), |block| format!("block {block}"));
     out.line(&format!("{} {at}   {fields} differs from {place}", out.mark(false)))?;
     if let Some(expected) = &path.expected {
-        out.line(&format!("    expected  {}", escape(told(expected))))?;
+        out.line(&format!("    expected  {}", escape(readable(expected))))?;
     }
     if let Some(found) = &path.found {
-        out.line(&format!("    found     {}", escape(told(found))))?;
+        out.line(&format!("    found     {}", escape(readable(found))))?;
     }
     if !path.ranges.is_empty() {
         let of = path.size.map_or_else(String::new, |size| format!(" of {size}"));
@@ -274,7 +274,7 @@ fn damaged(out: &Terminal, at: &str, path: &VerifyPath) -> Result<()> {
 }
 
 /// A hash is shortened, a sentence is not.
-fn told(what: &str) -> &str {
+fn readable(what: &str) -> &str {
     let is_hash = what.len() == 64 && what.bytes().all(|byte| byte.is_ascii_hexdigit());
     if is_hash { short(what) } else { what }
 }
@@ -312,7 +312,7 @@ mod tests {
     #[test]
     fn hashes_are_cut_short_and_sentences_are_not() {
         fn check(what: &str, expect: &str) {
-            assert_eq!(told(what), expect);
+            assert_eq!(readable(what), expect);
         }
         let hash = "0123456789abcdef".repeat(4);
         check(&hash, short(&hash));

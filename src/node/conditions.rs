@@ -72,7 +72,7 @@ impl Node {
             Some(found) if found.kind != FoundKind::File => Some(String::new()),
             Some(_) => {
                 files::establish(fs, path)?;
-                match self.told(bucket, path) {
+                match self.last_recorded(bucket, path) {
                     Ok(recorded) => Some(recorded.tag()),
                     Err(error) if matches!(error.kind, Kind::Busy | Kind::Damaged) => Some(String::new()),
                     Err(error) => return Err(error),

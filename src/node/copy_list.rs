@@ -34,14 +34,14 @@ impl Node {
     /// The ledger cannot be read.
     pub fn copy_list(&self) -> Result<api::CopyList> {
         let Some(nodes) = self.ledger.nodes() else { return Ok(api::CopyList { v: api::V, buckets: Vec::new() }) };
-        let mut told = self.ask_for_copies(&nodes)?;
+        let mut reported = self.ask_for_copies(&nodes)?;
         if let Some(own) = nodes.of(self.wallet.public()) {
-            told.insert(own.number, self.own_copies()?);
+            reported.insert(own.number, self.own_copies()?);
         }
         let buckets = self.ledger.buckets().map_err(errors::ledger)?;
         let buckets = buckets
             .iter()
-            .map(|bucket| copies_of(&nodes, bucket, self.copies_wanted(bucket)?, &told))
+            .map(|bucket| copies_of(&nodes, bucket, self.copies_wanted(bucket)?, &reported))
             .collect::<Result<_>>()?;
         Ok(api::CopyList { v: api::V, buckets })
     }
@@ -63,12 +63,12 @@ impl Node {
     }
 }
 
-fn copies_of(nodes: &Nodes, bucket: &Bucket, wanted: u8, told: &BTreeMap<u64, Copies>) -> Result<BucketCopies> {
+fn copies_of(nodes: &Nodes, bucket: &Bucket, wanted: u8, reported: &BTreeMap<u64, Copies>) -> Result<BucketCopies> {
     let (id, expected) = (bucket.id.to_string(), holders(nodes, bucket, wanted));
     let others = nodes.list.iter().filter(|node| node.wallet != bucket.record.owner);
     let copies = others.filter_map(|node| {
         let is_expected = expected.contains(&node.number);
-        let state = match told.get(&node.number).map(|copies| copies.get(&id)) {
+        let state = match reported.get(&node.number).map(|copies| copies.get(&id)) {
             Some(Some(Some(_))) => CopyState::Complete,
             Some(Some(None)) => CopyState::Copying,
             Some(None) if is_expected => CopyState::Copying,

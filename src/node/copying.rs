@@ -38,7 +38,7 @@ enum Looked<'a> {
 }
 
 impl Node {
-    /// Makes these paths what the chain says now; those that are. The others are told in the log.
+    /// Bring these paths up to date with the chain. Returns those that are, and logs the others.
     pub(super) fn make_true(
         &self,
         copy: &Arc<LoopbackBucket>,
@@ -104,7 +104,7 @@ impl Node {
             EntryNode::Leaf(leaf) => leaf,
         };
         match &leaf.content {
-            // Still being written at home: what becomes of it is told by a later change.
+            // Still being written at home: a later change has its content.
             Content::File { hashes: None, .. } => Ok(Looked::Done),
             Content::Symlink { target } => {
                 if found.as_ref().and_then(|found| found.target.as_ref()) != Some(target) {
@@ -231,7 +231,7 @@ impl Read for Kept {
     }
 }
 
-/// Tells why a file was not stored: the disk is full, or the other nodes did not send it.
+/// Explains why a file was not stored: the disk is full, or the other nodes did not send it.
 pub(super) fn unless_full(error: FsError, arriving: &Arriving<'_>) -> Error {
     let error = errors::fs(error);
     if error.kind == Kind::NoSpace { error } else { arriving.why() }

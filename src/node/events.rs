@@ -40,7 +40,7 @@ struct Kept {
 pub struct Cursor {
     height: u64,
     /// How much of the block at `height` was sent. 0: nothing; 1: the block itself; then one more for each of its transactions.
-    told: u64,
+    sent: u64,
     session: u64,
     own: u64,
 }
@@ -48,15 +48,15 @@ pub struct Cursor {
 impl Cursor {
     /// Move a position that is ahead of the ledger back to the next block. The ledger may have been restored from a copy since.
     fn not_after(&mut self, tip: u64) {
-        if (self.height, self.told) > (tip + 1, 0) {
-            (self.height, self.told) = (tip + 1, 0);
+        if (self.height, self.sent) > (tip + 1, 0) {
+            (self.height, self.sent) = (tip + 1, 0);
         }
     }
 }
 
 impl fmt::Display for Cursor {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}-{}-{:x}-{}", self.height, self.told, self.session, self.own)
+        write!(f, "{}-{}-{:x}-{}", self.height, self.sent, self.session, self.own)
     }
 }
 
@@ -67,7 +67,7 @@ impl FromStr for Cursor {
         let parse = || {
             let mut parts = text.split('-');
             let mut number = |radix| u64::from_str_radix(parts.next()?, radix).ok();
-            let cursor = Cursor { height: number(10)?, told: number(10)?, session: number(16)?, own: number(10)? };
+            let cursor = Cursor { height: number(10)?, sent: number(10)?, session: number(16)?, own: number(10)? };
             parts.next().is_none().then_some(cursor)
         };
         parse().ok_or_else(|| Error::new(Kind::Usage, format!("{text:?} is not the id of an event")))
@@ -85,7 +85,7 @@ impl Events {
         self.bell.send_modify(|count| *count = count.wrapping_add(1));
     }
 
-    fn tell(&self, height: u64, event: Event) {
+    fn announce(&self, height: u64, event: Event) {
         let mut kept = self.kept.lock();
         kept.next += 1;
         kept.events.push_back((height, event));
@@ -98,30 +98,33 @@ impl Events {
 
     pub(super) fn mounted(&self, height: u64, bucket: &BucketName, mountpoint: &Path, read_only: bool) {
         let (bucket, mountpoint) = (bucket.clone(), mountpoint.to_owned());
-        self.tell(height, Event::Mount(api::MountEvent { v: api::V, time: now(), bucket, mountpoint, read_only }));
+        self.announce(height, Event::Mount(api::MountEvent { v: api::V, time: now(), bucket, mountpoint, read_only }));
     }
 
     pub(super) fn unmounted(&self, height: u64, bucket: &BucketName, mountpoint: &Path, detached: bool) {
         let (bucket, mountpoint) = (bucket.clone(), mountpoint.to_owned());
-        self.tell(height, Event::Unmount(api::UnmountEvent { v: api::V, time: now(), bucket, mountpoint, detached }));
+        self.announce(
+            height,
+            Event::Unmount(api::UnmountEvent { v: api::V, time: now(), bucket, mountpoint, detached }),
+        );
     }
 
     /// A check has begun, or found something.
     pub(super) fn verified(&self, height: u64, bucket: &BucketName, checked: bool) {
         let bucket = bucket.clone();
-        self.tell(height, Event::Verify(api::VerifyEvent { v: api::V, time: now(), bucket, checked }));
+        self.announce(height, Event::Verify(api::VerifyEvent { v: api::V, time: now(), bucket, checked }));
     }
 
     /// An import has begun or ended.
     pub(super) fn imported(&self, height: u64, bucket: &BucketName, ended: bool) {
         let bucket = bucket.clone();
-        self.tell(height, Event::Import(api::ImportEvent { v: api::V, time: now(), bucket, ended }));
+        self.announce(height, Event::Import(api::ImportEvent { v: api::V, time: now(), bucket, ended }));
     }
 
     /// A conversation or a contact has changed.
     pub(super) fn message(&self, height: u64, who: &str, id: Option<&str>) {
         let (who, id) = (who.to_owned(), id.map(str::to_owned));
-        self.tell(height, Event::Message(api::MessageEvent { v: api::V, time: now(), who, id }));
+        self.announce(height, Event::Message(api::MessageEvent { v: api::V, time: now(), who, id }));
     }
 
     /// This node's own events from the cursor on, up to the first one that follows a block that was not sent yet. Skips forgotten
@@ -132,14 +135,14 @@ impl Events {
         if cursor.session != self.session || cursor.own > kept.next {
             (cursor.session, cursor.own) = (self.session, oldest);
         }
-        let mut told = Vec::new();
+        let mut sent = Vec::new();
         let (first, at) = (cursor.own, cursor.height);
         let next = (oldest..).zip(&kept.events).filter(|(number, _)| *number >= first);
         for (number, (_, event)) in next.take_while(|(_, (height, _))| *height < at) {
             cursor.own = number + 1;
-            told.push((*cursor, event.clone()));
+            sent.push((*cursor, event.clone()));
         }
-        told
+        sent
     }
 }
 
@@ -151,7 +154,7 @@ impl Node {
     /// The position of a watcher that wants only future events.
     pub fn watch_from_now(&self) -> Cursor {
         let own = self.events.kept.lock().next;
-        Cursor { height: self.height() + 1, told: 0, session: self.events.session, own }
+        Cursor { height: self.height() + 1, sent: 0, session: self.events.session, own }
     }
 
     /// Height of the newest block.
@@ -173,27 +176,27 @@ impl Node {
         /// The most transactions at once.
         const MOST: u64 = 256;
         cursor.not_after(self.height());
-        let mut told = self.events.own_after(cursor);
-        let Some(block) = self.ledger.block(cursor.height).map_err(errors::ledger)? else { return Ok(told) };
+        let mut sent = self.events.own_after(cursor);
+        let Some(block) = self.ledger.block(cursor.height).map_err(errors::ledger)? else { return Ok(sent) };
         let header = &block.header;
-        if cursor.told == 0 {
-            cursor.told = 1;
-            told.push((*cursor, Event::Block(api::log_line::head(&block))));
+        if cursor.sent == 0 {
+            cursor.sent = 1;
+            sent.push((*cursor, Event::Block(api::log_line::head(&block))));
         }
         let mut names = Names::default();
         // The position comes from the client, so it may be anything.
-        let next = header.first_index.saturating_add(cursor.told - 1);
+        let next = header.first_index.saturating_add(cursor.sent - 1);
         let end = header.log_size.min(next.saturating_add(MOST));
         for index in next..end {
-            cursor.told += 1;
+            cursor.sent += 1;
             if let Some(logged) = self.ledger.transaction_at(index).map_err(errors::ledger)? {
-                told.push((*cursor, Event::Transaction(Box::new(names.line(self, &logged)?))));
+                sent.push((*cursor, Event::Transaction(Box::new(names.line(self, &logged)?))));
             }
         }
         if end == header.log_size {
-            (cursor.height, cursor.told) = (cursor.height + 1, 0);
+            (cursor.height, cursor.sent) = (cursor.height + 1, 0);
         }
-        Ok(told)
+        Ok(sent)
     }
 }
 
@@ -203,7 +206,7 @@ mod tests {
 
     #[test]
     fn a_place_survives_the_wire() {
-        let cursor = Cursor { height: 7, told: 3, session: 0xabc, own: 12 };
+        let cursor = Cursor { height: 7, sent: 3, session: 0xabc, own: 12 };
         assert_eq!(cursor.to_string(), "7-3-abc-12");
         assert_eq!("7-3-abc-12".parse::<Cursor>().unwrap(), cursor);
         for odd in ["", "7", "7-3-abc", "7-3-abc-12-1", "a-3-abc-12", "7-3--12", "99999999999999999999-0-0-0"] {
@@ -212,23 +215,23 @@ mod tests {
     }
 
     #[test]
-    fn own_events_are_told_once_each_and_from_the_start_to_strangers() {
+    fn own_events_are_reported_once_each_and_from_the_start_to_strangers() {
         let events = Events::new();
         let name = BucketName::new("docs").unwrap();
-        let told = |cursor: &mut Cursor| events.own_after(cursor).len();
-        let mut watcher = Cursor { height: 1, told: 0, session: events.session, own: 0 };
-        assert_eq!(told(&mut watcher), 0);
+        let sent = |cursor: &mut Cursor| events.own_after(cursor).len();
+        let mut watcher = Cursor { height: 1, sent: 0, session: events.session, own: 0 };
+        assert_eq!(sent(&mut watcher), 0);
         events.mounted(0, &name, Path::new("/m"), false);
         events.unmounted(0, &name, Path::new("/m"), false);
-        assert_eq!((told(&mut watcher), told(&mut watcher)), (2, 0));
-        let mut stranger = Cursor { height: 1, told: 0, session: 1, own: 900 };
-        assert_eq!((told(&mut stranger), told(&mut stranger)), (2, 0));
+        assert_eq!((sent(&mut watcher), sent(&mut watcher)), (2, 0));
+        let mut stranger = Cursor { height: 1, sent: 0, session: 1, own: 900 };
+        assert_eq!((sent(&mut stranger), sent(&mut stranger)), (2, 0));
         for _ in 0..KEPT {
             events.mounted(0, &name, Path::new("/m"), false);
         }
-        assert_eq!(told(&mut watcher), KEPT);
-        let mut late = Cursor { height: 1, told: 0, session: events.session, own: 0 };
-        assert_eq!(told(&mut late), KEPT, "the oldest are forgotten");
+        assert_eq!(sent(&mut watcher), KEPT);
+        let mut late = Cursor { height: 1, sent: 0, session: events.session, own: 0 };
+        assert_eq!(sent(&mut late), KEPT, "the oldest are forgotten");
     }
 
     #[test]
@@ -237,7 +240,7 @@ mod tests {
         let name = BucketName::new("docs").unwrap();
         events.mounted(5, &name, Path::new("/m"), false);
         events.unmounted(7, &name, Path::new("/m"), false);
-        let mut watcher = Cursor { height: 5, told: 1, session: events.session, own: 0 };
+        let mut watcher = Cursor { height: 5, sent: 1, session: events.session, own: 0 };
         for (height, expect) in [(5, 0), (6, 1), (7, 0), (8, 1), (9, 0)] {
             watcher.height = height;
             assert_eq!(events.own_after(&mut watcher).len(), expect, "{height}");
@@ -246,10 +249,10 @@ mod tests {
 
     #[test]
     fn a_place_after_the_end_is_the_end() {
-        fn check((height, told): (u64, u64), expect: (u64, u64)) {
-            let mut cursor = Cursor { height, told, session: 1, own: 0 };
+        fn check((height, sent): (u64, u64), expect: (u64, u64)) {
+            let mut cursor = Cursor { height, sent, session: 1, own: 0 };
             cursor.not_after(7);
-            assert_eq!((cursor.height, cursor.told), expect, "{height} {told}");
+            assert_eq!((cursor.height, cursor.sent), expect, "{height} {sent}");
         }
         check((7, 3), (7, 3));
         check((8, 0), (8, 0));

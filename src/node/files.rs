@@ -147,9 +147,9 @@ impl Node {
                 return Err(Error::new(Kind::NotAFile, format!("{name}/{path} is not a regular file")));
             }
             establish(&fs, path)?;
-            let error = match self.told(&bucket, path) {
+            let error = match self.last_recorded(&bucket, path) {
                 Err(error) if error.kind == Kind::Damaged => error,
-                told => break told?,
+                last_recorded => break last_recorded?,
             };
             // Another program may have removed the file since it was found, or created it since `establish`.
             fs.drain().map_err(errors::fs)?;
@@ -173,7 +173,7 @@ impl Node {
     }
 
     /// Return the ledger's record of the file at `path`, even if the record is not on the disk yet.
-    pub(super) fn told(&self, bucket: &OpenBucket, path: &BucketPath) -> Result<Recorded> {
+    pub(super) fn last_recorded(&self, bucket: &OpenBucket, path: &BucketPath) -> Result<Recorded> {
         let (name, revision) = (&bucket.name, self.ledger.revision());
         let Some((entry, leaf)) = self.leaf(bucket, path)? else {
             let error = Error::new(
@@ -271,7 +271,7 @@ impl Node {
         let file = fs.open_settled(path, PIECE_BYTES).ok()??;
         let recorded = match known.revision == self.ledger.revision() {
             true => Arc::clone(known),
-            false => Arc::new(self.told(&bucket, path).ok()?),
+            false => Arc::new(self.last_recorded(&bucket, path).ok()?),
         };
         if recorded.stored.status != TxStatus::Final {
             return None;

@@ -53,12 +53,12 @@ impl Node {
         }
         if let Some(before) = query.before {
             let Some(last) = before.min(self.ledger.size()).checked_sub(1) else { return Ok(()) };
-            return self.tell(&history, Order::NewestFirst, Some(last), query.n, lines, &mut |logged, lines| {
+            return self.visit_lines(&history, Order::NewestFirst, Some(last), query.n, lines, &mut |logged, lines| {
                 Ok(lines.line(&names.line(self, &logged)?))
             });
         }
         let from = if self.may_show_pending()? { None } else { self.ledger.size().checked_sub(1) };
-        self.tell(&history, Order::NewestFirst, from, query.n, lines, &mut |logged, lines| {
+        self.visit_lines(&history, Order::NewestFirst, from, query.n, lines, &mut |logged, lines| {
             Ok(lines.line(&names.line(self, &logged)?))
         })
     }
@@ -79,15 +79,22 @@ impl Node {
         let mut next = from;
         if query.n.is_some() {
             next = self.ledger.size();
-            self.tell(history, Order::NewestFirst, next.checked_sub(1), query.n, lines, &mut |logged, lines| {
-                next = logged.index.unwrap_or(next);
-                Ok(lines.are_read())
-            })?;
+            self.visit_lines(
+                history,
+                Order::NewestFirst,
+                next.checked_sub(1),
+                query.n,
+                lines,
+                &mut |logged, lines| {
+                    next = logged.index.unwrap_or(next);
+                    Ok(lines.are_read())
+                },
+            )?;
             next = next.max(from);
         }
         let mut blocks = 0;
         loop {
-            self.tell(history, Order::OldestFirst, Some(next), None, lines, &mut |logged, lines| {
+            self.visit_lines(history, Order::OldestFirst, Some(next), None, lines, &mut |logged, lines| {
                 // Pending transactions come after all final ones.
                 let Some(index) = logged.index else { return Ok(ControlFlow::Break(())) };
                 next = index + 1;
@@ -101,7 +108,7 @@ impl Node {
     }
 
     /// Pass at most `n` transactions of a history to `each`, until it breaks, the reader is gone or the node stops.
-    fn tell(
+    fn visit_lines(
         &self,
         history: &History,
         order: Order,

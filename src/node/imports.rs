@@ -17,14 +17,14 @@ pub(super) struct Imports(Mutex<BTreeMap<BucketName, Result<Progress, String>>>)
 
 /// What an import has reached when its client is answered.
 pub enum Started {
-    /// It goes on.
+    /// It continues.
     Goes(Progress),
     /// It is done.
     Done(Box<api::Created>),
 }
 
 impl Node {
-    /// As [`Node::create`], and return as soon as the first files are recorded. The rest goes on in a thread of its own,
+    /// As [`Node::create`], and return as soon as the first files are recorded. The rest continues in a thread of its own,
     /// which at the end mounts the bucket if that is wanted.
     ///
     /// # Errors

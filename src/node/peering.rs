@@ -129,7 +129,7 @@ impl Peering {
     }
 }
 
-/// Tells the node about blocks that were sealed together.
+/// Notifies the node of blocks that were sealed together.
 struct Heard(Weak<Node>);
 
 impl Listener for Heard {

@@ -229,7 +229,7 @@ impl Links {
     }
 
     /// Save addresses that another node reported, for nodes that this one does not reach. Their own address may be outdated.
-    fn told(&self, addresses: &BTreeMap<u64, SocketAddr>) {
+    fn learn_addresses(&self, addresses: &BTreeMap<u64, SocketAddr>) {
         for (number, address) in addresses {
             if !self.heard(*number).0 {
                 self.found(*number, *address);
@@ -310,7 +310,7 @@ impl Links {
         if let Some(address) = address {
             self.found(number, address);
         }
-        self.told(&version.addresses);
+        self.learn_addresses(&version.addresses);
         Ok(())
     }
 

@@ -1,7 +1,7 @@
 //! Notices that the root folder was replaced by a copy of it.
 //!
 //! Beside the ledger is a file. The ledger knows its inode and time of birth, which a copied file does not have. Each start makes
-//! the file anew, so that a program that restores only changed files replaces it, too.
+//! the file again, so that a program that restores only changed files replaces it, too.
 
 use super::failed;
 use crate::error::{Error, Kind, Result};
@@ -51,7 +51,7 @@ pub(crate) fn is_copied(root: &Root, ledger: &Ledger) -> Result<bool> {
     Ok(known.is_some_and(|known| !is_known(&known)))
 }
 
-/// Make the file anew.
+/// Make the file again.
 ///
 /// # Errors
 /// The disk is full, or cannot be written.

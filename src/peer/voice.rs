@@ -25,7 +25,7 @@ impl Links {
         *highest
     }
 
-    /// Note which block a node reported, so that it can be told if it is ever set back to an old copy of its root.
+    /// Note which block a node reported, so that it can be warned if it is ever set back to an old copy of its root.
     pub(super) fn reported(&self, number: u64, height: u64) {
         if height <= self.highest(number) {
             return;

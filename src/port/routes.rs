@@ -94,12 +94,12 @@ pub(super) fn router(node: Arc<Node>) -> Router {
 
 type Shared = State<Arc<Node>>;
 
-async fn version(State(node): Shared, Extension(caller): Extension<Caller>, Json(told): Json<Version>) -> Response {
+async fn version(State(node): Shared, Extension(caller): Extension<Caller>, Json(theirs): Json<Version>) -> Response {
     let met = caller.known(&node).and_then(|number| {
         let links = node.peering().links();
         // The node listens on this port, at the address from which it connects.
-        let address = (told.port != 0).then(|| SocketAddr::new(caller.from.ip(), told.port));
-        links.meet(number, address, &told)?;
+        let address = (theirs.port != 0).then(|| SocketAddr::new(caller.from.ip(), theirs.port));
+        links.meet(number, address, &theirs)?;
         Ok(Json(links.version(number)))
     });
     met.into_response()

@@ -76,7 +76,7 @@ impl Guard {
         if user.is_some_and(|user| users.contains(&user)) || self.has_token(request.headers()) {
             return None;
         }
-        let who = user.map_or("whoever has connected".to_owned(), |user| format!("user {user}"));
+        let who = user.map_or("an unknown user".to_owned(), |user| format!("user {user}"));
         let error = Error::new(Kind::Unauthorised, format!("{who} may not use this node: it serves its own user"));
         Some(error.hint("its owner can add users to ROOT/users, or open a session with wizefs ui"))
     }

@@ -164,11 +164,11 @@ impl Place {
 
 /// The same for a path of the WebDAV crate.
 fn inside(path: &DavPath) -> Result<(BucketName, BucketPath), FsError> {
-    Place::of(path.as_bytes()).and_then(Place::inside).map_err(|error| told(&error))
+    Place::of(path.as_bytes()).and_then(Place::inside).map_err(|error| dav_error(&error))
 }
 
 /// Convert a failure to an error of the WebDAV crate.
-fn told(error: &Error) -> FsError {
+fn dav_error(error: &Error) -> FsError {
     match error.kind {
         // An invalid name does not exist. If it were to be created, the other checks of its path refuse it.
         Kind::FileMissing | Kind::BucketUnknown | Kind::BucketName | Kind::BadPath => FsError::NotFound,
@@ -208,7 +208,7 @@ impl Buckets {
         async move {
             match blocking(move || Ok(work(&node))).await {
                 Ok(result) => result,
-                Err(error) => Err(told(&error)),
+                Err(error) => Err(dav_error(&error)),
             }
         }
         .boxed()
@@ -237,7 +237,7 @@ impl Buckets {
         let place = inside(path);
         self.run(move |node| {
             let (name, path) = place?;
-            work(node, &name, &path).map_err(|error| told(&error))
+            work(node, &name, &path).map_err(|error| dav_error(&error))
         })
     }
 
@@ -287,10 +287,10 @@ impl DavFileSystem for Buckets {
         }
         let (place, quoted) = (Place::of(path.as_bytes()), self.quotes_tags());
         let listed = self.run(move |node| {
-            let entries = match place.map_err(|error| told(&error))? {
+            let entries = match place.map_err(|error| dav_error(&error))? {
                 Place::Top => node.bucket_names().into_iter().map(|name| Named::bucket(name.as_str())).collect(),
                 Place::In(name, path) => {
-                    let listed = node.list(&name, &path).map_err(|error| told(&error))?;
+                    let listed = node.list(&name, &path).map_err(|error| dav_error(&error))?;
                     listed.entries.iter().filter_map(|entry| Named::of(entry, quoted)).collect::<Vec<_>>()
                 }
             };
@@ -306,10 +306,10 @@ impl DavFileSystem for Buckets {
     fn metadata<'a>(&'a self, path: &'a DavPath) -> FsFuture<'a, Box<dyn DavMetaData>> {
         let (place, quoted) = (Place::of(path.as_bytes()), self.quotes_tags());
         self.run(move |node| {
-            let meta = match place.map_err(|error| told(&error))? {
+            let meta = match place.map_err(|error| dav_error(&error))? {
                 Place::Top => Meta::folder(),
                 Place::In(name, path) => {
-                    let entry = node.entry_at(&name, &path).map_err(|error| told(&error))?;
+                    let entry = node.entry_at(&name, &path).map_err(|error| dav_error(&error))?;
                     Meta::of(&entry, quoted).ok_or(FsError::NotFound)?
                 }
             };
@@ -339,7 +339,7 @@ impl DavFileSystem for Buckets {
 
     fn rename<'a>(&'a self, from: &'a DavPath, to: &'a DavPath) -> FsFuture<'a, ()> {
         self.between(from, to, |node, from, to| match from.0 == to.0 {
-            true => node.rename(from.0, from.1, to.1).map_err(|error| told(&error)),
+            true => node.rename(from.0, from.1, to.1).map_err(|error| dav_error(&error)),
             false => Err(FsError::IsRemote),
         })
     }
@@ -350,7 +350,7 @@ impl DavFileSystem for Buckets {
                 let (recorded, content) = node.open_recorded(from.0, from.1, recorded, false)?;
                 node.put(to.0, to.1, Some(recorded.mode), &mut content.reader()).map(drop)
             });
-            copied.map_err(|error| told(&error))
+            copied.map_err(|error| dav_error(&error))
         })
     }
 
@@ -367,9 +367,9 @@ impl DavFileSystem for Buckets {
     fn get_quota(&self) -> FsFuture<'_, (u64, Option<u64>)> {
         let is_top = self.tops.iter().all(BucketPath::is_root);
         self.run(move |node| {
-            let buckets = node.buckets().map_err(|error| told(&error))?;
+            let buckets = node.buckets().map_err(|error| dav_error(&error))?;
             let used = buckets.iter().map(|bucket| bucket.bytes).sum::<u64>();
-            let (free, _) = node.free_space().map_err(|error| told(&error))?;
+            let (free, _) = node.free_space().map_err(|error| dav_error(&error))?;
             // The free space. The crate subtracts the used space, for which it takes the size of anything except the root.
             Ok((used, Some(if is_top { used.saturating_add(free) } else { free })))
         })

@@ -72,11 +72,11 @@ impl Watcher {
             self.bell.borrow_and_update();
             let (node, mut cursor) = (Arc::clone(&self.node), self.cursor);
             let looked = blocking(move || Ok((node.events_after(&mut cursor)?, cursor))).await;
-            let (told, cursor) = looked.inspect_err(|error| tracing::warn!("events end: {error}")).ok()?;
+            let (news, cursor) = looked.inspect_err(|error| tracing::warn!("events end: {error}")).ok()?;
             let moved = cursor != self.cursor;
             self.cursor = cursor;
-            if !told.is_empty() {
-                return told.into_iter().map(|(after, event)| framed(after, &event).ok()).collect();
+            if !news.is_empty() {
+                return news.into_iter().map(|(after, event)| framed(after, &event).ok()).collect();
             }
             if moved {
                 continue;

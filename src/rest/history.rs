@@ -88,11 +88,11 @@ async fn log(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): QueryP
     }
 }
 
-async fn verify_bytes(State(node): State<Arc<Node>>, uri: Uri, QueryParams(tell): QueryParams<Tell>) -> Response {
+async fn verify_bytes(State(node): State<Arc<Node>>, uri: Uri, QueryParams(detail): QueryParams<Tell>) -> Response {
     match scope(&node, &uri) {
         Ok(scope) => lines::lines(move |lines| {
             let scope = scope.as_ref().map(|(name, path)| (name, path));
-            verify::run(&node, scope, tell, &mut |line| {
+            verify::run(&node, scope, detail, &mut |line| {
                 lines.line(line)?;
                 if matches!(line, VerifyLine::Progress(_)) { lines.flush() } else { ControlFlow::Continue(()) }
             })
@@ -111,7 +111,7 @@ async fn findings(State(node): State<Arc<Node>>, uri: Uri) -> Response {
     answer(move || existing(&node, &uri).map(|name| node.findings(&name))).await
 }
 
-/// The check goes on when the client is gone.
+/// The check continues when the client is gone.
 async fn check_all(State(node): State<Arc<Node>>, uri: Uri) -> Response {
     answer(move || {
         let name = existing(&node, &uri)?;
@@ -155,12 +155,12 @@ async fn integrity(State(node): State<Arc<Node>>, QueryParams(query): QueryParam
         return answer(move || node.integrity(&mut |_| ControlFlow::Continue(()))).await;
     }
     lines::lines(move |lines| {
-        let mut told = Instant::now();
+        let mut reported_at = Instant::now();
         let report = node.integrity(&mut |Replayed { done, total }| {
-            if told.elapsed() < PROGRESS_INTERVAL {
+            if reported_at.elapsed() < PROGRESS_INTERVAL {
                 return ControlFlow::Continue(());
             }
-            told = Instant::now();
+            reported_at = Instant::now();
             lines.line(&IntegrityLine::Progress { progress: Replayed { done, total } })?;
             lines.flush()
         })?;

@@ -16,7 +16,7 @@ pub(super) fn routes() -> Routes {
     Routes::new()
         .get("/healthz", healthz, about("Whether the process answers").media("text/plain"))
         .get("/readyz", readyz, about("Whether the node accepts writes").media("text/plain"))
-        .get("/metrics", tell, about("Metrics for Prometheus").media(metrics::MEDIA_TYPE))
+        .get("/metrics", scrape, about("Metrics for Prometheus").media(metrics::MEDIA_TYPE))
         .get("/v1/trace", filter, about("The log level").reply::<api::Trace>())
         .put("/v1/trace", set_filter, set)
 }
@@ -34,7 +34,7 @@ async fn readyz(State(node): State<Arc<Node>>) -> Response {
     }
 }
 
-async fn tell(State(node): State<Arc<Node>>) -> Response {
+async fn scrape(State(node): State<Arc<Node>>) -> Response {
     match blocking(move || metrics::text(&node)).await {
         Ok(text) => ([(header::CONTENT_TYPE, metrics::MEDIA_TYPE)], text).into_response(),
         Err(error) => error.into_response(),

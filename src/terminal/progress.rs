@@ -114,7 +114,7 @@ impl Progress {
 impl Drop for Progress {
     fn drop(&mut self) {
         // Without the thread, nobody receives this.
-        let _told = self.stop.take().map(|stop| stop.send(()));
+        let _reported = self.stop.take().map(|stop| stop.send(()));
         if let Some(thread) = self.thread.take()
             && thread.join().is_err()
         {
@@ -146,7 +146,7 @@ impl Display {
         loop {
             tokio::select! {
                 _ = &mut stopped => break,
-                Some(()) = asked.recv() => self.tell(),
+                Some(()) = asked.recv() => self.print_now(),
                 _ = tick.tick(), if watched => self.draw(),
             }
         }
@@ -175,7 +175,7 @@ impl Display {
     }
 
     /// Print one line on request; it appears above the bar.
-    fn tell(&self) {
+    fn print_now(&self) {
         let line = if self.out.json { self.counts.json() } else { self.counts.sentence() };
         match &*self.counts.bar.lock() {
             Some(bar) => bar.suspend(|| talk(&line)),

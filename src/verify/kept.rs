@@ -33,8 +33,8 @@ pub fn run_alone(node: &Node, name: &BucketName, path: &BucketPath) -> Result<()
     if !note(0, 0, true) {
         return Err(Error::new(Kind::Busy, format!("{name} is being checked")).hint("wait until that has ended"));
     }
-    let tell = Tell { verbose: false, progress: true };
-    let checked = run(node, Some((name, path)), tell, &mut |line| {
+    let detail = Tell { verbose: false, progress: true };
+    let checked = run(node, Some((name, path)), detail, &mut |line| {
         if let VerifyLine::Progress(so_far) = line {
             note(so_far.files, so_far.bytes, false);
         }

@@ -1,4 +1,4 @@
-//! Joining is interrupted at many places: the connection breaks, or the command is killed. The same line goes on afterwards.
+//! Joining is interrupted at many places: the connection breaks, or the command is killed. The same line continues afterwards.
 
 use crate::agreement::{Finals, eventually, expect_agreement, put_finally};
 use crate::cluster::{expect_votes, invite, nodes};
@@ -96,7 +96,7 @@ fn join_until(relay: &Relay, root: &TestRoot, line: &str, bytes: usize, is_kille
 
 // docs: CLUSTER#three-machines
 #[test]
-fn joining_may_be_interrupted_anywhere_and_goes_on_with_the_same_line() {
+fn joining_may_be_interrupted_anywhere_and_continues_with_the_same_line() {
     let (office, lab, vault) = (TestRoot::new(), TestRoot::new(), TestRoot::new());
     let folder = office.outside().join("folder");
     fs::create_dir(&folder).unwrap();

@@ -78,7 +78,7 @@ fn what_cannot_be_read_is_not_the_nodes_fault() {
 }
 
 #[test]
-fn a_root_that_the_configuration_cannot_hold_is_refused_before_the_ledger_is_told() {
+fn a_root_that_the_configuration_cannot_hold_is_refused_before_the_ledger_has_it() {
     let root = TestRoot::new();
     let odd = OsStr::from_bytes(b"odd\xff");
     let run = |args: &[&str], code| {
@@ -195,7 +195,7 @@ fn variables_of_flags_take_the_same_words() {
 }
 
 #[test]
-fn a_filter_that_is_none_is_told_and_silences_nobody() {
+fn a_filter_that_is_none_is_reported_and_silences_nobody() {
     let root = TestRoot::new();
     let told = root.command(&["list"]).env("WIZEFS_TRACE", "debgu").output().unwrap();
     let told = String::from_utf8(told.stderr).unwrap();

@@ -148,7 +148,7 @@ const INTERRUPTED: &[(&str, &str)] = &[
 ];
 
 #[test]
-fn what_a_kill_interrupts_is_told_as_it_happened() {
+fn what_a_kill_interrupts_is_reported_as_it_happened() {
     let Some(root) = TestRoot::with_fuse() else { return };
     root.run("create docs --mount").expect(0);
     for (case, (before, then)) in INTERRUPTED.iter().enumerate() {
@@ -253,7 +253,7 @@ fn a_folder_that_is_gone_with_its_disk_keeps_nobody_else_from_the_ledger() {
 
 // docs: SEMANTICS#crashes
 #[test]
-fn an_import_that_is_killed_goes_on_where_it_was() {
+fn an_import_that_is_killed_continues_where_it_was() {
     let Some(root) = TestRoot::with_fuse() else { return };
     let mut random = Random::new(seed());
     let tree = root.outside().join("tree");

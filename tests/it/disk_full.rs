@@ -110,7 +110,7 @@ fn write_until_refused(root: &TestRoot, bucket: &str) {
 }
 
 #[test]
-fn a_full_ledger_refuses_writes_lets_remove_and_goes_on_with_space() {
+fn a_full_ledger_refuses_writes_lets_remove_and_continues_with_space() {
     let Some(root) = TestRoot::with_fuse() else { return };
     let Some(()) = disk(&root.path("ledger"), 400) else { return };
     root.run("create docs --mount").expect(0);
@@ -147,7 +147,7 @@ fn a_full_ledger_refuses_writes_lets_remove_and_goes_on_with_space() {
 
 // docs: ARCHIVES#an-lz-bucket-on-a-full-disk
 #[test]
-fn a_full_disk_of_an_archive_is_told_at_the_write_and_leaves_the_archive_whole() {
+fn a_full_disk_of_an_archive_is_reported_at_the_write_and_leaves_the_archive_whole() {
     let Some(root) = TestRoot::with_fuse() else { return };
     let folder = root.outside().join("small");
     let Some(()) = disk(&folder, 48) else { return };

@@ -29,7 +29,7 @@ impl Service {
 }
 
 #[test]
-fn what_was_done_in_the_mount_is_told_at_once() {
+fn what_was_done_in_the_mount_is_reported_at_once() {
     let Some(root) = TestRoot::with_fuse() else { return };
     let rest = Service::start(root);
     rest.root.run("create docs --mount").expect(0);

@@ -276,7 +276,7 @@ fn pjdfstest_passes_in_an_encrypted_bucket_what_it_passes_on_the_plain_disk() {
 
 /// As a user without a passfile.
 #[test]
-fn a_terminal_is_asked_and_none_is_told() {
+fn a_terminal_is_asked_and_none_is_reported() {
     let Some(root) = root_with_safe() else { return };
     let ran: Ran = root.run("mount safe").expect(12);
     assert!(ran.stderr.contains("--passfile FILE"), "{}", ran.stderr);

@@ -60,7 +60,7 @@ fn another_machine_keeps_and_checks_what_it_cannot_read() {
     copy.wait_for("the copy is repaired", || fs::read(&stored).unwrap() == good);
     copy.wait_for("nothing is damaged", || copy.run("verify safe").code == 0);
 
-    // Whoever knows the passphrase reads the copy, and it follows its home.
+    // A person with the passphrase reads the copy, and it follows its home.
     fs::write(copy.outside().join("wrong"), "Correct horse").unwrap();
     copy.run("mount safe --passfile wrong").expect(12);
     copy.run("mount safe --passfile pass").expect(0);

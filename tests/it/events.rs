@@ -69,7 +69,7 @@ fn put_of(path: &'static str) -> impl Fn(&Seen) -> bool {
 }
 
 #[test]
-fn blocks_transactions_and_mounts_are_told_and_taken_up_again() {
+fn blocks_transactions_and_mounts_are_reported_and_taken_up_again() {
     let Some(root) = TestRoot::with_fuse() else { return };
     let rest = Service::start(root);
     let mut watcher = Watcher::new(&rest, None);

@@ -77,7 +77,7 @@ fn what_is_given_back_is_said_to_be_there_only_if_it_is() {
 }
 
 #[test]
-fn what_was_in_a_folder_that_was_made_anew_is_missing_until_it_is_accepted() {
+fn what_was_in_a_folder_that_was_made_again_is_missing_until_it_is_accepted() {
     let Some(root) = TestRoot::with_fuse() else { return };
     let folder = root.outside().join("folder");
     fs::create_dir(&folder).unwrap();

@@ -11,7 +11,7 @@ fn expect_there(root: &TestRoot, bucket: &str, name: &str) {
 
 // docs: CLUSTER#when-machines-are-lost
 #[test]
-fn two_of_three_machines_burn_down_and_the_history_goes_on() {
+fn two_of_three_machines_burn_down_and_the_history_continues() {
     let roots = machines(&["office", "lab", "vault"]);
     expect_votes(&roots[0], 3);
     roots[0].run("create docs").expect(0);

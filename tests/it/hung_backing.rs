@@ -8,7 +8,7 @@ use std::process::{Command, Stdio};
 
 // docs: SEMANTICS#failing-disk
 #[test]
-fn a_request_that_is_not_answered_is_told_of_and_answered_in_the_end() {
+fn a_request_that_is_not_answered_is_reported_and_answered_in_the_end() {
     let Some(below) = TestRoot::with_fuse() else { return };
     let root = TestRoot::new();
     // The bucket is in a mount of another node, which is stopped.
@@ -40,7 +40,7 @@ fn a_request_that_is_not_answered_is_told_of_and_answered_in_the_end() {
 }
 
 #[test]
-fn a_command_says_that_its_node_is_stopped_and_goes_on_with_it() {
+fn a_command_says_that_its_node_is_stopped_and_continues_with_it() {
     let root = TestRoot::new();
     root.run("node").expect(0);
     root.signal(Signal::STOP);

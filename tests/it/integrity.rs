@@ -171,7 +171,7 @@ fn a_damaged_node_of_the_state_map_is_named_by_the_block_that_wrote_it() {
 }
 
 #[test]
-fn a_check_tells_how_far_it_is() {
+fn a_check_reports_how_far_it_is() {
     let rest = crate::rest::Service::start(TestRoot::new());
     rest.root.run("create docs").expect(0);
     let (status, lines) = rest.ask("GET", "/v1/integrity?progress=true", "", "");

@@ -117,7 +117,7 @@ fn a_node_that_was_begun_by_a_mount_stays_for_the_interface() {
 }
 
 #[test]
-fn an_import_goes_on_without_its_client() {
+fn an_import_continues_without_its_client() {
     let Some(root) = TestRoot::with_fuse() else { return };
     let folder = root.outside().join("mine");
     for number in 0..300 {

@@ -67,7 +67,7 @@ fn on_disk(path: &Path) -> Option<Vec<u8>> {
 
 // docs: SEMANTICS#failing-disk
 #[test]
-fn what_the_disk_did_not_take_is_told_and_is_not_the_last_word() {
+fn what_the_disk_did_not_take_is_reported_and_is_not_the_last_word() {
     let Some(root) = TestRoot::with_fuse() else { return };
     let Some(tree) = thin_disk(&root, "tree") else { return };
     root.run("create docs --from tree").expect(0);
@@ -193,7 +193,7 @@ fn first_block(path: &Path) -> u64 {
 
 // docs: SEMANTICS#failing-disk
 #[test]
-fn a_node_that_may_not_open_more_says_so_and_goes_on() {
+fn a_node_that_may_not_open_more_says_so_and_continues() {
     let Some(root) = TestRoot::with_fuse() else { return };
     root.run("create docs").expect(0);
     let node = root.command(&["mount", "docs"]);

@@ -75,7 +75,7 @@ fn every_name_is_documented<'a>(names: impl Iterator<Item = &'a String>) {
 
 // docs: OPERATIONS#log
 #[test]
-fn the_file_of_tracing_is_put_aside_opened_anew_and_filled_more() {
+fn the_file_of_tracing_is_put_aside_opened_again_and_filled_more() {
     let root = TestRoot::new();
     let line = ["node", "--listen", "127.0.0.1:0"];
     let started = root.command(&line).env("WIZEFS_TRACE_BYTES", "1024").spawn().unwrap();
@@ -109,7 +109,7 @@ fn the_file_of_tracing_is_put_aside_opened_anew_and_filled_more() {
 
 // docs: OPERATIONS#signals
 #[test]
-fn a_node_that_is_asked_how_it_is_says_so_and_goes_on() {
+fn a_node_that_is_asked_how_it_is_says_so_and_continues() {
     let root = TestRoot::new();
     root.run("create docs").expect(0);
     root.run("node").expect(0);
@@ -138,7 +138,7 @@ fn a_running_node_is_not_taken_for_one_with_other_flags() {
 
 /// This may be a command, or a node that does not serve yet or has stopped serving.
 #[test]
-fn whoever_has_the_root_without_serving_it_is_waited_for_by_stop() {
+fn a_process_that_has_the_root_without_serving_it_is_waited_for_by_stop() {
     let root = TestRoot::new();
     root.run("create docs").expect(0);
     let mut put = root.command(&["put", "-", "docs/f"]).stdin(Stdio::piped()).spawn().unwrap();
@@ -186,14 +186,14 @@ fn the_level_is_asked_and_set_by_a_route() {
 fn a_service_manager_hears_when_the_node_is_ready_lives_and_ends() {
     let root = TestRoot::new();
     let path = root.outside().join("notify");
-    expect_told(&root, &UnixDatagram::bind(&path).unwrap(), path.as_os_str());
+    expect_reported(&root, &UnixDatagram::bind(&path).unwrap(), path.as_os_str());
     // Use a socket without a path, as container managers do.
     let name = format!("wizefs-it-{}", std::process::id());
     let manager = UnixDatagram::bind_addr(&SocketAddr::from_abstract_name(&name).unwrap()).unwrap();
-    expect_told(&root, &manager, OsStr::new(&format!("@{name}")));
+    expect_reported(&root, &manager, OsStr::new(&format!("@{name}")));
 }
 
-fn expect_told(root: &TestRoot, manager: &UnixDatagram, address: &OsStr) {
+fn expect_reported(root: &TestRoot, manager: &UnixDatagram, address: &OsStr) {
     manager.set_read_timeout(Some(crate::root::PATIENCE)).unwrap();
     let mut command = root.command(&["node", "--fg"]);
     command.env("NOTIFY_SOCKET", address).env("WATCHDOG_USEC", "200000");
@@ -215,7 +215,7 @@ fn expect_told(root: &TestRoot, manager: &UnixDatagram, address: &OsStr) {
 
 /// An example is a command that arrives when the last mount is unmounted. It must ask the next node, or become it.
 #[test]
-fn who_has_just_connected_to_a_node_that_ends_is_told() {
+fn a_client_that_has_just_connected_learns_that_the_node_ends() {
     let root = TestRoot::new();
     root.run("node").expect(0);
     let mut late = UnixStream::connect(root.path("node.sock")).unwrap();

@@ -178,7 +178,7 @@ fn a_killed_node_leaves_a_stale_mount_that_the_next_one_clears() {
 }
 
 #[test]
-fn a_signal_tells_that_the_folder_is_usable() {
+fn a_signal_reports_that_the_folder_is_usable() {
     let Some(root) = TestRoot::with_fuse() else { return };
     root.run("create docs").expect(0);
     for flag in ["", "--fg"] {

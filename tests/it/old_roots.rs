@@ -188,8 +188,8 @@ fn an_old_copy_does_not_help_to_forget_what_was_final() {
     all[1].run("node").expect(0);
     all[2].run("node").expect(0);
     // Two of three machines run, but neither has the last block, so nothing may become final.
-    let is_told = || status(all[1])["node"]["problem"].as_str().is_some_and(|problem| problem.contains("old copy"));
-    eventually("lab to say so", is_told);
+    let is_reported = || status(all[1])["node"]["problem"].as_str().is_some_and(|problem| problem.contains("old copy"));
+    eventually("lab to say so", is_reported);
     let refused = all[2].run_long("create other").expect(62);
     assert!(refused.stderr.contains("lab was set back to an old copy"), "{refused:?}");
     assert!(refused.stderr.contains("start the other machines"), "{refused:?}");

@@ -32,7 +32,7 @@ const MISTAKES: [(&str, &[&str]); 40] = [
         &["tests/it/predecessor.rs creating_a_bucket_again_leaves_its_archive_alone"],
     ),
     (
-        "the archive is deleted before it is written anew",
+        "the archive is deleted before it is written again",
         &[
             "zip/tests/it/archive/kills.rs a_kill_leaves_a_whole_archive_with_every_commit_that_returned",
             "tests/it/lz.rs twenty_kills_under_load_lose_nothing_and_leave_whole_archives",
@@ -101,7 +101,7 @@ const MISTAKES: [(&str, &[&str]); 40] = [
     ("a long address is decoded for ever, an empty one panics", &["ledger/src/address.rs other_text_is_refused"]),
     (
         "mining a transaction that does not hold stops the node",
-        &["tests/it/predecessor.rs what_cannot_be_mined_is_refused_and_the_node_goes_on"],
+        &["tests/it/predecessor.rs what_cannot_be_mined_is_refused_and_the_node_continues"],
     ),
     (
         "the mempool and prepared transactions are used by several threads without a lock",
@@ -144,7 +144,7 @@ const MISTAKES: [(&str, &[&str]); 40] = [
     ),
     (
         "the date of a file is read from a field that is not there",
-        &["tests/it/predecessor.rs a_listing_tells_when_a_file_was_changed"],
+        &["tests/it/predecessor.rs a_listing_reports_when_a_file_was_changed"],
     ),
     // All services.
     ("there is no TLS", &["tests/it/hostile_clients.rs a_token_is_asked_for_where_there_is_one_and_tls_is_spoken"]),
@@ -152,7 +152,7 @@ const MISTAKES: [(&str, &[&str]); 40] = [
     (
         "an error is 500 and the text of a panic",
         &[
-            "tests/it/predecessor.rs errors_have_their_status_and_no_panic_is_told",
+            "tests/it/predecessor.rs errors_have_their_status_and_no_panic_is_reported",
             "tests/it/coins.rs the_predecessors_chain_routes_answer",
         ],
     ),
@@ -328,7 +328,7 @@ fn an_empty_upload_is_an_empty_file() {
 }
 
 #[test]
-fn what_cannot_be_mined_is_refused_and_the_node_goes_on() {
+fn what_cannot_be_mined_is_refused_and_the_node_continues() {
     let rest = Service::start(TestRoot::new());
     let own = rest.root.run("wallet show --json").expect(0).json()["address"].as_str().unwrap().to_owned();
     let other = rest.root.run("wallet new other").expect(0).stdout.trim().to_owned();
@@ -375,7 +375,7 @@ fn a_passphrase_of_zeros_is_one_and_an_empty_one_is_none() {
 }
 
 #[test]
-fn a_listing_tells_when_a_file_was_changed() {
+fn a_listing_reports_when_a_file_was_changed() {
     let root = TestRoot::new();
     root.run("create docs").expect(0);
     let file = root.outside().join("f");
@@ -390,7 +390,7 @@ fn a_listing_tells_when_a_file_was_changed() {
 }
 
 #[test]
-fn errors_have_their_status_and_no_panic_is_told() {
+fn errors_have_their_status_and_no_panic_is_reported() {
     let rest = Service::start(TestRoot::new());
     rest.root.run("create docs").expect(0);
     for (method, path, body, expected) in [

@@ -217,7 +217,7 @@ fn a_root_with_a_long_path_works() {
 
 // docs: OPERATIONS#repair
 #[test]
-fn a_ledger_that_vanished_is_not_made_anew() {
+fn a_ledger_that_vanished_is_not_made_again() {
     let root = TestRoot::new();
     root.run("create docs").expect(0);
     let (ledger, away) = (root.path("ledger"), root.outside().join("away"));

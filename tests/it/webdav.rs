@@ -81,7 +81,7 @@ fn a_stock_client_works_in_an_unmounted_and_in_a_mounted_bucket() {
 }
 
 #[test]
-fn folders_of_buckets_are_told_and_foreign_requests_refused() {
+fn folders_of_buckets_are_reported_and_foreign_requests_refused() {
     let rest = Service::start(TestRoot::new());
     rest.root.run("create docs").expect(0);
     rest.store("a/b.txt", b"x");

@@ -4245,7 +4245,7 @@ var Card2 = ({ bucket, reload }) => {
     await work2();
     reload();
   });
-  const tell = (what, json) => act(() => post(`/v1/buckets/${origin}/${what}`, json));
+  const request2 = (what, json) => act(() => post(`/v1/buckets/${origin}/${what}`, json));
   const isConnected = state === "mounted";
   const isBad = checked && checked.damaged + checked.missing + checked.foreign > 0;
   const isEncrypted = typeof bucket.locked === "boolean";
@@ -4276,14 +4276,14 @@ var Card2 = ({ bucket, reload }) => {
     /* @__PURE__ */ a4("div", { class: "row", children: [
       isBad && /* @__PURE__ */ a4("a", { class: "button", href: link("findings", origin), children: t4.seeIt }),
       importing && !importing.progress && !bucket.locked && /* @__PURE__ */ a4("button", { type: "button", disabled: busy, onClick: act(() => goOn2()), children: t4.tryAgain }),
-      !importing && !bucket.locked && /* @__PURE__ */ a4("button", { type: "button", disabled: busy || !!bucket.checking, onClick: tell("verify"), children: t4.checkNow }),
+      !importing && !bucket.locked && /* @__PURE__ */ a4("button", { type: "button", disabled: busy || !!bucket.checking, onClick: request2("verify"), children: t4.checkNow }),
       bucket.locked && /* @__PURE__ */ a4(Unlock, { bucket: origin, done: reload, ...open }),
       !importing && !isConnected && !bucket.locked && /* @__PURE__ */ a4("button", { type: "button", disabled: busy, onClick: act(() => connect(origin)), children: t4.connect }),
       /* @__PURE__ */ a4(More, { label: t4.moreOf(origin), children: [
-        isConnected && /* @__PURE__ */ a4("button", { type: "button", disabled: busy, onClick: tell("unmount"), children: isEncrypted ? t4.lock : t4.disconnect }),
+        isConnected && /* @__PURE__ */ a4("button", { type: "button", disabled: busy, onClick: request2("unmount"), children: isEncrypted ? t4.lock : t4.disconnect }),
         isEncrypted && /* @__PURE__ */ a4("button", { type: "button", onClick: () => setChanges(true), children: t4.changePassphrase }),
         isEncrypted && /* @__PURE__ */ a4("a", { class: "button", href: link("recovery", origin, "folders"), children: t4.saveRecovery }),
-        kind === "lz" && /* @__PURE__ */ a4("button", { type: "button", disabled: busy, onClick: tell("compact"), children: t4.compact }),
+        kind === "lz" && /* @__PURE__ */ a4("button", { type: "button", disabled: busy, onClick: request2("compact"), children: t4.compact }),
         !bucket.home && /* @__PURE__ */ a4("button", { type: "button", onClick: () => setDeletes(true), children: t4.deleteFolder })
       ] })
     ] }),

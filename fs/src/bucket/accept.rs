@@ -83,8 +83,8 @@ impl LoopbackBucket {
             found => Some(found?).filter(|(inode, _)| matches!(inode.kind, Kind::Directory | Kind::Symlink)),
         };
         let Some((inode, stat)) = there else {
-            let told = self.recorder.recorded_at(path)?;
-            let (at, row) = told.ok_or_else(|| FsError::os(path.to_string(), Errno::NOENT))?;
+            let recorded = self.recorder.recorded_at(path)?;
+            let (at, row) = recorded.ok_or_else(|| FsError::os(path.to_string(), Errno::NOENT))?;
             let mut rows = Vec::new();
             self.recorder.unrecord(&names, at, &row, &mut rows)?;
             let op = Op::gone(row.kind == Kind::Directory, path.clone());

@@ -19,7 +19,7 @@ impl LoopbackBucket {
     /// `EEXIST`, `ENOENT`, `ENOTDIR`; the ledger accepts nothing.
     pub fn make_dir(&self, path: &BucketPath, mode: u32) -> FsResult<()> {
         let (dir, name) = self.place_for(path)?;
-        let made = self.fs.mkdir(dir.ino, name, mode, NODE).map_err(|e| told(path, e))?;
+        let made = self.fs.mkdir(dir.ino, name, mode, NODE).map_err(|e| with_path(path, e))?;
         // `mkdir` counts a lookup for the kernel, but the kernel did not ask.
         self.fs.forget(made.ino, 1);
         self.notify_kernel(&dir, name);
@@ -32,7 +32,7 @@ impl LoopbackBucket {
     /// `ENOENT`, `ENOTDIR`, `ENOTEMPTY`; the ledger accepts nothing.
     pub fn remove_dir(&self, path: &BucketPath) -> FsResult<()> {
         let (dir, name) = self.place_for(path)?;
-        self.fs.rmdir(dir.ino, name, NODE).map_err(|e| told(path, e))?;
+        self.fs.rmdir(dir.ino, name, NODE).map_err(|e| with_path(path, e))?;
         self.notify_kernel(&dir, name);
         self.recorder.stream.drain()
     }
@@ -44,7 +44,7 @@ impl LoopbackBucket {
     pub fn rename(&self, from: &BucketPath, to: &BucketPath) -> FsResult<()> {
         let (old, new) = (self.place_for(from)?, self.place_for(to)?);
         let moved = self.fs.rename((old.0.ino, old.1), (new.0.ino, new.1), RenameFlags::empty(), NODE);
-        moved.map_err(|e| told(from, e))?;
+        moved.map_err(|e| with_path(from, e))?;
         self.notify_kernel(&old.0, old.1);
         self.notify_kernel(&new.0, new.1);
         self.recorder.stream.drain()
@@ -58,7 +58,7 @@ impl LoopbackBucket {
     }
 }
 
-fn told(path: &BucketPath, error: FsError) -> FsError {
+fn with_path(path: &BucketPath, error: FsError) -> FsError {
     match error {
         FsError::Os { errno, .. } => FsError::os(path.to_string(), errno),
         other => other,

@@ -61,9 +61,9 @@ impl LoopbackBucket {
         let (dir, name) = path.split_last().ok_or(Errno::ISDIR)?;
         let (dir, made) = self.make_dirs(&dir)?;
         let intents = made.iter().map(|made| made.intent).collect();
-        let (inode, told) = self.put_in(&dir, name, mode, data, intents).inspect_err(|_| self.unmake_dirs(made))?;
+        let (inode, reported) = self.put_in(&dir, name, mode, data, intents).inspect_err(|_| self.unmake_dirs(made))?;
         self.notify_kernel(&dir, name);
-        let Some(stored) = told else { return self.settled(&inode) };
+        let Some(stored) = reported else { return self.settled(&inode) };
         self.recorder.stream.wait(stored.number)?;
         Ok(stored)
     }

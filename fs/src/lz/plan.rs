@@ -45,7 +45,7 @@ pub(super) struct Plan<'a> {
     /// The node of every directory of the stage that has its final place.
     placed: HashMap<Id, Number>,
     /// Directories whose own member is up to date.
-    told: HashSet<Number>,
+    described: HashSet<Number>,
     /// Files that have been handled.
     seen: HashSet<Id>,
 }
@@ -70,7 +70,7 @@ impl<'a> Plan<'a> {
             missing: Vec::new(),
             aside: HashSet::new(),
             placed: HashMap::new(),
-            told: HashSet::new(),
+            described: HashSet::new(),
             seen: HashSet::new(),
         }
     }
@@ -246,7 +246,7 @@ impl<'a> Plan<'a> {
                 let number = self.insert(dir.number, name, Kind::Directory);
                 let path = dir.path.join(name)?;
                 self.add(number, Edit::Directory { path, mode: stat.mode, mtime_ns: stat.mtime_ns });
-                self.told.insert(number);
+                self.described.insert(number);
                 number
             }
         };
@@ -257,7 +257,7 @@ impl<'a> Plan<'a> {
 
     /// Give a directory its own member when something in it changes, because it must stay when its members are removed.
     fn explicit(&mut self, dir: &Dir) -> FsResult<()> {
-        if dir.number == TOP || !self.told.insert(dir.number) {
+        if dir.number == TOP || !self.described.insert(dir.number) {
             return Ok(());
         }
         let stat = dir.fd.stat()?;

@@ -287,7 +287,7 @@ mod tests {
             let _job = queue.pop().unwrap();
             let room = waited.recv_timeout(Duration::from_secs(20));
             queue.stop();
-            assert!(room.is_ok(), "whoever waits is told of the room");
+            assert!(room.is_ok(), "a thread that waits is notified of the room");
         });
     }
 }

@@ -124,13 +124,13 @@ impl Copying<'_> {
                 }
                 copied => copied?,
             }
-            self.tell()?;
+            self.report_progress()?;
         }
         let stat = Stat::of_name(CWD, from.as_os_str()).map_err(|error| of_source(from, error.errno()))?;
         self.attributes(from, &stat, to)
     }
 
-    fn tell(&mut self) -> FsResult<()> {
+    fn report_progress(&mut self) -> FsResult<()> {
         match (self.watch)(&self.progress) {
             ControlFlow::Continue(()) => Ok(()),
             ControlFlow::Break(()) => Err(FsError::Interrupted),
@@ -264,7 +264,7 @@ impl Copying<'_> {
             at += read as u64;
             if !self.is_comparing {
                 self.progress.bytes += read as u64;
-                self.tell()?;
+                self.report_progress()?;
             }
         }
         if end < at {

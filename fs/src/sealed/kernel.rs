@@ -7,7 +7,7 @@ use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt;
 use std::sync::Arc;
 
-/// Passes on what the file system below tells the kernel.
+/// Passes the notifications of the file system below to the kernel.
 #[derive(Debug)]
 pub(super) struct OpenedNames {
     pub(super) kernel: Arc<dyn Kernel>,

@@ -146,7 +146,7 @@ fn a_slice_is_made_from_the_stored_inner_hashes() {
 }
 
 #[test]
-fn lost_or_damaged_inner_hashes_are_made_anew_from_good_content_only() {
+fn lost_or_damaged_inner_hashes_are_made_again_from_good_content_only() {
     let kept = Kept::new(1_000_000);
     let board = kept.dir.path().join("outboards/0000000000000007");
     std::fs::remove_file(&board).unwrap();
@@ -155,7 +155,7 @@ fn lost_or_damaged_inner_hashes_are_made_anew_from_good_content_only() {
     *bytes.last_mut().unwrap() ^= 1;
     std::fs::write(&board, &bytes).unwrap();
     assert!(matches!(kept.open().unwrap().check(), Err(FsError::Damaged(_))));
-    assert!(kept.open().unwrap().check().is_ok(), "made anew");
+    assert!(kept.open().unwrap().check().is_ok(), "made again");
     std::fs::remove_file(&board).unwrap();
     std::fs::write(kept.dir.path().join("f"), vec![1; 1_000_000]).unwrap();
     assert!(matches!(kept.open(), Err(FsError::Damaged(_))));

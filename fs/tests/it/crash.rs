@@ -55,12 +55,12 @@ fn what_has_come_too_deep_to_be_recorded_keeps_nobody_from_the_rest() {
     driver.write(&format!("{top}/{}", "n".repeat(250)), b"3").unwrap();
     driver.write("new", b"4").unwrap();
     let driver = driver.crash("boot", Lost::default());
-    assert_eq!(driver.told().last().unwrap(), "recovered put new");
+    assert_eq!(driver.reported().last().unwrap(), "recovered put new");
 }
 
 // docs: SEMANTICS#crashes
 #[test]
-fn what_the_sink_had_not_taken_is_told_again() {
+fn what_the_sink_had_not_taken_is_reported_again() {
     let driver = Driver::new();
     driver.mkdir("d").unwrap();
     driver.write("d/a", b"1").unwrap();
@@ -74,8 +74,8 @@ fn what_the_sink_had_not_taken_is_told_again() {
     let before = driver.sink.changes().len();
     let driver = driver.crash("boot", Lost::default());
     driver.assert_recorded_is_there();
-    let told = driver.told();
-    assert_eq!(&told[before..], ["recovered remove c", "recovered remove d/a"]);
+    let reported = driver.reported();
+    assert_eq!(&reported[before..], ["recovered remove c", "recovered remove d/a"]);
 }
 
 // docs: SEMANTICS#crashes
@@ -90,8 +90,8 @@ fn a_clean_file_edited_while_the_node_was_dead_stays_foreign() {
     tamper(&driver.backing("planted"), b"theirs");
     driver.write("busy", b"2").unwrap();
     let driver = driver.crash("boot", Lost::default());
-    let told = driver.told();
-    assert_eq!(told, ["put a", "recovered put busy"]);
+    let reported = driver.reported();
+    assert_eq!(reported, ["put a", "recovered put busy"]);
 }
 
 // docs: SEMANTICS#crashes
@@ -111,7 +111,7 @@ fn a_change_that_reports_nothing_answers_for_nothing_that_comes_later() {
     driver.sync();
     ["a", "b", "c"].iter().for_each(|name| tamper(&driver.backing(name), b"theirs"));
     let driver = driver.crash("boot", Lost::default());
-    assert_eq!(driver.told(), ["put a", "put b", "put c"]);
+    assert_eq!(driver.reported(), ["put a", "put b", "put c"]);
 }
 
 #[test]
@@ -125,7 +125,7 @@ fn a_change_that_reports_nothing_is_known_also_when_it_did_not_arrive() {
     let driver = driver.crash("boot", Lost::default());
     driver.sync();
     driver.append("a", b"2").unwrap();
-    assert_eq!(driver.told(), ["put a", "put a"]);
+    assert_eq!(driver.reported(), ["put a", "put a"]);
 }
 
 // docs: SEMANTICS#crashes
@@ -159,12 +159,12 @@ fn a_put_that_did_not_come_to_its_end_leaves_no_temporary_file() {
     let deep = wizefs_fs::BucketPath::new("a/b/c").unwrap();
     driver.bucket.put(&deep, Some(0o644), &mut Dies).unwrap_err();
     assert_eq!(std::fs::read_dir(driver.backing("")).unwrap().count(), 0, "nor the folders made for it");
-    assert!(driver.told().is_empty());
+    assert!(driver.reported().is_empty());
 }
 
 // docs: SEMANTICS#crashes
 #[test]
-fn names_that_went_in_circles_are_told_so_that_they_end_right() {
+fn names_that_went_in_circles_are_reported_so_that_they_end_right() {
     let driver = Driver::new();
     for name in ["a", "b", "c"] {
         driver.mkdir(name).unwrap();
@@ -210,8 +210,8 @@ fn a_directory_that_left_a_directory_that_moved_is_followed() {
     driver.mkdir("a/x").unwrap();
     let driver = driver.crash("boot", Lost::default());
     driver.assert_recorded_is_there();
-    let told = driver.told();
-    assert!(told.iter().any(|t| t.starts_with("recovered rename") && t.ends_with(" d")), "{told:?}");
+    let reported = driver.reported();
+    assert!(reported.iter().any(|t| t.starts_with("recovered rename") && t.ends_with(" d")), "{reported:?}");
 }
 
 #[test]
@@ -305,7 +305,7 @@ fn what_went_with_a_directory_behind_the_mount_stays_foreign() {
     driver.write("busy", b"2").unwrap();
     std::fs::remove_dir_all(driver.backing("d")).unwrap();
     let driver = driver.crash("boot", Lost::default());
-    assert_eq!(driver.told(), ["mkdir d", "put d/x", "recovered put busy"]);
+    assert_eq!(driver.reported(), ["mkdir d", "put d/x", "recovered put busy"]);
 }
 
 // docs: SEMANTICS#crashes
@@ -315,17 +315,21 @@ fn a_file_recorded_while_it_was_open_gets_its_content_after_a_kill() {
     for name in ["a", "b"] {
         driver.hold(name, b'1').unwrap();
     }
-    assert_eq!(driver.told().len(), 2);
-    assert!(driver.told().iter().all(|told| told.starts_with("open")), "{:?}", driver.told());
+    assert_eq!(driver.reported().len(), 2);
+    assert!(driver.reported().iter().all(|reported| reported.starts_with("open")), "{:?}", driver.reported());
     driver.write_fh(driver.held.borrow()[1], 0, b"more");
     let driver = driver.crash("boot", Lost::default());
     driver.assert_recorded_is_there();
-    assert_eq!(driver.told().len(), 4);
-    assert!(driver.told()[2..].iter().all(|told| told.starts_with("recovered put")), "{:?}", driver.told());
+    assert_eq!(driver.reported().len(), 4);
+    assert!(
+        driver.reported()[2..].iter().all(|reported| reported.starts_with("recovered put")),
+        "{:?}",
+        driver.reported()
+    );
 }
 
 #[test]
-fn a_name_that_comes_back_before_its_file_is_looked_at_again_is_told() {
+fn a_name_that_comes_back_before_its_file_is_looked_at_again_is_reported() {
     if !Driver::LINKS {
         return;
     }
@@ -357,7 +361,7 @@ fn what_was_not_sealed_is_read_from_the_disk_again_after_a_power_cut() {
         let mut page = Page::of(&file);
         page.set(b'1');
         driver.close(fh);
-        assert_eq!(driver.told(), ["put a"]);
+        assert_eq!(driver.reported(), ["put a"]);
         let before = times(&driver);
         page.set(b'2');
         drop((page, file));
@@ -368,7 +372,7 @@ fn what_was_not_sealed_is_read_from_the_disk_again_after_a_power_cut() {
     };
     let driver = driver.crash("another boot", Lost::default());
     driver.assert_recorded_is_there();
-    assert_eq!(driver.told(), ["put a", "recovered put a"]);
+    assert_eq!(driver.reported(), ["put a", "recovered put a"]);
 }
 
 /// `fdatasync` writes the new content to the disk, but not the change time.
@@ -389,7 +393,7 @@ fn what_was_written_over_is_read_again_after_a_power_cut_that_lost_its_time() {
     drop((page, file));
     let driver = driver.crash("another boot", Lost::default());
     driver.assert_recorded_is_there();
-    assert_eq!(driver.told(), ["put a", "recovered put a"]);
+    assert_eq!(driver.reported(), ["put a", "recovered put a"]);
 }
 
 /// A page of a file, mapped shared and writable.

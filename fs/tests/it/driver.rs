@@ -391,7 +391,7 @@ impl<const KIND: u8> Driven<KIND> {
     }
 
     /// All changes after a sync, in short form.
-    pub(crate) fn told(&self) -> Vec<String> {
+    pub(crate) fn reported(&self) -> Vec<String> {
         self.bucket.sync().unwrap();
         let keys = (KIND == SEALED).then(|| BucketKeys::new(&SECRET));
         self.sink.changes().iter().map(|change| short(change, keys.as_ref())).collect()
@@ -431,13 +431,13 @@ impl<const KIND: u8> Driven<KIND> {
     /// Check that after a sync, the recorded state is the same as the actual one.
     pub(crate) fn assert_recorded_is_there(&self) {
         self.sync();
-        let told = Fold::of(&self.sink.changes());
+        let reported = Fold::of(&self.sink.changes());
         let there = if KIND == LZ {
             Fold::of_archive(&self.folder.path().join("backing"))
         } else {
             Fold::of_tree(&self.backing(""))
         };
-        assert_eq!(told, there, "changes: {:#?}", self.told());
+        assert_eq!(reported, there, "changes: {:#?}", self.reported());
         if KIND == SEALED {
             self.assert_all_opens(Ino::ROOT);
         }

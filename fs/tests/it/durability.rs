@@ -14,10 +14,10 @@ fn an_open_file_is_recorded_by_size_and_named_by_the_barrier() {
     driver.write_fh(fh, 0, b"12345");
     let report = driver.bucket.sync().unwrap();
     assert_eq!(report.open_writers, [BucketPath::new("a").unwrap()]);
-    assert_eq!(driver.told()[0], "open a");
+    assert_eq!(driver.reported()[0], "open a");
     driver.close(fh);
     driver.assert_recorded_is_there();
-    assert_eq!(driver.told().last().unwrap(), "put a");
+    assert_eq!(driver.reported().last().unwrap(), "put a");
 }
 
 // docs: SEMANTICS#durability
@@ -100,8 +100,8 @@ fn who_makes_or_empties_a_file_without_writing_it_has_the_promises_too() {
         let fh = driver.open_file("a", libc::O_RDONLY).unwrap();
         driver.truncate("a", 10).unwrap();
         driver.fsync(fh);
-        let told = if durability == Durability::Strict { 4 } else { 3 };
-        assert!(driver.sink.changes().len() >= told, "synced by who reads: {durability:?}");
+        let reported = if durability == Durability::Strict { 4 } else { 3 };
+        assert!(driver.sink.changes().len() >= reported, "synced by who reads: {durability:?}");
         driver.close(fh);
         driver.assert_recorded_is_there();
     }
@@ -136,7 +136,7 @@ fn a_duplicate_that_writes_after_close_is_recorded() {
     driver.write_fh(fh, 1, b"2");
     driver.close(fh);
     driver.assert_recorded_is_there();
-    assert_eq!(driver.told(), ["put a", "put a"]);
+    assert_eq!(driver.reported(), ["put a", "put a"]);
 }
 
 // docs: SEMANTICS#full-disk

@@ -20,7 +20,7 @@ fn nobody_waits_until_large_holes_are_hashed() {
         driver.close(fh);
         let report = driver.bucket.sync().unwrap();
         assert_eq!((report.open_writers.len(), &report.hashing[..]), (0, &[BucketPath::new("hole").unwrap()][..]));
-        assert_eq!(driver.told(), ["open hole"]);
+        assert_eq!(driver.reported(), ["open hole"]);
         driver.bucket.close().unwrap();
     }
 }
@@ -33,10 +33,10 @@ fn holes_that_would_keep_a_processor_busy_for_long_are_recorded_by_their_size() 
     driver.truncate("hole", HOLLOW * 8).unwrap();
     let report = driver.bucket.sync().unwrap();
     assert_eq!((report.open_writers.len(), report.hashing.len(), driver.bucket.unsettled()), (0, 0, 0));
-    assert_eq!(driver.told().last().unwrap(), "open hole");
-    let told = driver.told().len();
+    assert_eq!(driver.reported().last().unwrap(), "open hole");
+    let reported = driver.reported().len();
     driver.bucket.sync().unwrap();
-    assert_eq!(driver.told().len(), told, "once");
+    assert_eq!(driver.reported().len(), reported, "once");
     driver.truncate("hole", 3).unwrap();
     driver.assert_recorded_is_there();
 }

@@ -9,7 +9,7 @@ use wizefs_fs::{BucketPath, Content, Op};
 fn check(script: impl Fn(&Driver), expect: &[&str]) {
     let driver = Driver::new();
     script(&driver);
-    assert_eq!(driver.told(), expect);
+    assert_eq!(driver.reported(), expect);
     driver.assert_recorded_is_there();
 }
 
@@ -240,14 +240,14 @@ fn a_foreign_change_is_never_signed_as_a_programs() {
     tamper(&driver.backing("new"), b"theirs");
     driver.append("new", b"more").unwrap();
     driver.sync();
-    let told = driver.told();
-    assert!(told.contains(&"foreign put a".to_owned()), "{told:?}");
-    assert!(told.contains(&"foreign put new".to_owned()), "{told:?}");
-    assert_eq!(told.iter().filter(|t| *t == "put b").count(), 2, "{told:?}");
+    let reported = driver.reported();
+    assert!(reported.contains(&"foreign put a".to_owned()), "{reported:?}");
+    assert!(reported.contains(&"foreign put new".to_owned()), "{reported:?}");
+    assert_eq!(reported.iter().filter(|t| *t == "put b").count(), 2, "{reported:?}");
     driver.bucket.accept(&wizefs_fs::BucketPath::new("a").unwrap()).unwrap();
-    assert_eq!(driver.told().last().unwrap(), "put accept a");
+    assert_eq!(driver.reported().last().unwrap(), "put accept a");
     driver.append("a", b"more").unwrap();
-    assert_eq!(driver.told().last().unwrap(), "put a");
+    assert_eq!(driver.reported().last().unwrap(), "put a");
 }
 
 #[test]
@@ -266,7 +266,7 @@ fn our_own_metadata_changes_are_not_taken_for_foreign_ones() {
     }
     driver.append("d/a", b"2").unwrap();
     driver.assert_recorded_is_there();
-    assert_eq!(driver.told().last().unwrap(), "put d/a");
+    assert_eq!(driver.reported().last().unwrap(), "put d/a");
 }
 
 // docs: SEMANTICS#put-get-remove
@@ -304,13 +304,13 @@ fn put_replaces_atomically_and_remove_removes() {
     driver.bucket.put(&path, Some(0o600), &mut &b"two"[..]).unwrap();
     assert_eq!(driver.stored("d/e/f"), b"two");
     driver.bucket.remove(&path).unwrap();
-    assert_eq!(driver.told(), ["put put d/e/f", "put put d/e/f", "put remove d/e/f"]);
+    assert_eq!(driver.reported(), ["put put d/e/f", "put put d/e/f", "put remove d/e/f"]);
     assert_eq!(std::fs::read_dir(driver.backing("d/e")).unwrap().count(), 0, "nothing temporary stays");
 }
 
 // docs: SEMANTICS#put-get-remove
 #[test]
-fn puts_of_one_path_at_once_are_all_told_and_the_last_one_is_there() {
+fn puts_of_one_path_at_once_are_all_reported_and_the_last_one_is_there() {
     const PUTS: u64 = 40;
     let driver = Driver::new();
     let path = wizefs_fs::BucketPath::new("d/f").unwrap();
@@ -352,9 +352,9 @@ fn what_a_program_still_writes_is_not_accepted() {
     let path = wizefs_fs::BucketPath::new("a").unwrap();
     assert!(matches!(driver.bucket.accept(&path), Err(wizefs_fs::FsError::Busy(_))));
     driver.let_all_go();
-    assert_eq!(driver.told(), ["put a", "foreign put a"]);
+    assert_eq!(driver.reported(), ["put a", "foreign put a"]);
     driver.bucket.accept(&path).unwrap();
-    assert_eq!(driver.told().last().unwrap(), "put accept a");
+    assert_eq!(driver.reported().last().unwrap(), "put accept a");
 }
 
 #[test]
@@ -367,7 +367,7 @@ fn a_file_whose_directory_was_moved_behind_the_mount_does_not_keep_the_others_fr
     std::fs::rename(driver.backing("d"), driver.backing("e")).unwrap();
     driver.let_all_go();
     driver.append("b", b"2").unwrap();
-    assert_eq!(driver.told(), ["mkdir d", "put b", "put b"]);
+    assert_eq!(driver.reported(), ["mkdir d", "put b", "put b"]);
 }
 
 #[test]
@@ -436,7 +436,7 @@ fn what_lies_too_deep_to_be_recorded_is_renamed_and_removed() {
         driver.mkdir(&dirs.join("/")).unwrap();
     }
     let deep = |letter: &str| format!("{}/{}", dirs.join("/"), letter.repeat(100));
-    let made = driver.told().len();
+    let made = driver.reported().len();
     let written = driver.write(&deep("a"), b"1");
     if !Driver::LINKS {
         // An archive refuses a path that it cannot contain. (Only archives have no hard links.)
@@ -461,8 +461,8 @@ fn what_lies_too_deep_to_be_recorded_is_renamed_and_removed() {
     assert_eq!(driver.mv("dir", &deep("f")), Err(Errno::NAMETOOLONG));
     assert_eq!(driver.rename("out", &deep("e"), RenameFlags::EXCHANGE), Err(Errno::NAMETOOLONG));
     driver.unlink(&deep("e")).unwrap();
-    let told = ["foreign put out", "put in", "remove in", "put over", "remove over", "mkdir dir"];
-    assert_eq!(driver.told()[made..], told);
+    let reported = ["foreign put out", "put in", "remove in", "put over", "remove over", "mkdir dir"];
+    assert_eq!(driver.reported()[made..], reported);
     while !dirs.is_empty() {
         driver.rmdir(&dirs.join("/")).unwrap();
         dirs.pop();

@@ -152,7 +152,7 @@ proptest! {
 
     // docs: SEMANTICS#operations
     #[test]
-    fn what_was_told_is_what_is_there(steps in prop::collection::vec(step(), 1..40)) {
+    fn what_was_reported_is_what_is_there(steps in prop::collection::vec(step(), 1..40)) {
         let mut boots = 0;
         let mut driver = Driver::new();
         // The first crash names the same boot as this session.

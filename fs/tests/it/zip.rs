@@ -158,7 +158,7 @@ fn an_import_reports_every_member_once() {
     assert_eq!((unread, progress.files + progress.known), (Vec::new(), 4));
     let changes = opened.sink.changes();
     assert!(changes.iter().zip(1..).all(|(change, number)| change.number == number && change.cause == Cause::Import));
-    let mut told: Vec<String> = changes
+    let mut reported: Vec<String> = changes
         .iter()
         .map(|change| match &change.op {
             Op::Mkdir { path, mode } => format!("{path}/ {mode:o}"),
@@ -171,7 +171,7 @@ fn an_import_reports_every_member_once() {
             other => panic!("{other:?}"),
         })
         .collect();
-    told.sort();
+    reported.sort();
     let hash = |text: &str| blake3::hash(text.as_bytes());
     let expect = [
         "dir/ 755".to_owned(),
@@ -182,7 +182,7 @@ fn an_import_reports_every_member_once() {
         format!("hello.txt 6 {}", hash("hello\n")),
         "link -> dir/run.sh".to_owned(),
     ];
-    assert_eq!(told, expect);
+    assert_eq!(reported, expect);
     assert_eq!(opened.bucket.check_archive().unwrap(), Some(ArchiveCheck::Same));
     let mut file = opened.bucket.open_file(&path("dir/run.sh")).unwrap();
     assert_eq!(std::io::read_to_string(&mut file).unwrap(), "#!/bin/sh\necho run\n");
@@ -191,7 +191,7 @@ fn an_import_reports_every_member_once() {
 
 // docs: ARCHIVES#importing-an-archive
 #[test]
-fn an_import_goes_on_only_with_the_archive_it_began_with() {
+fn an_import_continues_only_with_the_archive_it_began_with() {
     let dir = tempfile::tempdir().unwrap();
     let archive = dir.path().join("a.zip");
     std::fs::copy(data("infozip.zip"), &archive).unwrap();

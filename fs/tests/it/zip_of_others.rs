@@ -19,7 +19,7 @@ fn nobody_concludes_from_the_links_of_a_directory_that_there_are_none_in_it() {
 }
 
 #[test]
-fn a_bucket_goes_on_to_show_the_paths_that_the_ledger_has_of_it() {
+fn a_bucket_continues_to_show_the_paths_that_the_ledger_has_of_it() {
     let spanish = |name: &str| oem_cp::encode_string_lossy(name, &oem_cp::code_table::ENCODING_TABLE_CP437);
     let members = [
         Member::new("settings", "first"),

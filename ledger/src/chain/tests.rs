@@ -240,7 +240,7 @@ fn private_rows_travel_with_their_batch() {
 }
 
 #[test]
-fn a_cut_seals_a_prefix_and_tells_the_changes_below_it() {
+fn a_cut_seals_a_prefix_and_reports_the_changes_below_it() {
     let mut fixture = Fixture::new();
     let other = create(&fixture.ledger, "other").unwrap();
     fixture.submit(vec![put("a", 1), put("b", 2)]);
@@ -487,7 +487,7 @@ fn a_store_that_lost_its_end_on_a_full_disk_takes_no_more_writes() {
 }
 
 #[test]
-fn a_check_tells_what_was_met_in_service() {
+fn a_check_reports_what_was_met_in_service() {
     let fixture = Fixture::new();
     assert_clean(&fixture.ledger);
     fixture.ledger.poison("a write failed".into());

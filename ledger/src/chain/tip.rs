@@ -115,12 +115,12 @@ pub(crate) fn check(dir: &Path, read: &dyn Read) -> Result<Option<Problem>, Stor
 /// failed.
 pub(super) fn lost(sealed: &Block, found: &Block) -> Option<String> {
     let (height, ends) = (sealed.header.height, found.header.height);
-    let goes_on = match ends.checked_sub(height) {
+    let continues = match ends.checked_sub(height) {
         None => return Some(ends_early(height, ends)),
         Some(0) => found.hash() == sealed.hash(),
         Some(_) => found.header.previous == sealed.hash(),
     };
-    (!goes_on).then(|| is_another(height))
+    (!continues).then(|| is_another(height))
 }
 
 fn ends_early(height: u64, stored: u64) -> String {

@@ -153,7 +153,7 @@ pub(super) fn node_and_ledger(context: &Context, config: &Config, root: &Root, f
 
 /// The state that a running node reports, unless it hangs.
 fn served(client: Client, root: &Root) -> Vec<Finding> {
-    let (told, answer) = channel();
+    let (sender, answer) = channel();
     // A node that never answers must not hide the other findings. The thread ends with this process.
     std::thread::spawn(move || {
         let found = client.get::<Status>("/v1/status").map(|status| {
@@ -162,7 +162,7 @@ fn served(client: Client, root: &Root) -> Vec<Finding> {
             found.extend(buckets(&client, &status));
             found
         });
-        told.send(found)
+        sender.send(found)
     });
     match answer.recv_timeout(PATIENCE) {
         Ok(Ok(found)) => found,

@@ -1,7 +1,7 @@
 //! Files as WebDAV reads and writes them: in checked pieces, and as an upload that takes effect when it is complete.
 
+use super::dav_error;
 use super::entry::Meta;
-use super::told;
 use crate::api;
 use crate::error::{Error, Kind};
 use crate::name::BucketName;
@@ -35,7 +35,7 @@ impl Reading {
             let (_, content) = node.open_recorded(&name, &path, recorded, false)?;
             Ok((entry, content))
         });
-        let (entry, content) = opened.await.map_err(|error| told(&error))?;
+        let (entry, content) = opened.await.map_err(|error| dav_error(&error))?;
         Ok(Box::new(Reading { content, meta: Meta::of(&entry, false).ok_or(FsError::NotFound)?, at: 0 }))
     }
 }
@@ -68,7 +68,7 @@ impl DavFile for Reading {
             let last = self.at.saturating_add(count as u64 - 1).min(self.content.size() - 1);
             let mut pieces = self.content.pieces(self.at, last);
             let read = blocking(move || pieces.next_piece().map_err(crate::node::errors::fs)).await;
-            let piece = read.map_err(|error| told(&error))?.map(Bytes::from_owner).unwrap_or_default();
+            let piece = read.map_err(|error| dav_error(&error))?.map(Bytes::from_owner).unwrap_or_default();
             self.at += piece.len() as u64;
             Ok(piece)
         }
@@ -110,7 +110,7 @@ impl Writing {
         path: BucketPath,
         options: &OpenOptions,
     ) -> Result<Box<dyn DavFile>> {
-        let place = body::place().await.map_err(|error| told(&error))?;
+        let place = body::place().await.map_err(|error| dav_error(&error))?;
         let (create, create_new) = (options.create, options.create_new);
         let (at, there) = ((name.clone(), path.clone()), Arc::clone(&node));
         // The parent must exist: RFC 4918 requires 409, and no new folders.
@@ -130,7 +130,7 @@ impl Writing {
                 _ => Ok(()),
             }
         });
-        looked.await.map_err(|error| told(&error))?;
+        looked.await.map_err(|error| dav_error(&error))?;
         let (sender, receiver) = channel::<Option<Bytes>>(4);
         let pieces = futures_util::stream::unfold(Some(receiver), |mut receiver| async {
             match receiver.as_mut()?.recv().await {
@@ -155,7 +155,7 @@ impl Writing {
             tracing::debug!("storing the file has failed");
         }
         let stored = storing.await.map_err(|_| FsError::GeneralFailure)?;
-        self.stored = Some(stored.map_err(|error| told(&error))?);
+        self.stored = Some(stored.map_err(|error| dav_error(&error))?);
         Ok(())
     }
 }

@@ -157,8 +157,8 @@ fn is_harmless(xml: &[u8]) -> bool {
 /// fails, so that it is not stored.
 pub(super) fn measured(request: Request) -> Request {
     let headers = request.headers();
-    let told = headers.get("x-expected-entity-length").and_then(|value| value.to_str().ok()?.parse::<u64>().ok());
-    match told {
+    let announced = headers.get("x-expected-entity-length").and_then(|value| value.to_str().ok()?.parse::<u64>().ok());
+    match announced {
         Some(length) if !headers.contains_key(header::CONTENT_LENGTH) => request.map(|body| exactly(body, length)),
         _ => request,
     }

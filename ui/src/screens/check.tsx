@@ -33,7 +33,7 @@ export const Check = (): JSX.Element => {
 
 type Result = { size: number; why: null } | { size: null; why: string };
 
-/** Somebody who kept a checkpoint notices when the history was written anew. */
+/** Somebody who kept a checkpoint notices when the history was rewritten. */
 const Kept = (): JSX.Element => {
   const input = useRef<HTMLInputElement>(null);
   const [result, setResult] = useState<Result | null>(null);

@@ -31,7 +31,7 @@ export const Files = ({ bucket, path, isFile }: { bucket: string; path: string; 
   const list = useRef<HTMLTableElement>(null);
   const opened = useRef('');
   useEffect(() => {
-    // Whoever closes a file is back at its row.
+    // When a file is closed, the focus returns to its row.
     if (!isFile && opened.current) list.current?.querySelector<HTMLElement>(`a[href="${CSS.escape(opened.current)}"]`)?.focus();
     opened.current = isFile ? link('file', bucket, path) : '';
   }, [isFile, path]);

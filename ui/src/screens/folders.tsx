@@ -66,7 +66,7 @@ const Card = ({ bucket, reload }: { bucket: BucketStatus; reload: () => void }):
     await work();
     reload();
   });
-  const tell = (what: string, json?: unknown) => act(() => post(`/v1/buckets/${origin}/${what}`, json));
+  const request = (what: string, json?: unknown) => act(() => post(`/v1/buckets/${origin}/${what}`, json));
   const isConnected = state === 'mounted';
   const isBad = checked && checked.damaged + checked.missing + checked.foreign > 0;
   const isEncrypted = typeof bucket.locked === 'boolean';
@@ -84,14 +84,14 @@ const Card = ({ bucket, reload }: { bucket: BucketStatus; reload: () => void }):
       <div class="row">
         {isBad && <a class="button" href={link('findings', origin)}>{t.seeIt}</a>}
         {importing && !importing.progress && !bucket.locked && <button type="button" disabled={busy} onClick={act(() => goOn())}>{t.tryAgain}</button>}
-        {!importing && !bucket.locked && <button type="button" disabled={busy || !!bucket.checking} onClick={tell('verify')}>{t.checkNow}</button>}
+        {!importing && !bucket.locked && <button type="button" disabled={busy || !!bucket.checking} onClick={request('verify')}>{t.checkNow}</button>}
         {bucket.locked && <Unlock bucket={origin} done={reload} {...open} />}
         {!importing && !isConnected && !bucket.locked && <button type="button" disabled={busy} onClick={act(() => connect(origin))}>{t.connect}</button>}
         <More label={t.moreOf(origin)}>
-          {isConnected && <button type="button" disabled={busy} onClick={tell('unmount')}>{isEncrypted ? t.lock : t.disconnect}</button>}
+          {isConnected && <button type="button" disabled={busy} onClick={request('unmount')}>{isEncrypted ? t.lock : t.disconnect}</button>}
           {isEncrypted && <button type="button" onClick={() => setChanges(true)}>{t.changePassphrase}</button>}
           {isEncrypted && <a class="button" href={link('recovery', origin, 'folders')}>{t.saveRecovery}</a>}
-          {kind === 'lz' && <button type="button" disabled={busy} onClick={tell('compact')}>{t.compact}</button>}
+          {kind === 'lz' && <button type="button" disabled={busy} onClick={request('compact')}>{t.compact}</button>}
           {!bucket.home && <button type="button" onClick={() => setDeletes(true)}>{t.deleteFolder}</button>}
         </More>
       </div>

@@ -12,7 +12,7 @@ import { t } from '../texts.ts';
 const escape = (text: string): string =>
   text.replace(/[&<>"']/g, (char) => `&#${char.charCodeAt(0)};`);
 
-/** The checker with the proof in it. The key is only printed: whoever checks must have it from somebody they trust. */
+/** The checker with the proof in it. The key is only printed: the person who checks must have it from somebody they trust. */
 const onePage = async (name: string, proof: Proof, vkey: string): Promise<string> => {
   const page = await (await request('/ui/check.html')).text();
   const given = `<div hidden id="given" data-proof="${escape(proof.proof ?? '')}" data-state="${escape(proof.state ?? '')}"></div>`;

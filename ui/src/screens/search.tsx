@@ -17,7 +17,7 @@ const blockOf = async (text: string): Promise<number | null> => {
   try {
     return (await ask<{ height: number }>(`/v1/blocks/${text}`)).height;
   } catch {
-    // There is no such block, and the files tell the rest.
+    // There is no such block, so only files are shown.
     return null;
   }
 };

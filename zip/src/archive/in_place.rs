@@ -131,9 +131,9 @@ impl Job<'_> {
             let is_narrow = total > parts && total - parts < filler::LEAST;
             let total = if is_narrow { aligned(total + 1) } else { total };
             let at = base + total - (len + end.len()) as u64;
-            let told = laid.directory.end_of(at, len);
-            let fits = told.len() == end.len();
-            end = told;
+            let new_end = laid.directory.end_of(at, len);
+            let fits = new_end.len() == end.len();
+            end = new_end;
             if fits {
                 break (at, base + total);
             }

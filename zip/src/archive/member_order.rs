@@ -32,10 +32,10 @@ pub(super) struct Order<T> {
 }
 
 impl<T> Order<T> {
-    fn among(table: &Table, plan: &Plan<'_>, new: Vec<T>, told: impl Fn(&T) -> (Vec<u8>, bool)) -> Self {
+    fn among(table: &Table, plan: &Plan<'_>, new: Vec<T>, path_and_kind: impl Fn(&T) -> (Vec<u8>, bool)) -> Self {
         let mut order = Self { before: BTreeMap::new(), last: Vec::new() };
         for one in new {
-            let (path, is_directory) = told(&one);
+            let (path, is_directory) = path_and_kind(&one);
             let replaced = table.find(&path).filter(|number| plan.leaving.contains(number));
             // A new member gets the position of the one that it replaces.
             let first_below =
@@ -46,7 +46,7 @@ impl<T> Order<T> {
             }
         }
         for together in order.before.values_mut().chain([&mut order.last]) {
-            *together = parents_first(std::mem::take(together), &told);
+            *together = parents_first(std::mem::take(together), &path_and_kind);
         }
         order
     }
@@ -65,8 +65,8 @@ pub(super) fn path_of(placed: &Placed) -> (Vec<u8>, bool) {
 }
 
 /// Move directories before their contents, and keep the order of everything else.
-pub(super) fn parents_first<T>(items: Vec<T>, told: impl Fn(&T) -> (Vec<u8>, bool)) -> Vec<T> {
-    let paths: Vec<(Vec<u8>, bool)> = items.iter().map(told).collect();
+pub(super) fn parents_first<T>(items: Vec<T>, path_and_kind: impl Fn(&T) -> (Vec<u8>, bool)) -> Vec<T> {
+    let paths: Vec<(Vec<u8>, bool)> = items.iter().map(path_and_kind).collect();
     let of_directories = paths.iter().enumerate().filter(|(_, (_, is_directory))| *is_directory);
     let directories: HashMap<&[u8], usize> = of_directories.map(|(at, (path, _))| (&path[..], at)).collect();
     if directories.is_empty() {
@@ -90,7 +90,7 @@ pub(super) fn parents_first<T>(items: Vec<T>, told: impl Fn(&T) -> (Vec<u8>, boo
 /// All members after `plan`, in the order of a new file. With `is_big`, the archive is not written as a whole at every commit, so
 /// its first member should stay for long. If the current first member is removed, use a directory, or else the oldest member.
 pub(super) fn of_file<'a>(table: &Table, plan: &'a Plan<'_>, is_big: bool) -> Vec<Item<'a>> {
-    let told = |item: &Item<'_>| match item {
+    let path_and_kind = |item: &Item<'_>| match item {
         Item::Stays(number) => {
             (table.path(*number).to_vec(), table.entries[*number as usize].kind == Some(Kind::Directory))
         }
@@ -101,7 +101,7 @@ pub(super) fn of_file<'a>(table: &Table, plan: &'a Plan<'_>, is_big: bool) -> Ve
         Item::Makes(made) => (made.path.clone(), made.is_directory()),
     };
     let moves = plan.changed.iter().filter(|changed| changed.moves).map(Item::Moves);
-    let mut order = Order::among(table, plan, moves.chain(plan.made.iter().map(Item::Makes)).collect(), told);
+    let mut order = Order::among(table, plan, moves.chain(plan.made.iter().map(Item::Makes)).collect(), path_and_kind);
     let moving: std::collections::BTreeSet<u32> =
         plan.changed.iter().filter(|changed| changed.moves).map(|changed| changed.old).collect();
     let mut items = Vec::with_capacity(table.entries.len() + plan.made.len());
@@ -113,7 +113,7 @@ pub(super) fn of_file<'a>(table: &Table, plan: &'a Plan<'_>, is_big: bool) -> Ve
         }
     }
     items.extend(order.last);
-    let mut items = parents_first(items, told);
+    let mut items = parents_first(items, path_and_kind);
     if is_big && !matches!(items.first(), Some(Item::Stays(_))) {
         let stays = |item: &Item<'_>| match item {
             Item::Stays(number) => Some(&table.entries[*number as usize]),
@@ -129,7 +129,7 @@ pub(super) fn of_file<'a>(table: &Table, plan: &'a Plan<'_>, is_big: bool) -> Ve
         let anchor = directory.or_else(oldest);
         anchor.into_iter().for_each(|at| items[..=at].rotate_right(1));
     }
-    if let Some(at) = items.iter().position(|item| told(item) == (MIMETYPE.to_vec(), false)) {
+    if let Some(at) = items.iter().position(|item| path_and_kind(item) == (MIMETYPE.to_vec(), false)) {
         items[..=at].rotate_right(1);
     }
     items

@@ -113,7 +113,7 @@ pub(crate) struct Guess {
     unknown: Sample,
     doubtful: Sample,
     /// Words from names with a known encoding, which are probably in the same language.
-    told: HashSet<String>,
+    known_words: HashSet<String>,
     told_bytes: usize,
     /// Names that are present both as raw bytes and as text.
     pairs: Vec<(Box<[u8]>, String)>,
@@ -154,7 +154,7 @@ impl Guess {
         }
         if let Some(text) = name.said().and_then(|text| std::str::from_utf8(text).ok()) {
             if self.told_bytes < TOLD_BYTES {
-                let new = words_of(text).filter(|word| !word.is_ascii() && self.told.insert((*word).to_owned()));
+                let new = words_of(text).filter(|word| !word.is_ascii() && self.known_words.insert((*word).to_owned()));
                 self.told_bytes += new.map(str::len).sum::<usize>();
             }
             if !name.raw.is_ascii() && text.as_bytes() != name.raw && self.pairs.len() < PAIRS_MAX {
@@ -180,13 +180,13 @@ impl Guess {
         if parts.is_empty() {
             return Charset::default();
         }
-        let told: Vec<String> = self.told.into_iter().collect();
+        let known_words: Vec<String> = self.known_words.into_iter().collect();
         let is_windows = self.on_windows >= self.elsewhere;
         let cost = |page: &&CodePage| {
             let differs = self.pairs.iter().filter(|(raw, text)| page.text(raw).is_none_or(|found| found != *text));
             let of_pairs: Cost = differs.map(|(raw, _)| IMPOSSIBLE * raw.len() as Cost).sum();
             let supposed = if is_windows { page.costs.0 } else { page.costs.1 };
-            supposed + of_pairs + page.cost(parts.iter().map(|part| &**part), &told)
+            supposed + of_pairs + page.cost(parts.iter().map(|part| &**part), &known_words)
         };
         Charset { page: CODE_PAGES.iter().min_by_key(cost), is_certain, first: None }
     }
@@ -240,8 +240,8 @@ impl CodePage {
         }
     }
 
-    /// The cost of assuming that these names are in this code page. The words in `told` are in the same language.
-    fn cost<'a>(&self, names: impl Iterator<Item = &'a [u8]>, told: &[String]) -> Cost {
+    /// The cost of assuming that these names are in this code page. The words in `known_words` are in the same language.
+    fn cost<'a>(&self, names: impl Iterator<Item = &'a [u8]>, known_words: &[String]) -> Cost {
         let mut impossible = 0;
         let texts: Vec<String> = names
             .filter_map(|name| {
@@ -250,7 +250,7 @@ impl CodePage {
                 text
             })
             .collect();
-        impossible + Words::of(texts.iter().map(String::as_str)).cost(self.script, told)
+        impossible + Words::of(texts.iter().map(String::as_str)).cost(self.script, known_words)
     }
 }
 
@@ -320,8 +320,8 @@ impl Words {
         self.words.push(std::mem::take(letters));
     }
 
-    fn cost(mut self, script: Script, told: &[String]) -> Cost {
-        self.ascii.extend_from_slice(told);
+    fn cost(mut self, script: Script, known_words: &[String]) -> Cost {
+        self.ascii.extend_from_slice(known_words);
         self.cost + least_cost(script, self.words.iter().map(String::as_str), &self.ascii)
     }
 }

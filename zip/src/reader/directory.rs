@@ -52,8 +52,8 @@ impl Directory {
         }
         let mut guess = Guess::by(convention);
         let mut members: u64 = 0;
-        let told = u64::from(u32::from_le_bytes([end[16], end[17], end[18], end[19]]));
-        let mut places = finder::Places::of(file, archive.directory_offset(), told);
+        let stated = u64::from(u32::from_le_bytes([end[16], end[17], end[18], end[19]]));
+        let mut places = finder::Places::of(file, archive.directory_offset(), stated);
         let mut records = archive.entries(&mut buffer);
         while let Some(record) = records.next_entry().map_err(broken)? {
             guess.see(&RawName::of(&record));
@@ -63,9 +63,9 @@ impl Directory {
             }
         }
         // Archives with more than 65,535 members and no zip64 contain only the low bits of the number.
-        let told = archive.entries_hint();
-        if members != told && (members & 0xFFFF) != told {
-            return Err(broken(format!("the central directory has {members} members, but the archive says {told}")));
+        let stated = archive.entries_hint();
+        if members != stated && (members & 0xFFFF) != stated {
+            return Err(broken(format!("the central directory has {members} members, but the archive says {stated}")));
         }
         let places = places.map(finder::Places::all);
         Ok(Self { archive, file: Arc::new(file.try_clone()?), buffer, members, charset: guess.charset(), places })

@@ -43,17 +43,17 @@ pub(super) struct Places<'a> {
 
 impl<'a> Places<'a> {
     /// `None` if the directory is at its declared offset, or if there are other bytes before the archive.
-    pub(super) fn of(file: &'a File, directory: u64, told: u64) -> Option<Self> {
-        let base = directory.checked_sub(told).filter(|base| *base > 0 && base.is_multiple_of(WRAP))?;
+    pub(super) fn of(file: &'a File, directory: u64, stated: u64) -> Option<Self> {
+        let base = directory.checked_sub(stated).filter(|base| *base > 0 && base.is_multiple_of(WRAP))?;
         Some(Self { file, end: directory, base, found: Vec::new() })
     }
 
-    /// Find the member with this name. `told` is its offset, including the error of the directory's offset.
+    /// Find the member with this name. `stated` is its offset, including the error of the directory's offset.
     ///
     /// # Errors
     /// The file cannot be read.
-    pub(super) fn find(&mut self, told: u64, name: &[u8]) -> io::Result<()> {
-        let low = told.saturating_sub(self.base);
+    pub(super) fn find(&mut self, stated: u64, name: &[u8]) -> io::Result<()> {
+        let low = stated.saturating_sub(self.base);
         let behind = self.found.last().map_or(0, |last| last + HEADER_BYTES);
         let first = low + behind.saturating_sub(low).div_ceil(WRAP) * WRAP;
         let mut header = vec![0; HEADER_BYTES as usize + name.len()];
@@ -77,9 +77,9 @@ impl<'a> Places<'a> {
 }
 
 /// Compressed size of a member whose record contains only the low bits. The next member is at `next`.
-pub(super) fn packed(told: &Extent, name_len: usize, next: u64) -> u64 {
-    let room = next.saturating_sub(told.place + HEADER_BYTES + name_len as u64);
-    told.packed + room.saturating_sub(told.packed) / WRAP * WRAP
+pub(super) fn packed(stated: &Extent, name_len: usize, next: u64) -> u64 {
+    let room = next.saturating_sub(stated.place + HEADER_BYTES + name_len as u64);
+    stated.packed + room.saturating_sub(stated.packed) / WRAP * WRAP
 }
 
 /// Size of the content of a member whose record may contain only the low bits.

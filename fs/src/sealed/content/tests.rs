@@ -124,7 +124,7 @@ impl Random {
     }
 }
 
-/// All of a stored file, opened anew.
+/// All of a stored file, opened again.
 #[track_caller]
 fn opened(keys: &BucketKeys, state: &State) -> Vec<u8> {
     let disk = Remembering { state: RefCell::new(state.clone()), ..Remembering::default() };
@@ -196,7 +196,7 @@ impl History {
         let killed_at = if self.random.below(4) == 0 { self.random.below(steps.len() as u64 + 1) } else { u64::MAX };
         for (number, step) in (0..).zip(&steps) {
             if number == killed_at {
-                // The next session goes on from here.
+                // The next session continues from here.
                 self.expected = opened(&self.keys, &state);
                 self.disk.steps.borrow_mut().truncate(known + number as usize);
                 *self.disk.state.borrow_mut() = state.clone();

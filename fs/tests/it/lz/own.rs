@@ -126,7 +126,7 @@ fn names_that_look_like_those_of_the_node_are_the_users() {
 
 // docs: ARCHIVES#what-an-archive-cannot-hold
 #[test]
-fn what_is_too_deep_is_refused_and_the_archive_goes_on() {
+fn what_is_too_deep_is_refused_and_the_archive_continues() {
     let driver = Driver::new();
     let deep = |levels: usize| vec!["d"; levels].join("/");
     (1..255).for_each(|levels| driver.mkdir(&deep(levels)).unwrap());
@@ -172,9 +172,9 @@ fn what_is_in_a_folder_that_nobody_looked_into_stays_known_over_many_sessions() 
         driver.lookup("a").unwrap();
     }
     driver.append("a/d/f", b"2").unwrap();
-    assert_eq!(driver.told().last().unwrap(), "put a/d/f");
+    assert_eq!(driver.reported().last().unwrap(), "put a/d/f");
     driver.mv("a/d", "z").unwrap();
-    assert_eq!(driver.told().last().unwrap(), "rename a/d z");
+    assert_eq!(driver.reported().last().unwrap(), "rename a/d z");
     driver.assert_recorded_is_there();
 }
 

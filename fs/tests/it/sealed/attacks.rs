@@ -117,7 +117,7 @@ fn a_file_that_was_only_touched_is_recognized() {
     driver.sync();
     change(&driver.backing("a"), |_| ());
     driver.append("a", b"2").unwrap();
-    assert_eq!(driver.told(), ["put a", "put a"]);
+    assert_eq!(driver.reported(), ["put a", "put a"]);
 }
 
 #[test]

@@ -46,7 +46,7 @@ fn nothing_on_the_disk_says_what_is_in_the_bucket() {
     let folder = driver.backing("").parent().unwrap().to_owned();
     let contains = |bytes: &[u8]| bytes.windows(word.len()).any(|window| window == word.as_bytes());
     assert!(!contains(&bytes_below(&folder)), "in the backing, the intents or the inner hashes");
-    assert!(!contains(format!("{:?}", driver.sink.changes()).as_bytes()), "in what the ledger is told");
+    assert!(!contains(format!("{:?}", driver.sink.changes()).as_bytes()), "in what the ledger gets");
     assert_eq!(driver.stored(&file), word.repeat(5000).as_bytes());
 }
 

@@ -130,7 +130,7 @@ fn no_altered_state_proof_is_believed() {
 }
 
 #[test]
-fn the_state_is_proven_anew_without_another_block_until_something_happens() {
+fn the_state_is_proven_again_without_another_block_until_something_happens() {
     let mut fixture = history();
     let (ours, places) = (policy(&fixture), ["moved/sub/9.txt", "moved/sub/3.txt", "a.txt", "none/x"]);
     for round in 0..3 {

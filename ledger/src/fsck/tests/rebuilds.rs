@@ -78,7 +78,7 @@ fn a_rebuild_may_be_broken_off_anywhere() {
 
 // docs: OPERATIONS#repair
 #[test]
-fn a_state_that_cannot_be_made_anew_beside_what_is_erased_is_not_said_to_be() {
+fn a_state_that_cannot_be_made_again_beside_what_is_erased_is_not_said_to_be() {
     for (holes, is_curable) in [(&[][..], true), (&[0][..], false)] {
         let sound = holed(holes);
         for column in [Column::State, Column::Nodes] {
@@ -111,7 +111,7 @@ fn the_hash_of_an_erased_transaction_is_damage_only_where_its_own_tile_is_lost()
 
 /// A crash while a column is being emptied leaves it missing.
 #[test]
-fn a_derived_column_that_is_missing_is_named_and_made_anew() {
+fn a_derived_column_that_is_missing_is_named_and_made_again() {
     let dir = tempfile::tempdir().unwrap();
     for column in Column::ALL.into_iter().filter(|column| column.is_derived()) {
         let ledger = Ledger::open(dir.path(), options()).unwrap();
