@@ -21,7 +21,7 @@ use crate::content::Outboards;
 use crate::error::{FsError, FsResult};
 use crate::inode::{Inode, InodeTable, Writing};
 use crate::intent::Intents;
-use crate::lease::{Leases, ignore_lease_signal};
+use crate::lease::{BRIEF_WRITER, Leases, ignore_lease_signal};
 use crate::loopback::LoopbackFs;
 use crate::noatime;
 use crate::path::BucketPath;
@@ -212,20 +212,20 @@ impl LoopbackBucket {
     /// The ledger cannot accept the changes.
     pub fn sync(&self) -> FsResult<SyncReport> {
         let start = Instant::now();
-        let mut waiting: Vec<(Arc<Inode>, u64)> = Vec::new();
+        let mut waiting = Vec::new();
         for inode in self.recorder.dirty_inodes() {
             let mut writing = inode.writing.lock();
             // Forget an earlier refusal, because the file may be readable now.
-            writing.refused = false;
+            let was_refused = std::mem::take(&mut writing.refused);
             let reports = writing.reports;
             drop(writing);
             self.recorder.queue.push(&inode, true);
-            waiting.push((inode, reports));
+            waiting.push((inode, reports, if was_refused { Duration::ZERO } else { BRIEF_WRITER }));
         }
         let mut report = SyncReport::default();
         let mut unhashed = Vec::new();
-        for (inode, reports) in waiting {
-            let progress = self.wait_for_report(&inode, reports, start)?;
+        for (inode, reports, patience) in waiting {
+            let progress = self.wait_for_report(&inode, reports, start, patience)?;
             if progress != Progress::Reported {
                 unhashed.push((inode, progress));
             }
@@ -233,7 +233,7 @@ impl LoopbackBucket {
         for (inode, progress) in unhashed {
             self.recorder.report_open(&inode)?;
             let links = self.recorder.current_links(&inode, None)?;
-            let files = if progress == Progress::Open { &mut report.open_writers } else { &mut report.hashing };
+            let files = if progress == Progress::Waiting { &mut report.hashing } else { &mut report.open_writers };
             files.extend(links.into_iter().map(|(_, path)| path));
         }
         report.open_writers.sort();
@@ -245,14 +245,23 @@ impl LoopbackBucket {
     }
 
     /// Wait until the content of `inode` has been reported more than `reports` times. Stop waiting if the file stays open for
-    /// writing, or if it is almost all holes and the wait, which began at `start`, takes too long.
-    fn wait_for_report(&self, inode: &Arc<Inode>, reports: u64, start: Instant) -> FsResult<Progress> {
+    /// writing, or if it is almost all holes and the wait, which began at `start`, takes too long. `patience` is the time
+    /// for an unknown writer to end.
+    fn wait_for_report(
+        &self,
+        inode: &Arc<Inode>,
+        reports: u64,
+        start: Instant,
+        patience: Duration,
+    ) -> FsResult<Progress> {
         loop {
             let seen = self.recorder.queue.jobs_ended();
             match progress(inode, reports, || self.is_kernel_busy(), start + RELEASE_WAIT) {
                 Progress::Waiting if is_worth_it(inode, start) || !self.recorder.is_hollow(inode) => {
                     self.recorder.queue.push(inode, true);
                 }
+                // A worker tries again by itself.
+                Progress::Refused if start.elapsed() < patience => {}
                 ended => return Ok(ended),
             }
             if let Some(problem) = self.recorder.stream.problem() {
@@ -343,6 +352,8 @@ impl LoopbackBucket {
 enum Progress {
     Reported,
     Open,
+    /// The file has an unknown writer, or cannot be read.
+    Refused,
     Waiting,
 }
 
@@ -357,10 +368,10 @@ fn progress(inode: &Inode, reports: u64, busy: impl FnOnce() -> bool, release_by
     if writing.dirty.is_none() || writing.reports > reports {
         return Progress::Reported;
     }
-    if is_held(&writing, busy, release_by) || (writing.refused && writing.hashing.is_none()) {
+    if is_held(&writing, busy, release_by) {
         return Progress::Open;
     }
-    Progress::Waiting
+    if writing.refused && writing.hashing.is_none() { Progress::Refused } else { Progress::Waiting }
 }
 
 /// Whether a program keeps the file open for writing. A file that it has closed will be released soon.

@@ -13,6 +13,11 @@ use rustix::fs::{Mode, OFlags};
 use rustix::io::Errno;
 use std::fs::File;
 use std::os::fd::{AsFd, AsRawFd};
+use std::time::{Duration, Instant};
+
+/// How long to wait for a writer that wizefs does not know of. A program that this process starts is such a writer for a moment,
+/// because it holds a copy of our descriptors.
+pub(crate) const BRIEF_WRITER: Duration = Duration::from_secs(1);
 
 /// Keep a broken lease from ending the process: the kernel sends SIGIO, which is fatal by default.
 pub fn ignore_lease_signal() {
@@ -136,8 +141,13 @@ pub fn leases_are_sound(dir: impl AsFd) -> FsResult<bool> {
     drop(file);
     let while_mapped = matches!(ReadLease::ask(&reader)?, LeaseAnswer::Granted(_));
     drop(map);
-    let afterwards = matches!(ReadLease::ask(&reader)?, LeaseAnswer::Granted(_));
-    Ok(!while_mapped && afterwards)
+    let gone_by = Instant::now() + BRIEF_WRITER;
+    loop {
+        match ReadLease::ask(&reader)? {
+            LeaseAnswer::Writers if Instant::now() < gone_by => std::thread::sleep(Duration::from_millis(5)),
+            afterwards => return Ok(!while_mapped && matches!(afterwards, LeaseAnswer::Granted(_))),
+        }
+    }
 }
 
 /// One shared writable page, unmapped on drop.

@@ -4,7 +4,7 @@ use super::{LoopbackBucket, RELEASE_WAIT, Stored, is_held};
 use crate::change::{Cause, Hashes};
 use crate::error::{FsError, FsResult};
 use crate::inode::Inode;
-use crate::lease::reopen;
+use crate::lease::{BRIEF_WRITER, reopen};
 use crate::listing::{self, Part};
 use crate::path::BucketPath;
 use crate::settle::Outcome;
@@ -90,6 +90,7 @@ impl LoopbackBucket {
     pub(super) fn settled(&self, inode: &Arc<Inode>) -> FsResult<Stored> {
         let busy = || FsError::Busy("the file is open for writing by another program".into());
         let release_by = Instant::now() + RELEASE_WAIT;
+        let gone_by = (!inode.writing.lock().refused).then(|| Instant::now() + BRIEF_WRITER);
         let number = loop {
             let seen = self.recorder.queue.jobs_ended();
             match self.recorder.settle(inode, false)? {
@@ -100,6 +101,9 @@ impl LoopbackBucket {
                     if is_held(&inode.writing.lock(), || self.is_kernel_busy(), release_by) {
                         return Err(busy());
                     }
+                    self.recorder.queue.wait_for_job(seen, Duration::from_millis(5));
+                }
+                Outcome::Refused if gone_by.is_some_and(|gone_by| Instant::now() < gone_by) => {
                     self.recorder.queue.wait_for_job(seen, Duration::from_millis(5));
                 }
                 Outcome::Refused => return Err(busy()),

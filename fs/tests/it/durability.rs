@@ -20,6 +20,21 @@ fn an_open_file_is_recorded_by_size_and_named_by_the_barrier() {
     assert_eq!(driver.reported().last().unwrap(), "put a");
 }
 
+#[test]
+fn a_program_that_briefly_holds_a_descriptor_does_not_keep_a_file_from_being_recorded() {
+    let driver = Driver::new();
+    for round in 0..20 {
+        driver.write("a", &[round]).unwrap();
+        let inherited = std::fs::File::options().write(true).open(driver.backing("a")).unwrap();
+        let mut program = std::process::Command::new("env").arg("true").stdout(inherited).spawn().unwrap();
+        if round % 2 == 0 {
+            driver.bucket.settle(&BucketPath::new("a").unwrap()).unwrap();
+        }
+        driver.assert_recorded_is_there();
+        program.wait().unwrap();
+    }
+}
+
 // docs: SEMANTICS#durability
 #[test]
 fn close_waits_for_the_transaction_under_durability_close() {

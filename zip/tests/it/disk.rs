@@ -50,7 +50,9 @@ impl Drop for Disk {
         if !self.is_mounted {
             return;
         }
-        let unmounted = succeeds(Command::new("umount").arg(self.at()));
+        // A program that another test starts holds a copy of our descriptors for a moment.
+        let unmount = || succeeds(Command::new("umount").arg(self.at()));
+        let unmounted = (0..200).fold(unmount(), |done, _| done.or_else(|_| unmount()));
         assert!(unmounted.is_ok() || std::thread::panicking(), "{unmounted:?}");
     }
 }
