@@ -72,7 +72,6 @@ missing_packages() {
     # pjdfstest is linked with this library.
     [ -e /usr/include/sys/acl.h ] || echo libacl1-dev
     has findmnt || echo util-linux
-    python3 -c 'import ensurepip' 2>/dev/null || echo python3-venv
 }
 
 install_missing() {
@@ -115,12 +114,25 @@ find_rust() {
 use_rocksdb() {
     [ -z "${ROCKSDB_LIB_DIR:-}" ] || return 0
     compgen -G "$CARGO_TARGET_DIR/rocksdb/*/librocksdb.a" >/dev/null ||
-        say "building RocksDB and wizefs; the first time this takes about 14 minutes on two cores"
+        say "building RocksDB and wizefs; the first time this takes about 11 minutes on two cores"
     ROCKSDB_LIB_DIR=$(packaging/rocksdb.sh "$CARGO_TARGET_DIR/rocksdb") || die "RocksDB cannot be built"
     export ROCKSDB_LIB_DIR ROCKSDB_STATIC=1
 }
 
 build() { cargo build --release --locked; }
+
+# Run a job of cargo with our own packages unoptimised, so that it compiles only what has changed. The other crates are those of
+# the ordinary build. The program goes into a folder of its own, because it is slow.
+quickly() {
+    local package setting settings=()
+    for package in wizefs wizefs-{cluster,fs,ledger,zip}; do
+        for setting in opt-level=0 incremental=true codegen-units=256; do
+            settings+=(--config "profile.release.package.$package.$setting")
+        done
+    done
+    CARGO_BUILD_BUILD_DIR="$CARGO_TARGET_DIR" \
+        cargo "$1" "${settings[@]}" --release --locked --target-dir "$CARGO_TARGET_DIR/quick" "${@:2}"
+}
 
 # Print the settings for calling cargo by hand. Without them, cargo would build RocksDB again, in the slow way.
 print_env() {
@@ -382,15 +394,15 @@ report() {
 run_check() {
     prepare test
     step "format" cargo fmt --all --check
-    step "clippy" cargo clippy --release --locked --workspace --all-targets -- -D warnings
-    step "tests without a mount" cargo test --release --locked -p wizefs-zip -p wizefs-fs
+    step "clippy" quickly clippy --workspace --all-targets -- -D warnings
+    step "tests without a mount" quickly test -p wizefs-zip -p wizefs-fs
     report
 }
 
 # Run the tests whose names contain a word.
 run_some_tests() {
     prepare test
-    cargo test --release --locked --workspace --no-fail-fast -- "$@"
+    quickly test --workspace --tests --no-fail-fast -- "$@"
 }
 
 run_tests() {

@@ -8,7 +8,7 @@ use std::process::{Command, Stdio};
 
 /// The Python interpreter with the gRPC clients. None, with a message, if it is not installed.
 pub(crate) fn python() -> Option<PathBuf> {
-    let target = Path::new(env!("CARGO_BIN_EXE_wizefs")).ancestors().nth(2).unwrap();
+    let target = Path::new(env!("CARGO_TARGET_TMPDIR")).parent()?;
     let found = Some(target.join("tools/python/bin/python3")).filter(|python| python.is_file());
     if found.is_none() {
         eprintln!("SKIPPED, this test needs Python packages, which ./start.sh test installs");

@@ -34,7 +34,7 @@ fn every_route_is_in_the_document_and_every_operation_is_served() {
 
 /// Generated clients treat a reply that is not in the document as an error.
 #[test]
-fn the_document_tells_what_programs_made_of_it_must_know() {
+fn the_document_reports_what_programs_made_of_it_must_know() {
     let rest = Service::start(TestRoot::new());
     let (_, text) = rest.ask("GET", "/openapi.json", "", "");
     let document: serde_json::Value = serde_json::from_str(&text).unwrap();
@@ -88,7 +88,7 @@ fn no_route_is_declared_past_the_document() {
 
 /// The path where `start.sh test` installs schemathesis.
 fn schemathesis() -> Option<PathBuf> {
-    let target = Path::new(env!("CARGO_BIN_EXE_wizefs")).parent()?.parent()?;
+    let target = Path::new(env!("CARGO_TARGET_TMPDIR")).parent()?;
     let program = target.join("tools/schemathesis/bin/schemathesis");
     if !program.exists() {
         eprintln!("SKIPPED, this test needs schemathesis: python3 -m venv and pip, see start.sh");

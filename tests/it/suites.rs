@@ -14,7 +14,7 @@ use std::time::Duration;
 /// The program of a suite, from the place where `./start.sh test` installs it, or from the path. None, with a message, if it is
 /// missing and not required.
 pub(crate) fn suite(name: &str) -> Option<PathBuf> {
-    let target = Path::new(env!("CARGO_BIN_EXE_wizefs")).ancestors().nth(2).unwrap();
+    let target = Path::new(env!("CARGO_TARGET_TMPDIR")).parent()?;
     let path = std::env::var_os("PATH").unwrap_or_default();
     let mut folders = std::iter::once(target.join("tools/bin")).chain(std::env::split_paths(&path));
     let found = folders.find_map(|folder| Some(folder.join(name)).filter(|path| path.is_file()));
