@@ -25,7 +25,7 @@ use std::sync::Arc;
 pub(crate) const GROUP_BYTES: u64 = 16 * 1024;
 /// Number of groups that are read and checked at once.
 const PIECE_GROUPS: u64 = 8;
-/// Size of the largest piece. A file of at most this size is a single piece.
+/// Size of a piece, unless it is enlarged. A file of at most this size is a single piece.
 pub const PIECE_BYTES: u64 = PIECE_GROUPS * GROUP_BYTES;
 /// Size of a pair of inner hashes.
 const PAIR: u64 = 64;
@@ -184,7 +184,15 @@ impl Verified {
         let groups = self.source.size.div_ceil(GROUP_BYTES);
         let top = Subtree { group: 0, groups, before: 0, hash: None };
         let stack = if is_there { vec![top] } else { Vec::new() };
-        Pieces { source: Arc::clone(&self.source), first, last, stack, opening, spare: Spare::default() }
+        Pieces {
+            source: Arc::clone(&self.source),
+            first,
+            last,
+            stack,
+            groups: PIECE_GROUPS,
+            opening,
+            spare: Spare::default(),
+        }
     }
 
     /// The whole content, in pieces.
@@ -220,7 +228,7 @@ impl Verified {
 
     /// A reader of the whole content. It fails where the content is damaged.
     pub fn reader(&self) -> impl Read + Send + use<> {
-        Reader { pieces: self.all(), piece: io::Cursor::new(Piece { bytes: Arc::default(), range: 0..0 }) }
+        self.all().into_reader()
     }
 }
 
@@ -252,6 +260,8 @@ pub struct Pieces {
     first: u64,
     last: u64,
     stack: Vec<Subtree>,
+    /// Number of groups in the largest piece.
+    groups: u64,
     opening: Option<Opening>,
     spare: Spare,
 }
@@ -284,6 +294,17 @@ impl Pieces {
         piece
     }
 
+    /// Let the following pieces have up to `bytes` instead of [`PIECE_BYTES`].
+    pub fn enlarge(&mut self, bytes: u64) {
+        // The root of the tree is never a piece, because its hash is of another kind.
+        self.groups = (bytes.min(self.source.size / 2) / GROUP_BYTES).max(PIECE_GROUPS);
+    }
+
+    /// A reader of the remaining pieces. It fails where the content is damaged.
+    pub fn into_reader(self) -> impl Read + Send {
+        Reader { pieces: self, piece: io::Cursor::new(Piece { bytes: Arc::default(), range: 0..0 }) }
+    }
+
     /// Whether it is known that no piece follows.
     pub fn is_at_end(&self) -> bool {
         self.stack.is_empty()
@@ -303,9 +324,11 @@ impl Pieces {
             if end <= self.first || start > self.last {
                 continue;
             }
+            // Small pieces at the ends of a range keep damage beside it from being read.
+            let most = if start >= self.first && end - 1 <= self.last { self.groups } else { PIECE_GROUPS };
             match &self.source.content {
                 Content::Whole(bytes) => return Ok(Some(self.cut(Arc::clone(bytes), start))),
-                Content::Tree(_) if subtree.groups <= PIECE_GROUPS => {
+                Content::Tree(_) if subtree.groups <= most => {
                     let mut bytes = self.spare.take(usize::try_from(end - start).map_err(|_| damaged())?);
                     self.source.fill(bytes.as_mut(), start, how)?;
                     let found = Hasher::new().set_input_offset(start).update(&bytes).finalize_non_root();

@@ -1,36 +1,22 @@
 //! The content of a file as a stream of checked pieces, in memory that does not depend on its size.
 
-use crate::error::{Error, Kind, Result};
+use crate::error::Result;
 use crate::node::errors;
 use crate::rest::blocking;
 use axum::body::Bytes;
-use futures_util::stream::{self, Stream, StreamExt};
+use futures_util::stream::{self, Stream};
 use rustix::io::Errno;
-use tokio::sync::{Semaphore, SemaphorePermit};
-use tokio::task::JoinHandle;
-use wizefs_fs::Pieces;
-
-/// How many pieces to read at once, because each read wakes a worker thread.
-const BATCH: usize = 8;
-/// How many downloads may do that. The others read one piece at a time, so that many downloads need little memory.
-static BATCHES: Semaphore = Semaphore::const_new(16);
-
-/// The next pieces; none at the end.
-async fn next(mut pieces: Pieces, most: usize) -> Result<(Vec<Result<Bytes>>, Pieces)> {
-    blocking(move || {
-        let mut read = Vec::with_capacity(most);
-        while read.len() < most
-            && let Some(piece) = pieces.next_piece().map_err(errors::fs)?
-        {
-            read.push(Ok(Bytes::from_owner(piece)));
-        }
-        Ok((read, pieces))
-    })
-    .await
-}
+use tokio::sync::{Semaphore, SemaphorePermit, mpsc};
+use wizefs_fs::{Piece, Pieces};
 
 /// After this many pieces, the others are read and checked on another processor while this one sends.
 const FEW: usize = 8;
+/// Size of those pieces. Each costs a system call, and wakes the client.
+const LARGE_BYTES: u64 = 512 << 10;
+/// How many of them are read ahead.
+const AHEAD: usize = 12;
+/// How many downloads may read ahead. The others read one small piece at a time, so that many downloads need little memory.
+static PLACES: Semaphore = Semaphore::const_new(4);
 
 /// The pieces that are still to be sent.
 enum Rest {
@@ -38,61 +24,59 @@ enum Rest {
     /// that of the pieces read so far.
     Here(Pieces, usize),
     /// The next pieces are read while the previous ones are sent.
-    Coming(JoinHandle<Result<(Vec<Result<Bytes>>, Pieces)>>, Option<SemaphorePermit<'static>>),
-    Done,
+    Coming { read: mpsc::Receiver<Result<Piece>>, _place: SemaphorePermit<'static> },
 }
 
 /// The next pieces. Nothing is read until somebody asks.
 pub(crate) fn rest(pieces: Pieces) -> impl Stream<Item = Result<Bytes>> + Send {
-    let batches = stream::unfold(Rest::Here(pieces, 0), async |rest| match rest.read().await {
-        Ok((read, _)) if read.is_empty() => None,
-        Ok(more) => Some(more),
-        Err(error) => {
-            tracing::error!("a download breaks off: {error}");
-            Some((vec![Err(error)], Rest::Done))
-        }
-    });
-    batches.flat_map(stream::iter)
+    stream::try_unfold(Rest::Here(pieces, 0), async |rest| {
+        let (piece, rest) = rest.read().await.inspect_err(|error| tracing::error!("a download breaks off: {error}"))?;
+        Ok(piece.map(|piece| (Bytes::from_owner(piece), rest)))
+    })
 }
 
 impl Rest {
     /// What follows when `count` pieces have been read here.
-    fn after(pieces: Pieces, count: usize) -> Rest {
-        let place = if count < FEW || pieces.is_at_end() { None } else { BATCHES.try_acquire().ok() };
-        match place {
-            Some(_) => Rest::Coming(tokio::spawn(next(pieces, BATCH)), place),
-            None => Rest::Here(pieces, count),
-        }
+    fn after(mut pieces: Pieces, count: usize) -> Rest {
+        let place = if count < FEW || pieces.is_at_end() { None } else { PLACES.try_acquire().ok() };
+        let Some(place) = place else { return Rest::Here(pieces, count) };
+        pieces.enlarge(LARGE_BYTES);
+        let (queue, read) = mpsc::channel(AHEAD);
+        tokio::spawn(async move {
+            if let Err(error) = read_ahead(pieces, &queue).await {
+                queue.send(Err(error)).await.ok();
+            }
+        });
+        Rest::Coming { read, _place: place }
     }
 
-    /// The next pieces, and the stream after them; none at the end.
-    async fn read(self) -> Result<(Vec<Result<Bytes>>, Rest)> {
-        let (coming, place) = match self {
-            Rest::Done => return Ok((Vec::new(), Rest::Done)),
-            Rest::Coming(coming, place) => (coming, place),
-            Rest::Here(mut pieces, count) => match pieces.next_piece_at_once() {
-                Ok(piece) => {
-                    let read = piece.map(|piece| Ok(Bytes::from_owner(piece)));
-                    return Ok((read.into_iter().collect(), Rest::after(pieces, count + 1)));
-                }
-                Err(error) if error.errno() == Errno::AGAIN => {
-                    let place = BATCHES.try_acquire().ok();
-                    (tokio::spawn(next(pieces, most(&place))), place)
-                }
-                Err(error) => return Err(errors::fs(error)),
-            },
+    /// The next piece, and the stream after it; none at the end.
+    async fn read(mut self) -> Result<(Option<Piece>, Rest)> {
+        let (mut pieces, count) = match self {
+            Rest::Coming { ref mut read, .. } => return Ok((read.recv().await.transpose()?, self)),
+            Rest::Here(pieces, count) => (pieces, count),
         };
-        let joined = coming.await.map_err(|e| Error::new(Kind::Internal, format!("reading failed: {e}")));
-        let (read, pieces) = joined??;
-        let rest = match read.is_empty() {
-            true => Rest::Done,
-            false => Rest::Coming(tokio::spawn(next(pieces, most(&place))), place),
+        let (piece, pieces) = match pieces.next_piece_at_once() {
+            Err(error) if error.errno() == Errno::AGAIN => blocking(move || Ok((pieces.next_piece(), pieces))).await?,
+            piece => (piece, pieces),
         };
-        Ok((read, rest))
+        Ok((piece.map_err(errors::fs)?, Rest::after(pieces, count + 1)))
     }
 }
 
-/// How many pieces to read at once.
-fn most(place: &Option<SemaphorePermit<'_>>) -> usize {
-    if place.is_some() { BATCH } else { 1 }
+/// Fill the queue whenever it is half empty. No thread waits for a slow client.
+async fn read_ahead(mut pieces: Pieces, queue: &mpsc::Sender<Result<Piece>>) -> Result<()> {
+    while !pieces.is_at_end() && queue.reserve_many(AHEAD / 2).await.is_ok() {
+        let queue = queue.clone();
+        let fill = move || {
+            while let Ok(room) = queue.try_reserve()
+                && let Some(piece) = pieces.next_piece().map_err(errors::fs)?
+            {
+                room.send(Ok(piece));
+            }
+            Ok(pieces)
+        };
+        pieces = blocking(fill).await?;
+    }
+    Ok(())
 }

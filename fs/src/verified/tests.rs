@@ -40,6 +40,14 @@ impl Kept {
             piece => piece,
         });
         assert!(got == at_once, "{first}-{last}");
+        let (bytes, is_whole) = self.part_by(first, last, |pieces| {
+            pieces.enlarge(4 * PIECE_BYTES);
+            pieces.next_piece()
+        });
+        assert!(
+            is_whole == got.1 && if is_whole { bytes == got.0 } else { got.0.starts_with(&bytes) },
+            "{first}-{last}"
+        );
         got
     }
 

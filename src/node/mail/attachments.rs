@@ -9,8 +9,8 @@ use crate::node::files::existing;
 use crate::node::{Node, errors};
 use crate::slice;
 use sha2::{Digest, Sha256};
-use std::io::{self, Cursor, Read};
-use wizefs_fs::{BucketPath, FoundKind, Piece, Pieces, Verified};
+use std::io::{Cursor, Read};
+use wizefs_fs::{BucketPath, FoundKind, Pieces, Verified};
 
 /// A slice contains whole groups of this many bytes.
 const GROUP_BYTES: u64 = 16 << 10;
@@ -100,7 +100,7 @@ impl Node {
                 return Ok((FileNote { slice: Some(slice.len() as u64), ..note }, Box::new(Cursor::new(slice))));
             }
         }
-        let reader = PieceReader { pieces: pieces(&content, note.range), piece: None };
+        let reader = pieces(&content, note.range).into_reader();
         Ok((note, Box::new(reader)))
     }
 }
@@ -115,23 +115,4 @@ fn sha256(mut pieces: Pieces) -> Result<String> {
         hash.update(&*piece);
     }
     Ok(api::hex(&hash.finalize()))
-}
-
-/// Checked pieces as a stream.
-struct PieceReader {
-    pieces: Pieces,
-    piece: Option<Cursor<Piece>>,
-}
-
-impl Read for PieceReader {
-    fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
-        loop {
-            let count = self.piece.as_mut().map_or(Ok(0), |piece| piece.read(out))?;
-            if count > 0 || out.is_empty() {
-                return Ok(count);
-            }
-            let Some(next) = self.pieces.next_piece().map_err(io::Error::other)? else { return Ok(0) };
-            self.piece = Some(Cursor::new(next));
-        }
-    }
 }
