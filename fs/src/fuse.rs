@@ -2,6 +2,7 @@
 
 mod acl;
 mod adapter;
+mod burst;
 mod control;
 mod convert;
 mod features;

@@ -20,7 +20,7 @@ impl Traced {
     /// Attach to the node `pid`, and write its system calls to `to`.
     fn attach(pid: u64, to: &Path) -> Traced {
         let mut command = Command::new("strace");
-        command.args(["-f", "--decode-pids=comm", "-e", "signal=none", "-p", &pid.to_string(), "-o"]).arg(to);
+        command.args(["-f", "-y", "--decode-pids=comm", "-e", "signal=none", "-p", &pid.to_string(), "-o"]).arg(to);
         let mut strace = command.stderr(Stdio::piped()).spawn().unwrap();
         let mut messages = BufReader::new(strace.stderr.take().unwrap());
         let mut line = String::new();
@@ -38,7 +38,7 @@ impl Traced {
     }
 }
 
-/// System calls of the threads whose names begin with `threads`. Waiting for locks depends on chance and is not counted.
+/// System calls of the threads whose names begin with `threads`. Waiting for locks and requests depends on chance and is not counted.
 fn calls(trace: &Path, threads: &str) -> usize {
     let text = String::from_utf8_lossy(&fs::read(trace).unwrap()).into_owned();
     let started = text.lines().filter(|line| {
@@ -47,8 +47,9 @@ fn calls(trace: &Path, threads: &str) -> usize {
             return false;
         };
         let name = call.trim_start().split('(').next().unwrap_or_default();
+        let is_load = name == "pread64" && call.contains("</proc/loadavg>");
         let is_name = !name.is_empty() && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'_');
-        is_name && !["futex", "sched_yield", "madvise", "restart_syscall"].contains(&name)
+        is_name && !is_load && !["futex", "sched_yield", "madvise", "restart_syscall", "ppoll"].contains(&name)
     });
     started.count()
 }

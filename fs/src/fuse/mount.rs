@@ -4,6 +4,7 @@
 //! of other users unless the mount has `allow_other`.
 
 use super::acl::Plain;
+use super::burst::Burst;
 use super::control::Control;
 use super::fusermount;
 use super::holders::{Holder, devices_at, holders};
@@ -188,7 +189,7 @@ fn start(
         plain: Plain::default(),
         replay,
     };
-    let session = mounted(Watched { inner: adapter, watch }, mountpoint, options)?;
+    let session = mounted(adapter, watch, mountpoint, options)?;
     // The kernel would read what is stored.
     let is_sealed = matches!(bucket, AnyBucket::Sealed(_));
     let serve = || {
@@ -213,7 +214,12 @@ fn is_checked(options: &MountOptions) -> bool {
     options.allow_other || !rustix::process::geteuid().is_root()
 }
 
-fn mounted(served: Watched<Adapter>, mountpoint: &Path, options: &MountOptions) -> FsResult<Session<Watched<Adapter>>> {
+fn mounted(
+    inner: Adapter,
+    watch: Watch,
+    mountpoint: &Path,
+    options: &MountOptions,
+) -> FsResult<Session<Watched<Adapter>>> {
     let mut config = Config::default();
     config.n_threads = Some(options.threads.max(1));
     config.clone_fd = true;
@@ -222,9 +228,10 @@ fn mounted(served: Watched<Adapter>, mountpoint: &Path, options: &MountOptions) 
     } else {
         fusermount::mount(mountpoint, &helper_options(options))?
     };
+    let served = device.try_clone().map(|device| Watched { inner, watch, burst: Burst::new(device, options.threads) });
     // The kernel itself keeps other users out. It still sends requests in their name, such as the `close` of a file that they
     // inherited open.
-    Session::from_fd(served, device, SessionACL::All, config).map_err(|error| {
+    served.and_then(|served| Session::from_fd(served, device, SessionACL::All, config)).map_err(|error| {
         if let Err(errno) = unmount(mountpoint, true) {
             tracing::warn!(%errno, "cannot remove the half-made mount");
         }

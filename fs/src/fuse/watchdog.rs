@@ -1,6 +1,7 @@
 //! Makes sure that every request of the kernel is answered. If a handler panics, its program gets `EIO`, and requests that wait
 //! for long are listed. A program whose request is never answered could not even be killed.
 
+use super::burst::Burst;
 use crate::meter;
 use crate::vfs::Ino;
 use fuser::{
@@ -123,6 +124,7 @@ impl Watch {
 pub(super) struct Watched<T> {
     pub(super) inner: T,
     pub(super) watch: Watch,
+    pub(super) burst: Burst,
 }
 
 /// Forward the requests and watch them.
@@ -130,6 +132,7 @@ macro_rules! watched {
     ($($operation:ident($($arg:ident: $type:ty),*);)*) => {
         $(fn $operation(&self, req: &Request, ino: INodeNo, $($arg: $type),*) {
             self.watch.during(stringify!($operation), ino, req, || self.inner.$operation(req, ino, $($arg),*));
+            self.burst.answered(req.pid(), stringify!($operation) == "read");
         })*
     };
 }
@@ -147,54 +150,20 @@ impl<T: Filesystem> Filesystem for Watched<T> {
     // The kernel does not wait for a reply to this.
     fn forget(&self, req: &Request, ino: INodeNo, lookups: u64) {
         self.watch.slot().lock().count("forget");
+        self.burst.end();
         self.inner.forget(req, ino, lookups);
-    }
-
-    fn setattr(
-        &self,
-        req: &Request,
-        ino: INodeNo,
-        mode: Option<u32>,
-        uid: Option<u32>,
-        gid: Option<u32>,
-        size: Option<u64>,
-        atime: Option<TimeOrNow>,
-        mtime: Option<TimeOrNow>,
-        ctime: Option<SystemTime>,
-        fh: Option<FileHandle>,
-        crtime: Option<SystemTime>,
-        chgtime: Option<SystemTime>,
-        bkuptime: Option<SystemTime>,
-        flags: Option<BsdFileFlags>,
-        kill_suid_gid: bool,
-        reply: ReplyAttr,
-    ) {
-        self.watch.during("setattr", ino, req, || {
-            self.inner.setattr(
-                req,
-                ino,
-                mode,
-                uid,
-                gid,
-                size,
-                atime,
-                mtime,
-                ctime,
-                fh,
-                crtime,
-                chgtime,
-                bkuptime,
-                flags,
-                kill_suid_gid,
-                reply,
-            );
-        });
     }
 
     watched! {
         lookup(name: &OsStr, reply: ReplyEntry);
         getattr(fh: Option<FileHandle>, reply: ReplyAttr);
         statx(fh: Option<FileHandle>, flags: u32, mask: StatxMask, reply: ReplyStatx);
+        setattr(
+            mode: Option<u32>, uid: Option<u32>, gid: Option<u32>, size: Option<u64>, atime: Option<TimeOrNow>,
+            mtime: Option<TimeOrNow>, ctime: Option<SystemTime>, fh: Option<FileHandle>, crtime: Option<SystemTime>,
+            chgtime: Option<SystemTime>, bkuptime: Option<SystemTime>, flags: Option<BsdFileFlags>, kill_suid_gid: bool,
+            reply: ReplyAttr
+        );
         readlink(reply: ReplyData);
         mknod(name: &OsStr, mode: u32, umask: u32, rdev: u32, owner: Owner, reply: ReplyEntry);
         mkdir(name: &OsStr, mode: u32, umask: u32, owner: Owner, reply: ReplyEntry);
