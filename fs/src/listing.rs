@@ -1,12 +1,16 @@
 //! Reads the names in a directory of the backing.
 
+use crate::descriptors::reopen_noatime;
 use crate::error::FsResult;
 use crate::inode::Inode;
 use crate::stat::Kind;
 use parking_lot::Mutex;
-use rustix::fs::{Dir, FileType, OFlags};
+use rustix::fs::{FileType, OFlags, RawDir};
+use rustix::io::Errno;
 use std::collections::HashSet;
 use std::ffi::{OsStr, OsString};
+use std::fs::File;
+use std::mem::MaybeUninit;
 use std::os::fd::AsFd;
 use std::os::unix::ffi::{OsStrExt, OsStringExt};
 
@@ -116,9 +120,21 @@ impl Drop for StagedName<'_> {
 /// # Errors
 /// The error of the system call.
 pub fn entries(dir: impl AsFd) -> FsResult<Vec<Listed>> {
-    let mut listed = Vec::new();
-    for entry in Dir::read_from(dir)? {
-        let entry = entry?;
+    // Open it again, because a descriptor has only one position for all its users.
+    read_entries(reopen_noatime(dir, OFlags::RDONLY | OFlags::DIRECTORY)?)
+}
+
+/// As [`entries`], for a directory that was just opened.
+pub(crate) fn read_entries(dir: File) -> FsResult<Vec<Listed>> {
+    let (mut listed, mut buffer) = (Vec::new(), [MaybeUninit::uninit(); 16 << 10]);
+    let mut dir = RawDir::new(dir, &mut buffer);
+    while let Some(entry) = dir.next() {
+        let entry = match entry {
+            // The directory was removed.
+            Err(Errno::NOENT) => break,
+            Err(Errno::INTR) => continue,
+            entry => entry?,
+        };
         listed.push(Listed {
             ino: entry.ino(),
             kind: kind_of(entry.file_type()),

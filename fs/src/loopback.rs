@@ -283,7 +283,7 @@ impl ReadFs for LoopbackFs {
         let listed = match &mut *entries {
             Some(listed) => listed,
             none => {
-                let mut listed = listing::entries(handle.inode.open(OFlags::RDONLY | OFlags::DIRECTORY)?)?;
+                let mut listed = listing::read_entries(handle.inode.open(OFlags::RDONLY | OFlags::DIRECTORY)?)?;
                 listed.retain(|entry| !self.recorder.staged.has(&entry.name));
                 none.insert(listed)
             }

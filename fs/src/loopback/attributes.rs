@@ -12,7 +12,9 @@ use crate::stat::{Kind, Stat};
 use crate::table::{self, InodeRow};
 use crate::vfs::{Attr, Caller, Fh, Ino, NODE, SetAttr, SetTime};
 use rustix::fs::{AtFlags, CWD, Mode, OFlags, Timespec, Timestamps, UTIME_NOW, UTIME_OMIT, XattrFlags};
+use rustix::io::Errno;
 use std::ffi::OsStr;
+use std::os::fd::OwnedFd;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -166,13 +168,13 @@ fn apply(inode: &Inode, set: &SetAttr, who: Caller) -> FsResult<()> {
     }
     if lost != 0 {
         let kept = Mode::from_raw_mode(inode.stat()?.mode & !lost);
-        through_procfs(&*fd, |path| rustix::fs::chmod(path, kept))?;
+        set_mode(&fd, kept)?;
     }
     if let Some(mode) = set.mode {
         if inode.kind == Kind::Symlink {
             return Err(super::not_supported("permission bits of a symbolic link"));
         }
-        through_procfs(&*fd, |path| rustix::fs::chmod(path, Mode::from_raw_mode(mode & 0o7777)))?;
+        set_mode(&fd, Mode::from_raw_mode(mode & 0o7777))?;
     }
     if set.atime.is_some() || set.mtime.is_some() {
         let times = Timestamps { last_access: timespec(set.atime), last_modification: timespec(set.mtime) };
@@ -181,9 +183,20 @@ fn apply(inode: &Inode, set: &SetAttr, who: Caller) -> FsResult<()> {
     Ok(())
 }
 
-fn set_times(inode: &Inode, fd: &std::os::fd::OwnedFd, times: &Timestamps) -> FsResult<()> {
+/// The way through procfs is slower, and only an `O_PATH` descriptor needs it.
+fn set_mode(fd: &OwnedFd, mode: Mode) -> Result<(), Errno> {
+    match rustix::fs::fchmod(fd, mode) {
+        Err(Errno::BADF) => through_procfs(fd, |path| rustix::fs::chmod(path, mode)),
+        done => done,
+    }
+}
+
+fn set_times(inode: &Inode, fd: &OwnedFd, times: &Timestamps) -> FsResult<()> {
     if inode.kind != Kind::Symlink {
-        return Ok(through_procfs(fd, |path| rustix::fs::utimensat(CWD, path, times, AtFlags::empty()))?);
+        return Ok(match rustix::fs::futimens(fd, times) {
+            Err(Errno::BADF) => through_procfs(fd, |path| rustix::fs::utimensat(CWD, path, times, AtFlags::empty())),
+            done => done,
+        }?);
     }
     // procfs would follow the link, but a name in its directory does not.
     for name in inode.names() {
@@ -193,7 +206,7 @@ fn set_times(inode: &Inode, fd: &std::os::fd::OwnedFd, times: &Timestamps) -> Fs
             return Ok(rustix::fs::utimensat(&*dir, &name.name, times, flags)?);
         }
     }
-    Err(rustix::io::Errno::STALE.into())
+    Err(Errno::STALE.into())
 }
 
 fn timespec(time: Option<SetTime>) -> Timespec {

@@ -59,8 +59,12 @@ impl SealedFs {
     /// # Errors
     /// `ENOENT`, also for a long name whose directory is not there.
     pub(super) fn find(&self, parent: Ino, name: &OsStr) -> FsResult<Place<'_>> {
+        self.place(parent, self.stored(name)?)
+    }
+
+    fn place(&self, parent: Ino, stored: SealedName) -> FsResult<Place<'_>> {
         let fs = &*self.inner;
-        match self.stored(name)? {
+        match stored {
             SealedName::Short(name) => Ok(Place { fs, dir: parent, name: name.into(), carrier: None }),
             SealedName::Long { carrier, rest } => {
                 let dir = fs.lookup(parent, OsStr::new(&carrier))?.ino;
@@ -79,8 +83,9 @@ impl SealedFs {
         who: Caller,
         act: impl FnOnce(&Place<'_>) -> FsResult<T>,
     ) -> FsResult<T> {
-        let SealedName::Long { carrier, .. } = self.stored(name)? else {
-            return act(&self.find(parent, name)?);
+        let stored = self.stored(name)?;
+        let SealedName::Long { carrier, .. } = &stored else {
+            return act(&self.place(parent, stored)?);
         };
         let _one_at_a_time = self.long_names.lock();
         match self.inner.mkdir(parent, OsStr::new(&carrier), 0o755, who) {
@@ -88,7 +93,7 @@ impl SealedFs {
             Err(error) if error.errno() == Errno::EXIST => {}
             Err(error) => return Err(error),
         }
-        let place = self.find(parent, name)?;
+        let place = self.place(parent, stored)?;
         act(&place).inspect_err(|_| place.tidy(who))
     }
 
@@ -99,9 +104,10 @@ impl SealedFs {
         who: Caller,
         act: impl FnOnce(&Place<'_>) -> FsResult<T>,
     ) -> FsResult<T> {
-        let is_long = matches!(self.stored(name)?, SealedName::Long { .. });
+        let stored = self.stored(name)?;
+        let is_long = matches!(stored, SealedName::Long { .. });
         let _one_at_a_time = is_long.then(|| self.long_names.lock());
-        let place = self.find(parent, name)?;
+        let place = self.place(parent, stored)?;
         let taken = act(&place)?;
         place.tidy(who);
         Ok(taken)
