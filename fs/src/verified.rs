@@ -25,7 +25,7 @@ use std::sync::Arc;
 pub(crate) const GROUP_BYTES: u64 = 16 * 1024;
 /// Number of groups that are read and checked at once.
 const PIECE_GROUPS: u64 = 8;
-/// Size of a piece, unless it is enlarged. A file of at most this size is a single piece.
+/// Size of a piece, except after [`Pieces::split_off`]. A file of at most this size is a single piece.
 pub const PIECE_BYTES: u64 = PIECE_GROUPS * GROUP_BYTES;
 /// Size of a pair of inner hashes.
 const PAIR: u64 = 64;
@@ -254,7 +254,7 @@ impl AsRef<[u8]> for Piece {
 }
 
 /// Checked pieces of a file, one after the other.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct Pieces {
     source: Arc<Source>,
     first: u64,
@@ -294,10 +294,27 @@ impl Pieces {
         piece
     }
 
-    /// Let the following pieces have up to `bytes` instead of [`PIECE_BYTES`].
-    pub fn enlarge(&mut self, bytes: u64) {
+    /// Split off the content up to the next multiple of `count` pieces, so that another thread can read it. It is read as one
+    /// large piece where the tree allows that. `None` at the end.
+    pub fn split_off(&mut self, count: u64) -> Option<Pieces> {
+        let first = self.first.max(self.stack.last()?.group * GROUP_BYTES);
+        if first > self.last {
+            return None;
+        }
+        let bytes = count.max(1) * PIECE_BYTES;
+        self.first = (first + 1).next_multiple_of(bytes);
         // The root of the tree is never a piece, because its hash is of another kind.
-        self.groups = (bytes.min(self.source.size / 2) / GROUP_BYTES).max(PIECE_GROUPS);
+        let groups = (bytes.min(self.source.size / 2) / GROUP_BYTES).max(PIECE_GROUPS);
+        let part = Pieces { first, last: self.last.min(self.first - 1), groups, ..self.clone() };
+        if let Some(opening) = &mut self.opening {
+            opening.continue_at(self.first);
+        }
+        Some(part)
+    }
+
+    /// Whether the content is in an archive, where reading out of order is slow.
+    pub fn is_packed(&self) -> bool {
+        matches!(self.source.origin, Origin::Part(_))
     }
 
     /// A reader of the remaining pieces. It fails where the content is damaged.

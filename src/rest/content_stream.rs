@@ -1,82 +1,78 @@
 //! The content of a file as a stream of checked pieces, in memory that does not depend on its size.
 
-use crate::error::Result;
+use crate::error::{Error, Kind, Result};
 use crate::node::errors;
 use crate::rest::blocking;
 use axum::body::Bytes;
-use futures_util::stream::{self, Stream};
+use futures_util::stream::{self, Stream, TryStreamExt};
 use rustix::io::Errno;
-use tokio::sync::{Semaphore, SemaphorePermit, mpsc};
+use std::collections::VecDeque;
+use tokio::sync::{Semaphore, SemaphorePermit};
+use tokio::task::JoinHandle;
 use wizefs_fs::{Piece, Pieces};
 
-/// After this many pieces, the others are read and checked on another processor while this one sends.
+/// After this many pieces, the others are checked in parts, on several processors.
 const FEW: usize = 8;
-/// Size of those pieces. Each costs a system call, and wakes the client.
-const LARGE_BYTES: u64 = 512 << 10;
-/// How many of them are read ahead.
-const AHEAD: usize = 12;
-/// How many downloads may read ahead. The others read one small piece at a time, so that many downloads need little memory.
-static PLACES: Semaphore = Semaphore::const_new(4);
+/// Number of pieces in a part. Sending one costs a system call, and wakes the client.
+const PART: u64 = 4;
+/// How many parts are read ahead.
+const AHEAD: usize = 4;
+/// How many downloads may read ahead. The others read one piece at a time, so that many downloads need little memory.
+static PLACES: Semaphore = Semaphore::const_new(16);
 
-/// The pieces that are still to be sent.
-enum Rest {
-    /// The thread that sends also reads what is in the kernel's cache, because waking another thread takes longer. The number is
-    /// that of the pieces read so far.
-    Here(Pieces, usize),
-    /// The next pieces are read while the previous ones are sent.
-    Coming { read: mpsc::Receiver<Result<Piece>>, _place: SemaphorePermit<'static> },
+/// What is still to be sent.
+struct Rest {
+    coming: VecDeque<JoinHandle<Result<Vec<Piece>>>>,
+    pieces: Pieces,
+    /// Number of pieces that were read one at a time.
+    count: usize,
+    place: Option<SemaphorePermit<'static>>,
 }
 
 /// The next pieces. Nothing is read until somebody asks.
 pub(crate) fn rest(pieces: Pieces) -> impl Stream<Item = Result<Bytes>> + Send {
-    stream::try_unfold(Rest::Here(pieces, 0), async |rest| {
-        let (piece, rest) = rest.read().await.inspect_err(|error| tracing::error!("a download breaks off: {error}"))?;
-        Ok(piece.map(|piece| (Bytes::from_owner(piece), rest)))
-    })
+    let parts = stream::try_unfold(Rest { coming: VecDeque::new(), pieces, count: 0, place: None }, Rest::read);
+    let pieces = parts.map_ok(|part| stream::iter(part.into_iter().map(|piece| Ok(Bytes::from_owner(piece)))));
+    pieces.try_flatten().inspect_err(|error| tracing::error!("a download breaks off: {error}"))
 }
 
 impl Rest {
-    /// What follows when `count` pieces have been read here.
-    fn after(mut pieces: Pieces, count: usize) -> Rest {
-        let place = if count < FEW || pieces.is_at_end() { None } else { PLACES.try_acquire().ok() };
-        let Some(place) = place else { return Rest::Here(pieces, count) };
-        pieces.enlarge(LARGE_BYTES);
-        let (queue, read) = mpsc::channel(AHEAD);
-        tokio::spawn(async move {
-            if let Err(error) = read_ahead(pieces, &queue).await {
-                queue.send(Err(error)).await.ok();
-            }
-        });
-        Rest::Coming { read, _place: place }
-    }
-
-    /// The next piece, and the stream after it; none at the end.
-    async fn read(mut self) -> Result<(Option<Piece>, Rest)> {
-        let (mut pieces, count) = match self {
-            Rest::Coming { ref mut read, .. } => return Ok((read.recv().await.transpose()?, self)),
-            Rest::Here(pieces, count) => (pieces, count),
-        };
-        let (piece, pieces) = match pieces.next_piece_at_once() {
-            Err(error) if error.errno() == Errno::AGAIN => blocking(move || Ok((pieces.next_piece(), pieces))).await?,
-            piece => (piece, pieces),
-        };
-        Ok((piece.map_err(errors::fs)?, Rest::after(pieces, count + 1)))
+    /// The next pieces, and what follows them; `None` at the end.
+    async fn read(mut self) -> Result<Option<(Vec<Piece>, Rest)>> {
+        if self.place.is_none() && self.count >= FEW {
+            self.place = PLACES.try_acquire().ok();
+        }
+        if self.place.is_none() {
+            let (piece, pieces) = next(self.pieces).await?;
+            return Ok(piece.map(|piece| (vec![piece], Rest { pieces, count: self.count + 1, ..self })));
+        }
+        let ahead = if self.pieces.is_packed() { 1 } else { AHEAD };
+        // These are tasks and not threads, because the processor that has checked a part then also sends it from its cache.
+        while self.coming.len() < ahead
+            && let Some(part) = self.pieces.split_off(PART)
+        {
+            self.coming.push_back(tokio::spawn(all(part)));
+        }
+        let Some(part) = self.coming.pop_front() else { return Ok(None) };
+        let part = part.await.map_err(|e| Error::new(Kind::Internal, format!("reading failed: {e}")))??;
+        Ok(Some((part, self)))
     }
 }
 
-/// Fill the queue whenever it is half empty. No thread waits for a slow client.
-async fn read_ahead(mut pieces: Pieces, queue: &mpsc::Sender<Result<Piece>>) -> Result<()> {
-    while !pieces.is_at_end() && queue.reserve_many(AHEAD / 2).await.is_ok() {
-        let queue = queue.clone();
-        let fill = move || {
-            while let Ok(room) = queue.try_reserve()
-                && let Some(piece) = pieces.next_piece().map_err(errors::fs)?
-            {
-                room.send(Ok(piece));
-            }
-            Ok(pieces)
-        };
-        pieces = blocking(fill).await?;
+/// The next piece. This thread reads what is in the kernel's cache, because waking another one takes longer.
+async fn next(mut pieces: Pieces) -> Result<(Option<Piece>, Pieces)> {
+    let (piece, pieces) = match pieces.next_piece_at_once() {
+        Err(error) if error.errno() == Errno::AGAIN => blocking(move || Ok((pieces.next_piece(), pieces))).await?,
+        piece => (piece, pieces),
+    };
+    Ok((piece.map_err(errors::fs)?, pieces))
+}
+
+async fn all(mut pieces: Pieces) -> Result<Vec<Piece>> {
+    let mut read = Vec::new();
+    while let (Some(piece), rest) = next(pieces).await? {
+        read.push(piece);
+        pieces = rest;
     }
-    Ok(())
+    Ok(read)
 }

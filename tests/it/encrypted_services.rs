@@ -23,7 +23,7 @@ fn unlock(rest: &Service) {
 }
 
 fn film() -> Vec<u8> {
-    (0..1_000_000_u32).map(|at| (at / 3 % 251) as u8).collect()
+    (0..3_000_000_u32).map(|at| (at / 3 % 251) as u8).collect()
 }
 
 // docs: SEMANTICS#encrypted-buckets
@@ -86,15 +86,15 @@ fn rest_serves_contents_ranges_and_tags_of_an_unlocked_bucket() {
     assert_eq!(status, 200, "{}", String::from_utf8_lossy(&reply));
     let (status, head, found) = rest.bytes(path);
     assert!(status == 200 && found == film, "{head}");
-    assert!(head.contains("content-length: 1000000"), "{head}");
-    for (first, last) in [(0, 0), (4039, 4041), (16_000, 500_000), (999_999, 999_999)] {
+    assert!(head.contains("content-length: 3000000"), "{head}");
+    for (first, last) in [(0, 0), (4039, 4041), (16_000, 500_000), (140_001, 2_700_000), (2_999_999, 2_999_999)] {
         let (status, head, found) = rest.exchange("GET", path, &format!("Range: bytes={first}-{last}\r\n"), b"");
         assert!(status == 206 && found == film[first..=last], "{first}-{last}: {head}");
     }
     let tag = head.lines().find_map(|line| line.strip_prefix("etag: ")).unwrap().to_owned();
     assert_eq!(rest.exchange("GET", path, &format!("If-None-Match: {tag}\r\n"), b"").0, 304);
     let listed = rest.ask("GET", "/v1/buckets/safe/entries/media", "", "").1;
-    assert!(listed.contains(r#""path":"media/film""#) && listed.contains(r#""size":1000000"#), "{listed}");
+    assert!(listed.contains(r#""path":"media/film""#) && listed.contains(r#""size":3000000"#), "{listed}");
     assert!(rest.ask("GET", "/v1/buckets/safe/log/media/film", "", "").1.contains("media/film"));
     assert_eq!(fs::read(rest.root.mnt("safe", "media/film")).unwrap(), film);
     assert_eq!(rest.ask("DELETE", path, "", "").0, 200);
@@ -116,7 +116,7 @@ fn webdav_works_in_an_unlocked_bucket() {
     assert_eq!(rest.exchange("PUT", "/dav/safe/media/film", "", &film).0, 201);
     let (status, shown) = rest.ask("PROPFIND", "/dav/safe/media/", "Depth: 1\r\n", "");
     assert_eq!(status, 207, "{shown}");
-    assert!(shown.contains("/dav/safe/media/film") && shown.contains("getcontentlength>1000000<"), "{shown}");
+    assert!(shown.contains("/dav/safe/media/film") && shown.contains("getcontentlength>3000000<"), "{shown}");
     let to = |path: &str| format!("Destination: http://{}/dav/safe/{path}\r\n", rest.address);
     assert_eq!(rest.ask("COPY", "/dav/safe/media/film", &to("copy"), "").0, 201);
     assert_eq!(rest.ask("MOVE", "/dav/safe/media/film", &to("moved"), "").0, 201);

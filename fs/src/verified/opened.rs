@@ -9,7 +9,7 @@ const RECORD: u64 = RECORD_BYTES as u64;
 const TEXT: u64 = TEXT_BYTES as u64;
 
 /// The way from stored pieces to the bytes `first..=last` of the content.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Opening {
     keys: Arc<BucketKeys>,
     first: u64,
@@ -37,6 +37,11 @@ impl Opening {
     /// The stored bytes that hold the content, first and last.
     pub(super) fn stored(&self) -> (u64, u64) {
         (self.first / TEXT * RECORD, (self.last / TEXT + 1) * RECORD - 1)
+    }
+
+    /// The next piece begins at this stored byte.
+    pub(super) fn continue_at(&mut self, stored: u64) {
+        self.record = stored / RECORD;
     }
 
     /// The content of the next piece, which is whole records.

@@ -40,10 +40,9 @@ impl Kept {
             piece => piece,
         });
         assert!(got == at_once, "{first}-{last}");
-        let (bytes, is_whole) = self.part_by(first, last, |pieces| {
-            pieces.enlarge(4 * PIECE_BYTES);
-            pieces.next_piece()
-        });
+        let (mut pieces, mut bytes) = (self.open().unwrap().pieces(first, last), Vec::new());
+        let mut parts = std::iter::from_fn(|| pieces.split_off(4));
+        let is_whole = parts.all(|part| part.into_reader().read_to_end(&mut bytes).is_ok());
         assert!(
             is_whole == got.1 && if is_whole { bytes == got.0 } else { got.0.starts_with(&bytes) },
             "{first}-{last}"
