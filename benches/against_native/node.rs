@@ -54,14 +54,17 @@ impl Node {
         let encrypt: &[&str] = if passphrase.is_empty() { &[] } else { &["--encrypt"] };
         node.wizefs(&[&["create", BUCKET], encrypt, passphrase].concat())?;
         fill(&node.backing())?;
-        node.wizefs(&[&["mount", BUCKET, "--listen", "off", "--grpc-listen", "off"], passphrase].concat())?;
+        std::fs::create_dir_all(node.mounted())?;
+        let at = node.mounted().to_string_lossy().into_owned();
+        node.wizefs(&[&["mount", BUCKET, &at, "--listen", "off", "--grpc-listen", "off"], passphrase].concat())?;
         node.stopped = false;
         node.pid = node.status()?["node"]["pid"].as_u64().ok_or("the status names no process")?;
         Ok(node)
     }
 
     pub(crate) fn mounted(&self) -> PathBuf {
-        self.root.join("mnt").join(BUCKET)
+        // As deep as the other places, because the kernel looks up each folder of a path.
+        self.root.with_extension("mnt")
     }
 
     pub(crate) fn backing(&self) -> PathBuf {
