@@ -34,6 +34,7 @@ mod privilege;
 pub mod read_only;
 pub mod recorder;
 pub mod recover;
+mod removed;
 pub mod sealed;
 pub mod settle;
 pub mod stat;

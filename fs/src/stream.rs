@@ -3,9 +3,11 @@
 use crate::change::{Cause, Change, ChangeSink, Op, Row, SinkError};
 use crate::error::{FsError, FsResult};
 use crate::path::BucketPath;
+use crate::removed::Removed;
 use parking_lot::{Condvar, Mutex, MutexGuard};
 use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::ops::ControlFlow;
+use std::os::fd::OwnedFd;
 use std::sync::Arc;
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
@@ -22,6 +24,8 @@ const LATE: Duration = Duration::from_secs(2);
 const BACKLOG_MAX: usize = QUEUE_MAX / 2;
 /// Number of delivered items that are removed before another thread may have the lock.
 const TURN: usize = 32;
+/// Number of waiting changes from which removed files are freed later.
+const MANY: usize = 16;
 /// Pause before a full ledger is tried again.
 const RETRY: Duration = Duration::from_millis(250);
 
@@ -35,6 +39,7 @@ pub struct Stream {
     /// Signalled after each delivery and each error.
     progress: Condvar,
     deliverer: Mutex<Option<JoinHandle<()>>>,
+    removed: Removed,
 }
 
 struct State {
@@ -117,6 +122,7 @@ impl Stream {
             work: Condvar::new(),
             progress: Condvar::new(),
             deliverer: Mutex::new(None),
+            removed: Removed::default(),
         });
         let run = stream.clone();
         let thread = std::thread::Builder::new().name("deliver".into()).spawn(move || run.deliver())?;
@@ -152,6 +158,9 @@ impl Stream {
     /// # Errors
     /// The problem that prevents delivery.
     pub fn admit(&self, frees: bool) -> FsResult<()> {
+        if !frees {
+            self.removed.free();
+        }
         match self.sink.admits() {
             Err(SinkError::NoSpace(_)) if frees => {}
             admitted => admitted?,
@@ -170,6 +179,14 @@ impl Stream {
                 None if state.queue.len() < QUEUE_MAX => return Ok(()),
                 None => self.progress.wait(&mut state),
             }
+        }
+    }
+
+    /// As [`Removed::keep`], if many changes wait. Call this before the removal is queued, because its delivery frees the file.
+    pub(crate) fn free_later(&self, file: Arc<OwnedFd>, bytes: u64, most: usize) {
+        let state = self.state.lock();
+        if state.queue.len() >= MANY && state.problem.is_none() {
+            self.removed.keep(file, bytes, most);
         }
     }
 
@@ -350,6 +367,7 @@ impl Stream {
                 state.awaited = false;
                 state.next_items()
             };
+            self.removed.free();
             let taken = self.sink.submit(&changes_of(&items), &rows_of(&items));
             let mut state = self.state.lock();
             match taken {

@@ -75,6 +75,7 @@ mod proofs;
 mod put_and_get;
 mod raft_curl;
 mod readme;
+mod removed_files;
 mod rest;
 mod root;
 mod rotation;

@@ -74,12 +74,6 @@ impl Burst {
         }
     }
 
-    /// End the burst, because there is work that no program waits for. A second thread can do that meanwhile.
-    pub(super) fn end(&self) {
-        self.state.lock().end();
-        self.ended.notify_all();
-    }
-
     fn stand_aside(&self, mut state: MutexGuard<'_, State>) {
         state.aside += 1;
         while state.is_on(Instant::now()) {
@@ -123,14 +117,10 @@ impl State {
         let keeps_reading = std::mem::replace(&mut self.was_read, is_read) && is_read;
         let is_late = now - std::mem::replace(&mut self.answered_at, now) >= PAUSE;
         if is_other || keeps_reading || is_late || now < self.busy_until {
-            self.end();
+            (self.length, self.check_at) = (0, 0);
         } else if pid != 0 {
             self.length = self.length.saturating_add(1);
         }
-    }
-
-    fn end(&mut self) {
-        (self.length, self.check_at) = (0, 0);
     }
 
     fn is_on(&self, now: Instant) -> bool {

@@ -150,7 +150,6 @@ impl<T: Filesystem> Filesystem for Watched<T> {
     // The kernel does not wait for a reply to this.
     fn forget(&self, req: &Request, ino: INodeNo, lookups: u64) {
         self.watch.slot().lock().count("forget");
-        self.burst.end();
         self.inner.forget(req, ino, lookups);
     }
 

@@ -185,6 +185,7 @@ impl LoopbackFs {
         inode.drop_name(place.dir.ino, name);
         let mut rows = vec![table::delete(table::name_key(place.dir.id, name))];
         rows.extend(self.unlinked(&inode, &mut writing, place, &before)?);
+        self.free_later(&inode, &before);
         if cause != Cause::Mount {
             // The kernel did not request this, so it has cached a link count that is now too high.
             self.recorder.attributes_changed(&inode);
@@ -194,6 +195,17 @@ impl LoopbackFs {
         }
         self.recorder.note(rows, vec![id]);
         Ok(self.recorder.stream.last())
+    }
+
+    /// Only on the bucket's own local disk, because a network file system keeps a name for a removed file that is open.
+    fn free_later(&self, inode: &Inode, before: &Stat) {
+        let recorder = &self.recorder;
+        if !recorder.shared
+            && recorder.leases.are_sound_for(inode)
+            && let Ok(file) = inode.fd()
+        {
+            recorder.stream.free_later(file, before.blocks.saturating_mul(512), recorder.inodes.spare_descriptors());
+        }
     }
 
     /// The table's row for `inode` after the name at `place` was removed. `before` are its attributes before that.
@@ -230,7 +242,7 @@ impl LoopbackFs {
         let place = self.place(parent, name)?;
         let names = self.recorder.lock_names();
         let path = self.recorder.recorded_path(&place.dir, name)?;
-        let (inode, _) = self.recorder.inodes.leaving(&place.dir, name)?;
+        let (inode, before) = self.recorder.inodes.leaving(&place.dir, name)?;
         let known = self.recorder.name_row(place.dir.id, name)?;
         let intent = Intent::Remove { at: place.at(), inode: inode.id.0 };
         let (id, ()) =
@@ -241,6 +253,7 @@ impl LoopbackFs {
             self.recorder.intents.end_now(&[id]);
             return Ok(());
         }
+        self.free_later(&inode, &before);
         let rows = vec![table::delete(table::name_key(place.dir.id, name)), table::delete(table::inode_key(inode.id))];
         if let Some(path) = path {
             self.recorder.emit(&names, Cause::Mount, Op::Rmdir { path }, rows, vec![id]);

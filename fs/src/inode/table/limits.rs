@@ -30,6 +30,12 @@ impl InodeTable {
         }
     }
 
+    /// Number of descriptors that may be kept open besides those of inodes. There are none if descriptors are scarce.
+    pub(crate) fn spare_descriptors(&self) -> usize {
+        let most = self.most.load(Ordering::Relaxed);
+        if most < DESCRIPTORS_MAX / 2 { 0 } else { most / 2 }
+    }
+
     pub(super) fn keep_room(&self) {
         if self.descriptors.load(Ordering::Relaxed) >= self.close_at.load(Ordering::Relaxed) {
             self.close_idle();
