@@ -155,7 +155,7 @@ impl Recorder {
             is_undisturbed(lease.as_ref()) && !self.queue.is_stopping() && (!is_let_in || is_as_before())
         };
         let hashes = match self.hash(inode, &file, &stat, &mut keep_going) {
-            // A file of an encrypted bucket that does not open has nothing to be held to but its size.
+            // If an encrypted file cannot be decrypted, only its size is known.
             Err(FsError::Damaged(why)) if is_undisturbed(lease.as_ref()) && Stat::of_fd(&file)?.same_times(&stat) => {
                 tracing::warn!(ino = inode.ino.0, %why, "recorded by its size");
                 return self.report_size(inode).map(Outcome::Done);

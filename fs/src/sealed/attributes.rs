@@ -40,7 +40,7 @@ impl SealedFs {
             match name.strip_prefix(USER).map(|own| self.keys.open_text(own, Label::Attribute)) {
                 None => names.extend_from_slice(name),
                 Some(Ok(own)) => names.extend([USER, &own].concat()),
-                // Not the bucket's.
+                // It was not stored by this bucket.
                 Some(Err(_)) => continue,
             }
             names.push(0);

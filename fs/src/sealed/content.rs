@@ -1,7 +1,7 @@
 //! The content of one encrypted file, read and changed in steps. Between any two of them a kill or a power cut leaves a file that
 //! opens.
 //!
-//! What lies behind the end of the content is zeros, or is made so before the file grows: a crash may have left more there.
+//! The bytes after the end of the content are set to zero before the file grows, because a crash may have left data there.
 
 use super::disk::Disk;
 use crate::cipher::{
@@ -23,18 +23,18 @@ const RECORDS_AT_ONCE: u64 = 262;
 const SIZE_MAX: u64 = i64::MAX as u64 / RECORD * TEXT;
 
 thread_local! {
-    /// Records on their way, reused by a thread.
+    /// A buffer for records, which each thread uses again.
     static RECORDS: RefCell<Vec<u8>> = const { RefCell::new(Vec::new()) };
 }
 
-/// What is known of a stored file while it is open.
+/// The state of an open encrypted file.
 #[derive(Debug)]
 pub(super) struct Content {
     /// Length of the stored file.
     stored: u64,
     size: u64,
     id: OnceLock<FileId>,
-    /// What lies behind the end is zeros.
+    /// Whether the bytes after the end are zeros.
     is_tidy: bool,
 }
 
@@ -54,7 +54,7 @@ fn records(bytes: &mut [u8]) -> impl Iterator<Item = &mut Record> {
 }
 
 impl Content {
-    /// Of a stored file that has this length.
+    /// The content of a stored file with this length.
     ///
     /// # Errors
     /// [`FsError::Damaged`] for a length that no stored file has.
@@ -68,7 +68,7 @@ impl Content {
         self.size
     }
 
-    /// The file's id, which the first record has that is not a hole.
+    /// The id of the file, from the first record that is not a hole.
     fn id(&self, disk: &impl Disk) -> FsResult<Option<&FileId>> {
         if self.stored > 0 && self.id.get().is_none() {
             let mut at = 0;
@@ -111,7 +111,7 @@ impl Content {
         Ok(length)
     }
 
-    /// Write `data` at `at`, and return how much of it was written. Whatever fails, the file opens, and this knows its size.
+    /// Write `data` at `at`, and return how much of it was written. The file stays readable after an error.
     pub(super) fn write(&mut self, keys: &BucketKeys, disk: &impl Disk, at: u64, data: &[u8]) -> FsResult<usize> {
         let end = at.checked_add(data.len() as u64).filter(|end| *end <= SIZE_MAX).ok_or(Errno::FBIG)?;
         let before = self.size;
@@ -159,7 +159,7 @@ impl Content {
         Ok(())
     }
 
-    /// Put the content of records into `bytes`: `data` at `at`, and around it what is there.
+    /// Put the content of records into `bytes`: `data` at `at`, and the old content around it.
     fn fill(
         &self,
         keys: &BucketKeys,
@@ -182,7 +182,7 @@ impl Content {
         Ok(())
     }
 
-    /// Read and open one record. What is behind the end of the content is zeros then.
+    /// Read and open one record. Bytes after the end of the content become zeros.
     fn open_record(&self, keys: &BucketKeys, disk: &impl Disk, index: u64, record: &mut Record) -> FsResult<()> {
         let known = self.size.saturating_sub(index * TEXT).min(TEXT) as usize;
         if known == 0 {
@@ -213,12 +213,12 @@ impl Content {
         resize().inspect_err(|_| self.look_again(disk))
     }
 
-    /// Before the file grows: what a crash left behind its end must be gone also after another crash.
+    /// Durably erase the data that a crash left after the end of the file.
     fn prepare_growth(&mut self, keys: &BucketKeys, disk: &impl Disk) -> FsResult<()> {
         if self.tidy(keys, disk)? { Ok(disk.sync()?) } else { Ok(()) }
     }
 
-    /// Make zeros of what lies behind the end: in the last record, and behind that. Returns whether a record had to be written.
+    /// Set all bytes after the end of the content to zero. Returns whether a record had to be written.
     fn tidy(&mut self, keys: &BucketKeys, disk: &impl Disk) -> FsResult<bool> {
         let mut is_written = false;
         if self.is_tidy {
@@ -268,7 +268,7 @@ impl Content {
         Ok(())
     }
 
-    /// After a failure: the file is as long as it is.
+    /// Read the length of the file again after a failure.
     fn look_again(&mut self, disk: &impl Disk) {
         self.is_tidy = false;
         let stored = disk.len().ok();
@@ -277,7 +277,7 @@ impl Content {
         }
     }
 
-    /// What fallocate(2) does, as far as records can.
+    /// `fallocate(2)`, without the modes that move data.
     pub(super) fn allocate(
         &mut self,
         keys: &BucketKeys,
@@ -293,7 +293,7 @@ impl Content {
         if what == FallocateFlags::ZERO_RANGE {
             self.zero(keys, disk, at, length)?;
         } else if !what.is_empty() {
-            // Records know their places: none of them can move.
+            // A record cannot move, because its number is authenticated.
             return Err(Errno::INVAL.into());
         }
         let first = at / TEXT;
@@ -301,7 +301,7 @@ impl Content {
         if end > self.size && !mode.contains(FallocateFlags::KEEP_SIZE) { self.resize(keys, disk, end) } else { Ok(()) }
     }
 
-    /// Make zeros of a range, as far as there is content.
+    /// Set a range to zero, without lengthening the file.
     pub(super) fn zero(&mut self, keys: &BucketKeys, disk: &impl Disk, at: u64, length: u64) -> FsResult<()> {
         let end = at.saturating_add(length).min(self.size);
         if at >= end {
@@ -323,7 +323,7 @@ impl Content {
     }
 }
 
-/// Room for so many records.
+/// A buffer for this many records.
 fn room(bytes: &mut Vec<u8>, records: u64) -> &mut [u8] {
     let length = records as usize * RECORD_BYTES;
     if bytes.len() < length {

@@ -1,4 +1,4 @@
-//! What the content of an encrypted file needs of the stored one. Tests put a disk that loses its power in its place.
+//! Access to the stored form of an encrypted file. Tests replace it with a disk that loses power.
 
 use rustix::fs::FallocateFlags;
 use rustix::io::Errno;
@@ -16,9 +16,9 @@ pub(super) trait Disk {
     fn write(&self, pages: &[u8], offset: u64) -> io::Result<()>;
     /// Cut or lengthen it.
     fn set_len(&self, length: u64) -> io::Result<()>;
-    /// Make zeros of this range, which keeps its length.
+    /// Set this range to zero. The file keeps its length.
     fn punch(&self, offset: u64, length: u64) -> io::Result<()>;
-    /// Reserve room for this range, which keeps its length.
+    /// Reserve space for this range. The file keeps its length.
     fn reserve(&self, offset: u64, length: u64) -> io::Result<()>;
     /// Bring what was written to the disk.
     fn sync(&self) -> io::Result<()>;

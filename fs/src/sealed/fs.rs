@@ -38,7 +38,7 @@ fn stored_flags(flags: i32) -> i32 {
 }
 
 impl SealedFs {
-    /// What is stored by `inner`, opened with `keys`.
+    /// Serve the files of `inner`, decrypted with `keys`.
     pub(super) fn new(inner: Arc<LoopbackFs>, recorder: Arc<Recorder>, keys: Arc<BucketKeys>) -> Self {
         Self { inner, keys, recorder, files: OpenFiles::default(), long_names: Mutex::default() }
     }
@@ -47,7 +47,7 @@ impl SealedFs {
         match attr.stat.kind {
             Kind::File => {
                 let size = self.files.size(attr.ino).or_else(|| opened_size(attr.stat.size));
-                // One that is damaged shows what is there, and is refused when somebody opens it.
+                // A damaged file shows its stored length, and cannot be opened.
                 attr.stat.size = size.unwrap_or(attr.stat.size);
             }
             Kind::Symlink => attr.stat.size = self.readlink(attr.ino)?.len() as u64,
@@ -214,7 +214,7 @@ impl ReadFs for SealedFs {
 
 impl Vfs for SealedFs {
     fn create(&self, parent: Ino, name: &OsStr, mode: u32, flags: i32, who: Caller) -> FsResult<(Attr, Opened)> {
-        // One that is there is opened as every file is.
+        // An existing file is opened with the usual checks.
         let made = self.make((parent, name), who, |place| {
             let made = self.inner.create(place.dir, &place.name, mode, stored_flags(flags) | libc::O_EXCL, who);
             let (attr, opened) = made?;
@@ -257,7 +257,7 @@ impl Vfs for SealedFs {
     fn rmdir(&self, parent: Ino, name: &OsStr, who: Caller) -> FsResult<()> {
         let remove = || self.take((parent, name), who, |place| self.inner.rmdir(place.dir, &place.name, who));
         match remove() {
-            // It may be empty but for what a crash left of long names.
+            // It may contain only empty folders of long names, which a crash has left.
             Err(error) if error.errno() == Errno::NOTEMPTY && self.tidy_target((parent, name))? => remove(),
             removed => removed,
         }
@@ -267,7 +267,7 @@ impl Vfs for SealedFs {
         let source = self.find(from.0, from.1)?;
         let moved = self.make(to, who, |target| self.inner.rename(source.at(), target.at(), flags, who));
         let moved = match moved {
-            // The directory that is replaced may be empty but for what a crash left of long names.
+            // The directory that is replaced may contain only empty folders of long names, which a crash has left.
             Err(error) if error.errno() == Errno::NOTEMPTY && self.tidy_target(to)? => {
                 self.make(to, who, |target| self.inner.rename(source.at(), target.at(), flags, who))
             }

@@ -1,4 +1,4 @@
-//! What the kernel is notified of in an encrypted bucket: names, not what is stored for them.
+//! Decrypts the names in notifications for the kernel.
 
 use crate::cipher::{BucketKeys, is_carrier};
 use crate::loopback::LoopbackFs;

@@ -17,7 +17,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-/// Beside the bucket's table: the identity of the folder that the table is of.
+/// The file with the identity of the folder that the bucket's table describes.
 const TOP: &str = "top";
 
 fn foreign(what: &str) -> FsError {
@@ -46,7 +46,7 @@ impl SealedFs {
     /// `EIO`.
     pub(super) fn expect_known_content(&self, ino: Ino) -> FsResult<()> {
         let inode = self.recorder.inodes.get(ino)?;
-        // Somebody writes it through the mount, or did so a moment ago.
+        // A program writes it through the mount, or did so a moment ago.
         if inode.kind != Kind::File || inode.writing.lock().dirty.is_some() {
             return Ok(());
         }
@@ -90,7 +90,7 @@ impl SealedFs {
 /// and are other ones now. Files are compared when they are opened.
 ///
 /// # Errors
-/// What reading the folders answers.
+/// A folder cannot be read.
 pub(super) fn recognize_copy(recorder: &Recorder, state: &Path) -> FsResult<()> {
     let top = recorder.inodes.root().stat()?;
     let top = Id::of(top.ino, top.btime_ns).0.to_le_bytes();

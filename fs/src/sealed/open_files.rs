@@ -11,15 +11,15 @@ use std::collections::HashMap;
 use std::fs::File;
 use std::sync::Arc;
 
-/// A file that somebody has open.
+/// An open file.
 #[derive(Debug, Default)]
 pub(super) struct OpenFile {
-    /// Unknown until somebody asks.
+    /// `None` until it is needed.
     pub(super) content: RwLock<Option<Content>>,
 }
 
 impl OpenFile {
-    /// Do `act` with the content while nobody changes it.
+    /// Call `act` with the content while nobody changes it.
     pub(super) fn read<T>(&self, file: &File, act: impl FnOnce(&Content) -> FsResult<T>) -> FsResult<T> {
         if let Some(content) = &*self.content.read() {
             return act(content);
@@ -27,7 +27,7 @@ impl OpenFile {
         self.change(file, |content| act(content))
     }
 
-    /// Do `act` with the content while nobody else uses it.
+    /// Call `act` with the content while nobody else uses it.
     pub(super) fn change<T>(&self, file: &File, act: impl FnOnce(&mut Content) -> FsResult<T>) -> FsResult<T> {
         let mut content = self.content.write();
         let content = match &mut *content {
@@ -56,7 +56,7 @@ impl OpenFiles {
         Arc::clone(file)
     }
 
-    /// One user less.
+    /// End a use of the file.
     pub(super) fn left(&self, ino: Ino) {
         let mut files = self.files.lock();
         if let Some((_, users)) = files.get_mut(&ino) {
@@ -95,12 +95,12 @@ impl OpenFiles {
         self.seen.lock().insert(ino, now) == Some(now)
     }
 
-    /// The kernel has nothing of the file any more.
+    /// The kernel has dropped the file from its cache.
     pub(super) fn forgotten(&self, ino: Ino) {
         self.seen.lock().remove(&ino);
     }
 
-    /// The size of the content of an open file. What is stored may be longer for a moment, while somebody writes.
+    /// The size of the content of an open file. The stored file may be longer during a write.
     pub(super) fn size(&self, ino: Ino) -> Option<u64> {
         let file = self.files.lock().get(&ino).map(|(file, _)| Arc::clone(file))?;
         file.content.read().as_ref().map(Content::size)

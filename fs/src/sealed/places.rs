@@ -17,7 +17,7 @@ pub(super) struct Place<'a> {
     fs: &'a LoopbackFs,
     pub(super) dir: Ino,
     pub(super) name: OsString,
-    /// Of a long name: where its directory is.
+    /// For a long name: the parent and the name of its directory.
     carrier: Option<(Ino, OsString)>,
 }
 
@@ -75,7 +75,7 @@ impl SealedFs {
         }
     }
 
-    /// Do `act` where `name` in the directory `parent` is to be. The directory of a long name is made for it, and goes again if
+    /// Call `act` where `name` in the directory `parent` is to be. The directory of a long name is made for it, and goes again if
     /// nothing came into it.
     pub(super) fn make<T>(
         &self,
@@ -97,7 +97,7 @@ impl SealedFs {
         act(&place).inspect_err(|_| place.tidy(who))
     }
 
-    /// Do `act`, which takes `name` away from the directory `parent`, where it is.
+    /// Call `act`, which removes `name` from the directory `parent`.
     pub(super) fn take<T>(
         &self,
         (parent, name): (Ino, &OsStr),
@@ -129,7 +129,7 @@ impl SealedFs {
         tidied
     }
 
-    /// Show an entry of the directory `dir` under its name; what is not the bucket's is not shown.
+    /// Show an entry of the directory `dir` under its name. Names that cannot be decrypted are left out.
     pub(super) fn show(
         &self,
         dir: Ino,
@@ -154,7 +154,7 @@ impl SealedFs {
         }
     }
 
-    /// The long name whose first part is `carrier`, and what has it.
+    /// The long name whose first part is `carrier`, with the number and type of its file.
     fn in_carrier(&self, dir: Ino, carrier: &OsStr) -> FsResult<Option<(OsString, u64, Option<crate::stat::Kind>)>> {
         let ino = match self.inner.lookup(dir, carrier) {
             Err(error) if error.errno() == Errno::NOENT => return Ok(None),

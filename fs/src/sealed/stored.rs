@@ -40,7 +40,7 @@ pub fn open_stored(
 /// bucket is unlocked. `state` is the bucket's own folder.
 ///
 /// # Errors
-/// What reading its notes answers.
+/// Its notes cannot be read.
 pub fn is_all_recorded(state: &Path) -> FsResult<bool> {
     Ok(!Session::begin(state, "")?.1.unclean())
 }
