@@ -175,7 +175,7 @@ pub(crate) fn seek_in_data(size: u64, offset: i64, whence: i32) -> FsResult<i64>
 /// Set-user-id and set-group-id.
 const SET_ID: u32 = libc::S_ISUID | libc::S_ISGID;
 
-/// Whether a file was written since it was last recorded.
+/// Whether a file may still be written.
 enum Written {
     Not,
     /// By requests, or by the kernel, which then drops the attributes that it has cached.
@@ -192,9 +192,9 @@ fn written(inode: &Inode, stat: &Stat, through: bool) -> Written {
     // Do not wait for the lock, because recording can hold it for long.
     match inode.writing.try_lock() {
         Some(writing) if writing.dirty.is_none() => Written::Not,
-        Some(writing) if !writing.moves_unseen => Written::Seen,
         // Without passthrough the kernel closes a file only after it has written the pages of its mappings.
-        Some(writing) if !through && writing.writers == 0 => Written::Seen,
+        Some(writing) if !through && writing.writers == 0 => Written::Not,
+        Some(writing) if !writing.moves_unseen => Written::Seen,
         None if !through => Written::Seen,
         _ => Written::Unseen,
     }
@@ -350,6 +350,19 @@ impl LoopbackFs {
         drop(handle.file);
         if writable {
             self.recorder.end_write(&handle.inode, flushed);
+            self.end_unseen(&handle.inode);
+        }
+    }
+
+    /// Without passthrough, attributes are final after the last writer. The kernel drops the old ones now, and keeps the next.
+    fn end_unseen(&self, inode: &Inode) {
+        if self.recorder.passes_through(inode) {
+            return;
+        }
+        let mut writing = inode.writing.lock();
+        if writing.writers == 0 && std::mem::take(&mut writing.moves_unseen) {
+            drop(writing);
+            self.recorder.attributes_changed(inode);
         }
     }
 }

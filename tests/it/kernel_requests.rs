@@ -91,6 +91,14 @@ fn the_kernel_keeps_what_was_written_into_an_encrypted_bucket() {
     // The kernel may drop some pages at any time.
     let reads = requests(&root).get("read").copied().unwrap_or(0);
     assert!(reads < 5, "{reads} requests to read");
+    let files: Vec<_> = (10..110).map(|number| root.mnt("docs", &number.to_string())).collect();
+    files.iter().for_each(|file| fs::write(file, "new").unwrap());
+    let [before, after] = [(); 2].map(|()| {
+        assert!(files.iter().all(|file| fs::metadata(file).unwrap().len() == 3));
+        root.run("sync").expect(0);
+        requests(&root).values().sum::<u64>()
+    });
+    assert!(after - before < 50, "recording made the kernel ask for attributes {} times", after - before);
     root.run("unmount docs").expect(0);
 }
 

@@ -227,7 +227,8 @@ impl ReadFs for StageFs {
     }
 
     fn release(&self, fh: Fh) {
-        let id = match self.handles.lock().remove(&fh.0) {
+        let ours = self.handles.lock().remove(&fh.0);
+        let id = match ours {
             Some(handle) => Some(handle.inode.id),
             None => {
                 self.inner.release(fh);
