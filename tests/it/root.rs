@@ -166,19 +166,19 @@ impl TestRoot {
     /// Whether the process in `node.lock` runs and is the node of this root. After it ends, another process may get its number.
     pub(crate) fn is_node_alive(&self) -> bool {
         let Some(pid) = self.node() else { return false };
-        let environment = fs::read(format!("/proc/{}/environ", pid.as_raw_nonzero())).unwrap_or_default();
-        if environment.is_empty() {
-            // Its memory is released before its sockets, and its first thread ends before the others.
-            let tasks = fs::read_dir(format!("/proc/{}/task", pid.as_raw_nonzero())).into_iter().flatten().flatten();
-            return tasks.map(|task| fs::read_to_string(task.path().join("stat")).unwrap_or_default()).any(|stat| {
-                stat.rsplit(')')
-                    .next()
-                    .is_some_and(|rest| !rest.is_empty() && !rest.trim_start().starts_with(['Z', 'X']))
-            });
+        let read = |name: &str| fs::read(format!("/proc/{}/{name}", pid.as_raw_nonzero())).unwrap_or_default();
+        let ours = [b"WIZEFS_ROOT=", self.path("").as_os_str().as_bytes()].concat();
+        if read("environ").split(|byte| *byte == 0).any(|variable| variable == ours) {
+            return true;
         }
-        let root = self.path("");
-        let ours = [b"WIZEFS_ROOT=", root.as_os_str().as_bytes()].concat();
-        environment.split(|byte| *byte == 0).any(|variable| variable == ours)
+        // Read it again, because it breaks off if the process ends meanwhile.
+        if !read("environ").is_empty() {
+            return false;
+        }
+        // Its memory is released before its sockets, and its first thread ends before the others.
+        let status = String::from_utf8_lossy(&read("status")).into_owned();
+        let has_ended = status.contains("State:\tZ") && status.contains("Threads:\t1\n");
+        !status.is_empty() && !has_ended
     }
 
     /// Repeat the check until it succeeds.
