@@ -122,7 +122,7 @@ use_rocksdb() {
 build() { cargo build --release --locked; }
 
 # Run a job of cargo with our own packages unoptimised, so that it compiles only what has changed. The other crates are those of
-# the ordinary build. The program goes into a folder of its own, because it is slow.
+# the ordinary build. The unoptimised program goes into a separate folder, so that nobody uses it by mistake.
 quickly() {
     local package setting settings=()
     for package in wizefs wizefs-{cluster,fs,ledger,zip}; do

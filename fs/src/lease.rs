@@ -144,6 +144,7 @@ pub fn leases_are_sound(dir: impl AsFd) -> FsResult<bool> {
     let gone_by = Instant::now() + BRIEF_WRITER;
     loop {
         match ReadLease::ask(&reader)? {
+            // A request for a lease cannot wait, so it is repeated.
             LeaseAnswer::Writers if Instant::now() < gone_by => std::thread::sleep(Duration::from_millis(5)),
             afterwards => return Ok(!while_mapped && matches!(afterwards, LeaseAnswer::Granted(_))),
         }

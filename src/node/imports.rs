@@ -24,8 +24,8 @@ pub enum Started {
 }
 
 impl Node {
-    /// As [`Node::create`], and return as soon as the first files are recorded. The rest continues in a thread of its own,
-    /// which at the end mounts the bucket if that is wanted.
+    /// As [`Node::create`], and return as soon as the first files are recorded. A separate thread records the rest,
+    /// and then mounts the bucket if that is wanted.
     ///
     /// # Errors
     /// As [`Node::create`], if it fails before that.

@@ -171,7 +171,7 @@ impl TestRoot {
         if read("environ").split(|byte| *byte == 0).any(|variable| variable == ours) {
             return true;
         }
-        // Read it again, because it breaks off if the process ends meanwhile.
+        // Read the environment again, because a read is cut short if the process ends during it.
         if !read("environ").is_empty() {
             return false;
         }
