@@ -19,6 +19,7 @@ pub mod config;
 mod connections;
 pub mod error;
 mod follower;
+mod former_names;
 pub mod fstab;
 pub mod grpc;
 pub mod interrupt;
@@ -51,3 +52,6 @@ mod users;
 pub mod verify;
 pub mod wallets;
 mod web;
+
+#[doc(hidden)]
+pub use former_names::*;

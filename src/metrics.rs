@@ -4,7 +4,8 @@
 
 use crate::api::{MountState, Status};
 use crate::error::{Error, Kind, Result};
-use crate::node::counters::{Counters, Request, Verified};
+pub use crate::node::counters::Counters;
+use crate::node::counters::{Request, Verified};
 use crate::node::{Node, resident_memory};
 use prometheus_client::encoding::{EncodeMetric, MetricEncoder, NoLabelSet, text};
 use prometheus_client::metrics::MetricType;

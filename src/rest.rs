@@ -34,9 +34,11 @@ mod v0;
 mod v0_put;
 
 use crate::api;
-// The former name of `api`, which other programs may use.
+// The former names of `api` and `api::lines`, which other programs may use.
 #[doc(hidden)]
 pub use crate::api as wire;
+#[doc(hidden)]
+pub use crate::api::lines as stream;
 use crate::error::{Error, Kind, Result};
 use crate::node::Node;
 pub use auth::Guard;

@@ -117,6 +117,12 @@ impl Root {
     }
 }
 
+impl AsRef<Path> for Root {
+    fn as_ref(&self) -> &Path {
+        self.path()
+    }
+}
+
 /// What is in a new file of users.
 const USERS: &str = "\
 # Which users of this machine may use the ports of the node besides its own user and root.

@@ -16,7 +16,8 @@ const NAME: &str = "node.sock";
 ///
 /// # Errors
 /// [`Kind::Root`] if the socket cannot be created.
-pub fn listen_on(root: &Path) -> Result<UnixListener> {
+pub fn listen_on(root: &(impl AsRef<Path> + ?Sized)) -> Result<UnixListener> {
+    let root = root.as_ref();
     let failed = |what: &str, e: std::io::Error| {
         Error::io(Kind::Root, format!("cannot {what} {}", root.join(NAME).display()), &e)
     };
@@ -37,7 +38,8 @@ pub fn listen_on(root: &Path) -> Result<UnixListener> {
 }
 
 /// Remove the socket so that commands no longer find this node.
-pub fn remove(root: &Path) {
+pub fn remove(root: &(impl AsRef<Path> + ?Sized)) {
+    let root = root.as_ref();
     if let Err(e) = std::fs::remove_file(root.join(NAME)) {
         tracing::debug!(error = %e, "node.sock was gone already");
     }
@@ -47,7 +49,8 @@ pub fn remove(root: &Path) {
 ///
 /// # Errors
 /// [`Kind::Unauthorised`] if the node belongs to another user, [`Kind::Unreachable`] for anything unexpected.
-pub fn connect(root: &Path) -> Result<Option<UnixStream>> {
+pub fn connect(root: &(impl AsRef<Path> + ?Sized)) -> Result<Option<UnixStream>> {
+    let root = root.as_ref();
     let connected = open_root(root).and_then(|folder| UnixStream::connect(short_path(&folder)));
     match connected {
         Ok(stream) => Ok(Some(stream)),
