@@ -5,14 +5,14 @@
 //! true, "names": ["node.example"], "insecure": false}`. The stamp applies to a chain that does not exist yet. `peer-listen` is
 //! noted there by the first `invite` or `join`.
 
+pub(crate) mod file;
+
 use crate::api::{NodeStatus, Status};
+use crate::atomic_file::replace_file;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
-use crate::text_file;
 use clap::builder::FalseyValueParser;
 use clap::{ArgAction, Parser};
-use serde::Deserialize;
-use serde_json::{Map, Value};
 use std::ffi::OsString;
 use std::fmt;
 use std::net::SocketAddr;
@@ -196,30 +196,6 @@ impl Listen {
     }
 }
 
-/// `<root>/node.conf`.
-#[derive(Debug, Default, Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "kebab-case")]
-struct File {
-    listen: Option<String>,
-    grpc_listen: Option<String>,
-    chain_listen: Option<String>,
-    key_listen: Option<String>,
-    peer_listen: Option<String>,
-    site_listen: Option<String>,
-    stamp_bits: Option<u8>,
-    token_file: Option<PathBuf>,
-    #[serde(default)]
-    tls: bool,
-    #[serde(default)]
-    names: Vec<String>,
-    #[serde(default)]
-    insecure: bool,
-    #[serde(default)]
-    mount: Vec<BucketName>,
-    #[serde(default)]
-    verify_every: u32,
-}
-
 /// The complete, checked configuration of a node. All paths are absolute.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Config {
@@ -260,7 +236,7 @@ impl Config {
     /// [`Kind::Usage`] without a root folder, [`Kind::ConfigOpen`] or [`Kind::ConfigParse`] for a bad `node.conf`.
     pub fn load(root: Option<&Path>, flags: &ListenArgs) -> Result<Config> {
         let root = resolve_root(root, std::env::var_os("HOME").map(PathBuf::from))?;
-        let file = read_file(&root.join("node.conf"))?;
+        let file = file::read(&root)?;
         let address = |flag: Option<Listen>, text: &Option<String>, default| match flag {
             Some(listen) => Ok(listen),
             None => from_file(&root, text.as_deref(), default),
@@ -274,7 +250,7 @@ impl Config {
         let site_listen = address(flags.site_listen, &file.site_listen, "off")?;
         let stamp_bits = file.stamp_bits.unwrap_or(DEFAULT_STAMP_BITS);
         if stamp_bits > MAX_STAMP_BITS {
-            let text = format!("{}: stamp-bits is at most {MAX_STAMP_BITS}", root.join("node.conf").display());
+            let text = format!("{}: stamp-bits is at most {MAX_STAMP_BITS}", file::path(&root).display());
             return Err(Error::new(Kind::ConfigParse, text));
         }
         // A relative path in the file starts at the root folder, wherever the node is started.
@@ -286,7 +262,7 @@ impl Config {
             permit(listen, token_file.is_some(), tls, insecure)?;
         }
         if let Some(problem) = file.names.iter().find_map(|name| host_name(name).err()) {
-            return Err(unreadable(&root.join("node.conf"), &problem));
+            return Err(unreadable(&file::path(&root), &problem));
         }
         // An empty variable gives an empty name.
         let names = flags.names.iter().chain(&file.names).filter(|name| !name.is_empty()).cloned().collect();
@@ -347,31 +323,6 @@ fn resolve_root(given: Option<&Path>, home: Option<PathBuf>) -> Result<PathBuf> 
     std::path::absolute(&root).map_err(|e| Error::io(Kind::Root, format!("cannot resolve {}", root.display()), &e))
 }
 
-fn read_file(path: &Path) -> Result<File> {
-    let text = match std::fs::read(path) {
-        Ok(text) => text,
-        Err(e) if matches!(e.raw_os_error(), Some(libc::ENOENT | libc::ENOTDIR)) => {
-            return Ok(File::default());
-        }
-        Err(e) => return Err(Error::io(Kind::ConfigOpen, format!("cannot read {}", path.display()), &e)),
-    };
-    let problem = match text_file::json(&text) {
-        Ok(file) => return Ok(file),
-        Err(problem) => problem,
-    };
-    // Names of settings may be typed in capitals, and with underscores.
-    let respelled = text_file::json(&text).ok().and_then(respell);
-    let file = respelled.and_then(|settings| serde_json::from_value(settings.into()).ok());
-    file.ok_or_else(|| unreadable(path, &problem))
-}
-
-/// Settings with their names as the program writes them. `None` if two names become the same.
-fn respell(settings: Map<String, Value>) -> Option<Map<String, Value>> {
-    let count = settings.len();
-    let settings = settings.into_iter().map(|(name, value)| (name.to_lowercase().replace('_', "-"), value));
-    Some(settings.collect::<Map<_, _>>()).filter(|settings| settings.len() == count)
-}
-
 /// The error for a configuration file that cannot be understood.
 pub(crate) fn unreadable(path: &Path, problem: &dyn fmt::Display) -> Error {
     Error::new(Kind::ConfigParse, format!("cannot understand {}: {problem}", path.display()))
@@ -379,7 +330,13 @@ pub(crate) fn unreadable(path: &Path, problem: &dyn fmt::Display) -> Error {
 
 fn from_file(root: &Path, text: Option<&str>, default: &str) -> Result<Listen> {
     let text = text.unwrap_or(default);
-    text.parse().map_err(|problem: String| unreadable(&root.join("node.conf"), &problem))
+    text.parse().map_err(|problem: String| unreadable(&file::path(root), &problem))
+}
+
+/// Replace a file with settings or keys.
+pub(crate) fn save(path: &Path, bytes: &[u8], mode: u32) -> Result<()> {
+    replace_file(path, bytes, mode)
+        .map_err(|e| Error::io(Kind::ConfigSave, format!("cannot save {}", path.display()), &e))
 }
 
 #[cfg(test)]

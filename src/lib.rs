@@ -10,6 +10,7 @@
 //! A command is always a client of the same routes, over the socket of the running node or inside its own process.
 
 pub mod api;
+mod atomic_file;
 pub mod background;
 mod caller;
 pub mod cli;

@@ -2,10 +2,11 @@
 //!
 //! systemd reads both at the next login, so nothing needs to be asked of it now.
 
+use crate::atomic_file::replace_file;
 use crate::error::{Error, Kind, Result};
 use std::fs;
 use std::io::ErrorKind;
-use std::os::unix::fs::symlink;
+use std::os::unix::fs::{DirBuilderExt, symlink};
 use std::path::{Path, PathBuf};
 
 const UNIT: &str = "wizefs.service";
@@ -46,8 +47,8 @@ pub fn set(root: &Path, on: bool) -> Result<()> {
     }
     let program = std::env::current_exe().map_err(failed)?;
     let folder = link.parent().unwrap_or(&units);
-    fs::create_dir_all(folder).map_err(failed)?;
-    fs::write(units.join(UNIT), unit(&program, root)).map_err(failed)?;
+    fs::DirBuilder::new().recursive(true).mode(0o755).create(folder).map_err(failed)?;
+    replace_file(&units.join(UNIT), unit(&program, root).as_bytes(), 0o644).map_err(failed)?;
     symlink(format!("../{UNIT}"), &link).map_err(failed)
 }
 

@@ -23,13 +23,10 @@ pub(crate) use keys::key_in;
 pub use keys::{Expected, PeerKeys};
 pub(crate) use link::{Copies, Links, Ways};
 
-use crate::config::unreadable;
-use crate::error::{Error, Kind, Result};
-use crate::registry::write_json;
+use crate::error::{Error, Kind};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
-use std::path::Path;
 use tokio::sync::watch;
 use wizefs_ledger::LedgerError;
 
@@ -50,30 +47,6 @@ pub(crate) struct Port {
 fn failed(error: LedgerError) -> Error {
     let kind = if matches!(error, LedgerError::Full) { Kind::NoSpace } else { Kind::Failed };
     Error::new(kind, error.to_string())
-}
-
-/// Save in `node.conf` where this node listens for the other nodes. All other settings stay as they are.
-///
-/// # Errors
-/// [`Kind::ConfigOpen`]; [`Kind::ConfigParse`] for a malformed file; [`Kind::ConfigSave`].
-pub(crate) fn remember_peer_listen(root: &Path, address: Option<SocketAddr>) -> Result<()> {
-    let path = root.join("node.conf");
-    let text = match std::fs::read(&path) {
-        Err(e) if e.kind() == std::io::ErrorKind::NotFound => b"{}".to_vec(),
-        text => text.map_err(|e| Error::io(Kind::ConfigOpen, format!("cannot read {}", path.display()), &e))?,
-    };
-    let mut values: serde_json::Map<String, serde_json::Value> =
-        serde_json::from_slice(&text).map_err(|e| unreadable(&path, &e))?;
-    let address = address.map(|address| address.to_string());
-    let known = values.get("peer-listen").and_then(|known| known.as_str());
-    if known == address.as_deref() {
-        return Ok(());
-    }
-    match address {
-        Some(address) => drop(values.insert("peer-listen".to_owned(), address.into())),
-        None => drop(values.remove("peer-listen")),
-    }
-    write_json(&path, &values)
 }
 
 /// Choose where a node listens that others reach at `HOST:PORT`: on all addresses, or only on loopback if `HOST` is a

@@ -5,15 +5,14 @@
 //! overwritten.
 
 use crate::api::{BucketRole, SiteNote};
-use crate::config::unreadable;
+use crate::config::{self, unreadable};
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketKind, BucketName};
 use crate::text_file;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-use std::fs::{File, OpenOptions};
-use std::io::Write;
-use std::os::unix::fs::OpenOptionsExt;
+use std::fs::DirBuilder;
+use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 
 /// The format number in `wizefs.conf`.
@@ -147,6 +146,12 @@ impl Registry {
     /// The folder with everything about the bucket: `buckets/ORIGIN`.
     pub fn state_dir(&self, name: &BucketName) -> PathBuf {
         self.root.join("buckets").join(name.as_str())
+    }
+
+    /// Create that folder. Only its owner can enter it, whatever modes the files in it have.
+    pub(crate) fn make_state_dir(&self, name: &BucketName) -> Result<()> {
+        let made = DirBuilder::new().recursive(true).mode(0o700).create(self.state_dir(name));
+        made.map_err(|e| Error::io(Kind::Root, format!("cannot make the folder of {name}"), &e))
     }
 
     /// The backing of a bucket that has its own folder.
@@ -296,29 +301,14 @@ pub(crate) fn text_of(path: &Path) -> Result<&str> {
     })
 }
 
-/// Replace `path` by `value` as JSON: temporary file, fsync, rename, fsync of the folder.
-pub(crate) fn write_json(path: &Path, value: &impl Serialize) -> Result<()> {
+/// Replace `path` by `value` as JSON.
+fn write_json(path: &Path, value: &impl Serialize) -> Result<()> {
     let mut text = Vec::new();
     let tabs = serde_json::ser::PrettyFormatter::with_indent(b"\t");
     let encoded = value.serialize(&mut serde_json::Serializer::with_formatter(&mut text, tabs));
     encoded.map_err(|e| Error::new(Kind::ConfigSave, format!("cannot save {}: {e}", path.display())))?;
     text.push(b'\n');
-    replace_file(path, &text).map_err(|e| Error::io(Kind::ConfigSave, format!("cannot save {}", path.display()), &e))
-}
-
-fn replace_file(path: &Path, text: &[u8]) -> std::io::Result<()> {
-    // A temporary file from a crash is overwritten. Only the holder of the lock writes here.
-    let temporary = path.with_extension("conf.tmp");
-    let mut options = OpenOptions::new();
-    options.write(true).create(true).truncate(true).mode(0o644);
-    let mut file = options.open(&temporary)?;
-    file.write_all(text)?;
-    file.sync_all()?;
-    std::fs::rename(&temporary, path)?;
-    match path.parent() {
-        Some(folder) => File::open(folder)?.sync_all(),
-        None => Ok(()),
-    }
+    config::save(path, &text, 0o644)
 }
 
 #[cfg(test)]

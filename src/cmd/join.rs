@@ -3,6 +3,8 @@
 use super::Context;
 use crate::api::{Buckets, JoinedNode, NodeList, Stopping, V};
 use crate::client::Client;
+use crate::config;
+use crate::config::file::Setting;
 use crate::config::{Config, Listen, ListenArgs};
 use crate::error::{Error, Kind, Result};
 use crate::interrupt::{interrupted, runtime};
@@ -85,7 +87,7 @@ fn join(context: &Context, args: &Args, config: &Config) -> Result<Joined> {
             signal = interrupted() => Err(signal.hint("run the same command again to continue")),
         }
     })?;
-    peer::remember_peer_listen(root.path(), Some(listen))?;
+    config::file::change(root.path(), &[Setting::PeerListen(Some(listen))])?;
     Ok(joined)
 }
 

@@ -2,14 +2,14 @@
 
 use super::{Context, complete};
 use crate::api::{Consistency, Proof};
+use crate::atomic_file::Replacement;
 use crate::client::{Client, segment, segments};
 use crate::error::{Error, Kind, Result};
 use crate::name::Target;
 use crate::proof_check::OPENING;
 use clap_complete::engine::ArgValueCompleter;
 use std::ffi::OsString;
-use std::fs::OpenOptions;
-use std::io::{Read, Write};
+use std::io::Read;
 use std::path::{Path, PathBuf};
 use wizefs_ledger::StateProof;
 
@@ -170,19 +170,7 @@ pub(super) fn replace(path: &Path, bytes: &[u8], kind: &str) -> Result<()> {
     is_replaceable(path, kind)?;
     let cannot = |e: std::io::Error| Error::io(Kind::Failed, format!("cannot write {}", path.display()), &e);
     let temporary = beside(path, &format!(".{}.tmp", std::process::id()));
-    let mut options = OpenOptions::new();
-    let file = options.write(true).create_new(true).open(&temporary);
-    let written = file.and_then(|mut file| {
-        file.write_all(bytes)?;
-        file.sync_all()
-    });
-    let done = written.and_then(|()| std::fs::rename(&temporary, path));
-    done.map_err(|e| {
-        if let Err(left) = std::fs::remove_file(&temporary) {
-            tracing::debug!(error = %left, "no temporary file to remove");
-        }
-        cannot(e)
-    })
+    Replacement::write(&temporary, bytes, 0o666).and_then(|new| new.commit(path)).map_err(cannot)
 }
 
 fn exists_already(path: &Path) -> Error {

@@ -9,9 +9,10 @@ use crate::name::{BucketKind, BucketName};
 use crate::notary::bucket_key;
 use crate::registry::BucketConf;
 use std::ffi::OsStr;
-use std::fs::File;
+use std::fs::{DirBuilder, File};
 use std::ops::ControlFlow;
 use std::os::unix::ffi::OsStrExt;
+use std::os::unix::fs::DirBuilderExt;
 use std::path::Path;
 use wizefs_fs::{AnyBucket, BucketPath, Found, FoundKind};
 use wizefs_ledger::{Bucket, BucketId, Content, FileOp, History, Order, TreePath};
@@ -117,10 +118,11 @@ impl Node {
     /// Write the files of an archive that are as the chain says to a folder. The others are fetched later.
     fn unpack(&self, archive: &AnyBucket, id: &BucketId, folder: &Path) -> Result<()> {
         let cannot = |e: std::io::Error| Error::io(Kind::Failed, format!("cannot unpack to {}", folder.display()), &e);
+        let make_folder = |path: &Path| DirBuilder::new().recursive(true).mode(0o755).create(path);
         match std::fs::remove_dir_all(folder) {
             // An earlier attempt was interrupted.
             Err(e) if e.kind() != std::io::ErrorKind::NotFound => return Err(cannot(e)),
-            _ => std::fs::create_dir(folder).map_err(cannot)?,
+            _ => make_folder(folder).map_err(cannot)?,
         }
         let mut unpacked = Ok(());
         let visited = self.ledger.entries(id, &mut |path, entry| {
@@ -133,7 +135,7 @@ impl Node {
             };
             let Ok(content) = archive.open_for_parts(&path, size, &blake3) else { return ControlFlow::Continue(()) };
             let place = folder.join(OsStr::from_bytes(path.as_bytes()));
-            let above = place.parent().map_or(Ok(()), std::fs::create_dir_all);
+            let above = place.parent().map_or(Ok(()), make_folder);
             let written = above.and_then(|()| std::io::copy(&mut content.reader(), &mut File::create(&place)?));
             match written {
                 Ok(_) => ControlFlow::Continue(()),

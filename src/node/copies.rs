@@ -182,6 +182,7 @@ impl Node {
         // This row makes it a copy, so it is written before anybody can open the bucket.
         self.ledger.write_local(&[(seen_row(id), Some(size.to_be_bytes().to_vec()))]).map_err(errors::ledger)?;
         let backing = self.registry.lock().own_backing(name, BucketKind::Loopback);
+        self.registry.lock().make_state_dir(name)?;
         super::backing::make(BucketKind::Loopback, &backing)?;
         let conf = BucketConf::new(name.clone(), BucketKind::Loopback, backing, false);
         self.registry.lock().put_bucket(&BucketConf { id: id.to_string(), ..conf })?;

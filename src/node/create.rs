@@ -7,9 +7,7 @@ use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketKind, BucketName, pasted};
 use crate::registry::{BucketConf, text_of};
-use std::fs::DirBuilder;
 use std::ops::ControlFlow;
-use std::os::unix::fs::DirBuilderExt;
 use std::path::Path;
 use wizefs_fs::{AnyBucket, ImportProgress};
 use wizefs_ledger::{BucketId, BucketKey, Label, Standing, Statement};
@@ -86,7 +84,6 @@ impl Node {
     pub(super) fn create_new(&self, request: &api::Create, key: Option<BucketKey>) -> Result<BucketConf> {
         let name = &request.origin;
         let kind = request.kind.unwrap_or_else(|| BucketKind::of_name(name));
-        let state = self.registry.lock().state_dir(name);
         let others = self.backings();
         let own = self.registry.lock().own_backing(name, kind);
         let source = request.from.as_deref().filter(|_| key.is_some());
@@ -101,8 +98,7 @@ impl Node {
             .into_iter()
             .flatten()
             .try_for_each(|path| text_of(path).map(drop))?;
-        let made = DirBuilder::new().recursive(true).mode(0o700).create(&state);
-        made.map_err(|e| Error::io(Kind::Root, format!("cannot make the folder of {name}"), &e))?;
+        self.registry.lock().make_state_dir(name)?;
         if !adopts {
             backing::make(kind, &backing)?;
         }

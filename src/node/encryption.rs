@@ -6,13 +6,11 @@
 use super::conf::bucket_id;
 use super::{Node, OpenBucket, backing, errors};
 use crate::api;
+use crate::config;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketKind, BucketName};
 use crate::registry::BucketConf;
 use rustix::process::{DumpableBehavior, set_dumpable_behavior};
-use std::fs::{File, OpenOptions};
-use std::io::Write;
-use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 use wizefs_fs::sealed::{KEY_FILE, is_all_recorded};
 use wizefs_fs::{AnyBucket, BucketPath};
@@ -44,19 +42,6 @@ fn failed(name: &BucketName, error: KeyError) -> Error {
         KeyError::Malformed(_) => Error::new(Kind::Damaged, error.to_string()),
         KeyError::Io(..) | KeyError::Sealed(_) | KeyError::Random(_) => Error::new(Kind::Failed, error.to_string()),
     }
-}
-
-/// Replace a file of mode 0600 in one step.
-pub(super) fn replace(path: &Path, bytes: &[u8]) -> Result<()> {
-    let temporary = path.with_extension("key.tmp");
-    let write = || -> std::io::Result<()> {
-        let mut file = OpenOptions::new().write(true).create(true).truncate(true).mode(0o600).open(&temporary)?;
-        file.write_all(bytes)?;
-        file.sync_all()?;
-        std::fs::rename(&temporary, path)?;
-        path.parent().map_or(Ok(()), |folder| File::open(folder)?.sync_all())
-    };
-    write().map_err(|e| Error::io(Kind::ConfigSave, format!("cannot save {}", path.display()), &e))
 }
 
 /// Why a new bucket cannot be encrypted, if so.
@@ -170,7 +155,7 @@ impl Node {
         let name = &conf.origin;
         let file = key.sealed(&bucket_id(conf)?, &passphrase.0).map_err(|error| failed(name, error))?;
         let state = self.registry.lock().state_dir(name);
-        replace(&state.join(KEY_FILE), &file)?;
+        config::save(&state.join(KEY_FILE), &file, 0o600)?;
         self.unlocked.lock().insert(name.clone(), Unlocked { key, file });
         Ok(())
     }
@@ -276,7 +261,7 @@ impl Node {
         let [own, stored] = self.key_files(conf);
         let is_same = |path: &Path| std::fs::read(path).is_ok_and(|found| found == file);
         if !is_same(&own) {
-            replace(&own, &file)?;
+            config::save(&own, &file, 0o600)?;
         }
         if is_same(&stored) {
             return Ok(());

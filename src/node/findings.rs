@@ -2,6 +2,7 @@
 
 use super::Node;
 use crate::api::{self, CheckSummary, Difference, EntryState, Finding, Findings, Progress};
+use crate::atomic_file::replace_file;
 use crate::error::Result;
 use crate::name::BucketName;
 use crate::text_file;
@@ -92,10 +93,9 @@ impl Node {
         let is_encrypted = self.unlocked.lock().contains_key(&name);
         let lasting =
             if is_encrypted { Findings { findings: Vec::new(), ..findings.clone() } } else { findings.clone() };
-        let written = serde_json::to_vec(&lasting).map_err(std::io::Error::from).and_then(|text| {
-            let new = file.with_extension("new");
-            std::fs::write(&new, text).and_then(|()| std::fs::rename(&new, &file))
-        });
+        let written = serde_json::to_vec(&lasting)
+            .map_err(std::io::Error::from)
+            .and_then(|text| replace_file(&file, &text, 0o600));
         if let Err(error) = written {
             tracing::warn!(bucket = %name, %error, "the result of the check is forgotten when the node ends");
         }

@@ -1,9 +1,11 @@
 //! The connection of this node with the others of its chain: the port between them, and blocks that they seal together.
 
 use super::{Node, copies, errors, set_back};
+use crate::config;
 use crate::config::Listen;
+use crate::config::file::Setting;
 use crate::error::{Error, Kind, Result};
-use crate::peer::{Invitations, Links, PeerKeys, Port, Ways, place, remember_peer_listen};
+use crate::peer::{Invitations, Links, PeerKeys, Port, Ways, place};
 use crate::root::Root;
 use parking_lot::{Mutex, RwLock};
 use std::net::SocketAddr;
@@ -247,7 +249,7 @@ impl Node {
         let port = open(Arc::clone(self), keys, at).await?;
         let address = port.address;
         self.peering.links.set_port(address.port());
-        remember_peer_listen(self.root.path(), Some(address))?;
+        config::file::change(self.root.path(), &[Setting::PeerListen(Some(address))])?;
         *self.peering.listen.lock() = Listen::On(address);
         *self.peering.port.lock() = Some(port);
         self.begin_tending();
@@ -267,7 +269,7 @@ impl Node {
     fn close_port(&self) -> Result<()> {
         *self.peering.listen.lock() = Listen::Off;
         drop(self.peering.port.lock().take());
-        remember_peer_listen(self.root.path(), None)
+        config::file::change(self.root.path(), &[Setting::PeerListen(None)])
     }
 
     /// Connect with the other nodes, on the caller's runtime, until the node stops. The port of a node that is alone

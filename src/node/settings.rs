@@ -2,12 +2,12 @@
 
 use super::Node;
 use crate::api::{self, Settings, SettingsChange};
+use crate::config;
+use crate::config::file::Setting;
 use crate::error::{Error, Kind, Result};
 use crate::login;
 use crate::name::{BucketKind, BucketName};
-use crate::text_file;
 use parking_lot::Mutex;
-use serde_json::{Map, Value};
 
 /// What the node does by itself.
 #[derive(Debug, Clone, Default)]
@@ -53,32 +53,16 @@ impl Node {
         if let Some(on) = change.login {
             login::set(self.root.path(), on)?;
         }
-        let mut new = Map::new();
-        new.extend(change.mount.as_ref().map(|mount| ("mount".to_owned(), serde_json::json!(mount))));
-        new.extend(change.verify_every.map(|days| ("verify-every".to_owned(), Value::from(days))));
+        let mut new = Vec::new();
+        new.extend(change.mount.as_deref().map(Setting::Mount));
+        new.extend(change.verify_every.map(Setting::VerifyEvery));
         if !new.is_empty() {
             let mut chosen = self.chosen.0.lock();
-            self.write_conf(new)?;
+            config::file::change(self.root.path(), &new)?;
             chosen.mount = change.mount.clone().unwrap_or(std::mem::take(&mut chosen.mount));
             chosen.verify_every = change.verify_every.unwrap_or(chosen.verify_every);
         }
         Ok(self.settings())
-    }
-
-    /// Replace these settings in `node.conf`, whatever their spelling there, and leave the others.
-    fn write_conf(&self, new: Map<String, Value>) -> Result<()> {
-        let path = self.root.path().join("node.conf");
-        let mut settings: Map<String, Value> = match std::fs::read(&path) {
-            Ok(text) => text_file::json(&text).map_err(|e| crate::config::unreadable(&path, &e))?,
-            Err(e) if e.kind() == std::io::ErrorKind::NotFound => Map::new(),
-            Err(e) => return Err(Error::io(Kind::ConfigOpen, format!("cannot read {}", path.display()), &e)),
-        };
-        settings.retain(|name, _| !new.contains_key(&name.to_lowercase().replace('_', "-")));
-        settings.extend(new);
-        let failed = |e: std::io::Error| Error::io(Kind::ConfigSave, format!("cannot write {}", path.display()), &e);
-        let text = serde_json::to_string_pretty(&settings).map_err(|e| failed(e.into()))? + "\n";
-        let written = path.with_extension("conf.new");
-        std::fs::write(&written, text).and_then(|()| std::fs::rename(&written, &path)).map_err(failed)
     }
 
     /// Days between two checks of a bucket; 0 for none.

@@ -14,7 +14,9 @@ use http_body_util::BodyExt;
 use rustix::fs::{CWD, RenameFlags, renameat_with};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
+use std::fs::DirBuilder;
 use std::net::SocketAddr;
+use std::os::unix::fs::DirBuilderExt;
 use std::path::Path;
 use wizefs_cluster::unpack_blocks;
 use wizefs_ledger::{Arrival, Block, Label, Ledger, LedgerError, LogKey, OpenOptions, RULES, Standing, Wallet};
@@ -244,7 +246,10 @@ fn take_over(root: &Root, arrived: &Path, log_key: &LogKey) -> Result<()> {
     let had_chain = root.log_key().exists();
     let aside = root.path().join(format!("before-joining-{}", std::process::id()));
     if had_chain {
-        std::fs::create_dir_all(&aside)
+        DirBuilder::new()
+            .recursive(true)
+            .mode(0o700)
+            .create(&aside)
             .and_then(|()| std::fs::copy(root.log_key(), aside.join("log.key")))
             .map_err(cannot)?;
     }

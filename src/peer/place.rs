@@ -4,11 +4,10 @@
 //! the file again, so that a program that restores only changed files replaces it, too.
 
 use super::failed;
+use crate::atomic_file::Replacement;
 use crate::error::{Error, Kind, Result};
 use crate::root::Root;
 use rustix::fs::{AtFlags, CWD, StatxFlags, statx};
-use std::fs::File;
-use std::io::{ErrorKind, Write};
 use std::path::{Path, PathBuf};
 use wizefs_ledger::Ledger;
 
@@ -58,20 +57,12 @@ pub(crate) fn is_copied(root: &Root, ledger: &Ledger) -> Result<bool> {
 pub(crate) fn renew(root: &Root, ledger: &Ledger) -> Result<()> {
     let path = path(root);
     let new = path.with_extension("new");
-    let made = || -> std::io::Result<Vec<u8>> {
-        match std::fs::remove_file(&new) {
-            Err(e) if e.kind() != ErrorKind::NotFound => return Err(e),
-            _ => {}
-        }
-        let mut file = File::create_new(&new)?;
-        file.write_all(TEXT.as_bytes())?;
-        file.sync_all()?;
-        // The node may be killed before the file gets its name, so the ledger knows both.
-        Ok([identity(&path)?, identity(&new)?].into_iter().flatten().flatten().collect())
-    };
-    let both = made().map_err(|e| cannot(root, &e))?;
+    let replacement = Replacement::write(&new, TEXT.as_bytes(), 0o600).map_err(|e| cannot(root, &e))?;
+    // The node may be killed before the file gets its name, so the ledger knows both.
+    let identity = |path: &Path| identity(path).map_err(|e| cannot(root, &e));
+    let both = [identity(&path)?, identity(&new)?].into_iter().flatten().flatten().collect();
     ledger.write_local(&[(ROW.to_vec(), Some(both))]).and_then(|()| ledger.sync()).map_err(failed)?;
-    std::fs::rename(&new, &path).map_err(|e| cannot(root, &e))
+    replacement.commit(&path).map_err(|e| cannot(root, &e))
 }
 
 /// Forget the file, because this node is alone. Then a copy of its root does no harm.

@@ -3,6 +3,7 @@
 //! None is ever removed, because an old key may still own something on another chain, or in a backup of this one.
 
 use super::{Kept, failed, list, save};
+use crate::atomic_file::Replacement;
 use crate::error::{Error, Kind, Result};
 use crate::root::Root;
 use std::fs::{self, DirBuilder, File};
@@ -10,6 +11,7 @@ use std::io;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::PathBuf;
 use wizefs_ledger::{PublicKey, Wallet, WalletFile};
+use zeroize::Zeroizing;
 
 /// The folder of all keyrings. No wallet can have this name.
 const FOLDER: &str = ".keys";
@@ -55,10 +57,8 @@ impl Keyring {
             return Ok(());
         }
         let replace = || {
-            fs::copy(&source, &copy)?;
-            File::open(&copy)?.sync_all()?;
-            fs::rename(&copy, &self.file)?;
-            self.sync_folders()
+            let key = Zeroizing::new(fs::read(&source)?);
+            Replacement::write(&copy, &key, 0o600)?.commit(&self.file)
         };
         replace().map_err(|e| self.cannot_save(&e))
     }

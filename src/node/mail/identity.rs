@@ -2,6 +2,7 @@
 
 use super::store::Store;
 use crate::api::{self, BucketRole};
+use crate::config;
 use crate::error::{Error, Kind, Result};
 use crate::mail::box_protocol::BoxAddress;
 use crate::mail::card::{Card, NAME_BYTES};
@@ -9,7 +10,7 @@ use crate::mail::keys::Keys;
 use crate::mail::letter::{Note, NoteKind};
 use crate::mail::signed::Signed;
 use crate::mail::{json_line, now, random};
-use crate::node::{Node, encryption, errors, own_name};
+use crate::node::{Node, errors, own_name};
 use jiff::{SignedDuration, Timestamp};
 use wizefs_ledger::Wallet;
 use zeroize::Zeroizing;
@@ -79,7 +80,7 @@ impl Node {
         change(&mut keys);
         let card = self.renew_card(&mut keys, &wallet)?;
         if saved.as_ref() != Some(&keys) {
-            encryption::replace(&path, Zeroizing::new(json_line(&keys)?).as_bytes())?;
+            config::save(&path, Zeroizing::new(json_line(&keys)?).as_bytes(), 0o600)?;
             self.mail.work.notify_one();
         }
         let me = Me { store, keys, card, wallet };

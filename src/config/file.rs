@@ -1,0 +1,155 @@
+//! Reads and changes `<root>/node.conf`. No other code opens it.
+
+use super::{save, unreadable};
+use crate::error::{Error, Kind, Result};
+use crate::name::BucketName;
+use crate::text_file;
+use parking_lot::Mutex;
+use serde::Deserialize;
+use serde_json::{Map, Value};
+use std::net::SocketAddr;
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
+
+/// The mode of a new file. A file that is changed gets no wider one.
+const MODE: u32 = 0o644;
+
+/// One change at a time. The lock of the root folder keeps other processes away.
+static CHANGING: Mutex<()> = Mutex::new(());
+
+/// The settings in the file.
+#[derive(Debug, Default, Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case")]
+pub(super) struct File {
+    pub(super) listen: Option<String>,
+    pub(super) grpc_listen: Option<String>,
+    pub(super) chain_listen: Option<String>,
+    pub(super) key_listen: Option<String>,
+    pub(super) peer_listen: Option<String>,
+    pub(super) site_listen: Option<String>,
+    pub(super) stamp_bits: Option<u8>,
+    pub(super) token_file: Option<PathBuf>,
+    #[serde(default)]
+    pub(super) tls: bool,
+    #[serde(default)]
+    pub(super) names: Vec<String>,
+    #[serde(default)]
+    pub(super) insecure: bool,
+    #[serde(default)]
+    pub(super) mount: Vec<BucketName>,
+    #[serde(default)]
+    pub(super) verify_every: u32,
+}
+
+/// A setting that wizefs itself changes.
+pub(crate) enum Setting<'a> {
+    /// `None` removes it.
+    PeerListen(Option<SocketAddr>),
+    Mount(&'a [BucketName]),
+    VerifyEvery(u32),
+}
+
+impl Setting<'_> {
+    fn entry(&self) -> (&'static str, Option<Value>) {
+        match self {
+            Setting::PeerListen(address) => ("peer-listen", address.map(|address| address.to_string().into())),
+            Setting::Mount(names) => ("mount", Some(names.iter().map(BucketName::as_str).collect())),
+            Setting::VerifyEvery(days) => ("verify-every", Some(Value::from(*days))),
+        }
+    }
+}
+
+pub(super) fn path(root: &Path) -> PathBuf {
+    root.join("node.conf")
+}
+
+pub(super) fn read(root: &Path) -> Result<File> {
+    let path = path(root);
+    let text = content(&path)?;
+    // The first error is reported, because it has the line.
+    text_file::json(&text).or_else(|problem| {
+        let respelled = settings(&text).ok().and_then(|settings| serde_json::from_value(settings.into()).ok());
+        respelled.ok_or_else(|| unreadable(&path, &problem))
+    })
+}
+
+/// Change these settings, and keep all others. If nothing changes, the file stays as its owner saved it.
+pub(crate) fn change(root: &Path, changes: &[Setting<'_>]) -> Result<()> {
+    let _one_at_a_time = CHANGING.lock();
+    let path = path(root);
+    let old = settings(&content(&path)?).map_err(|problem| unreadable(&path, &problem))?;
+    let mut new = old.clone();
+    for (name, value) in changes.iter().map(Setting::entry) {
+        new.remove(name);
+        new.extend(value.map(|value| (name.to_owned(), value)));
+    }
+    if new == old {
+        return Ok(());
+    }
+    let mode = std::fs::metadata(&path).map_or(MODE, |found| found.mode() & MODE);
+    save(&path, format!("{:#}\n", Value::from(new)).as_bytes(), mode)
+}
+
+/// The bytes of the file. A missing file has no settings.
+fn content(path: &Path) -> Result<Vec<u8>> {
+    match std::fs::read(path) {
+        Err(e) if matches!(e.raw_os_error(), Some(libc::ENOENT | libc::ENOTDIR)) => Ok(b"{}".to_vec()),
+        read => read.map_err(|e| Error::io(Kind::ConfigOpen, format!("cannot read {}", path.display()), &e)),
+    }
+}
+
+/// Settings with their names as the program writes them. People may type capitals and underscores.
+fn settings(text: &[u8]) -> Result<Map<String, Value>, String> {
+    let mut settings = Map::new();
+    for (name, value) in text_file::json::<Map<String, Value>>(text)? {
+        if settings.insert(name.to_lowercase().replace('_', "-"), value).is_some() {
+            return Err(format!("it has the setting {name} twice"));
+        }
+    }
+    Ok(settings)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::fs;
+    use std::os::unix::fs::PermissionsExt;
+
+    #[test]
+    fn a_file_as_people_save_it_can_be_changed() {
+        let text = "\u{feff}{\r\n\"Peer_Listen\": \"127.0.0.1:1\", \"TLS\": true}\r\n";
+        let utf16: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
+        for saved in [text.as_bytes(), &utf16] {
+            let dir = tempfile::tempdir().unwrap();
+            let root = dir.path();
+            fs::write(path(root), saved).unwrap();
+            change(root, &[Setting::PeerListen("127.0.0.1:1".parse().ok())]).unwrap();
+            assert_eq!(fs::read(path(root)).unwrap(), saved);
+            change(root, &[Setting::PeerListen("127.0.0.1:2".parse().ok())]).unwrap();
+            assert_eq!(read(root).unwrap().peer_listen.as_deref(), Some("127.0.0.1:2"));
+            change(root, &[Setting::PeerListen(None), Setting::VerifyEvery(3)]).unwrap();
+            let file = read(root).unwrap();
+            assert_eq!((file.peer_listen, file.verify_every, file.tls), (None, 3, true));
+        }
+    }
+
+    #[test]
+    fn a_file_that_is_not_understood_is_not_overwritten() {
+        let root = tempfile::tempdir().unwrap();
+        for saved in ["{", "[]", r#"{"tls": true, "TLS": false}"#] {
+            fs::write(path(root.path()), saved).unwrap();
+            assert_eq!(change(root.path(), &[Setting::VerifyEvery(3)]).unwrap_err().kind, Kind::ConfigParse);
+            assert_eq!(fs::read_to_string(path(root.path())).unwrap(), saved);
+        }
+    }
+
+    #[test]
+    fn a_private_file_stays_private() {
+        let root = tempfile::tempdir().unwrap();
+        let path = path(root.path());
+        fs::write(&path, "{}").unwrap();
+        fs::set_permissions(&path, fs::Permissions::from_mode(0o600)).unwrap();
+        change(root.path(), &[Setting::VerifyEvery(3)]).unwrap();
+        assert_eq!(fs::metadata(&path).unwrap().mode() & 0o777, 0o600);
+    }
+}
