@@ -4,9 +4,9 @@
 
 use crate::api::{MountState, Status};
 use crate::error::{Error, Kind, Result};
+use crate::node::Node;
 pub use crate::node::counters::Counters;
 use crate::node::counters::{Request, Verified};
-use crate::node::{Node, resident_memory};
 use prometheus_client::encoding::{EncodeMetric, MetricEncoder, NoLabelSet, text};
 use prometheus_client::metrics::MetricType;
 use prometheus_client::metrics::gauge::ConstGauge;
@@ -176,4 +176,11 @@ impl EncodeMetric for Times {
     fn metric_type(&self) -> MetricType {
         MetricType::Histogram
     }
+}
+
+/// The memory of this process in bytes.
+pub(crate) fn resident_memory() -> u64 {
+    let pages = std::fs::read_to_string("/proc/self/statm").unwrap_or_default();
+    let pages: u64 = pages.split(' ').nth(1).and_then(|pages| pages.parse().ok()).unwrap_or_default();
+    pages * rustix::param::page_size() as u64
 }

@@ -32,6 +32,7 @@ mod in_place;
 mod joining;
 mod keys;
 pub(crate) mod ledger_paths;
+mod listeners;
 mod listing;
 mod mail;
 mod mountpoint;
@@ -43,6 +44,7 @@ mod people;
 mod places;
 mod proofs;
 mod purse;
+mod removal;
 mod repair;
 mod rotation;
 mod samples;
@@ -69,7 +71,6 @@ pub(crate) use mail::PASSPHRASE;
 pub use mountpoint::{ALLOW_OTHERS, may_allow_other, our_mounts};
 pub(crate) use nodes::own_name;
 pub(crate) use peering::Opening;
-pub(crate) use samples::resident_memory;
 pub use search::SearchQuery;
 pub use sessions::{Download, Sessions};
 
@@ -82,7 +83,6 @@ use crate::root::{Root, RootLock};
 use crate::wallets;
 use parking_lot::{Mutex, RwLock, RwLockReadGuard};
 use std::collections::BTreeMap;
-use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
@@ -140,18 +140,13 @@ pub struct Node {
     values: pairs::Queue,
     /// Transfers that wait for a signature.
     prepared: coins::Prepared,
-    rest: Mutex<Option<SocketAddr>>,
-    grpc: Mutex<Option<SocketAddr>>,
-    chain: Mutex<Option<SocketAddr>>,
-    keys: Mutex<Option<SocketAddr>>,
-    sites: sites::KnownSites,
+    listeners: Mutex<listeners::Listeners>,
     mail: mail::Mail,
-    fingerprint: Mutex<Option<String>>,
-    token: AtomicBool,
     /// Counters for the metrics.
     pub counters: counters::Counters,
     since: SystemTime,
     stop: watch::Sender<bool>,
+    keys_changed: watch::Sender<()>,
     /// Declared last: everything above is closed before the next node may open it.
     _lock: RootLock,
 }
@@ -213,7 +208,7 @@ impl Node {
         let root = Root::new(&config.root);
         root.create()?;
         let mut registry = Registry::open(root.path())?;
-        buckets::sweep(&root, &mut registry)?;
+        removal::sweep(&root, &mut registry)?;
         site_upload::sweep(&root);
         phase("opening the ledger");
         let ledger = Arc::new(keys::open_ledger(&root, &registry, config.stamp_bits)?);
@@ -242,17 +237,12 @@ impl Node {
             imports: imports::Imports::default(),
             values: pairs::Queue::default(),
             prepared: coins::Prepared::default(),
-            rest: Mutex::new(None),
-            grpc: Mutex::new(None),
-            chain: Mutex::new(None),
-            keys: Mutex::new(None),
-            sites: sites::KnownSites::default(),
+            listeners: Mutex::default(),
             mail: mail::Mail::default(),
-            fingerprint: Mutex::new(None),
-            token: AtomicBool::new(false),
             counters: counters::Counters::default(),
             since: SystemTime::now(),
             stop: watch::Sender::new(false),
+            keys_changed: watch::Sender::default(),
             _lock: lock,
         });
         node.uncover_folders();
@@ -275,36 +265,6 @@ impl Node {
     /// The address of the node's wallet, and its name.
     pub fn wallet(&self) -> (String, &'static str) {
         (self.wallet.address().to_string(), wallets::DEFAULT)
-    }
-
-    /// Set the address of REST.
-    pub fn set_rest(&self, address: SocketAddr) {
-        *self.rest.lock() = Some(address);
-    }
-
-    /// Set the address of gRPC.
-    pub fn set_grpc(&self, address: SocketAddr) {
-        *self.grpc.lock() = Some(address);
-    }
-
-    /// Set the separate address of the chain routes.
-    pub fn set_chain(&self, address: SocketAddr) {
-        *self.chain.lock() = Some(address);
-    }
-
-    /// Note the address of the listener for keys and values.
-    pub fn set_keys(&self, address: SocketAddr) {
-        *self.keys.lock() = Some(address);
-    }
-
-    /// Set the fingerprint of the certificate for clients on TCP.
-    pub fn set_fingerprint(&self, fingerprint: String) {
-        *self.fingerprint.lock() = Some(fingerprint);
-    }
-
-    /// Remember that clients on TCP need a token.
-    pub fn set_token(&self) {
-        self.token.store(true, Ordering::Release);
     }
 
     /// The free bytes on the disk of the root, and how long the node has been running.
@@ -341,6 +301,11 @@ impl Node {
     /// Changes to true when the node is asked to stop.
     pub fn stopping(&self) -> watch::Receiver<bool> {
         self.stop.subscribe()
+    }
+
+    /// Changes when a wallet gets a new key, or a mount may have unlocked a bucket.
+    pub(crate) fn keys_changed(&self) -> watch::Receiver<()> {
+        self.keys_changed.subscribe()
     }
 
     /// Why the node accepts no writes, or does not answer the kernel. `None` if it works.
@@ -384,19 +349,20 @@ impl Node {
         // Skip buckets that are being reopened.
         let open = self.open_buckets();
         let unsettled = open.iter().filter_map(|bucket| Some(bucket.fs_at_once()?.unsettled())).sum();
+        let listeners = self.listeners();
         Ok(api::Status {
             v: api::V,
             node: api::NodeStatus {
                 running,
                 pid: running.then(std::process::id),
                 version: env!("CARGO_PKG_VERSION").to_owned(),
-                rest: self.rest_address(),
-                grpc: self.grpc.lock().map(|address| address.to_string()),
-                chain: self.chain.lock().map(|address| address.to_string()),
-                keys: self.keys.lock().map(|address| address.to_string()),
-                sites: self.sites.address.lock().map(|address| address.to_string()),
-                tls: self.fingerprint.lock().clone(),
-                token: self.token.load(Ordering::Acquire),
+                rest: listeners.rest.map(|address| address.to_string()),
+                grpc: listeners.grpc.map(|address| address.to_string()),
+                chain: listeners.chain.map(|address| address.to_string()),
+                keys: listeners.keys.map(|address| address.to_string()),
+                sites: listeners.sites.map(|address| address.to_string()),
+                tls: listeners.fingerprint,
+                token: listeners.token,
                 since: running.then(|| jiff::Timestamp::try_from(self.since).unwrap_or_default().to_string()),
                 problem: self.problem(),
             },
@@ -483,10 +449,6 @@ impl Node {
             result = result.and(bucket.fs.read().record().map(drop).map_err(errors::fs));
         }
         result.and(self.seal_or_keep_within(patience))
-    }
-
-    fn rest_address(&self) -> Option<String> {
-        self.rest.lock().map(|address| address.to_string())
     }
 
     fn open_buckets(&self) -> Vec<Arc<OpenBucket>> {

@@ -116,6 +116,8 @@ pub struct Registry {
     root: PathBuf,
     /// The content of the file, now or after the next change.
     db: Db,
+    /// The descriptions that [`Registry::confs`] has read, until they are changed.
+    confs: BTreeMap<BucketName, BucketConf>,
 }
 
 impl Registry {
@@ -130,7 +132,7 @@ impl Registry {
             Err(e) if e.kind() == std::io::ErrorKind::NotFound => Db::default(),
             Err(e) => return Err(cannot_open(&path, &e)),
         };
-        Ok(Registry { root: root.to_owned(), db })
+        Ok(Registry { root: root.to_owned(), db, confs: BTreeMap::new() })
     }
 
     /// The names of all buckets, sorted.
@@ -184,6 +186,16 @@ impl Registry {
         Ok(conf)
     }
 
+    /// The descriptions of all buckets, from memory. A bucket whose `wizefs.conf` is damaged is left out until that is repaired.
+    pub(crate) fn confs(&mut self) -> &BTreeMap<BucketName, BucketConf> {
+        if self.confs.len() < self.db.created.len() {
+            let unread = self.names().filter(|name| !self.confs.contains_key(name));
+            let read: Vec<_> = unread.filter_map(|name| Some((name.clone(), self.bucket(name).ok()?))).collect();
+            self.confs.extend(read);
+        }
+        &self.confs
+    }
+
     /// Whether the bucket has its folder, but no `wizefs.conf` in it.
     pub fn lacks_conf(&self, name: &BucketName) -> bool {
         let conf = std::fs::symlink_metadata(self.conf_path(name));
@@ -214,6 +226,7 @@ impl Registry {
     /// [`Kind::ConfigSave`]; [`Kind::ConfigChange`] for a path that JSON cannot contain. Then nothing has changed.
     pub fn put_bucket(&mut self, conf: &BucketConf) -> Result<()> {
         let backing = text_of(&conf.originpath)?;
+        self.confs.remove(&conf.origin);
         write_json(&self.conf_path(&conf.origin), conf)?;
         let mut db = self.db.clone();
         let mountpoint = db.created.get(&conf.origin).map_or(String::new(), |c| c.mountpoint.clone());
@@ -227,6 +240,7 @@ impl Registry {
     /// # Errors
     /// [`Kind::ConfigSave`]; then nothing has changed.
     pub fn remove_bucket(&mut self, name: &BucketName) -> Result<()> {
+        self.confs.remove(name);
         let mut db = self.db.clone();
         db.created.remove(name);
         db.mounted.remove(&mount_key(name));

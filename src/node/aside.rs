@@ -160,7 +160,7 @@ impl Node {
         };
         moved.map_err(|e| Error::io(Kind::Failed, format!("cannot use {}", backing.display()), &e))?;
         let conf = BucketConf::new(name.clone(), BucketKind::Loopback, backing, false);
-        registry.put_bucket(&BucketConf { id: id.to_string(), ..conf })?;
+        registry.put_bucket(&BucketConf { id: id.to_string(), site: old.site, role: old.role, ..conf })?;
         drop(registry);
         // The notes are about the files of the archive.
         self.ledger.clear_local(&bucket_key(id, b'r', &[])).map_err(errors::ledger)?;

@@ -4,10 +4,11 @@
 //! it away, wizefs writes a new one.
 
 use super::{Node, errors};
-use crate::api;
+use crate::api::{self, BucketRole};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::registry::BucketConf;
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 use wizefs_ledger::BucketId;
 
@@ -102,6 +103,47 @@ impl Node {
         let Some(bucket) = self.ledger.bucket(id).map_err(errors::ledger)? else { return Ok(None) };
         let name = BucketName::new(bucket.record.name.as_str())?;
         Ok(self.registry.lock().backing(&name))
+    }
+
+    /// Look at the descriptions of all buckets. `look` must not call the node, because the registry is locked.
+    pub(crate) fn with_confs<T>(&self, look: impl FnOnce(&BTreeMap<BucketName, BucketConf>) -> T) -> T {
+        look(self.registry.lock().confs())
+    }
+
+    /// Change the description of a bucket. Nothing is stored if `change` fails.
+    pub(crate) fn update_conf<T>(
+        &self,
+        name: &BucketName,
+        change: impl FnOnce(&mut BucketConf) -> Result<T>,
+    ) -> Result<T> {
+        let _one_at_a_time = self.lifecycle.lock();
+        let mut conf = self.conf(name)?;
+        let changed = change(&mut conf)?;
+        self.registry.lock().put_bucket(&conf)?;
+        Ok(changed)
+    }
+
+    /// The bucket with this role, if there is one.
+    pub(crate) fn bucket_for(&self, role: BucketRole) -> Option<BucketName> {
+        self.with_confs(|confs| confs.iter().rfind(|(_, conf)| conf.role == Some(role)).map(|(name, _)| name.clone()))
+    }
+
+    /// Refuse to let another machine read or change the messages of this one.
+    pub(crate) fn refuse_private(&self, name: &BucketName) -> Result<()> {
+        if self.bucket_for(BucketRole::Messages).as_ref() != Some(name) {
+            return Ok(());
+        }
+        let error = Error::new(Kind::Refused, format!("{name} has the private messages of one machine"));
+        Err(error.hint("other machines keep copies of it only if it is encrypted"))
+    }
+
+    /// Refuse copies of the messages on other machines, unless they are encrypted.
+    pub(in crate::node) fn refuse_readable_copy(&self, name: &BucketName) -> Result<()> {
+        let known = self.ledger.bucket_named(name.as_str()).map_err(errors::ledger)?;
+        match known {
+            Some(known) if self.is_encrypted(&known.id)? => Ok(()),
+            _ => self.refuse_private(name),
+        }
     }
 }
 

@@ -1,6 +1,5 @@
 //! Copies of other nodes' buckets: which ones this node has, and which of their paths may differ from the chain.
 
-use super::buckets::{DELETED, bury};
 use super::conf::bucket_id;
 use super::holders::holders;
 use super::peering::SHORT_PATIENCE;
@@ -398,15 +397,7 @@ impl Node {
         if self.mount_state(name).0 != api::MountState::Unmounted {
             self.unmount_now(name, true)?;
         }
-        self.close_bucket(name)?;
-        let mut registry = self.registry.lock();
-        let grave = self.root.buckets().join(format!("{DELETED}{id}"));
-        std::fs::rename(registry.state_dir(name), &grave)
-            .map_err(|e| Error::io(Kind::Failed, format!("cannot remove the folder of {name}"), &e))?;
-        registry.remove_bucket(name)?;
-        drop(registry);
-        bury(&grave);
-        Notary::clear(&self.ledger, id).map_err(errors::ledger)?;
+        self.remove_bucket(name, id, || Ok(()))?;
         tracing::info!(bucket = %name, "deleted, because its home deleted it");
         Ok(())
     }

@@ -156,8 +156,12 @@ impl Node {
             (fs, _) => fs.import(watch),
         };
         let (report, unread) = imported.map_err(errors::fs)?;
-        let finished = BucketConf { importing: false, source: None, ..conf.clone() };
-        self.registry.lock().put_bucket(&finished)?;
+        // The description may have changed during the import.
+        self.update_conf(&conf.origin, |conf| {
+            conf.importing = false;
+            conf.source = None;
+            Ok(())
+        })?;
         self.seal_or_keep()?;
         let unread = unread.into_iter().map(|one| api::Unread { path: (&one.path).into(), problem: one.problem });
         Ok((Some(api::Progress { files: report.files, bytes: report.bytes }), unread.collect()))

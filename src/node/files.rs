@@ -415,6 +415,30 @@ impl Node {
     pub(super) fn logged(&self, txid: &Hash) -> Result<Option<Logged>> {
         self.ledger.transaction(txid).map_err(errors::ledger)
     }
+
+    /// Remove what is at a path: a file, a link, or an empty folder. The change stays pending, and the caller syncs after the last
+    /// one.
+    ///
+    /// # Errors
+    /// [`Kind::FileMissing`]; [`Kind::FileExists`] if a folder is not empty; [`Kind::Precondition`] if the conditions do not hold.
+    pub fn remove_pending(&self, conditions: &Conditions, name: &BucketName, path: &BucketPath) -> Result<()> {
+        let bucket = self.bucket(name)?;
+        let fs = bucket.fs()?;
+        let _turn = (*conditions != Conditions::default()).then(|| self.conditional.lock());
+        self.require(conditions, &bucket, &fs, path)?;
+        let is_folder = existing(&fs, name, path)?.kind == FoundKind::Directory;
+        let removed = if is_folder { fs.remove_dir(path) } else { fs.remove(path).map(drop) };
+        removed.map_err(|e| errors::cannot("remove", name, path, e))
+    }
+
+    /// What is at a path of a bucket; `None` if there is nothing.
+    ///
+    /// # Errors
+    /// The bucket cannot be opened or read.
+    pub(crate) fn kind_at(&self, name: &BucketName, path: &BucketPath) -> Result<Option<FoundKind>> {
+        let found = self.bucket(name)?.fs()?.inspect(path).map_err(errors::fs)?;
+        Ok(found.map(|found| found.kind))
+    }
 }
 
 /// Files that a barrier recorded by their size, as `ORIGIN/PATH`.

@@ -5,7 +5,7 @@ use super::ledger_paths::{opened_transaction, tree_path};
 use super::{Node, errors};
 use crate::api;
 use crate::api::lines::Lines;
-use crate::api::log_line;
+use crate::api::{TokenEventKind, log_line};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::notary::Notary;
@@ -19,7 +19,9 @@ use std::sync::Arc;
 use std::time::Duration;
 use wizefs_fs::BucketPath;
 use wizefs_fs::cipher::BucketKeys;
-use wizefs_ledger::{Body, BucketId, History, LedgerError, Logged, Order, PublicKey, Report, Standing};
+use wizefs_ledger::{
+    AddressHash, Body, BucketId, History, LedgerError, Logged, Order, PublicKey, Report, Standing, TokenId, TokenOp,
+};
 
 /// How long a follower waits for a block before it checks whether its reader is still there.
 const FOLLOW_PATIENCE: Duration = Duration::from_secs(1);
@@ -243,6 +245,28 @@ impl Node {
 
     fn unless_stopping(&self) -> ControlFlow<()> {
         if self.is_stopping() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+    }
+
+    /// The event of a transaction that changed this token; none if it is erased.
+    pub(super) fn token_event(&self, id: &TokenId, logged: &Logged) -> Result<Option<api::TokenEvent>> {
+        let stated = logged.transaction.as_ref().and_then(|transaction| transaction.author().zip(transaction.token()));
+        let Some((author, op)) = stated else { return Ok(None) };
+        let shown = |address: &AddressHash| self.address_of(address).map(|address| address.to_string());
+        let (author, token_id) = (Some(shown(&author.address())?), format!("0x{id}"));
+        let what = match op {
+            TokenOp::Mint(_) | TokenOp::MintOpened { .. } => {
+                TokenEventKind::Transfer { from: None, to: author, token_id }
+            }
+            TokenOp::Give { to, .. } => {
+                TokenEventKind::Transfer { from: author, to: Some(shown(&to.address())?), token_id }
+            }
+            TokenOp::Burn { .. } => TokenEventKind::Transfer { from: author, to: None, token_id },
+            TokenOp::Lend { to, until_us, .. } => {
+                TokenEventKind::UpdateUser { user: shown(to)?, expires: until_us.div_ceil(1_000_000), token_id }
+            }
+        };
+        let time = api::time(i64::try_from(logged.time_us).unwrap_or(i64::MAX));
+        Ok(Some(api::TokenEvent { what, txid: logged.txid.to_string(), block: logged.block, time }))
     }
 }
 

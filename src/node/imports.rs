@@ -15,6 +15,13 @@ use std::sync::mpsc::{SyncSender, sync_channel};
 #[derive(Default)]
 pub(super) struct Imports(Mutex<BTreeMap<BucketName, Result<Progress, String>>>);
 
+impl Imports {
+    /// Forget the import of a bucket that is removed.
+    pub(super) fn forget(&self, name: &BucketName) {
+        self.0.lock().remove(name);
+    }
+}
+
 /// What an import has reached when its client is answered.
 pub enum Started {
     /// It continues.

@@ -48,7 +48,7 @@ impl Node {
         if std::env::var_os("NOTIFY_SOCKET").is_some() {
             return Err(Error::new(Kind::Unsupported, "this node was started by a service manager"));
         }
-        if self.settings().token || self.fingerprint.lock().is_some() {
+        if self.settings().token || self.listeners().fingerprint.is_some() {
             return Err(Error::new(
                 Kind::Unsupported,
                 "this node was started with options that the next one would lack",

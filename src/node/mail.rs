@@ -19,8 +19,6 @@ mod store;
 pub(crate) use contacts::PASSPHRASE;
 
 use super::Node;
-use crate::api::BucketRole;
-use crate::name::BucketName;
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use tokio::sync::{Notify, watch};
@@ -37,8 +35,6 @@ pub(super) struct Mail {
     host: host::Host,
     /// One bucket gets its role at a time.
     creating: Mutex<()>,
-    /// The buckets with a role; `None` until somebody asks.
-    roles: Mutex<Option<BTreeMap<BucketRole, BucketName>>>,
     errands: Mutex<BTreeMap<courier::Errand, courier::Attempts>>,
     /// When strangers were removed, by address. What they wrote before that is deleted from the box too.
     dismissed: Mutex<BTreeMap<String, jiff::Timestamp>>,

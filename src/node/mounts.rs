@@ -123,7 +123,7 @@ impl Node {
             tracing::warn!(bucket = %name, "one of its two key files is not as it was: {error}");
         }
         tracing::info!(bucket = %name, mountpoint = %place.path.display(), "mounted");
-        self.wake_courier();
+        self.keys_changed.send_replace(());
         self.events.mounted(self.height(), name, &place.path, bucket.fs()?.is_read_only() || read_only);
         Ok(api::Mounted {
             v: api::V,
@@ -133,7 +133,7 @@ impl Node {
             pid: std::process::id(),
             cleared_stale,
             recovered: std::mem::take(&mut *bucket.recovered.lock()),
-            rest: self.rest_address(),
+            rest: self.listeners().rest.map(|address| address.to_string()),
             bypassing,
         })
     }

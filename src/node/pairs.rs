@@ -71,10 +71,4 @@ impl Node {
         // A client may have stopped waiting.
         replies.into_iter().for_each(|reply| drop(reply.send(written.clone())));
     }
-
-    /// Whether this node is the master, which merges the transactions of all nodes. A node that is alone always is the
-    /// master.
-    pub fn is_master(&self) -> bool {
-        self.peering.cluster().is_none_or(|cluster| cluster.master() == Some(cluster.number()))
-    }
 }

@@ -15,7 +15,7 @@ use std::sync::{Arc, OnceLock, Weak};
 use std::time::{Duration, Instant};
 use tokio::runtime::Handle;
 use wizefs_cluster::{Cluster, Listener, Timing};
-use wizefs_ledger::{BucketId, Ledger, Standing};
+use wizefs_ledger::{BucketId, Ledger, Space, Standing};
 
 /// How long a command waits for the other nodes.
 pub(super) const PATIENCE: Duration = Duration::from_secs(10);
@@ -296,6 +296,33 @@ impl Node {
     pub(crate) async fn end_peering(&self) {
         self.end_sealing_together().await;
         drop(self.peering.port.lock().take());
+    }
+
+    /// Refuse a change of ownership unless it can become final now, and is judged by the newest block.
+    pub(super) fn ready_to_decide(&self) -> Result<()> {
+        if self.ledger.standing() == Standing::Gone {
+            return Err(Error::new(Kind::Refused, "this node has left the chain, and can only be read"));
+        }
+        self.ledger.revive().map_err(errors::ledger)?;
+        if self.ledger.space() != Space::Ample {
+            return Err(errors::ledger(wizefs_ledger::LedgerError::Full));
+        }
+        let away =
+            |error: Error| Error::new(error.kind, "nothing was changed, because a majority of the machines is away");
+        self.have_newest().map_err(|error| away(error).hint("wizefs nodes shows which"))
+    }
+
+    /// Wait a moment for what other machines have just made final. Without a majority, readers get what this one has.
+    pub(super) fn try_for_newest(&self) {
+        if let Some(cluster) = self.peering.cluster() {
+            cluster.wait_for_all(SHORT_PATIENCE);
+        }
+    }
+
+    /// Whether this node is the master, which merges the transactions of all nodes. A node that is alone always is the
+    /// master.
+    pub fn is_master(&self) -> bool {
+        self.peering.cluster().is_none_or(|cluster| cluster.master() == Some(cluster.number()))
     }
 }
 

@@ -87,7 +87,7 @@ impl Node {
             let key = self.ledger.final_key(&kept.file.public()).map_err(errors::ledger)?;
             if key != kept.file.public() {
                 Keyring::of(&self.root, &kept.name).install(&key)?;
-                self.wake_courier();
+                self.keys_changed.send_replace(());
             }
             is_pending |= self.ledger.present_key(&key).map_err(errors::ledger)? != key;
         }

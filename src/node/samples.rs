@@ -3,6 +3,7 @@
 use super::Node;
 use crate::api::{self, Sample, Samples};
 use crate::error::Result;
+use crate::metrics::resident_memory;
 use parking_lot::Mutex;
 use std::collections::VecDeque;
 use std::time::{Duration, Instant};
@@ -14,13 +15,6 @@ const KEPT: usize = 24 * 60;
 
 #[derive(Default)]
 pub(super) struct Day(Mutex<(Option<Instant>, VecDeque<Sample>)>);
-
-/// The memory of this process in bytes.
-pub(crate) fn resident_memory() -> u64 {
-    let pages = std::fs::read_to_string("/proc/self/statm").unwrap_or_default();
-    let pages: u64 = pages.split(' ').nth(1).and_then(|pages| pages.parse().ok()).unwrap_or_default();
-    pages * rustix::param::page_size() as u64
-}
 
 impl Node {
     /// Keep a sample if the last one is a minute old. Returns whether it was.

@@ -152,6 +152,11 @@ impl Sessions {
         let place = kept.downloads.iter().position(|(known, ..)| *known == hash)?;
         Some(kept.downloads.remove(place).2)
     }
+
+    /// End the downloads from a bucket that is removed.
+    pub(super) fn forget_downloads(&self, bucket: &BucketName) {
+        self.0.lock().downloads.retain(|(.., download)| download.bucket != *bucket);
+    }
 }
 
 #[cfg(test)]

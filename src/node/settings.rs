@@ -29,12 +29,13 @@ impl Node {
     /// What is in force.
     pub fn settings(&self) -> Settings {
         let Habits { mount, verify_every, users } = self.chosen.0.lock().clone();
+        let listeners = self.listeners();
         Settings {
             v: api::V,
             root: self.root.path().to_owned(),
-            rest: self.rest_address(),
-            grpc: self.grpc.lock().map(|address| address.to_string()),
-            token: self.token.load(std::sync::atomic::Ordering::Acquire),
+            rest: listeners.rest.map(|address| address.to_string()),
+            grpc: listeners.grpc.map(|address| address.to_string()),
+            token: listeners.token,
             users,
             mount,
             verify_every,

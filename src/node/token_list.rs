@@ -2,12 +2,12 @@
 
 use super::history::Names;
 use super::people::Person;
-use super::{Node, errors, peering};
-use crate::api::{self, TokenEventKind, TxStatus};
+use super::{Node, errors};
+use crate::api::{self, TxStatus};
 use crate::error::{Error, Kind, Result};
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use wizefs_ledger::{AddressHash, Logged, Token, TokenId, TokenOp};
+use wizefs_ledger::{AddressHash, Token, TokenId};
 
 /// The most tokens or events in one reply.
 const PAGE: usize = 1_000;
@@ -83,35 +83,6 @@ impl Node {
         let mut proof = self.with_next_block(|| self.ledger.prove_token(id))?;
         proof.coinbase.checkpoint = self.cosigned(&proof.coinbase.checkpoint);
         Ok(proof.to_text())
-    }
-
-    /// The event of a transaction that changed this token; none if it is erased.
-    pub(super) fn token_event(&self, id: &TokenId, logged: &Logged) -> Result<Option<api::TokenEvent>> {
-        let stated = logged.transaction.as_ref().and_then(|transaction| transaction.author().zip(transaction.token()));
-        let Some((author, op)) = stated else { return Ok(None) };
-        let shown = |address: &AddressHash| self.address_of(address).map(|address| address.to_string());
-        let (author, token_id) = (Some(shown(&author.address())?), format!("0x{id}"));
-        let what = match op {
-            TokenOp::Mint(_) | TokenOp::MintOpened { .. } => {
-                TokenEventKind::Transfer { from: None, to: author, token_id }
-            }
-            TokenOp::Give { to, .. } => {
-                TokenEventKind::Transfer { from: author, to: Some(shown(&to.address())?), token_id }
-            }
-            TokenOp::Burn { .. } => TokenEventKind::Transfer { from: author, to: None, token_id },
-            TokenOp::Lend { to, until_us, .. } => {
-                TokenEventKind::UpdateUser { user: shown(to)?, expires: until_us.div_ceil(1_000_000), token_id }
-            }
-        };
-        let time = api::time(i64::try_from(logged.time_us).unwrap_or(i64::MAX));
-        Ok(Some(api::TokenEvent { what, txid: logged.txid.to_string(), block: logged.block, time }))
-    }
-
-    /// Wait a moment for what other machines have just made final. Without a majority, readers get what this one has.
-    fn try_for_newest(&self) {
-        if let Some(cluster) = self.peering.cluster() {
-            cluster.wait_for_all(peering::SHORT_PATIENCE);
-        }
     }
 
     pub(super) fn token_row(&self, id: &TokenId) -> Result<Token> {

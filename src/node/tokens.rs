@@ -8,7 +8,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use sha2::{Digest, Sha256};
 use wizefs_fs::BucketPath;
-use wizefs_ledger::{Draft, Hash, Mint, Space, Standing, Statement, TokenId, TokenOp, TxId};
+use wizefs_ledger::{Draft, Hash, Mint, Statement, TokenId, TokenOp, TxId};
 
 impl Node {
     /// Give the content of a file a token, which this node's wallet owns.
@@ -103,20 +103,6 @@ impl Node {
             TokenAction::Lend => TokenOp::Lend { token: *id, to: receiver()?.0, until_us: end_of_loan(request)? },
             TokenAction::Burn => TokenOp::Burn { token: *id },
         })
-    }
-
-    /// Refuse a change of ownership unless it can become final now, and is judged by the newest block.
-    pub(super) fn ready_to_decide(&self) -> Result<()> {
-        if self.ledger.standing() == Standing::Gone {
-            return Err(Error::new(Kind::Refused, "this node has left the chain, and can only be read"));
-        }
-        self.ledger.revive().map_err(errors::ledger)?;
-        if self.ledger.space() != Space::Ample {
-            return Err(errors::ledger(wizefs_ledger::LedgerError::Full));
-        }
-        let away =
-            |error: Error| Error::new(error.kind, "nothing was changed, because a majority of the machines is away");
-        self.have_newest().map_err(|error| away(error).hint("wizefs nodes shows which"))
     }
 
     /// Seal a change, and check that no other machine was faster.

@@ -44,7 +44,7 @@ impl Node {
     fn public_address(&self, given: Option<&str>) -> Result<String> {
         let usage = |text: &str, hint: &str| Error::new(Kind::Usage, text).hint(hint);
         let example = "name it like this: --at https://example.org";
-        match (given, *self.sites.address.lock()) {
+        match (given, self.listeners().sites) {
             (Some(given), _) => host_address(given).ok_or_else(|| usage("this is not the address of a host", example)),
             (None, Some(address)) if !address.ip().is_unspecified() => Ok(format!("http://{address}")),
             (None, Some(_)) => Err(usage("the node does not know the address at which others reach it", example)),

@@ -55,6 +55,7 @@ impl Node {
     /// Deliver and fetch until the node stops.
     pub(crate) async fn carry_mail(self: Arc<Node>) {
         let (mut workers, mut stopping) = (JoinSet::new(), self.stopping());
+        let mut keys = self.keys_changed();
         while !self.is_stopping() {
             let node = Arc::clone(&self);
             let (errands, pause) = beside(move || Ok(node.plan_mail())).await.unwrap_or((Vec::new(), LONGEST));
@@ -66,15 +67,11 @@ impl Node {
                 () = self.mail.work.notified() => {}
                 () = tokio::time::sleep(pause) => {}
                 Some(_) = workers.join_next() => {}
+                _ = keys.changed() => {}
                 _ = stopping.changed() => {}
             }
         }
         while workers.join_next().await.is_some() {}
-    }
-
-    /// Let the courier look for work, because a bucket was unlocked or the wallet has a new key.
-    pub(in crate::node) fn wake_courier(&self) {
-        self.mail.work.notify_one();
     }
 
     /// Deliver and fetch once, if this node runs only for one command. The reply has the problems.
@@ -169,7 +166,7 @@ impl Node {
     /// End the pause after a failure, because the user has done something.
     pub(super) fn hurry(&self, errand: &Errand) {
         self.mail.errands.lock().entry(errand.clone()).or_default().not_before = None;
-        self.wake_courier();
+        self.mail.work.notify_one();
     }
 
     /// Look at the postponed letters again, because the contacts have changed.

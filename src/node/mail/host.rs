@@ -173,7 +173,7 @@ impl Node {
         let postmark = self.postmark(&store, &path);
         self.mail.host.next_end.fetch_min(end, Ordering::AcqRel);
         self.mail.host.news.send_replace(());
-        self.wake_courier();
+        self.mail.work.notify_one();
         postmark
     }
 

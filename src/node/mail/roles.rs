@@ -1,4 +1,4 @@
-//! Finds and creates the buckets `messages` and `boxes`, and keeps `messages` from the other machines of a chain.
+//! Finds and creates the buckets `messages` and `boxes`.
 
 use super::identity::CARD;
 use super::store::Store;
@@ -7,8 +7,7 @@ use crate::error::{Error, Kind, Result};
 use crate::mail::card::Card;
 use crate::mail::signed::Signed;
 use crate::name::BucketName;
-use crate::node::{Node, errors};
-use crate::registry::BucketConf;
+use crate::node::Node;
 use std::ops::ControlFlow;
 
 const MESSAGES: &str = "messages";
@@ -16,12 +15,7 @@ const MESSAGES: &str = "messages";
 impl Node {
     /// The bucket with this role, if there is one.
     pub(super) fn store_of(&self, role: BucketRole) -> Option<Store<'_>> {
-        let mut roles = self.mail.roles.lock();
-        let known = roles.get_or_insert_with(|| {
-            let registry = self.registry.lock();
-            registry.names().filter_map(|name| Some((registry.bucket(name).ok()?.role?, name.clone()))).collect()
-        });
-        known.get(&role).map(|bucket| Store { node: self, bucket: bucket.clone() })
+        self.bucket_for(role).map(|bucket| Store { node: self, bucket })
     }
 
     /// The bucket of messages, if there is one. A bucket that was restored without its role gets it back.
@@ -37,11 +31,6 @@ impl Node {
         Ok(self.store_of(BucketRole::Messages))
     }
 
-    /// Read the roles again, after a bucket was created or deleted.
-    pub(in crate::node) fn forget_roles(&self) {
-        *self.mail.roles.lock() = None;
-    }
-
     /// The bucket with this role, which is created on first use. A name that is taken gets a number.
     pub(super) fn made_store(&self, role: BucketRole) -> Result<Store<'_>> {
         let _one_at_a_time = self.mail.creating.lock();
@@ -52,9 +41,7 @@ impl Node {
                 return Ok(store);
             }
             let name = BucketName::new(&if number == 1 { wanted.to_owned() } else { format!("{wanted}-{number}") })?;
-            let given = self.offer_role(name, role);
-            self.forget_roles();
-            given?;
+            self.offer_role(name, role)?;
             number += 1;
         }
     }
@@ -74,10 +61,10 @@ impl Node {
 
     fn adopt_for_messages(&self, name: &BucketName) -> Result<()> {
         if self.is_meant_for_messages(name)? {
-            let _one_at_a_time = self.lifecycle.lock();
-            let conf = BucketConf { role: Some(BucketRole::Messages), ..self.conf(name)? };
-            self.registry.lock().put_bucket(&conf)?;
-            self.forget_roles();
+            self.update_conf(name, |conf| {
+                conf.role = Some(BucketRole::Messages);
+                Ok(())
+            })?;
         }
         Ok(())
     }
@@ -99,23 +86,5 @@ impl Node {
             text => text.ok().flatten().unwrap_or_default(),
         };
         Ok(Signed::<Card>::parse(&text).is_ok_and(|card| card.address == self.wallet().0))
-    }
-
-    /// Refuse to let another machine read or change the messages of this one.
-    pub(crate) fn refuse_private(&self, name: &BucketName) -> Result<()> {
-        if self.store_of(BucketRole::Messages).is_none_or(|store| store.bucket != *name) {
-            return Ok(());
-        }
-        let error = Error::new(Kind::Refused, format!("{name} has the private messages of one machine"));
-        Err(error.hint("other machines keep copies of it only if it is encrypted"))
-    }
-
-    /// Refuse copies of the messages on other machines, unless they are encrypted.
-    pub(in crate::node) fn refuse_readable_copy(&self, name: &BucketName) -> Result<()> {
-        let known = self.ledger.bucket_named(name.as_str()).map_err(errors::ledger)?;
-        match known {
-            Some(known) if self.is_encrypted(&known.id)? => Ok(()),
-            _ => self.refuse_private(name),
-        }
     }
 }
