@@ -5,7 +5,6 @@
 
 mod coins;
 mod create;
-mod desk;
 mod encryption;
 mod events;
 mod findings;
@@ -21,10 +20,11 @@ mod sessions;
 mod sites;
 mod status;
 mod tokens;
+mod ui;
+pub mod url;
 
 pub use coins::*;
 pub use create::*;
-pub use desk::*;
 pub use encryption::*;
 pub use events::*;
 pub use findings::*;
@@ -38,6 +38,7 @@ pub use sessions::*;
 pub use sites::*;
 pub use status::*;
 pub use tokens::*;
+pub use ui::*;
 
 use crate::error::{Error, Kind};
 use crate::name::{BucketKind, BucketName};

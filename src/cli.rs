@@ -3,6 +3,8 @@
 //! A new command is one file in `cmd/` with its arguments and its run function, one variant here and one entry in `GROUPS`. A
 //! test fails if the entry is missing.
 
+pub mod fstab;
+
 use crate::cmd;
 use crate::error::{EXIT_BY_SIGNAL, EXIT_CODES, Kind};
 use clap::builder::FalseyValueParser;

@@ -8,14 +8,13 @@ mod waiting;
 pub use waiting::say_on;
 
 use crate::api::ErrorBody;
+pub use crate::api::url::{segment, segments};
 use crate::config::Config;
 use crate::error::{Error, Kind, Result};
-use crate::interrupt::{self, interrupted};
 use crate::node::{Node, Role, uncovered};
 use crate::rest;
-use crate::root::{Root, RootLock, lock_holder};
-use crate::socket;
-pub use crate::url::{segment, segments};
+use crate::root::{Root, RootLock, lock_holder, socket};
+use crate::terminal::interrupt::{self, interrupted};
 use axum::Router;
 use axum::body::{Body, Bytes};
 use axum::http::{Method, Request, Response, header};

@@ -5,6 +5,7 @@
 //! true, "names": ["node.example"], "insecure": false}`. The stamp applies to a chain that does not exist yet. `peer-listen` is
 //! noted there by the first `invite` or `join`.
 
+pub mod autostart;
 pub(crate) mod file;
 
 use crate::api::{NodeStatus, Status};

@@ -1,5 +1,13 @@
 //! Paths and methods that released programs use, and that have moved since. `tests/released_api.rs` names all of them.
 
+pub use crate::api::url;
+pub use crate::cli::fstab;
+pub use crate::config::autostart as login;
+pub use crate::proof_check::slice;
+pub use crate::root::socket;
+pub use crate::server::{background, supervisor, tls};
+pub use crate::terminal::{interrupt, stdin};
+
 /// The first name of [`crate::proof_check`].
 pub mod offline {
     use crate::api::Verified;

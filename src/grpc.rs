@@ -6,10 +6,11 @@
 pub mod generated;
 mod service;
 
-use crate::connections::reached;
 use crate::error::{Error, Kind};
+use crate::http::auth::Guard;
+use crate::http::body;
+use crate::http::connections::reached;
 use crate::node::Node;
-use crate::rest::{Guard, body};
 use axum::Router;
 use axum::body::Body;
 use axum::extract::{Request, State};

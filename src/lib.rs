@@ -11,20 +11,15 @@
 
 pub mod api;
 mod atomic_file;
-pub mod background;
-mod caller;
 pub mod cli;
 pub mod client;
 pub mod cmd;
 pub mod config;
-mod connections;
 pub mod error;
 mod follower;
 mod former_names;
-pub mod fstab;
 pub mod grpc;
-pub mod interrupt;
-pub mod login;
+mod http;
 mod mail;
 pub mod metrics;
 pub mod name;
@@ -40,19 +35,11 @@ pub mod rest;
 pub mod root;
 pub mod server;
 pub mod site;
-pub mod slice;
-pub mod socket;
-pub mod stdin;
-pub mod supervisor;
 pub mod terminal;
 pub mod text_file;
-pub mod tls;
 pub mod trace;
-pub mod url;
-mod users;
 pub mod verify;
 pub mod wallets;
-mod web;
 
 #[doc(hidden)]
 pub use former_names::*;

@@ -8,15 +8,12 @@ use clap_complete::CompleteEnv;
 use std::ffi::OsString;
 use std::path::PathBuf;
 use std::process::ExitCode;
-use wizefs::cli::{Cli, Command};
+use wizefs::cli::{Cli, Command, fstab};
 use wizefs::client;
 use wizefs::cmd::completions::VARIABLE;
 use wizefs::cmd::{self, Context, mount};
 use wizefs::error::{Error, Kind};
-use wizefs::fstab;
-use wizefs::interrupt;
-use wizefs::stdin;
-use wizefs::terminal::{Terminal, talk};
+use wizefs::terminal::{Terminal, interrupt, stdin, talk};
 
 /// The C library calls what is in this section before `main`.
 #[used]
@@ -130,7 +127,7 @@ fn trace(cli: &Cli) {
         (false, true) => "info",
         (false, false) if matches!(cli.command, Command::Mount(_) | Command::Node(_)) => "warn",
         // A command that is its own node already prints the error of its failed request.
-        (false, false) => "warn,wizefs::rest=error",
+        (false, false) => "warn,wizefs::rest=error,wizefs::http=error",
     };
     wizefs::trace::start(default);
 }

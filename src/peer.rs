@@ -3,15 +3,15 @@
 //! The port is closed until the first invitation. A machine whose key is not on the chain can only ask to join.
 
 mod address;
-mod again;
 mod content;
 mod instances;
 mod invitation;
 mod join;
 mod keys;
 mod link;
-pub(crate) mod place;
-mod voice;
+mod rejoin;
+pub(crate) mod root_marker;
+mod voting_rights;
 
 pub use address::reachable_address;
 pub(crate) use content::{Arriving, Holder, PART_BYTES, Part, Wanted};

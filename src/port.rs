@@ -2,8 +2,8 @@
 
 mod routes;
 
-use crate::connections::reached;
 use crate::error::{Error, Kind, Result};
+use crate::http::connections::reached;
 use crate::node::{Node, Opening};
 use crate::peer::{PeerKeys, Port, key_in};
 use axum::Extension;

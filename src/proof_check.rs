@@ -1,10 +1,11 @@
 //! Compares files with proofs: without a node, a root folder or a network.
 
+pub mod slice;
+
 use crate::api::log_line;
 use crate::api::{self, Standing, Verified};
 use crate::error::{Error, Kind, Result};
 use crate::name::escape;
-use crate::slice;
 use crate::text_file;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;

@@ -1,6 +1,6 @@
 //! `_redirects` of a site: where to find pages that have moved. The format is Netlify's, as far as IPFS gateways know it.
 
-use crate::url::segments;
+use crate::api::url::segments;
 use percent_encoding::percent_decode_str;
 
 /// The name of the file at the top of a site.

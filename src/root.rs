@@ -1,5 +1,7 @@
 //! The root folder: its layout, and the lock that allows one node at a time.
 
+pub mod socket;
+
 use crate::error::{Error, Kind, Result};
 use rustix::fs::{FlockOperation, flock};
 use std::fs::{DirBuilder, File, OpenOptions};
@@ -219,7 +221,7 @@ pub(crate) fn locked(root: &Root) -> Error {
     let holder = lock_holder(root);
     let name = holder.map_or("another process".to_owned(), |pid| format!("process {pid}"));
     let error = Error::new(Kind::RootLocked, format!("{} is in use by {name}", root.path().display()));
-    match (holder, crate::socket::connect(root.path())) {
+    match (holder, socket::connect(root.path())) {
         (Some(pid), Ok(None)) => {
             error.hint(format!("it does not listen on node.sock; stop it cleanly with: kill {pid}"))
         }

@@ -4,18 +4,26 @@
 //! socket closes first. Then requests in progress are answered, buckets are unmounted (those in use are detached), and the
 //! remaining changes are settled and sealed.
 
+pub mod background;
+pub mod supervisor;
+pub mod tls;
+mod users;
+
 use crate::api;
-use crate::background::Reporter;
 use crate::config::{Config, Listen};
-use crate::connections::{PATIENCE, Protocol, accept, reached, send_at_once};
 use crate::error::{Error, Kind, Result};
 use crate::grpc;
+use crate::http::auth::Guard;
+use crate::http::connections::{PATIENCE, Protocol, accept, reached, send_at_once};
 use crate::name::BucketName;
 use crate::node::{Node, Role, Sessions, uncovered};
-use crate::rest::{self, Guard};
-use crate::root::{Root, RootLock, locked};
-use crate::{port, socket, supervisor, tls, trace, users, verify};
+use crate::port;
+use crate::rest;
+use crate::root::{Root, RootLock, locked, socket};
+use crate::trace;
+use crate::verify;
 use axum::serve::ListenerExt;
+use background::Reporter;
 use std::convert::Infallible;
 use std::net::SocketAddr;
 use std::sync::Arc;

@@ -3,7 +3,9 @@
 //! On a terminal, times are relative and sizes have units; elsewhere, times are RFC 3339. Marks are ASCII if the locale is not
 //! UTF-8. Colours follow `--color`, NO_COLOR, CLICOLOR_FORCE and TERM=dumb (crate anstream removes them).
 
+pub mod interrupt;
 mod progress;
+pub mod stdin;
 mod table;
 
 pub use progress::{Measure, Progress};
@@ -12,8 +14,8 @@ pub use table::Table;
 use crate::api::ErrorBody;
 use crate::cli::Cli;
 use crate::error::{Error, Kind, Result};
-use crate::interrupt::unless_interrupted;
 use crate::name::{escape, pasted};
+use interrupt::unless_interrupted;
 use serde::Serialize;
 use std::io::{IsTerminal, Write};
 use std::path::Path;

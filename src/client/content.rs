@@ -81,7 +81,7 @@ mod tests {
         let pieces = pieces_until(read_aside(content, |_| ()).unwrap(), cancelled, Arc::default());
         let mut pieces = std::pin::pin!(pieces);
         let mut all = Vec::new();
-        let failed = crate::interrupt::runtime().unwrap().block_on(async {
+        let failed = crate::terminal::interrupt::runtime().unwrap().block_on(async {
             while let Some(piece) = pieces.next().await {
                 match piece {
                     Ok(piece) => all.extend_from_slice(&piece),

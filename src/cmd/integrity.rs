@@ -40,11 +40,13 @@ pub fn run(context: &Context, args: &Args) -> Result<u8> {
     let root = Root::new(&context.config()?.root);
     let report = if args.rebuild {
         // Do not wait for a node that serves.
-        let _lock = RootLock::wait(&root, || matches!(crate::socket::connect(root.path()), Ok(None)))?;
+        let _lock = RootLock::wait(&root, || matches!(crate::root::socket::connect(root.path()), Ok(None)))?;
         rebuild_folder(&root.ledger(), &mut heard)?
     } else {
         match context.with_node(|client| ask(client, &mut heard)) {
-            Err(e) if e.kind == Kind::LedgerDamaged && matches!(crate::socket::connect(root.path()), Ok(None)) => {
+            Err(e)
+                if e.kind == Kind::LedgerDamaged && matches!(crate::root::socket::connect(root.path()), Ok(None)) =>
+            {
                 let _lock = RootLock::wait(&root, || true)?;
                 integrity_of_folder(&root.ledger(), &mut heard)?
             }

@@ -2,8 +2,8 @@
 
 use super::Context;
 use crate::api::V;
+use crate::config::autostart;
 use crate::error::Result;
-use crate::login;
 use serde_json::json;
 
 /// Whether the node starts when you log in.
@@ -33,12 +33,12 @@ pub struct Args {
 /// Change it, or print it.
 ///
 /// # Errors
-/// As `login::set`.
+/// As `autostart::set`.
 pub fn run(context: &Context, args: &Args) -> Result<()> {
     if let Some(switch) = args.switch {
-        login::set(&context.config()?.root, switch == Switch::On)?;
+        autostart::set(&context.config()?.root, switch == Switch::On)?;
     }
-    let is_on = login::is_on() == Some(true);
+    let is_on = autostart::is_on() == Some(true);
     if context.out.json {
         return context.out.document(&json!({"v": V, "login": is_on}));
     }

@@ -2,7 +2,6 @@
 
 use super::{Context, complete};
 use crate::api::{BucketStatus, Buckets, Durability, MountRequest, MountState, Mounted, Passphrase};
-use crate::background::{self, Reporter, exit_code};
 use crate::client::{Client, segment};
 use crate::config::{Config, ListenArgs};
 use crate::error::{Error, Kind, Result};
@@ -10,6 +9,7 @@ use crate::name::BucketName;
 use crate::node::{key_file, our_mounts};
 use crate::passphrase::PassArgs;
 use crate::root::{LOCK_PATIENCE, Root};
+use crate::server::background::{self, Reporter, exit_code};
 use crate::server::{self, FirstMount};
 use crate::terminal::count;
 use axum::http::Method;

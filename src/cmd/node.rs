@@ -2,11 +2,11 @@
 
 use super::Context;
 use crate::api::{Status, Trace, TraceRequest};
-use crate::background::{self, Reporter, exit_code};
 use crate::client::Client;
 use crate::config::ListenArgs;
 use crate::error::{Error, Kind, Result};
 use crate::root::Root;
+use crate::server::background::{self, Reporter, exit_code};
 use crate::{server, trace};
 use axum::http::Method;
 

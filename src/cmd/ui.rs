@@ -2,11 +2,11 @@
 
 use super::Context;
 use crate::api::{Status, Staying, Ticket, V};
-use crate::background::{self, exit_code};
 use crate::client::Client;
 use crate::config::{Config, ListenArgs};
 use crate::error::{Error, Kind, Result};
 use crate::root::Root;
+use crate::server::background::{self, exit_code};
 use crate::{rest, server};
 use axum::http::Method;
 use serde_json::json;

@@ -8,9 +8,9 @@ use super::generated::{
 use super::{MESSAGE_CONTENT, REPLY_CONTENT, status, too_large};
 use crate::api;
 use crate::error::{Error, Kind, Result};
+use crate::http::{blocking, body, content_stream};
 use crate::name::{BucketName, bucket_path};
 use crate::node::{Node, Recorded};
-use crate::rest::{blocking, body, content_stream};
 use bytes::Bytes;
 use futures_util::stream::{self, BoxStream};
 use futures_util::{StreamExt, TryStreamExt};

@@ -3,7 +3,8 @@
 use super::box_protocol::{BoxAddress, Challenge, Listed, Listing, PATH, Postmark, Puzzle, WAIT, id_of};
 use super::is_hex;
 use crate::error::{Error, Kind, Result};
-use crate::{interrupt, web};
+use crate::http::client;
+use crate::terminal::interrupt;
 use axum::body::{Body, Bytes};
 use axum::http::{Method, Request, StatusCode, Uri, header};
 use http_body_util::{BodyExt, Limited};
@@ -95,7 +96,7 @@ impl BoxClient {
             request = request.header(header::AUTHORIZATION, format!("Bearer {secret}"));
         }
         let request = request.body(body).map_err(|e| self.broken(&e))?;
-        let mut connection = self.within(CONNECTING, web::connect(&host, &mut None))??;
+        let mut connection = self.within(CONNECTING, client::connect(&host, &mut None))??;
         let reply = self.within(patience, connection.send_request(request))?;
         let reply = reply.map_err(|e| self.failed(Kind::Failed, &format!("did not get the request: {e}")))?;
         Err(match reply.status() {

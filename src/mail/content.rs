@@ -4,7 +4,7 @@ use super::sealing::damaged;
 use super::{invalid, is_hex};
 use crate::api::{hex, unhex};
 use crate::error::{Error, Result};
-use crate::{proof_check, slice};
+use crate::proof_check::{self, slice};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use std::io::{self, Cursor, Read};

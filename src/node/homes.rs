@@ -6,7 +6,7 @@ use super::{Node, errors};
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
-use crate::peer::place;
+use crate::peer::root_marker;
 use std::time::{Duration, Instant};
 use wizefs_cluster::Cluster;
 use wizefs_ledger::{Draft, Statement};
@@ -118,7 +118,7 @@ impl Node {
             node.ledger.restate().map_err(errors::ledger)?;
             let block = node.ledger.recover(time_us).map_err(errors::ledger)?;
             node.forget_set_back()?;
-            place::forget(&node.ledger)?;
+            root_marker::forget(&node.ledger)?;
             node.sealer.announce(&node);
             Ok(block.header.height)
         });

@@ -5,7 +5,7 @@ use crate::config;
 use crate::config::Listen;
 use crate::config::file::Setting;
 use crate::error::{Error, Kind, Result};
-use crate::peer::{Invitations, Links, PeerKeys, Port, Ways, place};
+use crate::peer::{Invitations, Links, PeerKeys, Port, Ways, root_marker};
 use crate::root::Root;
 use parking_lot::{Mutex, RwLock};
 use std::net::SocketAddr;
@@ -409,7 +409,7 @@ async fn part(node: &Arc<Node>, standing: Standing) {
     if let Err(error) = Cluster::clear(&node.ledger) {
         tracing::warn!(%error, "cannot delete raft's rows from the ledger");
     }
-    if let Err(error) = place::forget(&node.ledger).and_then(|()| node.forget_set_back()) {
+    if let Err(error) = root_marker::forget(&node.ledger).and_then(|()| node.forget_set_back()) {
         tracing::warn!(%error, "cannot delete a row from the ledger");
     }
     if standing == Standing::Gone

@@ -5,7 +5,7 @@ use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::proof_check;
-use crate::slice;
+use crate::proof_check::slice;
 use wizefs_fs::BucketPath;
 use wizefs_ledger::{
     BucketId, Checkpoint, Entry, FileOp, Hash, History, LedgerError, Logged, Order, ProofFile, Standing, StateProof,

@@ -8,7 +8,7 @@ use super::{Node, errors};
 use crate::error::{Error, Kind, Result};
 use crate::follower;
 use crate::name::BucketName;
-use crate::peer::{Ways, place};
+use crate::peer::{Ways, root_marker};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::timeout;
@@ -36,7 +36,7 @@ impl Node {
         let node = Arc::clone(self);
         beside(move || match node.notice_set_back()? {
             true => Ok(()),
-            false => place::renew(&node.root, &node.ledger),
+            false => root_marker::renew(&node.root, &node.ledger),
         })
         .await?;
         let Some((number, height)) = self.set_back_as()? else { return Ok(true) };
@@ -89,7 +89,7 @@ impl Node {
     /// Find out whether this machine was set back. If so, it accepts no changes of files from now on, also after a restart.
     pub(super) fn notice_set_back(&self) -> Result<bool> {
         if self.set_back_as()?.is_none() {
-            if !self.peering.links().is_set_back() && !place::is_copied(&self.root, &self.ledger)? {
+            if !self.peering.links().is_set_back() && !root_marker::is_copied(&self.root, &self.ledger)? {
                 return Ok(false);
             }
             let height = self.ledger.tip().header.height;
@@ -121,7 +121,7 @@ impl Node {
             self.ledger.truncate_pending(0, &[]).map_err(errors::ledger)?;
         }
         self.ledger.restate().map_err(errors::ledger)?;
-        place::renew(&self.root, &self.ledger)?;
+        root_marker::renew(&self.root, &self.ledger)?;
         self.forget_set_back()?;
         tracing::info!("this machine was set back, and takes part again");
         self.peering.wake_copying();

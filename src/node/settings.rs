@@ -3,9 +3,9 @@
 use super::Node;
 use crate::api::{self, Settings, SettingsChange};
 use crate::config;
+use crate::config::autostart;
 use crate::config::file::Setting;
 use crate::error::{Error, Kind, Result};
-use crate::login;
 use crate::name::{BucketKind, BucketName};
 use parking_lot::Mutex;
 
@@ -39,7 +39,7 @@ impl Node {
             users,
             mount,
             verify_every,
-            login: login::is_on(),
+            login: autostart::is_on(),
         }
     }
 
@@ -52,7 +52,7 @@ impl Node {
             return Err(Error::new(Kind::BucketUnknown, format!("there is no bucket {name}")));
         }
         if let Some(on) = change.login {
-            login::set(self.root.path(), on)?;
+            autostart::set(self.root.path(), on)?;
         }
         let mut new = Vec::new();
         new.extend(change.mount.as_deref().map(Setting::Mount));

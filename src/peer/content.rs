@@ -3,9 +3,9 @@
 
 use super::Links;
 use super::link::send;
+use crate::api::url::segments;
 use crate::error::{Error, Kind};
-use crate::slice::{End, decode_beginning};
-use crate::url::segments;
+use crate::proof_check::slice::{End, decode_beginning};
 use axum::http::Method;
 use http_body_util::BodyExt;
 use serde::{Deserialize, Serialize};
@@ -315,7 +315,8 @@ mod tests {
         let ask = |number: u64, part: Part, patience: Duration| {
             asked.lock().push((number, part.first));
             io::Seek::rewind(&mut &file).unwrap();
-            let mut slice = crate::slice::encode(&file, &part.blake3, part.size, part.first, part.last).unwrap();
+            let mut slice =
+                crate::proof_check::slice::encode(&file, &part.blake3, part.size, part.first, part.last).unwrap();
             let away = Some(Problem::Failed(Error::new(Kind::Unreachable, "away")));
             let problem = match nodes[number as usize] {
                 Node::Good => None,

@@ -3,7 +3,7 @@
 
 use super::keys::Expected;
 use super::link::{Sender, address_row, ask, connect, read, send};
-use super::{Invitation, PROTOCOL, PeerKeys, again, failed};
+use super::{Invitation, PROTOCOL, PeerKeys, failed, rejoin};
 use crate::config::Config;
 use crate::error::{Error, Kind, Result};
 use crate::registry::Registry;
@@ -110,7 +110,7 @@ pub struct Joining {
 pub async fn join(config: &Config, invitation: &Invitation, joining: &Joining, bytes: &dyn Fn(u64)) -> Result<Joined> {
     let root = Root::new(&config.root);
     let (wallet, keys) = if joining.again {
-        again::new_keys(&root)?
+        rejoin::new_keys(&root)?
     } else {
         refuse_buckets(&root)?;
         (wallet_at(&root.wallets().join(wallets::DEFAULT))?, PeerKeys::of(&root)?)
@@ -127,12 +127,12 @@ pub async fn join(config: &Config, invitation: &Invitation, joining: &Joining, b
     let log_key = LogKey::from_seed(&seed);
     let arrived = follow(&mut sender, &folder, &wallet, &log_key).await?;
     if joining.again {
-        again::note_buckets(&root, &arrived)?;
+        rejoin::note_buckets(&root, &arrived)?;
     }
     drop(arrived);
     take_over(&root, &folder, &log_key)?;
     if joining.again {
-        again::use_new_keys(&root)?;
+        rejoin::use_new_keys(&root)?;
     }
     Ok(Joined { name: admitted.name, host: admitted.host, height: block.header.height.max(admitted.height) })
 }

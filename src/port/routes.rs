@@ -1,9 +1,10 @@
 //! The requests of other nodes. A node is identified by the key that TLS has verified.
 
 use crate::error::{Error, Kind, Result};
+use crate::http::{blocking, rest_of, segment};
 use crate::node::{Node, errors};
 use crate::peer::{Admitted, Asking, PART_BYTES, PROTOCOL, Part, Version};
-use crate::rest::{blocking, home_router, rest_of, segment};
+use crate::rest::home_router;
 use axum::body::{Body, Bytes};
 use axum::extract::{DefaultBodyLimit, Path, Query, Request, State};
 use axum::http::Uri;

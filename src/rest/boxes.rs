@@ -1,8 +1,8 @@
 //! The card and the boxes on the listener for strangers. Everything here is public or sealed.
 
-use super::body::{Upload, paced};
-use super::{blocking, content_stream, json};
 use crate::error::{Error, Kind, Result};
+use crate::http::body::{Upload, paced};
+use crate::http::{blocking, content_stream, json};
 use crate::mail::box_protocol::{self, Listing, Posting, WAIT};
 use crate::mail::card;
 use crate::node::Node;

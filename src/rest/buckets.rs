@@ -3,11 +3,11 @@
 use crate::api;
 use crate::api::lines;
 use crate::error::{Error, Kind, Result};
+use crate::http::body::{QueryParams, Sent};
+use crate::http::openapi::{Routes, about};
+use crate::http::{answer, blocking, bucket_at, json};
 use crate::name::BucketName;
 use crate::node::{Node, Started};
-use crate::rest::body::{QueryParams, Sent};
-use crate::rest::openapi::{Routes, about};
-use crate::rest::{answer, blocking, bucket_at, json};
 use axum::extract::State;
 use axum::http::Uri;
 use axum::response::{IntoResponse, Response};
@@ -70,7 +70,7 @@ pub(super) fn routes() -> Routes {
         .post("/v1/sync", sync_all, synced())
 }
 
-fn synced() -> crate::rest::openapi::About {
+fn synced() -> crate::http::openapi::About {
     about("Make everything done so far final").query::<SyncQuery>().reply::<api::Synced>()
 }
 

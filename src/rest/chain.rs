@@ -5,10 +5,10 @@
 use crate::api;
 use crate::api::lines;
 use crate::error::{Error, Kind, Result};
+use crate::http::body::Sent;
+use crate::http::openapi::{Routes, about};
+use crate::http::{answer, blocking, json, segment};
 use crate::node::{Node, errors};
-use crate::rest::body::Sent;
-use crate::rest::openapi::{Routes, about};
-use crate::rest::{answer, blocking, json, segment};
 use axum::extract::{Path, State};
 use axum::http::{StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
@@ -220,7 +220,7 @@ struct Chain<T> {
 
 async fn block(State(node): State<Arc<Node>>, uri: Uri) -> Response {
     reply(move || {
-        let text = String::from_utf8_lossy(&super::rest_of(&uri, 1)).into_owned();
+        let text = String::from_utf8_lossy(&crate::http::rest_of(&uri, 1)).into_owned();
         let found = match hash_of(&text) {
             Some(hash) => node.ledger().block_by_hash(&hash).map_err(errors::ledger)?,
             None => None,

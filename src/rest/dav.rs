@@ -12,10 +12,10 @@ mod request;
 pub(super) use request::destination;
 
 use crate::error::{Error, Kind, Result};
+use crate::http::body::{self, Upload};
+use crate::http::{blocking, content, failure};
 use crate::name::{BucketName, bucket_path};
 use crate::node::Node;
-use crate::rest::body::{self, Upload};
-use crate::rest::{blocking, content, failure};
 use axum::body::Body;
 use axum::extract::Request;
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode};

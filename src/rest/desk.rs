@@ -3,10 +3,10 @@
 use crate::api;
 use crate::api::lines;
 use crate::error::{Error, Kind};
+use crate::http::body::{QueryParams, Sent};
+use crate::http::openapi::{Routes, about};
+use crate::http::{answer, segment};
 use crate::node::Node;
-use crate::rest::body::{QueryParams, Sent};
-use crate::rest::openapi::{Routes, about};
-use crate::rest::{answer, segment};
 use axum::extract::State;
 use axum::http::Uri;
 use axum::response::Response;

@@ -2,10 +2,10 @@
 
 use crate::api;
 use crate::error::Result;
+use crate::http::blocking;
+use crate::http::body::QueryParams;
+use crate::http::openapi::{Routes, about};
 use crate::node::{Cursor, Node};
-use crate::rest::blocking;
-use crate::rest::body::QueryParams;
-use crate::rest::openapi::{Routes, about};
 use axum::extract::State;
 use axum::http::HeaderMap;
 use axum::response::sse::{Event, KeepAlive, Sse};

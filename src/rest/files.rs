@@ -2,12 +2,12 @@
 
 use crate::api;
 use crate::error::Result;
+use crate::http::body::{QueryParams, Upload};
+use crate::http::openapi::{About, Routes, about};
+use crate::http::ranges::conditions;
+use crate::http::{answer, body, bucket_at, content, rest_of};
 use crate::name::{BucketName, bucket_path};
 use crate::node::{ListQuery, Node};
-use crate::rest::body::{QueryParams, Upload};
-use crate::rest::openapi::{About, Routes, about};
-use crate::rest::ranges::conditions;
-use crate::rest::{answer, body, bucket_at, content, rest_of};
 use crate::verify;
 use axum::body::Body;
 use axum::extract::State;

@@ -1,8 +1,9 @@
 //! Passes requests that change the files of a bucket to the node that is its home.
 
-use super::body::Upload;
-use super::{blocking, dav, rest_of, segment};
+use super::dav;
 use crate::error::{Error, Kind, Result};
+use crate::http::body::Upload;
+use crate::http::{blocking, rest_of, segment};
 use crate::name::BucketName;
 use crate::node::Node;
 use axum::Router;

@@ -1,14 +1,13 @@
 //! `/v1` routes about the ledger: the log, verify, integrity.
 
 use crate::api;
-use crate::api::lines;
-use crate::api::{IntegrityLine, Replayed, VerifyLine};
+use crate::api::{IntegrityLine, Replayed, VerifyLine, lines};
 use crate::error::Result;
+use crate::http::body::QueryParams;
+use crate::http::openapi::{About, Routes, about};
+use crate::http::{answer, bucket_at, rest_of, segment};
 use crate::name::{BucketName, bucket_path};
 use crate::node::{LogQuery, Node, SearchQuery};
-use crate::rest::body::QueryParams;
-use crate::rest::openapi::{About, Routes, about};
-use crate::rest::{answer, bucket_at, rest_of, segment};
 use crate::verify::{self, Tell};
 use axum::extract::State;
 use axum::http::Uri;

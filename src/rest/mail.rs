@@ -1,11 +1,11 @@
 //! `/v1` routes about contacts, messages and boxes. [`super::boxes`] serves strangers.
 
-use super::body::{QueryParams, Sent, Upload, place};
-use super::openapi::{Routes, about};
-use super::{answer, blocking, failure, json, segment};
 use crate::api::{self, Boxes, ContactChanged, Messages};
-use crate::caller::Caller;
 use crate::error::{Error, Kind, Result};
+use crate::http::body::{QueryParams, Sent, Upload, place};
+use crate::http::caller::Caller;
+use crate::http::openapi::{Routes, about};
+use crate::http::{answer, blocking, failure, json, segment};
 use crate::node::Node;
 use axum::extract::{FromRequestParts, Request, State};
 use axum::http::request::Parts;

@@ -1,8 +1,10 @@
 //! The checks that every request passes before its route: whether the client is allowed, and whether the node still answers.
 
 use crate::error::{Error, Kind};
+use crate::http::auth::Guard;
+use crate::http::body;
 use crate::node::Node;
-use crate::rest::{Guard, body, forward, pages};
+use crate::rest::{forward, pages};
 use axum::Router;
 use axum::extract::{Request, State};
 use axum::http::{Method, header};

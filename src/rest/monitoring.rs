@@ -1,10 +1,10 @@
 //! Routes for operators: `/healthz`, `/readyz`, `/metrics`, `/v1/trace`.
 
 use crate::api;
+use crate::http::body::Sent;
+use crate::http::openapi::{Routes, about};
+use crate::http::{blocking, json};
 use crate::node::Node;
-use crate::rest::body::Sent;
-use crate::rest::openapi::{Routes, about};
-use crate::rest::{blocking, json};
 use crate::{metrics, trace};
 use axum::extract::State;
 use axum::http::{StatusCode, header};

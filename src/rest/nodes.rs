@@ -1,10 +1,10 @@
 //! `/v1/nodes`: the chain's nodes.
 
 use crate::api;
+use crate::http::body::Sent;
+use crate::http::openapi::{Routes, about};
+use crate::http::{answer, bucket_at, json, segment};
 use crate::node::Node;
-use crate::rest::body::Sent;
-use crate::rest::openapi::{Routes, about};
-use crate::rest::{answer, bucket_at, json, segment};
 use axum::extract::State;
 use axum::http::Uri;
 use axum::response::{IntoResponse, Response};

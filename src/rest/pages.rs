@@ -3,13 +3,14 @@
 //! The host name of a request chooses the site. Files are found as GitHub Pages finds them. Nothing else of the node can be
 //! reached under such a name, and a site can neither read another one nor leave anything in the browser that outlives it.
 
-use super::{blocking, content, tokens};
+use super::tokens;
+use crate::api::url::segments;
 use crate::api::{PUBLIC_TOKENS, SiteNote};
 use crate::error::{Error, Kind, Result};
+use crate::http::{blocking, content};
 use crate::name::{BucketName, is_left_out};
 use crate::node::Node;
 use crate::redirects::{self, Redirects};
-use crate::url::segments;
 use axum::extract::Request;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};

@@ -4,10 +4,10 @@
 
 use crate::api;
 use crate::error::{Error, Kind, Result};
+use crate::http::body::{QueryParams, Sent};
+use crate::http::openapi::{Routes, about};
+use crate::http::{answer, blocking, json, rest_of};
 use crate::node::Node;
-use crate::rest::body::{QueryParams, Sent};
-use crate::rest::openapi::{Routes, about};
-use crate::rest::{answer, blocking, json, rest_of};
 use axum::extract::State;
 use axum::http::{StatusCode, Uri};
 use axum::response::{IntoResponse, Response};

@@ -2,11 +2,11 @@
 
 use crate::api;
 use crate::error::{Error, Kind, Result};
+use crate::http::body::{QueryParams, Sent};
+use crate::http::openapi::{Routes, about};
+use crate::http::{answer, blocking, bucket_at, rest_of, segment};
 use crate::name::bucket_path;
 use crate::node::{Node, errors};
-use crate::rest::body::{QueryParams, Sent};
-use crate::rest::openapi::{Routes, about};
-use crate::rest::{answer, blocking, bucket_at, rest_of, segment};
 use axum::extract::{Path, State};
 use axum::http::{StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
@@ -214,7 +214,7 @@ mod tests {
             "p",
             ".",
         ];
-        for mut random in crate::slice::fuzzed::cases(20_000) {
+        for mut random in crate::proof_check::slice::fuzzed::cases(20_000) {
             let count = random.below(9);
             let text: String = (0..count).map(|_| pieces[random.below(pieces.len())]).collect();
             if let Some((number, width)) = place(&text) {

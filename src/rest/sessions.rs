@@ -2,11 +2,12 @@
 
 use crate::api;
 use crate::error::{Error, Kind, Result};
+use crate::http::body::Sent;
+use crate::http::openapi::{Routes, about};
+use crate::http::{content, json, segment};
 use crate::name::bucket_path;
 use crate::node::{Download, Node};
-use crate::rest::body::Sent;
-use crate::rest::openapi::{Routes, about};
-use crate::rest::{content, files, json, segment};
+use crate::rest::files;
 use axum::extract::State;
 use axum::http::{HeaderMap, Uri};
 use axum::response::{IntoResponse, Response};

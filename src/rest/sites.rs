@@ -2,12 +2,12 @@
 
 use crate::api;
 use crate::error::Result;
+use crate::http::body::{self, QueryParams, Sent, Upload};
+use crate::http::form::Form;
+use crate::http::openapi::{Routes, about};
+use crate::http::{answer, blocking, bucket_at, json};
 use crate::name::bucket_path;
 use crate::node::Node;
-use crate::rest::body::{self, QueryParams, Sent, Upload};
-use crate::rest::form::Form;
-use crate::rest::openapi::{Routes, about};
-use crate::rest::{answer, blocking, bucket_at, json};
 use axum::body::Body;
 use axum::extract::State;
 use axum::http::{HeaderMap, Uri};

@@ -2,10 +2,10 @@
 
 use crate::api::{self, TokenAction};
 use crate::error::{Error, Kind, Result};
+use crate::http::body::{QueryParams, Sent};
+use crate::http::openapi::{Routes, about};
+use crate::http::{answer, blocking, segment};
 use crate::node::Node;
-use crate::rest::body::{QueryParams, Sent};
-use crate::rest::openapi::{Routes, about};
-use crate::rest::{answer, blocking, segment};
 use axum::extract::State;
 use axum::http::{HeaderValue, Uri, header};
 use axum::response::{IntoResponse, Response};

@@ -1,8 +1,8 @@
 //! `/ui/`: the web interface. Its files are built from `ui/src`, checked in, and compiled into the program.
 
 use crate::error::{Error, Kind};
-use crate::rest::openapi::{Routes, about};
-use crate::rest::segment;
+use crate::http::openapi::{Routes, about};
+use crate::http::segment;
 use axum::http::{HeaderMap, StatusCode, Uri, header};
 use axum::response::{IntoResponse, Redirect, Response};
 use flate2::Compression;

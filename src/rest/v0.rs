@@ -4,14 +4,16 @@
 //! `{"data":{error,message,status,exitcode}}`, with a fitting HTTP status.
 
 use crate::api;
-use crate::error::{Error, Result};
+use crate::error::Result;
+use crate::http::body::{Sent, Upload};
+use crate::http::form::Form;
+use crate::http::openapi::{Routes, about};
+use crate::http::v0_failure::failure;
+use crate::http::{blocking, body, bucket_at, content, json, rest_of};
 use crate::name::{BucketName, bucket_path};
 use crate::node::Node;
-use crate::rest::body::{Sent, Upload};
-use crate::rest::form::Form;
-use crate::rest::openapi::{Routes, about};
+use crate::rest::files;
 use crate::rest::v0_put::{Text, TextPut};
-use crate::rest::{blocking, body, bucket_at, content, files, json, rest_of};
 use axum::body::Body;
 use axum::extract::State as Extract;
 use axum::http::{HeaderMap, StatusCode, Uri, header};
@@ -110,21 +112,6 @@ struct State {
     success: bool,
     created: bool,
     mounted: bool,
-}
-
-/// The reply after a failure.
-#[derive(Serialize, ToSchema)]
-pub(super) struct Failed {
-    data: Failure,
-}
-
-/// The reason.
-#[derive(Serialize, ToSchema)]
-struct Failure {
-    error: String,
-    message: String,
-    status: u16,
-    exitcode: u8,
 }
 
 async fn create(Extract(node): Extract<Arc<Node>>, sent: Sent) -> Response {
@@ -248,12 +235,4 @@ fn reply(result: Result<(StatusCode, Success)>) -> Response {
         Ok((status, body)) => (status, json(&body)).into_response(),
         Err(error) => failure(&error),
     }
-}
-
-fn failure(error: &Error) -> Response {
-    let status = StatusCode::from_u16(error.kind.http()).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
-    let message = format!("Error: {error}. Exit code: {}", error.kind.exit());
-    let (status_number, exitcode) = (status.as_u16(), error.kind.exit());
-    let data = Failure { error: error.message.clone(), message, status: status_number, exitcode };
-    (status, json(&Failed { data })).into_response()
 }

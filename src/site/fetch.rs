@@ -1,10 +1,10 @@
 //! Fetches the files of a site over HTTP or HTTPS, from the one host that the user named.
 
+use crate::api::url::segments;
 use crate::error::{Error, Kind, Result};
-use crate::interrupt::{self, interrupted};
+use crate::http::client::connect;
 use crate::rest::DAMAGED;
-use crate::url::segments;
-use crate::web::connect;
+use crate::terminal::interrupt::{self, interrupted};
 use axum::body::{Body, Bytes};
 use axum::http::uri::Scheme;
 use axum::http::{Request, Response, StatusCode, Uri, header};

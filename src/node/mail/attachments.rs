@@ -7,7 +7,7 @@ use crate::mail::letter::FILES;
 use crate::name::{BucketName, bucket_path};
 use crate::node::files::existing;
 use crate::node::{Node, errors};
-use crate::slice;
+use crate::proof_check::slice;
 use sha2::{Digest, Sha256};
 use std::io::{Cursor, Read};
 use wizefs_fs::{BucketPath, FoundKind, Pieces, Verified};

@@ -4,8 +4,8 @@
 //! beyond the end, and the connection breaks.
 
 use crate::error::{Error, Kind, Result};
+use crate::http::ranges::conditions;
 use crate::node::Conditions;
-use crate::rest::ranges::conditions;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Uri, header};
 
 /// `If` of RFC 4918, 10.4.

@@ -1,12 +1,12 @@
 //! Checks what a WebDAV request asks for, before crate dav-server handles it.
 
 use super::{PREFIX, Place, is_dav};
+use crate::api::url::segments;
 use crate::error::{Error, Kind, Result};
+use crate::http::body::Sent;
+use crate::http::rest_of;
 use crate::name::{BucketName, bucket_path};
 use crate::node::Node;
-use crate::rest::body::Sent;
-use crate::rest::rest_of;
-use crate::url::segments;
 use axum::body::Body;
 use axum::extract::Request;
 use axum::http::{HeaderMap, HeaderValue, Method, Uri, header};

@@ -46,11 +46,11 @@ impl Held {
 }
 
 /// A form whose next part is the file.
-pub(super) struct Form {
+pub(crate) struct Form {
     form: Multipart<'static>,
     held: Held,
     /// The name of the file, as the client sent it.
-    pub(super) name: String,
+    pub(crate) name: String,
     field: Field<'static>,
 }
 
@@ -63,7 +63,7 @@ impl Form {
     ///
     /// # Errors
     /// [`Kind::Usage`] if this is not a form, or has no file in the field.
-    pub(super) async fn open(headers: &HeaderMap, body: Body) -> Result<Form> {
+    pub(crate) async fn open(headers: &HeaderMap, body: Body) -> Result<Form> {
         let media = headers.get(header::CONTENT_TYPE).and_then(|value| value.to_str().ok()).unwrap_or_default();
         let boundary = multer::parse_boundary(media).map_err(|_| {
             let error = Error::new(Kind::Usage, "the request has no form with a file");
@@ -75,7 +75,7 @@ impl Form {
     }
 
     /// The content of the file, and then the rest of the form. Must be called on a thread of the runtime.
-    pub(super) fn content(self) -> (Upload, Rest) {
+    pub(crate) fn content(self) -> (Upload, Rest) {
         let Form { form, held, field, .. } = self;
         let note = held.clone();
         // Only the client can cause errors here, because the field reads nothing but its body.
@@ -96,11 +96,11 @@ fn chain(error: &dyn std::error::Error) -> String {
 }
 
 /// The rest of the form after the file.
-pub(super) struct Rest(Multipart<'static>, Held);
+pub(crate) struct Rest(Multipart<'static>, Held);
 
 impl Rest {
     /// Read up to the content of the next file, if there is one.
-    pub(super) async fn next(self) -> Result<Option<Form>> {
+    pub(crate) async fn next(self) -> Result<Option<Form>> {
         let Rest(mut form, held) = self;
         while let Some(mut field) = form.next_field().await.map_err(broken)? {
             held.understood();
@@ -117,7 +117,7 @@ impl Rest {
     }
 
     /// Read it, because a client that is still sending would take the closed connection for the answer.
-    pub(super) async fn drain(mut self) {
+    pub(crate) async fn drain(mut self) {
         while let Ok(Some(mut field)) = self.0.next_field().await {
             self.1.understood();
             while let Ok(Some(_)) = field.chunk().await {

@@ -64,7 +64,7 @@ pub(super) fn wanted(headers: &HeaderMap, size: u64, etag: &str, modified: Optio
 }
 
 /// The conditions of the request.
-pub(super) fn conditions(headers: &HeaderMap) -> Conditions {
+pub(crate) fn conditions(headers: &HeaderMap) -> Conditions {
     let tags = |name: HeaderName| {
         let lines: Vec<_> =
             headers.get_all(name).iter().map(|value| String::from_utf8_lossy(value.as_bytes())).collect();

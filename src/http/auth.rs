@@ -4,8 +4,8 @@
 //! `Sec-Fetch-Site` reveal them, because a page cannot forge these; curl and programs send none, or ours. If a token is required,
 //! it must be there as well, as `Authorization: Bearer TOKEN` or as the password of `Basic`.
 
-use crate::caller::Caller;
 use crate::error::{Error, Kind};
+use crate::http::caller::Caller;
 use crate::node::Sessions;
 use axum::extract::Request;
 use axum::http::{HeaderMap, HeaderValue, Method, Request as HttpRequest, StatusCode, header};
@@ -101,7 +101,7 @@ fn is_visit(request: &Request) -> bool {
 
 impl Guard {
     /// The reply to requests that are not allowed.
-    pub(super) fn refusal(&self, request: &Request) -> Option<Response> {
+    pub(crate) fn refusal(&self, request: &Request) -> Option<Response> {
         let is_visit = is_visit(request);
         let foreign = if is_visit { self.foreign_host(request.headers()) } else { self.foreign(request.headers()) };
         if let Some(why) = foreign {
@@ -111,7 +111,7 @@ impl Guard {
     }
 
     /// The reply to a client who may not use this node.
-    pub(super) fn login(&self, request: &Request) -> Option<Response> {
+    pub(crate) fn login(&self, request: &Request) -> Option<Response> {
         let error = self.stranger(request)?;
         if self.token.is_none() {
             return Some(error.into_response());
@@ -152,7 +152,7 @@ impl Guard {
     }
 
     /// The site that a request is for: its host is `NAME.localhost`, or `NAME.HOST` for another name of the node.
-    pub(super) fn site(&self, headers: &HeaderMap) -> Option<String> {
+    pub(crate) fn site(&self, headers: &HeaderMap) -> Option<String> {
         let mut hosts = headers.get_all(header::HOST).iter();
         let host = hosts.next().filter(|_| hosts.next().is_none())?.to_str().ok()?.to_ascii_lowercase();
         let host = host_name(&host).trim_end_matches('.');

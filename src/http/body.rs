@@ -45,7 +45,7 @@ pub(crate) async fn place() -> Result<SemaphorePermit<'static>> {
 }
 
 /// Why the content of a PUT is not a complete file, or cannot be stored as it is, with the status for that.
-pub(super) fn unfit(headers: &HeaderMap) -> Option<(Error, StatusCode)> {
+pub(crate) fn unfit(headers: &HeaderMap) -> Option<(Error, StatusCode)> {
     let no = |text: &str, status| Some((Error::new(Kind::Usage, text).without_hint(), status));
     if headers.contains_key(header::CONTENT_RANGE) {
         return no("a part of a file is not stored, only all of it: leave Content-Range out", StatusCode::BAD_REQUEST);
@@ -58,11 +58,11 @@ pub(super) fn unfit(headers: &HeaderMap) -> Option<(Error, StatusCode)> {
 }
 
 /// A body that was read completely, or the reason why not. The content type is ignored, because curl sends JSON as a form.
-pub(super) struct Sent(Result<Bytes>);
+pub(crate) struct Sent(Result<Bytes>);
 
 impl Sent {
     /// The body of this request.
-    pub(super) async fn of(request: Request) -> Sent {
+    pub(crate) async fn of(request: Request) -> Sent {
         Sent(Bytes::from_request(request, &()).await.map_err(|rejection| {
             let text = rejection.body_text();
             match rejection.into_response().status() {
@@ -74,17 +74,17 @@ impl Sent {
     }
 
     /// The JSON in it.
-    pub(super) fn json<T: DeserializeOwned>(&self) -> Result<T> {
+    pub(crate) fn json<T: DeserializeOwned>(&self) -> Result<T> {
         super::parse(self.0.as_ref().map_err(Error::clone)?)
     }
 
     /// As [`Sent::json`], for a request whose fields are all optional, so that it needs no body.
-    pub(super) fn json_or_default<T: DeserializeOwned + Default>(&self) -> Result<T> {
+    pub(crate) fn json_or_default<T: DeserializeOwned + Default>(&self) -> Result<T> {
         if self.0.as_ref().is_ok_and(Bytes::is_empty) { Ok(T::default()) } else { self.json() }
     }
 
     /// The bytes in it.
-    pub(super) fn bytes(self) -> Result<Bytes> {
+    pub(crate) fn bytes(self) -> Result<Bytes> {
         self.0
     }
 }
@@ -98,7 +98,7 @@ impl<S: Send + Sync> FromRequest<S> for Sent {
 }
 
 /// The query of a request. A mistake in it is reported like every other failure.
-pub(super) struct QueryParams<T>(pub(super) T);
+pub(crate) struct QueryParams<T>(pub(crate) T);
 
 impl<S: Send + Sync, T: DeserializeOwned> FromRequestParts<S> for QueryParams<T> {
     type Rejection = Error;
@@ -111,7 +111,7 @@ impl<S: Send + Sync, T: DeserializeOwned> FromRequestParts<S> for QueryParams<T>
 
 /// An upload as a worker thread reads it. It remembers whether it failed because of the client, and not because of a full or
 /// broken disk.
-pub(super) struct Upload {
+pub(crate) struct Upload {
     reader: Box<dyn Read + Send>,
     failed: Arc<Mutex<Option<Error>>>,
     /// The client waits for the first read before it sends anything.
@@ -119,12 +119,12 @@ pub(super) struct Upload {
 }
 
 impl Upload {
-    pub(super) fn of_body(body: Body) -> Upload {
+    pub(crate) fn of_body(body: Body) -> Upload {
         Upload::of_stream(TryStreamExt::map_err(body.into_data_stream(), |e| e.to_string()))
     }
 
     /// Must be called on a thread of the runtime.
-    pub(super) fn of_stream(
+    pub(crate) fn of_stream(
         stream: impl futures_util::Stream<Item = Result<Bytes, String>> + Send + Unpin + 'static,
     ) -> Upload {
         let failed = Arc::new(Mutex::new(None));
@@ -137,19 +137,19 @@ impl Upload {
     }
 
     /// The upload of a request with these fields. With `Expect: 100-continue`, the client waits.
-    pub(super) fn of_client(mut self, headers: &HeaderMap) -> Upload {
+    pub(crate) fn of_client(mut self, headers: &HeaderMap) -> Upload {
         let expected = headers.get(header::EXPECT);
         self.waits = expected.is_some_and(|what| what.as_bytes().eq_ignore_ascii_case(b"100-continue"));
         self
     }
 
     /// Read the body to its end, for a request that is refused anyway.
-    pub(super) async fn refuse<T: Send + 'static>(self, error: Error) -> Result<T> {
+    pub(crate) async fn refuse<T: Send + 'static>(self, error: Error) -> Result<T> {
         super::blocking(move || self.settle(Err(error))).await
     }
 
     /// The same, with a specific status.
-    pub(super) async fn refuse_as(self, (error, status): (Error, StatusCode)) -> Response {
+    pub(crate) async fn refuse_as(self, (error, status): (Error, StatusCode)) -> Response {
         match self.refuse::<std::convert::Infallible>(error).await {
             Ok(never) => match never {},
             Err(error) => super::failure(&error, status),
@@ -158,7 +158,7 @@ impl Upload {
 
     /// Finish the upload. After a failure, read the rest, unless the client has not started to send. Otherwise a client that is
     /// still sending would take the closed connection for the answer. If the client caused the failure, report that.
-    pub(super) fn settle<T>(mut self, result: Result<T>) -> Result<T> {
+    pub(crate) fn settle<T>(mut self, result: Result<T>) -> Result<T> {
         let failed = self.failed.lock().take();
         match (result, failed) {
             (Err(_), Some(client)) => Err(client),

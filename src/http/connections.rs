@@ -2,7 +2,7 @@
 //!
 //! They are accepted while there is room. When the node stops, requests in progress are completed.
 
-use crate::caller::Caller;
+use crate::http::caller::Caller;
 use axum::Router;
 use axum::serve::Listener;
 use hyper::Request;

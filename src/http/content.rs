@@ -4,12 +4,12 @@
 
 use crate::api;
 use crate::error::{Error, Kind, Result};
+use crate::http::blocking;
+use crate::http::content_stream::rest;
+use crate::http::hot_files::{self, KnownReply};
+use crate::http::ranges::{Wanted, wanted};
 use crate::name::BucketName;
 use crate::node::{Node, Recorded, errors};
-use crate::rest::blocking;
-use crate::rest::content_stream::rest;
-use crate::rest::hot_files::{self, KnownReply};
-use crate::rest::ranges::{Wanted, wanted};
 use axum::body::{Body, Bytes};
 use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
 use axum::response::Response;
@@ -27,7 +27,7 @@ const SANDBOX: &str = "sandbox; default-src 'none'";
 ///
 /// # Errors
 /// As [`Node::recorded`] and [`Node::open_recorded`].
-pub(super) async fn reply(
+pub(crate) async fn reply(
     node: Arc<Node>,
     name: BucketName,
     path: BucketPath,
@@ -221,7 +221,7 @@ fn disposition(path: &str) -> String {
         name.chars().map(|c| if c.is_ascii_graphic() && !"\"\\%/".contains(c) || c == ' ' { c } else { '_' }).collect();
     let mut text = format!("attachment; filename=\"{plain}\"");
     if plain != name {
-        text = format!("{text}; filename*=UTF-8''{}", crate::url::segment(name.as_bytes()));
+        text = format!("{text}; filename*=UTF-8''{}", crate::api::url::segment(name.as_bytes()));
     }
     text
 }

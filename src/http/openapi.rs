@@ -2,7 +2,7 @@
 //!
 //! One declaration is both the route and its entry in the document, so that every route is documented.
 
-use super::v0::Failed;
+use super::v0_failure::Failed;
 use crate::api::ErrorBody;
 use crate::node::Node;
 use axum::Router;
@@ -28,34 +28,34 @@ type Schemas = Vec<(String, RefOr<Schema>)>;
 
 /// Routes, and the document that describes them.
 #[derive(Default)]
-pub(super) struct Routes {
+pub(crate) struct Routes {
     router: Router<Arc<Node>>,
     paths: Paths,
     schemas: Schemas,
 }
 
 impl Routes {
-    pub(super) fn new() -> Routes {
+    pub(crate) fn new() -> Routes {
         Routes::default()
     }
 
-    pub(super) fn get<H: Handler<T, Arc<Node>>, T: 'static>(self, path: &str, handler: H, about: About) -> Routes {
+    pub(crate) fn get<H: Handler<T, Arc<Node>>, T: 'static>(self, path: &str, handler: H, about: About) -> Routes {
         self.add(HttpMethod::Get, path, routing::get(handler), about)
     }
 
-    pub(super) fn put<H: Handler<T, Arc<Node>>, T: 'static>(self, path: &str, handler: H, about: About) -> Routes {
+    pub(crate) fn put<H: Handler<T, Arc<Node>>, T: 'static>(self, path: &str, handler: H, about: About) -> Routes {
         self.add(HttpMethod::Put, path, routing::put(handler), about)
     }
 
-    pub(super) fn post<H: Handler<T, Arc<Node>>, T: 'static>(self, path: &str, handler: H, about: About) -> Routes {
+    pub(crate) fn post<H: Handler<T, Arc<Node>>, T: 'static>(self, path: &str, handler: H, about: About) -> Routes {
         self.add(HttpMethod::Post, path, routing::post(handler), about)
     }
 
-    pub(super) fn patch<H: Handler<T, Arc<Node>>, T: 'static>(self, path: &str, handler: H, about: About) -> Routes {
+    pub(crate) fn patch<H: Handler<T, Arc<Node>>, T: 'static>(self, path: &str, handler: H, about: About) -> Routes {
         self.add(HttpMethod::Patch, path, routing::patch(handler), about)
     }
 
-    pub(super) fn delete<H: Handler<T, Arc<Node>>, T: 'static>(self, path: &str, handler: H, about: About) -> Routes {
+    pub(crate) fn delete<H: Handler<T, Arc<Node>>, T: 'static>(self, path: &str, handler: H, about: About) -> Routes {
         self.add(HttpMethod::Delete, path, routing::delete(handler), about)
     }
 
@@ -69,19 +69,19 @@ impl Routes {
         self
     }
 
-    pub(super) fn merge(mut self, other: Routes) -> Routes {
+    pub(crate) fn merge(mut self, other: Routes) -> Routes {
         self.router = self.router.merge(other.router);
         self.paths.merge(other.paths);
         self.schemas.extend(other.schemas);
         self
     }
 
-    pub(super) fn router(self) -> Router<Arc<Node>> {
+    pub(crate) fn router(self) -> Router<Arc<Node>> {
         self.router
     }
 
     /// The OpenAPI document of these routes.
-    pub(super) fn document(self) -> OpenApi {
+    pub(crate) fn document(self) -> OpenApi {
         let about = "Buckets, their files and the ledger of a wizefs node. Routes outside /v1 are its predecessor's.";
         let info = InfoBuilder::new().title("wizefs").version(env!("CARGO_PKG_VERSION")).description(Some(about));
         let bearer = SecurityScheme::Http(Http::new(HttpAuthScheme::Bearer));
@@ -96,7 +96,7 @@ impl Routes {
 }
 
 /// The description of a route.
-pub(super) struct About {
+pub(crate) struct About {
     operation: OperationBuilder,
     reply: ResponseBuilder,
     status: u16,
@@ -107,7 +107,7 @@ pub(super) struct About {
 }
 
 /// Start the description of a route, with one sentence.
-pub(super) fn about(summary: &str) -> About {
+pub(crate) fn about(summary: &str) -> About {
     About {
         operation: OperationBuilder::new().summary(Some(summary)),
         reply: ResponseBuilder::new().description("Done"),
@@ -120,41 +120,41 @@ pub(super) fn about(summary: &str) -> About {
 
 impl About {
     /// A successful reply is this JSON.
-    pub(super) fn reply<T: ToSchema + 'static>(mut self) -> About {
+    pub(crate) fn reply<T: ToSchema + 'static>(mut self) -> About {
         let content = Content::new(Some(self.schema::<T>()));
         self.reply = self.reply.content(JSON, content);
         self
     }
 
     /// A successful reply has this status instead of 200.
-    pub(super) fn status(mut self, status: u16) -> About {
+    pub(crate) fn status(mut self, status: u16) -> About {
         self.status = status;
         self
     }
 
     /// A successful reply is lines of this JSON, and the last one may be a failure.
-    pub(super) fn lines<T: ToSchema + 'static>(mut self) -> About {
+    pub(crate) fn lines<T: ToSchema + 'static>(mut self) -> About {
         let content = Content::new(Some(self.schema::<T>()));
         self.reply = self.reply.content("application/x-ndjson", content);
         self
     }
 
     /// A successful reply is an endless stream of events with this JSON.
-    pub(super) fn events<T: ToSchema + 'static>(mut self) -> About {
+    pub(crate) fn events<T: ToSchema + 'static>(mut self) -> About {
         let content = Content::new(Some(self.schema::<T>()));
         self.reply = self.reply.content("text/event-stream", content);
         self
     }
 
     /// A successful reply is bytes or text of this media type.
-    pub(super) fn media(mut self, media: &str) -> About {
+    pub(crate) fn media(mut self, media: &str) -> About {
         let text = ObjectBuilder::new().schema_type(SchemaType::new(Type::String));
         self.reply = self.reply.content(media, Content::new(Some(text)));
         self
     }
 
     /// A successful reply is the content of a file, with the media type of its name: all of it, a part, or nothing.
-    pub(super) fn content(mut self) -> About {
+    pub(crate) fn content(mut self) -> About {
         let reply = |says: &str| ResponseBuilder::new().description(says);
         // The first entry is for programs that do not understand ranges of media types.
         let bytes = |reply: ResponseBuilder| reply.content(BYTES, content()).content("*/*", content());
@@ -169,7 +169,7 @@ impl About {
     }
 
     /// The body of the request is this JSON, whatever its content type.
-    pub(super) fn body<T: ToSchema + 'static>(mut self) -> About {
+    pub(crate) fn body<T: ToSchema + 'static>(mut self) -> About {
         let content = Content::new(Some(self.schema::<T>()));
         let body = RequestBodyBuilder::new().content(JSON, content).required(Some(Required::True));
         self.operation = self.operation.request_body(Some(body.build()));
@@ -177,7 +177,7 @@ impl About {
     }
 
     /// The body of the request is text.
-    pub(super) fn text(mut self) -> About {
+    pub(crate) fn text(mut self) -> About {
         let text = ObjectBuilder::new().schema_type(SchemaType::new(Type::String));
         let body = RequestBodyBuilder::new().content("text/plain", Content::new(Some(text)));
         self.operation = self.operation.request_body(Some(body.required(Some(Required::True)).build()));
@@ -185,7 +185,7 @@ impl About {
     }
 
     /// The body of the request is bytes, of any length.
-    pub(super) fn upload(mut self, media: &str) -> About {
+    pub(crate) fn upload(mut self, media: &str) -> About {
         let content = match media {
             "multipart/form-data" => {
                 let form = ObjectBuilder::new().property("filename", bytes()).required("filename");
@@ -200,13 +200,13 @@ impl About {
     }
 
     /// The query may have these fields.
-    pub(super) fn query<T: IntoParams>(mut self) -> About {
+    pub(crate) fn query<T: IntoParams>(mut self) -> About {
         self.operation = self.operation.parameters(Some(T::into_params(|| Some(ParameterIn::Query))));
         self
     }
 
     /// The head of the request may have this field.
-    pub(super) fn field(mut self, name: &str, says: &str) -> About {
+    pub(crate) fn field(mut self, name: &str, says: &str) -> About {
         let text = ObjectBuilder::new().schema_type(SchemaType::new(Type::String));
         let field = ParameterBuilder::new()
             .name(name)
@@ -302,7 +302,7 @@ fn reference<T: ToSchema>() -> utoipa::openapi::Ref {
 }
 
 /// The types of failures, which no route refers to.
-pub(super) fn failures() -> Routes {
+pub(crate) fn failures() -> Routes {
     let mut schemas = vec![(ErrorBody::name().into(), ErrorBody::schema()), (Failed::name().into(), Failed::schema())];
     ErrorBody::schemas(&mut schemas);
     Failed::schemas(&mut schemas);

@@ -1,8 +1,8 @@
 //! The content of a file as a stream of checked pieces, in memory that does not depend on its size.
 
 use crate::error::{Error, Kind, Result};
+use crate::http::blocking;
 use crate::node::errors;
-use crate::rest::blocking;
 use axum::body::Bytes;
 use futures_util::stream::{self, Stream, TryStreamExt};
 use rustix::io::Errno;

@@ -7,7 +7,8 @@
 use crate::api::ErrorBody;
 use crate::error::{Error, Kind, Result};
 use crate::root::Root;
-use crate::{supervisor, trace};
+use crate::server::supervisor;
+use crate::trace;
 use parking_lot::{Condvar, Mutex};
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use serde::{Deserialize, Serialize};

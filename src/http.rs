@@ -1,0 +1,114 @@
+//! What all routes share: connections, access, bodies, replies and the OpenAPI document. It has no route.
+
+pub(crate) mod auth;
+pub(crate) mod body;
+pub(crate) mod caller;
+pub(crate) mod client;
+pub(crate) mod connections;
+pub(crate) mod content;
+pub(crate) mod content_stream;
+pub(crate) mod form;
+mod hot_files;
+pub(crate) mod openapi;
+pub(crate) mod ranges;
+pub(crate) mod v0_failure;
+
+use crate::api;
+use crate::error::{Error, Kind, Result};
+use axum::body::Bytes;
+use axum::http::{StatusCode, Uri, header};
+use axum::response::{IntoResponse, Response};
+use parking_lot::Mutex;
+use percent_encoding::percent_decode_str;
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+
+/// The largest JSON body, in bytes. The content of a `put` is streamed instead.
+const JSON_LIMIT: usize = 2 << 20;
+
+/// Run a blocking call of the node on a worker thread and answer with its result as JSON.
+pub(crate) async fn answer<T: Serialize + Send + 'static>(
+    work: impl FnOnce() -> Result<T> + Send + 'static,
+) -> Response {
+    match blocking(work).await {
+        Ok(value) => json(&value),
+        Err(error) => error.into_response(),
+    }
+}
+
+/// Run a blocking call of the node on a worker thread.
+pub(crate) async fn blocking<T: Send + 'static>(work: impl FnOnce() -> Result<T> + Send + 'static) -> Result<T> {
+    let result = Arc::new(Mutex::new(None));
+    let slot = Arc::clone(&result);
+    on_worker(Box::new(move || *slot.lock() = Some(work()))).await?;
+    result.lock().take().unwrap_or_else(|| Err(Error::new(Kind::Internal, "a request ended without a result")))
+}
+
+/// One type for all work, because tokio's code for a task is compiled again for each type that it runs.
+async fn on_worker(work: Box<dyn FnOnce() + Send>) -> Result<()> {
+    let done = tokio::task::spawn_blocking(work).await;
+    done.map_err(|e| Error::new(Kind::Internal, format!("a request failed: {e}")))
+}
+
+/// Parse the JSON body of a request. The content type is ignored, because curl sends that of a form.
+fn parse<T: for<'a> Deserialize<'a>>(body: &Bytes) -> Result<T> {
+    crate::text_file::json(body)
+        .map_err(|e| Error::new(Kind::Usage, format!("the body is not the JSON that is expected: {e}")))
+}
+
+pub(crate) fn json(value: &impl Serialize) -> Response {
+    match serde_json::to_string(value) {
+        Ok(text) => ([(header::CONTENT_TYPE, "application/json")], text + "\n").into_response(),
+        Err(e) => Error::new(Kind::Internal, format!("cannot write the answer: {e}")).into_response(),
+    }
+}
+
+impl IntoResponse for Error {
+    fn into_response(self) -> Response {
+        let status = StatusCode::from_u16(self.kind.http()).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
+        failure(&self, status)
+    }
+}
+
+pub(crate) fn failure(error: &Error, status: StatusCode) -> Response {
+    if status.is_server_error() {
+        tracing::warn!(kind = error.kind.name(), "{error}");
+    }
+    let mut reply = json(&api::ErrorBody::from(error));
+    *reply.status_mut() = status;
+    reply
+}
+
+/// The decoded bytes of the path segment with this number. Segments may contain bytes that are not UTF-8, which the framework's
+/// own extractor refuses.
+pub(crate) fn segment(uri: &Uri, number: usize) -> Vec<u8> {
+    let raw = uri.path().split('/').nth(number + 1).unwrap_or_default();
+    percent_decode_str(raw).collect()
+}
+
+/// Everything from the path segment with this number on, decoded, without a slash at the end.
+pub(crate) fn rest_of(uri: &Uri, number: usize) -> Vec<u8> {
+    let raw = uri.path().splitn(number + 2, '/').nth(number + 1).unwrap_or_default();
+    let bytes: Vec<u8> = percent_decode_str(raw).collect();
+    bytes.strip_suffix(b"/").map(<[u8]>::to_vec).unwrap_or(bytes)
+}
+
+/// The bucket named in the path segment with this number.
+pub(crate) fn bucket_at(uri: &Uri, number: usize) -> Result<crate::name::BucketName> {
+    crate::name::BucketName::new(&String::from_utf8_lossy(&segment(uri, number)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn segments_are_bytes() {
+        let uri: Uri = "/v1/buckets/docs/files/a%2Fb/%FF?x=1".parse().unwrap();
+        assert_eq!(segment(&uri, 2), b"docs");
+        assert_eq!(rest_of(&uri, 4), b"a/b/\xff");
+        assert_eq!(rest_of(&uri, 9), b"");
+        let uri: Uri = "/v1/buckets/docs/entries/sub/".parse().unwrap();
+        assert_eq!(rest_of(&uri, 4), b"sub");
+    }
+}
