@@ -9,54 +9,43 @@ mod behind;
 mod buckets;
 mod coins;
 mod conditions;
-mod conf;
+pub(crate) mod conf;
 mod copies;
 mod copy_list;
 mod copying;
 mod cosign;
 pub(crate) mod counters;
 mod create;
-mod doctor;
 mod encryption;
 pub(crate) mod errors;
 mod events;
-mod files;
+pub(crate) mod files;
 mod findings;
 mod folders;
-mod history;
+pub(crate) mod history;
 mod holders;
 mod homes;
 mod idle;
 mod imports;
 mod in_place;
-mod joining;
 mod keys;
 pub(crate) mod ledger_paths;
 mod listeners;
 mod listing;
-mod mail;
 mod mountpoint;
 mod mounts;
 mod nodes;
-mod pairs;
-mod peering;
-mod people;
-mod places;
+pub(crate) mod peering;
 mod proofs;
-mod purse;
+pub(crate) mod purse;
 mod removal;
 mod repair;
 mod rotation;
-mod samples;
 mod sealer;
 mod search;
 mod sessions;
 mod set_back;
 mod settings;
-mod site_upload;
-mod sites;
-mod token_list;
-mod tokens;
 
 pub use conditions::Conditions;
 pub use encryption::key_file;
@@ -67,7 +56,6 @@ pub use history::{LogQuery, integrity_of_folder, rebuild_folder};
 pub use imports::Started;
 pub use in_place::uncovered;
 pub use listing::ListQuery;
-pub(crate) use mail::PASSPHRASE;
 pub use mountpoint::{ALLOW_OTHERS, may_allow_other, our_mounts};
 pub(crate) use nodes::own_name;
 pub(crate) use peering::Opening;
@@ -77,6 +65,7 @@ pub use sessions::{Download, Sessions};
 use crate::api;
 use crate::config::Config;
 use crate::error::{Error, Kind, Result};
+use crate::features::Features;
 use crate::name::BucketName;
 use crate::registry::Registry;
 use crate::root::{Root, RootLock};
@@ -84,13 +73,13 @@ use crate::wallets;
 use parking_lot::{Mutex, RwLock, RwLockReadGuard};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
+use std::sync::{Arc, Weak};
 use std::time::{Duration, SystemTime};
 use tokio::sync::watch;
 use wizefs_fs::AnyBucket;
 use wizefs_fs::cipher::BucketKeys;
-use wizefs_ledger::{BucketId, Ledger, Owner, Space};
+use wizefs_ledger::{BucketId, Draft, Ledger, Owner, Space};
 
 /// Why this process opened the root.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -134,14 +123,14 @@ pub struct Node {
     /// Who uses the services with a browser.
     sessions: Arc<Sessions>,
     chosen: settings::Chosen,
-    day: samples::Day,
     checks: findings::Checks,
     imports: imports::Imports,
-    values: pairs::Queue,
     /// Transfers that wait for a signature.
     prepared: coins::Prepared,
     listeners: Mutex<listeners::Listeners>,
-    mail: mail::Mail,
+    /// The node only creates these states, and hands them out.
+    features: Features,
+    weak: Weak<Node>,
     /// Counters for the metrics.
     pub counters: counters::Counters,
     since: SystemTime,
@@ -192,6 +181,11 @@ impl OpenBucket {
         Ok(fs)
     }
 
+    /// The keys, if the bucket is encrypted and unlocked.
+    pub(crate) fn keys(&self) -> Option<&BucketKeys> {
+        self.keys.as_deref()
+    }
+
     /// Like [`OpenBucket::fs`], but returns `None` instead of waiting.
     fn fs_at_once(&self) -> Option<RwLockReadGuard<'_, AnyBucket>> {
         self.fs.try_read().filter(|_| !self.closed.load(Ordering::Acquire))
@@ -209,7 +203,7 @@ impl Node {
         root.create()?;
         let mut registry = Registry::open(root.path())?;
         removal::sweep(&root, &mut registry)?;
-        site_upload::sweep(&root);
+        let features = Features::open(&root);
         phase("opening the ledger");
         let ledger = Arc::new(keys::open_ledger(&root, &registry, config.stamp_bits)?);
         let node = Arc::new_cyclic(|node| Node {
@@ -232,13 +226,12 @@ impl Node {
             detached: Mutex::new(Vec::new()),
             uncovered: Mutex::default(),
             chosen: settings::Chosen::default(),
-            day: samples::Day::default(),
             checks: findings::Checks::default(),
             imports: imports::Imports::default(),
-            values: pairs::Queue::default(),
             prepared: coins::Prepared::default(),
             listeners: Mutex::default(),
-            mail: mail::Mail::default(),
+            features,
+            weak: Weak::clone(node),
             counters: counters::Counters::default(),
             since: SystemTime::now(),
             stop: watch::Sender::new(false),
@@ -260,6 +253,21 @@ impl Node {
     /// The root folder.
     pub fn root(&self) -> &Root {
         &self.root
+    }
+
+    /// The states of the features. Only these can look inside.
+    pub(crate) fn features(&self) -> &Features {
+        &self.features
+    }
+
+    /// This node, for a task or thread that outlives the caller.
+    pub(crate) fn to_arc(&self) -> Arc<Node> {
+        self.weak.upgrade().expect("invariant: a node that is borrowed is in its Arc")
+    }
+
+    /// Why this process opened the root.
+    pub(crate) fn role(&self) -> Role {
+        self.role
     }
 
     /// The address of the node's wallet, and its name.
@@ -393,6 +401,12 @@ impl Node {
         self.sealer.seal(self, peering::PATIENCE)
     }
 
+    /// Record statements of this node, and seal them. If they cannot be sealed now, the sealer tries again later.
+    pub(crate) fn record_and_seal(&self, drafts: Vec<Draft>) -> Result<()> {
+        let sealed = self.ledger.submit_own(drafts, &[]).map_err(errors::ledger).and_then(|_| self.seal());
+        sealed.inspect_err(|_| self.sealer.notice())
+    }
+
     /// As [`Node::seal`], where it is enough that everything becomes final once a majority of the nodes is there.
     fn seal_or_wait(&self, patience: Duration) -> Result<()> {
         match self.sealer.seal(self, patience) {
@@ -413,7 +427,7 @@ impl Node {
         self.seal_or_keep_within(peering::PATIENCE)
     }
 
-    fn seal_or_keep_within(&self, patience: Duration) -> Result<()> {
+    pub(crate) fn seal_or_keep_within(&self, patience: Duration) -> Result<()> {
         let Err(error) = self.sealer.seal(self, patience) else { return Ok(()) };
         self.ledger.sync().map_err(|_| error.clone())?;
         tracing::warn!(%error, "accepted, but not in a block yet");

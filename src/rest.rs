@@ -2,32 +2,24 @@
 //!
 //! Handlers only translate: request types in, a blocking call of the node on a worker thread, reply types out.
 
-mod boxes;
 mod buckets;
 mod chain;
-mod dav;
-mod desk;
 mod events;
 mod files;
 mod forward;
 mod history;
-mod mail;
 mod middleware;
 mod monitoring;
 mod nodes;
-mod pages;
-mod pairs;
 mod proofs;
 mod sessions;
-mod sites;
-mod tokens;
-pub(crate) mod ui;
 mod v0;
 mod v0_put;
+mod wallets;
 
 use crate::api;
-use crate::http::json;
-use crate::http::openapi;
+use crate::features::{self, dav, mail, values};
+use crate::http::{json, openapi};
 // The former names of `api` and `api::lines`, which other programs may use.
 #[doc(hidden)]
 pub use crate::api as wire;
@@ -42,7 +34,6 @@ use axum::extract::{Request, State};
 use axum::http::{Uri, header};
 use axum::response::{IntoResponse, Response};
 pub(crate) use forward::home_router;
-pub(crate) use pages::DAMAGED;
 use std::sync::{Arc, LazyLock};
 
 /// All routes with their descriptions.
@@ -57,15 +48,11 @@ fn routes() -> Routes {
         .merge(events::routes())
         .merge(files::routes())
         .merge(history::routes())
-        .merge(mail::routes())
-        .merge(desk::routes())
+        .merge(wallets::routes())
         .merge(sessions::routes())
-        .merge(sites::routes())
-        .merge(tokens::routes())
-        .merge(ui::routes())
         .merge(v0::routes())
         .merge(nodes::routes())
-        .merge(pairs::routes())
+        .merge(features::routes())
         .merge(proofs::routes())
         .merge(chain::routes())
 }
@@ -81,12 +68,12 @@ pub fn public_router(node: Arc<Node>, guard: Arc<Guard>) -> Router {
 }
 
 fn all(node: &Arc<Node>) -> Router<Arc<Node>> {
-    let dav = dav::Dav::new(Arc::clone(node));
+    let node = Arc::clone(node);
     let others = move |request: Request| {
-        let dav = dav.clone();
+        let node = Arc::clone(&node);
         async move {
             match dav::is_dav(request.uri().path()) {
-                true => dav::serve(dav, request).await,
+                true => dav::serve(node, request).await,
                 false => unknown_route(request.uri().clone()).await.into_response(),
             }
         }
@@ -99,8 +86,8 @@ pub fn site_router(node: Arc<Node>, guard: Arc<Guard>) -> Router {
     let serve = move |request: Request| {
         let (node, guard) = (Arc::clone(&node), Arc::clone(&guard));
         async move {
-            match boxes::is_mail(request.uri().path()) {
-                true => boxes::serve(node, request).await,
+            match mail::is_public(request.uri().path()) {
+                true => mail::serve_public(node, request).await,
                 false => middleware::site(node, guard.site(request.headers()), request).await,
             }
         }
@@ -119,7 +106,7 @@ pub fn chain_router(node: Arc<Node>, guard: Arc<Guard>) -> Router {
 
 /// The routes for keys and values alone, as the predecessor's separate service had them.
 pub fn key_router(node: Arc<Node>, guard: Arc<Guard>) -> Router {
-    let routes = pairs::routes().merge(pairs::more_routes()).router().fallback(unknown_route);
+    let routes = values::listener_routes().router().fallback(unknown_route);
     middleware::public(routes, node, guard, "key")
 }
 

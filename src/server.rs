@@ -12,6 +12,7 @@ mod users;
 use crate::api;
 use crate::config::{Config, Listen};
 use crate::error::{Error, Kind, Result};
+use crate::features;
 use crate::grpc;
 use crate::http::auth::Guard;
 use crate::http::connections::{PATIENCE, Protocol, accept, reached, send_at_once};
@@ -28,7 +29,7 @@ use std::convert::Infallible;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use tokio::net::{TcpListener, TcpSocket, UnixListener};
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::watch;
@@ -37,6 +38,8 @@ use wizefs_fs::meter::HASHED_BYTES;
 
 /// How often the node checks whether another program has unmounted a bucket.
 const LOOK: Duration = Duration::from_secs(1);
+/// How often the node looks for a bucket that is due for a check.
+const CHECK_INTERVAL: Duration = Duration::from_secs(60);
 /// How often the node reports that a long recovery continues.
 const STILL: Duration = Duration::from_secs(3);
 
@@ -166,7 +169,7 @@ async fn serve(
     // Sites are for everybody, and a proxy in front of this port adds TLS.
     let sites = sites.map(|tcp| rest(tcp, rest::site_router(Arc::clone(node), guard(Listen::Off)), None));
 
-    let courier = tokio::spawn(Arc::clone(node).carry_mail());
+    let tasks = features::spawn(node);
     let is_service = first.is_none();
     let result = match begin(node, first, reporter).await {
         Ok(ready) => {
@@ -184,7 +187,7 @@ async fn serve(
     node.request_stop();
     socket::remove(node.root().path());
     ended.send_replace(true);
-    for task in [Some(own), public, chain, keys, sites, grpc, Some(courier)].into_iter().flatten() {
+    for task in [Some(own), public, chain, keys, sites, grpc].into_iter().flatten().chain(tasks) {
         if task.await.is_err() {
             tracing::error!("a listener failed");
         }
@@ -313,11 +316,16 @@ async fn wait_for_end(node: &Arc<Node>, signals: &mut Signals, mut stopping: wat
 
 async fn look_after_mounts(node: &Arc<Node>) -> Infallible {
     let mut look = tokio::time::interval(LOOK);
+    let mut next_check = Instant::now();
     loop {
         look.tick().await;
+        let is_due = next_check <= Instant::now();
+        if is_due {
+            next_check = Instant::now() + CHECK_INTERVAL;
+        }
         let node = Arc::clone(node);
         let looked = move || {
-            if node.take_sample()? {
+            if is_due {
                 verify::check_due(&node)?;
             }
             node.look_after_mounts()

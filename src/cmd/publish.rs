@@ -5,9 +5,9 @@ use crate::api::{Proof, Published, Site, SiteChange, SiteChanged, Status, Stayin
 use crate::client::{Client, segment};
 use crate::config::ListenArgs;
 use crate::error::{Error, Kind, Result};
+use crate::features::sites::redirects::{FILE, Redirects};
 use crate::name::{BucketName, Target, escape, pasted};
 use crate::proof_check;
-use crate::redirects::{FILE, Redirects};
 use crate::site::base::Base;
 use crate::site::fill::{Filling, Listing, change, known};
 use crate::site::source::{self, Content, LOOKS, SourceFile};

@@ -4,7 +4,7 @@ use super::get;
 use crate::api::{Changed, Contacts, Delivery, FileAt, Message, Messages, NewMessage, Stopping};
 use crate::client::{Client, segment, segments};
 use crate::error::{Error, Kind, Result};
-use crate::mail::sealing;
+use crate::features::mail::format::sealing;
 use crate::name::{Target, pasted};
 use crate::terminal::{Terminal, count, short};
 use axum::http::Method;

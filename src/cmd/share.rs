@@ -5,7 +5,7 @@ use super::{Context, complete, get, proof};
 use crate::api::{Contacts, Delivery, FileAt, Messages, NewMessage, Passphrase};
 use crate::client::Client;
 use crate::error::{Error, Kind, Result};
-use crate::node::PASSPHRASE;
+use crate::features::mail::PASSPHRASE;
 use crate::passphrase::PassArgs;
 use crate::terminal::{Table, Terminal, short};
 use axum::http::Method;

@@ -5,9 +5,10 @@ use crate::api::{Status, Staying, Ticket, V};
 use crate::client::Client;
 use crate::config::{Config, ListenArgs};
 use crate::error::{Error, Kind, Result};
+use crate::features::ui::assets;
 use crate::root::Root;
+use crate::server;
 use crate::server::background::{self, exit_code};
-use crate::{rest, server};
 use axum::http::Method;
 use serde_json::json;
 use std::fs::OpenOptions;
@@ -49,10 +50,10 @@ pub struct Args {
 /// As `server::run`; [`Kind::PortTaken`] if the running node has no REST port.
 pub fn run(context: &Context, args: &Args) -> Result<()> {
     if let Some(file) = &args.save_checker {
-        return save_page(context, file, rest::ui::CHECKER, "checks proofs");
+        return save_page(context, file, assets::CHECKER, "checks proofs");
     }
     if let Some(file) = &args.save_opener {
-        return save_page(context, file, rest::ui::OPENER, "opens sealed files");
+        return save_page(context, file, assets::OPENER, "opens sealed files");
     }
     let config = context.serving_config(&args.listen)?;
     let client = match Client::running(&config)? {
@@ -133,7 +134,7 @@ fn save_page(context: &Context, file: &Path, page: &str, does: &str) -> Result<(
         _ => Error::io(Kind::Failed, format!("cannot write {}", file.display()), &e),
     };
     let mut saved = OpenOptions::new().write(true).create_new(true).open(file).map_err(failed)?;
-    saved.write_all(rest::ui::page(page)).map_err(failed)?;
+    saved.write_all(assets::page(page)).map_err(failed)?;
     if context.out.json {
         return context.out.document(&json!({"v": V, "file": file}));
     }

@@ -46,7 +46,7 @@ impl Node {
         (created, created && self.mount_state(name).0 == api::MountState::Mounted)
     }
 
-    pub(super) fn state_on_ledger(&self, statement: Statement) -> Result<BucketId> {
+    pub(crate) fn state_on_ledger(&self, statement: Statement) -> Result<BucketId> {
         let draft = Draft { time_us: jiff::Timestamp::now().as_microsecond().unsigned_abs(), statement };
         let txids = self.ledger.submit_own(vec![draft], &[]).map_err(errors::ledger)?;
         txids.first().copied().ok_or_else(|| Error::new(Kind::Internal, "the ledger gave no transaction id"))

@@ -79,7 +79,7 @@ impl Node {
     }
 
     /// One of them, by name or address.
-    pub(super) fn kept_wallet(&self, name: &str) -> Result<Kept> {
+    pub(crate) fn kept_wallet(&self, name: &str) -> Result<Kept> {
         if let Ok(address) = name.parse::<AddressHash>() {
             for kept in self.kept_wallets()? {
                 if kept.address == address && !self.is_retired(&kept)? {
@@ -169,7 +169,7 @@ impl Node {
         self.sent(&txid)
     }
 
-    pub(super) fn sent(&self, txid: &TxId) -> Result<api::Sent> {
+    pub(crate) fn sent(&self, txid: &TxId) -> Result<api::Sent> {
         let block = self.ledger.transaction(txid).map_err(errors::ledger)?.and_then(|logged| logged.block);
         let status = if block.is_some() { api::TxStatus::Final } else { api::TxStatus::Pending };
         Ok(api::Sent { v: api::V, txid: txid.to_string(), status, block })
@@ -201,6 +201,11 @@ impl Node {
             self.seal_empty_block()?;
         }
         self.block(None)
+    }
+
+    /// Keep a transaction until [`Node::sign_transfer`] gets its signature. Returns the hash to sign.
+    pub(crate) fn keep_prepared(&self, transaction: Transaction) -> TxId {
+        self.prepared.keep(transaction)
     }
 }
 

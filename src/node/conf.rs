@@ -93,7 +93,7 @@ impl Node {
     }
 
     /// All buckets with their backings.
-    pub(super) fn backings(&self) -> Vec<(BucketName, PathBuf)> {
+    pub(crate) fn backings(&self) -> Vec<(BucketName, PathBuf)> {
         let registry = self.registry.lock();
         registry.names().filter_map(|name| Some((name.clone(), registry.backing(name)?))).collect()
     }
@@ -151,7 +151,7 @@ impl Node {
 ///
 /// # Errors
 /// [`Kind::ConfigParse`].
-pub(super) fn bucket_id(conf: &BucketConf) -> Result<BucketId> {
+pub(crate) fn bucket_id(conf: &BucketConf) -> Result<BucketId> {
     let bytes = api::unhex(&conf.id).ok_or_else(|| {
         Error::new(Kind::ConfigParse, format!("wizefs.conf of {} has no valid bucket id", conf.origin))
     })?;

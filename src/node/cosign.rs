@@ -38,7 +38,7 @@ impl Node {
     }
 
     /// Add cosignatures to a signed checkpoint: this node's own, and those of the nodes that answer in time.
-    pub(super) fn cosigned(&self, note: &str) -> String {
+    pub(crate) fn cosigned(&self, note: &str) -> String {
         let mut note = note.to_owned();
         let Some(nodes) = self.ledger.nodes().filter(|nodes| nodes.list.len() > 1) else { return note };
         let own = self.cosign(&note);

@@ -85,7 +85,7 @@ impl Node {
     ///
     /// # Errors
     /// The ledger cannot be read.
-    pub(super) fn is_encrypted(&self, id: &BucketId) -> Result<bool> {
+    pub(crate) fn is_encrypted(&self, id: &BucketId) -> Result<bool> {
         let known = self.ledger.bucket(id).map_err(errors::ledger)?;
         Ok(known.is_some_and(|known| known.record.kind == wizefs_ledger::BucketKind::Sealed))
     }

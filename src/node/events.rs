@@ -198,6 +198,11 @@ impl Node {
         }
         Ok(sent)
     }
+
+    /// Tell watchers that a conversation has changed.
+    pub(crate) fn report_message(&self, who: &str, id: Option<&str>) {
+        self.events.message(self.height(), who, id);
+    }
 }
 
 #[cfg(test)]

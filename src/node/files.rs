@@ -25,7 +25,7 @@ pub struct Recorded {
     /// Bytes of the stored file, which is larger than its content if it is encrypted.
     recorded_size: u64,
     /// BLAKE3 of the stored file.
-    pub(super) blake3: [u8; 32],
+    pub(crate) blake3: [u8; 32],
     /// The revision of the ledger before the record was read.
     revision: u64,
 }
@@ -412,7 +412,7 @@ impl Node {
         Ok(found)
     }
 
-    pub(super) fn logged(&self, txid: &Hash) -> Result<Option<Logged>> {
+    pub(crate) fn logged(&self, txid: &Hash) -> Result<Option<Logged>> {
         self.ledger.transaction(txid).map_err(errors::ledger)
     }
 
@@ -468,7 +468,7 @@ pub(super) fn establish(fs: &AnyBucket, path: &BucketPath) -> Result<()> {
     Ok(())
 }
 
-pub(super) fn existing(fs: &AnyBucket, name: &BucketName, path: &BucketPath) -> Result<Found> {
+pub(crate) fn existing(fs: &AnyBucket, name: &BucketName, path: &BucketPath) -> Result<Found> {
     let found = fs.inspect(path).map_err(|e| errors::cannot("look at", name, path, e))?;
     found.ok_or_else(|| {
         let error = Error::new(Kind::FileMissing, format!("there is no {path} in {name}"));

@@ -248,7 +248,7 @@ impl Node {
     }
 
     /// The event of a transaction that changed this token; none if it is erased.
-    pub(super) fn token_event(&self, id: &TokenId, logged: &Logged) -> Result<Option<api::TokenEvent>> {
+    pub(crate) fn token_event(&self, id: &TokenId, logged: &Logged) -> Result<Option<api::TokenEvent>> {
         let stated = logged.transaction.as_ref().and_then(|transaction| transaction.author().zip(transaction.token()));
         let Some((author, op)) = stated else { return Ok(None) };
         let shown = |address: &AddressHash| self.address_of(address).map(|address| address.to_string());
@@ -325,7 +325,7 @@ fn problem_of(problem: wizefs_ledger::Problem) -> api::Problem {
 
 /// Names of buckets and nodes, looked up once per reply.
 #[derive(Default)]
-pub(super) struct Names {
+pub(crate) struct Names {
     buckets: HashMap<BucketId, Known>,
     /// Addresses of wallets, by their keys.
     authors: HashMap<PublicKey, String>,
@@ -337,7 +337,7 @@ pub(super) struct Names {
 type Known = (Option<String>, Option<Arc<BucketKeys>>);
 
 impl Names {
-    pub(super) fn line(&mut self, node: &Node, logged: &Logged) -> Result<api::LogLine> {
+    pub(crate) fn line(&mut self, node: &Node, logged: &Logged) -> Result<api::LogLine> {
         let (bucket, keys) = match log_line::bucket_id(logged) {
             Some(id) => self.known(node, id)?,
             None => (None, None),

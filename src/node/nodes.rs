@@ -271,7 +271,7 @@ impl Node {
     }
 
     /// Get the name of the node with this wallet, if it is another one. `None` if the chain does not list any nodes.
-    pub(super) fn other_node(&self, wallet: &wizefs_ledger::PublicKey) -> Option<String> {
+    pub(crate) fn other_node(&self, wallet: &wizefs_ledger::PublicKey) -> Option<String> {
         if wallet == self.wallet.public() {
             return None;
         }

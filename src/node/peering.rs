@@ -20,7 +20,7 @@ use wizefs_ledger::{BucketId, Ledger, Space, Standing};
 /// How long a command waits for the other nodes.
 pub(super) const PATIENCE: Duration = Duration::from_secs(10);
 /// How long an unmount or a stopping node waits for the other nodes.
-pub(super) const SHORT_PATIENCE: Duration = Duration::from_secs(2);
+pub(crate) const SHORT_PATIENCE: Duration = Duration::from_secs(2);
 /// Interval between checks whether the list of nodes has changed.
 const LOOK: Duration = Duration::from_millis(500);
 /// Interval between greetings, which show which nodes are reachable, and where.
@@ -190,7 +190,7 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::NotFinal`] if a majority of several nodes is not reachable.
-    pub(super) fn have_newest(&self) -> Result<()> {
+    pub(crate) fn have_newest(&self) -> Result<()> {
         if self.ledger.standing() != Standing::Together {
             return Ok(());
         }
@@ -299,7 +299,7 @@ impl Node {
     }
 
     /// Refuse a change of ownership unless it can become final now, and is judged by the newest block.
-    pub(super) fn ready_to_decide(&self) -> Result<()> {
+    pub(crate) fn ready_to_decide(&self) -> Result<()> {
         if self.ledger.standing() == Standing::Gone {
             return Err(Error::new(Kind::Refused, "this node has left the chain, and can only be read"));
         }
@@ -313,7 +313,7 @@ impl Node {
     }
 
     /// Wait a moment for what other machines have just made final. Without a majority, readers get what this one has.
-    pub(super) fn try_for_newest(&self) {
+    pub(crate) fn try_for_newest(&self) {
         if let Some(cluster) = self.peering.cluster() {
             cluster.wait_for_all(SHORT_PATIENCE);
         }

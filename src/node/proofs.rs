@@ -30,7 +30,7 @@ pub struct LastWitnessed {
 impl Node {
     /// Make a proof of the state, which needs an empty block after it. With other nodes, that block is requested, and one with
     /// transactions may come instead.
-    pub(super) fn with_next_block<T>(&self, prove: impl Fn() -> Result<T, LedgerError>) -> Result<T> {
+    pub(crate) fn with_next_block<T>(&self, prove: impl Fn() -> Result<T, LedgerError>) -> Result<T> {
         const TRIES: usize = 20;
         let mut proven = prove();
         for _ in 1..TRIES {

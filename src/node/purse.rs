@@ -93,7 +93,7 @@ impl Node {
 }
 
 /// The key of a wallet, and the passphrase that opened it.
-pub(super) fn unlock(kept: &Kept, pass: &api::WalletPassphrase) -> Result<(Wallet, Option<Secret>)> {
+pub(crate) fn unlock(kept: &Kept, pass: &api::WalletPassphrase) -> Result<(Wallet, Option<Secret>)> {
     let given = match (&kept.file, &pass.passphrase, &pass.passphrase_b64) {
         (WalletFile::Plain(wallet), ..) => return Ok((wallet.clone(), None)),
         (_, Some(text), _) => typed(text),

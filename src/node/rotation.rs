@@ -61,7 +61,7 @@ impl Node {
     }
 
     /// Whether the chain follows this handover.
-    pub(super) fn has_handover(&self, handover: &Handover) -> Result<bool> {
+    pub(crate) fn has_handover(&self, handover: &Handover) -> Result<bool> {
         Ok(self.ledger.handovers(&handover.new).map_err(errors::ledger)?.contains(handover))
     }
 

@@ -60,13 +60,6 @@ pub(super) fn routes() -> Routes {
             compact,
             about("Rewrite the archive of an lz bucket without holes").reply::<api::Compacted>(),
         )
-        .get(
-            "/v1/places",
-            places,
-            about("Folders and archives of this machine; only for the node's own user, and with a token")
-                .query::<PlacesQuery>()
-                .reply::<api::Places>(),
-        )
         .post("/v1/sync", sync_all, synced())
 }
 
@@ -115,17 +108,6 @@ struct CreateQuery {
     detached: bool,
     /// With `detached`: mount it when every file is recorded, a folder over itself.
     mount: bool,
-}
-
-#[derive(Debug, Default, Deserialize, IntoParams)]
-#[serde(default)]
-struct PlacesQuery {
-    /// A folder; the default is the home folder of the node's user.
-    path: String,
-}
-
-async fn places(State(node): State<Arc<Node>>, QueryParams(query): QueryParams<PlacesQuery>) -> Response {
-    answer(move || node.places(&query.path)).await
 }
 
 #[derive(Debug, Default, Deserialize, IntoParams)]

@@ -1,7 +1,7 @@
 //! Passes requests that change the files of a bucket to the node that is its home.
 
-use super::dav;
 use crate::error::{Error, Kind, Result};
+use crate::features::dav;
 use crate::http::body::Upload;
 use crate::http::{blocking, rest_of, segment};
 use crate::name::BucketName;
@@ -28,8 +28,7 @@ const OWN_FIELDS: [header::HeaderName; 8] = [
 
 /// The routes for requests that other nodes pass on. They are not passed on again.
 pub(crate) fn home_router(node: &Arc<Node>) -> Router {
-    let dav = dav::Dav::new(Arc::clone(node));
-    let others = move |request: Request| dav::serve(dav.clone(), request);
+    let others = |State(node): State<Arc<Node>>, request: Request| dav::serve(node, request);
     let routes = super::files::routes().router().fallback(others);
     routes.layer(from_fn_with_state(Arc::clone(node), unless_private)).with_state(Arc::clone(node))
 }

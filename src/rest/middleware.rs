@@ -1,10 +1,11 @@
 //! The checks that every request passes before its route: whether the client is allowed, and whether the node still answers.
 
 use crate::error::{Error, Kind};
+use crate::features::sites;
 use crate::http::auth::Guard;
 use crate::http::body;
 use crate::node::Node;
-use crate::rest::{forward, pages};
+use crate::rest::forward;
 use axum::Router;
 use axum::extract::{Request, State};
 use axum::http::{Method, header};
@@ -56,7 +57,7 @@ async fn check(State(public): State<Arc<Public>>, request: Request, next: Next) 
 /// Answer a request for a site, and count it.
 pub(super) async fn site(node: Arc<Node>, name: Option<String>, request: Request) -> Response {
     let (start, method) = (Instant::now(), request.method().clone());
-    let reply = pages::serve(Arc::clone(&node), name, request).await;
+    let reply = sites::serve(Arc::clone(&node), name, request).await;
     node.counters.answered("site", method.as_str(), reply.status().as_u16(), start.elapsed());
     reply
 }

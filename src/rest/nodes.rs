@@ -17,13 +17,6 @@ pub(super) fn routes() -> Routes {
         .get("/v1/nodes/copies", copies, about("Which nodes have which bucket").reply::<api::CopyList>())
         .get("/v1/nodes/policy", policy, about("The nodes' keys, as a C2SP tlog-policy").reply::<api::NodePolicy>())
         .post("/v1/nodes/invite", invite, invitation.body::<api::InviteRequest>().reply::<api::Invited>())
-        .post(
-            "/v1/nodes/join",
-            join,
-            about("Join the chain of another machine; this node ends, and starts again")
-                .body::<api::JoinRequest>()
-                .reply::<api::JoinBegun>(),
-        )
         .post("/v1/nodes/recover", recover, about("Continue without a lost majority").reply::<api::Recovered>())
         .put(
             "/v1/buckets/{bucket}/home",
@@ -62,17 +55,6 @@ async fn invite(State(node): State<Arc<Node>>, sent: Sent) -> Response {
     };
     match node.invite(&request).await {
         Ok(invited) => json(&invited),
-        Err(error) => error.into_response(),
-    }
-}
-
-async fn join(State(node): State<Arc<Node>>, sent: Sent) -> Response {
-    let request: api::JoinRequest = match sent.json() {
-        Ok(request) => request,
-        Err(error) => return error.into_response(),
-    };
-    match node.join(&request).await {
-        Ok(begun) => json(&begun),
         Err(error) => error.into_response(),
     }
 }

@@ -2,8 +2,8 @@
 
 use crate::api::url::segments;
 use crate::error::{Error, Kind, Result};
+use crate::features::sites::DAMAGED;
 use crate::http::client::connect;
-use crate::rest::DAMAGED;
 use crate::terminal::interrupt::{self, interrupted};
 use axum::body::{Body, Bytes};
 use axum::http::uri::Scheme;

@@ -1,0 +1,47 @@
+//! The list of features. Each has a folder with its state, logic, routes and task.
+//!
+//! A feature calls methods of [`Node`], and sees none of its locks. The core calls no feature.
+
+pub(crate) mod dav;
+pub(crate) mod mail;
+pub(crate) mod sites;
+pub(crate) mod tokens;
+pub(crate) mod ui;
+pub(crate) mod values;
+
+use crate::http::openapi::Routes;
+use crate::node::Node;
+use crate::root::Root;
+use std::sync::Arc;
+use tokio::task::JoinHandle;
+
+/// What the features of one node keep in memory.
+pub(crate) struct Features {
+    dav: dav::State,
+    mail: mail::State,
+    ui: ui::State,
+    values: values::State,
+}
+
+impl Features {
+    /// Remove what a crash left, and start with empty states.
+    pub(crate) fn open(root: &Root) -> Features {
+        sites::sweep(root);
+        Features {
+            dav: dav::State::new(),
+            mail: mail::State::default(),
+            ui: ui::State::default(),
+            values: values::State::default(),
+        }
+    }
+}
+
+/// The routes of the features on the main address.
+pub(crate) fn routes() -> Routes {
+    mail::routes().merge(sites::routes()).merge(tokens::routes()).merge(ui::routes()).merge(values::routes())
+}
+
+/// Start the tasks of the features. They end when the node stops.
+pub(crate) fn spawn(node: &Arc<Node>) -> Vec<JoinHandle<()>> {
+    vec![tokio::spawn(mail::carry_mail(Arc::clone(node))), tokio::spawn(ui::sample_until_stopped(Arc::clone(node)))]
+}

@@ -1,0 +1,122 @@
+//! Opens the files of a new message, and proves them.
+
+use super::Mail;
+use crate::api::{self, FileAt};
+use crate::error::{Error, Kind, Result};
+use crate::features::mail::format::content::FileNote;
+use crate::features::mail::format::letter::FILES;
+use crate::name::{BucketName, bucket_path};
+use crate::node::errors;
+use crate::node::files::existing;
+use crate::proof_check::slice;
+use sha2::{Digest, Sha256};
+use std::io::{Cursor, Read};
+use wizefs_fs::{BucketPath, FoundKind, Pieces, Verified};
+
+/// A slice contains whole groups of this many bytes.
+const GROUP_BYTES: u64 = 16 << 10;
+
+/// What the note says about a file, and the bytes to seal.
+pub(super) type Attachment = (FileNote, Box<dyn Read>);
+
+impl Mail<'_> {
+    /// Open these files, and all files below these folders. `with_slices` if the recipient has wizefs.
+    pub(super) fn attachments(&self, wanted: &[FileAt], with_slices: bool) -> Result<Vec<Attachment>> {
+        let mut all = Vec::new();
+        for FileAt { bucket, path, range } in wanted {
+            let top = bucket_path(path.as_bytes())?;
+            let paths = self.files_below(bucket, &top, FILES - all.len())?;
+            if range.is_some() && (wanted.len() > 1 || paths != [top.clone()]) {
+                return Err(Error::new(Kind::Usage, "a range is a part of one file").without_hint());
+            }
+            // A folder arrives under its own name.
+            let above = path.rfind('/').map_or(0, |slash| slash + 1);
+            for path in paths {
+                let name = String::from_utf8_lossy(&path.as_bytes()[above..]).into_owned();
+                let name = if top.is_root() { format!("{bucket}/{name}") } else { name };
+                all.push((bucket, path, FileNote { name, range: *range, ..FileNote::default() }));
+            }
+        }
+        all.into_iter().map(|(bucket, path, note)| self.attach(bucket, &path, note, with_slices)).collect()
+    }
+
+    /// The regular files at and below a path.
+    fn files_below(&self, name: &BucketName, top: &BucketPath, most: usize) -> Result<Vec<BucketPath>> {
+        let bucket = self.node.bucket(name)?;
+        let fs = bucket.fs()?;
+        let kind = if top.is_root() { FoundKind::Directory } else { existing(&fs, name, top)?.kind };
+        let (mut files, mut open) = (Vec::new(), vec![(top.clone(), kind)]);
+        while let Some((path, kind)) = open.pop() {
+            match kind {
+                FoundKind::Directory => {
+                    open.extend(
+                        fs.list(&path).map_err(errors::fs)?.into_iter().rev().map(|found| (found.path, found.kind)),
+                    );
+                }
+                FoundKind::Symlink | FoundKind::Special => {}
+                _ if files.len() == most => {
+                    let error = Error::new(Kind::TooLarge, format!("a message has at most {FILES} files"));
+                    return Err(error.hint("share smaller folders, or an archive"));
+                }
+                _ => files.push(path),
+            }
+        }
+        if files.is_empty() {
+            return Err(Error::new(Kind::NotAFile, format!("there is no regular file at or below {name}/{top}")));
+        }
+        Ok(files)
+    }
+
+    fn attach(
+        &self,
+        name: &BucketName,
+        path: &BucketPath,
+        mut note: FileNote,
+        with_slices: bool,
+    ) -> Result<Attachment> {
+        let (recorded, content) = self.node.get(name, path)?;
+        let (size, is_encrypted) = (recorded.stored.size, self.node.bucket(name)?.keys().is_some());
+        if note.range.is_some_and(|[first, last]| first > last || last >= size) {
+            let text = format!("{name}/{path} has {size} bytes, so this range does not exist");
+            return Err(Error::new(Kind::Usage, text).hint("the first byte has the number 0"));
+        }
+        note.size = note.range.map_or(size, |[first, last]| last - first + 1);
+        let is_known = note.range.is_none() && !is_encrypted;
+        note.sha256 = if is_known { recorded.stored.sha256 } else { sha256(pieces(&content, note.range))? };
+        // The slice of any other range would give away the bytes around it.
+        let is_exact = |[first, last]: [u64; 2]| {
+            first % GROUP_BYTES == 0
+                && (last + 1 == size || (last + 1) % GROUP_BYTES == 0)
+                && last - first < slice::MOST
+        };
+        if note.range.is_none_or(|range| with_slices && !is_encrypted && is_exact(range)) {
+            let proof = if is_encrypted {
+                self.node.prove_opened(name, path, false)
+            } else {
+                self.node.prove(name, path, false)
+            }?;
+            if proof.txid != recorded.stored.txid {
+                return Err(Error::new(Kind::Busy, format!("{name}/{path} is being changed")));
+            }
+            (note.proof, note.open) = (proof.proof, proof.open);
+            if let Some([first, last]) = note.range {
+                let slice = content.slice(first, last).map_err(errors::fs)?;
+                return Ok((FileNote { slice: Some(slice.len() as u64), ..note }, Box::new(Cursor::new(slice))));
+            }
+        }
+        let reader = pieces(&content, note.range).into_reader();
+        Ok((note, Box::new(reader)))
+    }
+}
+
+fn pieces(content: &Verified, range: Option<[u64; 2]>) -> Pieces {
+    range.map_or_else(|| content.all(), |[first, last]| content.pieces(first, last))
+}
+
+fn sha256(mut pieces: Pieces) -> Result<String> {
+    let mut hash = Sha256::new();
+    while let Some(piece) = pieces.next_piece().map_err(errors::fs)? {
+        hash.update(&*piece);
+    }
+    Ok(api::hex(&hash.finalize()))
+}

@@ -1,0 +1,171 @@
+//! Requests to a box. Its host is not trusted: every reply has a limit in bytes and in time, and no redirect is followed.
+
+use super::format::box_protocol::{BoxAddress, Challenge, Listed, Listing, PATH, Postmark, Puzzle, WAIT, id_of};
+use super::format::is_hex;
+use crate::error::{Error, Kind, Result};
+use crate::http::client;
+use crate::terminal::interrupt;
+use axum::body::{Body, Bytes};
+use axum::http::{Method, Request, StatusCode, Uri, header};
+use http_body_util::{BodyExt, Limited};
+use hyper::body::Incoming;
+use serde::de::DeserializeOwned;
+use std::io::{self, Read};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::runtime::Runtime;
+use tokio::sync::{Notify, watch};
+use tokio::time::timeout;
+use wizefs_fs::Verified;
+
+/// How long connecting may take.
+const CONNECTING: Duration = Duration::from_secs(10);
+/// How long a small request may take, and a pause in a download.
+const PATIENCE: Duration = Duration::from_secs(20);
+/// How long an upload may stand still. At its end, the host writes all of it to its disk.
+const STORING: Duration = Duration::from_secs(120);
+/// The longest reply with JSON, in bytes.
+const JSON_BYTES: usize = 2 << 20;
+
+/// The way to one box. Its methods block, and end early when the node stops.
+pub(crate) struct BoxClient {
+    address: BoxAddress,
+    runtime: Runtime,
+    stopping: watch::Receiver<bool>,
+    cancelled: Option<watch::Receiver<()>>,
+    /// Notified for each piece that is sent.
+    progress: Arc<Notify>,
+}
+
+impl BoxClient {
+    pub(crate) fn new(address: BoxAddress, stopping: watch::Receiver<bool>) -> Result<BoxClient> {
+        let runtime = interrupt::runtime().map_err(|e| Error::io(Kind::Internal, "cannot start", &e))?;
+        Ok(BoxClient { address, runtime, stopping, cancelled: None, progress: Arc::default() })
+    }
+
+    /// Requests also end with [`Kind::Stopping`] when this signal changes.
+    pub(crate) fn until(self, signal: watch::Receiver<()>) -> BoxClient {
+        BoxClient { cancelled: Some(signal), ..self }
+    }
+
+    /// Post a sealed letter. `claim` is the secret that takes it back.
+    ///
+    /// # Errors
+    /// [`Kind::TooLarge`] if it will never fit; [`Kind::NoSpace`] while the box is full.
+    pub(crate) fn post(&self, claim: &str, letter: &Verified, until: Option<i64>) -> Result<Postmark> {
+        let id = id_of(claim);
+        let query = format!("?letter={id}&size={}", letter.size());
+        let offer: Challenge =
+            self.json(self.ask(Method::GET, &format!("/stamp{query}"), "", Body::empty(), PATIENCE)?)?;
+        let stamp = Puzzle::new(&offer.challenge, &self.address.id, &id).solve()?;
+        let until = until.map(|until| format!("&until={until}")).unwrap_or_default();
+        let (mut pieces, progress) = (letter.all(), Arc::clone(&self.progress));
+        let next = move || {
+            progress.notify_one();
+            pieces.next_piece().map(|piece| piece.map(Bytes::from_owner)).transpose()
+        };
+        let body = Body::from_stream(futures_util::stream::iter(std::iter::from_fn(next)));
+        self.json(self.ask(Method::POST, &format!("{query}&stamp={stamp}{until}"), "", body, STORING)?)
+    }
+
+    /// List the letters. With the tag of an earlier list, wait a while for a change.
+    pub(crate) fn list(&self, secret: &str, seen: &str) -> Result<Listing> {
+        let patience = if seen.is_empty() { PATIENCE } else { WAIT + PATIENCE };
+        let listing: Listing =
+            self.json(self.ask(Method::GET, &format!("?seen={seen}"), secret, Body::empty(), patience)?)?;
+        let is_valid = is_hex(&listing.tag, 64) && listing.letters.iter().all(|listed| is_hex(&listed.letter, 64));
+        if is_valid { Ok(listing) } else { Err(self.failed(Kind::Unreachable, "sends a malformed list")) }
+    }
+
+    /// Begin to fetch a letter.
+    pub(crate) fn fetch(&self, secret: &str, listed: &Listed) -> Result<Download<'_>> {
+        let body = self.ask(Method::GET, &format!("/{}", listed.letter), secret, Body::empty(), PATIENCE)?;
+        Ok(Download { client: self, body, piece: Bytes::new(), left: listed.size, failure: None })
+    }
+
+    /// Delete a letter, with the secret of the box or with the claim of its sender.
+    pub(crate) fn delete(&self, secret: &str, letter: &str) -> Result<()> {
+        self.ask(Method::DELETE, &format!("/{letter}"), secret, Body::empty(), PATIENCE).map(drop)
+    }
+
+    fn ask(&self, method: Method, below: &str, secret: &str, body: Body, patience: Duration) -> Result<Incoming> {
+        let host: Uri = self.address.host.parse().map_err(|e| self.broken(&e))?;
+        let mut request = Request::builder().method(method).uri(format!("{PATH}{}{below}", self.address.id));
+        request = request.header(header::HOST, host.authority().map_or("", |authority| authority.as_str()));
+        if !secret.is_empty() {
+            request = request.header(header::AUTHORIZATION, format!("Bearer {secret}"));
+        }
+        let request = request.body(body).map_err(|e| self.broken(&e))?;
+        let mut connection = self.within(CONNECTING, client::connect(&host, &mut None))??;
+        let reply = self.within(patience, connection.send_request(request))?;
+        let reply = reply.map_err(|e| self.failed(Kind::Failed, &format!("did not get the request: {e}")))?;
+        Err(match reply.status() {
+            StatusCode::OK => return Ok(reply.into_body()),
+            StatusCode::NOT_FOUND => self.failed(Kind::NotFound, "does not exist"),
+            StatusCode::PAYLOAD_TOO_LARGE => self.failed(Kind::TooLarge, "is too small for this message"),
+            StatusCode::INSUFFICIENT_STORAGE => self.failed(Kind::NoSpace, "is full"),
+            status => self.failed(Kind::Unreachable, &format!("answers {status}")),
+        })
+    }
+
+    fn json<T: DeserializeOwned>(&self, body: Incoming) -> Result<T> {
+        let bytes = self.within(PATIENCE, Limited::new(body, JSON_BYTES).collect())?.map_err(|e| self.broken(&e))?;
+        serde_json::from_slice(&bytes.to_bytes()).map_err(|_| self.failed(Kind::Unreachable, "is not one of wizefs"))
+    }
+
+    /// Wait for `work`, unless nothing is sent for the time `patience`.
+    fn within<T>(&self, patience: Duration, work: impl Future<Output = T>) -> Result<T> {
+        let mut stopping = self.stopping.clone();
+        let cancelled = async { self.cancelled.clone()?.changed().await.ok() };
+        let silence = async { while timeout(patience, self.progress.notified()).await.is_ok() {} };
+        self.runtime.block_on(async {
+            tokio::select! {
+                biased;
+                _ = stopping.wait_for(|stopping| *stopping) => Err(Error::new(Kind::Stopping, "the node is stopping")),
+                Some(()) = cancelled => Err(Error::new(Kind::Stopping, "the request was cancelled")),
+                done = work => Ok(done),
+                () = silence => Err(self.failed(Kind::Unreachable, "does not answer in time")),
+            }
+        })
+    }
+
+    fn failed(&self, kind: Kind, what: &str) -> Error {
+        Error::new(kind, format!("the box at {} {what}", self.address.host)).without_hint()
+    }
+
+    fn broken(&self, why: &dyn std::fmt::Display) -> Error {
+        self.failed(Kind::Unreachable, &format!("is not reachable: {why}"))
+    }
+}
+
+/// A letter on its way from the box.
+pub(crate) struct Download<'a> {
+    client: &'a BoxClient,
+    body: Incoming,
+    piece: Bytes,
+    left: u64,
+    /// Why the transfer broke off. The letter itself may be intact then.
+    pub(crate) failure: Option<Error>,
+}
+
+impl Download<'_> {
+    fn next_piece(&mut self) -> Result<Bytes> {
+        let frame = self.client.within(PATIENCE, self.body.frame())?;
+        let frame = frame.ok_or_else(|| self.client.broken(&"the letter ends early"))?;
+        let piece = frame.map_err(|e| self.client.broken(&e))?.into_data().unwrap_or_default();
+        let left = self.left.checked_sub(piece.len() as u64);
+        self.left = left.ok_or_else(|| self.client.failed(Kind::Unreachable, "sends more than it announced"))?;
+        Ok(piece)
+    }
+}
+
+impl Read for Download<'_> {
+    fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
+        while self.piece.is_empty() && self.left > 0 {
+            self.piece = self.next_piece().map_err(|error| io::Error::other(self.failure.insert(error).clone()))?;
+        }
+        let count = out.len().min(self.piece.len());
+        out[..count].copy_from_slice(&self.piece.split_to(count));
+        Ok(count)
+    }
+}

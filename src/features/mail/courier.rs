@@ -1,0 +1,223 @@
+//! The task that delivers and fetches letters. Each contact and each box has a worker, so that a slow host delays no other.
+
+use super::Mail;
+use super::receive::Refusal;
+use crate::api::{self, BucketRole};
+use crate::error::{Kind, Result};
+use crate::features::mail::box_client::BoxClient;
+use crate::features::mail::format::box_protocol::{BoxAddress, Listed};
+use crate::features::mail::format::keys::Keys;
+use crate::features::mail::format::now;
+use crate::http::blocking;
+use crate::node::{Node, Role};
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+use tokio::sync::watch;
+use tokio::task::JoinSet;
+
+/// The longest time between two looks for work, and between two attempts.
+const LONGEST: Duration = Duration::from_secs(60);
+/// The shortest time between two requests for the list of a box, because a host may answer at once without end.
+const SHORTEST: Duration = Duration::from_millis(250);
+/// The most workers at once.
+const WORKERS: usize = 32;
+/// After this many letters that cannot be fetched, the others wait for the next attempt.
+const FAILURES: usize = 8;
+
+/// The work of one worker.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Errand {
+    /// Empty the box with this line.
+    Fetch(String),
+    /// Post the letters for this contact.
+    Deliver(String),
+}
+
+/// How an errand went so far.
+#[derive(Default)]
+pub(super) struct Attempts {
+    is_running: bool,
+    not_before: Option<Instant>,
+    /// Since when it fails, and why it did last.
+    failing: Option<(Instant, String)>,
+    seen: Option<Seen>,
+}
+
+/// The last list of a box that was worked off.
+struct Seen {
+    tag: String,
+    /// Letters of strangers that stay in the box until the contacts change.
+    postponed: BTreeSet<String>,
+    contacts: watch::Receiver<()>,
+}
+
+/// Deliver and fetch until the node stops.
+pub(crate) async fn carry_mail(node: Arc<Node>) {
+    let (mut workers, mut stopping) = (JoinSet::new(), node.stopping());
+    let mut keys = node.keys_changed();
+    while !node.is_stopping() {
+        let planner = Arc::clone(&node);
+        let (errands, pause) =
+            blocking(move || Ok(Mail::of(&planner).plan_mail())).await.unwrap_or((Vec::new(), LONGEST));
+        for errand in errands {
+            let node = Arc::clone(&node);
+            workers.spawn_blocking(move || Mail::of(&node).attempt(&errand));
+        }
+        tokio::select! {
+            () = Mail::of(&node).state.work.notified() => {}
+            () = tokio::time::sleep(pause) => {}
+            Some(_) = workers.join_next() => {}
+            _ = keys.changed() => {}
+            _ = stopping.changed() => {}
+        }
+    }
+    while workers.join_next().await.is_some() {}
+}
+
+impl Mail<'_> {
+    /// Deliver and fetch once, if this node runs only for one command. The reply has the problems.
+    ///
+    /// # Errors
+    /// [`Kind::Passphrase`] while the bucket of messages is locked.
+    pub(crate) fn exchange_mail(&self) -> Result<api::Messages> {
+        let mut done = api::Messages::of(Vec::new());
+        if self.node.role() != Role::Command {
+            return Ok(done);
+        }
+        // Fetching comes first, because it brings new cards and leads to receipts.
+        for fetches in [true, false] {
+            let (mut errands, _) = self.errands()?;
+            errands.retain(|errand| matches!(errand, Errand::Fetch(_)) == fetches);
+            std::thread::scope(|scope| errands.iter().for_each(|errand| drop(scope.spawn(|| self.attempt(errand)))));
+            done.problems.extend(errands.iter().filter_map(|errand| self.problem_of(errand)));
+        }
+        done.problems.dedup();
+        Ok(done)
+    }
+
+    /// Renew the card and remove what has ended. Returns the errands, and when the next share ends.
+    fn errands(&self) -> Result<(BTreeSet<Errand>, i64)> {
+        if self.message_store()?.is_none() {
+            return Ok((BTreeSet::new(), i64::MAX));
+        }
+        let me = self.me()?;
+        let next = me.remove_due()?;
+        let deliveries = me.store.queued()?.into_iter().map(|queued| Errand::Deliver(queued.who));
+        Ok((me.keys.boxes.iter().cloned().map(Errand::Fetch).chain(deliveries).collect(), next))
+    }
+
+    /// The errands to begin now, and the time until the next look.
+    fn plan_mail(&self) -> (Vec<Errand>, Duration) {
+        let swept = self.sweep_boxes().inspect_err(|error| tracing::warn!("old letters stay in boxes: {error}"));
+        let (mut wanted, due) = self.errands().unwrap_or_else(|error| {
+            if error.kind != Kind::Passphrase {
+                tracing::warn!("messages wait: {error}");
+            }
+            (BTreeSet::new(), i64::MAX)
+        });
+        let seconds = due.min(swept.unwrap_or(i64::MAX)).saturating_sub(now()).max(1);
+        let mut pause = Duration::from_secs(seconds.unsigned_abs()).min(LONGEST);
+        let mut errands = self.state.errands.lock();
+        errands.retain(|errand, attempts| attempts.is_running || wanted.contains(errand));
+        let mut free = WORKERS.saturating_sub(errands.values().filter(|attempts| attempts.is_running).count());
+        wanted.retain(|errand| {
+            let attempts = errands.entry(errand.clone()).or_default();
+            let wait = attempts.not_before.and_then(|time| time.checked_duration_since(Instant::now()));
+            pause = pause.min(wait.unwrap_or(LONGEST));
+            let begins = !attempts.is_running && wait.is_none() && free > 0;
+            attempts.is_running |= begins;
+            free -= usize::from(begins);
+            begins
+        });
+        (wanted.into_iter().collect(), pause)
+    }
+
+    fn attempt(&self, errand: &Errand) {
+        let start = Instant::now();
+        let seen = self.state.errands.lock().get_mut(errand).and_then(|attempts| attempts.seen.take());
+        let result = match errand {
+            Errand::Fetch(line) => self.empty_box(line, seen),
+            Errand::Deliver(who) => self.deliver(who).map(|()| None),
+        };
+        let mut errands = self.state.errands.lock();
+        let attempts = errands.entry(errand.clone()).or_default();
+        let before = std::mem::take(attempts).failing;
+        match result {
+            Ok(seen) => (attempts.seen, attempts.not_before) = (seen, Some(start + SHORTEST)),
+            Err(error) => {
+                if before.is_none() && self.node.role() != Role::Command && !self.node.is_stopping() {
+                    tracing::warn!("messages wait: {error}");
+                    if let Errand::Deliver(who) = errand {
+                        self.mail_changed(who, None);
+                    }
+                }
+                // The pause grows with the time for which it has failed.
+                let since = before.map_or(start, |(since, _)| since);
+                attempts.not_before = Some(Instant::now() + (since.elapsed() / 4).clamp(SHORTEST * 2, LONGEST));
+                attempts.failing = Some((since, error.message));
+            }
+        }
+    }
+
+    /// Why the last attempt has failed.
+    pub(super) fn problem_of(&self, errand: &Errand) -> Option<String> {
+        self.state.errands.lock().get(errand)?.failing.as_ref().map(|(_, why)| why.clone())
+    }
+
+    /// End the pause after a failure, because the user has done something.
+    pub(super) fn hurry(&self, errand: &Errand) {
+        self.state.errands.lock().entry(errand.clone()).or_default().not_before = None;
+        self.state.work.notify_one();
+    }
+
+    /// Look at the postponed letters again, because the contacts have changed.
+    pub(super) fn retry_postponed(&self) {
+        self.state.contacts_changed.send_replace(());
+    }
+
+    /// Fetch the letters of a box, as soon as its list differs from the one that was seen.
+    fn empty_box(&self, line: &str, seen: Option<Seen>) -> Result<Option<Seen>> {
+        let (address, secret) = BoxAddress::of_line(line)?;
+        let client = BoxClient::new(address.clone(), self.node.stopping())?;
+        let (listing, before, contacts) = match seen {
+            None => (client.list(secret, "")?, BTreeSet::new(), self.state.contacts_changed.subscribe()),
+            Some(Seen { tag, postponed, contacts }) => {
+                match BoxClient::new(address, self.node.stopping())?.until(contacts.clone()).list(secret, &tag) {
+                    Err(error) if error.kind == Kind::Stopping => return Ok(None),
+                    listing => (listing?, postponed, contacts),
+                }
+            }
+        };
+        let is_used = Keys::load(self.node.root())?.is_some_and(|keys| keys.boxes.iter().any(|used| used == line));
+        if !is_used || self.store_of(BucketRole::Messages).is_none() {
+            return Ok(None);
+        }
+        let (mut postponed, mut failures) = (BTreeSet::new(), Vec::new());
+        for listed in listing.letters {
+            match if before.contains(&listed.letter) { Ok(false) } else { self.take_letter(&client, secret, &listed) } {
+                Ok(true) => {}
+                Ok(false) => drop(postponed.insert(listed.letter)),
+                // Its sender has taken it back.
+                Err(error) if error.kind == Kind::NotFound => {}
+                // A letter that is too large for this disk, or damaged on that of the host, must not block the others.
+                Err(error) if failures.len() < FAILURES => failures.push(error),
+                Err(error) => return Err(error),
+            }
+        }
+        failures.pop().map_or(Ok(Some(Seen { tag: listing.tag, postponed, contacts })), Err)
+    }
+
+    /// Store a letter, and only then delete it from the box. Returns false if it is postponed.
+    fn take_letter(&self, client: &BoxClient, secret: &str, listed: &Listed) -> Result<bool> {
+        let me = self.me()?;
+        let mut download = client.fetch(secret, listed)?;
+        match (me.receive(&mut download, false), download.failure) {
+            (Ok(_), _) => {}
+            (Err(_), Some(error)) | (Err(Refusal::Failed(error)), None) => return Err(error),
+            (Err(Refusal::Invalid(error)), None) => tracing::warn!(why = ?error.message, "a letter is refused"),
+            (Err(Refusal::Postponed), None) => return Ok(false),
+        }
+        client.delete(secret, &listed.letter).map(|()| true)
+    }
+}

@@ -1,0 +1,45 @@
+//! Cards and sealed letters: their formats and their keys. docs/FORMAT.md describes the bytes.
+//!
+//! Nothing here knows the node. The commands use it too.
+
+pub(crate) mod box_protocol;
+pub(crate) mod card;
+pub(crate) mod content;
+pub(crate) mod keys;
+pub(crate) mod letter;
+pub(crate) mod sealing;
+pub(crate) mod signed;
+#[cfg(test)]
+mod tests;
+
+use crate::error::{Error, Kind, Result};
+
+/// Seconds in a day.
+pub(crate) const DAY: i64 = 86_400;
+
+/// Seconds since 1970.
+pub(crate) fn now() -> i64 {
+    jiff::Timestamp::now().as_second()
+}
+
+/// 32 random bytes.
+pub(crate) fn random() -> Result<[u8; 32]> {
+    let mut bytes = [0; 32];
+    let drawn = rustix::rand::getrandom(&mut bytes, rustix::rand::GetRandomFlags::empty());
+    drawn.map_err(|e| Error::io(Kind::Failed, "no random numbers", &e.into())).map(|_| bytes)
+}
+
+/// Whether a text is this many lower-case hex digits.
+pub(crate) fn is_hex(text: &str, digits: usize) -> bool {
+    text.len() == digits && text.bytes().all(|digit| matches!(digit, b'0'..=b'9' | b'a'..=b'f'))
+}
+
+/// The failure for a card, a letter or a sealed file that is not valid.
+pub(crate) fn invalid(why: impl Into<String>) -> Error {
+    Error::new(Kind::Damaged, why).hint("ask the sender to send it again")
+}
+
+/// A value as one line of JSON, without the line end.
+pub(crate) fn json_line(value: &impl serde::Serialize) -> Result<String> {
+    serde_json::to_string(value).map_err(|e| Error::new(Kind::Internal, format!("cannot write JSON: {e}")))
+}

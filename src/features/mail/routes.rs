@@ -1,0 +1,146 @@
+//! `/v1` routes about contacts, messages and boxes. [`super::public_routes`] serves strangers.
+
+use super::Mail;
+use crate::api::{self, Boxes, ContactChanged, Messages};
+use crate::error::{Error, Kind, Result};
+use crate::http::body::{QueryParams, Sent, Upload, place};
+use crate::http::caller::Caller;
+use crate::http::openapi::{Routes, about};
+use crate::http::{answer, blocking, failure, json, segment};
+use crate::node::Node;
+use axum::extract::{FromRequestParts, Request, State};
+use axum::http::request::Parts;
+use axum::http::{StatusCode, Uri};
+use axum::response::{IntoResponse, Response};
+use serde::Deserialize;
+use std::sync::Arc;
+use utoipa::IntoParams;
+
+pub(crate) fn routes() -> Routes {
+    let own_card = about("Your card, which is made on first use").body::<api::CardRequest>();
+    let new_contact = about("Add a contact; needs node.sock or a session").body::<api::NewContact>();
+    let conversation = about("A conversation, oldest first").query::<MessagesQuery>();
+    let new_message = about("Send text and files").body::<api::NewMessage>();
+    let letter = about("Open a sealed letter that came by hand").upload("application/octet-stream");
+    let new_box = about("Keep a box for somebody; needs node.sock or a session").body::<api::NewBox>();
+    let used_box = about("Fetch from a box; needs node.sock or a session").body::<api::BoxLine>();
+    Routes::new()
+        .post("/v1/card", card, own_card.reply::<api::OwnCard>())
+        .get("/v1/contacts", contacts, about("Contacts, and strangers who have written").reply::<api::Contacts>())
+        .put("/v1/contacts/{who}", add_contact, new_contact.reply::<ContactChanged>())
+        .delete("/v1/contacts/{who}", remove_contact, about("Remove a contact").reply::<ContactChanged>())
+        .get("/v1/messages/{who}", messages, conversation.reply::<Messages>())
+        .post("/v1/messages/{who}", send, new_message.reply::<Messages>())
+        .delete("/v1/messages/{who}/{id}", end, about("End a share").reply::<Messages>())
+        .get("/v1/shares", shares, about("Your messages that have files").reply::<Messages>())
+        .put("/v1/letters", open, letter.reply::<Messages>())
+        .post("/v1/letters/exchange", exchange, about("Deliver and fetch once, if no node runs").reply::<Messages>())
+        .get("/v1/boxes", boxes, about("Boxes that this node keeps or uses").reply::<Boxes>())
+        .post("/v1/boxes", use_box, used_box.reply::<Boxes>())
+        .put("/v1/boxes/{name}", add_box, new_box.reply::<api::BoxLine>())
+        .delete("/v1/boxes/{name}", remove_box, about("Remove a box, or stop using one").reply::<Boxes>())
+}
+
+#[derive(Debug, Default, Deserialize, IntoParams)]
+#[serde(default)]
+struct MessagesQuery {
+    /// Only the messages after the one with this id.
+    after: Option<String>,
+    /// Only the newest ones.
+    n: Option<usize>,
+}
+
+type Shared = State<Arc<Node>>;
+
+/// A request of the command line or of the interface. Only these say to which hosts the node connects.
+struct InPerson;
+
+impl FromRequestParts<Arc<Node>> for InPerson {
+    type Rejection = Error;
+
+    async fn from_request_parts(parts: &mut Parts, node: &Arc<Node>) -> Result<InPerson> {
+        let is_socket = parts.extensions.get::<Arc<Caller>>().is_none();
+        if is_socket || node.sessions().knows(super::public_routes::bearer(&parts.headers).as_bytes()) {
+            return Ok(InPerson);
+        }
+        let error =
+            Error::new(Kind::Unauthorised, "contacts and boxes are added on the command line or in the interface");
+        Err(error.hint("wizefs ui opens a session"))
+    }
+}
+
+fn text_at(uri: &Uri, number: usize) -> String {
+    String::from_utf8_lossy(&segment(uri, number)).into_owned()
+}
+
+/// A damaged card or letter is a fault of the request, and not of the server.
+fn refused(error: Error) -> Response {
+    match error.kind {
+        Kind::Damaged | Kind::Untrusted => failure(&error, StatusCode::BAD_REQUEST),
+        _ => error.into_response(),
+    }
+}
+
+async fn card(State(node): Shared, sent: Sent) -> Response {
+    answer(move || Mail::of(&node).card(sent.json::<api::CardRequest>()?.name.as_deref())).await
+}
+
+async fn contacts(State(node): Shared) -> Response {
+    answer(move || Mail::of(&node).contacts()).await
+}
+
+async fn add_contact(State(node): Shared, _: InPerson, uri: Uri, sent: Sent) -> Response {
+    let added = blocking(move || Mail::of(&node).add_contact(&text_at(&uri, 2), &sent.json::<api::NewContact>()?.card));
+    added.await.map_or_else(refused, |added| json(&added))
+}
+
+async fn remove_contact(State(node): Shared, uri: Uri) -> Response {
+    answer(move || Mail::of(&node).remove_contact(&text_at(&uri, 2))).await
+}
+
+async fn messages(State(node): Shared, uri: Uri, QueryParams(query): QueryParams<MessagesQuery>) -> Response {
+    let (after, most) = (query.after.filter(|id| !id.is_empty()), query.n.unwrap_or(usize::MAX));
+    answer(move || Mail::of(&node).messages(&text_at(&uri, 2), after.as_deref(), most)).await
+}
+
+async fn send(State(node): Shared, uri: Uri, sent: Sent) -> Response {
+    answer(move || Mail::of(&node).send_message(&text_at(&uri, 2), &sent.json()?)).await
+}
+
+async fn end(State(node): Shared, uri: Uri) -> Response {
+    answer(move || Mail::of(&node).end_share(&text_at(&uri, 2), &text_at(&uri, 3))).await
+}
+
+async fn shares(State(node): Shared) -> Response {
+    answer(move || Mail::of(&node).shares()).await
+}
+
+async fn open(State(node): Shared, request: Request) -> Result<Response> {
+    let _place = place().await?;
+    let mut upload = Upload::of_body(request.into_body());
+    let opened = blocking(move || {
+        let opened = Mail::of(&node).open_letter(&mut upload);
+        upload.settle(opened)
+    });
+    Ok(opened.await.map_or_else(refused, |opened| json(&opened)))
+}
+
+async fn exchange(State(node): Shared) -> Response {
+    answer(move || Mail::of(&node).exchange_mail()).await
+}
+
+async fn boxes(State(node): Shared) -> Response {
+    answer(move || Mail::of(&node).boxes()).await
+}
+
+async fn use_box(State(node): Shared, _: InPerson, sent: Sent) -> Response {
+    answer(move || Mail::of(&node).use_box(&sent.json::<api::BoxLine>()?.line)).await
+}
+
+async fn add_box(State(node): Shared, _: InPerson, uri: Uri, sent: Sent) -> Response {
+    answer(move || Mail::of(&node).add_box(&text_at(&uri, 2), &sent.json()?)).await
+}
+
+async fn remove_box(State(node): Shared, uri: Uri) -> Response {
+    answer(move || Mail::of(&node).remove_box(&text_at(&uri, 2))).await
+}

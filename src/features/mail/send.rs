@@ -1,0 +1,127 @@
+//! Writes messages, and ends shares.
+
+use super::Mail;
+use super::attachments::Attachment;
+use super::contacts::{PASSPHRASE, Person, Reach};
+use super::conversation::{Filed, SEALED, no_message};
+use super::courier::Errand;
+use super::identity::Me;
+use crate::api::{self, NewMessage};
+use crate::error::{Error, Kind, Result};
+use crate::features::mail::format::letter::{self, Joined, NOTE_BYTES, Note, NoteKind};
+use crate::features::mail::format::signed::{Document, Signed};
+use crate::features::mail::format::{now, sealing};
+
+fn usage(text: impl Into<String>) -> Error {
+    Error::new(Kind::Usage, text).without_hint()
+}
+
+/// Refuse a message that this person cannot get.
+fn check(person: &Person, new: &NewMessage) -> Result<()> {
+    let name = &person.name;
+    if person.is_stranger() {
+        let error = Error::new(Kind::Refused, format!("{name} is not a contact yet"));
+        return Err(error.hint(format!("wizefs contact add NAME {name}")));
+    }
+    if new.text.trim().is_empty() && new.files.is_empty() {
+        return Err(usage("the message is empty"));
+    }
+    if new.text.len() > letter::TEXT_BYTES {
+        return Err(Error::new(Kind::TooLarge, "a text has at most 64 KiB").hint("send it as a file"));
+    }
+    if person.card().is_none() && new.files.is_empty() {
+        return Err(usage(format!("{name} has no card, and can get only files")).hint("wizefs share ORIGIN/PATH TO"));
+    }
+    if (name == PASSPHRASE) != new.passphrase.is_some() {
+        return Err(usage(format!("a passphrase and the recipient {PASSPHRASE} go together")));
+    }
+    match new.until.as_deref().map(str::parse::<jiff::Timestamp>) {
+        Some(Err(_)) => Err(usage("the end of the share is not a time in RFC 3339")),
+        Some(Ok(until)) if until.as_second() <= now() => Err(usage(format!("the end {until} is in the past"))),
+        _ => Ok(()),
+    }
+}
+
+impl Me<'_> {
+    /// Seal a message, and then store its note. It counts as written when the note is there.
+    fn write(&self, person: &Person, new: &NewMessage, attachments: Vec<Attachment>) -> Result<api::Message> {
+        let (files, contents): (Vec<_>, Vec<_>) = attachments.into_iter().unzip();
+        let (text, until) = (new.text.clone(), new.until.clone());
+        let by_hand = new.by_hand || person.box_address().is_none();
+        let note = Note { text, until, by_hand, files, ..self.note(NoteKind::Message, person.address())? };
+        let filed = Filed::new(person, Signed::sign(note, &self.wallet)?);
+        let too_long = (filed.note.lines.len() > NOTE_BYTES).then_some("the proofs of its files are too long");
+        if let Some(fault) = filed.note.fault().or(too_long) {
+            return Err(usage(format!("the message cannot be sent: {fault}")));
+        }
+        let by_hand_to = |recipient, mut content: Joined| {
+            self.store.put_pending(&filed.path(SEALED), &mut sealing::seal(&recipient, &mut content)?)?;
+            self.store.commit()
+        };
+        match (&person.reach, &new.passphrase) {
+            (Reach::Card(card), _) if !by_hand => self.queue(&person.name, card, &filed.note, contents)?,
+            // It is sealed with the lasting key, because a file on a stick may be opened after a year.
+            (Reach::Card(card), _) => {
+                by_hand_to(sealing::recipient(&card.age)?, letter::compose(&filed.note, &self.card, contents))?;
+            }
+            (Reach::Age(_), Some(secret)) => {
+                by_hand_to(sealing::passphrase_recipient(&secret.0)?, Joined(contents.into()))?
+            }
+            (Reach::Age(recipient), None) => by_hand_to(sealing::recipient(recipient)?, Joined(contents.into()))?,
+        }
+        self.store.write(&filed.path_of(NoteKind::Message), &filed.note.lines)?;
+        self.store.mail().mail_changed(&person.name, Some(&filed.note.id));
+        self.store.message(&filed)
+    }
+
+    /// Sign a note about a message, send it, and keep it beside the message, unless it is there already.
+    pub(super) fn remark(&self, filed: &Filed<'_>, kind: NoteKind) -> Result<()> {
+        if self.store.has(&filed.path_of(kind))? {
+            return Ok(());
+        }
+        let (id, re) = (filed.note.id.clone(), Some(filed.note.sha256()));
+        let note = Signed::sign(Note { id, re, ..self.note(kind, filed.person.address())? }, &self.wallet)?;
+        self.queue_notice(filed.person, &note)?;
+        self.store.write(&filed.path_of(kind), &note.lines)
+    }
+}
+
+impl Mail<'_> {
+    /// Write a message to a contact, an age recipient, or `passphrase`. The last two get one message for each file, because age
+    /// opens one file at a time.
+    ///
+    /// # Errors
+    /// [`Kind::NotFound`] for the contact; [`Kind::Usage`]; [`Kind::TooLarge`]; as [`Node::get`] for the files.
+    pub(crate) fn send_message(&self, who: &str, new: &NewMessage) -> Result<api::Messages> {
+        let (_, person) = self.known_person(who)?;
+        check(&person, new)?;
+        let attachments = self.attachments(&new.files, person.card().is_some())?;
+        let letters = match person.card() {
+            Some(_) => vec![attachments],
+            None => attachments.into_iter().map(|one| vec![one]).collect(),
+        };
+        let _one_at_a_time = self.state.sealing.lock();
+        let me = self.me()?;
+        let messages = letters.into_iter().map(|files| me.write(&person, new, files)).collect::<Result<_>>()?;
+        self.hurry(&Errand::Deliver(person.name));
+        Ok(api::Messages::of(messages))
+    }
+
+    /// End a share: record the end, take the letter back from the box, and ask the recipient's wizefs to remove the files.
+    ///
+    /// # Errors
+    /// [`Kind::NotFound`]; [`Kind::Refused`] for a message of somebody else.
+    pub(crate) fn end_share(&self, who: &str, id: &str) -> Result<api::Messages> {
+        let _turn = self.state.turn.lock();
+        let (store, person) = self.known_person(who)?;
+        let filed = store.find(&person, id)?.ok_or_else(|| no_message(id))?;
+        if filed.note.to != person.address() {
+            return Err(Error::new(Kind::Refused, format!("you did not send this message to {who}")));
+        }
+        store.remove(&filed.path(SEALED))?;
+        self.me()?.remark(&filed, NoteKind::Ended)?;
+        self.hurry(&Errand::Deliver(person.name.clone()));
+        self.mail_changed(who, Some(id));
+        Ok(api::Messages::of(vec![store.message(&filed)?]))
+    }
+}

@@ -1,0 +1,156 @@
+//! Changes tokens: mint, give, lend and burn.
+
+mod list;
+mod people;
+mod routes;
+
+pub(super) use routes::{public, routes};
+
+use crate::api::{self, TokenAction, TokenRequest};
+use crate::error::{Error, Kind, Result};
+use crate::name::{BucketName, bucket_path};
+use crate::node::{Node, errors};
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use sha2::{Digest, Sha256};
+use wizefs_fs::BucketPath;
+use wizefs_ledger::{Draft, Hash, Mint, Statement, TokenId, TokenOp, TxId};
+
+/// The tokens on the chain of a node.
+#[derive(Clone, Copy)]
+pub(crate) struct Tokens<'a> {
+    node: &'a Node,
+}
+
+impl<'a> Tokens<'a> {
+    pub(crate) fn of(node: &'a Node) -> Tokens<'a> {
+        Tokens { node }
+    }
+
+    /// Give the content of a file a token, which this node's wallet owns.
+    ///
+    /// # Errors
+    /// [`Kind::Refused`] if the content has a token, or is encrypted and the request does not open it; as [`Node::recorded`].
+    pub(crate) fn mint(&self, request: &api::MintRequest) -> Result<api::TokenChanged> {
+        let (name, path) = (&request.bucket, bucket_path(&request.path.bytes())?);
+        self.node.ready_to_decide()?;
+        let known = self.node.ledger().bucket_named(name.as_str()).map_err(errors::ledger)?;
+        if let Some(home) = known.and_then(|known| self.node.other_node(&known.record.owner)) {
+            let error = Error::new(Kind::Refused, format!("the home of {name} is {home}"));
+            return Err(error.hint("mint the token there, and give it to this machine"));
+        }
+        let bucket = self.node.bucket(name)?;
+        self.node.recorded(name, &path)?;
+        let file_name = request.path.text().rsplit('/').next().filter(|_| bucket.keys().is_none());
+        let title = request.title.as_deref().or(file_name).unwrap_or_default().to_owned();
+        let mint = Mint { bucket: bucket.id, path: bucket.tree_path(&path)?, title, seats: request.seats.unwrap_or(1) };
+        let op = match bucket.keys() {
+            None => TokenOp::Mint(mint),
+            Some(keys) if request.open => {
+                let (token, blake3) = self.opened_hashes(name, &path)?;
+                TokenOp::MintOpened { mint, token, salt: keys.salt(&blake3) }
+            }
+            Some(_) => {
+                let text = format!("{name} is encrypted, and a token makes the SHA-256 of the content public");
+                return Err(
+                    Error::new(Kind::Refused, text).hint("add --open to agree; the file and its name stay encrypted")
+                );
+            }
+        };
+        self.token_changed(&self.node.state_on_ledger(Statement::Token(op))?)
+    }
+
+    /// SHA-256 of the content of an encrypted file, and BLAKE3 of the stored file.
+    fn opened_hashes(&self, name: &BucketName, path: &BucketPath) -> Result<(TokenId, [u8; 32])> {
+        let (recorded, content) = self.node.get(name, path)?;
+        let (mut pieces, mut sha256) = (content.all(), Sha256::new());
+        while let Some(piece) = pieces.next_piece().map_err(errors::fs)? {
+            sha256.update(&*piece);
+        }
+        Ok((Hash(sha256.finalize().into()), recorded.blake3))
+    }
+
+    /// Give, lend or burn a token that a wallet here owns.
+    ///
+    /// # Errors
+    /// [`Kind::NotFound`] for the token or the receiver; [`Kind::Passphrase`]; [`Kind::Refused`] if the rules do not allow it.
+    pub(crate) fn change_token(
+        &self,
+        id: &TokenId,
+        action: TokenAction,
+        request: &TokenRequest,
+    ) -> Result<api::TokenChanged> {
+        self.node.ready_to_decide()?;
+        let token = self.token_now(id, Some(&self.people()?))?;
+        let Some(name) = token.wallet else {
+            let owner = token.owner_name.unwrap_or(token.owner);
+            return Err(Error::new(
+                Kind::Refused,
+                format!("the token belongs to {owner}, whose present key is not here"),
+            ));
+        };
+        let (kept, statement) = (self.node.kept_wallet(&name)?, Statement::Token(self.token_op(id, action, request)?));
+        if kept.address == self.node.ledger().own().address() {
+            return self.token_changed(&self.node.state_on_ledger(statement)?);
+        }
+        let (wallet, _) = crate::node::purse::unlock(&kept, &request.pass)?;
+        let draft = Draft { time_us: jiff::Timestamp::now().as_microsecond().unsigned_abs(), statement };
+        self.token_changed(&self.node.ledger().submit(&wallet, vec![draft], &[]).map_err(errors::ledger)?[0])
+    }
+
+    /// Prepare a change for an owner who signs elsewhere. [`Node::sign_transfer`] takes the signature.
+    ///
+    /// # Errors
+    /// As [`Self::change_token`].
+    pub(crate) fn prepare_token(&self, id: &TokenId, wanted: &api::PrepareToken) -> Result<api::PreparedToken> {
+        self.node.ready_to_decide()?;
+        let key = self.node.ledger().present_key(&self.token_row(id)?.owner).map_err(errors::ledger)?;
+        let op = self.token_op(id, wanted.op, &wanted.request)?;
+        let transaction = self.node.ledger().draft_token(&key, op).map_err(errors::ledger)?;
+        let bytes = STANDARD.encode(transaction.to_bytes());
+        Ok(api::PreparedToken { v: api::V, hash: self.node.keep_prepared(transaction).to_string(), bytes })
+    }
+
+    fn token_op(&self, id: &TokenId, action: TokenAction, request: &TokenRequest) -> Result<TokenOp> {
+        let receiver = || self.whom(request.to.as_deref().ok_or_else(|| Error::new(Kind::Usage, "name the receiver"))?);
+        Ok(match action {
+            TokenAction::Give => match receiver()? {
+                (_, Some(to)) => TokenOp::Give { token: *id, to },
+                (address, None) => {
+                    let error = Error::new(Kind::NotFound, format!("the public key of {address} is not known here"));
+                    return Err(error.hint("use the public key that wizefs wallet show prints for the receiver"));
+                }
+            },
+            TokenAction::Lend => TokenOp::Lend { token: *id, to: receiver()?.0, until_us: end_of_loan(request)? },
+            TokenAction::Burn => TokenOp::Burn { token: *id },
+        })
+    }
+
+    /// Seal a change, and check that no other machine was faster.
+    fn token_changed(&self, txid: &TxId) -> Result<api::TokenChanged> {
+        self.node.seal_or_keep()?;
+        // Read first, because the effect of a pending transaction may still change.
+        let sent = self.node.sent(txid)?;
+        let Some(id) = self.node.ledger().token_changed_by(txid).map_err(errors::ledger)? else {
+            let error = Error::new(Kind::Refused, "nothing was changed, because another machine was faster");
+            return Err(error.hint("wizefs token list shows who owns the token now"));
+        };
+        let token = match self.token_now(&id, Some(&self.people()?)) {
+            Err(error) if error.kind == Kind::NotFound => None,
+            token => Some(token?),
+        };
+        Ok(api::TokenChanged { sent, sha256: id.to_string(), token })
+    }
+}
+
+/// When a loan expires, in microseconds; 0 to end it.
+fn end_of_loan(request: &TokenRequest) -> Result<u64> {
+    let usage = |text: &str| Err(Error::new(Kind::Usage, text).without_hint());
+    match (request.until.as_deref().map(str::parse::<jiff::Timestamp>), request.end) {
+        (None, true) => Ok(0),
+        (Some(Ok(until)), false) if until > jiff::Timestamp::now() => Ok(until.as_microsecond().unsigned_abs()),
+        (Some(Ok(_)), false) => usage("the end of the loan is in the past"),
+        (Some(Err(_)), false) => usage("until is not a time such as 2030-02-01T12:00:00Z"),
+        _ => usage("a loan needs either until or end"),
+    }
+}

@@ -1,0 +1,61 @@
+//! The wallets that this node knows by name: its own, those of its contacts, and those of the chain's machines.
+
+use super::Tokens;
+use crate::error::{Error, Kind, Result};
+use crate::features::mail::Mail;
+use crate::node::errors;
+use crate::wallets;
+use wizefs_ledger::{AddressHash, PublicKey};
+
+/// A wallet with a name.
+pub(super) struct Person {
+    pub(super) name: String,
+    /// The wallet's address on this chain.
+    pub(super) address: AddressHash,
+    pub(super) key: PublicKey,
+    /// Whether this root has the key that signs for it.
+    pub(super) is_here: bool,
+}
+
+impl Tokens<'_> {
+    /// Everybody with a name; the wallets here come first.
+    pub(super) fn people(&self) -> Result<Vec<Person>> {
+        let kept = wallets::list(self.node.root())?.into_iter().map(|kept| (kept.name, kept.file.public(), true));
+        let nodes = self.node.ledger().nodes().unwrap_or_default().list;
+        let nodes = nodes.into_iter().map(|node| (node.name.to_string(), node.wallet, false));
+        let contacts = Mail::of(self.node).contact_keys().into_iter().map(|(name, key)| (name, key, false));
+        let person = |(name, key, is_kept): (String, PublicKey, bool)| {
+            let address = self.node.ledger().first_address(&key.address())?;
+            Ok(Person { name, address, key, is_here: is_kept && self.node.ledger().final_key(&key)? == key })
+        };
+        let mut people: Vec<Person> =
+            kept.chain(contacts).chain(nodes).map(person).collect::<Result<_, _>>().map_err(errors::ledger)?;
+        people.sort_by_key(|person| (!person.is_here, person.name != wallets::DEFAULT));
+        Ok(people)
+    }
+
+    /// The address that a name, a public key or an address means, and its key if that is known.
+    pub(super) fn whom(&self, text: &str) -> Result<(AddressHash, Option<PublicKey>)> {
+        if let Ok(key) = text.parse::<PublicKey>() {
+            if !key.is_valid() {
+                return Err(Error::new(Kind::Usage, "the public key is not valid").hint("check it for a typing error"));
+            }
+            return Ok((self.node.address_of(&key.address())?, Some(key)));
+        }
+        let people = self.people()?;
+        if let Ok(address) = text.parse() {
+            let address = self.node.address_of(&address)?;
+            return Ok((address, people.iter().find(|person| person.address == address).map(|person| person.key)));
+        }
+        let mut named = people.iter().filter(|person| person.name == text);
+        let Some(person) = named.next() else {
+            let error = Error::new(Kind::NotFound, format!("there is no contact, wallet or machine {text:.255}"));
+            return Err(error.hint("you can also use the public key that wizefs wallet show prints for the receiver"));
+        };
+        if let Some(other) = named.find(|other| other.address != person.address) {
+            let text = format!("{text} is the name of both {} and {}", person.address, other.address);
+            return Err(Error::new(Kind::Usage, text).hint("use the address"));
+        }
+        Ok((person.address, Some(person.key)))
+    }
+}

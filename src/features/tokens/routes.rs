@@ -1,0 +1,96 @@
+//! Routes for tokens, and the one that strangers may use.
+
+use super::Tokens;
+use crate::api::{self, TokenAction};
+use crate::error::{Error, Kind, Result};
+use crate::http::body::{QueryParams, Sent};
+use crate::http::openapi::{Routes, about};
+use crate::http::{answer, blocking, segment};
+use crate::node::Node;
+use axum::extract::State;
+use axum::http::{HeaderValue, Uri, header};
+use axum::response::{IntoResponse, Response};
+use serde::Deserialize;
+use std::sync::Arc;
+use utoipa::IntoParams;
+use wizefs_ledger::TokenId;
+
+pub(crate) fn routes() -> Routes {
+    let changes = |summary| about(summary).body::<api::TokenRequest>().reply::<api::TokenChanged>();
+    let action = |action| move |node, uri, sent| change(action, node, uri, sent);
+    let minting = about("Give the content of a file a token").body::<api::MintRequest>();
+    let preparing = about("Prepare a change for an owner who signs elsewhere").body::<api::PrepareToken>();
+    Routes::new()
+        .get("/v1/tokens", list, about("Tokens, sorted by id").query::<TokensQuery>().reply::<api::Tokens>())
+        .post("/v1/tokens", mint, minting.reply::<api::TokenChanged>())
+        .get("/v1/tokens/{sha256}", show, about("The token of a content").reply::<api::Token>())
+        .get("/v1/tokens/{sha256}/events", events, about("The history of a token").reply::<api::TokenEvents>())
+        .get("/v1/tokens/{sha256}/proof", proof, about("The proof of who owns a content").media("text/plain"))
+        .post("/v1/tokens/{sha256}/give", action(TokenAction::Give), changes("Give a token to another owner"))
+        .post("/v1/tokens/{sha256}/lend", action(TokenAction::Lend), changes("Lend a token, or end a loan"))
+        .post("/v1/tokens/{sha256}/burn", action(TokenAction::Burn), changes("End a token"))
+        .post("/v1/tokens/{sha256}/prepare", prepare, preparing.reply::<api::PreparedToken>())
+}
+
+#[derive(Debug, Default, Deserialize, IntoParams)]
+#[serde(default)]
+struct TokensQuery {
+    /// Only the tokens of this name, address or public key.
+    owner: Option<String>,
+    /// Only ids above this one.
+    after: Option<String>,
+    /// At most so many. The default and the limit are 1000.
+    n: Option<usize>,
+}
+
+fn id_of(text: &str) -> Result<TokenId> {
+    let id = text.strip_prefix("0x").unwrap_or(text).parse();
+    id.map_err(|_| Error::new(Kind::Usage, "the id of a token is a SHA-256: 64 hexadecimal digits").without_hint())
+}
+
+fn id_in(uri: &Uri) -> Result<TokenId> {
+    id_of(&String::from_utf8_lossy(&segment(uri, 2)))
+}
+
+async fn list(State(node): State<Arc<Node>>, QueryParams(query): QueryParams<TokensQuery>) -> Response {
+    answer(move || {
+        Tokens::of(&node).tokens(query.owner.as_deref(), query.after.as_deref().map(id_of).transpose()?, query.n)
+    })
+    .await
+}
+
+async fn mint(State(node): State<Arc<Node>>, sent: Sent) -> Response {
+    answer(move || Tokens::of(&node).mint(&sent.json()?)).await
+}
+
+async fn show(State(node): State<Arc<Node>>, uri: Uri) -> Response {
+    answer(move || Tokens::of(&node).token(&id_in(&uri)?)).await
+}
+
+async fn events(State(node): State<Arc<Node>>, uri: Uri) -> Response {
+    answer(move || Tokens::of(&node).token_events(&id_in(&uri)?)).await
+}
+
+async fn proof(State(node): State<Arc<Node>>, uri: Uri) -> Response {
+    blocking(move || Tokens::of(&node).prove_token(&id_in(&uri)?)).await.into_response()
+}
+
+async fn change(action: TokenAction, State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response {
+    answer(move || Tokens::of(&node).change_token(&id_in(&uri)?, action, &sent.json_or_default()?)).await
+}
+
+async fn prepare(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response {
+    answer(move || Tokens::of(&node).prepare_token(&id_in(&uri)?, &sent.json()?)).await
+}
+
+/// Answer a stranger who asks for the token with this id.
+pub(crate) async fn public(node: Arc<Node>, id: String) -> Response {
+    // Other errors may name files of this machine.
+    let discreet = |error: Error| match error.kind {
+        Kind::NotFound => error,
+        _ => Error::new(Kind::Failed, "the token cannot be read"),
+    };
+    let mut reply = answer(move || Tokens::of(&node).public_token(&id_of(&id)?).map_err(discreet)).await;
+    reply.headers_mut().insert(header::CACHE_CONTROL, HeaderValue::from_static("no-cache"));
+    reply
+}

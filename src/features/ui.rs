@@ -1,0 +1,26 @@
+//! The web interface: its files, and what it needs from the node besides the routes of the commands.
+
+pub(crate) mod assets;
+mod doctor;
+mod folder_picker;
+mod join;
+mod routes;
+mod samples;
+
+pub(super) use routes::routes;
+pub(super) use samples::{State, sample_until_stopped};
+
+use crate::node::Node;
+
+/// The interface of a node.
+#[derive(Clone, Copy)]
+pub(crate) struct Ui<'a> {
+    node: &'a Node,
+    state: &'a State,
+}
+
+impl<'a> Ui<'a> {
+    pub(crate) fn of(node: &'a Node) -> Ui<'a> {
+        Ui { node, state: &node.features().ui }
+    }
+}

@@ -1,0 +1,79 @@
+//! `/v1` routes that only the interface needs.
+
+use super::{Ui, assets};
+use crate::api;
+use crate::http::body::{QueryParams, Sent};
+use crate::http::openapi::{Routes, about};
+use crate::http::{answer, json};
+use crate::node::Node;
+use axum::extract::State;
+use axum::response::{IntoResponse, Response};
+use serde::Deserialize;
+use std::sync::Arc;
+use utoipa::IntoParams;
+
+pub(crate) fn routes() -> Routes {
+    let change = about("Change settings, and keep them in node.conf").body::<api::SettingsChange>();
+    assets::routes()
+        .get("/v1/samples", samples, about("One value a minute for a day").reply::<api::Samples>())
+        .get("/v1/doctor", doctor, about("What wizefs doctor finds").reply::<api::Doctor>())
+        .post("/v1/doctor/fix", fix, about("Repair what is safe to repair").reply::<api::Doctor>())
+        .get("/v1/settings", settings, about("The settings in force").reply::<api::Settings>())
+        .patch("/v1/settings", change_settings, change.reply::<api::Settings>())
+        .get(
+            "/v1/places",
+            places,
+            about("Folders and archives of this machine; only for the node's own user, and with a token")
+                .query::<PlacesQuery>()
+                .reply::<api::Places>(),
+        )
+        .post(
+            "/v1/nodes/join",
+            join,
+            about("Join the chain of another machine; this node ends, and starts again")
+                .body::<api::JoinRequest>()
+                .reply::<api::JoinBegun>(),
+        )
+}
+
+async fn samples(State(node): State<Arc<Node>>) -> Response {
+    answer(move || Ok(Ui::of(&node).samples())).await
+}
+
+async fn doctor(State(node): State<Arc<Node>>) -> Response {
+    answer(move || Ui::of(&node).doctor(false)).await
+}
+
+async fn fix(State(node): State<Arc<Node>>) -> Response {
+    answer(move || Ui::of(&node).doctor(true)).await
+}
+
+async fn settings(State(node): State<Arc<Node>>) -> Response {
+    answer(move || Ok(node.settings())).await
+}
+
+async fn change_settings(State(node): State<Arc<Node>>, sent: Sent) -> Response {
+    answer(move || node.change_settings(&sent.json()?)).await
+}
+
+#[derive(Debug, Default, Deserialize, IntoParams)]
+#[serde(default)]
+struct PlacesQuery {
+    /// A folder; the default is the home folder of the node's user.
+    path: String,
+}
+
+async fn places(State(node): State<Arc<Node>>, QueryParams(query): QueryParams<PlacesQuery>) -> Response {
+    answer(move || Ui::of(&node).places(&query.path)).await
+}
+
+async fn join(State(node): State<Arc<Node>>, sent: Sent) -> Response {
+    let request: api::JoinRequest = match sent.json() {
+        Ok(request) => request,
+        Err(error) => return error.into_response(),
+    };
+    match Ui::of(&node).join(&request).await {
+        Ok(begun) => json(&begun),
+        Err(error) => error.into_response(),
+    }
+}

@@ -1,0 +1,85 @@
+//! Keys and values on the chain, for programs that need a few words on all nodes.
+
+mod routes;
+
+pub(crate) use routes::{listener_routes, routes};
+
+use crate::error::{Error, Kind, Result};
+use crate::node::{Node, errors};
+use parking_lot::Mutex;
+use tokio::sync::oneshot;
+use wizefs_ledger::{Draft, Pair, Statement};
+
+/// Changes of values that wait for the next block. One thread writes all of them, so that they share its syncs.
+#[derive(Default)]
+pub(super) struct State {
+    waiting: Mutex<Waiting>,
+    /// Held until the changes that were taken are final.
+    writing: Mutex<()>,
+}
+
+#[derive(Default)]
+struct Waiting {
+    drafts: Vec<Draft>,
+    replies: Vec<oneshot::Sender<Result<()>>>,
+}
+
+/// The keys and values on the chain of a node.
+#[derive(Clone, Copy)]
+pub(crate) struct Values<'a> {
+    node: &'a Node,
+    state: &'a State,
+}
+
+impl<'a> Values<'a> {
+    pub(crate) fn of(node: &'a Node) -> Values<'a> {
+        Values { node, state: &node.features().values }
+    }
+
+    /// Get the value of a key. With `newest`, the result includes everything that was final on any node before this
+    /// call.
+    ///
+    /// # Errors
+    /// [`Kind::NotFinal`] with `newest`, if a majority of the nodes is not reachable.
+    pub(crate) fn value(&self, key: &[u8], newest: bool) -> Result<Option<Vec<u8>>> {
+        if newest {
+            self.node.have_newest()?;
+        }
+        let stored = self.node.ledger().value(key).map_err(errors::ledger)?;
+        Ok(stored.map(|stored| stored.value))
+    }
+
+    /// Set or remove the values of keys. The change is final when this returns.
+    ///
+    /// # Errors
+    /// [`Kind::Usage`] for a key or value that is too long; [`Kind::NotFinal`].
+    pub(crate) async fn set_values(&self, pairs: &[(&[u8], Option<&[u8]>)]) -> Result<()> {
+        let mut drafts = Vec::new();
+        for (key, value) in pairs {
+            let time_us = jiff::Timestamp::now().as_microsecond().unsigned_abs();
+            let parts = Pair::setting(key, *value).map_err(|what| Error::new(Kind::Usage, what))?;
+            drafts.extend(parts.into_iter().map(|pair| Draft { time_us, statement: Statement::KeyValue(pair) }));
+        }
+        let (reply, written) = oneshot::channel();
+        let is_first = {
+            let mut waiting = self.state.waiting.lock();
+            waiting.drafts.append(&mut drafts);
+            waiting.replies.push(reply);
+            waiting.replies.len() == 1
+        };
+        if is_first {
+            let node = self.node.to_arc();
+            tokio::task::spawn_blocking(move || Values::of(&node).write_values());
+        }
+        written.await.map_err(|_| Error::new(Kind::Internal, "writing the values ended early"))?
+    }
+
+    /// Write all changes that have arrived until the earlier ones are final.
+    fn write_values(&self) {
+        let _one_at_a_time = self.state.writing.lock();
+        let Waiting { drafts, replies } = std::mem::take(&mut *self.state.waiting.lock());
+        let written = self.node.record_and_seal(drafts);
+        // A client may have stopped waiting.
+        replies.into_iter().for_each(|reply| drop(reply.send(written.clone())));
+    }
+}
