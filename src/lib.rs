@@ -17,7 +17,6 @@ pub mod cmd;
 pub mod config;
 pub mod error;
 mod features;
-mod follower;
 mod former_names;
 pub mod grpc;
 mod http;

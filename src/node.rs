@@ -3,63 +3,32 @@
 //! It owns the lock of the root folder, the ledger, the open buckets, their mounts and the sealer. Every method blocks, so async
 //! callers use a worker thread.
 
-mod aside;
-mod backing;
-mod behind;
-mod buckets;
-mod coins;
-mod conditions;
-pub(crate) mod conf;
+pub(crate) mod buckets;
+pub(crate) mod chain;
+pub(crate) mod cluster;
 mod copies;
-mod copy_list;
-mod copying;
-mod cosign;
 pub(crate) mod counters;
-mod create;
-mod encryption;
 pub(crate) mod errors;
-mod events;
 pub(crate) mod files;
-mod findings;
-mod folders;
-pub(crate) mod history;
-mod holders;
-mod homes;
-mod idle;
-mod imports;
-mod in_place;
-mod keys;
-pub(crate) mod ledger_paths;
 mod listeners;
-mod listing;
-mod mountpoint;
 mod mounts;
-mod nodes;
-pub(crate) mod peering;
-mod proofs;
-pub(crate) mod purse;
-mod removal;
-mod repair;
-mod rotation;
-mod sealer;
-mod search;
 mod sessions;
-mod set_back;
 mod settings;
+pub(crate) mod wallets;
 
-pub use conditions::Conditions;
-pub use encryption::key_file;
-pub use events::Cursor;
+pub use buckets::encryption::key_file;
+pub(crate) use buckets::findings::Finished;
+pub use buckets::imports::Started;
+pub use chain::events::Cursor;
+pub use chain::history::{LogQuery, integrity_of_folder, rebuild_folder};
+pub(crate) use cluster::Opening;
+pub(crate) use cluster::membership::own_name;
 pub use files::Recorded;
-pub(crate) use findings::Finished;
-pub use history::{LogQuery, integrity_of_folder, rebuild_folder};
-pub use imports::Started;
-pub use in_place::uncovered;
-pub use listing::ListQuery;
-pub use mountpoint::{ALLOW_OTHERS, may_allow_other, our_mounts};
-pub(crate) use nodes::own_name;
-pub(crate) use peering::Opening;
-pub use search::SearchQuery;
+pub use files::conditions::Conditions;
+pub use files::listing::ListQuery;
+pub use files::search::SearchQuery;
+pub use mounts::in_place::uncovered;
+pub use mounts::mountpoint::{ALLOW_OTHERS, may_allow_other, our_mounts};
 pub use sessions::{Download, Sessions};
 
 use crate::api;
@@ -69,7 +38,10 @@ use crate::features::Features;
 use crate::name::BucketName;
 use crate::registry::Registry;
 use crate::root::{Root, RootLock};
-use crate::wallets;
+use buckets::{encryption, findings, imports, removal};
+use chain::{events, keys, sealer};
+use wallets::coins;
+
 use parking_lot::{Mutex, RwLock, RwLockReadGuard};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -79,7 +51,7 @@ use std::time::{Duration, SystemTime};
 use tokio::sync::watch;
 use wizefs_fs::AnyBucket;
 use wizefs_fs::cipher::BucketKeys;
-use wizefs_ledger::{BucketId, Draft, Ledger, Owner, Space};
+use wizefs_ledger::{BucketId, Ledger, Owner, Space};
 
 /// Why this process opened the root.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -119,7 +91,7 @@ pub struct Node {
     uncovered: Mutex<BTreeMap<BucketName, PathBuf>>,
     sealer: sealer::Sealer,
     events: events::Events,
-    peering: peering::Peering,
+    peering: cluster::Peering,
     /// Who uses the services with a browser.
     sessions: Arc<Sessions>,
     chosen: settings::Chosen,
@@ -209,7 +181,7 @@ impl Node {
         let node = Arc::new_cyclic(|node| Node {
             sealer: sealer::Sealer::new(node.clone()),
             events: events::Events::new(),
-            peering: peering::Peering::new(&root, &ledger, config.peer_listen),
+            peering: cluster::Peering::new(&root, &ledger, config.peer_listen),
             root,
             role,
             stays: AtomicBool::new(false),
@@ -272,7 +244,7 @@ impl Node {
 
     /// The address of the node's wallet, and its name.
     pub fn wallet(&self) -> (String, &'static str) {
-        (self.wallet.address().to_string(), wallets::DEFAULT)
+        (self.wallet.address().to_string(), crate::wallets::DEFAULT)
     }
 
     /// The free bytes on the disk of the root, and how long the node has been running.
@@ -393,48 +365,6 @@ impl Node {
         })
     }
 
-    /// Seal the pending transactions. Afterwards, everything submitted before the call is final.
-    ///
-    /// # Errors
-    /// The data could not be made durable, or the block could not be written; [`Kind::NotFinal`] if a majority of several nodes is away.
-    pub fn seal(&self) -> Result<()> {
-        self.sealer.seal(self, peering::PATIENCE)
-    }
-
-    /// Record statements of this node, and seal them. If they cannot be sealed now, the sealer tries again later.
-    pub(crate) fn record_and_seal(&self, drafts: Vec<Draft>) -> Result<()> {
-        let sealed = self.ledger.submit_own(drafts, &[]).map_err(errors::ledger).and_then(|_| self.seal());
-        sealed.inspect_err(|_| self.sealer.notice())
-    }
-
-    /// As [`Node::seal`], where it is enough that everything becomes final once a majority of the nodes is there.
-    fn seal_or_wait(&self, patience: Duration) -> Result<()> {
-        match self.sealer.seal(self, patience) {
-            Err(error) if error.kind == Kind::NotFinal => {
-                tracing::warn!("{error}");
-                Ok(())
-            }
-            sealed => sealed,
-        }
-    }
-
-    /// Seal what was accepted. When no block can be made for now, for example because the disk of a bucket fails, it stays pending
-    /// and is durable. That does not count as a failure of the change.
-    ///
-    /// # Errors
-    /// It could not be made durable either.
-    pub(crate) fn seal_or_keep(&self) -> Result<()> {
-        self.seal_or_keep_within(peering::PATIENCE)
-    }
-
-    pub(crate) fn seal_or_keep_within(&self, patience: Duration) -> Result<()> {
-        let Err(error) = self.sealer.seal(self, patience) else { return Ok(()) };
-        self.ledger.sync().map_err(|_| error.clone())?;
-        tracing::warn!(%error, "accepted, but not in a block yet");
-        self.sealer.notice();
-        Ok(())
-    }
-
     /// Settle all files, seal, and close the buckets, which must be unmounted already.
     ///
     /// # Errors
@@ -451,7 +381,7 @@ impl Node {
 
     /// Record what programs did, and seal it; the others of several nodes are waited for a moment only.
     pub(crate) fn settle(&self) {
-        if let Err(error) = self.settle_within(peering::SHORT_PATIENCE) {
+        if let Err(error) = self.settle_within(cluster::SHORT_PATIENCE) {
             // Closing tries it again, and reports the error.
             tracing::debug!(%error, "not everything is sealed");
         }

@@ -14,7 +14,7 @@ pub use repair::repair;
 use crate::api::{self, VerifyLine, VerifyPath, VerifyProgress, VerifySummary};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
-use crate::node::ledger_paths::tree_path;
+use crate::node::files::ledger_paths::tree_path;
 use crate::node::{Finished, Node, OpenBucket, errors};
 use recorded::{expectation, symlink};
 use std::cmp::Ordering;

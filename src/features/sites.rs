@@ -80,7 +80,7 @@ impl<'a> Sites<'a> {
             if change.fill {
                 refuse_other(name, &note, change)?;
             }
-            if self.node.is_encrypted(&crate::node::conf::bucket_id(conf)?)? {
+            if self.node.is_encrypted(&crate::node::buckets::conf::bucket_id(conf)?)? {
                 let text = format!("{name} is encrypted, and a site can be read by everybody who reaches it");
                 return Err(Error::new(Kind::Unsupported, text).hint("publish a folder of it under another name"));
             }

@@ -93,7 +93,7 @@ impl<'a> Tokens<'a> {
         if kept.address == self.node.ledger().own().address() {
             return self.token_changed(&self.node.state_on_ledger(statement)?);
         }
-        let (wallet, _) = crate::node::purse::unlock(&kept, &request.pass)?;
+        let (wallet, _) = crate::node::wallets::unlock(&kept, &request.pass)?;
         let draft = Draft { time_us: jiff::Timestamp::now().as_microsecond().unsigned_abs(), statement };
         self.token_changed(&self.node.ledger().submit(&wallet, vec![draft], &[]).map_err(errors::ledger)?[0])
     }

@@ -1,11 +1,21 @@
 //! Opens, checks and closes buckets.
 
-use super::conf::bucket_id;
-use super::{Node, OpenBucket, backing, encryption, errors, in_place, mountpoint};
+pub(super) mod backing;
+pub(crate) mod conf;
+pub(super) mod create;
+pub(super) mod encryption;
+pub(super) mod findings;
+mod idle;
+pub(super) mod imports;
+pub(super) mod removal;
+
+use super::mounts::{in_place, mountpoint};
+use super::{Node, OpenBucket, errors};
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketKind, BucketName};
 use crate::registry::BucketConf;
+use conf::bucket_id;
 use parking_lot::{Mutex, RwLock, RwLockWriteGuard};
 use rustix::io::Errno;
 use std::sync::Arc;
@@ -14,7 +24,7 @@ use std::time::Duration;
 use wizefs_fs::lz::has_stage;
 use wizefs_fs::sealed::SealedBucket;
 use wizefs_fs::{AnyBucket, BucketOptions, Durability, LoopbackBucket, LzBucket, ZipBucket, ZipOptions};
-use wizefs_ledger::{BucketId, Draft, Statement};
+use wizefs_ledger::BucketId;
 
 /// How long to wait for current users before a bucket is closed or reopened. An upload lasts as long as its client likes, and a
 /// longer wait would block the whole node.
@@ -44,12 +54,6 @@ impl Node {
     pub fn bucket_state(&self, name: &BucketName) -> (bool, bool) {
         let created = self.registry.lock().contains(name);
         (created, created && self.mount_state(name).0 == api::MountState::Mounted)
-    }
-
-    pub(crate) fn state_on_ledger(&self, statement: Statement) -> Result<BucketId> {
-        let draft = Draft { time_us: jiff::Timestamp::now().as_microsecond().unsigned_abs(), statement };
-        let txids = self.ledger.submit_own(vec![draft], &[]).map_err(errors::ledger)?;
-        txids.first().copied().ok_or_else(|| Error::new(Kind::Internal, "the ledger gave no transaction id"))
     }
 
     /// Check structure and mount state, without reading file contents.

@@ -1,15 +1,24 @@
 //! Copies of other nodes' buckets: which ones this node has, and which of their paths may differ from the chain.
 
-use super::conf::bucket_id;
-use super::holders::holders;
-use super::peering::SHORT_PATIENCE;
+mod catch_up;
+mod change_home;
+mod fetch;
+mod former_home;
+mod holders;
+mod list;
+mod repair;
+pub(super) mod sink;
+
+use super::buckets::conf::bucket_id;
+use super::cluster::SHORT_PATIENCE;
 use super::{Node, errors};
 use crate::api;
 use crate::error::{Error, Kind, Result};
-use crate::follower::{self, Follower, ToDo, seen_row};
 use crate::name::{BucketKind, BucketName};
 use crate::notary::Notary;
 use crate::registry::BucketConf;
+use holders::holders;
+use sink::{Follower, ToDo, seen_row};
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -63,7 +72,7 @@ pub(super) async fn keep(node: Weak<Node>, copying: Arc<Copying>) {
         if height == Some(now) && !is_woken && failed.is_none_or(|failed| failed.elapsed() < AGAIN) {
             continue;
         }
-        let worked = tokio::task::spawn_blocking(move || follower::following(|| node.follow_others())).await;
+        let worked = tokio::task::spawn_blocking(move || sink::following(|| node.follow_others())).await;
         failed = match worked {
             Ok(Ok(true)) => None,
             Ok(Ok(false)) => Some(Instant::now()),
@@ -138,7 +147,7 @@ impl Node {
         self.note_changes(&open.id, &open.fs()?.stored())?;
         let (mut tried, mut has_copied) = (BTreeSet::new(), false);
         loop {
-            let paths = follower::all_to_do(&self.ledger, &open.id, PATHS, &tried).map_err(errors::ledger)?;
+            let paths = sink::all_to_do(&self.ledger, &open.id, PATHS, &tried).map_err(errors::ledger)?;
             if paths.is_empty() && tried.is_empty() && has_copied {
                 self.drop_arriving(name);
             }
@@ -155,7 +164,7 @@ impl Node {
             self.peering.copying.updated.fetch_add(done.len() as u64, Ordering::Relaxed);
             let through = fs.sync().map_err(errors::fs)?.through;
             fs.persist().map_err(errors::fs)?;
-            let rows: Vec<_> = done.iter().map(|path| follower::done(&open.id, path)).collect();
+            let rows: Vec<_> = done.iter().map(|path| sink::done(&open.id, path)).collect();
             self.ledger.write_local(&rows).map_err(errors::ledger)?;
             fs.retire(through);
             let again = paths.iter().filter(|(path, what)| *what == ToDo::Read && done.contains(path));
@@ -182,7 +191,7 @@ impl Node {
         self.ledger.write_local(&[(seen_row(id), Some(size.to_be_bytes().to_vec()))]).map_err(errors::ledger)?;
         let backing = self.registry.lock().own_backing(name, BucketKind::Loopback);
         self.registry.lock().make_state_dir(name)?;
-        super::backing::make(BucketKind::Loopback, &backing)?;
+        super::buckets::backing::make(BucketKind::Loopback, &backing)?;
         let conf = BucketConf::new(name.clone(), BucketKind::Loopback, backing, false);
         self.registry.lock().put_bucket(&BucketConf { id: id.to_string(), ..conf })?;
         tracing::info!(bucket = %name, "copying it from another node");
@@ -223,7 +232,7 @@ impl Node {
                 }
             }
         }
-        let rows = paths.iter().map(|path| follower::to_do(bucket, path.as_bytes(), ToDo::Look));
+        let rows = paths.iter().map(|path| sink::to_do(bucket, path.as_bytes(), ToDo::Look));
         let rows: Vec<_> = rows.chain([(seen_row(bucket), Some(size.to_be_bytes().to_vec()))]).collect();
         self.ledger.write_local(&rows).map_err(errors::ledger)
     }
@@ -236,10 +245,10 @@ impl Node {
 
     /// Mark a directory, and everything that the chain has below it.
     fn note_below(&self, bucket: &BucketId, top: &TreePath) -> Result<()> {
-        let (mut rows, mut written) = (vec![follower::to_do(bucket, top.as_bytes(), ToDo::Look)], Ok(()));
+        let (mut rows, mut written) = (vec![sink::to_do(bucket, top.as_bytes(), ToDo::Look)], Ok(()));
         let visited = self.ledger.entries(bucket, &mut |path, _| {
             if path.below(top).is_some() {
-                rows.push(follower::to_do(bucket, path.as_bytes(), ToDo::Look));
+                rows.push(sink::to_do(bucket, path.as_bytes(), ToDo::Look));
             }
             if rows.len() >= ROWS {
                 written = self.ledger.write_local(&std::mem::take(&mut rows));
@@ -372,13 +381,13 @@ impl Node {
         }
         // The position is read first, because paths are marked before it grows.
         let seen = self.marked_until(bucket)?;
-        let marked = follower::all_to_do(&self.ledger, bucket, 1, &BTreeSet::new()).map_err(errors::ledger)?;
+        let marked = sink::all_to_do(&self.ledger, bucket, 1, &BTreeSet::new()).map_err(errors::ledger)?;
         Ok(seen.filter(|_| marked.is_empty()))
     }
 
     /// Count the marked paths of a copy.
     pub(super) fn to_do_in(&self, bucket: &BucketId) -> Result<u64> {
-        let to_do = follower::all_to_do(&self.ledger, bucket, usize::MAX, &BTreeSet::new()).map_err(errors::ledger)?;
+        let to_do = sink::all_to_do(&self.ledger, bucket, usize::MAX, &BTreeSet::new()).map_err(errors::ledger)?;
         Ok(to_do.len() as u64)
     }
 

@@ -1,11 +1,17 @@
 //! Files of a bucket by path, whether or not it is mounted: put, get, remove, list, accept, sync.
 
-use super::conditions::{Conditional, Conditions};
-use super::ledger_paths::sha256_of;
+pub(super) mod conditions;
+mod folders;
+pub(crate) mod ledger_paths;
+pub(super) mod listing;
+pub(super) mod search;
+
 use super::{Node, OpenBucket, errors};
 use crate::api::{self, TxStatus};
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, pasted};
+use conditions::{Conditional, Conditions};
+use ledger_paths::sha256_of;
 use rustix::io::Errno;
 use std::io::Read;
 use std::ops::ControlFlow;

@@ -1,10 +1,13 @@
 //! Mounts of buckets: create, remove, find dead ones, and detach them when the node stops.
 
+pub(super) mod in_place;
+pub(super) mod mountpoint;
+
 use super::buckets::Promises;
-use super::conf::bucket_id;
-use super::create::continuing;
-use super::peering::SHORT_PATIENCE;
-use super::{Node, OpenBucket, Role, errors, in_place, mountpoint};
+use super::buckets::conf::bucket_id;
+use super::buckets::create::continuing;
+use super::cluster::SHORT_PATIENCE;
+use super::{Node, OpenBucket, Role, errors};
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;

@@ -95,7 +95,7 @@ impl<'a> Store<'a> {
 
     /// Make the changes durable. Mail does not wait long for the other machines of a chain.
     pub(super) fn commit(&self) -> Result<()> {
-        self.node.seal_or_keep_within(crate::node::peering::SHORT_PATIENCE)
+        self.node.seal_or_keep_within(crate::node::cluster::SHORT_PATIENCE)
     }
 
     /// Remove a file, or a folder with everything in it, if it is there. The change stays pending.

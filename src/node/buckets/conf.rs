@@ -1,0 +1,159 @@
+//! The description of a bucket: its `wizefs.conf` or, if that is damaged, what `wizedb.conf` and the ledger know.
+//!
+//! A damaged file must not affect other buckets or prevent the node from starting. It is never overwritten. When somebody moves
+//! it away, wizefs writes a new one.
+
+use crate::api::{self, BucketRole};
+use crate::error::{Error, Kind, Result};
+use crate::name::BucketName;
+use crate::node::{Node, errors};
+use crate::registry::BucketConf;
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use wizefs_ledger::BucketId;
+
+impl Node {
+    /// All buckets with their state.
+    ///
+    /// # Errors
+    /// The ledger cannot be read.
+    pub fn buckets(&self) -> Result<Vec<api::BucketStatus>> {
+        let all = self.bucket_names().into_iter().map(|name| self.bucket_status(&name));
+        all.filter(|found| !matches!(found, Err(error) if error.kind == Kind::BucketUnknown)).collect()
+    }
+
+    /// One bucket with its state.
+    ///
+    /// # Errors
+    /// [`Kind::BucketUnknown`]; as [`Node::buckets`].
+    pub fn bucket_status(&self, name: &BucketName) -> Result<api::BucketStatus> {
+        let (conf, problem) = self.conf_or_known(name)?;
+        let (state, mountpoint) = self.mount_state(name);
+        let counts = match bucket_id(&conf) {
+            Ok(id) => match self.ledger.bucket(&id).map_err(errors::ledger)? {
+                Some(bucket) => self.own_files(&bucket)?,
+                None => wizefs_ledger::Counts::default(),
+            },
+            Err(_) => wizefs_ledger::Counts::default(),
+        };
+        let api::Findings { checked, checking, .. } = self.findings(name);
+        Ok(api::BucketStatus {
+            origin: name.clone(),
+            kind: conf.kind()?,
+            state,
+            mountpoint,
+            files: counts.files,
+            bytes: counts.bytes,
+            home: if problem.is_none() { self.home_of(&conf)? } else { None },
+            locked: self.is_locked(&conf)?,
+            problem: problem.map(|error| error.message),
+            importing: self.importing(&conf),
+            checking,
+            checked,
+        })
+    }
+
+    /// The description of a bucket. If its `wizefs.conf` is missing, it is written again.
+    ///
+    /// # Errors
+    /// [`Kind::BucketUnknown`]; [`Kind::ConfigOpen`] or [`Kind::ConfigParse`] for a damaged `wizefs.conf`.
+    pub(in crate::node) fn conf(&self, name: &BucketName) -> Result<BucketConf> {
+        match self.conf_or_known(name)? {
+            (conf, None) => Ok(conf),
+            (conf, Some(_)) if self.registry.lock().lacks_conf(name) && bucket_id(&conf).is_ok() => {
+                tracing::warn!(bucket = %name, "wizefs.conf is missing, and is written again");
+                self.registry.lock().put_bucket(&conf)?;
+                Ok(conf)
+            }
+            (_, Some(error)) => Err(error),
+        }
+    }
+
+    /// The description of a bucket, and the problem with its `wizefs.conf`, if there is one.
+    ///
+    /// # Errors
+    /// [`Kind::BucketUnknown`]; the ledger cannot be read.
+    pub(super) fn conf_or_known(&self, name: &BucketName) -> Result<(BucketConf, Option<Error>)> {
+        // A separate statement, so that the lock of the registry is released before the ledger is asked.
+        let written = self.registry.lock().bucket(name).and_then(|conf| conf.kind().map(|_known| conf));
+        let error = match written {
+            Ok(conf) => return Ok((conf, None)),
+            Err(error) if matches!(error.kind, Kind::ConfigOpen | Kind::ConfigParse) => error,
+            Err(error) => return Err(error),
+        };
+        let on_ledger = self.ledger.bucket_named(name.as_str()).map_err(errors::ledger)?;
+        let id = on_ledger.map(|bucket| bucket.id.to_string()).unwrap_or_default();
+        match self.registry.lock().known(name, id) {
+            Some(conf) => {
+                let hint = "move the file away, and wizefs writes it again from wizedb.conf";
+                Ok((conf, Some(error.hint(hint))))
+            }
+            None => Err(error),
+        }
+    }
+
+    /// All buckets with their backings.
+    pub(crate) fn backings(&self) -> Vec<(BucketName, PathBuf)> {
+        let registry = self.registry.lock();
+        registry.names().filter_map(|name| Some((name.clone(), registry.backing(name)?))).collect()
+    }
+
+    /// The backing of the bucket with this id.
+    pub(in crate::node) fn backing_of(&self, id: &BucketId) -> Result<Option<PathBuf>> {
+        let Some(bucket) = self.ledger.bucket(id).map_err(errors::ledger)? else { return Ok(None) };
+        let name = BucketName::new(bucket.record.name.as_str())?;
+        Ok(self.registry.lock().backing(&name))
+    }
+
+    /// Look at the descriptions of all buckets. `look` must not call the node, because the registry is locked.
+    pub(crate) fn with_confs<T>(&self, look: impl FnOnce(&BTreeMap<BucketName, BucketConf>) -> T) -> T {
+        look(self.registry.lock().confs())
+    }
+
+    /// Change the description of a bucket. Nothing is stored if `change` fails.
+    pub(crate) fn update_conf<T>(
+        &self,
+        name: &BucketName,
+        change: impl FnOnce(&mut BucketConf) -> Result<T>,
+    ) -> Result<T> {
+        let _one_at_a_time = self.lifecycle.lock();
+        let mut conf = self.conf(name)?;
+        let changed = change(&mut conf)?;
+        self.registry.lock().put_bucket(&conf)?;
+        Ok(changed)
+    }
+
+    /// The bucket with this role, if there is one.
+    pub(crate) fn bucket_for(&self, role: BucketRole) -> Option<BucketName> {
+        self.with_confs(|confs| confs.iter().rfind(|(_, conf)| conf.role == Some(role)).map(|(name, _)| name.clone()))
+    }
+
+    /// Refuse to let another machine read or change the messages of this one.
+    pub(crate) fn refuse_private(&self, name: &BucketName) -> Result<()> {
+        if self.bucket_for(BucketRole::Messages).as_ref() != Some(name) {
+            return Ok(());
+        }
+        let error = Error::new(Kind::Refused, format!("{name} has the private messages of one machine"));
+        Err(error.hint("other machines keep copies of it only if it is encrypted"))
+    }
+
+    /// Refuse copies of the messages on other machines, unless they are encrypted.
+    pub(in crate::node) fn refuse_readable_copy(&self, name: &BucketName) -> Result<()> {
+        let known = self.ledger.bucket_named(name.as_str()).map_err(errors::ledger)?;
+        match known {
+            Some(known) if self.is_encrypted(&known.id)? => Ok(()),
+            _ => self.refuse_private(name),
+        }
+    }
+}
+
+/// The bucket's id.
+///
+/// # Errors
+/// [`Kind::ConfigParse`].
+pub(crate) fn bucket_id(conf: &BucketConf) -> Result<BucketId> {
+    let bytes = api::unhex(&conf.id).ok_or_else(|| {
+        Error::new(Kind::ConfigParse, format!("wizefs.conf of {} has no valid bucket id", conf.origin))
+    })?;
+    Ok(wizefs_ledger::Hash(bytes))
+}

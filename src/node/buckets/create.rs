@@ -1,0 +1,170 @@
+//! Creates buckets, and adopts folders and archives.
+
+use super::backing::{self, resolve};
+use super::conf::bucket_id;
+use crate::api;
+use crate::error::{Error, Kind, Result};
+use crate::name::{BucketKind, BucketName, pasted};
+use crate::node::cluster::membership;
+use crate::node::{Node, errors};
+use crate::registry::{BucketConf, text_of};
+use std::ops::ControlFlow;
+use std::path::Path;
+use wizefs_fs::{AnyBucket, ImportProgress};
+use wizefs_ledger::{BucketId, BucketKey, Label, Standing, Statement};
+
+/// The command that continues an unfinished import.
+pub(in crate::node) fn continuing(conf: &BucketConf) -> String {
+    match &conf.source {
+        Some(source) => format!("wizefs create {} --encrypt --from {}", conf.origin, pasted(source)),
+        None => format!("wizefs create {} --from {}", conf.origin, pasted(&conf.originpath)),
+    }
+}
+
+impl Node {
+    /// Create a bucket. If it adopts a directory or archive, its files are imported. `progress` may interrupt the import, and the
+    /// same call resumes it.
+    ///
+    /// # Errors
+    /// [`Kind::BucketExists`], [`Kind::FileMissing`] or [`Kind::ConfigChange`] for a directory or archive that cannot be adopted,
+    /// [`Kind::Archive`] if the file is not an archive, [`Kind::Passphrase`] if the archive is locked.
+    pub fn create(
+        &self,
+        request: &api::Create,
+        progress: &mut dyn FnMut(api::Progress) -> ControlFlow<()>,
+    ) -> Result<api::Created> {
+        let conf = {
+            let _one_at_a_time = self.lifecycle.lock();
+            match self.resumable(request)? {
+                Some(conf) if conf.source.is_some() => {
+                    let unlocked = self.unlock(&conf, request.passphrase.as_ref());
+                    unlocked.map_err(|error| error.hint(continuing(&conf)))?;
+                    conf
+                }
+                Some(conf) => self.with_passfile(conf, request.passfile.as_deref())?,
+                None if request.passphrase.is_some() => self.create_encrypted(request)?,
+                None => self.create_new(request, None)?,
+            }
+        };
+        self.seal_or_keep()?;
+        let imported = if conf.importing { self.import(&conf, progress) } else { Ok((None, Vec::new())) };
+        if conf.source.is_some() {
+            self.lock_again(&conf.origin);
+        }
+        let (imported, unread) = imported?;
+        let id = bucket_id(&conf)?;
+        let logged = self.ledger.transaction(&id).map_err(errors::ledger)?;
+        Ok(api::Created {
+            v: api::V,
+            bucket: conf.origin.clone(),
+            kind: conf.kind()?,
+            txid: id.to_string(),
+            block: logged.and_then(|logged| logged.block),
+            backing: conf.originpath,
+            imported,
+            unread,
+        })
+    }
+
+    /// Find the bucket whose import an earlier, identical call did not finish.
+    fn resumable(&self, request: &api::Create) -> Result<Option<BucketConf>> {
+        if !self.registry.lock().contains(&request.origin) {
+            return Ok(None);
+        }
+        let conf = self.conf(&request.origin)?;
+        let source = conf.source.as_ref().unwrap_or(&conf.originpath);
+        let is_same = |from: &Path| resolve(from).is_ok_and(|from| from == *source);
+        if conf.importing && request.from.as_deref().is_some_and(is_same) {
+            return Ok(Some(conf));
+        }
+        let error = Error::new(Kind::BucketExists, format!("the bucket {} exists already", request.origin));
+        Err(error.hint(format!("choose another name, or delete it first: wizefs delete {}", request.origin)))
+    }
+
+    /// A new bucket, encrypted with `key` if there is one. Then it adopts nothing: an existing folder is copied into it.
+    pub(super) fn create_new(&self, request: &api::Create, key: Option<BucketKey>) -> Result<BucketConf> {
+        let name = &request.origin;
+        let kind = request.kind.unwrap_or_else(|| BucketKind::of_name(name));
+        let others = self.backings();
+        let own = self.registry.lock().own_backing(name, kind);
+        let source = request.from.as_deref().filter(|_| key.is_some());
+        let source = source.map(|from| backing::source(from, &self.root)).transpose()?;
+        let adopts = request.from.is_some() && source.is_none();
+        let backing = match source {
+            Some(_) => own,
+            None => backing::of_new(request, kind, &self.root, (own, &others))?,
+        };
+        // Check this before the ledger records the bucket, because the ledger cannot undo that.
+        [Some(&backing), request.passfile.as_ref(), source.as_ref()]
+            .into_iter()
+            .flatten()
+            .try_for_each(|path| text_of(path).map(drop))?;
+        self.registry.lock().make_state_dir(name)?;
+        if !adopts {
+            backing::make(kind, &backing)?;
+        }
+        let mut conf = BucketConf::new(name.clone(), kind, backing, adopts);
+        (conf.importing, conf.source) = (adopts || source.is_some(), source);
+        conf.passfile.clone_from(&request.passfile);
+        conf.site.clone_from(&request.site);
+        conf.role = request.role;
+        // Do not hold the registry's lock here. If the mempool is full, this waits for the sealer, which reads the registry.
+        let id = self.register_on_ledger(name, kind, key.is_some())?;
+        request.copies.map_or(Ok(()), |copies| self.state_copies(id, copies))?;
+        if self.ledger.standing() == Standing::Together {
+            self.expect_own(name, &id)?;
+        }
+        conf.id = id.to_string();
+        if let (Some(key), Some(passphrase)) = (key, &request.passphrase) {
+            self.keep_key(&conf, key, passphrase)?;
+        }
+        self.registry.lock().put_bucket(&conf)?;
+        tracing::info!(bucket = %name, "created");
+        Ok(conf)
+    }
+
+    /// Register the bucket, and return its id. If a crash left it on the ledger but not in the registry, use that id.
+    fn register_on_ledger(&self, name: &BucketName, kind: BucketKind, is_encrypted: bool) -> Result<BucketId> {
+        let kind = match kind {
+            _ if is_encrypted => wizefs_ledger::BucketKind::Sealed,
+            BucketKind::Loopback => wizefs_ledger::BucketKind::Loopback,
+            BucketKind::Zip => wizefs_ledger::BucketKind::Zip,
+            BucketKind::Lz => wizefs_ledger::BucketKind::Lz,
+        };
+        if let Some(known) = self.ledger.bucket_named(name.as_str()).map_err(errors::ledger)? {
+            if let Some(other) = self.other_node(&known.record.owner) {
+                return Err(membership::taken(name, &other));
+            }
+            if (known.record.kind == wizefs_ledger::BucketKind::Sealed) == is_encrypted {
+                return Ok(known.id);
+            }
+            // Its files would be stored in another way than the ledger says.
+            self.state_on_ledger(Statement::DeleteBucket { bucket: known.id })?;
+        }
+        let name = Label::new(name.as_str()).map_err(|e| Error::new(Kind::BucketName, e.to_string()))?;
+        self.state_on_ledger(Statement::CreateBucket { name, kind })
+    }
+
+    fn import(
+        &self,
+        conf: &BucketConf,
+        progress: &mut dyn FnMut(api::Progress) -> ControlFlow<()>,
+    ) -> Result<(Option<api::Progress>, Vec<api::Unread>)> {
+        let bucket = self.bucket(&conf.origin)?;
+        let watch = &mut |so_far: &ImportProgress| progress(api::Progress { files: so_far.files, bytes: so_far.bytes });
+        let imported = match (&*bucket.fs()?, &conf.source) {
+            (AnyBucket::Sealed(sealed), Some(source)) => sealed.copy_from(source, watch),
+            (fs, _) => fs.import(watch),
+        };
+        let (report, unread) = imported.map_err(errors::fs)?;
+        // The description may have changed during the import.
+        self.update_conf(&conf.origin, |conf| {
+            conf.importing = false;
+            conf.source = None;
+            Ok(())
+        })?;
+        self.seal_or_keep()?;
+        let unread = unread.into_iter().map(|one| api::Unread { path: (&one.path).into(), problem: one.problem });
+        Ok((Some(api::Progress { files: report.files, bytes: report.bytes }), unread.collect()))
+    }
+}

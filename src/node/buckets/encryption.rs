@@ -1,0 +1,404 @@
+//! Encrypted buckets: their key files, and the keys of those that are unlocked.
+//!
+//! A bucket is unlocked while it is open with its key. The key file is in the bucket's own folder and among its stored files, so
+//! that a copy of either is enough.
+
+use super::backing;
+use super::conf::bucket_id;
+use crate::api;
+use crate::config;
+use crate::error::{Error, Kind, Result};
+use crate::name::{BucketKind, BucketName};
+use crate::node::{Node, OpenBucket, errors};
+use crate::registry::BucketConf;
+use rustix::process::{DumpableBehavior, set_dumpable_behavior};
+use std::path::{Path, PathBuf};
+use wizefs_fs::sealed::{KEY_FILE, is_all_recorded};
+use wizefs_fs::{AnyBucket, BucketPath};
+use wizefs_ledger::{Bucket, BucketId, BucketKey, Content, Counts, EntryNode, KeyError, Leaf, TreePath};
+
+/// A bucket that was unlocked: its key, and the content of the key file that opened.
+#[derive(Clone)]
+pub(in crate::node) struct Unlocked {
+    pub(super) key: BucketKey,
+    file: Vec<u8>,
+}
+
+/// The key file of an encrypted bucket in its own folder below `root`, or among its files if that one is gone. `None` for a bucket
+/// that is not encrypted.
+pub fn key_file(root: &Path, name: &BucketName) -> Option<PathBuf> {
+    let folder = root.join("buckets").join(name.as_str());
+    [folder.join(KEY_FILE), folder.join("data").join(KEY_FILE)].into_iter().find(|path| path.is_file())
+}
+
+pub(super) fn locked(name: &BucketName) -> Error {
+    Error::new(Kind::Passphrase, format!("{name} is encrypted, and locked")).hint(format!("wizefs mount {name}"))
+}
+
+fn failed(name: &BucketName, error: KeyError) -> Error {
+    let wrong = format!("the passphrase of {name} is wrong");
+    match error {
+        KeyError::Passphrase(_) => Error::new(Kind::Passphrase, wrong)
+            .hint("try again, or use a recovery file: wizefs bucket passwd ORIGIN --recovery FILE"),
+        KeyError::Malformed(_) => Error::new(Kind::Damaged, error.to_string()),
+        KeyError::Io(..) | KeyError::Sealed(_) | KeyError::Random(_) => Error::new(Kind::Failed, error.to_string()),
+    }
+}
+
+/// Why a new bucket cannot be encrypted, if so.
+///
+/// # Errors
+/// [`Kind::Unsupported`].
+fn may_encrypt(request: &api::Create, kind: BucketKind) -> Result<()> {
+    let name = &request.origin;
+    if kind != BucketKind::Loopback {
+        let text = format!("{name} would be a {} bucket, which cannot be encrypted", kind.as_str());
+        return Err(Error::new(Kind::Unsupported, text).hint(format!("wizefs create {name} --kind loopback --encrypt")));
+    }
+    Ok(())
+}
+
+impl Node {
+    /// A new encrypted bucket, which is locked again: its owner unlocks it when it is mounted. One into which a folder is to be
+    /// copied stays unlocked for that.
+    pub(super) fn create_encrypted(&self, request: &api::Create) -> Result<BucketConf> {
+        let name = &request.origin;
+        may_encrypt(request, request.kind.unwrap_or_else(|| BucketKind::of_name(name)))?;
+        let key = self.new_key(request)?;
+        let created = self.create_new(request, Some(key)).and_then(|conf| {
+            let bucket = self.bucket(name)?;
+            self.restore_key_file(&conf, &bucket)?;
+            Ok(conf)
+        });
+        if !created.as_ref().is_ok_and(|conf| conf.importing) {
+            self.lock_again(name);
+        }
+        if let (Err(_), Some(recovery)) = (&created, &request.recovery)
+            && !self.registry.lock().contains(name)
+        {
+            // It is the key of nothing.
+            drop(std::fs::remove_file(recovery));
+        }
+        created
+    }
+
+    /// Whether the files of the bucket are encrypted. The ledger says so, whatever becomes of the configuration.
+    ///
+    /// # Errors
+    /// The ledger cannot be read.
+    pub(crate) fn is_encrypted(&self, id: &BucketId) -> Result<bool> {
+        let known = self.ledger.bucket(id).map_err(errors::ledger)?;
+        Ok(known.is_some_and(|known| known.record.kind == wizefs_ledger::BucketKind::Sealed))
+    }
+
+    /// Whether the key of a bucket is missing; `None` for one that is not encrypted.
+    ///
+    /// # Errors
+    /// The ledger cannot be read.
+    pub(super) fn is_locked(&self, conf: &BucketConf) -> Result<Option<bool>> {
+        let Ok(id) = bucket_id(conf) else { return Ok(None) };
+        Ok(self.is_encrypted(&id)?.then(|| !self.unlocked.lock().contains_key(&conf.origin)))
+    }
+
+    /// The files of a bucket that its owner has stored: without the key file of an encrypted one.
+    ///
+    /// # Errors
+    /// The ledger cannot be read.
+    pub(super) fn own_files(&self, bucket: &Bucket) -> Result<Counts> {
+        let Counts { files, directories, bytes } = bucket.counts;
+        let key = TreePath::new(KEY_FILE.as_bytes()).map_err(|e| Error::new(Kind::Internal, e.to_string()))?;
+        let stored = match bucket.record.kind {
+            wizefs_ledger::BucketKind::Sealed => self.ledger.entry(&bucket.id, &key).map_err(errors::ledger)?,
+            _ => None,
+        };
+        let Some(EntryNode::Leaf(Leaf { content: Content::File { size, .. }, .. })) = stored.map(|entry| entry.node)
+        else {
+            return Ok(bucket.counts);
+        };
+        Ok(Counts { files: files.saturating_sub(1), directories, bytes: bytes.saturating_sub(size) })
+    }
+
+    /// The key of an encrypted bucket.
+    ///
+    /// # Errors
+    /// [`Kind::Passphrase`] while it is locked.
+    pub(in crate::node) fn key(&self, name: &BucketName) -> Result<BucketKey> {
+        self.unlocked.lock().get(name).map(|known| known.key.clone()).ok_or_else(|| locked(name))
+    }
+
+    /// The key with which the files of a bucket are opened; `None` if they are opened as they are stored. Those are the files of a
+    /// bucket that is not encrypted, and of a locked copy, which this node keeps for another one and cannot read.
+    ///
+    /// # Errors
+    /// As [`Node::key`].
+    pub(super) fn key_to_open(&self, conf: &BucketConf) -> Result<Option<BucketKey>> {
+        if !self.is_encrypted(&bucket_id(conf)?)? {
+            return Ok(None);
+        }
+        match self.key(&conf.origin) {
+            Err(_) if self.home_of(conf)?.is_some() || self.is_behind(&bucket_id(conf)?)? => Ok(None),
+            key => key.map(Some),
+        }
+    }
+
+    /// The new key of a bucket to be made. Its recovery file is written first, if one is wanted.
+    fn new_key(&self, request: &api::Create) -> Result<BucketKey> {
+        let name = &request.origin;
+        let key = BucketKey::generate().map_err(|error| failed(name, error))?;
+        if let Some(path) = &request.recovery {
+            key.save(path).map_err(|error| failed(name, error))?;
+        }
+        Ok(key)
+    }
+
+    /// Write the key file of a bucket that is on the ledger now, and unlock it.
+    pub(super) fn keep_key(&self, conf: &BucketConf, key: BucketKey, passphrase: &api::Passphrase) -> Result<()> {
+        let name = &conf.origin;
+        let file = key.sealed(&bucket_id(conf)?, &passphrase.0).map_err(|error| failed(name, error))?;
+        let state = self.registry.lock().state_dir(name);
+        config::save(&state.join(KEY_FILE), &file, 0o600)?;
+        self.unlocked.lock().insert(name.clone(), Unlocked { key, file });
+        Ok(())
+    }
+
+    /// Unlock a bucket with the key that it had a moment ago. Its key file is read again, because a newer one may have arrived.
+    pub(in crate::node) fn unlock_again(&self, name: &BucketName, key: BucketKey) -> Result<()> {
+        let file = self.key_files(&self.conf(name)?).iter().find_map(|path| std::fs::read(path).ok());
+        self.unlocked.lock().insert(name.clone(), Unlocked { key, file: file.ok_or_else(|| locked(name))? });
+        Ok(())
+    }
+
+    /// Unlock a bucket that is about to be mounted, or remember the file with the passphrase of an archive.
+    ///
+    /// # Errors
+    /// As [`Node::unlock`]; [`Kind::Unsupported`] if there is nothing to unlock.
+    pub(in crate::node) fn unlock_to_mount(&self, conf: BucketConf, request: &api::MountRequest) -> Result<BucketConf> {
+        match &request.passfile {
+            // The command did not know that the bucket is encrypted, because there was no key file yet.
+            Some(passfile) if self.is_encrypted(&bucket_id(&conf)?)? => {
+                let passphrase = api::Passphrase(backing::passphrase(passfile)?.for_new());
+                self.unlock(&conf, Some(&passphrase)).map(|()| conf)
+            }
+            passfile => {
+                let conf = self.with_passfile(conf, passfile.as_deref())?;
+                self.unlock(&conf, request.passphrase.as_ref()).map(|()| conf)
+            }
+        }
+    }
+
+    /// Unlock a bucket that is about to be opened.
+    ///
+    /// # Errors
+    /// [`Kind::Passphrase`] for a wrong passphrase, or none; [`Kind::Usage`] if the bucket is not encrypted; [`Kind::Damaged`] if
+    /// no key file is left.
+    pub(super) fn unlock(&self, conf: &BucketConf, passphrase: Option<&api::Passphrase>) -> Result<()> {
+        let (name, id) = (&conf.origin, bucket_id(conf)?);
+        let Some(passphrase) = passphrase else {
+            return if self.is_encrypted(&id)? { self.key(name).map(drop) } else { Ok(()) };
+        };
+        if !self.is_encrypted(&id)? {
+            return Err(Error::new(Kind::Usage, format!("{name} is not encrypted: it has no passphrase")));
+        }
+        let unlocked = self.open_key_file(conf, passphrase)?;
+        self.unlocked.lock().insert(name.clone(), unlocked);
+        Ok(())
+    }
+
+    /// The key of an encrypted bucket, for somebody who has its passphrase.
+    ///
+    /// # Errors
+    /// As [`Node::unlock`].
+    fn open_key_file(&self, conf: &BucketConf, passphrase: &api::Passphrase) -> Result<Unlocked> {
+        let (name, id) = (&conf.origin, bucket_id(conf)?);
+        let mut problem = None;
+        for path in self.key_files(conf) {
+            let Ok(file) = std::fs::read(&path) else { continue };
+            match BucketKey::open(&file, &path, &passphrase.0) {
+                Ok((key, bucket)) if bucket == id => {
+                    // The memory of the node now holds what a core dump would put on the disk.
+                    if let Err(errno) = set_dumpable_behavior(DumpableBehavior::NotDumpable) {
+                        tracing::warn!(%errno, "a core dump of the node would contain the key");
+                    }
+                    return Ok(Unlocked { key, file });
+                }
+                Ok(_) => problem = Some(Error::new(Kind::Damaged, format!("{} is of another bucket", path.display()))),
+                // The other one may be older, and have an older passphrase.
+                Err(error @ KeyError::Passphrase(_)) => return Err(failed(name, error)),
+                Err(error) => problem = Some(failed(name, error)),
+            }
+        }
+        let missing = || Error::new(Kind::Damaged, format!("the key file of {name} is missing"));
+        let hint = format!(
+            "restore {KEY_FILE} from a copy, or use a recovery file: wizefs bucket passwd {name} --recovery FILE"
+        );
+        Err(problem.unwrap_or_else(missing).hint(hint))
+    }
+
+    /// Remember another file with the passphrase. An open bucket is closed, so that it is reopened with the new passphrase.
+    pub(super) fn with_passfile(&self, conf: BucketConf, passfile: Option<&Path>) -> Result<BucketConf> {
+        let Some(passfile) = passfile else { return Ok(conf) };
+        if conf.kind()? != BucketKind::Zip {
+            let text = format!("{} has no encrypted members: only zip buckets can have them", conf.origin);
+            return Err(Error::new(Kind::Unsupported, text));
+        }
+        backing::passphrase(passfile)?;
+        self.close_bucket(&conf.origin)?;
+        let conf = BucketConf { passfile: Some(passfile.to_owned()), ..conf };
+        self.registry.lock().put_bucket(&conf)?;
+        Ok(conf)
+    }
+
+    /// Where the key file is: in the bucket's own folder, and among its files.
+    fn key_files(&self, conf: &BucketConf) -> [PathBuf; 2] {
+        [self.registry.lock().state_dir(&conf.origin).join(KEY_FILE), conf.originpath.join(KEY_FILE)]
+    }
+
+    /// Put back what is missing or altered of the key file of an unlocked bucket.
+    ///
+    /// # Errors
+    /// It cannot be written.
+    pub(in crate::node) fn restore_key_file(&self, conf: &BucketConf, bucket: &OpenBucket) -> Result<()> {
+        let Some(Unlocked { file, .. }) = self.unlocked.lock().get(&conf.origin).cloned() else { return Ok(()) };
+        let [own, stored] = self.key_files(conf);
+        let is_same = |path: &Path| std::fs::read(path).is_ok_and(|found| found == file);
+        if !is_same(&own) {
+            config::save(&own, &file, 0o600)?;
+        }
+        if is_same(&stored) {
+            return Ok(());
+        }
+        let used = bucket.fs()?;
+        let AnyBucket::Sealed(fs) = &*used else { return Ok(()) };
+        let path = BucketPath::new(KEY_FILE).map_err(|e| Error::new(Kind::Internal, e.to_string()))?;
+        fs.inner().put(&path, Some(0o600), &mut &file[..]).map_err(errors::fs)?;
+        Ok(())
+    }
+
+    /// Record everything in a bucket that is to be handed over. A locked one has nothing to record, unless the node was killed.
+    ///
+    /// # Errors
+    /// As [`Node::sync`]; [`Kind::Passphrase`] if a locked bucket must be unlocked for that.
+    pub(in crate::node) fn record_all(&self, conf: &BucketConf) -> Result<()> {
+        let name = &conf.origin;
+        match self.sync(Some(name), true) {
+            Err(error) if error.kind == Kind::Passphrase => {
+                if !self.has_unrecorded(name)? {
+                    return self.seal().map(drop);
+                }
+                let text = format!("{name} is locked, and the node was killed before it had recorded everything in it");
+                Err(Error::new(Kind::Passphrase, text).hint(format!("wizefs mount {name}; wizefs unmount {name}")))
+            }
+            synced => synced.map(drop),
+        }
+    }
+
+    /// Whether a locked bucket may have changes that are not recorded, because the node was killed.
+    ///
+    /// # Errors
+    /// Its own folder cannot be read.
+    pub(super) fn has_unrecorded(&self, name: &BucketName) -> Result<bool> {
+        let state = self.registry.lock().state_dir(name);
+        is_all_recorded(&state).map(|is_all| !is_all).map_err(errors::fs)
+    }
+
+    /// This node has only a copy of a bucket from now on. Its own key file would keep an old passphrase, because the new home changes
+    /// only the one among the files.
+    pub(in crate::node) fn leave_key(&self, name: &BucketName) -> Result<()> {
+        let [own, stored] = self.key_files(&self.conf(name)?);
+        if stored.is_file() && own.is_file() {
+            std::fs::remove_file(&own)
+                .map_err(|e| Error::io(Kind::Failed, format!("cannot remove {}", own.display()), &e))?;
+        }
+        Ok(())
+    }
+
+    /// Lock a bucket that was unlocked for something that failed or is done.
+    pub(in crate::node) fn lock_again(&self, name: &BucketName) {
+        if self.unlocked.lock().contains_key(name)
+            && let Err(error) = self.close_bucket(name)
+        {
+            tracing::warn!(bucket = %name, "still unlocked: {error}");
+        }
+        self.lock_unopened(name);
+    }
+
+    /// Lock a bucket that is not open.
+    fn lock_unopened(&self, name: &BucketName) {
+        if self.open.lock().get(name).is_none_or(|bucket| bucket.is_locked) {
+            self.unlocked.lock().remove(name);
+        }
+    }
+
+    /// The recovery file of an encrypted bucket, for somebody who has its passphrase.
+    ///
+    /// # Errors
+    /// [`Kind::Unsupported`] if it is not encrypted; as [`Node::mount`] for a wrong passphrase.
+    pub fn recovery_of(&self, name: &BucketName, request: &api::RecoveryRequest) -> Result<api::Recovery> {
+        let conf = self.encrypted_conf(name)?;
+        let content = api::Passphrase(self.open_key_file(&conf, &request.passphrase)?.key.recovery());
+        Ok(api::Recovery { v: api::V, bucket: name.clone(), content })
+    }
+
+    /// The configuration of an encrypted bucket.
+    fn encrypted_conf(&self, name: &BucketName) -> Result<BucketConf> {
+        let conf = self.conf(name)?;
+        if !self.is_encrypted(&bucket_id(&conf)?)? {
+            return Err(Error::new(Kind::Unsupported, format!("{name} is not encrypted: it has no passphrase")));
+        }
+        Ok(conf)
+    }
+
+    /// The key in the recovery file that somebody gives instead of the passphrase, if it opens this bucket.
+    fn recovered(&self, conf: &BucketConf, request: &api::NewPassphrase) -> Result<Option<BucketKey>> {
+        let name = &conf.origin;
+        let foreign = |path: &Path| {
+            Error::new(Kind::Passphrase, format!("{} is not the recovery file of {name}", path.display()))
+        };
+        let (key, path) = match (&request.recovery, &request.recovery_content) {
+            (Some(path), _) => (BucketKey::load(path).map_err(|error| failed(name, error))?, path.as_path()),
+            (None, Some(content)) => {
+                let given = Path::new("this file");
+                (BucketKey::recovered(&content.0, given).map_err(|_| foreign(given))?, given)
+            }
+            (None, None) => return Ok(None),
+        };
+        if !wizefs_fs::sealed::is_key_of(&conf.originpath, key.secret()).map_err(errors::fs)? {
+            return Err(foreign(path));
+        }
+        Ok(Some(key))
+    }
+
+    /// Change the passphrase of an encrypted bucket. No file is encrypted again.
+    ///
+    /// # Errors
+    /// [`Kind::Unsupported`] if it is not encrypted; as [`Node::mount`] for a wrong passphrase; the recovery file is not its own.
+    pub fn change_passphrase(&self, name: &BucketName, request: &api::NewPassphrase) -> Result<api::PassphraseChanged> {
+        let _one_at_a_time = self.lifecycle.lock();
+        let conf = self.encrypted_conf(name)?;
+        if let Some(home) = self.home_of(&conf)? {
+            let error = Error::new(Kind::Refused, format!("{name} is a copy: its home is {home}"));
+            return Err(error.hint(format!("run it there: wizefs bucket passwd {name}")));
+        }
+        if self.peering.links().is_set_back() || self.is_behind(&bucket_id(&conf)?)? {
+            let error = Error::new(Kind::Busy, format!("{name} is not up to date on this machine yet"));
+            return Err(error.hint("start the other machines, and try again"));
+        }
+        let was_open = self.open.lock().contains_key(name);
+        let key = match (self.recovered(&conf, request)?, &request.old) {
+            (Some(key), _) => key,
+            // Asked for also while it is unlocked: who finds an open terminal is not its owner.
+            (None, Some(old)) => self.open_key_file(&conf, old)?.key,
+            (None, None) => return Err(Error::new(Kind::Passphrase, "the old passphrase is missing")),
+        };
+        let changed = self.keep_key(&conf, key, &request.new).and_then(|()| {
+            let bucket = self.bucket(name)?;
+            self.restore_key_file(&conf, &bucket)
+        });
+        if !was_open {
+            self.lock_again(name);
+        }
+        changed?;
+        self.seal_or_keep()?;
+        Ok(api::PassphraseChanged { v: api::V, bucket: name.clone() })
+    }
+}

@@ -1,0 +1,130 @@
+//! Deletes buckets, and removes them from this machine.
+
+use super::conf::bucket_id;
+use crate::api;
+use crate::error::{Error, Kind, Result};
+use crate::name::{BucketKind, BucketName};
+use crate::node::{Node, errors};
+use crate::notary::Notary;
+use crate::registry::{BucketConf, Registry};
+use crate::root::Root;
+use std::io::ErrorKind;
+use std::path::Path;
+use wizefs_fs::lz::has_stage;
+use wizefs_ledger::{BucketId, Statement};
+
+/// Prefix of the folders of deleted buckets, until these are removed.
+const DELETED: &str = ".deleted-";
+
+impl Node {
+    /// Delete an unmounted bucket. Its history stays on the ledger, and an adopted directory is left alone.
+    ///
+    /// # Errors
+    /// [`Kind::BucketUnknown`]; [`Kind::AlreadyMounted`] unless `unmount`, then [`Kind::Busy`].
+    pub fn delete(&self, name: &BucketName, unmount: bool) -> Result<api::Deleted> {
+        let _one_at_a_time = self.lifecycle.lock();
+        let conf = self.conf_or_known(name)?.0;
+        self.refuse_copy(&conf)?;
+        let node_ends = match self.mount_state(name) {
+            (api::MountState::Unmounted, _) => false,
+            (api::MountState::Mounted, mountpoint) if !unmount => {
+                let place = mountpoint.unwrap_or_default();
+                let text = format!("{name} is mounted at {}", place.display());
+                let hint = format!("wizefs unmount {name}, or wizefs delete {name} --unmount");
+                return Err(Error::new(Kind::AlreadyMounted, text).hint(hint));
+            }
+            _ => self.unmount_now(name, false)?.node_ends,
+        };
+        self.refuse_while_detached(name)?;
+        self.complete_archive(&conf)?;
+        let id = bucket_id(&conf)?;
+        let txid = self.remove_bucket(name, &id, || {
+            let txid = match self.ledger.bucket(&id).map_err(errors::ledger)? {
+                Some(bucket) if !bucket.record.closed => {
+                    self.state_on_ledger(Statement::DeleteBucket { bucket: id })?
+                }
+                _ => id,
+            };
+            self.seal_or_keep().map(|()| txid)
+        })?;
+        tracing::info!(bucket = %name, "deleted");
+        let released = conf.adopted.then_some(conf.originpath);
+        Ok(api::Deleted { v: api::V, bucket: name.clone(), txid: txid.to_string(), released, node_ends })
+    }
+
+    /// Write everything that is still stored beside an adopted archive into it, before it is released.
+    fn complete_archive(&self, conf: &BucketConf) -> Result<()> {
+        let is_behind = || conf.originpath.is_file() && has_stage(&conf.originpath);
+        if !conf.adopted || conf.kind()? != BucketKind::Lz || !is_behind() {
+            return Ok(());
+        }
+        self.bucket(&conf.origin)?.fs()?.sync().map_err(errors::fs)?;
+        self.close_bucket(&conf.origin)?;
+        if is_behind() {
+            let text =
+                format!("{} does not contain everything that was stored in {}", conf.originpath.display(), conf.origin);
+            return Err(
+                Error::new(Kind::Archive, text).hint(format!("wizefs mount {0}; wizefs unmount {0}", conf.origin))
+            );
+        }
+        Ok(())
+    }
+
+    /// Close an unmounted bucket, run `record`, and remove the bucket's folder and all state about it. A later bucket may get the
+    /// same name, so nothing may stay under that name. The caller holds the lock `lifecycle`.
+    pub(in crate::node) fn remove_bucket<T>(
+        &self,
+        name: &BucketName,
+        id: &BucketId,
+        record: impl FnOnce() -> Result<T>,
+    ) -> Result<T> {
+        // Held until the bucket is no longer in the registry. Otherwise another request could reopen it.
+        let _opened_by_nobody = self.opening.lock();
+        self.close_unopened(name)?;
+        let recorded = record()?;
+        let mut registry = self.registry.lock();
+        let grave = self.root.buckets().join(format!("{DELETED}{id}"));
+        match std::fs::rename(registry.state_dir(name), &grave) {
+            Err(e) if e.kind() != ErrorKind::NotFound => {
+                return Err(Error::io(Kind::Failed, format!("cannot remove the folder of {name}"), &e));
+            }
+            _ => registry.remove_bucket(name)?,
+        }
+        drop(registry);
+        self.forget_checks(name);
+        self.imports.forget(name);
+        self.unlocked.lock().remove(name);
+        self.uncovered.lock().remove(name);
+        self.sessions.forget_downloads(name);
+        bury(&grave);
+        if let Err(error) = Notary::clear(&self.ledger, id) {
+            tracing::warn!(bucket = %name, %error, "the ledger's folder still has notes about its files");
+        }
+        Ok(recorded)
+    }
+}
+
+/// Finish deletes that a crash interrupted.
+pub(in crate::node) fn sweep(root: &Root, registry: &mut Registry) -> Result<()> {
+    let folder = root.buckets();
+    let entries = std::fs::read_dir(&folder)
+        .map_err(|e| Error::io(Kind::Root, format!("cannot read {}", folder.display()), &e))?;
+    for entry in entries.flatten().filter(|entry| entry.file_name().to_string_lossy().starts_with(DELETED)) {
+        let conf = std::fs::read(entry.path().join("wizefs.conf")).ok();
+        let conf = conf.and_then(|text| serde_json::from_slice::<BucketConf>(&text).ok());
+        if let Some(BucketConf { origin, .. }) = conf
+            && registry.contains(&origin)
+            && !registry.state_dir(&origin).exists()
+        {
+            registry.remove_bucket(&origin)?;
+        }
+        bury(&entry.path());
+    }
+    Ok(())
+}
+
+fn bury(grave: &Path) {
+    if let Err(e) = std::fs::remove_dir_all(grave) {
+        tracing::warn!(error = %e, folder = %grave.display(), "cannot remove a deleted bucket; tried again at the next start");
+    }
+}

@@ -1,0 +1,456 @@
+//! The connection of this node with the others of its chain: the port between them, and blocks that they seal together.
+
+mod cosign;
+pub(super) mod membership;
+mod recovery;
+pub(super) mod rollback;
+
+use super::{Node, copies, errors};
+use crate::config;
+use crate::config::Listen;
+use crate::config::file::Setting;
+use crate::error::{Error, Kind, Result};
+use crate::peer::{Invitations, Links, PeerKeys, Port, Ways, root_marker};
+use crate::root::Root;
+use parking_lot::{Mutex, RwLock};
+use std::net::SocketAddr;
+use std::pin::Pin;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock, Weak};
+use std::time::{Duration, Instant};
+use tokio::runtime::Handle;
+use wizefs_cluster::{Cluster, Listener, Timing};
+use wizefs_ledger::{BucketId, Ledger, Space, Standing};
+
+/// How long a command waits for the other nodes.
+pub(super) const PATIENCE: Duration = Duration::from_secs(10);
+/// How long an unmount or a stopping node waits for the other nodes.
+pub(crate) const SHORT_PATIENCE: Duration = Duration::from_secs(2);
+/// Interval between checks whether the list of nodes has changed.
+const LOOK: Duration = Duration::from_millis(500);
+/// Interval between greetings, which show which nodes are reachable, and where.
+const GREET: Duration = Duration::from_secs(3);
+/// How long the others must refuse this node until it says so. A new node is refused until all others have its block.
+const REFUSED: Duration = Duration::from_secs(15);
+/// How long a node waits for the others to confirm that it has left.
+const FAREWELL: Duration = Duration::from_secs(30);
+
+/// The port for the other nodes while it is being opened.
+pub(crate) type Opening = Pin<Box<dyn Future<Output = Result<Port>> + Send>>;
+/// Opens the port. The node receives this function from the server, because the routes depend on the node and not the
+/// other way round.
+type Open = fn(Arc<Node>, Arc<PeerKeys>, SocketAddr) -> Opening;
+
+fn left_until(until: Instant) -> Duration {
+    until.saturating_duration_since(Instant::now())
+}
+
+/// Run work that may wait for the disk or for other nodes, without blocking the runtime.
+pub(super) async fn beside<T: Send + 'static>(work: impl FnOnce() -> Result<T> + Send + 'static) -> Result<T> {
+    let done = tokio::task::spawn_blocking(work).await;
+    done.map_err(|e| Error::new(Kind::Internal, format!("it ended early: {e}")))?
+}
+
+/// The connection of this node with the others.
+pub(crate) struct Peering {
+    links: Arc<Links>,
+    pub(super) invitations: Invitations,
+    cluster: RwLock<Option<Arc<Cluster>>>,
+    port: Mutex<Option<Port>>,
+    /// The address of the port, or the one on which it will be opened.
+    listen: Mutex<Listen>,
+    /// Whether blocks may be missing here, because a machine called that is not on the chain as far as this node knows.
+    is_behind: AtomicBool,
+    /// Why this node no longer follows the others.
+    trouble: Mutex<Option<String>>,
+    /// Since when the other nodes have refused this one, because its key is not on their chain.
+    refused: Mutex<Option<Instant>>,
+    /// The task that updates copies.
+    pub(super) copying: Arc<copies::Copying>,
+    /// Whether [`tend`] runs. A node that is alone does not need it.
+    is_tended: AtomicBool,
+    /// The runtime for the connections to other nodes.
+    runtime: OnceLock<Handle>,
+    /// Opens the port. Not set on a node that only serves one command.
+    open: OnceLock<Open>,
+}
+
+impl Peering {
+    /// Start without connections.
+    pub(super) fn new(root: &Root, ledger: &Arc<Ledger>, listen: Listen) -> Peering {
+        Peering {
+            links: Links::new(root.clone(), Arc::clone(ledger)),
+            invitations: Invitations::default(),
+            cluster: RwLock::default(),
+            port: Mutex::default(),
+            listen: Mutex::new(listen),
+            is_behind: AtomicBool::new(false),
+            trouble: Mutex::default(),
+            refused: Mutex::default(),
+            copying: Arc::default(),
+            is_tended: AtomicBool::new(false),
+            runtime: OnceLock::new(),
+            open: OnceLock::new(),
+        }
+    }
+
+    /// Get the connections to the other nodes.
+    pub(crate) fn links(&self) -> &Arc<Links> {
+        &self.links
+    }
+
+    /// Get this node's part in the cluster, while it takes part.
+    pub(crate) fn cluster(&self) -> Option<Arc<Cluster>> {
+        self.cluster.read().clone()
+    }
+
+    /// Get the runtime for the connections to other nodes, on which a caller can wait for an answer.
+    pub(super) fn runtime(&self) -> Result<Handle> {
+        let nobody = || Error::new(Kind::Unreachable, "this process is not connected to other nodes").without_hint();
+        self.runtime.get().cloned().ok_or_else(nobody)
+    }
+
+    /// Note that blocks may be missing here, so that this node asks the others for them.
+    pub(crate) fn look_for_blocks(&self) {
+        self.is_behind.store(true, Ordering::Release);
+    }
+
+    /// Update the copies now.
+    pub(super) fn wake_copying(&self) {
+        self.copying.wanted.notify_one();
+    }
+
+    /// Get the reason why this node no longer follows the others, if it does not.
+    pub(super) fn trouble(&self) -> Option<String> {
+        let is_refused = self.refused.lock().is_some_and(|since| since.elapsed() > REFUSED);
+        let text = "the other machines continued without this one. To return, run wizefs invite on one of them, and the line that \
+                    it prints here, with --again";
+        let trouble = self.trouble.lock().clone();
+        let set_back = self.links.is_set_back().then(|| rollback::TROUBLE.to_owned());
+        trouble.or(set_back).or_else(|| is_refused.then(|| text.to_owned()))
+    }
+
+    /// Get the address on which this node listens for the others, if it does.
+    pub(super) fn address(&self) -> Option<SocketAddr> {
+        self.port.lock().as_ref().map(|port| port.address)
+    }
+}
+
+/// Notifies the node of blocks that were sealed together.
+struct Heard(Weak<Node>);
+
+impl Listener for Heard {
+    fn adopted(&self, changes: &[(BucketId, u64)]) {
+        if let Some(node) = self.0.upgrade() {
+            node.sealer.sealed(&node, changes);
+            node.peering.copying.grown.notify_one();
+        }
+    }
+
+    fn disagrees(&self, why: &str) {
+        tracing::error!(why, "this node no longer follows the others");
+        if let Some(node) = self.0.upgrade() {
+            let text = format!(
+                "this node disagrees with the others: {why}. To get their chain: wizefs join INVITATION --again"
+            );
+            *node.peering.trouble.lock() = Some(text);
+        }
+    }
+}
+
+impl Node {
+    /// Get the connection of this node with the others.
+    pub(crate) fn peering(&self) -> &Peering {
+        &self.peering
+    }
+
+    /// Wait until the pending transactions below `cut` are final. They and their data must already be on disk.
+    ///
+    /// # Errors
+    /// [`Kind::NotFinal`] if a majority is not reachable. The transactions stay pending, and become final once it is.
+    pub(super) fn order(&self, cut: u64, patience: Duration) -> Result<()> {
+        let until = Instant::now() + patience;
+        let is_final = self.cluster_by(until).is_some_and(|cluster| cluster.order(cut, left_until(until)));
+        if is_final {
+            return Ok(());
+        }
+        // The chain may have used the numbers of these statements, if this node was set back and nobody noticed it.
+        if !self.peering.links.is_set_back() {
+            self.ledger.restate().map_err(errors::ledger)?;
+        }
+        Err(self.not_final())
+    }
+
+    /// Get this node's part in the cluster. While it is starting, wait for it.
+    fn cluster_by(&self, until: Instant) -> Option<Arc<Cluster>> {
+        loop {
+            match self.peering.cluster() {
+                None if !left_until(until).is_zero() => std::thread::sleep(Duration::from_millis(20)),
+                cluster => return cluster,
+            }
+        }
+    }
+
+    /// Wait until this node has every block that was final on any node before the call.
+    ///
+    /// # Errors
+    /// [`Kind::NotFinal`] if a majority of several nodes is not reachable.
+    pub(crate) fn have_newest(&self) -> Result<()> {
+        if self.ledger.standing() != Standing::Together {
+            return Ok(());
+        }
+        let until = Instant::now() + PATIENCE;
+        let has_all = self.cluster_by(until).is_some_and(|cluster| cluster.wait_for_all(left_until(until)));
+        if has_all { Ok(()) } else { Err(self.not_final()) }
+    }
+
+    /// Request a block, even an empty one, and wait for it.
+    ///
+    /// # Errors
+    /// [`Kind::NotFinal`].
+    pub(super) fn order_block(&self) -> Result<()> {
+        let before = self.ledger.tip().header.height;
+        if let Some(cluster) = self.peering.cluster() {
+            cluster.wait_for_block(PATIENCE);
+        }
+        if self.ledger.tip().header.height > before { Ok(()) } else { Err(self.not_final()) }
+    }
+
+    fn not_final(&self) -> Error {
+        let nodes = self.ledger.nodes().map(|nodes| nodes.list).unwrap_or_default();
+        let is_there = |number| self.peering.links.heard(number).0;
+        let (own, links) = (self.wallet.public(), &self.peering.links);
+        let reachable = nodes.iter().filter(|node| node.wallet == *own || is_there(node.number)).count();
+        let text = format!("stored here, not final: {reachable} of {} nodes reachable", nodes.len());
+        if links.is_set_back() {
+            return Error::new(Kind::NotFinal, format!("{text}: {}", rollback::TROUBLE)).hint(rollback::HINT);
+        }
+        match nodes.iter().find(|node| links.has_no_voice(node.number)) {
+            Some(node) => {
+                let why = format!(
+                    "{text}, but {} was set back to an old copy of its root folder, and has no vote",
+                    node.name
+                );
+                Error::new(Kind::NotFinal, why).hint(rollback::HINT)
+            }
+            None => Error::new(Kind::NotFinal, text),
+        }
+    }
+
+    /// Open the port for other nodes on the configured address. Without one, choose an address that fits `reached_at`,
+    /// where others reach this node. The port is opened again when the node restarts.
+    pub(super) async fn open_port(self: &Arc<Node>, reached_at: Option<&str>) -> Result<SocketAddr> {
+        if let Some(address) = self.peering.address() {
+            return Ok(address);
+        }
+        let listen = *self.peering.listen.lock();
+        let at = match listen {
+            Listen::On(at) => at,
+            Listen::Off => crate::peer::listen_for(reached_at),
+        };
+        let keys = self.peering.links.keys()?;
+        let nobody = || Error::new(Kind::Refused, "this process serves only one command, and no other nodes");
+        let open = self.peering.open.get().ok_or_else(nobody)?;
+        let port = open(Arc::clone(self), keys, at).await?;
+        let address = port.address;
+        self.peering.links.set_port(address.port());
+        config::file::change(self.root.path(), &[Setting::PeerListen(Some(address))])?;
+        *self.peering.listen.lock() = Listen::On(address);
+        *self.peering.port.lock() = Some(port);
+        self.begin_tending();
+        Ok(address)
+    }
+
+    /// Start to follow changes in the list of nodes, and to update copies, on the caller's runtime.
+    fn begin_tending(self: &Arc<Node>) {
+        if !self.peering.is_tended.swap(true, Ordering::AcqRel) {
+            self.peering.runtime.get_or_init(Handle::current);
+            tokio::spawn(tend(Arc::downgrade(self)));
+            tokio::spawn(copies::keep(Arc::downgrade(self), Arc::clone(&self.peering.copying)));
+        }
+    }
+
+    /// Close the port, and keep it closed when the node restarts.
+    fn close_port(&self) -> Result<()> {
+        *self.peering.listen.lock() = Listen::Off;
+        drop(self.peering.port.lock().take());
+        config::file::change(self.root.path(), &[Setting::PeerListen(None)])
+    }
+
+    /// Connect with the other nodes, on the caller's runtime, until the node stops. The port of a node that is alone
+    /// stays closed until the first invitation, unless an address is configured.
+    ///
+    /// # Errors
+    /// [`Kind::PortTaken`]; the node's keys cannot be used.
+    pub(crate) async fn begin_peering(self: &Arc<Node>, open: Open) -> Result<()> {
+        self.peering.open.get_or_init(|| open);
+        if self.has_others() {
+            self.notice_set_back()?;
+        }
+        let listen = *self.peering.listen.lock();
+        if listen != Listen::Off && self.ledger.standing() != Standing::Gone {
+            self.open_port(None).await?;
+        }
+        if self.ledger.nodes().is_some() {
+            self.begin_tending();
+        }
+        Ok(())
+    }
+
+    /// Disconnect from the other nodes. Pending transactions stay pending until the next start.
+    pub(crate) async fn end_peering(&self) {
+        self.end_sealing_together().await;
+        drop(self.peering.port.lock().take());
+    }
+
+    /// Refuse a change of ownership unless it can become final now, and is judged by the newest block.
+    pub(crate) fn ready_to_decide(&self) -> Result<()> {
+        if self.ledger.standing() == Standing::Gone {
+            return Err(Error::new(Kind::Refused, "this node has left the chain, and can only be read"));
+        }
+        self.ledger.revive().map_err(errors::ledger)?;
+        if self.ledger.space() != Space::Ample {
+            return Err(errors::ledger(wizefs_ledger::LedgerError::Full));
+        }
+        let away =
+            |error: Error| Error::new(error.kind, "nothing was changed, because a majority of the machines is away");
+        self.have_newest().map_err(|error| away(error).hint("wizefs nodes shows which"))
+    }
+
+    /// Wait a moment for what other machines have just made final. Without a majority, readers get what this one has.
+    pub(crate) fn try_for_newest(&self) {
+        if let Some(cluster) = self.peering.cluster() {
+            cluster.wait_for_all(SHORT_PATIENCE);
+        }
+    }
+
+    /// Whether this node is the master, which merges the transactions of all nodes. A node that is alone always is the
+    /// master.
+    pub fn is_master(&self) -> bool {
+        self.peering.cluster().is_none_or(|cluster| cluster.master() == Some(cluster.number()))
+    }
+}
+
+impl Node {
+    /// Stop sealing with the others. [`tend`] starts it again if the chain requires it.
+    pub(super) async fn end_sealing_together(&self) {
+        let cluster = self.peering.cluster.write().take();
+        if let Some(cluster) = cluster {
+            cluster.stop().await;
+        }
+    }
+}
+
+/// Take part in the cluster exactly while the chain has several nodes and this is one of them.
+async fn tend(node: Weak<Node>) {
+    let (mut since, mut greeted) = (Instant::now(), None::<Instant>);
+    // A node that starts takes part at once.
+    let mut pause = Duration::ZERO;
+    loop {
+        tokio::time::sleep(std::mem::replace(&mut pause, LOOK)).await;
+        let Some(node) = node.upgrade().filter(|node| !node.is_stopping()) else { return };
+        let standing = node.ledger.standing();
+        let cluster = node.peering.cluster();
+        if (standing == Standing::Together) == cluster.is_some() {
+            since = Instant::now();
+        }
+        match (standing, cluster) {
+            (Standing::Together, None) => {
+                if let Err(error) = take_part(&node).await {
+                    tracing::error!(%error, "this node cannot seal with the others");
+                }
+                greet_in_turn(&node, &mut greeted);
+            }
+            // This node was set back, or has a new number because of that.
+            (Standing::Together, Some(cluster))
+                if node.peering.links.is_set_back() || node.own_number() != Some(cluster.number()) =>
+            {
+                node.end_sealing_together().await;
+            }
+            (Standing::Together, Some(cluster)) => {
+                greet_in_turn(&node, &mut greeted);
+                if node.peering.is_behind.swap(false, Ordering::AcqRel) || cluster.master().is_none() {
+                    cluster.look_for_blocks().await;
+                }
+            }
+            (Standing::Alone | Standing::Gone, Some(cluster)) => {
+                greet_in_turn(&node, &mut greeted);
+                let is_refused = node.peering.refused.lock().is_some_and(|since| since.elapsed() > GREET);
+                let is_over = match standing {
+                    Standing::Alone => cluster.members().len() < 2,
+                    // A master that has left may never hear of the next one.
+                    _ if is_refused => true,
+                    _ => cluster.master() != Some(cluster.number()) && !cluster.is_counted().await,
+                };
+                if is_over || since.elapsed() > FAREWELL {
+                    part(&node, standing).await;
+                }
+            }
+            (Standing::Gone, None) if node.peering.address().is_some() => part(&node, standing).await,
+            _ => {}
+        }
+    }
+}
+
+async fn take_part(node: &Arc<Node>) -> Result<()> {
+    node.open_port(None).await?;
+    if !node.may_take_part().await? {
+        return Ok(());
+    }
+    let number = node.own_number().unwrap_or_default();
+    let ways = Arc::new(Ways(Arc::clone(&node.peering.links)));
+    let heard = Arc::new(Heard(Arc::downgrade(node)));
+    let cluster = Cluster::start(number, Arc::clone(&node.ledger), ways, heard, Timing::default()).await;
+    let cluster = cluster.map_err(errors::ledger)?;
+    *node.peering.cluster.write() = Some(cluster);
+    tracing::info!(number, "sealing together with the other nodes");
+    Ok(())
+}
+
+/// Leave the cluster, because this node is now the only one, or is no longer on the chain.
+async fn part(node: &Arc<Node>, standing: Standing) {
+    node.end_sealing_together().await;
+    *node.peering.refused.lock() = None;
+    if let Err(error) = Cluster::clear(&node.ledger) {
+        tracing::warn!(%error, "cannot delete raft's rows from the ledger");
+    }
+    if let Err(error) = root_marker::forget(&node.ledger).and_then(|()| node.forget_set_back()) {
+        tracing::warn!(%error, "cannot delete a row from the ledger");
+    }
+    if standing == Standing::Gone
+        && let Err(error) = node.close_port()
+    {
+        tracing::warn!(%error, "the port for other nodes opens again at the next start");
+    }
+    tracing::info!(?standing, "not sealing together with other nodes any more");
+}
+
+/// Greet the other nodes if they were last greeted some time ago.
+fn greet_in_turn(node: &Arc<Node>, greeted: &mut Option<Instant>) {
+    if greeted.is_none_or(|greeted| greeted.elapsed() > GREET) {
+        *greeted = Some(Instant::now());
+        greet(node);
+    }
+}
+
+/// Greet all other nodes at the same time.
+fn greet(node: &Arc<Node>) {
+    let own = *node.wallet.public();
+    for other in node.ledger.nodes().into_iter().flat_map(|nodes| nodes.list).filter(|other| other.wallet != own) {
+        let node = Arc::clone(node);
+        tokio::spawn(async move {
+            match node.peering.links.greet(other.number).await {
+                Ok(()) => *node.peering.refused.lock() = None,
+                Err(error) if error.kind == Kind::Refused => {
+                    tracing::warn!(%error, node = %other.name, "it refuses this node");
+                }
+                Err(error) => {
+                    tracing::debug!(%error, node = %other.name, "not reachable");
+                    if error.kind == Kind::Unauthorised {
+                        node.peering.refused.lock().get_or_insert_with(Instant::now);
+                    }
+                }
+            }
+        });
+    }
+}

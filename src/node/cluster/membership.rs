@@ -1,0 +1,306 @@
+//! The chain's nodes: invite, add, remove and list them.
+
+use super::beside;
+use crate::api;
+use crate::error::{Error, Kind, Result};
+use crate::name::BucketName;
+use crate::node::{Node, errors};
+use crate::peer::{self, Admitted, Asking};
+use std::net::SocketAddr;
+use std::sync::Arc;
+use wizefs_ledger::{BucketId, Draft, Label, LogKey, NodeRecord, Nodes, RULES, Role, Standing, Statement};
+
+/// How often a change to the list of nodes is tried, if other nodes change it at the same time.
+const TRIES: usize = 5;
+
+impl Node {
+    /// Invite a machine. From then on, the port for other nodes is open.
+    ///
+    /// # Errors
+    /// [`Kind::PortTaken`]; [`Kind::Refused`] on a node that left, or never gets a vote.
+    pub async fn invite(self: &Arc<Node>, request: &api::InviteRequest) -> Result<api::Invited> {
+        if self.ledger.standing() == Standing::Gone {
+            return Err(Error::new(Kind::Refused, "this node has left the chain: another one has to invite"));
+        }
+        if self.is_wallet_node() {
+            return Err(Error::new(Kind::Refused, "this node never gets a vote: another one has to invite"));
+        }
+        let wanted = request.at.as_deref().map(|at| {
+            peer::with_port(at).ok_or_else(|| Error::new(Kind::Usage, format!("{at:?} is not HOST or HOST:PORT")))
+        });
+        let wanted = wanted.transpose()?;
+        let open = self.open_port(wanted.as_deref()).await?;
+        let address = match wanted {
+            // Port 0 means any free port. Its number is known now.
+            Some(wanted) => match wanted.strip_suffix(":0") {
+                Some(host) => format!("{host}:{}", open.port()),
+                None => wanted,
+            },
+            None if !open.ip().is_unspecified() => open.to_string(),
+            None => {
+                let own = peer::reachable_address().ok_or_else(|| {
+                    let error = Error::new(Kind::Usage, "this machine has no address at which others could reach it");
+                    error.hint("say how they reach it: wizefs invite --at HOST")
+                })?;
+                SocketAddr::new(own, open.port()).to_string()
+            }
+        };
+        let (node, wallet, name) = (Arc::clone(self), request.wallet, request.name.clone());
+        let invitation = beside(move || {
+            name.map_or(Ok(()), |name| node.name_itself(&name))?;
+            let keys = node.peering().links().keys()?;
+            node.peering().invitations.make(&node.ledger, &keys, address, wallet)
+        });
+        let until = jiff::Timestamp::now() + peer::GOOD_FOR;
+        Ok(api::Invited { v: api::V, invitation: invitation.await?.to_string(), until: until.to_string() })
+    }
+
+    /// Give this machine another name on the chain.
+    fn name_itself(&self, name: &str) -> Result<()> {
+        let unfit = || Error::new(Kind::Usage, format!("{name} cannot be the name of this node"));
+        let name = Label::new(name).map_err(|_| unfit())?;
+        let is_named =
+            self.ledger.nodes().is_some_and(|nodes| nodes.of(self.wallet.public()).is_some_and(|own| own.name == name));
+        let changed = self.change_nodes(|nodes| {
+            let own = nodes.list.iter_mut().find(|node| node.wallet == *self.wallet.public());
+            own.into_iter().for_each(|own| own.name = name.clone());
+            let is_taken = nodes.list.iter().filter(|node| node.name == name).count() > 1;
+            if is_taken { Err(unfit()) } else { Ok(!is_named) }
+        });
+        changed.map(drop)
+    }
+
+    /// Check the invitation of a machine. Returns what the machine must know before it joins.
+    pub(crate) fn admit(&self, asking: &Asking, key: &[u8; 32]) -> Result<Admitted> {
+        let nodes = self.nodes_now()?;
+        // A machine that is already on the chain did not receive the last answer, so its invitation is not checked
+        // again.
+        if !nodes.list.iter().any(|node| node.peer_key == *key) {
+            self.peering().invitations.admit(&self.ledger, &asking.secret, key)?;
+            if nodes.list.iter().any(|node| node.wallet.to_string() == asking.wallet) {
+                let error =
+                    Error::new(Kind::Refused, "another node has the same wallet: this root is a copy of that one's");
+                return Err(error.hint("join with another root: wizefs --root DIR join INVITATION"));
+            }
+        }
+        // The chain must list its nodes before the new machine copies it, because the copy must say who may seal
+        // blocks.
+        let nodes = if self.ledger.nodes().is_none() { self.change_nodes(|_| Ok(true))? } else { nodes };
+        let own = nodes.of(self.wallet.public());
+        Ok(Admitted {
+            host: own.map(|node| node.name.to_string()).unwrap_or_default(),
+            host_number: own.map(|node| node.number).unwrap_or_default(),
+            height: self.ledger.tip().header.height,
+            port: asking.port,
+            addresses: self.peering().links().addresses(),
+            ..Admitted::default()
+        })
+    }
+
+    /// Add a machine that has received the chain to its nodes. The change is final when this returns.
+    pub(crate) fn add_node(&self, asking: &Asking, key: &[u8; 32]) -> Result<Admitted> {
+        let admitted = self.admit(asking, key)?;
+        let malformed = || Error::new(Kind::Usage, "the request of the other machine is malformed");
+        let wallet = asking.wallet.parse().map_err(|_| malformed())?;
+        let wanted = Label::new(&asking.name).map_err(|_| malformed())?;
+        let is_wallet = self.peering().invitations.is_for_wallet(&self.ledger, &asking.secret)?;
+        let role = if is_wallet { Role::Wallet } else { Role::Miner };
+        let nodes = self.change_nodes(|nodes| {
+            if nodes.list.iter().any(|node| node.peer_key == *key) {
+                return Ok(false);
+            }
+            nodes.last += 1;
+            let (number, name) = (nodes.last, free_name(nodes, &wanted)?);
+            let cosigner_key = asking.cosigner;
+            nodes.list.push(NodeRecord { number, name, wallet, peer_key: *key, cosigner_key, role, stake: 0 });
+            Ok(true)
+        })?;
+        let node = nodes.list.iter().find(|node| node.peer_key == *key);
+        let node = node.ok_or_else(|| Error::new(Kind::Internal, "the new node is not on the chain"))?;
+        // The log key is sent last, because its owner can sign for the log.
+        let log_key = LogKey::load(&self.root.log_key()).map_err(crate::wallets::failed)?;
+        Ok(Admitted {
+            number: node.number,
+            name: node.name.to_string(),
+            height: self.ledger.tip().header.height,
+            log_key: Some(*log_key.seed()),
+            ..admitted
+        })
+    }
+
+    /// Remove this node or another one from the chain. The change is final when this returns.
+    ///
+    /// # Errors
+    /// [`Kind::NotFound`]; [`Kind::Refused`] for the only one; [`Kind::NotFinal`] without a majority.
+    pub fn remove_node(&self, name: &str) -> Result<api::LeftNode> {
+        if self.is_wallet_node() {
+            return self.leave_through_others(name);
+        }
+        let mut is_own = false;
+        self.change_nodes(|nodes| {
+            let Some(at) = nodes.list.iter().position(|node| node.name.as_str() == name) else {
+                let error = Error::new(Kind::NotFound, format!("the chain has no node {name}"));
+                return Err(error.hint("wizefs nodes lists them"));
+            };
+            if nodes.list.len() == 1 {
+                return Err(Error::new(Kind::Refused, format!("{name} is the only node, so it cannot leave")));
+            }
+            is_own = nodes.list.remove(at).wallet == *self.wallet.public();
+            Ok(true)
+        })?;
+        Ok(api::LeftNode { v: api::V, name: name.to_owned(), own: is_own })
+    }
+
+    /// Whether this node never gets a vote. Then it cannot change the list of nodes.
+    fn is_wallet_node(&self) -> bool {
+        let nodes = self.ledger.nodes();
+        nodes.is_some_and(|nodes| nodes.of(self.wallet.public()).is_some_and(|own| own.role == Role::Wallet))
+    }
+
+    /// Ask the other nodes to remove this one.
+    fn leave_through_others(&self, name: &str) -> Result<api::LeftNode> {
+        let nodes = self.ledger.nodes().unwrap_or_default();
+        if nodes.of(self.wallet.public()).is_none_or(|own| own.name.as_str() != name) {
+            let error = Error::new(Kind::Refused, "this node never gets a vote, and can remove only itself");
+            return Err(error.hint(format!("run it on another machine: wizefs leave {name}")));
+        }
+        let (runtime, links) = (self.peering.runtime()?, self.peering.links());
+        let mut why = Error::new(Kind::Unreachable, "no other node is reachable");
+        for node in nodes.list.iter().filter(|node| node.role == Role::Miner) {
+            match runtime.block_on(links.leave(node.number)) {
+                Ok(()) => return Ok(api::LeftNode { v: api::V, name: name.to_owned(), own: true }),
+                Err(error) => why = error,
+            }
+        }
+        Err(why)
+    }
+
+    /// Get the chain's nodes, or only this one if the chain does not list any.
+    fn nodes_now(&self) -> Result<Nodes> {
+        if let Some(nodes) = self.ledger.nodes() {
+            return Ok(nodes);
+        }
+        let keys = self.peering().links().keys()?;
+        let own = NodeRecord {
+            number: 1,
+            name: own_name(),
+            wallet: *self.wallet.public(),
+            peer_key: keys.public(),
+            cosigner_key: keys.cosigner.public(),
+            role: Role::Miner,
+            stake: 0,
+        };
+        Ok(Nodes { rules: RULES, epoch: 0, last: 1, list: vec![own] })
+    }
+
+    /// Change the list of nodes. If another node changed it first, try again. `change` returns whether there is
+    /// anything to change.
+    pub(super) fn change_nodes(&self, mut change: impl FnMut(&mut Nodes) -> Result<bool>) -> Result<Nodes> {
+        for _ in 0..TRIES {
+            let mut nodes = self.nodes_now()?;
+            if !change(&mut nodes)? {
+                return Ok(nodes);
+            }
+            let time_us = jiff::Timestamp::now().as_microsecond().unsigned_abs();
+            let draft = Draft { time_us, statement: Statement::Nodes(nodes.clone()) };
+            self.ledger.submit_own(vec![draft], &[]).map_err(errors::ledger)?;
+            self.seal()?;
+            if self.ledger.nodes().as_ref() == Some(&nodes) {
+                return Ok(nodes);
+            }
+        }
+        Err(Error::new(Kind::Busy, "other nodes change the list of nodes at the same time").hint("try again"))
+    }
+
+    /// List the nodes as this one sees them.
+    pub fn nodes(&self) -> api::NodeList {
+        let (cluster, tip) = (self.peering().cluster(), self.ledger.tip().header.height);
+        let master = cluster.as_ref().and_then(|cluster| cluster.master());
+        let voters = cluster.as_ref().map(|cluster| cluster.voters()).unwrap_or_default();
+        let nodes = self.ledger.nodes().map(|nodes| nodes.list).unwrap_or_default();
+        let own = self.wallet.public();
+        let addresses = self.peering().links().addresses();
+        let line = |node: &NodeRecord| {
+            let is_own = node.wallet == *own;
+            let (is_heard, height) = self.peering().links().heard(node.number);
+            let height = if is_own { Some(tip) } else { height };
+            let address = if is_own { self.peering().address() } else { addresses.get(&node.number).copied() };
+            api::NodeLine {
+                number: node.number,
+                name: node.name.to_string(),
+                role: match () {
+                    // A node that is alone needs no votes.
+                    () if master == Some(node.number) || nodes.len() == 1 => api::NodeRole::Master,
+                    () if node.role == Role::Wallet => api::NodeRole::Wallet,
+                    () if voters.contains(&node.number) => api::NodeRole::Voter,
+                    () => api::NodeRole::Follower,
+                },
+                own: is_own,
+                reachable: is_own || is_heard,
+                height,
+                behind: height.map(|height| tip.saturating_sub(height)),
+                address: address.map(|address| address.to_string()),
+                wallet: node.wallet.address().to_string(),
+            }
+        };
+        api::NodeList { v: api::V, nodes: nodes.iter().map(line).collect() }
+    }
+
+    /// Wait until a new bucket is final, because another node may have created one with the same name.
+    pub(in crate::node) fn expect_own(&self, name: &BucketName, id: &BucketId) -> Result<()> {
+        self.seal()?;
+        if self.ledger.bucket(id).map_err(errors::ledger)?.is_some() {
+            return Ok(());
+        }
+        let other = self.ledger.bucket_named(name.as_str()).map_err(errors::ledger)?;
+        let other = other.and_then(|other| self.other_node(&other.record.owner));
+        Err(taken(name, &other.unwrap_or_else(|| "another node".to_owned())))
+    }
+
+    /// Whether the chain has other nodes, and this one takes part.
+    pub(crate) fn has_others(&self) -> bool {
+        self.ledger.standing() == Standing::Together
+    }
+
+    /// Get the number and name of a bucket's home, if that is another node.
+    pub(crate) fn home_elsewhere(&self, name: &BucketName) -> Result<Option<(u64, String)>> {
+        let Some(bucket) = self.ledger.bucket_named(name.as_str()).map_err(errors::ledger)? else { return Ok(None) };
+        let nodes = self.ledger.nodes().unwrap_or_default();
+        let home = nodes.of(&bucket.record.owner).filter(|home| home.wallet != *self.wallet.public());
+        Ok(home.map(|home| (home.number, home.name.to_string())))
+    }
+
+    /// Get the name of the node with this wallet, if it is another one. `None` if the chain does not list any nodes.
+    pub(crate) fn other_node(&self, wallet: &wizefs_ledger::PublicKey) -> Option<String> {
+        if wallet == self.wallet.public() {
+            return None;
+        }
+        let nodes = self.ledger.nodes()?;
+        Some(nodes.of(wallet).map_or_else(|| "a node that left".to_owned(), |node| node.name.to_string()))
+    }
+}
+
+/// Make the error for a name that another node's bucket already has. Names are unique on the whole chain.
+pub(in crate::node) fn taken(name: &BucketName, node: &str) -> Error {
+    let error = Error::new(Kind::BucketExists, format!("a bucket of {node} is called {name}"));
+    error.hint("choose another name: names are unique among the buckets of all nodes")
+}
+
+/// Get this machine's host name, without characters that the chain does not allow in names.
+pub(crate) fn own_name() -> Label {
+    let host = rustix::system::uname().nodename().to_string_lossy().into_owned();
+    let first = host.split('.').next().unwrap_or_default();
+    let allowed: String = first.chars().filter(|c| c.is_ascii_alphanumeric() || "_-".contains(*c)).collect();
+    let name = Label::new(allowed.trim_start_matches('-')).or_else(|_| Label::new("node"));
+    name.expect("invariant: node is a name")
+}
+
+/// Get the first of `wanted`, `wanted-2`, `wanted-3` ... that no node has.
+fn free_name(nodes: &Nodes, wanted: &Label) -> Result<Label> {
+    let is_free = |name: &Label| nodes.list.iter().all(|node| node.name != *name);
+    if is_free(wanted) {
+        return Ok(wanted.clone());
+    }
+    let numbered = (2..100).filter_map(|number| Label::new(format!("{wanted}-{number}")).ok()).find(is_free);
+    numbered.ok_or_else(|| Error::new(Kind::Usage, format!("{wanted} cannot be the name of another node")))
+}

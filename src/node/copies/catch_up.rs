@@ -1,0 +1,139 @@
+//! Buckets of this node that are behind the chain, because they were just handed over to it, or because its root was set back.
+//!
+//! Such a bucket is treated as a copy until it has all files that the other nodes can send. Only then can it be changed.
+
+use super::holders::holders;
+use crate::api;
+use crate::error::Result;
+use crate::name::BucketName;
+use crate::node::cluster::{PATIENCE, SHORT_PATIENCE};
+use crate::node::copies::sink;
+use crate::node::{Node, errors};
+use crate::notary::bucket_key;
+use std::collections::BTreeSet;
+use std::ops::ControlFlow;
+use tokio::time::timeout;
+use wizefs_ledger::{Bucket, BucketId, History, Order};
+
+/// The last final change in a bucket.
+pub(in crate::node) struct LastChange {
+    /// Its number within the bucket.
+    number: u64,
+    /// The height of its block.
+    pub(in crate::node) block: u64,
+}
+
+impl Node {
+    /// Whether a bucket of this node must get files from the others before it is changed.
+    pub(in crate::node) fn is_behind(&self, bucket: &BucketId) -> Result<bool> {
+        Ok(self.is_copy(bucket)? || self.was_set_back(bucket)?)
+    }
+
+    fn was_set_back(&self, bucket: &BucketId) -> Result<bool> {
+        // A node that is alone cannot have been set back without losing its history, too.
+        let has_nodes = self.ledger.nodes().is_some();
+        Ok(has_nodes && self.ledger.local(&sink::behind_row(bucket)).map_err(errors::ledger)?.is_some())
+    }
+
+    /// Whether this node numbers the changes of a bucket, or did so until another node became its home.
+    pub(super) fn was_home(&self, bucket: &BucketId) -> Result<bool> {
+        Ok(self.ledger.local(&bucket_key(bucket, b'#', &[])).map_err(errors::ledger)?.is_some())
+    }
+
+    /// Wait until a bucket can be changed, if this node is its home. If that takes too long, the change itself is refused.
+    pub(in crate::node) fn wait_until_writable(&self, name: &BucketName) -> Result<()> {
+        if self.ledger.nodes().is_none() {
+            return Ok(());
+        }
+        let is_ready = || {
+            let bucket = self.ledger.bucket_named(name.as_str()).map_err(errors::ledger)?;
+            let Some(own) = bucket.filter(|bucket| bucket.record.owner == *self.wallet.public()) else {
+                return Ok(true);
+            };
+            Ok(!self.peering.links().is_set_back() && !self.is_behind(&own.id)?)
+        };
+        if !is_ready()? {
+            self.wait_for_copying(PATIENCE, &is_ready)?;
+            // The bucket is mounted again under this lock.
+            drop(self.lifecycle.lock());
+        }
+        Ok(())
+    }
+
+    /// Fetch what a bucket of this node lacks, and then let it be changed. Returns whether that is done.
+    pub(super) fn bring_up_to_date(&self, name: &BucketName, bucket: &Bucket) -> Result<bool> {
+        let has_copies =
+            !holders(&self.ledger.nodes().unwrap_or_default(), bucket, self.copies_wanted(bucket)?).is_empty();
+        if !has_copies && self.was_home(&bucket.id)? {
+            // A file that was renamed later exists only here, so nothing may be removed.
+            tracing::warn!(bucket = %name, "no other machine has its newer files: wizefs verify names them");
+            return self.reopen(name, &|| self.end_copy(name, &bucket.id)).map(|()| true);
+        }
+        let mut is_whole = self.follow_home(name, bucket)?;
+        if !is_whole {
+            // The rest is given up only after a try for which its holders were there.
+            if !self.has_all_holders(&bucket.id)? {
+                return Ok(false);
+            }
+            is_whole = self.follow_home(name, bucket)?;
+        }
+        if self.is_stopping() {
+            return Ok(false);
+        }
+        self.reopen(name, &|| self.end_copy(name, &bucket.id))?;
+        tracing::info!(bucket = %name, is_whole, "changed on this node from now on");
+        Ok(true)
+    }
+
+    /// Whether all nodes are there from which files of a bucket can be expected. A former home may be gone for good.
+    fn has_all_holders(&self, bucket: &BucketId) -> Result<bool> {
+        self.have_newest()?;
+        let (others, links) = (self.others(), self.peering.links());
+        let greeted = others.iter().map(|other| async { timeout(SHORT_PATIENCE, links.greet(other.number)).await });
+        let answers = self.peering.runtime()?.block_on(futures_util::future::join_all(greeted));
+        Ok(answers.iter().all(|answer| matches!(answer, Ok(Ok(())))) || !self.was_set_back(bucket)?)
+    }
+
+    /// Close a bucket that becomes a copy, or stops being one, and run `change`. Afterwards, it is mounted as it was before.
+    pub(in crate::node) fn reopen(&self, name: &BucketName, change: &dyn Fn() -> Result<()>) -> Result<()> {
+        let _one_at_a_time = self.lifecycle.lock();
+        let (mounted, key) = (self.mount_request(name), self.key(name).ok());
+        if self.mount_state(name).0 != api::MountState::Unmounted {
+            self.unmount_now(name, true)?;
+        }
+        let opened_by_nobody = self.opening.lock();
+        let changed = self.close_unopened(name).and_then(|()| change());
+        drop(opened_by_nobody);
+        let Some(request) = mounted else { return changed };
+        let request = api::MountRequest { passfile: None, ..request };
+        let unlocked = key.map_or(Ok(()), |key| self.unlock_again(name, key));
+        if let Err(error) = unlocked.and_then(|()| self.mount_now(name, &request)) {
+            tracing::warn!(bucket = %name, %error, "not mounted again");
+            self.lock_again(name);
+        }
+        changed
+    }
+
+    /// Delete the rows that only copies have. The numbers of changes continue from the last one on the chain.
+    fn end_copy(&self, name: &BucketName, bucket: &BucketId) -> Result<()> {
+        self.drop_arriving(name);
+        let last = self.last_change_in(bucket)?.map_or(0, |last| last.number);
+        let to_do = sink::all_to_do(&self.ledger, bucket, usize::MAX, &BTreeSet::new()).map_err(errors::ledger)?;
+        let mut rows = vec![(bucket_key(bucket, b'#', &[]), Some(last.to_be_bytes().to_vec()))];
+        rows.extend(to_do.iter().map(|(path, _)| sink::done(bucket, path)));
+        rows.extend(sink::rows_of_copy(bucket));
+        self.ledger.write_local(&rows).and_then(|()| self.ledger.sync()).map_err(errors::ledger)
+    }
+
+    /// Get the last final change in a bucket.
+    pub(in crate::node) fn last_change_in(&self, bucket: &BucketId) -> Result<Option<LastChange>> {
+        let mut last = None;
+        let visited = self.ledger.visit_history(&History::Bucket(*bucket), Order::NewestFirst, None, &mut |logged| {
+            last = logged.as_ref().and_then(|logged| {
+                Some(LastChange { number: logged.transaction.as_ref()?.file()?.change, block: logged.block? })
+            });
+            if last.is_some() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+        });
+        visited.map_err(errors::ledger).map(|()| last)
+    }
+}

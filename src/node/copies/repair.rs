@@ -1,0 +1,124 @@
+//! Repairs damaged files with the recorded content, which other nodes of the chain have.
+
+use super::fetch::{attributes, unless_full};
+use crate::error::{Error, Kind, Result};
+use crate::name::BucketName;
+use crate::node::buckets::conf::bucket_id;
+use crate::node::copies::sink::{self, ToDo};
+use crate::node::{Node, OpenBucket, errors};
+use crate::peer::Wanted;
+use std::time::Duration;
+use wizefs_fs::{AnyBucket, BucketPath};
+use wizefs_ledger::{BucketId, Content, EntryNode, TreePath};
+
+/// How long a repair of a copy waits without progress.
+const STUCK: Duration = Duration::from_secs(30);
+
+fn tree_path(path: &BucketPath) -> Result<TreePath> {
+    TreePath::new(path.as_bytes()).map_err(|e| Error::new(Kind::BadPath, e.to_string()))
+}
+
+impl Node {
+    /// Whether this node has only a copy of the bucket.
+    pub(crate) fn is_copy(&self, id: &BucketId) -> Result<bool> {
+        if self.ledger.nodes().is_none() {
+            return Ok(false);
+        }
+        Ok(self.ledger.local(&sink::seen_row(id)).map_err(errors::ledger)?.is_some())
+    }
+
+    /// Whether this node has had a copy of the bucket for this number of days. All bytes of a copy were compared when they arrived.
+    pub(crate) fn has_old_copy(&self, name: &BucketName, days: u32) -> bool {
+        let is_copy = self.conf(name).and_then(|conf| self.is_copy(&bucket_id(&conf)?)).unwrap_or(false);
+        let made = || {
+            let made = std::fs::metadata(self.registry.lock().state_dir(name).join("wizefs.conf"));
+            made.and_then(|made| made.modified()).ok()?.elapsed().ok()
+        };
+        is_copy && made().is_some_and(|age| age >= Duration::from_secs(u64::from(days) * 86_400))
+    }
+
+    /// Whether a copy has not been updated at a path since the last change there.
+    pub(crate) fn is_awaited(&self, id: &BucketId, path: &BucketPath) -> Result<bool> {
+        if !self.is_copy(id)? {
+            return Ok(false);
+        }
+        let path = tree_path(path)?;
+        if sink::is_marked(&self.ledger, id, &path, ToDo::Look).map_err(errors::ledger)? {
+            return Ok(true);
+        }
+        let last = self.ledger.last_change(id, &path).map_err(errors::ledger)?;
+        let seen = self.marked_until(id)?;
+        Ok(last.and_then(|last| last.index).is_some_and(|index| seen.is_none_or(|seen| index >= seen)))
+    }
+
+    /// Fetch paths of a copy again, because a check found that they differ from the chain. Other buckets stay as they are.
+    pub(crate) fn fetch_again(&self, id: &BucketId, paths: &[Vec<u8>]) -> Result<()> {
+        if paths.is_empty() || !self.is_copy(id)? {
+            return Ok(());
+        }
+        let rows: Vec<_> = paths.iter().map(|path| sink::to_do(id, path, ToDo::Read)).collect();
+        self.ledger.write_local(&rows).map_err(errors::ledger)?;
+        self.peering.wake_copying();
+        Ok(())
+    }
+
+    /// Wait until nothing that [`Node::fetch_again`] marked is left.
+    ///
+    /// # Errors
+    /// [`Kind::Unreachable`] if no node sends it.
+    pub(crate) fn wait_for_copy(&self, name: &BucketName, id: &BucketId) -> Result<()> {
+        if self.wait_for_copying(STUCK, &|| Ok(self.copied(id)?.is_some()))? {
+            return Ok(());
+        }
+        if self.is_stopping() {
+            return Err(Error::new(Kind::Stopping, "the node is stopping"));
+        }
+        let text = format!("no reachable node has the recorded content of {name}");
+        Err(Error::new(Kind::Unreachable, text).hint("wizefs nodes shows which ones are away"))
+    }
+
+    /// Replace a file of a bucket of this node with the recorded content, which another node has.
+    ///
+    /// # Errors
+    /// [`Kind::Unsupported`] on a node that is alone, and for what has no recorded content; [`Kind::Unreachable`].
+    pub(crate) fn fetch_recorded(&self, bucket: &OpenBucket, path: &BucketPath) -> Result<()> {
+        let (name, at, stored) = (&bucket.name, bucket.tree_path(path)?, bucket.stored_path(path)?);
+        if self.ledger.nodes().is_none_or(|nodes| nodes.list.len() < 2) {
+            let error = Error::new(Kind::Unsupported, format!("no other machine has {name}/{path}"));
+            return Err(error.hint("restore it from a backup, and run wizefs verify again"));
+        }
+        let known = self.ledger.bucket(&bucket.id).map_err(errors::ledger)?;
+        let entry = self.ledger.entry(&bucket.id, &at).map_err(errors::ledger)?;
+        let leaf = entry.and_then(|entry| match entry.node {
+            EntryNode::Leaf(leaf) => Some(leaf),
+            EntryNode::Directory { .. } => None,
+        });
+        let (Some(known), Some(leaf)) = (known, leaf) else {
+            let text = format!("{name}/{path} is not a file: only files can be fetched");
+            return Err(Error::new(Kind::Unsupported, text));
+        };
+        let used = bucket.fs()?;
+        let fs = used.stored();
+        match &leaf.content {
+            Content::File { size, hashes: Some(hashes) } => {
+                let wanted = Wanted { size: *size, blake3: hashes.blake3 };
+                let mut arriving = self.arriving(&known, &at, wanted, 0)?;
+                let put = fs.put(&stored, Some(leaf.mode), &mut arriving);
+                put.map_err(|error| unless_full(error, &arriving))?;
+            }
+            Content::File { hashes: None, .. } => {
+                return Err(Error::new(Kind::Busy, format!("{name}/{path} is still being written")));
+            }
+            Content::Symlink { .. } => {
+                let text = format!("{name}/{path} is a symbolic link: only files can be fetched");
+                return Err(Error::new(Kind::Unsupported, text));
+            }
+        }
+        if let AnyBucket::Loopback(files) = &fs {
+            files.set_attributes(&stored, attributes(&leaf)).map_err(errors::fs)?;
+        }
+        drop(used);
+        tracing::info!(bucket = %name, %path, "replaced with the recorded content from another node");
+        self.seal_or_keep()
+    }
+}

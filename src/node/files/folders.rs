@@ -1,0 +1,57 @@
+//! Folders of a bucket by path, whether or not it is mounted: create, remove, move. WebDAV uses them.
+
+use super::existing;
+use crate::api;
+use crate::error::{Error, Kind, Result};
+use crate::name::BucketName;
+use crate::node::{Node, errors};
+use wizefs_fs::{BucketPath, FoundKind};
+
+impl Node {
+    /// The entry at `path`.
+    ///
+    /// # Errors
+    /// [`Kind::BucketUnknown`], [`Kind::FileMissing`].
+    pub fn entry_at(&self, name: &BucketName, path: &BucketPath) -> Result<api::Entry> {
+        let bucket = self.bucket(name)?;
+        let found = existing(&*bucket.fs()?, name, path)?;
+        if found.kind == FoundKind::Directory {
+            return self.entry(&found, &[]);
+        }
+        let listed = self.list(name, path)?;
+        listed.entries.into_iter().next().ok_or_else(|| Error::new(Kind::FileMissing, format!("there is no {path}")))
+    }
+
+    /// Create a folder. The change is final when this returns.
+    ///
+    /// # Errors
+    /// [`Kind::FileExists`], [`Kind::FileMissing`] if the parent is missing, [`Kind::Unsupported`].
+    pub fn make_dir(&self, name: &BucketName, path: &BucketPath) -> Result<()> {
+        let bucket = self.bucket(name)?;
+        let made = bucket.fs()?.make_dir(path, 0o755);
+        made.map_err(|e| errors::cannot("make", name, path, e))?;
+        self.seal_or_keep()
+    }
+
+    /// Remove an empty folder. The change is final when this returns.
+    ///
+    /// # Errors
+    /// [`Kind::FileMissing`], [`Kind::FileExists`] if it is not empty, [`Kind::NotAFile`] if it is not a folder.
+    pub fn remove_dir(&self, name: &BucketName, path: &BucketPath) -> Result<()> {
+        let bucket = self.bucket(name)?;
+        let removed = bucket.fs()?.remove_dir(path);
+        removed.map_err(|e| errors::cannot("remove", name, path, e))?;
+        self.seal_or_keep()
+    }
+
+    /// Move a file or folder within a bucket. The change is final when this returns.
+    ///
+    /// # Errors
+    /// [`Kind::FileMissing`]; [`Kind::FileExists`], [`Kind::NotAFile`] for a target that cannot be replaced.
+    pub fn rename(&self, name: &BucketName, from: &BucketPath, to: &BucketPath) -> Result<()> {
+        let bucket = self.bucket(name)?;
+        let moved = bucket.fs()?.rename(from, to);
+        moved.map_err(|e| errors::cannot("move", name, from, e))?;
+        self.seal_or_keep()
+    }
+}

@@ -1,0 +1,120 @@
+//! What is in a folder of a bucket, and what the ledger says of it.
+
+use super::existing;
+use crate::api;
+use crate::error::Result;
+use crate::name::BucketName;
+use crate::node::{Node, OpenBucket, errors};
+use std::ffi::OsStr;
+use std::os::unix::ffi::OsStrExt;
+use wizefs_fs::listing::Part;
+use wizefs_fs::{BucketPath, Found, FoundKind};
+use wizefs_ledger::{Entry, EntryNode};
+
+/// Up to this many entries are looked up one by one in the ledger.
+const FEW: usize = 1000;
+
+/// Which entries of a folder are wanted.
+#[derive(Debug, Clone, Default, serde::Deserialize, utoipa::IntoParams)]
+#[serde(default)]
+pub struct ListQuery {
+    /// Leave out this many at the beginning.
+    pub skip: usize,
+    /// At most so many.
+    pub n: Option<usize>,
+    /// Only names that contain this text, in capitals or not.
+    pub name: String,
+}
+
+impl ListQuery {
+    fn wants(&self, name: &OsStr) -> bool {
+        self.name.is_empty() || name.to_string_lossy().to_lowercase().contains(&self.name.to_lowercase())
+    }
+}
+
+impl Node {
+    /// List the directory at `path`. If it is not a directory, return its own entry.
+    ///
+    /// # Errors
+    /// [`BucketUnknown`](crate::error::Kind::BucketUnknown), [`FileMissing`](crate::error::Kind::FileMissing).
+    pub fn list(&self, name: &BucketName, path: &BucketPath) -> Result<api::Entries> {
+        self.list_some(name, path, &ListQuery::default())
+    }
+
+    /// As [`Node::list`], only the entries that are wanted.
+    ///
+    /// # Errors
+    /// As there.
+    pub fn list_some(&self, name: &BucketName, path: &BucketPath, query: &ListQuery) -> Result<api::Entries> {
+        let bucket = self.bucket(name)?;
+        let fs = bucket.fs()?;
+        let found = if path.is_root() { None } else { Some(existing(&fs, name, path)?) };
+        let part = Part { wants: &|name| query.wants(name), skip: query.skip, most: query.n.unwrap_or(usize::MAX) };
+        let (found, total) = match found {
+            Some(one) if one.kind != FoundKind::Directory => part.of(vec![one], |one| name_of(one)),
+            _ => fs.list_part(path, &part).map_err(errors::fs)?,
+        };
+        // A page of a large folder needs few entries of the ledger.
+        let recorded =
+            if found.len() <= FEW { self.recorded_of(&bucket, &found)? } else { self.recorded_in(&bucket, path)? };
+        let mut entries = found.iter().map(|found| self.entry(found, &recorded)).collect::<Result<Vec<_>>>()?;
+        let is_pending = |entry: &api::Entry| BucketPath::new(entry.path.text()).is_ok_and(|path| fs.is_pending(&path));
+        self.fill_states(name, &mut entries, is_pending)?;
+        Ok(api::Entries { v: api::V, entries, total: total as u64 })
+    }
+
+    /// Get what the ledger has at the paths of `found`, with their names.
+    fn recorded_of(&self, bucket: &OpenBucket, found: &[Found]) -> Result<Vec<(Vec<u8>, Entry)>> {
+        let mut recorded = Vec::with_capacity(found.len());
+        for one in found {
+            let entry = self.ledger.entry(&bucket.id, &bucket.tree_path(&one.path)?).map_err(errors::ledger)?;
+            recorded.extend(entry.map(|entry| (name_of(one).as_bytes().to_vec(), entry)));
+        }
+        recorded.sort_unstable_by(|(one, _), (other, _)| one.cmp(other));
+        Ok(recorded)
+    }
+
+    /// `recorded` is sorted by name bytes, as the ledger gives it.
+    pub(super) fn entry(&self, found: &Found, recorded: &[(Vec<u8>, Entry)]) -> Result<api::Entry> {
+        let name = name_of(found).as_bytes();
+        let known = recorded.binary_search_by(|(other, _)| other.as_slice().cmp(name)).ok();
+        let known = known.map(|at| &recorded[at].1);
+        let logged = match known {
+            Some(entry) => self.logged(&entry.content_txid())?,
+            None => None,
+        };
+        let (blake3, sha256) = match known.map(|entry| &entry.node) {
+            Some(EntryNode::Leaf(leaf)) => (leaf.content.file().and_then(|(_, blake3)| blake3), leaf.sha256()),
+            _ => (None, None),
+        };
+        let modified = jiff::Timestamp::from_nanosecond(found.mtime_ns.into()).unwrap_or_default();
+        Ok(api::Entry {
+            path: (&found.path).into(),
+            kind: kind_name(found.kind).to_owned(),
+            size: found.size,
+            mode: found.mode,
+            modified: modified.to_string(),
+            blake3: blake3.map(|blake3| api::hex(&blake3)),
+            sha256: sha256.map(|sha256| api::hex(&sha256)),
+            block: logged.as_ref().and_then(|logged| logged.block),
+            recorded: logged.map(|logged| api::time(i64::try_from(logged.time_us).unwrap_or(i64::MAX))),
+            state: None,
+            ranges: Vec::new(),
+            target: found.target.as_deref().map(|target| api::text_and_bytes(target).0),
+        })
+    }
+}
+
+fn name_of(found: &Found) -> &OsStr {
+    found.path.components().last().unwrap_or_default()
+}
+
+fn kind_name(kind: FoundKind) -> &'static str {
+    match kind {
+        FoundKind::File => "file",
+        FoundKind::Symlink => "symlink",
+        FoundKind::Directory => "directory",
+        FoundKind::Special => "special",
+        FoundKind::Unreadable => "unreadable",
+    }
+}

@@ -1,0 +1,292 @@
+//! Finds files by name, content hash or transaction.
+
+use super::ledger_paths::{opened, opened_content};
+use crate::api;
+use crate::api::lines::Lines;
+use crate::api::log_line;
+use crate::error::{Error, Kind, Result};
+use crate::name::BucketName;
+use crate::node::chain::history::Names;
+use crate::node::{Node, errors};
+use globset::{GlobBuilder, GlobMatcher};
+use serde::Deserialize;
+use std::collections::HashSet;
+use std::ffi::OsStr;
+use std::ops::ControlFlow;
+use std::os::unix::ffi::OsStrExt;
+use std::path::Path;
+use wizefs_fs::cipher::BucketKeys;
+use wizefs_ledger::{BucketId, Content, Entry, FileOp, Hash, History, Logged, Order, TreePath};
+
+/// With fewer digits, the pattern is a name and not a hash; tables show 12.
+const HASH_DIGITS: std::ops::RangeInclusive<usize> = 8..=64;
+
+/// A search.
+#[derive(Debug, Clone, Deserialize, utoipa::IntoParams)]
+pub struct SearchQuery {
+    /// A glob, a part of a name, or the beginning of a hash or transaction id.
+    pub pattern: String,
+    /// Only in this bucket.
+    #[serde(default)]
+    pub bucket: Option<String>,
+}
+
+/// How names are compared.
+enum Name {
+    Glob(GlobMatcher),
+    /// Any part of the name.
+    Part(Vec<u8>),
+}
+
+/// What matches.
+struct Pattern {
+    name: Name,
+    /// Whether to compare the whole path instead of the name.
+    whole: bool,
+    /// Lower-case hex digits.
+    hash: Option<String>,
+}
+
+impl Pattern {
+    /// A word without wildcards matches any part of a name, as in locate(1).
+    fn new(text: &str) -> Result<Pattern> {
+        let whole = text.contains('/');
+        let name = if text.contains(['*', '?', '[', '{']) {
+            let glob = GlobBuilder::new(text).literal_separator(whole).backslash_escape(true).build();
+            Name::Glob(glob.map_err(|e| Error::new(Kind::Usage, format!("not a pattern: {e}")))?.compile_matcher())
+        } else {
+            Name::Part(text.as_bytes().to_vec())
+        };
+        let is_hash = HASH_DIGITS.contains(&text.len()) && text.bytes().all(|b| b.is_ascii_hexdigit());
+        Ok(Pattern { name, whole, hash: is_hash.then(|| text.to_ascii_lowercase()) })
+    }
+
+    fn is_name(&self, path: &[u8]) -> bool {
+        let name = if self.whole { path } else { path.rsplit(|b| *b == b'/').next().unwrap_or_default() };
+        match &self.name {
+            Name::Glob(glob) => glob.is_match(Path::new(OsStr::from_bytes(name))),
+            Name::Part(part) => part.is_empty() || name.windows(part.len()).any(|window| window == part),
+        }
+    }
+
+    fn is_hash_of(&self, found: &api::Match) -> bool {
+        let Some(wanted) = &self.hash else { return false };
+        let hashes = [Some(&found.txid), found.blake3.as_ref(), found.sha256.as_ref()];
+        hashes.into_iter().flatten().any(|hash| hash.starts_with(wanted))
+    }
+
+    /// Whether the pattern is the whole SHA-256 of an encrypted content, of which the ledger has only a commitment.
+    fn is_committed(&self, keys: Option<&BucketKeys>, content: &Content) -> bool {
+        let (Some(keys), Content::File { hashes: Some(hashes), .. }) = (keys, content) else { return false };
+        let wanted = self.hash.as_deref().and_then(api::unhex);
+        wanted.is_some_and(|sha256| keys.commitment(&hashes.blake3, &sha256) == hashes.sha256)
+    }
+}
+
+impl Node {
+    /// Whether the search is valid.
+    ///
+    /// # Errors
+    /// [`Kind::Usage`] for a bad pattern, [`Kind::BucketUnknown`].
+    pub fn check_search(&self, query: &SearchQuery) -> Result<()> {
+        Pattern::new(&query.pattern)?;
+        if let Some(name) = &query.bucket {
+            self.bucket_status(&BucketName::new(name)?)?;
+        }
+        Ok(())
+    }
+
+    /// Write the matches to `lines`: files that buckets contain now and, for a hash, files that they contained earlier.
+    ///
+    /// # Errors
+    /// [`Kind::Usage`] for a bad pattern, [`Kind::BucketUnknown`]; the ledger cannot be read.
+    pub fn search(&self, query: &SearchQuery, lines: &mut Lines) -> Result<()> {
+        let pattern = Pattern::new(&query.pattern)?;
+        let names = match &query.bucket {
+            Some(name) => vec![self.bucket_status(&BucketName::new(name)?)?.origin],
+            None => self.bucket_names(),
+        };
+        let pending = self.may_show_pending()?;
+        let mut shown = HashSet::new();
+        let mut scope = Vec::new();
+        for name in &names {
+            let Some(bucket) = self.ledger.bucket_named(name.as_str()).map_err(errors::ledger)? else { continue };
+            scope.push(bucket.id);
+            if self.search_bucket(&pattern, (name, &bucket.id), pending, &mut shown, lines)?.is_break() {
+                return Ok(());
+            }
+        }
+        if pattern.hash.is_some() {
+            let history = match (&query.bucket, scope.first()) {
+                (Some(_), Some(id)) => History::Bucket(*id),
+                _ => History::All,
+            };
+            self.search_history(&pattern, &history, pending, &shown, lines)?;
+        }
+        Ok(())
+    }
+
+    fn search_bucket(
+        &self,
+        pattern: &Pattern,
+        (name, id): (&BucketName, &BucketId),
+        pending: bool,
+        shown: &mut HashSet<Hash>,
+        lines: &mut Lines,
+    ) -> Result<ControlFlow<()>> {
+        let mut flow = Ok(ControlFlow::Continue(()));
+        let keys = self.open_bucket(id).and_then(|bucket| bucket.keys.clone());
+        let walked = self.ledger.entries(id, &mut |path, entry| {
+            let path = &keys.as_ref().map_or_else(|| path.clone(), |keys| opened(keys, path));
+            let by_name = pattern.is_name(path.as_bytes());
+            if !by_name && pattern.hash.is_none() {
+                return ControlFlow::Continue(());
+            }
+            let is_committed = || entry.leaf().is_some_and(|leaf| pattern.is_committed(keys.as_deref(), &leaf.content));
+            flow = self.current(name, path, keys.as_deref(), entry).map(|found| {
+                let is_wanted = by_name || pattern.is_hash_of(&found) || is_committed();
+                if (!pending && found.block.is_none()) || !is_wanted {
+                    return ControlFlow::Continue(());
+                }
+                shown.insert(entry.content_txid());
+                lines.line(&found)
+            });
+            if matches!(flow, Ok(ControlFlow::Continue(()))) {
+                ControlFlow::Continue(())
+            } else {
+                ControlFlow::Break(())
+            }
+        });
+        walked.map_err(errors::ledger)?;
+        flow
+    }
+
+    /// Files that a bucket contains now.
+    fn current(
+        &self,
+        name: &BucketName,
+        path: &TreePath,
+        keys: Option<&BucketKeys>,
+        entry: &Entry,
+    ) -> Result<api::Match> {
+        let txid = entry.content_txid();
+        let logged = self.ledger.transaction(&txid).map_err(errors::ledger)?;
+        let mut found = api::Match {
+            bucket: Some(name.to_string()),
+            path: api::path_of(path.as_bytes()),
+            kind: Some("directory".to_owned()),
+            size: None,
+            mode: None,
+            blake3: None,
+            sha256: None,
+            target: None,
+            txid: txid.to_string(),
+            block: logged.as_ref().and_then(|logged| logged.block),
+            time: logged.map(|logged| log_line::line(&logged, None).time),
+            current: true,
+        };
+        if let Some(leaf) = entry.leaf() {
+            found.mode = Some(leaf.mode);
+            match &keys.map_or_else(|| leaf.content.clone(), |keys| opened_content(keys, &leaf.content)) {
+                Content::File { size, hashes } => {
+                    found.kind = Some("file".to_owned());
+                    found.size = Some(*size);
+                    found.blake3 = hashes.map(|hashes| api::hex(&hashes.blake3));
+                    found.sha256 = leaf.sha256().map(|sha256| api::hex(&sha256));
+                }
+                Content::Symlink { target } => {
+                    found.kind = Some("symlink".to_owned());
+                    found.target = Some(api::text_and_bytes(target).0);
+                }
+            }
+        }
+        Ok(found)
+    }
+
+    /// Files that were put earlier and no longer exist.
+    fn search_history(
+        &self,
+        pattern: &Pattern,
+        history: &History,
+        pending: bool,
+        shown: &HashSet<Hash>,
+        lines: &mut Lines,
+    ) -> Result<()> {
+        let (mut names, mut done) = (Names::default(), Ok(()));
+        let visited = self.ledger.visit_history(history, Order::OldestFirst, None, &mut |logged| {
+            let wanted = |logged: &Logged| {
+                (pending || logged.index.is_some()) && !shown.contains(&logged.txid) && names_a_file(logged)
+            };
+            let Some(logged) = logged.filter(wanted) else { return lines.are_read() };
+            match names.line(self, &logged).map(past) {
+                Ok(found) if pattern.is_hash_of(&found) || self.was_committed(pattern, &logged) => lines.line(&found),
+                Ok(_) => ControlFlow::Continue(()),
+                Err(error) => {
+                    done = Err(error);
+                    ControlFlow::Break(())
+                }
+            }
+        });
+        visited.map_err(errors::ledger)?;
+        done
+    }
+}
+
+impl Node {
+    /// As [`Pattern::is_committed`], of what was stored earlier.
+    fn was_committed(&self, pattern: &Pattern, logged: &Logged) -> bool {
+        let Some(file) = logged.transaction.as_ref().and_then(|transaction| transaction.file()) else { return false };
+        let (FileOp::Put(put) | FileOp::Accept(put)) = &file.op else { return false };
+        let keys = self.open_bucket(&file.bucket).and_then(|bucket| bucket.keys.clone());
+        pattern.is_committed(keys.as_deref(), &put.content)
+    }
+}
+
+fn names_a_file(logged: &Logged) -> bool {
+    logged.transaction.as_ref().is_some_and(|transaction| transaction.file().is_some())
+}
+
+fn past(line: api::LogLine) -> api::Match {
+    api::Match {
+        bucket: line.bucket,
+        path: line.path,
+        kind: line.kind,
+        size: line.size,
+        mode: line.mode,
+        blake3: line.blake3,
+        sha256: line.sha256,
+        target: line.target,
+        txid: line.txid,
+        block: line.block,
+        time: Some(line.time),
+        current: false,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn patterns_are_globs_words_or_hashes() {
+        fn check(pattern: &str, path: &[u8], expect: bool) {
+            let found = Pattern::new(pattern).unwrap().is_name(path);
+            assert_eq!(found, expect, "{pattern} {}", String::from_utf8_lossy(path));
+        }
+        check("*.txt", b"a/b/notes.txt", true);
+        check("*.txt", b"a.txt/b", false);
+        check("notes", b"a/my-notes.md", true);
+        check("notes", b"notes/a", false);
+        check("a/*.txt", b"a/x.txt", true);
+        check("a/*.txt", b"a/b/x.txt", false);
+        check("a/**/x.txt", b"a/b/c/x.txt", true);
+        check("b/c", b"a/b/c/d", true);
+        check("?.{md,txt}", b"z/a.md", true);
+        check("*", b"bad\xffname", true);
+        check("a\\*b", b"a*b", true);
+        check("a\\*b", b"axb", false);
+        assert_eq!(Pattern::new("a[").err().map(|e| e.kind), Some(Kind::Usage));
+        assert!(Pattern::new("DEADBEEF").unwrap().hash.is_some_and(|hash| hash == "deadbeef"));
+        assert!(Pattern::new("deadbee").unwrap().hash.is_none());
+    }
+}

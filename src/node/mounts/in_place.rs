@@ -1,0 +1,90 @@
+//! Adopted folders that are mounted over themselves, so that programs find the bucket at the folder's own path.
+//!
+//! While the bucket is mounted, the path leads to the mount. The bucket reaches the files beneath through descriptors that it
+//! opened before. Nothing here follows the path during that time, because this process would wait for its own answers.
+
+use super::mountpoint::{MountedThere, Place, mounted_at, real};
+use crate::api::MountState;
+use crate::error::{Error, Kind, Result};
+use crate::name::{BucketKind, BucketName};
+use crate::node::{Node, errors};
+use crate::registry::BucketConf;
+use std::path::{Path, PathBuf};
+use wizefs_fs::{Holder, clear_stale_mount, users_of};
+
+/// The folder of `conf` as the mountpoint of its own bucket. `wanted` is the place that the caller named, if any.
+///
+/// # Errors
+/// [`Kind::Unsupported`] for a bucket that adopted no folder, [`Kind::Usage`] for another place, [`Kind::AlreadyMounted`].
+pub(super) fn prepare(conf: &BucketConf, wanted: Option<&Path>) -> Result<Place> {
+    let name = &conf.origin;
+    if conf.kind()? != BucketKind::Loopback || !conf.adopted {
+        let what = if conf.adopted { "an archive" } else { "its own folder in the root folder" };
+        let text = format!("{name} stores its files in {what}: only an adopted folder can be mounted over itself");
+        return Err(Error::new(Kind::Unsupported, text).hint(format!("wizefs mount {name}")));
+    }
+    let path = real(&conf.originpath);
+    if let Some(wanted) = wanted.filter(|wanted| real(wanted) != path) {
+        let text = format!("{} is not the folder of {name}, which is {}", wanted.display(), path.display());
+        return Err(Error::new(Kind::Usage, text).hint(format!("wizefs mount {name} --in-place")));
+    }
+    // Another file system, such as a disk, may be mounted there. The bucket is then mounted over it.
+    if mounted_at(&path)? == MountedThere::Wizefs {
+        return Err(covered(&path));
+    }
+    Ok(Place { path, ours: false })
+}
+
+/// The folder cannot be reached, because a mount of another node hides it.
+pub(in crate::node) fn covered(folder: &Path) -> Error {
+    let text = format!("another node has mounted a bucket over {}", folder.display());
+    Error::new(Kind::AlreadyMounted, text).hint("unmount it there first")
+}
+
+/// Programs that opened the folder before the mount. They bypass it until they enter the folder again.
+pub(super) fn bypassing(folder: &Path) -> Vec<String> {
+    let own = std::env::current_exe().ok();
+    let is_own = |holder: &Holder| std::fs::read_link(format!("/proc/{}/exe", holder.pid)).ok() == own;
+    let users = users_of(folder).into_iter().filter(|holder| !is_own(holder));
+    users.map(|holder| format!("{} ({})", holder.command, holder.pid)).collect()
+}
+
+/// The message about a dead mount that was cleared.
+pub fn uncovered(name: &BucketName, folder: &Path) -> String {
+    format!("cleared a dead mount of {name} over {}, left by a node that was killed", folder.display())
+}
+
+impl Node {
+    /// Whether the path of the bucket's folder leads to a mount of this node.
+    pub(in crate::node) fn is_in_place(&self, conf: &BucketConf) -> bool {
+        self.mount_state(&conf.origin) == (MountState::Mounted, Some(real(&conf.originpath)))
+    }
+
+    /// At the start, detach dead mounts that a killed node left over folders mounted in place. Otherwise no command could reach
+    /// these folders.
+    pub(in crate::node) fn uncover_folders(&self) {
+        let mut registry = self.registry.lock();
+        let names: Vec<BucketName> = registry.names().cloned().collect();
+        for name in names {
+            let Some(place) = registry.mountpoint(&name).map(Path::to_owned) else { continue };
+            if registry.backing(&name).is_none_or(|folder| real(&folder) != place) {
+                continue;
+            }
+            match clear_stale_mount(&place).map_err(errors::fs) {
+                Ok(false) => {}
+                Ok(true) => {
+                    registry.clear_mountpoint(&name);
+                    tracing::info!(bucket = %name, folder = %place.display(), "removed a dead mount");
+                    self.uncovered.lock().insert(name, place);
+                }
+                Err(error) => tracing::error!(bucket = %name, "a dead mount hides its folder: {error}"),
+            }
+        }
+    }
+
+    /// Buckets whose folders were covered by a dead mount of a killed node, with the folders. The mounts were cleared at the
+    /// start.
+    pub fn uncovered(&self) -> Vec<(BucketName, PathBuf)> {
+        self.uncovered.lock().iter().map(|(name, place)| (name.clone(), place.clone())).collect()
+    }
+}
