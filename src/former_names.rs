@@ -165,6 +165,50 @@ impl Node {
     pub fn samples(&self) -> Samples {
         Ui::of(self).samples()
     }
+
+    pub fn is_master(&self) -> bool {
+        Cluster::of(self).is_master()
+    }
+
+    pub fn policy(&self) -> Result<String> {
+        Cluster::of(self).policy()
+    }
+
+    pub async fn invite(self: &Arc<Node>, request: &api::InviteRequest) -> Result<api::Invited> {
+        Cluster::of(self).invite(request).await
+    }
+
+    pub fn remove_node(&self, name: &str) -> Result<api::LeftNode> {
+        Cluster::of(self).remove_node(name)
+    }
+
+    pub fn nodes(&self) -> api::NodeList {
+        Cluster::of(self).nodes()
+    }
+
+    pub async fn recover(self: &Arc<Node>) -> Result<api::Recovered> {
+        Cluster::of(self).recover().await
+    }
+
+    pub fn hand(&self, name: &BucketName, node: &str, force: bool) -> Result<api::Handed> {
+        Copies::of(self).hand(name, node, force)
+    }
+
+    pub fn copies(&self, name: &BucketName) -> Result<api::Copies> {
+        Copies::of(self).copies(name)
+    }
+
+    pub fn set_copies(&self, name: &BucketName, copies: u8) -> Result<api::Copies> {
+        Copies::of(self).set_copies(name, copies)
+    }
+
+    pub fn expect_copies(&self, name: Option<&BucketName>, copies: u8) -> Result<()> {
+        Copies::of(self).expect_copies(name, copies)
+    }
+
+    pub fn copy_list(&self) -> Result<api::CopyList> {
+        Copies::of(self).copy_list()
+    }
 }
 
 use crate::api::{self, Doctor, Places, Samples, SiteChange, TokenAction, TokenRequest};
@@ -176,6 +220,8 @@ use crate::features::ui::Ui;
 use crate::features::values::Values;
 use crate::name::BucketName;
 use crate::node::Node;
+use crate::node::cluster::Cluster;
+use crate::node::copies::Copies;
 use std::io::Read;
 use std::sync::Arc;
 use wizefs_ledger::TokenId;

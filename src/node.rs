@@ -6,7 +6,7 @@
 pub(crate) mod buckets;
 pub(crate) mod chain;
 pub(crate) mod cluster;
-mod copies;
+pub(crate) mod copies;
 pub(crate) mod counters;
 pub(crate) mod errors;
 pub(crate) mod files;
@@ -40,6 +40,7 @@ use crate::registry::Registry;
 use crate::root::{Root, RootLock};
 use buckets::{encryption, findings, imports, removal};
 use chain::{events, keys, sealer};
+use cluster::Cluster;
 use wallets::coins;
 
 use parking_lot::{Mutex, RwLock, RwLockReadGuard};
@@ -91,7 +92,8 @@ pub struct Node {
     uncovered: Mutex<BTreeMap<BucketName, PathBuf>>,
     sealer: sealer::Sealer,
     events: events::Events,
-    peering: cluster::Peering,
+    cluster: cluster::State,
+    copies: Arc<copies::State>,
     /// Who uses the services with a browser.
     sessions: Arc<Sessions>,
     chosen: settings::Chosen,
@@ -181,7 +183,8 @@ impl Node {
         let node = Arc::new_cyclic(|node| Node {
             sealer: sealer::Sealer::new(node.clone()),
             events: events::Events::new(),
-            peering: cluster::Peering::new(&root, &ledger, config.peer_listen),
+            cluster: cluster::State::new(&root, &ledger, config.peer_listen),
+            copies: Arc::default(),
             root,
             role,
             stays: AtomicBool::new(false),
@@ -296,7 +299,7 @@ impl Node {
         if let Some(why) = self.ledger.failing() {
             return Some(format!("the disk holding the ledger fails: {why}"));
         }
-        if let Some(why) = self.peering.trouble() {
+        if let Some(why) = Cluster::of(self).trouble() {
             return Some(why);
         }
         match self.ledger.space() {
@@ -360,7 +363,7 @@ impl Node {
                 unsettled,
             },
             buckets,
-            nodes: self.nodes().nodes,
+            nodes: Cluster::of(self).nodes().nodes,
             requests: self.requests(),
         })
     }

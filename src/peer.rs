@@ -21,7 +21,7 @@ pub(crate) use join::{Admitted, Asking, greet};
 pub use join::{Joined, Joining, join};
 pub(crate) use keys::key_in;
 pub use keys::{Expected, PeerKeys};
-pub(crate) use link::{Copies, Links, Ways};
+pub(crate) use link::{CopyPositions, Links, Ways};
 
 use crate::error::{Error, Kind};
 use serde::{Deserialize, Serialize};

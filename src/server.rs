@@ -17,6 +17,7 @@ use crate::grpc;
 use crate::http::auth::Guard;
 use crate::http::connections::{PATIENCE, Protocol, accept, reached, send_at_once};
 use crate::name::BucketName;
+use crate::node::cluster::Cluster;
 use crate::node::{Node, Role, Sessions, uncovered};
 use crate::port;
 use crate::rest;
@@ -142,7 +143,7 @@ async fn serve(
     let keys = listener(config.key_listen, None, |address| node.set_keys(address))?;
     let sites = listener(config.site_listen, None, |address| node.set_sites(address))?;
     let grpc = listener(config.grpc_listen, Some(GRPC_TAKEN), |address| node.set_grpc(address))?;
-    node.begin_peering(port::open).await?;
+    Cluster::of(node).begin_peering(port::open).await?;
     let unix = socket::listen_on(node.root().path())?;
     let unix = unix.set_nonblocking(true).and_then(|()| UnixListener::from_std(unix));
     let unix = unix.map_err(|e| Error::io(Kind::Root, "cannot listen on node.sock", &e))?;
@@ -207,7 +208,7 @@ async fn finish(node: &Arc<Node>) {
     if tokio::task::spawn_blocking(move || last.settle()).await.is_err() {
         tracing::error!("the last changes were not sealed");
     }
-    node.end_peering().await;
+    Cluster::of(node).end_peering().await;
 }
 
 /// Mount `first`, if there is one. Returns the reply for the command that started this node.

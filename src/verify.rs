@@ -14,6 +14,7 @@ pub use repair::repair;
 use crate::api::{self, VerifyLine, VerifyPath, VerifyProgress, VerifySummary};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
+use crate::node::copies::Copies;
 use crate::node::files::ledger_paths::tree_path;
 use crate::node::{Finished, Node, OpenBucket, errors};
 use recorded::{expectation, symlink};
@@ -90,7 +91,7 @@ pub fn run(
         });
         let differing = differing.collect::<Result<Vec<_>>>()?;
         node.keep_findings(Finished { bucket: &name, path: &path, time: time.clone(), files, findings });
-        node.fetch_again(&bucket.id, &differing)?;
+        Copies::of(node).fetch_again(&bucket.id, &differing)?;
     }
     let bad = summary.damaged + summary.missing + summary.foreign > 0;
     summary.exit = if bad { Kind::Damaged.exit() } else { 0 };

@@ -52,7 +52,6 @@ pub(super) struct State {
 }
 
 /// The mail of a node.
-#[derive(Clone, Copy)]
 pub(crate) struct Mail<'a> {
     node: &'a Node,
     state: &'a State,

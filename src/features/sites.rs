@@ -17,7 +17,6 @@ use crate::name::BucketName;
 use crate::node::Node;
 
 /// The sites of a node.
-#[derive(Clone, Copy)]
 pub(crate) struct Sites<'a> {
     node: &'a Node,
 }

@@ -9,6 +9,7 @@ pub(super) use routes::{public, routes};
 use crate::api::{self, TokenAction, TokenRequest};
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, bucket_path};
+use crate::node::cluster::Cluster;
 use crate::node::{Node, errors};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -17,7 +18,6 @@ use wizefs_fs::BucketPath;
 use wizefs_ledger::{Draft, Hash, Mint, Statement, TokenId, TokenOp, TxId};
 
 /// The tokens on the chain of a node.
-#[derive(Clone, Copy)]
 pub(crate) struct Tokens<'a> {
     node: &'a Node,
 }
@@ -33,9 +33,9 @@ impl<'a> Tokens<'a> {
     /// [`Kind::Refused`] if the content has a token, or is encrypted and the request does not open it; as [`Node::recorded`].
     pub(crate) fn mint(&self, request: &api::MintRequest) -> Result<api::TokenChanged> {
         let (name, path) = (&request.bucket, bucket_path(&request.path.bytes())?);
-        self.node.ready_to_decide()?;
+        Cluster::of(self.node).ready_to_decide()?;
         let known = self.node.ledger().bucket_named(name.as_str()).map_err(errors::ledger)?;
-        if let Some(home) = known.and_then(|known| self.node.other_node(&known.record.owner)) {
+        if let Some(home) = known.and_then(|known| Cluster::of(self.node).other_node(&known.record.owner)) {
             let error = Error::new(Kind::Refused, format!("the home of {name} is {home}"));
             return Err(error.hint("mint the token there, and give it to this machine"));
         }
@@ -80,7 +80,7 @@ impl<'a> Tokens<'a> {
         action: TokenAction,
         request: &TokenRequest,
     ) -> Result<api::TokenChanged> {
-        self.node.ready_to_decide()?;
+        Cluster::of(self.node).ready_to_decide()?;
         let token = self.token_now(id, Some(&self.people()?))?;
         let Some(name) = token.wallet else {
             let owner = token.owner_name.unwrap_or(token.owner);
@@ -103,7 +103,7 @@ impl<'a> Tokens<'a> {
     /// # Errors
     /// As [`Self::change_token`].
     pub(crate) fn prepare_token(&self, id: &TokenId, wanted: &api::PrepareToken) -> Result<api::PreparedToken> {
-        self.node.ready_to_decide()?;
+        Cluster::of(self.node).ready_to_decide()?;
         let key = self.node.ledger().present_key(&self.token_row(id)?.owner).map_err(errors::ledger)?;
         let op = self.token_op(id, wanted.op, &wanted.request)?;
         let transaction = self.node.ledger().draft_token(&key, op).map_err(errors::ledger)?;

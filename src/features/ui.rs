@@ -13,7 +13,6 @@ pub(super) use samples::{State, sample_until_stopped};
 use crate::node::Node;
 
 /// The interface of a node.
-#[derive(Clone, Copy)]
 pub(crate) struct Ui<'a> {
     node: &'a Node,
     state: &'a State,

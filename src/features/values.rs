@@ -5,6 +5,7 @@ mod routes;
 pub(crate) use routes::{listener_routes, routes};
 
 use crate::error::{Error, Kind, Result};
+use crate::node::cluster::Cluster;
 use crate::node::{Node, errors};
 use parking_lot::Mutex;
 use tokio::sync::oneshot;
@@ -25,7 +26,6 @@ struct Waiting {
 }
 
 /// The keys and values on the chain of a node.
-#[derive(Clone, Copy)]
 pub(crate) struct Values<'a> {
     node: &'a Node,
     state: &'a State,
@@ -43,7 +43,7 @@ impl<'a> Values<'a> {
     /// [`Kind::NotFinal`] with `newest`, if a majority of the nodes is not reachable.
     pub(crate) fn value(&self, key: &[u8], newest: bool) -> Result<Option<Vec<u8>>> {
         if newest {
-            self.node.have_newest()?;
+            Cluster::of(self.node).have_newest()?;
         }
         let stored = self.node.ledger().value(key).map_err(errors::ledger)?;
         Ok(stored.map(|stored| stored.value))

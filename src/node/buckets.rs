@@ -9,6 +9,7 @@ mod idle;
 pub(super) mod imports;
 pub(super) mod removal;
 
+use super::copies::Copies;
 use super::mounts::{in_place, mountpoint};
 use super::{Node, OpenBucket, errors};
 use crate::api;
@@ -212,7 +213,7 @@ impl Node {
         }
         // Opening writes to the disk. If it is nearly full, the ledger's reserve is released, so that files can still be removed.
         self.ledger.ease().map_err(errors::ledger)?;
-        let sink = self.sink_of(conf)?;
+        let sink = Copies::of(self).sink_of(conf)?;
         let state = self.registry.lock().state_dir(&conf.origin);
         let passphrase = conf.passfile.as_deref().map(backing::passphrase).transpose()?;
         if conf.kind()? == BucketKind::Zip {

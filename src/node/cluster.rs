@@ -5,7 +5,8 @@ pub(super) mod membership;
 mod recovery;
 pub(super) mod rollback;
 
-use super::{Node, copies, errors};
+use super::copies::Copies;
+use super::{Node, errors};
 use crate::config;
 use crate::config::Listen;
 use crate::config::file::Setting;
@@ -19,7 +20,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::{Duration, Instant};
 use tokio::runtime::Handle;
-use wizefs_cluster::{Cluster, Listener, Timing};
+use wizefs_cluster::{Cluster as Consensus, Listener, Timing};
 use wizefs_ledger::{BucketId, Ledger, Space, Standing};
 
 /// How long a command waits for the other nodes.
@@ -52,10 +53,10 @@ pub(super) async fn beside<T: Send + 'static>(work: impl FnOnce() -> Result<T> +
 }
 
 /// The connection of this node with the others.
-pub(crate) struct Peering {
+pub(super) struct State {
     links: Arc<Links>,
-    pub(super) invitations: Invitations,
-    cluster: RwLock<Option<Arc<Cluster>>>,
+    invitations: Invitations,
+    consensus: RwLock<Option<Arc<Consensus>>>,
     port: Mutex<Option<Port>>,
     /// The address of the port, or the one on which it will be opened.
     listen: Mutex<Listen>,
@@ -65,8 +66,6 @@ pub(crate) struct Peering {
     trouble: Mutex<Option<String>>,
     /// Since when the other nodes have refused this one, because its key is not on their chain.
     refused: Mutex<Option<Instant>>,
-    /// The task that updates copies.
-    pub(super) copying: Arc<copies::Copying>,
     /// Whether [`tend`] runs. A node that is alone does not need it.
     is_tended: AtomicBool,
     /// The runtime for the connections to other nodes.
@@ -75,64 +74,22 @@ pub(crate) struct Peering {
     open: OnceLock<Open>,
 }
 
-impl Peering {
+impl State {
     /// Start without connections.
-    pub(super) fn new(root: &Root, ledger: &Arc<Ledger>, listen: Listen) -> Peering {
-        Peering {
+    pub(super) fn new(root: &Root, ledger: &Arc<Ledger>, listen: Listen) -> State {
+        State {
             links: Links::new(root.clone(), Arc::clone(ledger)),
             invitations: Invitations::default(),
-            cluster: RwLock::default(),
+            consensus: RwLock::default(),
             port: Mutex::default(),
             listen: Mutex::new(listen),
             is_behind: AtomicBool::new(false),
             trouble: Mutex::default(),
             refused: Mutex::default(),
-            copying: Arc::default(),
             is_tended: AtomicBool::new(false),
             runtime: OnceLock::new(),
             open: OnceLock::new(),
         }
-    }
-
-    /// Get the connections to the other nodes.
-    pub(crate) fn links(&self) -> &Arc<Links> {
-        &self.links
-    }
-
-    /// Get this node's part in the cluster, while it takes part.
-    pub(crate) fn cluster(&self) -> Option<Arc<Cluster>> {
-        self.cluster.read().clone()
-    }
-
-    /// Get the runtime for the connections to other nodes, on which a caller can wait for an answer.
-    pub(super) fn runtime(&self) -> Result<Handle> {
-        let nobody = || Error::new(Kind::Unreachable, "this process is not connected to other nodes").without_hint();
-        self.runtime.get().cloned().ok_or_else(nobody)
-    }
-
-    /// Note that blocks may be missing here, so that this node asks the others for them.
-    pub(crate) fn look_for_blocks(&self) {
-        self.is_behind.store(true, Ordering::Release);
-    }
-
-    /// Update the copies now.
-    pub(super) fn wake_copying(&self) {
-        self.copying.wanted.notify_one();
-    }
-
-    /// Get the reason why this node no longer follows the others, if it does not.
-    pub(super) fn trouble(&self) -> Option<String> {
-        let is_refused = self.refused.lock().is_some_and(|since| since.elapsed() > REFUSED);
-        let text = "the other machines continued without this one. To return, run wizefs invite on one of them, and the line that \
-                    it prints here, with --again";
-        let trouble = self.trouble.lock().clone();
-        let set_back = self.links.is_set_back().then(|| rollback::TROUBLE.to_owned());
-        trouble.or(set_back).or_else(|| is_refused.then(|| text.to_owned()))
-    }
-
-    /// Get the address on which this node listens for the others, if it does.
-    pub(super) fn address(&self) -> Option<SocketAddr> {
-        self.port.lock().as_ref().map(|port| port.address)
     }
 }
 
@@ -143,7 +100,7 @@ impl Listener for Heard {
     fn adopted(&self, changes: &[(BucketId, u64)]) {
         if let Some(node) = self.0.upgrade() {
             node.sealer.sealed(&node, changes);
-            node.peering.copying.grown.notify_one();
+            Copies::of(&node).notify_block();
         }
     }
 
@@ -153,15 +110,66 @@ impl Listener for Heard {
             let text = format!(
                 "this node disagrees with the others: {why}. To get their chain: wizefs join INVITATION --again"
             );
-            *node.peering.trouble.lock() = Some(text);
+            *node.cluster.trouble.lock() = Some(text);
         }
     }
 }
 
-impl Node {
-    /// Get the connection of this node with the others.
-    pub(crate) fn peering(&self) -> &Peering {
-        &self.peering
+/// This node as one of the nodes of its chain.
+pub(crate) struct Cluster<'a> {
+    node: &'a Node,
+    state: &'a State,
+}
+
+impl<'a> Cluster<'a> {
+    pub(crate) fn of(node: &'a Node) -> Cluster<'a> {
+        Cluster { node, state: &node.cluster }
+    }
+
+    /// Get the connections to the other nodes.
+    pub(crate) fn links(&self) -> &'a Arc<Links> {
+        &self.state.links
+    }
+
+    /// Get this node's part in the cluster, while it takes part.
+    pub(crate) fn consensus(&self) -> Option<Arc<Consensus>> {
+        self.state.consensus.read().clone()
+    }
+
+    /// Get the runtime for the connections to other nodes, on which a caller can wait for an answer.
+    pub(super) fn runtime(&self) -> Result<Handle> {
+        let nobody = || Error::new(Kind::Unreachable, "this process is not connected to other nodes").without_hint();
+        self.state.runtime.get().cloned().ok_or_else(nobody)
+    }
+
+    /// Note that blocks may be missing here, so that this node asks the others for them.
+    pub(crate) fn look_for_blocks(&self) {
+        self.state.is_behind.store(true, Ordering::Release);
+    }
+
+    /// Get the reason why this node no longer follows the others, if it does not.
+    pub(super) fn trouble(&self) -> Option<String> {
+        let is_refused = self.state.refused.lock().is_some_and(|since| since.elapsed() > REFUSED);
+        let text = "the other machines continued without this one. To return, run wizefs invite on one of them, and the line that \
+                    it prints here, with --again";
+        let trouble = self.state.trouble.lock().clone();
+        let set_back = self.state.links.is_set_back().then(|| rollback::TROUBLE.to_owned());
+        trouble.or(set_back).or_else(|| is_refused.then(|| text.to_owned()))
+    }
+
+    /// Get the address on which this node listens for the others, if it does.
+    pub(super) fn address(&self) -> Option<SocketAddr> {
+        self.state.port.lock().as_ref().map(|port| port.address)
+    }
+
+    /// Whether the pending transactions below `cut` were given to the master already.
+    pub(super) fn is_handed_in(&self, cut: u64) -> bool {
+        self.has_others() && self.consensus().is_some_and(|consensus| consensus.is_handed_in(cut))
+    }
+
+    /// Give the pending transactions below `cut` to the master. They and their data must already be on disk.
+    pub(super) fn hand_in_below(&self, cut: u64) {
+        self.consensus().inspect(|consensus| consensus.hand_in_below(cut));
     }
 
     /// Wait until the pending transactions below `cut` are final. They and their data must already be on disk.
@@ -175,16 +183,16 @@ impl Node {
             return Ok(());
         }
         // The chain may have used the numbers of these statements, if this node was set back and nobody noticed it.
-        if !self.peering.links.is_set_back() {
-            self.ledger.restate().map_err(errors::ledger)?;
+        if !self.state.links.is_set_back() {
+            self.node.ledger.restate().map_err(errors::ledger)?;
         }
         Err(self.not_final())
     }
 
     /// Get this node's part in the cluster. While it is starting, wait for it.
-    fn cluster_by(&self, until: Instant) -> Option<Arc<Cluster>> {
+    fn cluster_by(&self, until: Instant) -> Option<Arc<Consensus>> {
         loop {
-            match self.peering.cluster() {
+            match self.consensus() {
                 None if !left_until(until).is_zero() => std::thread::sleep(Duration::from_millis(20)),
                 cluster => return cluster,
             }
@@ -196,7 +204,7 @@ impl Node {
     /// # Errors
     /// [`Kind::NotFinal`] if a majority of several nodes is not reachable.
     pub(crate) fn have_newest(&self) -> Result<()> {
-        if self.ledger.standing() != Standing::Together {
+        if self.node.ledger.standing() != Standing::Together {
             return Ok(());
         }
         let until = Instant::now() + PATIENCE;
@@ -209,17 +217,17 @@ impl Node {
     /// # Errors
     /// [`Kind::NotFinal`].
     pub(super) fn order_block(&self) -> Result<()> {
-        let before = self.ledger.tip().header.height;
-        if let Some(cluster) = self.peering.cluster() {
+        let before = self.node.ledger.tip().header.height;
+        if let Some(cluster) = self.consensus() {
             cluster.wait_for_block(PATIENCE);
         }
-        if self.ledger.tip().header.height > before { Ok(()) } else { Err(self.not_final()) }
+        if self.node.ledger.tip().header.height > before { Ok(()) } else { Err(self.not_final()) }
     }
 
     fn not_final(&self) -> Error {
-        let nodes = self.ledger.nodes().map(|nodes| nodes.list).unwrap_or_default();
-        let is_there = |number| self.peering.links.heard(number).0;
-        let (own, links) = (self.wallet.public(), &self.peering.links);
+        let nodes = self.node.ledger.nodes().map(|nodes| nodes.list).unwrap_or_default();
+        let is_there = |number| self.state.links.heard(number).0;
+        let (own, links) = (self.node.wallet.public(), &self.state.links);
         let reachable = nodes.iter().filter(|node| node.wallet == *own || is_there(node.number)).count();
         let text = format!("stored here, not final: {reachable} of {} nodes reachable", nodes.len());
         if links.is_set_back() {
@@ -239,42 +247,42 @@ impl Node {
 
     /// Open the port for other nodes on the configured address. Without one, choose an address that fits `reached_at`,
     /// where others reach this node. The port is opened again when the node restarts.
-    pub(super) async fn open_port(self: &Arc<Node>, reached_at: Option<&str>) -> Result<SocketAddr> {
-        if let Some(address) = self.peering.address() {
+    pub(super) async fn open_port(&self, reached_at: Option<&str>) -> Result<SocketAddr> {
+        if let Some(address) = self.address() {
             return Ok(address);
         }
-        let listen = *self.peering.listen.lock();
+        let listen = *self.state.listen.lock();
         let at = match listen {
             Listen::On(at) => at,
             Listen::Off => crate::peer::listen_for(reached_at),
         };
-        let keys = self.peering.links.keys()?;
+        let keys = self.state.links.keys()?;
         let nobody = || Error::new(Kind::Refused, "this process serves only one command, and no other nodes");
-        let open = self.peering.open.get().ok_or_else(nobody)?;
-        let port = open(Arc::clone(self), keys, at).await?;
+        let open = self.state.open.get().ok_or_else(nobody)?;
+        let port = open(self.node.to_arc(), keys, at).await?;
         let address = port.address;
-        self.peering.links.set_port(address.port());
-        config::file::change(self.root.path(), &[Setting::PeerListen(Some(address))])?;
-        *self.peering.listen.lock() = Listen::On(address);
-        *self.peering.port.lock() = Some(port);
+        self.state.links.set_port(address.port());
+        config::file::change(self.node.root.path(), &[Setting::PeerListen(Some(address))])?;
+        *self.state.listen.lock() = Listen::On(address);
+        *self.state.port.lock() = Some(port);
         self.begin_tending();
         Ok(address)
     }
 
     /// Start to follow changes in the list of nodes, and to update copies, on the caller's runtime.
-    fn begin_tending(self: &Arc<Node>) {
-        if !self.peering.is_tended.swap(true, Ordering::AcqRel) {
-            self.peering.runtime.get_or_init(Handle::current);
-            tokio::spawn(tend(Arc::downgrade(self)));
-            tokio::spawn(copies::keep(Arc::downgrade(self), Arc::clone(&self.peering.copying)));
+    fn begin_tending(&self) {
+        if !self.state.is_tended.swap(true, Ordering::AcqRel) {
+            self.state.runtime.get_or_init(Handle::current);
+            tokio::spawn(tend(Weak::clone(&self.node.weak)));
+            Copies::of(self.node).start_copying();
         }
     }
 
     /// Close the port, and keep it closed when the node restarts.
     fn close_port(&self) -> Result<()> {
-        *self.peering.listen.lock() = Listen::Off;
-        drop(self.peering.port.lock().take());
-        config::file::change(self.root.path(), &[Setting::PeerListen(None)])
+        *self.state.listen.lock() = Listen::Off;
+        drop(self.state.port.lock().take());
+        config::file::change(self.node.root.path(), &[Setting::PeerListen(None)])
     }
 
     /// Connect with the other nodes, on the caller's runtime, until the node stops. The port of a node that is alone
@@ -282,16 +290,16 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::PortTaken`]; the node's keys cannot be used.
-    pub(crate) async fn begin_peering(self: &Arc<Node>, open: Open) -> Result<()> {
-        self.peering.open.get_or_init(|| open);
+    pub(crate) async fn begin_peering(&self, open: Open) -> Result<()> {
+        self.state.open.get_or_init(|| open);
         if self.has_others() {
             self.notice_set_back()?;
         }
-        let listen = *self.peering.listen.lock();
-        if listen != Listen::Off && self.ledger.standing() != Standing::Gone {
+        let listen = *self.state.listen.lock();
+        if listen != Listen::Off && self.node.ledger.standing() != Standing::Gone {
             self.open_port(None).await?;
         }
-        if self.ledger.nodes().is_some() {
+        if self.node.ledger.nodes().is_some() {
             self.begin_tending();
         }
         Ok(())
@@ -300,16 +308,16 @@ impl Node {
     /// Disconnect from the other nodes. Pending transactions stay pending until the next start.
     pub(crate) async fn end_peering(&self) {
         self.end_sealing_together().await;
-        drop(self.peering.port.lock().take());
+        drop(self.state.port.lock().take());
     }
 
     /// Refuse a change of ownership unless it can become final now, and is judged by the newest block.
     pub(crate) fn ready_to_decide(&self) -> Result<()> {
-        if self.ledger.standing() == Standing::Gone {
+        if self.node.ledger.standing() == Standing::Gone {
             return Err(Error::new(Kind::Refused, "this node has left the chain, and can only be read"));
         }
-        self.ledger.revive().map_err(errors::ledger)?;
-        if self.ledger.space() != Space::Ample {
+        self.node.ledger.revive().map_err(errors::ledger)?;
+        if self.node.ledger.space() != Space::Ample {
             return Err(errors::ledger(wizefs_ledger::LedgerError::Full));
         }
         let away =
@@ -318,23 +326,20 @@ impl Node {
     }
 
     /// Wait a moment for what other machines have just made final. Without a majority, readers get what this one has.
-    pub(crate) fn try_for_newest(&self) {
-        if let Some(cluster) = self.peering.cluster() {
-            cluster.wait_for_all(SHORT_PATIENCE);
-        }
+    /// Returns whether it has arrived.
+    pub(crate) fn try_for_newest(&self) -> bool {
+        self.consensus().is_some_and(|consensus| consensus.wait_for_all(SHORT_PATIENCE))
     }
 
     /// Whether this node is the master, which merges the transactions of all nodes. A node that is alone always is the
     /// master.
-    pub fn is_master(&self) -> bool {
-        self.peering.cluster().is_none_or(|cluster| cluster.master() == Some(cluster.number()))
+    pub(crate) fn is_master(&self) -> bool {
+        self.consensus().is_none_or(|cluster| cluster.master() == Some(cluster.number()))
     }
-}
 
-impl Node {
     /// Stop sealing with the others. [`tend`] starts it again if the chain requires it.
     pub(super) async fn end_sealing_together(&self) {
-        let cluster = self.peering.cluster.write().take();
+        let cluster = self.state.consensus.write().take();
         if let Some(cluster) = cluster {
             cluster.stop().await;
         }
@@ -350,7 +355,7 @@ async fn tend(node: Weak<Node>) {
         tokio::time::sleep(std::mem::replace(&mut pause, LOOK)).await;
         let Some(node) = node.upgrade().filter(|node| !node.is_stopping()) else { return };
         let standing = node.ledger.standing();
-        let cluster = node.peering.cluster();
+        let cluster = Cluster::of(&node).consensus();
         if (standing == Standing::Together) == cluster.is_some() {
             since = Instant::now();
         }
@@ -363,19 +368,19 @@ async fn tend(node: Weak<Node>) {
             }
             // This node was set back, or has a new number because of that.
             (Standing::Together, Some(cluster))
-                if node.peering.links.is_set_back() || node.own_number() != Some(cluster.number()) =>
+                if node.cluster.links.is_set_back() || Cluster::of(&node).own_number() != Some(cluster.number()) =>
             {
-                node.end_sealing_together().await;
+                Cluster::of(&node).end_sealing_together().await;
             }
             (Standing::Together, Some(cluster)) => {
                 greet_in_turn(&node, &mut greeted);
-                if node.peering.is_behind.swap(false, Ordering::AcqRel) || cluster.master().is_none() {
+                if node.cluster.is_behind.swap(false, Ordering::AcqRel) || cluster.master().is_none() {
                     cluster.look_for_blocks().await;
                 }
             }
             (Standing::Alone | Standing::Gone, Some(cluster)) => {
                 greet_in_turn(&node, &mut greeted);
-                let is_refused = node.peering.refused.lock().is_some_and(|since| since.elapsed() > GREET);
+                let is_refused = node.cluster.refused.lock().is_some_and(|since| since.elapsed() > GREET);
                 let is_over = match standing {
                     Standing::Alone => cluster.members().len() < 2,
                     // A master that has left may never hear of the next one.
@@ -386,39 +391,39 @@ async fn tend(node: Weak<Node>) {
                     part(&node, standing).await;
                 }
             }
-            (Standing::Gone, None) if node.peering.address().is_some() => part(&node, standing).await,
+            (Standing::Gone, None) if Cluster::of(&node).address().is_some() => part(&node, standing).await,
             _ => {}
         }
     }
 }
 
 async fn take_part(node: &Arc<Node>) -> Result<()> {
-    node.open_port(None).await?;
-    if !node.may_take_part().await? {
+    Cluster::of(node).open_port(None).await?;
+    if !Cluster::of(node).may_take_part().await? {
         return Ok(());
     }
-    let number = node.own_number().unwrap_or_default();
-    let ways = Arc::new(Ways(Arc::clone(&node.peering.links)));
+    let number = Cluster::of(node).own_number().unwrap_or_default();
+    let ways = Arc::new(Ways(Arc::clone(&node.cluster.links)));
     let heard = Arc::new(Heard(Arc::downgrade(node)));
-    let cluster = Cluster::start(number, Arc::clone(&node.ledger), ways, heard, Timing::default()).await;
+    let cluster = Consensus::start(number, Arc::clone(&node.ledger), ways, heard, Timing::default()).await;
     let cluster = cluster.map_err(errors::ledger)?;
-    *node.peering.cluster.write() = Some(cluster);
+    *node.cluster.consensus.write() = Some(cluster);
     tracing::info!(number, "sealing together with the other nodes");
     Ok(())
 }
 
 /// Leave the cluster, because this node is now the only one, or is no longer on the chain.
 async fn part(node: &Arc<Node>, standing: Standing) {
-    node.end_sealing_together().await;
-    *node.peering.refused.lock() = None;
-    if let Err(error) = Cluster::clear(&node.ledger) {
+    Cluster::of(node).end_sealing_together().await;
+    *node.cluster.refused.lock() = None;
+    if let Err(error) = Consensus::clear(&node.ledger) {
         tracing::warn!(%error, "cannot delete raft's rows from the ledger");
     }
-    if let Err(error) = root_marker::forget(&node.ledger).and_then(|()| node.forget_set_back()) {
+    if let Err(error) = root_marker::forget(&node.ledger).and_then(|()| Cluster::of(node).forget_set_back()) {
         tracing::warn!(%error, "cannot delete a row from the ledger");
     }
     if standing == Standing::Gone
-        && let Err(error) = node.close_port()
+        && let Err(error) = Cluster::of(node).close_port()
     {
         tracing::warn!(%error, "the port for other nodes opens again at the next start");
     }
@@ -439,15 +444,15 @@ fn greet(node: &Arc<Node>) {
     for other in node.ledger.nodes().into_iter().flat_map(|nodes| nodes.list).filter(|other| other.wallet != own) {
         let node = Arc::clone(node);
         tokio::spawn(async move {
-            match node.peering.links.greet(other.number).await {
-                Ok(()) => *node.peering.refused.lock() = None,
+            match node.cluster.links.greet(other.number).await {
+                Ok(()) => *node.cluster.refused.lock() = None,
                 Err(error) if error.kind == Kind::Refused => {
                     tracing::warn!(%error, node = %other.name, "it refuses this node");
                 }
                 Err(error) => {
                     tracing::debug!(%error, node = %other.name, "not reachable");
                     if error.kind == Kind::Unauthorised {
-                        node.peering.refused.lock().get_or_insert_with(Instant::now);
+                        node.cluster.refused.lock().get_or_insert_with(Instant::now);
                     }
                 }
             }

@@ -10,7 +10,7 @@ mod repair;
 pub(super) mod sink;
 
 use super::buckets::conf::bucket_id;
-use super::cluster::SHORT_PATIENCE;
+use super::cluster::Cluster;
 use super::{Node, errors};
 use crate::api;
 use crate::error::{Error, Kind, Result};
@@ -44,11 +44,11 @@ const PATHS: usize = 512;
 
 /// What the task that updates copies shares with the node.
 #[derive(Default)]
-pub(super) struct Copying {
+pub(super) struct State {
     /// Signalled when somebody waits for a copy.
-    pub(super) wanted: Notify,
+    wanted: Notify,
     /// Signalled when the chain has a new block.
-    pub(super) grown: Notify,
+    grown: Notify,
     /// Number of paths that were updated since the node started.
     updated: AtomicU64,
     /// Number of finished rounds through all buckets.
@@ -56,7 +56,7 @@ pub(super) struct Copying {
 }
 
 /// Keep the copies on this node up to date with the chain, until the node stops.
-pub(super) async fn keep(node: Weak<Node>, copying: Arc<Copying>) {
+async fn keep(node: Weak<Node>, copying: Arc<State>) {
     let (mut height, mut failed) = (None, None::<Instant>);
     loop {
         let grown = async {
@@ -72,7 +72,7 @@ pub(super) async fn keep(node: Weak<Node>, copying: Arc<Copying>) {
         if height == Some(now) && !is_woken && failed.is_none_or(|failed| failed.elapsed() < AGAIN) {
             continue;
         }
-        let worked = tokio::task::spawn_blocking(move || sink::following(|| node.follow_others())).await;
+        let worked = tokio::task::spawn_blocking(move || sink::following(|| Copies::of(&node).follow_others())).await;
         failed = match worked {
             Ok(Ok(true)) => None,
             Ok(Ok(false)) => Some(Instant::now()),
@@ -90,17 +90,42 @@ pub(super) async fn keep(node: Weak<Node>, copying: Arc<Copying>) {
     }
 }
 
-impl Node {
+/// The copies of buckets on this node and on the others.
+pub(crate) struct Copies<'a> {
+    node: &'a Node,
+    state: &'a Arc<State>,
+}
+
+impl<'a> Copies<'a> {
+    pub(crate) fn of(node: &'a Node) -> Copies<'a> {
+        Copies { node, state: &node.copies }
+    }
+
+    /// Start the task that updates the copies, on the caller's runtime.
+    pub(super) fn start_copying(&self) {
+        tokio::spawn(keep(Weak::clone(&self.node.weak), Arc::clone(self.state)));
+    }
+
+    /// Update the copies now.
+    pub(super) fn wake_copying(&self) {
+        self.state.wanted.notify_one();
+    }
+
+    /// Update the copies soon, because the chain has a new block.
+    pub(super) fn notify_block(&self) {
+        self.state.grown.notify_one();
+    }
+
     /// Update all copies from the chain. Returns whether all of them are complete.
     fn follow_others(&self) -> Result<bool> {
-        let Some(nodes) = self.ledger.nodes() else { return Ok(true) };
-        if self.peering.links().is_set_back() {
+        let Some(nodes) = self.node.ledger.nodes() else { return Ok(true) };
+        if Cluster::of(self.node).links().is_set_back() {
             // The chain here is old, too.
             return Ok(false);
         }
         let mut is_done = true;
-        for bucket in self.ledger.buckets().map_err(errors::ledger)? {
-            if self.is_stopping() {
+        for bucket in self.node.ledger.buckets().map_err(errors::ledger)? {
+            if self.node.is_stopping() {
                 return Ok(false);
             }
             let followed = self.follow_bucket(&nodes, &bucket.id).inspect_err(|error| {
@@ -116,18 +141,18 @@ impl Node {
     fn follow_bucket(&self, nodes: &Nodes, id: &BucketId) -> Result<bool> {
         // Its home may have changed while other buckets were copied.
         let (name, bucket) = self.bucket_by_id(id)?;
-        let is_here = self.registry.lock().contains(&name);
-        if bucket.record.owner == *self.wallet.public() {
+        let is_here = self.node.registry.lock().contains(&name);
+        if bucket.record.owner == *self.node.wallet.public() {
             let is_handed = !is_here && !bucket.record.closed && bucket.counts.files > 0 && !self.was_home(id)?;
             return if is_handed || self.is_behind(id)? { self.bring_up_to_date(&name, &bucket) } else { Ok(true) };
         }
         let wanted = holders(nodes, &bucket, self.copies_wanted(&bucket)?);
-        let is_wanted = self.own_number().is_some_and(|own| wanted.contains(&own));
+        let is_wanted = Cluster::of(self.node).own_number().is_some_and(|own| wanted.contains(&own));
         if is_here || is_wanted { self.follow_home(&name, &bucket) } else { Ok(true) }
     }
 
     fn bucket_by_id(&self, id: &BucketId) -> Result<(BucketName, Bucket)> {
-        let bucket = self.ledger.bucket(id).map_err(errors::ledger)?;
+        let bucket = self.node.ledger.bucket(id).map_err(errors::ledger)?;
         let bucket = bucket.ok_or_else(|| Error::new(Kind::BucketUnknown, "there is no such bucket"))?;
         Ok((BucketName::new(bucket.record.name.as_str())?, bucket))
     }
@@ -135,23 +160,23 @@ impl Node {
     /// Make the files of a bucket what the chain says. Returns whether all of them are.
     pub(super) fn follow_home(&self, name: &BucketName, bucket: &Bucket) -> Result<bool> {
         self.make_copy(name, bucket)?;
-        let open = self.open.lock().get(name).map(|open| open.id);
-        if open.map_or_else(|| bucket_id(&self.conf(name)?), Ok)? != bucket.id {
+        let open = self.node.open.lock().get(name).map(|open| open.id);
+        if open.map_or_else(|| bucket_id(&self.node.conf(name)?), Ok)? != bucket.id {
             let text = format!("another bucket of this node is called {name}");
             return Err(Error::new(Kind::BucketExists, text));
         }
         if self.was_home(&bucket.id)? || !self.is_copy(&bucket.id)? {
             self.leave_home(name, bucket)?;
         }
-        let open = self.stored_bucket(name)?;
+        let open = self.node.stored_bucket(name)?;
         self.note_changes(&open.id, &open.fs()?.stored())?;
         let (mut tried, mut has_copied) = (BTreeSet::new(), false);
         loop {
-            let paths = sink::all_to_do(&self.ledger, &open.id, PATHS, &tried).map_err(errors::ledger)?;
+            let paths = sink::all_to_do(&self.node.ledger, &open.id, PATHS, &tried).map_err(errors::ledger)?;
             if paths.is_empty() && tried.is_empty() && has_copied {
                 self.drop_arriving(name);
             }
-            if paths.is_empty() || self.is_stopping() {
+            if paths.is_empty() || self.node.is_stopping() {
                 return Ok(paths.is_empty() && tried.is_empty());
             }
             let used = open.fs()?;
@@ -161,39 +186,39 @@ impl Node {
             };
             let done = self.make_true(copy, bucket, &paths);
             has_copied = true;
-            self.peering.copying.updated.fetch_add(done.len() as u64, Ordering::Relaxed);
+            self.state.updated.fetch_add(done.len() as u64, Ordering::Relaxed);
             let through = fs.sync().map_err(errors::fs)?.through;
             fs.persist().map_err(errors::fs)?;
             let rows: Vec<_> = done.iter().map(|path| sink::done(&open.id, path)).collect();
-            self.ledger.write_local(&rows).map_err(errors::ledger)?;
+            self.node.ledger.write_local(&rows).map_err(errors::ledger)?;
             fs.retire(through);
             let again = paths.iter().filter(|(path, what)| *what == ToDo::Read && done.contains(path));
-            self.repaired(name, &again.map(|(path, _)| path.clone()).collect::<Vec<_>>());
+            self.node.repaired(name, &again.map(|(path, _)| path.clone()).collect::<Vec<_>>());
             tried.extend(paths.into_iter().map(|(path, _)| path).filter(|path| !done.contains(path)));
         }
     }
 
     /// Keep a copy of another node's bucket from now on, because this node is about to become its home.
     pub(crate) fn keep_copy(&self, id: &BucketId) -> Result<()> {
-        self.have_newest()?;
+        Cluster::of(self.node).have_newest()?;
         let (name, bucket) = self.bucket_by_id(id)?;
-        self.make_copy(&name, &bucket).map(|()| self.peering.wake_copying())
+        self.make_copy(&name, &bucket).map(|()| self.wake_copying())
     }
 
     /// Create a folder for the copy of a bucket, unless it has one. Members of an archive become files in it.
     fn make_copy(&self, name: &BucketName, bucket: &Bucket) -> Result<()> {
-        if self.registry.lock().contains(name) {
+        if self.node.registry.lock().contains(name) {
             return Ok(());
         }
-        let (size, id) = (self.ledger.size(), &bucket.id);
+        let (size, id) = (self.node.ledger.size(), &bucket.id);
         self.note_below(id, &TreePath::root())?;
         // This row makes it a copy, so it is written before anybody can open the bucket.
-        self.ledger.write_local(&[(seen_row(id), Some(size.to_be_bytes().to_vec()))]).map_err(errors::ledger)?;
-        let backing = self.registry.lock().own_backing(name, BucketKind::Loopback);
-        self.registry.lock().make_state_dir(name)?;
+        self.node.ledger.write_local(&[(seen_row(id), Some(size.to_be_bytes().to_vec()))]).map_err(errors::ledger)?;
+        let backing = self.node.registry.lock().own_backing(name, BucketKind::Loopback);
+        self.node.registry.lock().make_state_dir(name)?;
         super::buckets::backing::make(BucketKind::Loopback, &backing)?;
         let conf = BucketConf::new(name.clone(), BucketKind::Loopback, backing, false);
-        self.registry.lock().put_bucket(&BucketConf { id: id.to_string(), ..conf })?;
+        self.node.registry.lock().put_bucket(&BucketConf { id: id.to_string(), ..conf })?;
         tracing::info!(bucket = %name, "copying it from another node");
         Ok(())
     }
@@ -201,7 +226,7 @@ impl Node {
     /// Mark the paths of a bucket that changed on the chain since the last call. The first call marks all paths.
     fn note_changes(&self, bucket: &BucketId, fs: &AnyBucket) -> Result<()> {
         let seen = self.marked_until(bucket)?;
-        let size = self.ledger.size();
+        let size = self.node.ledger.size();
         if seen.is_some_and(|seen| seen >= size) {
             return Ok(());
         }
@@ -211,7 +236,7 @@ impl Node {
             Some(seen) => {
                 let mut ops = Vec::new();
                 let history = History::Bucket(*bucket);
-                let visited = self.ledger.visit_history(&history, Order::OldestFirst, Some(seen), &mut |logged| {
+                let visited = self.node.ledger.visit_history(&history, Order::OldestFirst, Some(seen), &mut |logged| {
                     let file = logged.as_ref().and_then(|logged| logged.transaction.as_ref()).and_then(|tx| tx.file());
                     ops.extend(file.map(|file| file.op.clone()));
                     ControlFlow::Continue(())
@@ -234,35 +259,35 @@ impl Node {
         }
         let rows = paths.iter().map(|path| sink::to_do(bucket, path.as_bytes(), ToDo::Look));
         let rows: Vec<_> = rows.chain([(seen_row(bucket), Some(size.to_be_bytes().to_vec()))]).collect();
-        self.ledger.write_local(&rows).map_err(errors::ledger)
+        self.node.ledger.write_local(&rows).map_err(errors::ledger)
     }
 
     /// Get the position in the log up to which the changed paths of a copy are marked.
     pub(super) fn marked_until(&self, bucket: &BucketId) -> Result<Option<u64>> {
-        let seen = self.ledger.local(&seen_row(bucket)).map_err(errors::ledger)?;
+        let seen = self.node.ledger.local(&seen_row(bucket)).map_err(errors::ledger)?;
         Ok(seen.and_then(|bytes| bytes.try_into().ok()).map(u64::from_be_bytes))
     }
 
     /// Mark a directory, and everything that the chain has below it.
     fn note_below(&self, bucket: &BucketId, top: &TreePath) -> Result<()> {
         let (mut rows, mut written) = (vec![sink::to_do(bucket, top.as_bytes(), ToDo::Look)], Ok(()));
-        let visited = self.ledger.entries(bucket, &mut |path, _| {
+        let visited = self.node.ledger.entries(bucket, &mut |path, _| {
             if path.below(top).is_some() {
                 rows.push(sink::to_do(bucket, path.as_bytes(), ToDo::Look));
             }
             if rows.len() >= ROWS {
-                written = self.ledger.write_local(&std::mem::take(&mut rows));
+                written = self.node.ledger.write_local(&std::mem::take(&mut rows));
             }
             if written.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
         });
-        visited.and(written).and_then(|()| self.ledger.write_local(&rows)).map_err(errors::ledger)
+        visited.and(written).and_then(|()| self.node.ledger.write_local(&rows)).map_err(errors::ledger)
     }
 
     /// Repeat a move in the copy, so that the file is not fetched again. This is done only if the chain still has the
     /// file at its new path.
     fn move_here(&self, bucket: &BucketId, fs: &AnyBucket, op: &FileOp) -> Result<()> {
         let FileOp::Rename { from, to } = op else { return Ok(()) };
-        let entry = |path: &TreePath| self.ledger.entry(bucket, path).map_err(errors::ledger);
+        let entry = |path: &TreePath| self.node.ledger.entry(bucket, path).map_err(errors::ledger);
         let (Some(_), None) = (entry(to)?, entry(from)?) else { return Ok(()) };
         let path =
             |path: &TreePath| BucketPath::new(path.as_bytes()).map_err(|e| Error::new(Kind::BadPath, e.to_string()));
@@ -274,16 +299,17 @@ impl Node {
     }
 
     fn is_folder(&self, bucket: &BucketId, path: &TreePath) -> Result<bool> {
-        let entry = self.ledger.entry(bucket, path).map_err(errors::ledger)?;
+        let entry = self.node.ledger.entry(bucket, path).map_err(errors::ledger)?;
         Ok(entry.is_some_and(|entry| entry.is_directory()))
     }
 
     /// Delete the copies of buckets that were deleted at their homes.
     fn drop_deleted(&self) -> Result<()> {
-        for name in self.bucket_names() {
-            let Ok(id) = self.conf(&name).and_then(|conf| bucket_id(&conf)) else { continue };
-            let known = self.ledger.bucket(&id).map_err(errors::ledger)?;
-            let is_gone = known.is_some_and(|known| known.record.closed && known.record.owner != *self.wallet.public());
+        for name in self.node.bucket_names() {
+            let Ok(id) = self.node.conf(&name).and_then(|conf| bucket_id(&conf)) else { continue };
+            let known = self.node.ledger.bucket(&id).map_err(errors::ledger)?;
+            let is_gone =
+                known.is_some_and(|known| known.record.closed && known.record.owner != *self.node.wallet.public());
             if is_gone {
                 self.drop_copy(&name, &id)?;
             }
@@ -296,20 +322,20 @@ impl Node {
         let id = bucket_id(conf)?;
         let home = self.home_of(conf)?;
         if home.is_some() || self.is_behind(&id)? {
-            return Ok(Arc::new(Follower::new(Arc::clone(&self.ledger), id, home)));
+            return Ok(Arc::new(Follower::new(Arc::clone(&self.node.ledger), id, home)));
         }
-        let notary = Notary::own(Arc::clone(&self.ledger), id).map_err(errors::ledger)?;
-        Ok(self.sealer.sink(self, Arc::new(notary)))
+        let notary = Notary::own(Arc::clone(&self.node.ledger), id).map_err(errors::ledger)?;
+        Ok(self.node.sealer.sink(self.node, Arc::new(notary)))
     }
 
     /// Get the name of a bucket's home, if that is another node.
     pub(super) fn home_of(&self, conf: &BucketConf) -> Result<Option<String>> {
         // A node that is alone has no copies.
-        if self.ledger.nodes().is_none() {
+        if self.node.ledger.nodes().is_none() {
             return Ok(None);
         }
-        let known = self.ledger.bucket(&bucket_id(conf)?).map_err(errors::ledger)?;
-        Ok(known.and_then(|known| self.other_node(&known.record.owner)))
+        let known = self.node.ledger.bucket(&bucket_id(conf)?).map_err(errors::ledger)?;
+        Ok(known.and_then(|known| Cluster::of(self.node).other_node(&known.record.owner)))
     }
 
     /// Refuse to delete a copy, because a bucket is deleted at its home.
@@ -322,15 +348,15 @@ impl Node {
     /// Wait for the copy of another node's bucket before it is mounted. If the copy makes no progress, the mount shows
     /// the files that are here.
     pub(super) fn expect_copy(&self, name: &BucketName) -> Result<()> {
-        if self.ledger.nodes().is_none() {
+        if self.node.ledger.nodes().is_none() {
             return Ok(());
         }
-        let Some(bucket) = self.ledger.bucket_named(name.as_str()).map_err(errors::ledger)? else { return Ok(()) };
-        if self.other_node(&bucket.record.owner).is_none() {
+        let Some(bucket) = self.node.ledger.bucket_named(name.as_str()).map_err(errors::ledger)? else { return Ok(()) };
+        if Cluster::of(self.node).other_node(&bucket.record.owner).is_none() {
             return self.wait_until_writable(name);
         }
         self.make_copy(name, &bucket)?;
-        let size = self.ledger.size();
+        let size = self.node.ledger.size();
         if !self.wait_for_copying(STUCK, &|| Ok(self.copied(&bucket.id)? >= Some(size)))? {
             tracing::warn!(bucket = %name, "not everything in it could be copied yet");
         }
@@ -339,17 +365,17 @@ impl Node {
 
     /// Wait until something is done, or copying has made no progress for `patience`. Returns whether it is done.
     pub(super) fn wait_for_copying(&self, patience: Duration, is_done: &dyn Fn() -> Result<bool>) -> Result<bool> {
-        let progress = || (self.peering.copying.updated.load(Ordering::Relaxed), self.peering.links().received());
+        let progress = || (self.state.updated.load(Ordering::Relaxed), Cluster::of(self.node).links().received());
         let (mut last, mut moved) = (progress(), Instant::now());
-        let rounds = || self.peering.copying.rounds.load(Ordering::Relaxed);
+        let rounds = || self.state.rounds.load(Ordering::Relaxed);
         // After the present round and a whole one, all files were tried. Later progress may be that of other buckets.
         let enough = rounds() + 2;
-        self.peering.wake_copying();
+        self.wake_copying();
         while !is_done()? {
             if last != progress() && rounds() < enough {
                 (last, moved) = (progress(), Instant::now());
             }
-            if moved.elapsed() > patience || self.is_stopping() {
+            if moved.elapsed() > patience || self.node.is_stopping() {
                 return Ok(false);
             }
             std::thread::sleep(Duration::from_millis(20));
@@ -359,15 +385,14 @@ impl Node {
 
     /// Wait a moment until the copy of a bucket has the change that its home has just made for a client of this node.
     pub(crate) fn expect_update(&self, name: &BucketName) -> Result<()> {
-        let (true, Some(cluster)) = (self.registry.lock().contains(name), self.peering.cluster()) else {
-            return Ok(());
-        };
-        if !cluster.wait_for_all(SHORT_PATIENCE) {
+        let is_here = self.node.registry.lock().contains(name);
+        if !is_here || !Cluster::of(self.node).try_for_newest() {
             return Ok(());
         }
-        let (id, size, until) = (bucket_id(&self.conf(name)?)?, self.ledger.size(), Instant::now() + STUCK);
-        self.peering.wake_copying();
-        while self.copied(&id)?.is_none_or(|copied| copied < size) && Instant::now() < until && !self.is_stopping() {
+        let (id, size, until) = (bucket_id(&self.node.conf(name)?)?, self.node.ledger.size(), Instant::now() + STUCK);
+        self.wake_copying();
+        while self.copied(&id)?.is_none_or(|copied| copied < size) && Instant::now() < until && !self.node.is_stopping()
+        {
             std::thread::sleep(Duration::from_millis(20));
         }
         Ok(())
@@ -375,19 +400,19 @@ impl Node {
 
     /// Get the position in the log up to which this node has all files of a bucket. `None` while some are missing.
     pub(crate) fn copied(&self, bucket: &BucketId) -> Result<Option<u64>> {
-        let known = self.ledger.bucket(bucket).map_err(errors::ledger)?;
-        if known.is_some_and(|known| known.record.owner == *self.wallet.public()) && !self.is_behind(bucket)? {
-            return Ok(Some(self.ledger.size()));
+        let known = self.node.ledger.bucket(bucket).map_err(errors::ledger)?;
+        if known.is_some_and(|known| known.record.owner == *self.node.wallet.public()) && !self.is_behind(bucket)? {
+            return Ok(Some(self.node.ledger.size()));
         }
         // The position is read first, because paths are marked before it grows.
         let seen = self.marked_until(bucket)?;
-        let marked = sink::all_to_do(&self.ledger, bucket, 1, &BTreeSet::new()).map_err(errors::ledger)?;
+        let marked = sink::all_to_do(&self.node.ledger, bucket, 1, &BTreeSet::new()).map_err(errors::ledger)?;
         Ok(seen.filter(|_| marked.is_empty()))
     }
 
     /// Count the marked paths of a copy.
     pub(super) fn to_do_in(&self, bucket: &BucketId) -> Result<u64> {
-        let to_do = sink::all_to_do(&self.ledger, bucket, usize::MAX, &BTreeSet::new()).map_err(errors::ledger)?;
+        let to_do = sink::all_to_do(&self.node.ledger, bucket, usize::MAX, &BTreeSet::new()).map_err(errors::ledger)?;
         Ok(to_do.len() as u64)
     }
 
@@ -402,11 +427,11 @@ impl Node {
 
     /// Delete a copy, after its bucket was deleted at its home.
     fn drop_copy(&self, name: &BucketName, id: &BucketId) -> Result<()> {
-        let _one_at_a_time = self.lifecycle.lock();
-        if self.mount_state(name).0 != api::MountState::Unmounted {
-            self.unmount_now(name, true)?;
+        let _one_at_a_time = self.node.lifecycle.lock();
+        if self.node.mount_state(name).0 != api::MountState::Unmounted {
+            self.node.unmount_now(name, true)?;
         }
-        self.remove_bucket(name, id, || Ok(()))?;
+        self.node.remove_bucket(name, id, || Ok(()))?;
         tracing::info!(bucket = %name, "deleted, because its home deleted it");
         Ok(())
     }
@@ -418,12 +443,12 @@ impl Node {
     pub(crate) fn content(&self, id: &BucketId, path: &BucketPath, size: u64, blake3: &[u8; 32]) -> Result<Verified> {
         let (name, bucket) = self.bucket_by_id(id)?;
         if bucket.record.kind == wizefs_ledger::BucketKind::Sealed {
-            let backing = self.conf(&name)?.originpath;
-            let state = self.registry.lock().state_dir(&name);
+            let backing = self.node.conf(&name)?.originpath;
+            let state = self.node.registry.lock().state_dir(&name);
             return open_stored(&backing, &state, path, size, blake3).map_err(errors::fs);
         }
-        self.refuse_private(&name)?;
-        let bucket = self.bucket(&name)?;
+        self.node.refuse_private(&name)?;
+        let bucket = self.node.bucket(&name)?;
         let content = bucket.fs()?.open_for_parts(path, size, blake3).map_err(errors::fs)?;
         Ok(content)
     }

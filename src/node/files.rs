@@ -6,6 +6,7 @@ pub(crate) mod ledger_paths;
 pub(super) mod listing;
 pub(super) mod search;
 
+use super::copies::Copies;
 use super::{Node, OpenBucket, errors};
 use crate::api::{self, TxStatus};
 use crate::error::{Error, Kind, Result};
@@ -99,7 +100,7 @@ impl Node {
         if path.is_root() {
             return Err(Error::new(Kind::BadPath, "choose a name for the file in the bucket"));
         }
-        self.wait_until_writable(name)?;
+        Copies::of(self).wait_until_writable(name)?;
         let bucket = self.bucket(name)?;
         let fs = bucket.fs()?;
         self.require(conditions, &bucket, &fs, path)?;

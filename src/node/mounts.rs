@@ -6,7 +6,8 @@ pub(super) mod mountpoint;
 use super::buckets::Promises;
 use super::buckets::conf::bucket_id;
 use super::buckets::create::continuing;
-use super::cluster::SHORT_PATIENCE;
+use super::cluster::{Cluster, SHORT_PATIENCE};
+use super::copies::Copies;
 use super::{Node, OpenBucket, Role, errors};
 use crate::api;
 use crate::error::{Error, Kind, Result};
@@ -58,7 +59,7 @@ impl Node {
     /// [`Kind::BucketUnknown`], [`Kind::BucketImporting`], [`Kind::AlreadyMounted`], [`Kind::Mountpoint`],
     /// [`Kind::MountpointNotEmpty`], [`Kind::Fuse`].
     pub fn mount(&self, name: &BucketName, request: &api::MountRequest) -> Result<api::Mounted> {
-        self.expect_copy(name)?;
+        Copies::of(self).expect_copy(name)?;
         let _one_at_a_time = self.lifecycle.lock();
         let was_unlocked = self.unlocked.lock().contains_key(name);
         let mounted = self.mount_now(name, request);
@@ -97,7 +98,7 @@ impl Node {
         }
         let conf = self.unlock_to_mount(conf, request)?;
         // A copy is changed by the node, and by nobody else.
-        let is_copy = self.home_of(&conf)?.is_some() || self.is_behind(&bucket_id(&conf)?)?;
+        let is_copy = Copies::of(self).home_of(&conf)?.is_some() || Copies::of(self).is_behind(&bucket_id(&conf)?)?;
         let read_only = request.read_only || is_copy;
         let promises = match is_copy {
             true => Promises::NONE,
@@ -413,7 +414,7 @@ impl Node {
     fn end_without_mounts(&self) -> bool {
         let mounted = self.open_buckets().iter().any(|bucket| bucket.mount.lock().is_some());
         // The other nodes of its chain need it.
-        let is_needed = self.stays.load(Ordering::Acquire) || self.peering.address().is_some();
+        let is_needed = self.stays.load(Ordering::Acquire) || Cluster::of(self).address().is_some();
         let stays = self.role != Role::Mounts || is_needed;
         let ends = !stays && !mounted && self.detached.lock().is_empty();
         if ends {

@@ -46,7 +46,7 @@ const CLOCK_OFF: Duration = Duration::from_secs(1);
 const ADDRESSES: &[u8] = b"peer/address/";
 
 /// The copies on a node, by bucket id, each with the position in the log up to which it is complete.
-pub(crate) type Copies = BTreeMap<String, Option<u64>>;
+pub(crate) type CopyPositions = BTreeMap<String, Option<u64>>;
 
 pub(super) type Sender = SendRequest<Body>;
 
@@ -399,7 +399,7 @@ impl Links {
     }
 
     /// Ask another node which copies it has: for each, what [`Links::copied`] returns.
-    pub(crate) async fn copies(self: &Arc<Links>, node: u64) -> Result<Copies> {
+    pub(crate) async fn copies(self: &Arc<Links>, node: u64) -> Result<CopyPositions> {
         let mut sender = self.sender(node).await?;
         let reply = look_up(&mut sender, Method::GET, "/peer/copies", Vec::new()).await?;
         serde_json::from_slice(&reply).map_err(|e| Error::new(Kind::Failed, e.to_string()))

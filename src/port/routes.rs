@@ -2,6 +2,8 @@
 
 use crate::error::{Error, Kind, Result};
 use crate::http::{blocking, rest_of, segment};
+use crate::node::cluster::Cluster;
+use crate::node::copies::Copies;
 use crate::node::{Node, errors};
 use crate::peer::{Admitted, Asking, PART_BYTES, PROTOCOL, Part, Version};
 use crate::rest::home_router;
@@ -44,7 +46,7 @@ impl Caller {
     /// Get its number, if it is one of the chain's nodes, and only one copy of it runs.
     fn number(&self, node: &Node) -> Result<u64> {
         let number = self.known(node)?;
-        node.peering().links().expect_single(number).map(|()| number)
+        Cluster::of(node).links().expect_single(number).map(|()| number)
     }
 
     fn known(&self, node: &Node) -> Result<u64> {
@@ -97,7 +99,7 @@ type Shared = State<Arc<Node>>;
 
 async fn version(State(node): Shared, Extension(caller): Extension<Caller>, Json(theirs): Json<Version>) -> Response {
     let met = caller.known(&node).and_then(|number| {
-        let links = node.peering().links();
+        let links = Cluster::of(&node).links();
         // The node listens on this port, at the address from which it connects.
         let address = (theirs.port != 0).then(|| SocketAddr::new(caller.from.ip(), theirs.port));
         links.meet(number, address, &theirs)?;
@@ -146,38 +148,43 @@ fn hash_in(text: &str) -> Result<Hash> {
 }
 
 async fn copied(State(node): Shared, Extension(caller): Extension<Caller>, Path(bucket): Path<String>) -> Response {
-    blocking(move || caller.number(&node).and_then(|_| node.copied(&hash_in(&bucket)?))).await.map(Json).into_response()
+    blocking(move || caller.number(&node).and_then(|_| Copies::of(&node).copied(&hash_in(&bucket)?)))
+        .await
+        .map(Json)
+        .into_response()
 }
 
 async fn copy(State(node): Shared, Extension(caller): Extension<Caller>, Path(bucket): Path<String>) -> Response {
-    blocking(move || caller.number(&node).and_then(|_| node.keep_copy(&hash_in(&bucket)?))).await.into_response()
+    blocking(move || caller.number(&node).and_then(|_| Copies::of(&node).keep_copy(&hash_in(&bucket)?)))
+        .await
+        .into_response()
 }
 
 async fn copies(State(node): Shared, Extension(caller): Extension<Caller>) -> Response {
     if let Err(error) = caller.number(&node) {
         return error.into_response();
     }
-    blocking(move || node.own_copies()).await.map(Json).into_response()
+    blocking(move || Copies::of(&node).own_copies()).await.map(Json).into_response()
 }
 
 async fn cosign(State(node): Shared, Extension(caller): Extension<Caller>, note: String) -> Response {
     if let Err(error) = caller.number(&node) {
         return error.into_response();
     }
-    blocking(move || node.cosign(&note)).await.into_response()
+    blocking(move || Cluster::of(&node).cosign(&note)).await.into_response()
 }
 
 async fn leave(State(node): Shared, Extension(caller): Extension<Caller>) -> Response {
     let left = blocking(move || {
         let number = caller.number(&node)?;
         let nodes = node.ledger().nodes().unwrap_or_default();
-        nodes.get(number).map_or(Ok(()), |own| node.remove_node(own.name.as_str()).map(drop))
+        nodes.get(number).map_or(Ok(()), |own| Cluster::of(&node).remove_node(own.name.as_str()).map(drop))
     });
     left.await.into_response()
 }
 
 async fn renumber(State(node): Shared, Extension(caller): Extension<Caller>) -> Response {
-    blocking(move || node.renumber(caller.number(&node)?)).await.into_response()
+    blocking(move || Cluster::of(&node).renumber(caller.number(&node)?)).await.into_response()
 }
 
 async fn newest(State(node): Shared, Extension(caller): Extension<Caller>, Query(author): Query<Author>) -> Response {
@@ -265,7 +272,7 @@ async fn content(
         if first > last || last >= size || last - first >= PART_BYTES {
             return Err(malformed());
         }
-        node.content(&bucket, &path, size, &blake3)?.slice(first, last).map_err(errors::fs)
+        Copies::of(&node).content(&bucket, &path, size, &blake3)?.slice(first, last).map_err(errors::fs)
     });
     made.await.into_response()
 }
@@ -291,14 +298,14 @@ async fn answer(node: &Arc<Node>, caller: Caller, message: Message) -> Response 
         Ok(number) => number,
         Err(error) => {
             // The sender may have joined the chain after the last block that this node has.
-            node.peering().look_for_blocks();
+            Cluster::of(node).look_for_blocks();
             return error.into_response();
         }
     };
-    if let Err(error) = node.peering().links().expect_voice(&message) {
+    if let Err(error) = Cluster::of(node).links().expect_voice(&message) {
         return error.into_response();
     }
-    let Some(cluster) = node.peering().cluster() else {
+    let Some(cluster) = Cluster::of(node).consensus() else {
         return Error::new(Kind::Stopping, "this node does not take part at the moment").into_response();
     };
     match cluster.answer(number, message).await {
@@ -315,7 +322,7 @@ async fn join(State(node): Shared, Extension(caller): Extension<Caller>, Json(as
                 format!("this machine has wizefs {}, the other one {}", env!("CARGO_PKG_VERSION"), asking.program);
             return Err(Error::new(Kind::Refused, text).hint("install the same version on both"));
         }
-        node.admit(&asking, &caller.key)
+        Cluster::of(&node).admit(&asking, &caller.key)
     });
     judged.await.map(Json).into_response()
 }
@@ -324,7 +331,7 @@ async fn join(State(node): Shared, Extension(caller): Extension<Caller>, Json(as
 async fn chain(State(node): Shared, Extension(caller): Extension<Caller>, Json(asking): Json<Asking>) -> Response {
     let admitted = {
         let node = Arc::clone(&node);
-        blocking(move || node.admit(&asking, &caller.key)).await
+        blocking(move || Cluster::of(&node).admit(&asking, &caller.key)).await
     };
     if let Err(error) = admitted {
         return error.into_response();
@@ -356,8 +363,8 @@ async fn chain(State(node): Shared, Extension(caller): Extension<Caller>, Json(a
 /// Make a machine a node, after it has received the chain.
 async fn joined(State(node): Shared, Extension(caller): Extension<Caller>, Json(asking): Json<Asking>) -> Response {
     let admitted = blocking(move || {
-        let admitted: Admitted = node.add_node(&asking, &caller.key)?;
-        node.peering().links().found(admitted.number, SocketAddr::new(caller.from.ip(), admitted.port));
+        let admitted: Admitted = Cluster::of(&node).add_node(&asking, &caller.key)?;
+        Cluster::of(&node).links().found(admitted.number, SocketAddr::new(caller.from.ip(), admitted.port));
         Ok(admitted)
     });
     admitted.await.map(Json).into_response()

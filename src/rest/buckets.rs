@@ -7,6 +7,7 @@ use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{Routes, about};
 use crate::http::{answer, blocking, bucket_at, json};
 use crate::name::BucketName;
+use crate::node::copies::Copies;
 use crate::node::{Node, Started};
 use axum::extract::State;
 use axum::http::Uri;
@@ -190,7 +191,7 @@ struct SyncQuery {
 impl SyncQuery {
     fn work(&self, node: &Node, name: Option<&BucketName>) -> Result<api::Synced> {
         let synced = node.sync(name, self.strict)?;
-        self.copies.map_or(Ok(()), |copies| node.expect_copies(name, copies))?;
+        self.copies.map_or(Ok(()), |copies| Copies::of(node).expect_copies(name, copies))?;
         Ok(synced)
     }
 }

@@ -6,6 +6,8 @@ use crate::http::body::Upload;
 use crate::http::{blocking, rest_of, segment};
 use crate::name::BucketName;
 use crate::node::Node;
+use crate::node::cluster::Cluster;
+use crate::node::copies::Copies;
 use axum::Router;
 use axum::body::Body;
 use axum::extract::{Request, State};
@@ -70,12 +72,12 @@ fn changed_bucket(method: &Method, uri: &Uri) -> Option<BucketName> {
 /// The reply of the home, or that it is not reachable.
 pub(super) async fn pass_on(node: &Arc<Node>, request: Request) -> std::result::Result<Request, Response> {
     let Some(name) = changed_bucket(request.method(), request.uri()) else { return Ok(request) };
-    if !node.has_others() {
+    if !Cluster::of(node).has_others() {
         return Ok(request);
     }
     let home = {
         let (node, name) = (Arc::clone(node), name.clone());
-        blocking(move || node.home_elsewhere(&name)).await
+        blocking(move || Cluster::of(&node).home_elsewhere(&name)).await
     };
     match home {
         Ok(None) => Ok(request),
@@ -85,7 +87,7 @@ pub(super) async fn pass_on(node: &Arc<Node>, request: Request) -> std::result::
                 Ok(reply) if reply.status().is_success() => {
                     let node = Arc::clone(node);
                     // The client may read the file here next.
-                    let seen = blocking(move || node.expect_update(&name)).await;
+                    let seen = blocking(move || Copies::of(&node).expect_update(&name)).await;
                     Err(seen.map_or_else(IntoResponse::into_response, |()| reply))
                 }
                 Ok(reply) => Err(reply),
@@ -112,7 +114,7 @@ async fn send(node: &Arc<Node>, home: u64, request: Request) -> Result<Response>
     parts.uri = uri.map_err(|e| Error::new(Kind::Usage, format!("the address of the request is malformed: {e}")))?;
     remove_own(&mut parts.headers);
     parts.version = axum::http::Version::HTTP_2;
-    let reply = node.peering().links().forward(home, Request::from_parts(parts, body)).await?;
+    let reply = Cluster::of(node).links().forward(home, Request::from_parts(parts, body)).await?;
     let (mut parts, body) = reply.into_parts();
     remove_own(&mut parts.headers);
     parts.version = axum::http::Version::default();

@@ -5,6 +5,8 @@ use crate::http::body::Sent;
 use crate::http::openapi::{Routes, about};
 use crate::http::{answer, bucket_at, json, segment};
 use crate::node::Node;
+use crate::node::cluster::Cluster;
+use crate::node::copies::Copies;
 use axum::extract::State;
 use axum::http::Uri;
 use axum::response::{IntoResponse, Response};
@@ -37,15 +39,15 @@ pub(super) fn routes() -> Routes {
 }
 
 async fn list(State(node): State<Arc<Node>>) -> Response {
-    answer(move || Ok(node.nodes())).await
+    answer(move || Ok(Cluster::of(&node).nodes())).await
 }
 
 async fn copies(State(node): State<Arc<Node>>) -> Response {
-    answer(move || node.copy_list()).await
+    answer(move || Copies::of(&node).copy_list()).await
 }
 
 async fn policy(State(node): State<Arc<Node>>) -> Response {
-    answer(move || Ok(api::NodePolicy { v: api::V, policy: node.policy()? })).await
+    answer(move || Ok(api::NodePolicy { v: api::V, policy: Cluster::of(&node).policy()? })).await
 }
 
 async fn invite(State(node): State<Arc<Node>>, sent: Sent) -> Response {
@@ -53,14 +55,14 @@ async fn invite(State(node): State<Arc<Node>>, sent: Sent) -> Response {
         Ok(request) => request,
         Err(error) => return error.into_response(),
     };
-    match node.invite(&request).await {
+    match Cluster::of(&node).invite(&request).await {
         Ok(invited) => json(&invited),
         Err(error) => error.into_response(),
     }
 }
 
 async fn recover(State(node): State<Arc<Node>>) -> Response {
-    match node.recover().await {
+    match Cluster::of(&node).recover().await {
         Ok(recovered) => json(&recovered),
         Err(error) => error.into_response(),
     }
@@ -69,24 +71,24 @@ async fn recover(State(node): State<Arc<Node>>) -> Response {
 async fn hand(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response {
     answer(move || {
         let request: api::HandRequest = sent.json()?;
-        node.hand(&bucket_at(&uri, 2)?, &request.node, request.force)
+        Copies::of(&node).hand(&bucket_at(&uri, 2)?, &request.node, request.force)
     })
     .await
 }
 
 async fn copies_of_bucket(State(node): State<Arc<Node>>, uri: Uri) -> Response {
-    answer(move || node.copies(&bucket_at(&uri, 2)?)).await
+    answer(move || Copies::of(&node).copies(&bucket_at(&uri, 2)?)).await
 }
 
 async fn set_copies(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response {
     answer(move || {
         let request: api::CopiesRequest = sent.json()?;
-        node.set_copies(&bucket_at(&uri, 2)?, request.copies)
+        Copies::of(&node).set_copies(&bucket_at(&uri, 2)?, request.copies)
     })
     .await
 }
 
 async fn remove(State(node): State<Arc<Node>>, uri: Uri) -> Response {
     let name = String::from_utf8_lossy(&segment(&uri, 2)).into_owned();
-    answer(move || node.remove_node(&name)).await
+    answer(move || Cluster::of(&node).remove_node(&name)).await
 }

@@ -5,6 +5,7 @@ use crate::api::{self, Difference, Finding, VerifyLine, VerifyPath};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::Node;
+use crate::node::copies::Copies;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 use wizefs_fs::BucketPath;
@@ -66,7 +67,8 @@ pub(crate) fn check_due(node: &Arc<Node>) -> Result<()> {
     let is_due = |bucket: &&api::BucketStatus| {
         let age = age(bucket);
         let is_old = |days: u32| age.is_none_or(|hours| hours >= i64::from(days) * 24);
-        let is_copy = || has_copies && node.has_old_copy(&bucket.origin, DAYS_OF_COPIES) && is_old(DAYS_OF_COPIES);
+        let is_copy =
+            || has_copies && Copies::of(node).has_old_copy(&bucket.origin, DAYS_OF_COPIES) && is_old(DAYS_OF_COPIES);
         // A copy is checked without its key.
         let can_be_read = bucket.importing.is_none() && (bucket.locked != Some(true) || bucket.home.is_some());
         can_be_read && (days > 0 && is_old(days) || is_copy())

@@ -5,6 +5,7 @@ use crate::api::{self, VerifyLine};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::Node;
+use crate::node::copies::Copies;
 use std::ops::ControlFlow;
 use wizefs_fs::BucketPath;
 
@@ -15,12 +16,12 @@ use wizefs_fs::BucketPath;
 pub fn repair(node: &Node, name: &BucketName, path: &BucketPath) -> Result<api::Repaired> {
     let bucket = node.stored_bucket(name)?;
     let damaged = find(node, name, path)?;
-    if node.is_copy(&bucket.id)? {
+    if Copies::of(node).is_copy(&bucket.id)? {
         // The check has marked them.
-        node.wait_for_copy(name, &bucket.id)?;
+        Copies::of(node).wait_for_copy(name, &bucket.id)?;
     } else {
         for path in &damaged {
-            node.fetch_recorded(&bucket, path)?;
+            Copies::of(node).fetch_recorded(&bucket, path)?;
         }
     }
     for path in &damaged {
@@ -36,7 +37,7 @@ impl Check<'_> {
     /// Judge a difference in a copy of another node's bucket: a path that is not updated yet is not damaged.
     pub(super) fn in_copy(&self, path: &BucketPath, verdict: Verdict) -> Result<Verdict> {
         let differs = !matches!(verdict, Verdict::Ok | Verdict::Pending);
-        Ok(if differs && self.node.is_awaited(&self.bucket.id, path)? { Verdict::Pending } else { verdict })
+        Ok(if differs && Copies::of(self.node).is_awaited(&self.bucket.id, path)? { Verdict::Pending } else { verdict })
     }
 }
 

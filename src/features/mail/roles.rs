@@ -8,6 +8,7 @@ use crate::error::{Error, Kind, Result};
 use crate::features::mail::format::card::Card;
 use crate::features::mail::format::signed::Signed;
 use crate::name::BucketName;
+use crate::node::cluster::Cluster;
 use std::ops::ControlFlow;
 
 const MESSAGES: &str = "messages";
@@ -50,7 +51,7 @@ impl Mail<'_> {
     /// Give the bucket of this name a role, unless it is used for something else.
     fn offer_role(&self, name: BucketName, role: BucketRole) -> Result<()> {
         let is_private = role == BucketRole::Messages;
-        if self.node.home_elsewhere(&name)?.is_some() {
+        if Cluster::of(self.node).home_elsewhere(&name)?.is_some() {
             return Ok(());
         }
         if !self.node.bucket_state(&name).0 {

@@ -5,6 +5,7 @@ use super::people::Person;
 use crate::api::{self, TxStatus};
 use crate::error::{Error, Kind, Result};
 use crate::node::chain::history::Names;
+use crate::node::cluster::Cluster;
 use crate::node::errors;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -23,7 +24,7 @@ impl Tokens<'_> {
     /// # Errors
     /// [`Kind::NotFound`] if it has none.
     pub(crate) fn token(&self, id: &TokenId) -> Result<api::Token> {
-        self.node.try_for_newest();
+        Cluster::of(self.node).try_for_newest();
         self.token_now(id, Some(&self.people()?))
     }
 
@@ -45,7 +46,7 @@ impl Tokens<'_> {
         mut after: Option<TokenId>,
         n: Option<usize>,
     ) -> Result<api::Tokens> {
-        self.node.try_for_newest();
+        Cluster::of(self.node).try_for_newest();
         let owner = owner.map(|owner| self.whom(owner)).transpose()?.map(|(address, _)| address);
         let (people, n, mut tokens) = (self.people()?, n.unwrap_or(PAGE).clamp(1, PAGE), Vec::new());
         loop {
@@ -84,10 +85,10 @@ impl Tokens<'_> {
     /// [`Kind::NotFound`] if it has no token; as [`Node::seal`].
     pub(crate) fn prove_token(&self, id: &TokenId) -> Result<String> {
         self.node.seal()?;
-        self.node.try_for_newest();
+        Cluster::of(self.node).try_for_newest();
         self.token_row(id)?;
         let mut proof = self.node.with_next_block(|| self.node.ledger().prove_token(id))?;
-        proof.coinbase.checkpoint = self.node.cosigned(&proof.coinbase.checkpoint);
+        proof.coinbase.checkpoint = Cluster::of(self.node).cosigned(&proof.coinbase.checkpoint);
         Ok(proof.to_text())
     }
 

@@ -7,6 +7,7 @@ use super::Ui;
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::http::blocking;
+use crate::node::cluster::Cluster;
 use crate::node::own_name;
 use crate::peer::{self, Invitation, Joining};
 use std::process::{Command, Stdio};
@@ -37,7 +38,7 @@ impl Ui<'_> {
 
     /// Whether this node can be replaced by one of another chain.
     fn may_join(&self) -> Result<()> {
-        if self.node.has_others() {
+        if Cluster::of(self.node).has_others() {
             return Err(Error::new(Kind::ConfigChange, "this machine keeps its history with others already"));
         }
         if !self.node.bucket_names().is_empty() {

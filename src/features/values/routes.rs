@@ -9,6 +9,7 @@ use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{Routes, about};
 use crate::http::{answer, blocking, json, rest_of};
 use crate::node::Node;
+use crate::node::cluster::Cluster;
 use axum::extract::State;
 use axum::http::{StatusCode, Uri};
 use axum::response::{IntoResponse, Response};
@@ -127,7 +128,7 @@ struct MasterCheck {
 }
 
 async fn check(State(node): State<Arc<Node>>) -> Response {
-    json(&MasterCheck { check: node.is_master().to_string() })
+    json(&MasterCheck { check: Cluster::of(&node).is_master().to_string() })
 }
 
 #[derive(Debug, Default, Serialize, ToSchema)]
@@ -147,7 +148,7 @@ async fn status(State(node): State<Arc<Node>>) -> Response {
     answer(move || {
         let member =
             |line: &api::NodeLine| Member { id: line.name.clone(), address: line.address.clone().unwrap_or_default() };
-        let nodes = node.nodes().nodes;
+        let nodes = Cluster::of(&node).nodes().nodes;
         let is_leader = |line: &&api::NodeLine| line.role == api::NodeRole::Master;
         let me = nodes.iter().find(|line| line.own).map(member);
         Ok(Status {

@@ -6,6 +6,7 @@
 use crate::api::{self, BucketRole};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
+use crate::node::copies::Copies;
 use crate::node::{Node, errors};
 use crate::registry::BucketConf;
 use std::collections::BTreeMap;
@@ -44,7 +45,7 @@ impl Node {
             mountpoint,
             files: counts.files,
             bytes: counts.bytes,
-            home: if problem.is_none() { self.home_of(&conf)? } else { None },
+            home: if problem.is_none() { Copies::of(self).home_of(&conf)? } else { None },
             locked: self.is_locked(&conf)?,
             problem: problem.map(|error| error.message),
             importing: self.importing(&conf),

@@ -5,7 +5,8 @@ use super::conf::bucket_id;
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketKind, BucketName, pasted};
-use crate::node::cluster::membership;
+use crate::node::cluster::{Cluster, membership};
+use crate::node::copies::Copies;
 use crate::node::{Node, errors};
 use crate::registry::{BucketConf, text_of};
 use std::ops::ControlFlow;
@@ -110,9 +111,9 @@ impl Node {
         conf.role = request.role;
         // Do not hold the registry's lock here. If the mempool is full, this waits for the sealer, which reads the registry.
         let id = self.register_on_ledger(name, kind, key.is_some())?;
-        request.copies.map_or(Ok(()), |copies| self.state_copies(id, copies))?;
+        request.copies.map_or(Ok(()), |copies| Copies::of(self).state_copies(id, copies))?;
         if self.ledger.standing() == Standing::Together {
-            self.expect_own(name, &id)?;
+            Cluster::of(self).expect_own(name, &id)?;
         }
         conf.id = id.to_string();
         if let (Some(key), Some(passphrase)) = (key, &request.passphrase) {
@@ -132,7 +133,7 @@ impl Node {
             BucketKind::Lz => wizefs_ledger::BucketKind::Lz,
         };
         if let Some(known) = self.ledger.bucket_named(name.as_str()).map_err(errors::ledger)? {
-            if let Some(other) = self.other_node(&known.record.owner) {
+            if let Some(other) = Cluster::of(self).other_node(&known.record.owner) {
                 return Err(membership::taken(name, &other));
             }
             if (known.record.kind == wizefs_ledger::BucketKind::Sealed) == is_encrypted {

@@ -9,6 +9,8 @@ use crate::api;
 use crate::config;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketKind, BucketName};
+use crate::node::cluster::Cluster;
+use crate::node::copies::Copies;
 use crate::node::{Node, OpenBucket, errors};
 use crate::registry::BucketConf;
 use rustix::process::{DumpableBehavior, set_dumpable_behavior};
@@ -136,7 +138,9 @@ impl Node {
             return Ok(None);
         }
         match self.key(&conf.origin) {
-            Err(_) if self.home_of(conf)?.is_some() || self.is_behind(&bucket_id(conf)?)? => Ok(None),
+            Err(_) if Copies::of(self).home_of(conf)?.is_some() || Copies::of(self).is_behind(&bucket_id(conf)?)? => {
+                Ok(None)
+            }
             key => key.map(Some),
         }
     }
@@ -375,11 +379,11 @@ impl Node {
     pub fn change_passphrase(&self, name: &BucketName, request: &api::NewPassphrase) -> Result<api::PassphraseChanged> {
         let _one_at_a_time = self.lifecycle.lock();
         let conf = self.encrypted_conf(name)?;
-        if let Some(home) = self.home_of(&conf)? {
+        if let Some(home) = Copies::of(self).home_of(&conf)? {
             let error = Error::new(Kind::Refused, format!("{name} is a copy: its home is {home}"));
             return Err(error.hint(format!("run it there: wizefs bucket passwd {name}")));
         }
-        if self.peering.links().is_set_back() || self.is_behind(&bucket_id(&conf)?)? {
+        if Cluster::of(self).links().is_set_back() || Copies::of(self).is_behind(&bucket_id(&conf)?)? {
             let error = Error::new(Kind::Busy, format!("{name} is not up to date on this machine yet"));
             return Err(error.hint("start the other machines, and try again"));
         }

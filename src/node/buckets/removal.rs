@@ -4,6 +4,7 @@ use super::conf::bucket_id;
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketKind, BucketName};
+use crate::node::copies::Copies;
 use crate::node::{Node, errors};
 use crate::notary::Notary;
 use crate::registry::{BucketConf, Registry};
@@ -24,7 +25,7 @@ impl Node {
     pub fn delete(&self, name: &BucketName, unmount: bool) -> Result<api::Deleted> {
         let _one_at_a_time = self.lifecycle.lock();
         let conf = self.conf_or_known(name)?.0;
-        self.refuse_copy(&conf)?;
+        Copies::of(self).refuse_copy(&conf)?;
         let node_ends = match self.mount_state(name) {
             (api::MountState::Unmounted, _) => false,
             (api::MountState::Mounted, mountpoint) if !unmount => {

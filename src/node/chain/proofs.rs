@@ -3,6 +3,7 @@
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
+use crate::node::cluster::Cluster;
 use crate::node::{Node, errors};
 use crate::proof_check;
 use crate::proof_check::slice;
@@ -125,7 +126,7 @@ impl Node {
         let notes = proof.iter_mut().map(|proof| &mut proof.checkpoint);
         let mut notes: Vec<&mut String> =
             notes.chain(state.iter_mut().map(|state| &mut state.coinbase.checkpoint)).collect();
-        if let Some(signed) = notes.first().map(|note| self.cosigned(note)) {
+        if let Some(signed) = notes.first().map(|note| Cluster::of(self).cosigned(note)) {
             notes.iter_mut().for_each(|note| signed.clone_into(note));
         }
         (proof, state)

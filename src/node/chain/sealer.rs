@@ -4,6 +4,7 @@
 //! while there is work, or when it has 4,096 transactions. If sealing is slow, the pause grows up to 5 s.
 
 use crate::error::{Error, Kind, Result};
+use crate::node::cluster::Cluster;
 use crate::node::cluster::{self, rollback};
 use crate::node::{Node, errors};
 use crate::peer::Links;
@@ -83,7 +84,7 @@ impl Sealer {
 
     /// The sink for the changes of a bucket. It passes them to the notary, and wakes the sealer.
     pub(in crate::node) fn sink(&self, node: &Node, notary: Arc<dyn ChangeSink>) -> Arc<dyn ChangeSink> {
-        let links = Arc::clone(node.peering.links());
+        let links = Arc::clone(Cluster::of(node).links());
         Arc::new(WakingSink { notary, links, ledger: Arc::clone(&node.ledger), shared: Arc::clone(&self.shared) })
     }
 
@@ -96,10 +97,10 @@ impl Sealer {
     pub(super) fn seal(&self, node: &Node, patience: Duration) -> Result<()> {
         let asked = node.ledger.pending().next;
         let mut took = self.sealing.lock();
-        if node.has_others() && node.peering.cluster().is_some_and(|cluster| cluster.is_handed_in(asked)) {
+        if Cluster::of(node).is_handed_in(asked) {
             // Another thread has synced these changes together with its own.
             drop(took);
-            return node.order(asked, patience);
+            return Cluster::of(node).order(asked, patience);
         }
         let start = Instant::now();
         let end = node.ledger.pending().next;
@@ -113,10 +114,10 @@ impl Sealer {
             }
             if node.ledger.standing() == Standing::Together {
                 node.ledger.sync().map_err(errors::ledger)?;
-                node.peering.cluster().inspect(|cluster| cluster.hand_in_below(end));
+                Cluster::of(node).hand_in_below(end);
                 // Release the lock, so that other threads can send their changes during the wait.
                 drop(took);
-                return node.order(end, patience);
+                return Cluster::of(node).order(end, patience);
             }
             self.seal_block(node, end.min(first + BLOCK_MOST))?;
         }

@@ -1,7 +1,8 @@
 //! Cosignatures: each node signs checkpoints that match its own log, so that no node can rewrite the log unnoticed.
 
+use super::Cluster;
 use crate::error::{Error, Kind, Result};
-use crate::node::{Node, errors};
+use crate::node::errors;
 use crate::peer::PeerKeys;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use tokio::task::JoinSet;
@@ -11,7 +12,7 @@ use wizefs_ledger::{Checkpoint, NodeRecord, Nodes};
 /// How long a proof waits for the other nodes.
 const PATIENCE: Duration = Duration::from_secs(2);
 
-impl Node {
+impl Cluster<'_> {
     /// Cosign a checkpoint, if this node's own log has the same root at that size. Returns the line to add.
     ///
     /// # Errors
@@ -19,20 +20,20 @@ impl Node {
     pub(crate) fn cosign(&self, note: &str) -> Result<String> {
         let refused = |why: &str| Error::new(Kind::Refused, format!("this checkpoint is not cosigned: {why}"));
         let stated = Checkpoint::unchecked(note).map_err(|e| refused(&e.to_string()))?;
-        if stated.origin != wizefs_ledger::checkpoint::origin(&self.ledger.chain_id()) {
+        if stated.origin != wizefs_ledger::checkpoint::origin(&self.node.ledger.chain_id()) {
             return Err(refused("it belongs to another log"));
         }
         // The last block of the checkpoint may not be here yet.
         let until = Instant::now() + PATIENCE / 2;
-        while self.ledger.size() < stated.size && Instant::now() < until {
+        while self.node.ledger.size() < stated.size && Instant::now() < until {
             std::thread::sleep(Duration::from_millis(20));
         }
-        if self.ledger.log_root(stated.size).map_err(errors::ledger)? != Some(stated.root) {
+        if self.node.ledger.log_root(stated.size).map_err(errors::ledger)? != Some(stated.root) {
             return Err(refused("the log of this node differs, or is not that long yet"));
         }
-        let nodes = self.ledger.nodes().ok_or_else(|| refused("this node is alone"))?;
-        let own = nodes.of(self.wallet.public()).ok_or_else(|| refused("this node has left the chain"))?;
-        let keys: std::sync::Arc<PeerKeys> = self.peering.links().keys()?;
+        let nodes = self.node.ledger.nodes().ok_or_else(|| refused("this node is alone"))?;
+        let own = nodes.of(self.node.wallet.public()).ok_or_else(|| refused("this node has left the chain"))?;
+        let keys: std::sync::Arc<PeerKeys> = self.links().keys()?;
         let time = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
         Ok(stated.cosign(&witness_name(&stated.origin, own), &keys.cosigner, time))
     }
@@ -40,9 +41,9 @@ impl Node {
     /// Add cosignatures to a signed checkpoint: this node's own, and those of the nodes that answer in time.
     pub(crate) fn cosigned(&self, note: &str) -> String {
         let mut note = note.to_owned();
-        let Some(nodes) = self.ledger.nodes().filter(|nodes| nodes.list.len() > 1) else { return note };
+        let Some(nodes) = self.node.ledger.nodes().filter(|nodes| nodes.list.len() > 1) else { return note };
         let own = self.cosign(&note);
-        let lines = self.peering.runtime().map(|runtime| runtime.block_on(self.ask_to_cosign(&nodes, &note)));
+        let lines = self.runtime().map(|runtime| runtime.block_on(self.ask_to_cosign(&nodes, &note)));
         for line in own.into_iter().chain(lines.unwrap_or_default()) {
             note.push_str(&line);
         }
@@ -51,8 +52,8 @@ impl Node {
 
     async fn ask_to_cosign(&self, nodes: &Nodes, note: &str) -> Vec<String> {
         let mut asked = JoinSet::new();
-        for other in nodes.list.iter().filter(|node| node.wallet != *self.wallet.public()) {
-            let (links, number, note) = (self.peering.links().clone(), other.number, note.to_owned());
+        for other in nodes.list.iter().filter(|node| node.wallet != *self.node.wallet.public()) {
+            let (links, number, note) = (self.links().clone(), other.number, note.to_owned());
             if links.heard(number).0 {
                 asked.spawn(async move { links.cosign(number, note).await });
             }
@@ -79,14 +80,14 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::Refused`] on a node that is alone.
-    pub fn policy(&self) -> Result<String> {
-        let nodes = self.ledger.nodes().filter(|nodes| nodes.list.len() > 1);
+    pub(crate) fn policy(&self) -> Result<String> {
+        let nodes = self.node.ledger.nodes().filter(|nodes| nodes.list.len() > 1);
         let nodes = nodes.ok_or_else(|| {
             let error = Error::new(Kind::Refused, "only this machine keeps the history, so nobody cosigns it");
             error.hint("its verifier key is a policy: wizefs status --json shows it as vkey")
         })?;
-        let origin = wizefs_ledger::checkpoint::origin(&self.ledger.chain_id());
-        let mut text = format!("log {}\n", self.ledger.vkey());
+        let origin = wizefs_ledger::checkpoint::origin(&self.node.ledger.chain_id());
+        let mut text = format!("log {}\n", self.node.ledger.vkey());
         let mut members = String::new();
         for node in &nodes.list {
             let key = cosigner_key(&witness_name(&origin, node), &node.cosigner_key);

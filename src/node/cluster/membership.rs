@@ -1,25 +1,24 @@
 //! The chain's nodes: invite, add, remove and list them.
 
-use super::beside;
+use super::{Cluster, beside};
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
-use crate::node::{Node, errors};
+use crate::node::errors;
 use crate::peer::{self, Admitted, Asking};
 use std::net::SocketAddr;
-use std::sync::Arc;
 use wizefs_ledger::{BucketId, Draft, Label, LogKey, NodeRecord, Nodes, RULES, Role, Standing, Statement};
 
 /// How often a change to the list of nodes is tried, if other nodes change it at the same time.
 const TRIES: usize = 5;
 
-impl Node {
+impl Cluster<'_> {
     /// Invite a machine. From then on, the port for other nodes is open.
     ///
     /// # Errors
     /// [`Kind::PortTaken`]; [`Kind::Refused`] on a node that left, or never gets a vote.
-    pub async fn invite(self: &Arc<Node>, request: &api::InviteRequest) -> Result<api::Invited> {
-        if self.ledger.standing() == Standing::Gone {
+    pub(crate) async fn invite(&self, request: &api::InviteRequest) -> Result<api::Invited> {
+        if self.node.ledger.standing() == Standing::Gone {
             return Err(Error::new(Kind::Refused, "this node has left the chain: another one has to invite"));
         }
         if self.is_wallet_node() {
@@ -45,11 +44,11 @@ impl Node {
                 SocketAddr::new(own, open.port()).to_string()
             }
         };
-        let (node, wallet, name) = (Arc::clone(self), request.wallet, request.name.clone());
+        let (node, wallet, name) = (self.node.to_arc(), request.wallet, request.name.clone());
         let invitation = beside(move || {
-            name.map_or(Ok(()), |name| node.name_itself(&name))?;
-            let keys = node.peering().links().keys()?;
-            node.peering().invitations.make(&node.ledger, &keys, address, wallet)
+            name.map_or(Ok(()), |name| Cluster::of(&node).name_itself(&name))?;
+            let keys = Cluster::of(&node).links().keys()?;
+            node.cluster.invitations.make(&node.ledger, &keys, address, wallet)
         });
         let until = jiff::Timestamp::now() + peer::GOOD_FOR;
         Ok(api::Invited { v: api::V, invitation: invitation.await?.to_string(), until: until.to_string() })
@@ -59,10 +58,13 @@ impl Node {
     fn name_itself(&self, name: &str) -> Result<()> {
         let unfit = || Error::new(Kind::Usage, format!("{name} cannot be the name of this node"));
         let name = Label::new(name).map_err(|_| unfit())?;
-        let is_named =
-            self.ledger.nodes().is_some_and(|nodes| nodes.of(self.wallet.public()).is_some_and(|own| own.name == name));
+        let is_named = self
+            .node
+            .ledger
+            .nodes()
+            .is_some_and(|nodes| nodes.of(self.node.wallet.public()).is_some_and(|own| own.name == name));
         let changed = self.change_nodes(|nodes| {
-            let own = nodes.list.iter_mut().find(|node| node.wallet == *self.wallet.public());
+            let own = nodes.list.iter_mut().find(|node| node.wallet == *self.node.wallet.public());
             own.into_iter().for_each(|own| own.name = name.clone());
             let is_taken = nodes.list.iter().filter(|node| node.name == name).count() > 1;
             if is_taken { Err(unfit()) } else { Ok(!is_named) }
@@ -76,7 +78,7 @@ impl Node {
         // A machine that is already on the chain did not receive the last answer, so its invitation is not checked
         // again.
         if !nodes.list.iter().any(|node| node.peer_key == *key) {
-            self.peering().invitations.admit(&self.ledger, &asking.secret, key)?;
+            self.state.invitations.admit(&self.node.ledger, &asking.secret, key)?;
             if nodes.list.iter().any(|node| node.wallet.to_string() == asking.wallet) {
                 let error =
                     Error::new(Kind::Refused, "another node has the same wallet: this root is a copy of that one's");
@@ -85,14 +87,14 @@ impl Node {
         }
         // The chain must list its nodes before the new machine copies it, because the copy must say who may seal
         // blocks.
-        let nodes = if self.ledger.nodes().is_none() { self.change_nodes(|_| Ok(true))? } else { nodes };
-        let own = nodes.of(self.wallet.public());
+        let nodes = if self.node.ledger.nodes().is_none() { self.change_nodes(|_| Ok(true))? } else { nodes };
+        let own = nodes.of(self.node.wallet.public());
         Ok(Admitted {
             host: own.map(|node| node.name.to_string()).unwrap_or_default(),
             host_number: own.map(|node| node.number).unwrap_or_default(),
-            height: self.ledger.tip().header.height,
+            height: self.node.ledger.tip().header.height,
             port: asking.port,
-            addresses: self.peering().links().addresses(),
+            addresses: self.links().addresses(),
             ..Admitted::default()
         })
     }
@@ -103,7 +105,7 @@ impl Node {
         let malformed = || Error::new(Kind::Usage, "the request of the other machine is malformed");
         let wallet = asking.wallet.parse().map_err(|_| malformed())?;
         let wanted = Label::new(&asking.name).map_err(|_| malformed())?;
-        let is_wallet = self.peering().invitations.is_for_wallet(&self.ledger, &asking.secret)?;
+        let is_wallet = self.state.invitations.is_for_wallet(&self.node.ledger, &asking.secret)?;
         let role = if is_wallet { Role::Wallet } else { Role::Miner };
         let nodes = self.change_nodes(|nodes| {
             if nodes.list.iter().any(|node| node.peer_key == *key) {
@@ -118,11 +120,11 @@ impl Node {
         let node = nodes.list.iter().find(|node| node.peer_key == *key);
         let node = node.ok_or_else(|| Error::new(Kind::Internal, "the new node is not on the chain"))?;
         // The log key is sent last, because its owner can sign for the log.
-        let log_key = LogKey::load(&self.root.log_key()).map_err(crate::wallets::failed)?;
+        let log_key = LogKey::load(&self.node.root.log_key()).map_err(crate::wallets::failed)?;
         Ok(Admitted {
             number: node.number,
             name: node.name.to_string(),
-            height: self.ledger.tip().header.height,
+            height: self.node.ledger.tip().header.height,
             log_key: Some(*log_key.seed()),
             ..admitted
         })
@@ -132,7 +134,7 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::NotFound`]; [`Kind::Refused`] for the only one; [`Kind::NotFinal`] without a majority.
-    pub fn remove_node(&self, name: &str) -> Result<api::LeftNode> {
+    pub(crate) fn remove_node(&self, name: &str) -> Result<api::LeftNode> {
         if self.is_wallet_node() {
             return self.leave_through_others(name);
         }
@@ -145,7 +147,7 @@ impl Node {
             if nodes.list.len() == 1 {
                 return Err(Error::new(Kind::Refused, format!("{name} is the only node, so it cannot leave")));
             }
-            is_own = nodes.list.remove(at).wallet == *self.wallet.public();
+            is_own = nodes.list.remove(at).wallet == *self.node.wallet.public();
             Ok(true)
         })?;
         Ok(api::LeftNode { v: api::V, name: name.to_owned(), own: is_own })
@@ -153,18 +155,18 @@ impl Node {
 
     /// Whether this node never gets a vote. Then it cannot change the list of nodes.
     fn is_wallet_node(&self) -> bool {
-        let nodes = self.ledger.nodes();
-        nodes.is_some_and(|nodes| nodes.of(self.wallet.public()).is_some_and(|own| own.role == Role::Wallet))
+        let nodes = self.node.ledger.nodes();
+        nodes.is_some_and(|nodes| nodes.of(self.node.wallet.public()).is_some_and(|own| own.role == Role::Wallet))
     }
 
     /// Ask the other nodes to remove this one.
     fn leave_through_others(&self, name: &str) -> Result<api::LeftNode> {
-        let nodes = self.ledger.nodes().unwrap_or_default();
-        if nodes.of(self.wallet.public()).is_none_or(|own| own.name.as_str() != name) {
+        let nodes = self.node.ledger.nodes().unwrap_or_default();
+        if nodes.of(self.node.wallet.public()).is_none_or(|own| own.name.as_str() != name) {
             let error = Error::new(Kind::Refused, "this node never gets a vote, and can remove only itself");
             return Err(error.hint(format!("run it on another machine: wizefs leave {name}")));
         }
-        let (runtime, links) = (self.peering.runtime()?, self.peering.links());
+        let (runtime, links) = (self.runtime()?, self.links());
         let mut why = Error::new(Kind::Unreachable, "no other node is reachable");
         for node in nodes.list.iter().filter(|node| node.role == Role::Miner) {
             match runtime.block_on(links.leave(node.number)) {
@@ -177,14 +179,14 @@ impl Node {
 
     /// Get the chain's nodes, or only this one if the chain does not list any.
     fn nodes_now(&self) -> Result<Nodes> {
-        if let Some(nodes) = self.ledger.nodes() {
+        if let Some(nodes) = self.node.ledger.nodes() {
             return Ok(nodes);
         }
-        let keys = self.peering().links().keys()?;
+        let keys = self.links().keys()?;
         let own = NodeRecord {
             number: 1,
             name: own_name(),
-            wallet: *self.wallet.public(),
+            wallet: *self.node.wallet.public(),
             peer_key: keys.public(),
             cosigner_key: keys.cosigner.public(),
             role: Role::Miner,
@@ -203,9 +205,9 @@ impl Node {
             }
             let time_us = jiff::Timestamp::now().as_microsecond().unsigned_abs();
             let draft = Draft { time_us, statement: Statement::Nodes(nodes.clone()) };
-            self.ledger.submit_own(vec![draft], &[]).map_err(errors::ledger)?;
-            self.seal()?;
-            if self.ledger.nodes().as_ref() == Some(&nodes) {
+            self.node.ledger.submit_own(vec![draft], &[]).map_err(errors::ledger)?;
+            self.node.seal()?;
+            if self.node.ledger.nodes().as_ref() == Some(&nodes) {
                 return Ok(nodes);
             }
         }
@@ -213,18 +215,18 @@ impl Node {
     }
 
     /// List the nodes as this one sees them.
-    pub fn nodes(&self) -> api::NodeList {
-        let (cluster, tip) = (self.peering().cluster(), self.ledger.tip().header.height);
+    pub(crate) fn nodes(&self) -> api::NodeList {
+        let (cluster, tip) = (self.consensus(), self.node.ledger.tip().header.height);
         let master = cluster.as_ref().and_then(|cluster| cluster.master());
         let voters = cluster.as_ref().map(|cluster| cluster.voters()).unwrap_or_default();
-        let nodes = self.ledger.nodes().map(|nodes| nodes.list).unwrap_or_default();
-        let own = self.wallet.public();
-        let addresses = self.peering().links().addresses();
+        let nodes = self.node.ledger.nodes().map(|nodes| nodes.list).unwrap_or_default();
+        let own = self.node.wallet.public();
+        let addresses = self.links().addresses();
         let line = |node: &NodeRecord| {
             let is_own = node.wallet == *own;
-            let (is_heard, height) = self.peering().links().heard(node.number);
+            let (is_heard, height) = self.links().heard(node.number);
             let height = if is_own { Some(tip) } else { height };
-            let address = if is_own { self.peering().address() } else { addresses.get(&node.number).copied() };
+            let address = if is_own { self.address() } else { addresses.get(&node.number).copied() };
             api::NodeLine {
                 number: node.number,
                 name: node.name.to_string(),
@@ -248,34 +250,36 @@ impl Node {
 
     /// Wait until a new bucket is final, because another node may have created one with the same name.
     pub(in crate::node) fn expect_own(&self, name: &BucketName, id: &BucketId) -> Result<()> {
-        self.seal()?;
-        if self.ledger.bucket(id).map_err(errors::ledger)?.is_some() {
+        self.node.seal()?;
+        if self.node.ledger.bucket(id).map_err(errors::ledger)?.is_some() {
             return Ok(());
         }
-        let other = self.ledger.bucket_named(name.as_str()).map_err(errors::ledger)?;
+        let other = self.node.ledger.bucket_named(name.as_str()).map_err(errors::ledger)?;
         let other = other.and_then(|other| self.other_node(&other.record.owner));
         Err(taken(name, &other.unwrap_or_else(|| "another node".to_owned())))
     }
 
     /// Whether the chain has other nodes, and this one takes part.
     pub(crate) fn has_others(&self) -> bool {
-        self.ledger.standing() == Standing::Together
+        self.node.ledger.standing() == Standing::Together
     }
 
     /// Get the number and name of a bucket's home, if that is another node.
     pub(crate) fn home_elsewhere(&self, name: &BucketName) -> Result<Option<(u64, String)>> {
-        let Some(bucket) = self.ledger.bucket_named(name.as_str()).map_err(errors::ledger)? else { return Ok(None) };
-        let nodes = self.ledger.nodes().unwrap_or_default();
-        let home = nodes.of(&bucket.record.owner).filter(|home| home.wallet != *self.wallet.public());
+        let Some(bucket) = self.node.ledger.bucket_named(name.as_str()).map_err(errors::ledger)? else {
+            return Ok(None);
+        };
+        let nodes = self.node.ledger.nodes().unwrap_or_default();
+        let home = nodes.of(&bucket.record.owner).filter(|home| home.wallet != *self.node.wallet.public());
         Ok(home.map(|home| (home.number, home.name.to_string())))
     }
 
     /// Get the name of the node with this wallet, if it is another one. `None` if the chain does not list any nodes.
     pub(crate) fn other_node(&self, wallet: &wizefs_ledger::PublicKey) -> Option<String> {
-        if wallet == self.wallet.public() {
+        if wallet == self.node.wallet.public() {
             return None;
         }
-        let nodes = self.ledger.nodes()?;
+        let nodes = self.node.ledger.nodes()?;
         Some(nodes.of(wallet).map_or_else(|| "a node that left".to_owned(), |node| node.name.to_string()))
     }
 }

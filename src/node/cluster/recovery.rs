@@ -1,39 +1,39 @@
 //! Continues alone when the other nodes are lost.
 
-use super::beside;
+use super::{Cluster, beside};
 use crate::api;
 use crate::error::{Error, Kind, Result};
-use crate::node::{Node, errors};
+use crate::node::errors;
 use crate::peer::root_marker;
-use wizefs_cluster::Cluster;
+use wizefs_cluster::Cluster as Consensus;
 
-impl Node {
+impl Cluster<'_> {
     /// Continue without the other nodes, after a majority was lost for good.
     ///
     /// # Errors
     /// [`Kind::Refused`] on a node that is alone or has left, and while a majority is reachable.
-    pub async fn recover(self: &std::sync::Arc<Node>) -> Result<api::Recovered> {
+    pub(crate) async fn recover(&self) -> Result<api::Recovered> {
         let nodes = self.nodes();
         let others: Vec<_> = nodes.nodes.iter().filter(|node| !node.own).collect();
-        let links = self.peering().links();
+        let links = self.links();
         let away = others.iter().filter(|node| !node.reachable || links.has_no_voice(node.number)).count();
         let are_most_there = 2 * (away + usize::from(links.is_set_back())) < nodes.nodes.len();
         // Those that are there may be the ones without a vote.
-        let node = std::sync::Arc::clone(self);
-        if are_most_there && (links.is_set_back() || beside(move || node.have_newest()).await.is_ok()) {
+        let node = self.node.to_arc();
+        if are_most_there && (links.is_set_back() || beside(move || Cluster::of(&node).have_newest()).await.is_ok()) {
             let error = Error::new(Kind::Refused, "a majority of the nodes is still reachable");
             return Err(error.hint("to remove a node that is gone: wizefs leave NODE"));
         }
         self.end_sealing_together().await;
-        let node = std::sync::Arc::clone(self);
+        let node = self.node.to_arc();
         let recovered = beside(move || {
-            Cluster::adopt_ordered(&node.ledger).map_err(errors::ledger)?;
-            Cluster::clear(&node.ledger).map_err(errors::ledger)?;
+            Consensus::adopt_ordered(&node.ledger).map_err(errors::ledger)?;
+            Consensus::clear(&node.ledger).map_err(errors::ledger)?;
             let time_us = jiff::Timestamp::now().as_microsecond().unsigned_abs();
-            node.end_set_back()?;
+            Cluster::of(&node).end_set_back()?;
             node.ledger.restate().map_err(errors::ledger)?;
             let block = node.ledger.recover(time_us).map_err(errors::ledger)?;
-            node.forget_set_back()?;
+            Cluster::of(&node).forget_set_back()?;
             root_marker::forget(&node.ledger)?;
             node.sealer.announce(&node);
             Ok(block.header.height)

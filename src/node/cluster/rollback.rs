@@ -3,16 +3,16 @@
 //! Such a machine neither votes nor changes files. It asks the others for a new number, and begins again under that. A majority
 //! without this machine must agree, so they have everything that was ever final.
 
-use super::beside;
+use super::{Cluster, beside};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
-use crate::node::copies::sink;
-use crate::node::{Node, errors};
+use crate::node::copies::{Copies, sink};
+use crate::node::errors;
 use crate::peer::{Ways, root_marker};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::timeout;
-use wizefs_cluster::{Cluster, Message, Peers, unpack_blocks};
+use wizefs_cluster::{Cluster as Consensus, Message, Peers, unpack_blocks};
 use wizefs_ledger::{Adopted, BucketId, NodeRecord, Nodes, Role};
 
 /// The private row of a machine that was set back: its number, and the height of its last block when that was noticed.
@@ -27,14 +27,14 @@ pub(in crate::node) const TROUBLE: &str = "this machine was set back to an old c
 pub(super) const HINT: &str = "start the other machines, and it continues by itself. If they are gone for good: wizefs recover, on \
     the machine with the highest block";
 
-impl Node {
+impl Cluster<'_> {
     /// Whether this node may vote and confirm blocks. If it was set back, try to bring it up to date.
     ///
     /// # Errors
     /// The ledger or the root folder cannot be used.
-    pub(super) async fn may_take_part(self: &Arc<Node>) -> Result<bool> {
-        let node = Arc::clone(self);
-        beside(move || match node.notice_set_back()? {
+    pub(super) async fn may_take_part(&self) -> Result<bool> {
+        let node = self.node.to_arc();
+        beside(move || match Cluster::of(&node).notice_set_back()? {
             true => Ok(()),
             false => root_marker::renew(&node.root, &node.ledger),
         })
@@ -49,18 +49,18 @@ impl Node {
                 Err(_) => tracing::debug!(node = %other.name, "it does not answer"),
             }
         }
-        let node = Arc::clone(self);
-        let returning = beside(move || node.end_set_back().map(|()| true));
+        let node = self.node.to_arc();
+        let returning = beside(move || Cluster::of(&node).end_set_back().map(|()| true));
         if self.own_number() != Some(number) {
             return returning.await;
         }
-        if Cluster::has_only_vote(number, &self.ledger).map_err(errors::ledger)? {
+        if Consensus::has_only_vote(number, &self.node.ledger).map_err(errors::ledger)? {
             // Nobody else can agree on anything. If all others have no later block, nothing was forgotten.
-            let is_newest = reached == others.len() && self.ledger.tip().header.height == height;
+            let is_newest = reached == others.len() && self.node.ledger.tip().header.height == height;
             return if is_newest { returning.await } else { Ok(false) };
         }
         for other in others.iter().filter(|other| other.role == Role::Miner) {
-            match timeout(PATIENCE, self.peering.links().renumber(other.number)).await {
+            match timeout(PATIENCE, self.links().renumber(other.number)).await {
                 Ok(Ok(())) => break,
                 Ok(Err(error)) => tracing::debug!(%error, node = %other.name, "no new number from there"),
                 Err(_) => tracing::debug!(node = %other.name, "it does not answer"),
@@ -71,17 +71,17 @@ impl Node {
 
     /// Get the other nodes of the chain.
     pub(in crate::node) fn others(&self) -> Vec<NodeRecord> {
-        let nodes = self.ledger.nodes().unwrap_or_default();
-        nodes.list.into_iter().filter(|node| node.wallet != *self.wallet.public()).collect()
+        let nodes = self.node.ledger.nodes().unwrap_or_default();
+        nodes.list.into_iter().filter(|node| node.wallet != *self.node.wallet.public()).collect()
     }
 
     /// Get the number that the chain has for this node now.
     pub(in crate::node) fn own_number(&self) -> Option<u64> {
-        self.ledger.nodes().and_then(|nodes| Some(nodes.of(self.wallet.public())?.number))
+        self.node.ledger.nodes().and_then(|nodes| Some(nodes.of(self.node.wallet.public())?.number))
     }
 
     fn set_back_as(&self) -> Result<Option<(u64, u64)>> {
-        let row = self.ledger.local(ROW).map_err(errors::ledger)?;
+        let row = self.node.ledger.local(ROW).map_err(errors::ledger)?;
         let numbers = row.as_deref().and_then(|row| Some((row.first_chunk()?, row.last_chunk()?)));
         Ok(numbers.map(|(number, height)| (u64::from_be_bytes(*number), u64::from_be_bytes(*height))))
     }
@@ -89,16 +89,16 @@ impl Node {
     /// Find out whether this machine was set back. If so, it accepts no changes of files from now on, also after a restart.
     pub(super) fn notice_set_back(&self) -> Result<bool> {
         if self.set_back_as()?.is_none() {
-            if !self.peering.links().is_set_back() && !root_marker::is_copied(&self.root, &self.ledger)? {
+            if !self.links().is_set_back() && !root_marker::is_copied(&self.node.root, &self.node.ledger)? {
                 return Ok(false);
             }
-            let height = self.ledger.tip().header.height;
+            let height = self.node.ledger.tip().header.height;
             tracing::error!(height, "{TROUBLE}");
             let row = [self.own_number().unwrap_or_default().to_be_bytes(), height.to_be_bytes()].concat();
-            let written = self.ledger.write_local(&[(ROW.to_vec(), Some(row))]);
-            written.and_then(|()| self.ledger.sync()).map_err(errors::ledger)?;
+            let written = self.node.ledger.write_local(&[(ROW.to_vec(), Some(row))]);
+            written.and_then(|()| self.node.ledger.sync()).map_err(errors::ledger)?;
         }
-        self.peering.links().set_back(true);
+        self.links().set_back(true);
         Ok(true)
     }
 
@@ -106,48 +106,53 @@ impl Node {
     pub(super) fn end_set_back(&self) -> Result<()> {
         let Some((_, height)) = self.set_back_as()? else { return Ok(()) };
         let mut behind = Vec::new();
-        for bucket in self.ledger.buckets().map_err(errors::ledger)? {
-            let is_here = self.registry.lock().contains(&BucketName::new(bucket.record.name.as_str())?);
-            let is_old = !is_here || self.last_change_in(&bucket.id)?.is_some_and(|last| last.block > height);
-            if is_old && bucket.record.owner == *self.wallet.public() {
+        for bucket in self.node.ledger.buckets().map_err(errors::ledger)? {
+            let is_here = self.node.registry.lock().contains(&BucketName::new(bucket.record.name.as_str())?);
+            let is_old =
+                !is_here || Copies::of(self.node).last_change_in(&bucket.id)?.is_some_and(|last| last.block > height);
+            if is_old && bucket.record.owner == *self.node.wallet.public() {
                 self.mark_behind(&bucket.id)?;
                 behind.push(bucket.id);
             }
         }
         // Pending changes of old files must not replace newer ones. Their contents are stored in a separate bucket later.
-        let pending = self.ledger.pending_changes(u64::MAX);
+        let pending = self.node.ledger.pending_changes(u64::MAX);
         if pending.iter().any(|(bucket, _)| behind.contains(bucket)) {
             pending.iter().try_for_each(|(bucket, _)| self.mark_behind(bucket))?;
-            self.ledger.truncate_pending(0, &[]).map_err(errors::ledger)?;
+            self.node.ledger.truncate_pending(0, &[]).map_err(errors::ledger)?;
         }
-        self.ledger.restate().map_err(errors::ledger)?;
-        root_marker::renew(&self.root, &self.ledger)?;
+        self.node.ledger.restate().map_err(errors::ledger)?;
+        root_marker::renew(&self.node.root, &self.node.ledger)?;
         self.forget_set_back()?;
         tracing::info!("this machine was set back, and takes part again");
-        self.peering.wake_copying();
+        Copies::of(self.node).wake_copying();
         Ok(())
     }
 
     /// Treat a bucket of this node as a copy, until its files are as the chain says.
     fn mark_behind(&self, id: &BucketId) -> Result<()> {
-        let Some(bucket) = self.ledger.bucket(id).map_err(errors::ledger)? else { return Ok(()) };
+        let Some(bucket) = self.node.ledger.bucket(id).map_err(errors::ledger)? else { return Ok(()) };
         let name = BucketName::new(bucket.record.name.as_str())?;
         let rows = [(sink::behind_row(id), Some(Vec::new()))];
-        self.reopen(&name, &|| self.ledger.write_local(&rows).map_err(errors::ledger))
+        Copies::of(self.node).reopen(&name, &|| self.node.ledger.write_local(&rows).map_err(errors::ledger))
     }
 
     /// Forget that this machine was set back.
     pub(super) fn forget_set_back(&self) -> Result<()> {
-        self.ledger.write_local(&[(ROW.to_vec(), None)]).and_then(|()| self.ledger.sync()).map_err(errors::ledger)?;
-        self.peering.links().set_back(false);
+        self.node
+            .ledger
+            .write_local(&[(ROW.to_vec(), None)])
+            .and_then(|()| self.node.ledger.sync())
+            .map_err(errors::ledger)?;
+        self.links().set_back(false);
         Ok(())
     }
 
     /// Fetch all blocks that another node has after the last one here.
-    async fn fetch_blocks(self: &Arc<Node>, from: u64) -> Result<()> {
-        let ways = Ways(Arc::clone(self.peering.links()));
+    async fn fetch_blocks(&self, from: u64) -> Result<()> {
+        let ways = Ways(Arc::clone(self.links()));
         loop {
-            let last = self.ledger.tip().header.height;
+            let last = self.node.ledger.tip().header.height;
             let reply = ways.ask(from, Message::GetBlocks(last)).await;
             let reply = reply.map_err(|e| Error::new(Kind::Unreachable, e.to_string()))?;
             let malformed = || Error::new(Kind::Failed, "the answer does not contain blocks");
@@ -155,7 +160,7 @@ impl Node {
             if blocks.is_empty() {
                 return Ok(());
             }
-            let node = Arc::clone(self);
+            let node = self.node.to_arc();
             let adopted = beside(move || {
                 for block in &blocks {
                     if let Adopted::Written(changes) = node.ledger.adopt(block, &[]).map_err(errors::ledger)? {
@@ -172,7 +177,7 @@ impl Node {
 
     /// Give a machine that was set back a new number. The change is final when this returns.
     pub(crate) fn renumber(&self, number: u64) -> Result<()> {
-        self.peering.links().expect_one_process(number)?;
+        self.links().expect_one_process(number)?;
         // Without a majority, the statement would wait here, and each further request would add one.
         self.have_newest()?;
         let change = |nodes: &mut Nodes| {

@@ -3,12 +3,12 @@
 //! Such a bucket is treated as a copy until it has all files that the other nodes can send. Only then can it be changed.
 
 use super::holders::holders;
+use super::{Copies, sink};
 use crate::api;
 use crate::error::Result;
 use crate::name::BucketName;
-use crate::node::cluster::{PATIENCE, SHORT_PATIENCE};
-use crate::node::copies::sink;
-use crate::node::{Node, errors};
+use crate::node::cluster::{Cluster, PATIENCE, SHORT_PATIENCE};
+use crate::node::errors;
 use crate::notary::bucket_key;
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
@@ -23,7 +23,7 @@ pub(in crate::node) struct LastChange {
     pub(in crate::node) block: u64,
 }
 
-impl Node {
+impl Copies<'_> {
     /// Whether a bucket of this node must get files from the others before it is changed.
     pub(in crate::node) fn is_behind(&self, bucket: &BucketId) -> Result<bool> {
         Ok(self.is_copy(bucket)? || self.was_set_back(bucket)?)
@@ -31,31 +31,31 @@ impl Node {
 
     fn was_set_back(&self, bucket: &BucketId) -> Result<bool> {
         // A node that is alone cannot have been set back without losing its history, too.
-        let has_nodes = self.ledger.nodes().is_some();
-        Ok(has_nodes && self.ledger.local(&sink::behind_row(bucket)).map_err(errors::ledger)?.is_some())
+        let has_nodes = self.node.ledger.nodes().is_some();
+        Ok(has_nodes && self.node.ledger.local(&sink::behind_row(bucket)).map_err(errors::ledger)?.is_some())
     }
 
     /// Whether this node numbers the changes of a bucket, or did so until another node became its home.
     pub(super) fn was_home(&self, bucket: &BucketId) -> Result<bool> {
-        Ok(self.ledger.local(&bucket_key(bucket, b'#', &[])).map_err(errors::ledger)?.is_some())
+        Ok(self.node.ledger.local(&bucket_key(bucket, b'#', &[])).map_err(errors::ledger)?.is_some())
     }
 
     /// Wait until a bucket can be changed, if this node is its home. If that takes too long, the change itself is refused.
     pub(in crate::node) fn wait_until_writable(&self, name: &BucketName) -> Result<()> {
-        if self.ledger.nodes().is_none() {
+        if self.node.ledger.nodes().is_none() {
             return Ok(());
         }
         let is_ready = || {
-            let bucket = self.ledger.bucket_named(name.as_str()).map_err(errors::ledger)?;
-            let Some(own) = bucket.filter(|bucket| bucket.record.owner == *self.wallet.public()) else {
+            let bucket = self.node.ledger.bucket_named(name.as_str()).map_err(errors::ledger)?;
+            let Some(own) = bucket.filter(|bucket| bucket.record.owner == *self.node.wallet.public()) else {
                 return Ok(true);
             };
-            Ok(!self.peering.links().is_set_back() && !self.is_behind(&own.id)?)
+            Ok(!Cluster::of(self.node).links().is_set_back() && !self.is_behind(&own.id)?)
         };
         if !is_ready()? {
             self.wait_for_copying(PATIENCE, &is_ready)?;
             // The bucket is mounted again under this lock.
-            drop(self.lifecycle.lock());
+            drop(self.node.lifecycle.lock());
         }
         Ok(())
     }
@@ -63,7 +63,7 @@ impl Node {
     /// Fetch what a bucket of this node lacks, and then let it be changed. Returns whether that is done.
     pub(super) fn bring_up_to_date(&self, name: &BucketName, bucket: &Bucket) -> Result<bool> {
         let has_copies =
-            !holders(&self.ledger.nodes().unwrap_or_default(), bucket, self.copies_wanted(bucket)?).is_empty();
+            !holders(&self.node.ledger.nodes().unwrap_or_default(), bucket, self.copies_wanted(bucket)?).is_empty();
         if !has_copies && self.was_home(&bucket.id)? {
             // A file that was renamed later exists only here, so nothing may be removed.
             tracing::warn!(bucket = %name, "no other machine has its newer files: wizefs verify names them");
@@ -77,7 +77,7 @@ impl Node {
             }
             is_whole = self.follow_home(name, bucket)?;
         }
-        if self.is_stopping() {
+        if self.node.is_stopping() {
             return Ok(false);
         }
         self.reopen(name, &|| self.end_copy(name, &bucket.id))?;
@@ -87,29 +87,29 @@ impl Node {
 
     /// Whether all nodes are there from which files of a bucket can be expected. A former home may be gone for good.
     fn has_all_holders(&self, bucket: &BucketId) -> Result<bool> {
-        self.have_newest()?;
-        let (others, links) = (self.others(), self.peering.links());
+        Cluster::of(self.node).have_newest()?;
+        let (others, links) = (Cluster::of(self.node).others(), Cluster::of(self.node).links());
         let greeted = others.iter().map(|other| async { timeout(SHORT_PATIENCE, links.greet(other.number)).await });
-        let answers = self.peering.runtime()?.block_on(futures_util::future::join_all(greeted));
+        let answers = Cluster::of(self.node).runtime()?.block_on(futures_util::future::join_all(greeted));
         Ok(answers.iter().all(|answer| matches!(answer, Ok(Ok(())))) || !self.was_set_back(bucket)?)
     }
 
     /// Close a bucket that becomes a copy, or stops being one, and run `change`. Afterwards, it is mounted as it was before.
     pub(in crate::node) fn reopen(&self, name: &BucketName, change: &dyn Fn() -> Result<()>) -> Result<()> {
-        let _one_at_a_time = self.lifecycle.lock();
-        let (mounted, key) = (self.mount_request(name), self.key(name).ok());
-        if self.mount_state(name).0 != api::MountState::Unmounted {
-            self.unmount_now(name, true)?;
+        let _one_at_a_time = self.node.lifecycle.lock();
+        let (mounted, key) = (self.node.mount_request(name), self.node.key(name).ok());
+        if self.node.mount_state(name).0 != api::MountState::Unmounted {
+            self.node.unmount_now(name, true)?;
         }
-        let opened_by_nobody = self.opening.lock();
-        let changed = self.close_unopened(name).and_then(|()| change());
+        let opened_by_nobody = self.node.opening.lock();
+        let changed = self.node.close_unopened(name).and_then(|()| change());
         drop(opened_by_nobody);
         let Some(request) = mounted else { return changed };
         let request = api::MountRequest { passfile: None, ..request };
-        let unlocked = key.map_or(Ok(()), |key| self.unlock_again(name, key));
-        if let Err(error) = unlocked.and_then(|()| self.mount_now(name, &request)) {
+        let unlocked = key.map_or(Ok(()), |key| self.node.unlock_again(name, key));
+        if let Err(error) = unlocked.and_then(|()| self.node.mount_now(name, &request)) {
             tracing::warn!(bucket = %name, %error, "not mounted again");
-            self.lock_again(name);
+            self.node.lock_again(name);
         }
         changed
     }
@@ -118,22 +118,23 @@ impl Node {
     fn end_copy(&self, name: &BucketName, bucket: &BucketId) -> Result<()> {
         self.drop_arriving(name);
         let last = self.last_change_in(bucket)?.map_or(0, |last| last.number);
-        let to_do = sink::all_to_do(&self.ledger, bucket, usize::MAX, &BTreeSet::new()).map_err(errors::ledger)?;
+        let to_do = sink::all_to_do(&self.node.ledger, bucket, usize::MAX, &BTreeSet::new()).map_err(errors::ledger)?;
         let mut rows = vec![(bucket_key(bucket, b'#', &[]), Some(last.to_be_bytes().to_vec()))];
         rows.extend(to_do.iter().map(|(path, _)| sink::done(bucket, path)));
         rows.extend(sink::rows_of_copy(bucket));
-        self.ledger.write_local(&rows).and_then(|()| self.ledger.sync()).map_err(errors::ledger)
+        self.node.ledger.write_local(&rows).and_then(|()| self.node.ledger.sync()).map_err(errors::ledger)
     }
 
     /// Get the last final change in a bucket.
     pub(in crate::node) fn last_change_in(&self, bucket: &BucketId) -> Result<Option<LastChange>> {
         let mut last = None;
-        let visited = self.ledger.visit_history(&History::Bucket(*bucket), Order::NewestFirst, None, &mut |logged| {
-            last = logged.as_ref().and_then(|logged| {
-                Some(LastChange { number: logged.transaction.as_ref()?.file()?.change, block: logged.block? })
+        let visited =
+            self.node.ledger.visit_history(&History::Bucket(*bucket), Order::NewestFirst, None, &mut |logged| {
+                last = logged.as_ref().and_then(|logged| {
+                    Some(LastChange { number: logged.transaction.as_ref()?.file()?.change, block: logged.block? })
+                });
+                if last.is_some() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
             });
-            if last.is_some() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
-        });
         visited.map_err(errors::ledger).map(|()| last)
     }
 }

@@ -1,9 +1,11 @@
 //! Makes paths of a copy what the chain says: folders, links and attributes from the chain, contents from the nodes that have them.
 
+use super::Copies;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
+use crate::node::cluster::Cluster;
 use crate::node::copies::sink::{ToDo, following};
-use crate::node::{Node, errors};
+use crate::node::errors;
 use crate::peer::{Arriving, Holder, Wanted};
 use parking_lot::Mutex;
 use std::collections::BTreeSet;
@@ -37,7 +39,7 @@ enum Looked<'a> {
     Missing(Box<Missing<'a>>),
 }
 
-impl Node {
+impl<'n> Copies<'n> {
     /// Bring these paths up to date with the chain. Returns those that are, and logs the others.
     pub(super) fn make_true(
         &self,
@@ -57,7 +59,7 @@ impl Node {
         let fetch = || {
             loop {
                 let next = missing.lock().next();
-                let Some(file) = next.filter(|_| !self.is_stopping()) else { return };
+                let Some(file) = next.filter(|_| !self.node.is_stopping()) else { return };
                 match self.fetch(copy, bucket, &file) {
                     Ok(()) => drop(done.lock().insert(file.path.clone())),
                     Err(error) => {
@@ -87,7 +89,7 @@ impl Node {
         if path.is_root() {
             return set_mode(copy, &at, found, bucket.record.mode).map(|()| Looked::Done);
         }
-        let entry = self.ledger.entry(&bucket.id, path).map_err(errors::ledger)?;
+        let entry = self.node.ledger.entry(&bucket.id, path).map_err(errors::ledger)?;
         let Some(entry) = entry else {
             return found.map_or(Ok(()), |found| remove(copy, &found)).map(|()| Looked::Done);
         };
@@ -177,7 +179,7 @@ impl Node {
         }
         let mut arriving = self.arriving(bucket, file.path, file.wanted, from)?;
         while let Some(piece) = arriving.next_piece().map_err(|_| arriving.why())? {
-            if self.is_stopping() {
+            if self.node.is_stopping() {
                 return Err(Error::new(Kind::Stopping, "the node is stopping"));
             }
             kept.write_all(&piece).map_err(failed)?;
@@ -187,13 +189,13 @@ impl Node {
 
     /// Gets the folder for large files of a copy that have not arrived completely.
     pub(super) fn arriving_folder(&self, name: &BucketName) -> PathBuf {
-        self.registry.lock().state_dir(name).join("arriving")
+        self.node.registry.lock().state_dir(name).join("arriving")
     }
 
     /// Requests the content of a file from the other nodes.
-    pub(super) fn arriving(&self, bucket: &Bucket, path: &TreePath, wanted: Wanted, from: u64) -> Result<Arriving<'_>> {
-        let (links, runtime) = (self.peering.links(), self.peering.runtime()?);
-        let mut others = self.others();
+    pub(super) fn arriving(&self, bucket: &Bucket, path: &TreePath, wanted: Wanted, from: u64) -> Result<Arriving<'n>> {
+        let (links, runtime) = (Cluster::of(self.node).links(), Cluster::of(self.node).runtime()?);
+        let mut others = Cluster::of(self.node).others();
         if self.is_copy(&bucket.id)? {
             // A machine that is gone would cost seconds for each file, and a copy tries again anyway.
             others.retain(|node| links.heard(node.number).0);

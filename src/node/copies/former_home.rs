@@ -1,11 +1,12 @@
 //! Handles a bucket whose home changed while this node was away. Files that were changed only here are stored in a
 //! separate bucket.
 
+use super::Copies;
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketKind, BucketName};
 use crate::node::copies::sink::{self, ToDo};
-use crate::node::{Node, errors};
+use crate::node::errors;
 use crate::notary::bucket_key;
 use crate::registry::BucketConf;
 use std::ffi::OsStr;
@@ -20,44 +21,44 @@ use wizefs_ledger::{Bucket, BucketId, Content, FileOp, History, Order, TreePath}
 /// Folder for the files of an archive until all of them are unpacked.
 const UNPACKING: &str = "unpacking";
 
-impl Node {
+impl Copies<'_> {
     /// Turn a bucket of this node into a copy. Nothing is lost, because files that are not on the chain are first
     /// stored in the new bucket `NAME.NODE`.
     pub(super) fn leave_home(&self, name: &BucketName, bucket: &Bucket) -> Result<()> {
         self.reopen(name, &|| Ok(()))?;
         // Seal what is pending. Otherwise it would look as if it were on the chain. It comes too late to change
         // anything there.
-        self.seal()?;
-        let open = self.stored_bucket(name)?;
+        self.node.seal()?;
+        let open = self.node.stored_bucket(name)?;
         let used = open.fs()?;
         let fs = used.stored();
         let mut differing = Vec::new();
         self.find_own(&fs, bucket, &BucketPath::default(), &mut differing)?;
         let own: Vec<_> = differing.iter().filter(|(_, is_recorded)| !is_recorded).map(|(found, _)| found).collect();
         if !own.is_empty() {
-            let aside = self.bucket_for_own(name, self.ledger.copies(&bucket.id).map_err(errors::ledger)?)?;
+            let aside = self.bucket_for_own(name, self.node.ledger.copies(&bucket.id).map_err(errors::ledger)?)?;
             own.iter().try_for_each(|found| self.store_aside(&fs, found, &aside))?;
-            self.seal_or_keep()?;
+            self.node.seal_or_keep()?;
             tracing::warn!(bucket = %name, files = own.len(), %aside, "changed only here: stored in a separate bucket");
         }
         if !matches!(fs, AnyBucket::Loopback(_)) {
-            let folder = self.registry.lock().state_dir(name).join(UNPACKING);
+            let folder = self.node.registry.lock().state_dir(name).join(UNPACKING);
             self.unpack(&fs, &bucket.id, &folder)?;
             drop(fs);
             drop(used);
             drop(open);
             return self.reopen(name, &|| self.become_folder(name, &bucket.id, &folder));
         }
-        self.leave_key(name)?;
+        self.node.leave_key(name)?;
         let to_do = differing.iter().map(|(found, _)| sink::to_do(&bucket.id, found.path.as_bytes(), ToDo::Read));
         // Delete the last change number, because the new home numbers the changes.
         let rows: Vec<_> = to_do.chain([(bucket_key(&bucket.id, b'#', &[]), None)]).collect();
-        self.ledger.write_local(&rows).map_err(errors::ledger)
+        self.node.ledger.write_local(&rows).map_err(errors::ledger)
     }
 
     /// Store a file or link in the bucket `aside`.
     fn store_aside(&self, fs: &AnyBucket, found: &Found, aside: &BucketName) -> Result<()> {
-        let (aside, path) = (self.bucket(aside)?, &found.path);
+        let (aside, path) = (self.node.bucket(aside)?, &found.path);
         let aside = aside.fs()?;
         if let (Some(target), AnyBucket::Loopback(aside)) = (&found.target, &*aside) {
             self.make_way(aside, path)?;
@@ -78,7 +79,7 @@ impl Node {
     ) -> Result<()> {
         for found in fs.list(folder).map_err(errors::fs)? {
             let path = TreePath::new(found.path.as_bytes()).map_err(|e| Error::new(Kind::BadPath, e.to_string()))?;
-            let entry = self.ledger.entry(&bucket.id, &path).map_err(errors::ledger)?;
+            let entry = self.node.ledger.entry(&bucket.id, &path).map_err(errors::ledger)?;
             let blake3 = match found.kind {
                 FoundKind::Directory => {
                     self.find_own(fs, bucket, &found.path, own)?;
@@ -96,7 +97,7 @@ impl Node {
             if !entry.as_ref().and_then(|entry| entry.leaf()).is_some_and(|leaf| is_same(&leaf.content)) {
                 // If another node became the home, the chain also has changes that came too late.
                 let is_recorded =
-                    bucket.record.owner == *self.wallet.public() && self.was_recorded(&bucket.id, path, &is_same);
+                    bucket.record.owner == *self.node.wallet.public() && self.was_recorded(&bucket.id, path, &is_same);
                 own.push((found, is_recorded));
             }
         }
@@ -107,7 +108,7 @@ impl Node {
     fn was_recorded(&self, bucket: &BucketId, path: TreePath, is_same: &dyn Fn(&Content) -> bool) -> bool {
         let mut is_recorded = false;
         let history = History::Path(*bucket, path);
-        let visited = self.ledger.visit_history(&history, Order::NewestFirst, None, &mut |logged| {
+        let visited = self.node.ledger.visit_history(&history, Order::NewestFirst, None, &mut |logged| {
             let file = logged.as_ref().and_then(|logged| logged.transaction.as_ref()).and_then(|tx| tx.file());
             is_recorded |= file.is_some_and(|file| matches!(&file.op, FileOp::Put(put) if is_same(&put.content)));
             if is_recorded { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
@@ -125,7 +126,7 @@ impl Node {
             _ => make_folder(folder).map_err(cannot)?,
         }
         let mut unpacked = Ok(());
-        let visited = self.ledger.entries(id, &mut |path, entry| {
+        let visited = self.node.ledger.entries(id, &mut |path, entry| {
             let content = match entry.leaf().map(|leaf| &leaf.content) {
                 Some(Content::File { size, hashes: Some(hashes) }) => Some((*size, hashes.blake3)),
                 _ => None,
@@ -150,8 +151,8 @@ impl Node {
 
     /// Continue a bucket that was an archive as a folder. An adopted archive stays where it is.
     fn become_folder(&self, name: &BucketName, id: &BucketId, unpacked: &Path) -> Result<()> {
-        let old = self.conf(name)?;
-        let mut registry = self.registry.lock();
+        let old = self.node.conf(name)?;
+        let mut registry = self.node.registry.lock();
         let backing = registry.own_backing(name, BucketKind::Loopback);
         let moved = match std::fs::remove_dir_all(&backing) {
             // An earlier attempt was interrupted.
@@ -163,8 +164,8 @@ impl Node {
         registry.put_bucket(&BucketConf { id: id.to_string(), site: old.site, role: old.role, ..conf })?;
         drop(registry);
         // The notes are about the files of the archive.
-        self.ledger.clear_local(&bucket_key(id, b'r', &[])).map_err(errors::ledger)?;
-        self.ledger.write_local(&[(bucket_key(id, b'#', &[]), None)]).map_err(errors::ledger)?;
+        self.node.ledger.clear_local(&bucket_key(id, b'r', &[])).map_err(errors::ledger)?;
+        self.node.ledger.write_local(&[(bucket_key(id, b'#', &[]), None)]).map_err(errors::ledger)?;
         if !old.adopted
             && let Err(error) = std::fs::remove_file(&old.originpath)
         {
@@ -176,14 +177,15 @@ impl Node {
 
     /// Create a bucket for the files that were changed only here.
     fn bucket_for_own(&self, name: &BucketName, copies: Option<u8>) -> Result<BucketName> {
-        let nodes = self.ledger.nodes();
-        let node = nodes.as_ref().and_then(|nodes| nodes.of(self.wallet.public())).map(|node| node.name.to_string());
+        let nodes = self.node.ledger.nodes();
+        let node =
+            nodes.as_ref().and_then(|nodes| nodes.of(self.node.wallet.public())).map(|node| node.name.to_string());
         let first = format!("{name}.{}", node.unwrap_or_default());
         for number in 1..100 {
             let wanted = if number == 1 { first.clone() } else { format!("{first}-{number}") };
             let origin = BucketName::new(&wanted)?;
             let request = api::Create { kind: Some(BucketKind::Loopback), copies, ..api::Create::new(origin.clone()) };
-            match self.create(&request, &mut |_| ControlFlow::Continue(())) {
+            match self.node.create(&request, &mut |_| ControlFlow::Continue(())) {
                 Ok(_) => return Ok(origin),
                 Err(error) if error.kind == Kind::BucketExists => {}
                 Err(error) => return Err(error),

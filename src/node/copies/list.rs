@@ -1,11 +1,13 @@
 //! Which nodes have the files of which bucket.
 
+use super::Copies;
 use super::holders::holders;
 use crate::api::{self, BucketCopies, CopyLine, CopyState};
 use crate::error::Result;
 use crate::name::BucketName;
-use crate::node::{Node, errors};
-use crate::peer::Copies;
+use crate::node::cluster::Cluster;
+use crate::node::errors;
+use crate::peer::CopyPositions;
 use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::task::JoinSet;
@@ -15,13 +17,13 @@ use wizefs_ledger::{Bucket, Nodes};
 /// How long the others may take to say which copies they have.
 const PATIENCE: Duration = Duration::from_secs(3);
 
-impl Node {
+impl Copies<'_> {
     /// Get the copies of other nodes' buckets on this one.
-    pub(crate) fn own_copies(&self) -> Result<Copies> {
-        let mut copies = Copies::new();
-        for bucket in self.ledger.buckets().map_err(errors::ledger)? {
-            let is_here = self.bucket_names().iter().any(|name| name.as_str() == bucket.record.name.as_str());
-            if is_here && bucket.record.owner != *self.wallet.public() {
+    pub(crate) fn own_copies(&self) -> Result<CopyPositions> {
+        let mut copies = CopyPositions::new();
+        for bucket in self.node.ledger.buckets().map_err(errors::ledger)? {
+            let is_here = self.node.bucket_names().iter().any(|name| name.as_str() == bucket.record.name.as_str());
+            if is_here && bucket.record.owner != *self.node.wallet.public() {
                 copies.insert(bucket.id.to_string(), self.copied(&bucket.id)?);
             }
         }
@@ -32,13 +34,13 @@ impl Node {
     ///
     /// # Errors
     /// The ledger cannot be read.
-    pub fn copy_list(&self) -> Result<api::CopyList> {
-        let Some(nodes) = self.ledger.nodes() else { return Ok(api::CopyList { v: api::V, buckets: Vec::new() }) };
+    pub(crate) fn copy_list(&self) -> Result<api::CopyList> {
+        let Some(nodes) = self.node.ledger.nodes() else { return Ok(api::CopyList { v: api::V, buckets: Vec::new() }) };
         let mut reported = self.ask_for_copies(&nodes)?;
-        if let Some(own) = nodes.of(self.wallet.public()) {
+        if let Some(own) = nodes.of(self.node.wallet.public()) {
             reported.insert(own.number, self.own_copies()?);
         }
-        let buckets = self.ledger.buckets().map_err(errors::ledger)?;
+        let buckets = self.node.ledger.buckets().map_err(errors::ledger)?;
         let buckets = buckets
             .iter()
             .map(|bucket| copies_of(&nodes, bucket, self.copies_wanted(bucket)?, &reported))
@@ -47,11 +49,11 @@ impl Node {
     }
 
     /// Ask all nodes that can be reached at the same time.
-    fn ask_for_copies(&self, nodes: &Nodes) -> Result<BTreeMap<u64, Copies>> {
-        let links = self.peering().links();
+    fn ask_for_copies(&self, nodes: &Nodes) -> Result<BTreeMap<u64, CopyPositions>> {
+        let links = Cluster::of(self.node).links();
         let mut asked = JoinSet::new();
-        let runtime = self.peering().runtime()?;
-        for node in nodes.list.iter().filter(|node| node.wallet != *self.wallet.public()) {
+        let runtime = Cluster::of(self.node).runtime()?;
+        for node in nodes.list.iter().filter(|node| node.wallet != *self.node.wallet.public()) {
             let (links, number) = (links.clone(), node.number);
             if links.heard(number).0 {
                 let answer = async move { Some((number, timeout(PATIENCE, links.copies(number)).await.ok()?.ok()?)) };
@@ -63,7 +65,12 @@ impl Node {
     }
 }
 
-fn copies_of(nodes: &Nodes, bucket: &Bucket, wanted: u8, reported: &BTreeMap<u64, Copies>) -> Result<BucketCopies> {
+fn copies_of(
+    nodes: &Nodes,
+    bucket: &Bucket,
+    wanted: u8,
+    reported: &BTreeMap<u64, CopyPositions>,
+) -> Result<BucketCopies> {
     let (id, expected) = (bucket.id.to_string(), holders(nodes, bucket, wanted));
     let others = nodes.list.iter().filter(|node| node.wallet != bucket.record.owner);
     let copies = others.filter_map(|node| {

@@ -1,11 +1,12 @@
 //! Repairs damaged files with the recorded content, which other nodes of the chain have.
 
+use super::Copies;
 use super::fetch::{attributes, unless_full};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::buckets::conf::bucket_id;
 use crate::node::copies::sink::{self, ToDo};
-use crate::node::{Node, OpenBucket, errors};
+use crate::node::{OpenBucket, errors};
 use crate::peer::Wanted;
 use std::time::Duration;
 use wizefs_fs::{AnyBucket, BucketPath};
@@ -18,20 +19,20 @@ fn tree_path(path: &BucketPath) -> Result<TreePath> {
     TreePath::new(path.as_bytes()).map_err(|e| Error::new(Kind::BadPath, e.to_string()))
 }
 
-impl Node {
+impl Copies<'_> {
     /// Whether this node has only a copy of the bucket.
     pub(crate) fn is_copy(&self, id: &BucketId) -> Result<bool> {
-        if self.ledger.nodes().is_none() {
+        if self.node.ledger.nodes().is_none() {
             return Ok(false);
         }
-        Ok(self.ledger.local(&sink::seen_row(id)).map_err(errors::ledger)?.is_some())
+        Ok(self.node.ledger.local(&sink::seen_row(id)).map_err(errors::ledger)?.is_some())
     }
 
     /// Whether this node has had a copy of the bucket for this number of days. All bytes of a copy were compared when they arrived.
     pub(crate) fn has_old_copy(&self, name: &BucketName, days: u32) -> bool {
-        let is_copy = self.conf(name).and_then(|conf| self.is_copy(&bucket_id(&conf)?)).unwrap_or(false);
+        let is_copy = self.node.conf(name).and_then(|conf| self.is_copy(&bucket_id(&conf)?)).unwrap_or(false);
         let made = || {
-            let made = std::fs::metadata(self.registry.lock().state_dir(name).join("wizefs.conf"));
+            let made = std::fs::metadata(self.node.registry.lock().state_dir(name).join("wizefs.conf"));
             made.and_then(|made| made.modified()).ok()?.elapsed().ok()
         };
         is_copy && made().is_some_and(|age| age >= Duration::from_secs(u64::from(days) * 86_400))
@@ -43,10 +44,10 @@ impl Node {
             return Ok(false);
         }
         let path = tree_path(path)?;
-        if sink::is_marked(&self.ledger, id, &path, ToDo::Look).map_err(errors::ledger)? {
+        if sink::is_marked(&self.node.ledger, id, &path, ToDo::Look).map_err(errors::ledger)? {
             return Ok(true);
         }
-        let last = self.ledger.last_change(id, &path).map_err(errors::ledger)?;
+        let last = self.node.ledger.last_change(id, &path).map_err(errors::ledger)?;
         let seen = self.marked_until(id)?;
         Ok(last.and_then(|last| last.index).is_some_and(|index| seen.is_none_or(|seen| index >= seen)))
     }
@@ -57,12 +58,12 @@ impl Node {
             return Ok(());
         }
         let rows: Vec<_> = paths.iter().map(|path| sink::to_do(id, path, ToDo::Read)).collect();
-        self.ledger.write_local(&rows).map_err(errors::ledger)?;
-        self.peering.wake_copying();
+        self.node.ledger.write_local(&rows).map_err(errors::ledger)?;
+        self.wake_copying();
         Ok(())
     }
 
-    /// Wait until nothing that [`Node::fetch_again`] marked is left.
+    /// Wait until nothing that [`Self::fetch_again`] marked is left.
     ///
     /// # Errors
     /// [`Kind::Unreachable`] if no node sends it.
@@ -70,7 +71,7 @@ impl Node {
         if self.wait_for_copying(STUCK, &|| Ok(self.copied(id)?.is_some()))? {
             return Ok(());
         }
-        if self.is_stopping() {
+        if self.node.is_stopping() {
             return Err(Error::new(Kind::Stopping, "the node is stopping"));
         }
         let text = format!("no reachable node has the recorded content of {name}");
@@ -83,12 +84,12 @@ impl Node {
     /// [`Kind::Unsupported`] on a node that is alone, and for what has no recorded content; [`Kind::Unreachable`].
     pub(crate) fn fetch_recorded(&self, bucket: &OpenBucket, path: &BucketPath) -> Result<()> {
         let (name, at, stored) = (&bucket.name, bucket.tree_path(path)?, bucket.stored_path(path)?);
-        if self.ledger.nodes().is_none_or(|nodes| nodes.list.len() < 2) {
+        if self.node.ledger.nodes().is_none_or(|nodes| nodes.list.len() < 2) {
             let error = Error::new(Kind::Unsupported, format!("no other machine has {name}/{path}"));
             return Err(error.hint("restore it from a backup, and run wizefs verify again"));
         }
-        let known = self.ledger.bucket(&bucket.id).map_err(errors::ledger)?;
-        let entry = self.ledger.entry(&bucket.id, &at).map_err(errors::ledger)?;
+        let known = self.node.ledger.bucket(&bucket.id).map_err(errors::ledger)?;
+        let entry = self.node.ledger.entry(&bucket.id, &at).map_err(errors::ledger)?;
         let leaf = entry.and_then(|entry| match entry.node {
             EntryNode::Leaf(leaf) => Some(leaf),
             EntryNode::Directory { .. } => None,
@@ -119,6 +120,6 @@ impl Node {
         }
         drop(used);
         tracing::info!(bucket = %name, %path, "replaced with the recorded content from another node");
-        self.seal_or_keep()
+        self.node.seal_or_keep()
     }
 }

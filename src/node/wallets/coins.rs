@@ -2,6 +2,7 @@
 
 use crate::api;
 use crate::error::{Error, Kind, Result};
+use crate::node::cluster::Cluster;
 use crate::node::{Node, errors};
 use crate::wallets::{self, Kept};
 use parking_lot::Mutex;
@@ -213,7 +214,7 @@ impl Node {
     /// Seal a block even if nothing is pending.
     pub(in crate::node) fn seal_empty_block(&self) -> Result<()> {
         if self.ledger.standing() == Standing::Together {
-            return self.order_block();
+            return Cluster::of(self).order_block();
         }
         self.ledger.seal_always(0).map_err(errors::ledger)?;
         self.sealer.announce(self);

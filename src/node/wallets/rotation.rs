@@ -5,6 +5,7 @@
 
 use crate::api;
 use crate::error::{Error, Kind, Result};
+use crate::node::cluster::Cluster;
 use crate::node::{Node, errors};
 use crate::wallets::{self, Keyring};
 use wizefs_ledger::{AddressHash, Handover, Statement, Wallet};
@@ -16,7 +17,7 @@ impl Node {
     /// [`Kind::NotFound`]; [`Kind::Passphrase`]; [`Kind::Refused`] for a retired key, and for a copy of a node's key;
     /// [`Kind::NotFinal`] if a majority of several nodes is away.
     pub fn rotate(&self, name: &str, pass: &api::WalletPassphrase) -> Result<api::Rotated> {
-        self.ready_to_decide()?;
+        Cluster::of(self).ready_to_decide()?;
         // An earlier rotation may still be pending.
         self.seal()?;
         self.follow_rotations()?;
