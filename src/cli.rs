@@ -16,7 +16,7 @@ use std::path::PathBuf;
 const GROUPS: &str = "\
 Buckets:  create (c)   delete (d)   mount (m)   unmount (u)   list (ls)   check
           bucket       compact
-Files:    put (p)      get (g)      remove (r)  search        export
+Files:    put (p)      get (g)      remove (r)  search
 Ledger:   log          verify       accept      sync          integrity
           proof        witness      block       mine          forget
 People:   contact      share        open        chat          box
@@ -26,7 +26,7 @@ Node:     ui           node         stop          status        doctor
           login
 Nodes:    invite       join         leave         nodes
           hand         recover      repair
-Help:     completions  man";
+Help:     help         completions  man";
 
 /// The examples below the help.
 pub(crate) const EXAMPLES: &str = "\
@@ -80,7 +80,7 @@ fn after_long_help() -> String {
     before_help = GROUPS,
     after_help = after_help(),
     after_long_help = after_long_help(),
-    disable_help_subcommand = true,
+    mut_subcommands = |command| command.disable_help_subcommand(true),
     arg_required_else_help = true,
     max_term_width = 120
 )]
@@ -193,8 +193,9 @@ pub enum Command {
     /// Find files by name, content hash or transaction
     Search(cmd::search::Args),
     /// Write a bucket into an encrypted archive
+    #[command(hide = true)]
     Export(cmd::export::Args),
-    /// Change the passphrase of an encrypted bucket
+    /// Choose the number of copies of a bucket, or change its passphrase
     Bucket(cmd::bucket::Args),
     /// Check the structure and mount state of a bucket
     Check(cmd::check::Args),
@@ -360,7 +361,7 @@ mod tests {
 
     #[test]
     fn every_command_is_in_the_help() {
-        for command in Cli::command().get_subcommands() {
+        for command in Cli::command().get_subcommands().filter(|command| !command.is_hide_set()) {
             let mut words = GROUPS.split_whitespace();
             assert!(words.any(|word| word == command.get_name()), "{} is not in GROUPS", command.get_name());
             for alias in command.get_visible_aliases() {

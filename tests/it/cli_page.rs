@@ -36,7 +36,7 @@ fn codes(text: &str) -> Vec<&str> {
 
 /// Every command. A command with subcommands is replaced by these.
 fn commands() -> BTreeMap<String, Command> {
-    let mut top = Cli::command();
+    let mut top = Cli::command().disable_help_subcommand(true);
     top.build();
     let mut all = BTreeMap::new();
     for command in top.get_subcommands() {
@@ -268,4 +268,15 @@ fn dry_runs_say_what_the_page_promises_and_do_nothing() {
         "nothing is erased"
     );
     root.run(&format!("forget {txid} --dry-run --yes")).expect(2);
+}
+
+#[test]
+fn help_prints_the_same_as_the_flag() {
+    let root = TestRoot::new();
+    for name in commands().keys().map(String::as_str).chain(["", "wallet", "ls"]) {
+        let help = root.run(&format!("help {name}")).expect(0).stdout;
+        assert_eq!(help, root.run(&format!("{name} --help")).expect(0).stdout, "{name}");
+    }
+    assert!(root.run("help nonsense").expect(2).stderr.contains("nonsense"));
+    assert!(!root.run("help").stdout.contains("export"), "it always refuses");
 }
