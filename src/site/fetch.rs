@@ -3,22 +3,15 @@
 use crate::api::url::segments;
 use crate::error::{Error, Kind, Result};
 use crate::features::sites::DAMAGED;
-use crate::http::client::connect;
-use crate::terminal::interrupt::{self, interrupted};
-use axum::body::{Body, Bytes};
-use axum::http::uri::Scheme;
-use axum::http::{Request, Response, StatusCode, Uri, header};
-use http_body_util::BodyExt;
-use hyper::body::Incoming;
-use hyper::client::conn::http1::SendRequest;
-use std::future::Future;
+use crate::http::client::{WebClient, cause, unreachable, web_url};
+use crate::terminal::interrupt::interrupted;
+use reqwest::{Response, StatusCode, header};
 use std::time::Duration;
-use tokio::runtime::Runtime;
 use tokio::time::{Instant, timeout, timeout_at};
-use tokio_rustls::TlsConnector;
+use url::Url;
 
 /// How long connecting may take, and waiting for the head of a reply.
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 /// The fewest bytes in a second, after the same time at the beginning.
 const SLOWEST: u64 = 1024;
 /// The most redirects for one file.
@@ -26,14 +19,12 @@ const REDIRECTS: usize = 5;
 
 /// The address of a site, and the connection to it.
 pub struct Fetcher {
-    runtime: Runtime,
-    base: Uri,
-    tls: Option<TlsConnector>,
-    connection: Option<SendRequest<Body>>,
+    web: WebClient,
+    base: Url,
 }
 
-fn failed(base: &Uri, why: impl std::fmt::Display) -> Error {
-    let host = base.host().unwrap_or_default();
+fn failed(base: &Url, why: impl std::fmt::Display) -> Error {
+    let host = base.host_str().unwrap_or_default();
     Error::new(Kind::Unreachable, format!("cannot fetch from {host}: {why}")).hint("check the address and the network")
 }
 
@@ -49,16 +40,8 @@ impl Fetcher {
         };
         let plain = address.split(['?', '#']).next().unwrap_or_default();
         let plain = if plain.ends_with('/') { plain.to_owned() } else { format!("{plain}/") };
-        let base: Uri = plain.parse().map_err(|_| odd())?;
-        let is_known = [Some(&Scheme::HTTP), Some(&Scheme::HTTPS)].contains(&base.scheme());
-        if !is_known
-            || base.host().is_none_or(str::is_empty)
-            || base.authority().is_some_and(|a| a.as_str().contains('@'))
-        {
-            return Err(odd());
-        }
-        let runtime = interrupt::runtime().map_err(|e| Error::io(Kind::Internal, "cannot start", &e))?;
-        Ok(Fetcher { runtime, base, tls: None, connection: None })
+        let base = web_url(&plain).ok_or_else(odd)?;
+        Ok(Fetcher { web: WebClient::new(&base, TIMEOUT)?, base })
     }
 
     /// The address, which ends with a slash.
@@ -68,7 +51,7 @@ impl Fetcher {
 
     /// The host of the address.
     pub fn host(&self) -> &str {
-        self.base.host().unwrap_or_default()
+        self.base.host_str().unwrap_or_default()
     }
 
     /// Fetch a small file. Returns `None` if the site does not have it.
@@ -92,20 +75,21 @@ impl Fetcher {
     /// # Errors
     /// [`Kind::Unreachable`]; [`Kind::Refused`] if the site leads to another host; what `each` returns.
     pub fn fetch(&mut self, path: &[u8], each: &mut dyn FnMut(&[u8]) -> Result<()>) -> Result<bool> {
-        let Fetcher { runtime, base, tls, connection } = self;
+        let Fetcher { web, base } = &*self;
         let fetching = async {
-            let mut at = format!("{}{}", base.path(), segments(path));
+            let mut at = base.clone();
+            at.set_path(&format!("{}{}", base.path(), segments(path)));
             for _ in 0..=REDIRECTS {
-                let reply = ask(base, tls, connection, &at).await?;
+                let reply = timeout(TIMEOUT, web.get(&at)).await.map_err(|_| failed(base, "no answer in time"))?;
+                let reply =
+                    reply.map_err(|e| if e.is_connect() { unreachable(base, &e) } else { failed(base, cause(&e)) })?;
                 match reply.status() {
                     StatusCode::OK => return receive(base, reply, each).await.map(|()| true),
-                    StatusCode::NOT_FOUND | StatusCode::GONE => {
-                        *connection = None;
-                        return Ok(false);
-                    }
+                    StatusCode::NOT_FOUND | StatusCode::GONE => return Ok(false),
                     status if status.is_redirection() => {
-                        at = elsewhere(base, &at, &reply)?;
-                        *connection = None;
+                        let location =
+                            reply.headers().get(header::LOCATION).map(|to| to.as_bytes()).unwrap_or_default();
+                        at = redirected(&at, &String::from_utf8_lossy(location))?;
                     }
                     _ if reply.headers().contains_key(DAMAGED) => {
                         let text = format!("{base}{} is damaged where it is kept", String::from_utf8_lossy(path));
@@ -118,11 +102,7 @@ impl Fetcher {
             }
             Err(failed(base, "too many redirects"))
         };
-        let result = runtime.block_on(unless_interrupted(fetching));
-        if result.is_err() {
-            self.connection = None;
-        }
-        result
+        web.block_on(unless_interrupted(fetching))
     }
 }
 
@@ -133,65 +113,27 @@ async fn unless_interrupted<T>(work: impl Future<Output = Result<T>>) -> Result<
     }
 }
 
-/// The path to which a reply leads.
-fn elsewhere(base: &Uri, at: &str, reply: &Response<Incoming>) -> Result<String> {
-    let to = reply.headers().get(header::LOCATION).and_then(|to| to.to_str().ok()).unwrap_or_default();
-    let to = if to.starts_with("//") { format!("{}:{to}", base.scheme_str().unwrap_or("http")) } else { to.to_owned() };
-    if let Some(path) = to.strip_prefix('/') {
-        return Ok(format!("/{path}"));
-    }
-    if !to.contains("://") {
-        let folder = at.rfind('/').map_or("/", |end| &at[..=end]);
-        return Ok(format!("{folder}{to}"));
-    }
-    let uri: Uri = to.parse().map_err(|_| failed(base, "a redirect leads nowhere"))?;
-    if uri.scheme() != base.scheme() || uri.authority() != base.authority() {
-        let text = format!("{} leads to {to}, which is another address", base.host().unwrap_or_default());
+/// The address to which a redirect leads, if it stays on the same server.
+fn redirected(from: &Url, location: &str) -> Result<Url> {
+    let to = from.join(location).ok().filter(|_| !location.is_empty());
+    let to = to.ok_or_else(|| failed(from, "a redirect leads nowhere"))?;
+    if to.scheme() != from.scheme() || to.authority() != from.authority() {
+        let text = format!("{} leads to {to}, which is another address", from.host_str().unwrap_or_default());
         return Err(Error::new(Kind::Refused, text).hint("if you trust that address, follow it instead"));
     }
-    Ok(uri.path_and_query().map_or("/", |path| path.as_str()).to_owned())
+    Ok(to)
 }
 
-async fn receive(base: &Uri, reply: Response<Incoming>, each: &mut dyn FnMut(&[u8]) -> Result<()>) -> Result<()> {
-    let (start, mut received, mut body) = (Instant::now(), 0, reply.into_body());
+async fn receive(base: &Url, mut reply: Response, each: &mut dyn FnMut(&[u8]) -> Result<()>) -> Result<()> {
+    let start = Instant::now();
+    let mut received = 0;
     loop {
-        let end = start + PATIENCE + Duration::from_secs(received / SLOWEST);
-        let frame = timeout_at(end, body.frame()).await.map_err(|_| failed(base, "it sends too slowly"))?;
-        let Some(frame) = frame else { return Ok(()) };
-        if let Ok(chunk) = frame.map_err(|e| failed(base, e))?.into_data() {
-            let chunk: Bytes = chunk;
-            received += chunk.len() as u64;
-            each(&chunk)?;
-        }
+        let end = start + TIMEOUT + Duration::from_secs(received / SLOWEST);
+        let chunk = timeout_at(end, reply.chunk()).await.map_err(|_| failed(base, "it sends too slowly"))?;
+        let Some(chunk) = chunk.map_err(|e| failed(base, cause(&e)))? else { return Ok(()) };
+        received += chunk.len() as u64;
+        each(&chunk)?;
     }
-}
-
-/// Send a request over the open connection, or over a new one if the server has closed it.
-async fn ask(
-    base: &Uri,
-    tls: &mut Option<TlsConnector>,
-    connection: &mut Option<SendRequest<Body>>,
-    path: &str,
-) -> Result<Response<Incoming>> {
-    let host = base.authority().map_or("", |authority| authority.as_str());
-    let request = || {
-        let request = Request::get(path).header(header::HOST, host).header(header::ACCEPT_ENCODING, "identity");
-        let request = request.header(header::USER_AGENT, concat!("wizefs/", env!("CARGO_PKG_VERSION")));
-        request.body(Body::empty()).map_err(|e| failed(base, e))
-    };
-    if let Some(mut open) = connection.take()
-        && open.ready().await.is_ok()
-        && let Ok(Ok(reply)) = timeout(PATIENCE, open.send_request(request()?)).await
-    {
-        *connection = Some(open);
-        return Ok(reply);
-    }
-    let mut open = timeout(PATIENCE, connect(base, tls)).await.map_err(|_| failed(base, "no connection in time"))??;
-    let reply =
-        timeout(PATIENCE, open.send_request(request()?)).await.map_err(|_| failed(base, "no answer in time"))?;
-    let reply = reply.map_err(|e| failed(base, e))?;
-    *connection = Some(open);
-    Ok(reply)
 }
 
 #[cfg(test)]
@@ -209,5 +151,17 @@ mod tests {
         check("example.org", None);
         check("https://me@example.org/", None);
         check("https:///x", None);
+    }
+
+    #[test]
+    fn redirects_stay_on_the_server() {
+        let from = Url::parse("http://a.test/docs/x").unwrap();
+        let check = |to: &str| redirected(&from, to).map(String::from).map_err(|error| error.kind);
+        assert_eq!(check("../ü?v=1").as_deref(), Ok("http://a.test/%C3%BC?v=1"));
+        assert_eq!(check("http://A.test:80/y").as_deref(), Ok("http://a.test/y"));
+        assert_eq!(check(""), Err(Kind::Unreachable));
+        for to in ["//b.test/", "/\\b.test", "https://a.test/", "http://a.test:81/", "http://u@a.test/", "file:///x"] {
+            assert_eq!(check(to), Err(Kind::Refused), "{to}");
+        }
     }
 }

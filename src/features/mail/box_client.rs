@@ -3,19 +3,18 @@
 use super::format::box_protocol::{BoxAddress, Challenge, Listed, Listing, PATH, Postmark, Puzzle, WAIT, id_of};
 use super::format::is_hex;
 use crate::error::{Error, Kind, Result};
-use crate::http::client;
-use crate::terminal::interrupt;
-use axum::body::{Body, Bytes};
-use axum::http::{Method, Request, StatusCode, Uri, header};
-use http_body_util::{BodyExt, Limited};
-use hyper::body::Incoming;
+use crate::http::client::{WebClient, cause, unreachable, web_url};
+use bytes::Bytes;
+use http_body::Frame;
+use http_body_util::{BodyExt, Limited, StreamBody};
+use reqwest::{Body, Method, StatusCode};
 use serde::de::DeserializeOwned;
 use std::io::{self, Read};
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::runtime::Runtime;
 use tokio::sync::{Notify, watch};
 use tokio::time::timeout;
+use url::Url;
 use wizefs_fs::Verified;
 
 /// How long connecting may take.
@@ -30,7 +29,8 @@ const JSON_BYTES: usize = 2 << 20;
 /// The way to one box. Its methods block, and end early when the node stops.
 pub(crate) struct BoxClient {
     address: BoxAddress,
-    runtime: Runtime,
+    host: Url,
+    web: WebClient,
     stopping: watch::Receiver<bool>,
     cancelled: Option<watch::Receiver<()>>,
     /// Notified for each piece that is sent.
@@ -39,8 +39,11 @@ pub(crate) struct BoxClient {
 
 impl BoxClient {
     pub(crate) fn new(address: BoxAddress, stopping: watch::Receiver<bool>) -> Result<BoxClient> {
-        let runtime = interrupt::runtime().map_err(|e| Error::io(Kind::Internal, "cannot start", &e))?;
-        Ok(BoxClient { address, runtime, stopping, cancelled: None, progress: Arc::default() })
+        let odd =
+            || Error::new(Kind::Unreachable, format!("{} is not the address of a host", address.host)).without_hint();
+        let host = web_url(&address.host).ok_or_else(odd)?;
+        let web = WebClient::new(&host, CONNECTING)?;
+        Ok(BoxClient { address, host, web, stopping, cancelled: None, progress: Arc::default() })
     }
 
     /// Requests also end with [`Kind::Stopping`] when this signal changes.
@@ -56,15 +59,15 @@ impl BoxClient {
         let id = id_of(claim);
         let query = format!("?letter={id}&size={}", letter.size());
         let offer: Challenge =
-            self.json(self.ask(Method::GET, &format!("/stamp{query}"), "", Body::empty(), PATIENCE)?)?;
+            self.json(self.ask(Method::GET, &format!("/stamp{query}"), "", Body::default(), PATIENCE)?)?;
         let stamp = Puzzle::new(&offer.challenge, &self.address.id, &id).solve()?;
         let until = until.map(|until| format!("&until={until}")).unwrap_or_default();
         let (mut pieces, progress) = (letter.all(), Arc::clone(&self.progress));
         let next = move || {
             progress.notify_one();
-            pieces.next_piece().map(|piece| piece.map(Bytes::from_owner)).transpose()
+            pieces.next_piece().map(|piece| piece.map(Bytes::from_owner).map(Frame::data)).transpose()
         };
-        let body = Body::from_stream(futures_util::stream::iter(std::iter::from_fn(next)));
+        let body = Body::wrap(StreamBody::new(futures_util::stream::iter(std::iter::from_fn(next))));
         self.json(self.ask(Method::POST, &format!("{query}&stamp={stamp}{until}"), "", body, STORING)?)
     }
 
@@ -72,35 +75,34 @@ impl BoxClient {
     pub(crate) fn list(&self, secret: &str, seen: &str) -> Result<Listing> {
         let patience = if seen.is_empty() { PATIENCE } else { WAIT + PATIENCE };
         let listing: Listing =
-            self.json(self.ask(Method::GET, &format!("?seen={seen}"), secret, Body::empty(), patience)?)?;
+            self.json(self.ask(Method::GET, &format!("?seen={seen}"), secret, Body::default(), patience)?)?;
         let is_valid = is_hex(&listing.tag, 64) && listing.letters.iter().all(|listed| is_hex(&listed.letter, 64));
         if is_valid { Ok(listing) } else { Err(self.failed(Kind::Unreachable, "sends a malformed list")) }
     }
 
     /// Begin to fetch a letter.
     pub(crate) fn fetch(&self, secret: &str, listed: &Listed) -> Result<Download<'_>> {
-        let body = self.ask(Method::GET, &format!("/{}", listed.letter), secret, Body::empty(), PATIENCE)?;
+        let body = self.ask(Method::GET, &format!("/{}", listed.letter), secret, Body::default(), PATIENCE)?;
         Ok(Download { client: self, body, piece: Bytes::new(), left: listed.size, failure: None })
     }
 
     /// Delete a letter, with the secret of the box or with the claim of its sender.
     pub(crate) fn delete(&self, secret: &str, letter: &str) -> Result<()> {
-        self.ask(Method::DELETE, &format!("/{letter}"), secret, Body::empty(), PATIENCE).map(drop)
+        self.ask(Method::DELETE, &format!("/{letter}"), secret, Body::default(), PATIENCE).map(drop)
     }
 
-    fn ask(&self, method: Method, below: &str, secret: &str, body: Body, patience: Duration) -> Result<Incoming> {
-        let host: Uri = self.address.host.parse().map_err(|e| self.broken(&e))?;
-        let mut request = Request::builder().method(method).uri(format!("{PATH}{}{below}", self.address.id));
-        request = request.header(header::HOST, host.authority().map_or("", |authority| authority.as_str()));
+    fn ask(&self, method: Method, below: &str, secret: &str, body: Body, patience: Duration) -> Result<Body> {
+        let url = self.host.join(&format!("{PATH}{}{below}", self.address.id)).map_err(|e| self.broken(&e))?;
+        let mut request = self.web.request(method, url).body(body);
         if !secret.is_empty() {
-            request = request.header(header::AUTHORIZATION, format!("Bearer {secret}"));
+            request = request.bearer_auth(secret);
         }
-        let request = request.body(body).map_err(|e| self.broken(&e))?;
-        let mut connection = self.within(CONNECTING, client::connect(&host, &mut None))??;
-        let reply = self.within(patience, connection.send_request(request))?;
-        let reply = reply.map_err(|e| self.failed(Kind::Failed, &format!("did not get the request: {e}")))?;
+        let reply = self.within(patience, async { request.send().await })?.map_err(|e| match e.is_connect() {
+            true => unreachable(&self.host, &e),
+            false => self.failed(Kind::Failed, &format!("did not get the request: {}", cause(&e))),
+        })?;
         Err(match reply.status() {
-            StatusCode::OK => return Ok(reply.into_body()),
+            StatusCode::OK => return Ok(reply.into()),
             StatusCode::NOT_FOUND => self.failed(Kind::NotFound, "does not exist"),
             StatusCode::PAYLOAD_TOO_LARGE => self.failed(Kind::TooLarge, "is too small for this message"),
             StatusCode::INSUFFICIENT_STORAGE => self.failed(Kind::NoSpace, "is full"),
@@ -108,8 +110,9 @@ impl BoxClient {
         })
     }
 
-    fn json<T: DeserializeOwned>(&self, body: Incoming) -> Result<T> {
-        let bytes = self.within(PATIENCE, Limited::new(body, JSON_BYTES).collect())?.map_err(|e| self.broken(&e))?;
+    fn json<T: DeserializeOwned>(&self, body: Body) -> Result<T> {
+        let bytes =
+            self.within(PATIENCE, Limited::new(body, JSON_BYTES).collect())?.map_err(|e| self.broken(&cause(&*e)))?;
         serde_json::from_slice(&bytes.to_bytes()).map_err(|_| self.failed(Kind::Unreachable, "is not one of wizefs"))
     }
 
@@ -118,7 +121,7 @@ impl BoxClient {
         let mut stopping = self.stopping.clone();
         let cancelled = async { self.cancelled.clone()?.changed().await.ok() };
         let silence = async { while timeout(patience, self.progress.notified()).await.is_ok() {} };
-        self.runtime.block_on(async {
+        self.web.block_on(async {
             tokio::select! {
                 biased;
                 _ = stopping.wait_for(|stopping| *stopping) => Err(Error::new(Kind::Stopping, "the node is stopping")),
@@ -141,7 +144,7 @@ impl BoxClient {
 /// A letter on its way from the box.
 pub(crate) struct Download<'a> {
     client: &'a BoxClient,
-    body: Incoming,
+    body: Body,
     piece: Bytes,
     left: u64,
     /// Why the transfer broke off. The letter itself may be intact then.
@@ -152,7 +155,7 @@ impl Download<'_> {
     fn next_piece(&mut self) -> Result<Bytes> {
         let frame = self.client.within(PATIENCE, self.body.frame())?;
         let frame = frame.ok_or_else(|| self.client.broken(&"the letter ends early"))?;
-        let piece = frame.map_err(|e| self.client.broken(&e))?.into_data().unwrap_or_default();
+        let piece = frame.map_err(|e| self.client.broken(&cause(&e)))?.into_data().unwrap_or_default();
         let left = self.left.checked_sub(piece.len() as u64);
         self.left = left.ok_or_else(|| self.client.failed(Kind::Unreachable, "sends more than it announced"))?;
         Ok(piece)
