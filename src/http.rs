@@ -1,4 +1,6 @@
 //! What all routes share: connections, access, bodies, replies and the OpenAPI document. It has no route.
+//!
+//! [`client`] sends requests to other web servers.
 
 pub(crate) mod auth;
 pub(crate) mod body;
@@ -8,6 +10,7 @@ pub(crate) mod connections;
 pub(crate) mod content;
 pub(crate) mod content_stream;
 pub(crate) mod form;
+pub(crate) mod forward;
 mod hot_files;
 pub(crate) mod openapi;
 pub(crate) mod ranges;

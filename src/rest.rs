@@ -6,7 +6,6 @@ mod buckets;
 mod chain;
 mod events;
 mod files;
-mod forward;
 mod history;
 mod middleware;
 mod monitoring;
@@ -19,6 +18,8 @@ mod wallets;
 
 use crate::api;
 use crate::features::{self, dav, mail, values};
+use crate::http::forward::Sender;
+use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{json, openapi};
 // The former names of `api` and `api::lines`, which other programs may use.
 #[doc(hidden)]
@@ -27,21 +28,24 @@ pub use crate::api as wire;
 pub use crate::api::lines as stream;
 use crate::error::{Error, Kind};
 pub use crate::http::auth::Guard;
-use crate::http::openapi::{Routes, about};
 use crate::node::Node;
 use axum::Router;
 use axum::extract::{Request, State};
 use axum::http::{Uri, header};
 use axum::response::{IntoResponse, Response};
-pub(crate) use forward::home_router;
 use std::sync::{Arc, LazyLock};
 
 /// All routes with their descriptions.
 fn routes() -> Routes {
     Routes::new()
         .get("/openapi.json", openapi, about("This document").reply::<serde_json::Value>())
-        .post("/v1/stop", stop, about("End the node").reply::<api::Stopping>())
-        .post("/v1/stay", stay, about("Let the node stay after its last mount is gone").reply::<api::Staying>())
+        .post("/v1/stop", Changes::NoBucket, stop, about("End the node").reply::<api::Stopping>())
+        .post(
+            "/v1/stay",
+            Changes::NoBucket,
+            stay,
+            about("Let the node stay after its last mount is gone").reply::<api::Staying>(),
+        )
         .merge(monitoring::routes())
         .merge(openapi::failures())
         .merge(buckets::routes())
@@ -59,26 +63,27 @@ fn routes() -> Routes {
 
 /// All routes, for callers that need no further check: the socket's owner and this process itself.
 pub fn router(node: Arc<Node>) -> Router {
-    middleware::private(all(&node), node)
+    middleware::private(all(&node, Sender::Client), node)
 }
 
 /// All routes for TCP. Requests that a foreign web page caused are refused, and slow ones are cut off.
 pub fn public_router(node: Arc<Node>, guard: Arc<Guard>) -> Router {
-    middleware::public(all(&node), node, guard, "rest")
+    middleware::public(all(&node, Sender::Client), node, guard, "rest")
 }
 
-fn all(node: &Arc<Node>) -> Router<Arc<Node>> {
-    let node = Arc::clone(node);
-    let others = move |request: Request| {
-        let node = Arc::clone(&node);
-        async move {
-            match dav::is_dav(request.uri().path()) {
-                true => dav::serve(node, request).await,
-                false => unknown_route(request.uri().clone()).await.into_response(),
-            }
+/// The routes for requests that other nodes pass on.
+pub(crate) fn home_router(node: &Arc<Node>) -> Router {
+    all(node, Sender::Peer).with_state(Arc::clone(node))
+}
+
+fn all(node: &Arc<Node>, sender: Sender) -> Router<Arc<Node>> {
+    let others = move |State(node): State<Arc<Node>>, request: Request| async move {
+        match dav::is_dav(request.uri().path()) {
+            true => dav::serve(node, sender, request).await.into_response(),
+            false => unknown_route(request.uri().clone()).await.into_response(),
         }
     };
-    routes().router().fallback(others)
+    routes().router(node, sender).fallback(others)
 }
 
 /// Published sites, the card and the boxes, for everybody.
@@ -99,14 +104,14 @@ pub fn site_router(node: Arc<Node>, guard: Arc<Guard>) -> Router {
 pub fn chain_router(node: Arc<Node>, guard: Arc<Guard>) -> Router {
     let routes = chain::routes()
         .get("/", chain::home, about("A greeting with the chain's id").reply::<String>())
-        .router()
+        .router(&node, Sender::Client)
         .fallback(unknown_route);
     middleware::public(routes, node, guard, "chain")
 }
 
 /// The routes for keys and values alone, as the predecessor's separate service had them.
 pub fn key_router(node: Arc<Node>, guard: Arc<Guard>) -> Router {
-    let routes = values::listener_routes().router().fallback(unknown_route);
+    let routes = values::listener_routes().router(&node, Sender::Client).fallback(unknown_route);
     middleware::public(routes, node, guard, "key")
 }
 

@@ -9,10 +9,9 @@ mod file;
 mod locks;
 mod request;
 
-pub(crate) use request::destination;
-
 use crate::error::{Error, Kind, Result};
 use crate::http::body::{self, Upload};
+use crate::http::forward::{Sender, at_home};
 use crate::http::{blocking, content, failure};
 use crate::name::{BucketName, bucket_path};
 use crate::node::Node;
@@ -60,9 +59,19 @@ pub(crate) fn is_dav(path: &str) -> bool {
     path == PREFIX || path.starts_with("/dav/")
 }
 
-/// Handle a WebDAV request.
-pub(crate) async fn serve(node: Arc<Node>, request: Request) -> Response {
-    answer(node, request).await.unwrap_or_else(IntoResponse::into_response)
+/// Handle a WebDAV request, at the home of the bucket that it changes.
+pub(crate) async fn serve(node: Arc<Node>, sender: Sender, request: Request) -> Result<Response> {
+    // The source of a COPY is only read, but it may be private too.
+    if let (Sender::Peer, Some(source)) = (sender, request::source_bucket(&request))
+        && let Err(error) = node.refuse_private(&source)
+    {
+        return Upload::of_body(request.into_body()).refuse(error).await;
+    }
+    let here = |request| answer(Arc::clone(&node), request).map(IntoResponse::into_response);
+    match request::changed_bucket(&request) {
+        Some(bucket) => at_home(&node, sender, &bucket, request, here).await,
+        None => Ok(here(request).await),
+    }
 }
 
 /// Refuse requests that lead out of a bucket, or would create, move or delete one, before the crate handles them. To delete a

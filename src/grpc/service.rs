@@ -8,9 +8,12 @@ use super::generated::{
 use super::{MESSAGE_CONTENT, REPLY_CONTENT, status, too_large};
 use crate::api;
 use crate::error::{Error, Kind, Result};
+use crate::http::forward::Home;
 use crate::http::{blocking, body, content_stream};
 use crate::name::{BucketName, bucket_path};
 use crate::node::{Node, Recorded};
+use axum::body::Body;
+use axum::http::Method;
 use bytes::Bytes;
 use futures_util::stream::{self, BoxStream};
 use futures_util::{StreamExt, TryStreamExt};
@@ -34,6 +37,14 @@ pub(super) struct Service {
 
 type Reply<T> = Result<Response<T>, Status>;
 
+type Content = BoxStream<'static, std::io::Result<Bytes>>;
+
+/// What a call does to a file.
+enum Change {
+    Put(Content),
+    Remove,
+}
+
 impl Service {
     pub(super) fn new(node: Arc<Node>) -> Service {
         Service { node }
@@ -47,6 +58,7 @@ impl Service {
         blocking(move || work(&node)).await.map_err(|error| status(&error))
     }
 
+    /// Change a bucket as this machine has it.
     async fn on_bucket(
         &self,
         request: Request<FilesystemRequest>,
@@ -57,18 +69,30 @@ impl Service {
         Ok(Response::new(FilesystemResponse { executed: true, message: OK.to_owned() }))
     }
 
-    async fn store(
-        &self,
-        origin: String,
-        filename: String,
-        mut content: impl Read + Send + 'static,
-    ) -> Reply<PutResponse> {
-        let _place = body::place().await.map_err(|error| status(&error))?;
-        let stored = self.call(move |node| {
-            let (name, path) = target(&origin, &filename)?;
-            node.put(&name, &path, None, &mut content)
-        });
-        let txid = stored.await?.txid.unwrap_or_default();
+    /// Change a file at the home of its bucket. Returns the id of the transaction.
+    async fn change(&self, origin: &str, filename: &str, change: Change) -> Result<String> {
+        let (name, path) = target(origin, filename)?;
+        let route = format!("/v1/buckets/{name}/files/{}", api::url::segments(path.as_bytes()));
+        let node = Arc::clone(&self.node);
+        let txid = match (Home::of(&node, &name).await?, change) {
+            (Some(home), Change::Put(content)) => {
+                home.call::<api::Stored>(Method::PUT, &route, Body::from_stream(content)).await?.txid
+            }
+            (Some(home), Change::Remove) => {
+                home.call::<api::Changed>(Method::DELETE, &route, Body::empty()).await?.txid
+            }
+            (None, Change::Put(content)) => {
+                let _place = body::place().await?;
+                let mut content = SyncIoBridge::new(StreamReader::new(content));
+                blocking(move || node.put(&name, &path, None, &mut content)).await?.txid
+            }
+            (None, Change::Remove) => blocking(move || node.remove(&name, &path)).await?.txid,
+        };
+        Ok(txid.unwrap_or_default())
+    }
+
+    async fn store(&self, origin: &str, filename: &str, content: Content) -> Reply<PutResponse> {
+        let txid = self.change(origin, filename, Change::Put(content)).await.map_err(|error| status(&error))?;
         Ok(Response::new(PutResponse { executed: true, message: OK.to_owned(), txid }))
     }
 
@@ -114,7 +138,7 @@ impl WizeFsService for Service {
         if content.len() > MESSAGE_CONTENT {
             return Err(too_large());
         }
-        self.store(origin, filename, std::io::Cursor::new(content)).await
+        self.store(&origin, &filename, stream::iter([Ok(content)]).boxed()).await
     }
 
     async fn put_stream(&self, request: Request<Streaming<PutRequest>>) -> Reply<PutResponse> {
@@ -139,7 +163,7 @@ impl WizeFsService for Service {
             Err(failed)
         });
         let all = stream::iter([Ok(content)]).chain(rest);
-        let stored = self.store(origin, filename, SyncIoBridge::new(StreamReader::new(all))).await;
+        let stored = self.store(&origin, &filename, all.boxed()).await;
         let fault = fault.lock().take();
         fault.map_or(stored, Err)
     }
@@ -173,11 +197,7 @@ impl WizeFsService for Service {
 
     async fn remove(&self, request: Request<RemoveRequest>) -> Reply<RemoveResponse> {
         let RemoveRequest { filename, origin } = request.into_inner();
-        let removed = self.call(move |node| {
-            let (name, path) = target(&origin, &filename)?;
-            node.remove(&name, &path)
-        });
-        let txid = removed.await?.txid.unwrap_or_default();
+        let txid = self.change(&origin, &filename, Change::Remove).await.map_err(|error| status(&error))?;
         Ok(Response::new(RemoveResponse { executed: true, message: OK.to_owned(), txid }))
     }
 }

@@ -2,12 +2,14 @@
 //!
 //! One declaration is both the route and its entry in the document, so that every route is documented.
 
-use super::v0_failure::Failed;
+use super::forward::{Sender, route_at_home};
+use super::v0_failure::{self, Failed};
 use crate::api::ErrorBody;
 use crate::node::Node;
 use axum::Router;
 use axum::extract::DefaultBodyLimit;
 use axum::handler::Handler;
+use axum::middleware::from_fn;
 use axum::routing::{self, MethodRouter};
 use std::sync::Arc;
 use utoipa::openapi::path::{HttpMethod, Operation, OperationBuilder, ParameterBuilder, ParameterIn, Paths};
@@ -26,10 +28,23 @@ const BUCKET_NAME: &str = "^[A-Za-z0-9_][A-Za-z0-9._-]*$";
 
 type Schemas = Vec<(String, RefOr<Schema>)>;
 
+/// Which bucket a route changes. Every route declares that, unless its method is GET.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Changes {
+    /// The `{bucket}` of its path. If another node is the home of that bucket, that node answers.
+    Bucket,
+    /// A bucket as this machine has it, such as its mount. The route refuses what may only be decided at the home.
+    LocalBucket,
+    /// No bucket that the client names.
+    NoBucket,
+}
+
 /// Routes, and the document that describes them.
 #[derive(Default)]
 pub(crate) struct Routes {
     router: Router<Arc<Node>>,
+    /// The routes with [`Changes::Bucket`], and their paths.
+    at_home: Vec<(String, MethodRouter<Arc<Node>>)>,
     paths: Paths,
     schemas: Schemas,
 }
@@ -40,28 +55,63 @@ impl Routes {
     }
 
     pub(crate) fn get<H: Handler<T, Arc<Node>>, T: 'static>(self, path: &str, handler: H, about: About) -> Routes {
-        self.add(HttpMethod::Get, path, routing::get(handler), about)
+        self.add(HttpMethod::Get, path, Changes::NoBucket, routing::get(handler), about)
     }
 
-    pub(crate) fn put<H: Handler<T, Arc<Node>>, T: 'static>(self, path: &str, handler: H, about: About) -> Routes {
-        self.add(HttpMethod::Put, path, routing::put(handler), about)
+    pub(crate) fn put<H: Handler<T, Arc<Node>>, T: 'static>(
+        self,
+        path: &str,
+        changes: Changes,
+        handler: H,
+        about: About,
+    ) -> Routes {
+        self.add(HttpMethod::Put, path, changes, routing::put(handler), about)
     }
 
-    pub(crate) fn post<H: Handler<T, Arc<Node>>, T: 'static>(self, path: &str, handler: H, about: About) -> Routes {
-        self.add(HttpMethod::Post, path, routing::post(handler), about)
+    pub(crate) fn post<H: Handler<T, Arc<Node>>, T: 'static>(
+        self,
+        path: &str,
+        changes: Changes,
+        handler: H,
+        about: About,
+    ) -> Routes {
+        self.add(HttpMethod::Post, path, changes, routing::post(handler), about)
     }
 
-    pub(crate) fn patch<H: Handler<T, Arc<Node>>, T: 'static>(self, path: &str, handler: H, about: About) -> Routes {
-        self.add(HttpMethod::Patch, path, routing::patch(handler), about)
+    pub(crate) fn patch<H: Handler<T, Arc<Node>>, T: 'static>(
+        self,
+        path: &str,
+        changes: Changes,
+        handler: H,
+        about: About,
+    ) -> Routes {
+        self.add(HttpMethod::Patch, path, changes, routing::patch(handler), about)
     }
 
-    pub(crate) fn delete<H: Handler<T, Arc<Node>>, T: 'static>(self, path: &str, handler: H, about: About) -> Routes {
-        self.add(HttpMethod::Delete, path, routing::delete(handler), about)
+    pub(crate) fn delete<H: Handler<T, Arc<Node>>, T: 'static>(
+        self,
+        path: &str,
+        changes: Changes,
+        handler: H,
+        about: About,
+    ) -> Routes {
+        self.add(HttpMethod::Delete, path, changes, routing::delete(handler), about)
     }
 
-    fn add(mut self, method: HttpMethod, path: &str, served: MethodRouter<Arc<Node>>, about: About) -> Routes {
-        let limit = about.limit;
-        self.router = self.router.route(path, served.layer(limit));
+    fn add(
+        mut self,
+        method: HttpMethod,
+        path: &str,
+        changes: Changes,
+        served: MethodRouter<Arc<Node>>,
+        about: About,
+    ) -> Routes {
+        let served = served.layer(about.limit);
+        if changes == Changes::Bucket {
+            self.at_home.push((path.to_owned(), served));
+        } else {
+            self.router = self.router.route(path, served);
+        }
         self.schemas.extend(about.schemas.iter().cloned());
         let shown = path.replace("{*", "{");
         let operation = about.operation(&method, path);
@@ -71,13 +121,26 @@ impl Routes {
 
     pub(crate) fn merge(mut self, other: Routes) -> Routes {
         self.router = self.router.merge(other.router);
+        self.at_home.extend(other.at_home);
         self.paths.merge(other.paths);
         self.schemas.extend(other.schemas);
         self
     }
 
-    pub(crate) fn router(self) -> Router<Arc<Node>> {
-        self.router
+    /// The routes that this sender may use. Other nodes get only those that change a bucket at its home.
+    pub(crate) fn router(self, node: &Arc<Node>, sender: Sender) -> Router<Arc<Node>> {
+        let mut router = match sender {
+            Sender::Client => self.router,
+            Sender::Peer => Router::new(),
+        };
+        for (path, served) in self.at_home {
+            let segment = path.split('/').skip(1).position(|part| part == "{bucket}");
+            let segment = segment.expect("invariant: a route that changes a bucket has it in its path");
+            let node = Arc::clone(node);
+            let layer = from_fn(move |request, next| route_at_home(Arc::clone(&node), sender, segment, request, next));
+            router = router.route(&path, served.route_layer(layer));
+        }
+        router
     }
 
     /// The OpenAPI document of these routes.
@@ -292,7 +355,9 @@ fn failure(path: &str) -> ResponseBuilder {
     let reply = ResponseBuilder::new().description("A failure; its exit code is the command's");
     match path.split('/').nth(1) {
         Some("v1") => reply.content(JSON, Content::new(Some(RefOr::<Schema>::Ref(reference::<ErrorBody>())))),
-        Some("buckets") => reply.content(JSON, Content::new(Some(RefOr::<Schema>::Ref(reference::<Failed>())))),
+        _ if v0_failure::is_used_at(path) => {
+            reply.content(JSON, Content::new(Some(RefOr::<Schema>::Ref(reference::<Failed>()))))
+        }
         _ => reply,
     }
 }

@@ -29,3 +29,8 @@ pub(crate) fn failure(error: &Error) -> Response {
     let data = Failure { error: error.message.clone(), message, status: status_number, exitcode };
     (status, json(&Failed { data })).into_response()
 }
+
+/// Whether the route with this path reports failures in this form.
+pub(super) fn is_used_at(path: &str) -> bool {
+    path.split('/').nth(1) == Some("buckets")
+}

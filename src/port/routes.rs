@@ -17,7 +17,7 @@ use serde::Deserialize;
 use std::convert::Infallible;
 use std::net::SocketAddr;
 use std::ops::ControlFlow;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use tokio::sync::mpsc;
 use tower::ServiceExt;
 use wizefs_cluster::{Message, PeerError, blocks_after, unpack_lane};
@@ -58,7 +58,8 @@ impl Caller {
 }
 
 pub(super) fn router(node: Arc<Node>) -> Router {
-    let home = home_router(&node);
+    // Most connections pass no request on, and need no such routes.
+    let home = Arc::new(OnceLock::new());
     let members = Router::new()
         .route("/peer/version", post(version))
         .route("/peer/raft/append", post(append))
@@ -84,7 +85,7 @@ pub(super) fn router(node: Arc<Node>) -> Router {
         .route(
             "/peer/home/{*rest}",
             any(move |State(node): Shared, Extension(caller): Extension<Caller>, request| {
-                at_home(node, caller, home.clone(), request)
+                at_home(node, caller, Arc::clone(&home), request)
             }),
         );
     let strangers = Router::new()
@@ -278,7 +279,7 @@ async fn content(
 }
 
 /// Serve a client of another node, because this node is the home of the bucket.
-async fn at_home(node: Arc<Node>, caller: Caller, home: Router, mut request: Request) -> Response {
+async fn at_home(node: Arc<Node>, caller: Caller, home: Arc<OnceLock<Router>>, mut request: Request) -> Response {
     if let Err(error) = caller.number(&node) {
         return error.into_response();
     }
@@ -287,7 +288,7 @@ async fn at_home(node: Arc<Node>, caller: Caller, home: Router, mut request: Req
         Some(uri) => *request.uri_mut() = uri,
         None => return Error::new(Kind::Usage, "the address of the request is malformed").into_response(),
     }
-    match home.oneshot(request).await {
+    match home.get_or_init(|| home_router(&node)).clone().oneshot(request).await {
         Ok(reply) => reply,
         Err(never) => match never {},
     }

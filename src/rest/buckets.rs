@@ -4,7 +4,7 @@ use crate::api;
 use crate::api::lines;
 use crate::error::{Error, Kind, Result};
 use crate::http::body::{QueryParams, Sent};
-use crate::http::openapi::{Routes, about};
+use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{answer, blocking, bucket_at, json};
 use crate::name::BucketName;
 use crate::node::copies::Copies;
@@ -22,6 +22,7 @@ pub(super) fn routes() -> Routes {
         .get("/v1/buckets", list, about("All buckets").reply::<api::Buckets>())
         .post(
             "/v1/buckets",
+            Changes::LocalBucket,
             create,
             about("Create a bucket; with `from`, lines of progress come first")
                 .query::<CreateQuery>()
@@ -29,20 +30,28 @@ pub(super) fn routes() -> Routes {
                 .reply::<api::Created>()
                 .lines::<api::CreateLine>(),
         )
-        .delete("/v1/buckets/{bucket}", remove, about("Delete a bucket").query::<DeleteQuery>().reply::<api::Deleted>())
+        .delete(
+            "/v1/buckets/{bucket}",
+            Changes::LocalBucket,
+            remove,
+            about("Delete a bucket").query::<DeleteQuery>().reply::<api::Deleted>(),
+        )
         .get("/v1/buckets/{bucket}/check", check, about("Structure and mount state").reply::<api::Checked>())
         .post(
             "/v1/buckets/{bucket}/mount",
+            Changes::LocalBucket,
             mount,
             about("Mount a bucket").body::<api::MountRequest>().reply::<api::Mounted>(),
         )
         .post(
             "/v1/buckets/{bucket}/unmount",
+            Changes::LocalBucket,
             unmount,
             about("Unmount, then settle and seal").query::<UnmountQuery>().reply::<api::Unmounted>(),
         )
         .put(
             "/v1/buckets/{bucket}/passphrase",
+            Changes::LocalBucket,
             passphrase,
             about("Change the passphrase of an encrypted bucket")
                 .body::<api::NewPassphrase>()
@@ -50,18 +59,20 @@ pub(super) fn routes() -> Routes {
         )
         .post(
             "/v1/buckets/{bucket}/recovery",
+            Changes::LocalBucket,
             recovery,
             about("The recovery file of an encrypted bucket, which opens it without the passphrase")
                 .body::<api::RecoveryRequest>()
                 .reply::<api::Recovery>(),
         )
-        .post("/v1/buckets/{bucket}/sync", sync_one, synced())
+        .post("/v1/buckets/{bucket}/sync", Changes::LocalBucket, sync_one, synced())
         .post(
             "/v1/buckets/{bucket}/compact",
+            Changes::Bucket,
             compact,
             about("Rewrite the archive of an lz bucket without holes").reply::<api::Compacted>(),
         )
-        .post("/v1/sync", sync_all, synced())
+        .post("/v1/sync", Changes::LocalBucket, sync_all, synced())
 }
 
 fn synced() -> crate::http::openapi::About {

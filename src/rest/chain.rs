@@ -6,7 +6,7 @@ use crate::api;
 use crate::api::lines;
 use crate::error::{Error, Kind, Result};
 use crate::http::body::Sent;
-use crate::http::openapi::{Routes, about};
+use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{answer, blocking, json, segment};
 use crate::node::{Node, errors};
 use axum::extract::{Path, State};
@@ -25,28 +25,45 @@ use wizefs_ledger::{AddressHash, Block, Envelope, Hash, Logged, PublicKey, Signa
 pub(super) fn routes() -> Routes {
     Routes::new()
         .get("/wallet/{address}", balance, about("Coins of an address").reply::<Value>())
-        .post("/wallet/new", new_wallet, about("A new key, which is not kept").reply::<Value>())
+        .post("/wallet/new", Changes::NoBucket, new_wallet, about("A new key, which is not kept").reply::<Value>())
         .get("/wallets/list", list_wallets, about("Addresses of the node's wallets").reply::<Value>())
-        .post("/send", send, about("Send coins of the node's wallet").body::<SendRequest>().reply::<Value>())
-        .post("/prepare", prepare, about("Draft a transfer to be signed elsewhere").body::<Prepare>().reply::<Value>())
-        .post("/sign", sign, about("Submit the signature of a draft").body::<Sign>().reply::<Value>())
+        .post(
+            "/send",
+            Changes::NoBucket,
+            send,
+            about("Send coins of the node's wallet").body::<SendRequest>().reply::<Value>(),
+        )
+        .post(
+            "/prepare",
+            Changes::NoBucket,
+            prepare,
+            about("Draft a transfer to be signed elsewhere").body::<Prepare>().reply::<Value>(),
+        )
+        .post(
+            "/sign",
+            Changes::NoBucket,
+            sign,
+            about("Submit the signature of a draft").body::<Sign>().reply::<Value>(),
+        )
         .get("/blockchain/print", print, about("Every block, newest first").reply::<Value>())
         .get("/block/{*hash}", block, about("One block").reply::<Value>())
         .get("/v1/wallets", wallets, about("The node's wallets").reply::<api::Wallets>())
         .get("/v1/wallets/{name}", wallet, about("One wallet").reply::<api::Wallet>())
         .post(
             "/v1/transfers/draft",
+            Changes::NoBucket,
             draft,
             about("A transfer to be signed").body::<api::TransferRequest>().reply::<api::TransferBytes>(),
         )
         .post(
             "/v1/transfers",
+            Changes::NoBucket,
             transfer,
             about("Submit a signed transfer").body::<api::TransferBytes>().reply::<api::Sent>(),
         )
         .get("/v1/blocks", tip, about("The newest block").reply::<api::Block>())
         .get("/v1/blocks/{which}", one_block, about("One block, by height or hash").reply::<api::Block>())
-        .post("/v1/mine", mine, about("Seal now").reply::<api::Block>())
+        .post("/v1/mine", Changes::NoBucket, mine, about("Seal now").reply::<api::Block>())
 }
 
 /// A failure in the form of the predecessor: a status and a sentence.

@@ -3,7 +3,7 @@
 use crate::api;
 use crate::error::Result;
 use crate::http::body::{QueryParams, Upload};
-use crate::http::openapi::{About, Routes, about};
+use crate::http::openapi::{About, Changes, Routes, about};
 use crate::http::ranges::conditions;
 use crate::http::{answer, body, bucket_at, content, rest_of};
 use crate::name::{BucketName, bucket_path};
@@ -31,6 +31,7 @@ pub(super) fn routes() -> Routes {
         )
         .put(
             "/v1/buckets/{bucket}/files/{*path}",
+            Changes::Bucket,
             store,
             conditional("Store a file, and replace an existing one")
                 .query::<StoreQuery>()
@@ -39,16 +40,18 @@ pub(super) fn routes() -> Routes {
         )
         .delete(
             "/v1/buckets/{bucket}/files/{*path}",
+            Changes::Bucket,
             remove,
             conditional("Remove a file").query::<RemoveQuery>().reply::<api::Changed>(),
         )
         .post(
             "/v1/buckets/{bucket}/accept/{*path}",
+            Changes::Bucket,
             accept,
             about("Sign a foreign state as your own").reply::<api::Changed>(),
         )
-        .post("/v1/buckets/{bucket}/repair", repair, about_repair())
-        .post("/v1/buckets/{bucket}/repair/{*path}", repair, about_repair())
+        .post("/v1/buckets/{bucket}/repair", Changes::LocalBucket, repair, about_repair())
+        .post("/v1/buckets/{bucket}/repair/{*path}", Changes::LocalBucket, repair, about_repair())
 }
 
 const BYTES: &str = "application/octet-stream";

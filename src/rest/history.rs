@@ -4,7 +4,7 @@ use crate::api;
 use crate::api::{IntegrityLine, Replayed, VerifyLine, lines};
 use crate::error::Result;
 use crate::http::body::QueryParams;
-use crate::http::openapi::{About, Routes, about};
+use crate::http::openapi::{About, Changes, Routes, about};
 use crate::http::{answer, bucket_at, rest_of, segment};
 use crate::name::{BucketName, bucket_path};
 use crate::node::{LogQuery, Node, SearchQuery};
@@ -32,11 +32,13 @@ pub(super) fn routes() -> Routes {
         .get("/v1/buckets/{bucket}/verify/{*path}", verify_bytes, verified())
         .post(
             "/v1/buckets/{bucket}/verify",
+            Changes::LocalBucket,
             check_all,
             about("Let the node compare a whole bucket with the ledger, and answer at once").reply::<api::Findings>(),
         )
         .post(
             "/v1/buckets/{bucket}/verify/{*path}",
+            Changes::LocalBucket,
             check_one,
             about("Compare a path with the ledger, and keep the result").reply::<api::Findings>(),
         )
@@ -45,6 +47,7 @@ pub(super) fn routes() -> Routes {
         .get("/v1/search", search, found())
         .post(
             "/v1/transactions/{txid}/forget",
+            Changes::LocalBucket,
             forget,
             about("Erase the content of a transaction").query::<ForgetQuery>().reply::<api::Forgotten>(),
         )

@@ -5,7 +5,6 @@ use crate::features::sites;
 use crate::http::auth::Guard;
 use crate::http::body;
 use crate::node::Node;
-use crate::rest::forward;
 use axum::Router;
 use axum::extract::{Request, State};
 use axum::http::{Method, header};
@@ -71,8 +70,5 @@ async fn pass(State(node): State<Arc<Node>>, mut request: Request, next: Next) -
     if request.method() == Method::HEAD {
         request.headers_mut().remove(header::RANGE);
     }
-    match forward::pass_on(&node, request).await {
-        Ok(request) => next.run(request).await,
-        Err(reply) => reply,
-    }
+    next.run(request).await
 }

@@ -2,7 +2,7 @@
 
 use crate::api;
 use crate::http::body::Sent;
-use crate::http::openapi::{Routes, about};
+use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{blocking, json};
 use crate::node::Node;
 use crate::{metrics, trace};
@@ -18,7 +18,7 @@ pub(super) fn routes() -> Routes {
         .get("/readyz", readyz, about("Whether the node accepts writes").media("text/plain"))
         .get("/metrics", scrape, about("Metrics for Prometheus").media(metrics::MEDIA_TYPE))
         .get("/v1/trace", filter, about("The log level").reply::<api::Trace>())
-        .put("/v1/trace", set_filter, set)
+        .put("/v1/trace", Changes::NoBucket, set_filter, set)
 }
 
 /// The process answers.

@@ -2,7 +2,7 @@
 
 use crate::api;
 use crate::http::body::Sent;
-use crate::http::openapi::{Routes, about};
+use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{answer, bucket_at, json, segment};
 use crate::node::Node;
 use crate::node::cluster::Cluster;
@@ -18,10 +18,21 @@ pub(super) fn routes() -> Routes {
         .get("/v1/nodes", list, about("The chain's nodes").reply::<api::NodeList>())
         .get("/v1/nodes/copies", copies, about("Which nodes have which bucket").reply::<api::CopyList>())
         .get("/v1/nodes/policy", policy, about("The nodes' keys, as a C2SP tlog-policy").reply::<api::NodePolicy>())
-        .post("/v1/nodes/invite", invite, invitation.body::<api::InviteRequest>().reply::<api::Invited>())
-        .post("/v1/nodes/recover", recover, about("Continue without a lost majority").reply::<api::Recovered>())
+        .post(
+            "/v1/nodes/invite",
+            Changes::NoBucket,
+            invite,
+            invitation.body::<api::InviteRequest>().reply::<api::Invited>(),
+        )
+        .post(
+            "/v1/nodes/recover",
+            Changes::NoBucket,
+            recover,
+            about("Continue without a lost majority").reply::<api::Recovered>(),
+        )
         .put(
             "/v1/buckets/{bucket}/home",
+            Changes::LocalBucket,
             hand,
             about("Make another node the home of a bucket").body::<api::HandRequest>().reply::<api::Handed>(),
         )
@@ -32,10 +43,16 @@ pub(super) fn routes() -> Routes {
         )
         .put(
             "/v1/buckets/{bucket}/copies",
+            Changes::LocalBucket,
             set_copies,
             about("Choose how many machines must have its files").body::<api::CopiesRequest>().reply::<api::Copies>(),
         )
-        .delete("/v1/nodes/{name}", remove, about("Remove a node from the chain").reply::<api::LeftNode>())
+        .delete(
+            "/v1/nodes/{name}",
+            Changes::NoBucket,
+            remove,
+            about("Remove a node from the chain").reply::<api::LeftNode>(),
+        )
 }
 
 async fn list(State(node): State<Arc<Node>>) -> Response {

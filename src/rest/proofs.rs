@@ -3,7 +3,7 @@
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::http::body::{QueryParams, Sent};
-use crate::http::openapi::{Routes, about};
+use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{answer, blocking, bucket_at, rest_of, segment};
 use crate::name::bucket_path;
 use crate::node::{Node, errors};
@@ -39,6 +39,7 @@ pub(super) fn routes() -> Routes {
         )
         .post(
             "/v1/log/witnessed",
+            Changes::NoBucket,
             witnessed,
             about("Note that this checkpoint was saved elsewhere").text().reply::<api::Witnessed>(),
         )

@@ -3,7 +3,7 @@
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::http::body::Sent;
-use crate::http::openapi::{Routes, about};
+use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{content, json, segment};
 use crate::name::bucket_path;
 use crate::node::{Download, Node};
@@ -19,10 +19,25 @@ pub(super) fn routes() -> Routes {
     let open = about("Open a session with a ticket").body::<api::OpenSession>().reply::<api::Session>();
     let download = about("Make an address at which a file can be fetched once, without a token");
     Routes::new()
-        .post("/v1/sessions", ticket, about("Make a ticket, which opens one session").reply::<api::Ticket>())
-        .delete("/v1/sessions", end, about("End all sessions of browsers").reply::<api::SessionsEnded>())
-        .post("/v1/sessions/open", begin, open)
-        .post("/v1/downloads", offer, download.body::<api::DownloadRequest>().reply::<api::DownloadAddress>())
+        .post(
+            "/v1/sessions",
+            Changes::NoBucket,
+            ticket,
+            about("Make a ticket, which opens one session").reply::<api::Ticket>(),
+        )
+        .delete(
+            "/v1/sessions",
+            Changes::NoBucket,
+            end,
+            about("End all sessions of browsers").reply::<api::SessionsEnded>(),
+        )
+        .post("/v1/sessions/open", Changes::NoBucket, begin, open)
+        .post(
+            "/v1/downloads",
+            Changes::NoBucket,
+            offer,
+            download.body::<api::DownloadRequest>().reply::<api::DownloadAddress>(),
+        )
         .get("/v1/downloads/{id}", fetch, files::about_content("Fetch a file from such an address"))
 }
 

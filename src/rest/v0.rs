@@ -7,7 +7,7 @@ use crate::api;
 use crate::error::Result;
 use crate::http::body::{Sent, Upload};
 use crate::http::form::Form;
-use crate::http::openapi::{Routes, about};
+use crate::http::openapi::{Changes, Routes, about};
 use crate::http::v0_failure::failure;
 use crate::http::{blocking, body, bucket_at, content, json, rest_of};
 use crate::name::{BucketName, bucket_path};
@@ -27,21 +27,42 @@ use utoipa::ToSchema;
 pub(super) fn routes() -> Routes {
     Routes::new()
         .get("/", home, about("\"HOME\", or a page for people").reply::<String>())
-        .post("/", home, about("\"HOME\"").reply::<String>())
-        .post("/state", ping, about("Free storage in MiB and uptime in seconds").body::<Ping>().reply::<Pong>())
-        .post("/buckets", create, about("Make a bucket").body::<Named>().status(201).reply::<Success>())
-        .delete("/buckets/{bucket}", remove, about("Delete an unmounted bucket").reply::<Success>())
-        .post("/buckets/{bucket}/mount", mount, about("Mount a bucket").reply::<Success>())
-        .post("/buckets/{bucket}/unmount", unmount, about("Unmount a bucket").reply::<Success>())
+        .post("/", Changes::NoBucket, home, about("\"HOME\"").reply::<String>())
+        .post(
+            "/state",
+            Changes::NoBucket,
+            ping,
+            about("Free storage in MiB and uptime in seconds").body::<Ping>().reply::<Pong>(),
+        )
+        .post(
+            "/buckets",
+            Changes::LocalBucket,
+            create,
+            about("Make a bucket").body::<Named>().status(201).reply::<Success>(),
+        )
+        .delete(
+            "/buckets/{bucket}",
+            Changes::LocalBucket,
+            remove,
+            about("Delete an unmounted bucket").reply::<Success>(),
+        )
+        .post("/buckets/{bucket}/mount", Changes::LocalBucket, mount, about("Mount a bucket").reply::<Success>())
+        .post("/buckets/{bucket}/unmount", Changes::LocalBucket, unmount, about("Unmount a bucket").reply::<Success>())
         .get("/buckets/{bucket}/state", state, about("Whether it exists and is mounted").reply::<State>())
         .post(
             "/buckets/{bucket}/putfile",
+            Changes::Bucket,
             put_file,
             about("Store the file in a form").upload("multipart/form-data").reply::<Success>(),
         )
-        .post("/buckets/{bucket}/put", put, about("Store a text").body::<Text>().reply::<Success>())
+        .post("/buckets/{bucket}/put", Changes::Bucket, put, about("Store a text").body::<Text>().reply::<Success>())
         .get("/buckets/{bucket}/files/{*path}", fetch, files::about_content("Fetch a file, compared with the ledger"))
-        .delete("/buckets/{bucket}/files/{*path}", remove_file, about("Remove a file").reply::<Success>())
+        .delete(
+            "/buckets/{bucket}/files/{*path}",
+            Changes::Bucket,
+            remove_file,
+            about("Remove a file").reply::<Success>(),
+        )
 }
 
 /// The page for browsers.

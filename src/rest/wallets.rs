@@ -4,7 +4,7 @@ use crate::api;
 use crate::api::lines;
 use crate::error::{Error, Kind};
 use crate::http::body::{QueryParams, Sent};
-use crate::http::openapi::{Routes, about};
+use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{answer, segment};
 use crate::node::Node;
 use axum::extract::State;
@@ -19,9 +19,15 @@ pub(super) fn routes() -> Routes {
     Routes::new()
         .get("/v1/heads", heads, about("Heads of blocks, newest first").query::<HeadsQuery>().reply::<api::Heads>())
         .get("/v1/transactions/{txid}", transaction, about("A transaction").reply::<api::TransactionDetails>())
-        .post("/v1/wallets", create, about("Make a wallet").body::<api::NewWallet>().reply::<api::Wallet>())
+        .post(
+            "/v1/wallets",
+            Changes::NoBucket,
+            create,
+            about("Make a wallet").body::<api::NewWallet>().reply::<api::Wallet>(),
+        )
         .post(
             "/v1/wallets/{name}/send",
+            Changes::NoBucket,
             send,
             about("Send coins of a wallet that the node keeps").body::<api::SendRequest>().reply::<api::Sent>(),
         )
@@ -34,6 +40,7 @@ pub(super) fn routes() -> Routes {
         )
         .post(
             "/v1/wallets/{name}/rotate",
+            Changes::NoBucket,
             rotate,
             about("Give a wallet a new key").body::<api::WalletPassphrase>().reply::<api::Rotated>(),
         )

@@ -4,6 +4,7 @@
 
 mod agreement;
 mod attributes;
+mod away_from_home;
 mod box_kills;
 mod box_strangers;
 mod boxes;

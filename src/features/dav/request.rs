@@ -7,6 +7,7 @@ use crate::http::body::Sent;
 use crate::http::rest_of;
 use crate::name::{BucketName, bucket_path};
 use crate::node::Node;
+use crate::node::copies::Copies;
 use axum::body::Body;
 use axum::extract::Request;
 use axum::http::{HeaderMap, HeaderValue, Method, Uri, header};
@@ -45,6 +46,27 @@ pub(super) fn place(uri: &Uri) -> Result<BucketPath> {
 /// Whether it is the folder of buckets, or a bucket itself.
 pub(super) fn is_top(place: &BucketPath) -> bool {
     place.components().count() < 2
+}
+
+/// The bucket in the address of a request.
+pub(super) fn source_bucket(request: &Request) -> Option<BucketName> {
+    bucket_of(&place(request.uri()).ok()?)
+}
+
+/// The bucket that a request changes. Locks count as changes, because the home must know them.
+pub(super) fn changed_bucket(request: &Request) -> Option<BucketName> {
+    match request.method().as_str() {
+        "GET" | "HEAD" | "OPTIONS" | "PROPFIND" => None,
+        "COPY" => bucket_of(&destination(request.headers()).ok()?),
+        _ => source_bucket(request),
+    }
+}
+
+fn bucket_of(place: &BucketPath) -> Option<BucketName> {
+    match Place::of(place.as_bytes()).ok()? {
+        Place::Top => None,
+        Place::In(name, _) => Some(name),
+    }
 }
 
 /// A COPY or MOVE.
@@ -93,6 +115,9 @@ impl Transfer {
     /// # Errors
     /// [`Kind::NotAFile`] for a destination that WebDAV does not have; [`Kind::Damaged`].
     pub(super) fn purpose(self, node: &Node) -> Result<Purpose> {
+        if self.from.0 != self.to.0 {
+            Copies::of(node).expect_complete(&self.from.0)?;
+        }
         let kind = |(name, path): &(BucketName, BucketPath)| node.entry_at(name, path).map(|entry| entry.kind);
         let (source, target) = (kind(&self.from), kind(&self.to));
         match (source.as_deref(), target.as_deref()) {
@@ -109,7 +134,7 @@ impl Transfer {
 }
 
 /// The destination of a COPY or MOVE, which must be in a bucket.
-pub(crate) fn destination(headers: &HeaderMap) -> Result<BucketPath> {
+fn destination(headers: &HeaderMap) -> Result<BucketPath> {
     let uri = headers.get("destination").and_then(|value| value.to_str().ok()?.parse::<Uri>().ok());
     let uri = uri.ok_or_else(|| Error::new(Kind::Usage, "the field Destination has no address"))?;
     let place = if is_dav(uri.path()) { place(&uri)? } else { BucketPath::ROOT };

@@ -5,7 +5,7 @@ use crate::api::{self, Boxes, ContactChanged, Messages};
 use crate::error::{Error, Kind, Result};
 use crate::http::body::{QueryParams, Sent, Upload, place};
 use crate::http::caller::Caller;
-use crate::http::openapi::{Routes, about};
+use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{answer, blocking, failure, json, segment};
 use crate::node::Node;
 use axum::extract::{FromRequestParts, Request, State};
@@ -25,20 +25,35 @@ pub(crate) fn routes() -> Routes {
     let new_box = about("Keep a box for somebody; needs node.sock or a session").body::<api::NewBox>();
     let used_box = about("Fetch from a box; needs node.sock or a session").body::<api::BoxLine>();
     Routes::new()
-        .post("/v1/card", card, own_card.reply::<api::OwnCard>())
+        .post("/v1/card", Changes::NoBucket, card, own_card.reply::<api::OwnCard>())
         .get("/v1/contacts", contacts, about("Contacts, and strangers who have written").reply::<api::Contacts>())
-        .put("/v1/contacts/{who}", add_contact, new_contact.reply::<ContactChanged>())
-        .delete("/v1/contacts/{who}", remove_contact, about("Remove a contact").reply::<ContactChanged>())
+        .put("/v1/contacts/{who}", Changes::NoBucket, add_contact, new_contact.reply::<ContactChanged>())
+        .delete(
+            "/v1/contacts/{who}",
+            Changes::NoBucket,
+            remove_contact,
+            about("Remove a contact").reply::<ContactChanged>(),
+        )
         .get("/v1/messages/{who}", messages, conversation.reply::<Messages>())
-        .post("/v1/messages/{who}", send, new_message.reply::<Messages>())
-        .delete("/v1/messages/{who}/{id}", end, about("End a share").reply::<Messages>())
+        .post("/v1/messages/{who}", Changes::NoBucket, send, new_message.reply::<Messages>())
+        .delete("/v1/messages/{who}/{id}", Changes::NoBucket, end, about("End a share").reply::<Messages>())
         .get("/v1/shares", shares, about("Your messages that have files").reply::<Messages>())
-        .put("/v1/letters", open, letter.reply::<Messages>())
-        .post("/v1/letters/exchange", exchange, about("Deliver and fetch once, if no node runs").reply::<Messages>())
+        .put("/v1/letters", Changes::NoBucket, open, letter.reply::<Messages>())
+        .post(
+            "/v1/letters/exchange",
+            Changes::NoBucket,
+            exchange,
+            about("Deliver and fetch once, if no node runs").reply::<Messages>(),
+        )
         .get("/v1/boxes", boxes, about("Boxes that this node keeps or uses").reply::<Boxes>())
-        .post("/v1/boxes", use_box, used_box.reply::<Boxes>())
-        .put("/v1/boxes/{name}", add_box, new_box.reply::<api::BoxLine>())
-        .delete("/v1/boxes/{name}", remove_box, about("Remove a box, or stop using one").reply::<Boxes>())
+        .post("/v1/boxes", Changes::NoBucket, use_box, used_box.reply::<Boxes>())
+        .put("/v1/boxes/{name}", Changes::NoBucket, add_box, new_box.reply::<api::BoxLine>())
+        .delete(
+            "/v1/boxes/{name}",
+            Changes::NoBucket,
+            remove_box,
+            about("Remove a box, or stop using one").reply::<Boxes>(),
+        )
 }
 
 #[derive(Debug, Default, Deserialize, IntoParams)]

@@ -5,7 +5,7 @@ use crate::api;
 use crate::error::Result;
 use crate::http::body::{self, QueryParams, Sent, Upload};
 use crate::http::form::Form;
-use crate::http::openapi::{Routes, about};
+use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{answer, blocking, bucket_at, json};
 use crate::name::bucket_path;
 use crate::node::Node;
@@ -21,6 +21,7 @@ pub(crate) fn routes() -> Routes {
         .get("/v1/sites", list, about("All sites").reply::<api::Sites>())
         .put(
             "/v1/sites/{name}",
+            Changes::LocalBucket,
             publish,
             about("Publish the files of a form as a site; the name of each file is its percent-encoded path")
                 .query::<PublishQuery>()
@@ -29,6 +30,7 @@ pub(crate) fn routes() -> Routes {
         )
         .put(
             "/v1/buckets/{bucket}/site",
+            Changes::LocalBucket,
             change,
             about("Make a bucket a site, or change what is noted about it")
                 .body::<api::SiteChange>()
@@ -36,6 +38,7 @@ pub(crate) fn routes() -> Routes {
         )
         .delete(
             "/v1/buckets/{bucket}/site",
+            Changes::LocalBucket,
             end,
             about("Stop serving a site; its files stay").reply::<api::SiteChanged>(),
         )

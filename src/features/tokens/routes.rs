@@ -4,7 +4,7 @@ use super::Tokens;
 use crate::api::{self, TokenAction};
 use crate::error::{Error, Kind, Result};
 use crate::http::body::{QueryParams, Sent};
-use crate::http::openapi::{Routes, about};
+use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{answer, blocking, segment};
 use crate::node::Node;
 use axum::extract::State;
@@ -22,14 +22,24 @@ pub(crate) fn routes() -> Routes {
     let preparing = about("Prepare a change for an owner who signs elsewhere").body::<api::PrepareToken>();
     Routes::new()
         .get("/v1/tokens", list, about("Tokens, sorted by id").query::<TokensQuery>().reply::<api::Tokens>())
-        .post("/v1/tokens", mint, minting.reply::<api::TokenChanged>())
+        .post("/v1/tokens", Changes::LocalBucket, mint, minting.reply::<api::TokenChanged>())
         .get("/v1/tokens/{sha256}", show, about("The token of a content").reply::<api::Token>())
         .get("/v1/tokens/{sha256}/events", events, about("The history of a token").reply::<api::TokenEvents>())
         .get("/v1/tokens/{sha256}/proof", proof, about("The proof of who owns a content").media("text/plain"))
-        .post("/v1/tokens/{sha256}/give", action(TokenAction::Give), changes("Give a token to another owner"))
-        .post("/v1/tokens/{sha256}/lend", action(TokenAction::Lend), changes("Lend a token, or end a loan"))
-        .post("/v1/tokens/{sha256}/burn", action(TokenAction::Burn), changes("End a token"))
-        .post("/v1/tokens/{sha256}/prepare", prepare, preparing.reply::<api::PreparedToken>())
+        .post(
+            "/v1/tokens/{sha256}/give",
+            Changes::NoBucket,
+            action(TokenAction::Give),
+            changes("Give a token to another owner"),
+        )
+        .post(
+            "/v1/tokens/{sha256}/lend",
+            Changes::NoBucket,
+            action(TokenAction::Lend),
+            changes("Lend a token, or end a loan"),
+        )
+        .post("/v1/tokens/{sha256}/burn", Changes::NoBucket, action(TokenAction::Burn), changes("End a token"))
+        .post("/v1/tokens/{sha256}/prepare", Changes::NoBucket, prepare, preparing.reply::<api::PreparedToken>())
 }
 
 #[derive(Debug, Default, Deserialize, IntoParams)]

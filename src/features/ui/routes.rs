@@ -3,7 +3,7 @@
 use super::{Ui, assets};
 use crate::api;
 use crate::http::body::{QueryParams, Sent};
-use crate::http::openapi::{Routes, about};
+use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{answer, json};
 use crate::node::Node;
 use axum::extract::State;
@@ -17,9 +17,9 @@ pub(crate) fn routes() -> Routes {
     assets::routes()
         .get("/v1/samples", samples, about("One value a minute for a day").reply::<api::Samples>())
         .get("/v1/doctor", doctor, about("What wizefs doctor finds").reply::<api::Doctor>())
-        .post("/v1/doctor/fix", fix, about("Repair what is safe to repair").reply::<api::Doctor>())
+        .post("/v1/doctor/fix", Changes::NoBucket, fix, about("Repair what is safe to repair").reply::<api::Doctor>())
         .get("/v1/settings", settings, about("The settings in force").reply::<api::Settings>())
-        .patch("/v1/settings", change_settings, change.reply::<api::Settings>())
+        .patch("/v1/settings", Changes::NoBucket, change_settings, change.reply::<api::Settings>())
         .get(
             "/v1/places",
             places,
@@ -29,6 +29,7 @@ pub(crate) fn routes() -> Routes {
         )
         .post(
             "/v1/nodes/join",
+            Changes::NoBucket,
             join,
             about("Join the chain of another machine; this node ends, and starts again")
                 .body::<api::JoinRequest>()

@@ -6,7 +6,7 @@ use super::Values;
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::http::body::{QueryParams, Sent};
-use crate::http::openapi::{Routes, about};
+use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{answer, blocking, json, rest_of};
 use crate::node::Node;
 use crate::node::cluster::Cluster;
@@ -28,10 +28,10 @@ pub(crate) fn routes() -> Routes {
     let newest = "The value of a key; empty when it has none";
     Routes::new()
         .get("/key", no_key, about("Refused: name a key").reply::<Pairs>())
-        .post("/key", store, about("Give keys new values; final on reply").body::<Pairs>())
+        .post("/key", Changes::NoBucket, store, about("Give keys new values; final on reply").body::<Pairs>())
         .get("/key/{key}", fetch, about(newest).query::<Level>().reply::<Pairs>())
-        .delete("/key/{key}", remove, about("Remove a key").reply::<()>())
-        .post("/join", join, about("Refused: machines join by wizefs invite").body::<Joining>())
+        .delete("/key/{key}", Changes::NoBucket, remove, about("Remove a key").reply::<()>())
+        .post("/join", Changes::NoBucket, join, about("Refused: machines join by wizefs invite").body::<Joining>())
         .get("/check", check, about("Whether this node merges the blocks").reply::<MasterCheck>())
 }
 
@@ -39,6 +39,7 @@ pub(crate) fn routes() -> Routes {
 pub(crate) fn listener_routes() -> Routes {
     routes().get("/status", status, about("The nodes").reply::<Status>()).post(
         "/state",
+        Changes::NoBucket,
         ping,
         about("Free storage in MiB and uptime in seconds").reply::<Pong>(),
     )

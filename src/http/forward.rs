@@ -1,0 +1,147 @@
+//! Passes requests that change a bucket to the node that is its home.
+
+use super::body::Upload;
+use super::{JSON_LIMIT, blocking, bucket_at, v0_failure};
+use crate::api::ErrorBody;
+use crate::error::{Error, Kind, Result};
+use crate::name::BucketName;
+use crate::node::Node;
+use crate::node::cluster::Cluster;
+use crate::node::copies::Copies;
+use axum::body::{Body, to_bytes};
+use axum::extract::Request;
+use axum::http::{HeaderMap, Method, Uri, Version, header};
+use axum::middleware::Next;
+use axum::response::{IntoResponse, Response};
+use serde::de::DeserializeOwned;
+use std::sync::Arc;
+
+/// Fields about the connection with the client, or about the client's rights on this node.
+const OWN_FIELDS: [header::HeaderName; 8] = [
+    header::AUTHORIZATION,
+    header::CONNECTION,
+    header::COOKIE,
+    header::EXPECT,
+    header::HOST,
+    header::TRANSFER_ENCODING,
+    header::UPGRADE,
+    header::TE,
+];
+
+/// Another node, on which a bucket is changed.
+pub(crate) struct Home {
+    node: Arc<Node>,
+    bucket: BucketName,
+    number: u64,
+    name: String,
+}
+
+impl Home {
+    /// The home of a bucket. `None` if this node serves the request itself.
+    pub(crate) async fn of(node: &Arc<Node>, bucket: &BucketName) -> Result<Option<Home>> {
+        if !Cluster::of(node).has_others() {
+            return Ok(None);
+        }
+        let node = Arc::clone(node);
+        let bucket = bucket.clone();
+        blocking(move || {
+            let home = Cluster::of(&node).home_elsewhere(&bucket)?;
+            Ok(home.map(|(number, name)| Home { node, bucket, number, name }))
+        })
+        .await
+    }
+
+    /// Pass a request on, and return the reply of the home.
+    pub(crate) async fn forward(self, mut request: Request) -> Result<Response> {
+        let path = request.uri().path_and_query().map_or("/", |path| path.as_str());
+        *request.uri_mut() = format!("https://wizefs.invalid/peer/home{path}").parse::<Uri>().map_err(malformed)?;
+        *request.version_mut() = Version::HTTP_2;
+        remove_own(request.headers_mut());
+        let reply = Cluster::of(&self.node).links().forward(self.number, request).await;
+        let mut reply = reply.map_err(|error| self.away(error))?.map(Body::new);
+        *reply.version_mut() = Version::default();
+        remove_own(reply.headers_mut());
+        if reply.status().is_success() {
+            // The client may read the file here next.
+            blocking(move || Copies::of(&self.node).expect_update(&self.bucket)).await?;
+        }
+        Ok(reply)
+    }
+
+    /// Call a `/v1` route of the home, for a client that uses another protocol.
+    pub(crate) async fn call<T: DeserializeOwned>(self, method: Method, path: &str, body: Body) -> Result<T> {
+        let unknown = Error::new(
+            Kind::Unreachable,
+            format!("the answer of {} cannot be read, so the result is unknown", self.name),
+        );
+        let unknown = unknown.hint(format!("wizefs log {}", self.bucket));
+        let request = Request::builder().method(method).uri(path).body(body).map_err(malformed)?;
+        let (head, body) = self.forward(request).await?.into_parts();
+        let Ok(json) = to_bytes(body, JSON_LIMIT).await else { return Err(unknown) };
+        if head.status.is_success() {
+            return serde_json::from_slice(&json).map_err(|_| unknown);
+        }
+        Err(serde_json::from_slice::<ErrorBody>(&json).map_or(unknown, Error::from))
+    }
+
+    fn away(&self, error: Error) -> Error {
+        if error.kind != Kind::Unreachable {
+            return error;
+        }
+        let Home { bucket, name, .. } = self;
+        let text = format!("{bucket} is changed on {name}, which is not reachable: nothing was changed");
+        Error::new(Kind::Unreachable, text)
+            .hint(format!("try again when it is back; if {name} is gone for good: wizefs hand {bucket} NODE --force"))
+    }
+}
+
+/// Who sends a request that changes a bucket.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Sender {
+    /// A client of this node.
+    Client,
+    /// Another node, for one of its clients. Such a request is not passed on again.
+    Peer,
+}
+
+/// Serve a request at the home of the bucket that it changes. `here` serves it on this node.
+pub(crate) async fn at_home<F: Future<Output = Response>>(
+    node: &Arc<Node>,
+    sender: Sender,
+    bucket: &BucketName,
+    request: Request,
+    here: impl FnOnce(Request) -> F,
+) -> Result<Response> {
+    let home = match sender {
+        Sender::Client => Home::of(node, bucket).await,
+        Sender::Peer => node.refuse_private(bucket).map(|()| None),
+    };
+    match home {
+        Ok(Some(home)) => home.forward(request).await,
+        Ok(None) => Ok(here(request).await),
+        Err(error) => Upload::of_body(request.into_body()).refuse(error).await,
+    }
+}
+
+/// [`at_home`] in front of a route that has the name of its bucket in the path segment with this number.
+pub(super) async fn route_at_home(
+    node: Arc<Node>,
+    sender: Sender,
+    segment: usize,
+    request: Request,
+    next: Next,
+) -> Response {
+    // The route itself refuses a name that is not valid.
+    let Ok(bucket) = bucket_at(request.uri(), segment) else { return next.run(request).await };
+    let is_v0 = v0_failure::is_used_at(request.uri().path());
+    let reply = at_home(&node, sender, &bucket, request, |request| next.run(request)).await;
+    reply.unwrap_or_else(|error| if is_v0 { v0_failure::failure(&error) } else { error.into_response() })
+}
+
+fn malformed(problem: impl std::fmt::Display) -> Error {
+    Error::new(Kind::Usage, format!("the address of the request is malformed: {problem}"))
+}
+
+fn remove_own(fields: &mut HeaderMap) {
+    OWN_FIELDS.iter().for_each(|name| drop(fields.remove(name)));
+}
