@@ -12,6 +12,8 @@ use tempfile::TempDir;
 
 /// The longest that anything in a test may take.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(20);
+/// How many lines of each `node.log` a failed test prints.
+const LOG_LINES: usize = 30;
 
 /// A temporary folder with `root/` for wizefs in it. Its drop kills the node and removes the mounts of this root.
 pub(crate) struct TestRoot {
@@ -197,6 +199,23 @@ impl TestRoot {
         let fields = table.lines().filter_map(|line| line.split(' ').nth(4));
         fields.map(PathBuf::from).filter(|path| path.starts_with(self.outside())).collect()
     }
+
+    /// The end of `node.log`, for this root and for each root that the test has made beside it.
+    fn log_tails(&self) -> String {
+        let mounts = self.mounts();
+        let folders = fs::read_dir(self.outside()).into_iter().flatten().flatten().map(|entry| entry.path());
+        // Other mounts may hang.
+        let roots = folders.filter(|folder| *folder == self.path("") || !mounts.contains(folder));
+        roots.map(|root| root.join("node.log")).filter(|log| log.is_file()).map(|log| tail(&log)).collect()
+    }
+}
+
+/// The last lines of a log, headed with its path.
+fn tail(log: &Path) -> String {
+    let bytes = fs::read(log).unwrap_or_else(|e| e.to_string().into_bytes());
+    let text = String::from_utf8_lossy(&bytes);
+    let lines: Vec<&str> = text.lines().collect();
+    format!("--- end of {} ---\n{}\n", log.display(), lines[lines.len().saturating_sub(LOG_LINES)..].join("\n"))
 }
 
 /// Wait for a command. If it hangs, it is killed and the test fails.
@@ -212,6 +231,7 @@ pub(crate) fn finish_within(patience: Duration, mut child: Child) -> Ran {
     let (done, watch) = std::sync::mpsc::channel::<()>();
     let guard = std::thread::spawn(move || {
         if watch.recv_timeout(patience).is_err_and(|e| e == std::sync::mpsc::RecvTimeoutError::Timeout) {
+            eprintln!("a command is killed, because it has not ended after {patience:?}");
             kill(pid);
         }
     });
@@ -235,6 +255,10 @@ impl Drop for TestRoot {
             && let Some(pid) = self.node()
         {
             kill(pid);
+        }
+        // This comes before unmounting, because a root may have a disk of its own.
+        if std::thread::panicking() {
+            eprint!("{}", self.log_tails());
         }
         for mountpoint in self.mounts() {
             if rustix::mount::unmount(&mountpoint, rustix::mount::UnmountFlags::DETACH).is_err() {
