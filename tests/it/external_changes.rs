@@ -254,6 +254,8 @@ fn a_put_keeps_what_it_does_not_say() {
     let is_root = rustix::process::geteuid().is_root();
     if is_root {
         std::os::unix::fs::chown(&file, Some(4711), Some(4712)).unwrap();
+    } else {
+        eprintln!("SKIPPED: the check of the owner, which needs root");
     }
     root.run("put - docs/secret").expect(0);
     let stat = fs::metadata(&file).unwrap();

@@ -390,7 +390,7 @@ cd / && "$W" sync && "$W" verify docs && "$W" unmount docs && "$W" verify docs
 /// Run a script as an ordinary user with a node of the same user. None, with a message, if that is not possible.
 fn by_an_ordinary_user(root: &TestRoot, script: &str) -> Option<Ran> {
     if !rustix::process::geteuid().is_root() {
-        // Then every other test here tests this.
+        eprintln!("SKIPPED: only root can become another user");
         return None;
     }
     let (home, device) = (root.outside().join("home"), root.outside().join("fuse"));

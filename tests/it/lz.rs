@@ -31,7 +31,10 @@ pub(crate) fn expect_whole(archive: &Path, when: &str) {
         if is_empty && program == "unzip" {
             continue;
         }
-        let Ok(ran) = Command::new(program).args(args).arg(archive).output() else { continue };
+        let Ok(ran) = Command::new(program).args(args).arg(archive).output() else {
+            eprintln!("SKIPPED: the check with {program}, which is not installed");
+            continue;
+        };
         let said = String::from_utf8_lossy(&ran.stderr).into_owned() + &String::from_utf8_lossy(&ran.stdout);
         let remarks = said.to_lowercase().contains("warn") || said.to_lowercase().contains("error");
         assert!(ran.status.success() && !(remarks && program != "bsdtar"), "{when}: {program}: {said}");

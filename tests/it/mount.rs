@@ -82,6 +82,7 @@ fn a_busy_folder_is_named_refused_and_can_be_detached() {
 fn a_folder_that_is_mounted_elsewhere_too_is_detached_and_served_there() {
     let Some(root) = TestRoot::with_fuse() else { return };
     if !rustix::process::geteuid().is_root() {
+        eprintln!("SKIPPED: only root may make a bind mount");
         return;
     }
     root.run("create docs --mount").expect(0);

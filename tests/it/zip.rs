@@ -88,6 +88,8 @@ fn an_archive_is_a_folder_with_the_same_tree() {
         let listed = String::from_utf8(listed.stdout).unwrap();
         let count = listed.lines().filter(|name| !name.ends_with('/')).count();
         assert_eq!(count, modes(&folder).iter().filter(|line| !line.contains(" d ")).count());
+    } else {
+        eprintln!("SKIPPED: the comparison with unzip, which is not installed");
     }
     // Read in the middle of a member, and past its end.
     let mut file = File::open(folder.join("year 3/bild-38-ä.jpg")).unwrap();

@@ -27,7 +27,7 @@ fn a_killed_node_loses_nothing() {
 #[test]
 fn what_has_come_too_deep_to_be_recorded_keeps_nobody_from_the_rest() {
     if !Driver::IS_PLAIN {
-        // A long encrypted name needs a folder, which cannot be created there.
+        eprintln!("SKIPPED: a long encrypted name needs a folder, which cannot be created that deep");
         return;
     }
     let driver = Driver::new();
@@ -268,6 +268,7 @@ fn each_side_of_an_exchange_is_claimed_for_itself() {
 #[test]
 fn of_two_names_of_an_inode_one_came_from_the_old_name() {
     if !Driver::LINKS {
+        eprintln!("SKIPPED: an archive has no hard links");
         return;
     }
     let driver = Driver::new();
@@ -282,6 +283,7 @@ fn of_two_names_of_an_inode_one_came_from_the_old_name() {
 #[test]
 fn a_symbolic_link_found_under_another_name_keeps_its_first() {
     if !Driver::LINKS {
+        eprintln!("SKIPPED: an archive has no hard links");
         return;
     }
     let mut driver = Driver::new();
@@ -331,6 +333,7 @@ fn a_file_recorded_while_it_was_open_gets_its_content_after_a_kill() {
 #[test]
 fn a_name_that_comes_back_before_its_file_is_looked_at_again_is_reported() {
     if !Driver::LINKS {
+        eprintln!("SKIPPED: an archive has no hard links");
         return;
     }
     let driver = Driver::new();

@@ -130,6 +130,7 @@ fn a_whiteout_is_left_behind_and_is_a_rename() {
 #[test]
 fn names_of_one_inode_are_put_together() {
     if !Driver::LINKS {
+        eprintln!("SKIPPED: an archive has no hard links");
         return;
     }
     check(
@@ -150,6 +151,7 @@ fn names_of_one_inode_are_put_together() {
 #[test]
 fn renaming_one_name_of_an_inode_over_another_changes_nothing() {
     if !Driver::LINKS {
+        eprintln!("SKIPPED: an archive has no hard links");
         return;
     }
     check(
@@ -228,6 +230,7 @@ fn truncate_and_symlinks_and_directories() {
 #[test]
 fn a_foreign_change_is_never_signed_as_a_programs() {
     if !Driver::OPENS_FOREIGN {
+        eprintln!("SKIPPED: this kind of bucket does not open foreign files");
         return;
     }
     let driver = Driver::new();
@@ -342,6 +345,7 @@ fn puts_of_one_path_at_once_are_all_reported_and_the_last_one_is_there() {
 #[test]
 fn what_a_program_still_writes_is_not_accepted() {
     if !Driver::OPENS_FOREIGN {
+        eprintln!("SKIPPED: this kind of bucket does not open foreign files");
         return;
     }
     let driver = Driver::new();
@@ -426,7 +430,7 @@ fn what_is_removed_while_it_is_hashed_leaves_nothing() {
 #[test]
 fn what_lies_too_deep_to_be_recorded_is_renamed_and_removed() {
     if !Driver::IS_PLAIN {
-        // A long encrypted name needs a folder, which cannot be created there.
+        eprintln!("SKIPPED: a long encrypted name needs a folder, which cannot be created that deep");
         return;
     }
     let driver = Driver::new();

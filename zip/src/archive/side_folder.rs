@@ -107,6 +107,8 @@ mod tests {
                 },
                 false,
             );
+        } else {
+            eprintln!("SKIPPED: the folder of another user, which needs root");
         }
     }
 }
