@@ -25,6 +25,8 @@ pub mod store;
 pub mod transaction;
 #[cfg(test)]
 mod vectors;
+#[cfg(test)]
+mod wait;
 pub mod wallet;
 
 pub use address::{AddressHash, BadAddress};

@@ -91,7 +91,9 @@ fn search(header: &Header, first: u64, step: u64, found: &AtomicBool) -> Option<
 mod tests {
     use super::*;
     use crate::block::{CertificateKind, HeaderVersion, MAX_STAMP_BITS};
+    use crate::wait::wait_until;
     use crate::wallet::PublicKey;
+    use std::sync::mpsc::{TryRecvError, channel};
 
     fn header(bits: u8) -> Header {
         Header {
@@ -134,14 +136,19 @@ mod tests {
         let own = rustix::process::getpriority_process(None).unwrap();
         for (name, search, niceness) in [("miner", stamp as fn(Header) -> Header, NICENESS), (SOON, stamp_soon, own)] {
             let mut seen = Vec::new();
-            // Search until one search takes long enough to be observed.
-            while !seen.contains(&niceness) {
-                let search = thread::spawn(move || search(header(20)));
-                while !search.is_finished() && !seen.contains(&niceness) {
-                    seen.extend(niceness_of(name));
+            let (observing, observer) = channel::<()>();
+            // One search may be too short to be observed.
+            let searches = thread::spawn(move || {
+                while observer.try_recv() == Err(TryRecvError::Empty) {
+                    search(header(20));
                 }
-                search.join().unwrap();
-            }
+            });
+            wait_until("a search with this priority", || {
+                seen.extend(niceness_of(name));
+                seen.contains(&niceness)
+            });
+            drop(observing);
+            searches.join().unwrap();
             assert!(name != SOON || !seen.contains(&NICENESS), "{name}");
         }
         assert!(own < NICENESS, "who asks for a stamp keeps its priority");

@@ -3,12 +3,13 @@
 use crate::cluster::{nodes, put, status};
 use crate::fold::walk;
 use crate::root::TestRoot;
+use crate::wait::wait_until;
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::fs;
 use std::ops::ControlFlow;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use wizefs_ledger::Block;
 use wizefs_ledger::store::rocks::RocksStore;
 use wizefs_ledger::store::{Column, Direction, Read};
@@ -18,12 +19,8 @@ const LONG: Duration = Duration::from_secs(180);
 
 /// Repeat the check until it succeeds, longer than [`TestRoot::wait_for`] does.
 #[track_caller]
-pub(crate) fn eventually(what: &str, mut is_so: impl FnMut() -> bool) {
-    let start = Instant::now();
-    while !is_so() {
-        assert!(start.elapsed() < LONG, "waited in vain for {what}");
-        std::thread::yield_now();
-    }
+pub(crate) fn eventually(what: &str, is_so: impl FnMut() -> bool) {
+    wait_until(what, LONG, is_so);
 }
 
 /// The place of the master among these nodes, all of which must answer.

@@ -4,12 +4,13 @@
 
 use crate::load::{Load, Random};
 use crate::root::{TestRoot, finish};
+use crate::wait::pause;
 use rustix::fs::{CWD, RenameFlags, renameat_with};
 use std::fs;
 use std::io::Write;
 use std::path::Path;
 use std::process::{Child, Stdio};
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 /// Mount after a kill. The node must report that it found the dead mount.
 #[track_caller]
@@ -99,9 +100,7 @@ fn kill_in_recovery(root: &TestRoot, random: &mut Random) {
     let before = root.node();
     let child = root.start("mount docs");
     root.wait_for("the next node", || root.node() != before && root.is_node_alive());
-    for _ in 0..random.below(300_000) {
-        std::hint::spin_loop();
-    }
+    pause(Duration::from_micros(random.below(10_000)));
     root.kill_node();
     // The command was ready before that, or reports that its node died, or was itself the process that died.
     let ran = finish(child);
@@ -268,9 +267,7 @@ fn an_import_that_is_killed_continues_where_it_was() {
         let mut child = root.start("create docs --from tree");
         // The configuration exists once the import runs. Kill it at any time after that.
         root.wait_for("the import", || root.path("buckets/docs").exists());
-        for _ in 0..random.below(2_000_000) {
-            std::hint::spin_loop();
-        }
+        pause(Duration::from_micros(random.below(40_000)));
         child.kill().unwrap();
         let ended = finish(child);
         assert!(matches!(ended.code, 137 | 0), "{ended:#?}");

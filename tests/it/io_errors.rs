@@ -4,7 +4,7 @@
 
 use crate::disk_full::disk;
 use crate::first_day::shell;
-use crate::root::{PATIENCE, Ran, TestRoot, finish};
+use crate::root::{Ran, TestRoot, finish};
 use rustix::mount::{MountFlags, mount_remount};
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Read, Write};
@@ -228,11 +228,7 @@ fn a_node_that_may_not_open_more_says_so_and_continues() {
     let status = root.run("status");
     assert!(status.code == 0 || status.stderr.contains("too many open files"), "{status:?}");
     drop(held);
-    let start = std::time::Instant::now();
-    while let Err(e) = fs::write(mounted.join("after"), "after") {
-        assert!(start.elapsed() < PATIENCE, "{e}");
-        std::thread::yield_now();
-    }
+    root.wait_for("a descriptor for a write", || fs::write(mounted.join("after"), "after").is_ok());
     // The other descriptors are released one after the other.
     root.wait_for("descriptors for a sync", || {
         let ran = finish(root.start("sync"));

@@ -12,6 +12,7 @@ use std::sync::{Arc, Condvar, Mutex, MutexGuard};
 use std::thread::JoinHandle;
 
 use crate::root::PATIENCE;
+use crate::wait::wait_until;
 
 /// The type that statfs reports for a FUSE mount.
 const FUSE_MAGIC: i64 = 0x6573_5546;
@@ -120,12 +121,7 @@ impl Load {
         self.pause();
         self.shared.lock().end = true;
         self.shared.changed.notify_all();
-        let ended = || self.threads.iter().all(JoinHandle::is_finished);
-        let start = std::time::Instant::now();
-        while !ended() {
-            assert!(start.elapsed() < PATIENCE, "a writer does not end");
-            std::thread::yield_now();
-        }
+        wait_until("the writers to end", PATIENCE, || self.threads.iter().all(JoinHandle::is_finished));
         self
     }
 

@@ -94,6 +94,7 @@ mod tokens;
 mod transcript;
 mod typed_checks;
 mod uploads;
+mod wait;
 mod webdav;
 mod webdav_transfers;
 mod zip;

@@ -1,6 +1,6 @@
 //! Unusual ways to open files, and the errors of a read-only mount.
 
-use crate::root::{PATIENCE, TestRoot};
+use crate::root::TestRoot;
 use rustix::fs::{
     Access, AtFlags, CWD, FallocateFlags, FileType, IFlags, Mode, OFlags, Timespec, Timestamps, XattrFlags,
     ioctl_getflags, ioctl_setflags, open,
@@ -11,7 +11,6 @@ use std::io::{self, Write};
 use std::os::unix::fs::{FileExt, MetadataExt, PermissionsExt, symlink};
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::time::Instant;
 
 // docs: SEMANTICS#limits
 #[test]
@@ -117,11 +116,9 @@ fn a_program_that_runs_is_not_emptied() {
             root.run("sync").expect(0);
         }
         // The kernel reports the end of the program with a delay.
-        let start = Instant::now();
-        while let Err(error) = empty(&program) {
-            assert_eq!(error, Errno::TXTBSY);
-            assert!(start.elapsed() < PATIENCE);
-        }
+        root.wait_for("the program to be emptied", || {
+            empty(&program).inspect_err(|e| assert_eq!(*e, Errno::TXTBSY)).is_ok()
+        });
         assert_eq!(fs::metadata(&program).unwrap().len(), 0);
     }
     root.expect_clean("after programs ran");

@@ -1,6 +1,6 @@
 //! The kernel reads and writes files of a mount itself, and the changes are still recorded.
 
-use crate::root::{PATIENCE, TestRoot};
+use crate::root::TestRoot;
 use rustix::fs::{FallocateFlags, OFlags, fallocate};
 use rustix::process::Signal;
 use std::fs::{self, File, OpenOptions};
@@ -9,7 +9,6 @@ use std::os::fd::AsRawFd;
 use std::os::unix::fs::{FileExt, MetadataExt, OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::time::Instant;
 
 /// A mounted bucket `docs`, for a test that needs the privilege to register backing files.
 fn mounted(options: &str) -> Option<(TestRoot, PathBuf)> {
@@ -45,21 +44,18 @@ fn an_open_file_is_read_and_written_while_the_node_stands_still() {
     let content: Vec<u8> = (0..3_000_000).map(|i| (i / 7) as u8).collect();
     root.signal(Signal::STOP);
     let (mut same, wanted) = (file.try_clone().unwrap(), content.clone());
+    let (done, result) = std::sync::mpsc::channel();
     let at_work = std::thread::spawn(move || {
         same.seek(SeekFrom::Start(0)).unwrap();
         same.write_all(&wanted).unwrap();
         let mut read = vec![0; wanted.len()];
         same.read_exact_at(&mut read, 0).unwrap();
-        read == wanted
+        done.send(read == wanted).unwrap();
     });
-    let start = Instant::now();
-    while !at_work.is_finished() && start.elapsed() < PATIENCE {
-        std::thread::yield_now();
-    }
-    let in_time = at_work.is_finished();
+    let is_same = result.recv_timeout(crate::root::PATIENCE);
     root.signal(Signal::CONT);
-    assert!(in_time, "reading or writing asked the node");
-    assert!(at_work.join().unwrap());
+    assert!(is_same.expect("reading or writing asked the node"));
+    at_work.join().unwrap();
     assert_eq!(file.metadata().unwrap().len(), content.len() as u64);
     drop(file);
     root.expect_clean("written past the node");

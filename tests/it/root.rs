@@ -1,5 +1,6 @@
 //! A root folder for one test, the commands that run in it, and the clean-up.
 
+use crate::wait::wait_until;
 use rustix::process::{Pid, Signal, kill_process};
 use std::ffi::OsStr;
 use std::fs;
@@ -7,7 +8,7 @@ use std::os::unix::ffi::OsStrExt;
 use std::os::unix::process::ExitStatusExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use tempfile::TempDir;
 
 /// The longest that anything in a test may take.
@@ -185,12 +186,8 @@ impl TestRoot {
 
     /// Repeat the check until it succeeds.
     #[track_caller]
-    pub(crate) fn wait_for(&self, what: &str, mut so: impl FnMut() -> bool) {
-        let start = Instant::now();
-        while !so() {
-            assert!(start.elapsed() < PATIENCE, "waited in vain for {what}");
-            std::thread::yield_now();
-        }
+    pub(crate) fn wait_for(&self, what: &str, so: impl FnMut() -> bool) {
+        wait_until(what, PATIENCE, so);
     }
 
     /// The mountpoints in the folder of this root, according to the kernel.

@@ -26,7 +26,7 @@ while True:
         seen = len(shown)
         # The prompt appears a moment before the terminal stops showing what is typed.
         while termios.tcgetattr(terminal)[3] & termios.ECHO:
-            time.sleep(0.001)
+            time.sleep(0.01)
         os.write(terminal, answers.pop(0).encode() + b"\n")
 _, status = os.waitpid(pid, 0)
 shows = termios.tcgetattr(terminal)[3] & termios.ECHO

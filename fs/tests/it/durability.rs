@@ -1,6 +1,7 @@
 //! The promises of `close`, `fsync` and `sync`.
 
 use super::driver::{Driver, me};
+use crate::wait::wait_until;
 use std::os::unix::fs::MetadataExt;
 use std::sync::atomic::{AtomicBool, Ordering};
 use wizefs_fs::vfs::Ino;
@@ -72,9 +73,10 @@ fn every_fsync_of_an_overwrite_is_a_transaction_under_durability_strict() {
     for i in 1..4 {
         // The clock of the disk may have large steps.
         let before = changed();
-        while changed() == before {
+        wait_until("a later change time", || {
             driver.write_fh(fh, 0, b"2");
-        }
+            changed() != before
+        });
         driver.fsync(fh);
         assert_eq!(driver.sink.changes().len(), i);
     }

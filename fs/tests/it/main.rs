@@ -16,6 +16,8 @@ mod lz;
 mod operations;
 mod random_operations;
 mod sealed;
+#[path = "../../../zip/tests/it/wait.rs"]
+mod wait;
 mod zip;
 mod zip_of_others;
 

@@ -7,6 +7,7 @@ use crate::store::crash::{CrashStore, Unsynced};
 use crate::store::memory::{MemoryStore, Rows};
 use crate::store::{Batch, SyncMode};
 use crate::transaction::{BucketKind, Cause, Content, Evidence, FileOp, Hashes, Put};
+use crate::wait::wait_until;
 
 mod coins;
 mod crashes;
@@ -432,9 +433,7 @@ fn a_disk_that_fails_for_a_while_is_no_damage() {
     assert!(ledger.entry(&bucket, &path("b")).unwrap().is_some(), "it is read all the while");
     assert_clean(&ledger);
     store.set_failing(false);
-    while ledger.seal(u64::MAX).is_err() {
-        std::thread::yield_now();
-    }
+    wait_until("the ledger to try the disk again", || ledger.seal(u64::MAX).is_ok());
     assert_eq!(ledger.failing(), None);
     assert_eq!(ledger.bucket(&bucket).unwrap().unwrap().counts.files, 2);
     assert_clean(&ledger);

@@ -1,5 +1,6 @@
 //! A disk in a file, with a file system of any kind. Only root can mount it.
 
+use crate::wait::wait_until;
 use std::path::PathBuf;
 use std::process::Command;
 
@@ -50,9 +51,11 @@ impl Drop for Disk {
         if !self.is_mounted {
             return;
         }
+        let unmount = |flags: &[&str]| succeeds(Command::new("umount").args(flags).arg(self.at()));
+        if std::thread::panicking() {
+            return drop(unmount(&["--lazy"]));
+        }
         // A program that another test starts holds a copy of our descriptors for a moment.
-        let unmount = || succeeds(Command::new("umount").arg(self.at()));
-        let unmounted = (0..200).fold(unmount(), |done, _| done.or_else(|_| unmount()));
-        assert!(unmounted.is_ok() || std::thread::panicking(), "{unmounted:?}");
+        wait_until("the disk to be unmounted", || unmount(&[]).is_ok());
     }
 }

@@ -11,3 +11,4 @@ mod hostile_archives;
 mod members;
 mod members_of_others;
 mod shown;
+mod wait;

@@ -1,9 +1,11 @@
 //! Kills a program during commits, many times. The archive must be complete at every moment.
 
 use super::{IN_PLACE, assert_sound, dir, noise, path, put, seen_by_zip, tools_accept};
+use crate::wait::pause;
 use std::io::{BufRead, BufReader, Write};
 use std::path::Path;
 use std::process::{Command, Stdio};
+use std::time::Duration;
 use wizefs_zip::archive::{Archive, Edit, Edits};
 
 const ARCHIVE: &str = "WIZEFS_TEST_ARCHIVE";
@@ -84,9 +86,7 @@ fn a_kill_leaves_a_whole_archive_with_every_commit_that_returned() {
             said = Some(number);
             if count as u64 == round % 4 {
                 // Wait for a moment, to kill the program in the middle of the next commit.
-                (0..round * 40_000).for_each(|n| {
-                    std::hint::black_box(n);
-                });
+                pause(Duration::from_micros(round * 20));
                 child.kill().unwrap();
             }
         }

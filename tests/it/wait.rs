@@ -1,0 +1,21 @@
+//! Waiting in tests. It pauses between checks, because spinning takes the processor from what is awaited.
+
+use std::time::{Duration, Instant};
+
+/// The time between two checks.
+const INTERVAL: Duration = Duration::from_millis(10);
+
+/// Repeat the check until it succeeds.
+#[track_caller]
+pub(crate) fn wait_until(what: &str, timeout: Duration, mut is_so: impl FnMut() -> bool) {
+    let start = Instant::now();
+    while !is_so() {
+        assert!(start.elapsed() < timeout, "waited {timeout:?} in vain for {what}");
+        pause(INTERVAL);
+    }
+}
+
+/// Let time pass. A test uses this only to vary the moment of a kill, and must pass with any duration.
+pub(crate) fn pause(duration: Duration) {
+    std::thread::sleep(duration);
+}
