@@ -64,6 +64,13 @@ impl Watcher {
     }
 }
 
+/// Wait until 15 seconds have passed for the timers of an idle node. It then shows a client that the connection is alive.
+pub(crate) fn wait_for_keep_alive(rest: &Service) {
+    let Watcher(events) = Watcher::new(rest, None);
+    events.get_ref().set_read_timeout(Some(PATIENCE * 3)).unwrap();
+    assert!(events.lines().any(|line| line.unwrap().starts_with(':')), "the events have ended");
+}
+
 fn put_of(path: &'static str) -> impl Fn(&Seen) -> bool {
     move |seen| seen.name == "transaction" && seen.data["op"] == "put" && seen.data["path"] == path
 }
@@ -120,8 +127,11 @@ fn blocks_transactions_and_mounts_are_reported_and_taken_up_again() {
         ahead.until(|seen| seen.name == "block" && seen.data["height"] == before + 1);
     }
     // A connected client does not keep the node from stopping.
-    let start = std::time::Instant::now();
     rest.root.run("stop").expect(0);
     rest.root.expect_no_node();
-    assert!(start.elapsed().as_secs() < 5, "{:?}", start.elapsed());
+    // A node that had waited for the client in vain would close the connection without the last chunk.
+    let end = std::io::read_to_string(ahead.0).unwrap();
+    assert!(end.ends_with("\r\n0\r\n\r\n"), "{end:?}");
+    let log = std::fs::read_to_string(rest.root.path("node.log")).unwrap();
+    assert!(!log.contains("still under way"), "the node has waited for a request");
 }

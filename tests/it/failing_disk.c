@@ -1,5 +1,6 @@
 /* Preloaded into a node: while the file $FAILING exists, one call fails on files below /ledger/. The file contains its name and
- * the number of the error, such as "fdatasync 5". With a negative number, the call works, but takes that many milliseconds more. */
+ * the number of the error, such as "fdatasync 5". With a negative number, the call works, but takes that many milliseconds more.
+ * $FAILING_PATH chooses other files, by a part of their path. */
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <errno.h>
@@ -14,9 +15,10 @@
 
 static int fails(const char *call, const char *path) {
 	const char *trigger = getenv("FAILING");
+	const char *part = getenv("FAILING_PATH");
 	char text[64] = "", name[32];
 	int error = 0;
-	if (!trigger || !strstr(path, "/ledger/")) return 0;
+	if (!trigger || !strstr(path, part ? part : "/ledger/")) return 0;
 	int fd = syscall(SYS_openat, AT_FDCWD, trigger, O_RDONLY | O_CLOEXEC);
 	if (fd < 0) return 0;
 	ssize_t n = syscall(SYS_read, fd, text, sizeof text - 1);

@@ -4,7 +4,8 @@
 //! without privileges.
 
 use crate::disk_full::disk;
-use crate::root::{PATIENCE, Ran, TestRoot};
+use crate::failing_disk::library;
+use crate::root::{PATIENCE, Ran, TestRoot, finish};
 use rustix::io::Errno;
 use rustix::mount::{MountFlags, mount};
 use rustix::process::Signal;
@@ -56,42 +57,41 @@ fn a_thousand_opens_of_a_file_are_few_changes() {
     root.run("unmount docs").expect(0);
 }
 
+/// How many bytes the node has read so far, according to the kernel.
+fn bytes_read(root: &TestRoot) -> u64 {
+    let counts = fs::read_to_string(format!("/proc/{}/io", root.node().unwrap().as_raw_nonzero())).unwrap();
+    counts.lines().find_map(|line| line.strip_prefix("rchar: ")).unwrap().parse().unwrap()
+}
+
 // docs: SEMANTICS#when-a-change-is-recorded
 #[test]
 fn who_writes_a_file_that_is_being_hashed_does_not_wait_for_the_hash() {
     let Some(root) = TestRoot::with_fuse() else { return };
-    root.run("create docs --mount").expect(0);
+    const MIB: u64 = 1 << 20;
+    const SIZE: u64 = 100 * MIB;
+    // Each step of the hash reads one MiB, and takes a second.
+    let slow = root.outside().join("slow");
+    fs::write(&slow, "pread -1000").unwrap();
+    let mut node = root.command(&["create", "docs", "--mount"]);
+    node.env("LD_PRELOAD", library(&root, "failing_disk.c")).env("FAILING", &slow).env("FAILING_PATH", "/data/large");
+    finish(node.spawn().unwrap()).expect(0);
     let path = root.mnt("docs", "large");
-    let chunk = vec![7; 1 << 20];
     let mut file = File::create(&path).unwrap();
-    for _ in 0..200 {
-        file.write_all(&chunk).unwrap();
-    }
-    drop(file);
-    // `sync` hashes the file at once.
-    let start = Instant::now();
-    root.run("sync").expect(0);
-    let whole = start.elapsed();
-    // During that time, a program writes to the file, repeatedly.
-    let mut waits = Vec::new();
-    for round in 0..10 {
-        let barrier = root.start("sync");
-        let looked = Instant::now();
-        while looked.elapsed() < whole * (round % 4) / 8 {
-            std::thread::yield_now();
-        }
-        let start = Instant::now();
-        let mut file = OpenOptions::new().write(true).open(&path).unwrap();
-        file.write_all(&[round as u8]).unwrap();
-        waits.push(start.elapsed());
+    file.write_all(&vec![7; SIZE as usize]).unwrap();
+    for round in 0..3 {
+        let before = bytes_read(&root);
         drop(file);
-        crate::root::finish(barrier).expect(0);
+        // `sync` hashes the file at once.
+        let barrier = root.start("sync");
+        root.wait_for("the hash to begin", || bytes_read(&root) >= before + MIB);
+        file = OpenOptions::new().write(true).open(&path).unwrap();
+        file.write_all(&[round]).unwrap();
+        let hashed = bytes_read(&root) - before;
+        assert!(hashed < SIZE / 4, "{hashed} bytes were hashed before the write");
+        finish(barrier).expect(0);
     }
-    // A writer that had to wait for the hash would wait for most of its duration. One step of the hash is only a small part of
-    // that. One slow write is allowed, because the disk may be the cause.
-    waits.sort();
-    let (median, slow) = (waits[waits.len() / 2], waits[waits.len() - 2]);
-    assert!(median < whole / 4 && slow < whole, "waited {waits:?}, and all of it takes {whole:?}");
+    fs::remove_file(slow).unwrap();
+    drop(file);
     root.expect_clean("written while it was hashed");
     let line = &root.run("log docs/large -n 1 --json").expect(0).json_lines()[0];
     assert_eq!(line["blake3"], blake3::hash(&fs::read(&path).unwrap()).to_hex().to_string());

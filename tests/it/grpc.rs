@@ -1,5 +1,7 @@
 //! gRPC with a standard client. `./start.sh test` creates the Python environment with grpcio.
 
+use crate::events::wait_for_keep_alive;
+use crate::rest::Service;
 use crate::root::{PATIENCE, Ran, TestRoot, finish_within};
 use std::io::{Read, Write};
 use std::net::{TcpListener, TcpStream};
@@ -127,17 +129,22 @@ fn a_stock_client_speaks_tls_and_brings_the_token() {
 #[test]
 fn a_connection_that_does_not_begin_is_hung_up_on() {
     let root = TestRoot::new();
-    root.run("node --grpc-listen 127.0.0.1:0").expect(0);
-    let status = root.run("status --json").expect(0).json();
+    let rest = Service::start_with(root, "--grpc-listen 127.0.0.1:0");
+    let status = rest.root.run("status --json").expect(0).json();
     let address = status["node"]["grpc"].as_str().unwrap();
-    // Send nothing, and then half of what starts an HTTP/2 connection.
-    for begin in ["", "PRI * HTTP"] {
+    // Send nothing, and half of what starts an HTTP/2 connection.
+    let streams = ["", "PRI * HTTP"].map(|begin| {
         let mut stream = TcpStream::connect(address).unwrap();
         stream.write_all(begin.as_bytes()).unwrap();
-        stream.set_read_timeout(Some(PATIENCE)).unwrap();
+        stream
+    });
+    // The limit is 10 seconds, so it comes first.
+    wait_for_keep_alive(&rest);
+    for mut stream in streams {
+        stream.set_nonblocking(true).unwrap();
         assert_eq!(stream.read_to_end(&mut Vec::new()).unwrap(), 0, "hung up on, without a word");
     }
-    root.run("stop").expect(0);
+    rest.root.run("stop").expect(0);
 }
 
 /// Starts a stream and does not continue it. The messages have the format of proto/wizefs.proto: name, content, bucket.

@@ -1,27 +1,28 @@
 //! Hostile and broken clients: the node continues to serve others, and nobody gets out of a bucket.
 
+use crate::events::wait_for_keep_alive;
 use crate::rest::Service;
 use crate::root::{PATIENCE, TestRoot};
 use crate::uploads::walk;
-use std::io::{Read, Write};
+use std::io::{ErrorKind, Read, Write};
 use std::net::{Shutdown, TcpStream};
-use std::time::{Duration, Instant};
-
-/// A node that answers within this time is not blocked, because a slow body may take longer.
-const AT_ONCE: Duration = PATIENCE;
 
 pub(crate) fn connect(rest: &Service) -> TcpStream {
     let stream = TcpStream::connect(&rest.address).unwrap();
-    stream.set_write_timeout(Some(AT_ONCE)).unwrap();
+    stream.set_write_timeout(Some(PATIENCE)).unwrap();
     stream
 }
 
 #[track_caller]
 fn expect_serving(rest: &Service) {
-    let start = Instant::now();
     rest.store("served", b"still");
     assert_eq!(rest.bytes("/v1/buckets/docs/files/served").2, b"still");
-    assert!(start.elapsed() < AT_ONCE, "{:?}", start.elapsed());
+}
+
+/// Whether the node has neither answered nor closed the connection.
+fn is_waiting(stream: &TcpStream) -> bool {
+    stream.set_nonblocking(true).unwrap();
+    stream.peek(&mut [0]).is_err_and(|e| e.kind() == ErrorKind::WouldBlock)
 }
 
 /// The status of the reply; none if the connection is closed without one.
@@ -82,6 +83,9 @@ fn slow_bodies_header_floods_and_half_closed_connections_leave_the_node_serving(
         held.push(stream);
     }
     expect_serving(&rest);
+    // A blocked node would serve others only after it has given up on a slow body. Slow heads have a shorter limit.
+    let mut bodies = held.iter().enumerate().filter(|(number, _)| number % 4 != 2);
+    assert!(bodies.all(|(_, stream)| is_waiting(stream)), "a slow body has ended first");
 
     flood_with_heads(&rest, "/healthz");
     expect_serving(&rest);
@@ -98,11 +102,10 @@ fn a_client_that_does_not_say_what_it_wants_is_hung_up_on() {
     let rest = Service::start(TestRoot::new());
     let mut stream = connect(&rest);
     stream.write_all(b"GET /healthz HT").unwrap();
-    stream.set_read_timeout(Some(Duration::from_secs(20))).unwrap();
-    let start = Instant::now();
-    let mut reply = Vec::new();
-    stream.read_to_end(&mut reply).unwrap();
-    assert!(start.elapsed() < Duration::from_secs(15), "{:?}", start.elapsed());
+    // The limit is 10 seconds, so it comes first.
+    wait_for_keep_alive(&rest);
+    stream.set_nonblocking(true).unwrap();
+    stream.read_to_end(&mut Vec::new()).expect("the connection is closed");
 }
 
 // docs: SECURITY#paths

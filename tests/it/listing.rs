@@ -9,7 +9,6 @@ use std::fs::{self, File};
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 use std::process::Command;
-use std::time::Instant;
 
 /// Name of entry `i`.
 fn name(i: usize) -> String {
@@ -17,7 +16,7 @@ fn name(i: usize) -> String {
 }
 
 /// Create names in the backing before the mount. Creating that many through the mount is the subject of another test.
-fn make(folder: &Path, count: usize) {
+pub(crate) fn make(folder: &Path, count: usize) {
     fs::create_dir_all(folder).unwrap();
     let dir = File::open(folder).unwrap();
     for i in 0..count {
@@ -66,13 +65,9 @@ fn expect_complete(root: &TestRoot, mount: &str) {
     root.run(mount).expect(0);
     let folder = root.mnt("docs", "large");
 
-    let start = Instant::now();
     let mut dir = open(&folder);
     let all = rest(&mut dir);
-    let listed = start.elapsed();
     assert_eq!(all.iter().map(|(name, _)| name.clone()).collect::<BTreeSet<_>>(), expected(count));
-    eprintln!("{count} names listed in {listed:.2?}");
-    assert!(listed.as_secs() <= 10 + count as u64 / 20_000, "{listed:.2?}");
 
     // From the position after any name, the names after it follow: at both ends, in the middle, and after going back.
     for at in [0, 1, 2, all.len() / 3, all.len() - 2, all.len() - 1, 5] {

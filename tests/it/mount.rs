@@ -240,9 +240,8 @@ fn the_last_unmount_and_the_next_mount_do_not_wait_for_each_other() {
             scope.spawn(move || {
                 for _ in 0..8 {
                     root.run(&format!("mount {bucket}")).expect(0);
-                    let start = std::time::Instant::now();
+                    // An unmount that waits for the end of the next node gives up with the exit code for busy.
                     root.run(&format!("unmount {bucket}")).expect(0);
-                    assert!(start.elapsed() < wizefs::root::LOCK_PATIENCE, "{:?}", start.elapsed());
                 }
             });
         }

@@ -107,3 +107,29 @@ fn an_operation_costs_the_node_few_system_calls() {
     assert!(settling <= 14 * TIMES + RARE, "recording a file: {found:#?}");
     root.run("unmount docs").expect(0);
 }
+
+/// A node that read the directory again for each request of the kernel would need quadratic time.
+// docs: SEMANTICS#listings-and-inode-numbers
+#[test]
+fn a_listing_reads_each_name_of_the_backing_once() {
+    const NAMES: usize = 5_000;
+    let Some(root) = TestRoot::with_fuse() else { return };
+    if Command::new("strace").arg("-V").output().is_err() || !rustix::process::geteuid().is_root() {
+        return eprintln!("SKIPPED: this test traces the node with strace, as root");
+    }
+    crate::listing::make(&root.outside().join("tree/large"), NAMES);
+    root.run("create docs --from tree").expect(0);
+    let trace = root.outside().join("trace");
+    for mount in ["mount docs", "mount docs --exclusive"] {
+        root.run(mount).expect(0);
+        let pid = root.run("status --json").expect(0).json()["node"]["pid"].as_u64().unwrap();
+        let traced = Traced::attach(pid, &trace);
+        assert_eq!(fs::read_dir(root.mnt("docs", "large")).unwrap().count(), NAMES);
+        traced.detach();
+        let text = fs::read_to_string(&trace).unwrap();
+        let entries = |line: &str| line.split_once(" entries */")?.0.rsplit(' ').next()?.parse::<usize>().ok();
+        let read: usize = text.lines().filter(|line| line.contains("<fuser")).filter_map(entries).sum();
+        assert_eq!(read, NAMES + 2, "{mount}: the names, with . and ..");
+        root.run("unmount docs").expect(0);
+    }
+}

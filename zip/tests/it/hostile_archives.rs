@@ -1,5 +1,6 @@
 //! Hostile and damaged archives. They must give a listing or an error, and never allow an escape, a panic or endless work.
 
+use crate::allocator::allocations;
 use crate::shown::{content, data, read, walk};
 use proptest::prelude::*;
 use std::fs::File;
@@ -113,54 +114,50 @@ fn what_is_no_archive_is_refused_with_a_reason() {
     }
 }
 
-// docs: ARCHIVES#hostile-archives
-#[test]
-fn many_members_of_one_name_are_told_apart_in_time() {
-    let name = b"same";
-    let count = 20_000_u32;
-    let mut archive = b"PK\x03\x04\x14\0\0\0\0\0\0\0\x21\x5a\0\0\0\0\0\0\0\0\0\0\0\0\x04\0\0\0same".to_vec();
+/// An archive of empty members with these names.
+fn with_names(names: &[String]) -> Vec<u8> {
+    let mut archive = [&b"PK\x03\x04\x14\0\0\0\0\0\0\0\x21\x5a"[..], &[0; 16]].concat();
     let at = archive.len() as u32;
-    for _ in 0..count {
+    for name in names {
         archive.extend_from_slice(b"PK\x01\x02\x14\x03\x14\0\0\0\0\0\0\0\x21\x5a");
         archive.extend_from_slice(&[0; 12]);
-        archive.extend_from_slice(&[4, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0]);
-        archive.extend_from_slice(name);
+        archive.extend_from_slice(&(name.len() as u16).to_le_bytes());
+        archive.extend_from_slice(&[0; 16]);
+        archive.extend_from_slice(name.as_bytes());
     }
     let size = archive.len() as u32 - at;
     archive.extend_from_slice(b"PK\x05\x06\0\0\0\0");
-    let low = (count & 0xFFFF) as u16;
-    archive.extend_from_slice(&[low.to_le_bytes(), low.to_le_bytes()].concat());
+    archive.extend_from_slice(&(names.len() as u16).to_le_bytes().repeat(2));
     archive.extend_from_slice(&[size.to_le_bytes(), at.to_le_bytes()].concat());
     archive.extend_from_slice(&[0, 0]);
-    let begun = std::time::Instant::now();
-    let shown = walk(&open(&archive).unwrap());
-    assert_eq!(shown.len(), count as usize);
-    assert!(shown.contains_key("same (19999)"));
-    assert!(begun.elapsed().as_secs() < 10, "{:?}", begun.elapsed());
+    archive
+}
+
+/// Each member gets a name of its own, `expected` among them, and the work grows in step with their number.
+#[track_caller]
+fn expect_told_apart(names: &[String], expected: &str) {
+    let archive = with_names(names);
+    let before = allocations();
+    let reader = open(&archive).unwrap();
+    // Each name that is tried is allocated. A search that starts again for each member tries thousands.
+    let each = (allocations() - before) / names.len();
+    assert!((1..20).contains(&each), "{each} allocations for each member");
+    let shown = walk(&reader);
+    assert_eq!(shown.len(), names.len());
+    assert!(shown.contains_key(expected));
+}
+
+// docs: ARCHIVES#hostile-archives
+#[test]
+fn many_members_of_one_name_are_told_apart_in_time() {
+    expect_told_apart(&vec!["same".to_owned(); 20_000], "same (19999)");
 }
 
 // docs: ARCHIVES#hostile-archives
 #[test]
 fn many_long_names_that_are_the_same_when_cut_are_told_apart_in_time() {
-    let (count, local) = (20_000, b"PK\x03\x04\x14\0\0\0\0\0\0\0\x21\x5a");
-    let mut archive = [&local[..], &[0; 16]].concat();
-    let at = archive.len() as u32;
-    for number in 0..count * 2 {
-        archive.extend_from_slice(b"PK\x01\x02\x14\x03\x14\0\0\0\0\0\0\0\x21\x5a");
-        archive.extend_from_slice(&[0; 12]);
-        archive.extend_from_slice(&[255, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0]);
-        archive.extend_from_slice(format!("{:x<249}{:06}", "", number / 2).as_bytes());
-    }
-    let size = archive.len() as u32 - at;
-    archive.extend_from_slice(b"PK\x05\x06\0\0\0\0");
-    archive.extend_from_slice(&[(count as u16 * 2).to_le_bytes(), (count as u16 * 2).to_le_bytes()].concat());
-    archive.extend_from_slice(&[size.to_le_bytes(), at.to_le_bytes()].concat());
-    archive.extend_from_slice(&[0, 0]);
-    let begun = std::time::Instant::now();
-    let shown = walk(&open(&archive).unwrap());
-    assert_eq!(shown.len(), count * 2);
-    assert!(shown.contains_key(&format!("{:x<247} (20000)", "")));
-    assert!(begun.elapsed().as_secs() < 10, "{:?}", begun.elapsed());
+    let names: Vec<String> = (0..40_000).map(|number| format!("{:x<249}{:06}", "", number / 2)).collect();
+    expect_told_apart(&names, &format!("{:x<247} (20000)", ""));
 }
 
 /// Read everything. This must end, and each content must have the size that was claimed.
