@@ -1,30 +1,57 @@
 //! A root that an earlier version wrote opens completely: nothing is lost, and everything that it recorded is still true.
 //!
-//! `tests/data/README.md` describes the root.
+//! `tests/data/README.md` describes the roots.
 
+use crate::cluster::nodes;
+use crate::partitions::Network;
 use crate::root::TestRoot;
+use crate::share::shell;
+use crate::sites::Sites;
 use serde_json::{Value, json};
 use std::fs;
 use std::process::Command;
 
-/// The folder in which the root was when it was written.
-const WRITTEN_IN: &str = "/var/tmp/wizefs-compat";
 const BUCKETS: [&str; 4] = ["docs", "work", "photos", "notes.zip"];
+/// The roots in `roots-078c19e.tar.zst`.
+const NAMES: [&str; 5] = ["ann", "bob", "office", "lab", "vault"];
 
-/// The old root in a temporary folder. Its configuration is changed to that folder.
-pub(crate) fn unpacked() -> Option<TestRoot> {
-    let root = TestRoot::with_fuse()?;
-    let archive = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/data/root-c4bf21e.tar.zst");
+/// Unpack an archive around `root`, and make its folder `name` the root. The configuration is changed from `written_in` to there.
+fn unpack(root: &TestRoot, archive: &str, written_in: &str, name: &str) {
+    let archive = format!("{}/tests/data/{archive}.tar.zst", env!("CARGO_MANIFEST_DIR"));
     let mut unpack = Command::new("bsdtar");
-    unpack.args(["--strip-components", "1", "-xpf", archive]).current_dir(root.outside());
-    assert!(unpack.status().unwrap().success());
-    let configured = BUCKETS.map(|bucket| root.path(format!("buckets/{bucket}/wizefs.conf")));
-    for path in configured.into_iter().chain([root.path("wizedb.conf")]) {
-        let text = fs::read_to_string(&path).unwrap();
-        assert!(text.contains(WRITTEN_IN), "{text}");
-        fs::write(&path, text.replace(WRITTEN_IN, root.outside().to_str().unwrap())).unwrap();
+    // The reserve of each ledger is 64 MiB of zeros, which `-S` does not write.
+    unpack.args(["--strip-components", "1", "-xpSf", &archive]).current_dir(root.outside());
+    for other in NAMES.iter().filter(|other| **other != name) {
+        unpack.arg(format!("--exclude=wizefs-parts/{other}"));
     }
+    assert!(unpack.status().unwrap().success());
+    fs::rename(root.outside().join(name), root.path("")).unwrap();
+    let configured =
+        fs::read_dir(root.path("buckets")).unwrap().map(|bucket| bucket.unwrap().path().join("wizefs.conf"));
+    for path in configured.chain([root.path("wizedb.conf")]) {
+        let text = fs::read_to_string(&path).unwrap();
+        assert!(text.contains(written_in), "{text}");
+        let text = text.replace(&format!("{written_in}/{name}"), &format!("{written_in}/root"));
+        fs::write(&path, text.replace(written_in, root.outside().to_str().unwrap())).unwrap();
+    }
+}
+
+/// The root that this commit left after a crash.
+fn crashed(commit: &str) -> Option<TestRoot> {
+    let root = TestRoot::with_fuse()?;
+    unpack(&root, &format!("root-{commit}"), "/var/tmp/wizefs-compat", "root");
     Some(root)
+}
+
+/// The oldest root, in a temporary folder.
+pub(crate) fn unpacked() -> Option<TestRoot> {
+    crashed("c4bf21e")
+}
+
+/// Fill `root` with one of the five roots of 078c19e.
+fn named(root: TestRoot, name: &str) -> TestRoot {
+    unpack(&root, "roots-078c19e", "/var/tmp/wizefs-parts", name);
+    root
 }
 
 /// What the old version printed.
@@ -128,22 +155,33 @@ fn expect_whole(root: &TestRoot, erased: u64) {
 #[test]
 fn a_root_of_an_earlier_version_opens_whole_and_is_used_on() {
     let Some(root) = unpacked() else { return };
+    expect_usable(&root);
+}
+
+#[test]
+fn a_root_of_078c19e_opens_whole_and_is_used_on() {
+    let Some(root) = crashed("078c19e") else { return };
+    expect_usable(&root);
+}
+
+/// A root that crashed has everything, and takes changes.
+fn expect_usable(root: &TestRoot) {
     for bucket in BUCKETS {
         root.run(&format!("mount {bucket}")).expect(0);
     }
     root.run("sync").expect(0);
     // The changes that were in no block at the crash are recorded now, and nothing else.
-    let newer = expect_logs(&root);
+    let newer = expect_logs(root);
     let late = |(bucket, path, cause): &(String, String, String)| {
         (path.starts_with("late") || path == "synced")
             && ["docs", "notes.zip"].contains(&&**bucket)
             && cause != "foreign"
     };
     assert!(newer.len() >= 32 && newer.iter().all(late), "{newer:#?}");
-    expect_lists(&root);
-    expect_chain(&root);
-    expect_proofs(&root);
-    expect_whole(&root, 1);
+    expect_lists(root);
+    expect_chain(root);
+    expect_proofs(root);
+    expect_whole(root, 1);
 
     // The root stays in use: change files, seal, erase a transaction, and open it once more.
     for (bucket, path) in [("docs", "v"), ("work", "f3"), ("notes.zip", "src/a/one")] {
@@ -159,9 +197,104 @@ fn a_root_of_an_earlier_version_opens_whole_and_is_used_on() {
     root.run("send sealed second 5 --passfile pass --minenow").expect(0);
     root.run("stop").expect(0);
     root.expect_no_node();
-    expect_whole(&root, 2);
+    expect_whole(root, 2);
     assert_eq!(root.run("wallet show second --json").expect(0).json()["balance"], 12);
     for bucket in BUCKETS {
         root.run(&format!("check {bucket}")).expect(0);
     }
+}
+
+/// The log begins with what the old version printed into `said/NAME`, apart from the fields in `local`.
+#[track_caller]
+fn expect_same_log(root: &TestRoot, name: &str, local: &[&str]) {
+    let old = said(root, name);
+    let new = root.run("log --json").expect(0).json_lines();
+    assert!(old.len() > 10 && new.len() >= old.len(), "{new:#?}");
+    for (mut old, new) in old.into_iter().rev().zip(new.iter().rev()) {
+        old.as_object_mut().unwrap().retain(|field, _| !local.contains(&field.as_str()));
+        assert!(holds(&old, new), "{old} is now {new}");
+    }
+}
+
+#[test]
+fn the_log_and_the_encrypted_bucket_of_078c19e_are_whole() {
+    let Some(root) = TestRoot::with_fuse() else { return };
+    let ann = named(root, "ann");
+    ann.run("get Übung/plan.txt diary -").expect(12);
+    ann.run("mount diary --passfile pass").expect(0);
+    expect_same_log(&ann, "log.ann", &[]);
+    expect_whole(&ann, 0);
+    shell(&ann, "cmp root/mnt/diary/Übung/plan.txt plan.txt; cmp root/mnt/diary/link plan.txt").expect(0);
+    shell(&ann, "wizefs get plan.txt docs - | cmp - plan.txt").expect(0);
+    ann.run("verify plan.txt --proof said/diary.proof --open said/diary.proof.open").expect(0);
+    fs::write(ann.mnt("diary", "Übung/new"), "new").unwrap();
+    ann.run("unmount diary").expect(0);
+    ann.run("mount diary --passfile pass").expect(0);
+    assert_eq!(fs::read(ann.mnt("diary", "Übung/new")).unwrap(), b"new");
+    expect_whole(&ann, 0);
+}
+
+#[test]
+fn the_site_of_078c19e_is_served_and_followed() {
+    let sites = Sites::start(named(TestRoot::new(), "ann"), "");
+    let page = fs::read_to_string(sites.root().outside().join("public/index.html")).unwrap();
+    let (status, _, body) = sites.get("blog.localhost", "/", "");
+    assert_eq!((status, &body), (200, &page));
+    assert_eq!(sites.get("docs.localhost", "/plan.txt", "").0, 404, "other buckets stay private");
+    let reader = TestRoot::new();
+    reader.run(&format!("follow http://blog.{}/ copy", sites.open.replace("127.0.0.1", "localhost"))).expect(0);
+    assert_eq!(reader.run("get index.html copy -").expect(0).stdout, page);
+}
+
+#[test]
+fn the_token_of_078c19e_is_still_lent() {
+    let ann = named(TestRoot::new(), "ann");
+    let old = said(&ann, "token").remove(0);
+    let new = ann.run("token show plan.txt --json").expect(0).json();
+    assert!(holds(&old, &new), "{old} is now {new}");
+}
+
+#[test]
+fn the_letter_of_078c19e_opens_and_the_rotated_key_signs_the_next() {
+    let ann = named(TestRoot::new(), "ann");
+    let bob = named(TestRoot::new(), "bob");
+    shell(&bob, "wizefs open said/plan.age - | cmp - plan.txt").expect(0);
+    // Bob has the card from before the rotation.
+    let old = said(&ann, "ann.card").remove(0);
+    ann.run("contact card -o said/new.card").expect(0);
+    let new = said(&ann, "new.card").remove(0);
+    assert_eq!(new["address"], old["address"]);
+    assert_eq!(new["handovers"].as_array().unwrap().len(), 1);
+    ann.run(&format!("share docs/plan.txt bob -o {}", bob.outside().join("next.age").display())).expect(0);
+    shell(&bob, "wizefs open next.age - | cmp - plan.txt").expect(0);
+    assert_eq!(crate::boxes::messages(&ann, "bob").len(), 2);
+    assert_eq!(crate::boxes::messages(&bob, "ann").len(), 2);
+    shell(&ann, "wizefs verify messages; wizefs integrity").expect(0);
+    expect_whole(&bob, 0);
+}
+
+#[test]
+fn each_machine_of_the_cluster_of_078c19e_can_be_read() {
+    // The ports of the machines are on their chain, so they need a network of their own.
+    let network = match Network::new() {
+        Ok(network) => network,
+        Err(e) => return eprintln!("SKIPPED: this test needs a network namespace: {e}"),
+    };
+    network.ip("link set lo up");
+    let roots = ["office", "lab", "vault"].map(|name| named(TestRoot::new(), name));
+    network.within(|| {
+        for root in &roots {
+            root.run("node").expect(0);
+        }
+        for root in &roots {
+            root.wait_for("the other machines", || {
+                nodes(root).iter().filter(|node| node["reachable"] == true).count() == 3
+            });
+            expect_same_log(root, "log.office", &["wallet"]);
+            shell(root, "wizefs get plan.txt docs - | cmp - plan.txt; wizefs get pass notes - | cmp - pass").expect(0);
+            shell(root, "wizefs nodes --policy | diff - said/policy").expect(0);
+            root.run("verify plan.txt --proof said/cluster.proof --policy said/policy").expect(0);
+            expect_whole(root, 0);
+        }
+    });
 }
