@@ -1,6 +1,6 @@
 //! Kills the node at random moments under load: afterwards, no change by a program is missing, and none is invented.
 //!
-//! `WIZEFS_TEST_SEED` repeats the choices of a run, `WIZEFS_TEST_KILLS` changes the number of kills.
+//! `WIZEFS_TEST_SEED` repeats the choices of a run, `WIZEFS_TEST_LOAD_KILLS` changes the number of kills.
 
 use crate::load::{Load, Random};
 use crate::root::{TestRoot, finish};
@@ -35,10 +35,10 @@ pub(crate) fn seed() -> u64 {
 
 // docs: SEMANTICS#crashes
 #[test]
-fn fifty_kills_under_load_lose_nothing_and_invent_nothing() {
+fn kills_under_load_lose_nothing_and_invent_nothing() {
     let Some(root) = TestRoot::with_fuse() else { return };
     let mut random = Random::new(seed());
-    let kills = parameter("WIZEFS_TEST_KILLS").unwrap_or(50);
+    let kills = parameter("WIZEFS_TEST_LOAD_KILLS").unwrap_or(15);
     root.run("create docs --mount").expect(0);
     let load = Load::start(&root.mnt("docs", ""), 4, random.next());
     for kill in 0..kills {

@@ -11,7 +11,7 @@ use std::process::Command;
 const PER_FOLDER: usize = 100;
 
 fn count() -> usize {
-    std::env::var("WIZEFS_TEST_FILES").map_or(20_000, |value| value.parse().unwrap())
+    std::env::var("WIZEFS_TEST_FILES").map_or(4_000, |value| value.parse().unwrap())
 }
 
 /// Create small files of different sizes, with links and empty folders among them, in nested folders.

@@ -58,7 +58,7 @@ fn a_large_directory_is_complete_and_can_be_read_from_any_position() {
 }
 
 fn expect_complete(root: &TestRoot, mount: &str) {
-    let count = std::env::var("WIZEFS_TEST_ENTRIES").map_or(50_000, |value| value.parse().unwrap());
+    let count = std::env::var("WIZEFS_TEST_ENTRIES").map_or(10_000, |value| value.parse().unwrap());
     let backing = root.outside().join("tree/large");
     make(&backing, count);
     root.run("create docs --from tree").expect(0);

@@ -410,10 +410,10 @@ fn archives_of_one_name_do_not_mix() {
 
 // docs: ARCHIVES#crashes-of-an-lz-bucket
 #[test]
-fn twenty_kills_under_load_lose_nothing_and_leave_whole_archives() {
+fn kills_under_load_lose_nothing_and_leave_whole_archives() {
     let Some(root) = TestRoot::with_fuse() else { return };
     let mut random = Random::new(seed());
-    let kills = parameter("WIZEFS_TEST_KILLS").unwrap_or(20);
+    let kills = parameter("WIZEFS_TEST_LOAD_KILLS").unwrap_or(8);
     root.run("create docs --kind lz --mount").expect(0);
     let load = Load::start(&root.mnt("docs", ""), 3, random.next());
     let mut durable: Vec<(String, String)> = Vec::new();

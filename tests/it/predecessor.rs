@@ -35,7 +35,7 @@ const MISTAKES: [(&str, &[&str]); 40] = [
         "the archive is deleted before it is written again",
         &[
             "zip/tests/it/archive/kills.rs a_kill_leaves_a_whole_archive_with_every_commit_that_returned",
-            "tests/it/lz.rs twenty_kills_under_load_lose_nothing_and_leave_whole_archives",
+            "tests/it/lz.rs kills_under_load_lose_nothing_and_leave_whole_archives",
         ],
     ),
     (
