@@ -39,6 +39,7 @@ find "$tree/usr/share/man" -type f -exec gzip -9 -n {} +
 complete() {
     PATH="$tree/usr/bin:$PATH" wizefs completions "$1" >"$tree/complete" 2>/dev/null || return 0
     # When Tab is pressed for the first time, zsh reads the file as the body of a function. That first Tab needs an answer too.
+    # shellcheck disable=SC2016 # zsh expands it
     [ "$1" != zsh ] || echo '[ "${funcstack[1]}" != _wizefs ] || _clap_dynamic_completer_wizefs "$@"' >>"$tree/complete"
     install -D -m 644 "$tree/complete" "$tree/usr/share/$2"
     rm -f "$tree/complete"

@@ -17,8 +17,7 @@ step() {
     fi
 }
 until_true() {
-    local tries
-    for tries in $(seq 600); do
+    for _ in $(seq 600); do
         "$@" && return 0
         sleep 0.2
     done

@@ -13,6 +13,7 @@ chmod 751 tree/dir/run.sh
 chmod 700 tree/dir/deep
 echo deep > tree/dir/deep/file
 touch -d '2020-02-29T12:34:56Z' tree/hello.txt
+# shellcheck disable=SC2002 # zip must read from a pipe
 (cd tree && cat hello.txt | zip -q ../stream.zip - && zip -q -y -r -X ../infozip.zip . && zip -q -y -r ../infozip-extra.zip .)
 zip -q -fz zip64.zip tree/hello.txt
 for method in Deflate Deflate64 BZip2; do 7z a -bso0 -mm=$method seven-$method.zip text; done
