@@ -80,8 +80,8 @@ impl Reader {
 
     /// Create and mount the bucket as `./start.sh` does, with the lines of that script.
     fn first_bucket(&self) {
-        let script = fs::read_to_string(top().join("start.sh")).unwrap();
-        let lines = between(&script, "    root=\"${WIZEFS_ROOT", "    rest=");
+        let script = fs::read_to_string(top().join("scripts/up.sh")).unwrap();
+        let lines = between(&script, "\nroot=\"${WIZEFS_ROOT", "\nrest=");
         assert!(lines.contains("create docs") && lines.contains("mount docs"), "{lines}");
         let program = "set -eu\nwizefs=$HOME/.cache/wizefs-target/release/wizefs\nroot=\"${WIZEFS_ROOT";
         self.shell(&format!("{program}{lines}")).expect(0);

@@ -1,0 +1,23 @@
+#!/usr/bin/env bash
+# Runs a quick round of each benchmark.
+set -euo pipefail
+cd "$(dirname "${BASH_SOURCE[0]}")/.."
+source scripts/lib/build.sh
+source scripts/lib/steps.sh
+
+load_quickly() {
+    { has wrk && has nginx; } || tool_is_missing "wrk and nginx are missing (apt-get install wrk nginx-light)"
+    build
+    WIZEFS_LOAD_SECONDS=1 WIZEFS_LOAD_ROUNDS=1 WIZEFS_LOAD_MIB=64 benches/rest/run.sh "$wizefs"
+}
+
+prepare test
+step "benchmark, a quick round" cargo bench --locked --bench against_native -- --quick
+step "benchmark of recording, a quick round" cargo bench --locked --bench recording -- --files 2000
+step "benchmark of the ledger, a quick round" \
+    cargo run -q --release --locked -p wizefs-ledger --example throughput -- 5000
+step "benchmark of archives, a quick round" env WIZEFS_BENCH_MEMBERS=1000 WIZEFS_BENCH_MIB=16 \
+    WIZEFS_BENCH_FILES=300 WIZEFS_BENCH_ADD_MIB=16 \
+    cargo bench --locked -p wizefs-fs --bench archives
+step "REST beside nginx, a quick round" load_quickly
+report

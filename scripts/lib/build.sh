@@ -1,0 +1,67 @@
+# shellcheck shell=bash
+# Builds wizefs. Every job loads this file first.
+
+source scripts/lib/packages.sh
+
+export CARGO_TARGET_DIR="${CARGO_TARGET_DIR:-${XDG_CACHE_HOME:-${HOME:?}/.cache}/wizefs-target}"
+wizefs="$CARGO_TARGET_DIR/release/wizefs"
+rust_needed=1.95
+
+say() { printf '%s\n' "$*"; }
+die() { printf 'start.sh: %s\n' "$*" >&2; exit 1; }
+has() { command -v "$1" >/dev/null 2>&1; }
+has_fuse() { [ -r /dev/fuse ] && [ -w /dev/fuse ]; }
+
+# Prepare a build. The argument is `build`, or `test` to prepare what the tests need as well.
+prepare() {
+    install_missing "$1"
+    find_rust
+    use_rocksdb
+    # For jemalloc's Makefile, which otherwise builds a second library and debug information that wizefs does not use.
+    export MAKEFLAGS="${MAKEFLAGS:-} C_OBJS= EXTRA_CFLAGS=-g0"
+}
+
+find_rust() {
+    has cargo || PATH="${CARGO_HOME:-$HOME/.cargo}/bin:$PATH"
+    has cargo || die "Rust $rust_needed or newer is missing: see https://rustup.rs"
+    local version
+    version=$(rustc --version | cut -d' ' -f2)
+    [ "$(printf '%s\n' "$rust_needed" "$version" | sort -V | head -n 1)" = "$rust_needed" ] ||
+        die "Rust $version is too old, $rust_needed or newer is needed: rustup update stable"
+}
+
+# Build RocksDB once, apart from cargo, because the crate's own build takes several times as long.
+use_rocksdb() {
+    [ -z "${ROCKSDB_LIB_DIR:-}" ] || return 0
+    compgen -G "$CARGO_TARGET_DIR/rocksdb/*/librocksdb.a" >/dev/null ||
+        say "building RocksDB and wizefs; the first time this takes about 11 minutes on two cores"
+    ROCKSDB_LIB_DIR=$(packaging/rocksdb.sh "$CARGO_TARGET_DIR/rocksdb") || die "RocksDB cannot be built"
+    export ROCKSDB_LIB_DIR ROCKSDB_STATIC=1
+}
+
+build() { cargo build --release --locked; }
+
+# The options of cargo for lints and tests.
+cargo_options=(--release --locked)
+
+# From here on, leave our own packages unoptimised, and compile only what has changed. The other crates are those of the
+# ordinary build. The unoptimised program goes into a separate folder, so that nobody uses it by mistake.
+use_quick_build() {
+    local package setting
+    for package in wizefs wizefs-{cluster,fs,ledger,zip}; do
+        for setting in opt-level=0 incremental=true codegen-units=256; do
+            cargo_options+=(--config "profile.release.package.$package.$setting")
+        done
+    done
+    cargo_options+=(--target-dir "$CARGO_TARGET_DIR/quick")
+    export CARGO_BUILD_BUILD_DIR="$CARGO_TARGET_DIR"
+}
+
+# Print a value of `wizefs status --json`, which is one line without spaces between its tokens.
+status_field() { "$wizefs" status --json "${@:2}" | sed -n "s/.*\"$1\":\"\\([^\"]*\\)\".*/\\1/p"; }
+
+# Set $root to an empty folder. When this shell ends, the node is stopped and the folder is removed.
+temporary_root() {
+    root=$(mktemp -d "${TMPDIR:-/tmp}/wizefs-root-XXXXXX")
+    trap '[ ! -S "$root/node.sock" ] || "$wizefs" --root "$root" stop --quiet; rm -rf "$root"' EXIT
+}

@@ -1,0 +1,80 @@
+# shellcheck shell=bash
+# The checks of the Rust code and of the scripts.
+
+# shellcheck disable=SC2154 # build.sh and tools.sh set the variables
+
+# Check every file that is named or begins like a shell script. A self-extracting archive begins like one, too.
+check_shell() {
+    # shellcheck disable=SC2038 # xargs splits only at the ends of lines
+    find . \( -name .git -o -name target -o -name node_modules \) -prune -o -type f ! -name '*.zip' -exec \
+        awk 'FILENAME ~ /\.sh$/ || /^#!.*[\/ ](ba)?sh( |$)/ { print FILENAME } { nextfile }' {} + |
+        xargs -d '\n' shellcheck --external-sources
+}
+
+lint() {
+    step "format" cargo fmt --all --check
+    step "shellcheck" check_shell
+    step "clippy" cargo clippy "${cargo_options[@]}" --workspace --all-targets -- -D warnings
+}
+
+# rust_tests CARGO-OPTION... -- [WORD...] runs all tests but those in the documentation.
+rust_tests() {
+    if [ "${WIZEFS_NEXTEST:-1}" = 1 ] && cargo nextest --version >/dev/null 2>&1; then
+        cargo nextest run "${cargo_options[@]}" --tests "$@"
+    else
+        # cargo has no time limit for one test, so each program of tests gets one.
+        cargo test "${cargo_options[@]}" --tests --no-fail-fast \
+            --config "target.'cfg(unix)'.runner = 'timeout --foreground --verbose 1h'" "$@" --show-output
+    fi
+}
+
+doc_tests() { cargo test "${cargo_options[@]}" --doc --no-fail-fast "$@"; }
+
+check_docs() { RUSTDOCFLAGS="-D warnings" cargo doc --release --locked --workspace --no-deps; }
+
+# src/grpc contains the code that is generated from proto/, so that a build does not need the compiler.
+check_generated() {
+    CARGO_PROFILE_DEV_DEBUG=false cargo run -q --locked --manifest-path proto/Cargo.toml --target-dir "$tools/proto" -- --check
+}
+
+check_dependencies() {
+    local deny=("$tools/bin/cargo-deny" --all-features --locked --workspace)
+    install_crate cargo-deny 0.22.3
+    "${deny[@]}" check bans licenses sources
+    if timeout --foreground 120 "${deny[@]}" fetch db; then
+        "${deny[@]}" check advisories
+    else
+        say "SKIPPED: the database of advisories cannot be fetched"
+    fi
+}
+
+# Run the programs of examples/, which are built with the tests.
+run_examples() {
+    local examples="$CARGO_TARGET_DIR/release/examples"
+    temporary_root
+    "$examples/ledger_only"
+    "$examples/mount_and_record"
+    "$wizefs" --root "$root" create docs
+    "$wizefs" --root "$root" put README.md docs
+    "$examples/read_the_log" "$root" docs
+    "$wizefs" --root "$root" node --listen off --grpc-listen 127.0.0.1:0
+    "$examples/grpc_client" "http://$(status_field grpc --root "$root")"
+    "$wizefs" --root "$root" stop
+}
+
+# Print the processes of this build and the mounts of wizefs, one per line.
+left_behind() {
+    local exe
+    for exe in /proc/[0-9]*/exe; do
+        case "$(readlink "$exe" 2>/dev/null)" in
+        "$CARGO_TARGET_DIR"/*) echo "process ${exe//[!0-9]/}" ;;
+        esac
+    done
+    awk '$3 == "fuse.wizefs" { print "mount", $2 }' /proc/self/mounts
+}
+
+nothing_left_behind() {
+    local new
+    new=$(comm -13 <(sort <<<"$1") <(left_behind | sort))
+    [ -z "$new" ] || { say "left behind:" "$new"; return 1; }
+}

@@ -1,0 +1,78 @@
+# shellcheck shell=bash
+# Installs the Debian packages that a job needs.
+
+# RocksDB's bindings are generated with libclang, which has no program to look for.
+has_libclang() {
+    local found
+    found=$(compgen -G "${LIBCLANG_PATH:-/usr/lib/llvm-*/lib}/libclang*.so*" || compgen -G '/usr/lib/*/libclang*.so*' || true)
+    [ -n "$found" ] && has clang
+}
+
+# Print the missing packages that the given job needs.
+missing_packages() {
+    local PATH="$PATH:/usr/sbin:/sbin"
+    has fusermount3 || echo fuse3
+    has g++ || echo g++
+    has cc || echo gcc
+    has make || echo make
+    has_libclang || echo clang libclang-dev
+    if [ "$1" = desktop ]; then
+        pkg-config --exists webkit2gtk-4.1 2>/dev/null || echo libwebkit2gtk-4.1-dev
+        has Xvfb && has wmctrl && has openbox && has dbus-daemon || echo xvfb wmctrl openbox dbus-daemon
+        /usr/bin/python3 -c 'import dbus, gi' 2>/dev/null || echo python3-dbus python3-gi
+    fi
+    [ "$1" = test ] || return 0
+    has git || echo git
+    has python3 || echo python3
+    python3 -c 'import cryptography' 2>/dev/null || /usr/bin/python3 -c 'import cryptography' 2>/dev/null || echo python3-cryptography
+    python3 -c 'import venv, ensurepip' 2>/dev/null || echo python3-venv
+    has age || echo age
+    has cadaver || echo cadaver
+    has curl || echo curl
+    has openssl || echo openssl
+    has rsync || echo rsync
+    has bindfs || echo bindfs
+    has gocryptfs || echo gocryptfs
+    has sqlite3 || echo sqlite3
+    has strace || echo strace
+    has zip || echo zip
+    has unzip || echo unzip
+    has 7z || echo p7zip-full
+    has bsdtar || echo libarchive-tools
+    has umount || echo mount
+    has setfacl || echo acl
+    has mkfs.xfs || echo xfsprogs
+    has mkfs.btrfs || echo btrfs-progs
+    has node && has npm || echo nodejs npm
+    has chromium || echo chromium
+    # pjdfstest is linked with this library.
+    [ -e /usr/include/sys/acl.h ] || echo libacl1-dev
+    has findmnt || echo util-linux
+    has mkfs.ext4 || echo e2fsprogs
+    has lowntfs-3g || echo ntfs-3g
+    has setfattr || echo attr
+    has ip || echo iproute2
+    has systemd-analyze || echo systemd
+    has dpkg-shlibdeps || echo dpkg-dev
+    has man || echo man-db
+    has zstd || echo zstd
+    has shellcheck || echo shellcheck
+}
+
+install_missing() {
+    local packages as_root
+    packages=$(missing_packages "$1" | tr '\n' ' ')
+    [ -z "$packages" ] && return 0
+    has apt-get || die "these are missing, and there is no apt-get to install them: $packages"
+    if [ "$(id -u)" = 0 ]; then
+        as_root=()
+    elif has sudo && { sudo -n true 2>/dev/null || [ -t 0 ]; }; then
+        as_root=(sudo)
+    else
+        die "these are missing; as root: apt-get install -y $packages"
+    fi
+    say "installing: $packages"
+    "${as_root[@]}" apt-get update -q
+    # shellcheck disable=SC2086 # one word for each package
+    "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends $packages
+}

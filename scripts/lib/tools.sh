@@ -1,0 +1,36 @@
+# shellcheck shell=bash
+# Installs tools from crates.io and PyPI. The versions are fixed, so that the checks do not change by themselves.
+
+tools="$CARGO_TARGET_DIR/tools"
+
+# install_crate NAME VERSION [OPT-LEVEL]. For most tools, optimisation takes longer than it saves.
+install_crate() {
+    CARGO_PROFILE_RELEASE_OPT_LEVEL="${3:-0}" CARGO_PROFILE_RELEASE_LTO=off CARGO_PROFILE_RELEASE_CODEGEN_UNITS=16 \
+        CARGO_PROFILE_RELEASE_DEBUG=false \
+        cargo install --quiet --locked --root "$tools" --target-dir "$tools/build" "$1@$2" ||
+        tool_is_missing "$1 cannot be installed"
+}
+
+# install_python FOLDER REQUIREMENT... creates a Python environment.
+install_python() {
+    local folder="$tools/$1"
+    shift
+    [ "$(cat "$folder/installed" 2>/dev/null)" != "$*" ] || return 0
+    if { python3 -m venv --clear "$folder" || /usr/bin/python3 -m venv --clear "$folder"; } &&
+        "$folder/bin/pip" install -q --disable-pip-version-check --no-compile "$@"; then
+        say "$*" >"$folder/installed"
+    else
+        rm -rf "$folder"
+        tool_is_missing "$1 cannot be installed"
+    fi
+}
+
+# Install the programs that tests/it runs: two suites for file systems, a gRPC client, and a tester for OpenAPI.
+install_test_tools() {
+    step "install grpcio" install_python python \
+        grpcio==1.85.3 grpcio-reflection==1.85.1 grpcio-health-checking==1.85.1 protobuf==7.36.2
+    step "install schemathesis" install_python schemathesis schemathesis==4.32.5
+    step "install pjdfstest" install_crate pjdfstest 0.2.2
+    # fsx generates and compares every byte, which is slow without optimisation.
+    step "install fsx" install_crate fsx 0.3.2 1
+}

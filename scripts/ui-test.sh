@@ -1,0 +1,12 @@
+#!/usr/bin/env bash
+# Runs the journeys in a real browser, and saves pictures of each screen.
+set -euo pipefail
+cd "$(dirname "${BASH_SOURCE[0]}")/.."
+source scripts/lib/build.sh
+source scripts/lib/steps.sh
+source scripts/lib/interface.sh
+
+prepare test
+build
+step "interface in a browser" test_ui
+report
