@@ -6,6 +6,7 @@ The screen, the session bus and the home folder belong to this test. It plays th
 import json
 import os
 import shlex
+import socket
 import subprocess
 import sys
 import tempfile
@@ -19,10 +20,13 @@ from dbus.mainloop.glib import DBusGMainLoop
 from gi.repository import GLib
 
 WIZEFS, DESKTOP, PICTURES = (Path(path).resolve() for path in sys.argv[1:])
+REQUIRE_TOOLS = os.environ.get("WIZEFS_REQUIRE_TOOLS") == "1"
 TRAY, NOTIFICATIONS = "org.kde.StatusNotifierWatcher", "org.freedesktop.Notifications"
 # A bus that starts none of this machine's services.
 BUS = """<busconfig><listen>unix:dir={}</listen>
 <policy context="default"><allow own="*"/><allow send_destination="*"/><allow receive_sender="*"/></policy></busconfig>"""
+# The longest wait, in seconds. It ends a test that hangs; it does not measure speed.
+TIMEOUT = 180
 started = []
 
 
@@ -49,15 +53,25 @@ def start(*command):
 
 
 def run(*command, check=True):
-    return subprocess.run(command, stdout=subprocess.PIPE, text=True, check=check, timeout=120).stdout.strip()
+    return subprocess.run(command, stdout=subprocess.PIPE, text=True, check=check, timeout=TIMEOUT).stdout.strip()
 
 
 def wizefs(*args, check=True):
     return json.loads(run(WIZEFS, "--json", *args, check=check).split("\n")[-1])
 
 
+def metrics(home):
+    """The metrics of the node, which name each route that it has answered."""
+    with socket.socket(socket.AF_UNIX) as node:
+        node.settimeout(TIMEOUT)
+        node.connect(str(home / "root/node.sock"))
+        node.sendall(b"GET /metrics HTTP/1.0\r\nHost: localhost\r\n\r\n")
+        return node.makefile().read()
+
+
 def until(what, happened):
-    for _ in range(1200):
+    deadline = time.monotonic() + TIMEOUT
+    while time.monotonic() < deadline:
         while GLib.MainContext.default().iteration(False):
             pass
         if happened():
@@ -65,7 +79,7 @@ def until(what, happened):
             return
         time.sleep(0.1)
     picture("failure")
-    sys.exit(f"this did not happen: {what}; notifications: {Panel.notes}")
+    raise TimeoutError(f"this did not happen: {what}; notifications: {Panel.notes}")
 
 
 def windows(title):
@@ -106,8 +120,9 @@ def without_a_tray():
 
 def log_in(home):
     """Start what systemd and the desktop start."""
-    assert start(DESKTOP, "--login").wait(120) == 0, "nothing starts while login is off"
-    if start(WIZEFS, "login", "on").wait(120) == 9:
+    assert start(DESKTOP, "--login").wait(TIMEOUT) == 0, "nothing starts while login is off"
+    if start(WIZEFS, "login", "on").wait(TIMEOUT) == 9:
+        assert not REQUIRE_TOOLS, "systemd is not installed"
         print("SKIPPED: the login and the tray, because systemd is not installed")
         sys.exit(0)
     (home / "root/node.conf").write_text('{"mount": ["case"]}')
@@ -115,6 +130,8 @@ def log_in(home):
     start(*shlex.split(unit.split("ExecStart=")[1].split("\n")[0]), "--quiet")
     if os.access("/dev/fuse", os.W_OK):
         until("the folder is connected", (home / "root/mnt/case/report.txt").exists)
+    else:
+        print("SKIPPED: the mount at login, because there is no /dev/fuse")
     until("the node runs", (home / "root/node.sock").exists)
     return start(DESKTOP, "--login")
 
@@ -123,8 +140,9 @@ def with_a_tray(home, bus):
     bus.request_name(TRAY)
     app = log_in(home)
     until("the icon is in the tray", lambda: Panel.icons)
-    # The check is repeated, because the program may not follow the node yet.
-    until("a check is reported", lambda: wizefs("verify", "case") and ("case", "Everything matches") in Panel.notes)
+    until("the program follows the node", lambda: "/v1/events" in metrics(home))
+    wizefs("verify", "case")
+    until("a check is reported", lambda: ("case", "Everything matches") in Panel.notes)
     assert not windows("wizefs")
     bus.call_blocking(Panel.icons[0], "/StatusNotifierItem", "org.kde.StatusNotifierItem", "Activate", "ii", (0, 0))
     shows("Folders")
@@ -133,7 +151,7 @@ def with_a_tray(home, bus):
     (home / "root/buckets/case/data/report.txt").write_text("changed")
     wizefs("verify", "case", check=False)
     until("damage is reported", lambda: ("case", "Some files are not what was recorded") in Panel.notes)
-    assert start(DESKTOP).wait(120) == 0
+    assert start(DESKTOP).wait(TIMEOUT) == 0
     shows("Folders")
     menu = dbus.Interface(bus.get_object(Panel.icons[0], "/MenuBar"), "com.canonical.dbusmenu")
     _, (_, _, items) = menu.GetLayout(0, -1, [])
@@ -167,6 +185,11 @@ def main(home):
         wizefs("put", home / "report.txt", "case")
         without_a_tray()
         with_a_tray(home, bus)
+    except Exception as error:
+        log = home / "root/node.log"
+        if log.exists():
+            error.add_note("\n".join([f"the end of {log}:", *log.read_text(errors="replace").splitlines()[-30:]]))
+        raise
     finally:
         run(WIZEFS, "--root", home / "root", "stop", "--quiet", check=False)
         for process in reversed(started):
