@@ -1,10 +1,10 @@
 // Journeys 5 and 6: damage is found and named, and a proof convinces somebody who has no wizefs.
 import assert from 'node:assert/strict';
 import { closeSync, copyFileSync, openSync, readFileSync, writeFileSync, writeSync } from 'node:fs';
-import { after, before, test } from 'node:test';
+import { after, before } from 'node:test';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { Node, launch, look, open } from './node.mjs';
+import { Node, launch, look, open, test } from './node.mjs';
 
 let browser;
 before(async () => {

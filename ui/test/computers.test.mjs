@@ -1,7 +1,7 @@
 // Journey 10: several computers keep one history, on loopback.
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
-import { Node, launch, look, open } from './node.mjs';
+import { after, before } from 'node:test';
+import { Node, hold, launch, look, open, test, until } from './node.mjs';
 
 let browser;
 before(async () => {
@@ -9,13 +9,7 @@ before(async () => {
 });
 after(() => browser.close());
 
-/** Join with the line that the other computer shows. On a busy machine, it may have to be run again, as it says itself. */
-const join = (node, line, name) => {
-  const words = line.trim().split(/\s+/).slice(1);
-  for (let tries = 1; node.code(...words, '--as', name) !== 0; tries += 1) assert.ok(tries < 5, `${name} does not join`);
-};
-
-/** Join on the page of the other computer. It may say the same. */
+/** Join on the page of the other computer. */
 const joinThere = async (node, line) => {
   const page = await open(browser, node.link());
   await page.getByRole('link', { name: 'Computers' }).click();
@@ -23,15 +17,13 @@ const joinThere = async (node, line) => {
   await form.getByLabel('The line from').fill('wizefs join somebody');
   await form.getByText('This is not such a line').waitFor();
   assert.deepEqual(await look(page, 'join'), []);
-  const [joined, failed] = [page.getByRole('heading', { name: 'lab', exact: true }), form.getByText('did not reach')];
-  for (let tries = 1; !(await joined.isVisible()); tries += 1) {
-    assert.ok(tries < 5, 'it does not join');
-    await form.getByLabel('The line from').fill(line);
-    await form.getByLabel('Name of this computer').fill('lab');
+  await form.getByLabel('The line from').fill(line);
+  await form.getByLabel('Name of this computer').fill('lab');
+  await hold(page, 'GET', async () => {
     await form.getByRole('button', { name: 'Join it' }).click();
     await form.getByText('Fetching the history').waitFor();
-    await joined.or(failed).first().waitFor({ timeout: 120_000 });
-  }
+  });
+  await page.getByRole('heading', { name: 'lab', exact: true }).waitFor();
   await page.close();
 };
 
@@ -56,7 +48,8 @@ test('a second computer joins, gets copies, and takes a folder over', async (t) 
   await dialog.getByRole('button', { name: 'Close' }).click();
   const card = (name) => page.getByRole('listitem').filter({ has: page.getByRole('heading', { name, exact: true }) });
   await card('lab').getByText('Has the whole history').waitFor();
-  join(vault, office.run('invite', '--at', '127.0.0.1:0'), 'vault');
+  const [, ...words] = office.run('invite', '--at', '127.0.0.1:0').trim().split(/\s+/);
+  vault.run(...words, '--as', 'vault');
   await card('vault').getByText('Has the whole history').waitFor();
   await page.getByText('Everything is final').waitFor();
 
@@ -69,10 +62,8 @@ test('a second computer joins, gets copies, and takes a folder over', async (t) 
   assert.deepEqual(await look(page, 'hand-over'), []);
   await page.getByRole('dialog').getByRole('button', { name: 'Hand over' }).click();
   await row.getByRole('cell', { name: 'lab', exact: true }).waitFor();
-  const answer = lab.file('answer.txt', 'agreed');
-  // The other computer hears of it a moment later.
-  while (lab.code('put', answer, 'case') !== 0) await page.waitForTimeout(200);
-  assert.equal(lab.json('list').buckets[0].home, undefined);
+  await until('lab knows that it is the home', () => lab.json('list').buckets[0].home === undefined);
+  lab.run('put', lab.file('answer.txt', 'agreed'), 'case');
 
   lab.run('stop');
   await card('lab').getByText('Cannot be reached').waitFor();

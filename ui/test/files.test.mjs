@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { after, before, test } from 'node:test';
+import { after, before } from 'node:test';
 import { join } from 'node:path';
-import { Node, drop, launch, look, open } from './node.mjs';
+import { Node, drop, hold, launch, look, open, test } from './node.mjs';
 
 const LARGE = 200 * 1024 * 1024;
 
@@ -28,11 +28,14 @@ test('a large file goes up with progress, and comes down the same', async (t) =>
   await page.getByRole('link', { name: 'case' }).click();
   await page.getByText('This folder is empty').waitFor();
   assert.deepEqual(await look(page, 'empty'), []);
-  await page.getByLabel('Add files').and(page.locator('input')).setInputFiles(path);
-  await page.getByRole('progressbar').waitFor();
-  // More can be added while others are on their way.
-  await page.getByLabel('Add files').and(page.locator('input')).setInputFiles(node.file('small.txt', 'small'));
-  await page.getByText('2 files stored').first().waitFor({ timeout: 150_000 });
+  const input = page.getByLabel('Add files').and(page.locator('input'));
+  await hold(page, 'PUT', async () => {
+    await input.setInputFiles(path);
+    await page.getByRole('progressbar').waitFor();
+    // More can be added while others are on their way.
+    await input.setInputFiles(node.file('small.txt', 'small'));
+  });
+  await page.getByText('2 files stored').first().waitFor();
   assert.equal(node.json('verify', 'case').damaged, 0);
 
   await page.getByRole('link', { name: 'large.bin' }).click();
@@ -57,14 +60,14 @@ test('a dropped folder arrives whole, and the second time one question is asked'
   const papers = [join(node.home, 'papers')];
   const target = page.getByRole('region', { name: 'Files' });
   await drop(page, target, papers);
-  await page.getByText('300 files stored').first().waitFor({ timeout: 150_000 });
+  await page.getByText('300 files stored').first().waitFor();
   assert.equal(node.json('list').buckets[0].files, 300);
 
   await drop(page, target, papers);
   await page.getByRole('dialog', { name: 'The name is taken' }).waitFor();
   assert.deepEqual(await look(page, 'taken'), []);
   await page.getByRole('button', { name: 'Keep both' }).click();
-  await page.getByText('300 files stored').first().waitFor({ timeout: 150_000 });
+  await page.getByText('300 files stored').first().waitFor();
   assert.equal(await page.getByRole('dialog').count(), 0);
   assert.equal(node.json('list').buckets[0].files, 600);
 });

@@ -1,7 +1,7 @@
 // Journeys 1 and 4: open the interface, and adopt a first folder.
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
-import { Node, launch, look, open, reach } from './node.mjs';
+import { after, before } from 'node:test';
+import { Node, launch, look, open, reach, test } from './node.mjs';
 
 let browser;
 before(async () => {
@@ -59,7 +59,7 @@ test('a thousand files are recorded after one click', async (t) => {
   const page = await open(browser, node.link());
   // The goal is three clicks at most.
   await page.getByRole('button', { name: 'Record Documents' }).click();
-  await page.getByText('1,000 files recorded').first().waitFor({ timeout: 90_000 });
+  await page.getByText('1,000 files recorded').first().waitFor();
   assert.deepEqual(await look(page, 'begun'), []);
 });
 
@@ -72,7 +72,7 @@ test('a thousand files are recorded with the keyboard, also when the tab is clos
   await page.close();
 
   const back = await open(browser, node.link());
-  await back.getByText('1,000 files').waitFor({ timeout: 90_000 });
+  await back.getByText('1,000 files').waitFor();
   await back.getByText('Other programs find it at').waitFor();
   assert.deepEqual(await look(back, 'folders'), []);
   assert.equal(node.json('list').buckets[0].files, 1000);

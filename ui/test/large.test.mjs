@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, truncateSync, writeFileSync } from 'node:fs';
-import { after, before, test } from 'node:test';
+import { after, before } from 'node:test';
 import { join } from 'node:path';
-import { Node, launch, look, open, turn } from './node.mjs';
+import { Node, launch, look, open, test, turn, until } from './node.mjs';
 
 const FILES = Number(process.env.WIZEFS_UI_FILES ?? 100_000);
 const MIB = 1024 * 1024;
@@ -62,6 +62,9 @@ test('nothing is asked while nobody looks at the page', async (t) => {
   t.after(() => node.end());
   node.run('create', 'case');
   const page = await open(browser);
+  const unanswered = new Set();
+  page.on('request', (request) => unanswered.add(request));
+  for (const end of ['requestfinished', 'requestfailed']) page.on(end, (request) => unanswered.delete(request));
   await page.clock.install();
   await page.goto(node.link());
   await page.getByRole('link', { name: 'case' }).waitFor();
@@ -72,15 +75,19 @@ test('nothing is asked while nobody looks at the page', async (t) => {
     await page.getByRole('heading', { name: place, level: 1 }).waitFor();
     await page.clock.runFor(10_000);
     await turn(page, 'hidden');
-    // What was asked before is answered.
-    await page.clock.runFor(10_000);
+    await until('what was asked before is answered', async () => {
+      const wasQuiet = unanswered.size === 0;
+      // An answer may lead to another request.
+      await page.clock.runFor(10_000);
+      return wasQuiet && unanswered.size === 0;
+    });
     requests.length = 0;
     node.run('put', node.file(`${place}.txt`, place), 'case');
     await page.clock.runFor(600_000);
     assert.deepEqual(requests, [], `${place} while hidden`);
     await turn(page, 'visible');
     await page.clock.runFor(5000);
-    assert.notEqual(requests.length, 0, `${place} goes on`);
+    await until(`${place} asks again`, () => requests.length > 0);
   }
 });
 
@@ -104,7 +111,7 @@ test('a full disk is said in words, and removing a file helps', async (t) => {
   const small = disk(node);
   if (!small) {
     node.end();
-    t.skip('this test mounts a small disk, as root');
+    t.skip('SKIPPED: this test mounts a small disk, as root');
     return;
   }
   t.after(() => {
@@ -118,9 +125,9 @@ test('a full disk is said in words, and removing a file helps', async (t) => {
   const add = (name, mebibytes) =>
     page.getByLabel('Add files').and(page.locator('input')).setInputFiles(node.file(name, Buffer.alloc(mebibytes * MIB, name)));
   await add('first.bin', 30);
-  await page.getByText('1 file stored').first().waitFor({ timeout: 60_000 });
+  await page.getByText('1 file stored').first().waitFor();
   await add('second.bin', 40);
-  await page.getByText('The disk is full. Removing files still works').waitFor({ timeout: 60_000 });
+  await page.getByText('The disk is full. Removing files still works').waitFor();
   assert.deepEqual(await look(page, 'full'), []);
   await page.getByRole('region', { name: 'Upload' }).getByRole('button', { name: 'Close' }).click();
 
@@ -130,6 +137,6 @@ test('a full disk is said in words, and removing a file helps', async (t) => {
   await page.getByRole('button', { name: 'Delete first.bin' }).click();
   await page.getByRole('link', { name: 'first.bin' }).waitFor({ state: 'detached' });
   await add('second.bin', 40);
-  await page.getByRole('link', { name: 'second.bin' }).waitFor({ timeout: 60_000 });
+  await page.getByRole('link', { name: 'second.bin' }).waitFor();
   assert.equal(node.json('verify', 'case').damaged, 0);
 });

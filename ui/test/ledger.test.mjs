@@ -1,8 +1,8 @@
 // Journeys 7 and 8: the ledger as it grows, coins, and the state of the node.
 import assert from 'node:assert/strict';
 import { copyFileSync } from 'node:fs';
-import { after, before, test } from 'node:test';
-import { Node, launch, look, open } from './node.mjs';
+import { after, before } from 'node:test';
+import { Node, launch, look, open, test } from './node.mjs';
 
 let browser;
 before(async () => {

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { after, before, test } from 'node:test';
-import { Node, launch, look, open, press, saved } from './node.mjs';
+import { after, before } from 'node:test';
+import { Node, launch, look, open, press, saved, test } from './node.mjs';
 
 let browser;
 before(async () => {
@@ -18,7 +18,6 @@ const person = async (t, content = 'the plan') => {
   node.run('put', node.file('plan.txt', content), 'docs');
   const page = await open(browser, node.link());
   // Stamps and keys from passphrases are slow on purpose.
-  page.setDefaultTimeout(90_000);
   return [node, page];
 };
 
@@ -104,7 +103,6 @@ test('somebody with only a browser opens a file that is sealed with a passphrase
   node.run('stop');
 
   const reader = await open(browser, `file://${onePage}`, { offline: true });
-  reader.setDefaultTimeout(90_000);
   const answers = async (passphrase, text) => {
     await reader.getByLabel('The passphrase').fill(passphrase);
     await reader.keyboard.press('Enter');

@@ -4,6 +4,8 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { test as plainTest } from 'node:test';
+import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { chromium } from 'playwright-core';
 
@@ -16,8 +18,34 @@ const axe = readFileSync(join(dirname(fileURLToPath(import.meta.url)), '../node_
 /** The last one is the desk at 200 % zoom. */
 const SIZES = { phone: [390, 844], tablet: [768, 1024], desk: [1280, 800], zoom: [640, 400] };
 
+/** The longest wait, in milliseconds. It ends a test that hangs; it does not measure speed. */
+const TIMEOUT = 180_000;
+/** The nodes that have not ended. */
+const nodes = new Set();
+
+/** A test whose failure shows the end of each node.log. */
+export const test = (name, journey) =>
+  plainTest(name, { timeout: 5 * TIMEOUT }, async (t) => {
+    try {
+      await journey(t);
+    } catch (error) {
+      for (const node of nodes) error.stack += node.endOfLog();
+      throw error;
+    }
+  });
+
+/** Wait for something that the page does not show. */
+export const until = async (what, happened) => {
+  const deadline = performance.now() + TIMEOUT;
+  while (!(await happened())) {
+    assert.ok(performance.now() < deadline, `this did not happen: ${what}`);
+    await pause(100);
+  }
+};
+
 export class Node {
   constructor() {
+    nodes.add(this);
     this.home = mkdtempSync(join(tmpdir(), 'wizefs-ui-'));
     this.root = join(this.home, 'root');
     const inherited = Object.entries(process.env).filter(([name]) => !name.startsWith('WIZEFS_'));
@@ -29,7 +57,7 @@ export class Node {
 
   /** Run a command; returns what it prints. */
   run(...args) {
-    return execFileSync(program, args, { env: this.env, cwd: this.home, encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'] });
+    return execFileSync(program, args, { env: this.env, cwd: this.home, encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'], timeout: TIMEOUT });
   }
 
   /** Run a command that may fail; returns its exit code. */
@@ -61,7 +89,14 @@ export class Node {
     return join(this.root, 'mnt', bucket, path);
   }
 
+  endOfLog() {
+    const log = join(this.root, 'node.log');
+    if (!existsSync(log)) return `\nthere is no ${log}`;
+    return `\nthe end of ${log}:\n${readFileSync(log, 'utf8').split('\n').slice(-30).join('\n')}`;
+  }
+
   end() {
+    nodes.delete(this);
     if (existsSync(join(this.root, 'node.sock'))) this.run('stop');
     rmSync(this.home, { recursive: true, force: true });
   }
@@ -83,7 +118,7 @@ export const open = async (browser, url, options = {}) => {
       route.fulfill({ path: join(process.env.WIZEFS_UI, new URL(route.request().url()).pathname.split('/').at(-1)) }));
   }
   const page = await context.newPage();
-  page.setDefaultTimeout(20_000);
+  page.setDefaultTimeout(TIMEOUT);
   page.problems = [];
   // The browser reports each failed request by itself; what the page makes of them is tested.
   page.on('console', (message) => {
@@ -92,6 +127,18 @@ export const open = async (browser, url, options = {}) => {
   page.on('pageerror', (error) => page.problems.push(String(error)));
   if (url) await page.goto(url);
   return page;
+};
+
+/** Hold back the requests with this method while `during` runs, so that a brief state stays on the screen. */
+export const hold = async (page, method, during) => {
+  let isHeld = true;
+  await page.route('**/v1/**', async (route) => {
+    if (route.request().method() === method) await until('the request is released', () => !isHeld);
+    await route.continue();
+  });
+  await during().finally(() => {
+    isHeld = false;
+  });
 };
 
 /** Drop files or folders of the disk, as a person does with the mouse. */
@@ -136,7 +183,7 @@ export const press = async (page, name, role = 'button') => {
 
 /** Press a button that saves a file. Returns the path of that file in the home of the node. */
 export const saved = async (page, node, name, role) => {
-  const [download] = await Promise.all([page.waitForEvent('download', { timeout: 90_000 }), press(page, name, role)]);
+  const [download] = await Promise.all([page.waitForEvent('download'), press(page, name, role)]);
   const path = join(node.home, 'Downloads', download.suggestedFilename());
   await download.saveAs(path);
   return path;

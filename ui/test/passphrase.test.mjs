@@ -1,9 +1,9 @@
 // Journey 11: a folder that only a passphrase opens, or its recovery file.
 import assert from 'node:assert/strict';
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
-import { after, before, test } from 'node:test';
+import { after, before } from 'node:test';
 import { join } from 'node:path';
-import { Node, launch, look, open } from './node.mjs';
+import { Node, launch, look, open, test } from './node.mjs';
 
 let browser;
 before(async () => {

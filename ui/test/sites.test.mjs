@@ -1,9 +1,9 @@
 // Published sites in a real browser: generators' output works unchanged, and sites are apart from each other and from the node.
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
+import { after, before } from 'node:test';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { Node, drop, launch, look, open, press } from './node.mjs';
+import { Node, drop, launch, look, open, press, test } from './node.mjs';
 
 const outputs = join(dirname(fileURLToPath(import.meta.url)), '../../tests/data/sites');
 let browser;

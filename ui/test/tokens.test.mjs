@@ -1,9 +1,8 @@
 // A token from its registration to its end.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { test } from 'node:test';
 import { load } from './checker.mjs';
-import { Node, launch, look, open, press, saved } from './node.mjs';
+import { Node, launch, look, open, press, saved, test } from './node.mjs';
 
 const { tokenProof, verifierKey } = await load('proof/token.ts', 'proof/log.ts');
 
