@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
-# Builds ui/dist from ui/src, and then the program, which contains it.
+# Formats ui/, builds ui/dist from ui/src, and then builds the program, which contains it.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 source scripts/lib/build.sh
 source scripts/lib/steps.sh
 source scripts/lib/interface.sh
 
-(WIZEFS_REQUIRE_TOOLS=1 enter_ui)
+(WIZEFS_REQUIRE_TOOLS=1 enter_ui && npx prettier --write --log-level warn .)
 prepare build
 build
 # The types of requests and replies come from the node itself.

@@ -17,6 +17,7 @@ enter_ui() {
 check_ui() {
     local built="$CARGO_TARGET_DIR/ui-dist"
     enter_ui
+    npx prettier --check . || die "ui/ is not formatted: ./start.sh ui"
     npx tsc
     npx oxlint
     rm -rf "$built"
