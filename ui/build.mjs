@@ -14,8 +14,15 @@ const source = (name) => join(here, 'src', name);
 /** The most bytes, compressed: what a browser loads first, and the page that checks proofs. */
 const MOST = { 'app.js + app.css + en.js': 80 * 1024, 'app.js + app.css + de.js': 80 * 1024, 'check.html': 50 * 1024 };
 const PACKAGES = [
-  'preact', '@preact/signals', '@preact/signals-core', '@noble/curves', '@noble/hashes', 'age-encryption', '@noble/ciphers',
-  '@noble/post-quantum', '@scure/base',
+  'preact',
+  '@preact/signals',
+  '@preact/signals-core',
+  '@noble/curves',
+  '@noble/hashes',
+  'age-encryption',
+  '@noble/ciphers',
+  '@noble/post-quantum',
+  '@scure/base',
 ];
 
 /** Most visits do not need the checker, so it is a file of its own. */
@@ -71,7 +78,10 @@ const typeOf = (schema) => {
     return `{ ${fields.map(([name, of]) => `${name}${required.has(name) ? '' : '?'}: ${typeOf(of)}`).join('; ')} }`;
   }
   if (schema.type === 'object') return `Record<string, ${typeOf(schema.additionalProperties)}>`;
-  return { string: 'string', integer: 'number', number: 'number', boolean: 'boolean', null: 'null' }[schema.type] ?? 'unknown';
+  return (
+    { string: 'string', integer: 'number', number: 'number', boolean: 'boolean', null: 'null' }[schema.type] ??
+    'unknown'
+  );
 };
 
 const types = async (url) => {

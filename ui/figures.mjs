@@ -24,29 +24,38 @@ const rounds = async (measure) => {
 
 /** The time on the clock of the page at which it shows this text. */
 const shown = async (page, text) =>
-  (await page.waitForFunction((wanted) => document.body?.textContent.includes(wanted) && performance.now(), text)).jsonValue();
+  (
+    await page.waitForFunction((wanted) => document.body?.textContent.includes(wanted) && performance.now(), text)
+  ).jsonValue();
 
 /** The memory of a process in MB, with its share of what several processes use. */
-const memory = (pid) => (Number(/^Pss: +(\d+)/m.exec(readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8'))[1]) * 1024) / 1e6;
+const memory = (pid) =>
+  (Number(/^Pss: +(\d+)/m.exec(readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8'))[1]) * 1024) / 1e6;
 
-const processorTime = (pid) => readFileSync(`/proc/${pid}/stat`, 'utf8').split(' ').slice(13, 15).reduce((sum, ticks) => sum + ticks * 10, 0);
+const processorTime = (pid) =>
+  readFileSync(`/proc/${pid}/stat`, 'utf8')
+    .split(' ')
+    .slice(13, 15)
+    .reduce((sum, ticks) => sum + ticks * 10, 0);
 
 const scans = (node, count) => {
-  for (let number = 0; number < count; number += 1) node.file(`scans/scan-${String(number).padStart(6, '0')}.txt`, `scan ${number}`);
+  for (let number = 0; number < count; number += 1)
+    node.file(`scans/scan-${String(number).padStart(6, '0')}.txt`, `scan ${number}`);
   return join(node.home, 'scans');
 };
 
-const load = (node) => rounds(async (page) => {
-  await page.goto(node.link(), { waitUntil: 'commit' });
-  const question = await shown(page, 'Which folder');
-  await pause(500);
-  const entries = await page.evaluate(() => performance.getEntries().map((entry) => entry.toJSON()));
-  return {
-    'first contentful paint, ms': entries.find(({ name }) => name === 'first-contentful-paint').startTime,
-    'first question, ms': question,
-    'first load, bytes': entries.reduce((sum, { transferSize = 0 }) => sum + transferSize, 0),
-  };
-});
+const load = (node) =>
+  rounds(async (page) => {
+    await page.goto(node.link(), { waitUntil: 'commit' });
+    const question = await shown(page, 'Which folder');
+    await pause(500);
+    const entries = await page.evaluate(() => performance.getEntries().map((entry) => entry.toJSON()));
+    return {
+      'first contentful paint, ms': entries.find(({ name }) => name === 'first-contentful-paint').startTime,
+      'first question, ms': question,
+      'first load, bytes': entries.reduce((sum, { transferSize = 0 }) => sum + transferSize, 0),
+    };
+  });
 
 const first = async (node) => {
   scans(node, 1000);
@@ -69,7 +78,11 @@ const large = async (node) => {
     const { processInfo } = await devtools.send('SystemInfo.getProcessInfo');
     const { usedSize } = await (await page.context().newCDPSession(page)).send('Runtime.getHeapUsage');
     const tab = Math.max(...processInfo.filter(({ type }) => type === 'renderer').map(({ id }) => memory(id)));
-    return { 'first rows of 100,000, ms': rows, 'memory of the script, MB': usedSize / 1e6, 'memory of the whole tab, MB': tab };
+    return {
+      'first rows of 100,000, ms': rows,
+      'memory of the script, MB': usedSize / 1e6,
+      'memory of the whole tab, MB': tab,
+    };
   });
 };
 
@@ -83,7 +96,9 @@ const hidden = async (node) => {
   const [before, requests] = [processorTime(pid), []];
   page.on('request', (request) => requests.push(request));
   await pause(60_000);
-  print(`a minute with a hidden page: ${requests.length} requests, ${processorTime(pid) - before} ms of the node's processor time`);
+  print(
+    `a minute with a hidden page: ${requests.length} requests, ${processorTime(pid) - before} ms of the node's processor time`,
+  );
 };
 
 const wanted = process.argv.slice(2);

@@ -1608,7 +1608,10 @@ var ago = (time, now2) => {
 var local = (time) => dates().format(new Date(time));
 var exact = (time) => {
   const date = new Date(time);
-  return t4.checker.localAndUtc(dates().format(date), date.toISOString().replace("T", " ").replace(/\.\d+Z$/, ""));
+  return t4.checker.localAndUtc(
+    dates().format(date),
+    date.toISOString().replace("T", " ").replace(/\.\d+Z$/, "")
+  );
 };
 var safe = (name) => name.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, (char) => `\\u{${char.codePointAt(0)?.toString(16) ?? ""}}`);
 var short = (hash) => hash.slice(0, 12);
@@ -1776,9 +1779,12 @@ var useData = (load3, needs, isLive = true) => {
   const [state, setState] = s2({ loader: null, data: null, failure: null });
   const [again, setAgain] = s2(0);
   const loader = A2(() => ({ isLoading: false, isStale: false, isOver: false }), [JSON.stringify(needs)]);
-  y2(() => () => {
-    loader.isOver = true;
-  }, [loader]);
+  y2(
+    () => () => {
+      loader.isOver = true;
+    },
+    [loader]
+  );
   y2(() => {
     loader.isStale = true;
     if (loader.isLoading) return;
@@ -1828,7 +1834,11 @@ var Title = ({ children }) => {
   });
   return /* @__PURE__ */ a4("h1", { ref: title, tabIndex: -1, children });
 };
-var Trouble = ({ failure, again, isOpen }) => {
+var Trouble = ({
+  failure,
+  again,
+  isOpen
+}) => {
   if (!failure || failure.kind === "cancelled") return null;
   const known2 = t4.kinds[failure.kind] ?? t4.kinds.failed;
   return /* @__PURE__ */ a4("div", { class: "trouble", role: "alert", children: [
@@ -1886,7 +1896,10 @@ var Said = ({ text: text2, done }) => {
 var Command = ({ text: text2 }) => {
   const [copied, setCopied] = s2(false);
   const copy = () => {
-    navigator.clipboard.writeText(text2).then(() => setCopied(true), (error) => notice(failureOf(error)));
+    navigator.clipboard.writeText(text2).then(
+      () => setCopied(true),
+      (error) => notice(failureOf(error))
+    );
   };
   return /* @__PURE__ */ a4("p", { class: "command", children: [
     /* @__PURE__ */ a4("code", { children: text2 }),
@@ -2044,7 +2057,10 @@ var ChangePassphrase = ({ bucket, close }) => {
     event.preventDefault();
     if (!chosen2) return;
     run(async () => {
-      await ask(`/v1/buckets/${bucket}/passphrase`, { method: "PUT", json: { old: inBase64(old), new: inBase64(chosen2) } });
+      await ask(`/v1/buckets/${bucket}/passphrase`, {
+        method: "PUT",
+        json: { old: inBase64(old), new: inBase64(chosen2) }
+      });
       setDone(true);
     });
   };
@@ -2105,14 +2121,20 @@ var Recovery = ({ bucket, next }) => {
   const [passphrase, setPassphrase] = s2(known2 ?? "");
   const [isSaved, setSaved] = s2(false);
   const { busy, failure, run } = useWork();
-  y2(() => () => {
-    justChosen = null;
-  }, []);
+  y2(
+    () => () => {
+      justChosen = null;
+    },
+    []
+  );
   const save2 = (event) => {
     event.preventDefault();
     run(async () => {
       const { content } = await post(`/v1/buckets/${bucket}/recovery`, { passphrase: inBase64(passphrase) });
-      saveAs(`${bucket}.recovery`, Uint8Array.from(atob(content), (char) => char.charCodeAt(0)));
+      saveAs(
+        `${bucket}.recovery`,
+        Uint8Array.from(atob(content), (char) => char.charCodeAt(0))
+      );
       setSaved(true);
     });
   };
@@ -2199,7 +2221,11 @@ var NewFolder = ({ wanted: wanted2, children }) => {
 var Choose = ({ wanted: wanted2 }) => {
   const [path2, setPath] = s2("");
   const { busy, failure, run } = useWork();
-  const { data, failure: unread } = useData(() => ask(`/v1/places?path=${encodeURIComponent(path2)}`), [path2], false);
+  const { data, failure: unread } = useData(
+    () => ask(`/v1/places?path=${encodeURIComponent(path2)}`),
+    [path2],
+    false
+  );
   const choose = (place2) => run(async () => {
     const origin = nameFor(place2.split("/").at(-1) ?? "", await taken());
     await post("/v1/buckets?detached=true&mount=true", { origin, from: place2, ...keyOf(wanted2) });
@@ -2324,7 +2350,15 @@ var LoginOffer = () => {
   });
   return /* @__PURE__ */ a4("section", { class: "card", "aria-label": t4.startAtLogin, children: [
     /* @__PURE__ */ a4("label", { class: "tick", children: [
-      /* @__PURE__ */ a4("input", { type: "checkbox", checked: data.login, disabled: busy, onChange: (event) => change2(event.currentTarget.checked) }),
+      /* @__PURE__ */ a4(
+        "input",
+        {
+          type: "checkbox",
+          checked: data.login,
+          disabled: busy,
+          onChange: (event) => change2(event.currentTarget.checked)
+        }
+      ),
       t4.startAtLogin
     ] }),
     /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4("small", { children: t4.loginWhy }) }),
@@ -2520,7 +2554,15 @@ var Day = () => {
   return /* @__PURE__ */ a4("section", { "aria-label": t4.lastDay, children: [
     /* @__PURE__ */ a4("h2", { children: t4.lastDay }),
     /* @__PURE__ */ a4(Trouble, { failure }),
-    /* @__PURE__ */ a4("div", { class: "charts", children: charts.map(([title, value, show]) => /* @__PURE__ */ a4(Chart, { title, points: samples.map((sample) => ({ time: sample.time, value: value(sample) })), show }, title)) })
+    /* @__PURE__ */ a4("div", { class: "charts", children: charts.map(([title, value, show]) => /* @__PURE__ */ a4(
+      Chart,
+      {
+        title,
+        points: samples.map((sample) => ({ time: sample.time, value: value(sample) })),
+        show
+      },
+      title
+    )) })
   ] });
 };
 var STATES = { ok: "ok", fixed: "ok", warning: "warn", error: "bad" };
@@ -2589,10 +2631,13 @@ var load = () => import("./proof.js");
 var Check = () => {
   const place2 = _2(null);
   const { failure, run } = useWork();
-  y2(() => run(async () => {
-    const { showChecker } = await load();
-    if (place2.current) showChecker(place2.current, t4.checker, region);
-  }), []);
+  y2(
+    () => run(async () => {
+      const { showChecker } = await load();
+      if (place2.current) showChecker(place2.current, t4.checker, region);
+    }),
+    []
+  );
   return /* @__PURE__ */ a4($, { children: [
     /* @__PURE__ */ a4("header", { class: "head", children: [
       /* @__PURE__ */ a4(Title, { children: t4.screens.check }),
@@ -2626,7 +2671,16 @@ var Kept = () => {
     /* @__PURE__ */ a4("h2", { children: t4.keptCheckpoint }),
     /* @__PURE__ */ a4("p", { children: t4.keptCheckpointText }),
     /* @__PURE__ */ a4("button", { type: "button", disabled: busy, onClick: () => input.current?.click(), children: t4.chooseCheckpoint }),
-    /* @__PURE__ */ a4("input", { ref: input, type: "file", hidden: true, "aria-label": t4.chooseCheckpoint, onChange: (event) => compare(event.currentTarget.files?.[0]) }),
+    /* @__PURE__ */ a4(
+      "input",
+      {
+        ref: input,
+        type: "file",
+        hidden: true,
+        "aria-label": t4.chooseCheckpoint,
+        onChange: (event) => compare(event.currentTarget.files?.[0])
+      }
+    ),
     /* @__PURE__ */ a4("p", { role: "status", children: [
       result?.size && /* @__PURE__ */ a4(Mark, { state: "ok", children: t4.onlyGrew(number(result.size)) }),
       result?.why && /* @__PURE__ */ a4(Mark, { state: "bad", children: [
@@ -2641,9 +2695,15 @@ var Kept = () => {
 
 // src/screens/copies.tsx
 var Copies = ({ nodes }) => {
-  const { data, failure, reload } = useData(() => ask("/v1/nodes/copies"), [nodes.map((node) => [node.name, node.reachable])]);
+  const { data, failure, reload } = useData(
+    () => ask("/v1/nodes/copies"),
+    [nodes.map((node) => [node.name, node.reachable])]
+  );
   const buckets = data?.buckets ?? [];
-  useProgress(buckets.some(({ copies }) => copies.some(({ state }) => state === "copying")), reload);
+  useProgress(
+    buckets.some(({ copies }) => copies.some(({ state }) => state === "copying")),
+    reload
+  );
   return /* @__PURE__ */ a4("section", { "aria-label": t4.whichWhere, children: [
     /* @__PURE__ */ a4("h2", { children: t4.whichWhere }),
     /* @__PURE__ */ a4(Trouble, { failure, again: reload }),
@@ -2687,7 +2747,15 @@ var Row = ({ bucket, nodes, done }) => {
       home?.own && others.length > 0 && /* @__PURE__ */ a4("button", { type: "button", onClick: () => setHands(true), children: t4.handOver }),
       !home?.reachable && /* @__PURE__ */ a4("button", { type: "button", onClick: () => setHands(true), children: t4.takeOver }),
       hands && home?.own && /* @__PURE__ */ a4(HandOver, { bucket, others, close: () => setHands(false), done }),
-      hands && !home?.own && /* @__PURE__ */ a4(TakeOver, { bucket, own: nodes.find((node) => node.own)?.name ?? "", close: () => setHands(false), done })
+      hands && !home?.own && /* @__PURE__ */ a4(
+        TakeOver,
+        {
+          bucket,
+          own: nodes.find((node) => node.own)?.name ?? "",
+          close: () => setHands(false),
+          done
+        }
+      )
     ] })
   ] });
 };
@@ -2771,7 +2839,10 @@ var Line = ({ begun }) => {
   const send2 = (event) => {
     event.preventDefault();
     run(async () => {
-      const { host } = await post("/v1/nodes/join", { invitation, ...name.trim() ? { name: name.trim() } : {} });
+      const { host } = await post("/v1/nodes/join", {
+        invitation,
+        ...name.trim() ? { name: name.trim() } : {}
+      });
       awaited.value = t4.isJoining(host);
       begun(host);
     });
@@ -2781,12 +2852,29 @@ var Line = ({ begun }) => {
     /* @__PURE__ */ a4("p", { children: t4.joinText }),
     /* @__PURE__ */ a4("label", { children: [
       t4.joinLine,
-      /* @__PURE__ */ a4("input", { value: text2, required: true, autocomplete: "off", spellcheck: false, onInput: (event) => setText(event.currentTarget.value) })
+      /* @__PURE__ */ a4(
+        "input",
+        {
+          value: text2,
+          required: true,
+          autocomplete: "off",
+          spellcheck: false,
+          onInput: (event) => setText(event.currentTarget.value)
+        }
+      )
     ] }),
     /* @__PURE__ */ a4("p", { role: "status", children: text2.trim() && !invitation && /* @__PURE__ */ a4(Mark, { state: "bad", children: t4.noInvitation }) }),
     /* @__PURE__ */ a4("label", { children: [
       t4.nameOfComputer,
-      /* @__PURE__ */ a4("input", { value: name, autocomplete: "off", pattern: "[A-Za-z0-9][A-Za-z0-9._\\-]*", onInput: (event) => setName(event.currentTarget.value) })
+      /* @__PURE__ */ a4(
+        "input",
+        {
+          value: name,
+          autocomplete: "off",
+          pattern: "[A-Za-z0-9][A-Za-z0-9._\\-]*",
+          onInput: (event) => setName(event.currentTarget.value)
+        }
+      )
     ] }),
     isByHand ? /* @__PURE__ */ a4($, { children: [
       /* @__PURE__ */ a4("p", { children: t4.joinByHand }),
@@ -2888,7 +2976,16 @@ var Invite = ({ close }) => {
       /* @__PURE__ */ a4("summary", { children: t4.inviteAddress }),
       /* @__PURE__ */ a4("label", { children: [
         t4.inviteAt,
-        /* @__PURE__ */ a4("input", { value: at, placeholder: "office.example", autocomplete: "off", spellcheck: false, onInput: (event) => setAt(event.currentTarget.value) })
+        /* @__PURE__ */ a4(
+          "input",
+          {
+            value: at,
+            placeholder: "office.example",
+            autocomplete: "off",
+            spellcheck: false,
+            onInput: (event) => setAt(event.currentTarget.value)
+          }
+        )
       ] })
     ] }),
     /* @__PURE__ */ a4(Trouble, { failure }),
@@ -2939,7 +3036,16 @@ var Until = ({ label, required }) => (
   // Swedish dates have the form that the field wants.
   /* @__PURE__ */ a4("label", { children: [
     label,
-    /* @__PURE__ */ a4("input", { type: "date", name: "until", min: new Date(now.value).toLocaleDateString("sv"), max: "9998-12-31", required })
+    /* @__PURE__ */ a4(
+      "input",
+      {
+        type: "date",
+        name: "until",
+        min: new Date(now.value).toLocaleDateString("sv"),
+        max: "9998-12-31",
+        required
+      }
+    )
   ] })
 );
 var untilOf = (field) => field("until") ? (/* @__PURE__ */ new Date(`${field("until")}T23:59:59`)).toISOString() : null;
@@ -2952,15 +3058,28 @@ var Choose2 = ({ label, isMain, isFolder, multiple, take }) => {
   };
   return /* @__PURE__ */ a4($, { children: [
     /* @__PURE__ */ a4("button", { type: "button", class: isMain ? "main" : "", onClick: () => input.current?.click(), children: label }),
-    /* @__PURE__ */ a4("input", { ref: input, type: "file", hidden: true, "aria-label": label, ...{ multiple, webkitdirectory: isFolder }, onChange: (event) => change2(event.currentTarget) })
+    /* @__PURE__ */ a4(
+      "input",
+      {
+        ref: input,
+        type: "file",
+        hidden: true,
+        "aria-label": label,
+        ...{ multiple, webkitdirectory: isFolder },
+        onChange: (event) => change2(event.currentTarget)
+      }
+    )
   ] });
 };
 
 // src/screens/attach.tsx
 var MOST = 100;
 var namesIn = async ([bucket, ...folder], filter) => {
-  if (!bucket) return (await ask("/v1/buckets")).buckets.map(({ origin }) => `${origin}/`).filter((name) => name.includes(filter));
-  const { entries } = await ask(`/v1/buckets/${bucket}/entries/${encode(folder.join("/"))}?n=${MOST}&name=${encodeURIComponent(filter)}`);
+  if (!bucket)
+    return (await ask("/v1/buckets")).buckets.map(({ origin }) => `${origin}/`).filter((name) => name.includes(filter));
+  const { entries } = await ask(
+    `/v1/buckets/${bucket}/entries/${encode(folder.join("/"))}?n=${MOST}&name=${encodeURIComponent(filter)}`
+  );
   return entries.map(({ path: path2, kind }) => last(path2 ?? "") + (kind === "directory" ? "/" : ""));
 };
 var Attach = ({ take, close }) => {
@@ -2980,7 +3099,9 @@ var Attach = ({ take, close }) => {
     close();
   };
   const store2 = async (file) => {
-    await upload(fileUrl(bucket, encode([...folder, file.name].join("/"))), file, { headers: { "if-none-match": "*" } }).catch((error) => {
+    await upload(fileUrl(bucket, encode([...folder, file.name].join("/"))), file, {
+      headers: { "if-none-match": "*" }
+    }).catch((error) => {
       throw failureOf(error).kind === "precondition" ? new Failure("file-exists", file.name) : error;
     });
     choose(file.name);
@@ -2996,7 +3117,15 @@ var Attach = ({ take, close }) => {
     ] }),
     busy && /* @__PURE__ */ a4("progress", { "aria-label": t4.upload }),
     /* @__PURE__ */ a4(Trouble, { failure: failure ?? unstored }),
-    /* @__PURE__ */ a4("ul", { class: "places", children: data?.map((name) => /* @__PURE__ */ a4("li", { children: /* @__PURE__ */ a4("button", { type: "button", class: "plain", onClick: () => name.endsWith("/") ? enter([...place2, name.slice(0, -1)]) : choose(name), children: safe(name) }) }, name)) }),
+    /* @__PURE__ */ a4("ul", { class: "places", children: data?.map((name) => /* @__PURE__ */ a4("li", { children: /* @__PURE__ */ a4(
+      "button",
+      {
+        type: "button",
+        class: "plain",
+        onClick: () => name.endsWith("/") ? enter([...place2, name.slice(0, -1)]) : choose(name),
+        children: safe(name)
+      }
+    ) }, name)) }),
     data?.length === MOST && /* @__PURE__ */ a4("p", { children: t4.mail.moreNames })
   ] });
 };
@@ -3008,12 +3137,15 @@ var passphrases = /* @__PURE__ */ new Map();
 var IN_PAGE = 32 << 20;
 var nameOf = (who) => who === ANYBODY ? t4.mail.anybody : safe(who);
 var STATES2 = { waiting: "busy", posted: "busy", "by-hand": "warn", received: "ok", failed: "bad" };
-var Delivery = ({ message: { state, ended, removed, until, problem, mine } }) => {
-  if (ended) return /* @__PURE__ */ a4(Mark, { state: "none", children: [
-    t4.mail.ended(local(ended)),
-    " ",
-    mine && removed && t4.mail.removed
-  ] });
+var Delivery = ({
+  message: { state, ended, removed, until, problem, mine }
+}) => {
+  if (ended)
+    return /* @__PURE__ */ a4(Mark, { state: "none", children: [
+      t4.mail.ended(local(ended)),
+      " ",
+      mine && removed && t4.mail.removed
+    ] });
   return /* @__PURE__ */ a4($, { children: [
     mine && /* @__PURE__ */ a4(Mark, { state: STATES2[state], children: t4.mail.states[state] }),
     " ",
@@ -3060,7 +3192,14 @@ var inPage = async (name, sealed) => {
   const page = await (await request("/ui/open.html")).text();
   return page.replace("<main>", () => `<main data-name="${encodeURIComponent(name)}" data-sealed="${btoa(text2)}">`);
 };
-var ByHand = ({ message: { id, who, files: [file] }, sealed }) => {
+var ByHand = ({
+  message: {
+    id,
+    who,
+    files: [file]
+  },
+  sealed
+}) => {
   const { busy, failure, run } = useWork();
   const name = file ? last(file.name) : id;
   const content = async () => (await request(fileUrl(sealed.bucket, encode(sealed.path)))).blob();
@@ -3175,7 +3314,9 @@ var Shares = () => {
 var Box = () => {
   const { data, reload } = useData(() => ask("/v1/boxes"), []);
   const [asks, setAsks] = s2(false);
-  const send2 = (field) => post("/v1/boxes", { line: field("line").replace(/wizefs box use|'/g, "").trim() }).then(reload);
+  const send2 = (field) => post("/v1/boxes", {
+    line: field("line").replace(/wizefs box use|'/g, "").trim()
+  }).then(reload);
   return data && /* @__PURE__ */ a4("section", { class: "card", children: [
     /* @__PURE__ */ a4("h2", { children: t4.mail.box }),
     data.used.length === 0 && /* @__PURE__ */ a4("p", { children: t4.mail.noBox }),
@@ -3201,7 +3342,9 @@ var PAGE = 50;
 var Conversation = ({ who }) => {
   const [count, setCount] = s2(PAGE);
   const { data, failure, reload } = useData(() => ask(`/v1/messages/${who}?n=${count}`), [who, count]);
-  const contact = useData(() => ask("/v1/contacts"), []).data?.contacts.find(({ name }) => name === decode(who));
+  const contact = useData(() => ask("/v1/contacts"), []).data?.contacts.find(
+    ({ name }) => name === decode(who)
+  );
   const newest2 = data?.messages.at(-1);
   y2(() => {
     if (newest2 && !newest2.mine) localStorage.setItem(SEEN + newest2.from, newest2.id);
@@ -3362,8 +3505,20 @@ var Rows = ({ total, load: load3, needs, columns, row, first }) => {
     /* @__PURE__ */ a4("tbody", { ref: start3, children: /* @__PURE__ */ a4(Space, { columns, height: between(0, near.first) }) }),
     shown.map((page) => {
       const from = page * PAGE2;
-      if (page === 0 && first) return /* @__PURE__ */ a4("tbody", { "data-page": page, children: first.map(row) }, page);
-      return /* @__PURE__ */ a4(Page, { page, load: () => load3(from, PAGE2), needs: [...needs, from], columns, row, height: heightOf(page) }, page);
+      if (page === 0 && first)
+        return /* @__PURE__ */ a4("tbody", { "data-page": page, children: first.map(row) }, page);
+      return /* @__PURE__ */ a4(
+        Page,
+        {
+          page,
+          load: () => load3(from, PAGE2),
+          needs: [...needs, from],
+          columns,
+          row,
+          height: heightOf(page)
+        },
+        page
+      );
     }),
     /* @__PURE__ */ a4("tbody", { children: /* @__PURE__ */ a4(Space, { columns, height: between(last2 + 1, pages) }) })
   ] });
@@ -3428,7 +3583,8 @@ var isTaken = async (bucket, path2) => {
 };
 var send = async (bucket, path2, file, isNew) => {
   let before = 0;
-  if (isNew && file.size > LARGE && await isTaken(bucket, path2)) throw new Failure("precondition", "the name is taken");
+  if (isNew && file.size > LARGE && await isTaken(bucket, path2))
+    throw new Failure("precondition", "the name is taken");
   const count = (bytes) => {
     const more = Math.min(bytes, file.size) - before;
     before += more;
@@ -3567,15 +3723,16 @@ var What = ({ line }) => /* @__PURE__ */ a4($, { children: [
 var amountOf = (line) => line.to?.length ? line.to.reduce((sum, { amount }) => sum + amount, 0) : line.amount ?? null;
 var Sentence = ({ line }) => {
   const amount = amountOf(line);
-  if (!line.bucket) return /* @__PURE__ */ a4("span", { class: "aside", children: [
-    signer(line),
-    " ",
-    /* @__PURE__ */ a4(What, { line }),
-    amount !== null && /* @__PURE__ */ a4($, { children: [
+  if (!line.bucket)
+    return /* @__PURE__ */ a4("span", { class: "aside", children: [
+      signer(line),
       " ",
-      t4.coins(amount)
-    ] })
-  ] });
+      /* @__PURE__ */ a4(What, { line }),
+      amount !== null && /* @__PURE__ */ a4($, { children: [
+        " ",
+        t4.coins(amount)
+      ] })
+    ] });
   return /* @__PURE__ */ a4($, { children: [
     line.path && /* @__PURE__ */ a4($, { children: [
       /* @__PURE__ */ a4("a", { href: link("file", line.bucket, pathOf(line)), children: safe(line.path) }),
@@ -3644,13 +3801,25 @@ var Damage = ({ bucket, path: path2, entry }) => {
       /* @__PURE__ */ a4("button", { type: "button", disabled: busy, onClick: accept, children: t4.signIt }),
       /* @__PURE__ */ a4("button", { type: "button", disabled: busy, onClick: () => run(checkAgain), children: t4.checkAgain })
     ] }),
-    /* @__PURE__ */ a4("input", { ref: input, type: "file", hidden: true, "aria-label": t4.haveRightCopy, onChange: (event) => restore(event.currentTarget.files?.[0]) })
+    /* @__PURE__ */ a4(
+      "input",
+      {
+        ref: input,
+        type: "file",
+        hidden: true,
+        "aria-label": t4.haveRightCopy,
+        onChange: (event) => restore(event.currentTarget.files?.[0])
+      }
+    )
   ] });
 };
 
 // src/screens/give.tsx
 var suggestion = () => {
-  const signs = Array.from(crypto.getRandomValues(new Uint8Array(16)), (byte) => "abcdefghijkmnpqrstuvwxyz23456789"[byte % 32]);
+  const signs = Array.from(
+    crypto.getRandomValues(new Uint8Array(16)),
+    (byte) => "abcdefghijkmnpqrstuvwxyz23456789"[byte % 32]
+  );
   return signs.join("").replace(/.{4}(?!$)/g, "$&-");
 };
 var Give = ({ bucket, path: path2, close }) => {
@@ -3660,7 +3829,10 @@ var Give = ({ bucket, path: path2, close }) => {
   const send2 = async (field) => {
     const passphrase = field("passphrase");
     const wanted2 = passphrase ? { passphrase: inBase64(passphrase) } : { text: field("text"), until: untilOf(field) };
-    const { messages } = await post(`/v1/messages/${encodeURIComponent(who)}`, { files: [{ bucket, path: decode(path2) }], ...wanted2 });
+    const { messages } = await post(`/v1/messages/${encodeURIComponent(who)}`, {
+      files: [{ bucket, path: decode(path2) }],
+      ...wanted2
+    });
     for (const { id } of messages) passphrases.set(id, passphrase);
     go("messages", encodeURIComponent(who));
   };
@@ -3697,7 +3869,11 @@ var onePage = async (name, proof, vkey) => {
   const shown = facts.map((fact) => `<p>${escape(fact)}</p>`).join("");
   return page.replace('<div id="checker">', () => `${given}${shown}<div id="checker">`);
 };
-var MakeProof = ({ bucket, path: path2, close }) => {
+var MakeProof = ({
+  bucket,
+  path: path2,
+  close
+}) => {
   const { data, failure } = useData(() => ask(`/v1/buckets/${bucket}/proof/${path2}?state=true`), [bucket, path2]);
   const { data: node } = useData(() => ask("/v1/status"), []);
   const { busy, failure: unsaved, run } = useWork();
@@ -3792,7 +3968,8 @@ var Preview = ({ bucket, path: path2, bytes, blake3 }) => {
     };
   }, [bucket, path2, blake3]);
   if (failure) return /* @__PURE__ */ a4(Trouble, { failure });
-  if (!shown) return /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4("small", { children: t4.noPreview }) });
+  if (!shown)
+    return /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4("small", { children: t4.noPreview }) });
   const name = t4.previewOf(decode(last(path2)));
   switch (shown.kind) {
     case "picture":
@@ -3807,7 +3984,12 @@ var Preview = ({ bucket, path: path2, bytes, blake3 }) => {
       return /* @__PURE__ */ a4(Text, { bucket, path: path2, shown, bytes }, shown.tag);
   }
 };
-var Text = ({ bucket, path: path2, shown, bytes }) => {
+var Text = ({
+  bucket,
+  path: path2,
+  shown,
+  bytes
+}) => {
   const { busy, failure, run } = useWork();
   const [draft, setDraft] = s2(null);
   const save2 = () => run(async () => {
@@ -3871,7 +4053,13 @@ var Mint = ({ bucket, path: path2, close }) => {
   const { data } = useData(() => ask("/v1/buckets"), [], false);
   const isEncrypted = data?.buckets.some(({ origin, locked }) => origin === bucket && typeof locked === "boolean");
   const send2 = async (field) => {
-    const wanted2 = { bucket, ...named(path2), title: field("title"), seats: Number(field("seats")), open: field("open") !== "" };
+    const wanted2 = {
+      bucket,
+      ...named(path2),
+      title: field("title"),
+      seats: Number(field("seats")),
+      open: field("open") !== ""
+    };
     go("token", (await post("/v1/tokens", wanted2)).sha256);
   };
   return /* @__PURE__ */ a4(Ask, { title: t4.tokens.mint, action: t4.tokens.mintNow, send: send2, close, children: [
@@ -4011,7 +4199,16 @@ var History = ({ bucket, path: path2 }) => {
     /* @__PURE__ */ a4("p", { role: "status", children: old && !isKnown && /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.isNoVersion(safe(old.name)) }) }),
     /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4("small", { children: t4.oldCopy }) }),
     /* @__PURE__ */ a4("button", { type: "button", disabled: busy, onClick: () => input.current?.click(), children: t4.compareCopy }),
-    /* @__PURE__ */ a4("input", { ref: input, type: "file", hidden: true, "aria-label": t4.compareCopy, onChange: (event) => compare(event.currentTarget.files?.[0]) })
+    /* @__PURE__ */ a4(
+      "input",
+      {
+        ref: input,
+        type: "file",
+        hidden: true,
+        "aria-label": t4.compareCopy,
+        onChange: (event) => compare(event.currentTarget.files?.[0])
+      }
+    )
   ] });
 };
 
@@ -4027,7 +4224,8 @@ var Files = ({ bucket, path: path2, isFile }) => {
   const list = _2(null);
   const opened = _2("");
   y2(() => {
-    if (!isFile && opened.current) list.current?.querySelector(`a[href="${CSS.escape(opened.current)}"]`)?.focus();
+    if (!isFile && opened.current)
+      list.current?.querySelector(`a[href="${CSS.escape(opened.current)}"]`)?.focus();
     opened.current = isFile ? link("file", bucket, path2) : "";
   }, [isFile, path2]);
   return /* @__PURE__ */ a4($, { children: [
@@ -4128,7 +4326,11 @@ var NewSubfolder = ({ bucket, folder, close, done }) => {
     /* @__PURE__ */ a4("button", { type: "submit", class: "main", disabled: busy, children: t4.makeFolder })
   ] }) });
 };
-var Drop = ({ bucket, folder, children }) => {
+var Drop = ({
+  bucket,
+  folder,
+  children
+}) => {
   const [isOver, setIsOver] = s2(false);
   const { failure, run } = useWork();
   const over = (event) => {
@@ -4141,10 +4343,21 @@ var Drop = ({ bucket, folder, children }) => {
     const files = event.dataTransfer && dropped(event.dataTransfer);
     if (files) run(async () => start(bucket, folder, await files));
   };
-  return /* @__PURE__ */ a4("section", { class: "drop", "aria-label": t4.files0, "data-over": isOver, onDragOver: over, onDragLeave: () => setIsOver(false), onDrop: drop, children: [
-    /* @__PURE__ */ a4(Trouble, { failure }),
-    children
-  ] });
+  return /* @__PURE__ */ a4(
+    "section",
+    {
+      class: "drop",
+      "aria-label": t4.files0,
+      "data-over": isOver,
+      onDragOver: over,
+      onDragLeave: () => setIsOver(false),
+      onDrop: drop,
+      children: [
+        /* @__PURE__ */ a4(Trouble, { failure }),
+        children
+      ]
+    }
+  );
 };
 
 // src/screens/findings.tsx
@@ -4215,10 +4428,11 @@ var FolderState = ({ bucket }) => {
     const { files, bytes } = importing.progress;
     return /* @__PURE__ */ a4(Mark, { state: "busy", children: t4.importing(t4.files(files, number(files)), size(bytes)) });
   }
-  if (importing) return /* @__PURE__ */ a4(Mark, { state: "bad", children: [
-    t4.importFailed,
-    importing.failure && `: ${importing.failure}`
-  ] });
+  if (importing)
+    return /* @__PURE__ */ a4(Mark, { state: "bad", children: [
+      t4.importFailed,
+      importing.failure && `: ${importing.failure}`
+    ] });
   if (bucket.locked) return /* @__PURE__ */ a4(Mark, { state: "none", children: t4.isLocked });
   if (checking) return /* @__PURE__ */ a4(Mark, { state: "busy", children: t4.checking(t4.files(checking.files, number(checking.files))) });
   if (!checked) return /* @__PURE__ */ a4(Mark, { state: "none", children: t4.neverChecked });
@@ -4308,7 +4522,15 @@ var Delete = ({ bucket, close, done }) => {
     /* @__PURE__ */ a4("p", { children: data?.adopted ? t4.deleteKeeps(data.backing) : t4.deleteErases(files) }),
     /* @__PURE__ */ a4("label", { children: [
       t4.typeName(bucket.origin),
-      /* @__PURE__ */ a4("input", { value: typed, onInput: (event) => setTyped(event.currentTarget.value), autocomplete: "off", spellcheck: false })
+      /* @__PURE__ */ a4(
+        "input",
+        {
+          value: typed,
+          onInput: (event) => setTyped(event.currentTarget.value),
+          autocomplete: "off",
+          spellcheck: false
+        }
+      )
     ] }),
     /* @__PURE__ */ a4(Trouble, { failure }),
     /* @__PURE__ */ a4("div", { class: "row", children: [
@@ -4517,7 +4739,8 @@ var Result = ({ found }) => {
         t4.inFolder,
         " ",
         found.bucket,
-        ", "
+        ",",
+        " "
       ] }),
       typeof found.size === "number" && /* @__PURE__ */ a4($, { children: [
         size(found.size),
@@ -4616,7 +4839,15 @@ var Publish = ({ draft: { items, base, name: suggested }, sites, close, done }) 
   return /* @__PURE__ */ a4(Ask, { title, action: replaces ? t4.sites.replace(name) : t4.sites.publish, send: send2, close, children: [
     /* @__PURE__ */ a4("label", { children: [
       t4.sites.name,
-      /* @__PURE__ */ a4("input", { value: name, required: true, pattern: "[a-z0-9]([a-z0-9\\-]{0,61}[a-z0-9])?", onInput: (event) => setName(event.currentTarget.value) })
+      /* @__PURE__ */ a4(
+        "input",
+        {
+          value: name,
+          required: true,
+          pattern: "[a-z0-9]([a-z0-9\\-]{0,61}[a-z0-9])?",
+          onInput: (event) => setName(event.currentTarget.value)
+        }
+      )
     ] }),
     /* @__PURE__ */ a4("p", { role: "status", children: replaces && /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.sites.replaces(name) }) }),
     !items.some(({ path: path2 }) => path2 === "index.html") && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.sites.noIndex }) }),
@@ -4707,8 +4938,16 @@ var Users = ({ token: token2, begin: begin2 }) => /* @__PURE__ */ a4("section", 
 var Change = ({ token: token2, step: { op, to }, people, close, done }) => {
   const send2 = async (field) => {
     const typed = field("to").trim();
-    const wanted2 = { give: { to: typed }, lend: { to: typed, until: untilOf(field) }, end: { to, end: true }, burn: {} }[op];
-    await post(`/v1/tokens/${token2.sha256}/${op === "end" ? "lend" : op}`, { ...wanted2, passphrase: field("passphrase") || null });
+    const wanted2 = {
+      give: { to: typed },
+      lend: { to: typed, until: untilOf(field) },
+      end: { to, end: true },
+      burn: {}
+    }[op];
+    await post(`/v1/tokens/${token2.sha256}/${op === "end" ? "lend" : op}`, {
+      ...wanted2,
+      passphrase: field("passphrase") || null
+    });
     done();
   };
   const { title, text: text2 } = t4.tokens[op];
@@ -4840,16 +5079,41 @@ var Send = ({ wallet, close, done }) => {
   return /* @__PURE__ */ a4(Dialog, { title: t4.sendFrom(wallet.name), close, children: /* @__PURE__ */ a4("form", { onSubmit: send2, children: [
     /* @__PURE__ */ a4("label", { children: [
       t4.receiver,
-      /* @__PURE__ */ a4("input", { value: to, required: true, autocomplete: "off", spellcheck: false, onInput: (event) => setTo(event.currentTarget.value.trim()) })
+      /* @__PURE__ */ a4(
+        "input",
+        {
+          value: to,
+          required: true,
+          autocomplete: "off",
+          spellcheck: false,
+          onInput: (event) => setTo(event.currentTarget.value.trim())
+        }
+      )
     ] }),
     to && !isAddress(to) && /* @__PURE__ */ a4("p", { role: "status", children: /* @__PURE__ */ a4(Mark, { state: "bad", children: t4.noAddress }) }),
     /* @__PURE__ */ a4("label", { children: [
       t4.amount,
-      /* @__PURE__ */ a4("input", { value: amount, required: true, inputmode: "numeric", onInput: (event) => setAmount(event.currentTarget.value) })
+      /* @__PURE__ */ a4(
+        "input",
+        {
+          value: amount,
+          required: true,
+          inputmode: "numeric",
+          onInput: (event) => setAmount(event.currentTarget.value)
+        }
+      )
     ] }),
     wallet.sealed && /* @__PURE__ */ a4("label", { children: [
       t4.passphrase,
-      /* @__PURE__ */ a4("input", { type: "password", value: passphrase, required: true, onInput: (event) => setPassphrase(event.currentTarget.value) })
+      /* @__PURE__ */ a4(
+        "input",
+        {
+          type: "password",
+          value: passphrase,
+          required: true,
+          onInput: (event) => setPassphrase(event.currentTarget.value)
+        }
+      )
     ] }),
     /* @__PURE__ */ a4("p", { role: "status", children: coins > 0 && (rest < 0 ? /* @__PURE__ */ a4(Mark, { state: "bad", children: t4.tooMuch(number(wallet.balance)) }) : t4.remains(number(coins), number(rest))) }),
     /* @__PURE__ */ a4(Trouble, { failure }),
@@ -4878,7 +5142,15 @@ var NewWallet = ({ close, done }) => {
     ] }),
     /* @__PURE__ */ a4("label", { children: [
       t4.passphraseIfWanted,
-      /* @__PURE__ */ a4("input", { type: "password", value: passphrase, autocomplete: "new-password", onInput: (event) => setPassphrase(event.currentTarget.value) })
+      /* @__PURE__ */ a4(
+        "input",
+        {
+          type: "password",
+          value: passphrase,
+          autocomplete: "new-password",
+          onInput: (event) => setPassphrase(event.currentTarget.value)
+        }
+      )
     ] }),
     /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4("small", { children: t4.passphraseLost }) }),
     /* @__PURE__ */ a4(Trouble, { failure }),
@@ -4932,7 +5204,18 @@ var UploadBar = () => {
 };
 
 // src/app.tsx
-var MENU = ["folders", "check", "messages", "ledger", "sites", "tokens", "computers", "status", "wallet", "settings"];
+var MENU = [
+  "folders",
+  "check",
+  "messages",
+  "ledger",
+  "sites",
+  "tokens",
+  "computers",
+  "status",
+  "wallet",
+  "settings"
+];
 var Screen = () => {
   const { screen, rest } = route.value;
   const [bucket = "", ...path2] = rest;
@@ -5016,7 +5299,8 @@ var SearchField = () => {
 var Gone = () => {
   const since = goneSince.value;
   if (!since) return null;
-  if (awaited.value) return /* @__PURE__ */ a4("div", { class: "gone", role: "status", children: /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "busy", children: awaited.value }) }) });
+  if (awaited.value)
+    return /* @__PURE__ */ a4("div", { class: "gone", role: "status", children: /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "busy", children: awaited.value }) }) });
   return /* @__PURE__ */ a4("div", { class: "gone", role: "alert", children: [
     /* @__PURE__ */ a4("p", { children: [
       /* @__PURE__ */ a4(Mark, { state: "bad", children: t4.nodeGone }),
@@ -5049,10 +5333,11 @@ var shortcut = (event) => {
 };
 addEventListener("keydown", shortcut);
 var App = () => {
-  if (access.value === "asking") return /* @__PURE__ */ a4("main", { id: "main", children: [
-    /* @__PURE__ */ a4(Gone, {}),
-    /* @__PURE__ */ a4("p", { role: "status", children: t4.loading })
-  ] });
+  if (access.value === "asking")
+    return /* @__PURE__ */ a4("main", { id: "main", children: [
+      /* @__PURE__ */ a4(Gone, {}),
+      /* @__PURE__ */ a4("p", { role: "status", children: t4.loading })
+    ] });
   if (access.value !== "open") return /* @__PURE__ */ a4(Closed, {});
   return /* @__PURE__ */ a4($, { children: [
     /* @__PURE__ */ a4("a", { class: "skip", href: "#main", onClick: skip, children: t4.skip }),

@@ -49,10 +49,19 @@ var tokens = {
   expired: (who, until) => `Die Leihe an ${who} ist am ${until} abgelaufen. Sie zählt, bis sie beendet wird`,
   toWhom: "An wen? Ein Kontakt, eine Geldbörse oder eine Adresse",
   lastDay: "Letzter Tag",
-  give: { title: "Token übertragen", text: "Nur der neue Eigentümer kann es zurückgeben. Leihen laufen weiter. Die Datei selbst wird nicht gesendet." },
-  lend: { title: "Verleihen", text: "Das Protokoll hält die Erlaubnis fest. Es sendet die Datei nicht und kann Kopien nicht verhindern." },
+  give: {
+    title: "Token übertragen",
+    text: "Nur der neue Eigentümer kann es zurückgeben. Leihen laufen weiter. Die Datei selbst wird nicht gesendet."
+  },
+  lend: {
+    title: "Verleihen",
+    text: "Das Protokoll hält die Erlaubnis fest. Es sendet die Datei nicht und kann Kopien nicht verhindern."
+  },
   end: { title: "Leihe beenden", text: "Die Erlaubnis endet jetzt. Im Verlauf bleibt sie zu sehen." },
-  burn: { title: "Token vernichten", text: "Alle Leihen enden, und jeder kann diesen Inhalt neu eintragen. Datei und Verlauf bleiben." },
+  burn: {
+    title: "Token vernichten",
+    text: "Alle Leihen enden, und jeder kann diesen Inhalt neu eintragen. Datei und Verlauf bleiben."
+  },
   wasMinted: (who) => `Eingetragen. Eigentümer: ${who}`,
   wasGiven: (who) => `Übertragen. Neuer Eigentümer: ${who}`,
   wasLent: (who, until) => `An ${who} verliehen bis ${until}`,
@@ -74,8 +83,14 @@ var mail = {
   theirName: "Ein kurzer Name für diese Person, etwa bob",
   stranger: (name) => `Unbekannt, nennt sich ${name}`,
   accept: "Als Kontakt hinzufügen",
-  refuse: { title: "Diese Nachrichten löschen", text: "Die Nachrichten und Dateien dieser unbekannten Person werden gelöscht." },
-  remove: { title: "Kontakt entfernen", text: "Sie können dieser Person nicht mehr schreiben. Die Dateien des Gesprächs bleiben in Ihren Ordnern." },
+  refuse: {
+    title: "Diese Nachrichten löschen",
+    text: "Die Nachrichten und Dateien dieser unbekannten Person werden gelöscht."
+  },
+  remove: {
+    title: "Kontakt entfernen",
+    text: "Sie können dieser Person nicht mehr schreiben. Die Dateien des Gesprächs bleiben in Ihren Ordnern."
+  },
   whoIsIt: "Ist das die richtige Person?",
   codeText: "Vergleichen Sie diese Ziffern am Telefon. Sehen Sie beide dieselben, hat niemand Ihre Karten vertauscht.",
   box: "Ihr Postfach",

@@ -49,10 +49,19 @@ var tokens = {
   expired: (who, until) => `The loan to ${who} ran out on ${until}. It counts until it is ended`,
   toWhom: "To whom? A contact, a wallet, or an address",
   lastDay: "Last day",
-  give: { title: "Give the token away", text: "Only the new owner can give it back. Loans continue. The file itself is not sent." },
-  lend: { title: "Lend it", text: "The ledger records the permission. It does not send the file, and cannot prevent copies." },
+  give: {
+    title: "Give the token away",
+    text: "Only the new owner can give it back. Loans continue. The file itself is not sent."
+  },
+  lend: {
+    title: "Lend it",
+    text: "The ledger records the permission. It does not send the file, and cannot prevent copies."
+  },
   end: { title: "End the loan", text: "The permission ends now. The history still shows it." },
-  burn: { title: "Destroy the token", text: "All loans end, and anybody can register this content again. The file and the history stay." },
+  burn: {
+    title: "Destroy the token",
+    text: "All loans end, and anybody can register this content again. The file and the history stay."
+  },
   wasMinted: (who) => `Registered. Owner: ${who}`,
   wasGiven: (who) => `Given away. New owner: ${who}`,
   wasLent: (who, until) => `Lent to ${who} until ${until}`,
@@ -75,7 +84,10 @@ var mail = {
   stranger: (name) => `A stranger who uses the name ${name}`,
   accept: "Add as a contact",
   refuse: { title: "Delete these messages", text: "The messages and files of this stranger are deleted." },
-  remove: { title: "Remove the contact", text: "You can no longer write to this person. The files of your conversation stay in your folders." },
+  remove: {
+    title: "Remove the contact",
+    text: "You can no longer write to this person. The files of your conversation stay in your folders."
+  },
   whoIsIt: "Is this the right person?",
   codeText: "Compare these digits on the phone. If both of you see the same ones, nobody has swapped your cards.",
   box: "Your mailbox",

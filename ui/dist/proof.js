@@ -3707,7 +3707,10 @@ var logProof = (proof, trusted) => {
   const head = checkpoint(proof.slice(cut + 2), trusted);
   const leaf = hash(Uint8Array.of(0), bytes);
   const siblings = path.map(base64);
-  need(siblings.every((sibling) => sibling.length === 32), "malformed");
+  need(
+    siblings.every((sibling) => sibling.length === 32),
+    "malformed"
+  );
   need(same(rootFromPath(index, head.size, leaf, siblings), head.root), "notInLog");
   return { bytes: join(bytes), txid: hex(leaf), index, head };
 };
@@ -3784,7 +3787,10 @@ var prove = (found, row, root) => {
   if (found.leaf && !found.value) {
     const [other] = found.leaf;
     need(!same(other, key), "badState");
-    need(found.siblings.every((_, at) => bit(other, at) === bit(key, at)), "badState");
+    need(
+      found.siblings.every((_, at) => bit(other, at) === bit(key, at)),
+      "badState"
+    );
   }
   need(same(rootOf(found, key), root), "badState");
   return found.value;
@@ -3873,7 +3879,13 @@ var partsOf = (proof, words, trusted) => {
   return { block, subject, rows: rowsOf(lines), root: stateBefore(coinbase, block), head: coinbase.head };
 };
 var stateProof = (proof, trusted) => {
-  const { block, subject: [bucket = "", encoded = ""], rows, root, head } = partsOf(proof, ["bucket", "path"], trusted);
+  const {
+    block,
+    subject: [bucket = "", encoded = ""],
+    rows,
+    root,
+    head
+  } = partsOf(proof, ["bucket", "path"], trusted);
   const [id, path] = [idOf(bucket), base64(encoded)];
   const known = prove(rows.shift(), join(text.encode("b"), id), root);
   need(known, "badState");
@@ -3902,7 +3914,13 @@ var successor = (value) => {
   return reader.option(() => reader.take(128).subarray(64));
 };
 var tokenProof = (proof, trusted) => {
-  const { block, subject: [sha2562 = ""], rows, root, head } = partsOf(proof, ["token"], trusted);
+  const {
+    block,
+    subject: [sha2562 = ""],
+    rows,
+    root,
+    head
+  } = partsOf(proof, ["token"], trusted);
   const value = prove(rows.shift(), join(text.encode("t"), idOf(sha2562)), root);
   need(value, "badState");
   const reader = new Reader(value);
@@ -3913,7 +3931,10 @@ var tokenProof = (proof, trusted) => {
   const title = new TextDecoder().decode(reader.bytes());
   const [seats, length] = [reader.u8(), reader.u32()];
   need(length <= seats, "malformed");
-  const lent = Array.from({ length }, () => ({ user: addressOf(reader.take(20)), until: new Date(Math.min(Number(reader.u64() / 1000n), LATEST)) }));
+  const lent = Array.from({ length }, () => ({
+    user: addressOf(reader.take(20)),
+    until: new Date(Math.min(Number(reader.u64() / 1000n), LATEST))
+  }));
   reader.end();
   for (let key = owner; key; ) {
     const record = prove(rows.shift(), join(text.encode("w"), keyHash(key)), root);
@@ -5154,7 +5175,15 @@ var Pointk1 = /* @__PURE__ */ weierstrass(secp256k1_CURVE, {
 var secp256k1 = /* @__PURE__ */ ecdsa(Pointk1, sha256);
 
 // src/proof/transaction.ts
-var OPS = { 1: "put", 2: "remove", 3: "rename", 4: "exchange", 5: "mkdir", 6: "rmdir", 7: "accept" };
+var OPS = {
+  1: "put",
+  2: "remove",
+  3: "rename",
+  4: "exchange",
+  5: "mkdir",
+  6: "rmdir",
+  7: "accept"
+};
 var pathOf = (reader) => new TextDecoder().decode(reader.bytes());
 var signatureHolds = (bytes, author) => {
   const message = join(text.encode("wizefs tx v1\0"), bytes.subarray(0, -64));
@@ -5278,7 +5307,10 @@ var receive = (zone, take) => {
 // src/proof/view.ts
 var times = (date, t, language) => {
   const local = date.toLocaleString(language, { dateStyle: "long", timeStyle: "medium" });
-  return t.localAndUtc(local, date.toISOString().replace("T", " ").replace(/\.\d+Z$/, ""));
+  return t.localAndUtc(
+    local,
+    date.toISOString().replace("T", " ").replace(/\.\d+Z$/, "")
+  );
 };
 var facts = (verdict, given, t, language) => {
   if (!("logSize" in verdict)) return [];

@@ -27,29 +27,57 @@ import { access, endAll, goOn } from './session.ts';
 import { t } from './texts.ts';
 import { UploadBar } from './upload-bar.tsx';
 
-const MENU = ['folders', 'check', 'messages', 'ledger', 'sites', 'tokens', 'computers', 'status', 'wallet', 'settings'] as const;
+const MENU = [
+  'folders',
+  'check',
+  'messages',
+  'ledger',
+  'sites',
+  'tokens',
+  'computers',
+  'status',
+  'wallet',
+  'settings',
+] as const;
 
 const Screen = (): JSX.Element => {
   const { screen, rest } = route.value;
   const [bucket = '', ...path] = rest;
   switch (screen) {
-    case 'add': return <AddFolder />;
-    case 'file': return <Files key={bucket} bucket={bucket} path={path.join('/')} isFile />;
-    case 'begun': return <Begun bucket={bucket} />;
-    case 'recovery': return <Recovery bucket={bucket} next={path[0] === 'begun' ? 'begun' : 'folders'} />;
-    case 'findings': return <Findings key={bucket} bucket={bucket} />;
-    case 'check': return <Check />;
-    case 'ledger': return <Ledger kind={rest[0] ?? ''} id={rest[1] ?? ''} />;
-    case 'wallet': return <Wallet name={bucket} />;
-    case 'messages': return bucket ? <Conversation key={bucket} who={bucket} /> : <Messages />;
-    case 'sites': return <Sites />;
-    case 'tokens': return <Tokens after={bucket} />;
-    case 'token': return <OneToken key={bucket} id={bucket} />;
-    case 'status': return <Status />;
-    case 'computers': return <Computers />;
-    case 'settings': return <Settings />;
-    case 'search': return <Search key={bucket} text={decodeURIComponent(bucket)} file={decodeURIComponent(path[0] ?? '')} />;
-    default: return bucket ? <Files key={bucket} bucket={bucket} path={path.join('/')} isFile={false} /> : <Folders />;
+    case 'add':
+      return <AddFolder />;
+    case 'file':
+      return <Files key={bucket} bucket={bucket} path={path.join('/')} isFile />;
+    case 'begun':
+      return <Begun bucket={bucket} />;
+    case 'recovery':
+      return <Recovery bucket={bucket} next={path[0] === 'begun' ? 'begun' : 'folders'} />;
+    case 'findings':
+      return <Findings key={bucket} bucket={bucket} />;
+    case 'check':
+      return <Check />;
+    case 'ledger':
+      return <Ledger kind={rest[0] ?? ''} id={rest[1] ?? ''} />;
+    case 'wallet':
+      return <Wallet name={bucket} />;
+    case 'messages':
+      return bucket ? <Conversation key={bucket} who={bucket} /> : <Messages />;
+    case 'sites':
+      return <Sites />;
+    case 'tokens':
+      return <Tokens after={bucket} />;
+    case 'token':
+      return <OneToken key={bucket} id={bucket} />;
+    case 'status':
+      return <Status />;
+    case 'computers':
+      return <Computers />;
+    case 'settings':
+      return <Settings />;
+    case 'search':
+      return <Search key={bucket} text={decodeURIComponent(bucket)} file={decodeURIComponent(path[0] ?? '')} />;
+    default:
+      return bucket ? <Files key={bucket} bucket={bucket} path={path.join('/')} isFile={false} /> : <Folders />;
   }
 };
 
@@ -62,9 +90,13 @@ const Menu = (): JSX.Element => {
     <nav aria-label={t.menu} class={isWhole ? 'menu whole' : 'menu'}>
       <b>wizefs</b>
       {MENU.map((id) => (
-        <a key={id} href={link(id)} aria-current={here === id ? 'page' : undefined} onClick={() => setWhole(false)}>{t.screens[id]}</a>
+        <a key={id} href={link(id)} aria-current={here === id ? 'page' : undefined} onClick={() => setWhole(false)}>
+          {t.screens[id]}
+        </a>
       ))}
-      <button type="button" aria-expanded={isWhole} onClick={() => setWhole(!isWhole)}>{isWhole ? t.close : t.more}</button>
+      <button type="button" aria-expanded={isWhole} onClick={() => setWhole(!isWhole)}>
+        {isWhole ? t.close : t.more}
+      </button>
     </nav>
   );
 };
@@ -86,7 +118,12 @@ const SearchField = (): JSX.Element => {
   return (
     <form role="search" onSubmit={search} onDragOver={(event) => event.preventDefault()} onDrop={drop}>
       <input
-        ref={field} type="search" id="search" value={text} aria-label={t.search} placeholder={t.search}
+        ref={field}
+        type="search"
+        id="search"
+        value={text}
+        aria-label={t.search}
+        placeholder={t.search}
         onInput={(event) => setText(event.currentTarget.value)}
       />
       {busy && <Mark state="busy">{t.hashing}</Mark>}
@@ -99,10 +136,19 @@ const SearchField = (): JSX.Element => {
 const Gone = (): JSX.Element | null => {
   const since = goneSince.value;
   if (!since) return null;
-  if (awaited.value) return <div class="gone" role="status"><p><Mark state="busy">{awaited.value}</Mark></p></div>;
+  if (awaited.value)
+    return (
+      <div class="gone" role="status">
+        <p>
+          <Mark state="busy">{awaited.value}</Mark>
+        </p>
+      </div>
+    );
   return (
     <div class="gone" role="alert">
-      <p><Mark state="bad">{t.nodeGone}</Mark> <Time of={since.toISOString()} /></p>
+      <p>
+        <Mark state="bad">{t.nodeGone}</Mark> <Time of={since.toISOString()} />
+      </p>
       <p>{t.startIt}</p>
       <Command text="wizefs ui" />
     </div>
@@ -120,8 +166,12 @@ const Closed = (): JSX.Element => {
       <Trouble failure={failure} />
       {isUsed && (
         <div class="row">
-          <button type="button" disabled={busy} onClick={() => run(endAll)}>{t.signOutAll}</button>
-          <button type="button" onClick={goOn}>{t.goOn}</button>
+          <button type="button" disabled={busy} onClick={() => run(endAll)}>
+            {t.signOutAll}
+          </button>
+          <button type="button" onClick={goOn}>
+            {t.goOn}
+          </button>
         </div>
       )}
     </main>
@@ -138,11 +188,19 @@ const shortcut = (event: KeyboardEvent): void => {
 addEventListener('keydown', shortcut);
 
 export const App = (): JSX.Element => {
-  if (access.value === 'asking') return <main id="main"><Gone /><p role="status">{t.loading}</p></main>;
+  if (access.value === 'asking')
+    return (
+      <main id="main">
+        <Gone />
+        <p role="status">{t.loading}</p>
+      </main>
+    );
   if (access.value !== 'open') return <Closed />;
   return (
     <>
-      <a class="skip" href="#main" onClick={skip}>{t.skip}</a>
+      <a class="skip" href="#main" onClick={skip}>
+        {t.skip}
+      </a>
       <Menu />
       <main id="main" tabIndex={-1}>
         <SearchField />

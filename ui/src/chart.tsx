@@ -29,23 +29,37 @@ export const Chart = ({ title, points, show }: Props): JSX.Element => {
   const now = points.at(-1);
   return (
     <figure class="chart">
-      <figcaption>{title} <b>{now ? show(now.value) : '–'}</b></figcaption>
+      <figcaption>
+        {title} <b>{now ? show(now.value) : '–'}</b>
+      </figcaption>
       {points.length > 1 && (
         <>
           <svg viewBox={`0 0 ${WIDTH} ${HEIGHT}`} preserveAspectRatio="none" aria-hidden="true">
             <path d={path(points, least, most)} vector-effect="non-scaling-stroke" />
           </svg>
-          <p><small>{t.between(show(least), show(most))}</small></p>
+          <p>
+            <small>{t.between(show(least), show(most))}</small>
+          </p>
         </>
       )}
       <details>
         <summary>{t.asTable}</summary>
         <table>
-          <thead><tr><th scope="col">{t.when}</th><th scope="col">{title}</th></tr></thead>
+          <thead>
+            <tr>
+              <th scope="col">{t.when}</th>
+              <th scope="col">{title}</th>
+            </tr>
+          </thead>
           <tbody>
-            {points.filter((_, at) => at % step === 0).map((point) => (
-              <tr key={point.time}><td>{exact(point.time)}</td><td>{show(point.value)}</td></tr>
-            ))}
+            {points
+              .filter((_, at) => at % step === 0)
+              .map((point) => (
+                <tr key={point.time}>
+                  <td>{exact(point.time)}</td>
+                  <td>{show(point.value)}</td>
+                </tr>
+              ))}
           </tbody>
         </table>
       </details>

@@ -32,8 +32,12 @@ export const Ask = ({ title, action, isFinal, send, close, children }: AskProps)
         {children}
         <Trouble failure={failure} isOpen />
         <div class="row">
-          <button type="submit" class={isFinal ? 'danger' : 'main'} disabled={busy}>{action}</button>
-          <button type="button" onClick={close}>{t.cancel}</button>
+          <button type="submit" class={isFinal ? 'danger' : 'main'} disabled={busy}>
+            {action}
+          </button>
+          <button type="button" onClick={close}>
+            {t.cancel}
+          </button>
         </div>
       </form>
     </Dialog>
@@ -43,13 +47,29 @@ export const Ask = ({ title, action, isFinal, send, close, children }: AskProps)
 /** A day that is not over yet. Its field is called `until`. */
 export const Until = ({ label, required }: { label: string; required: boolean }): JSX.Element => (
   // Swedish dates have the form that the field wants.
-  <label>{label}<input type="date" name="until" min={new Date(now.value).toLocaleDateString('sv')} max="9998-12-31" required={required} /></label>
+  <label>
+    {label}
+    <input
+      type="date"
+      name="until"
+      min={new Date(now.value).toLocaleDateString('sv')}
+      max="9998-12-31"
+      required={required}
+    />
+  </label>
 );
 
 /** The end of that day where the reader lives. */
-export const untilOf = (field: Fields): string | null => (field('until') ? new Date(`${field('until')}T23:59:59`).toISOString() : null);
+export const untilOf = (field: Fields): string | null =>
+  field('until') ? new Date(`${field('until')}T23:59:59`).toISOString() : null;
 
-type ChooseProps = { label: string; isMain?: boolean; isFolder?: boolean; multiple?: boolean; take: (files: [File, ...File[]]) => void };
+type ChooseProps = {
+  label: string;
+  isMain?: boolean;
+  isFolder?: boolean;
+  multiple?: boolean;
+  take: (files: [File, ...File[]]) => void;
+};
 
 /** A button that opens the browser's own dialog for files. */
 export const Choose = ({ label, isMain, isFolder, multiple, take }: ChooseProps): JSX.Element => {
@@ -62,8 +82,17 @@ export const Choose = ({ label, isMain, isFolder, multiple, take }: ChooseProps)
   };
   return (
     <>
-      <button type="button" class={isMain ? 'main' : ''} onClick={() => input.current?.click()}>{label}</button>
-      <input ref={input} type="file" hidden aria-label={label} {...{ multiple, webkitdirectory: isFolder }} onChange={(event) => change(event.currentTarget)} />
+      <button type="button" class={isMain ? 'main' : ''} onClick={() => input.current?.click()}>
+        {label}
+      </button>
+      <input
+        ref={input}
+        type="file"
+        hidden
+        aria-label={label}
+        {...{ multiple, webkitdirectory: isFolder }}
+        onChange={(event) => change(event.currentTarget)}
+      />
     </>
   );
 };

@@ -29,7 +29,12 @@ export const size = (bytes: number): string => {
 };
 
 const STEPS: [Intl.RelativeTimeFormatUnit, number][] = [
-  ['second', 60], ['minute', 60], ['hour', 24], ['day', 30], ['month', 12], ['year', Infinity],
+  ['second', 60],
+  ['minute', 60],
+  ['hour', 24],
+  ['day', 30],
+  ['month', 12],
+  ['year', Infinity],
 ];
 
 /** How long ago a time was: 3 minutes ago. */
@@ -49,7 +54,13 @@ export const local = (time: string | number): string => dates().format(new Date(
 /** The local time and UTC, for proofs, print and tooltips. */
 export const exact = (time: string): string => {
   const date = new Date(time);
-  return t.checker.localAndUtc(dates().format(date), date.toISOString().replace('T', ' ').replace(/\.\d+Z$/, ''));
+  return t.checker.localAndUtc(
+    dates().format(date),
+    date
+      .toISOString()
+      .replace('T', ' ')
+      .replace(/\.\d+Z$/, ''),
+  );
 };
 
 /** A name as it is shown: characters that cannot be seen, or that turn the direction of the text, are spelled out. */

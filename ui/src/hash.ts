@@ -5,7 +5,8 @@ import { sha256 } from '@noble/hashes/sha2.js';
 const AT_ONCE = 512 << 20;
 const PIECE = 8 << 20;
 
-export const hex = (bytes: Uint8Array): string => Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
+export const hex = (bytes: Uint8Array): string =>
+  Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
 
 export const digest = async (file: Blob, progress: (part: number) => void = () => {}): Promise<string> => {
   // A page that was not loaded safely has no cryptography of the browser.

@@ -100,7 +100,11 @@ const REST = 3;
 const MOST_REST = 5000;
 
 /** Load until nothing has happened since. One request runs at a time. */
-const keepFresh = async <T>(loader: Loader, load: () => Promise<T>, show: (data: T | null, failure: Failure | null) => void): Promise<void> => {
+const keepFresh = async <T>(
+  loader: Loader,
+  load: () => Promise<T>,
+  show: (data: T | null, failure: Failure | null) => void,
+): Promise<void> => {
   loader.isLoading = true;
   while (loader.isStale && !loader.isOver) {
     await inView();
@@ -121,9 +125,12 @@ export const useData = <T>(load: () => Promise<T>, needs: readonly unknown[], is
   const [state, setState] = useState<State<T>>({ loader: null, data: null, failure: null });
   const [again, setAgain] = useState(0);
   const loader = useMemo<Loader>(() => ({ isLoading: false, isStale: false, isOver: false }), [JSON.stringify(needs)]);
-  useEffect(() => () => {
-    loader.isOver = true;
-  }, [loader]);
+  useEffect(
+    () => () => {
+      loader.isOver = true;
+    },
+    [loader],
+  );
   useEffect(() => {
     loader.isStale = true;
     if (loader.isLoading) return;

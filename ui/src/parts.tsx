@@ -8,12 +8,16 @@ import { notice } from './session.ts';
 import { t } from './texts.ts';
 
 export const Time = ({ of }: { of: string }): JSX.Element => (
-  <time dateTime={of} title={exact(of)}>{ago(of, now.value)}</time>
+  <time dateTime={of} title={exact(of)}>
+    {ago(of, now.value)}
+  </time>
 );
 
 /** A time that somebody may have to name to others: as it is on the clock, and how long ago that was. */
 export const Moment = ({ of }: { of: string }): JSX.Element => (
-  <time dateTime={of} title={exact(of)}>{local(of)} <small>({ago(of, now.value)})</small></time>
+  <time dateTime={of} title={exact(of)}>
+    {local(of)} <small>({ago(of, now.value)})</small>
+  </time>
 );
 
 export type State = 'ok' | 'bad' | 'warn' | 'none' | 'busy';
@@ -21,7 +25,9 @@ const MARKS: Record<State, string> = { ok: '✓', bad: '✗', warn: '!', none: '
 
 /** A state is a word with a mark, never a colour alone. */
 export const Mark = ({ state, children }: { state: State; children: ComponentChildren }): JSX.Element => (
-  <span class={`mark ${state}`}><span aria-hidden="true">{MARKS[state]}</span> {children}</span>
+  <span class={`mark ${state}`}>
+    <span aria-hidden="true">{MARKS[state]}</span> {children}
+  </span>
 );
 
 /** The title of a screen. It gets the focus, so that screen readers begin there. It is also the title of the window. */
@@ -32,22 +38,42 @@ export const Title = ({ children }: { children: ComponentChildren }): JSX.Elemen
   useEffect(() => {
     document.title = isGone ? t.nodeGone : `${title.current?.textContent} - wizefs`;
   });
-  return <h1 ref={title} tabIndex={-1}>{children}</h1>;
+  return (
+    <h1 ref={title} tabIndex={-1}>
+      {children}
+    </h1>
+  );
 };
 
 /** A failure in words, with what the node said below. */
-export const Trouble = ({ failure, again, isOpen }: { failure: Failure | null; again?: () => void; isOpen?: boolean }): JSX.Element | null => {
+export const Trouble = ({
+  failure,
+  again,
+  isOpen,
+}: {
+  failure: Failure | null;
+  again?: () => void;
+  isOpen?: boolean;
+}): JSX.Element | null => {
   if (!failure || failure.kind === 'cancelled') return null;
   const known = t.kinds[failure.kind as keyof typeof t.kinds] ?? t.kinds.failed;
   return (
     <div class="trouble" role="alert">
-      <p><Mark state="bad">{known}</Mark></p>
+      <p>
+        <Mark state="bad">{known}</Mark>
+      </p>
       <details open={isOpen}>
         <summary>{t.details}</summary>
-        <p class="copy">{failure.message} <code>{failure.kind}</code></p>
+        <p class="copy">
+          {failure.message} <code>{failure.kind}</code>
+        </p>
         {failure.hint && <p class="copy">{failure.hint}</p>}
       </details>
-      {again && <button type="button" onClick={again}>{t.tryAgain}</button>}
+      {again && (
+        <button type="button" onClick={again}>
+          {t.tryAgain}
+        </button>
+      )}
     </div>
   );
 };
@@ -79,7 +105,12 @@ export const Dialog = ({ title, close, children }: DialogProps): JSX.Element => 
   }, []);
   return (
     <dialog ref={box} onCancel={close} aria-label={title}>
-      <header><h2>{title}</h2><button type="button" class="plain" onClick={close}>{t.close}</button></header>
+      <header>
+        <h2>{title}</h2>
+        <button type="button" class="plain" onClick={close}>
+          {t.close}
+        </button>
+      </header>
       {children}
     </dialog>
   );
@@ -96,17 +127,29 @@ export const Said = ({ text, done }: { text: string; done: boolean }): JSX.Eleme
     const timer = setInterval(() => say(latest.current), 5000);
     return () => clearInterval(timer);
   }, [done, done && text]);
-  return <p class="unseen" role="status">{said}</p>;
+  return (
+    <p class="unseen" role="status">
+      {said}
+    </p>
+  );
 };
 
 /** A command for those who like to type. */
 export const Command = ({ text }: { text: string }): JSX.Element => {
   const [copied, setCopied] = useState(false);
   const copy = (): void => {
-    navigator.clipboard.writeText(text).then(() => setCopied(true), (error: unknown) => notice(failureOf(error)));
+    navigator.clipboard.writeText(text).then(
+      () => setCopied(true),
+      (error: unknown) => notice(failureOf(error)),
+    );
   };
   return (
-    <p class="command"><code>{text}</code> <button type="button" onClick={copy}>{copied ? t.copied : t.copy}</button></p>
+    <p class="command">
+      <code>{text}</code>{' '}
+      <button type="button" onClick={copy}>
+        {copied ? t.copied : t.copy}
+      </button>
+    </p>
   );
 };
 

@@ -30,7 +30,9 @@ export const decode = (path: string): string => new TextDecoder().decode(bytesOf
 
 /** A path as the body of a request names it. */
 export const named = (path: string): Named =>
-  decode(path).includes('\u{fffd}') ? { path_b64: btoa(String.fromCharCode(...bytesOf(path))) } : { path: decode(path) };
+  decode(path).includes('\u{fffd}')
+    ? { path_b64: btoa(String.fromCharCode(...bytesOf(path))) }
+    : { path: decode(path) };
 
 export const parent = (path: string): string => path.split('/').slice(0, -1).join('/');
 

@@ -27,7 +27,9 @@ const Page = <T,>({ page, load, needs, row, columns, height }: PageProps<T>): JS
 
 /** Room for rows that are not drawn. */
 const Space = ({ columns, height }: { columns: number; height: number }): JSX.Element => (
-  <tr aria-hidden="true"><td colSpan={columns} style={{ height: `${height}px`, padding: 0, border: 0 }} /></tr>
+  <tr aria-hidden="true">
+    <td colSpan={columns} style={{ height: `${height}px`, padding: 0, border: 0 }} />
+  </tr>
 );
 
 /** The arrows lead from row to row. */
@@ -106,15 +108,32 @@ export const Rows = <T,>({ total, load, needs, columns, row, first }: Props<T>):
   const shown = Array.from({ length: Math.max(0, last - near.first + 1) }, (_, at) => near.first + at);
   return (
     <>
-      <tbody ref={start}><Space columns={columns} height={between(0, near.first)} /></tbody>
+      <tbody ref={start}>
+        <Space columns={columns} height={between(0, near.first)} />
+      </tbody>
       {shown.map((page) => {
         const from = page * PAGE;
-        if (page === 0 && first) return <tbody key={page} data-page={page}>{first.map(row)}</tbody>;
+        if (page === 0 && first)
+          return (
+            <tbody key={page} data-page={page}>
+              {first.map(row)}
+            </tbody>
+          );
         return (
-          <Page key={page} page={page} load={() => load(from, PAGE)} needs={[...needs, from]} columns={columns} row={row} height={heightOf(page)} />
+          <Page
+            key={page}
+            page={page}
+            load={() => load(from, PAGE)}
+            needs={[...needs, from]}
+            columns={columns}
+            row={row}
+            height={heightOf(page)}
+          />
         );
       })}
-      <tbody><Space columns={columns} height={between(last + 1, pages)} /></tbody>
+      <tbody>
+        <Space columns={columns} height={between(last + 1, pages)} />
+      </tbody>
     </>
   );
 };

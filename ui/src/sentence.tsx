@@ -36,10 +36,20 @@ const amountOf = (line: LogLine): number | null =>
 /** The same with the file and its folder, for the whole ledger. What it is about comes first. */
 export const Sentence = ({ line }: { line: LogLine }): JSX.Element => {
   const amount = amountOf(line);
-  if (!line.bucket) return <span class="aside">{signer(line)} <What line={line} />{amount !== null && <> {t.coins(amount)}</>}</span>;
+  if (!line.bucket)
+    return (
+      <span class="aside">
+        {signer(line)} <What line={line} />
+        {amount !== null && <> {t.coins(amount)}</>}
+      </span>
+    );
   return (
     <>
-      {line.path && <><a href={link('file', line.bucket, pathOf(line))}>{safe(line.path)}</a> {t.inFolder} </>}
+      {line.path && (
+        <>
+          <a href={link('file', line.bucket, pathOf(line))}>{safe(line.path)}</a> {t.inFolder}{' '}
+        </>
+      )}
       <a href={link('folders', line.bucket)}>{line.bucket}</a>: <What line={line} />
       {line.wallet !== OWN && <>, {signature(line)}</>}
     </>
@@ -49,10 +59,16 @@ export const Sentence = ({ line }: { line: LogLine }): JSX.Element => {
 /** Where it stands in the ledger. */
 export const Standing = ({ line }: { line: LogLine }): JSX.Element => (
   <small>
-    {line.block === null || line.block === undefined
-      ? t.notFinal
-      : <a href={link('ledger', 'block', String(line.block))}>{t.block(line.block)}</a>}
+    {line.block === null || line.block === undefined ? (
+      t.notFinal
+    ) : (
+      <a href={link('ledger', 'block', String(line.block))}>{t.block(line.block)}</a>
+    )}
     , {signature(line)}
-    {line.blake3 && <>, <code title={line.blake3}>{short(line.blake3)}</code></>}
+    {line.blake3 && (
+      <>
+        , <code title={line.blake3}>{short(line.blake3)}</code>
+      </>
+    )}
   </small>
 );

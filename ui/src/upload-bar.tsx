@@ -19,16 +19,27 @@ export const UploadBar = (): JSX.Element | null => {
       <p aria-hidden="true">{text}</p>
       {!isDone && <progress max={Math.max(now.bytes, 1)} value={now.sent} aria-label={t.upload} />}
       {now.failures.slice(0, 5).map(({ path, failure }) => (
-        <div key={path}><b>{safe(path)}</b><Trouble failure={failure} /></div>
+        <div key={path}>
+          <b>{safe(path)}</b>
+          <Trouble failure={failure} />
+        </div>
       ))}
-      <button type="button" onClick={cancel}>{isDone ? t.close : t.cancel}</button>
+      <button type="button" onClick={cancel}>
+        {isDone ? t.close : t.cancel}
+      </button>
       {now.asked !== null && (
         <Dialog title={t.nameTaken} close={() => reply('skip')}>
           <p>{t.nameTakenText(safe(now.asked))}</p>
           <div class="row">
-            <button type="button" class="main" onClick={() => reply('replace')}>{t.replaceAll}</button>
-            <button type="button" onClick={() => reply('both')}>{t.keepBoth}</button>
-            <button type="button" onClick={() => reply('skip')}>{t.skipAll}</button>
+            <button type="button" class="main" onClick={() => reply('replace')}>
+              {t.replaceAll}
+            </button>
+            <button type="button" onClick={() => reply('both')}>
+              {t.keepBoth}
+            </button>
+            <button type="button" onClick={() => reply('skip')}>
+              {t.skipAll}
+            </button>
           </div>
         </Dialog>
       )}

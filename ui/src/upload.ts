@@ -67,7 +67,8 @@ const isTaken = async (bucket: string, path: string): Promise<boolean> => {
 
 const send = async (bucket: string, path: string, file: File, isNew: boolean): Promise<void> => {
   let before = 0;
-  if (isNew && file.size > LARGE && (await isTaken(bucket, path))) throw new Failure('precondition', 'the name is taken');
+  if (isNew && file.size > LARGE && (await isTaken(bucket, path)))
+    throw new Failure('precondition', 'the name is taken');
   const count = (bytes: number): void => {
     const more = Math.min(bytes, file.size) - before;
     before += more;
@@ -157,13 +158,14 @@ const readAll = (folder: FileSystemDirectoryEntry): Promise<FileSystemEntry[]> =
   const found: FileSystemEntry[] = [];
   return new Promise((resolve, reject) => {
     // A browser gives a hundred at a time, and nothing at the end.
-    const next = (): void => reader.readEntries((some) => {
-      if (some.length === 0) resolve(found);
-      else {
-        found.push(...some);
-        next();
-      }
-    }, reject);
+    const next = (): void =>
+      reader.readEntries((some) => {
+        if (some.length === 0) resolve(found);
+        else {
+          found.push(...some);
+          next();
+        }
+      }, reject);
     next();
   });
 };

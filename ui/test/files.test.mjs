@@ -88,7 +88,10 @@ test('one file is seen, changed, renamed and deleted', async (t) => {
   await page.getByRole('textbox', { name: 'Content of' }).fill('a second version');
   await page.getByRole('button', { name: 'Save' }).click();
   await page.locator('pre', { hasText: 'a second version' }).waitFor();
-  await page.getByLabel('Compare a copy').and(page.locator('input')).setInputFiles(join(node.home, 'odd \u202e name.txt'));
+  await page
+    .getByLabel('Compare a copy')
+    .and(page.locator('input'))
+    .setInputFiles(join(node.home, 'odd \u202e name.txt'));
   await page.getByText('is this version').waitFor();
 
   await page.locator('aside summary', { hasText: 'More' }).click();

@@ -50,7 +50,8 @@ test('the first load is small', async (t) => {
 const withDocuments = (t) => {
   const node = new Node();
   t.after(() => node.end());
-  for (let number = 0; number < 1000; number += 1) node.file(`Documents/case/${number % 20}/${number}.txt`, `file ${number}`);
+  for (let number = 0; number < 1000; number += 1)
+    node.file(`Documents/case/${number % 20}/${number}.txt`, `file ${number}`);
   return node;
 };
 

@@ -27,7 +27,8 @@ test('a folder of 100,000 files and its ledger are shown in parts', async (t) =>
   t.after(() => node.end());
   const folder = join(node.home, 'scans');
   mkdirSync(folder);
-  for (let number = 0; number < FILES; number += 1) writeFileSync(join(folder, `scan-${String(number).padStart(6, '0')}.txt`), `scan ${number}`);
+  for (let number = 0; number < FILES; number += 1)
+    writeFileSync(join(folder, `scan-${String(number).padStart(6, '0')}.txt`), `scan ${number}`);
   node.run('create', 'scans', '--from', folder);
 
   const page = await open(browser, node.link());
@@ -37,7 +38,11 @@ test('a folder of 100,000 files and its ledger are shown in parts', async (t) =>
   await page.getByRole('link', { name: 'scan-000000.txt' }).waitFor();
   t.diagnostic(`first rows after ${Math.round(performance.now() - began)} ms`);
   await page.getByText(`${FILES.toLocaleString('en')} entries`).waitFor();
-  const rows = () => page.locator('tbody tr').filter({ has: page.locator('a') }).count();
+  const rows = () =>
+    page
+      .locator('tbody tr')
+      .filter({ has: page.locator('a') })
+      .count();
   assert.ok((await rows()) <= 1000, 'only rows near the view are there');
 
   // The last row is there as soon as somebody scrolls to it.
@@ -49,7 +54,10 @@ test('a folder of 100,000 files and its ledger are shown in parts', async (t) =>
 
   await page.getByRole('link', { name: 'Ledger' }).click();
   await page.getByText(/100,\d+ entries in all/).waitFor();
-  await page.getByRole('link', { name: /scan-\d+.txt/ }).first().waitFor();
+  await page
+    .getByRole('link', { name: /scan-\d+.txt/ })
+    .first()
+    .waitFor();
   await page.keyboard.press('End');
   await page.getByText('folder added').waitFor();
   const used = await heap(page);
@@ -123,7 +131,10 @@ test('a full disk is said in words, and removing a file helps', async (t) => {
   const page = await open(browser, node.link());
   await page.getByRole('link', { name: 'case' }).click();
   const add = (name, mebibytes) =>
-    page.getByLabel('Add files').and(page.locator('input')).setInputFiles(node.file(name, Buffer.alloc(mebibytes * MIB, name)));
+    page
+      .getByLabel('Add files')
+      .and(page.locator('input'))
+      .setInputFiles(node.file(name, Buffer.alloc(mebibytes * MIB, name)));
   await add('first.bin', 30);
   await page.getByText('1 file stored').first().waitFor();
   await add('second.bin', 40);

@@ -53,7 +53,9 @@ test('a first message goes by hand, and the next ones through a mailbox, with fi
   const card = await saved(bob, bobNode, 'Save the card');
   await takeBox(ann, 'ann');
   await press(ann, 'Add a contact');
-  await ann.getByLabel('The card that').setInputFiles(annNode.file('notepad.card', Buffer.from(`\ufeff${readFileSync(card)}`, 'utf16le')));
+  await ann
+    .getByLabel('The card that')
+    .setInputFiles(annNode.file('notepad.card', Buffer.from(`\ufeff${readFileSync(card)}`, 'utf16le')));
   await addContact(ann, 'bob');
   await ann.getByLabel('Your message').fill('Hello <b>Bob</b>');
   await press(ann, 'Send');
@@ -98,7 +100,10 @@ test('somebody with only a browser opens a file that is sealed with a passphrase
   await page.getByLabel('Passphrase that').fill('Grüße aus Köln');
   await press(page, 'Seal and give');
   await page.getByText('Tell them the passphrase').waitFor();
-  const [onePage, sealed] = [await saved(page, node, 'Save as one page'), await saved(page, node, 'Save the sealed file')];
+  const [onePage, sealed] = [
+    await saved(page, node, 'Save as one page'),
+    await saved(page, node, 'Save the sealed file'),
+  ];
   assert.deepEqual(await look(page, 'sealed'), []);
   node.run('stop');
 
@@ -116,7 +121,11 @@ test('somebody with only a browser opens a file that is sealed with a passphrase
   node.run('ui', '--save-opener', 'open.html');
   await reader.goto(`file://${node.home}/open.html`);
   const cut = node.file('cut.age', readFileSync(sealed).subarray(0, -1));
-  for (const [file, text] of [[sealed, 'plan.txt is open'], [cut, 'The file is damaged'], [onePage, 'not a sealed file']]) {
+  for (const [file, text] of [
+    [sealed, 'plan.txt is open'],
+    [cut, 'The file is damaged'],
+    [onePage, 'not a sealed file'],
+  ]) {
     await reader.getByLabel('Drop the sealed file').setInputFiles(file);
     await answers('Grüße aus Köln', text);
   }

@@ -50,14 +50,25 @@ export class Node {
     this.root = join(this.home, 'root');
     const inherited = Object.entries(process.env).filter(([name]) => !name.startsWith('WIZEFS_'));
     this.env = {
-      ...Object.fromEntries(inherited), HOME: this.home, WIZEFS_ROOT: this.root, LC_ALL: 'C.UTF-8',
-      WIZEFS_LISTEN: '127.0.0.1:0', WIZEFS_GRPC_LISTEN: 'off', XDG_CONFIG_HOME: join(this.home, '.config'),
+      ...Object.fromEntries(inherited),
+      HOME: this.home,
+      WIZEFS_ROOT: this.root,
+      LC_ALL: 'C.UTF-8',
+      WIZEFS_LISTEN: '127.0.0.1:0',
+      WIZEFS_GRPC_LISTEN: 'off',
+      XDG_CONFIG_HOME: join(this.home, '.config'),
     };
   }
 
   /** Run a command; returns what it prints. */
   run(...args) {
-    return execFileSync(program, args, { env: this.env, cwd: this.home, encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'], timeout: TIMEOUT });
+    return execFileSync(program, args, {
+      env: this.env,
+      cwd: this.home,
+      encoding: 'utf8',
+      stdio: ['ignore', 'pipe', 'pipe'],
+      timeout: TIMEOUT,
+    });
   }
 
   /** Run a command that may fail; returns its exit code. */
@@ -106,23 +117,37 @@ export class Node {
 export const launch = () =>
   chromium.launch({
     executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium',
-    args: ['--disable-gpu', '--disable-quic', '--no-first-run', '--disable-background-networking', '--disable-component-update', '--disable-sync'],
+    args: [
+      '--disable-gpu',
+      '--disable-quic',
+      '--no-first-run',
+      '--disable-background-networking',
+      '--disable-component-update',
+      '--disable-sync',
+    ],
   });
 
 /** A page that fails the test when the browser complains. */
 export const open = async (browser, url, options = {}) => {
-  const context = await browser.newContext({ locale: 'en-GB', timezoneId: 'Europe/Berlin', acceptDownloads: true, ...options });
+  const context = await browser.newContext({
+    locale: 'en-GB',
+    timezoneId: 'Europe/Berlin',
+    acceptDownloads: true,
+    ...options,
+  });
   // While the interface is being worked on: built files of a folder instead of those in the program.
   if (process.env.WIZEFS_UI) {
     await context.route(/\/ui\/[a-z]+\.[a-z]+$/, (route) =>
-      route.fulfill({ path: join(process.env.WIZEFS_UI, new URL(route.request().url()).pathname.split('/').at(-1)) }));
+      route.fulfill({ path: join(process.env.WIZEFS_UI, new URL(route.request().url()).pathname.split('/').at(-1)) }),
+    );
   }
   const page = await context.newPage();
   page.setDefaultTimeout(TIMEOUT);
   page.problems = [];
   // The browser reports each failed request by itself; what the page makes of them is tested.
   page.on('console', (message) => {
-    if (message.type() === 'error' && !message.text().startsWith('Failed to load resource')) page.problems.push(message.text());
+    if (message.type() === 'error' && !message.text().startsWith('Failed to load resource'))
+      page.problems.push(message.text());
   });
   page.on('pageerror', (error) => page.problems.push(String(error)));
   if (url) await page.goto(url);
@@ -147,14 +172,16 @@ export const drop = async (page, target, files) => {
   const [x, y] = [box.x + box.width / 2, box.y + box.height / 2];
   const devtools = await page.context().newCDPSession(page);
   const data = { items: [], files, dragOperationsMask: 1 };
-  for (const type of ['dragEnter', 'dragOver', 'drop']) await devtools.send('Input.dispatchDragEvent', { type, x, y, data });
+  for (const type of ['dragEnter', 'dragOver', 'drop'])
+    await devtools.send('Input.dispatchDragEvent', { type, x, y, data });
 };
 
 /** Make the page `hidden` or `visible`. A browser without a screen never hides one by itself. */
-export const turn = (page, state) => page.evaluate((now) => {
-  Object.defineProperty(document, 'visibilityState', { configurable: true, get: () => now });
-  document.dispatchEvent(new Event('visibilitychange'));
-}, state);
+export const turn = (page, state) =>
+  page.evaluate((now) => {
+    Object.defineProperty(document, 'visibilityState', { configurable: true, get: () => now });
+    document.dispatchEvent(new Event('visibilitychange'));
+  }, state);
 
 /** Press a key until the element has the focus. */
 export const reach = async (page, element, key = 'Tab') => {
@@ -168,7 +195,8 @@ export const reach = async (page, element, key = 'Tab') => {
 
 /** A new screen or dialog takes the focus after it is drawn. Wait for that. */
 const drawn = async (page) => {
-  for (let frames = 0; frames < 2; frames += 1) await page.evaluate(() => new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve))));
+  for (let frames = 0; frames < 2; frames += 1)
+    await page.evaluate(() => new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve))));
 };
 
 /** Use a button or a link with the keyboard alone. */
@@ -194,13 +222,18 @@ const overflowing = () =>
   [...document.querySelectorAll('body *')]
     .filter((element) => {
       const { overflowX, position } = getComputedStyle(element);
-      const scrolls = ['auto', 'scroll'].includes(overflowX) || element.matches('.unseen, .skip, input, textarea, select');
-      return !scrolls && position !== 'absolute' && element.clientWidth > 0 && element.scrollWidth > element.clientWidth + 1;
+      const scrolls =
+        ['auto', 'scroll'].includes(overflowX) || element.matches('.unseen, .skip, input, textarea, select');
+      return (
+        !scrolls && position !== 'absolute' && element.clientWidth > 0 && element.scrollWidth > element.clientWidth + 1
+      );
     })
     .map((element) => `${element.tagName}.${element.className} ${element.textContent.slice(0, 40)}`);
 
 const findings = async (page) => {
-  const found = await page.evaluate(() => globalThis.axe.run(document, { runOnly: ['wcag2a', 'wcag2aa', 'wcag21aa', 'wcag22aa', 'best-practice'] }));
+  const found = await page.evaluate(() =>
+    globalThis.axe.run(document, { runOnly: ['wcag2a', 'wcag2aa', 'wcag21aa', 'wcag22aa', 'best-practice'] }),
+  );
   return found.violations.map(({ id, nodes }) => `${id}: ${nodes.map((node) => node.html.slice(0, 120)).join(' | ')}`);
 };
 
@@ -223,4 +256,3 @@ export const look = async (page, name) => {
   await page.emulateMedia({ colorScheme: 'light' });
   return [...wrong, ...page.problems];
 };
-

@@ -13,7 +13,9 @@ after(() => browser.close());
 
 /** Nothing that is stored names the file, or contains what is in it. */
 const isUnreadable = (node) => {
-  const stored = readdirSync(join(node.root, 'buckets'), { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
+  const stored = readdirSync(join(node.root, 'buckets'), { recursive: true, withFileTypes: true }).filter((entry) =>
+    entry.isFile(),
+  );
   assert.ok(stored.length > 0);
   for (const { parentPath, name } of stored) {
     assert.ok(!name.includes('plan'), name);
@@ -84,7 +86,10 @@ test('a folder is encrypted, locked, unlocked, and gets another passphrase', asy
   await page.locator('li summary', { hasText: 'More' }).click();
   await page.getByRole('button', { name: 'Change the passphrase' }).click();
   await choose(dialog, 'battery staple');
-  for (const [old, answer] of [['wrong horse', 'missing or wrong'], ['correct horse', 'opens with the new passphrase']]) {
+  for (const [old, answer] of [
+    ['wrong horse', 'missing or wrong'],
+    ['correct horse', 'opens with the new passphrase'],
+  ]) {
     await dialog.getByLabel('Passphrase until now').fill(old);
     await dialog.getByRole('button', { name: 'Change the passphrase' }).click();
     await dialog.getByText(answer).waitFor();

@@ -66,7 +66,11 @@ test('Hugo: with --base, a site that was built for its public address works here
 });
 
 /** Runs in the page. */
-const installWorker = () => navigator.serviceWorker.register('/worker.js').then(() => 'installed', () => 'refused');
+const installWorker = () =>
+  navigator.serviceWorker.register('/worker.js').then(
+    () => 'installed',
+    () => 'refused',
+  );
 
 test('a site reaches neither the node nor another site', async () => {
   for (const name of ['ann', 'bob']) {
@@ -83,8 +87,20 @@ test('a site reaches neither the node nor another site', async () => {
     localStorage.setItem('secret', '1');
   });
   assert.equal(await page.evaluate(() => document.cookie), 'secret=1');
-  const reach = (address) => page.evaluate((to) => fetch(to, { mode: 'no-cors' }).then(() => 'reached', () => 'refused'), address);
-  for (const address of [`http://localhost:${port}/v1/status`, `http://127.0.0.1:${port}/v1/buckets`, `http://bob.localhost:${port}/`]) {
+  const reach = (address) =>
+    page.evaluate(
+      (to) =>
+        fetch(to, { mode: 'no-cors' }).then(
+          () => 'reached',
+          () => 'refused',
+        ),
+      address,
+    );
+  for (const address of [
+    `http://localhost:${port}/v1/status`,
+    `http://127.0.0.1:${port}/v1/buckets`,
+    `http://bob.localhost:${port}/`,
+  ]) {
     assert.equal(await reach(address), 'refused', address);
   }
   assert.equal(await page.evaluate(() => fetch('/v1/status').then((reply) => reply.status)), 404);
@@ -124,7 +140,10 @@ test('a dropped folder becomes a site, is replaced, and is stopped', async (t) =
   assert.deepEqual(await look(page, 'publish'), []);
   await press(page, 'Replace my-blog');
   await page.getByRole('dialog').waitFor({ state: 'detached' });
-  assert.deepEqual(own.run('get', 'SHA256SUMS', 'my-blog', '-').match(/(?<= {2}).*/g), ['a/"ä" 100%.txt', 'index.html']);
+  assert.deepEqual(own.run('get', 'SHA256SUMS', 'my-blog', '-').match(/(?<= {2}).*/g), [
+    'a/"ä" 100%.txt',
+    'index.html',
+  ]);
   const [site] = await Promise.all([page.context().waitForEvent('page'), press(page, same.url, 'link')]);
   await site.getByRole('heading', { name: 'Second' }).waitFor();
   await press(page, 'Stop showing');

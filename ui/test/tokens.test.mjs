@@ -25,7 +25,8 @@ test('a file is registered, lent, proven, given away and its token destroyed', a
     await press(page, name);
     await page.getByRole('dialog').waitFor({ state: 'detached' });
   };
-  for (const name of ['Ownership', 'Choose a file in your folders', 'works', 'song.txt']) await press(page, name, 'link');
+  for (const name of ['Ownership', 'Choose a file in your folders', 'works', 'song.txt'])
+    await press(page, name, 'link');
   await page.getByText('la la la').waitFor();
   await page.getByLabel('More for song.txt').click();
   await press(page, 'Register as mine');
@@ -55,7 +56,9 @@ test('a file is registered, lent, proven, given away and its token destroyed', a
   refusesEveryChange(readFileSync(proof, 'utf8'), node.json('status').ledger.vkey);
   await press(page, 'Check a proof', 'link');
   await page.locator('#proof-files').setInputFiles([song, proof]);
-  await page.getByText(`the token Evening song belonged to ${node.json('wallet', 'show', 'default').address}`).waitFor();
+  await page
+    .getByText(`the token Evening song belonged to ${node.json('wallet', 'show', 'default').address}`)
+    .waitFor();
   await page.getByText(`Lent to ${address} until 1 February 2090`).waitFor();
   await page.locator('#proof-files').setInputFiles(node.file('other.txt', 'la la lb'));
   await page.getByText('other.txt is not what was recorded').waitFor();

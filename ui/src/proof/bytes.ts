@@ -4,7 +4,15 @@ import { sha256 } from '@noble/hashes/sha2.js';
 
 /** Why a proof is not valid. The reason is a key of the texts. */
 export type Why =
-  | 'notProof' | 'malformed' | 'notInLog' | 'otherLog' | 'badLogSignature' | 'badKey' | 'badAuthor' | 'notFile' | 'badState';
+  | 'notProof'
+  | 'malformed'
+  | 'notInLog'
+  | 'otherLog'
+  | 'badLogSignature'
+  | 'badKey'
+  | 'badAuthor'
+  | 'notFile'
+  | 'badState';
 
 export class Refused extends Error {
   readonly why: Why;
@@ -33,9 +41,11 @@ export const join = (...parts: Uint8Array[]): Uint8Array => {
   return whole;
 };
 
-export const hex = (bytes: Uint8Array): string => Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
+export const hex = (bytes: Uint8Array): string =>
+  Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
 
-export const same = (a: Uint8Array, b: Uint8Array): boolean => a.length === b.length && a.every((byte, at) => byte === b[at]);
+export const same = (a: Uint8Array, b: Uint8Array): boolean =>
+  a.length === b.length && a.every((byte, at) => byte === b[at]);
 
 export const base64 = (encoded: string): Uint8Array => {
   let plain = '';

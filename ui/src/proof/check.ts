@@ -30,11 +30,13 @@ export type Verdict =
 const MOST = 1 << 20;
 
 /** Text of an attribute of such a page, in which each special character is a number. */
-const plain = (value: string): string => value.replace(/&#(\d+);/g, (_, code: string) => String.fromCharCode(Number(code)));
+const plain = (value: string): string =>
+  value.replace(/&#(\d+);/g, (_, code: string) => String.fromCharCode(Number(code)));
 
 /** The proof in a page that was made for one file. */
 const inPage = (text: string): Partial<Given> | null => {
-  const [, proof = '', state = ''] = /<div hidden id="given" data-proof="([^"]*)" data-state="([^"]*)">/.exec(text) ?? [];
+  const [, proof = '', state = ''] =
+    /<div hidden id="given" data-proof="([^"]*)" data-state="([^"]*)">/.exec(text) ?? [];
   return proof || state ? { proof: plain(proof) || null, state: plain(state) || null } : null;
 };
 
@@ -68,7 +70,12 @@ const judge = async (given: Given, progress: (part: number) => void): Promise<Ve
   const sha256 = (owned ?? recorded ?? standing)?.sha256;
   const isCurrent = standing !== null && (entry ? standing.txid === entry.txid : standing.isThere);
   const facts = {
-    recorded, owned, index: entry?.index ?? null, logSize: head.size, isTrusted: head.isTrusted, keys: head.keys,
+    recorded,
+    owned,
+    index: entry?.index ?? null,
+    logSize: head.size,
+    isTrusted: head.isTrusted,
+    keys: head.keys,
     state: standing && { ...standing, isCurrent },
   };
   if (!sha256) return { kind: 'fact', ...facts };

@@ -76,7 +76,10 @@ export const logProof = (proof: string, trusted: Key | null): Entry => {
   const head = checkpoint(proof.slice(cut + 2), trusted);
   const leaf = hash(Uint8Array.of(0), bytes);
   const siblings = path.map(base64);
-  need(siblings.every((sibling) => sibling.length === 32), 'malformed');
+  need(
+    siblings.every((sibling) => sibling.length === 32),
+    'malformed',
+  );
   need(same(rootFromPath(index, head.size, leaf, siblings), head.root), 'notInLog');
   return { bytes: join(bytes), txid: hex(leaf), index, head };
 };

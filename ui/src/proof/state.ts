@@ -20,7 +20,9 @@ const keyOf = (row: Uint8Array): Uint8Array => hash(text.encode('wizefs state v1
 const bit = (key: Uint8Array, at: number): number => ((key[at >> 3] ?? 0) >> (7 - (at & 7))) & 1;
 
 const rootOf = ({ leaf, siblings }: Row, key: Uint8Array): Uint8Array => {
-  let root = leaf ? hash(text.encode('JMT::LeafNode'), leaf[0], leaf[1]) : text.encode('SPARSE_MERKLE_PLACEHOLDER_HASH__');
+  let root = leaf
+    ? hash(text.encode('JMT::LeafNode'), leaf[0], leaf[1])
+    : text.encode('SPARSE_MERKLE_PLACEHOLDER_HASH__');
   siblings.forEach((sibling, up) => {
     const isRight = bit(key, siblings.length - 1 - up) === 1;
     root = hash(text.encode('JMT::IntrnalNode'), ...(isRight ? [sibling, root] : [root, sibling]));
@@ -35,7 +37,10 @@ export const prove = (found: Row | undefined, row: Uint8Array, root: Uint8Array)
   if (found.leaf && !found.value) {
     const [other] = found.leaf;
     need(!same(other, key), 'badState');
-    need(found.siblings.every((_, at) => bit(other, at) === bit(key, at)), 'badState');
+    need(
+      found.siblings.every((_, at) => bit(other, at) === bit(key, at)),
+      'badState',
+    );
   }
   need(same(rootOf(found, key), root), 'badState');
   return found.value;
@@ -140,7 +145,13 @@ export const partsOf = (proof: string, words: string[], trusted: ReturnType<type
 };
 
 export const stateProof = (proof: string, trusted: ReturnType<typeof verifierKey> | null): Standing => {
-  const { block, subject: [bucket = '', encoded = ''], rows, root, head } = partsOf(proof, ['bucket', 'path'], trusted);
+  const {
+    block,
+    subject: [bucket = '', encoded = ''],
+    rows,
+    root,
+    head,
+  } = partsOf(proof, ['bucket', 'path'], trusted);
   const [id, path] = [idOf(bucket), base64(encoded)];
   const known = prove(rows.shift(), join(text.encode('b'), id), root);
   need(known, 'badState');

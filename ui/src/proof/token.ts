@@ -3,7 +3,14 @@ import { Reader, address, addressOf, join, keyHash, need, text } from './bytes.t
 import type { Entry, verifierKey } from './log.ts';
 import { idOf, isStateProof, partsOf, prove } from './state.ts';
 
-export type Owned = { block: number; sha256: string; title: string; owner: string; lent: { user: string; until: Date }[]; head: Entry['head'] };
+export type Owned = {
+  block: number;
+  sha256: string;
+  title: string;
+  owner: string;
+  lent: { user: string; until: Date }[];
+  head: Entry['head'];
+};
 
 export const isTokenProof = (proof: string): boolean => isStateProof(proof) && /^.*\n.*\ntoken /.test(proof);
 
@@ -20,7 +27,13 @@ const successor = (value: Uint8Array): Uint8Array | null => {
 };
 
 export const tokenProof = (proof: string, trusted: ReturnType<typeof verifierKey> | null): Owned => {
-  const { block, subject: [sha256 = ''], rows, root, head } = partsOf(proof, ['token'], trusted);
+  const {
+    block,
+    subject: [sha256 = ''],
+    rows,
+    root,
+    head,
+  } = partsOf(proof, ['token'], trusted);
   const value = prove(rows.shift(), join(text.encode('t'), idOf(sha256)), root);
   need(value, 'badState');
   const reader = new Reader(value);
@@ -31,9 +44,12 @@ export const tokenProof = (proof: string, trusted: ReturnType<typeof verifierKey
   const title = new TextDecoder().decode(reader.bytes());
   const [seats, length] = [reader.u8(), reader.u32()];
   need(length <= seats, 'malformed');
-  const lent = Array.from({ length }, () => ({ user: addressOf(reader.take(20)), until: new Date(Math.min(Number(reader.u64() / 1000n), LATEST)) }));
+  const lent = Array.from({ length }, () => ({
+    user: addressOf(reader.take(20)),
+    until: new Date(Math.min(Number(reader.u64() / 1000n), LATEST)),
+  }));
   reader.end();
-  for (let key: Uint8Array | null = owner; key; ) {
+  for (let key: Uint8Array | null = owner; key;) {
     const record = prove(rows.shift(), join(text.encode('w'), keyHash(key)), root);
     key = record && successor(record);
   }

@@ -16,7 +16,15 @@ export type Recorded = {
   isLink: boolean;
 };
 
-const OPS: Record<number, Op> = { 1: 'put', 2: 'remove', 3: 'rename', 4: 'exchange', 5: 'mkdir', 6: 'rmdir', 7: 'accept' };
+const OPS: Record<number, Op> = {
+  1: 'put',
+  2: 'remove',
+  3: 'rename',
+  4: 'exchange',
+  5: 'mkdir',
+  6: 'rmdir',
+  7: 'accept',
+};
 
 /** Bytes that are not UTF-8 are shown as U+FFFD. */
 const pathOf = (reader: Reader): string => new TextDecoder().decode(reader.bytes());

@@ -5,7 +5,13 @@ import type { ProofTexts } from '../texts/en.ts';
 
 const times = (date: Date, t: ProofTexts, language: string): string => {
   const local = date.toLocaleString(language, { dateStyle: 'long', timeStyle: 'medium' });
-  return t.localAndUtc(local, date.toISOString().replace('T', ' ').replace(/\.\d+Z$/, ''));
+  return t.localAndUtc(
+    local,
+    date
+      .toISOString()
+      .replace('T', ' ')
+      .replace(/\.\d+Z$/, ''),
+  );
 };
 
 const facts = (verdict: Verdict, given: Given, t: ProofTexts, language: string): Child[] => {
@@ -37,11 +43,16 @@ const facts = (verdict: Verdict, given: Given, t: ProofTexts, language: string):
 
 const sentence = (verdict: Verdict, given: Given, t: ProofTexts, language: string): Child[] => {
   switch (verdict.kind) {
-    case 'nothing': return [];
-    case 'needsProof': return [line('warn', '!', t.needsProof(safe(given.file?.name ?? '')))];
-    case 'needsFile': return [line('warn', '!', t.needsFile)];
-    case 'refused': return [line('bad', '✗', t.refused), element('p', {}, t.why[verdict.why])];
-    default: return facts(verdict, given, t, language);
+    case 'nothing':
+      return [];
+    case 'needsProof':
+      return [line('warn', '!', t.needsProof(safe(given.file?.name ?? '')))];
+    case 'needsFile':
+      return [line('warn', '!', t.needsFile)];
+    case 'refused':
+      return [line('bad', '✗', t.refused), element('p', {}, t.why[verdict.why])];
+    default:
+      return facts(verdict, given, t, language);
   }
 };
 
@@ -55,8 +66,10 @@ const keyField = (t: ProofTexts, choose: (key: string) => void): HTMLElement => 
 /** What was put in, so that nobody has to guess what is missing. */
 const listOf = (given: Given, t: ProofTexts): HTMLElement => {
   const rows = [
-    [t.theFile, given.file && safe(given.file.name)], [t.theProof, given.proof && t.isThere],
-    [t.theState, given.state && t.isThere], [t.theKey, given.key && t.isThere],
+    [t.theFile, given.file && safe(given.file.name)],
+    [t.theProof, given.proof && t.isThere],
+    [t.theState, given.state && t.isThere],
+    [t.theKey, given.key && t.isThere],
   ];
   const shown = rows.filter(([, value]) => value).map(([name, value]) => element('li', {}, `${name}: ${value}`));
   return element('ul', { class: 'given' }, ...shown);

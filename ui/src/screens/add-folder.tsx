@@ -13,7 +13,11 @@ import { remember } from './recovery.tsx';
 
 /** A name for the folder on the ledger: only these characters, and none that another folder has. */
 export const nameFor = (place: string, taken: string[]): string => {
-  const plain = place.normalize('NFKD').replace(/[^A-Za-z0-9._-]+/g, '-').replace(/^[.-]+|-+$/g, '').slice(0, 60);
+  const plain = place
+    .normalize('NFKD')
+    .replace(/[^A-Za-z0-9._-]+/g, '-')
+    .replace(/^[.-]+|-+$/g, '')
+    .slice(0, 60);
   const first = plain || 'folder';
   let name = first;
   for (let count = 2; taken.includes(name); count += 1) name = `${first}-${count}`;
@@ -47,7 +51,12 @@ export const AddFolder = (): JSX.Element => {
         <input type="checkbox" checked={encrypts} onChange={(event) => setEncrypts(event.currentTarget.checked)} />
         {t.encrypt}
       </label>
-      {encrypts && <div class="narrow"><p>{t.encryptText}</p>{fields}</div>}
+      {encrypts && (
+        <div class="narrow">
+          <p>{t.encryptText}</p>
+          {fields}
+        </div>
+      )}
     </>
   );
   return (
@@ -55,10 +64,21 @@ export const AddFolder = (): JSX.Element => {
       <Title>{t.whichFolder}</Title>
       <p>{t.whichFolderWhy}</p>
       <div class="tabs" role="group" aria-label={t.whichFolder}>
-        <button type="button" aria-pressed={!isNew} onClick={() => setIsNew(false)}>{t.oneOfMine}</button>
-        <button type="button" aria-pressed={isNew} onClick={() => setIsNew(true)}>{t.aNewOne}</button>
+        <button type="button" aria-pressed={!isNew} onClick={() => setIsNew(false)}>
+          {t.oneOfMine}
+        </button>
+        <button type="button" aria-pressed={isNew} onClick={() => setIsNew(true)}>
+          {t.aNewOne}
+        </button>
       </div>
-      {isNew ? <NewFolder wanted={wanted}>{encryption}</NewFolder> : <>{encryption}<Choose wanted={wanted} /></>}
+      {isNew ? (
+        <NewFolder wanted={wanted}>{encryption}</NewFolder>
+      ) : (
+        <>
+          {encryption}
+          <Choose wanted={wanted} />
+        </>
+      )}
     </>
   );
 };
@@ -77,12 +97,15 @@ const NewFolder = ({ wanted, children }: { wanted: Wanted; children: ComponentCh
   };
   return (
     <form class="narrow" onSubmit={send}>
-      <label>{t.nameOfFolder}
+      <label>
+        {t.nameOfFolder}
         <input value={name} onInput={(event) => setName(event.currentTarget.value)} required autocomplete="off" />
       </label>
       {children}
       <Trouble failure={failure} />
-      <button type="submit" class="main" disabled={busy || (wanted.encrypts && !wanted.passphrase)}>{t.makeFolder}</button>
+      <button type="submit" class="main" disabled={busy || (wanted.encrypts && !wanted.passphrase)}>
+        {t.makeFolder}
+      </button>
     </form>
   );
 };
@@ -91,12 +114,17 @@ const NewFolder = ({ wanted, children }: { wanted: Wanted; children: ComponentCh
 const Choose = ({ wanted }: { wanted: Wanted }): JSX.Element => {
   const [path, setPath] = useState('');
   const { busy, failure, run } = useWork();
-  const { data, failure: unread } = useData(() => ask<Places>(`/v1/places?path=${encodeURIComponent(path)}`), [path], false);
-  const choose = (place: string): void => run(async () => {
-    const origin = nameFor(place.split('/').at(-1) ?? '', await taken());
-    await post('/v1/buckets?detached=true&mount=true', { origin, from: place, ...keyOf(wanted) });
-    leave(origin, wanted, 'begun');
-  });
+  const { data, failure: unread } = useData(
+    () => ask<Places>(`/v1/places?path=${encodeURIComponent(path)}`),
+    [path],
+    false,
+  );
+  const choose = (place: string): void =>
+    run(async () => {
+      const origin = nameFor(place.split('/').at(-1) ?? '', await taken());
+      await post('/v1/buckets?detached=true&mount=true', { origin, from: place, ...keyOf(wanted) });
+      leave(origin, wanted, 'begun');
+    });
   const waits = busy || (wanted.encrypts && !wanted.passphrase);
   const places = data?.places.filter((place) => !(wanted.encrypts && place.archive)) ?? [];
   const label = wanted.encrypts ? t.encryptFolder : t.recordFolder;
@@ -106,15 +134,21 @@ const Choose = ({ wanted }: { wanted: Wanted }): JSX.Element => {
       {data && (
         <>
           <header class="row">
-            <button type="button" disabled={!data.parent} onClick={() => setPath(data.parent ?? '')}>{t.folderAbove}</button>
+            <button type="button" disabled={!data.parent} onClick={() => setPath(data.parent ?? '')}>
+              {t.folderAbove}
+            </button>
             <code>{safe(data.path)}</code>
           </header>
           <Trouble failure={failure} />
           <ul class="places">
             {places.map((place) => (
               <OnePlace
-                key={place.path} place={place} label={label(safe(place.name))} open={() => setPath(place.path)}
-                choose={() => choose(place.path)} busy={waits}
+                key={place.path}
+                place={place}
+                label={label(safe(place.name))}
+                open={() => setPath(place.path)}
+                choose={() => choose(place.path)}
+                busy={waits}
               />
             ))}
           </ul>
@@ -124,7 +158,9 @@ const Choose = ({ wanted }: { wanted: Wanted }): JSX.Element => {
               {label(safe(data.path.split('/').at(-1) ?? ''))}
             </button>
           )}
-          <p><small>{wanted.encrypts ? t.encryptCopies : t.staysThere}</small></p>
+          <p>
+            <small>{wanted.encrypts ? t.encryptCopies : t.staysThere}</small>
+          </p>
         </>
       )}
     </section>
@@ -137,10 +173,20 @@ const OnePlace = ({ place, label, open, choose, busy }: PlaceProps): JSX.Element
   const name = safe(place.name);
   return (
     <li>
-      {place.archive ? <span>{name}</span> : <button type="button" class="plain" onClick={open}>{name}</button>}
-      {place.used
-        ? <Mark state="ok">{t.alreadyHere}</Mark>
-        : <button type="button" disabled={busy} onClick={choose} aria-label={label}>{t.record}</button>}
+      {place.archive ? (
+        <span>{name}</span>
+      ) : (
+        <button type="button" class="plain" onClick={open}>
+          {name}
+        </button>
+      )}
+      {place.used ? (
+        <Mark state="ok">{t.alreadyHere}</Mark>
+      ) : (
+        <button type="button" disabled={busy} onClick={choose} aria-label={label}>
+          {t.record}
+        </button>
+      )}
     </li>
   );
 };

@@ -14,8 +14,13 @@ const MOST = 100;
 
 /** The names in a place. Those of folders end with a slash. */
 const namesIn = async ([bucket, ...folder]: string[], filter: string): Promise<string[]> => {
-  if (!bucket) return (await ask<Buckets>('/v1/buckets')).buckets.map(({ origin }) => `${origin}/`).filter((name) => name.includes(filter));
-  const { entries } = await ask<Entries>(`/v1/buckets/${bucket}/entries/${encode(folder.join('/'))}?n=${MOST}&name=${encodeURIComponent(filter)}`);
+  if (!bucket)
+    return (await ask<Buckets>('/v1/buckets')).buckets
+      .map(({ origin }) => `${origin}/`)
+      .filter((name) => name.includes(filter));
+  const { entries } = await ask<Entries>(
+    `/v1/buckets/${bucket}/entries/${encode(folder.join('/'))}?n=${MOST}&name=${encodeURIComponent(filter)}`,
+  );
   return entries.map(({ path, kind }) => last(path ?? '') + (kind === 'directory' ? '/' : ''));
 };
 
@@ -36,17 +41,24 @@ export const Attach = ({ take, close }: { take: (file: FileAt) => void; close: (
     close();
   };
   const store = async (file: File): Promise<void> => {
-    await upload(fileUrl(bucket, encode([...folder, file.name].join('/'))), file, { headers: { 'if-none-match': '*' } }).catch((error: unknown) => {
+    await upload(fileUrl(bucket, encode([...folder, file.name].join('/'))), file, {
+      headers: { 'if-none-match': '*' },
+    }).catch((error: unknown) => {
       throw failureOf(error).kind === 'precondition' ? new Failure('file-exists', file.name) : error;
     });
     choose(file.name);
   };
   return (
     <Dialog title={safe(place.join('/')) || t.chooseInFolders} close={close}>
-      <label>{t.filter}<input ref={field} type="search" value={filter} onInput={(event) => setFilter(event.currentTarget.value)} /></label>
+      <label>
+        {t.filter}
+        <input ref={field} type="search" value={filter} onInput={(event) => setFilter(event.currentTarget.value)} />
+      </label>
       {bucket && (
         <div class="row">
-          <button type="button" onClick={() => enter(place.slice(0, -1))}>{t.folderAbove}</button>
+          <button type="button" onClick={() => enter(place.slice(0, -1))}>
+            {t.folderAbove}
+          </button>
           <Choose label={t.mail.storeHere} take={([file]) => run(() => store(file))} />
         </div>
       )}
@@ -55,7 +67,13 @@ export const Attach = ({ take, close }: { take: (file: FileAt) => void; close: (
       <ul class="places">
         {data?.map((name) => (
           <li key={name}>
-            <button type="button" class="plain" onClick={() => (name.endsWith('/') ? enter([...place, name.slice(0, -1)]) : choose(name))}>{safe(name)}</button>
+            <button
+              type="button"
+              class="plain"
+              onClick={() => (name.endsWith('/') ? enter([...place, name.slice(0, -1)]) : choose(name))}
+            >
+              {safe(name)}
+            </button>
           </li>
         ))}
       </ul>

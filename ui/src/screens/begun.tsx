@@ -30,13 +30,27 @@ export const Begun = ({ bucket: name }: { bucket: string }): JSX.Element => {
       {bucket && (
         <>
           <Said text={text(bucket)} done={isDone} />
-          <p class="big" aria-hidden="true"><Mark state={isDone ? 'ok' : 'busy'}>{text(bucket)}</Mark></p>
-          {bucket.importing?.failure && <p><Mark state="bad">{bucket.importing.failure}</Mark></p>}
-          {!isDone && <p><small>{t.mayClose}</small></p>}
+          <p class="big" aria-hidden="true">
+            <Mark state={isDone ? 'ok' : 'busy'}>{text(bucket)}</Mark>
+          </p>
+          {bucket.importing?.failure && (
+            <p>
+              <Mark state="bad">{bucket.importing.failure}</Mark>
+            </p>
+          )}
+          {!isDone && (
+            <p>
+              <small>{t.mayClose}</small>
+            </p>
+          )}
         </>
       )}
       <h2>{t.offers}</h2>
-      <p><a class="button main" href={link('folders', name)}>{t.openFolder(name)}</a></p>
+      <p>
+        <a class="button main" href={link('folders', name)}>
+          {t.openFolder(name)}
+        </a>
+      </p>
       {status && <Checkpoint status={status} done={reload} />}
       <LoginOffer />
     </>

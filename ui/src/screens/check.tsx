@@ -13,15 +13,21 @@ const load = (): Promise<typeof import('./proof.js')> => import('./proof.js');
 export const Check = (): JSX.Element => {
   const place = useRef<HTMLDivElement>(null);
   const { failure, run } = useWork();
-  useEffect(() => run(async () => {
-    const { showChecker } = await load();
-    if (place.current) showChecker(place.current, t.checker, region);
-  }), []);
+  useEffect(
+    () =>
+      run(async () => {
+        const { showChecker } = await load();
+        if (place.current) showChecker(place.current, t.checker, region);
+      }),
+    [],
+  );
   return (
     <>
       <header class="head">
         <Title>{t.screens.check}</Title>
-        <a class="button" href="/ui/check.html" download="check.html">{t.saveChecker}</a>
+        <a class="button" href="/ui/check.html" download="check.html">
+          {t.saveChecker}
+        </a>
       </header>
       <p>{t.whereProofs}</p>
       <Trouble failure={failure} />
@@ -56,11 +62,23 @@ const Kept = (): JSX.Element => {
     <section class="card">
       <h2>{t.keptCheckpoint}</h2>
       <p>{t.keptCheckpointText}</p>
-      <button type="button" disabled={busy} onClick={() => input.current?.click()}>{t.chooseCheckpoint}</button>
-      <input ref={input} type="file" hidden aria-label={t.chooseCheckpoint} onChange={(event) => compare(event.currentTarget.files?.[0])} />
+      <button type="button" disabled={busy} onClick={() => input.current?.click()}>
+        {t.chooseCheckpoint}
+      </button>
+      <input
+        ref={input}
+        type="file"
+        hidden
+        aria-label={t.chooseCheckpoint}
+        onChange={(event) => compare(event.currentTarget.files?.[0])}
+      />
       <p role="status">
         {result?.size && <Mark state="ok">{t.onlyGrew(number(result.size))}</Mark>}
-        {result?.why && <Mark state="bad">{t.notContinued} {result.why}</Mark>}
+        {result?.why && (
+          <Mark state="bad">
+            {t.notContinued} {result.why}
+          </Mark>
+        )}
       </p>
       <Trouble failure={failure} />
     </section>

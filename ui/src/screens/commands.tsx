@@ -25,7 +25,12 @@ export const Commands = (): JSX.Element => (
     <p>{t.inTerminalText}</p>
     <dl>
       {Object.entries(COMMANDS).map(([id, text]) => (
-        <div key={id}><dt>{t.commands[id as keyof typeof COMMANDS]}</dt><dd><Command text={text} /></dd></div>
+        <div key={id}>
+          <dt>{t.commands[id as keyof typeof COMMANDS]}</dt>
+          <dd>
+            <Command text={text} />
+          </dd>
+        </div>
       ))}
     </dl>
   </details>

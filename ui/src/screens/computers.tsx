@@ -21,14 +21,27 @@ export const Computers = (): JSX.Element => {
     <>
       <header class="head">
         <Title>{t.screens.computers}</Title>
-        <button type="button" class="main" onClick={() => setInvites(true)}>{t.addComputer}</button>
+        <button type="button" class="main" onClick={() => setInvites(true)}>
+          {t.addComputer}
+        </button>
       </header>
       <Trouble failure={failure} again={reload} />
-      {data && nodes.length < 2 && <><p class="empty">{t.onlyThisComputer}</p><Join /></>}
+      {data && nodes.length < 2 && (
+        <>
+          <p class="empty">{t.onlyThisComputer}</p>
+          <Join />
+        </>
+      )}
       {nodes.length > 1 && (
         <>
-          <p class="big"><Agreement nodes={nodes} pending={status?.ledger.pending ?? 0} /></p>
-          <ul class="cards">{nodes.map((node) => <Card key={node.number} node={node} done={reload} />)}</ul>
+          <p class="big">
+            <Agreement nodes={nodes} pending={status?.ledger.pending ?? 0} />
+          </p>
+          <ul class="cards">
+            {nodes.map((node) => (
+              <Card key={node.number} node={node} done={reload} />
+            ))}
+          </ul>
           <Copies nodes={nodes} />
           {!hasMajority(nodes) && <GoOnAlone done={reload} />}
         </>
@@ -62,11 +75,15 @@ const Card = ({ node, done }: { node: NodeLine; done: () => void }): JSX.Element
   return (
     <li class="card">
       <h2>{node.name}</h2>
-      <p><StateOf node={node} /></p>
+      <p>
+        <StateOf node={node} />
+      </p>
       <p class="where">{node.address ? <code>{node.address}</code> : t.noAddressYet}</p>
       <div class="row">
         <More label={t.moreOf(node.name)}>
-          <button type="button" onClick={() => setLeaves(true)}>{t.takeAway}</button>
+          <button type="button" onClick={() => setLeaves(true)}>
+            {t.takeAway}
+          </button>
         </More>
       </div>
       {leaves && <TakeAway node={node} close={() => setLeaves(false)} done={done} />}
@@ -78,18 +95,23 @@ type TakeAwayProps = { node: NodeLine; close: () => void; done: () => void };
 
 const TakeAway = ({ node, close, done }: TakeAwayProps): JSX.Element => {
   const { busy, failure, run } = useWork();
-  const leave = (): void => run(async () => {
-    await ask(`/v1/nodes/${encodeURIComponent(node.name)}`, { method: 'DELETE' });
-    close();
-    done();
-  });
+  const leave = (): void =>
+    run(async () => {
+      await ask(`/v1/nodes/${encodeURIComponent(node.name)}`, { method: 'DELETE' });
+      close();
+      done();
+    });
   return (
     <Dialog title={t.takeAwayTitle(node.name)} close={close}>
       <p>{t.takeAwayText(node.name)}</p>
       <Trouble failure={failure} />
       <div class="row">
-        <button type="button" class="danger" disabled={busy} onClick={leave}>{t.takeAwayTitle(node.name)}</button>
-        <button type="button" onClick={close}>{t.cancel}</button>
+        <button type="button" class="danger" disabled={busy} onClick={leave}>
+          {t.takeAwayTitle(node.name)}
+        </button>
+        <button type="button" onClick={close}>
+          {t.cancel}
+        </button>
       </div>
     </Dialog>
   );
@@ -110,20 +132,35 @@ const Invite = ({ close }: { close: () => void }): JSX.Element => {
         <>
           <p>{t.inviteLine}</p>
           <Command text={`wizefs join ${made.invitation}`} />
-          <p>{t.inviteOnce} <Time of={made.until} />.</p>
-          <p><small>{t.inviteSees}</small></p>
+          <p>
+            {t.inviteOnce} <Time of={made.until} />.
+          </p>
+          <p>
+            <small>{t.inviteSees}</small>
+          </p>
         </>
       ) : (
         <form onSubmit={invite}>
           <p>{t.inviteText}</p>
           <details>
             <summary>{t.inviteAddress}</summary>
-            <label>{t.inviteAt}
-              <input value={at} placeholder="office.example" autocomplete="off" spellcheck={false} onInput={(event) => setAt(event.currentTarget.value)} />
+            <label>
+              {t.inviteAt}
+              <input
+                value={at}
+                placeholder="office.example"
+                autocomplete="off"
+                spellcheck={false}
+                onInput={(event) => setAt(event.currentTarget.value)}
+              />
             </label>
           </details>
           <Trouble failure={failure} />
-          <div class="row"><button type="submit" class="main" disabled={busy}>{t.makeInvitation}</button></div>
+          <div class="row">
+            <button type="submit" class="main" disabled={busy}>
+              {t.makeInvitation}
+            </button>
+          </div>
         </form>
       )}
     </Dialog>
@@ -134,23 +171,30 @@ const Invite = ({ close }: { close: () => void }): JSX.Element => {
 const GoOnAlone = ({ done }: { done: () => void }): JSX.Element => {
   const { busy, failure, run } = useWork();
   const [asks, setAsks] = useState(false);
-  const recover = (): void => run(async () => {
-    await post('/v1/nodes/recover');
-    setAsks(false);
-    done();
-  });
+  const recover = (): void =>
+    run(async () => {
+      await post('/v1/nodes/recover');
+      setAsks(false);
+      done();
+    });
   return (
     <section class="card">
       <h2>{t.lostForGood}</h2>
       <p>{t.lostForGoodText}</p>
-      <button type="button" onClick={() => setAsks(true)}>{t.goOnAlone}</button>
+      <button type="button" onClick={() => setAsks(true)}>
+        {t.goOnAlone}
+      </button>
       {asks && (
         <Dialog title={t.goOnAlone} close={() => setAsks(false)}>
           <p>{t.goOnAloneText}</p>
           <Trouble failure={failure} />
           <div class="row">
-            <button type="button" class="danger" disabled={busy} onClick={recover}>{t.goOnAlone}</button>
-            <button type="button" onClick={() => setAsks(false)}>{t.cancel}</button>
+            <button type="button" class="danger" disabled={busy} onClick={recover}>
+              {t.goOnAlone}
+            </button>
+            <button type="button" onClick={() => setAsks(false)}>
+              {t.cancel}
+            </button>
           </div>
         </Dialog>
       )}

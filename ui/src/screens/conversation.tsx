@@ -20,7 +20,9 @@ const PAGE = 50;
 export const Conversation = ({ who }: { who: string }): JSX.Element => {
   const [count, setCount] = useState(PAGE);
   const { data, failure, reload } = useData(() => ask<Messages>(`/v1/messages/${who}?n=${count}`), [who, count]);
-  const contact = useData(() => ask<Contacts>('/v1/contacts'), []).data?.contacts.find(({ name }) => name === decode(who));
+  const contact = useData(() => ask<Contacts>('/v1/contacts'), []).data?.contacts.find(
+    ({ name }) => name === decode(who),
+  );
   const newest = data?.messages.at(-1);
   useEffect(() => {
     if (newest && !newest.mine) localStorage.setItem(SEEN + newest.from, newest.id);
@@ -29,14 +31,31 @@ export const Conversation = ({ who }: { who: string }): JSX.Element => {
   return (
     <div class="talk">
       <header class="head">
-        <nav aria-label={t.path} class="crumbs"><a href={link('messages')}>{t.screens.messages}</a><Title>{nameOf(decode(who))}</Title></nav>
+        <nav aria-label={t.path} class="crumbs">
+          <a href={link('messages')}>{t.screens.messages}</a>
+          <Title>{nameOf(decode(who))}</Title>
+        </nav>
       </header>
       {who === ANYBODY && <p>{t.mail.anybodyText}</p>}
       {contact && <About who={who} contact={contact} />}
       <Trouble failure={failure} again={reload} />
-      {data?.problems.map((problem) => <p key={problem}><Mark state="warn">{safe(problem)}</Mark></p>)}
-      {data?.messages.length === count && <button type="button" onClick={() => setCount(count * 2)}>{t.mail.older}</button>}
-      {data && <ol aria-live="polite" aria-relevant="additions">{data.messages.map((message) => <Letter key={message.id} message={message} reload={reload} />)}</ol>}
+      {data?.problems.map((problem) => (
+        <p key={problem}>
+          <Mark state="warn">{safe(problem)}</Mark>
+        </p>
+      ))}
+      {data?.messages.length === count && (
+        <button type="button" onClick={() => setCount(count * 2)}>
+          {t.mail.older}
+        </button>
+      )}
+      {data && (
+        <ol aria-live="polite" aria-relevant="additions">
+          {data.messages.map((message) => (
+            <Letter key={message.id} message={message} reload={reload} />
+          ))}
+        </ol>
+      )}
       {contact && !contact.request && <Write who={who} done={reload} />}
     </div>
   );
@@ -50,14 +69,34 @@ const About = ({ who, contact }: { who: string; contact: Contact }): JSX.Element
   return (
     <details open={contact.request}>
       <summary>{t.mail.whoIsIt}</summary>
-      {contact.request && <p><Mark state="warn">{t.mail.stranger(safe(contact.card_name ?? ''))}</Mark></p>}
-      {contact.code && <p>{t.mail.codeText}<br /><code>{contact.code}</code></p>}
+      {contact.request && (
+        <p>
+          <Mark state="warn">{t.mail.stranger(safe(contact.card_name ?? ''))}</Mark>
+        </p>
+      )}
+      {contact.code && (
+        <p>
+          {t.mail.codeText}
+          <br />
+          <code>{contact.code}</code>
+        </p>
+      )}
       <div class="row">
-        {contact.request && <button type="button" class="main" onClick={() => setAsks('add')}>{t.mail.accept}</button>}
-        <button type="button" onClick={() => setAsks('remove')}>{title}</button>
+        {contact.request && (
+          <button type="button" class="main" onClick={() => setAsks('add')}>
+            {t.mail.accept}
+          </button>
+        )}
+        <button type="button" onClick={() => setAsks('remove')}>
+          {title}
+        </button>
       </div>
       {asks === 'add' && <AddContact stranger={contact.name} close={close} />}
-      {asks === 'remove' && <Ask title={title} action={title} isFinal send={remove} close={close}><p>{text}</p></Ask>}
+      {asks === 'remove' && (
+        <Ask title={title} action={title} isFinal send={remove} close={close}>
+          <p>{text}</p>
+        </Ask>
+      )}
     </details>
   );
 };
@@ -71,29 +110,41 @@ const Write = ({ who, done }: { who: string; done: () => void }): JSX.Element =>
   const { busy, failure, run } = useWork();
   const isReady = !busy && (text.trim() !== '' || files.length > 0);
   const without = (file: FileAt): FileAt[] => files.filter((other) => placeOf(other) !== placeOf(file));
-  const send = (): void => run(async () => {
-    await post(`/v1/messages/${who}`, { text, files });
-    setText('');
-    setFiles([]);
-    done();
-  });
+  const send = (): void =>
+    run(async () => {
+      await post(`/v1/messages/${who}`, { text, files });
+      setText('');
+      setFiles([]);
+      done();
+    });
   return (
     <>
-      <label>{t.mail.write(nameOf(decode(who)))}
+      <label>
+        {t.mail.write(nameOf(decode(who)))}
         <textarea
-          rows={3} value={text} readOnly={busy} onInput={(event) => setText(event.currentTarget.value)}
+          rows={3}
+          value={text}
+          readOnly={busy}
+          onInput={(event) => setText(event.currentTarget.value)}
           onKeyDown={(event) => event.key === 'Enter' && event.ctrlKey && isReady && send()}
         />
       </label>
       {files.map((file) => (
         <p key={placeOf(file)} class="attached">
-          {placeOf(file)} <button type="button" class="plain" onClick={() => setFiles(without(file))}>{t.mail.detach}</button>
+          {placeOf(file)}{' '}
+          <button type="button" class="plain" onClick={() => setFiles(without(file))}>
+            {t.mail.detach}
+          </button>
         </p>
       ))}
       <Trouble failure={failure} isOpen />
       <div class="row">
-        <button type="button" class="main" disabled={!isReady} onClick={send}>{t.send}</button>
-        <button type="button" disabled={busy} onClick={() => setAttaches(true)}>{t.mail.attach}</button>
+        <button type="button" class="main" disabled={!isReady} onClick={send}>
+          {t.send}
+        </button>
+        <button type="button" disabled={busy} onClick={() => setAttaches(true)}>
+          {t.mail.attach}
+        </button>
       </div>
       {attaches && <Attach take={(file) => setFiles([...without(file), file])} close={() => setAttaches(false)} />}
     </>

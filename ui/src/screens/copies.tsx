@@ -8,9 +8,15 @@ import { Dialog, Mark, Trouble, useWork } from '../parts.tsx';
 import { t } from '../texts.ts';
 
 export const Copies = ({ nodes }: { nodes: NodeLine[] }): JSX.Element => {
-  const { data, failure, reload } = useData(() => ask<CopyList>('/v1/nodes/copies'), [nodes.map((node) => [node.name, node.reachable])]);
+  const { data, failure, reload } = useData(
+    () => ask<CopyList>('/v1/nodes/copies'),
+    [nodes.map((node) => [node.name, node.reachable])],
+  );
   const buckets = data?.buckets ?? [];
-  useProgress(buckets.some(({ copies }) => copies.some(({ state }) => state === 'copying')), reload);
+  useProgress(
+    buckets.some(({ copies }) => copies.some(({ state }) => state === 'copying')),
+    reload,
+  );
   return (
     <section aria-label={t.whichWhere}>
       <h2>{t.whichWhere}</h2>
@@ -19,9 +25,20 @@ export const Copies = ({ nodes }: { nodes: NodeLine[] }): JSX.Element => {
       {buckets.length > 0 && (
         <table class="boxed">
           <thead>
-            <tr><th scope="col">{t.folder}</th><th scope="col">{t.changedOn}</th><th scope="col">{t.copiesOn}</th><th scope="col"><span class="unseen">{t.more}</span></th></tr>
+            <tr>
+              <th scope="col">{t.folder}</th>
+              <th scope="col">{t.changedOn}</th>
+              <th scope="col">{t.copiesOn}</th>
+              <th scope="col">
+                <span class="unseen">{t.more}</span>
+              </th>
+            </tr>
           </thead>
-          <tbody>{buckets.map((bucket) => <Row key={bucket.bucket} bucket={bucket} nodes={nodes} done={reload} />)}</tbody>
+          <tbody>
+            {buckets.map((bucket) => (
+              <Row key={bucket.bucket} bucket={bucket} nodes={nodes} done={reload} />
+            ))}
+          </tbody>
         </table>
       )}
     </section>
@@ -30,9 +47,12 @@ export const Copies = ({ nodes }: { nodes: NodeLine[] }): JSX.Element => {
 
 const CopyState = ({ copy }: { copy: CopyLine }): JSX.Element => {
   switch (copy.state) {
-    case 'complete': return <Mark state="ok">{copy.node}</Mark>;
-    case 'copying': return <Mark state="busy">{t.beingCopied(copy.node)}</Mark>;
-    default: return <Mark state="none">{t.notAsked(copy.node)}</Mark>;
+    case 'complete':
+      return <Mark state="ok">{copy.node}</Mark>;
+    case 'copying':
+      return <Mark state="busy">{t.beingCopied(copy.node)}</Mark>;
+    default:
+      return <Mark state="none">{t.notAsked(copy.node)}</Mark>;
   }
 };
 
@@ -45,13 +65,39 @@ const Row = ({ bucket, nodes, done }: RowProps): JSX.Element => {
   return (
     <tr>
       <th scope="row">{bucket.bucket}</th>
-      <td>{home ? home.name : t.hasLeft}{home?.own && <small> {t.thatIsHere}</small>}</td>
-      <td>{bucket.copies.length === 0 ? t.noCopy : bucket.copies.map((copy) => <div key={copy.node}><CopyState copy={copy} /></div>)}</td>
+      <td>
+        {home ? home.name : t.hasLeft}
+        {home?.own && <small> {t.thatIsHere}</small>}
+      </td>
+      <td>
+        {bucket.copies.length === 0
+          ? t.noCopy
+          : bucket.copies.map((copy) => (
+              <div key={copy.node}>
+                <CopyState copy={copy} />
+              </div>
+            ))}
+      </td>
       <td class="num">
-        {home?.own && others.length > 0 && <button type="button" onClick={() => setHands(true)}>{t.handOver}</button>}
-        {!home?.reachable && <button type="button" onClick={() => setHands(true)}>{t.takeOver}</button>}
+        {home?.own && others.length > 0 && (
+          <button type="button" onClick={() => setHands(true)}>
+            {t.handOver}
+          </button>
+        )}
+        {!home?.reachable && (
+          <button type="button" onClick={() => setHands(true)}>
+            {t.takeOver}
+          </button>
+        )}
         {hands && home?.own && <HandOver bucket={bucket} others={others} close={() => setHands(false)} done={done} />}
-        {hands && !home?.own && <TakeOver bucket={bucket} own={nodes.find((node) => node.own)?.name ?? ''} close={() => setHands(false)} done={done} />}
+        {hands && !home?.own && (
+          <TakeOver
+            bucket={bucket}
+            own={nodes.find((node) => node.own)?.name ?? ''}
+            close={() => setHands(false)}
+            done={done}
+          />
+        )}
       </td>
     </tr>
   );
@@ -85,16 +131,25 @@ const HandOver = ({ bucket, others, close, done }: HandOverProps): JSX.Element =
   return (
     <Dialog title={t.handOverTitle(bucket.bucket)} close={close}>
       <form onSubmit={send}>
-        <label>{t.handTo}
+        <label>
+          {t.handTo}
           <select value={chosen} onChange={(event) => setChosen(event.currentTarget.value)}>
-            {others.map((node) => <option key={node.name} value={node.name}>{node.name}</option>)}
+            {others.map((node) => (
+              <option key={node.name} value={node.name}>
+                {node.name}
+              </option>
+            ))}
           </select>
         </label>
         <p>{t.handOverText(chosen)}</p>
         <Trouble failure={failure} />
         <div class="row">
-          <button type="submit" class="main" disabled={busy}>{busy ? t.handingOver : t.handOver}</button>
-          <button type="button" onClick={close}>{t.cancel}</button>
+          <button type="submit" class="main" disabled={busy}>
+            {busy ? t.handingOver : t.handOver}
+          </button>
+          <button type="button" onClick={close}>
+            {t.cancel}
+          </button>
         </div>
       </form>
     </Dialog>
@@ -106,18 +161,23 @@ type TakeOverProps = { bucket: BucketCopies; own: string; close: () => void; don
 /** The computer that changed a folder is lost, so this one continues with the copy. */
 const TakeOver = ({ bucket, own, close, done }: TakeOverProps): JSX.Element => {
   const { busy, failure, run } = useWork();
-  const take = (): void => run(async () => {
-    await ask(`/v1/buckets/${bucket.bucket}/home`, { method: 'PUT', json: { node: own, force: true } });
-    close();
-    done();
-  });
+  const take = (): void =>
+    run(async () => {
+      await ask(`/v1/buckets/${bucket.bucket}/home`, { method: 'PUT', json: { node: own, force: true } });
+      close();
+      done();
+    });
   return (
     <Dialog title={t.takeOverTitle(bucket.bucket)} close={close}>
       <p>{t.takeOverText(bucket.home ?? t.hasLeft)}</p>
       <Trouble failure={failure} />
       <div class="row">
-        <button type="button" class="danger" disabled={busy} onClick={take}>{t.takeOver}</button>
-        <button type="button" onClick={close}>{t.cancel}</button>
+        <button type="button" class="danger" disabled={busy} onClick={take}>
+          {t.takeOver}
+        </button>
+        <button type="button" onClick={close}>
+          {t.cancel}
+        </button>
       </div>
     </Dialog>
   );

@@ -26,10 +26,11 @@ export const Damage = ({ bucket, path, entry }: { bucket: string; path: string; 
   if (entry.state !== 'damaged' && !isForeign) return null;
   const ranges = (entry.ranges ?? []) as [number, number][];
   const checkAgain = (): Promise<unknown> => post(`/v1/buckets/${bucket}/verify/${path}`);
-  const accept = (): void => run(async () => {
-    await post(`/v1/buckets/${bucket}/accept/${path}`);
-    await checkAgain();
-  });
+  const accept = (): void =>
+    run(async () => {
+      await post(`/v1/buckets/${bucket}/accept/${path}`);
+      await checkAgain();
+    });
   const restore = (file: File | undefined): void => {
     if (!file) return;
     run(async () => {
@@ -43,20 +44,42 @@ export const Damage = ({ bucket, path, entry }: { bucket: string; path: string; 
   return (
     <section class="damage" aria-label={t.state}>
       {!isForeign && <p>{t.damagedText}</p>}
-      {isForeign && <p><Mark state="warn">{t.foreignText}</Mark></p>}
-      {!isForeign && ranges.length === 0 && <p><Mark state="bad">{t.allDiffers}</Mark></p>}
+      {isForeign && (
+        <p>
+          <Mark state="warn">{t.foreignText}</Mark>
+        </p>
+      )}
+      {!isForeign && ranges.length === 0 && (
+        <p>
+          <Mark state="bad">{t.allDiffers}</Mark>
+        </p>
+      )}
       {ranges.slice(0, 3).map(([first, end]) => (
-        <p key={first}><Mark state="bad">{t.bytesDiffer(number(first), number(end), entry.block ?? 0)}</Mark></p>
+        <p key={first}>
+          <Mark state="bad">{t.bytesDiffer(number(first), number(end), entry.block ?? 0)}</Mark>
+        </p>
       ))}
       {ranges.length > 3 && <p>{t.moreRanges(ranges.length - 3)}</p>}
       {ranges.length > 0 && <Bar ranges={ranges} size={entry.size} />}
       <Trouble failure={failure} />
       <div class="row">
-        <button type="button" class="main" disabled={busy} onClick={() => input.current?.click()}>{t.haveRightCopy}</button>
-        <button type="button" disabled={busy} onClick={accept}>{t.signIt}</button>
-        <button type="button" disabled={busy} onClick={() => run(checkAgain)}>{t.checkAgain}</button>
+        <button type="button" class="main" disabled={busy} onClick={() => input.current?.click()}>
+          {t.haveRightCopy}
+        </button>
+        <button type="button" disabled={busy} onClick={accept}>
+          {t.signIt}
+        </button>
+        <button type="button" disabled={busy} onClick={() => run(checkAgain)}>
+          {t.checkAgain}
+        </button>
       </div>
-      <input ref={input} type="file" hidden aria-label={t.haveRightCopy} onChange={(event) => restore(event.currentTarget.files?.[0])} />
+      <input
+        ref={input}
+        type="file"
+        hidden
+        aria-label={t.haveRightCopy}
+        onChange={(event) => restore(event.currentTarget.files?.[0])}
+      />
     </section>
   );
 };

@@ -33,18 +33,26 @@ export const OneFile = ({ bucket, path }: { bucket: string; path: string }): JSX
   return (
     <aside aria-label={name} class="file" onKeyDown={key}>
       <header class="head">
-        <h2 ref={title} tabIndex={-1}>{name}</h2>
-        <a class="button" href={link('folders', bucket, parent(path))}>{t.close}</a>
+        <h2 ref={title} tabIndex={-1}>
+          {name}
+        </h2>
+        <a class="button" href={link('folders', bucket, parent(path))}>
+          {t.close}
+        </a>
       </header>
       <Trouble failure={failure} />
       {entry && (
         <>
-          <p>{size(entry.size)}, <StateOf entry={entry} /></p>
+          <p>
+            {size(entry.size)}, <StateOf entry={entry} />
+          </p>
           {entry.sha256 && <TokenLink sha256={entry.sha256} />}
           <Damage bucket={bucket} path={path} entry={entry} />
           <Actions bucket={bucket} path={path} entry={entry} />
           {/* The node sends no damaged bytes. */}
-          {entry.state !== 'damaged' && <Preview bucket={bucket} path={path} bytes={entry.size} blake3={entry.blake3 ?? null} />}
+          {entry.state !== 'damaged' && (
+            <Preview bucket={bucket} path={path} bytes={entry.size} blake3={entry.blake3 ?? null} />
+          )}
         </>
       )}
       <History bucket={bucket} path={path} />
@@ -59,13 +67,29 @@ const Actions = ({ bucket, path, entry }: { bucket: string; path: string; entry:
   return (
     <>
       <div class="row">
-        {entry.blake3 && <button type="button" class={entry.state === 'damaged' ? '' : 'main'} onClick={() => setAsks('proof')}>{t.makeProof}</button>}
-        <button type="button" disabled={busy} onClick={() => run(() => download(bucket, path))}>{t.download}</button>
-        {entry.blake3 && <button type="button" onClick={() => setAsks('give')}>{t.mail.give}</button>}
+        {entry.blake3 && (
+          <button type="button" class={entry.state === 'damaged' ? '' : 'main'} onClick={() => setAsks('proof')}>
+            {t.makeProof}
+          </button>
+        )}
+        <button type="button" disabled={busy} onClick={() => run(() => download(bucket, path))}>
+          {t.download}
+        </button>
+        {entry.blake3 && (
+          <button type="button" onClick={() => setAsks('give')}>
+            {t.mail.give}
+          </button>
+        )}
         <More label={t.moreOf(safe(decode(last(path))))}>
-          <button type="button" onClick={() => setAsks('mint')}>{t.tokens.mint}</button>
-          <button type="button" onClick={() => setAsks('rename')}>{t.rename}</button>
-          <button type="button" onClick={() => setAsks('delete')}>{t.deleteFile}</button>
+          <button type="button" onClick={() => setAsks('mint')}>
+            {t.tokens.mint}
+          </button>
+          <button type="button" onClick={() => setAsks('rename')}>
+            {t.rename}
+          </button>
+          <button type="button" onClick={() => setAsks('delete')}>
+            {t.deleteFile}
+          </button>
         </More>
       </div>
       <Trouble failure={failure} />
@@ -94,10 +118,17 @@ const Rename = ({ bucket, path, close }: AskProps): JSX.Element => {
   return (
     <Dialog title={t.rename} close={close}>
       <form onSubmit={send}>
-        <label>{t.newName}<input value={name} required onInput={(event) => setName(event.currentTarget.value)} /></label>
-        <p><small>{t.moveHint}</small></p>
+        <label>
+          {t.newName}
+          <input value={name} required onInput={(event) => setName(event.currentTarget.value)} />
+        </label>
+        <p>
+          <small>{t.moveHint}</small>
+        </p>
         <Trouble failure={failure} />
-        <button type="submit" class="main" disabled={busy}>{t.rename}</button>
+        <button type="submit" class="main" disabled={busy}>
+          {t.rename}
+        </button>
       </form>
     </Dialog>
   );
@@ -106,18 +137,23 @@ const Rename = ({ bucket, path, close }: AskProps): JSX.Element => {
 const Remove = ({ bucket, path, close }: AskProps): JSX.Element => {
   const { busy, failure, run } = useWork();
   const name = safe(decode(last(path)));
-  const remove = (): void => run(async () => {
-    await request(fileUrl(bucket, path), { method: 'DELETE' });
-    close();
-    go('folders', bucket, parent(path));
-  });
+  const remove = (): void =>
+    run(async () => {
+      await request(fileUrl(bucket, path), { method: 'DELETE' });
+      close();
+      go('folders', bucket, parent(path));
+    });
   return (
     <Dialog title={t.deleteFileTitle(name)} close={close}>
       <p>{t.deleteFileText}</p>
       <Trouble failure={failure} />
       <div class="row">
-        <button type="button" class="danger" disabled={busy} onClick={remove}>{t.deleteFileTitle(name)}</button>
-        <button type="button" onClick={close}>{t.cancel}</button>
+        <button type="button" class="danger" disabled={busy} onClick={remove}>
+          {t.deleteFileTitle(name)}
+        </button>
+        <button type="button" onClick={close}>
+          {t.cancel}
+        </button>
       </div>
     </Dialog>
   );
@@ -145,15 +181,33 @@ const History = ({ bucket, path }: { bucket: string; path: string }): JSX.Elemen
       <ol class="line">
         {data?.map((line) => (
           <li key={line.txid} class={old && line.sha256 === old.sha256 ? 'found' : ''}>
-            <Moment of={line.time} /><br /><What line={line} /><br /><Standing line={line} />
-            {old && line.sha256 === old.sha256 && <p><Mark state="ok">{t.isThisVersion(safe(old.name))}</Mark></p>}
+            <Moment of={line.time} />
+            <br />
+            <What line={line} />
+            <br />
+            <Standing line={line} />
+            {old && line.sha256 === old.sha256 && (
+              <p>
+                <Mark state="ok">{t.isThisVersion(safe(old.name))}</Mark>
+              </p>
+            )}
           </li>
         ))}
       </ol>
       <p role="status">{old && !isKnown && <Mark state="warn">{t.isNoVersion(safe(old.name))}</Mark>}</p>
-      <p><small>{t.oldCopy}</small></p>
-      <button type="button" disabled={busy} onClick={() => input.current?.click()}>{t.compareCopy}</button>
-      <input ref={input} type="file" hidden aria-label={t.compareCopy} onChange={(event) => compare(event.currentTarget.files?.[0])} />
+      <p>
+        <small>{t.oldCopy}</small>
+      </p>
+      <button type="button" disabled={busy} onClick={() => input.current?.click()}>
+        {t.compareCopy}
+      </button>
+      <input
+        ref={input}
+        type="file"
+        hidden
+        aria-label={t.compareCopy}
+        onChange={(event) => compare(event.currentTarget.files?.[0])}
+      />
     </section>
   );
 };

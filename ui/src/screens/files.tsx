@@ -24,7 +24,8 @@ const entriesUrl = (bucket: string, folder: string, name: string, from: number, 
 export const Files = ({ bucket, path, isFile }: { bucket: string; path: string; isFile: boolean }): JSX.Element => {
   const folder = isFile ? parent(path) : path;
   const [filter, setFilter] = useState('');
-  const load = (from: number, count: number): Promise<Entries> => ask<Entries>(entriesUrl(bucket, folder, filter, from, count));
+  const load = (from: number, count: number): Promise<Entries> =>
+    ask<Entries>(entriesUrl(bucket, folder, filter, from, count));
   const { data, failure, reload } = useData(() => load(0, PAGE), [bucket, folder, filter]);
   const isLocked = failure?.kind === 'passphrase';
   const total = data?.total ?? 0;
@@ -32,7 +33,8 @@ export const Files = ({ bucket, path, isFile }: { bucket: string; path: string; 
   const opened = useRef('');
   useEffect(() => {
     // When a file is closed, the focus returns to its row.
-    if (!isFile && opened.current) list.current?.querySelector<HTMLElement>(`a[href="${CSS.escape(opened.current)}"]`)?.focus();
+    if (!isFile && opened.current)
+      list.current?.querySelector<HTMLElement>(`a[href="${CSS.escape(opened.current)}"]`)?.focus();
     opened.current = isFile ? link('file', bucket, path) : '';
   }, [isFile, path]);
   return (
@@ -41,19 +43,33 @@ export const Files = ({ bucket, path, isFile }: { bucket: string; path: string; 
       <div class={isFile ? 'split picked' : 'split'}>
         <Drop bucket={bucket} folder={folder}>
           {(total > 0 || filter) && (
-            <label class="filter">{t.filter}
+            <label class="filter">
+              {t.filter}
               <input type="search" value={filter} onInput={(event) => setFilter(event.currentTarget.value)} />
             </label>
           )}
-          {isLocked
-            ? <div class="empty"><p><Mark state="none">{t.isLocked}</Mark></p><Unlock bucket={bucket} done={reload} /></div>
-            : <Trouble failure={failure} again={reload} />}
+          {isLocked ? (
+            <div class="empty">
+              <p>
+                <Mark state="none">{t.isLocked}</Mark>
+              </p>
+              <Unlock bucket={bucket} done={reload} />
+            </div>
+          ) : (
+            <Trouble failure={failure} again={reload} />
+          )}
           {total > 0 && (
             <table ref={list} onKeyDown={arrows}>
               <thead>
                 <tr>
-                  <th scope="col">{t.name}</th><th scope="col" class="num">{t.size}</th>
-                  <th scope="col" class="wide">{t.changed}</th><th scope="col">{t.state}</th>
+                  <th scope="col">{t.name}</th>
+                  <th scope="col" class="num">
+                    {t.size}
+                  </th>
+                  <th scope="col" class="wide">
+                    {t.changed}
+                  </th>
+                  <th scope="col">{t.state}</th>
                 </tr>
               </thead>
               <Rows
@@ -67,7 +83,13 @@ export const Files = ({ bucket, path, isFile }: { bucket: string; path: string; 
             </table>
           )}
           {data && total === 0 && <p class="empty">{filter ? t.noMatch : t.emptyFolder}</p>}
-          {total > 0 && <p class="sum"><small>{t.entries(total, number(total))}. {t.statesExplained}</small></p>}
+          {total > 0 && (
+            <p class="sum">
+              <small>
+                {t.entries(total, number(total))}. {t.statesExplained}
+              </small>
+            </p>
+          )}
         </Drop>
         {isFile && <OneFile key={path} bucket={bucket} path={path} />}
       </div>
@@ -81,10 +103,16 @@ const Row = ({ bucket, entry, picked }: { bucket: string; entry: Entry; picked: 
   const name = safe(decode(last(path)));
   return (
     <tr aria-current={path === picked ? 'true' : undefined}>
-      <th scope="row"><a href={link(isFolder ? 'folders' : 'file', bucket, path)}>{isFolder ? `${name}/` : name}</a></th>
+      <th scope="row">
+        <a href={link(isFolder ? 'folders' : 'file', bucket, path)}>{isFolder ? `${name}/` : name}</a>
+      </th>
       <td class="num">{isFolder ? '' : size(entry.size)}</td>
-      <td class="wide"><Time of={entry.modified} /></td>
-      <td><StateOf entry={entry} /></td>
+      <td class="wide">
+        <Time of={entry.modified} />
+      </td>
+      <td>
+        <StateOf entry={entry} />
+      </td>
     </tr>
   );
 };
@@ -93,10 +121,11 @@ const Head = ({ bucket, folder, done }: { bucket: string; folder: string; done: 
   const steps = folder ? folder.split('/') : [];
   const { failure, run } = useWork();
   const [names, setNames] = useState(false);
-  const add = (files: File[]): void => run(async () => {
-    await start(bucket, folder, chosen(files));
-    done();
-  });
+  const add = (files: File[]): void =>
+    run(async () => {
+      await start(bucket, folder, chosen(files));
+      done();
+    });
   const title = decode(steps.at(-1) ?? bucket);
   return (
     <header class="head">
@@ -104,12 +133,16 @@ const Head = ({ bucket, folder, done }: { bucket: string; folder: string; done: 
         <a href={link('folders')}>{t.folders}</a>
         {steps.length > 0 && <a href={link('folders', bucket)}>{bucket}</a>}
         {steps.slice(0, -1).map((step, at) => (
-          <a key={steps.slice(0, at + 1).join('/')} href={link('folders', bucket, ...steps.slice(0, at + 1))}>{safe(decode(step))}</a>
+          <a key={steps.slice(0, at + 1).join('/')} href={link('folders', bucket, ...steps.slice(0, at + 1))}>
+            {safe(decode(step))}
+          </a>
         ))}
         <Title key={folder}>{safe(title)}</Title>
       </nav>
       <div class="row">
-        <button type="button" onClick={() => setNames(true)}>{t.newSubfolder}</button>
+        <button type="button" onClick={() => setNames(true)}>
+          {t.newSubfolder}
+        </button>
         <Choose label={t.addFiles} take={add} isMain multiple />
         <Choose label={t.addWholeFolder} take={add} isFolder />
       </div>
@@ -135,16 +168,29 @@ const NewSubfolder = ({ bucket, folder, close, done }: SubfolderProps): JSX.Elem
   return (
     <Dialog title={t.newSubfolder} close={close}>
       <form onSubmit={send}>
-        <label>{t.name}<input value={name} required onInput={(event) => setName(event.currentTarget.value)} /></label>
+        <label>
+          {t.name}
+          <input value={name} required onInput={(event) => setName(event.currentTarget.value)} />
+        </label>
         <Trouble failure={failure} />
-        <button type="submit" class="main" disabled={busy}>{t.makeFolder}</button>
+        <button type="submit" class="main" disabled={busy}>
+          {t.makeFolder}
+        </button>
       </form>
     </Dialog>
   );
 };
 
 /** Where files can be dropped. The buttons above do the same for those who use no mouse. */
-const Drop = ({ bucket, folder, children }: { bucket: string; folder: string; children: preact.ComponentChildren }): JSX.Element => {
+const Drop = ({
+  bucket,
+  folder,
+  children,
+}: {
+  bucket: string;
+  folder: string;
+  children: preact.ComponentChildren;
+}): JSX.Element => {
   const [isOver, setIsOver] = useState(false);
   const { failure, run } = useWork();
   const over = (event: DragEvent): void => {
@@ -158,7 +204,14 @@ const Drop = ({ bucket, folder, children }: { bucket: string; folder: string; ch
     if (files) run(async () => start(bucket, folder, await files));
   };
   return (
-    <section class="drop" aria-label={t.files0} data-over={isOver} onDragOver={over} onDragLeave={() => setIsOver(false)} onDrop={drop}>
+    <section
+      class="drop"
+      aria-label={t.files0}
+      data-over={isOver}
+      onDragOver={over}
+      onDragLeave={() => setIsOver(false)}
+      onDrop={drop}
+    >
       <Trouble failure={failure} />
       {children}
     </section>

@@ -19,11 +19,17 @@ export const Folders = (): JSX.Element => {
     <>
       <header class="head">
         <Title>{t.folders}</Title>
-        <a class="button" href={link('add')}>{t.addFolder}</a>
+        <a class="button" href={link('add')}>
+          {t.addFolder}
+        </a>
       </header>
       <Trouble failure={failure} again={reload} />
       {data && <p>{t.checkExplained}</p>}
-      <ul class="cards">{data?.buckets.map((bucket) => <Card key={bucket.origin} bucket={bucket} reload={reload} />)}</ul>
+      <ul class="cards">
+        {data?.buckets.map((bucket) => (
+          <Card key={bucket.origin} bucket={bucket} reload={reload} />
+        ))}
+      </ul>
     </>
   );
 };
@@ -35,7 +41,13 @@ const FolderState = ({ bucket }: { bucket: BucketStatus }): JSX.Element => {
     const { files, bytes } = importing.progress;
     return <Mark state="busy">{t.importing(t.files(files, number(files)), size(bytes))}</Mark>;
   }
-  if (importing) return <Mark state="bad">{t.importFailed}{importing.failure && `: ${importing.failure}`}</Mark>;
+  if (importing)
+    return (
+      <Mark state="bad">
+        {t.importFailed}
+        {importing.failure && `: ${importing.failure}`}
+      </Mark>
+    );
   if (bucket.locked) return <Mark state="none">{t.isLocked}</Mark>;
   if (checking) return <Mark state="busy">{t.checking(t.files(checking.files, number(checking.files)))}</Mark>;
   if (!checked) return <Mark state="none">{t.neverChecked}</Mark>;
@@ -45,8 +57,10 @@ const FolderState = ({ bucket }: { bucket: BucketStatus }): JSX.Element => {
       {damaged > 0 && <Mark state="bad">{t.damagedFiles(damaged, number(damaged))}</Mark>}
       {damaged === 0 && missing > 0 && <Mark state="bad">{t.missingFiles(missing, number(missing))}</Mark>}
       {damaged + missing === 0 && foreign > 0 && <Mark state="warn">{t.foreignFiles(foreign, number(foreign))}</Mark>}
-      {damaged + missing + foreign === 0 && <Mark state="ok">{t.allMatches}</Mark>}
-      {' '}<small><Time of={time} /></small>
+      {damaged + missing + foreign === 0 && <Mark state="ok">{t.allMatches}</Mark>}{' '}
+      <small>
+        <Time of={time} />
+      </small>
     </>
   );
 };
@@ -62,37 +76,92 @@ const Card = ({ bucket, reload }: { bucket: BucketStatus; reload: () => void }):
   const [deletes, setDeletes] = useState(false);
   const [changes, setChanges] = useState(false);
   const { origin, kind, state, mountpoint, checked, importing } = bucket;
-  const act = (work: () => Promise<unknown>) => (): void => run(async () => {
-    await work();
-    reload();
-  });
+  const act = (work: () => Promise<unknown>) => (): void =>
+    run(async () => {
+      await work();
+      reload();
+    });
   const request = (what: string, json?: unknown) => act(() => post(`/v1/buckets/${origin}/${what}`, json));
   const isConnected = state === 'mounted';
   const isBad = checked && checked.damaged + checked.missing + checked.foreign > 0;
   const isEncrypted = typeof bucket.locked === 'boolean';
-  const goOn = (key = {}): Promise<unknown> => post('/v1/buckets?detached=true&mount=true', { origin, from: importing?.from, ...key });
+  const goOn = (key = {}): Promise<unknown> =>
+    post('/v1/buckets?detached=true&mount=true', { origin, from: importing?.from, ...key });
   const open = importing ? { open: (passphrase: string) => goOn({ passphrase: inBase64(passphrase) }) } : {};
   return (
     <li class="card">
-      <h2><a href={link('folders', origin)}>{origin}</a>{kind !== 'loopback' && <small> {t.archive}</small>}</h2>
-      <p>{t.files(bucket.files, number(bucket.files))}, {size(bucket.bytes)}</p>
-      <p><FolderState bucket={bucket} /></p>
+      <h2>
+        <a href={link('folders', origin)}>{origin}</a>
+        {kind !== 'loopback' && <small> {t.archive}</small>}
+      </h2>
+      <p>
+        {t.files(bucket.files, number(bucket.files))}, {size(bucket.bytes)}
+      </p>
+      <p>
+        <FolderState bucket={bucket} />
+      </p>
       {bucket.home && <p>{t.copyOf(bucket.home)}</p>}
       {bucket.problem && <p class="bad">{bucket.problem}</p>}
-      {!bucket.locked && <p class="where">{isConnected ? <>{t.connected} <code>{mountpoint}</code></> : t.notConnected}</p>}
+      {!bucket.locked && (
+        <p class="where">
+          {isConnected ? (
+            <>
+              {t.connected} <code>{mountpoint}</code>
+            </>
+          ) : (
+            t.notConnected
+          )}
+        </p>
+      )}
       <Trouble failure={failure} />
       <div class="row">
-        {isBad && <a class="button" href={link('findings', origin)}>{t.seeIt}</a>}
-        {importing && !importing.progress && !bucket.locked && <button type="button" disabled={busy} onClick={act(() => goOn())}>{t.tryAgain}</button>}
-        {!importing && !bucket.locked && <button type="button" disabled={busy || !!bucket.checking} onClick={request('verify')}>{t.checkNow}</button>}
+        {isBad && (
+          <a class="button" href={link('findings', origin)}>
+            {t.seeIt}
+          </a>
+        )}
+        {importing && !importing.progress && !bucket.locked && (
+          <button type="button" disabled={busy} onClick={act(() => goOn())}>
+            {t.tryAgain}
+          </button>
+        )}
+        {!importing && !bucket.locked && (
+          <button type="button" disabled={busy || !!bucket.checking} onClick={request('verify')}>
+            {t.checkNow}
+          </button>
+        )}
         {bucket.locked && <Unlock bucket={origin} done={reload} {...open} />}
-        {!importing && !isConnected && !bucket.locked && <button type="button" disabled={busy} onClick={act(() => connect(origin))}>{t.connect}</button>}
+        {!importing && !isConnected && !bucket.locked && (
+          <button type="button" disabled={busy} onClick={act(() => connect(origin))}>
+            {t.connect}
+          </button>
+        )}
         <More label={t.moreOf(origin)}>
-          {isConnected && <button type="button" disabled={busy} onClick={request('unmount')}>{isEncrypted ? t.lock : t.disconnect}</button>}
-          {isEncrypted && <button type="button" onClick={() => setChanges(true)}>{t.changePassphrase}</button>}
-          {isEncrypted && <a class="button" href={link('recovery', origin, 'folders')}>{t.saveRecovery}</a>}
-          {kind === 'lz' && <button type="button" disabled={busy} onClick={request('compact')}>{t.compact}</button>}
-          {!bucket.home && <button type="button" onClick={() => setDeletes(true)}>{t.deleteFolder}</button>}
+          {isConnected && (
+            <button type="button" disabled={busy} onClick={request('unmount')}>
+              {isEncrypted ? t.lock : t.disconnect}
+            </button>
+          )}
+          {isEncrypted && (
+            <button type="button" onClick={() => setChanges(true)}>
+              {t.changePassphrase}
+            </button>
+          )}
+          {isEncrypted && (
+            <a class="button" href={link('recovery', origin, 'folders')}>
+              {t.saveRecovery}
+            </a>
+          )}
+          {kind === 'lz' && (
+            <button type="button" disabled={busy} onClick={request('compact')}>
+              {t.compact}
+            </button>
+          )}
+          {!bucket.home && (
+            <button type="button" onClick={() => setDeletes(true)}>
+              {t.deleteFolder}
+            </button>
+          )}
         </More>
       </div>
       {changes && <ChangePassphrase bucket={origin} close={() => setChanges(false)} />}
@@ -121,15 +190,23 @@ const Delete = ({ bucket, close, done }: DeleteProps): JSX.Element => {
     <Dialog title={t.deleteTitle(bucket.origin)} close={close}>
       <form onSubmit={send}>
         <p>{data?.adopted ? t.deleteKeeps(data.backing) : t.deleteErases(files)}</p>
-        <label>{t.typeName(bucket.origin)}
-          <input value={typed} onInput={(event) => setTyped(event.currentTarget.value)} autocomplete="off" spellcheck={false} />
+        <label>
+          {t.typeName(bucket.origin)}
+          <input
+            value={typed}
+            onInput={(event) => setTyped(event.currentTarget.value)}
+            autocomplete="off"
+            spellcheck={false}
+          />
         </label>
         <Trouble failure={failure} />
         <div class="row">
           <button type="submit" class="danger" disabled={busy || typed !== bucket.origin}>
             {data?.adopted ? t.release : t.deleteFiles(files)}
           </button>
-          <button type="button" onClick={close}>{t.cancel}</button>
+          <button type="button" onClick={close}>
+            {t.cancel}
+          </button>
         </div>
       </form>
     </Dialog>

@@ -14,7 +14,10 @@ import { inBase64 } from './passphrase.tsx';
 
 /** 80 random bits that can be read out on the phone: 32 signs, without those that look alike. */
 const suggestion = (): string => {
-  const signs = Array.from(crypto.getRandomValues(new Uint8Array(16)), (byte) => 'abcdefghijkmnpqrstuvwxyz23456789'[byte % 32]);
+  const signs = Array.from(
+    crypto.getRandomValues(new Uint8Array(16)),
+    (byte) => 'abcdefghijkmnpqrstuvwxyz23456789'[byte % 32],
+  );
   return signs.join('').replace(/.{4}(?!$)/g, '$&-');
 };
 
@@ -25,24 +28,47 @@ export const Give = ({ bucket, path, close }: { bucket: string; path: string; cl
   const send = async (field: Fields): Promise<void> => {
     const passphrase = field('passphrase');
     const wanted = passphrase ? { passphrase: inBase64(passphrase) } : { text: field('text'), until: untilOf(field) };
-    const { messages } = await post<Messages>(`/v1/messages/${encodeURIComponent(who)}`, { files: [{ bucket, path: decode(path) }], ...wanted });
+    const { messages } = await post<Messages>(`/v1/messages/${encodeURIComponent(who)}`, {
+      files: [{ bucket, path: decode(path) }],
+      ...wanted,
+    });
     for (const { id } of messages) passphrases.set(id, passphrase);
     go('messages', encodeURIComponent(who));
   };
   return (
     <Ask title={t.mail.giveTitle(safe(decode(last(path))))} action={t.mail.giveNow} send={send} close={close}>
-      <label>{t.mail.toWhom}
+      <label>
+        {t.mail.toWhom}
         <select value={who} required onChange={(event) => setWho(event.currentTarget.value)}>
           <option value="" />
-          {data?.contacts.filter(({ request }) => !request).map(({ name }) => <option key={name} value={name}>{safe(name)}</option>)}
+          {data?.contacts
+            .filter(({ request }) => !request)
+            .map(({ name }) => (
+              <option key={name} value={name}>
+                {safe(name)}
+              </option>
+            ))}
           <option value={ANYBODY}>{t.mail.anybody}</option>
         </select>
       </label>
-      {who === ANYBODY && <label>{t.mail.passphrase}<input name="passphrase" required spellcheck={false} defaultValue={suggested} /></label>}
-      {data?.contacts.some(({ name, address }) => name === who && address) && (
-        <><label>{t.mail.withText}<textarea name="text" rows={2} /></label><Until label={t.mail.lastDay} required={false} /></>
+      {who === ANYBODY && (
+        <label>
+          {t.mail.passphrase}
+          <input name="passphrase" required spellcheck={false} defaultValue={suggested} />
+        </label>
       )}
-      <p><small>{t.mail.giveText}</small></p>
+      {data?.contacts.some(({ name, address }) => name === who && address) && (
+        <>
+          <label>
+            {t.mail.withText}
+            <textarea name="text" rows={2} />
+          </label>
+          <Until label={t.mail.lastDay} required={false} />
+        </>
+      )}
+      <p>
+        <small>{t.mail.giveText}</small>
+      </p>
     </Ask>
   );
 };

@@ -25,9 +25,21 @@ export const Join = (): JSX.Element => {
   return (
     <section class="card" aria-label={t.joinOthers}>
       <h2>{t.joinOthers}</h2>
-      {begun && !hasFailed && <p role="status"><Mark state="busy">{t.isJoining(begun.host)}</Mark></p>}
-      {hasFailed && <p role="alert"><Mark state="bad">{t.joinFailed(begun.host)}</Mark></p>}
-      {data && data.buckets.length > 0 && <p>{t.joinNeedsNone} <a href={link('folders')}>{t.folders}</a></p>}
+      {begun && !hasFailed && (
+        <p role="status">
+          <Mark state="busy">{t.isJoining(begun.host)}</Mark>
+        </p>
+      )}
+      {hasFailed && (
+        <p role="alert">
+          <Mark state="bad">{t.joinFailed(begun.host)}</Mark>
+        </p>
+      )}
+      {data && data.buckets.length > 0 && (
+        <p>
+          {t.joinNeedsNone} <a href={link('folders')}>{t.folders}</a>
+        </p>
+      )}
       {data?.buckets.length === 0 && (!begun || hasFailed) && <Line begun={(host) => setBegun({ host, pid })} />}
     </section>
   );
@@ -41,7 +53,10 @@ const Line = ({ begun }: { begun: (host: string) => void }): JSX.Element => {
   const send = (event: Event): void => {
     event.preventDefault();
     run(async () => {
-      const { host } = await post<JoinBegun>('/v1/nodes/join', { invitation, ...(name.trim() ? { name: name.trim() } : {}) });
+      const { host } = await post<JoinBegun>('/v1/nodes/join', {
+        invitation,
+        ...(name.trim() ? { name: name.trim() } : {}),
+      });
       awaited.value = t.isJoining(host);
       begun(host);
     });
@@ -50,16 +65,40 @@ const Line = ({ begun }: { begun: (host: string) => void }): JSX.Element => {
   return (
     <form class="narrow" onSubmit={send}>
       <p>{t.joinText}</p>
-      <label>{t.joinLine}
-        <input value={text} required autocomplete="off" spellcheck={false} onInput={(event) => setText(event.currentTarget.value)} />
+      <label>
+        {t.joinLine}
+        <input
+          value={text}
+          required
+          autocomplete="off"
+          spellcheck={false}
+          onInput={(event) => setText(event.currentTarget.value)}
+        />
       </label>
       <p role="status">{text.trim() && !invitation && <Mark state="bad">{t.noInvitation}</Mark>}</p>
-      <label>{t.nameOfComputer}
-        <input value={name} autocomplete="off" pattern="[A-Za-z0-9][A-Za-z0-9._\-]*" onInput={(event) => setName(event.currentTarget.value)} />
+      <label>
+        {t.nameOfComputer}
+        <input
+          value={name}
+          autocomplete="off"
+          pattern="[A-Za-z0-9][A-Za-z0-9._\-]*"
+          onInput={(event) => setName(event.currentTarget.value)}
+        />
       </label>
-      {isByHand ? <><p>{t.joinByHand}</p><Command text={`wizefs join ${invitation}`} /></> : <Trouble failure={failure} />}
-      <p><small>{t.joinMeans}</small></p>
-      <button type="submit" class="main" disabled={busy || !invitation}>{t.join}</button>
+      {isByHand ? (
+        <>
+          <p>{t.joinByHand}</p>
+          <Command text={`wizefs join ${invitation}`} />
+        </>
+      ) : (
+        <Trouble failure={failure} />
+      )}
+      <p>
+        <small>{t.joinMeans}</small>
+      </p>
+      <button type="submit" class="main" disabled={busy || !invitation}>
+        {t.join}
+      </button>
     </form>
   );
 };

@@ -1,7 +1,16 @@
 // The ledger: the newest blocks as a row that grows, every transaction as a sentence, and the check of the whole chain.
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import type { Block, Forgotten, Heads, Integrity, LogLine, Replayed, Status, TransactionDetails } from '../api-types.ts';
+import type {
+  Block,
+  Forgotten,
+  Heads,
+  Integrity,
+  LogLine,
+  Replayed,
+  Status,
+  TransactionDetails,
+} from '../api-types.ts';
 import { all, ask, lines, post } from '../api.ts';
 import { number, short } from '../format.ts';
 import { useData } from '../live.ts';
@@ -29,21 +38,35 @@ const Newest = (): JSX.Element => {
   const total = status?.ledger.transactions ?? 0;
   return (
     <>
-      <header class="head"><Title>{t.screens.ledger}</Title><CheckAll /></header>
+      <header class="head">
+        <Title>{t.screens.ledger}</Title>
+        <CheckAll />
+      </header>
       <p>{t.ledgerExplained}</p>
       <Trouble failure={failure} again={reload} />
       <ol class="blocks" aria-label={t.newestBlocks}>
         {data?.blocks.map((block) => (
           <li key={block.height}>
             <a href={link('ledger', 'block', String(block.height))}>
-              <b>{t.block(number(block.height))}</b><span>{t.entries(block.count, number(block.count))}</span><Time of={block.time} />
+              <b>{t.block(number(block.height))}</b>
+              <span>{t.entries(block.count, number(block.count))}</span>
+              <Time of={block.time} />
             </a>
           </li>
         ))}
       </ol>
-      <p>{t.inAll(number(total))} {status && status.ledger.pending > 0 && t.waiting(number(status.ledger.pending))}</p>
+      <p>
+        {t.inAll(number(total))} {status && status.ledger.pending > 0 && t.waiting(number(status.ledger.pending))}
+      </p>
       <table class="log" onKeyDown={arrows}>
-        <thead><tr><th scope="col">{t.what}</th><th scope="col" class="wide">{t.when}</th></tr></thead>
+        <thead>
+          <tr>
+            <th scope="col">{t.what}</th>
+            <th scope="col" class="wide">
+              {t.when}
+            </th>
+          </tr>
+        </thead>
         <Rows
           total={total}
           needs={[]}
@@ -58,8 +81,14 @@ const Newest = (): JSX.Element => {
 
 const LogRow = ({ line }: { line: LogLine }): JSX.Element => (
   <tr>
-    <td><Sentence line={line} /></td>
-    <td class="wide"><a href={link('ledger', 'transaction', line.txid)}><Time of={line.time} /></a></td>
+    <td>
+      <Sentence line={line} />
+    </td>
+    <td class="wide">
+      <a href={link('ledger', 'transaction', line.txid)}>
+        <Time of={line.time} />
+      </a>
+    </td>
   </tr>
 );
 
@@ -68,25 +97,30 @@ const CheckAll = (): JSX.Element => {
   const [at, setAt] = useState<Replayed | null>(null);
   const [result, setResult] = useState<Integrity | null>(null);
   const { busy, failure, run } = useWork();
-  const check = (): void => run(async () => {
-    setResult(null);
-    for await (const line of lines<{ progress?: Replayed } & Integrity>('/v1/integrity?progress=true')) {
-      if (line.progress) setAt(line.progress);
-      else setResult(line);
-    }
-    setAt(null);
-  });
+  const check = (): void =>
+    run(async () => {
+      setResult(null);
+      for await (const line of lines<{ progress?: Replayed } & Integrity>('/v1/integrity?progress=true')) {
+        if (line.progress) setAt(line.progress);
+        else setResult(line);
+      }
+      setAt(null);
+    });
   const text = at ? t.checkedSoFar(number(at.done), number(at.total)) : '';
   return (
     <div class="check">
-      <button type="button" disabled={busy} onClick={check}>{t.checkLedger}</button>
+      <button type="button" disabled={busy} onClick={check}>
+        {t.checkLedger}
+      </button>
       <Said text={text} done={!busy} />
       {at && <progress max={at.total || 1} value={at.done} aria-label={t.checkLedger} />}
       <p role="status">
         {result?.ok && <Mark state="ok">{t.ledgerFine(number(result.transactions))}</Mark>}
         {result && !result.ok && <Mark state="bad">{t.ledgerDamaged(result.problems.length)}</Mark>}
       </p>
-      {result?.problems.slice(0, 20).map((problem) => <p key={problem.problem}>{problem.problem}</p>)}
+      {result?.problems.slice(0, 20).map((problem) => (
+        <p key={problem.problem}>{problem.problem}</p>
+      ))}
       <Trouble failure={failure} />
     </div>
   );
@@ -97,12 +131,17 @@ const OneBlock = ({ id }: { id: string }): JSX.Element => {
   return (
     <>
       <header class="head">
-        <nav aria-label={t.path} class="crumbs"><a href={link('ledger')}>{t.screens.ledger}</a><Title>{t.block(id)}</Title></nav>
+        <nav aria-label={t.path} class="crumbs">
+          <a href={link('ledger')}>{t.screens.ledger}</a>
+          <Title>{t.block(id)}</Title>
+        </nav>
       </header>
       <Trouble failure={failure} />
       {data && (
         <>
-          <p><Moment of={data.time} />, {t.signedBy(data.sealer)}</p>
+          <p>
+            <Moment of={data.time} />, {t.signedBy(data.sealer)}
+          </p>
           <ol class="line">
             {data.transactions.map((line) => (
               <li key={line.txid}>
@@ -113,9 +152,16 @@ const OneBlock = ({ id }: { id: string }): JSX.Element => {
           <details>
             <summary>{t.fields}</summary>
             <dl>
-              {Object.entries(data).filter(([, value]) => typeof value !== 'object').map(([name, value]) => (
-                <div key={name}><dt>{name}</dt><dd><code>{String(value)}</code></dd></div>
-              ))}
+              {Object.entries(data)
+                .filter(([, value]) => typeof value !== 'object')
+                .map(([name, value]) => (
+                  <div key={name}>
+                    <dt>{name}</dt>
+                    <dd>
+                      <code>{String(value)}</code>
+                    </dd>
+                  </div>
+                ))}
             </dl>
           </details>
         </>
@@ -131,23 +177,40 @@ const OneTransaction = ({ id }: { id: string }): JSX.Element => {
     <>
       <header class="head">
         <nav aria-label={t.path} class="crumbs">
-          <a href={link('ledger')}>{t.screens.ledger}</a><Title>{t.transaction(short(id))}</Title>
+          <a href={link('ledger')}>{t.screens.ledger}</a>
+          <Title>{t.transaction(short(id))}</Title>
         </nav>
       </header>
       <Trouble failure={failure} />
       {line && (
         <>
-          <p class="sentence"><Sentence line={line} /></p>
-          <p><Moment of={line.time} />, <Standing line={line} /></p>
+          <p class="sentence">
+            <Sentence line={line} />
+          </p>
+          <p>
+            <Moment of={line.time} />, <Standing line={line} />
+          </p>
           <details>
             <summary>{t.fields}</summary>
             <dl>
-              {Object.entries(line).filter(([, value]) => value !== null && typeof value !== 'object').map(([name, value]) => (
-                <div key={name}><dt>{name}</dt><dd><code>{String(value)}</code></dd></div>
-              ))}
+              {Object.entries(line)
+                .filter(([, value]) => value !== null && typeof value !== 'object')
+                .map(([name, value]) => (
+                  <div key={name}>
+                    <dt>{name}</dt>
+                    <dd>
+                      <code>{String(value)}</code>
+                    </dd>
+                  </div>
+                ))}
             </dl>
           </details>
-          <details><summary>{t.rawBytes}</summary><p><code>{data.bytes}</code></p></details>
+          <details>
+            <summary>{t.rawBytes}</summary>
+            <p>
+              <code>{data.bytes}</code>
+            </p>
+          </details>
           {line.path && line.block !== null && <Forget txid={line.txid} />}
         </>
       )}
@@ -160,25 +223,33 @@ const Forget = ({ txid }: { txid: string }): JSX.Element => {
   const [isAsked, setIsAsked] = useState(false);
   const { busy, failure, run } = useWork();
   const url = `/v1/transactions/${txid}/forget`;
-  const look = (): void => run(async () => {
-    await post<Forgotten>(`${url}?dry_run=true`);
-    setIsAsked(true);
-  });
-  const erase = (): void => run(async () => {
-    await post<Forgotten>(url);
-    setIsAsked(false);
-  });
+  const look = (): void =>
+    run(async () => {
+      await post<Forgotten>(`${url}?dry_run=true`);
+      setIsAsked(true);
+    });
+  const erase = (): void =>
+    run(async () => {
+      await post<Forgotten>(url);
+      setIsAsked(false);
+    });
   return (
     <>
-      <button type="button" disabled={busy} onClick={look}>{t.erase}</button>
+      <button type="button" disabled={busy} onClick={look}>
+        {t.erase}
+      </button>
       {!isAsked && <Trouble failure={failure} />}
       {isAsked && (
         <Dialog title={t.erase} close={() => setIsAsked(false)}>
           <p>{t.eraseText}</p>
           <Trouble failure={failure} />
           <div class="row">
-            <button type="button" class="danger" disabled={busy} onClick={erase}>{t.eraseNow}</button>
-            <button type="button" onClick={() => setIsAsked(false)}>{t.cancel}</button>
+            <button type="button" class="danger" disabled={busy} onClick={erase}>
+              {t.eraseNow}
+            </button>
+            <button type="button" onClick={() => setIsAsked(false)}>
+              {t.cancel}
+            </button>
           </div>
         </Dialog>
       )}

@@ -24,9 +24,23 @@ export const nameOf = (who: string): string => (who === ANYBODY ? t.mail.anybody
 
 const STATES = { waiting: 'busy', posted: 'busy', 'by-hand': 'warn', received: 'ok', failed: 'bad' } as const;
 
-export const Delivery = ({ message: { state, ended, removed, until, problem, mine } }: { message: Message }): JSX.Element => {
-  if (ended) return <Mark state="none">{t.mail.ended(local(ended))} {mine && removed && t.mail.removed}</Mark>;
-  return <>{mine && <Mark state={STATES[state]}>{t.mail.states[state]}</Mark>} {problem && safe(problem)} {until && t.mail.until(local(until))}</>;
+export const Delivery = ({
+  message: { state, ended, removed, until, problem, mine },
+}: {
+  message: Message;
+}): JSX.Element => {
+  if (ended)
+    return (
+      <Mark state="none">
+        {t.mail.ended(local(ended))} {mine && removed && t.mail.removed}
+      </Mark>
+    );
+  return (
+    <>
+      {mine && <Mark state={STATES[state]}>{t.mail.states[state]}</Mark>} {problem && safe(problem)}{' '}
+      {until && t.mail.until(local(until))}
+    </>
+  );
 };
 
 const linkTo = ({ bucket, path }: FileAt): string => link('file', bucket, encode(path));
@@ -34,26 +48,49 @@ const linkTo = ({ bucket, path }: FileAt): string => link('file', bucket, encode
 const Attached = ({ file: { name, at, range, proven, size: bytes } }: { file: MessageFile }): JSX.Element => (
   <p class="attached">
     {at ? <a href={linkTo(at)}>{safe(name)}</a> : safe(name)}{' '}
-    <small>{size(bytes)}{range && `, ${t.mail.part(number(range[0] ?? 0), number(range[1] ?? 0))}`}{at && proven && `, ${t.mail.proven}`}</small>
+    <small>
+      {size(bytes)}
+      {range && `, ${t.mail.part(number(range[0] ?? 0), number(range[1] ?? 0))}`}
+      {at && proven && `, ${t.mail.proven}`}
+    </small>
   </p>
 );
 
 export const Letter = ({ message, reload }: { message: Message; reload: () => void }): JSX.Element => {
   const { id, who, mine, text, files, sealed, state, ended } = message;
   const [ends, setEnds] = useState(false);
-  const end = (): Promise<void> => ask(`/v1/messages/${encodeURIComponent(who)}/${id}`, { method: 'DELETE' }).then(reload);
+  const end = (): Promise<void> =>
+    ask(`/v1/messages/${encodeURIComponent(who)}/${id}`, { method: 'DELETE' }).then(reload);
   return (
     <li class={mine ? 'card mine' : 'card'}>
-      <p class="where"><b>{mine ? t.mail.you : nameOf(who)}</b> <Moment of={message.time} /></p>
-      {text && <p class="written" dir="auto">{text}</p>}
-      {files.map((file) => <Attached key={file.name} file={file} />)}
-      <p class="where"><Delivery message={message} /></p>
+      <p class="where">
+        <b>{mine ? t.mail.you : nameOf(who)}</b> <Moment of={message.time} />
+      </p>
+      {text && (
+        <p class="written" dir="auto">
+          {text}
+        </p>
+      )}
+      {files.map((file) => (
+        <Attached key={file.name} file={file} />
+      ))}
+      <p class="where">
+        <Delivery message={message} />
+      </p>
       {sealed && state === 'by-hand' && !ended && <ByHand message={message} sealed={sealed} />}
       <p class="command where">
         <a href={linkTo(message.note)}>{t.mail.note}</a>
-        {mine && files.length > 0 && !ended && <button type="button" class="plain" onClick={() => setEnds(true)}>{t.mail.end}</button>}
+        {mine && files.length > 0 && !ended && (
+          <button type="button" class="plain" onClick={() => setEnds(true)}>
+            {t.mail.end}
+          </button>
+        )}
       </p>
-      {ends && <Ask title={t.mail.end} action={t.mail.end} isFinal send={end} close={() => setEnds(false)}><p>{state === 'by-hand' ? t.mail.endByHand : t.mail.endText}</p></Ask>}
+      {ends && (
+        <Ask title={t.mail.end} action={t.mail.end} isFinal send={end} close={() => setEnds(false)}>
+          <p>{state === 'by-hand' ? t.mail.endByHand : t.mail.endText}</p>
+        </Ask>
+      )}
     </li>
   );
 };
@@ -67,7 +104,17 @@ const inPage = async (name: string, sealed: Blob): Promise<string> => {
   return page.replace('<main>', () => `<main data-name="${encodeURIComponent(name)}" data-sealed="${btoa(text)}">`);
 };
 
-const ByHand = ({ message: { id, who, files: [file] }, sealed }: { message: Message; sealed: FileAt }): JSX.Element => {
+const ByHand = ({
+  message: {
+    id,
+    who,
+    files: [file],
+  },
+  sealed,
+}: {
+  message: Message;
+  sealed: FileAt;
+}): JSX.Element => {
   const { busy, failure, run } = useWork();
   const name = file ? last(file.name) : id;
   const content = async (): Promise<Blob> => (await request(fileUrl(sealed.bucket, encode(sealed.path)))).blob();
@@ -76,11 +123,26 @@ const ByHand = ({ message: { id, who, files: [file] }, sealed }: { message: Mess
   return (
     <>
       <div class="row">
-        {who === ANYBODY && fits && <button type="button" class="main" disabled={busy} onClick={() => run(savePage)}>{t.proofAsPage}</button>}
-        <button type="button" disabled={busy} onClick={() => run(async () => saveAs(`${name}.age`, await content()))}>{t.mail.saveSealed}</button>
-        {who === ANYBODY && !fits && <a class="button" href="/ui/open.html" download="open.html">{t.mail.saveOpener}</a>}
+        {who === ANYBODY && fits && (
+          <button type="button" class="main" disabled={busy} onClick={() => run(savePage)}>
+            {t.proofAsPage}
+          </button>
+        )}
+        <button type="button" disabled={busy} onClick={() => run(async () => saveAs(`${name}.age`, await content()))}>
+          {t.mail.saveSealed}
+        </button>
+        {who === ANYBODY && !fits && (
+          <a class="button" href="/ui/open.html" download="open.html">
+            {t.mail.saveOpener}
+          </a>
+        )}
       </div>
-      {passphrase && <><p>{t.mail.tellPassphrase}</p><Command text={passphrase} /></>}
+      {passphrase && (
+        <>
+          <p>{t.mail.tellPassphrase}</p>
+          <Command text={passphrase} />
+        </>
+      )}
       <Trouble failure={failure} />
     </>
   );

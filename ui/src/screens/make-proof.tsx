@@ -9,8 +9,7 @@ import { decode, last } from '../path.ts';
 import { saveAs } from '../save.ts';
 import { t } from '../texts.ts';
 
-const escape = (text: string): string =>
-  text.replace(/[&<>"']/g, (char) => `&#${char.charCodeAt(0)};`);
+const escape = (text: string): string => text.replace(/[&<>"']/g, (char) => `&#${char.charCodeAt(0)};`);
 
 /** The checker with the proof in it. The key is only printed: the person who checks must have it from somebody they trust. */
 const onePage = async (name: string, proof: Proof, vkey: string): Promise<string> => {
@@ -21,7 +20,15 @@ const onePage = async (name: string, proof: Proof, vkey: string): Promise<string
   return page.replace('<div id="checker">', () => `${given}${shown}<div id="checker">`);
 };
 
-export const MakeProof = ({ bucket, path, close }: { bucket: string; path: string; close: () => void }): JSX.Element => {
+export const MakeProof = ({
+  bucket,
+  path,
+  close,
+}: {
+  bucket: string;
+  path: string;
+  close: () => void;
+}): JSX.Element => {
   const { data, failure } = useData(() => ask<Proof>(`/v1/buckets/${bucket}/proof/${path}?state=true`), [bucket, path]);
   const { data: node } = useData(() => ask<Status>('/v1/status'), []);
   const { busy, failure: unsaved, run } = useWork();
@@ -34,19 +41,30 @@ export const MakeProof = ({ bucket, path, close }: { bucket: string; path: strin
     if (data.state) saveAs(`${plain}.tlog-proof.state`, data.state);
     saveAs('log.vkey', `${vkey}\n`);
   };
-  const savePage = (): void => run(async () => {
-    if (data) saveAs(`${plain}.proof.html`, await onePage(name, data, vkey), 'text/html');
-  });
+  const savePage = (): void =>
+    run(async () => {
+      if (data) saveAs(`${plain}.proof.html`, await onePage(name, data, vkey), 'text/html');
+    });
   return (
     <Dialog title={t.makeProof} close={close}>
       <p>{t.proofShows(name)}</p>
       <Trouble failure={failure ?? unsaved} />
       <div class="row">
-        <button type="button" class="main" disabled={busy || !data?.proof || !vkey} onClick={savePage}>{t.proofAsPage}</button>
-        <button type="button" disabled={!data?.proof || !vkey} onClick={saveFiles}>{t.proofAsFiles}</button>
+        <button type="button" class="main" disabled={busy || !data?.proof || !vkey} onClick={savePage}>
+          {t.proofAsPage}
+        </button>
+        <button type="button" disabled={!data?.proof || !vkey} onClick={saveFiles}>
+          {t.proofAsFiles}
+        </button>
       </div>
       <p>{t.proofKeep}</p>
-      {vkey && <details><summary>{t.ownKey}</summary><p>{t.ownKeyText}</p><Command text={vkey} /></details>}
+      {vkey && (
+        <details>
+          <summary>{t.ownKey}</summary>
+          <p>{t.ownKeyText}</p>
+          <Command text={vkey} />
+        </details>
+      )}
     </Dialog>
   );
 };

@@ -28,16 +28,30 @@ export const Messages = (): JSX.Element => {
         <Title>{t.screens.messages}</Title>
         <div class="row">
           <Choose label={t.mail.openSealed} take={([file]) => run(() => openSealed(file))} />
-          <button type="button" onClick={() => setAsks('card')}>{t.mail.myCard}</button>
-          <button type="button" class="main" onClick={() => setAsks('contact')}>{t.mail.addContact}</button>
+          <button type="button" onClick={() => setAsks('card')}>
+            {t.mail.myCard}
+          </button>
+          <button type="button" class="main" onClick={() => setAsks('contact')}>
+            {t.mail.addContact}
+          </button>
         </div>
       </header>
       <p>{t.mail.explained}</p>
       {busy && <Mark state="busy">{t.hashing}</Mark>}
-      {failure?.kind === 'passphrase' ? <p><a href={link('folders')}>{t.mail.locked}</a></p> : <Trouble failure={failure} again={reload} />}
+      {failure?.kind === 'passphrase' ? (
+        <p>
+          <a href={link('folders')}>{t.mail.locked}</a>
+        </p>
+      ) : (
+        <Trouble failure={failure} again={reload} />
+      )}
       <Trouble failure={unopened} isOpen />
       {data?.contacts.length === 0 && <p class="empty">{t.mail.nobodyYet}</p>}
-      <ul class="cards">{data?.contacts.map((contact) => <Person key={contact.name} contact={contact} />)}</ul>
+      <ul class="cards">
+        {data?.contacts.map((contact) => (
+          <Person key={contact.name} contact={contact} />
+        ))}
+      </ul>
       <Shares />
       <Box />
       {asks === 'card' && <MyCard close={close} />}
@@ -48,9 +62,18 @@ export const Messages = (): JSX.Element => {
 
 const Person = ({ contact: { name, request, card_name: claimed, last } }: { contact: Contact }): JSX.Element => (
   <li class="card">
-    <h2><a href={link('messages', encodeURIComponent(name))}>{request ? t.mail.stranger(safe(claimed ?? name)) : safe(name)}</a></h2>
+    <h2>
+      <a href={link('messages', encodeURIComponent(name))}>
+        {request ? t.mail.stranger(safe(claimed ?? name)) : safe(name)}
+      </a>
+    </h2>
     <p>{last ? safe((last.text || last.files[0]?.name || '').slice(0, 100).replace(/\s+/g, ' ')) : t.nothingYet}</p>
-    {last && <p class="where">{!last.mine && localStorage.getItem(SEEN + last.from) !== last.id && <Mark state="warn">{t.mail.isNew}</Mark>} <Time of={last.time} /></p>}
+    {last && (
+      <p class="where">
+        {!last.mine && localStorage.getItem(SEEN + last.from) !== last.id && <Mark state="warn">{t.mail.isNew}</Mark>}{' '}
+        <Time of={last.time} />
+      </p>
+    )}
   </li>
 );
 
@@ -62,7 +85,10 @@ const saveCard = async (field: Fields): Promise<void> => {
 const MyCard = ({ close }: { close: () => void }): JSX.Element => (
   <Ask title={t.mail.myCard} action={t.mail.saveCard} send={saveCard} close={close}>
     <p>{t.mail.cardText}</p>
-    <label>{t.mail.nameOnCard}<input name="name" /></label>
+    <label>
+      {t.mail.nameOnCard}
+      <input name="name" />
+    </label>
   </Ask>
 );
 
@@ -80,8 +106,16 @@ export const AddContact = ({ stranger, close }: { stranger?: string; close: () =
   };
   return (
     <Ask title={t.mail.addContact} action={t.mail.add} send={send} close={close}>
-      {!stranger && <label>{t.mail.theirCard}<input type="file" required onChange={(event) => setFile(event.currentTarget.files?.[0])} /></label>}
-      <label>{t.mail.theirName}<input name="name" required /></label>
+      {!stranger && (
+        <label>
+          {t.mail.theirCard}
+          <input type="file" required onChange={(event) => setFile(event.currentTarget.files?.[0])} />
+        </label>
+      )}
+      <label>
+        {t.mail.theirName}
+        <input name="name" required />
+      </label>
     </Ask>
   );
 };
@@ -103,8 +137,13 @@ const Shares = (): JSX.Element | null => {
       <ul class="results">
         {data.messages.toReversed().map((message) => (
           <li key={message.id}>
-            <a href={link('messages', encodeURIComponent(message.who))}>{nameOf(message.who)}: {t.mail.andMore(safe(message.files[0]?.name ?? ''), message.files.length - 1)}</a>
-            <br /><small><Delivery message={message} /></small>
+            <a href={link('messages', encodeURIComponent(message.who))}>
+              {nameOf(message.who)}: {t.mail.andMore(safe(message.files[0]?.name ?? ''), message.files.length - 1)}
+            </a>
+            <br />
+            <small>
+              <Delivery message={message} />
+            </small>
           </li>
         ))}
       </ul>
@@ -116,22 +155,36 @@ const Box = (): JSX.Element | null => {
   const { data, reload } = useData(() => ask<Boxes>('/v1/boxes'), []);
   const [asks, setAsks] = useState(false);
   // People paste the whole command that they were sent.
-  const send = (field: Fields): Promise<void> => post('/v1/boxes', { line: field('line').replace(/wizefs box use|'/g, '').trim() }).then(reload);
-  return data && (
-    <section class="card">
-      <h2>{t.mail.box}</h2>
-      {data.used.length === 0 && <p>{t.mail.noBox}</p>}
-      {data.used.map(({ id, at, problem }) => (
-        <p key={id}><Mark state={problem ? 'warn' : 'ok'}>{t.mail.waitsAt(safe(at))}</Mark> {problem && safe(problem)}</p>
-      ))}
-      <button type="button" onClick={() => setAsks(true)}>{t.mail.chooseBox}</button>
-      {asks && (
-        <Ask title={t.mail.chooseBox} action={t.save} send={send} close={() => setAsks(false)}>
-          <p>{t.mail.boxText}</p>
-          <Command text="wizefs box add NAME" />
-          <label>{t.mail.boxLine}<input name="line" required spellcheck={false} /></label>
-        </Ask>
-      )}
-    </section>
+  const send = (field: Fields): Promise<void> =>
+    post('/v1/boxes', {
+      line: field('line')
+        .replace(/wizefs box use|'/g, '')
+        .trim(),
+    }).then(reload);
+  return (
+    data && (
+      <section class="card">
+        <h2>{t.mail.box}</h2>
+        {data.used.length === 0 && <p>{t.mail.noBox}</p>}
+        {data.used.map(({ id, at, problem }) => (
+          <p key={id}>
+            <Mark state={problem ? 'warn' : 'ok'}>{t.mail.waitsAt(safe(at))}</Mark> {problem && safe(problem)}
+          </p>
+        ))}
+        <button type="button" onClick={() => setAsks(true)}>
+          {t.mail.chooseBox}
+        </button>
+        {asks && (
+          <Ask title={t.mail.chooseBox} action={t.save} send={send} close={() => setAsks(false)}>
+            <p>{t.mail.boxText}</p>
+            <Command text="wizefs box add NAME" />
+            <label>
+              {t.mail.boxLine}
+              <input name="line" required spellcheck={false} />
+            </label>
+          </Ask>
+        )}
+      </section>
+    )
   );
 };

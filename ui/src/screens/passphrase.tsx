@@ -14,10 +14,18 @@ type FieldProps = { label: string; value: string; change: (value: string) => voi
 
 export const PassphraseField = ({ label, value, change, isNew, isShown }: FieldProps): JSX.Element => {
   const common = {
-    value, required: true, spellcheck: false, autocomplete: isNew ? 'new-password' : 'current-password',
+    value,
+    required: true,
+    spellcheck: false,
+    autocomplete: isNew ? 'new-password' : 'current-password',
     onInput: (event: { currentTarget: HTMLInputElement }): void => change(event.currentTarget.value),
   } as const;
-  return <label>{label}{isShown ? <input type="text" {...common} /> : <input type="password" {...common} />}</label>;
+  return (
+    <label>
+      {label}
+      {isShown ? <input type="text" {...common} /> : <input type="password" {...common} />}
+    </label>
+  );
 };
 
 /** The two fields for a new passphrase, and what was typed if both are the same. */
@@ -50,19 +58,24 @@ export const Unlock = ({ bucket, done, open }: UnlockProps): JSX.Element => {
     setAsks(false);
     setLost(false);
   };
-  const connect: Open = open ?? ((passphrase) => post(`/v1/buckets/${bucket}/mount`, { passphrase: inBase64(passphrase) }));
+  const connect: Open =
+    open ?? ((passphrase) => post(`/v1/buckets/${bucket}/mount`, { passphrase: inBase64(passphrase) }));
   const finish = (): void => {
     close();
     done();
   };
   return (
     <>
-      <button type="button" class="main" onClick={() => setAsks(true)}>{t.unlock}</button>
+      <button type="button" class="main" onClick={() => setAsks(true)}>
+        {t.unlock}
+      </button>
       {asks && (
         <Dialog title={t.unlockTitle(bucket)} close={close}>
-          {isLost
-            ? <WithFile bucket={bucket} open={connect} done={finish} close={close} />
-            : <WithPassphrase open={connect} done={finish} close={close} lost={() => setLost(true)} />}
+          {isLost ? (
+            <WithFile bucket={bucket} open={connect} done={finish} close={close} />
+          ) : (
+            <WithPassphrase open={connect} done={finish} close={close} lost={() => setLost(true)} />
+          )}
         </Dialog>
       )}
     </>
@@ -86,10 +99,16 @@ const WithPassphrase = ({ open, done, close, lost }: FormProps & { lost: () => v
       <PassphraseField label={t.passphrase} value={passphrase} change={setPassphrase} />
       <Trouble failure={failure} />
       <div class="row">
-        <button type="submit" class="main" disabled={busy}>{t.unlock}</button>
-        <button type="button" onClick={close}>{t.cancel}</button>
+        <button type="submit" class="main" disabled={busy}>
+          {t.unlock}
+        </button>
+        <button type="button" onClick={close}>
+          {t.cancel}
+        </button>
       </div>
-      <button type="button" class="plain" onClick={lost}>{t.passphraseForgotten}</button>
+      <button type="button" class="plain" onClick={lost}>
+        {t.passphraseForgotten}
+      </button>
     </form>
   );
 };
@@ -120,14 +139,19 @@ const WithFile = ({ bucket, open, done, close }: FormProps & { bucket: string })
   return (
     <form onSubmit={send}>
       <p>{t.withFileText}</p>
-      <label>{t.recoveryFile}
+      <label>
+        {t.recoveryFile}
         <input type="file" required onChange={(event) => setFile(event.currentTarget.files?.[0] ?? null)} />
       </label>
       {fields}
       <Trouble failure={failure} />
       <div class="row">
-        <button type="submit" class="main" disabled={busy || !file || !chosen}>{t.unlock}</button>
-        <button type="button" onClick={close}>{t.cancel}</button>
+        <button type="submit" class="main" disabled={busy || !file || !chosen}>
+          {t.unlock}
+        </button>
+        <button type="button" onClick={close}>
+          {t.cancel}
+        </button>
       </div>
     </form>
   );
@@ -142,20 +166,31 @@ export const ChangePassphrase = ({ bucket, close }: { bucket: string; close: () 
     event.preventDefault();
     if (!chosen) return;
     run(async () => {
-      await ask(`/v1/buckets/${bucket}/passphrase`, { method: 'PUT', json: { old: inBase64(old), new: inBase64(chosen) } });
+      await ask(`/v1/buckets/${bucket}/passphrase`, {
+        method: 'PUT',
+        json: { old: inBase64(old), new: inBase64(chosen) },
+      });
       setDone(true);
     });
   };
   return (
     <Dialog title={t.changePassphrase} close={close}>
-      {isDone ? <p role="status"><Mark state="ok">{t.passphraseChanged(bucket)}</Mark></p> : (
+      {isDone ? (
+        <p role="status">
+          <Mark state="ok">{t.passphraseChanged(bucket)}</Mark>
+        </p>
+      ) : (
         <form onSubmit={send}>
           <PassphraseField label={t.oldPassphrase} value={old} change={setOld} />
           {fields}
           <Trouble failure={failure} />
           <div class="row">
-            <button type="submit" class="main" disabled={busy || !chosen}>{t.changePassphrase}</button>
-            <button type="button" onClick={close}>{t.cancel}</button>
+            <button type="submit" class="main" disabled={busy || !chosen}>
+              {t.changePassphrase}
+            </button>
+            <button type="button" onClick={close}>
+              {t.cancel}
+            </button>
           </div>
         </form>
       )}

@@ -10,10 +10,22 @@ import { t } from '../texts.ts';
 
 type Kind = 'picture' | 'pdf' | 'sound' | 'film' | 'text';
 const TYPES: Record<string, [Kind, string]> = {
-  png: ['picture', 'image/png'], jpg: ['picture', 'image/jpeg'], jpeg: ['picture', 'image/jpeg'], gif: ['picture', 'image/gif'],
-  webp: ['picture', 'image/webp'], avif: ['picture', 'image/avif'], bmp: ['picture', 'image/bmp'], svg: ['picture', 'image/svg+xml'],
-  pdf: ['pdf', 'application/pdf'], mp3: ['sound', 'audio/mpeg'], wav: ['sound', 'audio/wav'], ogg: ['sound', 'audio/ogg'],
-  flac: ['sound', 'audio/flac'], m4a: ['sound', 'audio/mp4'], mp4: ['film', 'video/mp4'], webm: ['film', 'video/webm'],
+  png: ['picture', 'image/png'],
+  jpg: ['picture', 'image/jpeg'],
+  jpeg: ['picture', 'image/jpeg'],
+  gif: ['picture', 'image/gif'],
+  webp: ['picture', 'image/webp'],
+  avif: ['picture', 'image/avif'],
+  bmp: ['picture', 'image/bmp'],
+  svg: ['picture', 'image/svg+xml'],
+  pdf: ['pdf', 'application/pdf'],
+  mp3: ['sound', 'audio/mpeg'],
+  wav: ['sound', 'audio/wav'],
+  ogg: ['sound', 'audio/ogg'],
+  flac: ['sound', 'audio/flac'],
+  m4a: ['sound', 'audio/mp4'],
+  mp4: ['film', 'video/mp4'],
+  webm: ['film', 'video/webm'],
 };
 /** The most that a preview fetches, and the part of a text that it shows. */
 const MOST = 256 << 20;
@@ -67,25 +79,46 @@ export const Preview = ({ bucket, path, bytes, blake3 }: Props): JSX.Element | n
     };
   }, [bucket, path, blake3]);
   if (failure) return <Trouble failure={failure} />;
-  if (!shown) return <p><small>{t.noPreview}</small></p>;
+  if (!shown)
+    return (
+      <p>
+        <small>{t.noPreview}</small>
+      </p>
+    );
   const name = t.previewOf(decode(last(path)));
   switch (shown.kind) {
-    case 'picture': return <img class="preview" src={shown.url} alt={name} />;
-    case 'pdf': return <iframe class="preview" src={shown.url} title={name} />;
-    case 'sound': return <audio class="preview" src={shown.url} controls aria-label={name} />;
-    case 'film': return <video class="preview" src={shown.url} controls aria-label={name} />;
-    default: return <Text key={shown.tag} bucket={bucket} path={path} shown={shown} bytes={bytes} />;
+    case 'picture':
+      return <img class="preview" src={shown.url} alt={name} />;
+    case 'pdf':
+      return <iframe class="preview" src={shown.url} title={name} />;
+    case 'sound':
+      return <audio class="preview" src={shown.url} controls aria-label={name} />;
+    case 'film':
+      return <video class="preview" src={shown.url} controls aria-label={name} />;
+    default:
+      return <Text key={shown.tag} bucket={bucket} path={path} shown={shown} bytes={bytes} />;
   }
 };
 
-const Text = ({ bucket, path, shown, bytes }: { bucket: string; path: string; shown: Shown; bytes: number }): JSX.Element => {
+const Text = ({
+  bucket,
+  path,
+  shown,
+  bytes,
+}: {
+  bucket: string;
+  path: string;
+  shown: Shown;
+  bytes: number;
+}): JSX.Element => {
   const { busy, failure, run } = useWork();
   const [draft, setDraft] = useState<string | null>(null);
-  const save = (): void => run(async () => {
-    const headers = { 'if-match': shown.tag ?? '*' };
-    await request(fileUrl(bucket, path), { method: 'PUT', body: draft ?? '', headers });
-    setDraft(null);
-  });
+  const save = (): void =>
+    run(async () => {
+      const headers = { 'if-match': shown.tag ?? '*' };
+      await request(fileUrl(bucket, path), { method: 'PUT', body: draft ?? '', headers });
+      setDraft(null);
+    });
   const label = t.previewOf(decode(last(path)));
   if (draft !== null) {
     return (
@@ -93,8 +126,12 @@ const Text = ({ bucket, path, shown, bytes }: { bucket: string; path: string; sh
         <textarea aria-label={label} value={draft} rows={12} onInput={(event) => setDraft(event.currentTarget.value)} />
         <Trouble failure={failure} />
         <div class="row">
-          <button type="button" class="main" disabled={busy} onClick={save}>{t.save}</button>
-          <button type="button" onClick={() => setDraft(null)}>{t.cancel}</button>
+          <button type="button" class="main" disabled={busy} onClick={save}>
+            {t.save}
+          </button>
+          <button type="button" onClick={() => setDraft(null)}>
+            {t.cancel}
+          </button>
         </div>
       </div>
     );
@@ -102,9 +139,19 @@ const Text = ({ bucket, path, shown, bytes }: { bucket: string; path: string; sh
   return (
     <>
       {/* It scrolls, so the keyboard must reach it. */}
-      <pre class="preview" role="region" aria-label={label} tabIndex={0}>{shown.text}</pre>
-      {bytes > EDITABLE && <p><small>{t.beginning(size(TEXT))}</small></p>}
-      {shown.tag && <button type="button" onClick={() => setDraft(shown.text)}>{t.edit}</button>}
+      <pre class="preview" role="region" aria-label={label} tabIndex={0}>
+        {shown.text}
+      </pre>
+      {bytes > EDITABLE && (
+        <p>
+          <small>{t.beginning(size(TEXT))}</small>
+        </p>
+      )}
+      {shown.tag && (
+        <button type="button" onClick={() => setDraft(shown.text)}>
+          {t.edit}
+        </button>
+      )}
     </>
   );
 };

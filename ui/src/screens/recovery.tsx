@@ -21,14 +21,20 @@ export const Recovery = ({ bucket, next }: { bucket: string; next: string }): JS
   const [passphrase, setPassphrase] = useState(known ?? '');
   const [isSaved, setSaved] = useState(false);
   const { busy, failure, run } = useWork();
-  useEffect(() => () => {
-    justChosen = null;
-  }, []);
+  useEffect(
+    () => () => {
+      justChosen = null;
+    },
+    [],
+  );
   const save = (event: Event): void => {
     event.preventDefault();
     run(async () => {
       const { content } = await post<Content>(`/v1/buckets/${bucket}/recovery`, { passphrase: inBase64(passphrase) });
-      saveAs(`${bucket}.recovery`, Uint8Array.from(atob(content), (char) => char.charCodeAt(0)));
+      saveAs(
+        `${bucket}.recovery`,
+        Uint8Array.from(atob(content), (char) => char.charCodeAt(0)),
+      );
       setSaved(true);
     });
   };
@@ -41,8 +47,12 @@ export const Recovery = ({ bucket, next }: { bucket: string; next: string }): JS
         <Trouble failure={failure} />
         <p role="status">{isSaved && <Mark state="ok">{t.recoverySaved(`${bucket}.recovery`)}</Mark>}</p>
         <div class="row">
-          <button type="submit" class={isSaved ? '' : 'main'} disabled={busy}>{t.saveRecovery}</button>
-          <a class={isSaved ? 'button main' : 'button'} href={link(next, bucket)}>{isSaved ? t.openFolder(bucket) : t.withoutRecovery}</a>
+          <button type="submit" class={isSaved ? '' : 'main'} disabled={busy}>
+            {t.saveRecovery}
+          </button>
+          <a class={isSaved ? 'button main' : 'button'} href={link(next, bucket)}>
+            {isSaved ? t.openFolder(bucket) : t.withoutRecovery}
+          </a>
         </div>
       </form>
     </>

@@ -30,16 +30,30 @@ export const Search = ({ text, file }: { text: string; file: string }): JSX.Elem
   const isAddress = /^1[1-9A-HJ-NP-Za-km-z]{25,40}$/.test(text);
   return (
     <>
-      <Title key={file}>{file ? t.whereRecorded(safe(file)) : t.resultsFor(isHash(text) ? short(text) : safe(text))}</Title>
+      <Title key={file}>
+        {file ? t.whereRecorded(safe(file)) : t.resultsFor(isHash(text) ? short(text) : safe(text))}
+      </Title>
       <Trouble failure={failure} again={reload} />
-      {typeof block === 'number' && <p><a href={link('ledger', 'block', String(block))}>{t.block(block)}</a></p>}
+      {typeof block === 'number' && (
+        <p>
+          <a href={link('ledger', 'block', String(block))}>{t.block(block)}</a>
+        </p>
+      )}
       {isHash(text) && <TokenLink sha256={text.toLowerCase()} />}
-      {isAddress && <p><a href={link('wallet', text)}>{t.addressOf(text)}</a></p>}
+      {isAddress && (
+        <p>
+          <a href={link('wallet', text)}>{t.addressOf(text)}</a>
+        </p>
+      )}
       {data?.length === 0 && (
-        <p><Mark state="none">{isHash(text) ? t.contentUnknown : t.noMatch}</Mark></p>
+        <p>
+          <Mark state="none">{isHash(text) ? t.contentUnknown : t.noMatch}</Mark>
+        </p>
       )}
       <ul class="results">
-        {data?.slice(0, 500).map((found) => <Result key={found.txid + pathOf(found)} found={found} />)}
+        {data?.slice(0, 500).map((found) => (
+          <Result key={found.txid + pathOf(found)} found={found} />
+        ))}
       </ul>
     </>
   );
@@ -49,14 +63,24 @@ const Result = ({ found }: { found: Match }): JSX.Element => {
   const name = safe(found.path ?? '');
   return (
     <li>
-      {found.current && found.bucket
-        ? <a href={link(found.kind === 'directory' ? 'folders' : 'file', found.bucket, pathOf(found))}>{name}</a>
-        : <span>{name}</span>}
-      {' '}<small>
-        {found.bucket && <>{t.inFolder} {found.bucket}, </>}
+      {found.current && found.bucket ? (
+        <a href={link(found.kind === 'directory' ? 'folders' : 'file', found.bucket, pathOf(found))}>{name}</a>
+      ) : (
+        <span>{name}</span>
+      )}{' '}
+      <small>
+        {found.bucket && (
+          <>
+            {t.inFolder} {found.bucket},{' '}
+          </>
+        )}
         {typeof found.size === 'number' && <>{size(found.size)}, </>}
         {found.time && <Time of={found.time} />}
-        {found.block !== null && found.block !== undefined && <>, <a href={link('ledger', 'transaction', found.txid)}>{t.block(found.block)}</a></>}
+        {found.block !== null && found.block !== undefined && (
+          <>
+            , <a href={link('ledger', 'transaction', found.txid)}>{t.block(found.block)}</a>
+          </>
+        )}
       </small>{' '}
       {found.current ? <Mark state="ok">{t.isThereNow}</Mark> : <Mark state="none">{t.wasThere}</Mark>}
     </li>

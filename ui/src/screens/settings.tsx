@@ -24,12 +24,18 @@ const Look = (): JSX.Element => {
   return (
     <section class="card">
       <h2>{t.thisBrowser}</h2>
-      <label>{t.language}
+      <label>
+        {t.language}
         <select value={language} onChange={(event) => changeLanguage(event.currentTarget.value)}>
-          {Object.entries(LANGUAGES).map(([tag, name]) => <option key={tag} value={tag} lang={tag}>{name}</option>)}
+          {Object.entries(LANGUAGES).map(([tag, name]) => (
+            <option key={tag} value={tag} lang={tag}>
+              {name}
+            </option>
+          ))}
         </select>
       </label>
-      <label>{t.colours}
+      <label>
+        {t.colours}
         <select value={colours} onChange={(event) => change(event.currentTarget.value as Scheme)}>
           <option value="system">{t.asSystem}</option>
           <option value="light">{t.light}</option>
@@ -43,10 +49,11 @@ const Look = (): JSX.Element => {
 export const Settings = (): JSX.Element => {
   const { data, failure, reload } = useData(() => ask<NodeSettings>('/v1/settings'), []);
   const { busy, failure: unsaved, run } = useWork();
-  const change = (json: Partial<NodeSettings>): void => run(async () => {
-    await ask('/v1/settings', { method: 'PATCH', json });
-    reload();
-  });
+  const change = (json: Partial<NodeSettings>): void =>
+    run(async () => {
+      await ask('/v1/settings', { method: 'PATCH', json });
+      reload();
+    });
   return (
     <>
       <Title>{t.screens.settings}</Title>
@@ -57,7 +64,9 @@ export const Settings = (): JSX.Element => {
       <section class="card">
         <h2>{t.sessions}</h2>
         <p>{t.sessionsText}</p>
-        <button type="button" disabled={busy} onClick={() => run(endAll)}>{t.signOutAll}</button>
+        <button type="button" disabled={busy} onClick={() => run(endAll)}>
+          {t.signOutAll}
+        </button>
       </section>
       <Commands />
     </>
@@ -69,17 +78,25 @@ export const LoginOffer = (): JSX.Element | null => {
   const { data, reload } = useData(() => ask<NodeSettings>('/v1/settings'), []);
   const { busy, failure, run } = useWork();
   if (!data || data.login === null) return null;
-  const change = (login: boolean): void => run(async () => {
-    await ask('/v1/settings', { method: 'PATCH', json: { login } });
-    reload();
-  });
+  const change = (login: boolean): void =>
+    run(async () => {
+      await ask('/v1/settings', { method: 'PATCH', json: { login } });
+      reload();
+    });
   return (
     <section class="card" aria-label={t.startAtLogin}>
       <label class="tick">
-        <input type="checkbox" checked={data.login} disabled={busy} onChange={(event) => change(event.currentTarget.checked)} />
+        <input
+          type="checkbox"
+          checked={data.login}
+          disabled={busy}
+          onChange={(event) => change(event.currentTarget.checked)}
+        />
         {t.startAtLogin}
       </label>
-      <p><small>{t.loginWhy}</small></p>
+      <p>
+        <small>{t.loginWhy}</small>
+      </p>
       <Trouble failure={failure} />
     </section>
   );
@@ -100,30 +117,42 @@ const Start = ({ settings, busy, change }: StartProps): JSX.Element => {
       <h2>{t.whenStarted}</h2>
       <label class="tick">
         <input
-          type="checkbox" checked={settings.login === true} disabled={busy || settings.login === null}
+          type="checkbox"
+          checked={settings.login === true}
+          disabled={busy || settings.login === null}
           onChange={(event) => change({ login: event.currentTarget.checked })}
         />
         {t.startAtLogin}
       </label>
-      <p><small>{settings.login === null ? t.noLogin : t.loginWhy}</small></p>
+      <p>
+        <small>{settings.login === null ? t.noLogin : t.loginWhy}</small>
+      </p>
       <fieldset>
         <legend>{t.connectAtStart}</legend>
         {offered.map(({ origin }) => (
           <label key={origin} class="tick">
             <input
-              type="checkbox" checked={connected.includes(origin)} disabled={busy}
+              type="checkbox"
+              checked={connected.includes(origin)}
+              disabled={busy}
               onChange={(event) => toggle(origin, event.currentTarget.checked)}
             />
             {origin}
           </label>
         ))}
       </fieldset>
-      <label>{t.checkEvery}
+      <label>
+        {t.checkEvery}
         <select
-          value={String(settings.verify_every)} disabled={busy}
+          value={String(settings.verify_every)}
+          disabled={busy}
           onChange={(event) => change({ verify_every: Number(event.currentTarget.value) })}
         >
-          {[...new Set([0, 1, 7, 30, settings.verify_every])].map((days) => <option key={days} value={String(days)}>{t.everyDays(days)}</option>)}
+          {[...new Set([0, 1, 7, 30, settings.verify_every])].map((days) => (
+            <option key={days} value={String(days)}>
+              {t.everyDays(days)}
+            </option>
+          ))}
         </select>
       </label>
     </section>
@@ -134,12 +163,35 @@ const Addresses = ({ settings }: { settings: NodeSettings }): JSX.Element => (
   <section class="card">
     <h2>{t.thisNode}</h2>
     <dl>
-      <div><dt>{t.rootFolder}</dt><dd><code>{settings.root}</code></dd></div>
-      <div><dt>REST</dt><dd><code>{settings.rest ?? t.off}</code></dd></div>
-      <div><dt>gRPC</dt><dd><code>{settings.grpc ?? t.off}</code></dd></div>
-      <div><dt>{t.token}</dt><dd>{settings.token ? t.on : t.off}</dd></div>
-      <div><dt>{t.users}</dt><dd>{settings.users ? settings.users.join(', ') : t.everybody}</dd></div>
+      <div>
+        <dt>{t.rootFolder}</dt>
+        <dd>
+          <code>{settings.root}</code>
+        </dd>
+      </div>
+      <div>
+        <dt>REST</dt>
+        <dd>
+          <code>{settings.rest ?? t.off}</code>
+        </dd>
+      </div>
+      <div>
+        <dt>gRPC</dt>
+        <dd>
+          <code>{settings.grpc ?? t.off}</code>
+        </dd>
+      </div>
+      <div>
+        <dt>{t.token}</dt>
+        <dd>{settings.token ? t.on : t.off}</dd>
+      </div>
+      <div>
+        <dt>{t.users}</dt>
+        <dd>{settings.users ? settings.users.join(', ') : t.everybody}</dd>
+      </div>
     </dl>
-    <p><small>{t.changedInConf}</small></p>
+    <p>
+      <small>{t.changedInConf}</small>
+    </p>
   </section>
 );

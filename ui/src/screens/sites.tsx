@@ -18,16 +18,24 @@ type Draft = { name: string; items: Item[]; base: string | null };
 const MOST_FILES = 100_000;
 
 /** The node leaves these out, so they are not even sent: `.git` can be larger than the site. */
-const isHidden = (path: string): boolean => path.split('/').some((part) => part.startsWith('.') && part !== '.well-known');
+const isHidden = (path: string): boolean =>
+  path.split('/').some((part) => part.startsWith('.') && part !== '.well-known');
 
 /** A single folder is the top of the site, and suggests its name. */
 const draftOf = (given: Item[]): Draft => {
   const first = `${given[0]?.path.split('/')[0]}/`;
   const top = given.every(({ path }) => path.startsWith(first)) ? first : '';
-  const items = given.map(({ file, path }) => ({ file, path: path.slice(top.length) })).filter(({ path }) => !isHidden(path));
+  const items = given
+    .map(({ file, path }) => ({ file, path: path.slice(top.length) }))
+    .filter(({ path }) => !isHidden(path));
   if (items.length === 0) throw new Failure('no-files', 'there is no file to publish');
   if (items.length > MOST_FILES) throw new Failure('too-large', 'a site has at most 100,000 files');
-  const words = top.toLowerCase().normalize('NFD').replace(/\p{M}/gu, '').match(/[a-z0-9]+/g) ?? [];
+  const words =
+    top
+      .toLowerCase()
+      .normalize('NFD')
+      .replace(/\p{M}/gu, '')
+      .match(/[a-z0-9]+/g) ?? [];
   return { name: words.join('-'), items, base: null };
 };
 
@@ -47,7 +55,9 @@ export const Sites = (): JSX.Element => {
   };
   return (
     <div onDragOver={(event) => event.preventDefault()} onDrop={drop}>
-      <header class="head"><Title>{t.screens.sites}</Title></header>
+      <header class="head">
+        <Title>{t.screens.sites}</Title>
+      </header>
       <p>{t.sites.explained}</p>
       <div class="zone">
         <p>{t.sites.drop}</p>
@@ -55,11 +65,27 @@ export const Sites = (): JSX.Element => {
       </div>
       <Trouble failure={failure ?? unread} />
       <div role="status">
-        {last && <p><Mark state="ok">{t.sites.published(last.name)}</Mark></p>}
-        {last?.base && <p><Mark state="warn">{t.sites.linksLeave(safe(last.base))}</Mark></p>}
+        {last && (
+          <p>
+            <Mark state="ok">{t.sites.published(last.name)}</Mark>
+          </p>
+        )}
+        {last?.base && (
+          <p>
+            <Mark state="warn">{t.sites.linksLeave(safe(last.base))}</Mark>
+          </p>
+        )}
       </div>
-      {last?.base && <button type="button" onClick={() => setDraft(last)}>{t.sites.keepLinks}</button>}
-      <ul class="cards">{data?.sites.map((site) => <Card key={site.name} site={site} reload={reload} />)}</ul>
+      {last?.base && (
+        <button type="button" onClick={() => setDraft(last)}>
+          {t.sites.keepLinks}
+        </button>
+      )}
+      <ul class="cards">
+        {data?.sites.map((site) => (
+          <Card key={site.name} site={site} reload={reload} />
+        ))}
+      </ul>
       <details>
         <summary>{t.sites.forOthers}</summary>
         <p>{t.sites.forOthersText}</p>
@@ -78,11 +104,21 @@ const Card = ({ site, reload }: { site: Site; reload: () => void }): JSX.Element
   return (
     <li class="card">
       <h2>{site.name}</h2>
-      <p>{site.served && site.url ? <a href={site.url} target="_blank" rel="noreferrer">{site.url}</a> : <Mark state="none">{t.sites.stopped}</Mark>}</p>
+      <p>
+        {site.served && site.url ? (
+          <a href={site.url} target="_blank" rel="noreferrer">
+            {site.url}
+          </a>
+        ) : (
+          <Mark state="none">{t.sites.stopped}</Mark>
+        )}
+      </p>
       {site.from && <p class="where">{t.sites.copyOf(safe(site.from))}</p>}
       <Trouble failure={failure} />
       <div class="row">
-        <a class="button" href={link('folders', site.name)}>{t.sites.files}</a>
+        <a class="button" href={link('folders', site.name)}>
+          {t.sites.files}
+        </a>
         <button type="button" onClick={() => run(() => ask(`/v1/buckets/${site.name}/site`, change).then(reload))}>
           {site.served ? t.sites.stop : t.sites.start}
         </button>
@@ -110,11 +146,21 @@ const Publish = ({ draft: { items, base, name: suggested }, sites, close, done }
   const title = t.sites.publishTitle(t.files(items.length, number(items.length)), size(bytes));
   return (
     <Ask title={title} action={replaces ? t.sites.replace(name) : t.sites.publish} send={send} close={close}>
-      <label>{t.sites.name}
-        <input value={name} required pattern="[a-z0-9]([a-z0-9\-]{0,61}[a-z0-9])?" onInput={(event) => setName(event.currentTarget.value)} />
+      <label>
+        {t.sites.name}
+        <input
+          value={name}
+          required
+          pattern="[a-z0-9]([a-z0-9\-]{0,61}[a-z0-9])?"
+          onInput={(event) => setName(event.currentTarget.value)}
+        />
       </label>
       <p role="status">{replaces && <Mark state="warn">{t.sites.replaces(name)}</Mark>}</p>
-      {!items.some(({ path }) => path === 'index.html') && <p><Mark state="warn">{t.sites.noIndex}</Mark></p>}
+      {!items.some(({ path }) => path === 'index.html') && (
+        <p>
+          <Mark state="warn">{t.sites.noIndex}</Mark>
+        </p>
+      )}
       {sent > 0 && <progress max={bytes} value={sent} aria-label={t.upload} />}
     </Ask>
   );

@@ -18,14 +18,28 @@ export const Status = (): JSX.Element => {
       <Title>{t.screens.status}</Title>
       <Trouble failure={failure} again={reload} />
       {node && (
-        <p class="big">{node.problem ? <Mark state="bad">{node.problem}</Mark> : <Mark state="ok">{t.nodeWorks}</Mark>}</p>
+        <p class="big">
+          {node.problem ? <Mark state="bad">{node.problem}</Mark> : <Mark state="ok">{t.nodeWorks}</Mark>}
+        </p>
       )}
       {node && ledger && (
         <dl>
-          <div><dt>{t.version}</dt><dd>{node.version}</dd></div>
-          <div><dt>{t.runsSince}</dt><dd>{node.since && <Time of={node.since} />}</dd></div>
-          <div><dt>{t.transactions}</dt><dd>{number(ledger.transactions)}</dd></div>
-          <div><dt>{t.waitingNow}</dt><dd>{number(ledger.pending + ledger.unsettled)}</dd></div>
+          <div>
+            <dt>{t.version}</dt>
+            <dd>{node.version}</dd>
+          </div>
+          <div>
+            <dt>{t.runsSince}</dt>
+            <dd>{node.since && <Time of={node.since} />}</dd>
+          </div>
+          <div>
+            <dt>{t.transactions}</dt>
+            <dd>{number(ledger.transactions)}</dd>
+          </div>
+          <div>
+            <dt>{t.waitingNow}</dt>
+            <dd>{number(ledger.pending + ledger.unsettled)}</dd>
+          </div>
         </dl>
       )}
       {data && <Checkpoint status={data} done={reload} />}
@@ -39,24 +53,31 @@ export const Status = (): JSX.Element => {
 export const Checkpoint = ({ status, done }: { status: NodeStatus; done: () => void }): JSX.Element => {
   const { busy, failure, run } = useWork();
   const { witnessed, witnessed_time: time } = status.ledger;
-  const keep = (): void => run(async () => {
-    const note = await (await request('/log/checkpoint')).text();
-    saveAs(`checkpoint-${new Date().toISOString().slice(0, 10)}.txt`, note, 'text/plain');
-    await request('/v1/log/witnessed', { method: 'POST', body: note });
-    done();
-  });
+  const keep = (): void =>
+    run(async () => {
+      const note = await (await request('/log/checkpoint')).text();
+      saveAs(`checkpoint-${new Date().toISOString().slice(0, 10)}.txt`, note, 'text/plain');
+      await request('/v1/log/witnessed', { method: 'POST', body: note });
+      done();
+    });
   return (
     <section class="card">
       <h2>{t.checkpoint}</h2>
       <p>{t.checkpointWhy}</p>
       <p>
-        {typeof witnessed === 'number'
-          ? <Mark state="ok">{t.checkpointKept(number(witnessed))} {time && <Time of={time} />}</Mark>
-          : <Mark state="warn">{t.checkpointNone}</Mark>}
+        {typeof witnessed === 'number' ? (
+          <Mark state="ok">
+            {t.checkpointKept(number(witnessed))} {time && <Time of={time} />}
+          </Mark>
+        ) : (
+          <Mark state="warn">{t.checkpointNone}</Mark>
+        )}
       </p>
       {typeof witnessed === 'number' && <p>{t.checkpointWhere}</p>}
       <Trouble failure={failure} />
-      <button type="button" disabled={busy} onClick={keep}>{t.keepCheckpoint}</button>
+      <button type="button" disabled={busy} onClick={keep}>
+        {t.keepCheckpoint}
+      </button>
     </section>
   );
 };
@@ -76,7 +97,12 @@ const Day = (): JSX.Element => {
       <Trouble failure={failure} />
       <div class="charts">
         {charts.map(([title, value, show]) => (
-          <Chart key={title} title={title} points={samples.map((sample) => ({ time: sample.time, value: value(sample) }))} show={show} />
+          <Chart
+            key={title}
+            title={title}
+            points={samples.map((sample) => ({ time: sample.time, value: value(sample) }))}
+            show={show}
+          />
         ))}
       </div>
     </section>
@@ -90,8 +116,16 @@ const Findings = ({ checks }: { checks: DoctorCheck[] }): JSX.Element => (
   <ul class="results">
     {checks.map((check) => (
       <li key={check.check + check.message}>
-        <Mark state={STATES[check.status] ?? 'none'}>{t.checks[check.check as keyof typeof t.checks] ?? check.check}</Mark>: {check.message}
-        {check.hint && <><br /><small>{check.hint}</small></>}
+        <Mark state={STATES[check.status] ?? 'none'}>
+          {t.checks[check.check as keyof typeof t.checks] ?? check.check}
+        </Mark>
+        : {check.message}
+        {check.hint && (
+          <>
+            <br />
+            <small>{check.hint}</small>
+          </>
+        )}
       </li>
     ))}
   </ul>
@@ -100,10 +134,11 @@ const Findings = ({ checks }: { checks: DoctorCheck[] }): JSX.Element => (
 const DoctorList = (): JSX.Element => {
   const { data, failure, reload } = useData(() => ask<Doctor>('/v1/doctor'), [], false);
   const { busy, failure: unfixed, run } = useWork();
-  const fix = (): void => run(async () => {
-    await post('/v1/doctor/fix');
-    reload();
-  });
+  const fix = (): void =>
+    run(async () => {
+      await post('/v1/doctor/fix');
+      reload();
+    });
   const checks = data?.checks ?? [];
   const bad = checks.filter((check) => STATES[check.status] !== 'ok');
   const fine = checks.filter((check) => STATES[check.status] === 'ok');
@@ -112,9 +147,16 @@ const DoctorList = (): JSX.Element => {
       <h2>{t.doctor}</h2>
       <Trouble failure={failure ?? unfixed} again={reload} />
       {bad.length > 0 && <Findings checks={bad} />}
-      {bad.length > 0 && <button type="button" disabled={busy} onClick={fix}>{t.fix}</button>}
+      {bad.length > 0 && (
+        <button type="button" disabled={busy} onClick={fix}>
+          {t.fix}
+        </button>
+      )}
       {fine.length > 0 && (
-        <details><summary>{t.checksFine(fine.length)}</summary><Findings checks={fine} /></details>
+        <details>
+          <summary>{t.checksFine(fine.length)}</summary>
+          <Findings checks={fine} />
+        </details>
       )}
     </section>
   );

@@ -39,8 +39,19 @@ export const OneToken = ({ id }: { id: string }): JSX.Element => {
           {token ? <Title>{titleOf(token)}</Title> : <Title>{isMissing ? t.tokens.none : t.loading}</Title>}
         </nav>
       </header>
-      {isMissing ? <p>{t.tokens.noneText} {t.tokens.howTo}</p> : <Trouble failure={failure} again={reload} />}
-      {token && <><Facts token={token} begin={setStep} /><Users token={token} begin={setStep} /></>}
+      {isMissing ? (
+        <p>
+          {t.tokens.noneText} {t.tokens.howTo}
+        </p>
+      ) : (
+        <Trouble failure={failure} again={reload} />
+      )}
+      {token && (
+        <>
+          <Facts token={token} begin={setStep} />
+          <Users token={token} begin={setStep} />
+        </>
+      )}
       <History id={id} people={people} />
       {token && step && <Change token={token} step={step} people={people} close={() => setStep(null)} done={reload} />}
     </>
@@ -51,26 +62,64 @@ type PartProps = { token: Token; begin: (step: Step) => void };
 
 const Facts = ({ token, begin }: PartProps): JSX.Element => {
   const { failure, run } = useWork();
-  const prove = async (): Promise<void> => saveAs(`${titleOf(token)}.token`, await (await request(`/v1/tokens/${token.sha256}/proof`)).text());
+  const prove = async (): Promise<void> =>
+    saveAs(`${titleOf(token)}.token`, await (await request(`/v1/tokens/${token.sha256}/proof`)).text());
   return (
     <section class="card">
       <h2>{ownerOf(token)}</h2>
-      {token.status === 'pending' && <p><Mark state="busy">{t.notFinal}</Mark></p>}
+      {token.status === 'pending' && (
+        <p>
+          <Mark state="busy">{t.notFinal}</Mark>
+        </p>
+      )}
       <dl>
-        <div><dt>{t.tokens.minted}</dt><dd>{token.minted && <Moment of={token.minted} />}</dd></div>
+        <div>
+          <dt>{t.tokens.minted}</dt>
+          <dd>{token.minted && <Moment of={token.minted} />}</dd>
+        </div>
         {token.bucket && token.path && (
-          <div><dt>{t.tokens.mintedFrom}</dt><dd><a href={link('file', token.bucket, pathOf(token))}>{token.bucket}/{safe(token.path)}</a>, {size(token.size)}</dd></div>
+          <div>
+            <dt>{t.tokens.mintedFrom}</dt>
+            <dd>
+              <a href={link('file', token.bucket, pathOf(token))}>
+                {token.bucket}/{safe(token.path)}
+              </a>
+              , {size(token.size)}
+            </dd>
+          </div>
         )}
-        <div><dt>{t.tokens.address}</dt><dd><code>{token.owner}</code></dd></div>
-        <div><dt>{t.tokens.hash}</dt><dd><code>{token.sha256}</code></dd></div>
+        <div>
+          <dt>{t.tokens.address}</dt>
+          <dd>
+            <code>{token.owner}</code>
+          </dd>
+        </div>
+        <div>
+          <dt>{t.tokens.hash}</dt>
+          <dd>
+            <code>{token.sha256}</code>
+          </dd>
+        </div>
       </dl>
       <Trouble failure={failure} />
       <div class="row">
-        <button type="button" class="main" onClick={() => run(prove)}>{t.tokens.prove}</button>
-        {token.wallet && <button type="button" onClick={() => begin({ op: 'give' })}>{t.tokens.give.title}</button>}
-        {token.wallet && <button type="button" onClick={() => begin({ op: 'burn' })}>{t.tokens.burn.title}</button>}
+        <button type="button" class="main" onClick={() => run(prove)}>
+          {t.tokens.prove}
+        </button>
+        {token.wallet && (
+          <button type="button" onClick={() => begin({ op: 'give' })}>
+            {t.tokens.give.title}
+          </button>
+        )}
+        {token.wallet && (
+          <button type="button" onClick={() => begin({ op: 'burn' })}>
+            {t.tokens.burn.title}
+          </button>
+        )}
       </div>
-      <p><small>{t.tokens.proofText}</small></p>
+      <p>
+        <small>{t.tokens.proofText}</small>
+      </p>
     </section>
   );
 };
@@ -81,11 +130,21 @@ const Users = ({ token, begin }: PartProps): JSX.Element => (
     <p>{t.tokens.seatsTaken(token.users.length, token.seats)}</p>
     {token.users.map(({ address, name, until, expired }) => (
       <p key={address} class="command">
-        <Mark state={expired ? 'warn' : 'ok'}>{(expired ? t.tokens.expired : t.tokens.mayUse)(safe(name ?? address), local(until))}</Mark>
-        {token.wallet && <button type="button" onClick={() => begin({ op: 'end', to: address })}>{t.tokens.end.title}</button>}
+        <Mark state={expired ? 'warn' : 'ok'}>
+          {(expired ? t.tokens.expired : t.tokens.mayUse)(safe(name ?? address), local(until))}
+        </Mark>
+        {token.wallet && (
+          <button type="button" onClick={() => begin({ op: 'end', to: address })}>
+            {t.tokens.end.title}
+          </button>
+        )}
       </p>
     ))}
-    {token.wallet && token.seats > 0 && <button type="button" onClick={() => begin({ op: 'lend' })}>{t.tokens.lend.title}</button>}
+    {token.wallet && token.seats > 0 && (
+      <button type="button" onClick={() => begin({ op: 'lend' })}>
+        {t.tokens.lend.title}
+      </button>
+    )}
   </section>
 );
 
@@ -94,18 +153,42 @@ type ChangeProps = { token: Token; step: Step; people: Person[]; close: () => vo
 const Change = ({ token, step: { op, to }, people, close, done }: ChangeProps): JSX.Element => {
   const send = async (field: Fields): Promise<void> => {
     const typed = field('to').trim();
-    const wanted = { give: { to: typed }, lend: { to: typed, until: untilOf(field) }, end: { to, end: true }, burn: {} }[op];
-    await post(`/v1/tokens/${token.sha256}/${op === 'end' ? 'lend' : op}`, { ...wanted, passphrase: field('passphrase') || null });
+    const wanted = {
+      give: { to: typed },
+      lend: { to: typed, until: untilOf(field) },
+      end: { to, end: true },
+      burn: {},
+    }[op];
+    await post(`/v1/tokens/${token.sha256}/${op === 'end' ? 'lend' : op}`, {
+      ...wanted,
+      passphrase: field('passphrase') || null,
+    });
     done();
   };
   const { title, text } = t.tokens[op];
   return (
     <Ask title={titleOf(token)} action={title} isFinal={op === 'give' || op === 'burn'} send={send} close={close}>
       <p>{text}</p>
-      {(op === 'give' || op === 'lend') && <label>{t.tokens.toWhom}<input name="to" required list="people" spellcheck={false} /></label>}
-      <datalist id="people">{people.filter(({ address }) => address !== token.owner).map(({ name }) => <option key={name} value={name} />)}</datalist>
+      {(op === 'give' || op === 'lend') && (
+        <label>
+          {t.tokens.toWhom}
+          <input name="to" required list="people" spellcheck={false} />
+        </label>
+      )}
+      <datalist id="people">
+        {people
+          .filter(({ address }) => address !== token.owner)
+          .map(({ name }) => (
+            <option key={name} value={name} />
+          ))}
+      </datalist>
       {op === 'lend' && <Until label={t.tokens.lastDay} required />}
-      {people.some(({ name, sealed }) => sealed && name === token.wallet) && <label>{t.passphrase}<input name="passphrase" type="password" required /></label>}
+      {people.some(({ name, sealed }) => sealed && name === token.wallet) && (
+        <label>
+          {t.passphrase}
+          <input name="passphrase" type="password" required />
+        </label>
+      )}
     </Ask>
   );
 };
@@ -132,7 +215,11 @@ const History = ({ id, people }: { id: string; people: Person[] }): JSX.Element 
       <h2>{t.history}</h2>
       <ol class="line">
         {data.events.map((event) => (
-          <li key={event.txid}><Moment of={event.time} /><br /><a href={link('ledger', 'transaction', event.txid)}>{sentence(event, people)}</a></li>
+          <li key={event.txid}>
+            <Moment of={event.time} />
+            <br />
+            <a href={link('ledger', 'transaction', event.txid)}>{sentence(event, people)}</a>
+          </li>
         ))}
       </ol>
     </section>

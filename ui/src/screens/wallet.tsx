@@ -22,15 +22,23 @@ export const Wallet = ({ name }: { name: string }): JSX.Element => {
       <header class="head">
         <Title>{t.screens.wallet}</Title>
         <div class="row">
-          <button type="button" onClick={() => setMakes(true)}>{t.newWallet}</button>
+          <button type="button" onClick={() => setMakes(true)}>
+            {t.newWallet}
+          </button>
           <More label={t.moreOf(t.screens.wallet)}>
-            <button type="button" disabled={busy} onClick={() => run(() => post('/v1/mine'))}>{t.sealNow}</button>
+            <button type="button" disabled={busy} onClick={() => run(() => post('/v1/mine'))}>
+              {t.sealNow}
+            </button>
           </More>
         </div>
       </header>
       <p>{t.coinsExplained}</p>
       <Trouble failure={failure ?? unsealed} again={reload} />
-      <ul class="cards">{data?.wallets.map((wallet) => <Card key={wallet.name} wallet={wallet} done={reload} />)}</ul>
+      <ul class="cards">
+        {data?.wallets.map((wallet) => (
+          <Card key={wallet.name} wallet={wallet} done={reload} />
+        ))}
+      </ul>
       {shown && <Came key={shown} name={shown} coins={data?.wallets.map((wallet) => wallet.balance) ?? []} />}
       {makes && <NewWallet close={() => setMakes(false)} done={reload} />}
     </>
@@ -45,21 +53,40 @@ const Card = ({ wallet, done }: { wallet: OneWallet; done: () => void }): JSX.El
     post(`/v1/wallets/${wallet.name}/rotate`, { passphrase: field('passphrase') || null }).then(() => setRotated(true));
   return (
     <li class="card">
-      <h2><a href={link('wallet', wallet.name)}>{wallet.name}</a></h2>
+      <h2>
+        <a href={link('wallet', wallet.name)}>{wallet.name}</a>
+      </h2>
       <p class="big">{t.coins(wallet.balance)}</p>
-      <p><code>{wallet.address}</code></p>
-      {wallet.sealed && <p><small>{t.hasPassphrase}</small></p>}
+      <p>
+        <code>{wallet.address}</code>
+      </p>
+      {wallet.sealed && (
+        <p>
+          <small>{t.hasPassphrase}</small>
+        </p>
+      )}
       <div class="row">
-        <button type="button" disabled={wallet.balance === 0} onClick={() => setSends(true)}>{t.send}</button>
-        <button type="button" onClick={() => void navigator.clipboard.writeText(wallet.address)}>{t.copyAddress}</button>
-        <button type="button" onClick={() => setRotates(true)}>{t.rotate}</button>
+        <button type="button" disabled={wallet.balance === 0} onClick={() => setSends(true)}>
+          {t.send}
+        </button>
+        <button type="button" onClick={() => void navigator.clipboard.writeText(wallet.address)}>
+          {t.copyAddress}
+        </button>
+        <button type="button" onClick={() => setRotates(true)}>
+          {t.rotate}
+        </button>
       </div>
       <p role="status">{isRotated && <Mark state="ok">{t.rotated}</Mark>}</p>
       {isRotated && <Command text={`wizefs wallet export ${wallet.name} -o new.key`} />}
       {rotates && (
         <Ask title={t.rotate} action={t.rotate} isFinal send={rotate} close={() => setRotates(false)}>
           <p>{t.rotateText}</p>
-          {wallet.sealed && <label>{t.passphrase}<input name="passphrase" type="password" required /></label>}
+          {wallet.sealed && (
+            <label>
+              {t.passphrase}
+              <input name="passphrase" type="password" required />
+            </label>
+          )}
         </Ask>
       )}
       {sends && <Send wallet={wallet} close={() => setSends(false)} done={done} />}
@@ -88,25 +115,57 @@ const Send = ({ wallet, close, done }: { wallet: OneWallet; close: () => void; d
   return (
     <Dialog title={t.sendFrom(wallet.name)} close={close}>
       <form onSubmit={send}>
-        <label>{t.receiver}
-          <input value={to} required autocomplete="off" spellcheck={false} onInput={(event) => setTo(event.currentTarget.value.trim())} />
+        <label>
+          {t.receiver}
+          <input
+            value={to}
+            required
+            autocomplete="off"
+            spellcheck={false}
+            onInput={(event) => setTo(event.currentTarget.value.trim())}
+          />
         </label>
-        {to && !isAddress(to) && <p role="status"><Mark state="bad">{t.noAddress}</Mark></p>}
-        <label>{t.amount}
-          <input value={amount} required inputmode="numeric" onInput={(event) => setAmount(event.currentTarget.value)} />
+        {to && !isAddress(to) && (
+          <p role="status">
+            <Mark state="bad">{t.noAddress}</Mark>
+          </p>
+        )}
+        <label>
+          {t.amount}
+          <input
+            value={amount}
+            required
+            inputmode="numeric"
+            onInput={(event) => setAmount(event.currentTarget.value)}
+          />
         </label>
         {wallet.sealed && (
-          <label>{t.passphrase}
-            <input type="password" value={passphrase} required onInput={(event) => setPassphrase(event.currentTarget.value)} />
+          <label>
+            {t.passphrase}
+            <input
+              type="password"
+              value={passphrase}
+              required
+              onInput={(event) => setPassphrase(event.currentTarget.value)}
+            />
           </label>
         )}
         <p role="status">
-          {coins > 0 && (rest < 0 ? <Mark state="bad">{t.tooMuch(number(wallet.balance))}</Mark> : t.remains(number(coins), number(rest)))}
+          {coins > 0 &&
+            (rest < 0 ? (
+              <Mark state="bad">{t.tooMuch(number(wallet.balance))}</Mark>
+            ) : (
+              t.remains(number(coins), number(rest))
+            ))}
         </p>
         <Trouble failure={failure} />
         <div class="row">
-          <button type="submit" class="main" disabled={busy || !isValid}>{t.sendCoins(number(coins))}</button>
-          <button type="button" onClick={close}>{t.cancel}</button>
+          <button type="submit" class="main" disabled={busy || !isValid}>
+            {t.sendCoins(number(coins))}
+          </button>
+          <button type="button" onClick={close}>
+            {t.cancel}
+          </button>
         </div>
       </form>
     </Dialog>
@@ -128,13 +187,26 @@ const NewWallet = ({ close, done }: { close: () => void; done: () => void }): JS
   return (
     <Dialog title={t.newWallet} close={close}>
       <form onSubmit={make}>
-        <label>{t.name}<input value={name} required autocomplete="off" onInput={(event) => setName(event.currentTarget.value)} /></label>
-        <label>{t.passphraseIfWanted}
-          <input type="password" value={passphrase} autocomplete="new-password" onInput={(event) => setPassphrase(event.currentTarget.value)} />
+        <label>
+          {t.name}
+          <input value={name} required autocomplete="off" onInput={(event) => setName(event.currentTarget.value)} />
         </label>
-        <p><small>{t.passphraseLost}</small></p>
+        <label>
+          {t.passphraseIfWanted}
+          <input
+            type="password"
+            value={passphrase}
+            autocomplete="new-password"
+            onInput={(event) => setPassphrase(event.currentTarget.value)}
+          />
+        </label>
+        <p>
+          <small>{t.passphraseLost}</small>
+        </p>
         <Trouble failure={failure} />
-        <button type="submit" class="main" disabled={busy}>{t.newWallet}</button>
+        <button type="submit" class="main" disabled={busy}>
+          {t.newWallet}
+        </button>
       </form>
     </Dialog>
   );
@@ -152,7 +224,13 @@ const Came = ({ name, coins }: { name: string; coins: number[] }): JSX.Element =
         {data?.map((line) => (
           <li key={line.txid}>
             <Time of={line.time} />: <Sentence line={line} />
-            {line.to?.map((receiver) => <p key={receiver.address}><small>{t.coins(receiver.amount)} → <code>{receiver.address}</code></small></p>)}
+            {line.to?.map((receiver) => (
+              <p key={receiver.address}>
+                <small>
+                  {t.coins(receiver.amount)} → <code>{receiver.address}</code>
+                </small>
+              </p>
+            ))}
           </li>
         ))}
       </ol>

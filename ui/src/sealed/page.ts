@@ -22,7 +22,9 @@ const unseal = async (file: Blob, passphrase: string): Promise<Blob | string> =>
     const decrypter = new Decrypter();
     decrypter.addPassphrase(passphrase.normalize('NFC'));
     // With this type, a browser saves the content and never runs it.
-    return await new Response(await decrypter.decrypt(sealed.stream()), { headers: { 'content-type': 'application/octet-stream' } }).blob();
+    return await new Response(await decrypter.decrypt(sealed.stream()), {
+      headers: { 'content-type': 'application/octet-stream' },
+    }).blob();
   } catch (error) {
     return String(error).includes('no identity matched') ? t.wrong : t.damaged;
   }
@@ -30,7 +32,13 @@ const unseal = async (file: Blob, passphrase: string): Promise<Blob | string> =>
 
 const chooser = element('input', { type: 'file', id: 'sealed' }) as HTMLInputElement;
 const zone = element('div', { class: 'zone' }, element('label', { for: 'sealed' }, t.drop), chooser);
-const field = element('input', { type: 'text', required: '', autocomplete: 'off', autocapitalize: 'off', spellcheck: 'false' }) as HTMLInputElement;
+const field = element('input', {
+  type: 'text',
+  required: '',
+  autocomplete: 'off',
+  autocapitalize: 'off',
+  spellcheck: 'false',
+}) as HTMLInputElement;
 const form = element('form', {}, element('label', {}, t.passphrase, field), element('button', {}, t.open));
 const [chosen, result] = [element('p', { class: 'mark' }), element('div', { role: 'status' })];
 let given: File | undefined;
@@ -46,7 +54,10 @@ const outcome = async (file: File): Promise<HTMLElement[]> => {
   const content = await unseal(file, field.value);
   if (typeof content === 'string') return [line('bad', '✗', content)];
   const name = file.name.replace(/\.age$/, '');
-  return [line('ok', '✓', t.opened(safe(name))), element('a', { href: URL.createObjectURL(content), download: name }, t.save(safe(name)))];
+  return [
+    line('ok', '✓', t.opened(safe(name))),
+    element('a', { href: URL.createObjectURL(content), download: name }, t.save(safe(name))),
+  ];
 };
 
 chooser.addEventListener('change', () => take([...(chooser.files ?? [])]));
@@ -60,7 +71,15 @@ form.addEventListener('submit', (event) => {
 });
 
 const main = document.querySelector('main');
-main?.replaceChildren(element('h1', {}, t.title), element('p', {}, t.stays), zone, chosen, form, result, element('p', {}, element('small', {}, t.limits)));
+main?.replaceChildren(
+  element('h1', {}, t.title),
+  element('p', {}, t.stays),
+  zone,
+  chosen,
+  form,
+  result,
+  element('p', {}, element('small', {}, t.limits)),
+);
 // A page that was made for one file holds it.
 const { name: held = '', sealed: inBase64 } = main?.dataset ?? {};
 if (inBase64) {

@@ -2,7 +2,8 @@
 import type * as en from './en-sharing.ts';
 
 export const sites: typeof en.sites = {
-  explained: 'Eine Website ist ein Ordner mit Seiten, die wizefs im Browser zeigt. Sie können später nachweisen, was wann auf jeder Seite stand.',
+  explained:
+    'Eine Website ist ein Ordner mit Seiten, die wizefs im Browser zeigt. Sie können später nachweisen, was wann auf jeder Seite stand.',
   drop: 'Legen Sie den Ordner einer Website hier ab. Um sie zu ändern, legen Sie ihn noch einmal ab.',
   choose: 'Ordner auswählen',
   publishTitle: (files, bytes) => `${files} veröffentlichen, ${bytes}`,
@@ -20,12 +21,14 @@ export const sites: typeof en.sites = {
   stop: 'Nicht mehr zeigen',
   start: 'Wieder zeigen',
   forOthers: 'Wie können andere sie lesen?',
-  forOthersText: 'Diese Adressen gelten nur auf diesem Computer. Ein Administrator kann die Websites hinter einem Webserver für alle öffnen:',
+  forOthersText:
+    'Diese Adressen gelten nur auf diesem Computer. Ein Administrator kann die Websites hinter einem Webserver für alle öffnen:',
   followText: 'Wer wizefs hat, kann dann eine geprüfte Kopie aufbewahren:',
 };
 
 export const tokens: typeof en.tokens = {
-  explained: 'Ein Token hält fest, wem der Inhalt einer Datei gehört und wer ihn bis wann nutzen darf. Wer die Datei hat, findet auch ihr Token.',
+  explained:
+    'Ein Token hält fest, wem der Inhalt einer Datei gehört und wer ihn bis wann nutzen darf. Wer die Datei hat, findet auch ihr Token.',
   howTo: 'Um eine Datei als Ihre einzutragen, öffnen Sie sie und wählen Sie Mehr, dann Als meine eintragen.',
   lookUp: 'Eigentümer einer Datei finden',
   next: 'Nächste Seite',
@@ -45,17 +48,28 @@ export const tokens: typeof en.tokens = {
   address: 'Adresse des Eigentümers',
   hash: 'Fingerabdruck (SHA-256)',
   prove: 'Eigentumsnachweis speichern',
-  proofText: 'Jeder kann Nachweis und Datei unter Nachweis prüfen ablegen. Das zeigt, wem das Token in diesem Protokoll gehört, nicht, wer das Werk geschaffen hat.',
+  proofText:
+    'Jeder kann Nachweis und Datei unter Nachweis prüfen ablegen. Das zeigt, wem das Token in diesem Protokoll gehört, nicht, wer das Werk geschaffen hat.',
   users: 'Wer es nutzen darf',
-  seatsTaken: (taken, seats) => (seats === 0 ? 'Es kann nicht verliehen werden' : `Leihen: ${taken} von höchstens ${seats}`),
+  seatsTaken: (taken, seats) =>
+    seats === 0 ? 'Es kann nicht verliehen werden' : `Leihen: ${taken} von höchstens ${seats}`,
   mayUse: (who, until) => `${who} darf es bis ${until} nutzen`,
   expired: (who, until) => `Die Leihe an ${who} ist am ${until} abgelaufen. Sie zählt, bis sie beendet wird`,
   toWhom: 'An wen? Ein Kontakt, eine Geldbörse oder eine Adresse',
   lastDay: 'Letzter Tag',
-  give: { title: 'Token übertragen', text: 'Nur der neue Eigentümer kann es zurückgeben. Leihen laufen weiter. Die Datei selbst wird nicht gesendet.' },
-  lend: { title: 'Verleihen', text: 'Das Protokoll hält die Erlaubnis fest. Es sendet die Datei nicht und kann Kopien nicht verhindern.' },
+  give: {
+    title: 'Token übertragen',
+    text: 'Nur der neue Eigentümer kann es zurückgeben. Leihen laufen weiter. Die Datei selbst wird nicht gesendet.',
+  },
+  lend: {
+    title: 'Verleihen',
+    text: 'Das Protokoll hält die Erlaubnis fest. Es sendet die Datei nicht und kann Kopien nicht verhindern.',
+  },
   end: { title: 'Leihe beenden', text: 'Die Erlaubnis endet jetzt. Im Verlauf bleibt sie zu sehen.' },
-  burn: { title: 'Token vernichten', text: 'Alle Leihen enden, und jeder kann diesen Inhalt neu eintragen. Datei und Verlauf bleiben.' },
+  burn: {
+    title: 'Token vernichten',
+    text: 'Alle Leihen enden, und jeder kann diesen Inhalt neu eintragen. Datei und Verlauf bleiben.',
+  },
   wasMinted: (who) => `Eingetragen. Eigentümer: ${who}`,
   wasGiven: (who) => `Übertragen. Neuer Eigentümer: ${who}`,
   wasLent: (who, until) => `An ${who} verliehen bis ${until}`,
@@ -64,8 +78,10 @@ export const tokens: typeof en.tokens = {
 };
 
 export const mail: typeof en.mail = {
-  explained: 'Nachrichten und Dateien sind versiegelt: Nur der Empfänger kann sie lesen. Sie tragen Ihre Unterschrift, die er anderen zeigen kann.',
-  nobodyYet: 'Noch kein Kontakt. Speichern Sie Ihre Karte und schicken Sie sie jemandem, etwa per E-Mail. Fügen Sie dann die Karte hinzu, die zurückkommt.',
+  explained:
+    'Nachrichten und Dateien sind versiegelt: Nur der Empfänger kann sie lesen. Sie tragen Ihre Unterschrift, die er anderen zeigen kann.',
+  nobodyYet:
+    'Noch kein Kontakt. Speichern Sie Ihre Karte und schicken Sie sie jemandem, etwa per E-Mail. Fügen Sie dann die Karte hinzu, die zurückkommt.',
   locked: 'Ihre Post ist gesperrt. Entsperren Sie deren Ordner',
   openSealed: 'Versiegelte Datei öffnen',
   myCard: 'Meine Karte',
@@ -78,15 +94,23 @@ export const mail: typeof en.mail = {
   theirName: 'Ein kurzer Name für diese Person, etwa bob',
   stranger: (name) => `Unbekannt, nennt sich ${name}`,
   accept: 'Als Kontakt hinzufügen',
-  refuse: { title: 'Diese Nachrichten löschen', text: 'Die Nachrichten und Dateien dieser unbekannten Person werden gelöscht.' },
-  remove: { title: 'Kontakt entfernen', text: 'Sie können dieser Person nicht mehr schreiben. Die Dateien des Gesprächs bleiben in Ihren Ordnern.' },
+  refuse: {
+    title: 'Diese Nachrichten löschen',
+    text: 'Die Nachrichten und Dateien dieser unbekannten Person werden gelöscht.',
+  },
+  remove: {
+    title: 'Kontakt entfernen',
+    text: 'Sie können dieser Person nicht mehr schreiben. Die Dateien des Gesprächs bleiben in Ihren Ordnern.',
+  },
   whoIsIt: 'Ist das die richtige Person?',
   codeText: 'Vergleichen Sie diese Ziffern am Telefon. Sehen Sie beide dieselben, hat niemand Ihre Karten vertauscht.',
   box: 'Ihr Postfach',
-  noBox: 'Sie haben noch kein Postfach. Andere müssen Ihnen Nachrichten deshalb als versiegelte Dateien schicken. Mit einem Postfach kommen sie von selbst.',
+  noBox:
+    'Sie haben noch kein Postfach. Andere müssen Ihnen Nachrichten deshalb als versiegelte Dateien schicken. Mit einem Postfach kommen sie von selbst.',
   waitsAt: (at) => `Es liegt bei ${at}`,
   chooseBox: 'Ein Postfach benutzen',
-  boxText: 'Bitten Sie jemanden, dessen wizefs immer erreichbar ist, dies einzugeben. Diese Person kann Ihre Nachrichten nicht lesen.',
+  boxText:
+    'Bitten Sie jemanden, dessen wizefs immer erreichbar ist, dies einzugeben. Diese Person kann Ihre Nachrichten nicht lesen.',
   boxLine: 'Die Zeile, die dabei erscheint',
   isNew: 'Neu',
   you: 'Sie',
@@ -100,26 +124,33 @@ export const mail: typeof en.mail = {
   proven: 'wie vom Absender aufgezeichnet',
   note: 'Unterschriebenes Original, für Nachweise',
   states: {
-    waiting: 'Noch nicht gesendet. wizefs versucht es weiter.', posted: 'Liegt im Postfach.', 'by-hand': 'Schicken Sie es selbst, etwa per E-Mail.',
-    received: 'Angekommen, mit unterschriebener Quittung.', failed: 'Nicht zugestellt.',
+    waiting: 'Noch nicht gesendet. wizefs versucht es weiter.',
+    posted: 'Liegt im Postfach.',
+    'by-hand': 'Schicken Sie es selbst, etwa per E-Mail.',
+    received: 'Angekommen, mit unterschriebener Quittung.',
+    failed: 'Nicht zugestellt.',
   },
   until: (time) => `Freigegeben bis ${time}.`,
   ended: (time) => `Die Freigabe endete am ${time}.`,
   removed: 'Das wizefs des Empfängers hat seine Kopie entfernt.',
   end: 'Freigabe beenden',
-  endText: 'Das Ende wird aufgezeichnet. Eine Datei, die noch im Postfach liegt, wird gelöscht, und das wizefs des Empfängers entfernt seine Kopie. Andere Kopien lassen sich nicht zurückholen.',
-  endByHand: 'Das Ende wird aufgezeichnet. Eine versiegelte Datei, die Sie verschickt haben, lässt sich weiterhin öffnen.',
+  endText:
+    'Das Ende wird aufgezeichnet. Eine Datei, die noch im Postfach liegt, wird gelöscht, und das wizefs des Empfängers entfernt seine Kopie. Andere Kopien lassen sich nicht zurückholen.',
+  endByHand:
+    'Das Ende wird aufgezeichnet. Eine versiegelte Datei, die Sie verschickt haben, lässt sich weiterhin öffnen.',
   given: 'Dateien, die Sie weitergegeben haben',
   andMore: (name, more) => (more > 0 ? `${name} und ${more} weitere` : name),
   give: 'Jemandem geben',
   giveTitle: (name) => `${name} jemandem geben`,
   giveNow: 'Versiegeln und geben',
-  giveText: 'Nur diese Person kann die Datei öffnen. Nichts hindert sie daran, eine Kopie zu behalten oder weiterzugeben.',
+  giveText:
+    'Nur diese Person kann die Datei öffnen. Nichts hindert sie daran, eine Kopie zu behalten oder weiterzugeben.',
   toWhom: 'An wen?',
   withText: 'Eine Nachricht, wenn Sie möchten',
   lastDay: 'Letzter Tag, falls das wizefs des Empfängers sie dann entfernen soll',
   anybody: 'Jemand ohne wizefs',
-  anybodyText: 'Speichern Sie die Seite und verschicken Sie sie. Der Empfänger öffnet sie im Browser, gibt die Passphrase ein und erhält die Datei.',
+  anybodyText:
+    'Speichern Sie die Seite und verschicken Sie sie. Der Empfänger öffnet sie im Browser, gibt die Passphrase ein und erhält die Datei.',
   passphrase: 'Passphrase, die die Datei öffnet',
   tellPassphrase: 'Teilen Sie die Passphrase auf anderem Weg mit, etwa am Telefon. wizefs bewahrt sie nicht auf:',
   saveSealed: 'Versiegelte Datei speichern',
@@ -138,7 +169,8 @@ export const opener: typeof en.opener = {
   save: (name) => `${name} speichern`,
   noFile: 'Wählen Sie zuerst die versiegelte Datei aus',
   notSealed: 'Das ist keine versiegelte Datei',
-  needsKey: 'Diese Datei ist für einen Schlüssel versiegelt, nicht mit einer Passphrase. Öffnen Sie sie mit wizefs oder age',
+  needsKey:
+    'Diese Datei ist für einen Schlüssel versiegelt, nicht mit einer Passphrase. Öffnen Sie sie mit wizefs oder age',
   wrong: 'Die Passphrase ist falsch. Großbuchstaben und Bindestriche zählen',
   damaged: 'Die Datei ist beschädigt, abgeschnitten oder zu groß für diesen Browser',
   limits: 'Geben Sie hier nie ein anderes Ihrer Passwörter ein. Das Siegel zeigt nicht, wer die Datei geschickt hat.',

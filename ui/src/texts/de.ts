@@ -15,32 +15,42 @@ export const checker: ProofTexts = {
   isThere: 'vorhanden',
   startOver: 'Von vorn beginnen',
   reading: 'Die Datei wird gelesen',
-  needsProof: (name) => `${name} ist da. Der Nachweis fehlt noch: eine Datei, die auf .tlog-proof oder .proof.html endet.`,
+  needsProof: (name) =>
+    `${name} ist da. Der Nachweis fehlt noch: eine Datei, die auf .tlog-proof oder .proof.html endet.`,
   needsFile: 'Der Nachweis ist so weit gültig. Fügen Sie jetzt die Datei hinzu, um die es geht.',
   matches: (name) => `${name} ist genau das, was aufgezeichnet wurde`,
   other: (name) => `${name} ist nicht das, was aufgezeichnet wurde: Der Inhalt ist ein anderer`,
   fact: (op, path) => `${path}: ${op}`,
   recordedAt: (time) => `Aufgezeichnet am ${time}`,
-  recordedAs: (path, author, index, size) => `als ${path}, von ${author}, Eintrag ${index} eines Protokolls mit ${size} Einträgen`,
+  recordedAs: (path, author, index, size) =>
+    `als ${path}, von ${author}, Eintrag ${index} eines Protokolls mit ${size} Einträgen`,
   wasCurrent: (path, block) => `Es war die aktuelle Fassung von ${path} nach Block ${block}`,
   wasOther: (path, block) => `Nach Block ${block} hatte ${path} einen anderen Inhalt`,
   wasAbsent: (path, block) => `Nach Block ${block} gab es ${path} nicht`,
-  owned: (title, owner, block) => `Nach Block ${block} gehörte das Token ${title} der Adresse ${owner}. Das kann sich seitdem geändert haben.`,
+  owned: (title, owner, block) =>
+    `Nach Block ${block} gehörte das Token ${title} der Adresse ${owner}. Das kann sich seitdem geändert haben.`,
   lent: (user, until) => `An ${user} verliehen bis ${until}`,
   trusted: 'Das Protokoll ist mit dem Schlüssel unterschrieben, den Sie angegeben haben',
-  untrusted: (keys) => `Wessen Protokoll ist das? Sie haben noch keinen Schlüssel dafür angegeben. Unterschrieben ist es mit ${keys}.`,
+  untrusted: (keys) =>
+    `Wessen Protokoll ist das? Sie haben noch keinen Schlüssel dafür angegeben. Unterschrieben ist es mit ${keys}.`,
   haveKey: 'Ich habe einen Schlüssel vom Besitzer des Protokolls',
   keyOfLog: 'Schlüssel des Protokolls. Er beginnt mit wizefs.invalid/',
   takeKey: 'Diesen Schlüssel verwenden',
-  limits: 'Das zeigt nicht, wer die Datei geschrieben hat, dass die Uhr richtig ging oder dass sie nicht auch anderswo aufgezeichnet wurde.',
+  limits:
+    'Das zeigt nicht, wer die Datei geschrieben hat, dass die Uhr richtig ging oder dass sie nicht auch anderswo aufgezeichnet wurde.',
   refused: 'Dieser Nachweis ist nicht gültig',
   unreadable: 'Eine Datei kann nicht gelesen werden',
   localAndUtc: (local, utc) => `${local} Ihrer Zeit (${utc} UTC)`,
   ownCopy:
     'Verwenden Sie Ihre eigene Kopie dieser Seite. Wer Ihnen einen Nachweis gibt, könnte Ihnen auch ein falsches Prüfprogramm geben. Ihre SHA-256 steht in den Versionshinweisen von wizefs.',
   ops: {
-    put: 'Inhalt aufgezeichnet', remove: 'entfernt', rename: 'umbenannt', exchange: 'vertauscht', mkdir: 'Ordner angelegt',
-    rmdir: 'Ordner entfernt', accept: 'Zustand bestätigt',
+    put: 'Inhalt aufgezeichnet',
+    remove: 'entfernt',
+    rename: 'umbenannt',
+    exchange: 'vertauscht',
+    mkdir: 'Ordner angelegt',
+    rmdir: 'Ordner entfernt',
+    accept: 'Zustand bestätigt',
   },
   why: {
     notProof: 'Er beginnt nicht wie ein Nachweis.',
@@ -56,10 +66,21 @@ export const checker: ProofTexts = {
 };
 
 export const de: Texts = {
-  checker, mail, sites, tokens,
+  checker,
+  mail,
+  sites,
+  tokens,
   screens: {
-    folders: 'Ordner', check: 'Nachweis prüfen', ledger: 'Protokoll', wallet: 'Geldbörse', status: 'Zustand', computers: 'Computer',
-    settings: 'Einstellungen', sites: 'Websites', tokens: 'Eigentum', messages: 'Post',
+    folders: 'Ordner',
+    check: 'Nachweis prüfen',
+    ledger: 'Protokoll',
+    wallet: 'Geldbörse',
+    status: 'Zustand',
+    computers: 'Computer',
+    settings: 'Einstellungen',
+    sites: 'Websites',
+    tokens: 'Eigentum',
+    messages: 'Post',
   },
   menu: 'Hauptmenü',
   skip: 'Zum Inhalt springen',
@@ -77,11 +98,14 @@ export const de: Texts = {
   more: 'Mehr',
   moreOf: (name) => `Mehr zu ${name}`,
   nodeGone: 'wizefs antwortet nicht',
-  startIt: 'Diese Seite macht weiter, sobald es wieder da ist. Wählen Sie wizefs im Menü Ihres Desktops, oder geben Sie ein:',
+  startIt:
+    'Diese Seite macht weiter, sobald es wieder da ist. Wählen Sie wizefs im Menü Ihres Desktops, oder geben Sie ein:',
   noSession: 'Öffnen Sie diese Seite aus wizefs',
-  noSessionText: 'Diese Seite gehört dem Benutzer, der wizefs gestartet hat. Wählen Sie wizefs im Menü Ihres Desktops, oder geben Sie ein:',
+  noSessionText:
+    'Diese Seite gehört dem Benutzer, der wizefs gestartet hat. Wählen Sie wizefs im Menü Ihres Desktops, oder geben Sie ein:',
   linkUsed: 'Dieser Link wurde schon benutzt',
-  linkUsedText: 'Wenn Sie es nicht waren, hat vielleicht jemand anders auf diesem Computer die Seite geöffnet. Melden Sie alle ab und öffnen Sie sie dann neu:',
+  linkUsedText:
+    'Wenn Sie es nicht waren, hat vielleicht jemand anders auf diesem Computer die Seite geöffnet. Melden Sie alle ab und öffnen Sie sie dann neu:',
   signOutAll: 'Alle abmelden',
   goOn: 'Das war ich',
 
@@ -98,7 +122,8 @@ export const de: Texts = {
   unlockTitle: (name) => `${name} entsperren`,
   lock: 'Sperren',
   passphraseForgotten: 'Ich habe die Passphrase vergessen',
-  withFileText: 'Die Wiederherstellungsdatei öffnet den Ordner ohne Passphrase. Wählen Sie damit eine neue. Ohne diese Datei lässt sich der Ordner nicht öffnen.',
+  withFileText:
+    'Die Wiederherstellungsdatei öffnet den Ordner ohne Passphrase. Wählen Sie damit eine neue. Ohne diese Datei lässt sich der Ordner nicht öffnen.',
   recoveryFile: 'Wiederherstellungsdatei',
   changePassphrase: 'Passphrase ändern',
   oldPassphrase: 'Bisherige Passphrase',
@@ -116,7 +141,8 @@ export const de: Texts = {
   checkNow: 'Jetzt prüfen',
   seeIt: 'Ansehen',
   neverChecked: 'Aufgezeichnet und seitdem nicht geprüft',
-  checkExplained: 'Öffnen Sie einen Ordner, um seine Dateien zu sehen oder eine nachzuweisen. Jetzt prüfen vergleicht jedes Byte darin mit dem, was aufgezeichnet wurde.',
+  checkExplained:
+    'Öffnen Sie einen Ordner, um seine Dateien zu sehen oder eine nachzuweisen. Jetzt prüfen vergleicht jedes Byte darin mit dem, was aufgezeichnet wurde.',
   allMatches: 'Alles stimmt überein',
   checking: (files) => `Wird geprüft: bisher ${files}`,
   importing: (files, bytes) => `Wird aufgezeichnet: bisher ${files}, ${bytes}`,
@@ -125,7 +151,8 @@ export const de: Texts = {
   missingFiles: (count, shown) => `${shown} ${one(count, 'Datei fehlt', 'Dateien fehlen')}`,
   foreignFiles: (count, shown) => `${shown} ${one(count, 'Datei wurde', 'Dateien wurden')} von außen geändert`,
   findings: 'Was gefunden wurde',
-  whatToDo: 'Wenn Sie die richtige Kopie einer Datei haben, öffnen Sie die Datei und legen Sie die Kopie zurück. Wenn der jetzige Inhalt stimmt, behalten Sie ihn: Auch das wird unterschrieben und aufgezeichnet.',
+  whatToDo:
+    'Wenn Sie die richtige Kopie einer Datei haben, öffnen Sie die Datei und legen Sie die Kopie zurück. Wenn der jetzige Inhalt stimmt, behalten Sie ihn: Auch das wird unterschrieben und aufgezeichnet.',
   checkedEntries: (entries) => `${entries} geprüft`,
   signGone: 'Sie soll weg sein',
   deleteFolder: 'Aus wizefs entfernen',
@@ -137,7 +164,8 @@ export const de: Texts = {
   release: 'Nicht mehr aufzeichnen',
 
   whichFolder: 'Bei welchem Ordner möchten Sie den Inhalt beweisen können?',
-  whichFolderWhy: 'wizefs zeichnet jede Datei darin auf, und von da an jede Änderung. Später können Sie zeigen, was in einer Datei stand und wann.',
+  whichFolderWhy:
+    'wizefs zeichnet jede Datei darin auf, und von da an jede Änderung. Später können Sie zeigen, was in einer Datei stand und wann.',
   oneOfMine: 'Einer von meinen Ordnern',
   aNewOne: 'Ein neuer Ordner',
   nameOfFolder: 'Name des neuen Ordners',
@@ -150,12 +178,15 @@ export const de: Texts = {
   showPassphrase: 'Zeigen, was ich schreibe',
   passphrasesDiffer: 'Die beiden sind nicht gleich',
   encryptFolder: (name) => `${name} verschlüsselt kopieren`,
-  encryptCopies: 'wizefs macht eine verschlüsselte Kopie. Ihr eigener Ordner bleibt, wie er ist, und kann dort weiter von jedem gelesen werden.',
+  encryptCopies:
+    'wizefs macht eine verschlüsselte Kopie. Ihr eigener Ordner bleibt, wie er ist, und kann dort weiter von jedem gelesen werden.',
   folderAbove: 'Einen Ordner höher',
-  noPlaces: 'Hier gibt es keine Ordner und keine Zip-Archive. Gehen Sie einen Ordner höher, oder legen Sie einen neuen an.',
+  noPlaces:
+    'Hier gibt es keine Ordner und keine Zip-Archive. Gehen Sie einen Ordner höher, oder legen Sie einen neuen an.',
   recordFolder: (name) => `${name} aufzeichnen`,
   record: 'Aufzeichnen',
-  staysThere: 'Ihre Dateien bleiben, wo sie sind. wizefs merkt sich, woran man sie erkennt, nicht was darin steht: Machen Sie weiter Sicherungskopien.',
+  staysThere:
+    'Ihre Dateien bleiben, wo sie sind. wizefs merkt sich, woran man sie erkennt, nicht was darin steht: Machen Sie weiter Sicherungskopien.',
   alreadyHere: 'Wird schon aufgezeichnet',
   imported: (files, bytes) => `${files} aufgezeichnet, ${bytes}`,
   mayClose: 'Sie können diese Seite schließen. wizefs macht weiter.',
@@ -180,7 +211,8 @@ export const de: Texts = {
   isForeign: 'von außen geändert',
   isPending: 'wird aufgezeichnet',
   isRecorded: 'aufgezeichnet',
-  statesExplained: 'Aufgezeichnet: Das Protokoll kennt die Datei. Stimmt überein: Seitdem hat eine Prüfung jedes Byte verglichen.',
+  statesExplained:
+    'Aufgezeichnet: Das Protokoll kennt die Datei. Stimmt überein: Seitdem hat eine Prüfung jedes Byte verglichen.',
   notRecordedKind: 'nicht aufgezeichnet: keine Datei',
 
   upload: 'Hochladen',
@@ -200,13 +232,15 @@ export const de: Texts = {
   moveHint: 'Beginnen Sie mit /, um sie zu verschieben: /Briefe/2026/Bericht.txt',
   deleteFile: 'Löschen',
   deleteFileTitle: (name) => `${name} löschen`,
-  deleteFileText: 'wizefs behält die Geschichte der Datei, nicht ihren Inhalt. Ohne eine andere Kopie ist der Inhalt verloren.',
+  deleteFileText:
+    'wizefs behält die Geschichte der Datei, nicht ihren Inhalt. Ohne eine andere Kopie ist der Inhalt verloren.',
   noPreview: 'Für diese Datei gibt es keine Vorschau.',
   previewOf: (name) => `Inhalt von ${name}`,
   beginning: (size) => `Die ersten ${size}`,
   edit: 'Text ändern',
   history: 'Geschichte',
-  oldCopy: 'wizefs behält Tatsachen, keine alten Fassungen. Haben Sie eine alte Kopie, zum Beispiel in einer Sicherung? Vergleichen Sie sie, dann wird der Eintrag markiert, zu dem sie gehört.',
+  oldCopy:
+    'wizefs behält Tatsachen, keine alten Fassungen. Haben Sie eine alte Kopie, zum Beispiel in einer Sicherung? Vergleichen Sie sie, dann wird der Eintrag markiert, zu dem sie gehört.',
   compareCopy: 'Kopie vergleichen',
   isThisVersion: (name) => `${name} ist diese Fassung`,
   isNoVersion: (name) => `${name} ist keine dieser Fassungen`,
@@ -214,7 +248,8 @@ export const de: Texts = {
   damagedText:
     'Etwas hat die Datei ohne wizefs geändert: ein Mensch, ein Programm oder die Festplatte. Haben Sie die richtige Kopie, zum Beispiel in einer Sicherung? Sie wird mit der Aufzeichnung verglichen, bevor sie gespeichert wird.',
   allDiffers: 'Die Datei ist nicht das, was aufgezeichnet wurde',
-  bytesDiffer: (first, end, block) => `Die Bytes ${first} bis ${end} sind nicht das, was in Block ${block} aufgezeichnet wurde`,
+  bytesDiffer: (first, end, block) =>
+    `Die Bytes ${first} bis ${end} sind nicht das, was in Block ${block} aufgezeichnet wurde`,
   moreRanges: (count) => `und ${count} weitere ${one(count, 'Stelle', 'Stellen')}`,
   whereDamaged: 'Wo die Datei beschädigt ist',
   haveRightCopy: 'Ich habe die richtige Kopie',
@@ -222,28 +257,47 @@ export const de: Texts = {
   checkAgain: 'Noch einmal prüfen',
 
   makeProof: 'Nachweis erstellen',
-  proofShows: (name) => `Ein Nachweis zeigt jedem, dass ${name} genau diesen Inhalt hatte, und seit wann. Dazu braucht man auch die Datei.`,
+  proofShows: (name) =>
+    `Ein Nachweis zeigt jedem, dass ${name} genau diesen Inhalt hatte, und seit wann. Dazu braucht man auch die Datei.`,
   proofAsPage: 'Als eine Seite speichern',
   proofAsFiles: 'Als Dateien speichern',
-  proofKeep: 'Schicken Sie die Seite zusammen mit der Datei. Wer die Seite im Browser öffnet und die Datei darauf ablegt, sieht das Ergebnis, ohne wizefs und ohne Netz.',
+  proofKeep:
+    'Schicken Sie die Seite zusammen mit der Datei. Wer die Seite im Browser öffnet und die Datei darauf ablegt, sieht das Ergebnis, ohne wizefs und ohne Netz.',
   ownKey: 'Der Schlüssel Ihres Protokolls',
-  ownKeyText: 'Nennen Sie ihn auf einem anderen Weg, zum Beispiel am Telefon. Dann weiß der Empfänger, dass der Nachweis von Ihnen ist.',
+  ownKeyText:
+    'Nennen Sie ihn auf einem anderen Weg, zum Beispiel am Telefon. Dann weiß der Empfänger, dass der Nachweis von Ihnen ist.',
   proofOf: (name) => `Nachweis für ${name}`,
   proofMade: (time) => `Erstellt am ${time}`,
-  proofKey: (key) => `Das Protokoll hat diesen Schlüssel. Vergleichen Sie ihn mit dem, den sein Besitzer Ihnen nennt: ${key}`,
-  whereProofs: 'Um selbst einen Nachweis zu erstellen, öffnen Sie eine Ihrer Dateien und wählen Sie Nachweis erstellen.',
+  proofKey: (key) =>
+    `Das Protokoll hat diesen Schlüssel. Vergleichen Sie ihn mit dem, den sein Besitzer Ihnen nennt: ${key}`,
+  whereProofs:
+    'Um selbst einen Nachweis zu erstellen, öffnen Sie eine Ihrer Dateien und wählen Sie Nachweis erstellen.',
   saveChecker: 'Diese Seite für später speichern',
   keptCheckpoint: 'Ein Prüfpunkt, den Sie aufbewahrt haben',
-  keptCheckpointText: 'Vergleichen Sie ihn mit dem heutigen Protokoll, um zu sehen, dass davor nichts geändert oder weggelassen wurde.',
+  keptCheckpointText:
+    'Vergleichen Sie ihn mit dem heutigen Protokoll, um zu sehen, dass davor nichts geändert oder weggelassen wurde.',
   chooseCheckpoint: 'Prüfpunkt vergleichen',
   onlyGrew: (size) => `Das Protokoll setzt ihn fort und hat jetzt ${size} Einträge`,
   notContinued: 'Das Protokoll setzt diesen Prüfpunkt nicht fort.',
 
   ops: {
-    put: 'Inhalt aufgezeichnet', remove: 'entfernt', rename: 'umbenannt', exchange: 'vertauscht', mkdir: 'Ordner angelegt',
-    rmdir: 'Ordner entfernt', accept: 'Zustand bestätigt', create: 'Ordner hinzugefügt', delete: 'Ordner freigegeben',
-    transfer: 'sendete', coinbase: 'versiegelte einen Block für', nodes: 'änderte die Liste der Computer', erased: 'löschte einen Eintrag',
-    rotate: 'wechselte den Schlüssel', mint: 'als Token eingetragen', give: 'übertrug ein Token', lend: 'änderte eine Leihe',
+    put: 'Inhalt aufgezeichnet',
+    remove: 'entfernt',
+    rename: 'umbenannt',
+    exchange: 'vertauscht',
+    mkdir: 'Ordner angelegt',
+    rmdir: 'Ordner entfernt',
+    accept: 'Zustand bestätigt',
+    create: 'Ordner hinzugefügt',
+    delete: 'Ordner freigegeben',
+    transfer: 'sendete',
+    coinbase: 'versiegelte einen Block für',
+    nodes: 'änderte die Liste der Computer',
+    erased: 'löschte einen Eintrag',
+    rotate: 'wechselte den Schlüssel',
+    mint: 'als Token eingetragen',
+    give: 'übertrug ein Token',
+    lend: 'änderte eine Leihe',
     burn: 'vernichtete ein Token',
   },
   nobody: 'niemand',
@@ -257,7 +311,8 @@ export const de: Texts = {
   signedHere: 'unterschrieben von diesem Computer',
   block: (height) => `Block ${height}`,
   transaction: (id) => `Eintrag ${id}`,
-  ledgerExplained: 'Alles, was aufgezeichnet wurde, das Neueste zuerst. Niemand kann es später unbemerkt ändern. Einträge werden zusammen in Blöcken versiegelt.',
+  ledgerExplained:
+    'Alles, was aufgezeichnet wurde, das Neueste zuerst. Niemand kann es später unbemerkt ändern. Einträge werden zusammen in Blöcken versiegelt.',
   newestBlocks: 'Neueste Blöcke',
   inAll: (count) => `Insgesamt ${count} Einträge.`,
   waiting: (count) => `${count} warten auf den nächsten Block.`,
@@ -270,7 +325,8 @@ export const de: Texts = {
   ledgerFine: (count) => `Alle ${count} Einträge sind so, wie sie unterschrieben wurden`,
   ledgerDamaged: (count) => `Das Protokoll hat ${count} ${one(count, 'Fehler', 'Fehler')}`,
   erase: 'Inhalt des Eintrags löschen',
-  eraseText: 'Das löscht Pfad, Größe und Prüfsummen dieses Eintrags für immer. Dass hier etwas aufgezeichnet wurde, bleibt sichtbar.',
+  eraseText:
+    'Das löscht Pfad, Größe und Prüfsummen dieses Eintrags für immer. Dass hier etwas aufgezeichnet wurde, bleibt sichtbar.',
   eraseNow: 'Für immer löschen',
 
   whereRecorded: (name) => `Wo ${name} aufgezeichnet wurde`,
@@ -280,13 +336,15 @@ export const de: Texts = {
   wasThere: 'war da',
   addressOf: (address) => `Adresse ${address}`,
 
-  coinsExplained: 'Wer Blöcke des Protokolls versiegelt, bekommt Münzen. Um Dateien aufzuzeichnen, zu prüfen oder nachzuweisen, brauchen Sie keine.',
+  coinsExplained:
+    'Wer Blöcke des Protokolls versiegelt, bekommt Münzen. Um Dateien aufzuzeichnen, zu prüfen oder nachzuweisen, brauchen Sie keine.',
   newWallet: 'Neue Geldbörse',
   sealNow: 'Jetzt einen Block schließen',
   hasPassphrase: 'mit einer Passphrase geschützt',
   send: 'Senden',
   rotate: 'Schlüssel wechseln',
-  rotateText: 'Tun Sie das, wenn jemand eine Kopie des Schlüssels haben könnte. Adresse, Münzen, Token und Kontakte bleiben. Sicherungen des alten Schlüssels gelten nicht mehr.',
+  rotateText:
+    'Tun Sie das, wenn jemand eine Kopie des Schlüssels haben könnte. Adresse, Münzen, Token und Kontakte bleiben. Sicherungen des alten Schlüssels gelten nicht mehr.',
   rotated: 'Die Geldbörse hat einen neuen Schlüssel. Sichern Sie ihn',
   copyAddress: 'Adresse kopieren',
   sendFrom: (name) => `Münzen von ${name} senden`,
@@ -326,13 +384,24 @@ export const de: Texts = {
   fix: 'Beheben, was behoben werden kann',
   checksFine: (count) => `${count} ${one(count, 'Punkt ist', 'Punkte sind')} in Ordnung`,
   checks: {
-    buckets: 'Ordner', clock: 'Uhr', config: 'Einstellungen', disk: 'Freier Speicherplatz', folders: 'Dateien von wizefs', fuse: 'Ordner verbinden',
-    helper: 'Ordner verbinden', keys: 'Schlüssel',
-    ledger: 'Protokoll', mounts: 'Verbundene Ordner', node: 'wizefs', ports: 'Adressen', users: 'Andere Benutzer dieses Computers',
+    buckets: 'Ordner',
+    clock: 'Uhr',
+    config: 'Einstellungen',
+    disk: 'Freier Speicherplatz',
+    folders: 'Dateien von wizefs',
+    fuse: 'Ordner verbinden',
+    helper: 'Ordner verbinden',
+    keys: 'Schlüssel',
+    ledger: 'Protokoll',
+    mounts: 'Verbundene Ordner',
+    node: 'wizefs',
+    ports: 'Adressen',
+    users: 'Andere Benutzer dieses Computers',
   },
 
   addComputer: 'Computer hinzufügen',
-  onlyThisComputer: 'Ihre Ordner und ihre Geschichte sind nur auf diesem Computer. Mit zwei weiteren kann jeder der drei ausfallen, und nichts geht verloren.',
+  onlyThisComputer:
+    'Ihre Ordner und ihre Geschichte sind nur auf diesem Computer. Mit zwei weiteren kann jeder der drei ausfallen, und nichts geht verloren.',
   thisComputer: 'Dieser Computer',
   isAway: 'Nicht erreichbar',
   isBehind: (count, shown) => `${shown} ${one(count, 'Block', 'Blöcke')} zurück`,
@@ -340,31 +409,41 @@ export const de: Texts = {
   noAddressYet: 'Die Adresse ist noch nicht bekannt',
   allFinal: 'Alles ist endgültig: Die meisten Computer haben es',
   notFinalYet: (count, shown) => `${shown} ${one(count, 'Änderung ist', 'Änderungen sind')} noch nicht endgültig`,
-  tooFewComputers: 'Zu wenige Computer sind erreichbar. Änderungen bleiben hier und werden endgültig, wenn genug wieder da sind',
+  tooFewComputers:
+    'Zu wenige Computer sind erreichbar. Änderungen bleiben hier und werden endgültig, wenn genug wieder da sind',
   takeAway: 'Aus der Geschichte nehmen',
   takeAwayTitle: (name) => `${name} herausnehmen`,
   takeAwayText: (name) =>
     `Die anderen machen ohne ${name} weiter. Dort bleiben die Dateien und die bisherige Geschichte, aber es gibt keine Änderungen mehr.`,
-  inviteText: 'Auf dem anderen Computer muss wizefs installiert sein und noch keine Ordner haben. Sie bekommen eine Zeile dafür.',
+  inviteText:
+    'Auf dem anderen Computer muss wizefs installiert sein und noch keine Ordner haben. Sie bekommen eine Zeile dafür.',
   inviteAddress: 'Der andere Computer ist nicht in diesem Netz',
   inviteAt: 'Name oder Adresse, unter der er diesen erreicht',
   makeInvitation: 'Zeile erzeugen',
-  inviteLine: 'Öffnen Sie wizefs auf dem anderen Computer, und fügen Sie diese Zeile auf der Seite Computer ein. In einem Terminal geht es auch:',
+  inviteLine:
+    'Öffnen Sie wizefs auf dem anderen Computer, und fügen Sie diese Zeile auf der Seite Computer ein. In einem Terminal geht es auch:',
   inviteOnce: 'Die Zeile gilt einmal. Sie läuft ab:',
-  inviteSees: 'Der andere Computer sieht Namen und Inhalt aller Ordner. Er erscheint auf dieser Seite, sobald er dabei ist.',
+  inviteSees:
+    'Der andere Computer sieht Namen und Inhalt aller Ordner. Er erscheint auf dieser Seite, sobald er dabei ist.',
   joinOthers: 'Hat schon ein anderer Computer Ihre Geschichte?',
-  joinText: 'Öffnen Sie dort diese Seite, und wählen Sie Computer hinzufügen. Sie zeigt eine Zeile. Kopieren Sie sie hierher, und zeigen Sie sie sonst niemandem: Wer sie zuerst hat, kann alle Ordner lesen.',
+  joinText:
+    'Öffnen Sie dort diese Seite, und wählen Sie Computer hinzufügen. Sie zeigt eine Zeile. Kopieren Sie sie hierher, und zeigen Sie sie sonst niemandem: Wer sie zuerst hat, kann alle Ordner lesen.',
   joinLine: 'Die Zeile vom anderen Computer',
   noInvitation: 'Das ist keine solche Zeile. Sie beginnt mit wizefs join',
   nameOfComputer: 'Name dieses Computers für die anderen, wenn Sie einen anderen möchten',
-  joinMeans: 'wizefs holt dann die ganze Geschichte. Diese Seite hält so lange an und macht von selbst weiter. Wer den anderen Computer benutzt, sieht auch die Ordner von diesem.',
+  joinMeans:
+    'wizefs holt dann die ganze Geschichte. Diese Seite hält so lange an und macht von selbst weiter. Wer den anderen Computer benutzt, sieht auch die Ordner von diesem.',
   join: 'Beitreten',
-  joinByHand: 'Dieses wizefs wurde so gestartet, wie es die Seite nicht wiederholen kann. Öffnen Sie auf diesem Computer ein Terminal, und fügen Sie diese Zeile ein:',
+  joinByHand:
+    'Dieses wizefs wurde so gestartet, wie es die Seite nicht wiederholen kann. Öffnen Sie auf diesem Computer ein Terminal, und fügen Sie diese Zeile ein:',
   isJoining: (host) => `Die Geschichte von ${host} wird geholt. Diese Seite macht von selbst weiter`,
-  joinFailed: (host) => `Dieser Computer hat ${host} nicht bis zum Ende erreicht. Versuchen Sie es noch einmal, oder erzeugen Sie dort eine neue Zeile`,
-  joinNeedsNone: 'Dieser Computer kann nicht beitreten, solange er eigene Ordner hat. Entfernen Sie sie zuerst aus wizefs; ihre Geschichte hier endet damit.',
+  joinFailed: (host) =>
+    `Dieser Computer hat ${host} nicht bis zum Ende erreicht. Versuchen Sie es noch einmal, oder erzeugen Sie dort eine neue Zeile`,
+  joinNeedsNone:
+    'Dieser Computer kann nicht beitreten, solange er eigene Ordner hat. Entfernen Sie sie zuerst aus wizefs; ihre Geschichte hier endet damit.',
   lostForGood: 'Sind die anderen Computer endgültig verloren?',
-  lostForGoodText: 'Wenn sie wiederkommen, warten Sie auf sie. Wurden sie gestohlen oder zerstört, kann dieser Computer ohne sie weitermachen.',
+  lostForGoodText:
+    'Wenn sie wiederkommen, warten Sie auf sie. Wurden sie gestohlen oder zerstört, kann dieser Computer ohne sie weitermachen.',
   goOnAlone: 'Ohne sie weitermachen',
   goOnAloneText:
     'Nehmen Sie dafür den Computer mit der neuesten Geschichte. Die Computer, die jetzt nicht erreichbar sind, gehören dann nicht mehr dazu. Die Geschichte zeigt diesen Schritt für immer.',
@@ -395,7 +474,8 @@ export const de: Texts = {
   light: 'Hell',
   dark: 'Dunkel',
   sessions: 'Browser',
-  sessionsText: 'Jeder Browser, der mit wizefs ui geöffnet wurde, darf diese Seite benutzen, bis er geschlossen wird oder 12 Stunden vergangen sind.',
+  sessionsText:
+    'Jeder Browser, der mit wizefs ui geöffnet wurde, darf diese Seite benutzen, bis er geschlossen wird oder 12 Stunden vergangen sind.',
   whenStarted: 'Wenn wizefs startet',
   startAtLogin: 'wizefs starten, wenn ich mich anmelde',
   loginWhy: 'Änderungen werden nur aufgezeichnet, solange wizefs läuft.',
@@ -413,11 +493,19 @@ export const de: Texts = {
   inTerminal: 'Was nur im Terminal geht',
   inTerminalText: 'Kopieren Sie den Befehl und ersetzen Sie die Wörter in Großbuchstaben.',
   commands: {
-    archive: 'Ein änderbares Zip-Archiv anlegen', mount: 'Einen Ordner anderswo verbinden, nur zum Lesen', part: 'Einen Teil einer Datei nachweisen',
-    copies: 'Wählen, wie viele Computer einen Ordner haben', repair: 'Dateien von einem anderen Computer reparieren',
-    rebuild: 'Den Index des Protokolls neu aufbauen', exportKey: 'Den Schlüssel einer Geldbörse sichern',
-    sharePart: 'Jemandem einen Teil einer Datei geben', shareFolder: 'Jemandem einen ganzen Ordner geben', boxes: 'Die Postfächer hier zeigen',
-    importKey: 'Einen gesicherten Schlüssel zurückholen', stop: 'wizefs beenden', help: 'Alle Befehle zeigen',
+    archive: 'Ein änderbares Zip-Archiv anlegen',
+    mount: 'Einen Ordner anderswo verbinden, nur zum Lesen',
+    part: 'Einen Teil einer Datei nachweisen',
+    copies: 'Wählen, wie viele Computer einen Ordner haben',
+    repair: 'Dateien von einem anderen Computer reparieren',
+    rebuild: 'Den Index des Protokolls neu aufbauen',
+    exportKey: 'Den Schlüssel einer Geldbörse sichern',
+    sharePart: 'Jemandem einen Teil einer Datei geben',
+    shareFolder: 'Jemandem einen ganzen Ordner geben',
+    boxes: 'Die Postfächer hier zeigen',
+    importKey: 'Einen gesicherten Schlüssel zurückholen',
+    stop: 'wizefs beenden',
+    help: 'Alle Befehle zeigen',
   },
   changedInConf: 'Das wird dort eingestellt, wo wizefs gestartet wird, in node.conf oder in der Datei users.',
 

@@ -1,7 +1,8 @@
 // The English texts about sites, tokens and messages. They are a part of en.ts.
 
 export const sites = {
-  explained: 'A site is a folder of web pages that wizefs shows in browsers. You can prove later what each page said, and when.',
+  explained:
+    'A site is a folder of web pages that wizefs shows in browsers. You can prove later what each page said, and when.',
   drop: 'Drop the folder of a site here. To change a site, drop its folder again.',
   choose: 'Choose a folder',
   publishTitle: (files: string, bytes: string) => `Publish ${files}, ${bytes}`,
@@ -19,12 +20,14 @@ export const sites = {
   stop: 'Stop showing',
   start: 'Show again',
   forOthers: 'How do other people read it?',
-  forOthersText: 'These addresses work only on this computer. An administrator can serve the sites to everybody, behind a web server:',
+  forOthersText:
+    'These addresses work only on this computer. An administrator can serve the sites to everybody, behind a web server:',
   followText: 'Anybody with wizefs can then keep a checked copy:',
 };
 
 export const tokens = {
-  explained: 'A token records who owns the content of a file, and who may use it until when. Anybody who has the file can find its token.',
+  explained:
+    'A token records who owns the content of a file, and who may use it until when. Anybody who has the file can find its token.',
   howTo: 'To register a file as yours, open it, and choose More, then Register as mine.',
   lookUp: 'Find the owner of a file',
   next: 'Next page',
@@ -44,17 +47,28 @@ export const tokens = {
   address: 'Address of the owner',
   hash: 'Fingerprint (SHA-256)',
   prove: 'Save a proof of ownership',
-  proofText: 'Anybody can drop the proof and the file on Check a proof. It shows who owns the token in this ledger, not who made the work.',
+  proofText:
+    'Anybody can drop the proof and the file on Check a proof. It shows who owns the token in this ledger, not who made the work.',
   users: 'Who may use it',
-  seatsTaken: (taken: number, seats: number) => (seats === 0 ? 'It cannot be lent' : `Loans: ${taken} of at most ${seats}`),
+  seatsTaken: (taken: number, seats: number) =>
+    seats === 0 ? 'It cannot be lent' : `Loans: ${taken} of at most ${seats}`,
   mayUse: (who: string, until: string) => `${who} may use it until ${until}`,
   expired: (who: string, until: string) => `The loan to ${who} ran out on ${until}. It counts until it is ended`,
   toWhom: 'To whom? A contact, a wallet, or an address',
   lastDay: 'Last day',
-  give: { title: 'Give the token away', text: 'Only the new owner can give it back. Loans continue. The file itself is not sent.' },
-  lend: { title: 'Lend it', text: 'The ledger records the permission. It does not send the file, and cannot prevent copies.' },
+  give: {
+    title: 'Give the token away',
+    text: 'Only the new owner can give it back. Loans continue. The file itself is not sent.',
+  },
+  lend: {
+    title: 'Lend it',
+    text: 'The ledger records the permission. It does not send the file, and cannot prevent copies.',
+  },
   end: { title: 'End the loan', text: 'The permission ends now. The history still shows it.' },
-  burn: { title: 'Destroy the token', text: 'All loans end, and anybody can register this content again. The file and the history stay.' },
+  burn: {
+    title: 'Destroy the token',
+    text: 'All loans end, and anybody can register this content again. The file and the history stay.',
+  },
   wasMinted: (who: string) => `Registered. Owner: ${who}`,
   wasGiven: (who: string) => `Given away. New owner: ${who}`,
   wasLent: (who: string, until: string) => `Lent to ${who} until ${until}`,
@@ -63,8 +77,10 @@ export const tokens = {
 };
 
 export const mail = {
-  explained: 'Messages and files are sealed, so that only the recipient can read them. They carry your signature, which the recipient can show to others.',
-  nobodyYet: 'No contact yet. Save your card and send it to a person, for example by e-mail. Then add the card that you get back.',
+  explained:
+    'Messages and files are sealed, so that only the recipient can read them. They carry your signature, which the recipient can show to others.',
+  nobodyYet:
+    'No contact yet. Save your card and send it to a person, for example by e-mail. Then add the card that you get back.',
   locked: 'Your messages are locked. Unlock their folder',
   openSealed: 'Open a sealed file',
   myCard: 'My card',
@@ -78,11 +94,15 @@ export const mail = {
   stranger: (name: string) => `A stranger who uses the name ${name}`,
   accept: 'Add as a contact',
   refuse: { title: 'Delete these messages', text: 'The messages and files of this stranger are deleted.' },
-  remove: { title: 'Remove the contact', text: 'You can no longer write to this person. The files of your conversation stay in your folders.' },
+  remove: {
+    title: 'Remove the contact',
+    text: 'You can no longer write to this person. The files of your conversation stay in your folders.',
+  },
   whoIsIt: 'Is this the right person?',
   codeText: 'Compare these digits on the phone. If both of you see the same ones, nobody has swapped your cards.',
   box: 'Your mailbox',
-  noBox: 'You have no mailbox yet, so others must send you their messages as sealed files. With a mailbox, they arrive by themselves.',
+  noBox:
+    'You have no mailbox yet, so others must send you their messages as sealed files. With a mailbox, they arrive by themselves.',
   waitsAt: (at: string) => `It is kept at ${at}`,
   chooseBox: 'Use a mailbox',
   boxText: 'Ask somebody whose wizefs can always be reached to type this. That person cannot read your messages.',
@@ -99,14 +119,18 @@ export const mail = {
   proven: 'as the sender recorded it',
   note: 'Signed original, for a proof',
   states: {
-    waiting: 'Not sent yet. wizefs keeps trying.', posted: 'Waits in their mailbox.', 'by-hand': 'Send it yourself, for example by e-mail.',
-    received: 'Received, with a signed receipt.', failed: 'Not delivered.',
+    waiting: 'Not sent yet. wizefs keeps trying.',
+    posted: 'Waits in their mailbox.',
+    'by-hand': 'Send it yourself, for example by e-mail.',
+    received: 'Received, with a signed receipt.',
+    failed: 'Not delivered.',
   },
   until: (time: string) => `Shared until ${time}.`,
   ended: (time: string) => `Sharing ended on ${time}.`,
   removed: 'Their wizefs has removed its copy.',
   end: 'End sharing',
-  endText: 'The end is recorded. A file that still waits in a mailbox is deleted, and their wizefs removes its copy. Other copies cannot be taken back.',
+  endText:
+    'The end is recorded. A file that still waits in a mailbox is deleted, and their wizefs removes its copy. Other copies cannot be taken back.',
   endByHand: 'The end is recorded. A sealed file that you have sent can still be opened.',
   given: 'Files that you gave',
   andMore: (name: string, more: number) => (more > 0 ? `${name} and ${more} more` : name),
@@ -118,7 +142,8 @@ export const mail = {
   withText: 'A message, if you want',
   lastDay: 'Last day, if their wizefs should then remove it',
   anybody: 'Somebody without wizefs',
-  anybodyText: 'Save the page and send it. The recipient opens it in a browser, types the passphrase, and gets the file.',
+  anybodyText:
+    'Save the page and send it. The recipient opens it in a browser, types the passphrase, and gets the file.',
   passphrase: 'Passphrase that opens the file',
   tellPassphrase: 'Tell them the passphrase in another way, for example on the phone. wizefs does not keep it:',
   saveSealed: 'Save the sealed file',

@@ -15,7 +15,8 @@ export const checker = {
   isThere: 'here',
   startOver: 'Start over',
   reading: 'Reading the file',
-  needsProof: (name: string) => `${name} is here. Its proof is still missing: a file that ends in .tlog-proof or .proof.html.`,
+  needsProof: (name: string) =>
+    `${name} is here. Its proof is still missing: a file that ends in .tlog-proof or .proof.html.`,
   needsFile: 'The proof is valid so far. Now add the file that it is about.',
   matches: (name: string) => `${name} is exactly what was recorded`,
   other: (name: string) => `${name} is not what was recorded: its content differs`,
@@ -26,22 +27,29 @@ export const checker = {
   wasCurrent: (path: string, block: number) => `It was the current version of ${path} after block ${block}`,
   wasOther: (path: string, block: number) => `After block ${block}, ${path} had another content`,
   wasAbsent: (path: string, block: number) => `After block ${block}, nothing was at ${path}`,
-  owned: (title: string, owner: string, block: number) => `After block ${block}, the token ${title} belonged to ${owner}. That may have changed since.`,
+  owned: (title: string, owner: string, block: number) =>
+    `After block ${block}, the token ${title} belonged to ${owner}. That may have changed since.`,
   lent: (user: string, until: string) => `Lent to ${user} until ${until}`,
   trusted: 'The log is signed with the key that you gave',
   untrusted: (keys: string) => `Whose log is it? You have given no key for it yet. It is signed with ${keys}.`,
   haveKey: 'I have a key from the owner of the log',
   keyOfLog: 'Key of the log. It begins with wizefs.invalid/',
   takeKey: 'Use this key',
-  limits: 'This does not show who wrote the file, that the clock was right, or that it was not recorded elsewhere, too.',
+  limits:
+    'This does not show who wrote the file, that the clock was right, or that it was not recorded elsewhere, too.',
   refused: 'This proof is not valid',
   unreadable: 'A file cannot be read',
   localAndUtc: (local: string, utc: string) => `${local} your time (${utc} UTC)`,
   ownCopy:
     'Use your own copy of this page. The person who hands you a proof could also hand you a false checker. Its SHA-256 is in the release notes of wizefs.',
   ops: {
-    put: 'content recorded', remove: 'removed', rename: 'renamed', exchange: 'exchanged', mkdir: 'folder made',
-    rmdir: 'folder removed', accept: 'state accepted',
+    put: 'content recorded',
+    remove: 'removed',
+    rename: 'renamed',
+    exchange: 'exchanged',
+    mkdir: 'folder made',
+    rmdir: 'folder removed',
+    accept: 'state accepted',
   },
   why: {
     notProof: 'It does not begin as a proof does.',
@@ -59,10 +67,21 @@ export const checker = {
 export type ProofTexts = typeof checker;
 
 export const en = {
-  checker, mail, sites, tokens,
+  checker,
+  mail,
+  sites,
+  tokens,
   screens: {
-    folders: 'Folders', check: 'Check a proof', ledger: 'Ledger', wallet: 'Wallet', status: 'Status', computers: 'Computers',
-    settings: 'Settings', sites: 'Sites', tokens: 'Ownership', messages: 'Messages',
+    folders: 'Folders',
+    check: 'Check a proof',
+    ledger: 'Ledger',
+    wallet: 'Wallet',
+    status: 'Status',
+    computers: 'Computers',
+    settings: 'Settings',
+    sites: 'Sites',
+    tokens: 'Ownership',
+    messages: 'Messages',
   },
   menu: 'Main',
   skip: 'Skip to content',
@@ -84,7 +103,8 @@ export const en = {
   noSession: 'Open this page from wizefs',
   noSessionText: 'This page belongs to the user who runs wizefs. Choose wizefs in the menu of your desktop, or type:',
   linkUsed: 'This link was used already',
-  linkUsedText: 'If it was not you, somebody else on this computer may have opened the page. Sign everybody out, then open it again:',
+  linkUsedText:
+    'If it was not you, somebody else on this computer may have opened the page. Sign everybody out, then open it again:',
   signOutAll: 'Sign everybody out',
   goOn: 'It was me',
 
@@ -101,7 +121,8 @@ export const en = {
   unlockTitle: (name: string) => `Unlock ${name}`,
   lock: 'Lock',
   passphraseForgotten: 'I have forgotten the passphrase',
-  withFileText: 'The recovery file opens the folder without the passphrase. Choose a new passphrase with it. Without that file, the folder cannot be opened.',
+  withFileText:
+    'The recovery file opens the folder without the passphrase. Choose a new passphrase with it. Without that file, the folder cannot be opened.',
   recoveryFile: 'Recovery file',
   changePassphrase: 'Change the passphrase',
   oldPassphrase: 'Passphrase until now',
@@ -119,16 +140,19 @@ export const en = {
   checkNow: 'Check now',
   seeIt: 'See it',
   neverChecked: 'Recorded, and not checked since',
-  checkExplained: 'Open a folder to see its files, or to make a proof of one. Check now compares every byte in it with what was recorded.',
+  checkExplained:
+    'Open a folder to see its files, or to make a proof of one. Check now compares every byte in it with what was recorded.',
   allMatches: 'Everything matches',
   checking: (files: string) => `Checking: ${files} so far`,
   importing: (files: string, bytes: string) => `Recording: ${files}, ${bytes} so far`,
   importFailed: 'Recording has stopped',
   damagedFiles: (count: number, shown: string) => `${shown} ${one(count, 'file is', 'files are')} damaged`,
   missingFiles: (count: number, shown: string) => `${shown} ${one(count, 'file is', 'files are')} missing`,
-  foreignFiles: (count: number, shown: string) => `${shown} ${one(count, 'file was', 'files were')} changed from outside`,
+  foreignFiles: (count: number, shown: string) =>
+    `${shown} ${one(count, 'file was', 'files were')} changed from outside`,
   findings: 'What was found',
-  whatToDo: 'If you have the right copy of a file, open the file and put the copy back. If the present content is right, keep it: that is signed and recorded, too.',
+  whatToDo:
+    'If you have the right copy of a file, open the file and put the copy back. If the present content is right, keep it: that is signed and recorded, too.',
   checkedEntries: (entries: string) => `${entries} checked`,
   signGone: 'It is meant to be gone',
   deleteFolder: 'Remove from wizefs',
@@ -140,7 +164,8 @@ export const en = {
   release: 'Stop recording it',
 
   whichFolder: 'Which folder do you want to be able to prove?',
-  whichFolderWhy: 'wizefs records every file in it, and every change from then on. Later you can show what was in a file, and when.',
+  whichFolderWhy:
+    'wizefs records every file in it, and every change from then on. Later you can show what was in a file, and when.',
   oneOfMine: 'One of mine',
   aNewOne: 'A new one',
   nameOfFolder: 'Name of the new folder',
@@ -158,7 +183,8 @@ export const en = {
   noPlaces: 'There are no folders and no zip archives in here. Go up one folder, or make a new one.',
   recordFolder: (name: string) => `Record ${name}`,
   record: 'Record it',
-  staysThere: 'Your files stay where they are. wizefs remembers what identifies them, and not what is in them: go on making backups.',
+  staysThere:
+    'Your files stay where they are. wizefs remembers what identifies them, and not what is in them: go on making backups.',
   alreadyHere: 'Already recorded',
   imported: (files: string, bytes: string) => `${files} recorded, ${bytes}`,
   mayClose: 'You may close this page. wizefs goes on.',
@@ -187,7 +213,8 @@ export const en = {
   notRecordedKind: 'not recorded: no file',
 
   upload: 'Upload',
-  uploadingNow: (done: string, all: string, sent: string, bytes: string) => `${done} of ${all} files, ${sent} of ${bytes}`,
+  uploadingNow: (done: string, all: string, sent: string, bytes: string) =>
+    `${done} of ${all} files, ${sent} of ${bytes}`,
   uploaded: (files: string, skipped: number, failed: number) =>
     `${files} stored${skipped ? `, ${skipped} skipped` : ''}${failed ? `, ${failed} failed` : ''}`,
   nameTaken: 'The name is taken',
@@ -203,13 +230,15 @@ export const en = {
   moveHint: 'Begin with / to move it: /letters/2026/report.txt',
   deleteFile: 'Delete',
   deleteFileTitle: (name: string) => `Delete ${name}`,
-  deleteFileText: 'wizefs keeps the history of the file, and not its content. Without another copy, the content is lost.',
+  deleteFileText:
+    'wizefs keeps the history of the file, and not its content. Without another copy, the content is lost.',
   noPreview: 'There is no preview of this file.',
   previewOf: (name: string) => `Content of ${name}`,
   beginning: (size: string) => `The first ${size}`,
   edit: 'Change the text',
   history: 'History',
-  oldCopy: 'wizefs keeps facts, not old versions. Do you have an old copy, for example in a backup? Compare it, and the entry that it belongs to is marked.',
+  oldCopy:
+    'wizefs keeps facts, not old versions. Do you have an old copy, for example in a backup? Compare it, and the entry that it belongs to is marked.',
   compareCopy: 'Compare a copy',
   isThisVersion: (name: string) => `${name} is this version`,
   isNoVersion: (name: string) => `${name} is none of these versions`,
@@ -226,10 +255,12 @@ export const en = {
   checkAgain: 'Check again',
 
   makeProof: 'Make a proof',
-  proofShows: (name: string) => `A proof shows anybody that ${name} had exactly this content, and since when. They need the file, too.`,
+  proofShows: (name: string) =>
+    `A proof shows anybody that ${name} had exactly this content, and since when. They need the file, too.`,
   proofAsPage: 'Save as one page',
   proofAsFiles: 'Save as files',
-  proofKeep: 'Send the page together with the file. Anyone who opens the page in a browser and drops the file on it sees the result, without wizefs and without a network.',
+  proofKeep:
+    'Send the page together with the file. Anyone who opens the page in a browser and drops the file on it sees the result, without wizefs and without a network.',
   ownKey: 'The key of your log',
   ownKeyText: 'Tell it to them in another way, for example on the phone. Then they know that the proof comes from you.',
   proofOf: (name: string) => `Proof for ${name}`,
@@ -244,10 +275,24 @@ export const en = {
   notContinued: 'The ledger does not continue this checkpoint.',
 
   ops: {
-    put: 'content recorded', remove: 'removed', rename: 'renamed', exchange: 'exchanged', mkdir: 'folder made',
-    rmdir: 'folder removed', accept: 'state accepted', create: 'folder added', delete: 'folder released', transfer: 'sent',
-    coinbase: 'sealed a block for', nodes: 'changed the list of computers', erased: 'erased an entry', rotate: 'changed its key',
-    mint: 'registered as a token', give: 'gave a token away', lend: 'changed a loan', burn: 'destroyed a token',
+    put: 'content recorded',
+    remove: 'removed',
+    rename: 'renamed',
+    exchange: 'exchanged',
+    mkdir: 'folder made',
+    rmdir: 'folder removed',
+    accept: 'state accepted',
+    create: 'folder added',
+    delete: 'folder released',
+    transfer: 'sent',
+    coinbase: 'sealed a block for',
+    nodes: 'changed the list of computers',
+    erased: 'erased an entry',
+    rotate: 'changed its key',
+    mint: 'registered as a token',
+    give: 'gave a token away',
+    lend: 'changed a loan',
+    burn: 'destroyed a token',
   },
   nobody: 'nobody',
   thisNodeSigned: 'this computer',
@@ -260,7 +305,8 @@ export const en = {
   signedHere: 'signed by this computer',
   block: (height: number | string) => `block ${height}`,
   transaction: (id: string) => `Entry ${id}`,
-  ledgerExplained: 'Everything that was recorded, the newest first. Nobody can change it later without being noticed. Entries are sealed together in blocks.',
+  ledgerExplained:
+    'Everything that was recorded, the newest first. Nobody can change it later without being noticed. Entries are sealed together in blocks.',
   newestBlocks: 'Newest blocks',
   inAll: (count: string) => `${count} entries in all.`,
   waiting: (count: string) => `${count} wait for the next block.`,
@@ -273,7 +319,8 @@ export const en = {
   ledgerFine: (count: string) => `All ${count} entries are as they were signed`,
   ledgerDamaged: (count: number) => `The ledger has ${count} ${one(count, 'problem', 'problems')}`,
   erase: 'Erase what it says',
-  eraseText: 'This erases path, size and hashes of this entry for good. That something was recorded here remains to be seen.',
+  eraseText:
+    'This erases path, size and hashes of this entry for good. That something was recorded here remains to be seen.',
   eraseNow: 'Erase it for good',
 
   whereRecorded: (name: string) => `Where ${name} was recorded`,
@@ -283,13 +330,15 @@ export const en = {
   wasThere: 'was there',
   addressOf: (address: string) => `Address ${address}`,
 
-  coinsExplained: 'A computer that seals blocks of the ledger gets coins. You need none to record, check or prove files.',
+  coinsExplained:
+    'A computer that seals blocks of the ledger gets coins. You need none to record, check or prove files.',
   newWallet: 'New wallet',
   sealNow: 'Seal a block now',
   hasPassphrase: 'protected by a passphrase',
   send: 'Send',
   rotate: 'Change the key',
-  rotateText: 'Do this if somebody may have a copy of the key. Address, coins, tokens and contacts stay. Backups of the old key stop working.',
+  rotateText:
+    'Do this if somebody may have a copy of the key. Address, coins, tokens and contacts stay. Backups of the old key stop working.',
   rotated: 'The wallet has a new key. Make a new backup',
   copyAddress: 'Copy the address',
   sendFrom: (name: string) => `Send coins from ${name}`,
@@ -329,13 +378,24 @@ export const en = {
   fix: 'Fix what can be fixed',
   checksFine: (count: number) => one(count, 'One thing is as it should be', `${count} things are as they should be`),
   checks: {
-    buckets: 'Folders', clock: 'Clock', config: 'Settings', disk: 'Free disk space', folders: 'Files of wizefs', fuse: 'Connecting folders',
-    helper: 'Connecting folders', keys: 'Keys',
-    ledger: 'Ledger', mounts: 'Connected folders', node: 'wizefs', ports: 'Addresses', users: 'Other users of this computer',
+    buckets: 'Folders',
+    clock: 'Clock',
+    config: 'Settings',
+    disk: 'Free disk space',
+    folders: 'Files of wizefs',
+    fuse: 'Connecting folders',
+    helper: 'Connecting folders',
+    keys: 'Keys',
+    ledger: 'Ledger',
+    mounts: 'Connected folders',
+    node: 'wizefs',
+    ports: 'Addresses',
+    users: 'Other users of this computer',
   },
 
   addComputer: 'Add a computer',
-  onlyThisComputer: 'Your folders and their history are on this computer alone. With two more computers, any one of the three can fail, and nothing is lost.',
+  onlyThisComputer:
+    'Your folders and their history are on this computer alone. With two more computers, any one of the three can fail, and nothing is lost.',
   thisComputer: 'This computer',
   isAway: 'Cannot be reached',
   isBehind: (count: number, shown: string) => `${shown} ${one(count, 'block', 'blocks')} behind`,
@@ -352,22 +412,30 @@ export const en = {
   inviteAddress: 'The other computer is not in this network',
   inviteAt: 'Name or address under which it reaches this one',
   makeInvitation: 'Make the line',
-  inviteLine: 'On the other computer, open wizefs, and paste this line on the page Computers. In a terminal, it works as well:',
+  inviteLine:
+    'On the other computer, open wizefs, and paste this line on the page Computers. In a terminal, it works as well:',
   inviteOnce: 'The line works once. It expires',
-  inviteSees: 'That computer will see the names and contents of all folders. It appears on this page when it has joined.',
+  inviteSees:
+    'That computer will see the names and contents of all folders. It appears on this page when it has joined.',
   joinOthers: 'Does another computer have your history already?',
-  joinText: 'On that computer, open this page, and choose Add a computer. It shows a line. Copy it here, and show it to nobody else: the first person who uses it can read all folders.',
+  joinText:
+    'On that computer, open this page, and choose Add a computer. It shows a line. Copy it here, and show it to nobody else: the first person who uses it can read all folders.',
   joinLine: 'The line from the other computer',
   noInvitation: 'This is not such a line. It begins with wizefs join',
   nameOfComputer: 'Name of this computer for the others, if you want another one',
-  joinMeans: 'wizefs then fetches the whole history. This page stops for a while, and continues by itself. Everybody who uses the other computer will see the folders of this one, too.',
+  joinMeans:
+    'wizefs then fetches the whole history. This page stops for a while, and continues by itself. Everybody who uses the other computer will see the folders of this one, too.',
   join: 'Join it',
-  joinByHand: 'This wizefs was started in a way that the page cannot repeat. Open a terminal on this computer, and paste this line:',
+  joinByHand:
+    'This wizefs was started in a way that the page cannot repeat. Open a terminal on this computer, and paste this line:',
   isJoining: (host: string) => `Fetching the history of ${host}. This page continues by itself`,
-  joinFailed: (host: string) => `This computer did not reach ${host} until the end. Try again, or make a new line there`,
-  joinNeedsNone: 'This computer cannot join while it has folders of its own. Remove them from wizefs first; their history here ends with that.',
+  joinFailed: (host: string) =>
+    `This computer did not reach ${host} until the end. Try again, or make a new line there`,
+  joinNeedsNone:
+    'This computer cannot join while it has folders of its own. Remove them from wizefs first; their history here ends with that.',
   lostForGood: 'Are the other computers lost for good?',
-  lostForGoodText: 'If they come back, wait for them. If they were stolen or destroyed, this computer can go on without them.',
+  lostForGoodText:
+    'If they come back, wait for them. If they were stolen or destroyed, this computer can go on without them.',
   goOnAlone: 'Go on without them',
   goOnAloneText:
     'Choose the computer with the newest history for this. The computers that cannot be reached now do not belong to the history any more, and it shows this step forever.',
@@ -398,7 +466,8 @@ export const en = {
   light: 'Light',
   dark: 'Dark',
   sessions: 'Browsers',
-  sessionsText: 'Every browser that was opened with wizefs ui may use this page until it is closed, or 12 hours have passed.',
+  sessionsText:
+    'Every browser that was opened with wizefs ui may use this page until it is closed, or 12 hours have passed.',
   whenStarted: 'When wizefs starts',
   startAtLogin: 'Start wizefs when I log in',
   loginWhy: 'Changes are recorded only while wizefs runs.',
@@ -416,10 +485,19 @@ export const en = {
   inTerminal: 'What only a terminal can do',
   inTerminalText: 'Copy the command, and replace the words in capitals.',
   commands: {
-    archive: 'Make a zip archive that can be changed', mount: 'Connect a folder elsewhere, read-only', part: 'Prove a part of a file',
-    copies: 'Choose how many computers keep a folder', repair: 'Repair files from another computer', rebuild: 'Rebuild the index of the ledger',
-    sharePart: 'Give somebody a part of a file', shareFolder: 'Give somebody a whole folder', boxes: 'List the mailboxes on this computer',
-    exportKey: 'Save the key of a wallet', importKey: 'Bring a saved key back', stop: 'Stop wizefs', help: 'List all commands',
+    archive: 'Make a zip archive that can be changed',
+    mount: 'Connect a folder elsewhere, read-only',
+    part: 'Prove a part of a file',
+    copies: 'Choose how many computers keep a folder',
+    repair: 'Repair files from another computer',
+    rebuild: 'Rebuild the index of the ledger',
+    sharePart: 'Give somebody a part of a file',
+    shareFolder: 'Give somebody a whole folder',
+    boxes: 'List the mailboxes on this computer',
+    exportKey: 'Save the key of a wallet',
+    importKey: 'Bring a saved key back',
+    stop: 'Stop wizefs',
+    help: 'List all commands',
   },
   changedInConf: 'These are set where wizefs is started, in node.conf, or in the file users.',
 

@@ -4,14 +4,26 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { load } from '../checker.mjs';
 
-const lines = readFileSync(new URL('../../../ledger/testdata/vectors.txt', import.meta.url), 'utf8').trim().split('\n');
+const lines = readFileSync(new URL('../../../ledger/testdata/vectors.txt', import.meta.url), 'utf8')
+  .trim()
+  .split('\n');
 const vectors = Object.fromEntries(lines.map((line) => line.split(' ')));
 const bytes = (name) => Uint8Array.from(Buffer.from(vectors[name], 'hex'));
 const text = (name) => Buffer.from(vectors[name], 'hex').toString();
-const { address, fileOf, hex, rootFromPath, verifierKey } = await load('proof/bytes.ts', 'proof/log.ts', 'proof/transaction.ts');
+const { address, fileOf, hex, rootFromPath, verifierKey } = await load(
+  'proof/bytes.ts',
+  'proof/log.ts',
+  'proof/transaction.ts',
+);
 
 const entry = (name) => {
-  const head = { origin: `wizefs.invalid/${vectors['chain-id']}`, size: 1, root: new Uint8Array(32), isTrusted: false, keys: [] };
+  const head = {
+    origin: `wizefs.invalid/${vectors['chain-id']}`,
+    size: 1,
+    root: new Uint8Array(32),
+    isTrusted: false,
+    keys: [],
+  };
   return { bytes: bytes(name), txid: '', index: 0, head };
 };
 

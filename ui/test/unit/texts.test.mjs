@@ -11,7 +11,10 @@ test('every kind of failure of the node has a sentence', () => {
   const source = readFileSync(new URL('../../../src/error.rs', import.meta.url), 'utf8');
   const kinds = [...source.matchAll(/row\(Kind::\w+, "([a-z-]+)"/g)].map(([, name]) => name);
   assert.ok(kinds.length > 35, `only ${kinds.length} kinds`);
-  assert.deepEqual(kinds.filter((kind) => !(kind in en.kinds)), []);
+  assert.deepEqual(
+    kinds.filter((kind) => !(kind in en.kinds)),
+    [],
+  );
 });
 
 test('paths keep their bytes', () => {
