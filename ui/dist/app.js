@@ -4241,12 +4241,7 @@ var Files = ({ bucket, path: path2, isFile }) => {
           /* @__PURE__ */ a4(Unlock, { bucket, done: reload })
         ] }) : /* @__PURE__ */ a4(Trouble, { failure, again: reload }),
         total > 0 && /* @__PURE__ */ a4("table", { ref: list, onKeyDown: arrows, children: [
-          /* @__PURE__ */ a4("thead", { children: /* @__PURE__ */ a4("tr", { children: [
-            /* @__PURE__ */ a4("th", { scope: "col", children: t4.name }),
-            /* @__PURE__ */ a4("th", { scope: "col", class: "num", children: t4.size }),
-            /* @__PURE__ */ a4("th", { scope: "col", class: "wide", children: t4.changed }),
-            /* @__PURE__ */ a4("th", { scope: "col", children: t4.state })
-          ] }) }),
+          /* @__PURE__ */ a4(Columns, {}),
           /* @__PURE__ */ a4(
             Rows,
             {
@@ -4270,6 +4265,12 @@ var Files = ({ bucket, path: path2, isFile }) => {
     ] })
   ] });
 };
+var Columns = () => /* @__PURE__ */ a4("thead", { children: /* @__PURE__ */ a4("tr", { children: [
+  /* @__PURE__ */ a4("th", { scope: "col", children: t4.name }),
+  /* @__PURE__ */ a4("th", { scope: "col", class: "num", children: t4.size }),
+  /* @__PURE__ */ a4("th", { scope: "col", class: "wide", children: t4.changed }),
+  /* @__PURE__ */ a4("th", { scope: "col", children: t4.state })
+] }) });
 var Row2 = ({ bucket, entry, picked }) => {
   const path2 = pathOf(entry);
   const isFolder = entry.kind === "directory";
@@ -4454,41 +4455,18 @@ var Card2 = ({ bucket, reload }) => {
   const { busy, failure, run } = useWork();
   const [deletes, setDeletes] = s2(false);
   const [changes, setChanges] = s2(false);
-  const { origin, kind, state, mountpoint, checked, importing } = bucket;
-  const act = (work2) => () => run(async () => {
-    await work2();
-    reload();
-  });
+  const { origin, kind, state, importing } = bucket;
+  const act = (work2) => () => run(() => work2().then(reload));
   const request2 = (what, json) => act(() => post(`/v1/buckets/${origin}/${what}`, json));
   const isConnected = state === "mounted";
-  const isBad = checked && checked.damaged + checked.missing + checked.foreign > 0;
   const isEncrypted = typeof bucket.locked === "boolean";
   const goOn2 = (key = {}) => post("/v1/buckets?detached=true&mount=true", { origin, from: importing?.from, ...key });
   const open = importing ? { open: (passphrase) => goOn2({ passphrase: inBase64(passphrase) }) } : {};
   return /* @__PURE__ */ a4("li", { class: "card", children: [
-    /* @__PURE__ */ a4("h2", { children: [
-      /* @__PURE__ */ a4("a", { href: link("folders", origin), children: origin }),
-      kind !== "loopback" && /* @__PURE__ */ a4("small", { children: [
-        " ",
-        t4.archive
-      ] })
-    ] }),
-    /* @__PURE__ */ a4("p", { children: [
-      t4.files(bucket.files, number(bucket.files)),
-      ", ",
-      size(bucket.bytes)
-    ] }),
-    /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(FolderState, { bucket }) }),
-    bucket.home && /* @__PURE__ */ a4("p", { children: t4.copyOf(bucket.home) }),
-    bucket.problem && /* @__PURE__ */ a4("p", { class: "bad", children: bucket.problem }),
-    !bucket.locked && /* @__PURE__ */ a4("p", { class: "where", children: isConnected ? /* @__PURE__ */ a4($, { children: [
-      t4.connected,
-      " ",
-      /* @__PURE__ */ a4("code", { children: mountpoint })
-    ] }) : t4.notConnected }),
+    /* @__PURE__ */ a4(Description, { bucket }),
     /* @__PURE__ */ a4(Trouble, { failure }),
     /* @__PURE__ */ a4("div", { class: "row", children: [
-      isBad && /* @__PURE__ */ a4("a", { class: "button", href: link("findings", origin), children: t4.seeIt }),
+      /* @__PURE__ */ a4(FindingsLink, { bucket }),
       importing && !importing.progress && !bucket.locked && /* @__PURE__ */ a4("button", { type: "button", disabled: busy, onClick: act(() => goOn2()), children: t4.tryAgain }),
       !importing && !bucket.locked && /* @__PURE__ */ a4("button", { type: "button", disabled: busy || !!bucket.checking, onClick: request2("verify"), children: t4.checkNow }),
       bucket.locked && /* @__PURE__ */ a4(Unlock, { bucket: origin, done: reload, ...open }),
@@ -4505,6 +4483,32 @@ var Card2 = ({ bucket, reload }) => {
     deletes && /* @__PURE__ */ a4(Delete, { bucket, close: () => setDeletes(false), done: reload })
   ] });
 };
+var Description = ({ bucket }) => {
+  const { origin, kind, state, mountpoint } = bucket;
+  return /* @__PURE__ */ a4($, { children: [
+    /* @__PURE__ */ a4("h2", { children: [
+      /* @__PURE__ */ a4("a", { href: link("folders", origin), children: origin }),
+      kind !== "loopback" && /* @__PURE__ */ a4("small", { children: [
+        " ",
+        t4.archive
+      ] })
+    ] }),
+    /* @__PURE__ */ a4("p", { children: [
+      t4.files(bucket.files, number(bucket.files)),
+      ", ",
+      size(bucket.bytes)
+    ] }),
+    /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(FolderState, { bucket }) }),
+    bucket.home && /* @__PURE__ */ a4("p", { children: t4.copyOf(bucket.home) }),
+    bucket.problem && /* @__PURE__ */ a4("p", { class: "bad", children: bucket.problem }),
+    !bucket.locked && /* @__PURE__ */ a4("p", { class: "where", children: state === "mounted" ? /* @__PURE__ */ a4($, { children: [
+      t4.connected,
+      " ",
+      /* @__PURE__ */ a4("code", { children: mountpoint })
+    ] }) : t4.notConnected })
+  ] });
+};
+var FindingsLink = ({ bucket: { origin, checked } }) => checked && checked.damaged + checked.missing + checked.foreign > 0 ? /* @__PURE__ */ a4("a", { class: "button", href: link("findings", origin), children: t4.seeIt }) : null;
 var Delete = ({ bucket, close, done }) => {
   const { busy, failure, run } = useWork();
   const [typed, setTyped] = s2("");
@@ -5077,20 +5081,7 @@ var Send = ({ wallet, close, done }) => {
     });
   };
   return /* @__PURE__ */ a4(Dialog, { title: t4.sendFrom(wallet.name), close, children: /* @__PURE__ */ a4("form", { onSubmit: send2, children: [
-    /* @__PURE__ */ a4("label", { children: [
-      t4.receiver,
-      /* @__PURE__ */ a4(
-        "input",
-        {
-          value: to,
-          required: true,
-          autocomplete: "off",
-          spellcheck: false,
-          onInput: (event) => setTo(event.currentTarget.value.trim())
-        }
-      )
-    ] }),
-    to && !isAddress(to) && /* @__PURE__ */ a4("p", { role: "status", children: /* @__PURE__ */ a4(Mark, { state: "bad", children: t4.noAddress }) }),
+    /* @__PURE__ */ a4(Receiver, { to, setTo }),
     /* @__PURE__ */ a4("label", { children: [
       t4.amount,
       /* @__PURE__ */ a4(
@@ -5123,6 +5114,22 @@ var Send = ({ wallet, close, done }) => {
     ] })
   ] }) });
 };
+var Receiver = ({ to, setTo }) => /* @__PURE__ */ a4($, { children: [
+  /* @__PURE__ */ a4("label", { children: [
+    t4.receiver,
+    /* @__PURE__ */ a4(
+      "input",
+      {
+        value: to,
+        required: true,
+        autocomplete: "off",
+        spellcheck: false,
+        onInput: (event) => setTo(event.currentTarget.value.trim())
+      }
+    )
+  ] }),
+  to && !isAddress(to) && /* @__PURE__ */ a4("p", { role: "status", children: /* @__PURE__ */ a4(Mark, { state: "bad", children: t4.noAddress }) })
+] });
 var NewWallet = ({ close, done }) => {
   const [name, setName] = s2("");
   const [passphrase, setPassphrase] = s2("");

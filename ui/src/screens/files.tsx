@@ -60,18 +60,7 @@ export const Files = ({ bucket, path, isFile }: { bucket: string; path: string; 
           )}
           {total > 0 && (
             <table ref={list} onKeyDown={arrows}>
-              <thead>
-                <tr>
-                  <th scope="col">{t.name}</th>
-                  <th scope="col" class="num">
-                    {t.size}
-                  </th>
-                  <th scope="col" class="wide">
-                    {t.changed}
-                  </th>
-                  <th scope="col">{t.state}</th>
-                </tr>
-              </thead>
+              <Columns />
               <Rows
                 total={total}
                 first={data?.entries ?? []}
@@ -96,6 +85,21 @@ export const Files = ({ bucket, path, isFile }: { bucket: string; path: string; 
     </>
   );
 };
+
+const Columns = (): JSX.Element => (
+  <thead>
+    <tr>
+      <th scope="col">{t.name}</th>
+      <th scope="col" class="num">
+        {t.size}
+      </th>
+      <th scope="col" class="wide">
+        {t.changed}
+      </th>
+      <th scope="col">{t.state}</th>
+    </tr>
+  </thead>
+);
 
 const Row = ({ bucket, entry, picked }: { bucket: string; entry: Entry; picked: string | null }): JSX.Element => {
   const path = pathOf(entry);

@@ -75,51 +75,20 @@ const Card = ({ bucket, reload }: { bucket: BucketStatus; reload: () => void }):
   const { busy, failure, run } = useWork();
   const [deletes, setDeletes] = useState(false);
   const [changes, setChanges] = useState(false);
-  const { origin, kind, state, mountpoint, checked, importing } = bucket;
-  const act = (work: () => Promise<unknown>) => (): void =>
-    run(async () => {
-      await work();
-      reload();
-    });
+  const { origin, kind, state, importing } = bucket;
+  const act = (work: () => Promise<unknown>) => (): void => run(() => work().then(reload));
   const request = (what: string, json?: unknown) => act(() => post(`/v1/buckets/${origin}/${what}`, json));
   const isConnected = state === 'mounted';
-  const isBad = checked && checked.damaged + checked.missing + checked.foreign > 0;
   const isEncrypted = typeof bucket.locked === 'boolean';
   const goOn = (key = {}): Promise<unknown> =>
     post('/v1/buckets?detached=true&mount=true', { origin, from: importing?.from, ...key });
   const open = importing ? { open: (passphrase: string) => goOn({ passphrase: inBase64(passphrase) }) } : {};
   return (
     <li class="card">
-      <h2>
-        <a href={link('folders', origin)}>{origin}</a>
-        {kind !== 'loopback' && <small> {t.archive}</small>}
-      </h2>
-      <p>
-        {t.files(bucket.files, number(bucket.files))}, {size(bucket.bytes)}
-      </p>
-      <p>
-        <FolderState bucket={bucket} />
-      </p>
-      {bucket.home && <p>{t.copyOf(bucket.home)}</p>}
-      {bucket.problem && <p class="bad">{bucket.problem}</p>}
-      {!bucket.locked && (
-        <p class="where">
-          {isConnected ? (
-            <>
-              {t.connected} <code>{mountpoint}</code>
-            </>
-          ) : (
-            t.notConnected
-          )}
-        </p>
-      )}
+      <Description bucket={bucket} />
       <Trouble failure={failure} />
       <div class="row">
-        {isBad && (
-          <a class="button" href={link('findings', origin)}>
-            {t.seeIt}
-          </a>
-        )}
+        <FindingsLink bucket={bucket} />
         {importing && !importing.progress && !bucket.locked && (
           <button type="button" disabled={busy} onClick={act(() => goOn())}>
             {t.tryAgain}
@@ -169,6 +138,44 @@ const Card = ({ bucket, reload }: { bucket: BucketStatus; reload: () => void }):
     </li>
   );
 };
+
+const Description = ({ bucket }: { bucket: BucketStatus }): JSX.Element => {
+  const { origin, kind, state, mountpoint } = bucket;
+  return (
+    <>
+      <h2>
+        <a href={link('folders', origin)}>{origin}</a>
+        {kind !== 'loopback' && <small> {t.archive}</small>}
+      </h2>
+      <p>
+        {t.files(bucket.files, number(bucket.files))}, {size(bucket.bytes)}
+      </p>
+      <p>
+        <FolderState bucket={bucket} />
+      </p>
+      {bucket.home && <p>{t.copyOf(bucket.home)}</p>}
+      {bucket.problem && <p class="bad">{bucket.problem}</p>}
+      {!bucket.locked && (
+        <p class="where">
+          {state === 'mounted' ? (
+            <>
+              {t.connected} <code>{mountpoint}</code>
+            </>
+          ) : (
+            t.notConnected
+          )}
+        </p>
+      )}
+    </>
+  );
+};
+
+const FindingsLink = ({ bucket: { origin, checked } }: { bucket: BucketStatus }): JSX.Element | null =>
+  checked && checked.damaged + checked.missing + checked.foreign > 0 ? (
+    <a class="button" href={link('findings', origin)}>
+      {t.seeIt}
+    </a>
+  ) : null;
 
 type DeleteProps = { bucket: BucketStatus; close: () => void; done: () => void };
 

@@ -115,21 +115,7 @@ const Send = ({ wallet, close, done }: { wallet: OneWallet; close: () => void; d
   return (
     <Dialog title={t.sendFrom(wallet.name)} close={close}>
       <form onSubmit={send}>
-        <label>
-          {t.receiver}
-          <input
-            value={to}
-            required
-            autocomplete="off"
-            spellcheck={false}
-            onInput={(event) => setTo(event.currentTarget.value.trim())}
-          />
-        </label>
-        {to && !isAddress(to) && (
-          <p role="status">
-            <Mark state="bad">{t.noAddress}</Mark>
-          </p>
-        )}
+        <Receiver to={to} setTo={setTo} />
         <label>
           {t.amount}
           <input
@@ -171,6 +157,26 @@ const Send = ({ wallet, close, done }: { wallet: OneWallet; close: () => void; d
     </Dialog>
   );
 };
+
+const Receiver = ({ to, setTo }: { to: string; setTo: (to: string) => void }): JSX.Element => (
+  <>
+    <label>
+      {t.receiver}
+      <input
+        value={to}
+        required
+        autocomplete="off"
+        spellcheck={false}
+        onInput={(event) => setTo(event.currentTarget.value.trim())}
+      />
+    </label>
+    {to && !isAddress(to) && (
+      <p role="status">
+        <Mark state="bad">{t.noAddress}</Mark>
+      </p>
+    )}
+  </>
+);
 
 const NewWallet = ({ close, done }: { close: () => void; done: () => void }): JSX.Element => {
   const [name, setName] = useState('');
