@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { copyFileSync } from 'node:fs';
 import { after, before } from 'node:test';
-import { Node, launch, look, open, test } from './node.mjs';
+import { Node, launch, look, open, test, until } from './node.mjs';
 
 let browser;
 before(async () => {
@@ -96,7 +96,7 @@ test('status and settings, and another language', async (t) => {
   await again.getByRole('link', { name: 'Ordner', exact: true }).click();
   await again.getByText('Andere Programme finden ihn unter').waitFor();
   await again.getByRole('link', { name: 'Einstellungen' }).click();
-  assert.equal(await again.getByLabel('Alle Dateien prüfen').inputValue(), '7');
+  await until('the setting is shown', async () => (await again.getByLabel('Alle Dateien prüfen').inputValue()) === '7');
   assert.deepEqual(await look(again, 'german'), []);
   await again.getByLabel('Sprache').selectOption('en');
   await again.getByRole('heading', { name: 'Settings' }).waitFor();

@@ -20,16 +20,18 @@ const SIZES = { phone: [390, 844], tablet: [768, 1024], desk: [1280, 800], zoom:
 
 /** The longest wait, in milliseconds. It ends a test that hangs; it does not measure speed. */
 const TIMEOUT = 180_000;
+/** The same for a whole test, and for a command, which may record 100,000 files. */
+const TEST_TIMEOUT = 900_000;
 /** The nodes that have not ended. */
-const nodes = new Set();
+const running = new Set();
 
 /** A test whose failure shows the end of each node.log. */
 export const test = (name, journey) =>
-  plainTest(name, { timeout: 5 * TIMEOUT }, async (t) => {
+  plainTest(name, { timeout: TEST_TIMEOUT }, async (t) => {
     try {
       await journey(t);
     } catch (error) {
-      for (const node of nodes) error.stack += node.endOfLog();
+      for (const node of running) error.stack += node.endOfLog();
       throw error;
     }
   });
@@ -45,7 +47,7 @@ export const until = async (what, happened) => {
 
 export class Node {
   constructor() {
-    nodes.add(this);
+    running.add(this);
     this.home = mkdtempSync(join(tmpdir(), 'wizefs-ui-'));
     this.root = join(this.home, 'root');
     const inherited = Object.entries(process.env).filter(([name]) => !name.startsWith('WIZEFS_'));
@@ -67,7 +69,7 @@ export class Node {
       cwd: this.home,
       encoding: 'utf8',
       stdio: ['ignore', 'pipe', 'pipe'],
-      timeout: TIMEOUT,
+      timeout: TEST_TIMEOUT,
     });
   }
 
@@ -107,7 +109,7 @@ export class Node {
   }
 
   end() {
-    nodes.delete(this);
+    running.delete(this);
     if (existsSync(join(this.root, 'node.sock'))) this.run('stop');
     rmSync(this.home, { recursive: true, force: true });
   }

@@ -29,7 +29,7 @@ test('VitePress: scripts, clean addresses and the page for missing ones', async 
   const page = await open(browser, url);
   await page.getByRole('link', { name: 'Guide' }).first().click();
   await page.getByRole('heading', { name: 'First page' }).waitFor();
-  assert.equal(page.url(), `${url}guide/first`);
+  await page.waitForURL(`${url}guide/first`);
   await page.getByRole('link', { name: 'link', exact: true }).click();
   await page.getByRole('heading', { name: 'Second page' }).waitFor();
   await page.reload();
@@ -61,7 +61,7 @@ test('Hugo: with --base, a site that was built for its public address works here
   await page.getByRole('link', { name: 'erste' }).click();
   await page.getByRole('heading', { name: 'First post' }).waitFor();
   await page.locator('#home').click();
-  assert.equal(page.url(), url);
+  await page.waitForURL(url);
   assert.deepEqual(page.problems, []);
 });
 
@@ -109,7 +109,7 @@ test('a site reaches neither the node nor another site', async () => {
   await page.goto(url);
   assert.equal(await page.evaluate(() => document.cookie + localStorage.length), '0');
   await page.getByRole('link', { name: 'ann' }).click();
-  assert.equal(page.url(), `http://ann.localhost:${port}/`);
+  await page.waitForURL(`http://ann.localhost:${port}/`);
   assert.equal(await page.evaluate(() => document.cookie), 'secret=1');
 });
 
