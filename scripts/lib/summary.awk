@@ -35,7 +35,7 @@ function begin_test(name, has_failed) {
     begin_test($(NF - 1) " " $NF (is_fine ? "" : " (" $1 ")"), !is_fine)
     next
 }
-/^  (stdout|stderr|output) (─|-)/ || /^    (running 1 test|failures:|test result: .*)$/ { next }
+/^────/ || /^  (stdout|stderr|output) (─|-)/ || /^    (running 1 test|failures:|test result: .*)$/ { next }
 
 # cargo test: the outputs follow when all tests of a program have ended. They are lost if the program is killed.
 /^test .* has been running for over / { unexplained[$2] = "did not end" }
@@ -57,6 +57,11 @@ want == "skips" && /SKIPPED/ {
     skip = (test == "" ? step : test) ": " reason
     if (!seen[skip]++) print skip
 }
+
+# Of a backtrace, keep only the places in our code.
+/^ *stack backtrace:$/ { in_backtrace = 1; next }
+in_backtrace && !/^ +([0-9]+:|at) / { in_backtrace = 0 }
+in_backtrace && !/^ +at [^\/]/ { next }
 
 failed && NF { output[++count] = $0 }
 
