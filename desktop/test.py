@@ -6,7 +6,6 @@ The screen, the session bus and the home folder belong to this test. It plays th
 import json
 import os
 import shlex
-import socket
 import subprocess
 import sys
 import tempfile
@@ -60,13 +59,12 @@ def wizefs(*args, check=True):
     return json.loads(run(WIZEFS, "--json", *args, check=check).split("\n")[-1])
 
 
-def metrics(home):
-    """The metrics of the node, which name each route that it has answered."""
-    with socket.socket(socket.AF_UNIX) as node:
-        node.settimeout(TIMEOUT)
-        node.connect(str(home / "root/node.sock"))
-        node.sendall(b"GET /metrics HTTP/1.0\r\nHost: localhost\r\n\r\n")
-        return node.makefile().read()
+def follows_node(app):
+    """Whether the program has a connection to node.sock, from which the node has read everything."""
+    # The columns: kind, state, unread bytes, unsent bytes, path, inode, the same two of the peer, processes.
+    sockets = [line.split() for line in run("ss", "--unix", "--processes", "--no-header").splitlines()]
+    peers = {row[7] for row in sockets if row[4].endswith("node.sock") and row[2] == "0"}
+    return any(row[5] in peers and f"pid={app.pid}," in row[-1] for row in sockets)
 
 
 def until(what, happened):
@@ -140,7 +138,7 @@ def with_a_tray(home, bus):
     bus.request_name(TRAY)
     app = log_in(home)
     until("the icon is in the tray", lambda: Panel.icons)
-    until("the program follows the node", lambda: "/v1/events" in metrics(home))
+    until("the program follows the node", lambda: follows_node(app))
     wizefs("verify", "case")
     until("a check is reported", lambda: ("case", "Everything matches") in Panel.notes)
     assert not windows("wizefs")

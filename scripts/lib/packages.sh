@@ -20,6 +20,7 @@ missing_packages() {
         pkg-config --exists webkit2gtk-4.1 2>/dev/null || echo libwebkit2gtk-4.1-dev
         has Xvfb && has wmctrl && has openbox && has dbus-daemon || echo xvfb wmctrl openbox dbus-daemon
         /usr/bin/python3 -c 'import dbus, gi' 2>/dev/null || echo python3-dbus python3-gi
+        has ss || echo iproute2
     fi
     [ "$1" = test ] || return 0
     has git || echo git
