@@ -1,10 +1,10 @@
 //! wizefs: folders whose history you can prove.
 //!
-//! This package is the node: the command line, the services, and the one place where file systems (`wizefs-fs`) and the ledger
+//! This package is the node: the command line, the services, and the only package where file systems (`wizefs-fs`) and the ledger
 //! (`wizefs-ledger`) meet.
 //!
 //! ```text
-//! cli -> cmd -> client -> rest -> node -> { registry, notary -> ledger } , { buckets of wizefs-fs }
+//! cli -> cmd -> client -> rest -> features -> node -> { registry, notary -> ledger } , { buckets of wizefs-fs }
 //! ```
 //!
 //! A command is always a client of the same routes, over the socket of the running node or inside its own process.

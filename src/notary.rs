@@ -1,4 +1,4 @@
-//! The notary turns the changes of a bucket into signed transactions. Only here do file systems and the ledger meet.
+//! The notary turns the changes of a bucket into signed transactions. No other code makes transactions about files.
 
 use std::sync::Arc;
 use wizefs_fs::{BucketPath, Change, ChangeSink, Op, Row, RowVisitor, SinkError};
