@@ -9,6 +9,21 @@ pub use crate::root::socket;
 pub use crate::server::{background, supervisor, tls};
 pub use crate::terminal::{interrupt, stdin};
 
+use crate::api::{self, Doctor, Places, Samples, SiteChange, TokenAction, TokenRequest};
+use crate::error::Result;
+use crate::features::mail::Mail;
+use crate::features::sites::Sites;
+use crate::features::tokens::Tokens;
+use crate::features::ui::Ui;
+use crate::features::values::Values;
+use crate::name::BucketName;
+use crate::node::Node;
+use crate::node::cluster::Cluster;
+use crate::node::copies::Copies;
+use std::io::Read;
+use std::sync::Arc;
+use wizefs_ledger::TokenId;
+
 /// The first name of [`crate::proof_check`].
 pub mod offline {
     use crate::api::Verified;
@@ -210,18 +225,3 @@ impl Node {
         Copies::of(self).copy_list()
     }
 }
-
-use crate::api::{self, Doctor, Places, Samples, SiteChange, TokenAction, TokenRequest};
-use crate::error::Result;
-use crate::features::mail::Mail;
-use crate::features::sites::Sites;
-use crate::features::tokens::Tokens;
-use crate::features::ui::Ui;
-use crate::features::values::Values;
-use crate::name::BucketName;
-use crate::node::Node;
-use crate::node::cluster::Cluster;
-use crate::node::copies::Copies;
-use std::io::Read;
-use std::sync::Arc;
-use wizefs_ledger::TokenId;

@@ -1,4 +1,4 @@
-//! [`Node`]: the one API that commands and services call.
+//! [`Node`]: the core that routes and features call.
 //!
 //! It owns the lock of the root folder, the ledger, the open buckets, their mounts and the sealer. Every method blocks, so async
 //! callers use a worker thread.
@@ -41,8 +41,6 @@ use crate::root::{Root, RootLock};
 use buckets::{encryption, findings, imports, removal};
 use chain::{events, keys, sealer};
 use cluster::Cluster;
-use wallets::coins;
-
 use parking_lot::{Mutex, RwLock, RwLockReadGuard};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -50,6 +48,7 @@ use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::{Duration, SystemTime};
 use tokio::sync::watch;
+use wallets::coins;
 use wizefs_fs::AnyBucket;
 use wizefs_fs::cipher::BucketKeys;
 use wizefs_ledger::{BucketId, Ledger, Owner, Space};

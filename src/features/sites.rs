@@ -15,6 +15,7 @@ use crate::api::{self, Site, SiteChange, SiteNote};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::Node;
+use crate::node::buckets::conf::bucket_id;
 
 /// The sites of a node.
 pub(crate) struct Sites<'a> {
@@ -79,7 +80,7 @@ impl<'a> Sites<'a> {
             if change.fill {
                 refuse_other(name, &note, change)?;
             }
-            if self.node.is_encrypted(&crate::node::buckets::conf::bucket_id(conf)?)? {
+            if self.node.is_encrypted(&bucket_id(conf)?)? {
                 let text = format!("{name} is encrypted, and a site can be read by everybody who reaches it");
                 return Err(Error::new(Kind::Unsupported, text).hint("publish a folder of it under another name"));
             }

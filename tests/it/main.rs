@@ -49,6 +49,7 @@ mod io_errors;
 mod kernel_requests;
 mod key_history;
 mod large_tree;
+mod layers;
 mod ledger_damage;
 mod listing;
 mod load;

@@ -7,7 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 const PACKAGES: [&str; 5] = ["fs/src/", "ledger/src/", "src/", "zip/src/archive/", "zip/src/reader/"];
 
 /// The allowed dependencies in the other direction, with their reasons.
-const BACK: [(&str, &str, &str, &str); 3] = [
+const BACK: [(&str, &str, &str, &str); 4] = [
+    ("src/", "node", "features", "the node creates their states and hands them out; layers.rs allows no more"),
     ("src/", "cli", "cmd", "clap wants all commands in one type, and commands take the global flags"),
     ("ledger/src/", "address", "wallet", "an address is the hash of a public key, and a wallet has an address"),
     ("ledger/src/", "chain", "fsck", "a chain that is opened reads what the last check found"),
@@ -17,7 +18,7 @@ const BACK: [(&str, &str, &str, &str); 3] = [
 type Names = BTreeMap<String, BTreeMap<String, String>>;
 
 /// The code of a file without comments and literals.
-fn code(text: &str) -> String {
+pub(crate) fn code(text: &str) -> String {
     let (mut code, mut rest) = (String::new(), text);
     while let Some(at) = rest.find(['/', '"', '\'']) {
         code.push_str(&rest[..at]);
@@ -45,7 +46,7 @@ fn end_of_literal(literal: &str, quote: char) -> Option<usize> {
 }
 
 /// The names that follow in a path: one, or the first of each path in braces.
-fn heads(path: &str) -> Vec<String> {
+pub(crate) fn heads(path: &str) -> Vec<String> {
     let word = |text: &str| text.trim_start().chars().take_while(|c| c.is_alphanumeric() || *c == '_').collect();
     let Some(list) = path.strip_prefix('{') else { return vec![word(path)] };
     let (mut depth, mut heads) = (0, vec![word(list)]);

@@ -108,12 +108,12 @@ const MISTAKES: [(&str, &[&str]); 40] = [
         &[
             "ledger/src/chain/tests/coins.rs two_spenders_at_once_never_both_succeed",
             "ledger/src/chain/tests.rs several_sealers_at_once_make_one_chain",
-            "src/node/coins.rs many_signers_of_a_handle_make_one_transfer",
+            "src/node/wallets/coins.rs many_signers_of_a_handle_make_one_transfer",
         ],
     ),
     (
         "anybody fills the memory with prepared transactions",
-        &["src/node/coins.rs prepared_transfers_are_bounded_and_may_be_signed_again"],
+        &["src/node/wallets/coins.rs prepared_transfers_are_bounded_and_may_be_signed_again"],
     ),
     // The desktop.
     (

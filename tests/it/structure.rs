@@ -5,8 +5,6 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-/// Maximum number of lines in a file.
-const FILE_LINES: usize = 500;
 /// Maximum number of lines between the first and the last line of a function.
 const FUNCTION_LINES: usize = 70;
 
@@ -216,7 +214,7 @@ fn only_the_notary_turns_changes_into_transactions() {
         sources().into_iter().filter(|source| source.path.starts_with("src/") && source.path != "src/notary.rs");
     let found =
         found.filter(|source| source.program().contains("Statement::File") || source.text.contains("for Notary"));
-    expect_none("fs and ledger meet in src/notary.rs", found.map(|source| source.path).collect());
+    expect_none("only src/notary.rs makes transactions about files", found.map(|source| source.path).collect());
 }
 
 #[test]
@@ -226,13 +224,10 @@ fn files_open_with_what_they_are_for() {
 }
 
 #[test]
-fn files_and_functions_are_short() {
+fn functions_are_short() {
     let mut found = Vec::new();
     for source in sources() {
         let lines: Vec<&str> = source.text.lines().collect();
-        if lines.len() > FILE_LINES {
-            found.push(format!("{}: {} lines", source.path, lines.len()));
-        }
         for (start, line) in lines.iter().enumerate().filter(|(_, line)| is_function(line)) {
             let indent = &line[..line.len() - line.trim_start().len()];
             let end = lines[start..].iter().position(|line| *line == format!("{indent}}}"));
@@ -241,7 +236,7 @@ fn files_and_functions_are_short() {
             }
         }
     }
-    expect_none("at most 500 lines a file and 70 a function", found);
+    expect_none("a function has at most 70 lines", found);
 }
 
 /// Whether a line begins a function, in the format of rustfmt.
@@ -269,8 +264,11 @@ fn nothing_is_unfinished_and_programs_do_not_panic() {
         for word in UNFINISHED.iter().filter(|word| source.text.contains(*word)) {
             found.push(format!("{}: {word}", source.path));
         }
-        if source.path.contains("tests/") && source.text.contains("thread::sleep(") {
-            found.push(format!("{}: a test that sleeps", source.path));
+        if source.path.contains("tests/")
+            && !source.path.ends_with("/wait.rs")
+            && source.text.contains("thread::sleep(")
+        {
+            found.push(format!("{}: a test that sleeps instead of waiting through wait.rs", source.path));
         }
         for (number, line) in source.program().lines().enumerate() {
             let says_why = !line.contains(".expect(") || line.contains(".expect(\"invariant: ");

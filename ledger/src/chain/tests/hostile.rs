@@ -15,7 +15,7 @@
 //! | tiles, nodes of the state map, index, mempool, meta | `edited_stores_are_read_or_refused`, `fsck/tests.rs` a_flipped_bit_anywhere_is_found |
 //! | the whole store as files | `ledger/tests/on_disk.rs` damaged_files_are_reported_and_never_panic, `ledger/tests/torn.rs` |
 //! | addresses of tiles in URLs | `src/rest/proofs.rs` any_address_of_a_tile_is_read_or_refused (*) |
-//! | bao slices | `src/slice.rs` edited_slices_are_refused (*) |
+//! | bao slices | `src/proof_check/slice.rs` edited_slices_are_refused (*) |
 //! | intents | `fs/src/intent/record.rs` edited_intents_are_read_or_refused |
 //! | zip archives, names in them, records of commits | `zip/tests/it/hostile_archives.rs`, `zip/tests/it/archive/foreign.rs`, `zip/src/reader/names.rs` |
 

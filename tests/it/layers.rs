@@ -1,0 +1,129 @@
+//! Rules of ARCHITECTURE.md for `src/`: features stay out of the core, and each job has one owner.
+
+use crate::module_order::{code, heads};
+use crate::structure::{expect_none, sources};
+use std::collections::BTreeSet;
+
+/// The folders of the core.
+const CORE: [&str; 7] = ["buckets", "chain", "cluster", "copies", "files", "mounts", "wallets"];
+
+/// The features that may use another one, with their reasons.
+const BETWEEN_FEATURES: [(&str, &str, &str); 2] = [
+    ("sites", "tokens", "strangers ask for a token at the address of sites"),
+    ("tokens", "mail", "a token can be given to a contact"),
+];
+
+/// A piece of code, and the only places that may contain it.
+const OWNERS: [(&str, &[&str]); 7] = [
+    ("\"node.conf\"", &["config/file.rs"]),
+    ("registry.remove_bucket(", &["node/buckets/removal.rs"]),
+    ("lock().remove_bucket(", &[]),
+    ("Client::builder(", &["http/client.rs"]),
+    (".consensus()", &["node/cluster", "port/"]),
+    // Without a mode, a file of the node can be changed by everybody. `replace_file` takes one.
+    ("fs::write(", &["cmd/"]),
+    // The forwarders in former_names.rs are deprecated, so that the core cannot reach a feature through them.
+    ("(deprecated", &[]),
+];
+
+/// The files of the program: their paths below `src/`, and their text without tests.
+fn program() -> Vec<(String, String)> {
+    sources()
+        .iter()
+        .filter_map(|source| Some((source.path.strip_prefix("src/")?.to_owned(), source.program().to_owned())))
+        .collect()
+}
+
+/// The paths of the files for which `is_wrong` holds. It gets the path, and the code without comments and literals.
+fn files_where(is_wrong: impl Fn(&str, &str) -> bool) -> Vec<String> {
+    program().into_iter().filter(|(path, text)| is_wrong(path, &code(text))).map(|(path, _)| path).collect()
+}
+
+fn is_in(path: &str, module: &str) -> bool {
+    path.strip_prefix(module).is_some_and(|rest| rest == ".rs" || rest.starts_with('/'))
+}
+
+/// The names that follow `start` in the paths of some code.
+fn named_after(code: &str, start: &str) -> Vec<String> {
+    code.split(start).skip(1).flat_map(heads).collect()
+}
+
+#[test]
+fn only_the_core_adds_methods_to_the_node() {
+    let found = files_where(|path, code| {
+        let has_own_type = is_in(path, "node/cluster") || is_in(path, "node/copies");
+        let is_allowed = is_in(path, "node") && !has_own_type || path == "former_names.rs";
+        let is_for_node = |line: &str| line.ends_with(" Node {") || line.ends_with("::Node {");
+        !is_allowed && code.lines().any(|line| line.starts_with("impl") && is_for_node(line))
+    });
+    expect_none("a feature has its own type", found);
+}
+
+#[test]
+fn the_fields_of_the_node_are_private() {
+    let (_, text) = program().into_iter().find(|(path, _)| path == "node.rs").unwrap();
+    let fields = text.lines().skip_while(|line| *line != "pub struct Node {").take_while(|line| *line != "}");
+    let public: Vec<&str> = fields.filter(|line| line.starts_with("    pub")).map(str::trim).collect();
+    assert_eq!(public, ["pub counters: counters::Counters,"], "only this field was released");
+}
+
+#[test]
+fn the_core_calls_no_feature() {
+    let found = files_where(|path, code| match path {
+        "node.rs" => {
+            named_after(code, "features::") != ["Features"]
+                || named_after(code, "Features::") != ["open"]
+                || code.contains("features.")
+        }
+        _ => is_in(path, "node") && code.to_lowercase().contains("features"),
+    });
+    expect_none("node.rs creates the states of the features, and that is all", found);
+}
+
+#[test]
+fn the_core_has_its_folders_and_few_files_beside_them() {
+    let beside = ["counters", "errors", "listeners", "sessions", "settings"];
+    let is_known = |path: &str| CORE.iter().chain(&beside).any(|module| is_in(path, module));
+    expect_none(
+        "a file of the core lies in the folder of its part",
+        files_where(|path, _| path.strip_prefix("node/").is_some_and(|path| !is_known(path))),
+    );
+}
+
+#[test]
+fn features_use_each_other_only_where_that_is_listed() {
+    let program = program();
+    let features: BTreeSet<&str> =
+        program.iter().filter_map(|(path, _)| path.strip_prefix("features/")?.split(['/', '.']).next()).collect();
+    let mut found = BTreeSet::new();
+    for (path, text) in &program {
+        let Some(own) = features.iter().find(|feature| is_in(path, &format!("features/{feature}"))) else { continue };
+        let code = code(text);
+        let up = "super::".repeat(path.matches('/').count());
+        for name in ["features::", "features().", &up].iter().flat_map(|start| named_after(&code, start)) {
+            found.extend(features.get(name.as_str()).filter(|other| *other != own).map(|other| (*own, *other)));
+        }
+    }
+    assert_eq!(found, BETWEEN_FEATURES.map(|(from, to, _)| (from, to)).into());
+}
+
+#[test]
+fn the_program_uses_no_former_name() {
+    let program = program();
+    let is_module = |name: &String| name != "former_names" && program.iter().any(|(path, _)| is_in(path, name));
+    let found = files_where(|_, code| !named_after(code, "crate::").iter().all(is_module));
+    expect_none("a former path hides which part is used", found);
+}
+
+#[test]
+fn each_job_has_one_owner() {
+    let mut found = Vec::new();
+    for (path, text) in program() {
+        for (piece, owners) in OWNERS {
+            if text.contains(piece) && !owners.iter().any(|owner| path.starts_with(owner)) {
+                found.push(format!("{path} has {piece}, which belongs to {owners:?}"));
+            }
+        }
+    }
+    expect_none("each job has one owner", found);
+}
