@@ -12,9 +12,10 @@ export WIZEFS_REQUIRE_FUSE=1 WIZEFS_SOAK_MINUTES="${WIZEFS_SOAK_MINUTES:-60}"
 export WIZEFS_TEST_FSX="${WIZEFS_TEST_FSX:-1000000}" WIZEFS_TEST_ENTRIES="${WIZEFS_TEST_ENTRIES:-1000000}"
 export WIZEFS_TEST_EXAMPLES="${WIZEFS_TEST_EXAMPLES:-200}" WIZEFS_TEST_ROUNDS="${WIZEFS_TEST_ROUNDS:-200}"
 export WIZEFS_TEST_FROZEN_SECONDS="${WIZEFS_TEST_FROZEN_SECONDS:-60}" WIZEFS_SEEDS="${WIZEFS_SEEDS:-1000}"
-export WIZEFS_TEST_KILLS="${WIZEFS_TEST_KILLS:-1000}"
+export WIZEFS_TEST_KILLS="${WIZEFS_TEST_KILLS:-1000}" WIZEFS_TEST_LOAD_KILLS="${WIZEFS_TEST_LOAD_KILLS:-50}"
+export WIZEFS_TEST_FILES="${WIZEFS_TEST_FILES:-20000}"
 # These tests take longer than the time limits of `./start.sh test` allow.
 step "the program" cargo test --release --locked --test it -- --nocapture \
-    soak suites listing openapi encrypted cluster_kills key_history faulty
+    soak suites listing openapi encrypted cluster_kills key_history faulty kills_under_load large_tree
 step "the libraries" cargo test --release --locked --workspace --exclude wizefs --no-fail-fast -- --show-output
 report

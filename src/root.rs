@@ -265,9 +265,13 @@ mod tests {
         let error = RootLock::wait(&root, || false).unwrap_err();
         assert_eq!(error.kind, Kind::RootLocked);
         assert!(error.message.contains(&std::process::id().to_string()), "{error}");
-        let start = Instant::now();
-        assert!(RootLock::wait_until_free(&root, || true).unwrap(), "one that is not waited for");
-        assert!(start.elapsed() < LOCK_PATIENCE);
+        let mut asked = 0;
+        let is_next = || {
+            asked += 1;
+            true
+        };
+        assert!(RootLock::wait_until_free(&root, is_next).unwrap());
+        assert_eq!(asked, 1, "the next node is not waited for");
         drop(lock);
         assert!(RootLock::wait_until_free(&root, || false).unwrap());
         assert!(RootLock::take(&root).unwrap().is_some());

@@ -227,7 +227,7 @@ mod tests {
     const TEST: Pace = Pace { grace: Duration::from_millis(20), bytes_per_second: 1 };
 
     fn on_runtime(work: impl Future<Output = ()>) {
-        tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap().block_on(work);
+        tokio::runtime::Builder::new_current_thread().enable_all().start_paused(true).build().unwrap().block_on(work);
     }
 
     /// A body whose pieces a test sends.
@@ -269,13 +269,10 @@ mod tests {
     fn who_sends_enough_is_not() {
         on_runtime(async {
             let (sender, mut body) = by_hand();
-            let start = Instant::now();
             // First an hour's worth of bytes, so that there is time afterwards.
             sender.send(Bytes::from(vec![0; 3600])).await.unwrap();
             body.frame().await.unwrap().unwrap();
-            while start.elapsed() < TEST.grace * 2 {
-                tokio::task::yield_now().await;
-            }
+            tokio::time::sleep(TEST.grace * 2).await;
             sender.send(Bytes::from_static(b"x")).await.unwrap();
             assert_eq!(body.frame().await.unwrap().unwrap().into_data().unwrap(), Bytes::from_static(b"x"));
         });

@@ -162,7 +162,9 @@ fn no_file_of_a_node_can_be_changed_by_other_users() {
         machine.root.run_long("verify docs").expect(0);
         machine.root.run_long("stop").expect(0);
         let mut find = std::process::Command::new("find");
-        let found = find.arg(machine.root.path("")).args(["-perm", "-o+w", "!", "-type", "l"]).output().unwrap();
+        // Other users reach nothing in a folder that they cannot enter.
+        find.arg(machine.root.path("")).args(["-mindepth", "1", "-type", "d", "!", "-perm", "-o+x", "-prune", "-o"]);
+        let found = find.args(["-perm", "-o+w", "!", "-type", "l", "-print"]).output().unwrap();
         assert_eq!((found.status.success(), String::from_utf8(found.stdout).unwrap()), (true, String::new()));
         let folder = fs::metadata(machine.root.path("buckets/docs")).unwrap();
         assert_eq!(std::os::unix::fs::MetadataExt::mode(&folder) & 0o777, 0o700);

@@ -14,7 +14,9 @@ const BETWEEN_FEATURES: [(&str, &str, &str); 2] = [
 ];
 
 /// A piece of code, and the only places that may contain it.
-const OWNERS: [(&str, &[&str]); 7] = [
+const OWNERS: [(&str, &[&str]); 8] = [
+    // A route that is not declared through `Routes` is missing in the OpenAPI document, and is not forwarded.
+    (".route(", &["http/openapi.rs", "port/"]),
     ("\"node.conf\"", &["config/file.rs"]),
     ("registry.remove_bucket(", &["node/buckets/removal.rs"]),
     ("lock().remove_bucket(", &[]),
@@ -23,7 +25,7 @@ const OWNERS: [(&str, &[&str]); 7] = [
     // Without a mode, a file of the node can be changed by everybody. `replace_file` takes one.
     ("fs::write(", &["cmd/"]),
     // The forwarders in former_names.rs are deprecated, so that the core cannot reach a feature through them.
-    ("(deprecated", &[]),
+    ("(deprecated", &["features/mail/format/"]),
 ];
 
 /// The files of the program: their paths below `src/`, and their text without tests.

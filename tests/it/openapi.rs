@@ -72,20 +72,6 @@ fn unresolved(document: &serde_json::Value, at: &serde_json::Value) -> Vec<Strin
     }
 }
 
-/// There is only one way to declare routes, which adds them to the document.
-#[test]
-fn no_route_is_declared_past_the_document() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("src");
-    let mut files = vec![folder.join("rest.rs")];
-    files.extend(std::fs::read_dir(folder.join("rest")).unwrap().map(|entry| entry.unwrap().path()));
-    let declared: Vec<PathBuf> = files
-        .into_iter()
-        .filter(|path| path.extension().is_some_and(|extension| extension == "rs"))
-        .filter(|path| std::fs::read_to_string(path).unwrap().contains(".route("))
-        .collect();
-    assert_eq!(declared, [folder.join("rest/openapi.rs")]);
-}
-
 /// The path where `start.sh test` installs schemathesis.
 fn schemathesis() -> Option<PathBuf> {
     let target = Path::new(env!("CARGO_TARGET_TMPDIR")).parent()?;

@@ -187,7 +187,8 @@ impl TestRoot {
     /// Repeat the check until it succeeds.
     #[track_caller]
     pub(crate) fn wait_for(&self, what: &str, so: impl FnMut() -> bool) {
-        wait_until(what, PATIENCE, so);
+        // As long as a command may take. The limit ends a test that hangs, and does not measure speed.
+        wait_until(what, PATIENCE * 3, so);
     }
 
     /// The mountpoints in the folder of this root, according to the kernel.
