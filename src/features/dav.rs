@@ -7,11 +7,12 @@ mod conditions;
 mod entry;
 mod file;
 mod locks;
+mod remote_copy;
 mod request;
 
 use crate::error::{Error, Kind, Result};
 use crate::http::body::{self, Upload};
-use crate::http::forward::{Sender, at_home};
+use crate::http::forward::{Home, Sender, at_home};
 use crate::http::{blocking, content, failure};
 use crate::name::{BucketName, bucket_path};
 use crate::node::Node;
@@ -61,13 +62,7 @@ pub(crate) fn is_dav(path: &str) -> bool {
 
 /// Handle a WebDAV request, at the home of the bucket that it changes.
 pub(crate) async fn serve(node: Arc<Node>, sender: Sender, request: Request) -> Result<Response> {
-    // The source of a COPY is only read, but it may be private too.
-    if let (Sender::Peer, Some(source)) = (sender, request::source_bucket(&request))
-        && let Err(error) = node.refuse_private(&source)
-    {
-        return Upload::of_body(request.into_body()).refuse(error).await;
-    }
-    let here = |request| answer(Arc::clone(&node), request).map(IntoResponse::into_response);
+    let here = |request| answer(Arc::clone(&node), sender, request).map(IntoResponse::into_response);
     match request::changed_bucket(&request) {
         Some(bucket) => at_home(&node, sender, &bucket, request, here).await,
         None => Ok(here(request).await),
@@ -76,7 +71,7 @@ pub(crate) async fn serve(node: Arc<Node>, sender: Sender, request: Request) -> 
 
 /// Refuse requests that lead out of a bucket, or would create, move or delete one, before the crate handles them. To delete a
 /// folder, the crate deletes the files in it first, so a bucket would be empty before the refusal.
-async fn answer(node: Arc<Node>, mut request: Request) -> Result<Response> {
+async fn answer(node: Arc<Node>, sender: Sender, mut request: Request) -> Result<Response> {
     let (method, place) = (request.method().clone(), request::place(request.uri())?);
     let changes = !matches!(method.as_str(), "GET" | "HEAD" | "OPTIONS" | "PROPFIND" | "LOCK" | "UNLOCK");
     if changes && request::is_top(&place) {
@@ -102,6 +97,14 @@ async fn answer(node: Arc<Node>, mut request: Request) -> Result<Response> {
             if transfer.leaves_its_bucket() {
                 let error = Error::new(Kind::Unsupported, "a file cannot be moved to another bucket; copy it instead");
                 return Ok(failure(&error, StatusCode::BAD_GATEWAY));
+            }
+            if let Sender::Peer = sender {
+                node.refuse_private(&transfer.to.0)?;
+            }
+            if transfer.from.0 != transfer.to.0
+                && let Some(home) = Home::of(&node, &transfer.to.0).await?
+            {
+                return remote_copy::copy(node, home, transfer, request.headers()).await;
             }
             tops.push(transfer.target());
             let node = Arc::clone(&node);

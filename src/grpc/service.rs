@@ -74,7 +74,9 @@ impl Service {
         let (name, path) = target(origin, filename)?;
         let route = format!("/v1/buckets/{name}/files/{}", api::url::segments(path.as_bytes()));
         let node = Arc::clone(&self.node);
-        let txid = match (Home::of(&node, &name).await?, change) {
+        // No route has an empty path, so this node refuses it.
+        let home = Home::of(&node, &name).await?.filter(|_| !path.is_root());
+        let txid = match (home, change) {
             (Some(home), Change::Put(content)) => {
                 home.call::<api::Stored>(Method::PUT, &route, Body::from_stream(content)).await?.txid
             }

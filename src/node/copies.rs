@@ -398,20 +398,6 @@ impl<'a> Copies<'a> {
         Ok(())
     }
 
-    /// Refuse if this node lacks files of another node's bucket, after waiting a moment for them.
-    pub(crate) fn expect_complete(&self, name: &BucketName) -> Result<()> {
-        let Some((_, home)) = Cluster::of(self.node).home_elsewhere(name)? else { return Ok(()) };
-        Cluster::of(self.node).try_for_newest();
-        let id = self.known(name)?.id;
-        let size = self.node.ledger.size();
-        let is_here = self.node.registry.lock().contains(name);
-        if is_here && self.wait_for_copying(STUCK, &|| Ok(self.copied(&id)? >= Some(size)))? {
-            return Ok(());
-        }
-        let error = Error::new(Kind::Refused, format!("this needs a complete copy of {name}, whose home is {home}"));
-        Err(error.hint(format!("wizefs bucket copies {name} shows which machines have one")))
-    }
-
     /// Get the position in the log up to which this node has all files of a bucket. `None` while some are missing.
     pub(crate) fn copied(&self, bucket: &BucketId) -> Result<Option<u64>> {
         let known = self.node.ledger.bucket(bucket).map_err(errors::ledger)?;

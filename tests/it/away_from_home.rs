@@ -1,6 +1,6 @@
 //! Clients of one machine change the buckets of another, through every service.
 
-use crate::cluster::{invite, put, status};
+use crate::cluster::{expect_one_history, invite, put, status};
 use crate::grpc::{python, run_python};
 use crate::rest::Service;
 use crate::root::TestRoot;
@@ -88,6 +88,7 @@ with grpc.insecure_channel(sys.argv[1], options=[("grpc.enable_http_proxy", 0)])
     stream = channel.stream_unary(service + "PutStream")
     remove = channel.unary_unary(service + "Remove")
     assert refusal(stream, breaks_off()) is not None
+    assert refusal(stream, iter([part(b"", b"1")])) == grpc.StatusCode.INVALID_ARGUMENT
     assert refusal(stream, iter([part(b"mixed", b"1"), part(b"other", b"2")])) == grpc.StatusCode.INVALID_ARGUMENT
     print(channel.unary_unary(service + "Put")(part(b"b ?%41#", b"one"))[-64:].decode())
     print(stream(iter([part(b"c", b"two "), part(b"", b"parts")]))[-64:].decode())
@@ -107,25 +108,31 @@ fn grpc_reaches_the_home_and_stores_no_half_file() {
 }
 
 #[test]
-fn webdav_copies_at_the_home_of_the_destination() {
+fn webdav_copies_a_file_between_two_homes() {
     let (home, lab) = home_and_lab();
     create(&lab.root, "notes", "n");
-    let copy = |machine: &Service, from: &str, to: &str| {
-        machine.ask("COPY", &format!("/dav/{from}"), &format!("Destination: /dav/{to}\r\n"), "")
+    let copy = |machine: &Service, from: &str, to: &str, head: &str| {
+        machine.ask("COPY", &format!("/dav/{from}"), &format!("Destination: /dav/{to}\r\n{head}"), "")
     };
-    assert_eq!(copy(&lab, "docs/a", "notes/here").0, 201);
-    assert_eq!(copy(&home, "docs/a", "notes/there").0, 201);
+    assert_eq!(copy(&lab, "docs/a", "notes/here", "").0, 201);
+    assert_eq!(copy(&home, "docs/a", "notes/there", "Overwrite: F\r\n").0, 201);
+    assert_eq!(copy(&home, "docs/a", "notes/n", "Overwrite: F\r\n").0, 412);
+    assert_eq!(copy(&home, "docs/a", "notes/n", "If-Match: \"other\"\r\n").0, 502);
+    assert_eq!(home.ask("MKCOL", "/dav/docs/folder", "", "").0, 201);
+    assert_eq!(copy(&lab, "docs/folder", "notes/n", "").0, 502);
 
+    // The content comes from the home of the source, because a copy may be old or missing.
     home.root.run_long("create single --copies 1").expect(0);
     put(&home.root, "single", "s").expect(0);
-    let (_, refusal) = copy(&home, "single/s", "notes/n");
-    assert!(refusal.contains("needs a complete copy of single"), "{refusal}");
-    assert_eq!(files(&lab, "notes"), ["here=a", "n=n", "there=a"]);
+    assert_eq!(copy(&home, "single/s", "notes/there", "").0, 204);
 
     home.root.run_long("contact card").expect(0);
-    let (_, refusal) = copy(&lab, "messages/card", "docs/card");
-    assert!(refusal.contains("private messages"), "{refusal}");
-    assert_eq!(files(&home, "docs"), ["a=a"]);
+    expect_one_history(&[&home.root, &lab.root]);
+    for (from, to) in [("messages/card", "notes/card"), ("docs/a", "messages/a"), ("notes/n", "messages/n")] {
+        let (_, refusal) = copy(&lab, from, to, "");
+        assert!(refusal.contains("private messages"), "{from}: {refusal}");
+    }
+    assert_eq!(files(&lab, "notes"), ["here=a", "n=n", "there=s"]);
 }
 
 #[test]

@@ -7,7 +7,6 @@ use crate::http::body::Sent;
 use crate::http::rest_of;
 use crate::name::{BucketName, bucket_path};
 use crate::node::Node;
-use crate::node::copies::Copies;
 use axum::body::Body;
 use axum::extract::Request;
 use axum::http::{HeaderMap, HeaderValue, Method, Uri, header};
@@ -48,22 +47,13 @@ pub(super) fn is_top(place: &BucketPath) -> bool {
     place.components().count() < 2
 }
 
-/// The bucket in the address of a request.
-pub(super) fn source_bucket(request: &Request) -> Option<BucketName> {
-    bucket_of(&place(request.uri()).ok()?)
-}
-
-/// The bucket that a request changes. Locks count as changes, because the home must know them.
+/// The bucket whose home serves a request. Locks count as changes, because the home must know them. A COPY is served at the home of
+/// its source, because only that node has the newest content.
 pub(super) fn changed_bucket(request: &Request) -> Option<BucketName> {
-    match request.method().as_str() {
-        "GET" | "HEAD" | "OPTIONS" | "PROPFIND" => None,
-        "COPY" => bucket_of(&destination(request.headers()).ok()?),
-        _ => source_bucket(request),
+    if matches!(request.method().as_str(), "GET" | "HEAD" | "OPTIONS" | "PROPFIND") {
+        return None;
     }
-}
-
-fn bucket_of(place: &BucketPath) -> Option<BucketName> {
-    match Place::of(place.as_bytes()).ok()? {
+    match Place::of(place(request.uri()).ok()?.as_bytes()).ok()? {
         Place::Top => None,
         Place::In(name, _) => Some(name),
     }
@@ -72,8 +62,8 @@ fn bucket_of(place: &BucketPath) -> Option<BucketName> {
 /// A COPY or MOVE.
 #[derive(Debug)]
 pub(super) struct Transfer {
-    from: (BucketName, BucketPath),
-    to: (BucketName, BucketPath),
+    pub(super) from: (BucketName, BucketPath),
+    pub(super) to: (BucketName, BucketPath),
     target: BucketPath,
     is_copy: bool,
 }
@@ -115,9 +105,6 @@ impl Transfer {
     /// # Errors
     /// [`Kind::NotAFile`] for a destination that WebDAV does not have; [`Kind::Damaged`].
     pub(super) fn purpose(self, node: &Node) -> Result<Purpose> {
-        if self.from.0 != self.to.0 {
-            Copies::of(node).expect_complete(&self.from.0)?;
-        }
         let kind = |(name, path): &(BucketName, BucketPath)| node.entry_at(name, path).map(|entry| entry.kind);
         let (source, target) = (kind(&self.from), kind(&self.to));
         match (source.as_deref(), target.as_deref()) {
