@@ -8,13 +8,16 @@ use crate::name::BucketName;
 use crate::node::Node;
 use crate::node::cluster::Cluster;
 use crate::node::copies::Copies;
-use axum::body::{Body, to_bytes};
+use axum::body::{Body, HttpBody, to_bytes};
 use axum::extract::Request;
 use axum::http::{HeaderMap, Method, Uri, Version, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
+use futures_util::{StreamExt, stream};
+use parking_lot::Mutex;
 use serde::de::DeserializeOwned;
 use std::sync::Arc;
+use std::task::Poll;
 
 /// Fields about the connection with the client, or about the client's rights on this node.
 const OWN_FIELDS: [header::HeaderName; 8] = [
@@ -68,6 +71,27 @@ impl Home {
         Ok(reply)
     }
 
+    /// As [`Home::forward`]. If that fails, read the rest of the body, because a client that still sends would miss the reason.
+    async fn forward_upload(self, request: Request) -> Result<Response> {
+        if request.body().is_end_stream() {
+            return self.forward(request).await;
+        }
+        let (head, body) = request.into_parts();
+        let headers = head.headers.clone();
+        let unsent = Arc::new(Mutex::new(Some(body.into_data_stream().fuse())));
+        let source = Arc::clone(&unsent);
+        let sent = stream::poll_fn(move |context| match &mut *source.lock() {
+            Some(pieces) => pieces.poll_next_unpin(context),
+            None => Poll::Ready(Some(Err(axum::Error::new("the upload was given up")))),
+        });
+        let error = match self.forward(Request::from_parts(head, Body::from_stream(sent))).await {
+            Ok(reply) => return Ok(reply),
+            Err(error) => error,
+        };
+        let rest = unsent.lock().take().map(Body::from_stream).unwrap_or_default();
+        Upload::of_body(rest).of_client(&headers).refuse(error).await
+    }
+
     /// Call a `/v1` route of the home, for a client that uses another protocol.
     pub(crate) async fn call<T: DeserializeOwned>(self, method: Method, path: &str, body: Body) -> Result<T> {
         let unknown = Error::new(
@@ -117,7 +141,7 @@ pub(crate) async fn at_home<F: Future<Output = Response>>(
         Sender::Peer => node.refuse_private(bucket).map(|()| None),
     };
     match home {
-        Ok(Some(home)) => home.forward(request).await,
+        Ok(Some(home)) => home.forward_upload(request).await,
         Ok(None) => Ok(here(request).await),
         Err(error) => Upload::of_body(request.into_body()).refuse(error).await,
     }

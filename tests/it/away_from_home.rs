@@ -64,6 +64,17 @@ fn the_routes_of_the_predecessor_reach_the_home() {
 }
 
 #[test]
+fn a_client_that_still_sends_learns_that_the_home_is_away() {
+    let (home, lab) = home_and_lab();
+    home.root.kill_node();
+    fs::write(lab.root.outside().join("large"), vec![7; 32 << 20]).unwrap();
+    let refused = lab.root.run("put large docs").expect(60);
+    assert!(refused.stderr.contains("docs is changed on"), "{refused:?}");
+    let (_, _, reply) = lab.exchange("PUT", "/dav/docs/large", "", &vec![7; 32 << 20]);
+    assert!(String::from_utf8(reply).unwrap().contains("docs is changed on"));
+}
+
+#[test]
 fn an_archive_is_compacted_at_its_home() {
     let (home, lab) = home_and_lab();
     create(&home.root, "old.zip", "a");
