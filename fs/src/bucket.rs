@@ -18,6 +18,7 @@ pub use self::LoopbackBucket as Bucket;
 
 use crate::change::ChangeSink;
 use crate::content::Outboards;
+use crate::descriptors::open_dir;
 use crate::error::{FsError, FsResult};
 use crate::inode::{Inode, InodeTable, Writing};
 use crate::intent::Intents;
@@ -31,7 +32,6 @@ use crate::stream::Stream;
 use crate::vfs::{CachePolicy, Kernel};
 use crate::writers::{Heard, Writers};
 use parking_lot::Mutex;
-use rustix::fs::{Mode, OFlags};
 use std::fs::Permissions;
 use std::os::fd::OwnedFd;
 use std::os::unix::fs::{DirBuilderExt, PermissionsExt};
@@ -136,9 +136,7 @@ impl LoopbackBucket {
     ) -> FsResult<(Arc<Self>, Recovery)> {
         ignore_lease_signal();
         private(&options.state)?;
-        let flags = OFlags::RDONLY | OFlags::DIRECTORY | OFlags::CLOEXEC;
-        let root = rustix::fs::open(&options.backing, flags, Mode::empty())
-            .map_err(|e| FsError::os(options.backing.display().to_string(), e))?;
+        let root = open_dir(&options.backing)?;
         let root = if options.adopted { root } else { with_noatime(root) };
         let leases = Leases::new(&root)?;
         let exclusive = !options.adopted || options.exclusive;

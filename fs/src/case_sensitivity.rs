@@ -1,6 +1,7 @@
 //! Whether the names of a disk are case-sensitive. If they are not, one file has many names, and the recorded one may be none of
 //! them.
 
+use crate::descriptors::open_dir;
 use crate::error::{FsError, FsResult};
 use crate::stat::Stat;
 use rustix::fs::{AtFlags, Mode, OFlags, Timespec, Timestamps, UTIME_OMIT};
@@ -13,9 +14,7 @@ use std::path::Path;
 /// # Errors
 /// `EOPNOTSUPP` if it is not, or the error of a system call.
 pub fn expect_case_sensitive(path: &Path) -> FsResult<()> {
-    let flags = OFlags::RDONLY | OFlags::DIRECTORY | OFlags::CLOEXEC;
-    let dir = rustix::fs::open(path, flags, Mode::empty());
-    expect_in(dir.map_err(|e| FsError::os(path.display().to_string(), e))?)
+    expect_in(open_dir(path)?)
 }
 
 /// As [`expect_case_sensitive`], for an open folder. The folder briefly contains a file of ours, and then gets its modification

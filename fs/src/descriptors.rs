@@ -3,7 +3,8 @@
 //! A program that opens as many files as it can must not keep others from listing, reading and removing files. The reserve is for
 //! those.
 
-use crate::error::FsResult;
+use crate::error::{FsError, FsResult};
+use crate::owner_access::granted;
 use parking_lot::Mutex;
 use rustix::fs::{CWD, Mode, OFlags};
 use rustix::io::Errno;
@@ -102,7 +103,23 @@ pub fn reopen(fd: impl AsFd, flags: OFlags) -> FsResult<File> {
     }
     let open =
         |path: &Path| with_reserve(|| Ok(rustix::fs::openat(CWD, path, flags | OFlags::CLOEXEC, Mode::empty())?));
-    Ok(through_procfs(fd, open)?.into())
+    let open = || through_procfs(&fd, open);
+    // Nothing depends on the change time of a directory, which a grant updates.
+    let opened = if flags.contains(OFlags::DIRECTORY) { granted(&fd, open) } else { open() };
+    Ok(opened?.into())
+}
+
+/// Open the directory at `path` for reading, also if its owner has closed it.
+///
+/// # Errors
+/// The error of the system call, with the path.
+pub(crate) fn open_dir(path: &Path) -> FsResult<OwnedFd> {
+    let flags = OFlags::RDONLY | OFlags::DIRECTORY | OFlags::CLOEXEC;
+    let open = || -> FsResult<OwnedFd> {
+        let dir = rustix::fs::open(path, flags | OFlags::PATH, Mode::empty())?;
+        Ok(reopen(dir, flags)?.into())
+    };
+    open().map_err(|error| FsError::os(path.display().to_string(), error.errno()))
 }
 
 /// As [`reopen`], but reading does not change the access time, if the node may do that: it must be root or own the file.

@@ -27,7 +27,7 @@ impl Recorder {
         let Ok(stat) = inode.stat() else { return false };
         self.behind.get().is_none()
             && stat.holes() > HOLES_SMALL.max(stat.size / 2)
-            && inode.open(OFlags::RDONLY | OFlags::NONBLOCK).is_ok_and(|file| has_hole(&file, stat.size))
+            && inode.open_granted(OFlags::RDONLY | OFlags::NONBLOCK).is_ok_and(|file| has_hole(&file, stat.size))
     }
 
     /// Report a file at rest by its size alone.

@@ -13,11 +13,12 @@ pub use self::Inode as Node;
 
 use crate::descriptors::{reopen, reopen_noatime, with_reserve};
 use crate::error::{FsError, FsResult};
+use crate::owner_access::while_granted;
 use crate::stat::{Id, Kind, Stat};
 use crate::sync_errors::SyncErrors;
 use crate::vfs::Ino;
 use parking_lot::{Condvar, Mutex, MutexGuard};
-use rustix::fs::{Mode, OFlags};
+use rustix::fs::OFlags;
 use rustix::io::Errno;
 use std::ffi::{OsStr, OsString};
 use std::fs::File;
@@ -228,11 +229,11 @@ impl Inode {
         if let Some(fd) = &*self.fd.lock() {
             return Ok(fd.clone());
         }
-        let fd = self.open_by_name(OFlags::PATH)?;
+        let fd = self.open_by_name()?;
         Ok(self.keep(fd))
     }
 
-    /// The backing file, open for reading.
+    /// The backing file, open for reading. This is for unreported content: see [`Inode::open_granted`].
     ///
     /// # Errors
     /// As [`Inode::open`].
@@ -241,7 +242,7 @@ impl Inode {
         match held {
             // Opening the file through procfs costs ten times as much as duplicating its descriptor.
             Some(fd) if !rustix::fs::fcntl_getfl(&*fd)?.contains(OFlags::PATH) => Ok(fd.try_clone()?.into()),
-            _ => self.open(OFlags::RDONLY | OFlags::NONBLOCK),
+            _ => self.open_granted(OFlags::RDONLY | OFlags::NONBLOCK),
         }
     }
 
@@ -258,16 +259,27 @@ impl Inode {
         let held = self.fd.lock().clone();
         let fd = match held {
             Some(fd) => fd,
-            None => Arc::new(self.open_by_name(OFlags::PATH)?),
+            None => Arc::new(self.open_by_name()?),
         };
         if flags.intersects(OFlags::WRONLY | OFlags::RDWR) { reopen(fd, flags) } else { reopen_noatime(fd, flags) }
     }
 
-    fn open_by_name(&self, flags: OFlags) -> FsResult<OwnedFd> {
+    /// As [`Inode::open`], whatever the permission bits say. This may update the change time. So a file whose content is reported
+    /// is opened by [`Recorder::open_granted`](crate::recorder::Recorder::open_granted).
+    ///
+    /// # Errors
+    /// The same errors.
+    pub(crate) fn open_granted(&self, flags: OFlags) -> FsResult<File> {
+        match self.open(flags) {
+            Err(error) if error.errno() == Errno::ACCESS => while_granted(self.fd()?, || self.open(flags)),
+            opened => opened,
+        }
+    }
+
+    fn open_by_name(&self) -> FsResult<OwnedFd> {
         for name in self.names() {
             let parent = name.parent.fd()?;
-            let flags = flags | OFlags::NOFOLLOW | OFlags::CLOEXEC;
-            match with_reserve(|| Ok(rustix::fs::openat(&*parent, &name.name, flags, Mode::empty())?)) {
+            match with_reserve(|| table::open_path(&parent, &name.name)) {
                 Ok(fd) => {
                     let stat = Stat::of_fd(&fd)?;
                     if self.is(&stat) {
@@ -312,7 +324,7 @@ impl Inode {
 
     /// As [`Inode::stat_named`], through one of the remaining names. Some file systems treat each name as a separate file.
     fn stat_by_name(&self) -> FsResult<Option<Stat>> {
-        let fd = match self.open_by_name(OFlags::PATH) {
+        let fd = match self.open_by_name() {
             Err(error) if error.errno() == Errno::STALE => return Ok(None),
             fd => fd?,
         };

@@ -7,6 +7,7 @@ pub use self::LeaseAnswer as Asked;
 pub use crate::descriptors::{reopen, reopen_noatime, through_procfs};
 use crate::error::{FsError, FsResult};
 use crate::inode::Inode;
+use crate::owner_access::granted;
 use crate::stat::{Kind, Stat};
 use parking_lot::RwLock;
 use rustix::fs::{Mode, OFlags};
@@ -130,9 +131,13 @@ impl Leases {
 /// The nameless file cannot be created.
 pub fn leases_are_sound(dir: impl AsFd) -> FsResult<bool> {
     let flags = OFlags::TMPFILE | OFlags::RDWR | OFlags::CLOEXEC;
-    let file = match rustix::fs::openat(dir, ".", flags, Mode::RUSR | Mode::WUSR) {
+    let created = granted(&dir, || Ok(rustix::fs::openat(&dir, ".", flags, Mode::RUSR | Mode::WUSR)?));
+    let file = match created.map_err(|error| error.errno()) {
         Ok(fd) => File::from(fd),
-        Err(Errno::OPNOTSUPP | Errno::ISDIR | Errno::INVAL | Errno::ROFS) => return Ok(false),
+        // The disk has no nameless files, or the folder can only be read.
+        Err(Errno::OPNOTSUPP | Errno::ISDIR | Errno::INVAL | Errno::ROFS | Errno::ACCESS | Errno::PERM) => {
+            return Ok(false);
+        }
         Err(errno) => return Err(FsError::os("probe of the backing", errno)),
     };
     file.set_len(4096)?;

@@ -30,6 +30,7 @@ pub mod lz;
 pub mod memory;
 pub mod meter;
 mod noatime;
+mod owner_access;
 mod privilege;
 pub mod read_only;
 pub mod recorder;
@@ -57,6 +58,7 @@ pub use fuse::{Holder, Mount, MountOptions, Requests, Unanswered, UnmountError, 
 pub use import::{ImportProgress, Unread};
 pub use lz::{LzBucket, LzFs};
 pub use memory::MemorySink;
+pub use owner_access::{ignoring_write_protection, remove_tree};
 pub use recover::Recovery;
 pub use verified::{PIECE_BYTES, Piece, Pieces, Verified};
 pub use wizefs_zip::path::{self, BucketPath, PathError};

@@ -134,7 +134,7 @@ impl LoopbackFs {
         if through && !truncates {
             return self.opened(inode, None, flags, who);
         }
-        let file = open_backing(inode, flags)?;
+        let file = self.recorder.open_granted(inode, || open_backing(inode, flags))?;
         // A program that truncates a file must not keep its set-id bits.
         if truncates && who.uid != 0 {
             drop_set_id(&file, who)?;

@@ -15,6 +15,7 @@ pub use session::{Left, Session};
 
 use crate::error::{FsError, FsResult};
 use crate::intent::{Intent, UnfinishedIntent};
+use crate::owner_access::granted;
 use crate::recorder::Recorder;
 use attribution::Claims;
 use differences::Differences;
@@ -63,7 +64,9 @@ fn remove_stages(found: &[UnfinishedIntent], differences: &mut Differences) -> F
             continue;
         };
         for left in differences.appeared.extract_if(.., |new| new.at() == *at) {
-            match rustix::fs::unlinkat(&*left.dir.fd()?, &left.name, AtFlags::empty()) {
+            let dir = left.dir.fd()?;
+            let removed = granted(&dir, || Ok(rustix::fs::unlinkat(&*dir, &left.name, AtFlags::empty())?));
+            match removed.map_err(|error| error.errno()) {
                 Ok(()) | Err(Errno::NOENT) => {}
                 Err(errno) => return Err(FsError::os("remove a temporary file", errno)),
             }

@@ -237,7 +237,7 @@ impl Recorder {
         received: Received,
     ) -> FsResult<Option<u64>> {
         let began = Instant::now();
-        let file = inode.open(OFlags::RDONLY | OFlags::NONBLOCK)?;
+        let file = inode.open_granted(OFlags::RDONLY | OFlags::NONBLOCK)?;
         let lease = match self.ask_for_lease(inode, &file)? {
             LeaseAnswer::Granted(lease) => Some(lease),
             LeaseAnswer::Writers => return Ok(None),

@@ -1,10 +1,12 @@
 //! What `statx` reports about a file of the backing.
 
 use crate::error::FsResult;
+use crate::owner_access::{granted, outside_grants};
 use parking_lot::RwLock;
 use rustix::fs::{AtFlags, Statx, StatxAttributes, StatxFlags, StatxTimestamp};
 use std::ffi::OsStr;
 use std::os::fd::AsFd;
+use std::os::unix::ffi::OsStrExt;
 
 pub use wizefs_zip::kind::Kind;
 
@@ -103,7 +105,7 @@ impl Stat {
     /// # Errors
     /// The error of the system call.
     pub fn of_fd(fd: impl AsFd) -> FsResult<Self> {
-        Ok(rustix::fs::statx(fd, "", AtFlags::EMPTY_PATH | AtFlags::SYMLINK_NOFOLLOW, MASK)?.into())
+        Ok(outside_grants(|| rustix::fs::statx(&fd, "", AtFlags::EMPTY_PATH | AtFlags::SYMLINK_NOFOLLOW, MASK))?.into())
     }
 
     /// Attributes of `name` in the directory `dir`, without following a symbolic link.
@@ -111,7 +113,9 @@ impl Stat {
     /// # Errors
     /// The error of the system call.
     pub fn of_name(dir: impl AsFd, name: &OsStr) -> FsResult<Self> {
-        Ok(rustix::fs::statx(dir, name, NAMED, MASK)?.into())
+        let stat = || Ok(outside_grants(|| rustix::fs::statx(&dir, name, NAMED, MASK))?.into());
+        // A path is not in `dir`, but somewhere outside the backing.
+        if name.as_bytes().contains(&b'/') { stat() } else { granted(&dir, stat) }
     }
 
     /// As [`Stat::of_name`]; `None` if the name does not exist.
@@ -119,10 +123,9 @@ impl Stat {
     /// # Errors
     /// Errors other than "no such file".
     pub fn of_name_opt(dir: impl AsFd, name: &OsStr) -> FsResult<Option<Self>> {
-        match rustix::fs::statx(dir, name, NAMED, MASK) {
-            Ok(stat) => Ok(Some(stat.into())),
-            Err(rustix::io::Errno::NOENT) => Ok(None),
-            Err(errno) => Err(errno.into()),
+        match Self::of_name(dir, name) {
+            Err(error) if error.errno() == rustix::io::Errno::NOENT => Ok(None),
+            stat => stat.map(Some),
         }
     }
 

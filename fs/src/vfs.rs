@@ -16,6 +16,7 @@ use std::ffi::OsStr;
 use std::ops::ControlFlow;
 use std::os::fd::OwnedFd;
 use std::sync::Arc;
+use std::sync::LazyLock;
 use std::time::Duration;
 
 /// An inode number as the kernel knows it.
@@ -42,8 +43,27 @@ pub struct Caller {
     pub pid: u32,
 }
 
-/// The node, acting for itself or for a client of its services.
+/// The node, acting for itself or for a client of its services. What it creates belongs to the user who runs it.
 pub(crate) const NODE: Caller = Caller { uid: 0, gid: 0, pid: 0 };
+
+impl Caller {
+    /// This process.
+    pub(crate) fn of_process() -> Self {
+        static OWN: LazyLock<Caller> = LazyLock::new(|| Caller {
+            uid: rustix::process::geteuid().as_raw(),
+            gid: rustix::process::getegid().as_raw(),
+            pid: std::process::id(),
+        });
+        *OWN
+    }
+
+    /// The user and group of the files that this caller creates.
+    pub(crate) fn owner(self) -> (u32, u32) {
+        let is_node = (self.uid, self.gid, self.pid) == (NODE.uid, NODE.gid, NODE.pid);
+        let who = if is_node { Self::of_process() } else { self };
+        (who.uid, who.gid)
+    }
+}
 
 /// Attributes of an inode.
 #[derive(Debug, Clone, Copy)]

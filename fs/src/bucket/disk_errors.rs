@@ -50,7 +50,7 @@ impl LoopbackBucket {
             return Ok(());
         }
         // Drop the cache in memory, because it does not show what is on the disk.
-        let file = inode.open(OFlags::RDONLY | OFlags::NONBLOCK)?;
+        let file = self.recorder.open_granted(inode, || inode.open(OFlags::RDONLY | OFlags::NONBLOCK))?;
         let mut writing = inode.lock_unhashed();
         rustix::fs::fadvise(&file, 0, None, Advice::DontNeed)?;
         if let Some(dirty) = &mut writing.dirty {

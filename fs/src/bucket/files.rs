@@ -6,6 +6,7 @@ use crate::error::{FsError, FsResult};
 use crate::inode::Inode;
 use crate::lease::{BRIEF_WRITER, reopen};
 use crate::listing::{self, Part};
+use crate::owner_access::granted;
 use crate::path::BucketPath;
 use crate::settle::Outcome;
 use crate::stat::{Kind, Stat};
@@ -150,19 +151,19 @@ impl LoopbackBucket {
         Ok((inode, stat))
     }
 
-    /// Open the directory at `path`, to look up names in it. For the root, the descriptor cannot be used to list names.
+    /// Open the directory at `path`, to look up names in it. The descriptor cannot be used to list names.
     fn dir_at(&self, path: &BucketPath) -> FsResult<Arc<OwnedFd>> {
         self.dirs_to(path, &mut |_| Ok(()))
     }
 
     /// As [`LoopbackBucket::dir_at`]. `visit` is called with each directory on the way from the root, including the last one.
     fn dirs_to(&self, path: &BucketPath, visit: &mut dyn FnMut(&OwnedFd) -> FsResult<()>) -> FsResult<Arc<OwnedFd>> {
-        let flags = OFlags::RDONLY | OFlags::DIRECTORY | OFlags::NOFOLLOW | OFlags::CLOEXEC;
+        let flags = OFlags::PATH | OFlags::DIRECTORY | OFlags::NOFOLLOW | OFlags::CLOEXEC;
         let mut at = self.recorder.inodes.root().fd()?;
         visit(&at)?;
         for name in path.components() {
-            let found = rustix::fs::openat(&*at, name, flags, Mode::empty());
-            at = Arc::new(found.map_err(|errno| FsError::os(path.to_string(), errno))?);
+            let found = granted(&at, || Ok(rustix::fs::openat(&*at, name, flags, Mode::empty())?));
+            at = Arc::new(found.map_err(|error| FsError::os(path.to_string(), error.errno()))?);
             visit(&at)?;
         }
         Ok(at)
@@ -188,7 +189,7 @@ impl LoopbackBucket {
             above.push((stat.dev, stat.ino));
             Ok(())
         })?;
-        let dir = reopen(&*dir, OFlags::RDONLY)?.into();
+        let dir = reopen(&*dir, OFlags::RDONLY | OFlags::DIRECTORY)?.into();
         let mut names = listing::unsorted_names(&dir)?;
         names.retain(|name| !self.recorder.staged.has(name));
         let (names, total) = part.of_names(names);
@@ -237,6 +238,18 @@ impl LoopbackBucket {
     /// # Errors
     /// `ENOENT`; `ELOOP` for a symbolic link.
     pub fn open_file(&self, path: &BucketPath) -> FsResult<File> {
+        match self.open_readable(path) {
+            Err(error) if error.errno() == Errno::ACCESS => {
+                let (inode, _) = self.find(path)?;
+                let file = self.recorder.open_granted(&inode, || inode.open(OFlags::RDONLY | OFlags::NONBLOCK));
+                file.map_err(|error| FsError::os(path.to_string(), error.errno()))
+            }
+            file => file,
+        }
+    }
+
+    /// As [`LoopbackBucket::open_file`], if the permission bits allow it.
+    fn open_readable(&self, path: &BucketPath) -> FsResult<File> {
         let (parent, name) = path.split_last().ok_or(Errno::ISDIR)?;
         let flags = OFlags::RDONLY | OFlags::NOFOLLOW | OFlags::NONBLOCK | OFlags::CLOEXEC;
         let file = rustix::fs::openat(&*self.dir_at(&parent)?, name, flags, Mode::empty());
@@ -249,7 +262,7 @@ impl LoopbackBucket {
     /// # Errors
     /// As [`LoopbackBucket::open_file`].
     pub fn open_settled(&self, path: &BucketPath, most: u64) -> FsResult<Option<File>> {
-        let file = self.open_file(path)?;
+        let file = self.open_readable(path)?;
         let stat = Stat::of_fd(&file)?;
         if stat.kind != Kind::File || stat.size > most {
             return Ok(None);
@@ -357,7 +370,7 @@ fn found_at(dir: &OwnedFd, path: BucketPath, name: &OsStr, stat: &Stat) -> FsRes
         _ => FoundKind::Special,
     };
     let target = match kind {
-        FoundKind::Symlink => Some(rustix::fs::readlinkat(dir, name, Vec::new())?.into_bytes()),
+        FoundKind::Symlink => Some(granted(dir, || Ok(rustix::fs::readlinkat(dir, name, Vec::new())?))?.into_bytes()),
         _ => None,
     };
     Ok(Found { path, kind, size: stat.size, mode: stat.mode, mtime_ns: stat.mtime_ns, target })

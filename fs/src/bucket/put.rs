@@ -9,6 +9,7 @@ use crate::hashing::{Hashed, Hashing};
 use crate::inode::Inode;
 use crate::intent::Intent;
 use crate::loopback::ACCESS_LIST;
+use crate::owner_access::{changing, granted};
 use crate::path::BucketPath;
 use crate::stat::{Kind, OWN_XATTRS, Stat};
 use crate::vfs::ReadFs;
@@ -112,7 +113,8 @@ impl LoopbackBucket {
             // Writing a file clears its set-id bits.
             let kept = replaced.as_ref().map(|(_, stat)| stat.mode & 0o777);
             let wanted = Mode::from_raw_mode(mode.or(kept).unwrap_or(NEW_MODE) & 0o7777);
-            let mut file = File::from(rustix::fs::openat(&*dir.fd()?, name, flags, wanted)?);
+            let fd = dir.fd()?;
+            let mut file = File::from(changing(&fd, || Ok(rustix::fs::openat(&*fd, name, flags, wanted)?))?);
             if let Some((inode, stat)) = &replaced {
                 let mode = if mode.is_none() { stat.mode & 0o777 } else { Stat::of_fd(&file)?.mode };
                 self.take_after(&file, inode, stat, mode)?;
@@ -151,9 +153,11 @@ impl LoopbackBucket {
     }
 
     fn unstage(&self, dir: &Inode, name: &OsStr, id: u64) {
-        let removed = dir.fd().and_then(|fd| Ok(rustix::fs::unlinkat(&*fd, name, AtFlags::empty())?));
+        let removed = dir.fd().and_then(|fd| granted(&fd, || Ok(rustix::fs::unlinkat(&*fd, name, AtFlags::empty())?)));
         match removed {
             Ok(()) => self.recorder.intents.end_now(&[id]),
+            // It was never created.
+            Err(error) if error.errno() == Errno::NOENT => self.recorder.intents.end_now(&[id]),
             Err(error) => tracing::debug!(%error, "temporary file of a put left for recovery"),
         }
     }
@@ -197,7 +201,8 @@ impl LoopbackBucket {
     /// Remove the directories created for a put that failed. A directory that is in use by now stays, and a put in it implies it.
     fn unmake_dirs(&self, made: Vec<MadeDir>) {
         for MadeDir { parent, name, intent } in made.into_iter().rev() {
-            let removed = parent.fd().and_then(|fd| Ok(rustix::fs::unlinkat(&*fd, &name, AtFlags::REMOVEDIR)?));
+            let removed =
+                parent.fd().and_then(|fd| granted(&fd, || Ok(rustix::fs::unlinkat(&*fd, &name, AtFlags::REMOVEDIR)?)));
             if let Err(error) = removed {
                 tracing::debug!(%error, "cannot remove a directory created for a put");
             }

@@ -1,6 +1,9 @@
 //! Mounting and unmounting with fusermount3, because ordinary users may not mount.
 
+use crate::descriptors::open_dir;
 use crate::error::{FsError, FsResult};
+use crate::owner_access::while_granted;
+use rustix::fs::Access;
 use rustix::io::{Errno, FdFlags, IoSliceMut};
 use rustix::net::{
     AddressFamily, RecvAncillaryBuffer, RecvAncillaryMessage, RecvFlags, SocketFlags, SocketType, recvmsg, socketpair,
@@ -19,6 +22,14 @@ const PROGRAM: &str = "fusermount3";
 /// # Errors
 /// What fusermount3 prints; `ENOENT` if it is not installed.
 pub(super) fn mount(mountpoint: &Path, options: &str) -> FsResult<OwnedFd> {
+    // fusermount3 refuses a folder that its user may not write.
+    if rustix::fs::access(mountpoint, Access::WRITE_OK | Access::EXEC_OK) == Err(Errno::ACCESS) {
+        return while_granted(open_dir(mountpoint)?, || run_mount(mountpoint, options));
+    }
+    run_mount(mountpoint, options)
+}
+
+fn run_mount(mountpoint: &Path, options: &str) -> FsResult<OwnedFd> {
     let what = || format!("mount at {}", mountpoint.display());
     let (ours, theirs) = socketpair(AddressFamily::UNIX, SocketType::STREAM, SocketFlags::CLOEXEC, None)?;
     let number = theirs.as_raw_fd();

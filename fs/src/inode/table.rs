@@ -6,6 +6,7 @@ use super::devices::Devices;
 use super::resting::Resting;
 use super::{Inode, Name};
 use crate::error::{FsError, FsResult};
+use crate::owner_access::granted;
 use crate::path::BucketPath;
 use crate::stat::{Id, Kind, Stat, know_births};
 use crate::vfs::Ino;
@@ -21,9 +22,10 @@ use std::path::PathBuf;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Weak};
 
-fn open_path(dir: &OwnedFd, name: &OsStr) -> Result<OwnedFd, Errno> {
+/// Open `name` in `dir` with `O_PATH`.
+pub(super) fn open_path(dir: &OwnedFd, name: &OsStr) -> FsResult<OwnedFd> {
     let flags = OFlags::PATH | OFlags::NOFOLLOW | OFlags::CLOEXEC;
-    rustix::fs::openat(dir, name, flags, Mode::empty())
+    granted(dir, || Ok(rustix::fs::openat(dir, name, flags, Mode::empty())?))
 }
 
 /// The path of `name` in `dir`, as far as the names are known.
@@ -277,7 +279,7 @@ impl InodeTable {
     pub fn open_name(&self, parent: &Arc<Inode>, name: &OsStr) -> FsResult<(Arc<Inode>, Stat)> {
         self.keep_room();
         let dir = parent.fd()?;
-        let fd = self.relieved(|| Ok(open_path(&dir, name)?))?;
+        let fd = self.relieved(|| open_path(&dir, name))?;
         let stat = self.stat_of(&fd)?;
         self.meet(parent, name, &stat);
         self.refuse_loop(parent, name, &stat)?;

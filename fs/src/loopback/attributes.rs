@@ -6,6 +6,7 @@ use crate::error::FsResult;
 use crate::inode::Inode;
 use crate::intent::Intent;
 use crate::lease::through_procfs;
+use crate::owner_access::outside_grants;
 use crate::privilege::set_id_lost;
 use crate::recorder::at_of;
 use crate::stat::{Kind, Stat};
@@ -185,10 +186,10 @@ fn apply(inode: &Inode, set: &SetAttr, who: Caller) -> FsResult<()> {
 
 /// The way through procfs is slower, and only an `O_PATH` descriptor needs it.
 fn set_mode(fd: &OwnedFd, mode: Mode) -> Result<(), Errno> {
-    match rustix::fs::fchmod(fd, mode) {
+    outside_grants(|| match rustix::fs::fchmod(fd, mode) {
         Err(Errno::BADF) => through_procfs(fd, |path| rustix::fs::chmod(path, mode)),
         done => done,
-    }
+    })
 }
 
 fn set_times(inode: &Inode, fd: &OwnedFd, times: &Timestamps) -> FsResult<()> {

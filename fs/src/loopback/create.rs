@@ -10,6 +10,7 @@ use crate::hashing::Hashed;
 use crate::inode::{Inode, Received};
 use crate::intent::Intent;
 use crate::lease::reopen;
+use crate::owner_access::changing;
 use crate::stat::Stat;
 use crate::table::{self, Settled};
 use crate::vfs::{Attr, Caller, Ino, NODE, Opened};
@@ -20,14 +21,10 @@ use std::ffi::OsStr;
 use std::fs::File;
 use std::os::fd::OwnedFd;
 use std::os::unix::ffi::OsStrExt;
-use std::sync::{Arc, LazyLock};
+use std::sync::Arc;
 
 /// A new file: its inode, a descriptor if one is needed, and its attributes.
 type Made = (Arc<Inode>, Option<File>, Stat);
-
-/// User and group of the node, which do not change. They are compared with the owner of every new file.
-static OWN_IDS: LazyLock<(u32, u32)> =
-    LazyLock::new(|| (rustix::process::geteuid().as_raw(), rustix::process::getegid().as_raw()));
 
 impl LoopbackFs {
     pub(super) fn create_file(
@@ -77,7 +74,8 @@ impl LoopbackFs {
         let making = self.recorder.making();
         let (id, (file, kept, stat)) = self.with_intent(Intent::Create { at: place.at() }, who, || {
             let inodes = &self.recorder.inodes;
-            let file = inodes.relieved(|| Ok(rustix::fs::openat(&*place.fd, place.name, flags, mode)?))?;
+            let open = || Ok(rustix::fs::openat(&*place.fd, place.name, flags, mode)?);
+            let file = inodes.relieved(|| changing(&place.fd, open))?;
             let finished = || -> FsResult<_> {
                 give_to(place, who, mode)?;
                 let stat = inodes.stat_of(&file)?;
@@ -150,8 +148,8 @@ impl LoopbackFs {
         let (inode, stat) = self.recorder.inodes.open_name(dir, temporary)?;
         let target = open_place(&self.recorder.inodes, &to)?;
         let intent = Intent::Rename { from: from.at(), to: to.at(), inode: inode.id.0 };
-        let (id, ()) =
-            self.with_intent(intent, NODE, || Ok(rustix::fs::renameat(&*from.fd, temporary, &*to.fd, name)?))?;
+        let rename = || Ok(rustix::fs::renameat(&*from.fd, temporary, &*to.fd, name)?);
+        let (id, ()) = self.with_intent(intent, NODE, || changing(&to.fd, rename))?;
         inode.drop_name(dir.ino, temporary);
         inode.add_name(dir, name);
         if let Some((target, before)) = &target {
@@ -190,8 +188,9 @@ impl LoopbackFs {
     /// The error of a system call.
     pub fn make_parent(&self, dir: &Arc<Inode>, name: &OsStr) -> FsResult<(u64, Arc<Inode>)> {
         let intent = Intent::Create { at: at(dir, name) };
-        let (id, ()) =
-            self.with_intent(intent, NODE, || Ok(rustix::fs::mkdirat(&*dir.fd()?, name, Mode::from_raw_mode(0o755))?))?;
+        let fd = dir.fd()?;
+        let make = || Ok(rustix::fs::mkdirat(&*fd, name, Mode::from_raw_mode(0o755))?);
+        let (id, ()) = self.with_intent(intent, NODE, || changing(&fd, make))?;
         let inode = self.recorder.inodes.open_name(dir, name)?.0;
         inode.is_implied.store(true, std::sync::atomic::Ordering::Release);
         Ok((id, inode))
@@ -225,7 +224,7 @@ impl LoopbackFs {
         let names = self.recorder.lock_names();
         let path = self.recorder.path(&place.dir, name)?;
         let (id, attr) = self.with_intent(Intent::Create { at: place.at() }, who, || {
-            rustix::fs::mkdirat(&*place.fd, name, bits)?;
+            changing(&place.fd, || Ok(rustix::fs::mkdirat(&*place.fd, name, bits)?))?;
             self.made(&place, who, bits, AtFlags::REMOVEDIR)
         })?;
         let inode = self.inode(attr.ino)?;
@@ -245,7 +244,7 @@ impl LoopbackFs {
         let names = self.recorder.lock_names();
         let path = self.recorder.path(&place.dir, name)?;
         let (id, attr) = self.with_intent(Intent::Create { at: place.at() }, who, || {
-            rustix::fs::symlinkat(OsStr::from_bytes(target), &*place.fd, name)?;
+            changing(&place.fd, || Ok(rustix::fs::symlinkat(OsStr::from_bytes(target), &*place.fd, name)?))?;
             self.made(&place, who, Mode::empty(), AtFlags::empty())
         })?;
         let mut rows = self.recorder.rows_of(
@@ -271,7 +270,7 @@ impl LoopbackFs {
 
 /// Change the owner of a new file at `place` to the caller. This clears the set-id bits, so they are set again.
 fn give_to(place: &Place<'_>, who: Caller, mode: Mode) -> FsResult<()> {
-    if (who.uid, who.gid) == *OWN_IDS {
+    if who.owner() == NODE.owner() {
         return Ok(());
     }
     let stat = place.stat()?;
@@ -290,8 +289,9 @@ fn give_to(place: &Place<'_>, who: Caller, mode: Mode) -> FsResult<()> {
 /// The user and group that a new file in `dir` must get for `who`. `None` if it has them already.
 fn new_owner(dir: &OwnedFd, stat: &Stat, who: Caller) -> FsResult<(Option<Uid>, Option<Gid>)> {
     let inherits_group = Stat::of_fd(dir)?.mode & libc::S_ISGID != 0;
-    let uid = (stat.uid != who.uid).then(|| Uid::from_raw(who.uid));
-    let gid = (stat.gid != who.gid && !inherits_group).then(|| Gid::from_raw(who.gid));
+    let (uid, gid) = who.owner();
+    let uid = (stat.uid != uid).then(|| Uid::from_raw(uid));
+    let gid = (stat.gid != gid && !inherits_group).then(|| Gid::from_raw(gid));
     Ok((uid, gid))
 }
 

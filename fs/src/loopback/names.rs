@@ -9,6 +9,7 @@ use crate::error::FsResult;
 use crate::inode::{Inode, InodeTable, Writing};
 use crate::intent::{At, Intent};
 use crate::lease::through_procfs;
+use crate::owner_access::changing;
 use crate::path::BucketPath;
 use crate::recorder::Namespace;
 use crate::stat::{Kind, Stat};
@@ -50,6 +51,10 @@ impl Place<'_> {
 
     pub(super) fn stat(&self) -> FsResult<Stat> {
         Stat::of_name(&*self.fd, self.name)
+    }
+
+    fn unlink(&self, flags: AtFlags) -> FsResult<()> {
+        changing(&self.fd, || Ok(rustix::fs::unlinkat(&*self.fd, self.name, flags)?))
     }
 }
 
@@ -180,8 +185,7 @@ impl LoopbackFs {
         let (inode, before) = self.recorder.inodes.leaving(&place.dir, name)?;
         let mut writing = inode.writing.lock();
         let intent = Intent::Remove { at: place.at(), inode: inode.id.0 };
-        let (id, ()) =
-            self.with_intent(intent, who, || Ok(rustix::fs::unlinkat(&*place.fd, name, AtFlags::empty())?))?;
+        let (id, ()) = self.with_intent(intent, who, || place.unlink(AtFlags::empty()))?;
         inode.drop_name(place.dir.ino, name);
         let mut rows = vec![table::delete(table::name_key(place.dir.id, name))];
         rows.extend(self.unlinked(&inode, &mut writing, place, &before)?);
@@ -245,8 +249,7 @@ impl LoopbackFs {
         let (inode, before) = self.recorder.inodes.leaving(&place.dir, name)?;
         let known = self.recorder.name_row(place.dir.id, name)?;
         let intent = Intent::Remove { at: place.at(), inode: inode.id.0 };
-        let (id, ()) =
-            self.with_intent(intent, who, || Ok(rustix::fs::unlinkat(&*place.fd, name, AtFlags::REMOVEDIR)?))?;
+        let (id, ()) = self.with_intent(intent, who, || place.unlink(AtFlags::REMOVEDIR))?;
         self.recorder.moved(&names, &path);
         inode.drop_name(place.dir.ino, name);
         if known.is_none() {

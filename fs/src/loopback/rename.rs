@@ -6,6 +6,7 @@ use crate::change::{Cause, Content, Evidence, Op, Row};
 use crate::error::FsResult;
 use crate::inode::{Inode, Writing};
 use crate::intent::{At, Intent};
+use crate::owner_access::changing;
 use crate::path::{BucketPath, PathError};
 use crate::recorder::Namespace;
 use crate::stat::{Kind, Stat};
@@ -63,7 +64,10 @@ impl LoopbackFs {
         };
         let intent = Intent::Rename { from: from.at(), to: to.at(), inode: inode.id.0 };
         let (id, ()) = self.with_intent(intent, who, || {
-            Ok(rustix::fs::renameat_with(&*from.fd, from.name, &*to.fd, to.name, flags)?)
+            let rename = || Ok(rustix::fs::renameat_with(&*from.fd, from.name, &*to.fd, to.name, flags)?);
+            let in_both = || changing(&from.fd, || changing(&to.fd, rename));
+            // A directory that moves gets another entry for its parent.
+            if inode.kind == Kind::Directory { changing(inode.fd()?, in_both) } else { in_both() }
         })?;
         if same {
             // Both names belong to the same file, so the kernel keeps both.

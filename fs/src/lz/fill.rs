@@ -370,7 +370,7 @@ impl Stage {
         hollow: &Arc<HollowFile>,
         before: &Stat,
     ) -> FsResult<Arc<Filling>> {
-        let file = inode.open(OFlags::RDWR | OFlags::NONBLOCK)?;
+        let file = inode.open_granted(OFlags::RDWR | OFlags::NONBLOCK)?;
         let filling = Arc::new(Filling::begin(hollow.member, before.size, file, self.note_of(before.ino))?);
         let behind = (Arc::clone(self), Arc::clone(inode), Arc::clone(hollow), Arc::clone(&filling));
         let mtime_ns = before.mtime_ns;
@@ -404,7 +404,7 @@ impl Stage {
     }
 
     fn copy_out(&self, inode: &Inode, hollow: &HollowFile) -> FsResult<()> {
-        let file = inode.open(OFlags::WRONLY | OFlags::NONBLOCK)?;
+        let file = inode.open_granted(OFlags::WRONLY | OFlags::NONBLOCK)?;
         let stat = Stat::of_fd(&file)?;
         let mut at = 0;
         self.archive.read_whole(hollow.member, &mut |bytes| {
@@ -437,7 +437,7 @@ impl Stage {
             return act();
         }
         let done = act()?;
-        Hollow::clear(inode.open(OFlags::RDONLY | OFlags::NONBLOCK)?)?;
+        Hollow::clear(inode.open_granted(OFlags::RDONLY | OFlags::NONBLOCK)?)?;
         *is_full = true;
         self.inodes.lock().hollow.remove(&inode.id);
         Ok(done)

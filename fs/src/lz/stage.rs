@@ -15,6 +15,7 @@ use super::xattrs;
 use crate::case_sensitivity::expect_in;
 use crate::error::{FsError, FsResult};
 use crate::inode::Inode;
+use crate::owner_access::remove_tree;
 use crate::recorder::Recorder;
 use crate::stat::{Id, Kind, Stat};
 use crate::vfs::Ino;
@@ -432,25 +433,4 @@ fn make_tree(tree: &Path, owner: (u32, u32)) -> FsResult<()> {
         std::os::unix::fs::chown(tree, Some(owner.0), Some(owner.1)).map_err(|e| cannot("make", tree, e))?;
     }
     Ok(())
-}
-
-/// Remove a folder with everything in it, even if its owner may not write some of the directories.
-fn remove_tree(at: &Path) -> std::io::Result<()> {
-    fn let_in(dir: &Path) -> std::io::Result<()> {
-        std::fs::set_permissions(dir, std::fs::Permissions::from_mode(0o700))?;
-        for entry in std::fs::read_dir(dir)? {
-            let entry = entry?;
-            if entry.file_type()?.is_dir() {
-                let_in(&entry.path())?;
-            }
-        }
-        Ok(())
-    }
-    match std::fs::remove_dir_all(at) {
-        Err(e) if e.kind() == std::io::ErrorKind::PermissionDenied => {
-            let_in(at)?;
-            std::fs::remove_dir_all(at)
-        }
-        removed => removed,
-    }
 }

@@ -3,6 +3,7 @@
 //! They are extended attributes, which programs in the mount do not see.
 
 use crate::error::{FsError, FsResult};
+use crate::owner_access::granted;
 use rustix::fs::XattrFlags;
 use rustix::io::Errno;
 use std::fs::File;
@@ -107,7 +108,9 @@ impl Hollow {
 
     /// Remove the note, because the file has its content now.
     pub(super) fn clear(fd: impl AsFd) -> FsResult<()> {
-        match rustix::fs::fremovexattr(fd, HOLLOW) {
+        // A program may have write-protected the file since it was opened.
+        let removed = granted(&fd, || Ok(rustix::fs::fremovexattr(&fd, HOLLOW)?));
+        match removed.map_err(|error| error.errno()) {
             Ok(()) | Err(Errno::NODATA) => Ok(()),
             Err(errno) => Err(FsError::os("note in the stage", errno)),
         }

@@ -7,14 +7,40 @@ use crate::change::{Hashes, Row};
 use crate::error::FsResult;
 use crate::inode::Inode;
 use crate::intent::At;
+use crate::owner_access::while_granted;
 use crate::path::BucketPath;
 use crate::stat::{Id, Kind, Stat};
 use crate::table::{self, InodeRow, NameRow, Settled};
+use rustix::io::Errno;
 use std::ffi::OsStr;
+use std::fs::File;
 use std::os::unix::ffi::OsStrExt;
 use std::sync::Arc;
 
 impl Recorder {
+    /// Call `open` for the file `inode`, whatever its permission bits say. If that updates the change time of a reported file, the
+    /// table gets the new time, so that the file does not count as changed behind the mount.
+    ///
+    /// # Errors
+    /// The error of `open`, or of the sink.
+    pub(crate) fn open_granted(&self, inode: &Inode, open: impl Fn() -> FsResult<File>) -> FsResult<File> {
+        match open() {
+            Err(error) if error.errno() == Errno::ACCESS => {}
+            opened => return opened,
+        }
+        // Hold this to the end. Otherwise a new writer would see a change time that is newer than the one in the table.
+        let writing = inode.writing.lock();
+        let before = inode.stat()?;
+        let file = while_granted(inode.fd()?, open)?;
+        let after = inode.stat()?;
+        let is_unchanged = writing.dirty.is_none() && (after.size, after.mtime_ns) == (before.size, before.mtime_ns);
+        if let Some(row) = self.inode_row(inode.id)?.filter(|row| is_unchanged && row.matches(&before)) {
+            let row = InodeRow { ctime_ns: after.ctime_ns, ..row };
+            self.note(vec![table::set(table::inode_key(inode.id), &row)?], Vec::new());
+        }
+        Ok(file)
+    }
+
     /// The position and row that the table has for `path`; `None` if it has nothing there.
     ///
     /// # Errors

@@ -10,8 +10,8 @@ use crate::notary::Notary;
 use crate::registry::{BucketConf, Registry};
 use crate::root::Root;
 use std::io::ErrorKind;
-use std::path::Path;
 use wizefs_fs::lz::has_stage;
+use wizefs_fs::remove_tree;
 use wizefs_ledger::{BucketId, Statement};
 
 /// Prefix of the folders of deleted buckets, until these are removed.
@@ -97,11 +97,16 @@ impl Node {
         self.unlocked.lock().remove(name);
         self.uncovered.lock().remove(name);
         self.sessions.forget_downloads(name);
-        bury(&grave);
         if let Err(error) = Notary::clear(&self.ledger, id) {
             tracing::warn!(bucket = %name, %error, "the ledger's folder still has notes about its files");
         }
-        Ok(recorded)
+        match remove_tree(&grave) {
+            Err(e) if e.kind() != ErrorKind::NotFound => {
+                let what = format!("{name} is deleted, but some of its files are still in {}", grave.display());
+                Err(Error::io(Kind::Failed, what, &e).hint("remove that folder by hand"))
+            }
+            _ => Ok(recorded),
+        }
     }
 }
 
@@ -119,13 +124,9 @@ pub(in crate::node) fn sweep(root: &Root, registry: &mut Registry) -> Result<()>
         {
             registry.remove_bucket(&origin)?;
         }
-        bury(&entry.path());
+        if let Err(error) = remove_tree(&entry.path()) {
+            tracing::warn!(%error, folder = %entry.path().display(), "cannot remove the files of a deleted bucket");
+        }
     }
     Ok(())
-}
-
-fn bury(grave: &Path) {
-    if let Err(e) = std::fs::remove_dir_all(grave) {
-        tracing::warn!(error = %e, folder = %grave.display(), "cannot remove a deleted bucket; tried again at the next start");
-    }
 }

@@ -120,7 +120,7 @@ impl Copies<'_> {
     fn unpack(&self, archive: &AnyBucket, id: &BucketId, folder: &Path) -> Result<()> {
         let cannot = |e: std::io::Error| Error::io(Kind::Failed, format!("cannot unpack to {}", folder.display()), &e);
         let make_folder = |path: &Path| DirBuilder::new().recursive(true).mode(0o755).create(path);
-        match std::fs::remove_dir_all(folder) {
+        match wizefs_fs::remove_tree(folder) {
             // An earlier attempt was interrupted.
             Err(e) if e.kind() != std::io::ErrorKind::NotFound => return Err(cannot(e)),
             _ => make_folder(folder).map_err(cannot)?,
@@ -154,7 +154,7 @@ impl Copies<'_> {
         let old = self.node.conf(name)?;
         let mut registry = self.node.registry.lock();
         let backing = registry.own_backing(name, BucketKind::Loopback);
-        let moved = match std::fs::remove_dir_all(&backing) {
+        let moved = match wizefs_fs::remove_tree(&backing) {
             // An earlier attempt was interrupted.
             Err(e) if e.kind() != std::io::ErrorKind::NotFound => Err(e),
             _ => std::fs::rename(unpacked, &backing),

@@ -53,7 +53,7 @@ pub(crate) fn following<T>(work: impl FnOnce() -> T) -> T {
     }
     FOLLOWS.set(true);
     let _ended = Ended;
-    work()
+    wizefs_fs::ignoring_write_protection(work)
 }
 
 /// How to compare a marked path with the chain.
