@@ -19,12 +19,19 @@ lint() {
 
 # rust_tests CARGO-OPTION... -- [WORD...] runs all tests but those in the documentation.
 rust_tests() {
+    local runner=env
+    if [ "$(id -u)" = 0 ] && unshare --mount true; then
+        runner="$PWD/scripts/lib/run-test.sh"
+    elif [ "$(id -u)" = 0 ]; then
+        [ "${WIZEFS_REQUIRE_FUSE:-0}" != 1 ] || die "the tests of an ordinary user need a mount namespace"
+        say "SKIPPED: no test runs as an ordinary user, because no mount namespace can be made"
+    fi
     if [ "${WIZEFS_NEXTEST:-1}" = 1 ] && cargo nextest --version >/dev/null 2>&1; then
-        cargo nextest run "${cargo_options[@]}" --tests "$@"
+        cargo nextest run "${cargo_options[@]}" --tests --config "target.'cfg(unix)'.runner = ['$runner']" "$@"
     else
         # cargo has no time limit for one test, so each program of tests gets one.
         cargo test "${cargo_options[@]}" --tests --no-fail-fast \
-            --config "target.'cfg(unix)'.runner = 'timeout --foreground --verbose 1h'" "$@" --show-output
+            --config "target.'cfg(unix)'.runner = ['timeout', '--foreground', '--verbose', '1h', '$runner']" "$@" --show-output
     fi
 }
 

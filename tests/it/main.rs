@@ -65,6 +65,7 @@ mod mount;
 mod old_roots;
 mod open_flags;
 mod openapi;
+mod ordinary_user;
 mod packaging;
 mod pairs;
 mod partitions;

@@ -138,6 +138,23 @@ impl TestRoot {
         finish_within(PATIENCE * 15, self.start(line))
     }
 
+    /// Run a script of bash that must succeed. It finds the program as `wizefs`.
+    #[track_caller]
+    pub(crate) fn shell(&self, script: &str) -> Ran {
+        let program = self.command(&[""]);
+        let mut shell = Command::new("bash");
+        let script = format!("wizefs() {{ \"$0\" \"$@\"; }}; umask 022; set -x\n{script}");
+        shell.args(["-euo", "pipefail", "-c", &script]).arg(program.get_program()).current_dir(self.outside());
+        for (name, value) in program.get_envs() {
+            match value {
+                Some(value) => shell.env(name, value),
+                None => shell.env_remove(name),
+            };
+        }
+        let child = shell.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
+        finish_within(PATIENCE * 15, child).expect(0)
+    }
+
     /// Start a command line that continues to run.
     pub(crate) fn start(&self, line: &str) -> Child {
         self.command(&line.split_whitespace().collect::<Vec<_>>()).spawn().unwrap()
@@ -263,5 +280,7 @@ impl Drop for TestRoot {
                 drop(Command::new("fusermount3").args(["-u", "-z", "-q", "--"]).arg(&mountpoint).output());
             }
         }
+        // The folder may contain write-protected ones. A test that has failed may leave what cannot be removed.
+        drop(wizefs_fs::remove_tree(self.outside()));
     }
 }

@@ -1,0 +1,85 @@
+#!/usr/bin/env bash
+# Runs a program of tests for root: run-test.sh PROGRAM [ARGUMENT...]. checks.sh makes it the runner of cargo.
+# The tests of the real program run as an ordinary user, because most people are not root. A test runs again as root if it has
+# skipped something, or if it is about mounts, which the kernel serves in another way for root.
+set -euo pipefail
+
+user=65534
+also_as_root='journey|mount|in_place|first_day|programs|attributes|open_flags|fuse_edge_cases|locks|listing|removed_files'
+also_as_root+='|external_changes|crash|load|lz|zip|encrypted|permissions'
+
+[[ " $* " != *" --list "* ]] || exec "$@"
+# A new mount namespace would keep the mounts of other tests alive. So every test gets its own, and none mounts outside.
+[ -n "${WIZEFS_TEST_NAMESPACE:-}" ] || WIZEFS_TEST_NAMESPACE=1 exec unshare --mount "$0" "$@"
+
+mounts() { awk '$3 == "fuse.wizefs" { print $2 }' /proc/self/mounts; }
+mounts | while read -r place; do umount --lazy --no-canonicalize "$(printf '%b' "$place")" 2>/dev/null || true; done
+
+# Print the highest folder above a path that other users cannot enter.
+closed_above() {
+    local folder="$1" closed=
+    while folder="${folder%/*}" && [ -n "$folder" ]; do
+        [[ "$(stat -c %A "$folder")" == *[xt] ]] || closed="$folder"
+    done
+    printf '%s' "$closed"
+}
+
+# Let everybody reach these folders, although they may be in the home of root. The rest of that home is hidden.
+open_ways_to() {
+    local folder closed fd
+    local -A fds=() hidden=()
+    for folder in "$@"; do
+        [[ -d "$folder" && "$folder" == /* ]] || continue
+        closed=$(closed_above "$folder")
+        [ -n "$closed" ] || continue
+        exec {fd}<"$folder"
+        fds[$folder]=$fd
+        hidden[$closed]=1
+    done
+    for closed in "${!hidden[@]}"; do mount -t tmpfs -o mode=755 none "$closed"; done
+    for folder in "${!fds[@]}"; do
+        fd=${fds[$folder]}
+        (umask 022 && mkdir -p "$folder")
+        mount --no-canonicalize --bind "/proc/self/fd/$fd" "$folder"
+        exec {fd}<&-
+    done
+}
+
+# Most systems let everybody open /dev/fuse, but containers do not.
+open_fuse() {
+    local folder
+    [ -c /dev/fuse ] || return 0
+    folder=$(mktemp -d)
+    mount -t tmpfs none "$folder"
+    mknod -m 666 "$folder/fuse" c 10 229
+    mount --bind "$folder/fuse" /dev/fuse
+    umount "$folder"
+    rmdir "$folder"
+}
+
+run_as_user() {
+    local places=("$PWD" "${CARGO_TARGET_DIR:-}" "${CARGO_HOME:-}" "${RUSTUP_HOME:-}") entries entry
+    IFS=: read -ra entries <<<"$PATH"
+    # The programs in a folder such as ~/.pyenv/shims need what lies beside it.
+    for entry in "${entries[@]}"; do places+=("${entry%/*}"); done
+    open_ways_to "${places[@]}"
+    open_fuse
+    setpriv --reuid "$user" --regid "$user" --clear-groups "$@"
+    expect_no_mount
+}
+
+expect_no_mount() { ! mounts | sed 's/^/a mount was left behind: /' | grep .; }
+
+if [[ "${CARGO_PKG_NAME:-}" == wizefs && "${1##*/}" == it-* ]]; then
+    output=$(mktemp)
+    # The output goes to a file, because a process that a test leaves behind would keep a pipe open.
+    trap 'cat "$output"; rm -f "$output"' EXIT
+    export -f mounts closed_above open_ways_to open_fuse run_as_user expect_no_mount
+    user=$user unshare --mount bash -euo pipefail -c 'run_as_user "$@"' - "$@" >"$output" 2>&1
+    grep -qa SKIPPED "$output" || [[ " $*" =~ \ ($also_as_root):: ]] || exit 0
+    rm -f "$output"
+    trap - EXIT
+    echo "This has passed as an ordinary user. Now it runs as root."
+fi
+"$@"
+expect_no_mount
