@@ -11,6 +11,7 @@ mod holders;
 mod inotify;
 mod listings;
 mod mount;
+mod mountinfo;
 mod opening;
 mod passthrough;
 mod replies;
@@ -19,4 +20,5 @@ mod watchdog;
 
 pub use holders::{Holder, users_of};
 pub use mount::{Mount, MountOptions, UnmountError, clear_stale_mount};
+pub use mountinfo::{MountEntry, mount_table};
 pub use watchdog::{Requests, Unanswered};

@@ -54,7 +54,10 @@ pub use bucket::{
 pub use case_sensitivity::expect_case_sensitive;
 pub use change::{Cause, Change, ChangeSink, Content, Evidence, Hashes, Op, Put, Row, RowVisitor, SinkError};
 pub use error::FsError;
-pub use fuse::{Holder, Mount, MountOptions, Requests, Unanswered, UnmountError, clear_stale_mount, users_of};
+pub use fuse::{
+    Holder, Mount, MountEntry, MountOptions, Requests, Unanswered, UnmountError, clear_stale_mount, mount_table,
+    users_of,
+};
 pub use import::{ImportProgress, Unread};
 pub use lz::{LzBucket, LzFs};
 pub use memory::MemorySink;

@@ -69,14 +69,3 @@ fn maps(process: &Path, dev: u64) -> bool {
     let device = format!(" {major:02x}:{minor:02x} ");
     maps.lines().any(|line| line.contains(&device))
 }
-
-/// Device numbers of the mounts at `path`, the topmost last. Their daemons are not asked.
-pub(super) fn devices_at(path: &Path) -> Vec<u64> {
-    let table = std::fs::read_to_string("/proc/self/mountinfo").unwrap_or_default();
-    let wanted = super::mount::escaped(path);
-    let device = |line: &str| {
-        let (major, minor) = line.split(' ').nth(2)?.split_once(':')?;
-        Some(makedev(major.parse().ok()?, minor.parse().ok()?))
-    };
-    table.lines().filter(|line| line.split(' ').nth(4) == Some(&wanted)).filter_map(device).collect()
-}

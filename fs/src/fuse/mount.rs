@@ -7,9 +7,10 @@ use super::acl::Plain;
 use super::burst::Burst;
 use super::control::Control;
 use super::fusermount;
-use super::holders::{Holder, devices_at, holders};
+use super::holders::{Holder, holders};
 use super::inotify::{Replay, Replayer, Target};
 use super::listings::Listings;
+use super::mountinfo::{MountEntry, mount_table, top_at};
 use super::passthrough::{self, Backings};
 use super::replies::Adapter;
 use super::running_programs::Running;
@@ -25,7 +26,6 @@ use rustix::io::Errno;
 use rustix::mount::{MountFlags, UnmountFlags};
 use std::ffi::{CString, OsStr};
 use std::os::fd::{AsRawFd, OwnedFd};
-use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -49,7 +49,8 @@ pub struct MountOptions {
 pub struct Mount {
     bucket: AnyBucket,
     mountpoint: PathBuf,
-    device: Option<u64>,
+    /// Its line in the table of mounts when it began.
+    entry: Option<MountEntry>,
     watch: Watch,
     replayer: Option<Arc<Replayer>>,
     session: Option<BackgroundSession>,
@@ -77,7 +78,7 @@ pub enum UnmountError {
     Busy {
         /// Processes that use it.
         holders: Vec<Holder>,
-        /// Mount points below it, as mountinfo writes them.
+        /// Mount points below it.
         mounts: Vec<String>,
     },
     /// Another error.
@@ -115,7 +116,8 @@ impl AnyBucket {
         fill_reserve();
         let (watch, replay) = (Watch::default(), Arc::new(Replay::default()));
         let session = start(self, (watch.clone(), replay.clone()), mountpoint, &options)?;
-        let device = devices_at(mountpoint).pop();
+        let entry = top_at(mountpoint);
+        let device = entry.as_ref().map(|entry| entry.device);
         if let Some(device) = device {
             raise_readahead(device);
         }
@@ -131,7 +133,7 @@ impl AnyBucket {
         let notifier = session.notifier();
         self.served_to(Some(Arc::new(Mounted { notifier, control, replayer: replayer.clone() })));
         let (bucket, mountpoint, session) = (self.clone(), mountpoint.to_owned(), Some(session));
-        Ok(Mount { bucket, mountpoint, device, watch, replayer, session })
+        Ok(Mount { bucket, mountpoint, entry, watch, replayer, session })
     }
 }
 
@@ -298,7 +300,7 @@ fn raise_readahead(device: u64) {
 }
 
 impl Mount {
-    /// The folder at which it is mounted.
+    /// The folder at which it was mounted.
     pub fn mountpoint(&self) -> &Path {
         &self.mountpoint
     }
@@ -332,9 +334,20 @@ impl Mount {
         self.session.is_none() || self.watch.has_ended()
     }
 
-    /// Whether it is still mounted at its mount point. True if its device number is unknown.
-    fn is_there(&self) -> bool {
-        self.device.is_none_or(|device| devices_at(&self.mountpoint).contains(&device))
+    /// Where it is mounted now, also after a folder above it was renamed. `None` if it was unmounted or detached.
+    pub fn present_mountpoint(&self) -> Option<PathBuf> {
+        let (Some(first), Ok(table)) = (&self.entry, mount_table()) else { return Some(self.mountpoint.clone()) };
+        // The kernel gives the numbers of a mount that has ended to the next one.
+        let is_it = |entry: &MountEntry| entry.id == first.id && entry.device == first.device && !self.is_gone();
+        table.into_iter().find(is_it).map(|entry| entry.mountpoint)
+    }
+
+    /// Take it out of the table of mounts, unless another program has done that.
+    fn remove_from(&self, mountpoint: &Path, lazy: bool) -> Result<(), Errno> {
+        match unmount(mountpoint, lazy) {
+            Err(Errno::INVAL | Errno::NOENT) if self.entry.is_none() || self.present_mountpoint().is_none() => Ok(()),
+            unmounted => unmounted,
+        }
     }
 
     /// Detach a mount that is in use. It works until its last user is gone. Then [`Mount::is_gone`] returns true.
@@ -342,13 +355,9 @@ impl Mount {
     /// # Errors
     /// The kernel or fusermount3 refused.
     pub fn detach(&self) -> FsResult<()> {
-        if !self.is_there() {
-            return Ok(());
-        }
-        match unmount(&self.mountpoint, true) {
-            Ok(()) | Err(Errno::INVAL | Errno::NOENT) => Ok(()),
-            Err(errno) => Err(FsError::os(format!("detach {}", self.mountpoint.display()), errno)),
-        }
+        let Some(mountpoint) = self.present_mountpoint() else { return Ok(()) };
+        let detached = self.remove_from(&mountpoint, true);
+        detached.map_err(|errno| FsError::os(format!("detach {}", mountpoint.display()), errno))
     }
 
     /// Call this after an unmount. Waits briefly, and returns whether the mount has ended. It does not end while it is mounted
@@ -368,20 +377,19 @@ impl Mount {
     /// [`UnmountError::Busy`] if it is in use. The unchanged mount is returned with the error.
     pub fn unmount(mut self) -> Result<Option<Self>, Box<(Self, UnmountError)>> {
         // If the mount is gone, its mount point may now show the disk that it covered. That one must stay mounted.
-        if !self.is_gone() && self.is_there() {
+        if let Some(mountpoint) = self.present_mountpoint().filter(|_| !self.is_gone()) {
             let kept_out = self.replayer.as_ref().map(|replayer| replayer.keep_out());
-            let unmounted = unmount(&self.mountpoint, false);
+            let unmounted = self.remove_from(&mountpoint, false);
             drop(kept_out);
             match unmounted {
-                // Another program has already unmounted it.
-                Ok(()) | Err(Errno::INVAL | Errno::NOENT) => {}
+                Ok(()) => {}
                 Err(Errno::BUSY) => {
-                    let holders = self.device.map_or_else(Vec::new, |dev| holders(&self.mountpoint, dev));
-                    let mounts = mounts_below(&self.mountpoint);
+                    let holders = self.entry.as_ref().map_or_else(Vec::new, |entry| holders(&mountpoint, entry.device));
+                    let mounts = mounts_below(&mountpoint);
                     return Err(Box::new((self, UnmountError::Busy { holders, mounts })));
                 }
                 Err(errno) => {
-                    let what = format!("unmount {}", self.mountpoint.display());
+                    let what = format!("unmount {}", mountpoint.display());
                     return Err(Box::new((self, FsError::os(what, errno).into())));
                 }
             }
@@ -395,12 +403,13 @@ impl Mount {
     }
 }
 
-/// Mount points below a folder, as mountinfo writes them. Empty if mountinfo cannot be read.
+/// Mount points below a folder. Empty if mountinfo cannot be read.
 fn mounts_below(folder: &Path) -> Vec<String> {
-    let table = std::fs::read_to_string("/proc/self/mountinfo").unwrap_or_default();
-    let below = format!("{}/", escaped(folder));
-    let places = table.lines().filter_map(|line| line.split(' ').nth(4));
-    places.filter(|place| place.starts_with(&below)).map(str::to_owned).collect()
+    let places = mount_table().unwrap_or_default().into_iter().map(|entry| entry.mountpoint);
+    places
+        .filter(|place| place.starts_with(folder) && place != folder)
+        .map(|place| place.display().to_string())
+        .collect()
 }
 
 fn unmount(mountpoint: &Path, lazy: bool) -> Result<(), Errno> {
@@ -416,9 +425,7 @@ fn unmount(mountpoint: &Path, lazy: bool) -> Result<(), Errno> {
 /// # Errors
 /// The mount table cannot be read, or the mount cannot be detached.
 pub fn clear_stale_mount(mountpoint: &Path) -> FsResult<bool> {
-    let table = std::fs::read_to_string("/proc/self/mountinfo")?;
-    let wanted = escaped(mountpoint);
-    let ours = table.lines().any(|line| line.split(' ').nth(4) == Some(&wanted) && line.contains(" - fuse.wizefs "));
+    let ours = mount_table()?.iter().any(|entry| entry.mountpoint == mountpoint && entry.bucket.is_some());
     // `statfs` always asks the daemon, but attributes may come from the kernel's cache. If the daemon dies during the request,
     // the kernel aborts the connection.
     let dead = || matches!(rustix::fs::statfs(mountpoint), Err(Errno::NOTCONN | Errno::CONNABORTED));
@@ -428,16 +435,4 @@ pub fn clear_stale_mount(mountpoint: &Path) -> FsResult<bool> {
     unmount(mountpoint, true)
         .map_err(|errno| FsError::os(format!("detach the dead mount at {}", mountpoint.display()), errno))?;
     Ok(true)
-}
-
-/// A path as mountinfo writes it.
-pub(super) fn escaped(path: &Path) -> String {
-    let mut text = Vec::new();
-    for &byte in path.as_os_str().as_bytes() {
-        match byte {
-            b' ' | b'\t' | b'\n' | b'\\' => text.extend(format!("\\{byte:03o}").into_bytes()),
-            _ => text.push(byte),
-        }
-    }
-    String::from_utf8_lossy(&text).into_owned()
 }

@@ -4,19 +4,10 @@ use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, pasted};
 use crate::root::Root;
 use std::fs::DirBuilder;
-use std::os::unix::ffi::{OsStrExt, OsStringExt};
+use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
-
-/// The type of our mounts in mountinfo.
-const FSTYPE: &str = "fuse.wizefs";
-
-/// A line of `/proc/self/mountinfo`.
-#[derive(Debug, PartialEq, Eq)]
-struct MountLine {
-    mountpoint: PathBuf,
-    fstype: String,
-}
+use wizefs_fs::{MountEntry, mount_table};
 
 /// What is mounted at `path` itself.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -44,9 +35,11 @@ fn lets_others_in(conf: &str) -> bool {
 
 /// Ask the kernel what is mounted at `path` itself.
 pub(in crate::node) fn mounted_at(path: &Path) -> Result<MountedThere> {
-    let table = std::fs::read("/proc/self/mountinfo")
-        .map_err(|e| Error::io(Kind::Fuse, "cannot read /proc/self/mountinfo", &e))?;
-    Ok(find(&table, path))
+    Ok(match table()?.into_iter().rfind(|entry| entry.mountpoint == path) {
+        None => MountedThere::Nothing,
+        Some(entry) if entry.bucket.is_some() => MountedThere::Wizefs,
+        Some(_) => MountedThere::Other,
+    })
 }
 
 /// All mountpoints of wizefs that this process sees, whichever node serves them.
@@ -54,49 +47,21 @@ pub(in crate::node) fn mounted_at(path: &Path) -> Result<MountedThere> {
 /// # Errors
 /// The table of mounts cannot be read.
 pub fn our_mounts() -> Result<Vec<PathBuf>> {
-    let table = std::fs::read("/proc/self/mountinfo")
-        .map_err(|e| Error::io(Kind::Fuse, "cannot read /proc/self/mountinfo", &e))?;
-    let lines = table.split(|b| *b == b'\n').filter_map(parse);
-    Ok(lines.filter(|line| line.fstype == FSTYPE).map(|line| line.mountpoint).collect())
+    Ok(table()?.into_iter().filter(|entry| entry.bucket.is_some()).map(|entry| entry.mountpoint).collect())
 }
 
-fn find(table: &[u8], path: &Path) -> MountedThere {
-    let top = table.split(|b| *b == b'\n').filter_map(parse).rfind(|line| line.mountpoint == path);
-    match top {
-        None => MountedThere::Nothing,
-        Some(line) if line.fstype == FSTYPE => MountedThere::Wizefs,
-        Some(_) => MountedThere::Other,
+/// Where a mount of `bucket` may be that was made at `noted`, if a folder above it was renamed since.
+pub(super) fn moved_from(bucket: &BucketName, noted: &Path) -> Result<Vec<PathBuf>> {
+    let mut found = table()?;
+    if found.iter().any(|entry| entry.mountpoint == noted) || noted.exists() {
+        return Ok(Vec::new());
     }
+    found.retain(|entry| entry.bucket.as_deref() == Some(bucket.as_str()));
+    Ok(found.into_iter().map(|entry| entry.mountpoint).filter(|path| path.file_name() == noted.file_name()).collect())
 }
 
-fn parse(line: &[u8]) -> Option<MountLine> {
-    let mut fields = line.split(|b| *b == b' ');
-    let mountpoint = unescape(fields.nth(4)?);
-    let fstype = fields.skip_while(|field| *field != b"-").nth(1)?;
-    Some(MountLine { mountpoint, fstype: String::from_utf8_lossy(fstype).into_owned() })
-}
-
-/// mountinfo writes space, tab, newline and backslash as three octal digits.
-fn unescape(field: &[u8]) -> PathBuf {
-    let mut bytes = Vec::with_capacity(field.len());
-    let mut rest = field;
-    while let Some((first, tail)) = rest.split_first() {
-        let octal = (*first == b'\\')
-            .then(|| std::str::from_utf8(tail.get(..3)?).ok())
-            .flatten()
-            .and_then(|digits| u8::from_str_radix(digits, 8).ok());
-        match octal {
-            Some(byte) => {
-                bytes.push(byte);
-                rest = &tail[3..];
-            }
-            None => {
-                bytes.push(*first);
-                rest = tail;
-            }
-        }
-    }
-    PathBuf::from(std::ffi::OsString::from_vec(bytes))
+fn table() -> Result<Vec<MountEntry>> {
+    mount_table().map_err(|e| Error::io(Kind::Fuse, "cannot read /proc/self/mountinfo", &e))
 }
 
 /// A mountpoint that may be used.
@@ -193,21 +158,6 @@ mod tests {
         check("", false);
         check("# user_allow_other\nmount_max = 10\n", false);
         check("mount_max = 10\nuser_allow_other \n", true);
-    }
-
-    #[test]
-    fn mountinfo_is_understood() {
-        let table = b"36 35 98:0 / /mnt\\040two rw,noatime master:1 - ext3 /dev/root rw\n\
-            40 35 0:50 / /home/me/docs rw - fuse.wizefs wizefs:docs rw,user_id=0\n\
-            41 35 0:51 / /over rw - ext4 /dev/x rw\n42 41 0:52 / /over rw shared:3 - fuse.wizefs wizefs:a rw\n\nodd line\n";
-        fn check(table: &[u8], path: &str, expect: MountedThere) {
-            assert_eq!(find(table, Path::new(path)), expect, "{path}");
-        }
-        check(table, "/mnt two", MountedThere::Other);
-        check(table, "/home/me/docs", MountedThere::Wizefs);
-        check(table, "/over", MountedThere::Wizefs);
-        check(table, "/home/me", MountedThere::Nothing);
-        assert_eq!(unescape(b"a\\134b\\01"), PathBuf::from("a\\b\\01"));
     }
 
     #[test]

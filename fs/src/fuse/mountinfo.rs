@@ -1,0 +1,76 @@
+//! The kernel's table of mounts. Reading it sends no request to any file system.
+
+use rustix::fs::makedev;
+use std::ffi::OsString;
+use std::os::unix::ffi::OsStringExt;
+use std::path::{Path, PathBuf};
+
+/// A line of `/proc/self/mountinfo`.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct MountEntry {
+    /// Where it is mounted now. This changes when a folder above it is renamed.
+    pub mountpoint: PathBuf,
+    /// The bucket, if it is a mount of wizefs, alive or dead.
+    pub bucket: Option<String>,
+    /// Mounts of one file system, as `mount --bind` makes them, differ in this number.
+    pub(super) id: u64,
+    pub(super) device: u64,
+}
+
+/// All mounts that this process sees. Of several at one place, the topmost is the last.
+///
+/// # Errors
+/// `/proc/self/mountinfo` cannot be read.
+pub fn mount_table() -> std::io::Result<Vec<MountEntry>> {
+    Ok(std::fs::read("/proc/self/mountinfo")?.split(|byte| *byte == b'\n').filter_map(parse).collect())
+}
+
+/// The topmost mount at `path`.
+pub(super) fn top_at(path: &Path) -> Option<MountEntry> {
+    mount_table().ok()?.into_iter().rfind(|entry| entry.mountpoint == path)
+}
+
+fn parse(line: &[u8]) -> Option<MountEntry> {
+    let text = |field| std::str::from_utf8(field).ok();
+    let mut fields = line.split(|byte| *byte == b' ');
+    let id = text(fields.next()?)?.parse().ok()?;
+    let (major, minor) = text(fields.nth(1)?)?.split_once(':')?;
+    let device = makedev(major.parse().ok()?, minor.parse().ok()?);
+    let mountpoint = unescape(fields.nth(1)?);
+    let mut last = fields.skip_while(|field| *field != b"-").skip(1);
+    let is_ours = last.next()? == b"fuse.wizefs";
+    let source = String::from_utf8_lossy(last.next()?);
+    let bucket = is_ours.then(|| source.trim_start_matches("wizefs:").to_owned());
+    Some(MountEntry { mountpoint, bucket, id, device })
+}
+
+/// mountinfo writes space, tab, newline and backslash as three octal digits.
+fn unescape(field: &[u8]) -> PathBuf {
+    let mut bytes = Vec::with_capacity(field.len());
+    let mut rest = field;
+    while let Some((first, tail)) = rest.split_first() {
+        let octal = (*first == b'\\')
+            .then(|| std::str::from_utf8(tail.get(..3)?).ok())
+            .flatten()
+            .and_then(|digits| u8::from_str_radix(digits, 8).ok());
+        bytes.push(octal.unwrap_or(*first));
+        rest = if octal.is_some() { &tail[3..] } else { tail };
+    }
+    PathBuf::from(OsString::from_vec(bytes))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn mountinfo_is_understood() {
+        let disk = parse(b"36 35 98:0 / /mnt\\040two rw,noatime master:1 - ext3 /dev/root rw").unwrap();
+        assert_eq!(disk, MountEntry { mountpoint: "/mnt two".into(), bucket: None, id: 36, device: makedev(98, 0) });
+        let ours = parse(b"40 35 0:50 / /home/me/docs rw - fuse.wizefs wizefs:docs rw,user_id=0").unwrap();
+        assert_eq!((ours.mountpoint.to_str(), ours.bucket.as_deref()), (Some("/home/me/docs"), Some("docs")));
+        assert_eq!((parse(b""), parse(b"odd line")), (None, None));
+        assert_eq!(unescape(b"a\\134b\\01"), PathBuf::from("a\\b\\01"));
+    }
+}
