@@ -1,6 +1,7 @@
 //! A bucket of any kind, for callers that treat all kinds alike.
 
-use crate::bucket::{ContentCheck, Found, LoopbackBucket, Stored, SyncReport};
+use crate::bucket::{ContentCheck, Found, FoundKind, LoopbackBucket, Stored, SyncReport};
+use crate::change::Cause;
 use crate::error::{FsError, FsResult};
 use crate::import::{ImportProgress, Unread, Watch};
 use crate::listing::Part;
@@ -189,6 +190,21 @@ impl AnyBucket {
             Self::Zip(_) => read_only(),
             Self::Lz(bucket) => bucket.accept(path),
             Self::Sealed(bucket) => bucket.accept(path),
+        }
+    }
+
+    /// As [`AnyBucket::accept`], and a removal or a directory gets the cause `foreign`. So the history marks all that is accepted.
+    ///
+    /// # Errors
+    /// The same errors.
+    pub fn accept_as_foreign(&self, path: &BucketPath) -> FsResult<u64> {
+        match self {
+            Self::Loopback(bucket) => bucket.accept_with(path, Cause::Foreign),
+            Self::Lz(bucket) => bucket.accept_with(path, Cause::Foreign),
+            Self::Sealed(bucket) if bucket.inspect(path)?.is_none_or(|found| found.kind == FoundKind::Directory) => {
+                bucket.inner().accept_with(&bucket.stored_path(path)?, Cause::Foreign)
+            }
+            Self::Sealed(_) | Self::Zip(_) => self.accept(path),
         }
     }
 

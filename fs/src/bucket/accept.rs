@@ -20,6 +20,11 @@ impl LoopbackBucket {
     /// # Errors
     /// `ENOENT` if the ledger has nothing there either; busy if a program is writing the file; `EINVAL` for the root.
     pub fn accept(&self, path: &BucketPath) -> FsResult<u64> {
+        self.accept_with(path, Cause::Put)
+    }
+
+    /// As [`LoopbackBucket::accept`]. A removal or a directory gets this cause, because it has no operation `accept`.
+    pub(crate) fn accept_with(&self, path: &BucketPath, cause: Cause) -> FsResult<u64> {
         self.admit_change(false)?;
         if path.is_root() {
             return Err(FsError::os("the root of a bucket cannot be accepted", Errno::INVAL));
@@ -31,7 +36,7 @@ impl LoopbackBucket {
         match found {
             Some((inode, stat)) if inode.kind == Kind::File => self.accept_content(&inode, &stat),
             _ => {
-                let number = self.accept_name(path)?;
+                let number = self.accept_name(path, cause)?;
                 self.recorder.stream.wait(number)?;
                 Ok(number)
             }
@@ -74,7 +79,7 @@ impl LoopbackBucket {
     }
 
     /// Accept a directory, a symbolic link, or a missing name.
-    fn accept_name(&self, path: &BucketPath) -> FsResult<u64> {
+    fn accept_name(&self, path: &BucketPath, cause: Cause) -> FsResult<u64> {
         let names = self.recorder.lock_names();
         let (dir, name) = path.split_last().ok_or(Errno::INVAL)?;
         // Look again, now that names cannot change.
@@ -88,7 +93,7 @@ impl LoopbackBucket {
             let mut rows = Vec::new();
             self.recorder.unrecord(&names, at, &row, &mut rows)?;
             let op = Op::gone(row.kind == Kind::Directory, path.clone());
-            return Ok(self.recorder.emit(&names, Cause::Put, op, rows, Vec::new()));
+            return Ok(self.recorder.emit(&names, cause, op, rows, Vec::new()));
         };
         self.recorder.recognize(&names, if inode.kind == Kind::Directory { path } else { &dir }, None)?;
         let (parent, _) = self.find(&dir)?;
@@ -105,6 +110,7 @@ impl LoopbackBucket {
             let target = rustix::fs::readlinkat(&*inode.fd()?, "", Vec::new())?.into_bytes();
             Op::Accept(table::put(path.clone(), Content::Symlink { target }, &stat, Evidence::Lease))
         };
-        Ok(self.recorder.emit(&names, Cause::Put, op, rows, Vec::new()))
+        let cause = if inode.kind == Kind::Directory { cause } else { Cause::Put };
+        Ok(self.recorder.emit(&names, cause, op, rows, Vec::new()))
     }
 }

@@ -6,6 +6,7 @@ use super::numbered::{LzFs, NumberedKernel};
 use super::plan::Puts;
 use super::stage::Stage;
 use crate::bucket::{BucketOptions, ContentCheck, Found, LoopbackBucket, Stored, SyncReport};
+use crate::change::Cause;
 use crate::change::{ChangeSink, Hashes};
 use crate::error::{FsError, FsResult};
 use crate::hashing::{self, Hashed, Hashing};
@@ -177,8 +178,13 @@ impl LzBucket {
     /// # Errors
     /// The same errors.
     pub fn accept(&self, path: &BucketPath) -> FsResult<u64> {
+        self.accept_with(path, Cause::Put)
+    }
+
+    /// As [`LoopbackBucket::accept_with`].
+    pub(crate) fn accept_with(&self, path: &BucketPath, cause: Cause) -> FsResult<u64> {
         self.reach(path, false)?;
-        self.bucket.accept(path)
+        self.bucket.accept_with(path, cause)
     }
 
     /// As [`LoopbackBucket::make_dir`].
