@@ -25,8 +25,12 @@ pub(crate) use cluster::Opening;
 pub(crate) use cluster::membership::own_name;
 pub use files::Recorded;
 pub use files::conditions::Conditions;
+pub(crate) use files::foreign::Foreign;
 pub use files::listing::ListQuery;
+pub(crate) use files::replaced::Replaced;
+pub(crate) use files::restore::Restore;
 pub use files::search::SearchQuery;
+pub(crate) use mounts::at_start::AtStart;
 pub use mounts::in_place::uncovered;
 pub use mounts::mountpoint::{ALLOW_OTHERS, may_allow_other, our_mounts};
 pub use sessions::{Download, Sessions};
@@ -96,6 +100,7 @@ pub struct Node {
     /// Who uses the services with a browser.
     sessions: Arc<Sessions>,
     chosen: settings::Chosen,
+    attempts: mounts::at_start::Attempts,
     checks: findings::Checks,
     imports: imports::Imports,
     /// Transfers that wait for a signature.
@@ -199,7 +204,8 @@ impl Node {
             conditional: Mutex::new(()),
             detached: Mutex::new(Vec::new()),
             uncovered: Mutex::default(),
-            chosen: settings::Chosen::default(),
+            chosen: settings::Chosen::of(config),
+            attempts: mounts::at_start::Attempts::new(role, &config.mount),
             checks: findings::Checks::default(),
             imports: imports::Imports::default(),
             prepared: coins::Prepared::default(),

@@ -18,7 +18,7 @@ use crate::http::auth::Guard;
 use crate::http::connections::{PATIENCE, Protocol, accept, reached, send_at_once};
 use crate::name::BucketName;
 use crate::node::cluster::Cluster;
-use crate::node::{Node, Role, Sessions, uncovered};
+use crate::node::{AtStart, Node, Role, Sessions, uncovered};
 use crate::port;
 use crate::rest;
 use crate::root::{Root, RootLock, locked, socket};
@@ -43,6 +43,9 @@ const LOOK: Duration = Duration::from_secs(1);
 const CHECK_INTERVAL: Duration = Duration::from_secs(60);
 /// How often the node reports that a long recovery continues.
 const STILL: Duration = Duration::from_secs(3);
+
+/// How long the start waits for the buckets that are mounted at each start. A folder may need minutes of recovery.
+const MOUNT_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The mount that a node makes when it starts.
 #[derive(Debug, Clone)]
@@ -171,15 +174,9 @@ async fn serve(
     let sites = sites.map(|tcp| rest(tcp, rest::site_router(Arc::clone(node), guard(Listen::Off)), None));
 
     let tasks = features::spawn(node);
-    let is_service = first.is_none();
     let result = match begin(node, first, reporter).await {
         Ok(ready) => {
             reporter.ready(ready);
-            if is_service {
-                let node = Arc::clone(node);
-                // It is not waited for: a folder may need minutes of recovery.
-                drop(tokio::task::spawn_blocking(move || node.mount_wanted()));
-            }
             Ok(wait_for_end(node, &mut signals, stopping).await)
         }
         Err(error) => Err(error),
@@ -211,18 +208,38 @@ async fn finish(node: &Arc<Node>) {
     Cluster::of(node).end_peering().await;
 }
 
-/// Mount `first`, if there is one. Returns the reply for the command that started this node.
+/// Mount `first`, if there is one, and then the buckets that are wanted at each start. Returns the reply for the command that
+/// started this node.
 async fn begin(node: &Arc<Node>, first: Option<FirstMount>, reporter: &Reporter) -> Result<serde_json::Value> {
-    let node = Arc::clone(node);
-    let Some(FirstMount { bucket, request }) = first else {
-        return to_json(&node.status()?);
+    let mounted = match first {
+        Some(first) => Some(mount_first(Arc::clone(node), first, reporter).await?),
+        None => None,
     };
+    let own = Arc::clone(node);
+    let mounting = tokio::task::spawn_blocking(move || {
+        AtStart::of(&own).mount_all(&|name| verify::look_for_changes(&own, name));
+    });
+    if !node.settings().mount.is_empty() {
+        reporter.phase("mounting the buckets that are wanted at each start");
+    }
+    // What is not mounted by then is in the status.
+    drop(tokio::time::timeout(MOUNT_TIMEOUT, mounting).await);
+    match mounted {
+        Some(mounted) => to_json(&mounted),
+        None => to_json(&AtStart::of(node).status()?),
+    }
+}
+
+async fn mount_first(node: Arc<Node>, first: FirstMount, reporter: &Reporter) -> Result<api::Mounted> {
+    let FirstMount { bucket, request } = first;
     reporter.phase(&format!("mounting {bucket}"));
     let working = format!("recovering what an earlier node left in {bucket}");
-    let mut mounting = tokio::task::spawn_blocking(move || node.mount(&bucket, &request));
+    let mut mounting = tokio::task::spawn_blocking(move || {
+        AtStart::of(&node).mount(&bucket, &request).inspect(|_| verify::look_for_changes(&node, &bucket))
+    });
     loop {
         match tokio::time::timeout(STILL, &mut mounting).await {
-            Ok(Ok(mounted)) => return to_json(&mounted?),
+            Ok(Ok(mounted)) => return mounted,
             Ok(Err(e)) => return Err(Error::new(Kind::Internal, format!("mounting failed: {e}"))),
             Err(_) => reporter.phase(&working),
         }

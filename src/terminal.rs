@@ -88,6 +88,11 @@ impl Terminal {
         }
     }
 
+    /// Print what the command has left out or could not do. `--quiet` does not hide it.
+    pub(crate) fn alert(&self, text: &str) {
+        Terminal { quiet: false, ..*self }.warn(text);
+    }
+
     /// Print a command that the user may want next.
     pub fn hint(&self, text: &str) {
         if !self.quiet && !self.json {

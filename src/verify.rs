@@ -3,13 +3,16 @@
 //! For each directory, the entries of the ledger and those of the backing are merged by name. A difference is checked again after
 //! the ledger has caught up, because programs may be working at the same time.
 
+mod changes;
 mod kept;
 mod recorded;
 mod repair;
 
+pub(crate) use changes::{look_for_changes, review};
 pub(crate) use kept::check_due;
 pub use kept::{begin, run_alone};
 pub use repair::repair;
+pub(crate) use repair::repair_all;
 
 use crate::api::{self, VerifyLine, VerifyPath, VerifyProgress, VerifySummary};
 use crate::error::{Error, Kind, Result};

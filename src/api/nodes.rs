@@ -200,6 +200,20 @@ pub struct Repaired {
     pub repaired: Vec<super::WirePath>,
 }
 
+/// `wizefs repair`, with what it has saved and left.
+#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct RepairReply {
+    /// What was repaired.
+    #[serde(flatten)]
+    pub(crate) done: Repaired,
+    /// The folder with the bytes that were replaced, on the machine that has answered.
+    #[serde(default)]
+    pub(crate) saved: Option<String>,
+    /// Files that did not come through wizefs. They stay as they are.
+    #[serde(default)]
+    pub(crate) foreign: Vec<super::WirePath>,
+}
+
 /// A request to choose how many machines must have the files of a bucket.
 #[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct CopiesRequest {

@@ -57,6 +57,9 @@ pub struct Args {
     /// Also mount the bucket
     #[arg(long)]
     mount: bool,
+    /// Mount it now and whenever the node starts, an adopted folder over itself
+    #[arg(long)]
+    at_start: bool,
     #[command(flatten)]
     listen: ListenArgs,
 }
@@ -86,7 +89,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     }
     let created = context.with_node(|client| create(context, client, &request))?;
     print_result(context, &created, request.from.as_deref().filter(|_| args.encrypt));
-    if args.mount {
+    if args.mount || args.at_start {
         return Err(mount_in_a_fresh_process(context, args, request.passphrase.as_ref()));
     }
     if context.out.json {
@@ -130,6 +133,7 @@ fn create(context: &Context, client: &Client, request: &Create) -> Result<Create
 fn mount_in_a_fresh_process(context: &Context, args: &Args, passphrase: Option<&Passphrase>) -> Error {
     let mut command = Command::new("/proc/self/exe");
     command.args(["mount", &args.origin]).args(context.global.to_args()).args(args.listen.to_args());
+    command.args(args.at_start.then_some("--at-start"));
     // In memory, so that it is not asked for a third time.
     let handed_over = match passphrase.map(in_memory).transpose() {
         Ok(handed_over) => handed_over,

@@ -2,7 +2,7 @@
 
 use super::status::bucket_table;
 use super::{Context, complete, missing_root};
-use crate::api::{self, Buckets, Entries, Entry};
+use crate::api::{self, Buckets, BucketsReply, Entries, Entry, EntryState};
 use crate::client::{segment, segments};
 use crate::error::Result;
 use crate::name::Target;
@@ -36,22 +36,23 @@ impl Args {
 /// As `Node::list`.
 pub fn run(context: &Context, args: &Args) -> Result<()> {
     let Some(target) = args.target.as_deref().map(Target::parse).transpose()? else {
-        let found: Buckets = match missing_root(context)? {
+        let found: BucketsReply = match missing_root(context)? {
             None => context.with_node(|client| client.get("/v1/buckets"))?,
             // Listing buckets must not create a root folder.
             Some(root) => {
                 context.out.warn(&format!("there is no root folder {}", root.display()));
-                Buckets { v: api::V, buckets: Vec::new() }
+                let list = Buckets { v: api::V, buckets: Vec::new() };
+                BucketsReply { list, not_recording: Vec::new(), not_imported: Vec::new() }
             }
         };
         if context.out.json {
             return context.out.document(&found);
         }
-        if found.buckets.is_empty() {
+        if found.list.buckets.is_empty() {
             context.out.hint("there are no buckets yet: wizefs create NAME");
             return Ok(());
         }
-        return bucket_table(&context.out, &found.buckets);
+        return bucket_table(&context.out, &found.list.buckets, &found.not_recording);
     };
     let bucket = segment(target.bucket.as_str().as_bytes());
     let uri = format!("/v1/buckets/{bucket}/entries/{}", segments(target.path.as_bytes()));
@@ -69,6 +70,11 @@ fn table(out: &Terminal, entries: &[Entry]) -> Result<()> {
         match (entry.kind.as_str(), &entry.target) {
             ("directory", _) => path.push('/'),
             (_, Some(target)) => path.extend([" -> ", target]),
+            _ => {}
+        }
+        match entry.state {
+            Some(EntryState::Damaged) => path.push_str(" (damaged)"),
+            Some(EntryState::Foreign) => path.push_str(" (foreign)"),
             _ => {}
         }
         let is_file = entry.kind == "file";

@@ -120,6 +120,8 @@ fn cells(out: &Terminal, line: &LogLine, whole_chain: bool) -> Vec<String> {
     let mut op = line.op.clone();
     if let Some(cause @ ("foreign" | "recovered")) = line.cause.as_deref() {
         op = format!("{op} ({cause})");
+    } else if op == "accept" {
+        op += " (foreign)";
     }
     if ["mint", "give", "lend", "burn", "rotate"].contains(&op.as_str())
         && line.token.is_none()

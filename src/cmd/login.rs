@@ -18,7 +18,7 @@ pub enum Switch {
 /// Start the node when you log in
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-Writes a unit for systemd in your own folder. node.conf says which buckets are then mounted.
+Writes a unit for systemd in your own folder. The node then mounts the buckets that were mounted with --at-start.
 
 Examples:
   wizefs login        is it on?

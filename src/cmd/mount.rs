@@ -1,9 +1,9 @@
 //! `wizefs mount`: asks the running node, or becomes the node.
 
 use super::{Context, complete};
-use crate::api::{BucketStatus, Buckets, Durability, MountRequest, MountState, Mounted, Passphrase};
+use crate::api::{BucketStatus, Buckets, Checked, Durability, MountRequest, MountState, Mounted, Passphrase};
 use crate::client::{Client, segment};
-use crate::config::{Config, ListenArgs};
+use crate::config::{Config, ListenArgs, autostart};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::{key_file, our_mounts};
@@ -27,6 +27,7 @@ Examples:
   wizefs mount docs                       at ROOT/mnt/docs; returns when the folder is usable
   wizefs mount docs ~/docs --read-only    at another place, for reading only
   wizefs mount work --in-place            an adopted folder over itself: programs keep using its path
+  wizefs mount work --at-start            now, and again whenever the node starts
   wizefs mount docs --fg                  stay in the foreground; Ctrl-C unmounts")]
 pub struct Args {
     /// The bucket
@@ -38,6 +39,9 @@ pub struct Args {
     /// Mount an adopted folder over itself, so that programs find the bucket at the folder's own path
     #[arg(long)]
     in_place: bool,
+    /// Also mount it like this whenever the node starts; without MOUNTPOINT, an adopted folder over itself
+    #[arg(long, conflicts_with = "fg")]
+    at_start: bool,
     /// Stay in the foreground
     #[arg(short, long)]
     fg: bool,
@@ -95,7 +99,27 @@ pub fn run(context: &Context, args: &Args) -> Result<u8> {
         passfile: args.passfile.as_deref().filter(|_| passphrase.is_none()).map(super::absolute).transpose()?,
         passphrase,
     };
+    if args.at_start {
+        return mount_at_start(context, args, &bucket, &request).map(|()| 0);
+    }
     mount(context, &args.listen, &bucket, request, !args.fg, args.notifypid)
+}
+
+/// Mount through a node that stays, and let it remember the mount.
+fn mount_at_start(context: &Context, args: &Args, bucket: &BucketName, request: &MountRequest) -> Result<()> {
+    let uri = format!("/v1/buckets/{}", segment(bucket.as_str().as_bytes()));
+    // A mistyped name must not start a node.
+    context.with_node(|client| client.get::<Checked>(&format!("{uri}/check")))?;
+    let mounted = context.with_lasting_node(&args.listen, |client| {
+        args.listen.agree(|| client.get("/v1/status"))?;
+        client.call(Method::POST, &format!("{uri}/mount?at_start=true"), Some(request))
+    })?;
+    print_result(context, &mounted, args.notifypid)?;
+    context.out.done(&format!("{bucket} is mounted again whenever the node starts"));
+    if autostart::is_on() == Some(false) {
+        context.out.hint("wizefs login on starts the node when you log in");
+    }
+    Ok(())
 }
 
 /// The passphrase of an encrypted bucket, unless a node has it unlocked.
@@ -205,7 +229,7 @@ fn stay_with(client: &Client, bucket: &BucketName) -> Result<()> {
 /// A signal unmounts the bucket, as it does if the node itself is in the foreground.
 fn unmount_on_signal(client: &Client, bucket: &BucketName, stayed: Result<()>) -> Result<()> {
     if stayed.as_ref().is_err_and(|e| matches!(e.kind, Kind::Signal(_))) {
-        match super::unmount::unmount(client, bucket, true) {
+        match super::unmount::unmount(client, bucket, "lazy=true") {
             Err(e) if e.kind != Kind::NotMounted => return Err(e),
             _ => {}
         }
@@ -242,7 +266,7 @@ fn print_result(context: &Context, mounted: &Mounted, notify: Option<i32>) -> Re
     context.out.done(&format!("{bucket} is mounted at {} ({how}, pid {pid})", mountpoint.display()));
     if !bypassing.is_empty() {
         let text = format!("opened {} before and bypass the mount: {}", mountpoint.display(), bypassing.join(", "));
-        context.out.warn(&format!("these programs {text}"));
+        context.out.alert(&format!("these programs {text}"));
         context.out.hint("enter the folder again, in a shell with: cd \"$PWD\"");
     }
     context.out.hint(&format!("wizefs unmount {bucket}"));

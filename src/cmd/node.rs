@@ -1,7 +1,7 @@
 //! `wizefs node`.
 
 use super::Context;
-use crate::api::{Status, Trace, TraceRequest};
+use crate::api::{NotRecordingReason, StatusReply, Trace, TraceRequest};
 use crate::client::Client;
 use crate::config::ListenArgs;
 use crate::error::{Error, Kind, Result};
@@ -72,17 +72,22 @@ fn set_trace(context: &Context, client: &Client, filter: &str) -> Result<()> {
 }
 
 fn print_result(context: &Context, ready: serde_json::Value) -> Result<()> {
-    let status: Status = serde_json::from_value(ready)
+    let reply: StatusReply = serde_json::from_value(ready)
         .map_err(|e| Error::new(Kind::Internal, format!("the node's answer cannot be understood: {e}")))?;
     if context.out.json {
-        return context.out.document(&status);
+        return context.out.document(&reply);
     }
+    let StatusReply { status, not_recording } = reply;
     let pid = status.node.pid.unwrap_or_default();
     let rest = status.node.rest.as_deref().unwrap_or("off");
     let grpc = status.node.grpc.as_deref().unwrap_or("off");
     context.out.done(&format!("the node runs (pid {pid}, REST {rest}, gRPC {grpc})"));
     if let Some(fingerprint) = &status.node.tls {
         context.out.done(&format!("its certificate has the SHA-256 fingerprint {fingerprint}"));
+    }
+    for stopped in not_recording.iter().filter(|one| one.reason != NotRecordingReason::Unmounted) {
+        context.out.alert(&format!("{} is not recording: {}", stopped.bucket, stopped.message));
+        stopped.hint.iter().for_each(|hint| context.out.hint(hint));
     }
     context.out.hint("wizefs stop");
     Ok(())

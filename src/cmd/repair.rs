@@ -1,28 +1,34 @@
 //! `wizefs repair`.
 
 use super::{Context, complete};
-use crate::api::Repaired;
+use crate::api::RepairReply;
 use crate::client::{segment, segments};
-use crate::error::Result;
-use crate::name::Target;
+use crate::error::{Error, Kind, Result};
+use crate::name::{BucketName, Target};
 use crate::terminal::count;
 use axum::http::Method;
 use clap_complete::engine::ArgValueCompleter;
 use std::ffi::OsString;
+use std::path::PathBuf;
 
 /// Replace damaged files with the recorded content from another machine.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 Compares the files with the ledger, and fetches the content of damaged and missing ones from the other machines of the chain. Files \
-that did not come through wizefs stay as they are.
+that did not come through wizefs stay as they are, and make the command exit with 26. The bytes that are replaced are saved below \
+ROOT/replaced first.
 
 Examples:
   wizefs repair docs/a.txt                one file
-  wizefs repair docs                      all files of the bucket")]
+  wizefs repair docs                      all files of the bucket
+  wizefs repair docs/a.txt --from a.bak   from your own copy, if it has the recorded content")]
 pub struct Args {
     /// A bucket, or a file or folder in it
     #[arg(value_name = "ORIGIN[/PATH]", add = ArgValueCompleter::new(complete::targets))]
     target: OsString,
+    /// Take the content of one file from this copy; another content is refused
+    #[arg(long, value_name = "COPY")]
+    from: Option<PathBuf>,
 }
 
 /// Repair, and print the names of the repaired files.
@@ -32,18 +38,42 @@ pub struct Args {
 pub fn run(context: &Context, args: &Args) -> Result<()> {
     let Target { bucket, path, .. } = Target::parse(&args.target)?;
     let tail = if path.is_root() { String::new() } else { format!("/{}", segments(path.as_bytes())) };
-    let uri = format!("/v1/buckets/{}/repair{tail}", segment(bucket.as_str().as_bytes()));
-    let repaired: Repaired = context.with_node(|client| client.call(Method::POST, &uri, None::<&()>))?;
+    let uri = format!("/v1/buckets/{}", segment(bucket.as_str().as_bytes()));
+    let reply: RepairReply = match &args.from {
+        None => context.with_node(|client| client.call(Method::POST, &format!("{uri}/repair{tail}"), None::<&()>))?,
+        Some(_) if path.is_root() => return Err(Error::new(Kind::Usage, "name the file that the copy replaces")),
+        Some(copy) => {
+            let unread = |e| Error::io(Kind::FileMissing, format!("cannot read {}", copy.display()), &e).without_hint();
+            let file = std::fs::File::open(copy).map_err(unread)?;
+            context.with_node(|client| client.upload(&format!("{uri}/restore{tail}"), file, |_| ()))?
+        }
+    };
     if context.out.json {
-        return context.out.document(&repaired);
+        context.out.document(&reply)?;
+    } else {
+        print_result(context, &bucket, &reply);
     }
-    for path in &repaired.repaired {
+    if reply.foreign.is_empty() {
+        return Ok(());
+    }
+    let error = Error::new(Kind::Damaged, format!("{} left", count(reply.foreign.len() as u64, "foreign path")));
+    Err(error.hint(format!("wizefs accept {bucket} --all --dry-run lists what did not come through wizefs")))
+}
+
+fn print_result(context: &Context, bucket: &BucketName, reply: &RepairReply) {
+    let repaired = &reply.done.repaired;
+    for path in repaired {
         context.out.done(&format!("{bucket}/{} has the recorded content again", path.text()));
     }
-    if repaired.repaired.is_empty() {
+    if !repaired.is_empty() {
+        context.out.done(&format!("{} repaired", count(repaired.len() as u64, "file")));
+    } else if reply.foreign.is_empty() {
         context.out.done("nothing was damaged");
-    } else {
-        context.out.done(&format!("{} repaired", count(repaired.repaired.len() as u64, "file")));
     }
-    Ok(())
+    if let Some(folder) = &reply.saved {
+        context.out.alert(&format!("the replaced bytes are saved in {folder}"));
+    }
+    for path in &reply.foreign {
+        context.out.alert(&format!("{bucket}/{} stays as it is: it did not come through wizefs", path.text()));
+    }
 }

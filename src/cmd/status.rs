@@ -1,7 +1,9 @@
 //! `wizefs status`.
 
 use super::Context;
-use crate::api::{BucketStatus, CopyLine, CopyList, CopyState, MountState, NodeLine, NodeRole, Status};
+use crate::api::{
+    BucketStatus, CopyLine, CopyList, CopyState, MountState, NodeLine, NodeRole, NotRecording, StatusReply,
+};
 use crate::error::Result;
 use crate::terminal::{Table, Terminal, count, short, size};
 
@@ -18,12 +20,12 @@ pub struct Args {}
 /// # Errors
 /// As `Node::status`.
 pub fn run(context: &Context, _args: &Args) -> Result<()> {
-    let status: Status = context.with_node(|client| client.get("/v1/status"))?;
+    let reply: StatusReply = context.with_node(|client| client.get("/v1/status"))?;
     if context.out.json {
-        return context.out.document(&status);
+        return context.out.document(&reply);
     }
-    show(&context.out, &status)?;
-    if status.nodes.len() > 1 {
+    show(&context.out, &reply)?;
+    if reply.status.nodes.len() > 1 {
         let list: CopyList = context.with_node(|client| client.get("/v1/nodes/copies"))?;
         let is_complete = |copy: &CopyLine| copy.state == CopyState::Complete;
         for bucket in list.buckets.iter().filter(|one| !one.copies.is_empty() && !one.copies.iter().any(is_complete)) {
@@ -42,7 +44,8 @@ fn nodes_line(nodes: &[NodeLine]) -> String {
     if away.is_empty() { line } else { format!("{line}   away: {}", away.join(", ")) }
 }
 
-fn show(out: &Terminal, status: &Status) -> Result<()> {
+fn show(out: &Terminal, reply: &StatusReply) -> Result<()> {
+    let status = &reply.status;
     let node = &status.node;
     match node.pid {
         Some(pid) => {
@@ -79,28 +82,31 @@ fn show(out: &Terminal, status: &Status) -> Result<()> {
         None => out.hint("wizefs witness -o FILE saves a checkpoint, so that a rewritten history can be detected"),
     }
     if let Some(problem) = &node.problem {
-        out.warn(problem);
+        out.alert(problem);
     }
     if status.buckets.is_empty() {
         out.hint("there are no buckets yet: wizefs create NAME");
         return Ok(());
     }
     out.line("")?;
-    bucket_table(out, &status.buckets)
+    bucket_table(out, &status.buckets, &reply.not_recording)
 }
 
 /// The buckets as `status` and `list` show them.
 ///
 /// # Errors
 /// stdout cannot be written.
-pub(super) fn bucket_table(out: &Terminal, buckets: &[BucketStatus]) -> Result<()> {
+pub(super) fn bucket_table(out: &Terminal, buckets: &[BucketStatus], not_recording: &[NotRecording]) -> Result<()> {
     let mut table =
         Table::new(&["BUCKET", "KIND", "STATE", "FILES", "SIZE", "MOUNTPOINT"], &[false, false, false, true, true]);
     for bucket in buckets {
-        let (state, place) = match (bucket.state, &bucket.mountpoint) {
+        let stopped = not_recording.iter().find(|one| one.bucket == bucket.origin);
+        let (state, place) = match (bucket.state, &bucket.mountpoint, stopped) {
             _ if bucket.problem.is_some() => ("damaged", format!("! wizefs check {}", bucket.origin)),
-            (MountState::Mounted, Some(place)) => ("mounted", place.display().to_string()),
-            (MountState::Stale, _) => ("stale", format!("! its node was killed; run: wizefs mount {}", bucket.origin)),
+            (MountState::Mounted, Some(place), _) => ("mounted", place.display().to_string()),
+            (MountState::Stale, _, Some(_)) => ("not recording", "! its node was killed".to_owned()),
+            (.., Some(stopped)) => ("not recording", format!("! {}", stopped.message)),
+            (MountState::Stale, ..) => ("stale", format!("! its node was killed; run: wizefs mount {}", bucket.origin)),
             _ if bucket.home.is_some() => ("copy", format!("of {}", bucket.home.as_deref().unwrap_or_default())),
             _ if bucket.locked == Some(true) => ("locked", out.dash().to_owned()),
             _ => ("unmounted", out.dash().to_owned()),
@@ -117,5 +123,7 @@ pub(super) fn bucket_table(out: &Terminal, buckets: &[BucketStatus]) -> Result<(
             ],
         )?;
     }
-    table.flush(out)
+    table.flush(out)?;
+    not_recording.iter().filter_map(|one| one.hint.as_deref()).for_each(|hint| out.hint(hint));
+    Ok(())
 }

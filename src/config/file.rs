@@ -73,6 +73,11 @@ pub(super) fn read(root: &Path) -> Result<File> {
     })
 }
 
+/// The buckets that are mounted at each start.
+pub(crate) fn mounts(root: &Path) -> Result<Vec<BucketName>> {
+    read(root).map(|file| file.mount)
+}
+
 /// Change these settings, and keep all others. If nothing changes, the file stays as its owner saved it.
 pub(crate) fn change(root: &Path, changes: &[Setting<'_>]) -> Result<()> {
     let _one_at_a_time = CHANGING.lock();

@@ -2,8 +2,11 @@
 
 pub(super) mod conditions;
 mod folders;
+pub(super) mod foreign;
 pub(crate) mod ledger_paths;
 pub(super) mod listing;
+pub(super) mod replaced;
+pub(super) mod restore;
 pub(super) mod search;
 
 use super::copies::Copies;
@@ -322,8 +325,21 @@ impl Node {
     /// recorded; [`Kind::Busy`] while the file is being written.
     pub fn accept(&self, name: &BucketName, path: &BucketPath) -> Result<api::Changed> {
         let bucket = self.bucket(name)?;
+        let number = self.accept_pending(&bucket, path, AnyBucket::accept)?;
+        self.forget_findings(name, &[path.into()]);
+        self.changed(&bucket, path, number)
+    }
+
+    /// As [`Node::accept`], without sealing. Returns the number of the change.
+    fn accept_pending(
+        &self,
+        bucket: &OpenBucket,
+        path: &BucketPath,
+        accept: fn(&AnyBucket, &BucketPath) -> Result<u64, FsError>,
+    ) -> Result<u64> {
+        let name = &bucket.name;
         let fs = bucket.fs()?;
-        let mut accepted = fs.accept(path);
+        let mut accepted = accept(&fs, path);
         if accepted.as_ref().is_err_and(|error| error.errno() == Errno::NOENT)
             && let Some(entry) = self.ledger.entry(&bucket.id, &bucket.tree_path(path)?).map_err(errors::ledger)?
             && let AnyBucket::Loopback(stored) = fs.stored()
@@ -337,9 +353,7 @@ impl Node {
             let text = format!("{name}/{path} is not a file, folder or symbolic link, so it cannot be recorded");
             return Err(Error::new(Kind::NotAFile, text));
         }
-        let number = accepted.map_err(|e| errors::cannot("accept", name, path, e))?;
-        drop(fs);
-        self.changed(&bucket, path, number)
+        accepted.map_err(|e| errors::cannot("accept", name, path, e))
     }
 
     fn changed(&self, bucket: &OpenBucket, path: &BucketPath, number: u64) -> Result<api::Changed> {

@@ -1,5 +1,6 @@
 //! Mounts of buckets: create, remove, find dead ones, and detach them when the node stops.
 
+pub(super) mod at_start;
 pub(super) mod in_place;
 pub(super) mod mountpoint;
 
@@ -35,6 +36,13 @@ pub(super) struct Mounted {
     ours: bool,
     /// The request that created it, without a passphrase.
     request: api::MountRequest,
+}
+
+impl Mounted {
+    /// Where it is, or was last known to be.
+    fn place(&self) -> PathBuf {
+        self.mount.present_mountpoint().unwrap_or_else(|| self.path.clone())
+    }
 }
 
 /// A bucket that was unmounted, and whose last changes are not recorded yet.
@@ -127,6 +135,7 @@ impl Node {
             tracing::warn!(bucket = %name, "one of its two key files is not as it was: {error}");
         }
         tracing::info!(bucket = %name, mountpoint = %place.path.display(), "mounted");
+        self.attempts.end(name);
         self.keys_changed.send_replace(());
         self.events.mounted(self.height(), name, &place.path, bucket.fs()?.is_read_only() || read_only);
         Ok(api::Mounted {
@@ -209,8 +218,9 @@ impl Node {
             Some((bucket, mounted))
         });
         if let Some((bucket, mounted)) = taken {
+            let mountpoint = mounted.place();
             let detached = self.take_away(&bucket, mounted, lazy)?;
-            return Ok(Unmounting::Hidden(Hidden { bucket, mountpoint: known.unwrap_or_default(), detached }));
+            return Ok(Unmounting::Hidden(Hidden { bucket, mountpoint, detached }));
         }
         let Some(mountpoint) = known else {
             let error = Error::new(Kind::NotMounted, format!("{name} is not mounted"));
@@ -268,8 +278,12 @@ impl Node {
 
     /// Unmount a bucket. Returns whether the mount was only detached.
     fn take_away(&self, bucket: &OpenBucket, mounted: Mounted, lazy: bool) -> Result<bool> {
-        let Mounted { mount, path, ours, request } = mounted;
         let name = &bucket.name;
+        let path = mounted.place();
+        if mounted.request.in_place && path != mounted.path {
+            in_place::follow(&mut self.registry.lock(), name, &path);
+        }
+        let Mounted { mount, ours, request, .. } = mounted;
         let detached = match mount.unmount().map_err(|failed| *failed) {
             Ok(None) => false,
             Ok(Some(mount)) => {
@@ -321,7 +335,7 @@ impl Node {
         if let Some(bucket) = open
             && let Some(mounted) = &*bucket.mount.lock()
         {
-            return (api::MountState::Mounted, Some(mounted.path.clone()));
+            return (api::MountState::Mounted, Some(mounted.place()));
         }
         match self.registry.lock().mountpoint(name) {
             Some(path) => (api::MountState::Stale, Some(path.to_owned())),
@@ -398,14 +412,7 @@ impl Node {
     /// periodic check. For a caller that holds the lifecycle lock.
     fn notice_gone(&self, name: &BucketName) -> Result<()> {
         let Some(bucket) = self.open.lock().get(name).cloned() else { return Ok(()) };
-        let mut slot = bucket.mount.lock();
-        // Another mount on top only hides ours, and a disk may be mounted beneath it. So look at the whole table.
-        let unmounted = match slot.as_ref() {
-            Some(mounted) => !mountpoint::our_mounts()?.contains(&mounted.path),
-            None => false,
-        };
-        let gone = slot.take_if(|_| unmounted);
-        drop(slot);
+        let gone = bucket.mount.lock().take_if(|mounted| mounted.mount.present_mountpoint().is_none());
         let Some(mounted) = gone else { return Ok(()) };
         self.take_away(&bucket, mounted, false).map(drop)
     }
@@ -447,12 +454,20 @@ impl Node {
         Ok(cleared)
     }
 
-    /// At the start, forget noted mounts that the kernel no longer has, for example after a reboot.
+    /// At the start, forget noted mounts that the kernel no longer has, for example after a reboot. A dead one that has
+    /// moved is detached, because no later command would find it.
     pub(super) fn forget_gone_mounts(&self) -> Result<()> {
         let mut registry = self.registry.lock();
         let names: Vec<BucketName> = registry.names().cloned().collect();
         for name in names {
             let Some(path) = registry.mountpoint(&name).map(Path::to_owned) else { continue };
+            for moved in mountpoint::moved_from(&name, &path)? {
+                match clear_stale_mount(&moved) {
+                    Ok(true) => drop(self.uncovered.lock().insert(name.clone(), moved)),
+                    Ok(false) => {}
+                    Err(error) => tracing::error!(bucket = %name, "a dead mount stays: {error}"),
+                }
+            }
             if mountpoint::mounted_at(&path)? != mountpoint::MountedThere::Wizefs {
                 remove_folder(&path, mountpoint::is_default(&self.root, &path));
                 registry.clear_mountpoint(&name);

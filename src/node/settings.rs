@@ -1,24 +1,48 @@
 //! Settings that the interface shows and changes. They are in `node.conf`, beside those that only a start reads.
 
-use super::Node;
+use super::{AtStart, Node};
 use crate::api::{self, Settings, SettingsChange};
-use crate::config;
 use crate::config::autostart;
 use crate::config::file::Setting;
+use crate::config::{self, Config};
 use crate::error::{Error, Kind, Result};
-use crate::name::{BucketKind, BucketName};
+use crate::name::BucketName;
+use crate::root::Root;
 use parking_lot::Mutex;
 
 /// What the node does by itself.
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone)]
 pub(super) struct Habits {
     mount: Vec<BucketName>,
     verify_every: u32,
     users: Option<Vec<u32>>,
 }
 
-#[derive(Default)]
 pub(super) struct Chosen(Mutex<Habits>);
+
+impl Chosen {
+    pub(super) fn of(config: &Config) -> Chosen {
+        Chosen(Mutex::new(Habits { mount: config.mount.clone(), verify_every: config.verify_every, users: None }))
+    }
+
+    /// The buckets that are mounted at each start.
+    pub(super) fn mounts(&self) -> Vec<BucketName> {
+        self.0.lock().mount.clone()
+    }
+
+    /// Add a bucket to those, or take it out. The file is read again, because its owner may have edited it.
+    pub(super) fn want_mount(&self, root: &Root, name: &BucketName, is_wanted: bool) -> Result<()> {
+        let mut habits = self.0.lock();
+        let mut names = config::file::mounts(root.path())?;
+        if names.contains(name) != is_wanted {
+            names.retain(|other| other != name);
+            names.extend(is_wanted.then(|| name.clone()));
+            config::file::change(root.path(), &[Setting::Mount(&names)])?;
+        }
+        habits.mount = names;
+        Ok(())
+    }
+}
 
 impl Node {
     /// Note what `node.conf` and the file of users say.
@@ -48,7 +72,10 @@ impl Node {
     /// # Errors
     /// [`Kind::BucketUnknown`]; [`Kind::ConfigParse`] or [`Kind::ConfigSave`] for `node.conf`.
     pub fn change_settings(&self, change: &SettingsChange) -> Result<Settings> {
-        if let Some(name) = change.mount.iter().flatten().find(|name| !self.bucket_state(name).0) {
+        let known = self.chosen.mounts();
+        if let Some(name) =
+            change.mount.iter().flatten().find(|name| !known.contains(name) && !self.bucket_state(name).0)
+        {
             return Err(Error::new(Kind::BucketUnknown, format!("there is no bucket {name}")));
         }
         if let Some(on) = change.login {
@@ -71,19 +98,8 @@ impl Node {
         self.chosen.0.lock().verify_every
     }
 
-    /// Mount the buckets that are wanted at each start: adopted folders over themselves. One that fails keeps no other from it.
+    /// Mount the buckets that are wanted at each start. One that fails keeps no other from it.
     pub fn mount_wanted(&self) {
-        for name in self.chosen.0.lock().mount.clone() {
-            let conf = self.conf(&name);
-            let in_place =
-                conf.is_ok_and(|conf| conf.adopted && conf.kind().is_ok_and(|kind| kind == BucketKind::Loopback));
-            let request = api::MountRequest { in_place, ..api::MountRequest::default() };
-            match self.mount(&name, &request) {
-                Err(error) if error.kind != Kind::AlreadyMounted => {
-                    tracing::warn!(bucket = %name, %error, "it is not mounted at the start");
-                }
-                _ => {}
-            }
-        }
+        AtStart::of(self).mount_all(&|_| ());
     }
 }

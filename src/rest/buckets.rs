@@ -8,7 +8,8 @@ use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{answer, blocking, bucket_at, json};
 use crate::name::BucketName;
 use crate::node::copies::Copies;
-use crate::node::{Node, Started};
+use crate::node::{AtStart, Node, Started};
+use crate::verify;
 use axum::extract::State;
 use axum::http::Uri;
 use axum::response::{IntoResponse, Response};
@@ -18,8 +19,8 @@ use utoipa::IntoParams;
 
 pub(super) fn routes() -> Routes {
     Routes::new()
-        .get("/v1/status", status, about("The node at a glance").reply::<api::Status>())
-        .get("/v1/buckets", list, about("All buckets").reply::<api::Buckets>())
+        .get("/v1/status", status, about("The node at a glance").reply::<api::StatusReply>())
+        .get("/v1/buckets", list, about("All buckets").reply::<api::BucketsReply>())
         .post(
             "/v1/buckets",
             Changes::LocalBucket,
@@ -41,7 +42,7 @@ pub(super) fn routes() -> Routes {
             "/v1/buckets/{bucket}/mount",
             Changes::LocalBucket,
             mount,
-            about("Mount a bucket").body::<api::MountRequest>().reply::<api::Mounted>(),
+            about("Mount a bucket").query::<MountQuery>().body::<api::MountRequest>().reply::<api::Mounted>(),
         )
         .post(
             "/v1/buckets/{bucket}/unmount",
@@ -80,11 +81,11 @@ fn synced() -> crate::http::openapi::About {
 }
 
 async fn status(State(node): State<Arc<Node>>) -> Response {
-    answer(move || node.status()).await
+    answer(move || AtStart::of(&node).status()).await
 }
 
 async fn list(State(node): State<Arc<Node>>) -> Response {
-    answer(move || Ok(api::Buckets { v: api::V, buckets: node.buckets()? })).await
+    answer(move || AtStart::of(&node).buckets()).await
 }
 
 /// JSON lines: the progress while a directory is adopted, then the bucket. If the client disconnects, the import stops.
@@ -118,7 +119,7 @@ async fn create(State(node): State<Arc<Node>>, QueryParams(query): QueryParams<C
 struct CreateQuery {
     /// Answer when the first files of `from` are recorded, and record the others without the client.
     detached: bool,
-    /// With `detached`: mount it when every file is recorded, a folder over itself.
+    /// With `detached`: mount it when every file is recorded and at each start, a folder over itself.
     mount: bool,
 }
 
@@ -143,7 +144,19 @@ async fn check(State(node): State<Arc<Node>>, uri: Uri) -> Response {
     }
 }
 
-async fn mount(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response {
+#[derive(Debug, Default, Deserialize, IntoParams)]
+#[serde(default)]
+struct MountQuery {
+    /// Also mount it whenever the node starts. Without a mountpoint, an adopted folder is mounted over itself.
+    at_start: bool,
+}
+
+async fn mount(
+    State(node): State<Arc<Node>>,
+    uri: Uri,
+    QueryParams(query): QueryParams<MountQuery>,
+    sent: Sent,
+) -> Response {
     let request: api::MountRequest = match sent.json() {
         Ok(request) => request,
         Err(error) => return error.into_response(),
@@ -151,10 +164,14 @@ async fn mount(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response 
     if request.mountpoint.as_ref().is_some_and(|path| !path.is_absolute()) {
         return Error::new(Kind::Mountpoint, "the mountpoint must be an absolute path").into_response();
     }
-    match bucket_at(&uri, 2) {
-        Ok(name) => answer(move || node.mount(&name, &request)).await,
-        Err(error) => error.into_response(),
-    }
+    answer(move || {
+        let name = bucket_at(&uri, 2)?;
+        let mounts = AtStart::of(&node);
+        let mounted = if query.at_start { mounts.add(&name, &request) } else { mounts.mount(&name, &request) }?;
+        verify::look_for_changes(&node, &name);
+        Ok(mounted)
+    })
+    .await
 }
 
 async fn passphrase(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response {
@@ -177,6 +194,8 @@ async fn recovery(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Respon
 struct UnmountQuery {
     /// Detach it if programs use it.
     lazy: bool,
+    /// Mount it at the start no more. Then it is no error if it is not mounted now.
+    not_at_start: bool,
 }
 
 async fn unmount(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): QueryParams<UnmountQuery>) -> Response {
@@ -184,7 +203,11 @@ async fn unmount(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): Qu
         Ok(name) => name,
         Err(error) => return error.into_response(),
     };
-    match blocking(move || node.unmount(&name, query.lazy)).await {
+    let work = move || match query.not_at_start {
+        true => AtStart::of(&node).unmount(&name, query.lazy),
+        false => node.unmount(&name, query.lazy),
+    };
+    match blocking(work).await {
         Ok(unmounted) => json(&unmounted),
         Err(error) => error.into_response(),
     }

@@ -2,12 +2,12 @@
 
 use crate::api;
 use crate::error::Result;
-use crate::http::body::{QueryParams, Upload};
+use crate::http::body::{QueryParams, Sent, Upload};
 use crate::http::openapi::{About, Changes, Routes, about};
 use crate::http::ranges::conditions;
 use crate::http::{answer, body, bucket_at, content, rest_of};
 use crate::name::{BucketName, bucket_path};
-use crate::node::{ListQuery, Node};
+use crate::node::{Foreign, ListQuery, Node, Restore};
 use crate::verify;
 use axum::body::Body;
 use axum::extract::State;
@@ -49,6 +49,22 @@ pub(super) fn routes() -> Routes {
             Changes::Bucket,
             accept,
             about("Sign a foreign state as your own").reply::<api::Changed>(),
+        )
+        .post(
+            "/v1/buckets/{bucket}/accept",
+            Changes::Bucket,
+            accept_many,
+            about("Sign the foreign states of several paths as your own")
+                .body::<api::AcceptRequest>()
+                .reply::<api::Accepted>(),
+        )
+        .put(
+            "/v1/buckets/{bucket}/restore/{*path}",
+            Changes::Bucket,
+            restore,
+            about("Replace a file with a copy, only if that has the recorded content")
+                .upload(BYTES)
+                .reply::<api::RepairReply>(),
         )
         .post("/v1/buckets/{bucket}/repair", Changes::LocalBucket, repair, about_repair())
         .post("/v1/buckets/{bucket}/repair/{*path}", Changes::LocalBucket, repair, about_repair())
@@ -175,12 +191,12 @@ async fn remove(
 }
 
 fn about_repair() -> About {
-    about("Replace damaged files with the recorded content from another node").reply::<api::Repaired>()
+    about("Replace damaged files with the recorded content from another node").reply::<api::RepairReply>()
 }
 
 async fn repair(State(node): State<Arc<Node>>, uri: Uri) -> Response {
     match target(&uri) {
-        Ok((name, path)) => answer(move || verify::repair(&node, &name, &path)).await,
+        Ok((name, path)) => answer(move || verify::repair_all(&node, &name, &path)).await,
         Err(error) => error.into_response(),
     }
 }
@@ -190,4 +206,24 @@ async fn accept(State(node): State<Arc<Node>>, uri: Uri) -> Response {
         Ok((name, path)) => answer(move || node.accept(&name, &path)).await,
         Err(error) => error.into_response(),
     }
+}
+
+async fn accept_many(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response {
+    answer(move || Foreign::of(&node, &bucket_at(&uri, 2)?)?.accept(sent.json::<api::AcceptRequest>()?.paths)).await
+}
+
+async fn restore(State(node): State<Arc<Node>>, uri: Uri, headers: HeaderMap, content: Body) -> Response {
+    let _place = match body::place().await {
+        Ok(place) => place,
+        Err(error) => return error.into_response(),
+    };
+    let mut upload = Upload::of_body(content).of_client(&headers);
+    if let Some(why) = body::unfit(&headers) {
+        return upload.refuse_as(why).await;
+    }
+    answer(move || {
+        let restored = target(&uri).and_then(|(name, path)| Restore::of(&node, &name)?.with_copy(&path, &mut upload));
+        upload.settle(restored)
+    })
+    .await
 }

@@ -43,6 +43,8 @@ pub(super) fn routes() -> Routes {
             about("Compare a path with the ledger, and keep the result").reply::<api::Findings>(),
         )
         .get("/v1/buckets/{bucket}/findings", findings, about("What the last check has found").reply::<api::Findings>())
+        .get("/v1/buckets/{bucket}/changes", changes, reviewed())
+        .get("/v1/buckets/{bucket}/changes/{*path}", changes, reviewed())
         .get("/v1/integrity", integrity, checked())
         .get("/v1/search", search, found())
         .post(
@@ -59,6 +61,10 @@ fn logged() -> About {
 
 fn verified() -> About {
     about("Compare files with the ledger").query::<Tell>().lines::<api::VerifyLine>()
+}
+
+fn reviewed() -> About {
+    about("What is new, changed, removed or damaged outside wizefs").query::<ChangesQuery>().reply::<api::Review>()
 }
 
 fn checked() -> About {
@@ -111,6 +117,17 @@ fn existing(node: &Node, uri: &Uri) -> Result<BucketName> {
 
 async fn findings(State(node): State<Arc<Node>>, uri: Uri) -> Response {
     answer(move || existing(&node, &uri).map(|name| node.findings(&name))).await
+}
+
+#[derive(Debug, Default, Deserialize, IntoParams)]
+#[serde(default)]
+struct ChangesQuery {
+    /// Compare the files now, instead of using what the last check has found.
+    check: bool,
+}
+
+async fn changes(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): QueryParams<ChangesQuery>) -> Response {
+    answer(move || verify::review(&node, &bucket_at(&uri, 2)?, &bucket_path(&rest_of(&uri, 4))?, query.check)).await
 }
 
 /// The check continues when the client is gone.

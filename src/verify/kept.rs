@@ -30,19 +30,29 @@ pub(super) fn finding(line: &VerifyLine, time: &str) -> Option<Finding> {
 /// # Errors
 /// As [`run`]; [`Kind::Busy`] if a check of this bucket runs already.
 pub fn run_alone(node: &Node, name: &BucketName, path: &BucketPath) -> Result<()> {
-    let note = |files, bytes, begins| node.note_check(name, Some(api::Progress { files, bytes }), begins);
-    if !note(0, 0, true) {
+    if !node.note_check(name, Some(api::Progress { files: 0, bytes: 0 }), true) {
         return Err(Error::new(Kind::Busy, format!("{name} is being checked")).hint("wait until that has ended"));
     }
-    let detail = Tell { verbose: false, progress: true };
-    let checked = run(node, Some((name, path)), detail, &mut |line| {
-        if let VerifyLine::Progress(so_far) = line {
-            note(so_far.files, so_far.bytes, false);
-        }
-        if node.is_stopping() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
-    });
+    let checked = run_noted(node, name, path);
     node.note_check(name, None, false);
     checked
+}
+
+/// Make a check whose beginning the caller has noted, and note how far it is.
+pub(super) fn run_noted(node: &Node, name: &BucketName, path: &BucketPath) -> Result<()> {
+    run(node, Some((name, path)), Tell { verbose: false, progress: true }, &mut |line| {
+        if let VerifyLine::Progress(so_far) = line {
+            node.note_check(name, Some(api::Progress { files: so_far.files, bytes: so_far.bytes }), false);
+        }
+        if node.is_stopping() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+    })
+}
+
+/// Let programs and downloads come before this thread. On Linux, each thread has a priority of its own.
+pub(super) fn lower_priority() {
+    if let Err(error) = rustix::process::setpriority_process(None, LOW_PRIORITY) {
+        tracing::debug!(%error, "the check has the usual priority");
+    }
 }
 
 /// Number of days after which a copy of another node's bucket is checked again, unless the settings say less.
@@ -84,10 +94,7 @@ pub(crate) fn check_due(node: &Arc<Node>) -> Result<()> {
 pub fn begin(node: &Arc<Node>, name: &BucketName) -> Result<()> {
     let (name, node) = (name.clone(), Arc::clone(node));
     let begun = std::thread::Builder::new().name("check".to_owned()).spawn(move || {
-        // On Linux, this is the priority of this thread alone.
-        if let Err(error) = rustix::process::setpriority_process(None, LOW_PRIORITY) {
-            tracing::debug!(%error, "the check has the usual priority");
-        }
+        lower_priority();
         if let Err(error) = run_alone(&node, &name, &BucketPath::ROOT) {
             tracing::warn!(bucket = %name, %error, "the check has stopped");
         }

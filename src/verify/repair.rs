@@ -1,36 +1,84 @@
 //! `repair`: finds what is damaged, and replaces it with the recorded content from other nodes.
 
-use super::{Check, Tell, Verdict, run};
-use crate::api::{self, VerifyLine};
+use super::changes::differences;
+use super::{Check, Verdict};
+use crate::api::{self, Difference, Finding};
 use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
-use crate::node::Node;
+use crate::name::{BucketName, bucket_path};
 use crate::node::copies::Copies;
-use std::ops::ControlFlow;
-use wizefs_fs::BucketPath;
+use crate::node::{Node, Replaced};
+use wizefs_fs::{BucketPath, ignoring_write_protection};
 
-/// Compare a path with the ledger, and fetch damaged and missing files from other nodes. Foreign files stay.
+/// How many reasons an error names.
+const MOST_NAMED: usize = 10;
+
+/// Compare a path with the ledger, and fetch damaged and missing files from other nodes. Foreign files stay. What is replaced is saved
+/// below `ROOT/replaced` first.
 ///
 /// # Errors
-/// As [`run`]; [`Kind::Unsupported`] on a node that is alone; [`Kind::Unreachable`].
+/// As [`super::run`]; [`Kind::Unsupported`] on a node that is alone; [`Kind::Unreachable`].
 pub fn repair(node: &Node, name: &BucketName, path: &BucketPath) -> Result<api::Repaired> {
+    repair_all(node, name, path).map(|reply| reply.done)
+}
+
+/// As [`repair`], and say what was saved and left. A file that fails keeps no other from its repair.
+pub(crate) fn repair_all(node: &Node, name: &BucketName, path: &BucketPath) -> Result<api::RepairReply> {
     let bucket = node.stored_bucket(name)?;
-    let damaged = find(node, name, path)?;
-    if Copies::of(node).is_copy(&bucket.id)? {
-        // The check has marked them.
-        Copies::of(node).wait_for_copy(name, &bucket.id)?;
-    } else {
-        for path in &damaged {
-            Copies::of(node).fetch_recorded(&bucket, path)?;
+    let is_copy = Copies::of(node).is_copy(&bucket.id)?;
+    let replaced = Replaced::new(node, name)?;
+    // The check itself has a copy replace all that differs.
+    let stored = bucket.fs()?.stored();
+    let found = differences(node, name, path, &mut |finding| match is_copy {
+        true => replaced.save(&stored, &bucket.stored_path(&bucket_path(&finding.path.bytes())?)?),
+        false => Ok(()),
+    })?;
+    let fetched = if is_copy { Copies::of(node).wait_for_copy(name, &bucket.id) } else { Ok(()) };
+    let mut failures: Vec<Error> = fetched.err().into_iter().collect();
+    let (foreign, damaged): (Vec<Finding>, _) =
+        found.into_iter().partition(|one| one.difference == Difference::Foreign);
+    let fetch =
+        |path: &BucketPath| ignoring_write_protection(|| Copies::of(node).fetch_recorded(&bucket, path, &replaced));
+    let mut fetched = Vec::new();
+    for Finding { path, .. } in damaged {
+        let path = bucket_path(&path.bytes())?;
+        match if is_copy { Ok(()) } else { fetch(&path) } {
+            Ok(()) => fetched.push(path),
+            Err(error) => failures.push(error),
         }
     }
-    for path in &damaged {
-        if !find(node, name, path)?.is_empty() {
-            return Err(Error::new(Kind::Damaged, format!("{name}/{path} still differs from the ledger")));
+    failures.extend(node.seal_or_keep().err());
+    let mut repaired = Vec::new();
+    for path in &fetched {
+        let own = api::WirePath::from(path);
+        match differences(node, name, path, &mut |_| Ok(())) {
+            Ok(found) if found.iter().all(|one| one.path != own || one.difference == Difference::Foreign) => {
+                repaired.push(own)
+            }
+            Ok(_) => failures.push(Error::new(Kind::Damaged, format!("{name}/{path} still differs from the ledger"))),
+            Err(error) => failures.push(error),
         }
     }
-    let repaired = damaged.iter().map(api::WirePath::from).collect();
-    Ok(api::Repaired { v: api::V, bucket: name.clone(), repaired })
+    let foreign = foreign.into_iter().filter(|_| !is_copy).map(|one| one.path).collect();
+    let reply = api::RepairReply {
+        done: api::Repaired { v: api::V, bucket: name.clone(), repaired },
+        saved: replaced.folder(),
+        foreign,
+    };
+    incomplete(&reply, &failures).map_or(Ok(reply), Err)
+}
+
+/// The error of a repair with failures. It has the kind of the first, and also says what was done.
+fn incomplete(reply: &api::RepairReply, failures: &[Error]) -> Option<Error> {
+    let first = failures.first()?.clone();
+    let mut parts: Vec<String> = failures.iter().take(MOST_NAMED).map(|error| error.message.clone()).collect();
+    if failures.len() > MOST_NAMED {
+        parts.push(format!("{} more were not repaired", failures.len() - MOST_NAMED));
+    }
+    if !reply.done.repaired.is_empty() {
+        parts.push(format!("others that were repaired: {}", reply.done.repaired.len()));
+    }
+    parts.extend(reply.saved.as_ref().map(|folder| format!("the replaced bytes are saved in {folder}")));
+    Some(Error { message: parts.join("; "), ..first })
 }
 
 impl Check<'_> {
@@ -39,19 +87,4 @@ impl Check<'_> {
         let differs = !matches!(verdict, Verdict::Ok | Verdict::Pending);
         Ok(if differs && Copies::of(self.node).is_awaited(&self.bucket.id, path)? { Verdict::Pending } else { verdict })
     }
-}
-
-/// Find the damaged and missing paths.
-fn find(node: &Node, name: &BucketName, path: &BucketPath) -> Result<Vec<BucketPath>> {
-    let (mut damaged, mut malformed) = (Vec::new(), None);
-    run(node, Some((name, path)), Tell::default(), &mut |line| {
-        if let VerifyLine::Damaged(found) | VerifyLine::Missing(found) = line {
-            match BucketPath::new(found.path.bytes()) {
-                Ok(path) => damaged.push(path),
-                Err(error) => malformed = Some(Error::new(Kind::BadPath, error.to_string())),
-            }
-        }
-        if node.is_stopping() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
-    })?;
-    malformed.map_or(Ok(damaged), Err)
 }

@@ -1,13 +1,12 @@
 //! What the last check of each bucket has found. It is kept in `buckets/ORIGIN/findings`, so that it outlives the node.
 
-use crate::api::{self, CheckSummary, Difference, EntryState, Finding, Findings, Progress};
+use crate::api::{self, CheckSummary, Difference, EntryState, Finding, Findings, Progress, WirePath};
 use crate::atomic_file::replace_file;
-use crate::error::Result;
 use crate::name::BucketName;
 use crate::node::Node;
 use crate::text_file;
 use parking_lot::Mutex;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::Arc;
 use wizefs_fs::BucketPath;
@@ -46,19 +45,83 @@ fn is_in(finding: &Finding, path: &BucketPath) -> bool {
     found.strip_prefix(&*above).is_some_and(|rest| rest.is_empty() || rest.starts_with('/') || above.is_empty())
 }
 
+/// How many of these are damaged, missing and foreign.
+fn counts(findings: &[Finding]) -> [u64; 3] {
+    let count = |difference| findings.iter().filter(|found| found.difference == difference).count() as u64;
+    [Difference::Damaged, Difference::Missing, Difference::Foreign].map(count)
+}
+
 impl Findings {
+    /// Those at or below a path.
+    pub(crate) fn below(mut self, path: &BucketPath) -> Vec<Finding> {
+        self.findings.retain(|finding| is_in(finding, path));
+        self.findings
+    }
+
+    /// How many damaged, missing and foreign paths the last check has counted, but whose names are not kept: there were too many, or
+    /// the bucket is encrypted and was locked since.
+    fn unnamed(&self) -> [u64; 3] {
+        let [damaged, missing, foreign] = counts(&self.findings);
+        self.checked.as_ref().map_or([0; 3], |all| {
+            [
+                all.damaged.saturating_sub(damaged),
+                all.missing.saturating_sub(missing),
+                all.foreign.saturating_sub(foreign),
+            ]
+        })
+    }
+
+    /// Replace some findings by others. Those without a name still count.
+    fn replace(&mut self, is_over: impl Fn(&Finding) -> bool, mut new: Vec<Finding>) {
+        let unnamed = self.unnamed();
+        self.findings.retain(|finding| !is_over(finding));
+        self.findings.append(&mut new);
+        let named = counts(&self.findings);
+        if let Some(checked) = &mut self.checked {
+            [checked.damaged, checked.missing, checked.foreign] = std::array::from_fn(|at| named[at] + unnamed[at]);
+        }
+        self.findings.truncate(MOST);
+    }
+
     /// Take over what a later check has found.
     fn update(&mut self, finished: Finished<'_>) {
-        let Finished { path, time, files, mut findings, .. } = finished;
-        self.findings.retain(|finding| !is_in(finding, path));
-        self.findings.append(&mut findings);
-        self.findings.truncate(MOST);
-        let count = |difference| self.findings.iter().filter(|found| found.difference == difference).count() as u64;
-        let (damaged, missing, foreign) =
-            (count(Difference::Damaged), count(Difference::Missing), count(Difference::Foreign));
-        let last = self.checked.take().map(|last| (last.time, last.files));
-        let whole = path.is_root().then_some((time, files));
-        self.checked = whole.or(last).map(|(time, files)| CheckSummary { time, files, damaged, missing, foreign });
+        let Finished { path, time, files, findings, .. } = finished;
+        if path.is_root() {
+            self.checked = Some(CheckSummary { time, files, damaged: 0, missing: 0, foreign: 0 });
+        }
+        self.replace(|finding| is_in(finding, path), findings);
+    }
+}
+
+/// What the last check says about the entries of a listing.
+pub(in crate::node) struct Verdicts<'a> {
+    found: BTreeMap<Vec<u8>, &'a Finding>,
+    /// When the last check began, if all its findings are known.
+    complete: Option<jiff::Timestamp>,
+}
+
+impl<'a> Verdicts<'a> {
+    pub(in crate::node) fn of(last: &'a Findings) -> Verdicts<'a> {
+        let checked = last.checked.as_ref().filter(|_| last.unnamed() == [0; 3]);
+        Verdicts {
+            found: last.findings.iter().map(|found| (found.path.bytes(), found)).collect(),
+            complete: checked.and_then(|checked| checked.time.parse().ok()),
+        }
+    }
+
+    /// The state and the damaged ranges of an entry, as far as the check knows them.
+    pub(in crate::node) fn state(&self, entry: &api::Entry) -> (EntryState, Vec<(u64, u64)>) {
+        let time = |text: &str| text.parse::<jiff::Timestamp>().ok();
+        let recorded = entry.recorded.as_deref().and_then(time);
+        // What was recorded since then is another content.
+        let finding = self.found.get(&entry.path.bytes()).filter(|found| time(&found.time) >= recorded);
+        let state = match (finding, recorded) {
+            (Some(found), _) if found.difference == Difference::Damaged => EntryState::Damaged,
+            (Some(_), _) | (None, None) => EntryState::Foreign,
+            (None, Some(at)) if self.complete >= Some(at) => EntryState::Ok,
+            (None, Some(_)) => EntryState::Recorded,
+        };
+        (state, finding.map(|found| found.ranges.clone()).unwrap_or_default())
     }
 }
 
@@ -73,7 +136,7 @@ impl Node {
         Findings { checking: running, ..Findings::clone(&last) }
     }
 
-    fn last_check(&self, name: &BucketName) -> (Arc<Findings>, Option<Progress>) {
+    pub(in crate::node) fn last_check(&self, name: &BucketName) -> (Arc<Findings>, Option<Progress>) {
         let known = self.checks.0.lock().get(name).cloned().unwrap_or_default();
         if let Some(last) = known.last {
             return (last, known.running);
@@ -86,9 +149,22 @@ impl Node {
 
     /// Keep what a check has found.
     pub(crate) fn keep_findings(&self, finished: Finished<'_>) {
-        let (name, file) = (finished.bucket.clone(), self.findings_file(finished.bucket));
+        self.change_findings(finished.bucket.clone(), |findings| findings.update(finished));
+    }
+
+    /// Forget what the last check found at these very paths, because they are right now.
+    pub(in crate::node) fn forget_findings(&self, name: &BucketName, paths: &[WirePath]) {
+        let paths: BTreeSet<Vec<u8>> = paths.iter().map(WirePath::bytes).collect();
+        let is_over = |finding: &Finding| paths.contains(&finding.path.bytes());
+        if self.last_check(name).0.findings.iter().any(is_over) {
+            self.change_findings(name.clone(), |findings| findings.replace(is_over, Vec::new()));
+        }
+    }
+
+    fn change_findings(&self, name: BucketName, change: impl FnOnce(&mut Findings)) {
+        let file = self.findings_file(&name);
         let mut findings = Findings::clone(&self.last_check(&name).0);
-        findings.update(finished);
+        change(&mut findings);
         // The names of an encrypted bucket are written to no disk.
         let is_encrypted = self.unlocked.lock().contains_key(&name);
         let lasting =
@@ -136,35 +212,6 @@ impl Node {
     pub(super) fn forget_checks(&self, name: &BucketName) {
         self.checks.0.lock().remove(name);
     }
-
-    /// Say of each entry what is known of it.
-    pub(in crate::node) fn fill_states(
-        &self,
-        name: &BucketName,
-        entries: &mut [api::Entry],
-        is_pending: impl Fn(&api::Entry) -> bool,
-    ) -> Result<()> {
-        let (last, _) = self.last_check(name);
-        let found: BTreeMap<&str, &Finding> = last.findings.iter().map(|found| (found.path.text(), found)).collect();
-        let time = |text: &str| text.parse::<jiff::Timestamp>().ok();
-        let checked = last.checked.as_ref().and_then(|checked| time(&checked.time));
-        for entry in entries.iter_mut().filter(|entry| entry.kind == "file" || entry.kind == "symlink") {
-            let recorded = entry.recorded.as_deref().and_then(time);
-            // What was recorded since then is another content.
-            let finding =
-                found.get(entry.path.text()).filter(|found| recorded.is_none_or(|at| time(&found.time) >= Some(at)));
-            entry.state = Some(match (finding, recorded) {
-                (None, None) if is_pending(entry) => EntryState::Pending,
-                (None, None) => EntryState::Foreign,
-                (Some(found), _) if found.difference == Difference::Damaged => EntryState::Damaged,
-                (Some(_), _) => EntryState::Foreign,
-                (None, Some(at)) if checked >= Some(at) => EntryState::Ok,
-                (None, Some(_)) => EntryState::Recorded,
-            });
-            entry.ranges = finding.map(|found| found.ranges.clone()).unwrap_or_default();
-        }
-        Ok(())
-    }
 }
 
 #[cfg(test)]
@@ -174,6 +221,24 @@ mod tests {
     fn finding(path: &str, difference: Difference) -> Finding {
         let path = api::path_of(path.as_bytes());
         Finding { difference, path, time: api::time(0), block: None, fields: Vec::new(), ranges: Vec::new() }
+    }
+
+    #[test]
+    fn findings_without_a_name_still_count() {
+        let bucket = BucketName::new("docs").unwrap();
+        let mut findings = none(&bucket);
+        let found = (0..=MOST).map(|number| finding(&number.to_string(), Difference::Damaged)).collect();
+        findings.update(Finished {
+            bucket: &bucket,
+            path: &BucketPath::ROOT,
+            time: api::time(1),
+            files: 3,
+            findings: found,
+        });
+        assert_eq!(findings.findings.len(), MOST);
+        findings.replace(|_| true, Vec::new());
+        assert_eq!(findings.checked.as_ref().unwrap().damaged, 1);
+        assert_eq!(Verdicts::of(&findings).complete, None, "any file may be the damaged one");
     }
 
     #[test]

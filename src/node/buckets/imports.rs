@@ -2,8 +2,8 @@
 
 use crate::api::{self, Importing, Progress};
 use crate::error::{Error, Result};
-use crate::name::{BucketKind, BucketName};
-use crate::node::Node;
+use crate::name::BucketName;
+use crate::node::{AtStart, Node};
 use crate::registry::BucketConf;
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
@@ -11,14 +11,38 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::sync::mpsc::{SyncSender, sync_channel};
 
-/// How far each import is, or why it has failed.
+/// How many paths are named of those that an import could not read.
+const MOST_NAMED: usize = 20;
+
+/// The imports of this node.
 #[derive(Default)]
-pub(in crate::node) struct Imports(Mutex<BTreeMap<BucketName, Result<Progress, String>>>);
+pub(in crate::node) struct Imports {
+    /// How far each one is, or why it has failed.
+    unfinished: Mutex<BTreeMap<BucketName, Result<Progress, String>>>,
+    incomplete: Mutex<BTreeMap<BucketName, api::NotImported>>,
+}
 
 impl Imports {
     /// Forget the import of a bucket that is removed.
     pub(super) fn forget(&self, name: &BucketName) {
-        self.0.lock().remove(name);
+        self.unfinished.lock().remove(name);
+        self.incomplete.lock().remove(name);
+    }
+
+    /// What finished imports have left out.
+    pub(in crate::node) fn not_imported(&self) -> Vec<api::NotImported> {
+        self.incomplete.lock().values().cloned().collect()
+    }
+
+    fn finish(&self, created: &api::Created) {
+        let bucket = created.bucket.clone();
+        self.forget(&bucket);
+        if !created.unread.is_empty() {
+            let unread = created.unread.iter().take(MOST_NAMED).cloned().collect();
+            self.incomplete
+                .lock()
+                .insert(bucket.clone(), api::NotImported { bucket, count: created.unread.len(), unread });
+        }
     }
 }
 
@@ -32,7 +56,7 @@ pub enum Started {
 
 impl Node {
     /// As [`Node::create`], and return as soon as the first files are recorded. A separate thread records the rest,
-    /// and then mounts the bucket if that is wanted.
+    /// and then mounts the bucket, now and at each start, if that is wanted.
     ///
     /// # Errors
     /// As [`Node::create`], if it fails before that.
@@ -40,8 +64,7 @@ impl Node {
         let (sender, receiver) = sync_channel(1);
         let node = Arc::clone(self);
         let begun = std::thread::Builder::new().name("import".to_owned()).spawn(move || {
-            node.run_import(&request, &sender);
-            if mount {
+            if node.run_import(&request, &sender) && mount {
                 node.mount_imported(&request);
             }
         });
@@ -50,49 +73,46 @@ impl Node {
         receiver.recv().map_err(|_| ended())?
     }
 
-    fn run_import(&self, request: &api::Create, sender: &SyncSender<Result<Started>>) {
+    /// Returns whether the import is finished.
+    fn run_import(&self, request: &api::Create, sender: &SyncSender<Result<Started>>) -> bool {
         let name = &request.origin;
         let done = self.create(request, &mut |progress| {
-            if self.imports.0.lock().insert(name.clone(), Ok(progress)).is_none() {
+            if self.imports.unfinished.lock().insert(name.clone(), Ok(progress)).is_none() {
                 self.events.imported(self.height(), name, false);
             }
             // Only the first word finds a listener.
             drop(sender.try_send(Ok(Started::Goes(progress))));
             if self.is_stopping() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
         });
-        let mut imports = self.imports.0.lock();
         match &done {
-            Ok(_) => drop(imports.remove(name)),
+            Ok(created) => self.imports.finish(created),
             Err(error) => {
                 tracing::warn!(bucket = %name, %error, "the import has stopped");
                 // A bucket that does not exist has no import.
                 if self.bucket_names().contains(name) {
-                    imports.insert(name.clone(), Err(error.message.clone()));
+                    self.imports.unfinished.lock().insert(name.clone(), Err(error.message.clone()));
                 }
             }
         }
-        drop(imports);
+        let is_finished = done.is_ok();
         self.events.imported(self.height(), name, true);
         drop(sender.try_send(done.map(|created| Started::Done(Box::new(created)))));
+        is_finished
     }
 
-    /// Mount a bucket after its import: an adopted folder over itself, so that programs keep using its path.
+    /// Mount a bucket after its import. If that fails, the next start tries again.
     fn mount_imported(&self, created: &api::Create) {
         let name = &created.origin;
-        let Ok(conf) = self.conf(name) else { return };
-        let in_place = conf.adopted && conf.kind().is_ok_and(|kind| kind == BucketKind::Loopback);
-        let passphrase = created.passphrase.clone();
-        let request = api::MountRequest { in_place, passphrase, ..api::MountRequest::default() };
-        if !conf.importing
-            && let Err(error) = self.mount(name, &request)
+        if !AtStart::of(self).attempt(name, created.passphrase.clone())
+            && let Err(error) = self.chosen.want_mount(&self.root, name, true)
         {
-            tracing::warn!(bucket = %name, %error, "it is not mounted after its import");
+            tracing::warn!(bucket = %name, %error, "it is not mounted at the next start either");
         }
     }
 
     /// The import of a bucket, until every file is recorded.
     pub(super) fn importing(&self, conf: &BucketConf) -> Option<Importing> {
-        let known = self.imports.0.lock().get(&conf.origin).cloned();
+        let known = self.imports.unfinished.lock().get(&conf.origin).cloned();
         let progress = known.as_ref().and_then(|known| known.as_ref().ok().copied());
         let failure = known.and_then(Result::err);
         let from = conf.source.as_ref().unwrap_or(&conf.originpath);

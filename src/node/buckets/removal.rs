@@ -5,7 +5,7 @@ use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketKind, BucketName};
 use crate::node::copies::Copies;
-use crate::node::{Node, errors};
+use crate::node::{AtStart, Node, errors};
 use crate::notary::Notary;
 use crate::registry::{BucketConf, Registry};
 use crate::root::Root;
@@ -94,6 +94,9 @@ impl Node {
         drop(registry);
         self.forget_checks(name);
         self.imports.forget(name);
+        if let Err(error) = AtStart::of(self).remove(name) {
+            tracing::warn!(bucket = %name, %error, "it is still among the buckets to mount at the start");
+        }
         self.unlocked.lock().remove(name);
         self.uncovered.lock().remove(name);
         self.sessions.forget_downloads(name);

@@ -23,7 +23,7 @@ const LARGE_BYTES: u64 = 16 << 20;
 /// Size of the parts of a file that are compared with the chain.
 const GROUP_BYTES: u64 = 16 << 10;
 /// Permission bits of a folder of which the chain says nothing else.
-const FOLDER_MODE: u32 = 0o755;
+pub(super) const FOLDER_MODE: u32 = 0o755;
 
 /// A file that is to be fetched.
 struct Missing<'a> {

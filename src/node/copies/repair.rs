@@ -1,15 +1,16 @@
 //! Repairs damaged files with the recorded content, which other nodes of the chain have.
 
 use super::Copies;
-use super::fetch::{attributes, unless_full};
+use super::fetch::{FOLDER_MODE, attributes, unless_full};
 use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
+use crate::name::{BucketName, pasted};
 use crate::node::buckets::conf::bucket_id;
 use crate::node::copies::sink::{self, ToDo};
-use crate::node::{OpenBucket, errors};
+use crate::node::files::conditions::Conditional;
+use crate::node::{OpenBucket, Replaced, errors};
 use crate::peer::Wanted;
 use std::time::Duration;
-use wizefs_fs::{AnyBucket, BucketPath};
+use wizefs_fs::{AnyBucket, BucketPath, FoundKind};
 use wizefs_ledger::{BucketId, Content, EntryNode, TreePath};
 
 /// How long a repair of a copy waits without progress.
@@ -78,48 +79,66 @@ impl Copies<'_> {
         Err(Error::new(Kind::Unreachable, text).hint("wizefs nodes shows which ones are away"))
     }
 
-    /// Replace a file of a bucket of this node with the recorded content, which another node has.
+    /// Make a path of a bucket of this node what the ledger says. The content of a file comes from another node. What was there is
+    /// saved in `replaced` first.
     ///
     /// # Errors
-    /// [`Kind::Unsupported`] on a node that is alone, and for what has no recorded content; [`Kind::Unreachable`].
-    pub(crate) fn fetch_recorded(&self, bucket: &OpenBucket, path: &BucketPath) -> Result<()> {
+    /// [`Kind::Unsupported`] on a node that is alone; [`Kind::Unreachable`]; as [`Replaced::save`].
+    pub(crate) fn fetch_recorded(&self, bucket: &OpenBucket, path: &BucketPath, replaced: &Replaced) -> Result<()> {
         let (name, at, stored) = (&bucket.name, bucket.tree_path(path)?, bucket.stored_path(path)?);
         if self.node.ledger.nodes().is_none_or(|nodes| nodes.list.len() < 2) {
             let error = Error::new(Kind::Unsupported, format!("no other machine has {name}/{path}"));
-            return Err(error.hint("restore it from a backup, and run wizefs verify again"));
+            return Err(error
+                .hint(format!("if you have a copy: wizefs repair {} --from COPY", pasted(format!("{name}/{path}")))));
         }
         let known = self.node.ledger.bucket(&bucket.id).map_err(errors::ledger)?;
         let entry = self.node.ledger.entry(&bucket.id, &at).map_err(errors::ledger)?;
-        let leaf = entry.and_then(|entry| match entry.node {
-            EntryNode::Leaf(leaf) => Some(leaf),
-            EntryNode::Directory { .. } => None,
-        });
-        let (Some(known), Some(leaf)) = (known, leaf) else {
+        let (Some(known), Some(entry)) = (known, entry) else {
             let text = format!("{name}/{path} is not a file: only files can be fetched");
             return Err(Error::new(Kind::Unsupported, text));
         };
         let used = bucket.fs()?;
         let fs = used.stored();
-        match &leaf.content {
-            Content::File { size, hashes: Some(hashes) } => {
-                let wanted = Wanted { size: *size, blake3: hashes.blake3 };
-                let mut arriving = self.arriving(&known, &at, wanted, 0)?;
-                let put = fs.put(&stored, Some(leaf.mode), &mut arriving);
-                put.map_err(|error| unless_full(error, &arriving))?;
+        let failed = |error| errors::cannot("repair", name, path, error);
+        let there = fs.inspect(&stored).map_err(failed)?.map(|found| found.kind);
+        let leaf = match (entry.node, &fs) {
+            (EntryNode::Leaf(leaf), _) => leaf,
+            (EntryNode::Directory { mode: Some(mode), .. }, AnyBucket::Loopback(files))
+                if there == Some(FoundKind::Directory) =>
+            {
+                return files.set_mode(&stored, mode).map_err(failed);
             }
-            Content::File { hashes: None, .. } => {
+            (EntryNode::Directory { mode, .. }, _) => {
+                return fs.make_dir(&stored, mode.unwrap_or(FOLDER_MODE)).map_err(failed);
+            }
+        };
+        match (&leaf.content, &fs) {
+            (Content::File { size, hashes: Some(hashes) }, _) => {
+                let mut arriving = self.arriving(&known, &at, Wanted { size: *size, blake3: hashes.blake3 }, 0)?;
+                // This comes when all has arrived, so that it includes what a program has written in the meantime.
+                let mut save = || replaced.save(&fs, &stored);
+                let mut content = Conditional { content: &mut arriving, wanted: &mut save, refused: None };
+                let put = fs.put(&stored, Some(leaf.mode), &mut content);
+                let refused = content.refused;
+                put.map_err(|error| refused.unwrap_or_else(|| unless_full(error, &arriving)))?;
+                if let AnyBucket::Loopback(files) = &fs {
+                    files.set_attributes(&stored, attributes(&leaf)).map_err(failed)?;
+                }
+            }
+            (Content::File { hashes: None, .. }, _) => {
                 return Err(Error::new(Kind::Busy, format!("{name}/{path} is still being written")));
             }
-            Content::Symlink { .. } => {
-                let text = format!("{name}/{path} is a symbolic link: only files can be fetched");
+            (Content::Symlink { target }, AnyBucket::Loopback(files)) => {
+                replaced.save(&fs, &stored)?;
+                there.map_or(Ok(0), |_| files.remove(&stored)).map_err(failed)?;
+                files.make_symlink(&stored, target).map_err(failed)?;
+            }
+            (Content::Symlink { .. }, _) => {
+                let text = format!("{name}/{path} is a symbolic link in an archive: only files can be fetched");
                 return Err(Error::new(Kind::Unsupported, text));
             }
         }
-        if let AnyBucket::Loopback(files) = &fs {
-            files.set_attributes(&stored, attributes(&leaf)).map_err(errors::fs)?;
-        }
-        drop(used);
         tracing::info!(bucket = %name, %path, "replaced with the recorded content from another node");
-        self.node.seal_or_keep()
+        Ok(())
     }
 }

@@ -32,10 +32,10 @@ impl Conditions {
 }
 
 /// Content that checks the conditions when it ends.
-pub(super) struct Conditional<'a> {
-    pub(super) content: &'a mut dyn Read,
-    pub(super) wanted: &'a mut dyn FnMut() -> Result<()>,
-    pub(super) refused: Option<Error>,
+pub(in crate::node) struct Conditional<'a> {
+    pub(in crate::node) content: &'a mut dyn Read,
+    pub(in crate::node) wanted: &'a mut dyn FnMut() -> Result<()>,
+    pub(in crate::node) refused: Option<Error>,
 }
 
 impl Read for Conditional<'_> {

@@ -1,15 +1,18 @@
 //! What is in a folder of a bucket, and what the ledger says of it.
 
 use super::existing;
-use crate::api;
+use super::foreign::{Metadata, compare};
+use crate::api::{self, EntryState};
 use crate::error::Result;
 use crate::name::BucketName;
+use crate::node::buckets::findings::Verdicts;
+use crate::node::copies::Copies;
 use crate::node::{Node, OpenBucket, errors};
 use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt;
 use wizefs_fs::listing::Part;
-use wizefs_fs::{BucketPath, Found, FoundKind};
-use wizefs_ledger::{Entry, EntryNode};
+use wizefs_fs::{AnyBucket, BucketPath, Found, FoundKind};
+use wizefs_ledger::{Cause, Entry, EntryNode};
 
 /// Up to this many entries are looked up one by one in the ledger.
 const FEW: usize = 1000;
@@ -58,8 +61,16 @@ impl Node {
         let recorded =
             if found.len() <= FEW { self.recorded_of(&bucket, &found)? } else { self.recorded_in(&bucket, path)? };
         let mut entries = found.iter().map(|found| self.entry(found, &recorded)).collect::<Result<Vec<_>>>()?;
-        let is_pending = |entry: &api::Entry| BucketPath::new(entry.path.text()).is_ok_and(|path| fs.is_pending(&path));
-        self.fill_states(name, &mut entries, is_pending)?;
+        let (last, _) = self.last_check(name);
+        let verdicts = Verdicts::of(&last);
+        let is_copy = Copies::of(self).is_copy(&bucket.id)?;
+        for (entry, found) in entries.iter_mut().zip(&found) {
+            if matches!(found.kind, FoundKind::File | FoundKind::Symlink) {
+                let (checked, ranges) = verdicts.state(entry);
+                entry.state = Some(present_state((&bucket, &fs), found, entry_of(found, &recorded), checked, is_copy));
+                entry.ranges = ranges;
+            }
+        }
         Ok(api::Entries { v: api::V, entries, total: total as u64 })
     }
 
@@ -76,9 +87,7 @@ impl Node {
 
     /// `recorded` is sorted by name bytes, as the ledger gives it.
     pub(super) fn entry(&self, found: &Found, recorded: &[(Vec<u8>, Entry)]) -> Result<api::Entry> {
-        let name = name_of(found).as_bytes();
-        let known = recorded.binary_search_by(|(other, _)| other.as_slice().cmp(name)).ok();
-        let known = known.map(|at| &recorded[at].1);
+        let known = entry_of(found, recorded);
         let logged = match known {
             Some(entry) => self.logged(&entry.content_txid())?,
             None => None,
@@ -102,6 +111,36 @@ impl Node {
             ranges: Vec::new(),
             target: found.target.as_deref().map(|target| api::text_and_bytes(target).0),
         })
+    }
+}
+
+fn entry_of<'a>(found: &Found, recorded: &'a [(Vec<u8>, Entry)]) -> Option<&'a Entry> {
+    let name = name_of(found).as_bytes();
+    recorded.binary_search_by(|(other, _)| other.as_slice().cmp(name)).ok().map(|at| &recorded[at].1)
+}
+
+/// The state of a file now, of which the last check says `checked`. It matches only as long as nothing has touched it.
+fn present_state(
+    (bucket, fs): (&OpenBucket, &AnyBucket),
+    found: &Found,
+    entry: Option<&Entry>,
+    checked: EntryState,
+    is_copy: bool,
+) -> EntryState {
+    let leaf = entry.and_then(Entry::leaf);
+    let metadata = entry.map_or(Metadata::Changed, |entry| compare(bucket, fs, found, entry));
+    let is_open = leaf.and_then(|leaf| leaf.content.file()).is_some_and(|(_, blake3)| blake3.is_none());
+    // A copy follows the ledger a moment later.
+    let is_behind = is_copy && metadata == Metadata::Changed;
+    let is_on_its_way = || is_behind || fs.is_pending(&found.path) || fs.is_undelivered(&found.path);
+    match metadata {
+        _ if checked == EntryState::Damaged => checked,
+        _ if is_open => EntryState::Pending,
+        Metadata::Changed | Metadata::Touched if is_on_its_way() => EntryState::Pending,
+        _ if leaf.is_some_and(|leaf| leaf.cause == Cause::Foreign) => EntryState::Foreign,
+        Metadata::Changed => EntryState::Foreign,
+        Metadata::Touched if checked == EntryState::Ok => EntryState::Recorded,
+        Metadata::Touched | Metadata::Unchanged => checked,
     }
 }
 

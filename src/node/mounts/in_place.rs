@@ -4,11 +4,10 @@
 //! opened before. Nothing here follows the path during that time, because this process would wait for its own answers.
 
 use super::mountpoint::{MountedThere, Place, mounted_at, real};
-use crate::api::MountState;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketKind, BucketName};
 use crate::node::{Node, errors};
-use crate::registry::BucketConf;
+use crate::registry::{BucketConf, Registry};
 use std::path::{Path, PathBuf};
 use wizefs_fs::{Holder, clear_stale_mount, users_of};
 
@@ -18,7 +17,7 @@ use wizefs_fs::{Holder, clear_stale_mount, users_of};
 /// [`Kind::Unsupported`] for a bucket that adopted no folder, [`Kind::Usage`] for another place, [`Kind::AlreadyMounted`].
 pub(super) fn prepare(conf: &BucketConf, wanted: Option<&Path>) -> Result<Place> {
     let name = &conf.origin;
-    if conf.kind()? != BucketKind::Loopback || !conf.adopted {
+    if !is_possible(conf) {
         let what = if conf.adopted { "an archive" } else { "its own folder in the root folder" };
         let text = format!("{name} stores its files in {what}: only an adopted folder can be mounted over itself");
         return Err(Error::new(Kind::Unsupported, text).hint(format!("wizefs mount {name}")));
@@ -33,6 +32,20 @@ pub(super) fn prepare(conf: &BucketConf, wanted: Option<&Path>) -> Result<Place>
         return Err(covered(&path));
     }
     Ok(Place { path, ours: false })
+}
+
+/// Whether a bucket can be mounted over its own folder.
+pub(super) fn is_possible(conf: &BucketConf) -> bool {
+    conf.adopted && conf.kind().is_ok_and(|kind| kind == BucketKind::Loopback)
+}
+
+/// Note the new path of a folder that has moved together with the mount over it.
+pub(super) fn follow(registry: &mut Registry, name: &BucketName, folder: &Path) {
+    let moved = registry.bucket(name).map(|conf| BucketConf { originpath: folder.to_owned(), ..conf });
+    match moved.and_then(|conf| registry.put_bucket(&conf)) {
+        Ok(()) => tracing::info!(bucket = %name, folder = %folder.display(), "its folder has moved"),
+        Err(error) => tracing::warn!(bucket = %name, %error, "the new path of its folder is not noted"),
+    }
 }
 
 /// The folder cannot be reached, because a mount of another node hides it.
@@ -57,7 +70,7 @@ pub fn uncovered(name: &BucketName, folder: &Path) -> String {
 impl Node {
     /// Whether the path of the bucket's folder leads to a mount of this node.
     pub(in crate::node) fn is_in_place(&self, conf: &BucketConf) -> bool {
-        self.mount_state(&conf.origin) == (MountState::Mounted, Some(real(&conf.originpath)))
+        self.mount_request(&conf.origin).is_some_and(|request| request.in_place)
     }
 
     /// At the start, detach dead mounts that a killed node left over folders mounted in place. Otherwise no command could reach

@@ -1,0 +1,123 @@
+//! Types for folders whose changes are not recorded, and for what changed in them during that time.
+
+use super::{Buckets, Status, Unread, WirePath};
+use crate::name::BucketName;
+use serde::{Deserialize, Serialize};
+
+/// A bucket in which programs' changes are not recorded now.
+#[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct NotRecording {
+    /// The bucket.
+    pub(crate) bucket: BucketName,
+    /// Why.
+    pub(crate) reason: NotRecordingReason,
+    /// The same as a sentence.
+    pub(crate) message: String,
+    /// What to try.
+    pub(crate) hint: Option<String>,
+}
+
+/// Why changes are not recorded.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum NotRecordingReason {
+    /// It is not mounted.
+    Unmounted,
+    /// The node has just started, and is about to mount it.
+    Mounting,
+    /// It is encrypted, and waits for its passphrase.
+    Passphrase,
+    /// The node has tried to mount it.
+    Failed,
+}
+
+/// `wizefs status`.
+#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct StatusReply {
+    /// The node, the ledger and the buckets.
+    #[serde(flatten)]
+    pub(crate) status: Status,
+    /// Adopted buckets that are not mounted, and those that should be mounted since the start.
+    #[serde(default)]
+    pub(crate) not_recording: Vec<NotRecording>,
+}
+
+/// `wizefs list`.
+#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct BucketsReply {
+    /// The buckets.
+    #[serde(flatten)]
+    pub(crate) list: Buckets,
+    /// As in the status.
+    #[serde(default)]
+    pub(crate) not_recording: Vec<NotRecording>,
+    /// What imports without a client have left out since the node started.
+    #[serde(default)]
+    pub(crate) not_imported: Vec<NotImported>,
+}
+
+/// What an import could not read.
+#[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct NotImported {
+    /// The bucket.
+    pub(crate) bucket: BucketName,
+    /// How many paths.
+    pub(crate) count: usize,
+    /// The first of them.
+    pub(crate) unread: Vec<Unread>,
+}
+
+/// What differs from the ledger, for its owner to review.
+#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct Review {
+    /// [`super::V`].
+    pub(crate) v: u32,
+    /// The bucket.
+    pub(crate) bucket: BucketName,
+    /// The paths, each folder before its contents.
+    pub(crate) changes: Vec<ForeignChange>,
+}
+
+/// A path that differs from the ledger.
+#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct ForeignChange {
+    /// The path.
+    #[serde(flatten)]
+    pub(crate) path: WirePath,
+    /// What happened to it.
+    pub(crate) change: ChangeKind,
+}
+
+/// What happened to a path outside wizefs.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum ChangeKind {
+    /// The ledger has nothing there.
+    New,
+    /// A program has changed it.
+    Changed,
+    /// Only the ledger has it.
+    Removed,
+    /// It differs or cannot be read, and nothing shows that a program has changed it.
+    Damaged,
+}
+
+/// Paths whose present state their owner accepts.
+#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct AcceptRequest {
+    /// The paths. If they take several requests, send the removed ones first, and each folder before its contents.
+    pub(crate) paths: Vec<WirePath>,
+}
+
+/// The reply to [`AcceptRequest`].
+#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct Accepted {
+    /// [`super::V`].
+    pub(crate) v: u32,
+    /// Whether all paths were accepted.
+    pub(crate) ok: bool,
+    /// How many were.
+    pub(crate) accepted: u64,
+    /// The others, with the reasons.
+    pub(crate) left: Vec<Unread>,
+}

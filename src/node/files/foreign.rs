@@ -1,0 +1,181 @@
+//! Changes that did not come through wizefs: seen without reading any content, told from damage, and accepted together.
+
+use super::ledger_paths::opened_content;
+use crate::api::{self, ChangeKind, Difference, Finding, ForeignChange, Unread, WirePath};
+use crate::error::Result;
+use crate::name::{BucketName, bucket_path};
+use crate::node::copies::Copies;
+use crate::node::{Node, OpenBucket, errors};
+use std::os::unix::ffi::OsStrExt;
+use std::sync::Arc;
+use wizefs_fs::{AnyBucket, BucketPath, Found, FoundKind};
+use wizefs_ledger::{Content, Entry, EntryNode, Leaf};
+
+/// Archives keep times to two seconds.
+const ARCHIVE_TIME_NS: u64 = 2_000_000_000;
+
+/// What the size, the times and the mode of something say about it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Metadata {
+    /// Nothing has touched it since it was last hashed.
+    Unchanged,
+    /// Something has touched it, and only its content can say more.
+    Touched,
+    /// It is not as it was recorded.
+    Changed,
+}
+
+/// Compare what is on the disk with the entry of the ledger, without reading it.
+pub(super) fn compare(bucket: &OpenBucket, fs: &AnyBucket, found: &Found, entry: &Entry) -> Metadata {
+    let is_same = match (&entry.node, found.kind) {
+        (EntryNode::Directory { mode, .. }, FoundKind::Directory) => mode.is_none_or(|mode| mode == found.mode),
+        (EntryNode::Leaf(leaf), kind) => {
+            let content =
+                bucket.keys().map_or_else(|| leaf.content.clone(), |keys| opened_content(keys, &leaf.content));
+            match content {
+                Content::File { size, .. }
+                    if kind == FoundKind::File && size == found.size && leaf.mode == found.mode =>
+                {
+                    return compare_times(bucket, fs, found, leaf);
+                }
+                Content::File { .. } => false,
+                Content::Symlink { target } => found.target == Some(target),
+            }
+        }
+        (EntryNode::Directory { .. }, _) => false,
+    };
+    if is_same { Metadata::Unchanged } else { Metadata::Changed }
+}
+
+/// A program can set the time of modification back. The table of a folder has the time of the last change, which no program can set.
+fn compare_times(bucket: &OpenBucket, fs: &AnyBucket, found: &Found, leaf: &Leaf) -> Metadata {
+    let AnyBucket::Loopback(stored) = fs.stored() else {
+        let is_same = found.mtime_ns.abs_diff(leaf.mtime_ns) <= ARCHIVE_TIME_NS;
+        return if is_same { Metadata::Unchanged } else { Metadata::Touched };
+    };
+    let known = bucket.stored_path(&found.path).ok().and_then(|path| stored.known_content(&path).ok()?);
+    match (known, leaf.content.file()) {
+        (Some(known), Some((_, Some(blake3)))) if known.blake3 == blake3 => Metadata::Unchanged,
+        _ if found.mtime_ns == leaf.mtime_ns => Metadata::Touched,
+        _ => Metadata::Changed,
+    }
+}
+
+/// The foreign changes in one bucket.
+pub(crate) struct Foreign<'n> {
+    node: &'n Node,
+    bucket: Arc<OpenBucket>,
+}
+
+impl<'n> Foreign<'n> {
+    /// # Errors
+    /// As [`Node::bucket`].
+    pub(crate) fn of(node: &'n Node, name: &BucketName) -> Result<Foreign<'n>> {
+        Ok(Foreign { node, bucket: node.bucket(name)? })
+    }
+
+    /// Whether programs can reach the files without wizefs.
+    pub(crate) fn is_possible(&self) -> bool {
+        self.bucket.adopted
+    }
+
+    /// Whether anything was added, removed or touched outside wizefs. No content is read.
+    ///
+    /// # Errors
+    /// A folder or the ledger cannot be read.
+    pub(crate) fn exist(&self) -> Result<bool> {
+        let mut folders = vec![BucketPath::ROOT];
+        while let Some(folder) = folders.pop().filter(|_| !self.node.is_stopping()) {
+            let fs = self.bucket.fs()?;
+            let recorded = self.node.recorded_in(&self.bucket, &folder)?;
+            let mut found = fs.list(&folder).map_err(errors::fs)?;
+            found.retain(|one| one.kind != FoundKind::Special);
+            let is_unchanged = |(one, (name, entry)): (&Found, &(Vec<u8>, Entry))| {
+                one.path.components().last().is_some_and(|own| own.as_bytes() == name)
+                    && compare(&self.bucket, &fs, one, entry) == Metadata::Unchanged
+            };
+            if found.len() != recorded.len() || !found.iter().zip(&recorded).all(is_unchanged) {
+                return Ok(true);
+            }
+            folders.extend(found.into_iter().filter(|one| one.kind == FoundKind::Directory).map(|one| one.path));
+        }
+        Ok(false)
+    }
+
+    /// Say of each finding what has happened.
+    ///
+    /// # Errors
+    /// The ledger cannot be read.
+    pub(crate) fn review(&self, findings: Vec<Finding>) -> Result<api::Review> {
+        // Nobody edits a copy, or an archive that can only be read.
+        let is_fixed = Copies::of(self.node).is_copy(&self.bucket.id)? || self.bucket.fs()?.is_read_only();
+        let mut changes = Vec::with_capacity(findings.len());
+        for finding in findings {
+            let change = if is_fixed { ChangeKind::Damaged } else { self.kind_of(&finding)? };
+            changes.push(ForeignChange { path: finding.path, change });
+        }
+        changes.sort_by_cached_key(|one| one.path.bytes());
+        Ok(api::Review { v: api::V, bucket: self.bucket.name.clone(), changes })
+    }
+
+    /// An edit changes the time of a file, and a failing disk does not. Only in an adopted folder do people edit without wizefs.
+    fn kind_of(&self, finding: &Finding) -> Result<ChangeKind> {
+        let path = bucket_path(&finding.path.bytes())?;
+        if path.is_root() {
+            return Ok(ChangeKind::Damaged);
+        }
+        let entry = self.entry(&path)?;
+        let is_edited = || {
+            let found = self.bucket.fs().ok().and_then(|fs| fs.inspect(&path).ok()?);
+            let Some(found) = found.filter(|found| found.kind != FoundKind::Unreadable) else { return false };
+            let has_new_time = entry.as_ref().and_then(Entry::leaf).is_some_and(|leaf| leaf.mtime_ns != found.mtime_ns);
+            let is_of_content = finding.fields.iter().any(|field| field == "content" || field == "size");
+            !is_of_content || (self.bucket.adopted && has_new_time)
+        };
+        Ok(match finding.difference {
+            Difference::Missing => ChangeKind::Removed,
+            Difference::Foreign if entry.is_none() => ChangeKind::New,
+            Difference::Foreign => ChangeKind::Changed,
+            Difference::Damaged if is_edited() => ChangeKind::Changed,
+            Difference::Damaged => ChangeKind::Damaged,
+        })
+    }
+
+    fn entry(&self, path: &BucketPath) -> Result<Option<Entry>> {
+        self.node.ledger.entry(&self.bucket.id, &self.bucket.tree_path(path)?).map_err(errors::ledger)
+    }
+
+    /// Accept the present state of these paths, and seal once. One that fails keeps no other from it.
+    ///
+    /// # Errors
+    /// The bucket was closed, or no block can be sealed.
+    pub(crate) fn accept(&self, mut paths: Vec<WirePath>) -> Result<api::Accepted> {
+        // What was renamed must leave its old name before it gets the new one, because the table knows it by its inode.
+        paths.sort_by_cached_key(|path| (!self.is_gone(path), path.bytes()));
+        let (mut accepted, mut left) = (Vec::new(), Vec::new());
+        for path in paths {
+            match self.accept_one(&path) {
+                Ok(()) => accepted.push(path),
+                Err(error) => left.push(Unread { path, problem: error.message }),
+            }
+        }
+        self.node.forget_findings(&self.bucket.name, &accepted);
+        self.node.seal_or_keep()?;
+        Ok(api::Accepted { v: api::V, ok: left.is_empty(), accepted: accepted.len() as u64, left })
+    }
+
+    fn is_gone(&self, path: &WirePath) -> bool {
+        bucket_path(&path.bytes())
+            .and_then(|path| self.node.kind_at(&self.bucket.name, &path))
+            .is_ok_and(|kind| kind.is_none())
+    }
+
+    fn accept_one(&self, given: &WirePath) -> Result<()> {
+        let path = bucket_path(&given.bytes())?;
+        // The removal of a folder takes everything in it along.
+        if self.is_gone(given) && self.entry(&path)?.is_none() {
+            return Ok(());
+        }
+        self.node.accept_pending(&self.bucket, &path, AnyBucket::accept_as_foreign).map(drop)
+    }
+}

@@ -1,0 +1,108 @@
+//! Saves the bytes that a repair replaces, because they may be the only copy of somebody's work.
+//!
+//! They go to `ROOT/replaced/ORIGIN/TIME/`, which outlasts the bucket. Those of an encrypted bucket are saved as they are stored.
+
+use crate::error::{Error, Kind, Result};
+use crate::name::BucketName;
+use crate::node::{Node, errors};
+use std::ffi::OsStr;
+use std::fs::{DirBuilder, File};
+use std::io;
+use std::os::unix::ffi::OsStrExt;
+use std::os::unix::fs::{DirBuilderExt, FileExt, OpenOptionsExt, symlink};
+use std::path::{Path, PathBuf};
+use wizefs_fs::{AnyBucket, BucketPath, FoundKind};
+
+/// How many bytes are copied at once.
+const CHUNK_BYTES: usize = 1 << 20;
+/// A failing disk loses at least this many bytes.
+const PAGE_BYTES: usize = 4096;
+
+/// The folder of one repair. It is created with its first file.
+pub(crate) struct Replaced {
+    bucket: BucketName,
+    backing: PathBuf,
+    root: PathBuf,
+    folder: PathBuf,
+}
+
+impl Replaced {
+    /// # Errors
+    /// [`Kind::BucketUnknown`].
+    pub(crate) fn new(node: &Node, name: &BucketName) -> Result<Replaced> {
+        let time = jiff::Timestamp::now().strftime("%Y%m%dT%H%M%S%.6fZ").to_string();
+        let root = node.root.path().to_owned();
+        let folder = root.join("replaced").join(name.as_str()).join(time);
+        Ok(Replaced { bucket: name.clone(), backing: node.conf(name)?.originpath, root, folder })
+    }
+
+    /// The folder, if anything was saved.
+    pub(crate) fn folder(&self) -> Option<String> {
+        self.folder.exists().then(|| self.folder.display().to_string())
+    }
+
+    /// Bring what is at a stored path to the disk, if it is a file or a link.
+    ///
+    /// # Errors
+    /// It cannot be read or saved. Then it must not be replaced.
+    pub(crate) fn save(&self, stored: &AnyBucket, path: &BucketPath) -> Result<()> {
+        let Some(found) = stored.inspect(path).map_err(errors::fs)? else { return Ok(()) };
+        let to = self.folder.join(OsStr::from_bytes(path.as_bytes()));
+        // The end of a content may be read twice.
+        if to.symlink_metadata().is_ok() {
+            return Ok(());
+        }
+        let saved = match (found.kind, &found.target) {
+            (_, Some(target)) => self.create(&to, |to| symlink(OsStr::from_bytes(target), to)),
+            (FoundKind::File | FoundKind::Unreadable, _) => match (stored.open_file(path), stored) {
+                (Ok(file), _) => self.create(&to, |to| copy(&file, to)),
+                (Err(_), AnyBucket::Lz(_)) => self.save_archive(),
+                (Err(error), _) => return Err(errors::cannot("save", &self.bucket, path, error)),
+            },
+            _ => Ok(()),
+        };
+        let what = || format!("cannot save {}/{path} in {}", self.bucket, self.folder.display());
+        saved.map_err(|e| Error::io(Kind::Failed, what(), &e))
+    }
+
+    /// A member that cannot be unpacked is saved with its whole archive.
+    fn save_archive(&self) -> io::Result<()> {
+        let to = self.folder.join(self.backing.file_name().unwrap_or_default());
+        if to.exists() { Ok(()) } else { self.create(&to, |to| copy(&File::open(&self.backing)?, to)) }
+    }
+
+    /// Create something with the folders above it, and sync those.
+    fn create(&self, path: &Path, make: impl FnOnce(&Path) -> io::Result<()>) -> io::Result<()> {
+        let parent = path.parent().unwrap_or(&self.folder);
+        DirBuilder::new().recursive(true).mode(0o700).create(parent)?;
+        make(path).inspect_err(|_| drop(std::fs::remove_file(path)))?;
+        parent
+            .ancestors()
+            .take_while(|above| above.starts_with(&self.root))
+            .try_for_each(|above| File::open(above)?.sync_all())
+    }
+}
+
+/// Copy a file. Zeros, and pages that the disk cannot read, become holes.
+fn copy(from: &File, to: &Path) -> io::Result<()> {
+    let to = File::options().write(true).create_new(true).mode(0o600).open(to)?;
+    let size = from.metadata()?.len();
+    let mut chunk = vec![0; CHUNK_BYTES];
+    let mut at = 0;
+    while at < size {
+        let is_lost = |error: &io::Error| error.raw_os_error() == Some(libc::EIO);
+        let read = match from.read_at(&mut chunk, at) {
+            Err(error) if is_lost(&error) => from.read_at(&mut chunk[..PAGE_BYTES], at),
+            read => read,
+        };
+        at += match read {
+            Ok(0) => break,
+            Ok(count) if chunk[..count].iter().all(|byte| *byte == 0) => count,
+            Ok(count) => to.write_all_at(&chunk[..count], at).map(|()| count)?,
+            Err(error) if is_lost(&error) => PAGE_BYTES,
+            Err(error) => return Err(error),
+        } as u64;
+    }
+    to.set_len(size)?;
+    to.sync_all()
+}

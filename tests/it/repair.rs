@@ -1,0 +1,98 @@
+//! `repair` stores only the recorded content, and first saves the bytes that it replaces.
+
+use crate::cluster::machines;
+use crate::encrypted::{WORD, grep};
+use crate::first_day::shell;
+use crate::root::TestRoot;
+use serde_json::Value;
+use std::fs;
+use std::path::Path;
+
+fn saved(reply: &Value, path: &str) -> String {
+    fs::read_to_string(Path::new(reply["saved"].as_str().unwrap()).join(path)).unwrap()
+}
+
+// docs: OPERATIONS#restoring-a-file
+#[test]
+fn an_edit_that_is_repaired_is_saved_and_what_is_left_is_named() {
+    let roots = machines(&["office", "lab"]);
+    let tree = roots[0].outside().join("tree");
+    shell(
+        roots[0].outside(),
+        "mkdir -p tree/sub; cd tree; echo draft > report; echo deep > sub/deep; ln -s report link",
+    );
+    roots[0].run_long("create docs --from tree").expect(0);
+    roots[0].run_long("sync docs --copies 2").expect(0);
+    shell(&tree, "echo a day of work >> report; rm -r sub link; echo own > link; echo new > new; chmod 555 .");
+    let repaired = roots[0].run_long("repair docs --json").expect(26).json();
+    assert_eq!(repaired["repaired"].as_array().unwrap().len(), 4, "{repaired}");
+    assert_eq!(repaired["foreign"][0]["path"], "new");
+    assert_eq!(saved(&repaired, "report"), "draft\na day of work\n");
+    assert_eq!(saved(&repaired, "link"), "own\n");
+    assert_eq!(fs::read_to_string(tree.join("link")).unwrap(), "draft\n");
+    roots[0].run_long("accept docs/new").expect(0);
+    roots[0].run_long("verify docs").expect(0);
+
+    roots[0].run_long("sync docs --copies 2").expect(0);
+    fs::write(roots[1].path("buckets/docs/data/report"), "edited in the copy").unwrap();
+    let repaired = roots[1].run_long("repair docs/report --json").expect(0).json();
+    assert_eq!(saved(&repaired, "report"), "edited in the copy");
+
+    // Nothing is replaced that cannot be saved.
+    shell(&roots[0].path(""), "mv replaced earlier; touch replaced");
+    fs::write(tree.join("report"), "more work").unwrap();
+    assert!(roots[0].run_long("repair docs --quiet").expect(1).stderr.contains("cannot save docs/report"));
+    assert_eq!(fs::read_to_string(tree.join("report")).unwrap(), "more work");
+}
+
+// docs: OPERATIONS#restoring-a-file
+#[test]
+fn only_the_right_copy_is_restored_in_each_kind_of_bucket() {
+    let Some(root) = TestRoot::with_fuse() else { return };
+    let right = WORD.repeat(3000);
+    fs::write(root.outside().join("right"), &right).unwrap();
+    fs::write(root.outside().join("wrong"), right.to_uppercase()).unwrap();
+    fs::write(root.outside().join("pass"), "correct horse battery staple\n").unwrap();
+    let flip = "printf XXXX | dd of=$(find data -type f -size +15k) bs=1 seek=9000 conv=notrunc status=none";
+    let repack = "echo other > a; rm packed.zip; python3 -m zipfile -c packed.zip a; rm a";
+    for (name, flags, damage) in
+        [("safe", "--encrypt --passfile pass --mount", flip), ("plain", "", flip), ("packed.zip", "", repack)]
+    {
+        root.run(&format!("create {name} {flags}")).expect(0);
+        root.run(&format!("put right {name}/a")).expect(0);
+        shell(&root.path("buckets").join(name), damage);
+        root.run(&format!("verify {name}")).expect(26);
+        let log = root.run(&format!("log {name}")).expect(0).stdout;
+        let refused = root.run(&format!("repair {name}/a --from wrong --json")).expect(1);
+        assert_eq!(refused.error().1, "precondition", "{name}");
+        root.run(&format!("repair {name}/unknown --from right")).expect(11);
+        assert_eq!(root.run(&format!("log {name}")).expect(0).stdout, log, "nothing is signed");
+        assert!(!root.path("replaced").join(name).exists());
+        let said = root.run(&format!("repair {name}/a --from right --quiet")).expect(0).stderr;
+        let folder = said.split_once("saved in ").unwrap().1.trim();
+        assert_eq!(fs::read_dir(folder).unwrap().count(), 1, "{name}");
+        assert_eq!(grep(Path::new(folder)).is_empty(), name != "plain", "{name}");
+        assert_eq!(root.run(&format!("get a {name} -")).expect(0).stdout, right);
+        root.run(&format!("verify {name}")).expect(0);
+        if name == "safe" {
+            root.run("unmount safe").expect(0);
+        }
+    }
+}
+
+#[test]
+fn the_right_copy_of_a_foreign_file_is_the_one_from_before() {
+    let Some(root) = TestRoot::with_fuse() else { return };
+    root.run("create docs").expect(0);
+    shell(root.outside(), "echo one > right");
+    root.run("put right docs/a").expect(0);
+    fs::write(root.path("buckets/docs/data/a"), "forged\n").unwrap();
+    root.run("mount docs").expect(0);
+    shell(&root.mnt("docs", ""), "echo more >> a; cp a ../../../foreign");
+    root.run("sync").expect(0);
+    root.run("repair docs/a --from foreign").expect(1);
+    let restored = root.run("repair docs/a --from right --json").expect(0).json();
+    assert_eq!(saved(&restored, "a"), "forged\nmore\n");
+    root.run("verify docs").expect(0);
+    root.run("unmount docs").expect(0);
+}
