@@ -172,6 +172,22 @@ impl ChangeSink for Notary {
         }
         Ok(())
     }
+
+    fn has_link(&self, path: &BucketPath, target: &[u8]) -> Result<bool, SinkError> {
+        has_link(&self.ledger, &self.bucket, path, target)
+    }
+}
+
+/// Whether the ledger has a symbolic link with this target at `path`.
+pub(crate) fn has_link(
+    ledger: &Ledger,
+    bucket: &BucketId,
+    path: &BucketPath,
+    target: &[u8],
+) -> Result<bool, SinkError> {
+    let entry = ledger.entry(bucket, &tree_path(path)?).map_err(trouble)?;
+    let wanted = wizefs_ledger::Content::Symlink { target: target.to_vec() };
+    Ok(entry.as_ref().and_then(wizefs_ledger::Entry::leaf).is_some_and(|leaf| leaf.content == wanted))
 }
 
 pub(crate) fn trouble(error: LedgerError) -> SinkError {

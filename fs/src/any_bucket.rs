@@ -194,6 +194,7 @@ impl AnyBucket {
     }
 
     /// As [`AnyBucket::accept`], and a removal or a directory gets the cause `foreign`. So the history marks all that is accepted.
+    /// This is for many paths at once, so it refuses an encrypted file that would lose content.
     ///
     /// # Errors
     /// The same errors.
@@ -201,10 +202,8 @@ impl AnyBucket {
         match self {
             Self::Loopback(bucket) => bucket.accept_with(path, Cause::Foreign),
             Self::Lz(bucket) => bucket.accept_with(path, Cause::Foreign),
-            Self::Sealed(bucket) if bucket.inspect(path)?.is_none_or(|found| found.kind == FoundKind::Directory) => {
-                bucket.inner().accept_with(&bucket.stored_path(path)?, Cause::Foreign)
-            }
-            Self::Sealed(_) | Self::Zip(_) => self.accept(path),
+            Self::Sealed(bucket) => bucket.accept_as_foreign(path),
+            Self::Zip(_) => read_only(),
         }
     }
 
@@ -373,6 +372,16 @@ impl AnyBucket {
             Self::Zip(_) => false,
             Self::Lz(bucket) => bucket.is_pending(path),
             Self::Sealed(bucket) => bucket.stored_path(path).is_ok_and(|path| bucket.inner().is_pending(&path)),
+        }
+    }
+
+    /// As [`LoopbackBucket::is_pending_foreign`].
+    pub fn is_pending_foreign(&self, path: &BucketPath) -> bool {
+        match self {
+            Self::Loopback(bucket) => bucket.is_pending_foreign(path),
+            Self::Zip(_) => false,
+            Self::Lz(bucket) => bucket.inner().is_pending_foreign(path),
+            Self::Sealed(bucket) => bucket.stored_path(path).is_ok_and(|path| bucket.inner().is_pending_foreign(&path)),
         }
     }
 

@@ -215,4 +215,12 @@ pub trait ChangeSink: Send + Sync {
     /// # Errors
     /// [`SinkError::Broken`] if the store cannot be read.
     fn unsealed(&self, visit: &mut dyn FnMut(&BucketPath)) -> Result<(), SinkError>;
+
+    /// Whether the symbolic link at `path` was accepted with this target. A sink that does not keep targets agrees to each.
+    ///
+    /// # Errors
+    /// [`SinkError::Broken`] if the store cannot be read.
+    fn has_link(&self, _path: &BucketPath, _target: &[u8]) -> Result<bool, SinkError> {
+        Ok(true)
+    }
 }

@@ -1,13 +1,15 @@
 //! The format of encrypted buckets: keys, records, names and commitments. docs/FORMAT.md section 9 describes every byte.
 
 mod content;
+mod correct;
 mod keys;
 mod name;
 mod paths;
 mod record;
 
 pub(crate) use content::Opening;
-pub(crate) use name::is_carrier;
+pub(crate) use correct::corrected;
+pub(crate) use name::{is_carrier, looks_stored};
 pub(crate) use record::{Record, Sealer, id_of, is_hole, text};
 
 pub use keys::{BucketKeys, KEY_FILE_MAGIC, commitment};

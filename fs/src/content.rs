@@ -12,6 +12,7 @@ use crate::verified::{GROUP_BYTES, InnerHashes};
 use bao_tree::io::outboard::PostOrderOutboard;
 use bao_tree::io::sync::valid_ranges;
 use bao_tree::{BaoTree, BlockSize, ChunkRanges};
+use rustix::io::Errno;
 use std::fs::File;
 use std::io::{self, Seek, SeekFrom, Write};
 use std::os::unix::fs::{FileExt, MetadataExt};
@@ -23,7 +24,11 @@ use std::sync::{Arc, OnceLock};
 const GROUP: BlockSize = BlockSize::from_chunk_log(4);
 /// Number of bytes that are read at once. Hashing can be stopped between two reads.
 const CHUNK_BYTES: usize = 1024 * 1024;
+/// The unit in which [`hash_data`] skips zeros.
+const PAGE_BYTES: usize = 4096;
 const MAGIC: &[u8; 8] = b"wizob\0\0\x01";
+/// Begins the file that replaces the inner hashes of content with too many holes.
+const DATA_MAGIC: &[u8; 8] = b"wizod\0\0\x01";
 const HEADER_BYTES: u64 = 8 + 32 + 8;
 /// Size of the inner hashes that each group except the last adds.
 const PAIR_BYTES: u64 = 64;
@@ -71,6 +76,35 @@ fn hash_by<W: Write>(
         }
     }
     Ok(Some(hashing.finish()?))
+}
+
+/// Hash the pages of `file` that are not all zeros, with their positions. So it makes no difference where a copy has its holes.
+/// Returns `None` if `keep_going` stops it, or if the file is shorter than `size`.
+///
+/// # Errors
+/// The file cannot be read.
+pub(crate) fn hash_data(file: &File, size: u64, keep_going: &mut dyn FnMut() -> bool) -> FsResult<Option<[u8; 32]>> {
+    let mut hasher = blake3::Hasher::new();
+    let mut buffer = vec![0; CHUNK_BYTES];
+    let mut at = 0;
+    while let Some(data) = next_data(file, at)?.filter(|data| *data < size) {
+        at = data - data % PAGE_BYTES as u64;
+        let chunk = &mut buffer[..(size - at).min(CHUNK_BYTES as u64) as usize];
+        match file.read_exact_at(chunk, at) {
+            Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => return Ok(None),
+            read => read?,
+        }
+        for page in chunk.chunks(PAGE_BYTES) {
+            if *page != [0; PAGE_BYTES][..page.len()] {
+                hasher.update(&at.to_le_bytes()).update(page);
+            }
+            at += page.len() as u64;
+        }
+        if !keep_going() {
+            return Ok(None);
+        }
+    }
+    Ok(Some(hasher.update(&size.to_le_bytes()).finalize().into()))
 }
 
 /// Whether content of `size` bytes has inner hashes. A single group has none.
@@ -214,6 +248,20 @@ impl Outboards {
         let hashed = hashed.filter(|hashed| hashed.hashes.blake3 == *expected).ok_or_else(damaged)?;
         let file = hashed.inner.place(expected, size, &path)?.ok_or_else(damaged)?;
         Ok(InnerHashes { file, start: HEADER_BYTES, path: Some(path) })
+    }
+
+    /// Store the hash of the data between the holes of inode `ino`. Without it, a restored copy counts as foreign.
+    pub(crate) fn keep_data_hash(&self, ino: u64, hash: &[u8; 32]) {
+        if let Err(error) = std::fs::write(self.path(ino), [&DATA_MAGIC[..], hash].concat()) {
+            tracing::warn!(ino, %error, "cannot store the hash of a sparse file");
+        }
+    }
+
+    /// The hash that [`Outboards::keep_data_hash`] has stored.
+    pub(crate) fn data_hash(&self, ino: u64) -> Option<[u8; 32]> {
+        let mut bytes = [0; DATA_MAGIC.len() + 32];
+        File::open(self.path(ino)).ok()?.read_exact_at(&mut bytes, 0).ok()?;
+        bytes.strip_prefix(DATA_MAGIC)?.try_into().ok()
     }
 
     /// Remove the inner hashes of `ino`, whose content had `size` bytes.
@@ -365,6 +413,16 @@ impl positioned_io::ReadAt for Positioned<'_> {
 /// or is compressed there, also takes little space. Changes the read position of `file`.
 pub(crate) fn has_hole(file: &File, size: u64) -> bool {
     rustix::fs::seek(file, rustix::fs::SeekFrom::Hole(0)).is_ok_and(|hole| hole < size)
+}
+
+/// Where data begins in `file` at or behind `offset`; `None` if only a hole follows. Changes the read position of `file`.
+pub(crate) fn next_data(file: &File, offset: u64) -> io::Result<Option<u64>> {
+    match rustix::fs::seek(file, rustix::fs::SeekFrom::Data(offset)) {
+        Ok(at) => Ok(Some(at)),
+        Err(Errno::NXIO) => Ok(None),
+        Err(Errno::INVAL | Errno::OPNOTSUPP) => Ok(Some(offset)),
+        Err(errno) => Err(errno.into()),
+    }
 }
 
 #[cfg(test)]

@@ -122,6 +122,9 @@ impl LoopbackFs {
             self.moves_unseen(inode, loses_bits || flags & libc::O_ACCMODE == libc::O_RDWR);
         }
         let opened = self.open_or_offer(inode, flags, who);
+        if truncates && opened.is_ok() {
+            self.recorder.emptied(inode);
+        }
         if writes && (!writable || opened.is_err()) {
             self.recorder.end_write(inode, false);
         }

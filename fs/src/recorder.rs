@@ -3,6 +3,7 @@
 //! Lock order: namespace, then [`Inode::writing`], then the stream or the intents. No thread waits for a hash while it holds the
 //! namespace lock, because the worker needs that lock to report.
 
+mod foreign;
 mod former_names;
 mod queue;
 mod recorded;
@@ -336,7 +337,7 @@ impl Recorder {
         } else {
             let stat = inode.stat()?;
             let row = self.inode_row(inode.id)?;
-            let foreign = !row.as_ref().is_some_and(|row| row.matches(&stat));
+            let foreign = !row.as_ref().is_some_and(|row| row.vouches_for(&stat));
             let id = self.note_write(inode, row.as_ref().map(InodeRow::left), foreign, who)?;
             // The new data of an overwrite could reach the disk before the new change time.
             if row.is_some() && !truncates {

@@ -1,10 +1,12 @@
 //! Encrypted buckets: a layer between the kernel and the loopback file system, which sees only what is stored. So intents, tables,
 //! inner hashes, the ledger and temporary files hold nothing that is not encrypted.
 
+mod accept;
 mod attributes;
 mod bucket;
 mod content;
 mod copying;
+mod damage;
 mod disk;
 mod fs;
 mod kernel;
@@ -12,9 +14,12 @@ mod known;
 mod open_files;
 mod paths;
 mod places;
+mod set_aside;
+mod source;
 mod stored;
+mod strays;
 mod stream;
 
-pub use bucket::{KEY_FILE, SealedBucket, is_key_of};
+pub use bucket::{KEY_FILE, SealedBucket, has_stored_names, is_key_of};
 pub use fs::SealedFs;
 pub use stored::{is_all_recorded, open_stored};

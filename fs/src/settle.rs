@@ -128,7 +128,7 @@ impl Recorder {
             before = inode.stat()?;
         }
         if self.is_too_hollow(inode, &before) {
-            return self.report_size(inode).map(Outcome::Done);
+            return self.settle_hollow(inode, flag);
         }
         let began = Instant::now();
         // Open it for reading, because the kernel grants read leases only on such descriptors.
@@ -155,10 +155,10 @@ impl Recorder {
             is_undisturbed(lease.as_ref()) && !self.queue.is_stopping() && (!is_let_in || is_as_before())
         };
         let hashes = match self.hash(inode, &file, &stat, &mut keep_going) {
-            // If an encrypted file cannot be decrypted, only its size is known.
+            // If an encrypted file cannot be decrypted, only its size is known, and no program has written it so.
             Err(FsError::Damaged(why)) if is_undisturbed(lease.as_ref()) && Stat::of_fd(&file)?.same_times(&stat) => {
-                tracing::warn!(ino = inode.ino.0, %why, "recorded by its size");
-                return self.report_size(inode).map(Outcome::Done);
+                tracing::warn!(ino = inode.ino.0, %why, "recorded as foreign, by its size");
+                return self.report_damaged(inode).map(Outcome::Done);
             }
             Err(FsError::Damaged(_)) => None,
             hashes => hashes?,
@@ -185,6 +185,24 @@ impl Recorder {
         // It is still there if nothing was reported.
         self.intents.end_now(found.next.as_slice());
         outcome
+    }
+
+    /// Report a file with too many holes by its size. The hash of its data stays here, so that a restored copy can be recognised.
+    fn settle_hollow(&self, inode: &Arc<Inode>, flag: &AtomicBool) -> FsResult<Outcome> {
+        let file = inode.reader()?;
+        let mut keep_going = || !flag.load(Ordering::Acquire) && !self.queue.is_stopping();
+        let Some(hash) = content::hash_data(&file, file.metadata()?.len(), &mut keep_going)? else {
+            return Ok(self.disturbed(flag));
+        };
+        self.outboards.keep_data_hash(inode.id.0, &hash);
+        self.report_size(inode).map(Outcome::Done)
+    }
+
+    fn report_damaged(&self, inode: &Arc<Inode>) -> FsResult<Option<u64>> {
+        if let Some(dirty) = &mut inode.writing.lock().dirty {
+            (dirty.cause, dirty.accepted) = (Cause::Foreign, false);
+        }
+        self.report_size(inode)
     }
 
     /// Request a lease, if leases are reliable there.
@@ -321,14 +339,16 @@ impl Recorder {
         if let Some(old) = row.as_ref().filter(|old| !content::has_inner_hashes(new.size) && old.size != new.size) {
             self.outboards.forget(inode.id.0, old.size);
         }
-        let inode_row = table::set(table::inode_key(inode.id), &new)?;
+        let is_foreign = dirty.cause == Cause::Foreign;
+        let was_foreign = row.as_ref().is_some_and(InodeRow::is_foreign);
         let written = !dirty.times_set && stat.mtime_ns != dirty.mtime_before_ns;
         let same = !written && row.as_ref().is_some_and(|old| old.says_the_same(&new));
-        if same && self.are_reported(inode, &links)? {
-            self.note(vec![inode_row], intents);
+        if same && (is_foreign || !was_foreign) && self.are_reported(inode, &links)? {
+            self.note(vec![table::set(table::inode_key(inode.id), &new.marked(was_foreign))?], intents);
             return Ok(None);
         }
-        let mut rows = vec![inode_row];
+        let new = new.marked(is_foreign);
+        let mut rows = vec![table::set(table::inode_key(inode.id), &new)?];
         let mut ops = Vec::with_capacity(links.len());
         for (name, path) in links {
             self.imply_dirs(&name.parent, &mut rows)?;
@@ -482,9 +502,5 @@ fn evidence(lease: Option<&ReadLease<'_>>) -> Evidence {
 }
 
 fn content_of(row: &InodeRow) -> Content {
-    let hashes = match &row.content {
-        Settled::Hashed { hashes, .. } => Some(*hashes),
-        Settled::Open | Settled::Directory | Settled::Symlink => None,
-    };
-    Content::File { size: row.size, hashes }
+    Content::File { size: row.size, hashes: row.content.hashes().copied() }
 }

@@ -4,13 +4,16 @@
 //! name -> [`NameRow`], and `i` + inode -> [`InodeRow`]. Names refer to the identity of their directory, so renaming a directory
 //! moves one row. The table is local, and an import can rebuild it.
 
-use crate::change::{ChangeSink, Content, Evidence, Hashes, Put, Row, SinkError};
+use crate::change::{Cause, ChangeSink, Content, Evidence, Hashes, Put, Row, SinkError};
 use crate::path::BucketPath;
 use crate::stat::{Id, Kind, Stat};
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::ffi::OsStr;
 use std::ops::ControlFlow;
 use std::os::unix::ffi::OsStrExt;
+
+/// Set in [`InodeRow::intent`] while the reported content is foreign. No intent has so high a number.
+const FOREIGN: u64 = 1 << 63;
 
 /// A reported name.
 #[derive(Debug, Clone, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
@@ -34,7 +37,7 @@ pub struct InodeRow {
     pub content: Settled,
     /// Reported names: directory and name.
     pub links: Vec<(u64, Vec<u8>)>,
-    /// The last intent that this report covers. Older ones have no further effect.
+    /// The last intent that this report covers. Older ones have no further effect. The highest bit marks foreign content.
     pub intent: u64,
 }
 
@@ -56,10 +59,45 @@ pub enum Settled {
     Open,
 }
 
+impl Settled {
+    /// The hashes of a file, if it has them.
+    pub(crate) fn hashes(&self) -> Option<&Hashes> {
+        match self {
+            Self::Hashed { hashes, .. } => Some(hashes),
+            Self::Open | Self::Directory | Self::Symlink => None,
+        }
+    }
+}
+
 impl InodeRow {
     /// Whether the inode is unchanged since the last report.
     pub fn matches(&self, stat: &Stat) -> bool {
         self.ctime_ns == stat.ctime_ns && self.size == stat.size && self.mode == stat.mode
+    }
+
+    /// Whether the content was reported as foreign, and has been neither accepted nor replaced since.
+    pub(crate) fn is_foreign(&self) -> bool {
+        self.intent & FOREIGN != 0
+    }
+
+    /// The same row, marked as foreign if `is_foreign`.
+    pub(crate) fn marked(self, is_foreign: bool) -> Self {
+        Self { intent: if is_foreign { self.intent | FOREIGN } else { self.last_intent() }, ..self }
+    }
+
+    /// The last intent that this report covers.
+    pub(crate) fn last_intent(&self) -> u64 {
+        self.intent & !FOREIGN
+    }
+
+    /// Whether the inode is unchanged since the last report, and has no foreign content.
+    pub(crate) fn vouches_for(&self, stat: &Stat) -> bool {
+        self.matches(stat) && !self.is_foreign()
+    }
+
+    /// The cause of a put that repeats the content because of an operation in the mount.
+    pub(crate) fn cause_again(&self) -> Cause {
+        if self.is_foreign() { Cause::Foreign } else { Cause::Mount }
     }
 
     /// Size and change time at the last report.

@@ -25,6 +25,17 @@ impl BucketKey {
         Ok(BucketKey(Zeroizing::new(keyfile::random()?)))
     }
 
+    /// The key with this secret.
+    pub fn from_secret(secret: &[u8; 32]) -> BucketKey {
+        BucketKey(Zeroizing::new(*secret))
+    }
+
+    /// The bucket that the key file at `path` says it is for. `None` if that is no key file of a bucket.
+    pub fn bucket_of(path: &Path) -> Option<BucketId> {
+        let Ok(Contents::Sealed(sealed)) = keyfile::load(path, KeyKind::Bucket) else { return None };
+        sealed.public()[..32].try_into().ok().map(Hash)
+    }
+
     /// The secret.
     pub fn secret(&self) -> &[u8; 32] {
         &self.0

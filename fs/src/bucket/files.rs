@@ -74,14 +74,14 @@ pub struct ContentCheck {
 const TICK_NS: i64 = 20_000_000;
 
 impl LoopbackBucket {
-    pub(super) fn admit_change(&self, frees: bool) -> FsResult<()> {
+    pub(crate) fn admit_change(&self, frees: bool) -> FsResult<()> {
         if self.read_only {
             return Err(FsError::os("mounted read-only", Errno::ROFS));
         }
         self.recorder.stream.admit(frees)
     }
 
-    pub(super) fn notify_kernel(&self, dir: &Inode, name: &OsStr) {
+    pub(crate) fn notify_kernel(&self, dir: &Inode, name: &OsStr) {
         if let Some(kernel) = self.recorder.kernel() {
             kernel.name_changed(dir.ino, name);
         }
@@ -141,7 +141,7 @@ impl LoopbackBucket {
         Ok(number)
     }
 
-    pub(super) fn find(&self, path: &BucketPath) -> FsResult<(Arc<Inode>, Stat)> {
+    pub(crate) fn find(&self, path: &BucketPath) -> FsResult<(Arc<Inode>, Stat)> {
         let mut inode = self.recorder.inodes.root().clone();
         let mut stat = inode.stat()?;
         for name in path.components() {
@@ -342,6 +342,30 @@ impl LoopbackBucket {
     /// Whether the content at `path` is not reported yet.
     pub fn is_pending(&self, path: &BucketPath) -> bool {
         self.find(path).is_ok_and(|(inode, _)| inode.writing.lock().dirty.is_some())
+    }
+
+    /// Whether the content at `path` is not reported yet, and will be reported as foreign.
+    pub fn is_pending_foreign(&self, path: &BucketPath) -> bool {
+        let is_foreign =
+            |inode: &Inode| inode.writing.lock().dirty.as_ref().is_some_and(|it| it.cause == Cause::Foreign);
+        self.find(path).is_ok_and(|(inode, _)| is_foreign(&inode))
+    }
+
+    /// Whether the file at `path`, which is recorded by its size alone, is as wizefs left it.
+    ///
+    /// # Errors
+    /// The error of opening or reading.
+    pub fn check_unhashed(&self, path: &BucketPath) -> FsResult<bool> {
+        let (inode, stat) = self.find(path)?;
+        let outboards = &self.recorder.outboards;
+        // An earlier version recorded damaged encrypted files by their size, without marking them.
+        if outboards.are_sealed() && !self.recorder.is_hollow(&inode) {
+            let hashed = outboards.hash_again(&self.open_file(path)?, stat.size)?;
+            if hashed.is_some_and(|hashed| !hashed.is_opened) {
+                return Ok(false);
+            }
+        }
+        self.recorder.vouches_for(&inode)
     }
 
     /// Whether the ledger still has an older state of `path`, because a change of it is not delivered yet.

@@ -57,6 +57,11 @@ pub(crate) fn is_carrier(stored: &[u8]) -> bool {
     stored.len() == CARRIER_CHARS + 1 && stored[CARRIER_CHARS] == CARRIER_END
 }
 
+/// Whether a name has the form of a stored one: the tag and at least one block of text, in Base64.
+pub(crate) fn looks_stored(name: &[u8]) -> bool {
+    is_carrier(name) || URL_SAFE_NO_PAD.decode(name).is_ok_and(|bytes| bytes.len() > FILL && bytes.len() % FILL == 0)
+}
+
 impl BucketKeys {
     fn siv(&self) -> Aes256Siv {
         Aes256Siv::new(&(*self.small).into())

@@ -7,12 +7,12 @@ use ring::aead::{Aad, LessSafeKey, Nonce};
 pub const RECORD_BYTES: usize = 4096;
 /// Bytes of content in a record.
 pub const TEXT_BYTES: usize = 4040;
-const ID_BYTES: usize = 16;
+pub(super) const ID_BYTES: usize = 16;
 /// Where the encrypted content begins.
-const TEXT_AT: usize = ID_BYTES + NONCE_BYTES;
+pub(super) const TEXT_AT: usize = ID_BYTES + NONCE_BYTES;
 const NONCE_BYTES: usize = 24;
 /// Where the tag begins.
-const TAG_AT: usize = TEXT_AT + TEXT_BYTES;
+pub(super) const TAG_AT: usize = TEXT_AT + TEXT_BYTES;
 
 /// Ties the records of a file to it. Random, drawn with its first record.
 pub type FileId = [u8; ID_BYTES];
@@ -53,7 +53,7 @@ pub(crate) fn text(record: &mut Record) -> &mut [u8] {
 }
 
 /// Authenticated with a record: which file it is of, and its place there.
-fn place(id: &FileId, index: u64) -> Aad<[u8; ID_BYTES + 8]> {
+pub(super) fn place(id: &FileId, index: u64) -> Aad<[u8; ID_BYTES + 8]> {
     let mut place = [0; ID_BYTES + 8];
     place[..ID_BYTES].copy_from_slice(id);
     place[ID_BYTES..].copy_from_slice(&index.to_le_bytes());
@@ -93,11 +93,11 @@ impl Sealer {
     }
 }
 
-fn start(nonce: &[u8]) -> [u8; 12] {
+pub(super) fn start(nonce: &[u8]) -> [u8; 12] {
     nonce[..12].try_into().expect("invariant: a nonce has 24 bytes")
 }
 
-fn end(nonce: &[u8]) -> [u8; 12] {
+pub(super) fn end(nonce: &[u8]) -> [u8; 12] {
     nonce[12..].try_into().expect("invariant: a nonce has 24 bytes")
 }
 

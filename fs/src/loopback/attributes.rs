@@ -64,6 +64,9 @@ impl LoopbackFs {
             Some(handle) => handle.file().and_then(cut),
             None => inode.open(OFlags::WRONLY | OFlags::NONBLOCK).and_then(|file| cut(&file)),
         };
+        if size == 0 && done.is_ok() {
+            self.recorder.emptied(inode);
+        }
         self.recorder.end_write(inode, false);
         done
     }
@@ -116,7 +119,7 @@ impl LoopbackFs {
         if ops.is_empty() {
             self.recorder.note(vec![inode_row], vec![id]);
         } else {
-            self.recorder.emit_all(&names, Cause::Mount, ops, vec![inode_row], vec![id]);
+            self.recorder.emit_all(&names, row.cause_again(), ops, vec![inode_row], vec![id]);
         }
         Ok(())
     }

@@ -13,7 +13,7 @@ use crate::owner_access::changing;
 use crate::path::BucketPath;
 use crate::recorder::Namespace;
 use crate::stat::{Kind, Stat};
-use crate::table::{self, NameRow};
+use crate::table::{self, InodeRow, NameRow};
 use crate::vfs::{Attr, Caller, Ino, NODE};
 use rustix::fs::AtFlags;
 use rustix::io::Errno;
@@ -101,6 +101,7 @@ impl LoopbackFs {
         // table.
         let mut writing = inode.writing.lock();
         let before = inode.stat()?;
+        let noted = self.recorder.note_if_changed(&inode, &writing, &before)?;
         let intent = Intent::Link { at: place.at(), inode: inode.id.0 };
         let (id, ()) = self.with_intent(intent, who, || {
             let follow = AtFlags::SYMLINK_FOLLOW;
@@ -111,6 +112,7 @@ impl LoopbackFs {
         let after = inode.stat()?;
         let link = Linked { names: &names, place: &place, path, before, after, id };
         self.report_link(&link, &inode, &mut writing)?;
+        noted.end_with_report(&mut writing);
         drop(writing);
         self.recorder.inodes.hold(&inode);
         Ok(self.attr(&inode, after))
@@ -131,6 +133,7 @@ impl LoopbackFs {
             (Kind::File, Some(row)) => row.put_again(path.clone(), after),
             _ => None,
         };
+        let cause = known.as_ref().map_or(Cause::Foreign, InodeRow::cause_again);
         if let (Some(mut row), Some(put)) = (known, put) {
             row.ctime_ns = after.ctime_ns;
             row.links.push(place.at());
@@ -140,9 +143,8 @@ impl LoopbackFs {
                 table::set(table::name_key(place.dir.id, place.name), &name_row)?,
             ];
             self.recorder.imply_dirs(&place.dir, &mut rows)?;
-            self.recorder.emit(names, Cause::Mount, Op::Put(put), rows, vec![*id]);
+            self.recorder.emit(names, cause, Op::Put(put), rows, vec![*id]);
         } else if inode.kind == Kind::File {
-            let cause = if clean { Cause::Foreign } else { Cause::Mount };
             self.recorder.mark_dirty(inode, writing, vec![*id], cause, after);
             self.recorder.queue.push_locked(inode, writing);
         } else {

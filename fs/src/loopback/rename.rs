@@ -62,6 +62,7 @@ impl LoopbackFs {
             Some((target, _)) if !same => Some(target.writing.lock()),
             _ => None,
         };
+        let noted = self.recorder.note_if_changed(&inode, &writing, &before)?;
         let intent = Intent::Rename { from: from.at(), to: to.at(), inode: inode.id.0 };
         let (id, ()) = self.with_intent(intent, who, || {
             let rename = || Ok(rustix::fs::renameat_with(&*from.fd, from.name, &*to.fd, to.name, flags)?);
@@ -85,9 +86,11 @@ impl LoopbackFs {
             _ => None,
         };
         match target {
-            Some(target) if exchanges => self.exchanged(&done, moved, target),
-            target => self.renamed(&done, moved, target),
+            Some(target) if exchanges => self.exchanged(&done, moved, target)?,
+            target => self.renamed(&done, moved, target)?,
         }
+        noted.end_with_report(&mut writing);
+        Ok(())
     }
 
     fn renamed(&self, done: &Renamed<'_>, moved: Side<'_>, target: Option<Side<'_>>) -> FsResult<()> {

@@ -96,9 +96,19 @@ impl Recorder {
     /// The error of the sink or the backing.
     pub fn recognize(
         &self,
-        _names: &Namespace<'_>,
+        names: &Namespace<'_>,
         path: &BucketPath,
         content: Option<(&Stat, &Hashes)>,
+    ) -> FsResult<()> {
+        self.recognize_by(names, path, content.map(|(stat, hashes)| (stat, Some(hashes))))
+    }
+
+    /// As [`Recorder::recognize`], also for a file that is recorded without hashes.
+    pub(super) fn recognize_by(
+        &self,
+        _names: &Namespace<'_>,
+        path: &BucketPath,
+        content: Option<(&Stat, Option<&Hashes>)>,
     ) -> FsResult<()> {
         let mut dir = self.inodes.root().clone();
         for name in path.components() {
@@ -189,7 +199,7 @@ impl Recorder {
         (dir, name): (&Arc<Inode>, &OsStr),
         recorded: &NameRow,
         (inode, stat): (&Arc<Inode>, &Stat),
-        content: Option<(&Stat, &Hashes)>,
+        content: Option<(&Stat, Option<&Hashes>)>,
     ) -> FsResult<()> {
         let Some((hashed, found)) = content else { return Ok(()) };
         let same = |a: &Stat, b: &Stat| (a.dev, a.ino, a.size, a.ctime_ns) == (b.dev, b.ino, b.size, b.ctime_ns);
@@ -199,8 +209,8 @@ impl Recorder {
         }
         let mut rows = Vec::new();
         let Some(was) = self.left_behind(dir, name, recorded, &mut rows)? else { return Ok(()) };
-        let content = matches!(&was.content, Settled::Hashed { hashes, .. } if hashes == found);
-        if !content || (was.size, was.mode) != (stat.size, stat.mode) {
+        // The permission bits may differ, because many programs restore files with others.
+        if was.content.hashes() != found || was.size != stat.size {
             return Ok(());
         }
         let at = (dir.id.0, name.as_bytes().to_vec());
@@ -215,7 +225,9 @@ impl Recorder {
         if recorded.id != inode.id.0 {
             self.outboards.moved(recorded.id, inode.id.0);
         }
-        let row = InodeRow { ctime_ns: stat.ctime_ns, links, intent: self.intents.next() - 1, ..was };
+        let is_foreign = was.is_foreign();
+        let row = InodeRow { ctime_ns: stat.ctime_ns, mode: stat.mode, links, intent: self.intents.next() - 1, ..was };
+        let row = row.marked(is_foreign);
         rows.push(table::set(table::inode_key(inode.id), &row)?);
         let name_row = NameRow { id: inode.id.0, kind: inode.kind };
         rows.push(table::set(table::name_key(dir.id, name), &name_row)?);

@@ -68,6 +68,11 @@ impl<'a> Claims<'a> {
         self.written.get(&inode).is_some_and(|id| *id > settled)
     }
 
+    /// Whether an inode had changed behind the mount before one of its intents.
+    pub(super) fn is_foreign(&self, inode: u64) -> bool {
+        self.inodes.get(&inode).is_some_and(|(_, is_foreign)| *is_foreign)
+    }
+
     /// Paths of changes whose data a power cut may have destroyed.
     pub(super) fn unsealed(&self) -> impl Iterator<Item = &BucketPath> {
         self.unsealed.iter()

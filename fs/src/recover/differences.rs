@@ -158,7 +158,8 @@ impl Differences {
                 let differs = match inode.kind {
                     // For a file that was reported while it was open, the content is not known yet.
                     Kind::File => {
-                        let is_as_left = known.matches(&stat) && !claims.may_be_written(inode.id.0, known.intent);
+                        let is_as_left =
+                            known.matches(&stat) && !claims.may_be_written(inode.id.0, known.last_intent());
                         !is_as_left || known.content == Settled::Open
                     }
                     Kind::Directory => known.mode != stat.mode,

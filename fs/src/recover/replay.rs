@@ -29,7 +29,7 @@ pub(super) struct Item {
 pub(super) struct Replay<'a> {
     pub(super) recorder: &'a Arc<Recorder>,
     pub(super) names: &'a Namespace<'a>,
-    claims: &'a Claims<'a>,
+    pub(super) claims: &'a Claims<'a>,
     pub(super) recovery: &'a mut Recovery,
     /// New intents for changes that had none.
     pub(super) answered: Vec<u64>,
@@ -93,7 +93,7 @@ impl<'a> Replay<'a> {
             return Ok(());
         };
         let as_left = row.as_ref().is_some_and(|row| row.matches(stat));
-        let settled = row.map_or(0, |row| row.intent);
+        let settled = row.map_or(0, |row| row.last_intent());
         let at = (at.0.id.0, at.1.as_bytes().to_vec());
         let claimed = self.claims.content(inode.id.0, &at, settled, &path, stat.ctime_ns);
         match claimed.or(as_left.then_some(Cause::Recovered)) {

@@ -10,7 +10,7 @@ use rustix::io::Errno;
 use std::ffi::{OsStr, OsString};
 use std::os::unix::ffi::{OsStrExt, OsStringExt};
 
-const USER: &[u8] = b"user.";
+pub(super) const USER: &[u8] = b"user.";
 /// Longest name of an extended attribute.
 const NAME_MAX: usize = 255;
 

@@ -2,10 +2,10 @@
 
 use super::fs::SealedFs;
 use super::kernel::OpenedNames;
-use super::known::recognize_copy;
+use super::set_aside::SetAside;
 use crate::bucket::{BucketOptions, LoopbackBucket};
 use crate::change::ChangeSink;
-use crate::cipher::{BucketKeys, is_carrier};
+use crate::cipher::{BucketKeys, is_carrier, looks_stored};
 use crate::error::FsResult;
 use crate::recover::Recovery;
 use crate::vfs::{CachePolicy, Kernel};
@@ -22,7 +22,7 @@ pub const KEY_FILE: &str = "wizefs.key";
 #[derive(Debug)]
 pub struct SealedBucket {
     inner: Arc<LoopbackBucket>,
-    fs: Arc<SealedFs>,
+    pub(super) fs: Arc<SealedFs>,
     pub(super) keys: Arc<BucketKeys>,
     /// Held while an existing folder is copied into the bucket.
     pub(super) copying: Mutex<()>,
@@ -52,13 +52,13 @@ impl SealedBucket {
         sink: Arc<dyn ChangeSink>,
         boot_id: &str,
     ) -> FsResult<(Arc<Self>, Recovery)> {
-        let (keys, state) = (Arc::new(BucketKeys::new(secret)), options.state.clone());
+        let keys = Arc::new(BucketKeys::new(secret));
+        let set_aside = SetAside::of(&options);
         let (inner, recovery) = LoopbackBucket::open_prepared(options, sink, boot_id, &mut |recorder| {
             recorder.outboards.open_with(Arc::clone(&keys));
             Ok(())
         })?;
-        recognize_copy(inner.recorder(), &state)?;
-        let fs = Arc::new(SealedFs::new(inner.vfs(), Arc::clone(inner.recorder()), Arc::clone(&keys)));
+        let fs = Arc::new(SealedFs::new(inner.vfs(), Arc::clone(inner.recorder()), Arc::clone(&keys), set_aside));
         Ok((Arc::new(Self { inner, fs, keys, copying: Mutex::default() }), recovery))
     }
 
@@ -88,17 +88,31 @@ impl SealedBucket {
 /// # Errors
 /// The folder cannot be read.
 pub fn is_key_of(backing: &Path, secret: &[u8; 32]) -> FsResult<bool> {
-    let keys = BucketKeys::new(secret);
-    let is_name = |name: &[u8]| !name.contains(&b'.');
-    let names = std::fs::read_dir(backing)?.collect::<std::io::Result<Vec<_>>>()?;
-    let names: Vec<_> =
-        names.into_iter().map(|entry| entry.file_name()).filter(|name| is_name(name.as_bytes())).collect();
+    Ok(!has_stored_names(backing)? || has_names_of(backing, &BucketKeys::new(secret))?)
+}
+
+/// Whether a name in `folder` looks like one that an encrypted bucket has stored.
+///
+/// # Errors
+/// The folder cannot be read.
+pub fn has_stored_names(folder: &Path) -> FsResult<bool> {
+    Ok(!stored_names(folder)?.is_empty())
+}
+
+/// Whether a name in `folder` was stored with these keys.
+pub(super) fn has_names_of(folder: &Path, keys: &BucketKeys) -> FsResult<bool> {
     let is_own = |name: &OsString| {
         if !is_carrier(name.as_bytes()) {
             return keys.open_name(name.as_bytes()).is_ok();
         }
-        let mut rest = std::fs::read_dir(backing.join(name)).into_iter().flatten().flatten();
+        let mut rest = std::fs::read_dir(folder.join(name)).into_iter().flatten().flatten();
         rest.any(|entry| keys.open_long_name(name.as_bytes(), entry.file_name().as_bytes()).is_ok())
     };
-    Ok(names.is_empty() || names.iter().any(is_own))
+    Ok(stored_names(folder)?.iter().any(is_own))
+}
+
+fn stored_names(folder: &Path) -> FsResult<Vec<OsString>> {
+    let mut names = super::source::names_in(folder)?;
+    names.retain(|name| looks_stored(name.as_bytes()));
+    Ok(names)
 }

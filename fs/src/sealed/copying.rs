@@ -3,24 +3,22 @@
 //! A file gets its modification time last. So a copy that was interrupted continues with the files that do not have the right one.
 //! At the end, every file is compared with its source: a power cut may have left a file with the right time and without its data.
 
-use super::bucket::SealedBucket;
+use super::bucket::{SealedBucket, has_names_of};
 use super::fs::SealedFs;
+use super::source::{Source, of_source};
 use crate::error::{FsError, FsResult};
 use crate::import::{ImportProgress, Unread, Watch};
-use crate::loopback::grow;
 use crate::path::BucketPath;
-use crate::stat::{Kind, OWN_XATTRS, Stat};
+use crate::stat::{Kind, Stat};
 use crate::vfs::{Attr, Fh, Ino, NODE, ReadFs, SetAttr, SetTime, Vfs};
 use rustix::fs::{CWD, XattrFlags};
 use rustix::io::Errno;
 use std::collections::HashMap;
 use std::collections::hash_map::Entry;
-use std::ffi::{OsStr, OsString};
-use std::fs::{File, OpenOptions};
-use std::io::Read;
+use std::ffi::OsStr;
 use std::ops::ControlFlow;
 use std::os::unix::ffi::OsStrExt;
-use std::os::unix::fs::{MetadataExt, OpenOptionsExt};
+use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -34,7 +32,8 @@ type Place<'a> = (Ino, &'a OsStr);
 
 impl SealedBucket {
     /// Copy the folder `source` into the bucket: files, folders, links, owners, permissions, times and attributes. What an earlier
-    /// call has copied is only compared. Returns what could not be copied, too.
+    /// call has copied is only compared. Returns what could not be copied, too. If `source` has stored files of a bucket
+    /// with the same secret, they are decrypted as far as they can be.
     ///
     /// # Errors
     /// [`FsError::Busy`] while another call does the same; [`FsError::Interrupted`] if `watch` breaks, after which the same call continues; the disk is full; the ledger accepts nothing.
@@ -43,6 +42,7 @@ impl SealedBucket {
         let _alone = self.copying.try_lock().ok_or_else(busy)?;
         let mut copying = Copying {
             fs: self.vfs(),
+            source: Source { keys: has_names_of(source, &self.keys)?.then(|| Arc::clone(&self.keys)) },
             watch,
             progress: ImportProgress::default(),
             unread: Vec::new(),
@@ -59,6 +59,7 @@ impl SealedBucket {
 
 struct Copying<'a> {
     fs: Arc<SealedFs>,
+    source: Source,
     watch: Watch<'a>,
     progress: ImportProgress,
     unread: Vec<Unread>,
@@ -68,30 +69,6 @@ struct Copying<'a> {
     pieces: [Vec<u8>; 2],
     /// Everything was copied, and is compared now.
     is_comparing: bool,
-}
-
-/// An error about something in the source.
-fn of_source(path: &Path, error: impl Into<crate::error::ErrnoLike>) -> FsError {
-    FsError::os(format!("cannot read {}", path.display()), error)
-}
-
-/// Read as much as fits into `piece`, unless the file ends before.
-fn fill(file: &mut File, piece: &mut [u8]) -> std::io::Result<usize> {
-    let mut filled = 0;
-    while filled < piece.len() {
-        match file.read(&mut piece[filled..]) {
-            Ok(0) => break,
-            Ok(read) => filled += read,
-            Err(error) if error.kind() == std::io::ErrorKind::Interrupted => {}
-            Err(error) => return Err(error),
-        }
-    }
-    Ok(filled)
-}
-
-fn open(path: &Path) -> FsResult<File> {
-    let flags = libc::O_NOFOLLOW | libc::O_NONBLOCK;
-    OpenOptions::new().read(true).custom_flags(flags).open(path).map_err(|error| of_source(path, error))
 }
 
 impl Copying<'_> {
@@ -111,23 +88,28 @@ impl Copying<'_> {
 
     /// Copy what is in a folder, and then its own attributes: the time changes with every new name in it.
     fn folder(&mut self, from: &Path, to: Ino, path: &BucketPath) -> FsResult<()> {
-        let names = std::fs::read_dir(from).and_then(|entries| entries.map(|entry| Ok(entry?.file_name())).collect());
-        let mut names: Vec<OsString> = names.map_err(|error| of_source(from, error))?;
-        names.sort_unstable();
-        for name in names {
+        for (name, from) in self.source.entries(from, path.is_root())? {
             let copied = path.join(&name).map_err(FsError::from);
-            let copied = copied.and_then(|path| self.entry(&from.join(&name), (to, &name), &path));
+            let copied = copied.and_then(|path| self.entry(&from, (to, &name), &path));
             match copied {
                 Err(error) if error.is_of_one() || matches!(error, FsError::Path(_)) => {
                     let path = path.join(&name).unwrap_or_else(|_| path.clone());
-                    self.unread.push(Unread { path, problem: error.to_string() });
+                    self.left_out(&path, error.to_string());
                 }
                 copied => copied?,
             }
             self.report_progress()?;
         }
         let stat = Stat::of_name(CWD, from.as_os_str()).map_err(|error| of_source(from, error.errno()))?;
-        self.attributes(from, &stat, to)
+        self.attributes((from, &stat), to, path)
+    }
+
+    /// Note that the copy lacks `path`, or a part of it.
+    fn left_out(&mut self, path: &BucketPath, problem: String) {
+        let unread = Unread { path: path.clone(), problem };
+        if self.unread.last() != Some(&unread) {
+            self.unread.push(unread);
+        }
     }
 
     fn report_progress(&mut self) -> FsResult<()> {
@@ -154,13 +136,13 @@ impl Copying<'_> {
                 return copied;
             }
             (Kind::File, found) => self.file((from, &stat), to, found, path)?,
-            (Kind::Symlink, found) => self.link((from, &stat), to, found)?,
+            (Kind::Symlink, found) => self.link((from, &stat), to, found, path)?,
             (_, Some(found)) => found.ino,
             (_, None) => {
                 let mode = from.symlink_metadata().map_err(|error| of_source(from, error))?.mode();
                 let made = self.fs.mknod(to.0, to.1, mode, stat.rdev, NODE)?;
                 self.progress.special += 1;
-                self.attributes(from, &stat, made.ino).map(|()| made.ino)?
+                self.attributes((from, &stat), made.ino, path).map(|()| made.ino)?
             }
         };
         match self.linked.entry((stat.dev, stat.ino)) {
@@ -187,9 +169,14 @@ impl Copying<'_> {
         }
     }
 
-    fn link(&mut self, (from, stat): (&Path, &Stat), to: Place<'_>, found: Option<Attr>) -> FsResult<Ino> {
-        let target = std::fs::read_link(from).map_err(|error| of_source(from, error))?;
-        let target = target.as_os_str().as_bytes();
+    fn link(
+        &mut self,
+        (from, stat): (&Path, &Stat),
+        to: Place<'_>,
+        found: Option<Attr>,
+        path: &BucketPath,
+    ) -> FsResult<Ino> {
+        let target = self.source.target(from)?;
         let ino = match found {
             Some(found) if self.fs.readlink(found.ino).is_ok_and(|there| there == target) => found.ino,
             found => {
@@ -197,11 +184,11 @@ impl Copying<'_> {
                     self.fs.forget(other.ino, 1);
                     self.remove(to, other.stat.kind)?;
                 }
-                self.fs.symlink(to.0, to.1, target, NODE)?.ino
+                self.fs.symlink(to.0, to.1, &target, NODE)?.ino
             }
         };
         self.progress.files += u64::from(!self.is_comparing);
-        self.attributes(from, stat, ino).map(|()| ino)
+        self.attributes((from, stat), ino, path).map(|()| ino)
     }
 
     /// Copy a regular file, or give its copy another name if it has one already.
@@ -216,12 +203,12 @@ impl Copying<'_> {
         if let Some(found) = found {
             let is_it = match first {
                 Some(first) => first == found.ino,
-                None if self.is_comparing => self.is_same(from, &found)?,
-                None => (found.stat.size, found.stat.mtime_ns) == (stat.size, stat.mtime_ns),
+                None if self.is_comparing => self.is_same(from, &found, path)?,
+                None => (found.stat.size, found.stat.mtime_ns) == (self.source.size(stat), stat.mtime_ns),
             };
             if is_it {
                 self.progress.known += u64::from(!self.is_comparing);
-                return self.attributes(from, stat, found.ino).map(|()| found.ino);
+                return self.attributes((from, stat), found.ino, path).map(|()| found.ino);
             }
             self.fs.forget(found.ino, 1);
             self.remove(to, Kind::File)?;
@@ -233,16 +220,16 @@ impl Copying<'_> {
         }
         let (attr, opened) = self.fs.create(to.0, to.1, INCOMPLETE, libc::O_WRONLY | libc::O_EXCL, NODE)?;
         // While the file is open, its attributes belong to the same change as its content.
-        let copied = self.content(from, attr.ino, opened.fh).and_then(|()| self.attributes(from, stat, attr.ino));
+        let copied =
+            self.content(from, attr.ino, opened.fh).and_then(|()| self.attributes((from, stat), attr.ino, path));
         self.fs.release(opened.fh);
         if let Err(error) = copied {
             self.fs.forget(attr.ino, 1);
             // Nobody should take a part of the file for all of it.
             return self.remove(to, Kind::File).and(Err(error));
         }
-        if self.is_comparing && !self.is_same(from, &self.fs.getattr(attr.ino)?)? {
-            let problem = "the file was changed while it was copied".to_owned();
-            self.unread.push(Unread { path: path.clone(), problem });
+        if self.is_comparing && !self.is_same(from, &self.fs.getattr(attr.ino)?, path)? {
+            self.left_out(path, "the file was changed while it was copied".to_owned());
         }
         self.progress.files += u64::from(!self.is_comparing);
         Ok(attr.ino)
@@ -250,46 +237,62 @@ impl Copying<'_> {
 
     /// Copy the content of a file. Pieces of zeros become holes.
     fn content(&mut self, from: &Path, ino: Ino, to: Fh) -> FsResult<()> {
-        let (mut source, mut at, mut end) = (open(from)?, 0, 0);
-        loop {
+        let source = self.source.open(from)?;
+        let (mut next, mut end) = (0, 0);
+        while let Some(at) = source.next_data(next)? {
             let piece = &mut self.pieces[0];
-            let read = fill(&mut source, piece).map_err(|error| of_source(from, error))?;
+            let read = source.read(at, piece)?;
             if read == 0 {
                 break;
             }
+            next = at + read as u64;
             if piece[..read].iter().any(|byte| *byte != 0) {
-                self.fs.write(to, at, &piece[..read], false)?;
-                end = at + read as u64;
+                // Less is written only if the disk is full.
+                if self.fs.write(to, at, &piece[..read], false)? < read {
+                    return Err(Errno::NOSPC.into());
+                }
+                end = next;
             }
-            at += read as u64;
             if !self.is_comparing {
                 self.progress.bytes += read as u64;
                 self.report_progress()?;
             }
         }
-        if end < at {
-            self.fs.setattr(ino, Some(to), SetAttr { size: Some(at), ..SetAttr::default() }, NODE)?;
+        let size = source.size()?;
+        if end < size {
+            self.fs.setattr(ino, Some(to), SetAttr { size: Some(size), ..SetAttr::default() }, NODE)?;
         }
         Ok(())
     }
 
-    /// Whether a copy has the content of its source.
-    fn is_same(&mut self, from: &Path, copy: &Attr) -> FsResult<bool> {
-        let mut source = open(from)?;
+    /// Whether a copy has the content of its source. Notes what is lost in the source itself.
+    fn is_same(&mut self, from: &Path, copy: &Attr, path: &BucketPath) -> FsResult<bool> {
+        let source = self.source.open(from)?;
+        if let Some(loss) = source.loss() {
+            self.left_out(path, loss);
+        }
         let fh = self.fs.open(copy.ino, libc::O_RDONLY, NODE)?.fh;
         let mut compare = || -> FsResult<bool> {
-            let ([piece, copied], mut at) = (&mut self.pieces, 0);
+            let [piece, copied] = &mut self.pieces;
+            let mut next = 0;
             loop {
-                let read = fill(&mut source, piece).map_err(|error| of_source(from, error))?;
+                let in_copy = match self.fs.lseek(fh, next as i64, libc::SEEK_DATA) {
+                    Err(error) if error.errno() == Errno::NXIO => None,
+                    found => Some(found? as u64),
+                };
+                // Holes that both have are skipped.
+                let Some(at) = source.next_data(next)?.into_iter().chain(in_copy).min() else { break };
+                let read = source.read(at, piece)?;
                 let there = self.fs.read(fh, at, copied)?;
                 if piece[..read] != copied[..there] {
                     return Ok(false);
                 }
                 if read == 0 {
-                    return Ok(true);
+                    break;
                 }
-                at += read as u64;
+                next = at + read as u64;
             }
+            Ok(source.size()? == copy.stat.size)
         };
         let is_same = compare();
         self.fs.release(fh);
@@ -301,7 +304,7 @@ impl Copying<'_> {
     }
 
     /// Give the copy `ino` the attributes of its source, the times last.
-    fn attributes(&self, from: &Path, stat: &Stat, ino: Ino) -> FsResult<()> {
+    fn attributes(&mut self, (from, stat): (&Path, &Stat), ino: Ino, path: &BucketPath) -> FsResult<()> {
         let there = self.fs.getattr(ino)?.stat;
         if (there.uid, there.gid) != (stat.uid, stat.gid) {
             let owner = SetAttr { uid: Some(stat.uid), gid: Some(stat.gid), ..SetAttr::default() };
@@ -311,7 +314,11 @@ impl Copying<'_> {
                 set => drop(set?),
             }
         }
-        self.extended_attributes(from, ino)?;
+        match self.extended_attributes(from, ino) {
+            // The content matters more, so the file stays.
+            Err(error) if error.is_of_one() => self.left_out(path, format!("an attribute is missing: {error}")),
+            copied => copied?,
+        }
         let there = self.fs.getattr(ino)?.stat;
         let mode = Some(stat.mode).filter(|mode| stat.kind != Kind::Symlink && there.mode != *mode);
         if mode.is_some() || there.mtime_ns != stat.mtime_ns {
@@ -321,28 +328,20 @@ impl Copying<'_> {
         Ok(())
     }
 
+    /// Copy all extended attributes that can be copied. Returns the error of the first one that cannot.
     fn extended_attributes(&self, from: &Path, ino: Ino) -> FsResult<()> {
-        let names = match grow(|buffer| rustix::fs::llistxattr(from, buffer)) {
-            Err(error) if error.errno() == Errno::OPNOTSUPP => return Ok(()),
-            names => names.map_err(|error| of_source(from, error.errno()))?,
-        };
-        for name in names.split(|byte| *byte == 0).filter(|name| !name.is_empty()) {
-            if name.starts_with(OWN_XATTRS.as_bytes()) {
-                continue;
-            }
-            let name = OsStr::from_bytes(name);
-            let value = grow(|buffer| rustix::fs::lgetxattr(from, name, buffer));
-            let value = value.map_err(|error| of_source(from, error.errno()))?;
-            if self.fs.getxattr(ino, name).is_ok_and(|there| there == value) {
+        let mut copied = Ok(());
+        for (name, value) in self.source.attributes(from)? {
+            if self.fs.getxattr(ino, &name).is_ok_and(|there| there == value) {
                 continue;
             }
             let is_of_system = !name.as_bytes().starts_with(b"user.") && !name.as_bytes().starts_with(b"system.");
-            match self.fs.setxattr(ino, name, &value, XattrFlags::empty()) {
+            match self.fs.setxattr(ino, &name, &value, XattrFlags::empty()) {
                 // Labels of the system, which only root may set.
                 Err(error) if is_of_system && matches!(error.errno(), Errno::PERM | Errno::OPNOTSUPP) => {}
-                set => set?,
+                set => copied = copied.and(set),
             }
         }
-        Ok(())
+        copied
     }
 }

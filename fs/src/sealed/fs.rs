@@ -2,6 +2,7 @@
 
 use super::open_files::{OpenFile, OpenFiles};
 use super::places::too_long;
+use super::set_aside::SetAside;
 use crate::cipher::{BucketKeys, Label, RECORD_BYTES, TEXT_BYTES, is_carrier, opened_size};
 use crate::error::{FsError, FsResult};
 use crate::loopback::LoopbackFs;
@@ -26,6 +27,7 @@ pub struct SealedFs {
     pub(super) keys: Arc<BucketKeys>,
     pub(super) recorder: Arc<Recorder>,
     files: OpenFiles,
+    pub(super) set_aside: SetAside,
     /// Held while the directory of a long name is made or removed.
     pub(super) long_names: Mutex<()>,
 }
@@ -39,8 +41,13 @@ fn stored_flags(flags: i32) -> i32 {
 
 impl SealedFs {
     /// Serve the files of `inner`, decrypted with `keys`.
-    pub(super) fn new(inner: Arc<LoopbackFs>, recorder: Arc<Recorder>, keys: Arc<BucketKeys>) -> Self {
-        Self { inner, keys, recorder, files: OpenFiles::default(), long_names: Mutex::default() }
+    pub(super) fn new(
+        inner: Arc<LoopbackFs>,
+        recorder: Arc<Recorder>,
+        keys: Arc<BucketKeys>,
+        set_aside: SetAside,
+    ) -> Self {
+        Self { inner, keys, recorder, set_aside, files: OpenFiles::default(), long_names: Mutex::default() }
     }
 
     fn shown(&self, mut attr: Attr) -> FsResult<Attr> {
@@ -137,6 +144,7 @@ impl ReadFs for SealedFs {
                 let is_unchanged = self.inner.getattr(ino).is_ok_and(|now| self.files.is_as_seen(ino, &now.stat));
                 return Ok(Opened { is_unchanged, ..opened });
             }
+            self.recognize(ino);
             let mut content = file.content.write();
             let opened = self.inner.open(ino, stored_flags(flags), who)?;
             *content = None;
@@ -247,6 +255,7 @@ impl Vfs for SealedFs {
     }
 
     fn link(&self, ino: Ino, parent: Ino, name: &OsStr, who: Caller) -> FsResult<Attr> {
+        self.recognize(ino);
         self.shown(self.make((parent, name), who, |place| self.inner.link(ino, place.dir, &place.name, who))?)
     }
 
@@ -257,17 +266,21 @@ impl Vfs for SealedFs {
     fn rmdir(&self, parent: Ino, name: &OsStr, who: Caller) -> FsResult<()> {
         let remove = || self.take((parent, name), who, |place| self.inner.rmdir(place.dir, &place.name, who));
         match remove() {
-            // It may contain only empty folders of long names, which a crash has left.
+            // It may contain only what the mount does not show.
             Err(error) if error.errno() == Errno::NOTEMPTY && self.tidy_target((parent, name))? => remove(),
             removed => removed,
         }
     }
 
     fn rename(&self, from: (Ino, &OsStr), to: (Ino, &OsStr), flags: RenameFlags, who: Caller) -> FsResult<()> {
+        self.recognize_at(from.0, from.1);
+        if flags.contains(RenameFlags::EXCHANGE) {
+            self.recognize_at(to.0, to.1);
+        }
         let source = self.find(from.0, from.1)?;
         let moved = self.make(to, who, |target| self.inner.rename(source.at(), target.at(), flags, who));
         let moved = match moved {
-            // The directory that is replaced may contain only empty folders of long names, which a crash has left.
+            // The directory that is replaced may contain only what the mount does not show.
             Err(error) if error.errno() == Errno::NOTEMPTY && self.tidy_target(to)? => {
                 self.make(to, who, |target| self.inner.rename(source.at(), target.at(), flags, who))
             }
@@ -285,6 +298,7 @@ impl Vfs for SealedFs {
         if others.is_empty() && !others.drop_set_id {
             return self.getattr(ino);
         }
+        self.recognize(ino);
         self.shown(self.inner.setattr(ino, fh, others, who)?)
     }
 
@@ -318,6 +332,7 @@ impl Vfs for SealedFs {
     }
 
     fn setxattr(&self, ino: Ino, name: &OsStr, value: &[u8], flags: XattrFlags) -> FsResult<()> {
+        self.recognize(ino);
         self.set_attribute(ino, name, value, flags)
     }
 

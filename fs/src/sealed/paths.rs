@@ -3,7 +3,7 @@
 use super::bucket::SealedBucket;
 use crate::bucket::{ContentCheck, Found, FoundKind, Stored, SyncReport};
 use crate::cipher::{BucketKeys, is_carrier, opened_size};
-use crate::error::{FsError, FsResult};
+use crate::error::FsResult;
 use crate::path::BucketPath;
 use crate::verified::Verified;
 use rustix::io::Errno;
@@ -79,27 +79,15 @@ impl SealedBucket {
     /// As there.
     pub fn remove(&self, path: &BucketPath) -> FsResult<u64> {
         let stored = self.stored_path(path)?;
+        if self.inner().inspect(&stored)?.is_none()
+            && let Some(stray) = self.stray_at(path)?
+        {
+            return self.remove_stray(&stray, path);
+        }
+        self.fs.recognize_path(path, drop);
         let number = self.inner().remove(&stored)?;
         self.tidy(&stored);
         Ok(number)
-    }
-
-    /// As [`LoopbackBucket::accept`](crate::LoopbackBucket::accept), if it opens: nobody could read the rest.
-    ///
-    /// # Errors
-    /// As there; [`FsError::Damaged`].
-    pub fn accept(&self, path: &BucketPath) -> FsResult<u64> {
-        let stored = self.stored_path(path)?;
-        if let Some(Found { kind: FoundKind::File, .. }) = self.inner().inspect(&stored)? {
-            let file = self.inner().open_file(&stored)?;
-            let size = file.metadata()?.len();
-            let opened = self.inner().recorder().outboards.hash_again(&file, size)?;
-            if opened.is_none_or(|hashed| !hashed.is_opened) {
-                let text = format!("{path} cannot be opened with the key of the bucket, or is damaged");
-                return Err(FsError::Damaged(text));
-            }
-        }
-        self.inner().accept(&stored)
     }
 
     /// As [`LoopbackBucket::make_dir`](crate::LoopbackBucket::make_dir).
@@ -112,7 +100,7 @@ impl SealedBucket {
         self.inner().make_dir(&stored, mode).inspect_err(|_| self.tidy(&stored))
     }
 
-    fn make_carrier(&self, stored: &BucketPath) -> FsResult<()> {
+    pub(super) fn make_carrier(&self, stored: &BucketPath) -> FsResult<()> {
         let Some(carrier) = carrier_of(stored) else { return Ok(()) };
         match self.inner().make_dir(&carrier, 0o755) {
             Err(error) if error.errno() == Errno::EXIST => Ok(()),
@@ -126,7 +114,15 @@ impl SealedBucket {
     /// As there.
     pub fn remove_dir(&self, path: &BucketPath) -> FsResult<()> {
         let stored = self.stored_path(path)?;
-        self.inner().remove_dir(&stored)?;
+        self.fs.recognize_path(path, drop);
+        match self.inner().remove_dir(&stored) {
+            Err(error) if error.errno() == Errno::NOTEMPTY => {
+                let (dir, _) = self.inner().find(&stored)?;
+                self.fs.set_strays_aside(dir.ino)?;
+                self.inner().remove_dir(&stored)?;
+            }
+            removed => removed?,
+        }
         self.tidy(&stored);
         Ok(())
     }
@@ -136,6 +132,8 @@ impl SealedBucket {
     /// # Errors
     /// As there.
     pub fn rename(&self, from: &BucketPath, to: &BucketPath) -> FsResult<()> {
+        self.fs.recognize_path(from, |ino| self.fs.recognize(ino));
+        self.fs.recognize_path(to, drop);
         let (from, to) = (self.stored_path(from)?, self.stored_path(to)?);
         self.make_carrier(&to)?;
         self.inner().rename(&from, &to).inspect_err(|_| self.tidy(&to))?;
@@ -182,8 +180,10 @@ impl SealedBucket {
     /// # Errors
     /// As there.
     pub fn inspect(&self, path: &BucketPath) -> FsResult<Option<Found>> {
-        let found = self.inner().inspect(&self.stored_path(path)?)?;
-        Ok(found.map(|found| self.opened(path.clone(), found)))
+        match self.inner().inspect(&self.stored_path(path)?)? {
+            Some(found) => Ok(Some(self.opened(path.clone(), found))),
+            None => Ok(self.stray_at(path)?.map(|stray| Found { path: path.clone(), ..stray })),
+        }
     }
 
     /// As [`LoopbackBucket::open_verified`](crate::LoopbackBucket::open_verified): `size` and `expected` are those of the stored

@@ -121,10 +121,10 @@ impl SealedFs {
         }
     }
 
-    /// As [`SealedFs::tidy_dir`], in the directory that may be at `name`.
+    /// Empty the directory that may be at `name` of what the mount does not show. Returns whether there was any.
     pub(super) fn tidy_target(&self, (parent, name): (Ino, &OsStr)) -> FsResult<bool> {
         let dir = self.lookup(parent, name)?.ino;
-        let tidied = self.tidy_dir(dir);
+        let tidied = self.tidy_dir(dir).and_then(|had_carriers| Ok(self.set_strays_aside(dir)? || had_carriers));
         self.forget(dir, 1);
         tidied
     }
@@ -155,7 +155,11 @@ impl SealedFs {
     }
 
     /// The long name whose first part is `carrier`, with the number and type of its file.
-    fn in_carrier(&self, dir: Ino, carrier: &OsStr) -> FsResult<Option<(OsString, u64, Option<crate::stat::Kind>)>> {
+    pub(super) fn in_carrier(
+        &self,
+        dir: Ino,
+        carrier: &OsStr,
+    ) -> FsResult<Option<(OsString, u64, Option<crate::stat::Kind>)>> {
         let ino = match self.inner.lookup(dir, carrier) {
             Err(error) if error.errno() == Errno::NOENT => return Ok(None),
             found => found?.ino,
@@ -175,7 +179,7 @@ impl SealedFs {
     }
 
     /// Remove directories of long names that a crash left empty in `dir`. Returns whether there were any.
-    pub(super) fn tidy_dir(&self, dir: Ino) -> FsResult<bool> {
+    fn tidy_dir(&self, dir: Ino) -> FsResult<bool> {
         let (fh, mut carriers) = (self.inner.opendir(dir)?, Vec::new());
         let read = self.inner.readdir(fh, 0, &mut |entry| {
             if is_carrier(entry.name.as_bytes()) {

@@ -96,6 +96,27 @@ fn a_clean_file_edited_while_the_node_was_dead_stays_foreign() {
 
 // docs: SEMANTICS#crashes
 #[test]
+fn a_new_name_before_a_kill_does_not_make_foreign_content_recovered() {
+    for (is_link, is_delivered) in [(false, false), (false, true), (Driver::LINKS, false), (Driver::LINKS, true)] {
+        let driver = Driver::new();
+        driver.write("a", b"1").unwrap();
+        driver.sync();
+        driver.seal();
+        tamper(&driver.backing("a"), b"theirs");
+        if !is_delivered {
+            driver.hold_back();
+        }
+        if is_link { driver.link("a", "b") } else { driver.mv("a", "b") }.unwrap();
+        if is_delivered {
+            driver.bucket.drain().unwrap();
+        }
+        let reported = driver.crash("boot", Lost::default()).reported();
+        assert!(reported[1..].iter().all(|it| !it.contains("put") || it.starts_with("foreign")), "{reported:?}");
+    }
+}
+
+// docs: SEMANTICS#crashes
+#[test]
 fn a_change_that_reports_nothing_answers_for_nothing_that_comes_later() {
     let driver = Driver::new();
     for name in ["a", "b", "c"] {

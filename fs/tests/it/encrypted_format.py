@@ -180,7 +180,11 @@ def extract(keys, folder, target):
 
 
 def secret_of(recovery):
-    """Section 7: a plain key file of kind 3."""
+    """Section 9: a recovery key as wizefs writes it, or a plain key file of kind 3. A wrong key decrypts nothing."""
+    if recovery.startswith(b"WIZE1"):
+        characters = recovery.decode().strip().replace("-", "")[5:-6]
+        bits = "".join(f"{'QPZRY9X8GF2TVDW0S3JN54KHCE6MUA7L'.index(one):05b}" for one in characters)
+        return int(bits[:256], 2).to_bytes(32, "big")
     body, checksum = recovery[:-32], recovery[-32:]
     assert hashlib.sha256(body).digest() == checksum and body[:10] == b"wizekey\0\1\3", "no recovery file"
     return body[10:]

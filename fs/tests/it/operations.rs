@@ -226,6 +226,55 @@ fn truncate_and_symlinks_and_directories() {
     );
 }
 
+/// Everything that a program can do to the file `a` without replacing it. Some of it fails in some kinds of buckets.
+fn handle_in_every_way(driver: &Driver, mode: u32, after_each: impl Fn()) {
+    let now = wizefs_fs::vfs::SetAttr { mtime: Some(wizefs_fs::vfs::SetTime::Now), ..Default::default() };
+    let steps: [&dyn Fn() -> super::driver::Done; 7] = [
+        &|| driver.chmod("a", mode),
+        &|| driver.set("a", now),
+        &|| driver.mv("a", "b").and_then(|()| driver.mv("b", "a")),
+        &|| driver.link("a", "c").and_then(|()| driver.unlink("a")).and_then(|()| driver.mv("c", "a")),
+        &|| driver.append("a", b"more"),
+        &|| driver.truncate("a", 3),
+        &|| driver.open_file("a", libc::O_RDWR).map(|fh| driver.close(fh)),
+    ];
+    for step in steps {
+        let _may_fail = step();
+        after_each();
+        driver.sync();
+        after_each();
+    }
+}
+
+// docs: SEMANTICS#foreign-content
+#[test]
+fn foreign_content_stays_foreign_until_it_is_accepted_or_replaced() {
+    for is_accepted in [true, false] {
+        let mut driver = Driver::new();
+        driver.write("a", b"mine").unwrap();
+        driver.sync();
+        driver.seal();
+        tamper(&driver.backing("a"), b"theirs");
+        for mode in [0o600, 0o640] {
+            handle_in_every_way(&driver, mode, || {
+                let opened = driver.open_file("a", libc::O_RDONLY).map(|fh| driver.close(fh));
+                assert_eq!(opened.is_ok(), Driver::OPENS_FOREIGN);
+            });
+            driver = driver.reopen();
+        }
+        let reported = driver.reported();
+        let puts: Vec<_> = reported[1..].iter().filter(|change| change.contains("put")).collect();
+        assert!(puts.len() > 1 && puts.iter().all(|put| put.starts_with("foreign")), "{reported:?}");
+        if is_accepted {
+            driver.bucket.accept(&BucketPath::new("a").unwrap()).unwrap();
+        } else {
+            driver.write("a", b"all new").unwrap();
+        }
+        driver.append("a", b"more").unwrap();
+        assert_eq!(driver.reported().last().unwrap(), "put a");
+    }
+}
+
 // docs: SEMANTICS#foreign-content, SEMANTICS#causes
 #[test]
 fn a_foreign_change_is_never_signed_as_a_programs() {

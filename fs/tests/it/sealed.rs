@@ -40,6 +40,7 @@ mod driver {
     }
 }
 mod attacks;
+mod damage;
 mod format;
 mod own;
 

@@ -293,4 +293,8 @@ impl ChangeSink for WakingSink {
     fn unsealed(&self, visit: &mut dyn FnMut(&wizefs_fs::BucketPath)) -> Result<(), SinkError> {
         self.notary.unsealed(visit)
     }
+
+    fn has_link(&self, path: &wizefs_fs::BucketPath, target: &[u8]) -> Result<bool, SinkError> {
+        self.notary.has_link(path, target)
+    }
 }

@@ -156,6 +156,10 @@ impl ChangeSink for Follower {
         self.ledger.local_scan(&prefix, &mut |key, value| visit(&key[head..], value)).map_err(trouble)
     }
 
+    fn has_link(&self, path: &BucketPath, target: &[u8]) -> Result<bool, SinkError> {
+        crate::notary::has_link(&self.ledger, &self.bucket, path, target)
+    }
+
     /// Visit the marked paths. A path stays marked until its data is on disk.
     fn unsealed(&self, visit: &mut dyn FnMut(&BucketPath)) -> Result<(), SinkError> {
         let paths = all_to_do(&self.ledger, &self.bucket, usize::MAX, &BTreeSet::new()).map_err(trouble)?;

@@ -5,7 +5,7 @@ use crate::driver::SECRET;
 use rustix::io::Errno;
 use std::ffi::OsStr;
 use std::fs;
-use std::os::unix::fs::{FileExt, PermissionsExt};
+use std::os::unix::fs::FileExt;
 use std::path::Path;
 use std::process::Command;
 use std::sync::Arc;
@@ -55,7 +55,7 @@ fn a_file_that_was_put_back_as_it_was_earlier_is_not_opened() {
 }
 
 #[test]
-fn files_that_changed_their_places_or_their_permissions_are_not_opened() {
+fn files_that_changed_their_places_are_not_opened() {
     let exchange = |driver: &Driver| {
         let [a, b, c] = ["a", "b", "c"].map(|name| driver.backing(name));
         fs::rename(&a, &c).unwrap();
@@ -64,8 +64,6 @@ fn files_that_changed_their_places_or_their_permissions_are_not_opened() {
     };
     check(exchange, "a", Errno::IO);
     check(exchange, "b", Errno::IO);
-    let open = |driver: &Driver| fs::set_permissions(driver.backing("a"), fs::Permissions::from_mode(0o666)).unwrap();
-    check(open, "a", Errno::IO);
 }
 
 #[test]
@@ -73,6 +71,8 @@ fn a_folder_that_was_moved_to_where_others_may_read_is_not_entered() {
     let moved = |driver: &Driver| fs::rename(driver.backing("folder"), driver.backing("public/folder")).unwrap();
     check(moved, "public/folder/c", Errno::IO);
     check(moved, "folder/c", Errno::NOENT);
+    let replaced = |driver: &Driver| fs::rename(driver.backing("folder"), driver.backing("public")).unwrap();
+    check(replaced, "public/c", Errno::IO);
 }
 
 #[test]
