@@ -39,6 +39,11 @@ pub(crate) async fn answer<T: Serialize + Send + 'static>(
     }
 }
 
+/// `reply` with a warning if the request has chosen a weak passphrase.
+pub(crate) fn warn_if_weak<T>(reply: T, passphrase: Option<&[u8]>) -> crate::api::Warned<T> {
+    crate::api::Warned { reply, warning: passphrase.and_then(crate::passphrase::weakness).map(str::to_owned) }
+}
+
 /// Run a blocking call of the node on a worker thread.
 pub(crate) async fn blocking<T: Send + 'static>(work: impl FnOnce() -> Result<T> + Send + 'static) -> Result<T> {
     let result = Arc::new(Mutex::new(None));

@@ -28,6 +28,7 @@ pub mod passphrase;
 pub mod peer;
 mod port;
 pub mod proof_check;
+mod recovery_key;
 pub mod registry;
 pub mod rest;
 pub mod root;

@@ -19,6 +19,7 @@ pub(crate) mod wallets;
 pub use buckets::encryption::key_file;
 pub(crate) use buckets::findings::Finished;
 pub use buckets::imports::Started;
+pub(crate) use buckets::rescue::Rescue;
 pub use chain::events::Cursor;
 pub use chain::history::{LogQuery, integrity_of_folder, rebuild_folder};
 pub(crate) use cluster::Opening;

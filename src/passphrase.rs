@@ -1,6 +1,11 @@
 //! Reads a passphrase from a file, another program, or the terminal, and knows the forms in which it may have been used.
 
+mod strength;
+
+pub(crate) use strength::weakness;
+
 use crate::error::{Error, Kind, Result};
+use crate::terminal::Terminal;
 use crate::text_file;
 use icu_normalizer::{ComposingNormalizerBorrowed, DecomposingNormalizerBorrowed};
 use rustix::process::{Signal, getpid, kill_process};
@@ -26,7 +31,7 @@ pub struct PassArgs {
     /// Read the passphrase from the first line of FILE
     #[arg(long, value_name = "FILE", env = "WIZEFS_PASSFILE", hide_env = true, conflicts_with = "extpass")]
     pub passfile: Option<PathBuf>,
-    /// Take the first line that COMMAND prints as the passphrase
+    /// Take the first line that COMMAND prints as the passphrase; it is run without a shell
     #[arg(long, value_name = "COMMAND", env = "WIZEFS_EXTPASS", hide_env = true)]
     pub extpass: Option<String>,
 }
@@ -40,13 +45,21 @@ pub struct Passphrase {
     /// The same as text, without the byte-order mark and the blanks at the end.
     text: Zeroizing<String>,
     is_unicode: bool,
+    /// Its file or program has more than the passphrase.
+    is_followed: bool,
 }
 
 impl Passphrase {
     /// Create a passphrase from the bytes `given`. Its text is the first line of `content`.
     pub fn new(given: Secret, content: &[u8]) -> Passphrase {
         let (text, is_unicode) = text_file::first_line(content);
-        Passphrase { given, text: Zeroizing::new(text.trim_end().to_owned()), is_unicode }
+        let text = Zeroizing::new(text.trim_end().to_owned());
+        let mut passphrase = Passphrase { given, text, is_unicode, is_followed: false };
+        passphrase.is_followed = match text_file::decode(content).map(Zeroizing::new) {
+            Ok(all) => all.lines().skip(1).any(|line| !line.trim().is_empty()),
+            Err(_) => passphrase.for_new().len() < content.trim_ascii_end().len(),
+        };
+        passphrase
     }
 
     /// What to do about a wrong passphrase, if its encoding may be the reason.
@@ -120,16 +133,38 @@ impl PassArgs {
         }
     }
 
-    /// A new passphrase, which the user types twice.
+    /// A new passphrase, which the user types twice. If it is weak, or may not be what the user means, a warning is printed.
     ///
     /// # Errors
-    /// As [`PassArgs::read`]; [`Kind::Passphrase`] if the two differ.
+    /// As [`PassArgs::read`]; [`Kind::Passphrase`] if the two differ, or if it is certainly not the secret that the user means.
     pub fn read_new(&self, what: &str) -> Result<Secret> {
+        let of_command = self.extpass.as_deref().filter(|_| self.passfile.is_none()).map(strength::check_command);
+        let of_command = of_command.transpose()?.flatten();
         let first = self.read(what)?;
         if !self.is_given() && of_terminal("Again: ")?.given != first.given {
             return Err(Error::new(Kind::Passphrase, "the passphrases do not match"));
         }
-        Ok(first.for_new())
+        let secret = first.for_new();
+        let from =
+            self.passfile.as_ref().map_or("the output of --extpass".to_owned(), |path| path.display().to_string());
+        let of_rest = first.is_followed.then(|| strength::check_first_line(&secret, &from)).transpose()?;
+        for warning in [of_command, of_rest.as_deref(), weakness(&secret)].into_iter().flatten() {
+            Terminal::new(false, false).alert(warning);
+        }
+        Ok(secret)
+    }
+}
+
+/// A secret that is no passphrase: what the user types, or all that is piped in.
+///
+/// # Errors
+/// [`Kind::Passphrase`] if it cannot be read.
+pub(crate) fn read_secret(prompt: &str) -> Result<Secret> {
+    let cannot = |e: std::io::Error| Error::io(Kind::Passphrase, "cannot read standard input", &e);
+    if std::io::stdin().is_terminal() {
+        ask(prompt).map_err(cannot)?
+    } else {
+        beginning(std::io::stdin()).map_err(cannot)
     }
 }
 
@@ -142,7 +177,9 @@ fn of_file(path: &Path) -> Result<Passphrase> {
 fn of_program(command: &str) -> Result<Passphrase> {
     let mut words = command.split_whitespace();
     let program = words.next().ok_or_else(|| Error::new(Kind::Usage, "--extpass needs a command"))?;
-    let cannot = |e: std::io::Error| Error::io(Kind::Passphrase, format!("cannot run {program}"), &e);
+    let explained =
+        |error: Error| if strength::has_shell_syntax(command) { error.hint(strength::NO_SHELL) } else { error };
+    let cannot = |e: std::io::Error| explained(Error::io(Kind::Passphrase, format!("cannot run {program}"), &e));
     let started = Command::new(program).args(words).stdin(Stdio::null()).stdout(Stdio::piped()).spawn();
     let mut running = started.map_err(cannot)?;
     let printed = running.stdout.take().ok_or_else(|| std::io::ErrorKind::BrokenPipe.into()).and_then(|mut stdout| {
@@ -153,13 +190,13 @@ fn of_program(command: &str) -> Result<Passphrase> {
     });
     let status = running.wait().map_err(cannot)?;
     if !status.success() {
-        return Err(Error::new(Kind::Passphrase, format!("{program} failed: {status}")));
+        return Err(explained(Error::new(Kind::Passphrase, format!("{program} failed: {status}"))));
     }
     first_line(printed.map_err(cannot)?, program)
 }
 
 /// Read as much as a passphrase can have.
-fn beginning(from: impl Read) -> std::io::Result<Secret> {
+pub(crate) fn beginning(from: impl Read) -> std::io::Result<Secret> {
     let mut bytes = Zeroizing::new(vec![0; ENOUGH]);
     let mut from = from.take(ENOUGH as u64);
     let mut length = 0;
@@ -245,7 +282,8 @@ mod tests {
         check(&"x".repeat(1025), None);
         let program = |command: &str| PassArgs { passfile: None, extpass: Some(command.into()) }.read_new("x");
         assert_eq!(*program("echo secret").unwrap(), b"secret");
-        assert_eq!(*program("seq 1 100000").unwrap(), b"1", "the rest of its output is read, but not kept");
+        let long = PassArgs { passfile: None, extpass: Some("seq 1 100000".into()) }.read("x").unwrap();
+        assert_eq!(*long.for_new(), b"1", "the rest of its output is read, but not kept");
         let endless = PassArgs { passfile: Some("/dev/zero".into()), extpass: None };
         assert_eq!(endless.read("x").err().unwrap().kind, Kind::Passphrase);
         assert_eq!(program("false").unwrap_err().kind, Kind::Passphrase);

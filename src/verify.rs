@@ -80,7 +80,11 @@ pub fn run(
         };
         let used = bucket.fs()?;
         // Of an encrypted bucket, what is stored is compared: the ledger has stored paths and hashes.
-        let (fs, stored) = (used.stored(), bucket.stored_path(&path)?);
+        let fs = used.stored();
+        let stored = match &*used {
+            AnyBucket::Sealed(encrypted) => encrypted.place_on_disk(&path).map_err(errors::fs)?,
+            _ => path.clone(),
+        };
         fs.drain().map_err(errors::fs)?;
         let (emit, reported_at) = (&mut emit, &mut reported_at);
         let mut check = Check { node, bucket: &bucket, fs: &fs, detail, reported_at, emit, summary: &mut summary };
@@ -318,8 +322,8 @@ impl Check<'_> {
                 if found.kind != FoundKind::File {
                     return Ok(Verdict::Foreign);
                 }
-                if self.fs.is_pending(path) {
-                    return Ok(Verdict::Pending);
+                if let Some(verdict) = self.unreported(path) {
+                    return Ok(verdict);
                 }
                 return Ok(if self.fs.is_read_only() { self.unreadable(path) } else { Verdict::Foreign });
             }
@@ -360,9 +364,47 @@ impl Check<'_> {
         }
     }
 
-    fn file(&mut self, path: &BucketPath, leaf: &Leaf, found: &Found) -> Result<Verdict> {
-        if self.fs.is_pending(path) {
+    /// The verdict on a file whose content is not recorded yet, if it is one.
+    fn unreported(&self, path: &BucketPath) -> Option<Verdict> {
+        if self.fs.is_pending_foreign(path) {
+            return Some(Verdict::Foreign);
+        }
+        self.fs.is_pending(path).then_some(Verdict::Pending)
+    }
+
+    /// A file at rest that the ledger knows by its size alone. It can differ, but it never counts as matching.
+    fn unhashed(&self, path: &BucketPath, cause: Cause, size: u64, found: &Found) -> Result<Verdict> {
+        if cause == Cause::Foreign {
+            return Ok(Verdict::Foreign);
+        }
+        // A copy gets the content only when it has a hash.
+        if Copies::of(self.node).is_copy(&self.bucket.id)? {
             return Ok(Verdict::Pending);
+        }
+        let damaged = |field, expected: String, found: String| Verdict::Damaged {
+            fields: vec![field],
+            expected,
+            found,
+            ranges: Vec::new(),
+        };
+        if found.size != size {
+            let bytes = |stored| format!("{} bytes", self.bucket.content_size(stored));
+            return Ok(damaged("size", bytes(size), bytes(found.size)));
+        }
+        let AnyBucket::Loopback(fs) = self.fs else { return Ok(Verdict::Pending) };
+        match fs.check_unhashed(path) {
+            Ok(true) => Ok(Verdict::Pending),
+            Ok(false) => Ok(Verdict::Foreign),
+            Err(error) if error.is_of_one() => {
+                Ok(damaged("content", "content that can be read".to_owned(), error.to_string()))
+            }
+            Err(error) => Err(errors::fs(error)),
+        }
+    }
+
+    fn file(&mut self, path: &BucketPath, leaf: &Leaf, found: &Found) -> Result<Verdict> {
+        if let Some(verdict) = self.unreported(path) {
+            return Ok(verdict);
         }
         let Content::File { size, hashes } = &leaf.content else {
             return Ok(Verdict::Damaged {
@@ -372,8 +414,7 @@ impl Check<'_> {
                 ranges: Vec::new(),
             });
         };
-        // Its content was recorded while the file was being written, so there is no hash to compare with.
-        let Some(hashes) = hashes else { return Ok(Verdict::Pending) };
+        let Some(hashes) = hashes else { return self.unhashed(path, leaf.cause, *size, found) };
         let checked = match self.fs.check_content(path, &hashes.blake3) {
             Err(error) if error.errno() == rustix::io::Errno::NOENT => return Ok(Verdict::Missing),
             // Content that cannot be read counts as different: a member with a wrong checksum, a bad block of the disk, a file

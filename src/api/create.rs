@@ -28,7 +28,8 @@ pub struct Create {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
     pub passphrase: Option<Passphrase>,
-    /// Absolute path of a new file for the key of an encrypted bucket, which opens it without the passphrase.
+    /// Absolute path of a new file for the key of an encrypted bucket, which opens it without the passphrase. If `from` has the
+    /// stored files of an encrypted bucket, it may be the existing recovery file of that one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
     pub recovery: Option<PathBuf>,
@@ -111,7 +112,7 @@ pub struct Created {
     pub backing: PathBuf,
     /// Files that were recorded from the adopted directory or archive.
     pub imported: Option<Progress>,
-    /// Members of an archive that cannot be read, and so are not recorded.
+    /// What is not recorded or not copied completely. If there is any, the source must be kept.
     pub unread: Vec<Unread>,
 }
 

@@ -12,6 +12,12 @@ use zeroize::Zeroizing;
 #[derive(Clone, PartialEq, Eq)]
 pub struct Passphrase(pub Zeroizing<Vec<u8>>);
 
+impl Passphrase {
+    pub(crate) fn bytes(&self) -> &[u8] {
+        &self.0
+    }
+}
+
 impl std::fmt::Debug for Passphrase {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str("Passphrase")
@@ -32,6 +38,15 @@ impl<'de> Deserialize<'de> for Passphrase {
     }
 }
 
+/// A reply with a warning, such as that a new passphrase is weak.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct Warned<T> {
+    #[serde(flatten)]
+    pub(crate) reply: T,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) warning: Option<String>,
+}
+
 /// `wizefs bucket passwd`. Either the old passphrase or a recovery file opens the bucket.
 #[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct NewPassphrase {
@@ -43,7 +58,7 @@ pub struct NewPassphrase {
     #[serde(default)]
     #[schema(value_type = Option<String>)]
     pub recovery: Option<PathBuf>,
-    /// The content of a recovery file, in Base64, instead of its path.
+    /// The recovery key as it was typed, or the content of its file, in Base64, instead of the path.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
     pub recovery_content: Option<Passphrase>,
@@ -76,7 +91,7 @@ pub struct Recovery {
     pub v: u32,
     /// The bucket.
     pub bucket: BucketName,
-    /// The content of the file, in Base64.
+    /// The content of the file, in Base64: one line of text, which can be printed.
     #[schema(value_type = String)]
     pub content: Passphrase,
 }

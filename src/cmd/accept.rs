@@ -55,10 +55,14 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         return Err(error.hint(format!("wizefs accept {bucket} --all --dry-run lists all changes")));
     }
     let uri = format!("/v1/buckets/{}/accept/{}", segment(bucket.as_str().as_bytes()), segments(path.as_bytes()));
-    let accepted: Changed = context.with_node(|client| client.call(Method::POST, &uri, None::<&()>))?;
+    let warned: api::Warned<Changed> = context.with_node(|client| client.call(Method::POST, &uri, None::<&()>))?;
     if context.out.json {
-        return context.out.document(&accepted);
+        return context.out.document(&warned);
     }
+    if let Some(warning) = &warned.warning {
+        context.out.alert(&format!("{bucket}/{path}: {warning}"));
+    }
+    let accepted = warned.reply;
     context.out.done(&format!("{bucket}/{path} accepted as it is, {}", standing(accepted.block)));
     accepted.txid.map_or(Ok(()), |txid| context.out.id(&txid))
 }

@@ -1,25 +1,28 @@
 //! `wizefs bucket`: settings of one bucket.
 
-use super::{Context, absolute, complete};
-use crate::api::{Copies, CopiesRequest, NewPassphrase, Passphrase, PassphraseChanged};
+use super::{Context, complete};
+use crate::api::{Copies, CopiesRequest, NewPassphrase, Passphrase, PassphraseChanged, Recovery, RecoveryRequest};
 use crate::client::segment;
-use crate::error::Result;
+use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
-use crate::passphrase::PassArgs;
+use crate::passphrase::{PassArgs, beginning, read_secret};
+use crate::recovery_key;
 use crate::terminal::count;
 use axum::http::Method;
 use clap_complete::engine::ArgValueCompleter;
+use std::fs::File;
 use std::path::{Path, PathBuf};
+use wizefs_ledger::BucketKey;
 
-/// Choose how many machines have the files of a bucket, or change its passphrase.
+/// Choose how many machines have the files of a bucket, change its passphrase, or print its recovery key.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 Examples:
   wizefs bucket copies docs               the machines that have the files
   wizefs bucket copies docs 2             from now on, two machines must have them
   wizefs bucket passwd safe               change the passphrase of the bucket safe
-  wizefs bucket passwd safe --recovery KEY
-                                          the same if the passphrase is lost
+  wizefs bucket recovery safe             print the key that opens it if the passphrase is lost
+  wizefs bucket passwd safe --recovery -  type that key, and choose a new passphrase
 No file is encrypted again. Somebody who has copied the old key file, and knows the old passphrase, still has the key.")]
 pub struct Args {
     #[command(subcommand)]
@@ -47,9 +50,17 @@ enum What {
         /// Read the new passphrase from the first line of FILE
         #[arg(long, value_name = "FILE")]
         new_passfile: Option<PathBuf>,
-        /// Open the bucket with the recovery file from its creation instead of the old passphrase
+        /// Open the bucket with the recovery key in FILE instead of the old passphrase; with -, type it
         #[arg(long, value_name = "FILE")]
         recovery: Option<PathBuf>,
+    },
+    /// Print the recovery key, which opens the bucket without the passphrase
+    Recovery {
+        /// The bucket
+        #[arg(value_name = "ORIGIN", add = ArgValueCompleter::new(complete::buckets))]
+        origin: String,
+        #[command(flatten)]
+        pass: PassArgs,
     },
 }
 
@@ -64,6 +75,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
             let new = PassArgs { passfile: new_passfile.clone(), extpass: None };
             change_passphrase(context, &BucketName::new(origin)?, old, &new, recovery.as_deref())
         }
+        What::Recovery { origin, pass } => print_recovery_key(context, &BucketName::new(origin)?, pass),
     }
 }
 
@@ -93,6 +105,30 @@ fn show_copies(context: &Context, name: &BucketName, wanted: Option<u8>) -> Resu
     Ok(())
 }
 
+fn print_recovery_key(context: &Context, name: &BucketName, pass: &PassArgs) -> Result<()> {
+    let request = RecoveryRequest { passphrase: Passphrase(pass.read(&format!("the bucket {name}"))?.for_new()) };
+    let uri = format!("/v1/buckets/{}/recovery", segment(name.as_str().as_bytes()));
+    let recovery: Recovery = context.with_node(|client| client.call(Method::POST, &uri, Some(&request)))?;
+    // A node of an earlier version sends a binary file.
+    let key = recovery_key::text(&recovery_key::parse(recovery.content.bytes(), "the reply of the node")?);
+    if context.out.json {
+        return context.out.document(&serde_json::json!({ "v": recovery.v, "bucket": name, "key": key.trim_end() }));
+    }
+    context.out.line(key.trim_end())?;
+    context.out.hint(&format!("anybody who has this key can read {name}: keep it away from this computer"));
+    Ok(())
+}
+
+fn read_recovery_key(path: &Path) -> Result<BucketKey> {
+    if path == Path::new("-") {
+        return recovery_key::parse(&read_secret("Recovery key: ")?, "the input");
+    }
+    // It may be a pipe.
+    let file = File::open(path).and_then(beginning);
+    let bytes = file.map_err(|e| Error::io(Kind::Failed, format!("cannot read {}", path.display()), &e))?;
+    recovery_key::parse(&bytes, &path.display().to_string())
+}
+
 /// Ask for the old and the new passphrase, and change it.
 fn change_passphrase(
     context: &Context,
@@ -105,8 +141,11 @@ fn change_passphrase(
         Some(_) => None,
         None => Some(Passphrase(old.read(&format!("the bucket {name}"))?.for_new())),
     };
+    // A typing error is reported before the new passphrase is typed.
+    let key = recovery.map(read_recovery_key).transpose()?;
+    let recovery_content = key.map(|key| Passphrase(recovery_key::text(&key).as_bytes().to_vec().into()));
     let new = Passphrase(new.read_new(&format!("the bucket {name} from now on"))?);
-    let request = NewPassphrase { old, recovery: recovery.map(absolute).transpose()?, recovery_content: None, new };
+    let request = NewPassphrase { old, recovery: None, recovery_content, new };
     let uri = format!("/v1/buckets/{}/passphrase", segment(name.as_str().as_bytes()));
     let changed: PassphraseChanged = context.with_node(|client| client.call(Method::PUT, &uri, Some(&request)))?;
     context.out.done(&format!("the passphrase of {name} is changed"));

@@ -6,6 +6,7 @@ use crate::client::Client;
 use crate::config::ListenArgs;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketKind, BucketName};
+use crate::node::Rescue;
 use crate::passphrase::PassArgs;
 use crate::terminal::{self, Measure, count, size};
 use axum::http::Method;
@@ -28,6 +29,9 @@ Examples:
   wizefs create safe --encrypt            encrypt names and contents; asks for a new passphrase
   wizefs create safe --encrypt --from ~/letters
                                           the same with a copy of a folder, which stays as it is
+  wizefs create safe --encrypt --from OLD/buckets/safe/data
+                                          rescue the files of an encrypted bucket whose ledger is lost
+A copy is compared with its folder. What is not copied or not recorded is named, and the exit code is 1.
 Ctrl-C interrupts an adoption, and the same command continues it. SIGUSR1 makes it print a line of progress.")]
 pub struct Args {
     /// Name of the bucket: A-Z a-z 0-9 . _ -
@@ -39,7 +43,7 @@ pub struct Args {
     /// Adopt this folder or archive in place, and record every file in it
     #[arg(long, value_name = "PATH")]
     from: Option<PathBuf>,
-    /// File with the new passphrase, or with the one for encrypted members of an archive, whose path wizefs remembers
+    /// File whose first line is the new passphrase, or with the one for encrypted members of an archive, whose path wizefs remembers
     #[arg(long, value_name = "FILE")]
     passfile: Option<PathBuf>,
     /// Number of machines that must have the files, with this one [default: 3]
@@ -48,10 +52,10 @@ pub struct Args {
     /// Encrypt names and contents of all files with a passphrase
     #[arg(long)]
     encrypt: bool,
-    /// Take the first line that COMMAND prints as the new passphrase
+    /// Take the first line that COMMAND prints as the new passphrase; it is run without a shell
     #[arg(long, value_name = "COMMAND", requires = "encrypt", conflicts_with = "passfile")]
     extpass: Option<String>,
-    /// Also write the key to a new FILE, which opens the bucket if the passphrase is lost
+    /// Write the recovery key to a new FILE; for encrypted files in --from, read theirs from FILE
     #[arg(long, value_name = "FILE", requires = "encrypt")]
     recovery: Option<PathBuf>,
     /// Also mount the bucket
@@ -81,14 +85,23 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         ..Create::new(BucketName::new(&args.origin)?)
     };
     context.serving_config(&args.listen)?;
-    if args.encrypt {
-        let given = PassArgs { passfile: args.passfile.clone(), extpass: args.extpass.clone() };
-        request.passphrase = Some(Passphrase(given.read_new(&format!("the new bucket {}", args.origin))?));
+    let rescue = Rescue::of_request(&request);
+    // Encrypted files stay encrypted.
+    let encrypts = args.encrypt || rescue.is_some() && args.passfile.is_some();
+    if encrypts {
+        request.passphrase = Some(read_passphrase(args, rescue.as_ref())?);
     } else {
         request.passfile = args.passfile.as_deref().map(absolute).transpose()?;
     }
     let created = context.with_node(|client| create(context, client, &request))?;
-    print_result(context, &created, request.from.as_deref().filter(|_| args.encrypt));
+    let copied = request.from.as_deref().filter(|_| encrypts);
+    if !created.unread.is_empty() {
+        return Err(incomplete(context, &created, copied));
+    }
+    print_result(context, &created, copied);
+    if rescue.is_some() && !encrypts {
+        context.out.alert("these are the files of an encrypted bucket: --encrypt makes a bucket that can read them");
+    }
     if args.mount || args.at_start {
         return Err(mount_in_a_fresh_process(context, args, request.passphrase.as_ref()));
     }
@@ -96,10 +109,19 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         return context.out.document(&created);
     }
     // Programs keep using the folder's path, and what they do there is recorded.
-    let is_adopted = created.kind == BucketKind::Loopback && args.from.is_some() && !args.encrypt;
+    let is_adopted = created.kind == BucketKind::Loopback && args.from.is_some() && !encrypts;
     let in_place = if is_adopted { " --in-place" } else { "" };
     context.out.hint(&format!("wizefs mount {}{in_place}", created.bucket));
     Ok(())
+}
+
+/// The passphrase of a new encrypted bucket. Stored files that are rescued keep theirs.
+fn read_passphrase(args: &Args, rescue: Option<&Rescue>) -> Result<Passphrase> {
+    let given = PassArgs { passfile: args.passfile.clone(), extpass: args.extpass.clone() };
+    Ok(Passphrase(match rescue.filter(|rescue| rescue.needs_old_passphrase()) {
+        Some(rescue) => given.read(&format!("the encrypted files in {}", rescue.stored.display()))?.for_new(),
+        None => given.read_new(&format!("the new bucket {}", args.origin))?,
+    }))
 }
 
 fn create(context: &Context, client: &Client, request: &Create) -> Result<Created> {
@@ -159,16 +181,29 @@ fn print_result(context: &Context, created: &Created, copied: Option<&Path>) {
         None => format!("bucket {name} created ({}), {place}", created.kind.as_str()),
         Some(Progress { files, bytes }) => {
             let (does, folder) = copied.map_or(("adopted", &*created.backing), |copied| ("has a copy of", copied));
-            format!("bucket {name} {does} {}: {}, {} recorded", folder.display(), count(files, "file"), size(bytes))
+            let done = if copied.is_some() { "compared and recorded" } else { "recorded" };
+            format!("bucket {name} {does} {}: {}, {} {done}", folder.display(), count(files, "file"), size(bytes))
         }
     });
-    /// At most this many unreadable members are named.
-    const NAMED: usize = 10;
-    for api::Unread { path, problem } in created.unread.iter().take(NAMED) {
-        let path = path.path.as_deref().unwrap_or_default();
-        context.out.warn(&format!("{path} is not recorded: {problem}"));
+}
+
+/// Name everything that the bucket lacks. Returns the failure of the command.
+fn incomplete(context: &Context, created: &Created, copied: Option<&Path>) -> Error {
+    let lack = if copied.is_some() { "not copied completely" } else { "not recorded" };
+    if !context.out.json {
+        for api::Unread { path, problem } in &created.unread {
+            context
+                .out
+                .alert(&format!("{} is {lack}: {problem}", if path.text().is_empty() { "." } else { path.text() }));
+        }
+    } else if let Err(error) = context.out.document(created) {
+        return error;
     }
-    if created.unread.len() > NAMED {
-        context.out.warn(&format!("{} in all are not recorded", count(created.unread.len() as u64, "member")));
-    }
+    let name = &created.bucket;
+    let paths = count(created.unread.len() as u64, "path");
+    let error = Error::new(Kind::Failed, format!("the bucket {name} was created, but with {paths} {lack}"));
+    error.hint(match copied {
+        Some(folder) => format!("do not delete {}; the rest is in the bucket: wizefs mount {name}", folder.display()),
+        None => format!("the rest is recorded: wizefs mount {name}"),
+    })
 }

@@ -8,6 +8,7 @@ pub(super) mod findings;
 mod idle;
 pub(super) mod imports;
 pub(super) mod removal;
+pub(super) mod rescue;
 
 use super::copies::Copies;
 use super::mounts::{in_place, mountpoint};

@@ -185,15 +185,15 @@ impl Node {
     /// Return the ledger's record of the file at `path`, even if the record is not on the disk yet.
     pub(super) fn last_recorded(&self, bucket: &OpenBucket, path: &BucketPath) -> Result<Recorded> {
         let (name, revision) = (&bucket.name, self.ledger.revision());
-        let Some((entry, leaf)) = self.leaf(bucket, path)? else {
-            let error = Error::new(
-                Kind::Damaged,
-                format!("{name}/{path} is not in the ledger: it did not come through wizefs"),
-            );
-            return Err(
-                error.hint(format!("if it is right, sign it: wizefs accept {}", pasted(format!("{name}/{path}"))))
-            );
+        let foreign = |what: &str| {
+            let error = Error::new(Kind::Damaged, format!("{name}/{path} {what}: it did not come through wizefs"));
+            error.hint(format!("if it is right, sign it: wizefs accept {}", pasted(format!("{name}/{path}"))))
         };
+        let (entry, leaf) = self.leaf(bucket, path)?.ok_or_else(|| foreign("is not in the ledger"))?;
+        // The mount of an encrypted bucket does not open it either.
+        if bucket.keys.is_some() && leaf.cause == wizefs_ledger::Cause::Foreign {
+            return Err(foreign("is not accepted"));
+        }
         let Some((recorded_size, Some(blake3))) = leaf.content.file() else {
             return Err(Error::new(Kind::Busy, format!("{name}/{path} is still being written")));
         };
@@ -324,10 +324,25 @@ impl Node {
     /// [`Kind::FileMissing`] if the ledger has nothing there either; [`Kind::NotAFile`] for special files, which are never
     /// recorded; [`Kind::Busy`] while the file is being written.
     pub fn accept(&self, name: &BucketName, path: &BucketPath) -> Result<api::Changed> {
+        self.accept_with_warning(name, path).map(|accepted| accepted.reply)
+    }
+
+    /// As [`Node::accept`]. The warning says which content of an encrypted file is lost.
+    pub(crate) fn accept_with_warning(
+        &self,
+        name: &BucketName,
+        path: &BucketPath,
+    ) -> Result<api::Warned<api::Changed>> {
         let bucket = self.bucket(name)?;
-        let number = self.accept_pending(&bucket, path, AnyBucket::accept)?;
+        let mut warning = None;
+        let number = self.accept_pending(&bucket, path, |fs, path| {
+            let AnyBucket::Sealed(encrypted) = fs else { return fs.accept(path) };
+            let number;
+            (number, warning) = encrypted.accept_with_warning(path)?;
+            Ok(number)
+        })?;
         self.forget_findings(name, &[path.into()]);
-        self.changed(&bucket, path, number)
+        Ok(api::Warned { reply: self.changed(&bucket, path, number)?, warning })
     }
 
     /// As [`Node::accept`], without sealing. Returns the number of the change.
@@ -335,7 +350,7 @@ impl Node {
         &self,
         bucket: &OpenBucket,
         path: &BucketPath,
-        accept: fn(&AnyBucket, &BucketPath) -> Result<u64, FsError>,
+        accept: impl FnOnce(&AnyBucket, &BucketPath) -> Result<u64, FsError>,
     ) -> Result<u64> {
         let name = &bucket.name;
         let fs = bucket.fs()?;

@@ -5,7 +5,7 @@ use crate::api::lines;
 use crate::error::{Error, Kind, Result};
 use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{Changes, Routes, about};
-use crate::http::{answer, blocking, bucket_at, json};
+use crate::http::{answer, blocking, bucket_at, json, warn_if_weak};
 use crate::name::BucketName;
 use crate::node::copies::Copies;
 use crate::node::{AtStart, Node, Started};
@@ -94,22 +94,25 @@ async fn create(State(node): State<Arc<Node>>, QueryParams(query): QueryParams<C
         Ok(request) => request,
         Err(error) => return error.into_response(),
     };
+    let passphrase = request.passphrase.clone();
+    let warned = move |line| warn_if_weak(line, passphrase.as_ref().map(api::Passphrase::bytes));
     if query.detached && request.from.is_some() {
         return answer(move || {
-            Ok(match node.create_detached(request, query.mount)? {
+            Ok(warned(match node.create_detached(request, query.mount)? {
                 Started::Goes(progress) => api::CreateLine::Progress { progress },
                 Started::Done(created) => api::CreateLine::Created(*created),
-            })
+            }))
         })
         .await;
     }
     if request.from.is_none() {
-        return answer(move || node.create(&request, &mut |_| std::ops::ControlFlow::Continue(()))).await;
+        let create = move || node.create(&request, &mut |_| std::ops::ControlFlow::Continue(()));
+        return answer(move || create().map(api::CreateLine::Created).map(warned)).await;
     }
     lines::lines(move |lines| {
         let created = node.create(&request, &mut |progress| lines.line(&api::CreateLine::Progress { progress }))?;
         // The bucket exists, even if nobody reads the last line.
-        let _gone = lines.line(&api::CreateLine::Created(created));
+        let _gone = lines.line(&warned(api::CreateLine::Created(created)));
         Ok(())
     })
 }
@@ -179,10 +182,11 @@ async fn passphrase(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Resp
         Ok(request) => request,
         Err(error) => return error.into_response(),
     };
-    match bucket_at(&uri, 2) {
-        Ok(name) => answer(move || node.change_passphrase(&name, &request)).await,
-        Err(error) => error.into_response(),
-    }
+    answer(move || {
+        let changed = node.change_passphrase(&bucket_at(&uri, 2)?, &request)?;
+        Ok(warn_if_weak(changed, Some(request.new.bytes())))
+    })
+    .await
 }
 
 async fn recovery(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response {

@@ -203,7 +203,7 @@ async fn repair(State(node): State<Arc<Node>>, uri: Uri) -> Response {
 
 async fn accept(State(node): State<Arc<Node>>, uri: Uri) -> Response {
     match target(&uri) {
-        Ok((name, path)) => answer(move || node.accept(&name, &path)).await,
+        Ok((name, path)) => answer(move || node.accept_with_warning(&name, &path)).await,
         Err(error) => error.into_response(),
     }
 }

@@ -77,7 +77,8 @@ async fn transaction(State(node): State<Arc<Node>>, uri: Uri) -> Response {
 async fn create(State(node): State<Arc<Node>>, sent: Sent) -> Response {
     answer(move || {
         let wanted: api::NewWallet = sent.json()?;
-        node.create_wallet(&wanted.name, wanted.passphrase.as_deref())
+        let passphrase = wanted.passphrase.as_deref().filter(|text| !text.is_empty());
+        Ok(crate::http::warn_if_weak(node.create_wallet(&wanted.name, passphrase)?, passphrase.map(str::as_bytes)))
     })
     .await
 }

@@ -25,9 +25,10 @@ impl Safe {
         let root = TestRoot::with_fuse()?;
         fs::write(root.outside().join("pass"), "correct horse\n").unwrap();
         root.run("create safe --encrypt --passfile pass --recovery key").expect(0);
-        // FORMAT.md section 7: the secret is behind 10 bytes.
-        let key = fs::read(root.outside().join("key")).unwrap();
-        let safe = Safe { keys: BucketKeys::new(key[10..42].try_into().unwrap()), root };
+        // FORMAT.md section 9.
+        let key = fs::read_to_string(root.outside().join("key")).unwrap();
+        let (_, secret) = bech32::decode(&key.trim().replace('-', "")).unwrap();
+        let safe = Safe { keys: BucketKeys::new(secret[..].try_into().unwrap()), root };
         safe.mount();
         for folder in ["folder", "public"] {
             fs::create_dir(safe.mounted(folder)).unwrap();
@@ -164,7 +165,7 @@ fn an_older_file_and_exchanged_files_are_found() {
     };
     check(exchange, &[("a", Read::Refused), ("b", Read::Refused)], &[("damaged", "a"), ("damaged", "b")]);
     let open_up = |safe: &Safe| fs::set_permissions(safe.stored("a"), fs::Permissions::from_mode(0o666)).unwrap();
-    check(open_up, &[("a", Read::Refused)], &[("damaged", "a")]);
+    check(open_up, &[("a", Read::Good)], &[("damaged", "a")]);
 }
 
 #[test]

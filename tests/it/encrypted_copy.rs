@@ -95,6 +95,26 @@ fn a_copy_that_was_killed_continues() {
 }
 
 #[test]
+fn an_incomplete_copy_names_what_it_lacks_and_fails() {
+    let Some(root) = root_with_folder() else { return };
+    let old = root.outside().join("old");
+    fs::write(old.join("a"), "kept").unwrap();
+    let name = format!("user.{}", "x".repeat(200));
+    rustix::fs::setxattr(old.join("a"), name, b"1", rustix::fs::XattrFlags::empty()).unwrap();
+    for number in 0..12 {
+        symlink("x".repeat(4000), old.join(format!("link{number}"))).unwrap();
+    }
+    let said = root.run(&format!("{CREATE} --quiet")).expect(1).stderr;
+    assert_eq!(said.matches("is not copied completely").count(), 13, "{said}");
+    assert!(said.contains("do not delete"), "{said}");
+    let ran = root.run("create other --encrypt --passfile pass --from old --json").expect(1);
+    assert_eq!((ran.json()["unread"].as_array().unwrap().len(), ran.error().0), (13, 1));
+    root.run("mount safe --passfile pass").expect(0);
+    assert_eq!(fs::read(root.mnt("safe", "a")).unwrap(), b"kept");
+    root.run("unmount safe").expect(0);
+}
+
+#[test]
 fn what_cannot_be_copied_is_refused() {
     let Some(root) = root_with_folder() else { return };
     fs::write(root.outside().join("file"), "no folder").unwrap();

@@ -78,6 +78,20 @@ fn a_recovery_file_comes_for_the_passphrase_and_opens_the_bucket_without_it() {
 }
 
 #[test]
+fn each_reply_to_a_weak_new_passphrase_has_a_warning() {
+    let Some(rest) = service("") else { return };
+    for (method, path, body, is_weak) in [
+        ("POST", "/v1/buckets", format!(r#"{{"origin":"good","passphrase":"{PASSPHRASE}"}}"#), false),
+        ("POST", "/v1/buckets", r#"{"origin":"weak","passphrase":"YQ=="}"#.to_owned(), true),
+        ("PUT", "/v1/buckets/safe/passphrase", format!(r#"{{"old":"{PASSPHRASE}","new":"YQ=="}}"#), true),
+        ("POST", "/v1/wallets", r#"{"name":"weak","passphrase":"a"}"#.to_owned(), true),
+    ] {
+        let (status, reply) = rest.ask(method, path, "", &body);
+        assert_eq!((status, reply.contains(r#""warning":"the passphrase is weak"#)), (200, is_weak), "{reply}");
+    }
+}
+
+#[test]
 fn rest_serves_contents_ranges_and_tags_of_an_unlocked_bucket() {
     let Some(rest) = service("") else { return };
     unlock(&rest);

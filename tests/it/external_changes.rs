@@ -166,7 +166,7 @@ fn a_folder_that_is_mounted_in_itself_is_not_entered_again() {
             return;
         }
     }
-    let created = root.run("create work --from above/tree").expect(0);
+    let created = root.run("create work --from above/tree").expect(1);
     for path in ["sub/loop", "top", "above/tree"] {
         assert!(created.stderr.contains(&format!("{path} is not recorded")), "{created:?}");
     }
@@ -299,7 +299,7 @@ fn what_cannot_be_looked_at_keeps_nobody_from_the_rest() {
         "mkdir -p folder/dead folder/late folder/sub; cd folder; echo a > a; echo s > sub/s; echo l > late/l",
     );
     let Some(()) = dead_mount(&folder.join("dead")) else { return };
-    let created = root.run("create docs --from folder --json").expect(0).json();
+    let created = root.run("create docs --from folder --json").expect(1).json();
     assert_eq!(created["unread"][0]["path"], "dead", "{created}");
     root.run("mount docs").expect(0);
     let mounted = root.mnt("docs", "");

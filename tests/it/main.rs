@@ -27,6 +27,8 @@ mod encrypted;
 mod encrypted_attacks;
 mod encrypted_copies;
 mod encrypted_copy;
+mod encrypted_keys;
+mod encrypted_rescue;
 mod encrypted_services;
 mod events;
 mod exit_codes;

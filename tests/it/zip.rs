@@ -223,7 +223,7 @@ fn members_that_have_another_passphrase_keep_nobody_from_the_rest() {
     let Some(root) = TestRoot::with_fuse() else { return };
     fs::write(root.outside().join("right"), "one\n").unwrap();
     shell(root.outside(), "echo a > a; echo b > b; 7z a -bso0 -pone two.zip a; 7z a -bso0 -ptwo two.zip b");
-    let created = root.run("create s --kind zip --from two.zip --passfile right").expect(0);
+    let created = root.run("create s --kind zip --from two.zip --passfile right").expect(1);
     assert!(created.stderr.contains("b is not recorded"), "{}", created.stderr);
     root.run("mount s").expect(0);
     assert_eq!(fs::read_to_string(root.mnt("s", "a")).unwrap(), "a\n");
@@ -283,7 +283,7 @@ fn a_member_that_cannot_be_read_is_damaged_and_nothing_to_accept() {
     let script = "import zipfile; z = zipfile.ZipFile('a.zip', 'w'); z.writestr('good', 'x'); z.writestr('bad', 'CONTENT'); z.close()
 b = open('a.zip', 'rb').read(); open('a.zip', 'wb').write(b.replace(b'CONTENT', b'CONTEXT'))";
     crate::first_day::shell(root.outside(), &format!("python3 -c \"{script}\""));
-    let created = root.run("create z --kind zip --from a.zip --json").expect(0).json();
+    let created = root.run("create z --kind zip --from a.zip --json").expect(1).json();
     assert_eq!(created["unread"][0]["path"], "bad");
     let told = root.run("verify z").expect(26);
     assert!(told.stdout.contains("1 damaged") && told.stdout.contains("bad"), "{}", told.stdout);

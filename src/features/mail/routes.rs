@@ -119,7 +119,12 @@ async fn messages(State(node): Shared, uri: Uri, QueryParams(query): QueryParams
 }
 
 async fn send(State(node): Shared, uri: Uri, sent: Sent) -> Response {
-    answer(move || Mail::of(&node).send_message(&text_at(&uri, 2), &sent.json()?)).await
+    answer(move || {
+        let new: api::NewMessage = sent.json()?;
+        let messages = Mail::of(&node).send_message(&text_at(&uri, 2), &new)?;
+        Ok(crate::http::warn_if_weak(messages, new.passphrase.as_ref().map(api::Passphrase::bytes)))
+    })
+    .await
 }
 
 async fn end(State(node): Shared, uri: Uri) -> Response {

@@ -2,6 +2,7 @@
 
 use super::backing::{self, resolve};
 use super::conf::bucket_id;
+use super::rescue::Rescue;
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketKind, BucketName, pasted};
@@ -10,7 +11,7 @@ use crate::node::copies::Copies;
 use crate::node::{Node, errors};
 use crate::registry::{BucketConf, text_of};
 use std::ops::ControlFlow;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use wizefs_fs::{AnyBucket, ImportProgress};
 use wizefs_ledger::{BucketId, BucketKey, Label, Standing, Statement};
 
@@ -20,6 +21,11 @@ pub(in crate::node) fn continuing(conf: &BucketConf) -> String {
         Some(source) => format!("wizefs create {} --encrypt --from {}", conf.origin, pasted(source)),
         None => format!("wizefs create {} --from {}", conf.origin, pasted(&conf.originpath)),
     }
+}
+
+/// The folder that is copied into a new encrypted bucket.
+fn source_of(request: &api::Create) -> Option<PathBuf> {
+    Rescue::of_request(request).map(|rescue| rescue.stored).or_else(|| request.from.clone())
 }
 
 impl Node {
@@ -75,7 +81,8 @@ impl Node {
         let conf = self.conf(&request.origin)?;
         let source = conf.source.as_ref().unwrap_or(&conf.originpath);
         let is_same = |from: &Path| resolve(from).is_ok_and(|from| from == *source);
-        if conf.importing && request.from.as_deref().is_some_and(is_same) {
+        let from = if conf.source.is_some() { source_of(request) } else { request.from.clone() };
+        if conf.importing && from.as_deref().is_some_and(is_same) {
             return Ok(Some(conf));
         }
         let error = Error::new(Kind::BucketExists, format!("the bucket {} exists already", request.origin));
@@ -88,8 +95,8 @@ impl Node {
         let kind = request.kind.unwrap_or_else(|| BucketKind::of_name(name));
         let others = self.backings();
         let own = self.registry.lock().own_backing(name, kind);
-        let source = request.from.as_deref().filter(|_| key.is_some());
-        let source = source.map(|from| backing::source(from, &self.root)).transpose()?;
+        let source = key.as_ref().and_then(|_| source_of(request));
+        let source = source.map(|from| backing::source(&from, &self.root)).transpose()?;
         let adopts = request.from.is_some() && source.is_none();
         let backing = match source {
             Some(_) => own,

@@ -5,6 +5,7 @@
 
 use super::backing;
 use super::conf::bucket_id;
+use super::rescue::Rescue;
 use crate::api;
 use crate::config;
 use crate::error::{Error, Kind, Result};
@@ -13,6 +14,7 @@ use crate::node::cluster::Cluster;
 use crate::node::copies::Copies;
 use crate::node::{Node, OpenBucket, errors};
 use crate::registry::BucketConf;
+use crate::{recovery_key, text_file};
 use rustix::process::{DumpableBehavior, set_dumpable_behavior};
 use std::path::{Path, PathBuf};
 use wizefs_fs::sealed::{KEY_FILE, is_all_recorded};
@@ -30,7 +32,15 @@ pub(in crate::node) struct Unlocked {
 /// that is not encrypted.
 pub fn key_file(root: &Path, name: &BucketName) -> Option<PathBuf> {
     let folder = root.join("buckets").join(name.as_str());
-    [folder.join(KEY_FILE), folder.join("data").join(KEY_FILE)].into_iter().find(|path| path.is_file())
+    let (own, stored) = (folder.join(KEY_FILE), folder.join("data").join(KEY_FILE));
+    if own.is_file() {
+        return Some(own);
+    }
+    // A bucket that is not encrypted may have a file with that name, even the key file of another bucket.
+    let bucket = BucketKey::bucket_of(&stored)?;
+    let conf = std::fs::read(folder.join("wizefs.conf")).ok();
+    let conf = conf.and_then(|bytes| text_file::json::<BucketConf>(&bytes).ok());
+    conf.is_none_or(|conf| conf.id == bucket.to_string()).then_some(stored)
 }
 
 pub(super) fn locked(name: &BucketName) -> Error {
@@ -66,7 +76,14 @@ impl Node {
     pub(super) fn create_encrypted(&self, request: &api::Create) -> Result<BucketConf> {
         let name = &request.origin;
         may_encrypt(request, request.kind.unwrap_or_else(|| BucketKind::of_name(name)))?;
-        let key = self.new_key(request)?;
+        let rescue = Rescue::of_request(request);
+        let writes_recovery = rescue.as_ref().is_none_or(Rescue::needs_old_passphrase);
+        let new_recovery = request.recovery.as_ref().filter(|_| writes_recovery);
+        let key = match (&rescue, &request.passphrase) {
+            (Some(rescue), Some(passphrase)) => rescue.key(passphrase.bytes())?,
+            _ => BucketKey::generate().map_err(|error| failed(name, error))?,
+        };
+        new_recovery.map_or(Ok(()), |path| recovery_key::save(&key, path))?;
         let created = self.create_new(request, Some(key)).and_then(|conf| {
             let bucket = self.bucket(name)?;
             self.restore_key_file(&conf, &bucket)?;
@@ -75,7 +92,7 @@ impl Node {
         if !created.as_ref().is_ok_and(|conf| conf.importing) {
             self.lock_again(name);
         }
-        if let (Err(_), Some(recovery)) = (&created, &request.recovery)
+        if let (Err(_), Some(recovery)) = (&created, new_recovery)
             && !self.registry.lock().contains(name)
         {
             // It is the key of nothing.
@@ -143,16 +160,6 @@ impl Node {
             }
             key => key.map(Some),
         }
-    }
-
-    /// The new key of a bucket to be made. Its recovery file is written first, if one is wanted.
-    fn new_key(&self, request: &api::Create) -> Result<BucketKey> {
-        let name = &request.origin;
-        let key = BucketKey::generate().map_err(|error| failed(name, error))?;
-        if let Some(path) = &request.recovery {
-            key.save(path).map_err(|error| failed(name, error))?;
-        }
-        Ok(key)
     }
 
     /// Write the key file of a bucket that is on the ledger now, and unlock it.
@@ -339,7 +346,8 @@ impl Node {
     /// [`Kind::Unsupported`] if it is not encrypted; as [`Node::mount`] for a wrong passphrase.
     pub fn recovery_of(&self, name: &BucketName, request: &api::RecoveryRequest) -> Result<api::Recovery> {
         let conf = self.encrypted_conf(name)?;
-        let content = api::Passphrase(self.open_key_file(&conf, &request.passphrase)?.key.recovery());
+        let text = recovery_key::text(&self.open_key_file(&conf, &request.passphrase)?.key);
+        let content = api::Passphrase(text.as_bytes().to_vec().into());
         Ok(api::Recovery { v: api::V, bucket: name.clone(), content })
     }
 
@@ -355,19 +363,17 @@ impl Node {
     /// The key in the recovery file that somebody gives instead of the passphrase, if it opens this bucket.
     fn recovered(&self, conf: &BucketConf, request: &api::NewPassphrase) -> Result<Option<BucketKey>> {
         let name = &conf.origin;
-        let foreign = |path: &Path| {
-            Error::new(Kind::Passphrase, format!("{} is not the recovery file of {name}", path.display()))
-        };
-        let (key, path) = match (&request.recovery, &request.recovery_content) {
-            (Some(path), _) => (BucketKey::load(path).map_err(|error| failed(name, error))?, path.as_path()),
-            (None, Some(content)) => {
-                let given = Path::new("this file");
-                (BucketKey::recovered(&content.0, given).map_err(|_| foreign(given))?, given)
-            }
+        let key = match (&request.recovery, &request.recovery_content) {
+            (Some(path), _) => recovery_key::load(path)?,
+            (None, Some(content)) => recovery_key::parse(content.bytes(), "this")
+                .map_err(|error| Error { kind: Kind::Passphrase, ..error })?,
             (None, None) => return Ok(None),
         };
         if !wizefs_fs::sealed::is_key_of(&conf.originpath, key.secret()).map_err(errors::fs)? {
-            return Err(foreign(path));
+            return Err(Error::new(
+                Kind::Passphrase,
+                format!("this is the recovery key of another bucket than {name}"),
+            ));
         }
         Ok(Some(key))
     }

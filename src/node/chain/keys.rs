@@ -20,7 +20,12 @@ pub(in crate::node) fn open_ledger(root: &Root, registry: &Registry, stamp_bits:
     let is_first = is_first_use(root, registry, &begun)?;
     if !is_first && is_empty(&folder)? {
         let text = format!("the ledger of this root is gone: {} is empty", folder.display());
-        return Err(Error::new(Kind::LedgerDamaged, text).hint("mount it, or restore it from a copy"));
+        let hint = format!(
+            "mount it, or restore it from a copy. Without one, this rescues the files of an encrypted bucket: \
+             wizefs --root NEW create NAME --encrypt --from {}/NAME/data",
+            root.buckets().display()
+        );
+        return Err(Error::new(Kind::LedgerDamaged, text).hint(hint));
     }
     let wallet = key(&root.wallets().join(wallets::DEFAULT), is_first, Wallet::load, Wallet::generate, Wallet::save)?;
     let log_path = if is_first { begun.clone() } else { root.log_key() };
