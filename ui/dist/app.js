@@ -1963,6 +1963,11 @@ var PassphraseField = ({ label, value, change: change2, isNew, isShown }) => {
     isShown ? /* @__PURE__ */ a4("input", { type: "text", ...common }) : /* @__PURE__ */ a4("input", { type: "password", ...common })
   ] });
 };
+var Weakness = ({ passphrase }) => {
+  const letters = Array.from(passphrase.normalize("NFC").trim());
+  const isWeak = passphrase !== "" && (letters.length < 12 || new Set(letters).size < 5);
+  return /* @__PURE__ */ a4("p", { role: "status", children: isWeak && /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.passphraseWeak }) });
+};
 var useNewPassphrase = () => {
   const [first, setFirst] = s2("");
   const [again, setAgain] = s2("");
@@ -1974,6 +1979,7 @@ var useNewPassphrase = () => {
       /* @__PURE__ */ a4("input", { type: "checkbox", checked: isShown, onChange: (event) => setShown(event.currentTarget.checked) }),
       t4.showPassphrase
     ] }),
+    /* @__PURE__ */ a4(Weakness, { passphrase: first }),
     /* @__PURE__ */ a4("p", { role: "status", children: again !== "" && first !== again && /* @__PURE__ */ a4(Mark, { state: "bad", children: t4.passphrasesDiffer }) })
   ] });
   return { fields, chosen: first !== "" && first === again ? first : null };
@@ -2015,21 +2021,25 @@ var WithPassphrase = ({ open, done, close, lost }) => {
     /* @__PURE__ */ a4("button", { type: "button", class: "plain", onClick: lost, children: t4.passphraseForgotten })
   ] });
 };
-var refused = (error) => {
+var refused = (error, instead) => {
   const { kind, message, hint } = failureOf(error);
-  throw new Failure(kind === "passphrase" ? "not-recovery" : kind, message, hint);
+  throw new Failure(kind === "passphrase" ? instead : kind, message, hint);
 };
 var WithFile = ({ bucket, open, done, close }) => {
   const { busy, failure, run } = useWork();
   const [file, setFile] = s2(null);
+  const [typed, setTyped] = s2("");
   const { fields, chosen: chosen2 } = useNewPassphrase();
+  const key = file ?? (typed.trim() === "" ? null : new Blob([typed]));
   const send2 = (event) => {
     event.preventDefault();
-    if (!file || !chosen2) return;
+    if (!key || !chosen2) return;
     run(async () => {
-      const content = base64(new Uint8Array(await file.slice(0, 4096).arrayBuffer()));
+      const content = base64(new Uint8Array(await key.slice(0, 4096).arrayBuffer()));
       const json = { recovery_content: content, new: inBase64(chosen2) };
-      await ask(`/v1/buckets/${bucket}/passphrase`, { method: "PUT", json }).catch(refused);
+      await ask(`/v1/buckets/${bucket}/passphrase`, { method: "PUT", json }).catch(
+        (error) => refused(error, file ? "not-recovery" : "mistyped-key")
+      );
       await open(chosen2);
       done();
     });
@@ -2038,12 +2048,27 @@ var WithFile = ({ bucket, open, done, close }) => {
     /* @__PURE__ */ a4("p", { children: t4.withFileText }),
     /* @__PURE__ */ a4("label", { children: [
       t4.recoveryFile,
-      /* @__PURE__ */ a4("input", { type: "file", required: true, onChange: (event) => setFile(event.currentTarget.files?.[0] ?? null) })
+      /* @__PURE__ */ a4("input", { type: "file", onChange: (event) => setFile(event.currentTarget.files?.[0] ?? null) })
+    ] }),
+    !file && /* @__PURE__ */ a4("label", { children: [
+      t4.typeRecoveryKey,
+      /* @__PURE__ */ a4(
+        "textarea",
+        {
+          rows: 3,
+          value: typed,
+          placeholder: "WIZE1-",
+          spellcheck: false,
+          autocomplete: "off",
+          autocapitalize: "characters",
+          onInput: (event) => setTyped(event.currentTarget.value)
+        }
+      )
     ] }),
     fields,
     /* @__PURE__ */ a4(Trouble, { failure }),
     /* @__PURE__ */ a4("div", { class: "row", children: [
-      /* @__PURE__ */ a4("button", { type: "submit", class: "main", disabled: busy || !file || !chosen2, children: t4.unlock }),
+      /* @__PURE__ */ a4("button", { type: "submit", class: "main", disabled: busy || !key || !chosen2, children: t4.unlock }),
       /* @__PURE__ */ a4("button", { type: "button", onClick: close, children: t4.cancel })
     ] })
   ] });
@@ -2120,6 +2145,7 @@ var Recovery = ({ bucket, next }) => {
   const [known2] = s2(justChosen?.bucket === bucket ? justChosen.passphrase : null);
   const [passphrase, setPassphrase] = s2(known2 ?? "");
   const [isSaved, setSaved] = s2(false);
+  const [key, setKey] = s2(null);
   const { busy, failure, run } = useWork();
   y2(
     () => () => {
@@ -2127,27 +2153,34 @@ var Recovery = ({ bucket, next }) => {
     },
     []
   );
+  const withKey = (use) => run(async () => {
+    const { content } = await post(`/v1/buckets/${bucket}/recovery`, { passphrase: inBase64(passphrase) });
+    use(atob(content));
+  });
   const save2 = (event) => {
     event.preventDefault();
-    run(async () => {
-      const { content } = await post(`/v1/buckets/${bucket}/recovery`, { passphrase: inBase64(passphrase) });
-      saveAs(
-        `${bucket}.recovery`,
-        Uint8Array.from(atob(content), (char) => char.charCodeAt(0))
-      );
+    withKey((text2) => {
+      saveAs(`${bucket}.recovery`, new TextEncoder().encode(text2));
       setSaved(true);
     });
   };
+  const isKept = isSaved || key !== null;
   return /* @__PURE__ */ a4($, { children: [
     /* @__PURE__ */ a4(Title, { children: t4.recoveryTitle(bucket) }),
+    key !== null && /* @__PURE__ */ a4("section", { class: "card narrow", children: [
+      /* @__PURE__ */ a4("p", { children: t4.recoveryKeyText(bucket) }),
+      /* @__PURE__ */ a4(Command, { text: key.trim() }),
+      /* @__PURE__ */ a4("button", { type: "button", onClick: () => window.print(), children: t4.printRecoveryKey })
+    ] }),
     /* @__PURE__ */ a4("form", { class: "narrow", onSubmit: save2, children: [
       /* @__PURE__ */ a4("p", { children: t4.recoveryText }),
       known2 === null && /* @__PURE__ */ a4(PassphraseField, { label: t4.passphrase, value: passphrase, change: setPassphrase }),
       /* @__PURE__ */ a4(Trouble, { failure }),
       /* @__PURE__ */ a4("p", { role: "status", children: isSaved && /* @__PURE__ */ a4(Mark, { state: "ok", children: t4.recoverySaved(`${bucket}.recovery`) }) }),
       /* @__PURE__ */ a4("div", { class: "row", children: [
-        /* @__PURE__ */ a4("button", { type: "submit", class: isSaved ? "" : "main", disabled: busy, children: t4.saveRecovery }),
-        /* @__PURE__ */ a4("a", { class: isSaved ? "button main" : "button", href: link(next, bucket), children: isSaved ? t4.openFolder(bucket) : t4.withoutRecovery })
+        /* @__PURE__ */ a4("button", { type: "submit", class: isKept ? "" : "main", disabled: busy, children: t4.saveRecovery }),
+        key === null && /* @__PURE__ */ a4("button", { type: "button", disabled: busy || passphrase === "", onClick: () => withKey(setKey), children: t4.showRecoveryKey }),
+        /* @__PURE__ */ a4("a", { class: isKept ? "button main" : "button", href: link(next, bucket), children: isKept ? t4.openFolder(bucket) : t4.withoutRecovery })
       ] })
     ] })
   ] });
@@ -3825,7 +3858,7 @@ var suggestion = () => {
 var Give = ({ bucket, path: path2, close }) => {
   const { data } = useData(() => ask("/v1/contacts"), [], false);
   const [who, setWho] = s2("");
-  const [suggested] = s2(suggestion);
+  const [chosen2, setChosen] = s2(suggestion);
   const send2 = async (field) => {
     const passphrase = field("passphrase");
     const wanted2 = passphrase ? { passphrase: inBase64(passphrase) } : { text: field("text"), until: untilOf(field) };
@@ -3845,9 +3878,21 @@ var Give = ({ bucket, path: path2, close }) => {
         /* @__PURE__ */ a4("option", { value: ANYBODY, children: t4.mail.anybody })
       ] })
     ] }),
-    who === ANYBODY && /* @__PURE__ */ a4("label", { children: [
-      t4.mail.passphrase,
-      /* @__PURE__ */ a4("input", { name: "passphrase", required: true, spellcheck: false, defaultValue: suggested })
+    who === ANYBODY && /* @__PURE__ */ a4($, { children: [
+      /* @__PURE__ */ a4("label", { children: [
+        t4.mail.passphrase,
+        /* @__PURE__ */ a4(
+          "input",
+          {
+            name: "passphrase",
+            required: true,
+            spellcheck: false,
+            value: chosen2,
+            onInput: (event) => setChosen(event.currentTarget.value)
+          }
+        )
+      ] }),
+      /* @__PURE__ */ a4(Weakness, { passphrase: chosen2 })
     ] }),
     data?.contacts.some(({ name, address }) => name === who && address) && /* @__PURE__ */ a4($, { children: [
       /* @__PURE__ */ a4("label", { children: [
@@ -5159,6 +5204,7 @@ var NewWallet = ({ close, done }) => {
         }
       )
     ] }),
+    /* @__PURE__ */ a4(Weakness, { passphrase }),
     /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4("small", { children: t4.passphraseLost }) }),
     /* @__PURE__ */ a4(Trouble, { failure }),
     /* @__PURE__ */ a4("button", { type: "submit", class: "main", disabled: busy, children: t4.newWallet })

@@ -50,6 +50,10 @@ const encrypt = async (page) => {
   await page.getByLabel('The same once more').fill('correct');
   await page.getByText('The two are not the same').waitFor();
   assert.ok(await page.getByRole('button', { name: 'Make it' }).isDisabled());
+  const weak = page.getByText('This is easy to guess');
+  assert.equal(await weak.count(), 0);
+  await page.getByLabel('New passphrase').fill('horse');
+  await weak.waitFor();
   assert.deepEqual(await look(page, 'encrypt'), []);
   await choose(page, 'correct horse');
   await page.getByRole('button', { name: 'Make it' }).click();
@@ -58,6 +62,8 @@ const encrypt = async (page) => {
   await page.getByRole('button', { name: 'Save a recovery file' }).click();
   const recovery = await (await coming).path();
   await page.getByText('secret.recovery is in your downloads').waitFor();
+  await page.getByRole('button', { name: 'Show the key to print it' }).click();
+  await page.getByText(readFileSync(recovery, 'utf8').trim()).waitFor();
   assert.deepEqual(await look(page, 'recovery'), []);
   await page.getByRole('link', { name: 'Open secret' }).click();
   await page.getByText('This folder is empty').waitFor();
@@ -114,6 +120,27 @@ test('a folder is encrypted, locked, unlocked, and gets another passphrase', asy
   await dialog.getByRole('button', { name: 'Unlock' }).click();
   await page.getByRole('link', { name: 'plan.txt' }).click();
   await page.getByText('what nobody may know').waitFor();
+  assert.equal(node.json('verify', 'secret').damaged, 0);
+});
+
+test('a printed key is typed back, and a typing error is refused', async (t) => {
+  const node = new Node();
+  t.after(() => node.end());
+  const page = await open(browser, node.link());
+  await encrypt(page);
+  const { key } = node.json('bucket', 'recovery', 'secret', '--passfile', node.file('pass', 'correct horse'));
+  await lock(page);
+  const dialog = page.getByRole('dialog');
+  await page.getByRole('button', { name: 'Unlock' }).click();
+  await dialog.getByRole('button', { name: 'I have forgotten the passphrase' }).click();
+  await choose(dialog, 'third time lucky');
+  await dialog.getByLabel('Or type the key').fill(key.slice(0, -1) + (key.endsWith('Q') ? 'P' : 'Q'));
+  await dialog.getByRole('button', { name: 'Unlock' }).click();
+  await dialog.getByText('The key has a typing error').waitFor();
+  assert.deepEqual(await look(page, 'typed-key'), []);
+  await dialog.getByLabel('Or type the key').fill(key.toLowerCase().replaceAll('-', ' \n'));
+  await dialog.getByRole('button', { name: 'Unlock' }).click();
+  await dialog.waitFor({ state: 'detached' });
   assert.equal(node.json('verify', 'secret').damaged, 0);
 });
 

@@ -10,7 +10,7 @@ import { decode, last } from '../path.ts';
 import { go } from '../route.ts';
 import { t } from '../texts.ts';
 import { ANYBODY, passphrases } from './letter.tsx';
-import { inBase64 } from './passphrase.tsx';
+import { Weakness, inBase64 } from './passphrase.tsx';
 
 /** 80 random bits that can be read out on the phone: 32 signs, without those that look alike. */
 const suggestion = (): string => {
@@ -24,7 +24,7 @@ const suggestion = (): string => {
 export const Give = ({ bucket, path, close }: { bucket: string; path: string; close: () => void }): JSX.Element => {
   const { data } = useData(() => ask<Contacts>('/v1/contacts'), [], false);
   const [who, setWho] = useState('');
-  const [suggested] = useState(suggestion);
+  const [chosen, setChosen] = useState(suggestion);
   const send = async (field: Fields): Promise<void> => {
     const passphrase = field('passphrase');
     const wanted = passphrase ? { passphrase: inBase64(passphrase) } : { text: field('text'), until: untilOf(field) };
@@ -52,10 +52,19 @@ export const Give = ({ bucket, path, close }: { bucket: string; path: string; cl
         </select>
       </label>
       {who === ANYBODY && (
-        <label>
-          {t.mail.passphrase}
-          <input name="passphrase" required spellcheck={false} defaultValue={suggested} />
-        </label>
+        <>
+          <label>
+            {t.mail.passphrase}
+            <input
+              name="passphrase"
+              required
+              spellcheck={false}
+              value={chosen}
+              onInput={(event) => setChosen(event.currentTarget.value)}
+            />
+          </label>
+          <Weakness passphrase={chosen} />
+        </>
       )}
       {data?.contacts.some(({ name, address }) => name === who && address) && (
         <>

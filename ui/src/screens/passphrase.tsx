@@ -28,6 +28,13 @@ export const PassphraseField = ({ label, value, change, isNew, isShown }: FieldP
   );
 };
 
+/** The warning under a new passphrase that is easy to guess. The node has the same limits. */
+export const Weakness = ({ passphrase }: { passphrase: string }): JSX.Element => {
+  const letters = Array.from(passphrase.normalize('NFC').trim());
+  const isWeak = passphrase !== '' && (letters.length < 12 || new Set(letters).size < 5);
+  return <p role="status">{isWeak && <Mark state="warn">{t.passphraseWeak}</Mark>}</p>;
+};
+
 /** The two fields for a new passphrase, and what was typed if both are the same. */
 export const useNewPassphrase = (): { fields: JSX.Element; chosen: string | null } => {
   const [first, setFirst] = useState('');
@@ -41,6 +48,7 @@ export const useNewPassphrase = (): { fields: JSX.Element; chosen: string | null
         <input type="checkbox" checked={isShown} onChange={(event) => setShown(event.currentTarget.checked)} />
         {t.showPassphrase}
       </label>
+      <Weakness passphrase={first} />
       <p role="status">{again !== '' && first !== again && <Mark state="bad">{t.passphrasesDiffer}</Mark>}</p>
     </>
   );
@@ -114,24 +122,28 @@ const WithPassphrase = ({ open, done, close, lost }: FormProps & { lost: () => v
 };
 
 /** Nobody was asked for the old passphrase here, so it cannot be wrong. */
-const refused = (error: unknown): never => {
+const refused = (error: unknown, instead: string): never => {
   const { kind, message, hint } = failureOf(error);
-  throw new Failure(kind === 'passphrase' ? 'not-recovery' : kind, message, hint);
+  throw new Failure(kind === 'passphrase' ? instead : kind, message, hint);
 };
 
-/** The recovery file gives the folder a new passphrase, which then opens it. */
+/** The recovery key, typed or in its file, gives the folder a new passphrase, which then opens it. */
 const WithFile = ({ bucket, open, done, close }: FormProps & { bucket: string }): JSX.Element => {
   const { busy, failure, run } = useWork();
   const [file, setFile] = useState<File | null>(null);
+  const [typed, setTyped] = useState('');
   const { fields, chosen } = useNewPassphrase();
+  const key = file ?? (typed.trim() === '' ? null : new Blob([typed]));
   const send = (event: Event): void => {
     event.preventDefault();
-    if (!file || !chosen) return;
+    if (!key || !chosen) return;
     run(async () => {
       // A recovery file is small. Of anything else, the node refuses the beginning.
-      const content = base64(new Uint8Array(await file.slice(0, 4096).arrayBuffer()));
+      const content = base64(new Uint8Array(await key.slice(0, 4096).arrayBuffer()));
       const json = { recovery_content: content, new: inBase64(chosen) };
-      await ask(`/v1/buckets/${bucket}/passphrase`, { method: 'PUT', json }).catch(refused);
+      await ask(`/v1/buckets/${bucket}/passphrase`, { method: 'PUT', json }).catch((error: unknown) =>
+        refused(error, file ? 'not-recovery' : 'mistyped-key'),
+      );
       await open(chosen);
       done();
     });
@@ -141,12 +153,26 @@ const WithFile = ({ bucket, open, done, close }: FormProps & { bucket: string })
       <p>{t.withFileText}</p>
       <label>
         {t.recoveryFile}
-        <input type="file" required onChange={(event) => setFile(event.currentTarget.files?.[0] ?? null)} />
+        <input type="file" onChange={(event) => setFile(event.currentTarget.files?.[0] ?? null)} />
       </label>
+      {!file && (
+        <label>
+          {t.typeRecoveryKey}
+          <textarea
+            rows={3}
+            value={typed}
+            placeholder="WIZE1-"
+            spellcheck={false}
+            autocomplete="off"
+            autocapitalize="characters"
+            onInput={(event) => setTyped(event.currentTarget.value)}
+          />
+        </label>
+      )}
       {fields}
       <Trouble failure={failure} />
       <div class="row">
-        <button type="submit" class="main" disabled={busy || !file || !chosen}>
+        <button type="submit" class="main" disabled={busy || !key || !chosen}>
           {t.unlock}
         </button>
         <button type="button" onClick={close}>

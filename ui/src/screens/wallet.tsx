@@ -11,6 +11,7 @@ import { link } from '../route.ts';
 import { Sentence } from '../sentence.tsx';
 import { t } from '../texts.ts';
 import { isAddress } from '../address.ts';
+import { Weakness } from './passphrase.tsx';
 
 export const Wallet = ({ name }: { name: string }): JSX.Element => {
   const { data, failure, reload } = useData(() => ask<Wallets>('/v1/wallets'), []);
@@ -206,6 +207,7 @@ const NewWallet = ({ close, done }: { close: () => void; done: () => void }): JS
             onInput={(event) => setPassphrase(event.currentTarget.value)}
           />
         </label>
+        <Weakness passphrase={passphrase} />
         <p>
           <small>{t.passphraseLost}</small>
         </p>

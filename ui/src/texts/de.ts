@@ -123,8 +123,9 @@ export const de: Texts = {
   lock: 'Sperren',
   passphraseForgotten: 'Ich habe die Passphrase vergessen',
   withFileText:
-    'Die Wiederherstellungsdatei öffnet den Ordner ohne Passphrase. Wählen Sie damit eine neue. Ohne diese Datei lässt sich der Ordner nicht öffnen.',
+    'Der Wiederherstellungsschlüssel öffnet den Ordner ohne Passphrase. Wählen Sie seine Datei oder tippen Sie ihn ein, und wählen Sie dann eine neue Passphrase. Ohne diesen Schlüssel lässt sich der Ordner nicht öffnen.',
   recoveryFile: 'Wiederherstellungsdatei',
+  typeRecoveryKey: 'Oder den Schlüssel eintippen',
   changePassphrase: 'Passphrase ändern',
   oldPassphrase: 'Bisherige Passphrase',
   passphraseChanged: (name) => `${name} öffnet sich ab jetzt mit der neuen Passphrase`,
@@ -133,6 +134,10 @@ export const de: Texts = {
     'Wenn die Passphrase verloren ist, öffnet nur diese Datei den Ordner, und ohne sie kann Ihnen niemand helfen. Wer die Datei hat, kann den Ordner lesen. Bewahren Sie sie deshalb nicht auf diesem Computer auf, sondern zum Beispiel auf einem Stick im Tresor.',
   saveRecovery: 'Wiederherstellungsdatei speichern',
   recoverySaved: (name) => `${name} ist in Ihren Downloads. Bringen Sie sie an einen sicheren Ort`,
+  showRecoveryKey: 'Schlüssel zum Drucken zeigen',
+  printRecoveryKey: 'Drucken',
+  recoveryKeyText: (name) =>
+    `Dieser Schlüssel öffnet den wizefs-Ordner ${name} ohne seine Passphrase. Wählen Sie dazu Entsperren und dann „Ich habe die Passphrase vergessen“.`,
   withoutRecovery: 'Ohne sie weitermachen',
   copyOf: (home) => `Eine Kopie zum Lesen. Geändert wird der Ordner auf ${home}`,
   connect: 'Verbinden',
@@ -176,6 +181,7 @@ export const de: Texts = {
   newPassphrase: 'Neue Passphrase',
   passphraseAgain: 'Dieselbe noch einmal',
   showPassphrase: 'Zeigen, was ich schreibe',
+  passphraseWeak: 'Das ist leicht zu erraten. Wählen Sie mindestens 12 Zeichen, zum Beispiel mehrere Wörter',
   passphrasesDiffer: 'Die beiden sind nicht gleich',
   encryptFolder: (name) => `${name} verschlüsselt kopieren`,
   encryptCopies:
@@ -542,6 +548,7 @@ export const de: Texts = {
     'not-a-file': 'Das ist keine Datei',
     'bad-path': 'Dieser Name ist nicht möglich',
     passphrase: 'Die Passphrase fehlt oder ist falsch',
+    'mistyped-key': 'Der Schlüssel enthält einen Tippfehler oder gehört zu einem anderen Ordner',
     'not-recovery': 'Das ist nicht die Wiederherstellungsdatei dieses Ordners',
     busy: 'Ein anderes Programm benutzt es. Schließen Sie es dort, und versuchen Sie es noch einmal',
     'config-open': 'Eine Datei mit Einstellungen kann nicht geöffnet werden',
