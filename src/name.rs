@@ -166,8 +166,10 @@ pub fn escape(text: &str) -> String {
     for c in text.chars() {
         match c {
             c if c.is_control() => shown.extend(c.escape_default()),
-            // Bidirectional overrides change the order of the text on the screen.
-            '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}' => shown.extend(c.escape_unicode()),
+            // Direction marks and overrides change the order of the text on the screen, and U+2028 and U+2029 end a line.
+            '\u{61c}' | '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}' => {
+                shown.extend(c.escape_unicode())
+            }
             c => shown.push(c),
         }
     }

@@ -126,12 +126,12 @@ impl Terminal {
         if self.quiet { Ok(()) } else { self.line(text) }
     }
 
-    /// Print a line of data.
+    /// Print a line of data. It may contain anybody's text, so control characters become escapes.
     ///
     /// # Errors
     /// As [`Terminal::raw`].
     pub fn line(&self, text: &str) -> Result<()> {
-        self.raw(format!("{text}\n").as_bytes())
+        self.raw(format!("{}\n", escape(text)).as_bytes())
     }
 
     /// Print bytes unchanged.
@@ -155,7 +155,7 @@ impl Terminal {
     pub fn document(&self, value: &impl Serialize) -> Result<()> {
         let text = serde_json::to_string(value)
             .map_err(|e| Error::new(Kind::Internal, format!("cannot write the result as JSON: {e}")))?;
-        self.line(&text)
+        self.raw(format!("{text}\n").as_bytes())
     }
 
     /// Print a failure on stderr.
