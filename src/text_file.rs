@@ -21,6 +21,25 @@ pub fn decode(bytes: &[u8]) -> Result<String, String> {
     }
 }
 
+/// Blanks that editors and mail programs put around a line.
+const BLANKS: [char; 4] = [' ', '\t', '\u{a0}', '\u{feff}'];
+
+/// As [`decode`], without blanks around the lines, and with an end after each. Text that is not Unicode is decoded as Windows-1252.
+pub(crate) fn trimmed(bytes: &[u8]) -> String {
+    let (encoding, content) = encoding_of(bytes);
+    let encoding = if encoding == UTF_8 && std::str::from_utf8(content).is_err() { WINDOWS_1252 } else { encoding };
+    let text = encoding.decode_without_bom_handling(content).0.replace("\r\n", "\n").replace('\r', "\n");
+    text.lines().flat_map(|line| [line.trim_matches(BLANKS), "\n"]).collect()
+}
+
+/// A text of a strict format, such as a proof, as it was before somebody mailed or saved it. It is [`trimmed`], and has empty lines
+/// only between other lines, one at a time. Signatures are checked afterwards, so this makes no false text valid.
+pub(crate) fn tidy(bytes: &[u8]) -> String {
+    let text = trimmed(bytes);
+    let blocks = text.split("\n\n").map(|block| block.trim_matches('\n')).filter(|block| !block.is_empty());
+    blocks.map(|block| format!("{block}\n")).collect::<Vec<_>>().join("\n")
+}
+
 /// The first line of a text without its end, as far as it is in `bytes`, and whether it is Unicode. Other text is decoded as
 /// Windows-1252, which Windows uses in western countries.
 pub fn first_line(bytes: &[u8]) -> (Zeroizing<String>, bool) {
@@ -126,6 +145,18 @@ mod tests {
         let (line, is_unicode) = first_line(b"\xfcber\nx");
         assert_eq!((&**line, is_unicode), ("\u{fc}ber", false));
         assert!(decode(b"\xff\xfe\x00\xd8").is_err());
+    }
+
+    #[test]
+    fn a_strict_text_is_tidied() {
+        let strict = "a b\nc\n\n\u{2014} d\n";
+        let changed = ["a b\nc\n\n\u{2014} d", "\n \n  a b \nc\t\n \n\n\n\u{2014} d\u{a0}\n\n \n", strict];
+        for (how, bytes) in changed.into_iter().flat_map(saved).filter(|(how, _)| !how.starts_with("unmarked")) {
+            assert_eq!(tidy(&bytes), strict, "{how}");
+        }
+        assert_eq!(tidy(b"a b\r\nc\n\r\x97 d"), strict);
+        assert_eq!(tidy(b" \n"), "");
+        assert_eq!(trimmed(b"\n a\r\r\nb"), "\na\n\nb\n");
     }
 
     #[test]

@@ -322,7 +322,7 @@ impl Surprises {
             file.read(client, spool, base).ok()?.text
         };
         let public = Base::of_site(text("index.html").as_deref(), text("sitemap.xml").as_deref());
-        let rules = text(FILE).map(|text| Redirects::parse(&String::from_utf8_lossy(&text)));
+        let rules = text(FILE).map(|text| Redirects::parse(&crate::text_file::trimmed(&text)));
         Surprises { public, links: 0, lines: rules.unwrap_or_default().odd_lines }
     }
 

@@ -6,7 +6,7 @@ use crate::name::BucketName;
 use crate::text_file;
 use parking_lot::Mutex;
 use serde::Deserialize;
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 use std::net::SocketAddr;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
@@ -68,8 +68,16 @@ pub(super) fn read(root: &Path) -> Result<File> {
     let text = content(&path)?;
     // The first error is reported, because it has the line.
     text_file::json(&text).or_else(|problem| {
-        let respelled = settings(&text).ok().and_then(|settings| serde_json::from_value(settings.into()).ok());
-        respelled.ok_or_else(|| unreadable(&path, &problem))
+        let settings = settings(&text).map_err(|_| unreadable(&path, &problem))?;
+        serde_json::from_value(settings.clone().into()).map_err(|_| {
+            let alone = |(name, value): &(String, Value)| serde_json::from_value::<File>(json!({ name: value }));
+            let named = settings.into_iter().find_map(|setting| Some((alone(&setting).err()?, setting.0)));
+            let named = named.map(|(why, name)| match problem.starts_with(&why.to_string()) {
+                true => format!("the setting {name}: {problem}"),
+                false => format!("the setting {name}: {why}"),
+            });
+            unreadable(&path, &named.unwrap_or(problem))
+        })
     })
 }
 
@@ -145,6 +153,16 @@ mod tests {
             fs::write(path(root.path()), saved).unwrap();
             assert_eq!(change(root.path(), &[Setting::VerifyEvery(3)]).unwrap_err().kind, Kind::ConfigParse);
             assert_eq!(fs::read_to_string(path(root.path())).unwrap(), saved);
+        }
+    }
+
+    #[test]
+    fn a_wrong_value_is_reported_with_the_name_of_its_setting() {
+        let root = tempfile::tempdir().unwrap();
+        for saved in [r#"{"tls": true, "verify-every": "7"}"#, r#"{"TLS": true, "Verify_Every": "7"}"#] {
+            fs::write(path(root.path()), saved).unwrap();
+            let message = read(root.path()).unwrap_err().message;
+            assert!(message.contains("the setting verify-every: invalid type"), "{message}");
         }
     }
 

@@ -143,7 +143,10 @@ fn pages_are_found_as_on_github() {
         ("gr\u{fc}n.html", "nfc"),
         ("bla\u{75}\u{308}.html", "nfd"),
         ("404.html", "nothing here"),
-        ("_redirects", "/old /about\n/blog/* /docs/:splat 302\n/app/* /about.html 200\n/gone /about.html 410\nodd\n"),
+        (
+            "_redirects",
+            "\u{feff}/old /about\r/blog/* /docs/:splat 302\r\n/app/* /about.html 200\r/gone /about.html 410\nodd",
+        ),
     ];
     write(&root.outside().join("site"), &files);
     write(&root.outside().join("other"), &[("index.html", "other")]);

@@ -32,11 +32,12 @@ impl Reach {
         if sealing::is_recipient(text) {
             return sealing::recipient(text).map(|_| Reach::Age(text.to_owned()));
         }
-        if !text.starts_with('{') || text.len() > card::MOST_BYTES {
-            let error = Error::new(Kind::Usage, "this is neither a card nor an age recipient");
-            return Err(error.hint("the other side gets a card with: wizefs contact card -o FILE"));
-        }
-        Signed::parse(text).map(|card| Reach::Card(Box::new(card)))
+        let card =
+            Some(text).filter(|text| text.len() <= card::MOST_BYTES).and_then(Signed::find).ok_or_else(|| {
+                let error = Error::new(Kind::Usage, "this is neither a card nor an age recipient");
+                error.hint("the other side gets a card with: wizefs contact card -o FILE")
+            })?;
+        card.map(|card| Reach::Card(Box::new(card)))
     }
 }
 

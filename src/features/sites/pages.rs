@@ -250,7 +250,7 @@ fn rules(node: &Node, name: &BucketName) -> Redirects {
         while let Some(piece) = pieces.next_piece().map_err(crate::node::errors::fs)? {
             text.extend_from_slice(piece.as_ref());
         }
-        Ok(Some(String::from_utf8_lossy(&text).into_owned()))
+        Ok(Some(crate::text_file::trimmed(&text)))
     };
     match read() {
         Ok(text) => text.map_or_else(Redirects::default, |text| Redirects::parse(&text)),

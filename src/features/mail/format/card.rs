@@ -3,6 +3,7 @@
 use super::box_protocol::BoxAddress;
 use super::signed::{Document, Signed};
 use super::{DAY, sealing};
+use crate::error::Result;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha512};
@@ -96,6 +97,20 @@ impl Card {
 }
 
 impl Signed<Card> {
+    /// Read a card, also from the body of a mail: between other text, quoted, or with its long lines broken. Returns `None` if the
+    /// text has no JSON.
+    pub(crate) fn find(text: &str) -> Option<Result<Signed<Card>>> {
+        let lines: Vec<&str> = text[text.find('{')?..].lines().collect();
+        let bare: Vec<&str> = lines.iter().map(|line| line.trim_start_matches(['>', ' ']).trim()).collect();
+        let mended = |joined: &String| {
+            let (first, rest) = joined[joined.find(r#"{"v":"#)?..].rsplit_once(r#"{"signature":"#)?;
+            Signed::parse(&format!("{first}\n{{\"signature\":{}}}", rest.split_once('}')?.0)).ok()
+        };
+        // A line was broken in a word or at a space. The signature shows which reading is right.
+        let readings = [lines.concat(), bare.concat(), bare.join(" ")];
+        Some(readings.iter().find_map(mended).map_or_else(|| Signed::parse(text), Ok))
+    }
+
     /// Whether this card has the key of `known`, or one to which that key was handed over.
     pub(crate) fn continues(&self, known: &Signed<Card>) -> bool {
         self.address == known.address && Handover::follow(&known.key, &self.handovers()) == Some(self.key)

@@ -59,7 +59,7 @@ pub(crate) fn passphrase_identity(passphrase: &[u8]) -> Result<Identities> {
 
 /// The keys in a file of `age-keygen`.
 pub(crate) fn identities_in(text: &str) -> Option<Identities> {
-    age::IdentityFile::from_buffer(text.as_bytes()).ok()?.into_identities().ok()
+    age::IdentityFile::from_buffer(crate::text_file::trimmed(text.as_bytes()).as_bytes()).ok()?.into_identities().ok()
 }
 
 /// Sealed bytes that were not read yet.

@@ -116,6 +116,21 @@ fn an_address_follows_only_the_handovers_of_its_keys() {
 }
 
 #[test]
+fn a_card_survives_the_body_of_a_mail() {
+    let ann = somebody();
+    let card = Signed::sign(Card { name: "Ann Lee".into(), ..(*ann.card).clone() }, &ann.wallet).unwrap().lines;
+    let pieces = card.lines().flat_map(|line| line.as_bytes().chunks(72));
+    let broken: String = pieces.map(|piece| format!("{}\r\n", String::from_utf8_lossy(piece))).collect();
+    let quoted: String = broken.lines().map(|line| format!("> {line}\n")).collect();
+    for body in [card.clone(), card.replace(' ', "\n"), broken, quoted] {
+        let mail = format!("Dear Bob {{:\n\n{body}\nYours, Ann\n");
+        assert_eq!(Signed::<Card>::find(&mail).unwrap().unwrap().lines, card, "{mail}");
+        assert!(Signed::<Card>::find(&mail.replace("Lee", "Lie")).unwrap().is_err());
+    }
+    assert!(Signed::<Card>::find("Dear Bob").is_none());
+}
+
+#[test]
 fn a_monthly_key_is_destroyed_and_an_old_backup_has_the_new_ones() {
     let Somebody { wallet, mut keys, card } = somebody();
     let opens = |keys: &Keys, time, recipient: &str| {
