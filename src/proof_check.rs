@@ -1,34 +1,36 @@
 //! Compares files with proofs: without a node, a root folder or a network.
 
+mod compare;
+mod page;
 pub mod slice;
 
+pub(crate) use compare::{hashed, missing};
+pub(crate) use page::Page;
+
 use crate::api::log_line;
-use crate::api::{self, Standing, Verified};
+use crate::api::{self, Standing, Verdict, Verified};
 use crate::error::{Error, Kind, Result};
 use crate::name::escape;
 use crate::text_file;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use compare::{Subject, differs, uncompared};
 use sha2::{Digest, Sha256};
 use std::fs::File;
-use std::io::{ErrorKind, Read};
-use std::os::unix::ffi::OsStrExt;
+use std::io::Read;
 use std::path::Path;
-use wizefs_fs::hashing::Hashed;
-use wizefs_fs::{Hashes, cipher};
+use wizefs_ledger::proof::{self, Logged};
 use wizefs_ledger::{
-    Checkpoint, ConsistencyFile, Content, EntryNode, FileOp, Policy, ProofError, ProofFile, Put, StateProof,
-    TokenProof, Transaction, Trust,
+    Checkpoint, ConsistencyFile, Content, Entry, FileOp, InclusionProof, Policy, ProofError, ProofFile, Put,
+    StateProof, TokenProof, Transaction, Trust,
 };
 
 /// The standing of a file that is the current version.
 const CURRENT: &str = "current";
 /// The standing of a path where nothing is.
 const ABSENT: &str = "absent";
-/// The most bytes to read of a checkpoint; none is longer.
-const MOST_NOTE: u64 = 65_536;
-/// The size of a read.
-const CHUNK: usize = 1 << 20;
+/// The most bytes to read of a checkpoint; none is longer, also in UTF-16.
+const MOST_NOTE: u64 = 4 * 65_536;
 
 /// What to check about a file.
 pub struct Claim<'a> {
@@ -64,20 +66,65 @@ pub fn opening_of(text: &str) -> Result<[u8; 32]> {
     salt.ok_or_else(|| damaged("the file that should open the commitment is not one".to_owned()))
 }
 
+/// Check a file against a proof of any kind. FORMAT.md, "Verdicts", has the rules that all verifiers share.
+pub(crate) fn verdict(claim: &Claim<'_>) -> Result<Verdict> {
+    let Claim { file, proof, policy, .. } = *claim;
+    if ConsistencyFile::is_one(proof) {
+        Ok(Verdict { verified: check_consistency(file, proof, policy)?, compared: "checkpoint", cause: None })
+    } else if TokenProof::is_one(proof) {
+        Ok(Verdict { verified: check_token(file, proof, policy)?, compared: "content", cause: None })
+    } else if StateProof::is_one(proof) {
+        state_verdict(claim)
+    } else {
+        transaction_verdict(claim)
+    }
+}
+
 /// Check a file against its proofs.
 ///
 /// # Errors
 /// [`Kind::Damaged`] if anything is not valid; [`Kind::FileMissing`] if the file does not exist. An untrusted signer is not an
 /// error; the reply says so.
 pub fn check(claim: &Claim<'_>) -> Result<Verified> {
-    let proof = ProofFile::parse(claim.proof).map_err(refuted)?;
-    let proven = proof.check().map_err(refuted)?;
-    let mut verified = judged("proof", claim.policy, &proof.checkpoint)?;
-    describe(&mut verified, &proven.transaction, proof.index, &proven.txid.to_string());
-    verified.state = claim.state.map(|state| standing(state, &proven)).transpose()?;
-    compare(claim, &proven.transaction, verified.state.as_ref().map(|state| state.standing))?;
+    transaction_verdict(claim).map(|verdict| verdict.verified)
+}
+
+fn transaction_verdict(claim: &Claim<'_>) -> Result<Verdict> {
+    let (proven, mut verified) = logged(claim.proof, claim.policy)?;
+    let change = proven.transaction.file().ok_or_else(|| uncompared("the transaction is not about a file"))?;
+    let compared = match claim.state {
+        Some(state) => {
+            let (entry, standing) = standing(state, &proven)?;
+            verified.state = Some(standing);
+            // The content is taken from the transaction, because its author has signed that.
+            let is_leaf = entry.as_ref().and_then(Entry::leaf).is_some();
+            if is_leaf { Subject::of_change(change)? } else { Subject::of_entry(entry.as_ref()) }.compare(claim)?
+        }
+        None => Subject::of_change(change)?.compare(claim)?,
+    };
     verified.range = claim.slice.map(|(_, first, last)| (first, last));
-    Ok(verified)
+    Ok(Verdict { verified, compared, cause: Some(log_line::cause_name(change.cause)) })
+}
+
+/// The transaction that a proof shows in a log, and who has signed that log.
+fn logged(text: &str, policy: &Policy) -> Result<(Logged, Verified)> {
+    let proof = ProofFile::parse(text).map_err(refuted)?;
+    let mut verified = judged("proof", policy, &proof.checkpoint)?;
+    let proven = proof.check().map_err(|error| match is_of_unknown_kind(&proof) {
+        true => uncompared("this wizefs does not know the kind of entry in the proof").hint("try a newer wizefs"),
+        false => refuted(error),
+    })?;
+    describe(&mut verified, &proven.transaction, proof.index, &proven.txid.to_string());
+    Ok((proven, verified))
+}
+
+/// Whether the entry is in the log, but is no transaction that this program can read.
+fn is_of_unknown_kind(proof: &ProofFile) -> bool {
+    let is_in_log = |log: Checkpoint| {
+        let inclusion = InclusionProof { index: proof.index, size: log.size, path: proof.path.clone() };
+        inclusion.verify(&Transaction::id(&proof.bytes), &log.root)
+    };
+    Transaction::from_bytes(&proof.bytes).is_err() && Checkpoint::unchecked(&proof.checkpoint).is_ok_and(is_in_log)
 }
 
 /// Check that a consistency proof continues the log of the checkpoint in `file`.
@@ -85,15 +132,16 @@ pub fn check(claim: &Claim<'_>) -> Result<Verified> {
 /// # Errors
 /// [`Kind::Damaged`] if it does not.
 pub fn check_consistency(file: &Path, proof: &str, policy: &Policy) -> Result<Verified> {
-    let mut old = Vec::new();
-    let read = File::open(file).and_then(|file| file.take(MOST_NOTE + 1).read_to_end(&mut old));
-    read.map_err(|e| missing(file, &e))?;
-    let old = text_file::decode(&old).map_err(|why| damaged(format!("{}: {why}", file.display())))?;
-    let stated = Checkpoint::unchecked(&old).map_err(|e| damaged(format!("{}: {e}", file.display())))?;
-    policy.judge(&old).map_err(|e| damaged(format!("{}: {e}", file.display())))?;
     let proof = ConsistencyFile::parse(proof).map_err(refuted)?;
-    proof.check(&stated).map_err(refuted)?;
-    judged("consistency", policy, &proof.checkpoint)
+    let verified = judged("consistency", policy, &proof.checkpoint)?;
+    let mut old = Vec::new();
+    let read = File::open(file).and_then(|file| file.take(MOST_NOTE).read_to_end(&mut old));
+    read.map_err(|e| missing(file, &e))?;
+    let old = text_file::tidy(&old);
+    let stated = policy.judge(&old).and_then(|_| Checkpoint::unchecked(&old));
+    let continued = stated.map_err(ProofError::from).and_then(|stated| proof.check(&stated));
+    continued.map_err(|e| damaged(format!("the log in the proof does not continue {}: {e}", file.display())))?;
+    Ok(verified)
 }
 
 /// Check a file against a state proof only: that it was at its path after a block, or that nothing was.
@@ -101,24 +149,19 @@ pub fn check_consistency(file: &Path, proof: &str, policy: &Policy) -> Result<Ve
 /// # Errors
 /// As [`check`].
 pub fn check_state(file: &Path, text: &str, policy: &Policy) -> Result<Verified> {
-    let state = StateProof::parse(text).map_err(refuted)?;
+    let claim = Claim { file, proof: text, state: None, slice: None, opening: None, policy };
+    state_verdict(&claim).map(|verdict| verdict.verified)
+}
+
+fn state_verdict(claim: &Claim<'_>) -> Result<Verdict> {
+    let state = StateProof::parse(claim.proof).map_err(refuted)?;
     let found = state.check().map_err(refuted)?;
-    let mut verified = judged("state", policy, &state.coinbase.checkpoint)?;
-    let standing = match found.entry.as_ref().map(|entry| &entry.node) {
-        None if is_gone(file)? => ABSENT,
-        None => {
-            return Err(damaged(format!("the proof says that nothing was there, but {} exists", file.display())));
-        }
-        Some(EntryNode::Leaf(leaf)) => {
-            let claim = Claim { file, proof: "", state: None, slice: None, opening: None, policy };
-            compare_with(&claim, &leaf.content, leaf.is_sealed)?;
-            CURRENT
-        }
-        Some(EntryNode::Directory { .. }) if is_folder(file)? => CURRENT,
-        Some(EntryNode::Directory { .. }) => return Err(no_folder(file)),
-    };
-    verified.state = Some(standing_of(&state, &found, standing));
-    Ok(verified)
+    let mut verified = judged("state", claim.policy, &state.coinbase.checkpoint)?;
+    let compared = Subject::of_entry(found.entry.as_ref()).compare(claim)?;
+    verified.state = Some(standing_of(&state, &found));
+    verified.range = claim.slice.map(|(_, first, last)| (first, last));
+    let cause = found.entry.as_ref().and_then(Entry::leaf).map(|leaf| log_line::cause_name(leaf.cause));
+    Ok(Verdict { verified, compared, cause })
 }
 
 /// Check a file against the proof of who owns its content.
@@ -151,11 +194,13 @@ pub fn check_token(file: &Path, text: &str, policy: &Policy) -> Result<Verified>
 /// # Errors
 /// [`Kind::Damaged`]. An untrusted signer is not an error; the reply says so.
 pub fn check_current(content: &[u8], proof: &str, state: &str, policy: &Policy) -> Result<Verified> {
-    let proof = ProofFile::parse(proof).map_err(refuted)?;
-    let proven = proof.check().map_err(refuted)?;
-    let mut verified = judged("proof", policy, &proof.checkpoint)?;
-    describe(&mut verified, &proven.transaction, proof.index, &proven.txid.to_string());
-    let standing = standing(state, &proven)?;
+    current_verdict(content, proof, state, policy).map(|verdict| verdict.verified)
+}
+
+/// As [`check_current`], with the cause of the content.
+pub(crate) fn current_verdict(content: &[u8], proof: &str, state: &str, policy: &Policy) -> Result<Verdict> {
+    let (proven, mut verified) = logged(proof, policy)?;
+    let (_, standing) = standing(state, &proven)?;
     let change = proven.transaction.file().filter(|change| !change.is_sealed && standing.standing == CURRENT);
     let hashes = change.and_then(|change| match &change.op {
         FileOp::Put(Put { content: Content::File { hashes, .. }, .. })
@@ -165,8 +210,11 @@ pub fn check_current(content: &[u8], proof: &str, state: &str, policy: &Policy) 
     let is_it = hashes.is_some_and(|hashes| {
         hashes.blake3 == *blake3::hash(content).as_bytes() && hashes.sha256 == <[u8; 32]>::from(Sha256::digest(content))
     });
+    if !is_it {
+        return Err(damaged("the file differs from the proven content".to_owned()));
+    }
     verified.state = Some(standing);
-    if is_it { Ok(verified) } else { Err(damaged("the file differs from the proven content".to_owned())) }
+    Ok(Verdict { verified, compared: "content", cause: change.map(|change| log_line::cause_name(change.cause)) })
 }
 
 /// Whether the policy trusts the signers of a checkpoint.
@@ -217,97 +265,8 @@ fn describe(verified: &mut Verified, transaction: &Transaction, index: u64, txid
     verified.sha256 = line.sha256;
 }
 
-/// Compare the file with the transaction; `standing` says what that means for the path in the state proof.
-fn compare(claim: &Claim<'_>, transaction: &Transaction, standing: Option<&str>) -> Result<()> {
-    let file = claim.file;
-    let change = transaction.file().ok_or_else(|| damaged("the transaction is not about a file".to_owned()))?;
-    let (is_gone, is_folder) = (is_gone(file)?, is_folder(file)?);
-    match (&change.op, standing) {
-        (FileOp::Put(put) | FileOp::Accept(put), None | Some(CURRENT)) => {
-            compare_with(claim, &put.content, change.is_sealed)
-        }
-        // Without a state proof, either path may be given: nothing is left at the old one, and a folder may be at the new one.
-        (FileOp::Rename { .. } | FileOp::Exchange { .. }, None) if is_gone || is_folder => Ok(()),
-        (FileOp::Mkdir { .. }, None) | (_, Some(CURRENT)) => {
-            if is_folder {
-                Ok(())
-            } else {
-                Err(no_folder(file))
-            }
-        }
-        _ if is_gone => Ok(()),
-        _ => Err(damaged(format!("the proof says that the file was removed, but {} exists", file.display()))),
-    }
-}
-
-/// Whether nothing is there. If `stat` fails for another reason, something may be there.
-fn is_gone(file: &Path) -> Result<bool> {
-    match file.symlink_metadata() {
-        Ok(_) => Ok(false),
-        Err(e) if matches!(e.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => Ok(true),
-        Err(e) => Err(missing(file, &e)),
-    }
-}
-
-fn is_folder(file: &Path) -> Result<bool> {
-    Ok(!is_gone(file)? && file.is_dir())
-}
-
-fn compare_with(claim: &Claim<'_>, content: &Content, is_sealed: bool) -> Result<()> {
-    match content {
-        _ if claim.opening.is_some() && !is_sealed => {
-            Err(damaged("the proof is not about an encrypted file".to_owned()))
-        }
-        Content::File { size, hashes: Some(hashes) } => match &claim.opening {
-            None => compare_content(claim, *size, &hashes.blake3, &|found| is_sealed || found.sha256 == hashes.sha256),
-            Some(salt) => {
-                let found = hashed(claim.file)?;
-                let same = cipher::commitment(salt, &found.hashes.sha256) == hashes.sha256;
-                if same { Ok(()) } else { Err(differs(claim.file)) }
-            }
-        },
-        Content::File { hashes: None, .. } => {
-            Err(damaged("the file was still being written: its content is not in the ledger".to_owned()))
-        }
-        Content::Symlink { target } => {
-            let found = std::fs::read_link(claim.file).map_err(|e| missing(claim.file, &e))?;
-            if found.as_os_str().as_bytes() == target.as_slice() { Ok(()) } else { Err(differs(claim.file)) }
-        }
-    }
-}
-
-/// Compare the file with a size and BLAKE3, and with what `agrees` says of its hashes.
-fn compare_content(claim: &Claim<'_>, size: u64, blake3: &[u8; 32], agrees: &dyn Fn(&Hashes) -> bool) -> Result<()> {
-    let path = claim.file;
-    if let Some((slice, first, last)) = claim.slice {
-        let proven = slice::decode(slice, blake3, size, first, last);
-        let proven = proven.ok_or_else(|| damaged(format!("the slice does not prove bytes {first}-{last}")))?;
-        let mut found = Vec::new();
-        let read = File::open(path).and_then(|file| file.take(slice::MOST + 1).read_to_end(&mut found));
-        read.map_err(|e| missing(path, &e))?;
-        return if found == proven { Ok(()) } else { Err(differs(path)) };
-    }
-    let found = hashed(path)?;
-    let equal = found.size == size && found.hashes.blake3 == *blake3 && agrees(&found.hashes);
-    if equal { Ok(()) } else { Err(differs(path)) }
-}
-
-/// Size and hashes of a file.
-pub(crate) fn hashed(path: &Path) -> Result<Hashed<std::io::Sink>> {
-    let mut file = File::open(path).map_err(|e| missing(path, &e))?;
-    let (mut hashing, mut chunk) = (wizefs_fs::hashing::plain(), vec![0; CHUNK]);
-    let found = loop {
-        let count = file.read(&mut chunk).map_err(|e| missing(path, &e))?;
-        if count == 0 {
-            break hashing.finish();
-        }
-        hashing.update(&chunk[..count]).map_err(|e| missing(path, &e))?;
-    };
-    found.map_err(|e| missing(path, &e))
-}
-
-/// What a state proof says, if it has the same subject as the proof.
-fn standing(text: &str, proven: &wizefs_ledger::proof::Logged) -> Result<Standing> {
+/// The entry in a state proof and what the proof says, if it has the same subject as the proven transaction.
+fn standing(text: &str, proven: &Logged) -> Result<(Option<Entry>, Standing)> {
     let state = StateProof::parse(text).map_err(refuted)?;
     let found = state.check().map_err(refuted)?;
     // Their texts may differ, because witnesses may have signed only one of them.
@@ -315,25 +274,20 @@ fn standing(text: &str, proven: &wizefs_ledger::proof::Logged) -> Result<Standin
         return Err(damaged("the proof and the state proof have different checkpoints".to_owned()));
     }
     let change = proven.transaction.file().filter(|change| change.bucket == state.bucket);
-    let standing = match (&found.entry, change) {
-        (Some(entry), Some(change))
-            if entry.content_txid() == proven.txid && entry.is_stated_by(&change.op, &state.path) =>
-        {
-            CURRENT
-        }
-        (None, Some(change)) if change.op.takes_away(&state.path) => ABSENT,
-        _ => return Err(damaged(format!("at block {}, there was another version, or none", state.block))),
-    };
-    Ok(standing_of(&state, &found, standing))
+    let fits = change.is_some_and(|change| match &found.entry {
+        Some(entry) => entry.content_txid() == proven.txid && entry.is_stated_by(&change.op, &state.path),
+        None => change.op.takes_away(&state.path),
+    });
+    if !fits {
+        return Err(damaged(format!("at block {}, there was another version, or none", state.block)));
+    }
+    let standing = standing_of(&state, &found);
+    Ok((found.entry, standing))
 }
 
-fn standing_of(state: &StateProof, found: &wizefs_ledger::proof::Standing, standing: &'static str) -> Standing {
+fn standing_of(state: &StateProof, found: &proof::Standing) -> Standing {
     let (bucket, path) = (found.bucket.name.to_string(), api::path_of(state.path.as_bytes()));
-    Standing { block: state.block, bucket, path, standing }
-}
-
-fn no_folder(file: &Path) -> Error {
-    damaged(format!("the proof is for a folder, but {} is not a folder", file.display()))
+    Standing { block: state.block, bucket, path, standing: if found.entry.is_some() { CURRENT } else { ABSENT } }
 }
 
 fn refuted(error: ProofError) -> Error {
@@ -342,13 +296,4 @@ fn refuted(error: ProofError) -> Error {
 
 fn damaged(text: String) -> Error {
     Error::new(Kind::Damaged, escape(&text)).without_hint()
-}
-
-fn differs(file: &Path) -> Error {
-    damaged(format!("{} differs from the proven content", file.display()))
-}
-
-/// The error if a file cannot be read.
-pub(crate) fn missing(file: &Path, error: &std::io::Error) -> Error {
-    Error::io(Kind::FileMissing, format!("cannot read {}", file.display()), error).without_hint()
 }

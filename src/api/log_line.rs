@@ -156,7 +156,7 @@ fn fill_put(line: &mut LogLine, op: &str, put: &Put, is_sealed: bool) {
     }
 }
 
-fn cause_name(cause: Cause) -> &'static str {
+pub(crate) fn cause_name(cause: Cause) -> &'static str {
     match cause {
         Cause::Mount => "mount",
         Cause::Put => "put",

@@ -139,7 +139,7 @@ pub struct MessageFile {
     pub sha256: String,
     /// The first and last byte, if it is a part of a file.
     pub range: Option<[u64; 2]>,
-    /// Whether a proof shows that the sender's ledger has this content.
+    /// Whether a proof shows that the sender's ledger has this content, and that it is not foreign there.
     pub proven: bool,
     /// Where a received file is; null for a sent one, and after the end.
     pub at: Option<FileAt>,

@@ -35,6 +35,17 @@ pub struct Proof {
     pub files: Vec<String>,
 }
 
+/// A proof, and the dates that can be proven.
+#[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct DatedProof {
+    #[serde(flatten)]
+    pub(crate) made: Proof,
+    /// The time of the proven transaction, by the clock of its author.
+    pub(crate) time: Option<String>,
+    /// The time of an older transaction since which the content is unchanged. `first` proves that one.
+    pub(crate) unchanged_since: Option<String>,
+}
+
 /// `wizefs proof --since`.
 #[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct Consistency {
@@ -102,6 +113,17 @@ pub struct Verified {
     pub token: Option<super::Ownership>,
     /// 0 or 27.
     pub exit: u8,
+}
+
+/// All that `wizefs verify FILE --proof P` has found. [`Verified`] cannot get more fields, because programs construct it.
+#[derive(Debug, Clone, Serialize)]
+pub(crate) struct Verdict {
+    #[serde(flatten)]
+    pub(crate) verified: Verified,
+    /// What agrees with the proof: `content`, `link`, `folder`, `absence` or `checkpoint`.
+    pub(crate) compared: &'static str,
+    /// How the change came about, as in the log. `foreign` came from outside wizefs.
+    pub(crate) cause: Option<&'static str>,
 }
 
 /// The state after a block.

@@ -12,6 +12,7 @@ use crate::site::spool::{Spool, Spooled};
 use crate::site::sums::{self, MOST_FILES, Sums};
 use crate::site::{KEY, PROOF, STATE, SUMS, is_added, is_page};
 use crate::terminal::{Measure, Progress, count, size};
+use crate::text_file;
 use clap_complete::engine::ArgValueCompleter;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
@@ -144,7 +145,10 @@ fn print_result(context: &Context, done: &Done) -> Result<()> {
         0 => "up to date".to_owned(),
         _ => format!("{stored} stored, {removed} removed"),
     };
-    let time = done.time.as_ref().map_or(String::new(), |time| format!(", recorded {}", context.out.time(time)));
+    let time = done
+        .time
+        .as_ref()
+        .map_or(String::new(), |time| format!(", recorded {} by the owner's clock", context.out.time(time)));
     context.out.done(&format!("{name}: {} of {from}{time}; {changed}", count(*files as u64, "file")));
     if let Some(key) = &done.new_key {
         context.out.note(&format!("from now on, {name} must be signed with {key}"));
@@ -163,6 +167,7 @@ struct Version {
     txid: String,
     time: Option<String>,
     standing: Option<Standing>,
+    is_foreign: bool,
 }
 
 /// With `check_all`, a site without a new version is compared with its sums completely.
@@ -184,6 +189,9 @@ fn follow(
         return Err(
             Error::new(Kind::Damaged, text).hint("the copy stays as it is; ask the owner of the site what happened")
         );
+    }
+    if version.is_foreign {
+        context.out.warn(&format!("{}{SUMS} came from outside wizefs, and nobody vouches for it", fetcher.address()));
     }
     let there = if note.filled { Listing::read(client, name, b"")? } else { Listing::default() };
     let root = context.config()?.root;
@@ -244,13 +252,13 @@ fn version(fetcher: &mut Fetcher, key: Option<Vkey>) -> Result<Version> {
     let shown = text(KEY, MOST_PROOF)?;
     let key = match key {
         Some(key) => key,
-        None => Vkey::parse(String::from_utf8_lossy(&shown).trim())
+        None => Vkey::parse(text_file::tidy(&shown).trim())
             .ok_or_else(|| Error::new(Kind::Damaged, format!("{address}{KEY} is not a verifier key")).without_hint())?,
     };
     let policy = Policy::of_logs(vec![key.clone()]);
-    let (proof_text, state_text) = (String::from_utf8_lossy(&proof), String::from_utf8_lossy(&state));
-    let verified = proof_check::check_current(&sums, &proof_text, &state_text, &policy)
+    let verdict = proof_check::current_verdict(&sums, &text_file::tidy(&proof), &text_file::tidy(&state), &policy)
         .map_err(|error| Error::new(error.kind, format!("{address}{SUMS}: {}", error.message)).hint(AGAIN))?;
+    let verified = verdict.verified;
     if verified.exit != 0 {
         let text = format!("{address} is signed with another key than {key}");
         return Err(Error::new(Kind::Untrusted, text)
@@ -264,6 +272,7 @@ fn version(fetcher: &mut Fetcher, key: Option<Vkey>) -> Result<Version> {
         txid: verified.txid.unwrap_or_default(),
         time: verified.time,
         standing: verified.state,
+        is_foreign: verdict.cause == Some("foreign"),
     })
 }
 

@@ -60,11 +60,11 @@ impl Args {
         sealed.or_else(|error| Sealed::read(Box::new(Cursor::new(self.as_text().ok_or(error)?)), HEADER_BYTES))
     }
 
-    /// The output of `age --armor` as somebody has saved it: in another encoding, or with empty lines before it.
+    /// The output of `age --armor` as somebody has saved it: in another encoding, or with blanks and empty lines.
     fn as_text(&self) -> Option<String> {
         let mut bytes = Vec::new();
         self.input().ok()?.take(TEXT_BYTES).read_to_end(&mut bytes).ok()?;
-        Some(text_file::decode(&bytes).ok()?.trim_start().to_owned())
+        Some(text_file::tidy(&bytes))
     }
 
     fn is_to_stdout(&self) -> bool {
@@ -155,7 +155,11 @@ fn signed(out: &Terminal, client: &Client, args: &Args, message: &Message) -> Re
     for (file, dest) in message.files.iter().zip(&places) {
         let Some(at) = &file.at else { continue };
         get::save(out, client, &sending::file_uri(at), dest)?;
-        let proof = if file.proven { "and recorded in their ledger" } else { "as a part without a proof" };
+        let proof = match file.range {
+            _ if file.proven => "and recorded in their ledger",
+            Some(_) => "as a part that their ledger does not vouch for",
+            None => "but their ledger does not vouch for it: it came from outside wizefs",
+        };
         out.done(&format!("{}: signed by {}, {proof}", dest.display(), message.who));
     }
     finish(out, args, Some(message), &places)

@@ -1,17 +1,19 @@
 //! `wizefs proof`.
 
 use super::{Context, complete};
-use crate::api::{Consistency, Proof};
+use crate::api::{Consistency, DatedProof, Proof};
 use crate::atomic_file::Replacement;
 use crate::client::{Client, segment, segments};
 use crate::error::{Error, Kind, Result};
 use crate::name::Target;
 use crate::proof_check::OPENING;
+use crate::terminal::Terminal;
+use crate::text_file;
 use clap_complete::engine::ArgValueCompleter;
 use std::ffi::OsString;
 use std::io::Read;
 use std::path::{Path, PathBuf};
-use wizefs_ledger::StateProof;
+use wizefs_ledger::{ProofFile, StateProof, Transaction};
 
 /// Write a proof of what a file contains, and since when.
 #[derive(Debug, clap::Args)]
@@ -22,6 +24,7 @@ file, the proof and the verifier key of the log (wizefs status --json): wizefs v
 Examples:
   wizefs proof docs/a.txt -o a.tlog-proof             this content was recorded
   wizefs proof docs/a.txt -o a.tlog-proof --state     and is the current version, or nothing is there
+  wizefs proof docs/a.txt -o a.tlog-proof --first     the date since which it is unchanged
   wizefs proof docs/film -o f.tlog-proof --range 0-999   only the first 1000 bytes
   wizefs proof --since 120                            the log has only grown since it had 120 entries")]
 pub struct Args {
@@ -34,6 +37,9 @@ pub struct Args {
     /// Also write FILE.state, which proves that this is the current version, or that nothing is there
     #[arg(long, requires = "output", conflicts_with = "since")]
     state: bool,
+    /// Prove the oldest record since which the content is unchanged, instead of the newest
+    #[arg(long, conflicts_with_all = ["since", "state"])]
+    first: bool,
     /// Also write FILE.slice, which proves only the bytes FIRST to LAST
     #[arg(long, value_name = "FIRST-LAST", requires = "output", conflicts_with = "since", value_parser = range)]
     range: Option<(u64, u64)>,
@@ -48,6 +54,9 @@ pub struct Args {
 /// The first lines of the files.
 const PROOF: &str = "c2sp.org/tlog-proof@v1\n";
 pub(super) const STATE_PROOF: &str = "wizefs.invalid/state-proof@v1\n";
+
+/// The bytes of a file that are read to find its first line, however it was saved.
+const START_BYTES: u64 = 4096;
 
 /// Reads `FIRST-LAST`.
 pub(super) fn range(text: &str) -> std::result::Result<(u64, u64), String> {
@@ -96,14 +105,28 @@ fn prove(context: &Context, args: &Args, target: &Target, client: &Client) -> Re
     }
     let bucket = segment(target.bucket.as_str().as_bytes());
     let path = segments(target.path.as_bytes());
-    let mut proof: Proof =
-        client.get(&format!("/v1/buckets/{bucket}/proof/{path}?state={}&open={}", args.state, args.open))?;
-    let text = proof.proof.as_deref().unwrap_or_default();
-    let Some(output) = &args.output else {
-        return if context.out.json { context.out.document(&proof) } else { context.out.raw(text.as_bytes()) };
-    };
-    // Write nothing until everything is there and all files may be replaced.
-    let slice = args.range.map(|range| slice(client, &bucket, &path, range)).transpose()?;
+    let query = format!("state={}&open={}&first={}", args.state, args.open, args.first);
+    let mut dated: DatedProof = client.get(&format!("/v1/buckets/{bucket}/proof/{path}?{query}"))?;
+    // A node that was started before an update ignores `first`.
+    if args.first && dated.time.is_none() {
+        let error = Error::new(Kind::Unsupported, "the running node is too old for --first");
+        return Err(error.hint("stop it, and try again: wizefs stop"));
+    }
+    if let Some(output) = &args.output {
+        let slice = args.range.map(|range| slice(client, &bucket, &path, range)).transpose()?;
+        dated.made.files = write(output, &dated.made, slice)?;
+    }
+    match &args.output {
+        _ if context.out.json => return context.out.document(&dated),
+        Some(_) => context.out.done(&result(&dated.made)),
+        None => context.out.raw(dated.made.proof.as_deref().unwrap_or_default().as_bytes())?,
+    }
+    advise(&context.out, &dated);
+    Ok(())
+}
+
+/// Write the files of a proof, and return their names. Nothing is written unless all of them may be replaced.
+fn write(output: &Path, proof: &Proof, slice: Option<Vec<u8>>) -> Result<Vec<String>> {
     let is_again = is_replaceable(output, PROOF)?;
     is_replaceable(&beside(output, ".state"), STATE_PROOF)?;
     if proof.open.is_some() {
@@ -114,9 +137,9 @@ fn prove(context: &Context, args: &Args, target: &Target, client: &Client) -> Re
         refuse_existing(&beside(output, ".slice"))?;
     }
     let mut files = Vec::new();
-    if proof.proof.is_some() {
+    if let Some(text) = &proof.proof {
         replace(output, text.as_bytes(), PROOF)?;
-        files.push(output.clone());
+        files.push(output.to_owned());
     } else {
         forget(output, PROOF)?;
     }
@@ -135,10 +158,10 @@ fn prove(context: &Context, args: &Args, target: &Target, client: &Client) -> Re
         files.push(beside(output, ".slice"));
         replace(&beside(output, ".slice"), &slice, "")?;
     }
-    proof.files = files.iter().map(|file| file.display().to_string()).collect();
-    if context.out.json {
-        return context.out.document(&proof);
-    }
+    Ok(files.iter().map(|file| file.display().to_string()).collect())
+}
+
+fn result(proof: &Proof) -> String {
     let subject = format!("{}/{}", proof.bucket, proof.path.text());
     let written = proof.files.join(", ");
     let is_there = || {
@@ -146,12 +169,27 @@ fn prove(context: &Context, args: &Args, target: &Target, client: &Client) -> Re
         state.is_some_and(|state| state.entry.is_some())
     };
     let block = proof.state_block.unwrap_or_default();
-    context.out.done(&match proof.index {
+    match proof.index {
         Some(index) => format!("{subject} is entry {index} of {}: {written}", proof.log_size),
         None if is_there() => format!("{subject} is there at block {block}: {written}"),
         None => format!("nothing is at {subject} at block {block}: {written}"),
-    });
-    Ok(())
+    }
+}
+
+/// Say what the person who checks the proof will miss, and how to get a better one.
+fn advise(out: &Terminal, DatedProof { made, unchanged_since, .. }: &DatedProof) {
+    if let Some(since) = unchanged_since {
+        out.hint(&format!("the content is unchanged since {since}; --first proves that earlier date"));
+    }
+    let proof = made.proof.as_deref().and_then(|text| ProofFile::parse(text).ok());
+    let transaction = proof.and_then(|proof| Transaction::from_bytes(&proof.bytes).ok());
+    let Some(change) = transaction.as_ref().and_then(Transaction::file) else { return };
+    if change.is_sealed && made.open.is_none() {
+        out.hint("the file is encrypted; with --open, others can compare its content with the proof");
+    }
+    if !change.op.moves().is_empty() && made.state.is_none() {
+        out.hint("this proves only a move; with --state, the proof also shows what is at the path");
+    }
 }
 
 fn slice(client: &Client, bucket: &str, path: &str, (first, last): (u64, u64)) -> Result<Vec<u8>> {
@@ -186,12 +224,12 @@ fn is_replaceable(path: &Path, kind: &str) -> Result<bool> {
     let mut start = Vec::new();
     // Do not read a pipe or a terminal, because that might block forever.
     let read = std::fs::metadata(path).and_then(|found| match found.is_file() {
-        true => std::fs::File::open(path)?.take(kind.len() as u64).read_to_end(&mut start).map(|_| true),
+        true => std::fs::File::open(path)?.take(START_BYTES).read_to_end(&mut start).map(|_| true),
         false => Ok(false),
     });
     match read {
         Err(e) if e.kind() == std::io::ErrorKind::NotFound => Ok(false),
-        Ok(true) if start == kind.as_bytes() => Ok(true),
+        Ok(true) if text_file::tidy(&start).starts_with(kind) => Ok(true),
         _ => Err(exists_already(path)),
     }
 }

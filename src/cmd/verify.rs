@@ -1,33 +1,26 @@
 //! `wizefs verify`.
 
-use super::{Context, complete, proof::beside};
-use crate::api::{Buckets, Verified, VerifyLine, VerifyPath, VerifySummary};
+mod offline;
+
+use super::{Context, complete};
+use crate::api::{Buckets, VerifyLine, VerifyPath, VerifySummary};
 use crate::client::{Client, segment, segments};
 use crate::error::{Error, Kind, Result};
 use crate::name::{Target, escape, pasted};
-use crate::proof_check::slice;
-use crate::proof_check::{self, Claim};
-use crate::root::Root;
 use crate::terminal::{Measure, Progress, Terminal, count, short, size};
-use crate::text_file;
 use axum::http::Method;
 use clap_complete::engine::ArgValueCompleter;
 use std::ffi::OsString;
-use std::fs::File;
-use std::io::Read;
 use std::path::{Path, PathBuf};
-use wizefs_ledger::{ConsistencyFile, LogKey, Policy, StateProof, TokenProof, Vkey};
-
-/// The most bytes to read of a proof, which somebody else has made: twice the largest slice.
-const MOST: u64 = 2 * slice::MOST;
 
 /// Compare files with the ledger.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 Exit code 26 means that something differs from the ledger: the content, size, mode or kind of a file, a missing file, or a file \
-that did not come through wizefs. Files that are still being written count as pending, not as damage.
+that did not come through wizefs. Files that are still being written count as pending: they are not compared, and are no damage.
 
-With --proof, a file is compared with a proof instead, without a node or a root folder. If PROOF.state exists, it is checked too. \
+With --proof, a file is compared with a proof instead, without a node or a root folder. PROOF may be a page from \
+the interface. If PROOF.state exists, it is checked too. \
 Exit code 27 means that the proof is valid, but signed by nobody you trust: give --policy a file with the verifier key of the \
 log, which its owner finds in `wizefs status --json`. With --range, FILE contains only those bytes.
 
@@ -69,7 +62,7 @@ impl Args {
 /// As `verify::run`.
 pub fn run(context: &Context, args: &Args) -> Result<u8> {
     if let (Some(proof), Some(file)) = (&args.proof, &args.target) {
-        return run_offline(context, args, Path::new(file), proof);
+        return offline::run(context, args, Path::new(file), proof);
     }
     let target = args.target.as_deref().map(Target::parse).transpose()?;
     let scope = match &target {
@@ -119,112 +112,6 @@ fn total(client: &Client, target: Option<&Target>) -> Result<u64> {
     let all: Buckets = client.get("/v1/buckets")?;
     let wanted = all.buckets.iter().filter(|bucket| target.is_none_or(|target| target.bucket == bucket.origin));
     Ok(wanted.map(|bucket| bucket.bytes).sum())
-}
-
-/// Compare a file with a proof; 27 if the signer is not trusted.
-fn run_offline(context: &Context, args: &Args, file: &Path, proof: &Path) -> Result<u8> {
-    // If nothing was ever recorded, the state proof is the only one.
-    let alone = beside(proof, ".state");
-    let text = read_text(if !proof.exists() && alone.exists() { &alone } else { proof })?;
-    let policy = policy(context, args.policy.as_deref(), &text)?;
-    let verified = if ConsistencyFile::is_one(&text) {
-        proof_check::check_consistency(file, &text, &policy)?
-    } else if TokenProof::is_one(&text) {
-        proof_check::check_token(file, &text, &policy)?
-    } else if StateProof::is_one(&text) {
-        proof_check::check_state(file, &text, &policy)?
-    } else {
-        let state = beside(proof, ".state");
-        let state = if state.exists() { Some(read_text(&state)?) } else { None };
-        let slice = args.range.map(|_| read(&beside(proof, ".slice"))).transpose()?;
-        let slice = slice.as_deref().zip(args.range).map(|(bytes, (first, last))| (bytes, first, last));
-        {
-            let opening = args.open.as_deref().map(|open| proof_check::opening_of(&read_text(open)?)).transpose()?;
-            proof_check::check(&Claim { file, proof: &text, state: state.as_deref(), slice, opening, policy: &policy })?
-        }
-    };
-    if context.out.json {
-        context.out.document(&verified)?;
-    } else {
-        show_verified(&context.out, file, &verified)?;
-    }
-    Ok(verified.exit)
-}
-
-/// The keys to trust: those that were given, and inside a root folder also the key of its log.
-fn policy(context: &Context, keys: Option<&Path>, text: &str) -> Result<Policy> {
-    let mut policy = match keys {
-        Some(path) => {
-            // Names and comments of a tlog-policy may contain any bytes. If they are not Unicode, each byte becomes a character,
-            // so that different names stay different.
-            let bytes = read(path)?;
-            let text =
-                text_file::decode(&bytes).unwrap_or_else(|_| bytes.iter().map(|byte| char::from(*byte)).collect());
-            if text.lines().all(|line| line.trim().is_empty() || line.starts_with('#')) {
-                context.out.warn(&format!("{} names no log: it is empty, or has only comments", path.display()));
-            }
-            Policy::parse(&text).map_err(|e| Error::new(Kind::Usage, format!("{}: {e}", path.display())))?
-        }
-        None => Policy::default(),
-    };
-    // A verifier key contains the name of its log, which is the first line of the checkpoint. The last block has the signatures.
-    let origin = text.rsplit("\n\n").nth(1).and_then(|body| body.lines().next()).map(str::to_owned);
-    if let (None, Some(origin), Ok(config)) = (keys, origin, context.config())
-        && let Ok(key) = LogKey::load(&Root::new(&config.root).log_key())
-    {
-        policy.add_log(Vkey { name: origin, key: key.public() });
-    }
-    Ok(policy)
-}
-
-fn read(path: &Path) -> Result<Vec<u8>> {
-    let cannot = |e: std::io::Error| Error::io(Kind::FileMissing, format!("cannot read {}", path.display()), &e);
-    let mut bytes = Vec::new();
-    let read = File::open(path).and_then(|file| file.take(MOST + 1).read_to_end(&mut bytes));
-    read.map_err(|e| cannot(e).without_hint())?;
-    if bytes.len() as u64 > MOST {
-        return Err(Error::new(Kind::Damaged, format!("{} is larger than any proof", path.display())).without_hint());
-    }
-    Ok(bytes)
-}
-
-fn read_text(path: &Path) -> Result<String> {
-    let text = text_file::decode(&read(path)?);
-    text.map_err(|why| Error::new(Kind::Damaged, format!("{} is not a proof: {why}", path.display())).without_hint())
-}
-
-fn show_verified(out: &Terminal, file: &Path, verified: &Verified) -> Result<()> {
-    let name = escape(&file.display().to_string());
-    let time = verified.time.as_deref().map_or_else(String::new, |time| format!(" on {time}"));
-    let what = match (&verified.op, verified.range) {
-        (None, _) if verified.state.is_some() || verified.token.is_some() => {
-            format!("as recorded in the log of {} entries", verified.log_size)
-        }
-        (None, _) => format!("the log of {} entries continues it", verified.log_size),
-        (Some(op), None) => format!("{op} {}{time}", escape(verified.path.text())),
-        (Some(op), Some((first, last))) => {
-            format!("bytes {first}-{last} of {op} {}{time}", escape(verified.path.text()))
-        }
-    };
-    if !out.quiet {
-        out.line(&format!("{} {name}: {what}", out.mark(true)))?;
-        if let Some(token) = &verified.token {
-            out.line(&format!("  owned by {} at block {}", token.owner, token.block))?;
-            token.users.iter().try_for_each(|user| out.line(&format!("  lent to {}", super::token::loan(user))))?;
-        }
-        if let Some(state) = &verified.state {
-            let place = escape(&format!("{}/{}", state.bucket, state.path.text()));
-            let is = if state.standing == "current" { "the current version of" } else { "gone: there is no" };
-            out.line(&format!("  {is} {place} at block {}", state.block))?;
-        }
-    }
-    match verified.signer {
-        "trusted" => {}
-        "too-few-witnesses" => out.warn("too few witnesses have signed the checkpoint"),
-        _ if verified.keys.is_empty() => out.warn("signer not checked: the log itself has not signed"),
-        _ => out.warn(&format!("signer not checked: {}", verified.keys.join(", "))),
-    }
-    Ok(())
 }
 
 fn show(out: &Terminal, subject: &str, line: &VerifyLine) -> Result<()> {
@@ -290,19 +177,31 @@ fn ranges(ranges: &[(u64, u64)]) -> String {
 }
 
 fn summarise(out: &Terminal, subject: &str, summary: &VerifySummary) -> Result<()> {
-    let read = format!("{}, {}", count(summary.files, "file"), size(summary.bytes));
-    let took = format!("{:.2} s", summary.seconds);
-    if summary.exit == 0 {
-        let pending = if summary.pending > 0 { format!(", {} pending", summary.pending) } else { String::new() };
-        if out.quiet {
-            return Ok(());
-        }
-        return out.line(&format!("{} {subject}: {read}, all match the ledger{pending}   {took}", out.mark(true)));
+    if out.quiet && summary.exit == 0 {
+        return Ok(());
     }
-    let VerifySummary { damaged, missing, foreign, .. } = summary;
-    let found = [(damaged, "damaged"), (missing, "missing"), (foreign, "foreign")];
-    let found: Vec<String> = found.iter().filter(|(n, _)| **n > 0).map(|(n, word)| format!("{n} {word}")).collect();
-    out.line(&format!("{subject}: {read}: {}   {took}", found.join(", ")))
+    let read = format!("{subject}: {}, {}", count(summary.files, "file"), size(summary.bytes));
+    let text = match findings(summary) {
+        None => format!("{} {read}, all match the ledger", out.mark(true)),
+        Some(found) if summary.exit == 0 => format!("! {read}: {} matching, {found}", summary.ok),
+        Some(found) => format!("{read}: {found}"),
+    };
+    out.line(&format!("{text}   {:.2} s", summary.seconds))
+}
+
+/// The numbers of paths that are not known to match; `None` only if all were compared and do match.
+fn findings(summary: &VerifySummary) -> Option<String> {
+    let VerifySummary { files, ok, damaged, missing, foreign, pending, .. } = *summary;
+    let others = files.saturating_sub(ok + damaged + missing + foreign + pending);
+    let found = [
+        (damaged, "damaged"),
+        (missing, "missing"),
+        (foreign, "foreign"),
+        (pending, "pending and not compared"),
+        (others, "not compared"),
+    ];
+    let found: Vec<String> = found.iter().filter(|(n, _)| *n > 0).map(|(n, word)| format!("{n} {word}")).collect();
+    (!found.is_empty() || summary.exit != 0).then(|| found.join(", "))
 }
 
 #[cfg(test)]
@@ -318,6 +217,14 @@ mod tests {
         check(&hash, short(&hash));
         check("some members are shown under another name", "some members are shown under another name");
         check("directory", "directory");
+    }
+
+    #[test]
+    fn all_match_only_if_all_were_compared() {
+        let found = |ok, pending| findings(&VerifySummary { files: 3, ok, pending, ..VerifySummary::default() });
+        assert_eq!(found(3, 0), None);
+        assert_eq!(found(2, 1).as_deref(), Some("1 pending and not compared"));
+        assert_eq!(found(1, 0).as_deref(), Some("2 not compared"));
     }
 
     #[test]

@@ -8,7 +8,7 @@ use crate::error::{Error, Kind, Result};
 use crate::text_file;
 use axum::http::Method;
 use std::path::{Path, PathBuf};
-use wizefs_ledger::{Checkpoint, ConsistencyFile};
+use wizefs_ledger::{Checkpoint, ConsistencyFile, Policy, Vkey};
 
 /// Save a checkpoint, so that a rewritten history can be detected.
 #[derive(Debug, clap::Args)]
@@ -39,9 +39,12 @@ fn witness(context: &Context, args: &Args, client: &Client) -> Result<()> {
     let old = old.map_err(|e| {
         Error::new(Kind::FileExists, format!("the file for the checkpoint: {e}")).hint("choose another name")
     })?;
-    let note = match &old {
+    let note = match old.as_ref().zip(kept.as_deref()) {
         None => String::from_utf8_lossy(&client.text("/log/checkpoint")?).into_owned(),
-        Some(old) => extended(client, old)?,
+        Some((old, kept)) => extended(client, old).map_err(|error| match error.kind {
+            Kind::LedgerDamaged if is_altered(client, kept) => altered(),
+            _ => error,
+        })?,
     };
     let new = Checkpoint::unchecked(&note).map_err(|e| Error::new(Kind::Internal, e.to_string()))?;
     if let Some(path) = &args.output {
@@ -66,7 +69,7 @@ fn witness(context: &Context, args: &Args, client: &Client) -> Result<()> {
 /// The content of the file; none if it does not exist. Do not read a pipe or a terminal, because that might block forever.
 fn kept(path: &Path) -> Result<Option<String>> {
     let read = std::fs::metadata(path).and_then(|found| match found.is_file() {
-        true => std::fs::read(path).map(|bytes| text_file::decode(&bytes).ok()),
+        true => std::fs::read(path).map(|bytes| Some(text_file::tidy(&bytes))),
         false => Ok(None),
     });
     match read {
@@ -78,6 +81,17 @@ fn kept(path: &Path) -> Result<Option<String>> {
         Err(e) if e.kind() == std::io::ErrorKind::NotFound => Ok(None),
         text => text.map_err(|e| Error::io(Kind::FileMissing, format!("cannot read {}", path.display()), &e)),
     }
+}
+
+/// Whether a checkpoint has a signature of this log's key that is not valid. Then it says nothing about the history.
+fn is_altered(client: &Client, kept: &str) -> bool {
+    let key = client.get::<api::Status>("/v1/status").ok().and_then(|status| Vkey::parse(&status.ledger.vkey));
+    key.is_some_and(|key| Policy::of_logs(vec![key]).judge(kept).is_err())
+}
+
+fn altered() -> Error {
+    let text = "the saved checkpoint was changed after it was signed, so it says nothing about the history";
+    Error::new(Kind::Damaged, text).hint("use another copy of it, or choose another name")
 }
 
 /// The present checkpoint, with a proof that it continues the saved one.

@@ -1,9 +1,10 @@
 //! The chain of this node: recording statements, sealing them, and reading and proving the history.
 
 pub(super) mod events;
+mod first_put;
 pub(crate) mod history;
 pub(super) mod keys;
-mod proofs;
+pub(crate) mod proofs;
 pub(super) mod sealer;
 
 use super::{Node, cluster, errors};

@@ -6,7 +6,9 @@ use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{answer, blocking, bucket_at, rest_of, segment};
 use crate::name::bucket_path;
+use crate::node::chain::proofs::ProofRequest;
 use crate::node::{Node, errors};
+use crate::text_file;
 use axum::extract::{Path, State};
 use axum::http::{StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
@@ -25,7 +27,7 @@ pub(super) fn routes() -> Routes {
         .get(
             "/v1/buckets/{bucket}/proof/{*path}",
             prove,
-            about("A C2SP tlog-proof of the present content").query::<ProofQuery>().reply::<api::Proof>(),
+            about("A C2SP tlog-proof of the present content").query::<ProofQuery>().reply::<api::DatedProof>(),
         )
         .get(
             "/v1/buckets/{bucket}/slice/{*path}",
@@ -54,13 +56,15 @@ struct ProofQuery {
     state: bool,
     /// Also open the commitment to the content of an encrypted file.
     open: bool,
+    /// Prove the oldest put since which the content is unchanged. It excludes `state`.
+    first: bool,
 }
 
 async fn prove(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): QueryParams<ProofQuery>) -> Response {
+    let ProofQuery { state, open, first } = query;
     let target = bucket_at(&uri, 2).and_then(|name| Ok((name, bucket_path(&rest_of(&uri, 4))?)));
     match target {
-        Ok((name, path)) if query.open => answer(move || node.prove_opened(&name, &path, query.state)).await,
-        Ok((name, path)) => answer(move || node.prove(&name, &path, query.state)).await,
+        Ok((name, path)) => answer(move || ProofRequest { state, open, first }.answer(&node, &name, &path)).await,
         Err(error) => error.into_response(),
     }
 }
@@ -93,7 +97,7 @@ async fn since(State(node): State<Arc<Node>>, uri: Uri) -> Response {
 async fn witnessed(State(node): State<Arc<Node>>, sent: Sent) -> Response {
     answer(move || {
         let note = sent.bytes()?;
-        let stated = Checkpoint::unchecked(&String::from_utf8_lossy(&note));
+        let stated = Checkpoint::unchecked(&text_file::tidy(&note));
         let stated = stated.map_err(|e| Error::new(Kind::Usage, e.to_string()))?;
         node.witnessed(stated.size, &stated.root)?;
         Ok(api::Witnessed { v: api::V, size: stated.size })

@@ -100,6 +100,7 @@ mod tokens;
 mod transcript;
 mod typed_checks;
 mod uploads;
+mod verdicts;
 mod wait;
 mod webdav;
 mod webdav_transfers;

@@ -105,7 +105,7 @@ impl Store<'_> {
             size: file.size,
             sha256: file.sha256.clone(),
             range: file.range,
-            proven: file.proof.is_some(),
+            proven: file.is_vouched_for(),
             at: (!mine && ended.is_none()).then(|| self.at(format!("{}/{}", files_of(person, &note.id), file.name))),
         });
         Ok(api::Message {

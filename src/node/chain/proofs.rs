@@ -1,16 +1,19 @@
 //! Proofs for people without a node: of the state at a path, that one log continues another, and of parts of files.
 
+use super::first_put::first_put;
 use crate::api;
 use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
+use crate::name::{BucketName, pasted};
 use crate::node::cluster::Cluster;
 use crate::node::{Node, errors};
 use crate::proof_check;
 use crate::proof_check::slice;
-use wizefs_fs::BucketPath;
+use sha2::{Digest, Sha256};
+use std::cell::LazyCell;
+use wizefs_fs::{BucketPath, cipher};
 use wizefs_ledger::{
-    BucketId, Checkpoint, Entry, FileOp, Hash, History, LedgerError, Logged, Order, ProofFile, Standing, StateProof,
-    Transaction, TreePath, TxId,
+    BucketId, Checkpoint, Content, Entry, FileOp, Hash, History, LedgerError, Logged, Order, ProofFile, Standing,
+    StateProof, Transaction, TreePath, TxId,
 };
 
 /// The private row about the last checkpoint that was saved elsewhere: the size of its log, and the time in microseconds since
@@ -58,6 +61,160 @@ fn unproven(name: &BucketName, path: &BucketPath, is_there: bool) -> Error {
     error.hint(format!("wizefs list {name} shows the files"))
 }
 
+/// The error for a file of which the ledger has no hash. Its proof would fit no content.
+fn unhashed(name: &BucketName, path: &BucketPath) -> Error {
+    let text = format!("{name}/{path} is still being written, so only its size is recorded");
+    let verify = format!("wizefs verify {}", pasted(format!("{name}/{path}")));
+    Error::new(Kind::Busy, text).hint(format!("close the file and try again; if no program has it open: {verify}"))
+}
+
+/// What is asked for with a proof of a path.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct ProofRequest {
+    /// Also prove that it is the current version.
+    pub(crate) state: bool,
+    /// Also open the commitment to the content of an encrypted file.
+    pub(crate) open: bool,
+    /// Prove the oldest put since which the content is unchanged.
+    pub(crate) first: bool,
+}
+
+/// A transaction that is to be proven, and the state proof that goes with it. One of them is there.
+struct Subject {
+    txid: Option<TxId>,
+    state: Option<StateProof>,
+    /// What is at the path.
+    entry: Option<Entry>,
+}
+
+impl ProofRequest {
+    /// Make the proof, and find out whether an older date can be proven.
+    ///
+    /// # Errors
+    /// As [`Node::prove_opened`]. With `first`, [`Kind::Usage`] if `state` is asked for too, and [`Kind::NotAFile`] if no file or
+    /// link is at the path.
+    pub(crate) fn answer(self, node: &Node, name: &BucketName, path: &BucketPath) -> Result<api::DatedProof> {
+        if self.first && self.state {
+            return Err(Error::new(Kind::Usage, "first excludes state, because the state names only the newest put"));
+        }
+        let mut subject = self.subject(node, name, path)?;
+        let first = subject.entry.as_ref().map(|entry| unchanged_since(node, name, path, entry)).transpose()?.flatten();
+        if self.first {
+            let none = || Error::new(Kind::NotAFile, format!("no file is at {name}/{path}, so it has no first put"));
+            subject.txid = Some(first.as_ref().ok_or_else(|| none().hint("omit --first"))?.txid);
+        }
+        let time = |logged: Logged| i64::try_from(logged.time_us).ok().map(api::time);
+        let proven = subject.txid.map(|txid| node.logged(&txid)).transpose()?.flatten();
+        let unchanged_since = first.filter(|first| Some(first.txid) != subject.txid).and_then(time);
+        let made = self.prove(node, name, path, subject)?;
+        Ok(api::DatedProof { made, time: proven.and_then(time), unchanged_since })
+    }
+
+    fn subject(self, node: &Node, name: &BucketName, path: &BucketPath) -> Result<Subject> {
+        let bucket = node.bucket(name)?;
+        if self.open && bucket.keys.is_none() {
+            let text = format!("{name} is not encrypted: a proof of {name}/{path} is already about its content");
+            return Err(Error::new(Kind::Unsupported, text));
+        }
+        node.sync(Some(name), false)?;
+        let (id, path_there) = (bucket.id, bucket.tree_path(path)?);
+        if path.is_root() {
+            return Err(Error::new(Kind::NotAFile, format!("{name} is a bucket: name a file in it")));
+        }
+        let state =
+            self.state.then(|| node.with_next_block(|| node.ledger.prove_state(&id, &path_there))).transpose()?;
+        let entry = match &state {
+            Some(state) => state.check().map_err(|e| Error::new(Kind::LedgerDamaged, e.to_string()))?.entry,
+            None => node.ledger.entry(&id, &path_there).map_err(errors::ledger)?,
+        };
+        let txid = match &entry {
+            Some(entry) if entry.leaf().is_some_and(|leaf| matches!(leaf.content.file(), Some((_, None)))) => {
+                return Err(unhashed(name, path));
+            }
+            Some(entry) => node.stated_by(entry, &path_there)?,
+            None => node.taken_away_by(&id, &path_there, state.is_some())?,
+        };
+        if txid.is_none() && state.is_none() {
+            return Err(unproven(name, path, entry.is_some()));
+        }
+        Ok(Subject { txid, state, entry })
+    }
+
+    fn prove(self, node: &Node, name: &BucketName, path: &BucketPath, subject: Subject) -> Result<api::Proof> {
+        let Subject { txid, state, .. } = subject;
+        let open = self.open.then(|| opening(node, name, path, txid)).transpose()?;
+        let made = txid.map(|txid| match &state {
+            Some(state) => node.ledger.prove_beside(&txid, state),
+            None => node.ledger.prove(&txid),
+        });
+        let pending = || Error::new(Kind::Busy, format!("the last change of {name}/{path} is still pending"));
+        let proof = made.map(|made| made.map_err(errors::ledger)?.ok_or_else(pending)).transpose()?;
+        let (proof, state) = node.with_cosignatures(proof, state);
+        let checkpoint = match (&proof, &state) {
+            (Some(proof), _) => &proof.checkpoint,
+            (None, Some(state)) => &state.coinbase.checkpoint,
+            (None, None) => return Err(pending()),
+        };
+        let stated = Checkpoint::unchecked(checkpoint);
+        let stated = stated.map_err(|e| Error::new(Kind::LedgerDamaged, e.to_string()))?;
+        let block =
+            proof.as_ref().map(|proof| node.ledger.block_of(proof.index)).transpose().map_err(errors::ledger)?;
+        Ok(api::Proof {
+            v: api::V,
+            txid: txid.map(|txid| txid.to_string()),
+            index: proof.as_ref().map(|proof| proof.index),
+            block: block.flatten().map(|block| block.header.height),
+            log_size: stated.size,
+            bucket: name.clone(),
+            path: path.into(),
+            proof: proof.map(|proof| proof.to_text()),
+            state_block: state.as_ref().map(|state| state.block),
+            state: state.map(|state| state.to_text()),
+            open,
+            files: Vec::new(),
+        })
+    }
+}
+
+/// The text that opens the commitment in a transaction.
+fn opening(node: &Node, name: &BucketName, path: &BucketPath, txid: Option<TxId>) -> Result<String> {
+    let logged = txid.map(|txid| node.logged(&txid)).transpose()?.flatten();
+    let op = logged.as_ref().and_then(|logged| logged.transaction.as_ref()?.file()).map(|file| &file.op);
+    let blake3 = match op {
+        Some(FileOp::Put(put) | FileOp::Accept(put)) => put.content.file().and_then(|(_, blake3)| blake3),
+        _ => None,
+    };
+    let salt = node.bucket(name)?.keys.as_ref().zip(blake3).map(|(keys, blake3)| keys.salt(&blake3));
+    let none = || Error::new(Kind::NotAFile, format!("{name}/{path} has no content that could be opened"));
+    salt.map(|salt| proof_check::opening_text(&salt)).ok_or_else(none)
+}
+
+/// The put since which the file or link in this entry is unchanged.
+fn unchanged_since(node: &Node, name: &BucketName, path: &BucketPath, entry: &Entry) -> Result<Option<Logged>> {
+    let Some(leaf) = entry.leaf() else { return Ok(None) };
+    let bucket = node.bucket(name)?;
+    let sha256 = LazyCell::new(|| content_sha256(node, name, path, entry));
+    let is_same = |old: &Content| match (old, &leaf.content, &bucket.keys) {
+        _ if *old == leaf.content => true,
+        // The same bytes are encrypted differently each time that they are saved.
+        (Content::File { size, hashes: Some(old) }, Content::File { size: now, .. }, Some(keys)) if size == now => {
+            sha256.is_some_and(|sha256| cipher::commitment(&keys.salt(&old.blake3), &sha256) == old.sha256)
+        }
+        _ => false,
+    };
+    first_put(&node.ledger, (entry.txid, bucket.tree_path(path)?), is_same)
+}
+
+/// The SHA-256 of the content of this entry; `None` if the file cannot be read, or has changed since.
+fn content_sha256(node: &Node, name: &BucketName, path: &BucketPath, entry: &Entry) -> Option<[u8; 32]> {
+    let (recorded, content) = node.open_recorded(name, path, node.recorded(name, path).ok()?, false).ok()?;
+    let (mut pieces, mut hash) = (content.all(), Sha256::new());
+    while let Some(piece) = pieces.next_piece().ok()? {
+        hash.update(&*piece);
+    }
+    (recorded.stored.txid == Some(entry.content_txid().to_string())).then(|| hash.finalize().into())
+}
+
 impl Node {
     /// Prove what is at a path, or which change removed it. The proof is the transaction in the log. With `state`, the reply also
     /// proves that this is the current state. `state` alone is the proof if there is no transaction: nothing was ever recorded,
@@ -67,54 +224,8 @@ impl Node {
     /// [`Kind::BucketUnknown`]; [`Kind::Busy`] while the file is being written. Without `state`, [`Kind::FileMissing`] if nothing
     /// was ever recorded there, and [`Kind::NotAFile`] for a folder without its own transaction.
     pub fn prove(&self, name: &BucketName, path: &BucketPath, state: bool) -> Result<api::Proof> {
-        self.sync(Some(name), false)?;
-        let bucket = self.bucket(name)?;
-        let (id, path_there) = (bucket.id, bucket.tree_path(path)?);
-        if path.is_root() {
-            return Err(Error::new(Kind::NotAFile, format!("{name} is a bucket: name a file in it")));
-        }
-        let state = state.then(|| self.with_next_block(|| self.ledger.prove_state(&id, &path_there))).transpose()?;
-        let current = match &state {
-            Some(state) => state.check().map_err(|e| Error::new(Kind::LedgerDamaged, e.to_string()))?.entry,
-            None => self.ledger.entry(&id, &path_there).map_err(errors::ledger)?,
-        };
-        let proven = match &current {
-            Some(entry) => self.stated_by(entry, &path_there)?,
-            None => self.taken_away_by(&id, &path_there, state.is_some())?,
-        };
-        if proven.is_none() && state.is_none() {
-            return Err(unproven(name, path, current.is_some()));
-        }
-        let made = proven.map(|txid| match &state {
-            Some(state) => self.ledger.prove_beside(&txid, state),
-            None => self.ledger.prove(&txid),
-        });
-        let pending = || Error::new(Kind::Busy, format!("the last change of {name}/{path} is still pending"));
-        let proof = made.map(|made| made.map_err(errors::ledger)?.ok_or_else(pending)).transpose()?;
-        let (proof, state) = self.with_cosignatures(proof, state);
-        let checkpoint = match (&proof, &state) {
-            (Some(proof), _) => &proof.checkpoint,
-            (None, Some(state)) => &state.coinbase.checkpoint,
-            (None, None) => return Err(pending()),
-        };
-        let stated = Checkpoint::unchecked(checkpoint);
-        let stated = stated.map_err(|e| Error::new(Kind::LedgerDamaged, e.to_string()))?;
-        let block =
-            proof.as_ref().map(|proof| self.ledger.block_of(proof.index)).transpose().map_err(errors::ledger)?;
-        Ok(api::Proof {
-            v: api::V,
-            txid: proven.map(|txid| txid.to_string()),
-            index: proof.as_ref().map(|proof| proof.index),
-            block: block.flatten().map(|block| block.header.height),
-            log_size: stated.size,
-            bucket: name.clone(),
-            path: path.into(),
-            proof: proof.map(|proof| proof.to_text()),
-            state_block: state.as_ref().map(|state| state.block),
-            state: state.map(|state| state.to_text()),
-            open: None,
-            files: Vec::new(),
-        })
+        let request = ProofRequest { state, ..ProofRequest::default() };
+        request.prove(self, name, path, request.subject(self, name, path)?)
     }
 
     /// Both have one checkpoint: the other nodes of the chain sign it, too.
@@ -138,23 +249,8 @@ impl Node {
     /// # Errors
     /// As there; [`Kind::Unsupported`] if the file is not encrypted.
     pub fn prove_opened(&self, name: &BucketName, path: &BucketPath, state: bool) -> Result<api::Proof> {
-        let bucket = self.bucket(name)?;
-        let Some(keys) = &bucket.keys else {
-            let text = format!("{name} is not encrypted: a proof of {name}/{path} is already about its content");
-            return Err(Error::new(Kind::Unsupported, text));
-        };
-        let mut proof = self.prove(name, path, state)?;
-        let txid = proof.txid.as_deref().and_then(|txid| txid.parse::<Hash>().ok());
-        let logged = txid.map(|txid| self.ledger.transaction(&txid)).transpose().map_err(errors::ledger)?.flatten();
-        let op = logged.as_ref().and_then(|logged| logged.transaction.as_ref()?.file()).map(|file| &file.op);
-        let blake3 = match op {
-            Some(FileOp::Put(put) | FileOp::Accept(put)) => put.content.file().and_then(|(_, blake3)| blake3),
-            _ => None,
-        };
-        let none = || Error::new(Kind::NotAFile, format!("{name}/{path} has no content that could be opened"));
-        let blake3 = blake3.ok_or_else(none)?;
-        proof.open = Some(proof_check::opening_text(&keys.salt(&blake3)));
-        Ok(proof)
+        let request = ProofRequest { state, open: true, first: false };
+        request.prove(self, name, path, request.subject(self, name, path)?)
     }
 
     /// Find the transaction that states what is at a path. Returns `None` for a folder without its own transaction.

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use std::io::{self, Cursor, Read};
 use wizefs_fs::{BucketPath, cipher};
-use wizefs_ledger::{Content, FileOp, Hashes, Policy, ProofFile, Trust, Vkey};
+use wizefs_ledger::{Cause, Content, FileOp, Hashes, Policy, ProofFile, Transaction, Trust, Vkey};
 
 /// The longest name with its folders, in bytes.
 const NAME_BYTES: usize = 1024;
@@ -51,6 +51,13 @@ impl FileNote {
         let (FileOp::Put(put) | FileOp::Accept(put)) = &change.op else { return None };
         let Content::File { size, hashes } = &put.content else { return None };
         Some((*size, (*hashes)?))
+    }
+
+    /// Whether the sender's ledger vouches for this content. It does not for content that came from outside wizefs.
+    pub(crate) fn is_vouched_for(&self) -> bool {
+        let proof = self.proof.as_deref().and_then(|text| ProofFile::parse(text).ok());
+        let transaction = proof.and_then(|proof| Transaction::from_bytes(&proof.bytes).ok());
+        transaction.as_ref().and_then(Transaction::file).is_some_and(|change| change.cause != Cause::Foreign)
     }
 
     /// What the ledger has as the second hash of this content.

@@ -1,0 +1,139 @@
+//! `wizefs verify --proof`: reads the files of a proof, and prints the verdict.
+
+use super::Args;
+use crate::api::Verdict;
+use crate::cmd::proof::beside;
+use crate::cmd::{Context, token};
+use crate::error::{Error, Kind, Result};
+use crate::proof_check::{self, Claim, Page, slice};
+use crate::root::Root;
+use crate::terminal::Terminal;
+use crate::text_file;
+use std::fs::File;
+use std::io::Read;
+use std::path::Path;
+use wizefs_ledger::{LogKey, Policy, ProofFile, Vkey};
+
+/// The most bytes to read of a proof, which somebody else has made: twice the largest slice.
+const MOST: u64 = 2 * slice::MOST;
+
+/// Compare a file with a proof; 27 if the signer is not trusted.
+pub(super) fn run(context: &Context, args: &Args, file: &Path, path: &Path) -> Result<u8> {
+    let (proof, state, open) = texts(path)?;
+    let policy = match &args.policy {
+        Some(keys) => read_policy(&context.out, keys)?,
+        None => own_policy(context, &proof),
+    };
+    let slice = args.range.map(|_| read(&beside(path, ".slice"))).transpose()?;
+    let slice = slice.as_deref().zip(args.range).map(|(bytes, (first, last))| (bytes, first, last));
+    let open = args.open.as_deref().map(read_text).transpose()?.or(open);
+    let opening = open.as_deref().map(proof_check::opening_of).transpose()?;
+    let claim = Claim { file, proof: &proof, state: state.as_deref(), slice, opening, policy: &policy };
+    let verdict = proof_check::verdict(&claim)?;
+    if context.out.json {
+        context.out.document(&verdict)?;
+    } else if !context.out.quiet {
+        show(&context.out, file, &verdict)?;
+    }
+    Ok(verdict.verified.exit)
+}
+
+/// The proof at this path, its state proof, and the opening that a page has in it.
+fn texts(path: &Path) -> Result<(String, Option<String>, Option<String>)> {
+    let state = beside(path, ".state");
+    // If nothing was ever recorded, the state proof is the only one.
+    if !path.exists() && state.exists() {
+        return Ok((read_text(&state)?, None, None));
+    }
+    let text = read_text(path)?;
+    Ok(match Page::parse(&text) {
+        Some(Page { proof: Some(proof), state, open }) => (proof, state, open),
+        Some(Page { proof: None, state, open }) => (state.unwrap_or_default(), None, open),
+        None if ProofFile::parse(&text).is_ok() && state.exists() => (text, Some(read_text(&state)?), None),
+        None => (text, None, None),
+    })
+}
+
+fn read_policy(out: &Terminal, path: &Path) -> Result<Policy> {
+    // An error names a line of the file, so the empty lines stay.
+    let text = text_file::trimmed(&read(path)?);
+    if text.lines().all(|line| line.is_empty() || line.starts_with('#')) {
+        out.warn(&format!("{} names no log: it is empty, or has only comments", path.display()));
+    }
+    Policy::parse(&text).map_err(|e| Error::new(Kind::Usage, format!("{}: {e}", path.display())))
+}
+
+/// Inside a root folder, the key of its log is trusted.
+fn own_policy(context: &Context, proof: &str) -> Policy {
+    // A verifier key contains the name of its log, which is the first line of the checkpoint. The last block has the signatures.
+    let origin = proof.rsplit("\n\n").nth(1).and_then(|body| body.lines().next());
+    let key = context.config().ok().and_then(|config| LogKey::load(&Root::new(&config.root).log_key()).ok());
+    let own = origin.zip(key).map(|(origin, key)| Vkey { name: origin.to_owned(), key: key.public() });
+    Policy::of_logs(own.into_iter().collect())
+}
+
+fn read(path: &Path) -> Result<Vec<u8>> {
+    let mut bytes = Vec::new();
+    let read = File::open(path).and_then(|file| file.take(MOST + 1).read_to_end(&mut bytes));
+    read.map_err(|e| proof_check::missing(path, &e))?;
+    if bytes.len() as u64 > MOST {
+        return Err(Error::new(Kind::Damaged, format!("{} is larger than any proof", path.display())).without_hint());
+    }
+    Ok(bytes)
+}
+
+fn read_text(path: &Path) -> Result<String> {
+    read(path).map(|bytes| text_file::tidy(&bytes))
+}
+
+fn show(out: &Terminal, file: &Path, verdict: &Verdict) -> Result<()> {
+    let verified = &verdict.verified;
+    out.line(&format!("{} {}: {}", out.mark(true), file.display(), finding(verdict)))?;
+    if let Some(token) = &verified.token {
+        out.line(&format!("  owned by {} at block {}", token.owner, token.block))?;
+        token.users.iter().try_for_each(|user| out.line(&format!("  lent to {}", token::loan(user))))?;
+    }
+    if let Some(state) = &verified.state {
+        let is = match verdict.compared {
+            "absence" => "gone: there is no",
+            "folder" => "there is a folder",
+            _ => "the current version of",
+        };
+        out.line(&format!("  {is} {}/{} at block {}", state.bucket, state.path.text(), state.block))?;
+    }
+    limits(verdict).try_for_each(|limit| out.line(&format!("! {limit}")))?;
+    match verified.signer {
+        "trusted" => {}
+        "too-few-witnesses" => out.warn("too few witnesses have signed the checkpoint"),
+        _ if verified.keys.is_empty() => out.warn("signer not checked: the log itself has not signed"),
+        _ => out.warn(&format!("signer not checked: {}", verified.keys.join(", "))),
+    }
+    Ok(())
+}
+
+/// What the tick stands for.
+fn finding(Verdict { verified, compared, .. }: &Verdict) -> String {
+    let start = match (*compared, verified.range) {
+        ("checkpoint", _) => return format!("the log of {} entries continues it", verified.log_size),
+        ("absence", _) => "does not exist; ".to_owned(),
+        (_, Some((first, last))) => format!("bytes {first}-{last} of "),
+        _ => String::new(),
+    };
+    match verified.op.as_ref().zip(verified.time.as_ref()) {
+        Some((op, time)) => format!("{start}{op} {} on {time}, by the owner's clock", verified.path.text()),
+        None => format!("{start}as recorded in the log of {} entries", verified.log_size),
+    }
+}
+
+/// What the tick does not stand for.
+fn limits(Verdict { verified, compared, cause }: &Verdict) -> impl Iterator<Item = &'static str> {
+    let is_accepted = verified.op.as_deref() == Some("accept");
+    let limits = [
+        (*cause == Some("foreign"), "foreign: this came from outside wizefs, and nobody vouches for it"),
+        (is_accepted, "this came from outside wizefs, and the owner has accepted it"),
+        (*compared == "folder", "the proof shows only that a folder was there, not what was in it"),
+        (*compared == "link", "the proof shows only where the link points, not what is there"),
+        (verified.time.is_some(), "only the owner's clock says when"),
+    ];
+    limits.into_iter().filter_map(|(applies, limit)| applies.then_some(limit))
+}

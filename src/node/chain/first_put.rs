@@ -1,0 +1,57 @@
+//! Finds since when a file has had its content: the oldest put of an unbroken run of that content.
+//!
+//! A `chmod`, or saving the same bytes again, is a new put. Each transaction names the one whose entry it replaced (`prior`), and a
+//! move also the one whose entry it moved (`source`). The run ends at another content, a removal, or an erased transaction.
+
+use crate::error::Result;
+use crate::node::errors;
+use std::collections::HashSet;
+use wizefs_ledger::{Content, FileOp, Ledger, Logged, Transaction, TreePath, TxId};
+
+/// An entry: the transaction that set or moved it, and the path that it had later.
+type Place = (TxId, TreePath);
+
+/// The oldest sealed put of the run that leads to this entry. `is_same` recognises the content.
+pub(super) fn first_put(
+    ledger: &Ledger,
+    entry: Place,
+    mut is_same: impl FnMut(&Content) -> bool,
+) -> Result<Option<Logged>> {
+    let mut first: Option<Logged> = None;
+    let mut seen = HashSet::new();
+    // Each entry comes with those that its moves have replaced. They continue the run only if the entry has the content.
+    let mut entries: Vec<(Place, Vec<Place>)> = vec![(entry, Vec::new())];
+    while let Some(((txid, path), mut replaced)) = entries.pop() {
+        let logged = ledger.transaction(&txid).map_err(errors::ledger)?;
+        let Some(logged) = logged.filter(|_| seen.insert((txid, path.clone()))) else { continue };
+        let Some(change) = logged.transaction.as_ref().and_then(Transaction::file) else { continue };
+        let at = |txid: Option<TxId>, path: &TreePath| txid.map(|txid| (txid, path.clone()));
+        let (moved, before) = match &change.op {
+            // The entry of an implied folder names the put of a file below it.
+            FileOp::Put(put) | FileOp::Accept(put) if name(&put.path) == name(&path) && is_same(&put.content) => {
+                replaced.extend(at(change.prior, &put.path));
+                entries.extend(replaced.into_iter().map(|entry| (entry, Vec::new())));
+                if logged.index.is_some() && first.as_ref().is_none_or(|first| logged.index < first.index) {
+                    first = Some(logged);
+                }
+                continue;
+            }
+            FileOp::Rename { from, to } => (at(change.source, from), at(change.prior, to)),
+            FileOp::Exchange { a, b } if is_at(&path, b, a) => (at(change.source, a), at(change.prior, b)),
+            FileOp::Exchange { a, b } if is_at(&path, a, b) => (at(change.prior, b), at(change.source, a)),
+            _ => continue,
+        };
+        replaced.extend(before);
+        entries.extend(moved.map(|entry| (entry, replaced)));
+    }
+    Ok(first)
+}
+
+/// Whether `path` is this side of an exchange. A folder above it may have been renamed since.
+fn is_at(path: &TreePath, side: &TreePath, other: &TreePath) -> bool {
+    path == side || (name(path) == name(side) && name(path) != name(other))
+}
+
+fn name(path: &TreePath) -> Option<&[u8]> {
+    path.components().next_back()
+}
