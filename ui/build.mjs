@@ -12,7 +12,7 @@ import { gzipSync } from 'node:zlib';
 const here = dirname(fileURLToPath(import.meta.url));
 const source = (name) => join(here, 'src', name);
 /** The most bytes, compressed: what a browser loads first, and the page that checks proofs. */
-const MOST = { 'app.js + app.css + en.js': 80 * 1024, 'app.js + app.css + de.js': 80 * 1024, 'check.html': 50 * 1024 };
+const MOST = { 'app.js + app.css + en.js': 80 * 1024, 'app.js + app.css + de.js': 80 * 1024, 'check.html': 60 * 1024 };
 const PACKAGES = [
   'preact',
   '@preact/signals',

@@ -1529,6 +1529,13 @@ var sha256 = /* @__PURE__ */ sha256Wrap(
 var AT_ONCE = 512 << 20;
 var PIECE = 8 << 20;
 var hex = (bytes) => Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
+var inPieces = async (hash, file, progress) => {
+  for (let at = 0; at < file.size; at += PIECE) {
+    hash.update(new Uint8Array(await file.slice(at, at + PIECE).arrayBuffer()));
+    progress(Math.min(1, (at + PIECE) / file.size));
+  }
+  return hex(hash.digest());
+};
 var digest = async (file, progress = () => {
 }) => {
   const own = globalThis.crypto?.subtle;
@@ -1537,12 +1544,7 @@ var digest = async (file, progress = () => {
     progress(1);
     return hex(found);
   }
-  const hash = sha256.create();
-  for (let at = 0; at < file.size; at += PIECE) {
-    hash.update(new Uint8Array(await file.slice(at, at + PIECE).arrayBuffer()));
-    progress(Math.min(1, (at + PIECE) / file.size));
-  }
-  return hex(hash.digest());
+  return inPieces(sha256.create(), file, progress);
 };
 
 // src/settings.ts
@@ -1569,9 +1571,9 @@ var region = navigator.languages.find((tag) => tag.startsWith(language)) ?? lang
 var t4 = (await import(`/ui/${language}.js`))[language];
 
 // src/format.ts
-var later = (make) => {
+var later = (make2) => {
   let made;
-  return () => made ??= make();
+  return () => made ??= make2();
 };
 var numbers = later(() => new Intl.NumberFormat(region));
 var tenths = later(() => new Intl.NumberFormat(region, { maximumFractionDigits: 1 }));
@@ -1613,7 +1615,9 @@ var exact = (time) => {
     date.toISOString().replace("T", " ").replace(/\.\d+Z$/, "")
   );
 };
-var safe = (name) => name.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, (char) => `\\u{${char.codePointAt(0)?.toString(16) ?? ""}}`);
+var spelled = (char) => `\\u{${char.codePointAt(0)?.toString(16) ?? ""}}`;
+var safe = (name) => name.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, spelled);
+var safeText = (text2) => text2.replace(/(?![\t\n\r])[\p{Cc}\p{Bidi_Control}]/gu, spelled);
 var short = (hash) => hash.slice(0, 12);
 
 // src/session.ts
@@ -1846,11 +1850,11 @@ var Trouble = ({
     /* @__PURE__ */ a4("details", { open: isOpen, children: [
       /* @__PURE__ */ a4("summary", { children: t4.details }),
       /* @__PURE__ */ a4("p", { class: "copy", children: [
-        failure.message,
+        safeText(failure.message),
         " ",
         /* @__PURE__ */ a4("code", { children: failure.kind })
       ] }),
-      failure.hint && /* @__PURE__ */ a4("p", { class: "copy", children: failure.hint })
+      failure.hint && /* @__PURE__ */ a4("p", { class: "copy", children: safeText(failure.hint) })
     ] }),
     again && /* @__PURE__ */ a4("button", { type: "button", onClick: again, children: t4.tryAgain })
   ] });
@@ -1902,7 +1906,7 @@ var Command = ({ text: text2 }) => {
     );
   };
   return /* @__PURE__ */ a4("p", { class: "command", children: [
-    /* @__PURE__ */ a4("code", { children: text2 }),
+    /* @__PURE__ */ a4("code", { children: safeText(text2) }),
     " ",
     /* @__PURE__ */ a4("button", { type: "button", onClick: copy, children: copied ? t4.copied : t4.copy })
   ] });
@@ -2529,7 +2533,7 @@ var Status = () => {
   return /* @__PURE__ */ a4($, { children: [
     /* @__PURE__ */ a4(Title, { children: t4.screens.status }),
     /* @__PURE__ */ a4(Trouble, { failure, again: reload }),
-    node && /* @__PURE__ */ a4("p", { class: "big", children: node.problem ? /* @__PURE__ */ a4(Mark, { state: "bad", children: node.problem }) : /* @__PURE__ */ a4(Mark, { state: "ok", children: t4.nodeWorks }) }),
+    node && /* @__PURE__ */ a4("p", { class: "big", children: node.problem ? /* @__PURE__ */ a4(Mark, { state: "bad", children: safe(node.problem) }) : /* @__PURE__ */ a4(Mark, { state: "ok", children: t4.nodeWorks }) }),
     node && ledger && /* @__PURE__ */ a4("dl", { children: [
       /* @__PURE__ */ a4("div", { children: [
         /* @__PURE__ */ a4("dt", { children: t4.version }),
@@ -2602,10 +2606,10 @@ var STATES = { ok: "ok", fixed: "ok", warning: "warn", error: "bad" };
 var Findings = ({ checks }) => /* @__PURE__ */ a4("ul", { class: "results", children: checks.map((check) => /* @__PURE__ */ a4("li", { children: [
   /* @__PURE__ */ a4(Mark, { state: STATES[check.status] ?? "none", children: t4.checks[check.check] ?? check.check }),
   ": ",
-  check.message,
+  safe(check.message),
   check.hint && /* @__PURE__ */ a4($, { children: [
     /* @__PURE__ */ a4("br", {}),
-    /* @__PURE__ */ a4("small", { children: check.hint })
+    /* @__PURE__ */ a4("small", { children: safe(check.hint) })
   ] })
 ] }, check.check + check.message)) });
 var DoctorList = () => {
@@ -2682,45 +2686,38 @@ var Check = () => {
     /* @__PURE__ */ a4(Kept, {})
   ] });
 };
+var MOST = 4 * 65536;
+var since = async (size2) => {
+  try {
+    return (await ask(`/v1/log/since/${size2}`)).proof;
+  } catch (error) {
+    if (error instanceof Failure && error.kind === "usage") return null;
+    throw error;
+  }
+};
 var Kept = () => {
   const input = _2(null);
   const [result, setResult] = s2(null);
   const { busy, failure, run } = useWork();
-  const compare = (file) => {
+  const compare = ({ currentTarget: chooser }) => {
+    const file = chooser.files?.[0];
     if (!file) return;
+    chooser.value = "";
+    setResult(null);
     run(async () => {
-      const { Refused, grew, sizeOf } = await load();
-      try {
-        const kept = await file.text();
-        const { proof } = await ask(`/v1/log/since/${sizeOf(kept)}`);
-        setResult({ size: grew(kept, proof), why: null });
-      } catch (error) {
-        if (!(error instanceof Refused)) throw error;
-        setResult({ size: null, why: t4.checker.why[error.why] });
-      }
+      const { compareKept } = await load();
+      const { ledger } = await ask("/v1/status");
+      setResult(await compareKept(new Uint8Array(await file.slice(0, MOST).arrayBuffer()), ledger.vkey, since));
     });
   };
   return /* @__PURE__ */ a4("section", { class: "card", children: [
     /* @__PURE__ */ a4("h2", { children: t4.keptCheckpoint }),
     /* @__PURE__ */ a4("p", { children: t4.keptCheckpointText }),
     /* @__PURE__ */ a4("button", { type: "button", disabled: busy, onClick: () => input.current?.click(), children: t4.chooseCheckpoint }),
-    /* @__PURE__ */ a4(
-      "input",
-      {
-        ref: input,
-        type: "file",
-        hidden: true,
-        "aria-label": t4.chooseCheckpoint,
-        onChange: (event) => compare(event.currentTarget.files?.[0])
-      }
-    ),
+    /* @__PURE__ */ a4("input", { ref: input, type: "file", hidden: true, "aria-label": t4.chooseCheckpoint, onChange: compare }),
     /* @__PURE__ */ a4("p", { role: "status", children: [
-      result?.size && /* @__PURE__ */ a4(Mark, { state: "ok", children: t4.onlyGrew(number(result.size)) }),
-      result?.why && /* @__PURE__ */ a4(Mark, { state: "bad", children: [
-        t4.notContinued,
-        " ",
-        result.why
-      ] })
+      result?.verdict === "continued" && /* @__PURE__ */ a4(Mark, { state: "ok", children: t4.onlyGrew(number(result.size)) }),
+      result && result.verdict !== "continued" && /* @__PURE__ */ a4(Mark, { state: "bad", children: t4.notContinued[result.verdict] })
     ] }),
     /* @__PURE__ */ a4(Trouble, { failure })
   ] });
@@ -3106,12 +3103,12 @@ var Choose2 = ({ label, isMain, isFolder, multiple, take }) => {
 };
 
 // src/screens/attach.tsx
-var MOST = 100;
+var MOST2 = 100;
 var namesIn = async ([bucket, ...folder], filter) => {
   if (!bucket)
     return (await ask("/v1/buckets")).buckets.map(({ origin }) => `${origin}/`).filter((name) => name.includes(filter));
   const { entries } = await ask(
-    `/v1/buckets/${bucket}/entries/${encode(folder.join("/"))}?n=${MOST}&name=${encodeURIComponent(filter)}`
+    `/v1/buckets/${bucket}/entries/${encode(folder.join("/"))}?n=${MOST2}&name=${encodeURIComponent(filter)}`
   );
   return entries.map(({ path: path2, kind }) => last(path2 ?? "") + (kind === "directory" ? "/" : ""));
 };
@@ -3159,7 +3156,7 @@ var Attach = ({ take, close }) => {
         children: safe(name)
       }
     ) }, name)) }),
-    data?.length === MOST && /* @__PURE__ */ a4("p", { children: t4.mail.moreNames })
+    data?.length === MOST2 && /* @__PURE__ */ a4("p", { children: t4.mail.moreNames })
   ] });
 };
 
@@ -3194,7 +3191,8 @@ var Attached = ({ file: { name, at, range, proven, size: bytes } }) => /* @__PUR
   /* @__PURE__ */ a4("small", { children: [
     size(bytes),
     range && `, ${t4.mail.part(number(range[0] ?? 0), number(range[1] ?? 0))}`,
-    at && proven && `, ${t4.mail.proven}`
+    at && proven && `, ${t4.mail.proven}`,
+    at && !proven && !range && `, ${t4.mail.foreign}`
   ] })
 ] });
 var Letter = ({ message, reload }) => {
@@ -3207,7 +3205,7 @@ var Letter = ({ message, reload }) => {
       " ",
       /* @__PURE__ */ a4(Moment, { of: message.time })
     ] }),
-    text2 && /* @__PURE__ */ a4("p", { class: "written", dir: "auto", children: text2 }),
+    text2 && /* @__PURE__ */ a4("p", { class: "written", dir: "auto", children: safeText(text2) }),
     files.map((file) => /* @__PURE__ */ a4(Attached, { file }, file.name)),
     /* @__PURE__ */ a4("p", { class: "where", children: /* @__PURE__ */ a4(Delivery, { message }) }),
     sealed && state === "by-hand" && !ended && /* @__PURE__ */ a4(ByHand, { message, sealed }),
@@ -3909,26 +3907,40 @@ var Give = ({ bucket, path: path2, close }) => {
 var escape = (text2) => text2.replace(/[&<>"']/g, (char) => `&#${char.charCodeAt(0)};`);
 var onePage = async (name, proof, vkey) => {
   const page = await (await request("/ui/check.html")).text();
-  const given = `<div hidden id="given" data-proof="${escape(proof.proof ?? "")}" data-state="${escape(proof.state ?? "")}"></div>`;
+  const open = proof.open ? ` data-open="${escape(proof.open)}"` : "";
+  const given = `<div hidden id="given" data-proof="${escape(proof.proof ?? "")}" data-state="${escape(proof.state ?? "")}"${open}></div>`;
   const facts = [t4.proofOf(name), t4.proofMade(exact((/* @__PURE__ */ new Date()).toISOString())), t4.proofKey(vkey)];
   const shown = facts.map((fact) => `<p>${escape(fact)}</p>`).join("");
   return page.replace('<div id="checker">', () => `${given}${shown}<div id="checker">`);
+};
+var make = async (bucket, path2) => {
+  const { ledger, buckets } = await ask("/v1/status");
+  const isEncrypted = buckets.some(({ origin, locked }) => origin === bucket && typeof locked === "boolean");
+  const url2 = `/v1/buckets/${bucket}/proof/${path2}?open=${isEncrypted}`;
+  const newest2 = await ask(`${url2}&state=true`);
+  return {
+    vkey: ledger.vkey,
+    newest: newest2,
+    first: newest2.unchanged_since ? await ask(`${url2}&first=true`) : null
+  };
 };
 var MakeProof = ({
   bucket,
   path: path2,
   close
 }) => {
-  const { data, failure } = useData(() => ask(`/v1/buckets/${bucket}/proof/${path2}?state=true`), [bucket, path2]);
-  const { data: node } = useData(() => ask("/v1/status"), []);
+  const { data: made, failure } = useData(() => make(bucket, path2), [bucket, path2]);
+  const [wantsFirst, setWantsFirst] = s2(false);
+  const data = wantsFirst && made?.first || made?.newest;
   const { busy, failure: unsaved, run } = useWork();
   const plain = decode(last(path2));
   const name = safe(plain);
-  const vkey = node?.ledger.vkey ?? "";
+  const vkey = made?.vkey ?? "";
   const saveFiles = () => {
     if (!data?.proof) return;
     saveAs(`${plain}.tlog-proof`, data.proof);
     if (data.state) saveAs(`${plain}.tlog-proof.state`, data.state);
+    if (data.open) saveAs(`${plain}.tlog-proof.open`, data.open);
     saveAs("log.vkey", `${vkey}
 `);
   };
@@ -3937,6 +3949,19 @@ var MakeProof = ({
   });
   return /* @__PURE__ */ a4(Dialog, { title: t4.makeProof, close, children: [
     /* @__PURE__ */ a4("p", { children: t4.proofShows(name) }),
+    made?.first?.time && /* @__PURE__ */ a4("label", { class: "tick", children: [
+      /* @__PURE__ */ a4(
+        "input",
+        {
+          type: "checkbox",
+          checked: wantsFirst,
+          onChange: (event) => setWantsFirst(event.currentTarget.checked)
+        }
+      ),
+      t4.proofFirst(local(made.first.time))
+    ] }),
+    data?.time && /* @__PURE__ */ a4("p", { children: t4.proofDate(local(data.time)) }),
+    data?.open && /* @__PURE__ */ a4("p", { children: t4.proofOpens }),
     /* @__PURE__ */ a4(Trouble, { failure: failure ?? unsaved }),
     /* @__PURE__ */ a4("div", { class: "row", children: [
       /* @__PURE__ */ a4("button", { type: "button", class: "main", disabled: busy || !data?.proof || !vkey, onClick: savePage, children: t4.proofAsPage }),
@@ -3970,7 +3995,7 @@ var TYPES = {
   mp4: ["film", "video/mp4"],
   webm: ["film", "video/webm"]
 };
-var MOST2 = 256 << 20;
+var MOST3 = 256 << 20;
 var TEXT = 256 << 10;
 var EDITABLE = 1 << 20;
 var load2 = async (bucket, path2, bytes) => {
@@ -3978,7 +4003,7 @@ var load2 = async (bucket, path2, bytes) => {
   const [kind, media] = TYPES[name.split(".").at(-1) ?? ""] ?? ["text", "text/plain"];
   const url2 = fileUrl(bucket, path2);
   if (kind !== "text") {
-    if (bytes > MOST2 || kind === "pdf" && !navigator.pdfViewerEnabled) return null;
+    if (bytes > MOST3 || kind === "pdf" && !navigator.pdfViewerEnabled) return null;
     const content2 = await (await request(url2)).arrayBuffer();
     return { kind, url: URL.createObjectURL(new Blob([content2], { type: media })), text: "", tag: null };
   }
@@ -4015,7 +4040,7 @@ var Preview = ({ bucket, path: path2, bytes, blake3 }) => {
   if (failure) return /* @__PURE__ */ a4(Trouble, { failure });
   if (!shown)
     return /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4("small", { children: t4.noPreview }) });
-  const name = t4.previewOf(decode(last(path2)));
+  const name = t4.previewOf(safe(decode(last(path2))));
   switch (shown.kind) {
     case "picture":
       return /* @__PURE__ */ a4("img", { class: "preview", src: shown.url, alt: name });
@@ -4042,7 +4067,7 @@ var Text = ({
     await request(fileUrl(bucket, path2), { method: "PUT", body: draft ?? "", headers });
     setDraft(null);
   });
-  const label = t4.previewOf(decode(last(path2)));
+  const label = t4.previewOf(safe(decode(last(path2))));
   if (draft !== null) {
     return /* @__PURE__ */ a4("div", { class: "edit", children: [
       /* @__PURE__ */ a4("textarea", { "aria-label": label, value: draft, rows: 12, onInput: (event) => setDraft(event.currentTarget.value) }),
@@ -4054,7 +4079,7 @@ var Text = ({
     ] });
   }
   return /* @__PURE__ */ a4($, { children: [
-    /* @__PURE__ */ a4("pre", { class: "preview", role: "region", "aria-label": label, tabIndex: 0, children: shown.text }),
+    /* @__PURE__ */ a4("pre", { class: "preview", role: "region", "aria-label": label, tabIndex: 0, children: safeText(shown.text) }),
     bytes > EDITABLE && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4("small", { children: t4.beginning(size(TEXT)) }) }),
     shown.tag && /* @__PURE__ */ a4("button", { type: "button", onClick: () => setDraft(shown.text), children: t4.edit })
   ] });
@@ -4545,11 +4570,11 @@ var Description = ({ bucket }) => {
     ] }),
     /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(FolderState, { bucket }) }),
     bucket.home && /* @__PURE__ */ a4("p", { children: t4.copyOf(bucket.home) }),
-    bucket.problem && /* @__PURE__ */ a4("p", { class: "bad", children: bucket.problem }),
+    bucket.problem && /* @__PURE__ */ a4("p", { class: "bad", children: safe(bucket.problem) }),
     !bucket.locked && /* @__PURE__ */ a4("p", { class: "where", children: state === "mounted" ? /* @__PURE__ */ a4($, { children: [
       t4.connected,
       " ",
-      /* @__PURE__ */ a4("code", { children: mountpoint })
+      /* @__PURE__ */ a4("code", { children: safe(mountpoint ?? "") })
     ] }) : t4.notConnected })
   ] });
 };
@@ -4663,7 +4688,7 @@ var CheckAll = () => {
       result?.ok && /* @__PURE__ */ a4(Mark, { state: "ok", children: t4.ledgerFine(number(result.transactions)) }),
       result && !result.ok && /* @__PURE__ */ a4(Mark, { state: "bad", children: t4.ledgerDamaged(result.problems.length) })
     ] }),
-    result?.problems.slice(0, 20).map((problem) => /* @__PURE__ */ a4("p", { children: problem.problem }, problem.problem)),
+    result?.problems.slice(0, 20).map((problem) => /* @__PURE__ */ a4("p", { children: safe(problem.problem) }, problem.problem)),
     /* @__PURE__ */ a4(Trouble, { failure })
   ] });
 };
@@ -4690,7 +4715,7 @@ var OneBlock = ({ id }) => {
         /* @__PURE__ */ a4("summary", { children: t4.fields }),
         /* @__PURE__ */ a4("dl", { children: Object.entries(data).filter(([, value]) => typeof value !== "object").map(([name, value]) => /* @__PURE__ */ a4("div", { children: [
           /* @__PURE__ */ a4("dt", { children: name }),
-          /* @__PURE__ */ a4("dd", { children: /* @__PURE__ */ a4("code", { children: String(value) }) })
+          /* @__PURE__ */ a4("dd", { children: /* @__PURE__ */ a4("code", { children: safe(String(value)) }) })
         ] }, name)) })
       ] })
     ] })
@@ -4716,7 +4741,7 @@ var OneTransaction = ({ id }) => {
         /* @__PURE__ */ a4("summary", { children: t4.fields }),
         /* @__PURE__ */ a4("dl", { children: Object.entries(line).filter(([, value]) => value !== null && typeof value !== "object").map(([name, value]) => /* @__PURE__ */ a4("div", { children: [
           /* @__PURE__ */ a4("dt", { children: name }),
-          /* @__PURE__ */ a4("dd", { children: /* @__PURE__ */ a4("code", { children: String(value) }) })
+          /* @__PURE__ */ a4("dd", { children: /* @__PURE__ */ a4("code", { children: safe(String(value)) }) })
         ] }, name)) })
       ] }),
       /* @__PURE__ */ a4("details", { children: [
@@ -5179,7 +5204,7 @@ var NewWallet = ({ close, done }) => {
   const [name, setName] = s2("");
   const [passphrase, setPassphrase] = s2("");
   const { busy, failure, run } = useWork();
-  const make = (event) => {
+  const make2 = (event) => {
     event.preventDefault();
     run(async () => {
       await post("/v1/wallets", { name, ...passphrase ? { passphrase } : {} });
@@ -5187,7 +5212,7 @@ var NewWallet = ({ close, done }) => {
       done();
     });
   };
-  return /* @__PURE__ */ a4(Dialog, { title: t4.newWallet, close, children: /* @__PURE__ */ a4("form", { onSubmit: make, children: [
+  return /* @__PURE__ */ a4(Dialog, { title: t4.newWallet, close, children: /* @__PURE__ */ a4("form", { onSubmit: make2, children: [
     /* @__PURE__ */ a4("label", { children: [
       t4.name,
       /* @__PURE__ */ a4("input", { value: name, required: true, autocomplete: "off", onInput: (event) => setName(event.currentTarget.value) })
@@ -5350,15 +5375,15 @@ var SearchField = () => {
   ] });
 };
 var Gone = () => {
-  const since = goneSince.value;
-  if (!since) return null;
+  const since2 = goneSince.value;
+  if (!since2) return null;
   if (awaited.value)
     return /* @__PURE__ */ a4("div", { class: "gone", role: "status", children: /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "busy", children: awaited.value }) }) });
   return /* @__PURE__ */ a4("div", { class: "gone", role: "alert", children: [
     /* @__PURE__ */ a4("p", { children: [
       /* @__PURE__ */ a4(Mark, { state: "bad", children: t4.nodeGone }),
       " ",
-      /* @__PURE__ */ a4(Time, { of: since.toISOString() })
+      /* @__PURE__ */ a4(Time, { of: since2.toISOString() })
     ] }),
     /* @__PURE__ */ a4("p", { children: t4.startIt }),
     /* @__PURE__ */ a4(Command, { text: "wizefs ui" })

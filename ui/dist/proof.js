@@ -1,11 +1,11 @@
 // node_modules/@noble/hashes/_u64.js
 var fromNumH = (n) => n / 2 ** 32 | 0;
 var fromNumL = (n) => n >>> 0;
-function setU64FromNum(view, byteOffset, n, isLE) {
+function setU64FromNum(view, byteOffset, n, isLE2) {
   const h = fromNumH(n);
   const l = fromNumL(n);
-  view.setUint32(byteOffset, isLE ? l : h, isLE);
-  view.setUint32(byteOffset + 4, isLE ? h : l, isLE);
+  view.setUint32(byteOffset, isLE2 ? l : h, isLE2);
+  view.setUint32(byteOffset + 4, isLE2 ? h : l, isLE2);
 }
 
 // node_modules/@noble/hashes/utils.js
@@ -13,6 +13,7 @@ function isBytes(a) {
   return a instanceof Uint8Array || ArrayBuffer.isView(a) && a.constructor.name === "Uint8Array" && "BYTES_PER_ELEMENT" in a && a.BYTES_PER_ELEMENT === 1;
 }
 var atitle = (title) => title ? `"${title}" ` : "";
+var hasOwn = (o, k) => Object.prototype.hasOwnProperty.call(o, k);
 function anumber(n, title = "") {
   if (typeof n !== "number")
     throw new TypeError(atitle(title) + "expected number, got " + typeof n);
@@ -44,6 +45,9 @@ function abytes(value, length, title = "") {
     throw new TypeError(message);
   throw new RangeError(message);
 }
+function copyBytes(bytes) {
+  return Uint8Array.from(abytes(bytes));
+}
 function ahash(h) {
   if (typeof h !== "function" || typeof h.create !== "function")
     throw new TypeError("expected hash wrapped by utils.createHasher");
@@ -54,6 +58,17 @@ function ahash(h) {
   if (h.outputLen < 1 || h.blockLen < 1)
     throw new Error("hash blockLen / outputLen must be >= 1");
 }
+var aobject = (value, label) => {
+  if (value === null || typeof value !== "object" || Array.isArray(value) || Object.prototype.toString.call(value) !== "[object Object]")
+    throw new TypeError(atitle(label === "object" ? "" : label) + "expected object, got type=" + typeof value);
+};
+var aopts = (value, label) => {
+  aobject(value, label);
+  if (ArrayBuffer.isView(value))
+    throw new TypeError(`"${label}" expected object, got ArrayBuffer view`);
+  if (hasOwn(value, "__proto__"))
+    throw new TypeError(`"${label}.__proto__" is not allowed`);
+};
 function aexists(instance, checkFinished = true) {
   if (checkFinished !== true && checkFinished !== false)
     throw new TypeError('"checkFinished" expected boolean, got type=' + typeof checkFinished);
@@ -69,6 +84,12 @@ function aoutput(out, instance) {
     throw new RangeError('"output" expected length >= ' + min);
   }
 }
+function u8(arr) {
+  return new Uint8Array(arr.buffer, arr.byteOffset, arr.byteLength);
+}
+function u32(arr) {
+  return new Uint32Array(arr.buffer, arr.byteOffset, Math.floor(arr.byteLength / 4));
+}
 function clean(...arrays) {
   for (let i = 0; i < arrays.length; i++) {
     arrays[i].fill(0);
@@ -77,6 +98,18 @@ function clean(...arrays) {
 function createView(arr) {
   return new DataView(arr.buffer, arr.byteOffset, arr.byteLength);
 }
+var isLE = /* @__PURE__ */ (() => new Uint8Array(new Uint32Array([287454020]).buffer)[0] === 68)();
+function byteSwap(word) {
+  return word << 24 & 4278190080 | word << 8 & 16711680 | word >>> 8 & 65280 | word >>> 24 & 255;
+}
+var swap8IfBE = isLE ? (n) => n : (n) => byteSwap(n) >>> 0;
+function byteSwap32(arr) {
+  for (let i = 0; i < arr.length; i++) {
+    arr[i] = byteSwap(arr[i]);
+  }
+  return arr;
+}
+var swap32IfBE = isLE ? (u) => u : byteSwap32;
 var hasHexBuiltin = /* @__PURE__ */ (() => (
   // @ts-ignore
   typeof Uint8Array.from([]).toHex === "function" && typeof Uint8Array.fromHex === "function"
@@ -143,6 +176,32 @@ function concatBytes(...arrays) {
   }
   return res;
 }
+function checkOpts(defaults, opts, title = "opts", keys = []) {
+  aopts(defaults, "defaults");
+  if (opts !== void 0)
+    aopts(opts, title);
+  const merged = Object.assign(/* @__PURE__ */ Object.create(null), defaults, opts);
+  if (opts === void 0)
+    return merged;
+  const proto = Object.getPrototypeOf(opts);
+  if ((proto === Object.prototype || proto === null) && Object.getOwnPropertyNames(opts).length === Object.keys(opts).length)
+    return merged;
+  for (const k of keys.concat(Object.keys(defaults))) {
+    if (hasOwn(opts, k)) {
+      if (!Object.prototype.propertyIsEnumerable.call(opts, k))
+        merged[k] = opts[k];
+    } else if (k in opts) {
+      for (let p = proto; p !== null; p = Object.getPrototypeOf(p)) {
+        if (!hasOwn(p, k))
+          continue;
+        if (p === Object.prototype)
+          break;
+        throw new TypeError(`"${k}" option must be an own property`);
+      }
+    }
+  }
+  return merged;
+}
 function _hashOnce(hash2, message) {
   try {
     _checkOutputLength(hash2.outputLen);
@@ -201,6 +260,10 @@ function _createHasher(hashCons, info) {
   };
   return _initHasher(hashC, hashCons, info);
 }
+function _createXOFHasher(hashCons, info) {
+  const hashC = (msg, opts) => _hashOnce(hashCons(opts), msg);
+  return _initHasher(hashC, hashCons, info);
+}
 function randomBytes(bytesLength = 32) {
   anumber(bytesLength, "bytesLength");
   const cr = typeof globalThis === "object" ? globalThis.crypto : null;
@@ -230,15 +293,15 @@ var HashMD = class {
   length = 0;
   pos = 0;
   destroyed = false;
-  constructor(blockLen, outputLen, padOffset, isLE) {
+  constructor(blockLen, outputLen, padOffset, isLE2) {
     anumber(blockLen, "blockLen");
     anumber(outputLen, "outputLen");
     anumber(padOffset, "padOffset");
-    abool(isLE, "isLE");
+    abool(isLE2, "isLE");
     this.blockLen = blockLen;
     this.outputLen = outputLen;
     this.padOffset = padOffset;
-    this.isLE = isLE;
+    this.isLE = isLE2;
     this.buffer = new Uint8Array(blockLen);
     this.view = createView(this.buffer);
   }
@@ -283,7 +346,7 @@ var HashMD = class {
     aexists(this);
     aoutput(out, this);
     this.finished = true;
-    const { buffer, view, blockLen, isLE } = this;
+    const { buffer, view, blockLen, isLE: isLE2 } = this;
     let { pos } = this;
     buffer[pos++] = 128;
     buffer.fill(0, pos);
@@ -291,7 +354,7 @@ var HashMD = class {
       this.process(view, 0);
       buffer.fill(0);
     }
-    setU64FromNum(view, blockLen - 8, this.length * 8, isLE);
+    setU64FromNum(view, blockLen - 8, this.length * 8, isLE2);
     this.process(view, 0);
     this.roundClean();
     const len = this.outputLen;
@@ -301,7 +364,7 @@ var HashMD = class {
       throw new Error("invalid outputLen");
     for (let i = 0, p = 0; i < outLen; i++, p += 4) {
       const w = state[i];
-      if (isLE) {
+      if (isLE2) {
         out[p] = w;
         out[p + 1] = w >>> 8;
         out[p + 2] = w >>> 16;
@@ -1965,6 +2028,10 @@ var join = (...parts) => {
   return whole;
 };
 var hex = (bytes) => Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
+var fromHex = (digits) => {
+  need(/^[0-9a-f]{64}$/.test(digits), "malformed");
+  return Uint8Array.from(digits.match(/../g) ?? [], (pair) => Number.parseInt(pair, 16));
+};
 var same = (a, b) => a.length === b.length && a.every((byte, at) => byte === b[at]);
 var base64 = (encoded) => {
   let plain2 = "";
@@ -1980,6 +2047,7 @@ var decimal = (digits) => {
   need(/^(0|[1-9][0-9]{0,14})$/.test(digits), "malformed");
   return Number(digits);
 };
+var LATEST = 864e13;
 var Reader = class {
   #bytes;
   #view;
@@ -2004,14 +2072,18 @@ var Reader = class {
     this.take(8);
     return this.#view.getBigUint64(this.#at - 8, true);
   }
+  /** Microseconds since 1970. */
+  time() {
+    return new Date(Math.min(Number(this.u64() / 1000n), LATEST));
+  }
   bytes() {
     return this.take(this.u32());
   }
   /** One byte 0, or 1 and a value. */
-  option(read) {
+  option(read2) {
     const tag = this.u8();
     need(tag < 2, "malformed");
-    return tag === 1 ? read() : null;
+    return tag === 1 ? read2() : null;
   }
   end() {
     need(this.#at === this.#bytes.length, "malformed");
@@ -2029,6 +2101,99 @@ var addressOf = (hashed) => {
     value /= 58n;
   }
   return `1${encoded}`;
+};
+
+// src/proof/log.ts
+var MOST_NOTE = 65536;
+var node = (left, right) => hash(Uint8Array.of(1), left, right);
+var rootFromPath = (index, size, leaf, path) => {
+  need(index < size, "notInLog");
+  let [first, last, root] = [BigInt(index), BigInt(size) - 1n, leaf];
+  for (const sibling of path) {
+    need(last !== 0n, "notInLog");
+    if (first % 2n === 1n || first === last) {
+      root = node(sibling, root);
+      while (first % 2n === 0n && first !== 0n) [first, last] = [first / 2n, last / 2n];
+    } else {
+      root = node(root, sibling);
+    }
+    [first, last] = [first / 2n, last / 2n];
+  }
+  need(last === 0n, "notInLog");
+  return root;
+};
+var signatureOf = (line2) => {
+  need(line2.startsWith("— "), "malformed");
+  const [, name = "", ...encoded] = line2.split(" ");
+  try {
+    const raw = base64(encoded.join(" "));
+    return raw.length < 4 ? [] : [{ name, id: hex(raw.subarray(0, 4)), signature: raw.subarray(4) }];
+  } catch (error) {
+    if (error instanceof Refused) return [];
+    throw error;
+  }
+};
+var hashOf = (line2) => {
+  const found = base64(line2);
+  need(found.length === 32, "malformed");
+  return found;
+};
+var checkpoint = (note) => {
+  const bytes = text.encode(note);
+  need(bytes.length <= MOST_NOTE && bytes.every((byte) => byte >= 32 || byte === 10), "malformed");
+  const cut = note.lastIndexOf("\n\n");
+  need(cut > 0 && note.endsWith("\n"), "malformed");
+  const body = note.slice(0, cut + 1);
+  const [origin = "", size = "", root = ""] = body.split("\n");
+  const signatures = note.slice(cut + 2, -1).split("\n").flatMap(signatureOf);
+  return { origin, size: decimal(size), root: hashOf(root), body, signatures };
+};
+var split = (proof) => {
+  const cut = proof.indexOf("\n\n");
+  need(cut > 0, "malformed");
+  return [proof.slice(0, cut).split("\n"), proof.slice(cut + 2)];
+};
+var isLogProof = (proof) => proof.startsWith("c2sp.org/tlog-proof@");
+var logProof = (proof) => {
+  const [[first, extra = "", place = "", ...path], note] = split(proof);
+  need(first === "c2sp.org/tlog-proof@v1", "notProof");
+  need(extra.startsWith("extra ") && place.startsWith("index "), "malformed");
+  const bytes = base64(extra.slice(6));
+  const index = decimal(place.slice(6));
+  const head = checkpoint(note);
+  const leaf = hash(Uint8Array.of(0), bytes);
+  need(same(rootFromPath(index, head.size, leaf, path.map(hashOf)), head.root), "notInLog");
+  return { bytes, txid: hex(leaf), index, head };
+};
+
+// src/proof/growth.ts
+var isGrowth = (proof) => /^old \d+\n/.test(proof) && proof.includes("\nwizefs.invalid/");
+var growthOf = (proof) => {
+  const [[first = "", ...path], note] = split(proof);
+  return { old: decimal(first.slice("old ".length)), path: path.map(hashOf), head: checkpoint(note) };
+};
+var continues = ({ old: size, path: given, head: now }, old) => {
+  if (old.origin !== now.origin || old.size !== size) return false;
+  if (old.size === 0) return given.length === 0;
+  if (old.size === now.size) return given.length === 0 && same(old.root, now.root);
+  let [first, last] = [BigInt(old.size) - 1n, BigInt(now.size) - 1n];
+  const isPower = (first & first + 1n) === 0n;
+  const path = isPower ? [old.root, ...given] : given;
+  while (first % 2n === 1n) [first, last] = [first / 2n, last / 2n];
+  const [start, ...rest] = path;
+  if (!start || old.size > now.size) return false;
+  let [before, after] = [start, start];
+  for (const sibling of rest) {
+    if (last === 0n) return false;
+    if (first % 2n === 1n || first === last) {
+      [before, after] = [node(sibling, before), node(sibling, after)];
+      while (first % 2n === 0n && first !== 0n) [first, last] = [first / 2n, last / 2n];
+    } else {
+      after = node(after, sibling);
+    }
+    [first, last] = [first / 2n, last / 2n];
+  }
+  return last === 0n && same(before, old.root) && same(after, now.root);
 };
 
 // node_modules/@noble/curves/utils.js
@@ -2049,20 +2214,20 @@ function astring(value, title = "") {
   }
   return value;
 }
-function aobject(value, title = "object") {
+function aobject2(value, title = "object") {
   if (value === null || typeof value !== "object" || Array.isArray(value) || ArrayBuffer.isView(value) || Object.prototype.toString.call(value) !== "[object Object]")
     throw new TypeError(title === "object" ? "expected valid options object" : `"${title}" expected object, got type=${typeof value}`);
   return value;
 }
-var hasOwn = (o, k) => Object.prototype.hasOwnProperty.call(o, k);
+var hasOwn2 = (o, k) => Object.prototype.hasOwnProperty.call(o, k);
 function _getOwnOption(options, key) {
   const o = options;
-  if (hasOwn(o, key))
+  if (hasOwn2(o, key))
     return options[key];
   if (!(key in o))
     return void 0;
   for (let p = Object.getPrototypeOf(o); p !== null; p = Object.getPrototypeOf(p)) {
-    if (!hasOwn(p, key))
+    if (!hasOwn2(p, key))
       continue;
     if (p === Object.prototype)
       return void 0;
@@ -2119,7 +2284,7 @@ function bytesToNumberBE(bytes) {
   return hexToNumber(bytesToHex(bytes));
 }
 function bytesToNumberLE(bytes) {
-  return hexToNumber(bytesToHex(copyBytes(abytes(bytes)).reverse()));
+  return hexToNumber(bytesToHex(copyBytes2(abytes(bytes)).reverse()));
 }
 function numberToBytesBE(n, len) {
   anumber(len);
@@ -2135,7 +2300,7 @@ function numberToBytesBE(n, len) {
 function numberToBytesLE(n, len) {
   return numberToBytesBE(n, len).reverse();
 }
-function copyBytes(bytes) {
+function copyBytes2(bytes) {
   return Uint8Array.from(abytes2(bytes));
 }
 function isPosBig(n) {
@@ -2209,9 +2374,9 @@ function createHmacDrbg(hashLen, qByteLen, hmacFn) {
   return genUntil;
 }
 function validateObject(object, fields = {}, optFields = {}, title = "object") {
-  aobject(object, title);
-  aobject(fields, "fields");
-  aobject(optFields, "optFields");
+  aobject2(object, title);
+  aobject2(fields, "fields");
+  aobject2(optFields, "optFields");
   function checkField(fieldName, expectedType, isOpt) {
     const label = title === "object" ? `param "${String(fieldName)}"` : `"${title}.${String(fieldName)}"`;
     let val;
@@ -2474,7 +2639,7 @@ var FIELD_FIELDS = [
   "sqrN"
 ];
 function validateField(field) {
-  aobject(field, "field");
+  aobject2(field, "field");
   if (typeof field.ORDER !== "bigint")
     throw new TypeError('param "ORDER" is invalid: expected bigint, got ' + typeof field.ORDER);
   asafenumber(field.BYTES, "BYTES");
@@ -2559,15 +2724,15 @@ var _Field = class {
     });
     const BITS = _getOwnOption(opts, "BITS");
     const sqrt = _getOwnOption(opts, "sqrt");
-    const isLE = _getOwnOption(opts, "isLE");
+    const isLE2 = _getOwnOption(opts, "isLE");
     const allowedLengths = _getOwnOption(opts, "allowedLengths");
     const modFromBytes = _getOwnOption(opts, "modFromBytes");
     if (typeof BITS === "number")
       _nbitLength = BITS;
     if (typeof sqrt === "function")
       Object.defineProperty(this, "sqrt", { value: sqrt, enumerable: true });
-    if (typeof isLE === "boolean")
-      this.isLE = isLE;
+    if (typeof isLE2 === "boolean")
+      this.isLE = isLE2;
     if (allowedLengths)
       this._lengths = Object.freeze(allowedLengths.slice());
     if (typeof modFromBytes === "boolean")
@@ -2650,18 +2815,18 @@ var _Field = class {
   fromBytes(bytes, skipValidation = false) {
     abytes2(bytes);
     abool2(skipValidation, "skipValidation");
-    const { _lengths: allowedLengths, BYTES, isLE, ORDER, _mod: modFromBytes } = this;
+    const { _lengths: allowedLengths, BYTES, isLE: isLE2, ORDER, _mod: modFromBytes } = this;
     if (allowedLengths) {
       if (bytes.length < 1 || !allowedLengths.includes(bytes.length) || bytes.length > BYTES) {
         throw new Error("Field.fromBytes: expected " + allowedLengths + " bytes, got " + bytes.length);
       }
       const padded = new Uint8Array(BYTES);
-      padded.set(bytes, isLE ? 0 : padded.length - bytes.length);
+      padded.set(bytes, isLE2 ? 0 : padded.length - bytes.length);
       bytes = padded;
     }
     if (bytes.length !== BYTES)
       throw new Error("Field.fromBytes: expected " + BYTES + " bytes, got " + bytes.length);
-    let scalar = isLE ? bytesToNumberLE(bytes) : bytesToNumberBE(bytes);
+    let scalar = isLE2 ? bytesToNumberLE(bytes) : bytesToNumberBE(bytes);
     if (modFromBytes)
       scalar = mod(scalar, ORDER);
     if (!skipValidation) {
@@ -2697,17 +2862,17 @@ function getMinHashLength(fieldOrder) {
   const length = getFieldBytesLength(fieldOrder);
   return length + Math.ceil(length / 2);
 }
-function mapHashToField(key, fieldOrder, isLE = false) {
+function mapHashToField(key, fieldOrder, isLE2 = false) {
   abytes2(key);
-  abool2(isLE, "isLE");
+  abool2(isLE2, "isLE");
   const len = key.length;
   const fieldLen = getFieldBytesLength(fieldOrder);
   const minLen = Math.max(getMinHashLength(fieldOrder), 16);
   if (len < minLen || len > 1024)
     throw new Error("expected " + minLen + "-1024 bytes of input, got " + len);
-  const num = isLE ? bytesToNumberLE(key) : bytesToNumberBE(key);
+  const num = isLE2 ? bytesToNumberLE(key) : bytesToNumberBE(key);
   const reduced = mod(num, fieldOrder - _1n2) + _1n2;
-  return isLE ? numberToBytesLE(reduced, fieldLen) : numberToBytesBE(reduced, fieldLen);
+  return isLE2 ? numberToBytesLE(reduced, fieldLen) : numberToBytesBE(reduced, fieldLen);
 }
 
 // node_modules/@noble/curves/abstract/curve.js
@@ -2725,8 +2890,8 @@ function validatePointCons(Point) {
   afunction(pc.fromAffine, "Point.fromAffine");
   afunction(pc.fromBytes, "Point.fromBytes");
   afunction(pc.fromHex, "Point.fromHex");
-  aobject(pc.BASE, "Point.BASE");
-  aobject(pc.ZERO, "Point.ZERO");
+  aobject2(pc.BASE, "Point.BASE");
+  aobject2(pc.ZERO, "Point.ZERO");
   validateField(pc.Fp);
   validateField(pc.Fn);
 }
@@ -2770,8 +2935,8 @@ function validateMSMScalars(scalars, field, maxScalar) {
   if (!Array.isArray(scalars))
     throw new Error("array of scalars expected");
   scalars.forEach((s, i) => {
-    const ok = maxScalar === void 0 ? field.isValid(s) : isPosBig(s) && s < maxScalar;
-    if (!ok)
+    const ok2 = maxScalar === void 0 ? field.isValid(s) : isPosBig(s) && s < maxScalar;
+    if (!ok2)
       throw new Error("invalid scalar at index " + i);
   });
 }
@@ -3057,14 +3222,14 @@ function mulAddUnsafe(c, points, scalars, allowOversized = false) {
   const digits = scalars.map((n) => wnafDigits(n, 4));
   return wnafWalk(c.ZERO, tables, digits);
 }
-function createField(order, field, isLE) {
+function createField(order, field, isLE2) {
   if (field) {
     if (field.ORDER !== order)
       throw new Error("Field.ORDER must match order: Fp == p, Fn == n");
     validateField(field);
     return field;
   } else {
-    return Field(order, { isLE });
+    return Field(order, { isLE: isLE2 });
   }
 }
 function createCurveFields(type, CURVE, curveOpts = {}, FpFnLE) {
@@ -3195,9 +3360,9 @@ function edwards(params, extraOpts = {}) {
     static fromBytes(bytes, zip215 = false) {
       const len = Fp2.BYTES;
       const { a, d } = CURVE;
-      bytes = copyBytes(abytes2(bytes, len, "point"));
+      bytes = copyBytes2(abytes2(bytes, len, "point"));
       abool2(zip215, "zip215");
-      const normed = copyBytes(bytes);
+      const normed = copyBytes2(bytes);
       const lastByte = bytes[len - 1];
       normed[len - 1] = lastByte & ~128;
       const y = bytesToNumberLE(normed);
@@ -3468,10 +3633,10 @@ function eddsa(Point, cHash, eddsaOpts = {}) {
   }
   function sign(msg, secretKey, options = {}) {
     validateObject(options, {}, {}, "options");
-    msg = copyBytes(abytes2(msg, void 0, "message"));
+    msg = copyBytes2(abytes2(msg, void 0, "message"));
     let context = _getOwnOption(options, "context");
     if (context !== void 0)
-      context = copyBytes(abytes2(context, void 0, "context"));
+      context = copyBytes2(abytes2(context, void 0, "context"));
     if (prehash)
       msg = prehash(msg);
     const { prefix, scalar, pointBytes } = getExtendedPublicKey(secretKey);
@@ -3493,9 +3658,9 @@ function eddsa(Point, cHash, eddsaOpts = {}) {
     const zip215Option = _getOwnOption(options, "zip215");
     const zip215 = zip215Option === void 0 ? !!verifyOpts.zip215 : zip215Option;
     const len = lengths.signature;
-    sig = copyBytes(abytes2(sig, len, "signature"));
+    sig = copyBytes2(abytes2(sig, len, "signature"));
     msg = abytes2(msg, void 0, "message");
-    publicKey = copyBytes(abytes2(publicKey, lengths.publicKey, "publicKey"));
+    publicKey = copyBytes2(abytes2(publicKey, lengths.publicKey, "publicKey"));
     if (zip215 !== void 0)
       abool2(zip215, "zip215");
     domain(Uint8Array.of(), context === void 0 ? Uint8Array.of() : abytes2(context, void 0, "context"), !!prehash);
@@ -3646,114 +3811,853 @@ function ed(opts) {
 }
 var ed25519 = /* @__PURE__ */ ed({});
 
-// src/proof/log.ts
-var node = (left, right) => hash(Uint8Array.of(1), left, right);
-var rootFromPath = (index, size, leaf, path) => {
-  need(index < size, "notInLog");
-  let [first, last, root] = [BigInt(index), BigInt(size) - 1n, leaf];
-  for (const sibling of path) {
-    need(last !== 0n, "notInLog");
-    if (first % 2n === 1n || first === last) {
-      root = node(sibling, root);
-      while (first % 2n === 0n && first !== 0n) [first, last] = [first / 2n, last / 2n];
-    } else {
-      root = node(root, sibling);
-    }
-    [first, last] = [first / 2n, last / 2n];
+// src/proof/text.ts
+var encodingOf = (bytes) => {
+  if (bytes[0] === 255 && bytes[1] === 254) return "utf-16le";
+  if (bytes[0] === 254 && bytes[1] === 255) return "utf-16be";
+  const zeros = (side) => bytes.filter((byte, at) => byte === 0 && at % 2 === side).length;
+  const [even, odd] = [zeros(0), zeros(1)];
+  if (even === 0 && 4 * odd > bytes.length) return "utf-16le";
+  return odd === 0 && 4 * even > bytes.length ? "utf-16be" : "utf-8";
+};
+var decode = (bytes) => {
+  const encoding = encodingOf(bytes);
+  try {
+    return new TextDecoder(encoding, { fatal: encoding === "utf-8" }).decode(bytes);
+  } catch {
+    return new TextDecoder("windows-1252").decode(bytes);
   }
-  need(last === 0n, "notInLog");
-  return root;
 };
-var verifierKey = (line2) => {
-  const [origin = "", id = "", ...rest] = line2.trim().split("+");
-  need(rest.length > 0, "badKey");
-  const key = base64(rest.join("+"));
-  need(key.length === 33 && key[0] === 1, "badKey");
-  const expected = hash(text.encode(origin), Uint8Array.of(10), key).subarray(0, 4);
-  need(hex(expected) === id, "badKey");
-  return { origin, id, key: key.subarray(1) };
+var BLANKS = " 	 \uFEFF";
+var trim = (line2) => {
+  let start = 0;
+  let end = line2.length;
+  while (start < end && BLANKS.includes(line2.charAt(start))) start += 1;
+  while (start < end && BLANKS.includes(line2.charAt(end - 1))) end -= 1;
+  return line2.slice(start, end);
 };
-var checkpoint = (note, trusted) => {
-  const cut = note.lastIndexOf("\n\n");
-  need(cut > 0 && note.endsWith("\n"), "malformed");
-  const body = note.slice(0, cut + 1);
-  const [origin = "", size = "", root = ""] = body.split("\n");
-  need(!trusted || trusted.origin === origin, "otherLog");
-  const keys = [];
-  let isTrusted = false;
-  for (const line2 of note.slice(cut + 2, -1).split("\n")) {
-    const [dash, who, blob = ""] = line2.split(" ");
-    need(dash === "—" && who && blob, "malformed");
-    const raw = base64(blob);
-    const id = hex(raw.subarray(0, 4));
-    keys.push(id);
-    if (trusted && who === origin && id === trusted.id) {
-      need(ed25519.verify(raw.subarray(4), text.encode(body), trusted.key), "badLogSignature");
-      isTrusted = true;
-    }
-  }
-  need(!trusted || isTrusted, "badLogSignature");
-  const head = { origin, size: decimal(size), root: base64(root), isTrusted, keys };
-  need(head.root.length === 32, "malformed");
-  return head;
+var linesOf = (saved) => saved.split(/\r\n|\r|\n/).map(trim);
+var tidy = (saved) => {
+  const lines = linesOf(saved).filter((line2, at, all) => line2 !== "" || Boolean(all[at - 1]));
+  if (lines.at(-1) === "") lines.pop();
+  return lines.map((line2) => `${line2}
+`).join("");
 };
-var logProof = (proof, trusted) => {
-  const cut = proof.indexOf("\n\n");
-  const [first, extra = "", place = "", ...path] = proof.slice(0, cut).split("\n");
-  need(first === "c2sp.org/tlog-proof@v1", "notProof");
-  need(extra.startsWith("extra ") && place.startsWith("index "), "malformed");
-  const bytes = base64(extra.slice(6));
-  const index = decimal(place.slice(6));
-  const head = checkpoint(proof.slice(cut + 2), trusted);
-  const leaf = hash(Uint8Array.of(0), bytes);
-  const siblings = path.map(base64);
-  need(
-    siblings.every((sibling) => sibling.length === 32),
-    "malformed"
-  );
-  need(same(rootFromPath(index, head.size, leaf, siblings), head.root), "notInLog");
-  return { bytes: join(bytes), txid: hex(leaf), index, head };
+var pageOf = (read2) => ({
+  proof: tidy(read2("proof") ?? ""),
+  state: tidy(read2("state") ?? ""),
+  open: tidy(read2("open") ?? "")
+});
+var unescaped = (value) => value.replace(/&#(\d{1,5});/g, (_, code) => String.fromCharCode(Number(code)));
+var inPage = (text2) => {
+  const start = text2.startsWith("<") ? text2.search(/id="given"\sdata-proof="/) : -1;
+  const end = text2.indexOf('">', start);
+  if (start < 0 || end < 0) return null;
+  const tag = text2.slice(start, end);
+  return pageOf((name) => unescaped(tag.split(` data-${name}="`)[1]?.split('"')[0] ?? ""));
 };
 
-// src/proof/growth.ts
-var node2 = (left, right) => hash(Uint8Array.of(1), left, right);
-var continues = (old, now, given) => {
-  if (old.size === now.size) return given.length === 0 && same(old.root, now.root);
-  let [first, last] = [BigInt(old.size) - 1n, BigInt(now.size) - 1n];
-  const isPower = (first & first + 1n) === 0n;
-  const path = isPower ? [old.root, ...given] : given;
-  while (first % 2n === 1n) [first, last] = [first / 2n, last / 2n];
-  const [start, ...rest] = path;
-  if (!start || old.size > now.size) return false;
-  let [before, after] = [start, start];
-  for (const sibling of rest) {
-    if (last === 0n) return false;
-    if (first % 2n === 1n || first === last) {
-      [before, after] = [node2(sibling, before), node2(sibling, after)];
-      while (first % 2n === 0n && first !== 0n) [first, last] = [first / 2n, last / 2n];
-    } else {
-      after = node2(after, sibling);
-    }
-    [first, last] = [first / 2n, last / 2n];
+// src/proof/policy.ts
+var LOG = 1;
+var COSIGNER = 4;
+var ML_DSA = 6;
+var LENGTHS = { [LOG]: 32, [COSIGNER]: 32, [ML_DSA]: 1312 };
+var MOST_DEPTH = 16;
+var KEYWORD = /^(log|witness|group|quorum)$/i;
+var BadPolicy = class extends Error {
+  line;
+  constructor(line2) {
+    super(`line ${line2}`);
+    this.name = "BadPolicy";
+    this.line = line2;
   }
-  return last === 0n && same(before, old.root) && same(after, now.root);
 };
-var sizeOf = (kept) => checkpoint(kept, null).size;
-var grew = (kept, proof) => {
-  const old = checkpoint(kept, null);
-  const cut = proof.indexOf("\n\n");
-  const [first = "", ...path] = proof.slice(0, cut).split("\n");
-  need(first.startsWith("old ") && decimal(first.slice(4)) === old.size, "malformed");
-  const now = checkpoint(proof.slice(cut + 2), null);
-  need(now.origin === old.origin, "otherLog");
-  need(continues(old, now, path.map(base64)), "notInLog");
-  return now.size;
+var keyOf = (line2, types) => {
+  const [name = "", id = "", ...rest] = line2.split("+");
+  const typed = base64(rest.join("+"));
+  const type = typed[0] ?? 0;
+  need(/^\S+$/.test(name) && types.includes(type) && typed.length - 1 === LENGTHS[type], "malformed");
+  need(hex(hash(text.encode(`${name}
+`), typed).subarray(0, 4)) === id, "malformed");
+  return { name, id, type, key: typed.subarray(1) };
 };
+var statements = (saved) => linesOf(saved).flatMap((line2, at) => line2 === "" || line2.startsWith("#") ? [] : [[at + 1, line2.split(/[ \t]+/)]]);
+var isPolicy = (saved) => {
+  const [first = "", ...rest] = statements(saved)[0]?.[1] ?? [];
+  const hasKey = /\+[0-9a-f]{8}\+/.test(KEYWORD.test(first) ? saved : first);
+  return hasKey || rest.length === 0 && /^wizefs\.invalid\/[0-9a-f]*\+/.test(first);
+};
+var Reading = class {
+  logs = [];
+  members = /* @__PURE__ */ new Map();
+  /** What may appear only once. */
+  #taken = /* @__PURE__ */ new Set();
+  quorum = null;
+  needsQuorum = false;
+  #once(what) {
+    need(!this.#taken.has(what), "malformed");
+    this.#taken.add(what);
+  }
+  #define(name, member) {
+    need(name !== "none" && !this.members.has(name), "malformed");
+    this.members.set(name, member);
+  }
+  #group([count = "", ...names]) {
+    const members = names.map((name) => {
+      const member = this.members.get(name);
+      need(member, "malformed");
+      this.#once(`member ${name}`);
+      return member;
+    });
+    need(/^(any|all|[1-9][0-9]*)$/.test(count), "malformed");
+    const needed = count === "any" ? 1 : count === "all" ? members.length : Number(count);
+    const depth = members.reduce((most, member) => Math.max(most, "depth" in member ? member.depth : 0), 0) + 1;
+    need(needed > 0 && needed <= members.length && depth <= MOST_DEPTH, "malformed");
+    return { needed, members, depth };
+  }
+  add([first = "", ...words]) {
+    const isBare = words.length === 0 && !this.needsQuorum;
+    const keyword = first.toLowerCase();
+    const [name = "", ...rest] = words;
+    this.needsQuorum = !isBare;
+    if (isBare || keyword === "log" && rest.length <= 1) {
+      const key = keyOf(isBare ? first : name, [LOG]);
+      this.#once(`log ${hex(key.key)}`);
+      this.logs.push(key);
+    } else if (keyword === "witness" && rest.length <= 2) {
+      const key = keyOf(rest[0] ?? "", [COSIGNER, ML_DSA]);
+      this.#once(`witness ${hex(key.key)}`);
+      this.#define(name, key);
+    } else if (keyword === "group") {
+      this.#define(name, this.#group(rest));
+    } else {
+      need(keyword === "quorum" && rest.length === 0 && this.quorum === null, "malformed");
+      need(name === "none" || this.members.has(name), "malformed");
+      this.quorum = name;
+    }
+  }
+};
+var policyOf = (saved) => {
+  const reading = new Reading();
+  const lines = statements(saved);
+  for (const [number, words] of lines) {
+    try {
+      reading.add(words);
+    } catch (error) {
+      throw error instanceof Refused ? new BadPolicy(number) : error;
+    }
+  }
+  const { logs, members, quorum, needsQuorum } = reading;
+  if (needsQuorum && quorum === null) throw new BadPolicy(lines.at(-1)?.[0] ?? 1);
+  const hasOtherWitnesses = [...members.values()].some((member) => "type" in member && member.type === ML_DSA);
+  return { logs, quorum: members.get(quorum ?? "none") ?? null, hasOtherWitnesses };
+};
+var holds = ({ type, key }, body, signature) => {
+  if (signature.length !== (type === LOG ? 64 : 72)) return false;
+  const time = new DataView(signature.buffer, signature.byteOffset).getBigInt64(0);
+  const message = type === LOG ? body : `cosignature/v1
+time ${time}
+${body}`;
+  return (type === LOG || time >= 0n) && ed25519.verify(signature.subarray(-64), text.encode(message), key, { zip215: false });
+};
+var hasSigned = (key, head) => {
+  const isOwn = ({ name, id }) => name === key.name && id === key.id;
+  const own = key.type === ML_DSA ? [] : head.signatures.filter(isOwn);
+  need(
+    own.every(({ signature }) => holds(key, head.body, signature)),
+    "badLogSignature"
+  );
+  return own.length > 0;
+};
+var hasSeen = (member, head) => "members" in member ? member.members.filter((one) => hasSeen(one, head)).length >= member.needed : hasSigned(member, head);
+var signerOf = ({ logs, quorum }, head) => {
+  if (!logs.some((log) => log.name === head.origin && hasSigned(log, head))) return "unchecked";
+  return !quorum || hasSeen(quorum, head) ? "trusted" : "too-few-witnesses";
+};
+
+// src/proof/kept.ts
+var unlessRefused = (read2) => {
+  try {
+    return read2();
+  } catch (error) {
+    if (error instanceof Refused) return null;
+    throw error;
+  }
+};
+var accusation = (old, vkey, verdict) => {
+  const policy = policyOf(vkey);
+  if (policy.logs[0]?.name !== old.origin) return { verdict: "otherLog" };
+  return { verdict: unlessRefused(() => signerOf(policy, old)) ? verdict : "altered" };
+};
+var compareKept = async (saved, vkey, since) => {
+  const old = unlessRefused(() => checkpoint(tidy(decode(saved))));
+  if (!old) return { verdict: "notCheckpoint" };
+  const proof = await since(old.size);
+  if (proof === null) return accusation(old, vkey, "shorter");
+  const growth = growthOf(proof);
+  return continues(growth, old) ? { verdict: "continued", size: growth.head.size } : accusation(old, vkey, "rewritten");
+};
+
+// src/dom.ts
+var element = (name, attributes, ...children) => {
+  const made = document.createElement(name);
+  for (const [attribute, value] of Object.entries(attributes)) made.setAttribute(attribute, value);
+  made.append(...children);
+  return made;
+};
+var line = (state, mark, text2) => element("p", { class: `mark ${state}` }, element("span", { "aria-hidden": "true" }, mark), ` ${text2}`);
+var safe = (name) => name.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, "�");
+var receive = (zone, take) => {
+  zone.addEventListener("dragover", (event) => event.preventDefault());
+  zone.addEventListener("drop", (event) => {
+    event.preventDefault();
+    take(Array.from(event.dataTransfer?.files ?? []));
+  });
+};
+
+// node_modules/@noble/hashes/blake2.js
+var swapWordsIfBE = swap32IfBE;
+var _BLAKE2 = class {
+  S;
+  buffer;
+  buffer32;
+  words;
+  finished = false;
+  destroyed = false;
+  length = 0;
+  pos = 0;
+  blockLen;
+  outputLen;
+  canXOF = false;
+  constructor(blockLen, outputLen, words) {
+    anumber(blockLen);
+    anumber(outputLen);
+    this.blockLen = blockLen;
+    this.outputLen = outputLen;
+    this.buffer = new Uint8Array(blockLen);
+    this.words = words || Uint32Array;
+    this.buffer32 = new this.words(this.buffer.buffer, 0, blockLen >>> 2);
+  }
+  update(data) {
+    aexists(this);
+    abytes(data);
+    const { blockLen, buffer, buffer32 } = this;
+    const len = data.length;
+    const offset = data.byteOffset;
+    const buf = data.buffer;
+    for (let pos = 0; pos < len; ) {
+      if (this.pos === blockLen) {
+        swapWordsIfBE(buffer32);
+        this.compress(buffer32, 0, false);
+        swapWordsIfBE(buffer32);
+        this.pos = 0;
+      }
+      const take = Math.min(blockLen - this.pos, len - pos);
+      const dataOffset = offset + pos;
+      if (isLE && take === blockLen && !(dataOffset % 4) && pos + take < len) {
+        const data32 = new this.words(buf, dataOffset, Math.floor((len - pos) / 4));
+        for (let pos32 = 0; pos + blockLen < len; pos32 += buffer32.length, pos += blockLen) {
+          this.length += blockLen;
+          this.compress(data32, pos32, false);
+        }
+        continue;
+      }
+      buffer.set(pos === 0 && take === len ? data : data.subarray(pos, pos + take), this.pos);
+      this.pos += take;
+      this.length += take;
+      pos += take;
+    }
+    return this;
+  }
+  digestInto(out) {
+    aexists(this);
+    aoutput(out, this);
+    if (out.byteOffset & 3)
+      throw new RangeError('"output" expected 4-byte aligned byteOffset, got ' + out.byteOffset);
+    const { pos, buffer32 } = this;
+    this.finished = true;
+    this.buffer.fill(0, pos);
+    swapWordsIfBE(buffer32);
+    this.compress(buffer32, 0, true);
+    swapWordsIfBE(buffer32);
+    const state = this.get();
+    const out32 = out === this.buffer ? buffer32 : u32(out);
+    const full = Math.floor(this.outputLen / 4);
+    for (let i = 0; i < full; i++)
+      out32[i] = swap8IfBE(state[i]);
+    const tail = this.outputLen % 4;
+    if (!tail)
+      return;
+    const off = full * 4;
+    const word = state[full];
+    for (let i = 0; i < tail; i++)
+      out[off + i] = word >>> 8 * i;
+  }
+  digest() {
+    const { buffer, outputLen } = this;
+    this.digestInto(buffer);
+    const res = buffer.slice(0, outputLen);
+    this.destroy();
+    return res;
+  }
+  _cloneInto(to) {
+    const { buffer, length, finished, destroyed, outputLen, pos } = this;
+    to ||= new this.constructor({ dkLen: outputLen });
+    if (this.S)
+      to.S.set(this.S);
+    to.buffer.set(buffer);
+    to.destroyed = destroyed;
+    to.finished = finished;
+    to.length = length;
+    to.pos = pos;
+    to.outputLen = outputLen;
+    return to;
+  }
+  clone() {
+    return this._cloneInto();
+  }
+};
+
+// node_modules/@noble/hashes/blake3.js
+var B3_Flags = {
+  CHUNK_START: 1,
+  CHUNK_END: 2,
+  PARENT: 4,
+  ROOT: 8,
+  KEYED_HASH: 16,
+  DERIVE_KEY_CONTEXT: 32,
+  DERIVE_KEY_MATERIAL: 64
+};
+var B3_IV = /* @__PURE__ */ SHA256_IV.slice();
+var B3_IV32 = /* @__PURE__ */ new Int32Array(B3_IV);
+var B3_KEYS = ["dkLen", "key", "context"];
+var swapWordsIfBE2 = swap32IfBE;
+function b3Compress(msg, offset, cv, dst, t0, t1, blockLen, flags, full) {
+  t0 |= 0;
+  t1 |= 0;
+  blockLen |= 0;
+  flags |= 0;
+  let v0 = cv[0] | 0, v1 = cv[1] | 0, v2 = cv[2] | 0, v3 = cv[3] | 0;
+  let v4 = cv[4] | 0, v5 = cv[5] | 0, v6 = cv[6] | 0, v7 = cv[7] | 0;
+  let v8 = 1779033703, v9 = -1150833019, v10 = 1013904242, v11 = -1521486534;
+  let v12 = t0, v13 = t1, v14 = blockLen, v15 = flags;
+  let m0 = msg[offset] | 0, m1 = msg[offset + 1] | 0, m2 = msg[offset + 2] | 0, m3 = msg[offset + 3] | 0;
+  let m4 = msg[offset + 4] | 0, m5 = msg[offset + 5] | 0, m6 = msg[offset + 6] | 0, m7 = msg[offset + 7] | 0;
+  let m8 = msg[offset + 8] | 0, m9 = msg[offset + 9] | 0, m10 = msg[offset + 10] | 0, m11 = msg[offset + 11] | 0;
+  let m12 = msg[offset + 12] | 0, m13 = msg[offset + 13] | 0, m14 = msg[offset + 14] | 0, m15 = msg[offset + 15] | 0;
+  for (let i = 0, t = 0; i < 4; i++) {
+    v0 = (v0 + m0 | 0) + v4 | 0;
+    v1 = (v1 + m2 | 0) + v5 | 0;
+    v2 = (v2 + m4 | 0) + v6 | 0;
+    v3 = (v3 + m6 | 0) + v7 | 0;
+    v12 ^= v0;
+    v12 = v12 >>> 16 | v12 << 16;
+    v13 ^= v1;
+    v13 = v13 >>> 16 | v13 << 16;
+    v14 ^= v2;
+    v14 = v14 >>> 16 | v14 << 16;
+    v15 ^= v3;
+    v15 = v15 >>> 16 | v15 << 16;
+    v8 = v8 + v12 | 0;
+    v9 = v9 + v13 | 0;
+    v10 = v10 + v14 | 0;
+    v11 = v11 + v15 | 0;
+    v4 ^= v8;
+    v4 = v4 >>> 12 | v4 << 20;
+    v5 ^= v9;
+    v5 = v5 >>> 12 | v5 << 20;
+    v6 ^= v10;
+    v6 = v6 >>> 12 | v6 << 20;
+    v7 ^= v11;
+    v7 = v7 >>> 12 | v7 << 20;
+    v0 = (v0 + m1 | 0) + v4 | 0;
+    v1 = (v1 + m3 | 0) + v5 | 0;
+    v2 = (v2 + m5 | 0) + v6 | 0;
+    v3 = (v3 + m7 | 0) + v7 | 0;
+    v12 ^= v0;
+    v12 = v12 >>> 8 | v12 << 24;
+    v13 ^= v1;
+    v13 = v13 >>> 8 | v13 << 24;
+    v14 ^= v2;
+    v14 = v14 >>> 8 | v14 << 24;
+    v15 ^= v3;
+    v15 = v15 >>> 8 | v15 << 24;
+    v8 = v8 + v12 | 0;
+    v9 = v9 + v13 | 0;
+    v10 = v10 + v14 | 0;
+    v11 = v11 + v15 | 0;
+    v4 ^= v8;
+    v4 = v4 >>> 7 | v4 << 25;
+    v5 ^= v9;
+    v5 = v5 >>> 7 | v5 << 25;
+    v6 ^= v10;
+    v6 = v6 >>> 7 | v6 << 25;
+    v7 ^= v11;
+    v7 = v7 >>> 7 | v7 << 25;
+    v0 = (v0 + m8 | 0) + v5 | 0;
+    v1 = (v1 + m10 | 0) + v6 | 0;
+    v2 = (v2 + m12 | 0) + v7 | 0;
+    v3 = (v3 + m14 | 0) + v4 | 0;
+    v15 ^= v0;
+    v15 = v15 >>> 16 | v15 << 16;
+    v12 ^= v1;
+    v12 = v12 >>> 16 | v12 << 16;
+    v13 ^= v2;
+    v13 = v13 >>> 16 | v13 << 16;
+    v14 ^= v3;
+    v14 = v14 >>> 16 | v14 << 16;
+    v10 = v10 + v15 | 0;
+    v11 = v11 + v12 | 0;
+    v8 = v8 + v13 | 0;
+    v9 = v9 + v14 | 0;
+    v5 ^= v10;
+    v5 = v5 >>> 12 | v5 << 20;
+    v6 ^= v11;
+    v6 = v6 >>> 12 | v6 << 20;
+    v7 ^= v8;
+    v7 = v7 >>> 12 | v7 << 20;
+    v4 ^= v9;
+    v4 = v4 >>> 12 | v4 << 20;
+    v0 = (v0 + m9 | 0) + v5 | 0;
+    v1 = (v1 + m11 | 0) + v6 | 0;
+    v2 = (v2 + m13 | 0) + v7 | 0;
+    v3 = (v3 + m15 | 0) + v4 | 0;
+    v15 ^= v0;
+    v15 = v15 >>> 8 | v15 << 24;
+    v12 ^= v1;
+    v12 = v12 >>> 8 | v12 << 24;
+    v13 ^= v2;
+    v13 = v13 >>> 8 | v13 << 24;
+    v14 ^= v3;
+    v14 = v14 >>> 8 | v14 << 24;
+    v10 = v10 + v15 | 0;
+    v11 = v11 + v12 | 0;
+    v8 = v8 + v13 | 0;
+    v9 = v9 + v14 | 0;
+    v5 ^= v10;
+    v5 = v5 >>> 7 | v5 << 25;
+    v6 ^= v11;
+    v6 = v6 >>> 7 | v6 << 25;
+    v7 ^= v8;
+    v7 = v7 >>> 7 | v7 << 25;
+    v4 ^= v9;
+    v4 = v4 >>> 7 | v4 << 25;
+    if (i < 3) {
+      v0 = (v0 + m2 | 0) + v4 | 0;
+      v1 = (v1 + m3 | 0) + v5 | 0;
+      v2 = (v2 + m7 | 0) + v6 | 0;
+      v3 = (v3 + m4 | 0) + v7 | 0;
+      v12 ^= v0;
+      v12 = v12 >>> 16 | v12 << 16;
+      v13 ^= v1;
+      v13 = v13 >>> 16 | v13 << 16;
+      v14 ^= v2;
+      v14 = v14 >>> 16 | v14 << 16;
+      v15 ^= v3;
+      v15 = v15 >>> 16 | v15 << 16;
+      v8 = v8 + v12 | 0;
+      v9 = v9 + v13 | 0;
+      v10 = v10 + v14 | 0;
+      v11 = v11 + v15 | 0;
+      v4 ^= v8;
+      v4 = v4 >>> 12 | v4 << 20;
+      v5 ^= v9;
+      v5 = v5 >>> 12 | v5 << 20;
+      v6 ^= v10;
+      v6 = v6 >>> 12 | v6 << 20;
+      v7 ^= v11;
+      v7 = v7 >>> 12 | v7 << 20;
+      v0 = (v0 + m6 | 0) + v4 | 0;
+      v1 = (v1 + m10 | 0) + v5 | 0;
+      v2 = (v2 + m0 | 0) + v6 | 0;
+      v3 = (v3 + m13 | 0) + v7 | 0;
+      v12 ^= v0;
+      v12 = v12 >>> 8 | v12 << 24;
+      v13 ^= v1;
+      v13 = v13 >>> 8 | v13 << 24;
+      v14 ^= v2;
+      v14 = v14 >>> 8 | v14 << 24;
+      v15 ^= v3;
+      v15 = v15 >>> 8 | v15 << 24;
+      v8 = v8 + v12 | 0;
+      v9 = v9 + v13 | 0;
+      v10 = v10 + v14 | 0;
+      v11 = v11 + v15 | 0;
+      v4 ^= v8;
+      v4 = v4 >>> 7 | v4 << 25;
+      v5 ^= v9;
+      v5 = v5 >>> 7 | v5 << 25;
+      v6 ^= v10;
+      v6 = v6 >>> 7 | v6 << 25;
+      v7 ^= v11;
+      v7 = v7 >>> 7 | v7 << 25;
+      v0 = (v0 + m1 | 0) + v5 | 0;
+      v1 = (v1 + m12 | 0) + v6 | 0;
+      v2 = (v2 + m9 | 0) + v7 | 0;
+      v3 = (v3 + m15 | 0) + v4 | 0;
+      v15 ^= v0;
+      v15 = v15 >>> 16 | v15 << 16;
+      v12 ^= v1;
+      v12 = v12 >>> 16 | v12 << 16;
+      v13 ^= v2;
+      v13 = v13 >>> 16 | v13 << 16;
+      v14 ^= v3;
+      v14 = v14 >>> 16 | v14 << 16;
+      v10 = v10 + v15 | 0;
+      v11 = v11 + v12 | 0;
+      v8 = v8 + v13 | 0;
+      v9 = v9 + v14 | 0;
+      v5 ^= v10;
+      v5 = v5 >>> 12 | v5 << 20;
+      v6 ^= v11;
+      v6 = v6 >>> 12 | v6 << 20;
+      v7 ^= v8;
+      v7 = v7 >>> 12 | v7 << 20;
+      v4 ^= v9;
+      v4 = v4 >>> 12 | v4 << 20;
+      v0 = (v0 + m11 | 0) + v5 | 0;
+      v1 = (v1 + m5 | 0) + v6 | 0;
+      v2 = (v2 + m14 | 0) + v7 | 0;
+      v3 = (v3 + m8 | 0) + v4 | 0;
+      v15 ^= v0;
+      v15 = v15 >>> 8 | v15 << 24;
+      v12 ^= v1;
+      v12 = v12 >>> 8 | v12 << 24;
+      v13 ^= v2;
+      v13 = v13 >>> 8 | v13 << 24;
+      v14 ^= v3;
+      v14 = v14 >>> 8 | v14 << 24;
+      v10 = v10 + v15 | 0;
+      v11 = v11 + v12 | 0;
+      v8 = v8 + v13 | 0;
+      v9 = v9 + v14 | 0;
+      v5 ^= v10;
+      v5 = v5 >>> 7 | v5 << 25;
+      v6 ^= v11;
+      v6 = v6 >>> 7 | v6 << 25;
+      v7 ^= v8;
+      v7 = v7 >>> 7 | v7 << 25;
+      v4 ^= v9;
+      v4 = v4 >>> 7 | v4 << 25;
+      t = m0;
+      m0 = m3;
+      m3 = m12;
+      m12 = m11;
+      m11 = t;
+      t = m1;
+      m1 = m4;
+      m4 = m13;
+      m13 = m15;
+      m15 = t;
+      t = m2;
+      m2 = m10;
+      m10 = m9;
+      m9 = m5;
+      m5 = t;
+      t = m6;
+      m6 = m7;
+      m7 = m14;
+      m14 = m8;
+      m8 = t;
+    }
+  }
+  if (full) {
+    dst[8] = v8 ^ cv[0];
+    dst[9] = v9 ^ cv[1];
+    dst[10] = v10 ^ cv[2];
+    dst[11] = v11 ^ cv[3];
+    dst[12] = v12 ^ cv[4];
+    dst[13] = v13 ^ cv[5];
+    dst[14] = v14 ^ cv[6];
+    dst[15] = v15 ^ cv[7];
+  }
+  dst[0] = v0 ^ v8;
+  dst[1] = v1 ^ v9;
+  dst[2] = v2 ^ v10;
+  dst[3] = v3 ^ v11;
+  dst[4] = v4 ^ v12;
+  dst[5] = v5 ^ v13;
+  dst[6] = v6 ^ v14;
+  dst[7] = v7 ^ v15;
+}
+var B3_CHUNK_WORDS = /* @__PURE__ */ new Int32Array(24);
+var b3ChunkBusy = false;
+function b3LoadBlock(input, inputOffset, blockLen, w) {
+  let pos = 0;
+  let i = 8;
+  for (; pos + 4 <= blockLen; pos += 4, i++) {
+    const o = inputOffset + pos;
+    w[i] = input[o] | input[o + 1] << 8 | input[o + 2] << 16 | input[o + 3] << 24;
+  }
+  if (pos < blockLen) {
+    let word = 0;
+    for (let shift = 0; pos < blockLen; pos++, shift += 8)
+      word |= input[inputOffset + pos] << shift;
+    w[i++] = word;
+  }
+  for (; i < 24; i++)
+    w[i] = 0;
+}
+function b3HashChunkCore(input, len, w) {
+  let flags = B3_Flags.CHUNK_START;
+  let cv = B3_IV32;
+  let offset = 0;
+  if (isLE && len > 64 && !(input.byteOffset & 3)) {
+    const input32 = new Int32Array(input.buffer, input.byteOffset, len >>> 2);
+    for (; len - offset > 64; offset += 64, flags = 0, cv = w)
+      b3Compress(input32, offset >>> 2, cv, w, 0, 0, 64, flags, false);
+  } else {
+    for (; len - offset > 64; offset += 64, flags = 0, cv = w) {
+      b3LoadBlock(input, offset, 64, w);
+      b3Compress(w, 8, cv, w, 0, 0, 64, flags, false);
+    }
+  }
+  const blockLen = len - offset;
+  b3LoadBlock(input, offset, blockLen, w);
+  b3Compress(w, 8, cv, w, 0, 0, blockLen, flags | B3_Flags.CHUNK_END | B3_Flags.ROOT, false);
+  const out = new Uint8Array(32);
+  for (let i = 0; i < 8; i++) {
+    const word = w[i];
+    const pos = i * 4;
+    out[pos] = word;
+    out[pos + 1] = word >>> 8;
+    out[pos + 2] = word >>> 16;
+    out[pos + 3] = word >>> 24;
+  }
+  return out;
+}
+function b3HashChunk(input, len) {
+  const shared = !b3ChunkBusy;
+  const w = shared ? B3_CHUNK_WORDS : new Int32Array(24);
+  if (shared)
+    b3ChunkBusy = true;
+  try {
+    return b3HashChunkCore(input, len, w);
+  } finally {
+    for (let i = 0; i < 24; i++)
+      w[i] = 0;
+    if (shared)
+      b3ChunkBusy = false;
+  }
+}
+var _BLAKE3 = class __BLAKE3 extends _BLAKE2 {
+  canXOF = true;
+  chunkPos = 0;
+  // Position of current block in chunk
+  // How many chunks we already have; exact while this stays within
+  // JS's safe-integer range.
+  chunksDone = 0;
+  flags = 0 | 0;
+  IV;
+  state;
+  stack = [];
+  // Output
+  posOut = 0;
+  bufferOut32 = new Int32Array(16);
+  bufferOut;
+  // Index of output chunk; exact while this stays within JS's
+  // safe-integer range.
+  chunkOut = 0;
+  enableXOF = true;
+  constructor(opts, flags = 0) {
+    const o = opts === void 0 ? void 0 : checkOpts({}, opts, "opts", B3_KEYS);
+    super(64, o === void 0 || o.dkLen === void 0 ? 32 : o.dkLen, Int32Array);
+    const key = o?.key;
+    const context = o?.context;
+    const hasContext = context !== void 0;
+    if (key !== void 0) {
+      if (hasContext)
+        throw new Error('cannot use both "key" and "context"');
+      abytes(key, 32, "key");
+      const k = copyBytes(key);
+      this.IV = u32(k);
+      swap32IfBE(this.IV);
+      this.flags = flags | B3_Flags.KEYED_HASH;
+    } else if (hasContext) {
+      abytes(context, void 0, "context");
+      const ctx = context;
+      const contextKey = new __BLAKE3({ dkLen: 32 }, B3_Flags.DERIVE_KEY_CONTEXT).update(ctx).digest();
+      this.IV = u32(contextKey);
+      swap32IfBE(this.IV);
+      this.flags = flags | B3_Flags.DERIVE_KEY_MATERIAL;
+    } else {
+      this.IV = B3_IV;
+      this.flags = flags;
+    }
+    this.state = new Int32Array(8);
+    this.state.set(this.IV);
+    this.bufferOut = u8(this.bufferOut32);
+  }
+  // _BLAKE2's scalar-state hooks are unused here: BLAKE3 keeps its tree/XOF state in arrays and
+  // copies it directly in _cloneInto().
+  get() {
+    return [];
+  }
+  set() {
+  }
+  compress(buf, bufPos = 0, isLast = false) {
+    let flags = this.flags;
+    if (!this.chunkPos)
+      flags |= B3_Flags.CHUNK_START;
+    if (this.chunkPos === 15 || isLast)
+      flags |= B3_Flags.CHUNK_END;
+    if (!isLast)
+      this.pos = this.blockLen;
+    const counter = this.chunksDone;
+    b3Compress(buf, bufPos, this.state, this.state, fromNumL(counter), fromNumH(counter), this.pos, flags, false);
+    this.chunkPos += 1;
+    if (this.chunkPos === 16 || isLast) {
+      const { IV, stack, buffer32 } = this;
+      const chunk = this.state;
+      let spare;
+      for (let chunks = this.chunksDone + 1; isLast || !(chunks & 1); chunks = Math.floor(chunks / 2)) {
+        const left = stack.pop();
+        if (!left)
+          break;
+        buffer32.set(left, 0);
+        buffer32.set(chunk, 8);
+        chunk.set(IV);
+        b3Compress(buffer32, 0, chunk, chunk, 0, 0, 64, this.flags | B3_Flags.PARENT, false);
+        if (spare)
+          clean(spare);
+        spare = left;
+      }
+      this.chunksDone++;
+      this.chunkPos = 0;
+      stack.push(chunk);
+      const next = spare || new Int32Array(8);
+      next.set(IV);
+      this.state = next;
+    }
+    this.pos = 0;
+  }
+  // Overriding hides _BLAKE2's flat implementation, which would otherwise be inherited
+  // and silently miss the tree state (CV stack, chunk counters; get()/set() are stubs here).
+  _cloneInto(to) {
+    const staleOutput = !!to && to.finished && !to.destroyed;
+    to = super._cloneInto(to);
+    const { IV, flags, state, chunkPos, posOut, chunkOut, stack, chunksDone } = this;
+    to.state.set(state);
+    to.stack = stack.map((i) => Int32Array.from(i));
+    if (IV === B3_IV) {
+      if (to.IV !== B3_IV)
+        clean(to.IV);
+      to.IV = B3_IV;
+    } else if (to.IV === B3_IV) {
+      to.IV = IV.slice();
+    } else {
+      to.IV.set(IV);
+    }
+    to.flags = flags;
+    to.chunkPos = chunkPos;
+    to.chunksDone = chunksDone;
+    to.posOut = posOut;
+    to.chunkOut = chunkOut;
+    to.enableXOF = this.enableXOF;
+    if (this.finished) {
+      to.bufferOut32.set(this.bufferOut32);
+    } else if (staleOutput) {
+      clean(to.bufferOut32);
+    }
+    return to;
+  }
+  destroy() {
+    this.destroyed = true;
+    clean(this.state, this.buffer32, this.bufferOut32);
+    if (this.IV !== B3_IV)
+      clean(this.IV);
+    clean(...this.stack);
+  }
+  // Root/XOF compression: rerun the same ROOT inputs with incrementing output
+  // counter `t` and materialize all 16 output words.
+  b2CompressOut() {
+    const { state: s, pos, flags, buffer32, bufferOut32: out32 } = this;
+    const outCounter = this.chunkOut++;
+    const t0 = fromNumL(outCounter);
+    const t1 = fromNumH(outCounter);
+    swapWordsIfBE2(buffer32);
+    b3Compress(buffer32, 0, s, out32, t0, t1, pos, flags, true);
+    swapWordsIfBE2(buffer32);
+    swapWordsIfBE2(out32);
+    this.posOut = 0;
+  }
+  finish() {
+    if (this.finished)
+      return;
+    this.finished = true;
+    this.buffer.fill(0, this.pos);
+    let flags = this.flags | B3_Flags.ROOT;
+    if (this.stack.length) {
+      flags |= B3_Flags.PARENT;
+      swapWordsIfBE2(this.buffer32);
+      this.compress(this.buffer32, 0, true);
+      swapWordsIfBE2(this.buffer32);
+      this.chunksDone = 0;
+      this.pos = this.blockLen;
+    } else {
+      flags |= (!this.chunkPos ? B3_Flags.CHUNK_START : 0) | B3_Flags.CHUNK_END;
+    }
+    this.flags = flags;
+    this.posOut = this.blockLen;
+  }
+  writeInto(out) {
+    aexists(this, false);
+    abytes(out);
+    this.finish();
+    const { blockLen, bufferOut } = this;
+    for (let pos = 0, len = out.length; pos < len; ) {
+      if (this.posOut >= blockLen)
+        this.b2CompressOut();
+      const take = Math.min(blockLen - this.posOut, len - pos);
+      if (this.posOut === 0 && take === blockLen)
+        out.set(bufferOut, pos);
+      else
+        for (let i = 0; i < take; i++)
+          out[pos + i] = bufferOut[this.posOut + i];
+      this.posOut += take;
+      pos += take;
+    }
+    return out;
+  }
+  xofInto(out) {
+    if (!this.enableXOF)
+      throw new Error("no XOF after digest()");
+    return this.writeInto(out);
+  }
+  xof(bytes) {
+    return this.xofInto(new Uint8Array(_checkOutputLength(bytes, "bytes")));
+  }
+  digestInto(out) {
+    aoutput(out, this);
+    if (this.finished)
+      throw new Error("digest() was already called");
+    this.enableXOF = false;
+    this.writeInto(out.length === this.outputLen ? out : out.subarray(0, this.outputLen));
+    this.destroy();
+  }
+  digest() {
+    aexists(this);
+    return _digestOutput(this);
+  }
+};
+var blake3 = /* @__PURE__ */ _wrapShortHash(
+  /* @__PURE__ */ _createXOFHasher((opts) => new _BLAKE3(opts)),
+  1024,
+  b3HashChunk,
+  true
+);
 
 // src/hash.ts
 var AT_ONCE = 512 << 20;
 var PIECE = 8 << 20;
 var hex2 = (bytes) => Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
+var inPieces = async (hash2, file, progress) => {
+  for (let at = 0; at < file.size; at += PIECE) {
+    hash2.update(new Uint8Array(await file.slice(at, at + PIECE).arrayBuffer()));
+    progress(Math.min(1, (at + PIECE) / file.size));
+  }
+  return hex2(hash2.digest());
+};
 var digest = async (file, progress = () => {
 }) => {
   const own = globalThis.crypto?.subtle;
@@ -3762,16 +4666,88 @@ var digest = async (file, progress = () => {
     progress(1);
     return hex2(found);
   }
-  const hash2 = sha256.create();
-  for (let at = 0; at < file.size; at += PIECE) {
-    hash2.update(new Uint8Array(await file.slice(at, at + PIECE).arrayBuffer()));
-    progress(Math.min(1, (at + PIECE) / file.size));
-  }
-  return hex2(hash2.digest());
+  return inPieces(sha256.create(), file, progress);
 };
 
+// src/proof/content.ts
+var CAUSES = ["mount", "put", "import", "recovered", "foreign"];
+var OPEN_WRITERS = 2;
+var MOST_TARGET = 4095;
+var OPENING = "wizefs.invalid/opened-content@v1\n";
+var causeOf = (reader) => {
+  const cause = CAUSES[reader.u8()];
+  need(cause, "malformed");
+  return cause;
+};
+var skipMode = (reader) => need(reader.u32() <= 4095, "malformed");
+var bare = (reader) => {
+  const tag = reader.u8();
+  need(tag <= 2, "malformed");
+  if (tag === 1) {
+    const target = reader.bytes();
+    need(target.length > 0 && target.length <= MOST_TARGET, "malformed");
+    return { kind: "link", target: new TextDecoder().decode(target) };
+  }
+  const size = reader.u64();
+  const hashes = reader.option(() => ({ blake3: hex(reader.take(32)), sha256: hex(reader.take(32)) }));
+  return { kind: tag === 0 ? "file" : "encrypted", size, hashes };
+};
+var contentOf = (reader) => {
+  const content = bare(reader);
+  skipMode(reader);
+  reader.take(4 + 4 + 8);
+  const evidence = reader.u8();
+  need(evidence <= OPEN_WRITERS, "malformed");
+  need(content.kind === "link" || content.hashes === null === (evidence === OPEN_WRITERS), "malformed");
+  return content;
+};
+var saltOf = (opening) => {
+  need(opening.startsWith(OPENING), "badOpening");
+  const salt = base64(opening.slice(OPENING.length, -1));
+  need(salt.length === 32, "badOpening");
+  return salt;
+};
+var Measured = class {
+  file;
+  progress = () => {
+  };
+  #sha256;
+  #blake3;
+  constructor(file) {
+    this.file = file;
+  }
+  sha256() {
+    return this.#sha256 ??= digest(this.file, this.progress);
+  }
+  blake3() {
+    return this.#blake3 ??= inPieces(blake3.create(), this.file, this.progress);
+  }
+  /** Whether it has these bytes, as they are stored. */
+  async isStored(size, hashes, isEncrypted) {
+    if (BigInt(this.file.size) !== size) return false;
+    return (isEncrypted || await this.sha256() === hashes.sha256) && await this.blake3() === hashes.blake3;
+  }
+  async isCommitted(commitment, salt) {
+    return hex(hash(text.encode("wizefs commitment v1\0"), salt, fromHex(await this.sha256()))) === commitment;
+  }
+};
+
+// src/proof/path.ts
+var MOST_PATH = 16383;
+var MOST_NAME = 255;
+var isName = (name) => !["", ".", ".."].includes(name) && name.length <= MOST_NAME && !name.includes("\0");
+var pathOf = (bytes) => {
+  need(bytes.length <= MOST_PATH, "malformed");
+  const path = String.fromCharCode(...bytes);
+  need(path === "" || path.split("/").every(isName), "malformed");
+  return path;
+};
+var bytesOf = (path) => Uint8Array.from(path, (char) => char.charCodeAt(0));
+var readable = (path) => new TextDecoder().decode(bytesOf(path));
+var isBelow = (path, folder) => `${path}/`.startsWith(`${folder}/`);
+
 // src/proof/state.ts
-var keyOf = (row) => hash(text.encode("wizefs state v1\0"), row);
+var keyOf2 = (row) => hash(text.encode("wizefs state v1\0"), row);
 var bit = (key, at) => (key[at >> 3] ?? 0) >> 7 - (at & 7) & 1;
 var rootOf = ({ leaf, siblings }, key) => {
   let root = leaf ? hash(text.encode("JMT::LeafNode"), leaf[0], leaf[1]) : text.encode("SPARSE_MERKLE_PLACEHOLDER_HASH__");
@@ -3783,7 +4759,7 @@ var rootOf = ({ leaf, siblings }, key) => {
 };
 var prove = (found, row, root) => {
   need(found && same(found.row, row), "badState");
-  const key = keyOf(row);
+  const key = keyOf2(row);
   if (found.leaf && !found.value) {
     const [other] = found.leaf;
     need(!same(other, key), "badState");
@@ -3795,24 +4771,27 @@ var prove = (found, row, root) => {
   need(same(rootOf(found, key), root), "badState");
   return found.value;
 };
+var WORDS = /* @__PURE__ */ new Map([
+  ["empty", 3],
+  ["value", 4],
+  ["other", 5]
+]);
 var rowOf = (line2) => {
-  const [word, row = "", kind, first = "", second = ""] = line2.split(" ");
-  need(word === "row", "malformed");
+  const words = line2.split(" ");
+  const [, row = "", kind = "", first = "", second = ""] = words;
+  need(words.length === WORDS.get(kind), "malformed");
   const bytes = base64(row);
   const value = kind === "value" ? base64(first) : null;
-  need(value || kind === "empty" || kind === "other", "malformed");
-  const other = kind === "other" ? [base64(first), base64(second)] : null;
-  need(!other || other.every((part) => part.length === 32), "malformed");
-  return { row: bytes, value, leaf: value ? [keyOf(bytes), hash(value)] : other, siblings: [] };
+  const other = kind === "other" ? [hashOf(first), hashOf(second)] : null;
+  return { row: bytes, value, leaf: value ? [keyOf2(bytes), hash(value)] : other, siblings: [] };
 };
 var rowsOf = (lines) => {
   const rows = [];
   for (const line2 of lines) {
     if (line2.startsWith("row ")) rows.push(rowOf(line2));
     else {
-      const sibling = base64(line2);
-      need(sibling.length === 32 && rows.length > 0, "malformed");
-      rows.at(-1)?.siblings.push(sibling);
+      need(rows.length > 0, "malformed");
+      rows.at(-1)?.siblings.push(hashOf(line2));
     }
   }
   return rows;
@@ -3831,97 +4810,76 @@ var isClosed = (value) => {
   const reader = new Reader(value);
   need(reader.u8() === 1, "malformed");
   reader.bytes();
-  reader.take(65);
+  need([1, 2, 3, 4].includes(reader.u8()), "malformed");
+  reader.take(64);
   reader.option(() => reader.u32());
   const closed = reader.u8();
   reader.end();
+  need(closed <= 1, "malformed");
   return closed === 1;
+};
+var nodeOf = (reader, txid) => {
+  const tag = reader.u8();
+  need(tag <= 1, "malformed");
+  if (tag === 1) return { txid, folder: reader.take(32), hasMode: reader.option(() => reader.u32()) !== null };
+  const put = reader.option(() => hex(reader.take(32)));
+  return { txid: put ?? txid, cause: causeOf(reader), content: contentOf(reader) };
 };
 var entryOf = (value) => {
   const reader = new Reader(value);
   need(reader.u8() === 1, "malformed");
-  const txid = hex(reader.take(32));
-  if (reader.u8() === 1) return { txid, directory: reader.take(32), sha256: null };
-  const put = reader.option(() => hex(reader.take(32)));
-  reader.u8();
-  if (reader.u8() !== 0) return { txid: put ?? txid, directory: null, sha256: null };
-  reader.u64();
-  const hashes = reader.option(() => [reader.take(32), reader.take(32)]);
-  return { txid: put ?? txid, directory: null, sha256: hashes && hex(hashes[1]) };
+  const found = nodeOf(reader, hex(reader.take(32)));
+  reader.end();
+  return found;
 };
-var componentsOf = (path) => {
-  const found = [];
-  let start = 0;
-  path.forEach((byte, at) => {
-    if (byte === 47) {
-      found.push(path.subarray(start, at));
-      start = at + 1;
-    }
-  });
-  return [...found, path.subarray(start)];
-};
-var isStateProof = (proof) => proof.startsWith("wizefs.invalid/state-proof@v1\n");
-var idOf = (digits) => {
-  need(/^[0-9a-f]{64}$/.test(digits), "malformed");
-  return Uint8Array.from(digits.match(/../g) ?? [], (pair) => Number.parseInt(pair, 16));
-};
-var partsOf = (proof, words, trusted) => {
-  need(isStateProof(proof), "malformed");
-  const cut = proof.indexOf("\n\n");
-  const lines = proof.slice(0, cut).split("\n").slice(1);
+var isStateProof = (proof) => proof.startsWith("wizefs.invalid/state-proof@");
+var partsOf = (proof, words) => {
+  const [[first, ...lines], rest] = split(proof);
+  need(first === "wizefs.invalid/state-proof@v1", "notProof");
   const [height = "", ...subject] = ["block", ...words].map((word) => {
     const line2 = lines.shift() ?? "";
     need(line2.startsWith(`${word} `), "malformed");
     return line2.slice(word.length + 1);
   });
   const block = decimal(height);
-  const coinbase = logProof(proof.slice(cut + 2), trusted);
+  const coinbase = logProof(rest);
   return { block, subject, rows: rowsOf(lines), root: stateBefore(coinbase, block), head: coinbase.head };
 };
-var stateProof = (proof, trusted) => {
-  const {
-    block,
-    subject: [bucket = "", encoded = ""],
-    rows,
-    root,
-    head
-  } = partsOf(proof, ["bucket", "path"], trusted);
-  const [id, path] = [idOf(bucket), base64(encoded)];
+var stateProof = (proof) => {
+  const { block, subject, rows, root, head } = partsOf(proof, ["bucket", "path"]);
+  const [bucket = "", encoded = ""] = subject;
+  const id = fromHex(bucket);
+  const path = pathOf(base64(encoded));
+  need(path !== "", "malformed");
   const known = prove(rows.shift(), join(text.encode("b"), id), root);
   need(known, "badState");
-  const names = isClosed(known) ? [] : componentsOf(path);
-  let [directory, found] = [id, null];
-  for (const [at, name] of names.entries()) {
-    const value = prove(rows.shift(), join(text.encode("e"), id, directory, name), root);
-    const entry = value && entryOf(value);
-    const isLast = at === names.length - 1;
-    found = isLast ? entry : null;
-    if (isLast || !entry?.directory) break;
-    ({ directory } = entry);
+  let entry = isClosed(known) ? null : { txid: bucket, folder: id, hasMode: false };
+  for (const name of path.split("/")) {
+    const folder = entry && "folder" in entry ? entry.folder : null;
+    const value = folder && prove(rows.shift(), join(text.encode("e"), id, folder, bytesOf(name)), root);
+    entry = value && entryOf(value);
   }
   need(rows.length === 0, "badState");
-  const standing = { txid: found?.txid ?? null, sha256: found?.sha256 ?? null, isThere: found !== null };
-  return { block, bucket, path: new TextDecoder().decode(path), ...standing, head };
+  return { block, bucket, path, entry, head };
 };
 
 // src/proof/token.ts
 var isTokenProof = (proof) => isStateProof(proof) && /^.*\n.*\ntoken /.test(proof);
-var LATEST = 864e13;
 var successor = (value) => {
   const reader = new Reader(value);
   need(reader.u8() === 1, "malformed");
   reader.take(64);
   return reader.option(() => reader.take(128).subarray(64));
 };
-var tokenProof = (proof, trusted) => {
+var tokenProof = (proof) => {
   const {
     block,
     subject: [sha2562 = ""],
     rows,
     root,
     head
-  } = partsOf(proof, ["token"], trusted);
-  const value = prove(rows.shift(), join(text.encode("t"), idOf(sha2562)), root);
+  } = partsOf(proof, ["token"]);
+  const value = prove(rows.shift(), join(text.encode("t"), fromHex(sha2562)), root);
   need(value, "badState");
   const reader = new Reader(value);
   need(reader.u8() === 1, "malformed");
@@ -3933,7 +4891,7 @@ var tokenProof = (proof, trusted) => {
   need(length <= seats, "malformed");
   const lent = Array.from({ length }, () => ({
     user: addressOf(reader.take(20)),
-    until: new Date(Math.min(Number(reader.u64() / 1000n), LATEST))
+    until: reader.time()
   }));
   reader.end();
   for (let key = owner; key; ) {
@@ -5175,16 +6133,7 @@ var Pointk1 = /* @__PURE__ */ weierstrass(secp256k1_CURVE, {
 var secp256k1 = /* @__PURE__ */ ecdsa(Pointk1, sha256);
 
 // src/proof/transaction.ts
-var OPS = {
-  1: "put",
-  2: "remove",
-  3: "rename",
-  4: "exchange",
-  5: "mkdir",
-  6: "rmdir",
-  7: "accept"
-};
-var pathOf = (reader) => new TextDecoder().decode(reader.bytes());
+var OPS = ["put", "remove", "rename", "exchange", "mkdir", "rmdir", "accept"];
 var signatureHolds = (bytes, author) => {
   const message = join(text.encode("wizefs tx v1\0"), bytes.subarray(0, -64));
   try {
@@ -5193,230 +6142,465 @@ var signatureHolds = (bytes, author) => {
     return false;
   }
 };
-var content = (reader) => {
-  const kind = reader.u8();
-  need(kind < 2, "malformed");
-  const size = kind === 0 ? reader.u64() : null;
-  const hashes = kind === 0 ? reader.option(() => [reader.take(32), reader.take(32)]) : null;
-  if (kind === 1) reader.bytes();
-  for (const length of [4, 4, 4, 8, 1]) reader.take(length);
-  return { size, sha256: hashes && hex(hashes[1]), isLink: kind === 1 };
-};
-var fileOf = (entry) => {
-  const reader = new Reader(entry.bytes);
-  need(reader.u8() === 1, "malformed");
-  need(`wizefs.invalid/${hex(reader.take(32))}` === entry.head.origin, "otherLog");
-  need(reader.u8() === 0, "notFile");
-  const author = reader.take(64);
-  reader.u64();
-  const time = new Date(Number(reader.u64() / 1000n));
-  reader.take(16);
-  need(reader.u8() === 3, "notFile");
+var changeOf = (reader) => {
   const bucket = hex(reader.take(32));
   reader.u64();
-  reader.u8();
+  const cause = causeOf(reader);
   reader.option(() => reader.take(32));
-  reader.option(() => reader.take(32));
-  const op = OPS[reader.u8()];
+  const source = reader.option(() => reader.take(32));
+  const op = OPS[reader.u8() - 1];
   need(op, "malformed");
-  const first = pathOf(reader);
-  const isMove = op === "rename" || op === "exchange";
-  const path = isMove ? pathOf(reader) : first;
-  const none = { size: null, sha256: null, isLink: false };
-  const found = op === "put" || op === "accept" ? content(reader) : none;
-  if (op === "mkdir") reader.u32();
+  const from = op === "rename" || op === "exchange" ? pathOf(reader.bytes()) : null;
+  const path = pathOf(reader.bytes());
+  need(path !== "" || op === "mkdir", "malformed");
+  need(from === null ? !source : from !== "" && !isBelow(from, path) && !isBelow(path, from), "malformed");
+  const content = op === "put" || op === "accept" ? contentOf(reader) : null;
+  if (op === "mkdir") skipMode(reader);
+  return { op, cause, bucket, path, from, content };
+};
+var read = ({ bytes, txid, index, head }) => {
+  const reader = new Reader(bytes);
+  need(reader.u8() === 1, "malformed");
+  need(`wizefs.invalid/${hex(reader.take(32))}` === head.origin, "otherLog");
+  need(reader.u8() === 0, "malformed");
+  const author = reader.take(64);
+  reader.u64();
+  const time = reader.time();
+  reader.take(16);
+  need(reader.u8() === 3, "malformed");
+  const change = changeOf(reader);
   reader.take(64);
   reader.end();
-  need(signatureHolds(entry.bytes, author), "badAuthor");
-  return { op, author: address(author), time, bucket, path, from: isMove ? first : null, ...found };
+  need(signatureHolds(bytes, author), "badAuthor");
+  return { txid, index, author: address(author), time, ...change };
 };
-
-// src/proof/check.ts
-var NOTHING = { file: null, proof: null, state: null, key: null };
-var MOST = 1 << 20;
-var plain = (value) => value.replace(/&#(\d+);/g, (_, code) => String.fromCharCode(Number(code)));
-var inPage = (text2) => {
-  const [, proof = "", state = ""] = /<div hidden id="given" data-proof="([^"]*)" data-state="([^"]*)">/.exec(text2) ?? [];
-  return proof || state ? { proof: plain(proof) || null, state: plain(state) || null } : null;
-};
-var sort = async (given, file) => {
-  if (file.size <= MOST) {
-    const text2 = await file.text();
-    if (text2.startsWith("c2sp.org/tlog-proof@v1\n")) return { ...given, proof: text2 };
-    if (isTokenProof(text2)) return { ...given, proof: text2 };
-    if (isStateProof(text2)) return { ...given, state: text2 };
-    if (/^wizefs\.invalid\/[0-9a-f]{64}\+[0-9a-f]{8}\+\S+\s*$/.test(text2)) return { ...given, key: text2 };
-    const page = given.proof || given.state ? null : inPage(text2);
-    if (page) return { ...given, ...page };
-  }
-  return { ...given, file };
-};
-var judge = async (given, progress) => {
-  const { file, proof, state } = given;
-  const trusted = given.key ? verifierKey(given.key) : null;
-  if (!proof && !state) return { kind: file ? "needsProof" : "nothing" };
-  const owned = proof && isTokenProof(proof) ? tokenProof(proof, trusted) : null;
-  const entry = proof && !owned ? logProof(proof, trusted) : null;
-  const recorded = entry && fileOf(entry);
-  const standing = state && !owned ? stateProof(state, trusted) : null;
-  const head = (owned ?? entry ?? standing)?.head;
-  if (!head) return { kind: "nothing" };
-  if (entry && standing && standing.head.origin !== head.origin) return { kind: "refused", why: "otherLog" };
-  const sha2562 = (owned ?? recorded ?? standing)?.sha256;
-  const isCurrent = standing !== null && (entry ? standing.txid === entry.txid : standing.isThere);
-  const facts2 = {
-    recorded,
-    owned,
-    index: entry?.index ?? null,
-    logSize: head.size,
-    isTrusted: head.isTrusted,
-    keys: head.keys,
-    state: standing && { ...standing, isCurrent }
-  };
-  if (!sha2562) return { kind: "fact", ...facts2 };
-  if (!file) return { kind: "needsFile" };
-  return { kind: await digest(file, progress) === sha2562 ? "match" : "other", ...facts2 };
-};
-var check = async (given, progress = () => {
-}) => {
+var fileOf = (entry) => {
   try {
-    return await judge(given, progress);
+    return read(entry);
   } catch (error) {
-    if (error instanceof Refused) return { kind: "refused", why: error.why };
+    if (error instanceof Refused && error.why === "malformed") return null;
     throw error;
   }
 };
-
-// src/dom.ts
-var element = (name, attributes, ...children) => {
-  const made = document.createElement(name);
-  for (const [attribute, value] of Object.entries(attributes)) made.setAttribute(attribute, value);
-  made.append(...children);
-  return made;
+var movesOf = ({ op, path, from }) => {
+  if (from === null) return [];
+  const there = [path, from];
+  return op === "rename" ? [there] : [there, [from, path]];
 };
-var line = (state, mark, text2) => element("p", { class: `mark ${state}` }, element("span", { "aria-hidden": "true" }, mark), ` ${text2}`);
-var safe = (name) => name.replace(/[\p{Cc}\p{Cf}]/gu, "�");
-var receive = (zone, take) => {
-  zone.addEventListener("dragover", (event) => event.preventDefault());
-  zone.addEventListener("drop", (event) => {
-    event.preventDefault();
-    take(Array.from(event.dataTransfer?.files ?? []));
+var takesAway = (recorded, path) => {
+  if (recorded.content) return path !== recorded.path && isBelow(path, recorded.path);
+  if (recorded.op === "remove" || recorded.op === "rmdir") return isBelow(path, recorded.path);
+  return movesOf(recorded).some(([, from]) => isBelow(path, from));
+};
+
+// src/proof/claim.ts
+var MOST_NOTE2 = 4 * 65536;
+var isProof = (text2) => isLogProof(text2) || isStateProof(text2) || isGrowth(text2);
+var WITHOUT_CONTENT = { mkdir: "folder", remove: "nothing", rmdir: "nothing", rename: "moved" };
+var subjectOf = ({ op, content }) => content ?? { kind: op in WITHOUT_CONTENT ? WITHOUT_CONTENT[op] : "exchanged" };
+var claimOf = (proof) => {
+  if (isGrowth(proof)) {
+    const growth = growthOf(proof);
+    return { head: growth.head, subject: { kind: "checkpoint", growth } };
+  }
+  if (isTokenProof(proof)) {
+    const owned = tokenProof(proof);
+    return { head: owned.head, subject: { kind: "token", sha256: owned.sha256 }, owned };
+  }
+  if (isStateProof(proof)) {
+    const standing = stateProof(proof);
+    const { head, entry: entry2 } = standing;
+    if (entry2 && "content" in entry2) return { head, subject: entry2.content, cause: entry2.cause, standing };
+    return { head, subject: { kind: entry2 ? "folder" : "nothing" }, standing };
+  }
+  const entry = logProof(proof);
+  const recorded = fileOf(entry);
+  if (!recorded) return { head: entry.head, subject: { kind: "unknown" } };
+  return { head: entry.head, subject: subjectOf(recorded), cause: recorded.cause, recorded };
+};
+var isStated = ({ entry, path }, recorded) => {
+  if (!entry) return takesAway(recorded, path);
+  if (entry.txid !== recorded.txid) return false;
+  if ("content" in entry) return recorded.content !== null;
+  return recorded.op === "mkdir" ? entry.hasMode : movesOf(recorded).some(([to]) => to === path);
+};
+var fits = ({ head, recorded }, { standing }) => {
+  if (!recorded || !standing) return false;
+  const { origin, size, root } = standing.head;
+  const isSameLog = origin === head.origin && size === head.size && same(root, head.root);
+  return isSameLog && standing.bucket === recorded.bucket && isStated(standing, recorded);
+};
+var withState = (claim, state) => {
+  need(state.standing && fits(claim, state), "badState");
+  const content = state.standing.entry && claim.recorded?.content;
+  return { ...claim, subject: content ?? state.subject, standing: state.standing };
+};
+var isContinued = async (growth, file, vouch) => {
+  try {
+    const old = checkpoint(tidy(decode(new Uint8Array(await file.slice(0, MOST_NOTE2).arrayBuffer()))));
+    vouch(old);
+    return continues(growth, old);
+  } catch (error) {
+    if (error instanceof Refused) return false;
+    throw error;
+  }
+};
+var isIt = async (subject, given, { salts, vouch }) => {
+  if (subject.kind === "token") return await given.sha256() === subject.sha256;
+  if (subject.kind === "checkpoint") return isContinued(subject.growth, given.file, vouch);
+  if (!("hashes" in subject) || !subject.hashes) return false;
+  const { size, hashes, kind } = subject;
+  if (await given.isStored(size, hashes, kind === "encrypted")) return true;
+  for (const salt of kind === "encrypted" ? salts : []) if (await given.isCommitted(hashes.sha256, salt)) return true;
+  return false;
+};
+var compare = async (subject, given, means) => {
+  const { kind } = subject;
+  if (kind === "unknown" || kind === "exchanged" || "hashes" in subject && !subject.hashes) return "uncompared";
+  if (!given) return kind === "nothing" || kind === "moved" ? "match" : "missing";
+  if (await isIt(subject, given, means)) return "match";
+  return kind === "moved" || kind === "encrypted" && means.salts.length === 0 ? "uncompared" : "differs";
+};
+
+// src/proof/evidence.ts
+var MOST = 1 << 20;
+var roleOf = async (file) => {
+  const saved = decode(new Uint8Array(await file.slice(0, file.size <= MOST ? MOST : 1).arrayBuffer()));
+  const text2 = tidy(saved);
+  const page = inPage(text2);
+  if (page) return { role: "page", page };
+  if (isProof(text2)) return { role: "proof", text: text2 };
+  if (text2.startsWith(OPENING)) return { role: "opening", text: text2 };
+  if (isPolicy(saved)) return { role: "policy", text: saved };
+  return { role: file.name.endsWith(".slice") ? "slice" : "file" };
+};
+var itemOf = async (file) => {
+  const role = await roleOf(file).catch(() => ({ role: "unreadable" }));
+  return { ...role, name: file.name, given: new Measured(file) };
+};
+var amended = (proof, change) => {
+  if (!proof.claim) return proof;
+  try {
+    return { ...proof, ...change(proof.claim) };
+  } catch (error) {
+    if (error instanceof Refused) return { ...proof, claim: null, why: error.why };
+    throw error;
+  }
+};
+var alone = (item, text2) => {
+  try {
+    return { items: [item], salts: [], claim: claimOf(text2) };
+  } catch (error) {
+    if (error instanceof Refused) return { items: [item], salts: [], claim: null, why: error.why };
+    throw error;
+  }
+};
+var ofPage = (item, { proof, state, open }) => amended(alone(item, proof || state), (claim) => ({
+  claim: proof && state ? withState(claim, claimOf(state)) : claim,
+  salts: open ? [saltOf(open)] : []
+}));
+var checked = /* @__PURE__ */ new WeakMap();
+var proofOf = (item) => {
+  if (item.role !== "page" && item.role !== "proof") return [];
+  const proof = checked.get(item) ?? (item.role === "page" ? ofPage(item, item.page) : alone(item, item.text));
+  checked.set(item, proof);
+  return [proof];
+};
+var nameOf = ({ items }) => items[0]?.name ?? "";
+var withStates = (proofs) => {
+  const used = /* @__PURE__ */ new Set();
+  const joined = proofs.map((proof) => {
+    const { claim } = proof;
+    if (claim && (claim.standing || !(claim.recorded || claim.subject.kind === "unknown"))) return proof;
+    const free = proofs.filter(
+      (other) => !used.has(other) && !other.claim?.recorded && other.items[0]?.role === "proof"
+    );
+    const named = free.filter((other) => nameOf(other) === `${nameOf(proof)}.state`);
+    const isFitting = (other) => claim !== null && other.claim !== null && fits(claim, other.claim);
+    const state = named.find(isFitting) ?? named[0] ?? free.find(isFitting);
+    if (!state) return proof;
+    used.add(state);
+    const both = { ...proof, items: [...proof.items, ...state.items] };
+    if (!claim?.recorded) return both;
+    if (!state.claim) return { ...both, claim: null, why: state.why };
+    return amended(both, () => ({ claim: withState(claim, state.claim) }));
+  });
+  return joined.filter((proof) => !used.has(proof));
+};
+var withOpenings = (proofs, items) => {
+  const openings = items.filter((item) => item.role === "opening");
+  const loose = openings.filter(({ name }) => !proofs.some((proof) => name === `${nameOf(proof)}.open`));
+  return proofs.map((proof) => {
+    if (proof.claim?.subject.kind !== "encrypted" || proof.salts.length > 0) return proof;
+    const named = openings.filter(({ name }) => name === `${nameOf(proof)}.open`);
+    const own = named.length > 0 ? named : loose;
+    const salts = () => own.map((item) => saltOf("text" in item ? item.text : ""));
+    return amended({ ...proof, items: [...proof.items, ...own] }, () => ({ salts: salts() }));
   });
 };
+var proofsIn = (items) => withOpenings(withStates(items.flatMap(proofOf)), items);
+var policiesIn = (items) => items.flatMap((item) => {
+  try {
+    return item.role === "policy" ? [{ item, policy: policyOf(item.text) }] : [];
+  } catch (error) {
+    if (error instanceof BadPolicy) return [{ item, policy: null, line: error.line }];
+    throw error;
+  }
+});
+var isNamedAfter = (proof, name) => nameOf(proof).replace(/\.(tlog-proof|proof\.html|proof|token)(\.state)?$/, "\0") === `${name}\0`;
+var isRecordedAs = ({ claim }, name) => {
+  const path = claim?.standing?.path ?? claim?.recorded?.path;
+  return path !== void 0 && readable(path).split("/").at(-1)?.normalize() === name.normalize();
+};
 
-// src/proof/view.ts
-var times = (date, t, language) => {
+// src/proof/check.ts
+var trustOf = (policies, head) => {
+  const signers = policies.map(({ policy }) => policy ? signerOf(policy, head) : null);
+  const by = policies.filter((_, at) => signers[at] !== "unchecked");
+  const hasPolicy = policies.length > 0;
+  if (by.length === 0 || signers.includes(null)) return { signer: "unchecked", by, hasPolicy };
+  return { signer: signers.includes("too-few-witnesses") ? "too-few-witnesses" : "trusted", by, hasPolicy };
+};
+var Evidence = class {
+  policies;
+  proofs;
+  #slices;
+  #trusts = /* @__PURE__ */ new Map();
+  constructor(items) {
+    this.#slices = items.filter(({ role }) => role === "slice").map(({ name }) => name);
+    this.policies = policiesIn(items);
+    this.proofs = proofsIn(items).map(
+      (proof) => amended(proof, (claim) => {
+        this.#trusts.set(claim, trustOf(this.policies, claim.head));
+        return {};
+      })
+    );
+  }
+  async find(proof, file) {
+    const { items, salts, claim } = proof;
+    if (!claim) return { verdict: "invalid", items, why: proof.why };
+    const vouch = (head) => trustOf(this.policies, head);
+    const found = await compare(claim.subject, file?.given ?? null, { salts, vouch });
+    const verdict = found === "differs" && this.#slices.includes(`${items[0]?.name}.slice`) ? "uncompared" : found;
+    return { verdict, items, claim, trust: this.#trusts.get(claim) ?? vouch(claim.head) };
+  }
+  /** The proofs of a file: those that match it, but only among those that name it, if any do. So swapped files are noticed. */
+  async proofsOf(file) {
+    const others = this.proofs.filter(({ items }) => !items.includes(file));
+    const namedAfter = others.filter((proof) => isNamedAfter(proof, file.name));
+    const named = namedAfter.length > 0 ? namedAfter : others.filter((proof) => isRecordedAs(proof, file.name));
+    const matching = [];
+    for (const proof of named.length > 0 ? named : others) {
+      if ((await this.find(proof, file)).verdict === "match") matching.push(proof);
+    }
+    return matching.length > 0 ? matching : named;
+  }
+};
+var withoutSubjects = async (items) => {
+  const evidence = new Evidence(items);
+  const sorted = [];
+  for (const item of items) {
+    const mayBe = item.given !== null && item.role !== "file" && item.role !== "unreadable";
+    const isSubject = mayBe && (await evidence.proofsOf(item)).length > 0;
+    sorted.push(isSubject ? { role: "file", name: item.name, given: item.given } : item);
+  }
+  return sorted;
+};
+var rowsOfFiles = async (evidence, files, used) => {
+  const found = /* @__PURE__ */ new Map();
+  for (const file of files) found.set(file, await evidence.proofsOf(file).catch(() => null));
+  for (const proofs of found.values()) proofs?.forEach((proof) => used.add(proof));
+  const left = evidence.proofs.filter((proof) => !used.has(proof) || evidence.proofs.length === 1);
+  const rows = [];
+  for (const [file, own] of found) {
+    const proofs = own?.length === 0 && left.length === 1 ? left : own;
+    if (!proofs) rows.push({ file, lone: "unreadable" });
+    else if (proofs.length === 0) rows.push({ file, lone: left.length > 0 ? "noneMatches" : "noProof" });
+    else rows.push({ file, findings: await Promise.all(proofs.map((proof) => evidence.find(proof, file))) });
+    proofs?.forEach((proof) => used.add(proof));
+  }
+  return rows;
+};
+var check = async (given) => {
+  const items = await withoutSubjects(given);
+  const evidence = new Evidence(items);
+  const used = /* @__PURE__ */ new Set();
+  const files = items.filter(({ role }) => role === "file");
+  const rows = await rowsOfFiles(evidence, files, used);
+  for (const proof of evidence.proofs) {
+    if (!used.has(proof)) rows.push({ file: null, findings: [await evidence.find(proof, null)] });
+  }
+  const parts = new Set(evidence.proofs.flatMap((proof) => proof.items));
+  for (const file of items) {
+    const { role } = file;
+    if (role === "slice" || role === "unreadable" || role === "opening" && !parts.has(file))
+      rows.push({ file, lone: role });
+  }
+  for (const trusted of evidence.policies) {
+    if (!trusted.policy) rows.push({ file: trusted.item, lone: "badPolicy", line: trusted.line });
+  }
+  return rows;
+};
+
+// src/proof/rows.ts
+var plain = (text2) => element("p", {}, text2);
+var ok = (text2) => line("ok", "✓", text2);
+var bad = (text2) => line("bad", "✗", text2);
+var warn = (text2) => line("warn", "!", text2);
+var shown = (path) => safe(readable(path));
+var namesOf = (items) => items.map(({ name }) => safe(name)).join(", ");
+var times = (date, { t, language }) => {
   const local = date.toLocaleString(language, { dateStyle: "long", timeStyle: "medium" });
   return t.localAndUtc(
     local,
     date.toISOString().replace("T", " ").replace(/\.\d+Z$/, "")
   );
 };
-var facts = (verdict, given, t, language) => {
-  if (!("logSize" in verdict)) return [];
-  const { recorded, owned, state } = verdict;
-  const name = safe(given.file?.name ?? recorded?.path ?? state?.path ?? "");
+var limitOf = ({ subject }, t) => {
+  if (subject.kind === "link") return t.aboutLink(safe(subject.target));
+  if ("hashes" in subject && !subject.hashes) return t.about.unhashed;
+  return subject.kind in t.about ? t.about[subject.kind] : null;
+};
+var headline = (verdict, claim, file, { t, language }) => {
+  const { subject, recorded, standing, head } = claim;
+  const name = safe(file?.name ?? "");
+  const limit = limitOf(claim, t);
+  const isFile = limit === null || subject.kind === "encrypted";
+  const isLog = subject.kind === "checkpoint";
+  switch (verdict) {
+    case "match":
+      if (file) return [ok(isLog ? t.continued(name, head.size.toLocaleString(language)) : t.matches(name))];
+      return recorded && !standing ? [ok(t.fact(t.ops[recorded.op], shown(recorded.from ?? recorded.path)))] : [];
+    case "differs":
+      if (isFile) return [bad(isLog ? t.notContinued(name) : t.other(name))];
+      return [bad(t.otherKind(name)), plain(limit)];
+    case "missing":
+      return [warn(isFile ? t.needsFile : limit)];
+    default:
+      return [warn(file ? t.uncompared(name) : t.nothingCompared), ...limit ? [plain(limit)] : []];
+  }
+};
+var facts = (claim, isMatch, words) => {
+  const { t, language } = words;
+  const { recorded, owned, standing, cause, head, subject } = claim;
   const found = [];
-  if (verdict.kind === "match") found.push(line("ok", "✓", t.matches(name)));
-  if (verdict.kind === "other") found.push(line("bad", "✗", t.other(name)));
-  if (verdict.kind === "fact" && recorded) found.push(line("ok", "✓", t.fact(t.ops[recorded.op], safe(recorded.path))));
+  const pathOf2 = (path) => subject.kind === "encrypted" ? t.encryptedName : shown(path);
+  if (cause === "foreign") found.push(warn(t.foreign));
+  if (recorded?.op === "accept") found.push(warn(t.accepted));
   if (recorded) {
-    found.push(element("p", {}, t.recordedAt(times(recorded.time, t, language))));
-    const size = verdict.logSize.toLocaleString(language);
-    found.push(element("p", {}, t.recordedAs(safe(recorded.path), recorded.author, verdict.index ?? 0, size)));
+    const size = head.size.toLocaleString(language);
+    found.push(plain(t.recordedAt(times(recorded.time, words))));
+    found.push(plain(t.recordedAs(pathOf2(recorded.path), recorded.author, recorded.index, size)));
   }
-  if (owned && verdict.kind === "match") {
-    found.push(element("p", {}, t.owned(safe(owned.title), owned.owner, owned.block)));
-    found.push(...owned.lent.map(({ user, until }) => element("p", {}, t.lent(user, times(until, t, language)))));
+  if (owned && isMatch) {
+    found.push(plain(t.owned(safe(owned.title), owned.owner, owned.block)));
+    found.push(...owned.lent.map(({ user, until }) => plain(t.lent(user, times(until, words)))));
   }
-  if (state) {
-    const [mark, sign] = state.isCurrent || !recorded ? ["ok", "✓"] : ["warn", "!"];
-    const text2 = state.isThere ? state.isCurrent ? t.wasCurrent : t.wasOther : t.wasAbsent;
-    found.push(line(mark, sign, text2(safe(state.path), state.block)));
+  if (standing) {
+    const { entry, path, block } = standing;
+    if (isMatch) found.push(ok((entry ? t.wasCurrent : t.wasAbsent)(pathOf2(path), block)));
+    else found.push(plain(t.stateOf(pathOf2(path), block)));
   }
-  found.push(verdict.isTrusted ? line("ok", "✓", t.trusted) : line("warn", "!", t.untrusted(verdict.keys.join(", "))));
-  found.push(element("p", {}, element("small", {}, t.limits)));
   return found;
 };
-var sentence = (verdict, given, t, language) => {
-  switch (verdict.kind) {
-    case "nothing":
-      return [];
-    case "needsProof":
-      return [line("warn", "!", t.needsProof(safe(given.file?.name ?? "")))];
-    case "needsFile":
-      return [line("warn", "!", t.needsFile)];
-    case "refused":
-      return [line("bad", "✗", t.refused), element("p", {}, t.why[verdict.why])];
-    default:
-      return facts(verdict, given, t, language);
+var signer = ({ signer: found, by, hasPolicy }, { head }, isMatch, t) => {
+  const names = namesOf(by.map(({ item }) => item));
+  if (found === "trusted") return (isMatch ? ok : plain)(t.trusted(names));
+  if (found === "unchecked") {
+    const ids = head.signatures.filter(({ name }) => name === head.origin).map(({ id }) => id);
+    return warn(hasPolicy ? t.otherKey : t.untrusted(ids.join(", ")));
   }
+  const hasOthers = by.some(({ policy }) => policy?.hasOtherWitnesses);
+  return warn(hasOthers ? `${t.tooFewWitnesses(names)} ${t.otherWitnesses}` : t.tooFewWitnesses(names));
 };
+var ofFinding = (finding, file, words) => {
+  const { t } = words;
+  const source = element("p", {}, element("small", {}, `${t.roles.proof}: ${namesOf(finding.items)}`));
+  if (finding.verdict === "invalid") {
+    const lines2 = [bad(t.refused), plain(t.why[finding.why]), ...file ? [plain(t.uncompared(safe(file.name)))] : []];
+    return element("div", { "data-verdict": "invalid" }, ...lines2, source);
+  }
+  const { verdict, claim, trust } = finding;
+  const isMatch = verdict === "match";
+  const lines = [...headline(verdict, claim, file, words), ...facts(claim, isMatch, words)];
+  const marks = { "data-verdict": verdict, "data-signer": trust.signer };
+  return element("div", marks, ...lines, signer(trust, claim, isMatch, t), source);
+};
+var ofRow = (row, words) => {
+  const { t } = words;
+  if ("findings" in row) return element("li", {}, ...row.findings.map((one) => ofFinding(one, row.file, words)));
+  const name = safe(row.file.name);
+  const text2 = row.lone === "badPolicy" ? t.badPolicy(name, row.line) : t.lone[row.lone](name);
+  const isBad = ["badPolicy", "noneMatches", "unreadable"].includes(row.lone);
+  return element("li", { "data-verdict": row.lone }, isBad ? bad(text2) : warn(text2));
+};
+var isConfirmed = (row) => "findings" in row && row.findings.every(({ verdict }) => verdict === "match");
+var showRows = (rows, words) => {
+  if (rows.length === 0) return [];
+  const confirmed = rows.filter(isConfirmed);
+  const ordered = [...rows.filter((row) => !isConfirmed(row)), ...confirmed];
+  return [
+    plain(words.t.sum(confirmed.length, rows.length)),
+    element("ul", { class: "findings" }, ...ordered.map((row) => ofRow(row, words))),
+    element("p", {}, element("small", {}, words.t.limits))
+  ];
+};
+
+// src/proof/view.ts
 var keyField = (t, choose) => {
   const input = element("textarea", { rows: "3", spellcheck: "false" });
   const button = element("button", { type: "button" }, t.takeKey);
   button.addEventListener("click", () => choose(input.value));
   return element("details", {}, element("summary", {}, t.haveKey), element("label", {}, t.keyOfLog, input), button);
 };
-var listOf = (given, t) => {
-  const rows = [
-    [t.theFile, given.file && safe(given.file.name)],
-    [t.theProof, given.proof && t.isThere],
-    [t.theState, given.state && t.isThere],
-    [t.theKey, given.key && t.isThere]
-  ];
-  const shown = rows.filter(([, value]) => value).map(([name, value]) => element("li", {}, `${name}: ${value}`));
-  return element("ul", { class: "given" }, ...shown);
+var listOf = (items, t) => {
+  const names = items.filter(({ role }) => role === "policy").map(({ name }) => safe(name));
+  return names.length > 0 ? [element("p", {}, `${t.roles.policy}: ${names.join(", ")}`)] : [];
 };
-var showChecker = (place, t, language, first = NOTHING) => {
-  let given = first;
+var showChecker = (place, t, language, first = []) => {
   const input = element("input", { type: "file", multiple: "", id: "proof-files" });
-  const label = element("label", { for: "proof-files" }, t.drop);
-  const zone = element("div", { class: "zone" }, label, input);
+  const zone = element("div", { class: "zone" }, element("label", { for: "proof-files" }, t.drop), input);
   const progress = element("progress", { max: "1", hidden: "", "aria-label": t.reading });
   const result = element("div", { role: "status", class: "verdict" });
   const list = element("div", {});
+  const again = element("button", { type: "button", hidden: "" }, t.startOver);
+  let items = [];
+  let latest = Promise.resolve();
   const look = async () => {
+    for (const { given } of items) if (given) given.progress = (part) => progress.setAttribute("value", String(part));
+    again.hidden = items.length === 0;
+    list.replaceChildren(...listOf(items, t));
+    return showRows(await check(items), { t, language });
+  };
+  const change = (next) => {
+    result.replaceChildren();
     progress.hidden = false;
-    const now = given;
-    const verdict = await check(now, (part) => {
-      progress.value = part;
+    const run = async () => {
+      items = await next();
+      return look();
+    };
+    const mine = latest.then(run).catch((error) => [line("bad", "✗", t.unreadable), element("p", {}, safe(String(error)))]).then((shown2) => {
+      if (mine !== latest) return;
+      progress.hidden = true;
+      result.replaceChildren(...shown2);
     });
-    progress.hidden = true;
-    if (now !== given) return;
-    again.hidden = given === NOTHING;
-    list.replaceChildren(listOf(given, t));
-    result.replaceChildren(...sentence(verdict, given, t, language));
+    latest = mine;
   };
-  const add = async (files) => {
-    for (const file of files) given = await sort(given, file);
-    await look();
-  };
-  const failed = (error) => {
-    progress.hidden = true;
-    result.replaceChildren(line("bad", "✗", t.unreadable), element("p", {}, String(error)));
-  };
+  const add = (files) => change(async () => [...items, ...await Promise.all(files.map(itemOf))]);
   input.addEventListener("change", () => {
-    add(Array.from(input.files ?? [])).catch(failed);
+    add(Array.from(input.files ?? []));
     input.value = "";
   });
-  receive(zone, (files) => add(files).catch(failed));
-  const again = element("button", { type: "button" }, t.startOver);
-  again.addEventListener("click", () => {
-    given = NOTHING;
-    look().catch(failed);
-  });
-  again.hidden = first === NOTHING;
+  receive(zone, add);
+  again.addEventListener("click", () => change(() => []));
   const key = keyField(t, (text2) => {
-    given = { ...given, key: text2.trim() || null };
-    look().catch(failed);
+    const typed = text2.trim() ? [{ role: "policy", text: text2, name: t.typedKey, given: null }] : [];
+    change(() => [...items.filter(({ role, given }) => role !== "policy" || given), ...typed]);
   });
   place.replaceChildren(element("p", {}, t.stays), zone, list, progress, result, key, again);
-  if (first !== NOTHING) look().catch(failed);
+  if (first.length > 0) change(() => first);
 };
 export {
-  Refused,
-  grew,
-  showChecker,
-  sizeOf
+  compareKept,
+  showChecker
 };

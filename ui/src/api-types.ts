@@ -27,6 +27,7 @@ export type Create = { copies?: number | null; from?: string | null; kind?: Buck
 export type CreateLine = { progress: Progress } | Created | ErrorBody;
 export type Created = { backing: string; block?: number | null; bucket: BucketName; imported?: Progress | null; kind: BucketKind; txid: string; unread: (Unread)[]; v: number };
 export type Deleted = { bucket: BucketName; node_ends: boolean; released?: string | null; txid: string; v: number };
+export type DatedProof = (Proof) & ({ time?: string | null; unchanged_since?: string | null });
 export type Delivery = "waiting" | "posted" | "by-hand" | "received" | "failed";
 export type Difference = "damaged" | "missing" | "foreign";
 export type Doctor = { checks: (DoctorCheck)[]; exit: number; ok: boolean; v: number };

@@ -13,7 +13,7 @@ export const line = (state: 'ok' | 'bad' | 'warn', mark: string, text: string): 
   element('p', { class: `mark ${state}` }, element('span', { 'aria-hidden': 'true' }, mark), ` ${text}`);
 
 /** Names may hold characters that turn the text around them. */
-export const safe = (name: string): string => name.replace(/[\p{Cc}\p{Cf}]/gu, '\u{fffd}');
+export const safe = (name: string): string => name.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, '\u{fffd}');
 
 /** Take the files that are dropped on an element. */
 export const receive = (zone: HTMLElement, take: (files: File[]) => unknown): void => {

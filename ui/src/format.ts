@@ -63,9 +63,13 @@ export const exact = (time: string): string => {
   );
 };
 
+const spelled = (char: string): string => `\\u{${char.codePointAt(0)?.toString(16) ?? ''}}`;
+
 /** A name as it is shown: characters that cannot be seen, or that turn the direction of the text, are spelled out. */
-export const safe = (name: string): string =>
-  name.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, (char) => `\\u{${char.codePointAt(0)?.toString(16) ?? ''}}`);
+export const safe = (name: string): string => name.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, spelled);
+
+/** The same for a longer text, which keeps its lines, its tabs, and the joiners of emoji and scripts. */
+export const safeText = (text: string): string => text.replace(/(?![\t\n\r])[\p{Cc}\p{Bidi_Control}]/gu, spelled);
 
 /** Where text can be broken inside a long word without spaces. */
 export const short = (hash: string): string => hash.slice(0, 12);

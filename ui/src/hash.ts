@@ -8,6 +8,16 @@ const PIECE = 8 << 20;
 export const hex = (bytes: Uint8Array): string =>
   Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
 
+type Hashing = { update: (bytes: Uint8Array) => unknown; digest: () => Uint8Array };
+
+export const inPieces = async (hash: Hashing, file: Blob, progress: (part: number) => void): Promise<string> => {
+  for (let at = 0; at < file.size; at += PIECE) {
+    hash.update(new Uint8Array(await file.slice(at, at + PIECE).arrayBuffer()));
+    progress(Math.min(1, (at + PIECE) / file.size));
+  }
+  return hex(hash.digest());
+};
+
 export const digest = async (file: Blob, progress: (part: number) => void = () => {}): Promise<string> => {
   // A page that was not loaded safely has no cryptography of the browser.
   const own = (globalThis.crypto as Crypto | undefined)?.subtle as SubtleCrypto | undefined;
@@ -16,10 +26,5 @@ export const digest = async (file: Blob, progress: (part: number) => void = () =
     progress(1);
     return hex(found);
   }
-  const hash = sha256.create();
-  for (let at = 0; at < file.size; at += PIECE) {
-    hash.update(new Uint8Array(await file.slice(at, at + PIECE).arrayBuffer()));
-    progress(Math.min(1, (at + PIECE) / file.size));
-  }
-  return hex(hash.digest());
+  return inPieces(sha256.create(), file, progress);
 };

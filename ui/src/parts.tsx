@@ -2,7 +2,7 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { type Failure, failureOf, goneSince } from './api.ts';
-import { ago, exact, local } from './format.ts';
+import { ago, exact, local, safeText } from './format.ts';
 import { now } from './live.ts';
 import { notice } from './session.ts';
 import { t } from './texts.ts';
@@ -65,9 +65,9 @@ export const Trouble = ({
       <details open={isOpen}>
         <summary>{t.details}</summary>
         <p class="copy">
-          {failure.message} <code>{failure.kind}</code>
+          {safeText(failure.message)} <code>{failure.kind}</code>
         </p>
-        {failure.hint && <p class="copy">{failure.hint}</p>}
+        {failure.hint && <p class="copy">{safeText(failure.hint)}</p>}
       </details>
       {again && (
         <button type="button" onClick={again}>
@@ -145,7 +145,7 @@ export const Command = ({ text }: { text: string }): JSX.Element => {
   };
   return (
     <p class="command">
-      <code>{text}</code>{' '}
+      <code>{safeText(text)}</code>{' '}
       <button type="button" onClick={copy}>
         {copied ? t.copied : t.copy}
       </button>

@@ -1,4 +1,5 @@
 // Two people exchange cards, messages and files, and a third one has only a browser.
+import { armor } from 'age-encryption';
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
@@ -57,7 +58,7 @@ test('a first message goes by hand, and the next ones through a mailbox, with fi
     .getByLabel('The card that')
     .setInputFiles(annNode.file('notepad.card', Buffer.from(`\ufeff${readFileSync(card)}`, 'utf16le')));
   await addContact(ann, 'bob');
-  await ann.getByLabel('Your message').fill('Hello <b>Bob</b>');
+  await ann.getByLabel('Your message').fill('Hello <b>Bob</b> \u202e0091');
   await press(ann, 'Send');
   const letter = await saved(ann, annNode, 'Save the sealed file');
 
@@ -65,7 +66,7 @@ test('a first message goes by hand, and the next ones through a mailbox, with fi
   await bob.getByLabel('Open a sealed file').setInputFiles(letter);
   await press(bob, 'Add as a contact');
   await addContact(bob, 'ann');
-  await bob.getByText('Hello <b>Bob</b>', { exact: true }).waitFor();
+  await bob.getByText('Hello <b>Bob</b> \\u{202e}0091', { exact: true }).waitFor();
   await press(bob, 'Attach a file');
   await press(bob, 'docs/');
   await bob.getByRole('button', { name: 'plan.txt' }).waitFor();
@@ -120,10 +121,12 @@ test('somebody with only a browser opens a file that is sealed with a passphrase
 
   node.run('ui', '--save-opener', 'open.html');
   await reader.goto(`file://${node.home}/open.html`);
+  const mailed = `\ufeff\n${armor.encode(readFileSync(sealed))}`.replaceAll('\n', ' \r\n');
   const cut = node.file('cut.age', readFileSync(sealed).subarray(0, -1));
   for (const [file, text] of [
     [sealed, 'plan.txt is open'],
     [cut, 'The file is damaged'],
+    [node.file('mailed.txt', Buffer.from(mailed, 'utf16le')), 'is open'],
     [onePage, 'not a sealed file'],
   ]) {
     await reader.getByLabel('Drop the sealed file').setInputFiles(file);

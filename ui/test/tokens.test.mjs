@@ -4,13 +4,13 @@ import { readFileSync } from 'node:fs';
 import { load } from './checker.mjs';
 import { Node, launch, look, open, press, saved, test } from './node.mjs';
 
-const { tokenProof, verifierKey } = await load('proof/token.ts', 'proof/log.ts');
+const { tokenProof } = await load('proof/token.ts');
 
-const refusesEveryChange = (proof, vkey) => {
-  assert.equal(tokenProof(proof, verifierKey(vkey)).lent.length, 1);
+const refusesEveryChange = (proof) => {
+  assert.equal(tokenProof(proof).lent.length, 1);
   for (let at = 0; at < proof.indexOf('\n\n'); at += 13) {
     const changed = proof.slice(0, at) + (proof[at] === '1' ? '2' : '1') + proof.slice(at + 1);
-    assert.throws(() => tokenProof(changed, verifierKey(vkey)), { name: 'Refused' }, `character ${at}`);
+    assert.throws(() => tokenProof(changed), { name: 'Refused' }, `character ${at}`);
   }
 };
 
@@ -53,7 +53,7 @@ test('a file is registered, lent, proven, given away and its token destroyed', a
   assert.deepEqual(await look(page, 'token'), []);
 
   const proof = await saved(page, node, 'Save a proof of ownership');
-  refusesEveryChange(readFileSync(proof, 'utf8'), node.json('status').ledger.vkey);
+  refusesEveryChange(readFileSync(proof, 'utf8'));
   await press(page, 'Check a proof', 'link');
   await page.locator('#proof-files').setInputFiles([song, proof]);
   await page

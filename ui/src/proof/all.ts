@@ -1,4 +1,3 @@
 // What the interface loads when somebody checks something: proof.js.
-export { Refused } from './bytes.ts';
-export { grew, sizeOf } from './growth.ts';
+export { compareKept } from './kept.ts';
 export { showChecker } from './view.ts';

@@ -4,15 +4,7 @@ import { sha256 } from '@noble/hashes/sha2.js';
 
 /** Why a proof is not valid. The reason is a key of the texts. */
 export type Why =
-  | 'notProof'
-  | 'malformed'
-  | 'notInLog'
-  | 'otherLog'
-  | 'badLogSignature'
-  | 'badKey'
-  | 'badAuthor'
-  | 'notFile'
-  | 'badState';
+  'notProof' | 'malformed' | 'notInLog' | 'otherLog' | 'badLogSignature' | 'badOpening' | 'badAuthor' | 'badState';
 
 export class Refused extends Error {
   readonly why: Why;
@@ -44,6 +36,11 @@ export const join = (...parts: Uint8Array[]): Uint8Array => {
 export const hex = (bytes: Uint8Array): string =>
   Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
 
+export const fromHex = (digits: string): Uint8Array => {
+  need(/^[0-9a-f]{64}$/.test(digits), 'malformed');
+  return Uint8Array.from(digits.match(/../g) ?? [], (pair) => Number.parseInt(pair, 16));
+};
+
 export const same = (a: Uint8Array, b: Uint8Array): boolean =>
   a.length === b.length && a.every((byte, at) => byte === b[at]);
 
@@ -63,6 +60,9 @@ export const decimal = (digits: string): number => {
   need(/^(0|[1-9][0-9]{0,14})$/.test(digits), 'malformed');
   return Number(digits);
 };
+
+/** The latest time that a `Date` holds. */
+const LATEST = 8.64e15;
 
 /** Bytes that are read one field after the other. */
 export class Reader {
@@ -93,6 +93,11 @@ export class Reader {
   u64(): bigint {
     this.take(8);
     return this.#view.getBigUint64(this.#at - 8, true);
+  }
+
+  /** Microseconds since 1970. */
+  time(): Date {
+    return new Date(Math.min(Number(this.u64() / 1000n), LATEST));
   }
 
   bytes(): Uint8Array {

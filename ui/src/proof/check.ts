@@ -1,93 +1,127 @@
-// Everything about the files that somebody has put in: what they prove together, or what is still missing.
-import { digest } from '../hash.ts';
-import { Refused, type Why } from './bytes.ts';
-import { logProof, verifierKey } from './log.ts';
-import { type Standing, isStateProof, stateProof } from './state.ts';
-import { type Owned, isTokenProof, tokenProof } from './token.ts';
-import { type Recorded, fileOf } from './transaction.ts';
+// One row for each file that somebody has put in, and for each proof without a file. Nothing that was put in is left out.
+import type { Why } from './bytes.ts';
+import { type Claim, type Verdict, compare } from './claim.ts';
+import {
+  type Item,
+  type Proof,
+  type Trusted,
+  amended,
+  isNamedAfter,
+  isRecordedAs,
+  policiesIn,
+  proofsIn,
+} from './evidence.ts';
+import type { Head } from './log.ts';
+import { type Signer, signerOf } from './policy.ts';
 
-export type Given = { file: File | null; proof: string | null; state: string | null; key: string | null };
+/** `by` are the keys and policies that name the log. */
+export type Trust = { signer: Signer; by: Trusted[]; hasPolicy: boolean };
 
-export const NOTHING: Given = { file: null, proof: null, state: null, key: null };
+/** What one proof says. `items` are the proof and its parts. */
+export type Finding =
+  { verdict: Verdict; items: Item[]; claim: Claim; trust: Trust } | { verdict: 'invalid'; items: Item[]; why: Why };
 
-export type Verdict =
-  | { kind: 'nothing' }
-  | { kind: 'needsProof' | 'needsFile' }
-  | { kind: 'refused'; why: Why }
-  | {
-      kind: 'match' | 'other' | 'fact';
-      recorded: Recorded | null;
-      owned: Owned | null;
-      index: number | null;
-      logSize: number;
-      isTrusted: boolean;
-      keys: string[];
-      /** Whether this was the current version after a block. */
-      state: (Standing & { isCurrent: boolean }) | null;
-    };
+export type Row =
+  | { file: Item | null; findings: Finding[] }
+  | { file: Item; lone: 'noProof' | 'noneMatches' | 'slice' | 'opening' | 'unreadable' }
+  | { file: Item; lone: 'badPolicy'; line: number };
 
-/** Texts of proofs are small. */
-const MOST = 1 << 20;
-
-/** Text of an attribute of such a page, in which each special character is a number. */
-const plain = (value: string): string =>
-  value.replace(/&#(\d+);/g, (_, code: string) => String.fromCharCode(Number(code)));
-
-/** The proof in a page that was made for one file. */
-const inPage = (text: string): Partial<Given> | null => {
-  const [, proof = '', state = ''] =
-    /<div hidden id="given" data-proof="([^"]*)" data-state="([^"]*)">/.exec(text) ?? [];
-  return proof || state ? { proof: plain(proof) || null, state: plain(state) || null } : null;
+/** Each policy that names the log must be met. One that cannot be read may ask for more, so nothing is trusted then. */
+const trustOf = (policies: Trusted[], head: Head): Trust => {
+  const signers = policies.map(({ policy }) => (policy ? signerOf(policy, head) : null));
+  const by = policies.filter((_, at) => signers[at] !== 'unchecked');
+  const hasPolicy = policies.length > 0;
+  if (by.length === 0 || signers.includes(null)) return { signer: 'unchecked', by, hasPolicy };
+  return { signer: signers.includes('too-few-witnesses') ? 'too-few-witnesses' : 'trusted', by, hasPolicy };
 };
 
-/** Put a file where it belongs. Which kind it is stands in it, not in its name. */
-export const sort = async (given: Given, file: File): Promise<Given> => {
-  if (file.size <= MOST) {
-    const text = await file.text();
-    if (text.startsWith('c2sp.org/tlog-proof@v1\n')) return { ...given, proof: text };
-    if (isTokenProof(text)) return { ...given, proof: text };
-    if (isStateProof(text)) return { ...given, state: text };
-    if (/^wizefs\.invalid\/[0-9a-f]{64}\+[0-9a-f]{8}\+\S+\s*$/.test(text)) return { ...given, key: text };
-    // Such a page can be the file itself, for which somebody has another proof.
-    const page = given.proof || given.state ? null : inPage(text);
-    if (page) return { ...given, ...page };
+/** The proofs and policies among some items. */
+class Evidence {
+  readonly policies: Trusted[];
+  readonly proofs: Proof[];
+  readonly #slices: string[];
+  readonly #trusts = new Map<Claim, Trust>();
+
+  constructor(items: Item[]) {
+    this.#slices = items.filter(({ role }) => role === 'slice').map(({ name }) => name);
+    this.policies = policiesIn(items);
+    this.proofs = proofsIn(items).map((proof) =>
+      amended(proof, (claim) => {
+        this.#trusts.set(claim, trustOf(this.policies, claim.head));
+        return {};
+      }),
+    );
   }
-  return { ...given, file };
-};
 
-const judge = async (given: Given, progress: (part: number) => void): Promise<Verdict> => {
-  const { file, proof, state } = given;
-  const trusted = given.key ? verifierKey(given.key) : null;
-  if (!proof && !state) return { kind: file ? 'needsProof' : 'nothing' };
-  // A proof of ownership stands alone: a proof of a path may be about another content.
-  const owned = proof && isTokenProof(proof) ? tokenProof(proof, trusted) : null;
-  const entry = proof && !owned ? logProof(proof, trusted) : null;
-  const recorded = entry && fileOf(entry);
-  const standing = state && !owned ? stateProof(state, trusted) : null;
-  const head = (owned ?? entry ?? standing)?.head;
-  if (!head) return { kind: 'nothing' };
-  if (entry && standing && standing.head.origin !== head.origin) return { kind: 'refused', why: 'otherLog' };
-  const sha256 = (owned ?? recorded ?? standing)?.sha256;
-  const isCurrent = standing !== null && (entry ? standing.txid === entry.txid : standing.isThere);
-  const facts = {
-    recorded,
-    owned,
-    index: entry?.index ?? null,
-    logSize: head.size,
-    isTrusted: head.isTrusted,
-    keys: head.keys,
-    state: standing && { ...standing, isCurrent },
-  };
-  if (!sha256) return { kind: 'fact', ...facts };
-  if (!file) return { kind: 'needsFile' };
-  return { kind: (await digest(file, progress)) === sha256 ? 'match' : 'other', ...facts };
-};
-
-export const check = async (given: Given, progress: (part: number) => void = () => {}): Promise<Verdict> => {
-  try {
-    return await judge(given, progress);
-  } catch (error) {
-    if (error instanceof Refused) return { kind: 'refused', why: error.why };
-    throw error;
+  async find(proof: Proof, file: Item | null): Promise<Finding> {
+    const { items, salts, claim } = proof;
+    if (!claim) return { verdict: 'invalid', items, why: proof.why };
+    const vouch = (head: Head): Trust => trustOf(this.policies, head);
+    const found = await compare(claim.subject, file?.given ?? null, { salts, vouch });
+    // With a slice, the file may be a genuine part of the recorded one.
+    const verdict = found === 'differs' && this.#slices.includes(`${items[0]?.name}.slice`) ? 'uncompared' : found;
+    return { verdict, items, claim, trust: this.#trusts.get(claim) ?? vouch(claim.head) };
   }
+
+  /** The proofs of a file: those that match it, but only among those that name it, if any do. So swapped files are noticed. */
+  async proofsOf(file: Item): Promise<Proof[]> {
+    const others = this.proofs.filter(({ items }) => !items.includes(file));
+    const namedAfter = others.filter((proof) => isNamedAfter(proof, file.name));
+    const named = namedAfter.length > 0 ? namedAfter : others.filter((proof) => isRecordedAs(proof, file.name));
+    const matching: Proof[] = [];
+    for (const proof of named.length > 0 ? named : others) {
+      if ((await this.find(proof, file)).verdict === 'match') matching.push(proof);
+    }
+    return matching.length > 0 ? matching : named;
+  }
+}
+
+/** A proof, a key or a page may itself be the file that another proof is about. Then it is compared, and is not believed. */
+const withoutSubjects = async (items: Item[]): Promise<Item[]> => {
+  const evidence = new Evidence(items);
+  const sorted: Item[] = [];
+  for (const item of items) {
+    const mayBe = item.given !== null && item.role !== 'file' && item.role !== 'unreadable';
+    const isSubject = mayBe && (await evidence.proofsOf(item)).length > 0;
+    sorted.push(isSubject ? { role: 'file', name: item.name, given: item.given } : item);
+  }
+  return sorted;
+};
+
+/** The rows of the files. A file that no proof names or matches is held against the one proof that is left, if there is one. */
+const rowsOfFiles = async (evidence: Evidence, files: Item[], used: Set<Proof>): Promise<Row[]> => {
+  const found = new Map<Item, Proof[] | null>();
+  for (const file of files) found.set(file, await evidence.proofsOf(file).catch(() => null));
+  for (const proofs of found.values()) proofs?.forEach((proof) => used.add(proof));
+  const left = evidence.proofs.filter((proof) => !used.has(proof) || evidence.proofs.length === 1);
+  const rows: Row[] = [];
+  for (const [file, own] of found) {
+    const proofs = own?.length === 0 && left.length === 1 ? left : own;
+    if (!proofs) rows.push({ file, lone: 'unreadable' });
+    else if (proofs.length === 0) rows.push({ file, lone: left.length > 0 ? 'noneMatches' : 'noProof' });
+    else rows.push({ file, findings: await Promise.all(proofs.map((proof) => evidence.find(proof, file))) });
+    proofs?.forEach((proof) => used.add(proof));
+  }
+  return rows;
+};
+
+export const check = async (given: Item[]): Promise<Row[]> => {
+  const items = await withoutSubjects(given);
+  const evidence = new Evidence(items);
+  const used = new Set<Proof>();
+  const files = items.filter(({ role }) => role === 'file');
+  const rows = await rowsOfFiles(evidence, files, used);
+  for (const proof of evidence.proofs) {
+    if (!used.has(proof)) rows.push({ file: null, findings: [await evidence.find(proof, null)] });
+  }
+  const parts = new Set(evidence.proofs.flatMap((proof) => proof.items));
+  for (const file of items) {
+    const { role } = file;
+    if (role === 'slice' || role === 'unreadable' || (role === 'opening' && !parts.has(file)))
+      rows.push({ file, lone: role });
+  }
+  for (const trusted of evidence.policies) {
+    if (!trusted.policy) rows.push({ file: trusted.item, lone: 'badPolicy', line: trusted.line });
+  }
+  return rows;
 };

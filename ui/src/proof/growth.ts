@@ -1,11 +1,21 @@
 // Whether today's log continues one of which somebody kept a checkpoint (docs/FORMAT.md, "Proof of growth").
-import { base64, decimal, hash, need, same } from './bytes.ts';
-import { type Head, checkpoint } from './log.ts';
+import { decimal, same } from './bytes.ts';
+import { type Head, checkpoint, hashOf, node, split } from './log.ts';
 
-const node = (left: Uint8Array, right: Uint8Array): Uint8Array => hash(Uint8Array.of(1), left, right);
+/** A proof that the log with this head continues its first `old` entries. */
+export type Growth = { old: number; path: Uint8Array[]; head: Head };
+
+export const isGrowth = (proof: string): boolean => /^old \d+\n/.test(proof) && proof.includes('\nwizefs.invalid/');
+
+export const growthOf = (proof: string): Growth => {
+  const [[first = '', ...path], note] = split(proof);
+  return { old: decimal(first.slice('old '.length)), path: path.map(hashOf), head: checkpoint(note) };
+};
 
 /** RFC 9162, section 2.1.4.2. */
-const continues = (old: Head, now: Head, given: Uint8Array[]): boolean => {
+export const continues = ({ old: size, path: given, head: now }: Growth, old: Head): boolean => {
+  if (old.origin !== now.origin || old.size !== size) return false;
+  if (old.size === 0) return given.length === 0;
   if (old.size === now.size) return given.length === 0 && same(old.root, now.root);
   let [first, last] = [BigInt(old.size) - 1n, BigInt(now.size) - 1n];
   const isPower = (first & (first + 1n)) === 0n;
@@ -25,18 +35,4 @@ const continues = (old: Head, now: Head, given: Uint8Array[]): boolean => {
     [first, last] = [first / 2n, last / 2n];
   }
   return last === 0n && same(before, old.root) && same(after, now.root);
-};
-
-export const sizeOf = (kept: string): number => checkpoint(kept, null).size;
-
-/** `proof` is what the node answers for the size of the kept checkpoint. Returns the size of today's log. */
-export const grew = (kept: string, proof: string): number => {
-  const old = checkpoint(kept, null);
-  const cut = proof.indexOf('\n\n');
-  const [first = '', ...path] = proof.slice(0, cut).split('\n');
-  need(first.startsWith('old ') && decimal(first.slice(4)) === old.size, 'malformed');
-  const now = checkpoint(proof.slice(cut + 2), null);
-  need(now.origin === old.origin, 'otherLog');
-  need(continues(old, now, path.map(base64)), 'notInLog');
-  return now.size;
 };

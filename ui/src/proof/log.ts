@@ -1,12 +1,14 @@
-// The log: where an entry stands, and who signed its head (docs/FORMAT.md, sections 5 and 8).
-import { ed25519 } from '@noble/curves/ed25519.js';
-import { base64, decimal, hash, hex, join, need, same, text } from './bytes.ts';
+// The log: where an entry stands, and the head that is signed (docs/FORMAT.md, sections 5 and 8).
+import { Refused, base64, decimal, hash, hex, need, same, text } from './bytes.ts';
 
-/** `keys` are the ids of keys that signed, when none of them was given to us. */
-export type Head = { origin: string; size: number; root: Uint8Array; isTrusted: boolean; keys: string[] };
+export type Signature = { name: string; id: string; signature: Uint8Array };
+/** `body` is the text that the signatures cover. A policy judges them. */
+export type Head = { origin: string; size: number; root: Uint8Array; body: string; signatures: Signature[] };
 export type Entry = { bytes: Uint8Array; txid: string; index: number; head: Head };
 
-const node = (left: Uint8Array, right: Uint8Array): Uint8Array => hash(Uint8Array.of(1), left, right);
+const MOST_NOTE = 65_536;
+
+export const node = (left: Uint8Array, right: Uint8Array): Uint8Array => hash(Uint8Array.of(1), left, right);
 
 /** RFC 9162, section 2.1.3.2. */
 export const rootFromPath = (index: number, size: number, leaf: Uint8Array, path: Uint8Array[]): Uint8Array => {
@@ -26,60 +28,59 @@ export const rootFromPath = (index: number, size: number, leaf: Uint8Array, path
   return root;
 };
 
-type Key = { origin: string; id: string; key: Uint8Array };
-
-/** The verifier key of a log, as `wizefs status --json` shows it. */
-export const verifierKey = (line: string): Key => {
-  const [origin = '', id = '', ...rest] = line.trim().split('+');
-  need(rest.length > 0, 'badKey');
-  const key = base64(rest.join('+'));
-  need(key.length === 33 && key[0] === 1, 'badKey');
-  const expected = hash(text.encode(origin), Uint8Array.of(10), key).subarray(0, 4);
-  need(hex(expected) === id, 'badKey');
-  return { origin, id, key: key.subarray(1) };
+/** A line that cannot be read is nobody's signature. */
+const signatureOf = (line: string): Signature[] => {
+  need(line.startsWith('\u2014 '), 'malformed');
+  const [, name = '', ...encoded] = line.split(' ');
+  try {
+    const raw = base64(encoded.join(' '));
+    return raw.length < 4 ? [] : [{ name, id: hex(raw.subarray(0, 4)), signature: raw.subarray(4) }];
+  } catch (error) {
+    if (error instanceof Refused) return [];
+    throw error;
+  }
 };
 
-/** The head of a log. With a key, its signature must be there and hold. */
-export const checkpoint = (note: string, trusted: Key | null): Head => {
+export const hashOf = (line: string): Uint8Array => {
+  const found = base64(line);
+  need(found.length === 32, 'malformed');
+  return found;
+};
+
+/** A checkpoint in a C2SP signed note. */
+export const checkpoint = (note: string): Head => {
+  const bytes = text.encode(note);
+  need(bytes.length <= MOST_NOTE && bytes.every((byte) => byte >= 32 || byte === 10), 'malformed');
   const cut = note.lastIndexOf('\n\n');
   need(cut > 0 && note.endsWith('\n'), 'malformed');
   const body = note.slice(0, cut + 1);
   const [origin = '', size = '', root = ''] = body.split('\n');
-  need(!trusted || trusted.origin === origin, 'otherLog');
-  const keys: string[] = [];
-  let isTrusted = false;
-  for (const line of note.slice(cut + 2, -1).split('\n')) {
-    const [dash, who, blob = ''] = line.split(' ');
-    need(dash === '\u2014' && who && blob, 'malformed');
-    const raw = base64(blob);
-    const id = hex(raw.subarray(0, 4));
-    keys.push(id);
-    if (trusted && who === origin && id === trusted.id) {
-      need(ed25519.verify(raw.subarray(4), text.encode(body), trusted.key), 'badLogSignature');
-      isTrusted = true;
-    }
-  }
-  need(!trusted || isTrusted, 'badLogSignature');
-  const head = { origin, size: decimal(size), root: base64(root), isTrusted, keys };
-  need(head.root.length === 32, 'malformed');
-  return head;
+  const signatures = note
+    .slice(cut + 2, -1)
+    .split('\n')
+    .flatMap(signatureOf);
+  return { origin, size: decimal(size), root: hashOf(root), body, signatures };
 };
 
-/** A C2SP tlog-proof: the entry is in the log with this head. */
-export const logProof = (proof: string, trusted: Key | null): Entry => {
+/** The lines before the first empty one, and the text after it. */
+export const split = (proof: string): [string[], string] => {
   const cut = proof.indexOf('\n\n');
-  const [first, extra = '', place = '', ...path] = proof.slice(0, cut).split('\n');
+  need(cut > 0, 'malformed');
+  return [proof.slice(0, cut).split('\n'), proof.slice(cut + 2)];
+};
+
+/** Later versions are proofs too, and are refused. */
+export const isLogProof = (proof: string): boolean => proof.startsWith('c2sp.org/tlog-proof@');
+
+/** A C2SP tlog-proof: the entry is in the log with this head. */
+export const logProof = (proof: string): Entry => {
+  const [[first, extra = '', place = '', ...path], note] = split(proof);
   need(first === 'c2sp.org/tlog-proof@v1', 'notProof');
   need(extra.startsWith('extra ') && place.startsWith('index '), 'malformed');
   const bytes = base64(extra.slice(6));
   const index = decimal(place.slice(6));
-  const head = checkpoint(proof.slice(cut + 2), trusted);
+  const head = checkpoint(note);
   const leaf = hash(Uint8Array.of(0), bytes);
-  const siblings = path.map(base64);
-  need(
-    siblings.every((sibling) => sibling.length === 32),
-    'malformed',
-  );
-  need(same(rootFromPath(index, head.size, leaf, siblings), head.root), 'notInLog');
-  return { bytes: join(bytes), txid: hex(leaf), index, head };
+  need(same(rootFromPath(index, head.size, leaf, path.map(hashOf)), head.root), 'notInLog');
+  return { bytes, txid: hex(leaf), index, head };
 };

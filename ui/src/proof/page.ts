@@ -1,7 +1,8 @@
 // check.html: checks a proof from a disk, without node, network or account.
 import { checker as de } from '../texts/de.ts';
 import { checker as en } from '../texts/en.ts';
-import { NOTHING } from './check.ts';
+import type { Item } from './evidence.ts';
+import { pageOf } from './text.ts';
 import { showChecker } from './view.ts';
 
 const isGerman = navigator.language.startsWith('de');
@@ -16,5 +17,7 @@ if (title) title.textContent = texts.title;
 if (warning) warning.textContent = texts.ownCopy;
 // A page that was made for one file holds its proof.
 const made = document.querySelector<HTMLElement>('#given')?.dataset;
-const given = made ? { ...NOTHING, proof: made['proof'] || null, state: made['state'] || null } : NOTHING;
-if (place) showChecker(place, texts, navigator.language, given);
+const own: Item[] = made
+  ? [{ role: 'page', page: pageOf((name) => made[name]), name: texts.thisPage, given: null }]
+  : [];
+if (place) showChecker(place, texts, navigator.language, own);

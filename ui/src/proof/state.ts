@@ -1,17 +1,13 @@
 // A proof of the state: what was at a path after a block (docs/FORMAT.md, sections 6 and 8).
-import { Reader, base64, decimal, hash, hex, join, need, same, text } from './bytes.ts';
-import { type Entry, logProof, verifierKey } from './log.ts';
+import { Reader, base64, decimal, fromHex, hash, hex, join, need, same, text } from './bytes.ts';
+import { type Cause, type Content, causeOf, contentOf } from './content.ts';
+import { type Entry, type Head, hashOf, logProof, split } from './log.ts';
+import { bytesOf, pathOf } from './path.ts';
 
-/** `txid` recorded what is there; null if nothing is, or only a directory. */
-export type Standing = {
-  block: number;
-  bucket: string;
-  path: string;
-  isThere: boolean;
-  txid: string | null;
-  sha256: string | null;
-  head: Entry['head'];
-};
+/** What is at a path. `txid` recorded the content, or last set or moved the folder. An implied folder has no mode. */
+type Found = { txid: string } & ({ content: Content; cause: Cause } | { folder: Uint8Array; hasMode: boolean });
+
+export type Standing = { block: number; bucket: string; path: string; entry: Found | null; head: Head };
 
 type Row = { row: Uint8Array; value: Uint8Array | null; leaf: [Uint8Array, Uint8Array] | null; siblings: Uint8Array[] };
 
@@ -46,14 +42,20 @@ export const prove = (found: Row | undefined, row: Uint8Array, root: Uint8Array)
   return found.value;
 };
 
+/** The number of words in the line of each kind of row. */
+const WORDS = new Map([
+  ['empty', 3],
+  ['value', 4],
+  ['other', 5],
+]);
+
 const rowOf = (line: string): Row => {
-  const [word, row = '', kind, first = '', second = ''] = line.split(' ');
-  need(word === 'row', 'malformed');
+  const words = line.split(' ');
+  const [, row = '', kind = '', first = '', second = ''] = words;
+  need(words.length === WORDS.get(kind), 'malformed');
   const bytes = base64(row);
   const value = kind === 'value' ? base64(first) : null;
-  need(value || kind === 'empty' || kind === 'other', 'malformed');
-  const other = kind === 'other' ? ([base64(first), base64(second)] as [Uint8Array, Uint8Array]) : null;
-  need(!other || other.every((part) => part.length === 32), 'malformed');
+  const other: Row['leaf'] = kind === 'other' ? [hashOf(first), hashOf(second)] : null;
   return { row: bytes, value, leaf: value ? [keyOf(bytes), hash(value)] : other, siblings: [] };
 };
 
@@ -62,9 +64,8 @@ const rowsOf = (lines: string[]): Row[] => {
   for (const line of lines) {
     if (line.startsWith('row ')) rows.push(rowOf(line));
     else {
-      const sibling = base64(line);
-      need(sibling.length === 32 && rows.length > 0, 'malformed');
-      rows.at(-1)?.siblings.push(sibling);
+      need(rows.length > 0, 'malformed');
+      rows.at(-1)?.siblings.push(hashOf(line));
     }
   }
   return rows;
@@ -86,86 +87,65 @@ const isClosed = (value: Uint8Array): boolean => {
   const reader = new Reader(value);
   need(reader.u8() === 1, 'malformed');
   reader.bytes();
-  reader.take(65);
+  need([1, 2, 3, 4].includes(reader.u8()), 'malformed');
+  reader.take(64);
   reader.option(() => reader.u32());
   const closed = reader.u8();
   reader.end();
+  need(closed <= 1, 'malformed');
   return closed === 1;
 };
 
-type Found = { txid: string; directory: Uint8Array | null; sha256: string | null };
+const nodeOf = (reader: Reader, txid: string): Found => {
+  const tag = reader.u8();
+  need(tag <= 1, 'malformed');
+  if (tag === 1) return { txid, folder: reader.take(32), hasMode: reader.option(() => reader.u32()) !== null };
+  const put = reader.option(() => hex(reader.take(32)));
+  return { txid: put ?? txid, cause: causeOf(reader), content: contentOf(reader) };
+};
 
 const entryOf = (value: Uint8Array): Found => {
   const reader = new Reader(value);
   need(reader.u8() === 1, 'malformed');
-  const txid = hex(reader.take(32));
-  if (reader.u8() === 1) return { txid, directory: reader.take(32), sha256: null };
-  const put = reader.option(() => hex(reader.take(32)));
-  reader.u8();
-  if (reader.u8() !== 0) return { txid: put ?? txid, directory: null, sha256: null };
-  reader.u64();
-  const hashes = reader.option(() => [reader.take(32), reader.take(32)] as const);
-  return { txid: put ?? txid, directory: null, sha256: hashes && hex(hashes[1]) };
+  const found = nodeOf(reader, hex(reader.take(32)));
+  reader.end();
+  return found;
 };
 
-const componentsOf = (path: Uint8Array): Uint8Array[] => {
-  const found: Uint8Array[] = [];
-  let start = 0;
-  path.forEach((byte, at) => {
-    if (byte === 47) {
-      found.push(path.subarray(start, at));
-      start = at + 1;
-    }
-  });
-  return [...found, path.subarray(start)];
-};
+/** Later versions are proofs too, and are refused. */
+export const isStateProof = (proof: string): boolean => proof.startsWith('wizefs.invalid/state-proof@');
 
-export const isStateProof = (proof: string): boolean => proof.startsWith('wizefs.invalid/state-proof@v1\n');
-
-export const idOf = (digits: string): Uint8Array => {
-  need(/^[0-9a-f]{64}$/.test(digits), 'malformed');
-  return Uint8Array.from(digits.match(/../g) ?? [], (pair) => Number.parseInt(pair, 16));
-};
-
-type Parts = { block: number; subject: string[]; rows: Row[]; root: Uint8Array; head: Entry['head'] };
+type Parts = { block: number; subject: string[]; rows: Row[]; root: Uint8Array; head: Head };
 
 /** What all proofs of the state have. `words` begin the lines that say what the proof is about. */
-export const partsOf = (proof: string, words: string[], trusted: ReturnType<typeof verifierKey> | null): Parts => {
-  need(isStateProof(proof), 'malformed');
-  const cut = proof.indexOf('\n\n');
-  const lines = proof.slice(0, cut).split('\n').slice(1);
+export const partsOf = (proof: string, words: string[]): Parts => {
+  const [[first, ...lines], rest] = split(proof);
+  need(first === 'wizefs.invalid/state-proof@v1', 'notProof');
   const [height = '', ...subject] = ['block', ...words].map((word) => {
     const line = lines.shift() ?? '';
     need(line.startsWith(`${word} `), 'malformed');
     return line.slice(word.length + 1);
   });
   const block = decimal(height);
-  const coinbase = logProof(proof.slice(cut + 2), trusted);
+  const coinbase = logProof(rest);
   return { block, subject, rows: rowsOf(lines), root: stateBefore(coinbase, block), head: coinbase.head };
 };
 
-export const stateProof = (proof: string, trusted: ReturnType<typeof verifierKey> | null): Standing => {
-  const {
-    block,
-    subject: [bucket = '', encoded = ''],
-    rows,
-    root,
-    head,
-  } = partsOf(proof, ['bucket', 'path'], trusted);
-  const [id, path] = [idOf(bucket), base64(encoded)];
+export const stateProof = (proof: string): Standing => {
+  const { block, subject, rows, root, head } = partsOf(proof, ['bucket', 'path']);
+  const [bucket = '', encoded = ''] = subject;
+  const id = fromHex(bucket);
+  const path = pathOf(base64(encoded));
+  need(path !== '', 'malformed');
   const known = prove(rows.shift(), join(text.encode('b'), id), root);
   need(known, 'badState');
-  const names = isClosed(known) ? [] : componentsOf(path);
-  let [directory, found]: [Uint8Array, Found | null] = [id, null];
-  for (const [at, name] of names.entries()) {
-    const value = prove(rows.shift(), join(text.encode('e'), id, directory, name), root);
-    const entry = value && entryOf(value);
-    const isLast = at === names.length - 1;
-    found = isLast ? entry : null;
-    if (isLast || !entry?.directory) break;
-    ({ directory } = entry as Found & { directory: Uint8Array });
+  let entry: Found | null = isClosed(known) ? null : { txid: bucket, folder: id, hasMode: false };
+  for (const name of path.split('/')) {
+    const folder: Uint8Array | null = entry && 'folder' in entry ? entry.folder : null;
+    const value: Uint8Array | null =
+      folder && prove(rows.shift(), join(text.encode('e'), id, folder, bytesOf(name)), root);
+    entry = value && entryOf(value);
   }
   need(rows.length === 0, 'badState');
-  const standing = { txid: found?.txid ?? null, sha256: found?.sha256 ?? null, isThere: found !== null };
-  return { block, bucket, path: new TextDecoder().decode(path), ...standing, head };
+  return { block, bucket, path, entry, head };
 };

@@ -1,7 +1,7 @@
 // A proof of ownership: the row of a token after a block, and the rows of its owner's keys (docs/FORMAT.md, section 8).
-import { Reader, address, addressOf, join, keyHash, need, text } from './bytes.ts';
-import type { Entry, verifierKey } from './log.ts';
-import { idOf, isStateProof, partsOf, prove } from './state.ts';
+import { Reader, address, addressOf, fromHex, join, keyHash, need, text } from './bytes.ts';
+import type { Head } from './log.ts';
+import { isStateProof, partsOf, prove } from './state.ts';
 
 export type Owned = {
   block: number;
@@ -9,13 +9,10 @@ export type Owned = {
   title: string;
   owner: string;
   lent: { user: string; until: Date }[];
-  head: Entry['head'];
+  head: Head;
 };
 
 export const isTokenProof = (proof: string): boolean => isStateProof(proof) && /^.*\n.*\ntoken /.test(proof);
-
-/** The latest time that a `Date` holds. */
-const LATEST = 8.64e15;
 
 /** The key that has replaced the one with this row, if any. */
 const successor = (value: Uint8Array): Uint8Array | null => {
@@ -26,15 +23,15 @@ const successor = (value: Uint8Array): Uint8Array | null => {
   return reader.option(() => reader.take(128).subarray(64));
 };
 
-export const tokenProof = (proof: string, trusted: ReturnType<typeof verifierKey> | null): Owned => {
+export const tokenProof = (proof: string): Owned => {
   const {
     block,
     subject: [sha256 = ''],
     rows,
     root,
     head,
-  } = partsOf(proof, ['token'], trusted);
-  const value = prove(rows.shift(), join(text.encode('t'), idOf(sha256)), root);
+  } = partsOf(proof, ['token']);
+  const value = prove(rows.shift(), join(text.encode('t'), fromHex(sha256)), root);
   need(value, 'badState');
   const reader = new Reader(value);
   need(reader.u8() === 1, 'malformed');
@@ -46,7 +43,7 @@ export const tokenProof = (proof: string, trusted: ReturnType<typeof verifierKey
   need(length <= seats, 'malformed');
   const lent = Array.from({ length }, () => ({
     user: addressOf(reader.take(20)),
-    until: new Date(Math.min(Number(reader.u64() / 1000n), LATEST)),
+    until: reader.time(),
   }));
   reader.end();
   for (let key: Uint8Array | null = owner; key;) {

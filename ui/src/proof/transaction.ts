@@ -1,33 +1,26 @@
 // What a transaction says about a file, and its author's signature (docs/FORMAT.md, section 2).
 import { secp256k1 } from '@noble/curves/secp256k1.js';
-import { Reader, address, hex, join, need, text } from './bytes.ts';
+import { Reader, Refused, address, hex, join, need, text } from './bytes.ts';
+import { type Cause, type Content, causeOf, contentOf, skipMode } from './content.ts';
 import type { Entry } from './log.ts';
+import { isBelow, pathOf } from './path.ts';
 
-export type Op = 'put' | 'remove' | 'rename' | 'exchange' | 'mkdir' | 'rmdir' | 'accept';
+const OPS = ['put', 'remove', 'rename', 'exchange', 'mkdir', 'rmdir', 'accept'] as const;
+export type Op = (typeof OPS)[number];
+
 export type Recorded = {
+  txid: string;
+  index: number;
   op: Op;
+  cause: Cause;
   author: string;
   time: Date;
   bucket: string;
+  /** Where the change ends. `from` is the other path of a rename or exchange. */
   path: string;
   from: string | null;
-  size: bigint | null;
-  sha256: string | null;
-  isLink: boolean;
+  content: Content | null;
 };
-
-const OPS: Record<number, Op> = {
-  1: 'put',
-  2: 'remove',
-  3: 'rename',
-  4: 'exchange',
-  5: 'mkdir',
-  6: 'rmdir',
-  7: 'accept',
-};
-
-/** Bytes that are not UTF-8 are shown as U+FFFD. */
-const pathOf = (reader: Reader): string => new TextDecoder().decode(reader.bytes());
 
 const signatureHolds = (bytes: Uint8Array, author: Uint8Array): boolean => {
   const message = join(text.encode('wizefs tx v1\0'), bytes.subarray(0, -64));
@@ -39,45 +32,60 @@ const signatureHolds = (bytes: Uint8Array, author: Uint8Array): boolean => {
   }
 };
 
-type Content = Pick<Recorded, 'size' | 'sha256' | 'isLink'>;
-
-/** What is at a path: a file with its hashes, or a link; then its attributes. */
-const content = (reader: Reader): Content => {
-  const kind = reader.u8();
-  need(kind < 2, 'malformed');
-  const size = kind === 0 ? reader.u64() : null;
-  const hashes = kind === 0 ? reader.option(() => [reader.take(32), reader.take(32)] as const) : null;
-  if (kind === 1) reader.bytes();
-  for (const length of [4, 4, 4, 8, 1]) reader.take(length);
-  return { size, sha256: hashes && hex(hashes[1]), isLink: kind === 1 };
-};
-
-/** A transaction about a file in this log, signed by its author. */
-export const fileOf = (entry: Entry): Recorded => {
-  const reader = new Reader(entry.bytes);
-  need(reader.u8() === 1, 'malformed');
-  need(`wizefs.invalid/${hex(reader.take(32))}` === entry.head.origin, 'otherLog');
-  need(reader.u8() === 0, 'notFile');
-  const author = reader.take(64);
-  reader.u64();
-  const time = new Date(Number(reader.u64() / 1000n));
-  reader.take(16);
-  need(reader.u8() === 3, 'notFile');
+const changeOf = (reader: Reader): Pick<Recorded, 'op' | 'cause' | 'bucket' | 'path' | 'from' | 'content'> => {
   const bucket = hex(reader.take(32));
   reader.u64();
-  reader.u8();
+  const cause = causeOf(reader);
   reader.option(() => reader.take(32));
-  reader.option(() => reader.take(32));
-  const op = OPS[reader.u8()];
+  const source = reader.option(() => reader.take(32));
+  const op = OPS[reader.u8() - 1];
   need(op, 'malformed');
-  const first = pathOf(reader);
-  const isMove = op === 'rename' || op === 'exchange';
-  const path = isMove ? pathOf(reader) : first;
-  const none = { size: null, sha256: null, isLink: false };
-  const found = op === 'put' || op === 'accept' ? content(reader) : none;
-  if (op === 'mkdir') reader.u32();
+  const from = op === 'rename' || op === 'exchange' ? pathOf(reader.bytes()) : null;
+  const path = pathOf(reader.bytes());
+  need(path !== '' || op === 'mkdir', 'malformed');
+  need(from === null ? !source : from !== '' && !isBelow(from, path) && !isBelow(path, from), 'malformed');
+  const content = op === 'put' || op === 'accept' ? contentOf(reader) : null;
+  if (op === 'mkdir') skipMode(reader);
+  return { op, cause, bucket, path, from, content };
+};
+
+const read = ({ bytes, txid, index, head }: Entry): Recorded => {
+  const reader = new Reader(bytes);
+  need(reader.u8() === 1, 'malformed');
+  need(`wizefs.invalid/${hex(reader.take(32))}` === head.origin, 'otherLog');
+  need(reader.u8() === 0, 'malformed');
+  const author = reader.take(64);
+  reader.u64();
+  const time = reader.time();
+  reader.take(16);
+  need(reader.u8() === 3, 'malformed');
+  const change = changeOf(reader);
   reader.take(64);
   reader.end();
-  need(signatureHolds(entry.bytes, author), 'badAuthor');
-  return { op, author: address(author), time, bucket, path, from: isMove ? first : null, ...found };
+  need(signatureHolds(bytes, author), 'badAuthor');
+  return { txid, index, author: address(author), time, ...change };
+};
+
+/** A transaction about a file in this log, signed by its author. Null if the entry is of another kind, or of an unknown one. */
+export const fileOf = (entry: Entry): Recorded | null => {
+  try {
+    return read(entry);
+  } catch (error) {
+    if (error instanceof Refused && error.why === 'malformed') return null;
+    throw error;
+  }
+};
+
+/** The paths of a move, each new one with its old one. */
+export const movesOf = ({ op, path, from }: Recorded): [string, string][] => {
+  if (from === null) return [];
+  const there: [string, string] = [path, from];
+  return op === 'rename' ? [there] : [there, [from, path]];
+};
+
+/** Whether the change removes or moves away what is at a path, directly or with a folder above it. */
+export const takesAway = (recorded: Recorded, path: string): boolean => {
+  if (recorded.content) return path !== recorded.path && isBelow(path, recorded.path);
+  if (recorded.op === 'remove' || recorded.op === 'rmdir') return isBelow(path, recorded.path);
+  return movesOf(recorded).some(([, from]) => isBelow(path, from));
 };

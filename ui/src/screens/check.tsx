@@ -1,10 +1,11 @@
 // "Check a proof": the same checker as in check.html, and a kept checkpoint against today's log.
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import type { Consistency } from '../api-types.ts';
-import { ask } from '../api.ts';
+import type { Consistency, Status } from '../api-types.ts';
+import { Failure, ask } from '../api.ts';
 import { number } from '../format.ts';
 import { Mark, Title, Trouble, useWork } from '../parts.tsx';
+import type { Kept as Result } from '../proof/kept.ts';
 import { region, t } from '../texts.ts';
 
 /** Most visits need no cryptography, so it comes with this screen. */
@@ -37,25 +38,34 @@ export const Check = (): JSX.Element => {
   );
 };
 
-type Result = { size: number; why: null } | { size: null; why: string };
+/** No checkpoint is longer, also in UTF-16. */
+const MOST = 4 * 65_536;
+
+/** The proof that the log continues its first entries; null if it does not have that many. */
+const since = async (size: number): Promise<string | null> => {
+  try {
+    return (await ask<Consistency>(`/v1/log/since/${size}`)).proof;
+  } catch (error) {
+    if (error instanceof Failure && error.kind === 'usage') return null;
+    throw error;
+  }
+};
 
 /** Somebody who kept a checkpoint notices when the history was rewritten. */
 const Kept = (): JSX.Element => {
   const input = useRef<HTMLInputElement>(null);
   const [result, setResult] = useState<Result | null>(null);
   const { busy, failure, run } = useWork();
-  const compare = (file: File | undefined): void => {
+  const compare = ({ currentTarget: chooser }: { currentTarget: HTMLInputElement }): void => {
+    const file = chooser.files?.[0];
     if (!file) return;
+    // The same file may be chosen again.
+    chooser.value = '';
+    setResult(null);
     run(async () => {
-      const { Refused, grew, sizeOf } = await load();
-      try {
-        const kept = await file.text();
-        const { proof } = await ask<Consistency>(`/v1/log/since/${sizeOf(kept)}`);
-        setResult({ size: grew(kept, proof), why: null });
-      } catch (error) {
-        if (!(error instanceof Refused)) throw error;
-        setResult({ size: null, why: t.checker.why[error.why] });
-      }
+      const { compareKept } = await load();
+      const { ledger } = await ask<Status>('/v1/status');
+      setResult(await compareKept(new Uint8Array(await file.slice(0, MOST).arrayBuffer()), ledger.vkey, since));
     });
   };
   return (
@@ -65,20 +75,10 @@ const Kept = (): JSX.Element => {
       <button type="button" disabled={busy} onClick={() => input.current?.click()}>
         {t.chooseCheckpoint}
       </button>
-      <input
-        ref={input}
-        type="file"
-        hidden
-        aria-label={t.chooseCheckpoint}
-        onChange={(event) => compare(event.currentTarget.files?.[0])}
-      />
+      <input ref={input} type="file" hidden aria-label={t.chooseCheckpoint} onChange={compare} />
       <p role="status">
-        {result?.size && <Mark state="ok">{t.onlyGrew(number(result.size))}</Mark>}
-        {result?.why && (
-          <Mark state="bad">
-            {t.notContinued} {result.why}
-          </Mark>
-        )}
+        {result?.verdict === 'continued' && <Mark state="ok">{t.onlyGrew(number(result.size))}</Mark>}
+        {result && result.verdict !== 'continued' && <Mark state="bad">{t.notContinued[result.verdict]}</Mark>}
       </p>
       <Trouble failure={failure} />
     </section>

@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { BucketStatus, Buckets, Checked } from '../api-types.ts';
 import { ask, post } from '../api.ts';
-import { number, size } from '../format.ts';
+import { number, safe, size } from '../format.ts';
 import { useData, useProgress } from '../live.ts';
 import { Dialog, Mark, More, Time, Title, Trouble, useWork } from '../parts.tsx';
 import { link } from '../route.ts';
@@ -154,12 +154,12 @@ const Description = ({ bucket }: { bucket: BucketStatus }): JSX.Element => {
         <FolderState bucket={bucket} />
       </p>
       {bucket.home && <p>{t.copyOf(bucket.home)}</p>}
-      {bucket.problem && <p class="bad">{bucket.problem}</p>}
+      {bucket.problem && <p class="bad">{safe(bucket.problem)}</p>}
       {!bucket.locked && (
         <p class="where">
           {state === 'mounted' ? (
             <>
-              {t.connected} <code>{mountpoint}</code>
+              {t.connected} <code>{safe(mountpoint ?? '')}</code>
             </>
           ) : (
             t.notConnected

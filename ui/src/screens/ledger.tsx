@@ -12,7 +12,7 @@ import type {
   TransactionDetails,
 } from '../api-types.ts';
 import { all, ask, lines, post } from '../api.ts';
-import { number, short } from '../format.ts';
+import { number, safe, short } from '../format.ts';
 import { useData } from '../live.ts';
 import { Dialog, Mark, Moment, Said, Time, Title, Trouble, useWork } from '../parts.tsx';
 import { link } from '../route.ts';
@@ -119,7 +119,7 @@ const CheckAll = (): JSX.Element => {
         {result && !result.ok && <Mark state="bad">{t.ledgerDamaged(result.problems.length)}</Mark>}
       </p>
       {result?.problems.slice(0, 20).map((problem) => (
-        <p key={problem.problem}>{problem.problem}</p>
+        <p key={problem.problem}>{safe(problem.problem)}</p>
       ))}
       <Trouble failure={failure} />
     </div>
@@ -158,7 +158,7 @@ const OneBlock = ({ id }: { id: string }): JSX.Element => {
                   <div key={name}>
                     <dt>{name}</dt>
                     <dd>
-                      <code>{String(value)}</code>
+                      <code>{safe(String(value))}</code>
                     </dd>
                   </div>
                 ))}
@@ -199,7 +199,7 @@ const OneTransaction = ({ id }: { id: string }): JSX.Element => {
                   <div key={name}>
                     <dt>{name}</dt>
                     <dd>
-                      <code>{String(value)}</code>
+                      <code>{safe(String(value))}</code>
                     </dd>
                   </div>
                 ))}

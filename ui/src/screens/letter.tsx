@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks';
 import type { FileAt, Message, MessageFile } from '../api-types.ts';
 import { ask, fileUrl, request } from '../api.ts';
 import { Ask } from '../form.tsx';
-import { local, number, safe, size } from '../format.ts';
+import { local, number, safe, safeText, size } from '../format.ts';
 import { Command, Mark, Moment, Trouble, useWork } from '../parts.tsx';
 import { encode, last } from '../path.ts';
 import { link } from '../route.ts';
@@ -52,6 +52,7 @@ const Attached = ({ file: { name, at, range, proven, size: bytes } }: { file: Me
       {size(bytes)}
       {range && `, ${t.mail.part(number(range[0] ?? 0), number(range[1] ?? 0))}`}
       {at && proven && `, ${t.mail.proven}`}
+      {at && !proven && !range && `, ${t.mail.foreign}`}
     </small>
   </p>
 );
@@ -68,7 +69,7 @@ export const Letter = ({ message, reload }: { message: Message; reload: () => vo
       </p>
       {text && (
         <p class="written" dir="auto">
-          {text}
+          {safeText(text)}
         </p>
       )}
       {files.map((file) => (

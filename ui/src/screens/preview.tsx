@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { type Failure, fileUrl, request } from '../api.ts';
-import { size } from '../format.ts';
+import { safe, safeText, size } from '../format.ts';
 import { Trouble, useWork } from '../parts.tsx';
 import { decode, last } from '../path.ts';
 import { notice } from '../session.ts';
@@ -85,7 +85,7 @@ export const Preview = ({ bucket, path, bytes, blake3 }: Props): JSX.Element | n
         <small>{t.noPreview}</small>
       </p>
     );
-  const name = t.previewOf(decode(last(path)));
+  const name = t.previewOf(safe(decode(last(path))));
   switch (shown.kind) {
     case 'picture':
       return <img class="preview" src={shown.url} alt={name} />;
@@ -119,7 +119,7 @@ const Text = ({
       await request(fileUrl(bucket, path), { method: 'PUT', body: draft ?? '', headers });
       setDraft(null);
     });
-  const label = t.previewOf(decode(last(path)));
+  const label = t.previewOf(safe(decode(last(path))));
   if (draft !== null) {
     return (
       <div class="edit">
@@ -140,7 +140,7 @@ const Text = ({
     <>
       {/* It scrolls, so the keyboard must reach it. */}
       <pre class="preview" role="region" aria-label={label} tabIndex={0}>
-        {shown.text}
+        {safeText(shown.text)}
       </pre>
       {bytes > EDITABLE && (
         <p>

@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import type { Doctor, DoctorCheck, Sample, Samples, Status as NodeStatus } from '../api-types.ts';
 import { ask, post, request } from '../api.ts';
-import { number, size } from '../format.ts';
+import { number, safe, size } from '../format.ts';
 import { useData } from '../live.ts';
 import { Mark, type State, Time, Title, Trouble, useWork } from '../parts.tsx';
 import { saveAs } from '../save.ts';
@@ -19,7 +19,7 @@ export const Status = (): JSX.Element => {
       <Trouble failure={failure} again={reload} />
       {node && (
         <p class="big">
-          {node.problem ? <Mark state="bad">{node.problem}</Mark> : <Mark state="ok">{t.nodeWorks}</Mark>}
+          {node.problem ? <Mark state="bad">{safe(node.problem)}</Mark> : <Mark state="ok">{t.nodeWorks}</Mark>}
         </p>
       )}
       {node && ledger && (
@@ -119,11 +119,11 @@ const Findings = ({ checks }: { checks: DoctorCheck[] }): JSX.Element => (
         <Mark state={STATES[check.status] ?? 'none'}>
           {t.checks[check.check as keyof typeof t.checks] ?? check.check}
         </Mark>
-        : {check.message}
+        : {safe(check.message)}
         {check.hint && (
           <>
             <br />
-            <small>{check.hint}</small>
+            <small>{safe(check.hint)}</small>
           </>
         )}
       </li>

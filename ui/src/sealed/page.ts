@@ -1,6 +1,7 @@
 // open.html: opens a file that is sealed with a passphrase, from a disk, without wizefs or a network.
 import { Decrypter, armor } from 'age-encryption';
 import { element, line, receive, safe } from '../dom.ts';
+import { decode, tidy } from '../proof/text.ts';
 import { opener as de } from '../texts/de-sharing.ts';
 import { opener as en } from '../texts/en-sharing.ts';
 
@@ -10,12 +11,13 @@ document.documentElement.lang = isGerman ? 'de' : 'en';
 document.title = t.title;
 
 const beginning = (file: Blob): Promise<string> => file.slice(0, 64).text();
+const textOf = async (file: Blob): Promise<string> => tidy(decode(new Uint8Array(await file.arrayBuffer())));
 
 /** The whole content, or the sentence that says why not. No part of a damaged file is handed out. */
 const unseal = async (file: Blob, passphrase: string): Promise<Blob | string> => {
   try {
-    const isText = (await beginning(file)).includes('-----BEGIN AGE');
-    const sealed = isText ? new Blob([armor.decode(await file.text()).slice()]) : file;
+    const isText = (await textOf(file.slice(0, 1024))).startsWith('-----BEGIN AGE');
+    const sealed = isText ? new Blob([armor.decode(await textOf(file)).slice()]) : file;
     const [format, recipient] = (await beginning(sealed)).split('\n');
     if (format !== 'age-encryption.org/v1') return t.notSealed;
     if (!recipient?.startsWith('-> scrypt ')) return t.needsKey;

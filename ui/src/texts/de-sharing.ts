@@ -121,6 +121,7 @@ export const mail: typeof en.mail = {
   storeHere: 'Andere Datei hier speichern',
   moreNames: 'Es gibt noch mehr. Geben Sie einen Teil des Namens ein.',
   part: (first, last) => `Bytes ${first} bis ${last}`,
+  foreign: 'kam beim Absender von außerhalb von wizefs',
   proven: 'wie vom Absender aufgezeichnet',
   note: 'Unterschriebenes Original, für Nachweise',
   states: {

@@ -7,34 +7,66 @@ const one = (count: number, single: string, several: string): string => (count =
 export const checker: ProofTexts = {
   title: 'Einen Nachweis prüfen',
   stays: 'Nichts, was Sie hier ablegen, verlässt diesen Computer.',
-  drop: 'Legen Sie die Datei und ihren Nachweis hier ab, in beliebiger Reihenfolge, oder wählen Sie sie aus. Der Nachweis endet auf .tlog-proof, .proof.html oder .token:',
-  theFile: 'Datei',
-  theProof: 'Nachweis',
-  theState: 'Nachweis, dass es die aktuelle Fassung war',
-  theKey: 'Schlüssel des Protokolls',
-  isThere: 'vorhanden',
+  drop: 'Legen Sie Dateien und ihre Nachweise hier ab, in beliebiger Reihenfolge, oder wählen Sie sie aus. Ein Nachweis endet auf .tlog-proof, .proof.html oder .token:',
+  roles: { proof: 'Nachweis', policy: 'Sie vertrauen' },
+  thisPage: 'diese Seite',
+  typedKey: 'eingegebener Schlüssel',
   startOver: 'Von vorn beginnen',
   reading: 'Die Datei wird gelesen',
-  needsProof: (name) =>
-    `${name} ist da. Der Nachweis fehlt noch: eine Datei, die auf .tlog-proof oder .proof.html endet.`,
+  sum: (confirmed, all) => `Passend zu einem Nachweis: ${confirmed} von ${all}`,
+  lone: {
+    noProof: (name) =>
+      `${name} ist da. Der Nachweis fehlt noch: eine Datei, die auf .tlog-proof oder .proof.html endet.`,
+    noneMatches: (name) => `${name} passt zu keinem der Nachweise`,
+    slice: (name) => `${name} wurde nicht verwendet. Einen Teil einer Datei kann nur wizefs verify --range prüfen.`,
+    opening: (name) =>
+      `${name} wurde nicht verwendet. Es öffnet den Nachweis einer verschlüsselten Datei, und kein Nachweis hier braucht es.`,
+    unreadable: (name) =>
+      `${name} kann nicht gelesen werden. Falls es ein Ordner ist, fügen Sie die Dateien darin hinzu.`,
+  },
+  badPolicy: (name, line) =>
+    `${name} ist kein vollständiger Schlüssel und keine Richtlinie: In Zeile ${line} ist ein Fehler`,
   needsFile: 'Der Nachweis ist so weit gültig. Fügen Sie jetzt die Datei hinzu, um die es geht.',
   matches: (name) => `${name} ist genau das, was aufgezeichnet wurde`,
   other: (name) => `${name} ist nicht das, was aufgezeichnet wurde: Der Inhalt ist ein anderer`,
+  otherKind: (name) => `${name} ist nicht das, was aufgezeichnet wurde: Im Nachweis geht es nicht um eine Datei`,
+  uncompared: (name) => `${name} wurde nicht verglichen`,
+  nothingCompared: 'Mit diesem Nachweis lässt sich keine Datei vergleichen',
+  continued: (name, size) => `Das Protokoll mit ${size} Einträgen setzt den Prüfpunkt ${name} fort`,
+  notContinued: (name) => `Das Protokoll im Nachweis setzt ${name} nicht fort`,
+  aboutLink: (target) =>
+    `Im Nachweis geht es um eine Verknüpfung zu ${target}, nicht um einen Inhalt. Eine Verknüpfung kann nur wizefs verify prüfen.`,
+  about: {
+    folder: 'Der Nachweis zeigt nur, dass es einen Ordner gab, nicht was darin war.',
+    nothing: 'Der Nachweis sagt, dass dort nichts war.',
+    moved: 'Der Nachweis zeigt eine Verschiebung, aber nicht, was verschoben wurde.',
+    exchanged: 'Der Nachweis zeigt eine Vertauschung, aber nicht, was vertauscht wurde.',
+    unhashed: 'Die Datei wurde noch geschrieben, deshalb enthält der Nachweis nur ihre Größe.',
+    encrypted:
+      'Im Nachweis geht es um eine verschlüsselte Datei. Fügen Sie die Datei hinzu, die ihn öffnet. Sie endet auf .open.',
+    unknown: 'Im Eintrag des Nachweises geht es nicht um eine Datei, oder diese Seite kennt seine Art nicht.',
+  },
+  foreign: 'Fremd: Das kam von außerhalb von wizefs, und niemand steht dafür ein',
+  accepted: 'Das kam von außerhalb von wizefs, und der Besitzer hat es bestätigt',
+  encryptedName: '(verschlüsselter Name)',
   fact: (op, path) => `${path}: ${op}`,
-  recordedAt: (time) => `Aufgezeichnet am ${time}`,
+  recordedAt: (time) => `Aufgezeichnet am ${time}, allein nach der Uhr des Besitzers`,
   recordedAs: (path, author, index, size) =>
     `als ${path}, von ${author}, Eintrag ${index} eines Protokolls mit ${size} Einträgen`,
   wasCurrent: (path, block) => `Es war die aktuelle Fassung von ${path} nach Block ${block}`,
-  wasOther: (path, block) => `Nach Block ${block} hatte ${path} einen anderen Inhalt`,
+  stateOf: (path, block) => `Im Nachweis geht es um ${path} nach Block ${block}`,
   wasAbsent: (path, block) => `Nach Block ${block} gab es ${path} nicht`,
   owned: (title, owner, block) =>
     `Nach Block ${block} gehörte das Token ${title} der Adresse ${owner}. Das kann sich seitdem geändert haben.`,
   lent: (user, until) => `An ${user} verliehen bis ${until}`,
-  trusted: 'Das Protokoll ist mit dem Schlüssel unterschrieben, den Sie angegeben haben',
+  trusted: (names) => `Das Protokoll ist mit dem Schlüssel unterschrieben, den Sie angegeben haben (${names})`,
+  otherKey: 'Wessen Protokoll ist das? Keiner Ihrer Schlüssel zeigt das.',
+  tooFewWitnesses: (names) => `Zu wenige der Zeugen in ${names} haben das Protokoll unterschrieben.`,
+  otherWitnesses: 'Zeugen mit ML-DSA-Schlüsseln kann diese Seite nicht zählen, wizefs verify aber schon.',
   untrusted: (keys) =>
     `Wessen Protokoll ist das? Sie haben noch keinen Schlüssel dafür angegeben. Unterschrieben ist es mit ${keys}.`,
   haveKey: 'Ich habe einen Schlüssel vom Besitzer des Protokolls',
-  keyOfLog: 'Schlüssel des Protokolls. Er beginnt mit wizefs.invalid/',
+  keyOfLog: 'Schlüssel des Protokolls oder eine Richtlinie. Ein Schlüssel beginnt mit wizefs.invalid/',
   takeKey: 'Diesen Schlüssel verwenden',
   limits:
     'Das zeigt nicht, wer die Datei geschrieben hat, dass die Uhr richtig ging oder dass sie nicht auch anderswo aufgezeichnet wurde.',
@@ -53,14 +85,13 @@ export const checker: ProofTexts = {
     accept: 'Zustand bestätigt',
   },
   why: {
-    notProof: 'Er beginnt nicht wie ein Nachweis.',
+    notProof: 'Er beginnt nicht wie ein Nachweis oder braucht ein neueres Prüfprogramm.',
     malformed: 'Er ist abgeschnitten oder wurde verändert.',
     notInLog: 'Was er sagt, steht nicht in dem Protokoll, das er nennt.',
-    otherLog: 'Seine Teile oder der Schlüssel gehören zu verschiedenen Protokollen.',
-    badLogSignature: 'Das Protokoll ist nicht mit dem Schlüssel unterschrieben, den Sie angegeben haben.',
-    badKey: 'Der Schlüssel des Protokolls ist nicht vollständig.',
+    otherLog: 'Seine Teile gehören zu verschiedenen Protokollen.',
+    badLogSignature: 'Eine Unterschrift des Protokolls passt nicht zu dem Schlüssel, den Sie angegeben haben.',
+    badOpening: 'Die Datei, die ihn öffnen soll, ist nicht vollständig.',
     badAuthor: 'Die Unterschrift des Verfassers ist falsch.',
-    notFile: 'Es geht darin nicht um eine Datei.',
     badState: 'Der Nachweis der aktuellen Fassung passt nicht zusammen.',
   },
 };
@@ -265,6 +296,11 @@ export const de: Texts = {
   makeProof: 'Nachweis erstellen',
   proofShows: (name) =>
     `Ein Nachweis zeigt jedem, dass ${name} genau diesen Inhalt hatte, und seit wann. Dazu braucht man auch die Datei.`,
+  proofDate: (time) => `Der Nachweis trägt das Datum ${time}, nach der Uhr dieses Computers.`,
+  proofFirst: (time) =>
+    `Das frühere Datum ${time} nachweisen, seit dem der Inhalt unverändert ist. Dieser Nachweis zeigt nicht, dass es die aktuelle Fassung ist.`,
+  proofOpens:
+    'Der Ordner ist verschlüsselt. Mit dem Nachweis können andere diesen einen Inhalt wiedererkennen. Sonst öffnet er nichts.',
   proofAsPage: 'Als eine Seite speichern',
   proofAsFiles: 'Als Dateien speichern',
   proofKeep:
@@ -284,7 +320,16 @@ export const de: Texts = {
     'Vergleichen Sie ihn mit dem heutigen Protokoll, um zu sehen, dass davor nichts geändert oder weggelassen wurde.',
   chooseCheckpoint: 'Prüfpunkt vergleichen',
   onlyGrew: (size) => `Das Protokoll setzt ihn fort und hat jetzt ${size} Einträge`,
-  notContinued: 'Das Protokoll setzt diesen Prüfpunkt nicht fort.',
+  notContinued: {
+    rewritten:
+      'Das Protokoll setzt diesen Prüfpunkt nicht fort. Die Geschichte wurde umgeschrieben. Bewahren Sie den Prüfpunkt auf, denn er beweist das.',
+    shorter:
+      'Das Protokoll setzt diesen Prüfpunkt nicht fort. Es fehlen Einträge, die Geschichte wurde also zurückgesetzt. Bewahren Sie den Prüfpunkt auf, denn er beweist das.',
+    otherLog:
+      'Dieser Prüfpunkt gehört zu einem anderen Protokoll. Wenn er hier erstellt wurde, wurde die ganze Geschichte ersetzt.',
+    altered: 'Dieser Prüfpunkt wurde nach dem Unterschreiben verändert. Er sagt deshalb nichts über das Protokoll.',
+    notCheckpoint: 'Diese Datei ist kein Prüfpunkt, oder sie ist abgeschnitten.',
+  },
 
   ops: {
     put: 'Inhalt aufgezeichnet',

@@ -116,6 +116,7 @@ export const mail = {
   storeHere: 'Store another file here',
   moreNames: 'There are more. Type a part of the name.',
   part: (first: string, last: string) => `bytes ${first} to ${last}`,
+  foreign: 'came from outside wizefs at the sender',
   proven: 'as the sender recorded it',
   note: 'Signed original, for a proof',
   states: {

@@ -7,33 +7,63 @@ const one = (count: number, single: string, several: string): string => (count =
 export const checker = {
   title: 'Check a proof',
   stays: 'Nothing that you drop here leaves this computer.',
-  drop: 'Drop the file and its proof here, in any order, or choose them. The proof ends in .tlog-proof, .proof.html or .token:',
-  theFile: 'File',
-  theProof: 'Proof',
-  theState: 'Proof that it was the current version',
-  theKey: 'Key of the log',
-  isThere: 'here',
+  drop: 'Drop files and their proofs here, in any order, or choose them. A proof ends in .tlog-proof, .proof.html or .token:',
+  roles: { proof: 'Proof', policy: 'You trust' },
+  thisPage: 'this page',
+  typedKey: 'the typed key',
   startOver: 'Start over',
   reading: 'Reading the file',
-  needsProof: (name: string) =>
-    `${name} is here. Its proof is still missing: a file that ends in .tlog-proof or .proof.html.`,
+  sum: (confirmed: number, all: number) => `Matching a proof: ${confirmed} of ${all}`,
+  lone: {
+    noProof: (name: string) =>
+      `${name} is here. Its proof is still missing: a file that ends in .tlog-proof or .proof.html.`,
+    noneMatches: (name: string) => `${name} matches none of the proofs`,
+    slice: (name: string) => `${name} was not used. A part of a file can be checked only with wizefs verify --range.`,
+    opening: (name: string) =>
+      `${name} was not used. It opens the proof of an encrypted file, and no proof here needs it.`,
+    unreadable: (name: string) => `${name} cannot be read. If it is a folder, add the files in it.`,
+  },
+  badPolicy: (name: string, line: number) =>
+    `${name} is not a complete key or policy: there is a mistake in line ${line}`,
   needsFile: 'The proof is valid so far. Now add the file that it is about.',
   matches: (name: string) => `${name} is exactly what was recorded`,
   other: (name: string) => `${name} is not what was recorded: its content differs`,
+  otherKind: (name: string) => `${name} is not what was recorded: the proof is not about a file`,
+  uncompared: (name: string) => `${name} was not compared`,
+  nothingCompared: 'No file can be compared with this proof',
+  continued: (name: string, size: string) => `The log of ${size} entries continues the checkpoint ${name}`,
+  notContinued: (name: string) => `The log in the proof does not continue ${name}`,
+  aboutLink: (target: string) =>
+    `The proof is about a link to ${target}, not about a content. Only wizefs verify can check a link.`,
+  about: {
+    folder: 'The proof shows only that a folder was there, not what was in it.',
+    nothing: 'The proof says that nothing was there.',
+    moved: 'The proof shows a move, but not what was moved.',
+    exchanged: 'The proof shows an exchange, but not what was exchanged.',
+    unhashed: 'The file was still being written, so the proof has only its size.',
+    encrypted: 'The proof is about an encrypted file. Add the file that opens it, which ends in .open.',
+    unknown: 'The entry in the proof is not about a file, or is of a kind that this page does not know.',
+  },
+  foreign: 'Foreign: this came from outside wizefs, and nobody vouches for it',
+  accepted: 'This came from outside wizefs, and the owner has accepted it',
+  encryptedName: 'an encrypted name',
   fact: (op: string, path: string) => `${path}: ${op}`,
-  recordedAt: (time: string) => `Recorded ${time}`,
+  recordedAt: (time: string) => `Recorded ${time}, by the owner's clock alone`,
   recordedAs: (path: string, author: string, index: number, size: string) =>
     `as ${path}, by ${author}, entry ${index} of a log of ${size}`,
   wasCurrent: (path: string, block: number) => `It was the current version of ${path} after block ${block}`,
-  wasOther: (path: string, block: number) => `After block ${block}, ${path} had another content`,
+  stateOf: (path: string, block: number) => `The proof is about ${path} after block ${block}`,
   wasAbsent: (path: string, block: number) => `After block ${block}, nothing was at ${path}`,
   owned: (title: string, owner: string, block: number) =>
     `After block ${block}, the token ${title} belonged to ${owner}. That may have changed since.`,
   lent: (user: string, until: string) => `Lent to ${user} until ${until}`,
-  trusted: 'The log is signed with the key that you gave',
+  trusted: (names: string) => `The log is signed with the key that you gave (${names})`,
+  otherKey: 'Whose log is it? No key that you gave shows that.',
+  tooFewWitnesses: (names: string) => `Too few of the witnesses in ${names} have signed the log.`,
+  otherWitnesses: 'This page cannot count witnesses with ML-DSA keys, but wizefs verify can.',
   untrusted: (keys: string) => `Whose log is it? You have given no key for it yet. It is signed with ${keys}.`,
   haveKey: 'I have a key from the owner of the log',
-  keyOfLog: 'Key of the log. It begins with wizefs.invalid/',
+  keyOfLog: 'Key of the log, or a policy. A key begins with wizefs.invalid/',
   takeKey: 'Use this key',
   limits:
     'This does not show who wrote the file, that the clock was right, or that it was not recorded elsewhere, too.',
@@ -52,14 +82,13 @@ export const checker = {
     accept: 'state accepted',
   },
   why: {
-    notProof: 'It does not begin as a proof does.',
+    notProof: 'It does not begin as a proof does, or needs a newer checker.',
     malformed: 'It is cut off or was changed.',
     notInLog: 'What it says is not in the log that it names.',
-    otherLog: 'Its parts, or the key, belong to different logs.',
-    badLogSignature: 'The log is not signed with the key that you gave.',
-    badKey: 'The key of the log is not complete.',
+    otherLog: 'Its parts belong to different logs.',
+    badLogSignature: 'A signature on the log is wrong for the key that you gave.',
+    badOpening: 'The file that should open it is not complete.',
     badAuthor: 'The signature of the author is wrong.',
-    notFile: 'It is not about a file.',
     badState: 'The proof of the current version does not fit together.',
   },
 };
@@ -263,6 +292,10 @@ export const en = {
   makeProof: 'Make a proof',
   proofShows: (name: string) =>
     `A proof shows anybody that ${name} had exactly this content, and since when. They need the file, too.`,
+  proofDate: (time: string) => `The proof has the date ${time}, by the clock of this computer.`,
+  proofFirst: (time: string) =>
+    `Prove the earlier date ${time}, since which the content is unchanged. That proof does not show that it is the current version.`,
+  proofOpens: 'The folder is encrypted. The proof lets others recognise this one content, and opens nothing else.',
   proofAsPage: 'Save as one page',
   proofAsFiles: 'Save as files',
   proofKeep:
@@ -278,7 +311,15 @@ export const en = {
   keptCheckpointText: 'Compare it with the ledger of today, to see that nothing before it was changed or left out.',
   chooseCheckpoint: 'Compare a checkpoint',
   onlyGrew: (size: string) => `The ledger continues it, and has ${size} entries now`,
-  notContinued: 'The ledger does not continue this checkpoint.',
+  notContinued: {
+    rewritten:
+      'The ledger does not continue this checkpoint. The history was rewritten. Keep the checkpoint, because it proves that.',
+    shorter:
+      'The ledger does not continue this checkpoint. Entries are missing, so the history was set back. Keep the checkpoint, because it proves that.',
+    otherLog: 'This checkpoint is of another ledger. If it was made here, the whole history was replaced.',
+    altered: 'This checkpoint was changed after it was signed, so it says nothing about the ledger.',
+    notCheckpoint: 'This file is not a checkpoint, or is cut off.',
+  },
 
   ops: {
     put: 'content recorded',

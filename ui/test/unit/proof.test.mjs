@@ -10,9 +10,10 @@ const lines = readFileSync(new URL('../../../ledger/testdata/vectors.txt', impor
 const vectors = Object.fromEntries(lines.map((line) => line.split(' ')));
 const bytes = (name) => Uint8Array.from(Buffer.from(vectors[name], 'hex'));
 const text = (name) => Buffer.from(vectors[name], 'hex').toString();
-const { address, fileOf, hex, rootFromPath, verifierKey } = await load(
+const { address, fileOf, hex, policyOf, rootFromPath } = await load(
   'proof/bytes.ts',
   'proof/log.ts',
+  'proof/policy.ts',
   'proof/transaction.ts',
 );
 
@@ -21,28 +22,35 @@ const entry = (name) => {
     origin: `wizefs.invalid/${vectors['chain-id']}`,
     size: 1,
     root: new Uint8Array(32),
-    isTrusted: false,
-    keys: [],
   };
   return { bytes: bytes(name), txid: '', index: 0, head };
+};
+
+/** An entry is refused, or is of no known kind. */
+const isNotRead = (changed) => {
+  try {
+    return fileOf(changed) === null;
+  } catch (error) {
+    return error.name === 'Refused';
+  }
 };
 
 test('an address and a verifier key are read as the vectors say', () => {
   assert.equal(address(bytes('wallet.public')), text('wallet.address'));
   const vkey = text('log-key.vkey');
-  assert.equal(verifierKey(vkey).origin, `wizefs.invalid/${vectors['chain-id']}`);
-  assert.throws(() => verifierKey(vkey.replace('+9', '+8')), { why: 'badKey' });
+  assert.equal(policyOf(vkey).logs[0].name, `wizefs.invalid/${vectors['chain-id']}`);
+  assert.throws(() => policyOf(`\n${vkey.replace('+9', '+8')}`), { name: 'BadPolicy', line: 2 });
 });
 
 test('a transaction about a file is read, and no other byte passes', () => {
   const recorded = fileOf(entry('put.bytes'));
-  assert.deepEqual([recorded.op, recorded.path, recorded.size], ['put', 'a/b.txt', 5n]);
+  assert.deepEqual([recorded.op, recorded.path, recorded.content.size], ['put', 'a/b.txt', 5n]);
   assert.equal(recorded.author, text('wallet.address'));
-  assert.throws(() => fileOf(entry('create.bytes')), { why: 'notFile' });
+  assert.equal(fileOf(entry('create.bytes')), null);
   for (let at = 0; at < bytes('put.bytes').length; at += 7) {
     const changed = entry('put.bytes');
     changed.bytes[at] ^= 1;
-    assert.throws(() => fileOf(changed), { name: 'Refused' }, `byte ${at}`);
+    assert.ok(isNotRead(changed), `byte ${at}`);
   }
 });
 

@@ -1,0 +1,132 @@
+// The rows of the checker in words. Only a file that was compared and matches gets ticks.
+import { type Child, element, line, safe } from '../dom.ts';
+import type { ProofTexts } from '../texts/en.ts';
+import type { Finding, Row, Trust } from './check.ts';
+import type { Claim, Verdict } from './claim.ts';
+import type { Item } from './evidence.ts';
+import { readable } from './path.ts';
+
+export type Words = { t: ProofTexts; language: string };
+
+const plain = (text: string): HTMLElement => element('p', {}, text);
+const ok = (text: string): HTMLElement => line('ok', '✓', text);
+const bad = (text: string): HTMLElement => line('bad', '✗', text);
+const warn = (text: string): HTMLElement => line('warn', '!', text);
+const shown = (path: string): string => safe(readable(path));
+const namesOf = (items: Item[]): string => items.map(({ name }) => safe(name)).join(', ');
+
+const times = (date: Date, { t, language }: Words): string => {
+  const local = date.toLocaleString(language, { dateStyle: 'long', timeStyle: 'medium' });
+  return t.localAndUtc(
+    local,
+    date
+      .toISOString()
+      .replace('T', ' ')
+      .replace(/\.\d+Z$/, ''),
+  );
+};
+
+/** Why no file, or not this one, can be compared with the proof. */
+const limitOf = ({ subject }: Claim, t: ProofTexts): string | null => {
+  if (subject.kind === 'link') return t.aboutLink(safe(subject.target));
+  if ('hashes' in subject && !subject.hashes) return t.about.unhashed;
+  return subject.kind in t.about ? t.about[subject.kind as keyof typeof t.about] : null;
+};
+
+const headline = (verdict: Verdict, claim: Claim, file: Item | null, { t, language }: Words): HTMLElement[] => {
+  const { subject, recorded, standing, head } = claim;
+  const name = safe(file?.name ?? '');
+  const limit = limitOf(claim, t);
+  const isFile = limit === null || subject.kind === 'encrypted';
+  const isLog = subject.kind === 'checkpoint';
+  switch (verdict) {
+    case 'match':
+      if (file) return [ok(isLog ? t.continued(name, head.size.toLocaleString(language)) : t.matches(name))];
+      return recorded && !standing ? [ok(t.fact(t.ops[recorded.op], shown(recorded.from ?? recorded.path)))] : [];
+    case 'differs':
+      if (isFile) return [bad(isLog ? t.notContinued(name) : t.other(name))];
+      return [bad(t.otherKind(name)), plain(limit)];
+    case 'missing':
+      return [warn(isFile ? t.needsFile : limit)];
+    default:
+      return [warn(file ? t.uncompared(name) : t.nothingCompared), ...(limit ? [plain(limit)] : [])];
+  }
+};
+
+const facts = (claim: Claim, isMatch: boolean, words: Words): HTMLElement[] => {
+  const { t, language } = words;
+  const { recorded, owned, standing, cause, head, subject } = claim;
+  const found: HTMLElement[] = [];
+  const pathOf = (path: string): string => (subject.kind === 'encrypted' ? t.encryptedName : shown(path));
+  if (cause === 'foreign') found.push(warn(t.foreign));
+  if (recorded?.op === 'accept') found.push(warn(t.accepted));
+  if (recorded) {
+    const size = head.size.toLocaleString(language);
+    found.push(plain(t.recordedAt(times(recorded.time, words))));
+    found.push(plain(t.recordedAs(pathOf(recorded.path), recorded.author, recorded.index, size)));
+  }
+  if (owned && isMatch) {
+    found.push(plain(t.owned(safe(owned.title), owned.owner, owned.block)));
+    found.push(...owned.lent.map(({ user, until }) => plain(t.lent(user, times(until, words)))));
+  }
+  if (standing) {
+    const { entry, path, block } = standing;
+    if (isMatch) found.push(ok((entry ? t.wasCurrent : t.wasAbsent)(pathOf(path), block)));
+    else found.push(plain(t.stateOf(pathOf(path), block)));
+  }
+  return found;
+};
+
+const signer = (
+  { signer: found, by, hasPolicy }: Trust,
+  { head }: Claim,
+  isMatch: boolean,
+  t: ProofTexts,
+): HTMLElement => {
+  const names = namesOf(by.map(({ item }) => item));
+  if (found === 'trusted') return (isMatch ? ok : plain)(t.trusted(names));
+  if (found === 'unchecked') {
+    const ids = head.signatures.filter(({ name }) => name === head.origin).map(({ id }) => id);
+    return warn(hasPolicy ? t.otherKey : t.untrusted(ids.join(', ')));
+  }
+  const hasOthers = by.some(({ policy }) => policy?.hasOtherWitnesses);
+  return warn(hasOthers ? `${t.tooFewWitnesses(names)} ${t.otherWitnesses}` : t.tooFewWitnesses(names));
+};
+
+const ofFinding = (finding: Finding, file: Item | null, words: Words): HTMLElement => {
+  const { t } = words;
+  const source = element('p', {}, element('small', {}, `${t.roles.proof}: ${namesOf(finding.items)}`));
+  if (finding.verdict === 'invalid') {
+    const lines = [bad(t.refused), plain(t.why[finding.why]), ...(file ? [plain(t.uncompared(safe(file.name)))] : [])];
+    return element('div', { 'data-verdict': 'invalid' }, ...lines, source);
+  }
+  const { verdict, claim, trust } = finding;
+  const isMatch = verdict === 'match';
+  const lines = [...headline(verdict, claim, file, words), ...facts(claim, isMatch, words)];
+  const marks = { 'data-verdict': verdict, 'data-signer': trust.signer };
+  return element('div', marks, ...lines, signer(trust, claim, isMatch, t), source);
+};
+
+const ofRow = (row: Row, words: Words): HTMLElement => {
+  const { t } = words;
+  if ('findings' in row) return element('li', {}, ...row.findings.map((one) => ofFinding(one, row.file, words)));
+  const name = safe(row.file.name);
+  const text = row.lone === 'badPolicy' ? t.badPolicy(name, row.line) : t.lone[row.lone](name);
+  const isBad = ['badPolicy', 'noneMatches', 'unreadable'].includes(row.lone);
+  return element('li', { 'data-verdict': row.lone }, isBad ? bad(text) : warn(text));
+};
+
+const isConfirmed = (row: Row): boolean =>
+  'findings' in row && row.findings.every(({ verdict }) => verdict === 'match');
+
+/** A sum first, then the rows that need attention, then the others. */
+export const showRows = (rows: Row[], words: Words): Child[] => {
+  if (rows.length === 0) return [];
+  const confirmed = rows.filter(isConfirmed);
+  const ordered = [...rows.filter((row) => !isConfirmed(row)), ...confirmed];
+  return [
+    plain(words.t.sum(confirmed.length, rows.length)),
+    element('ul', { class: 'findings' }, ...ordered.map((row) => ofRow(row, words))),
+    element('p', {}, element('small', {}, words.t.limits)),
+  ];
+};
