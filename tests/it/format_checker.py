@@ -1,20 +1,17 @@
-"""Checks a file, its proof and its state proof with only docs/FORMAT.md. The C2SP parts are in proof_checker.py.
-
-usage: format_checker.py VKEY-FILE CONTENT PROOF STATE...
-Prints for each state proof `ok OPERATION PATH STANDING BLOCK`, where the standing is current, replaced or absent, or `refused: why`.
-"""
+"""Reads transactions and state proofs with only docs/FORMAT.md. proof_checker.py compares files with them."""
 import hashlib
-import sys
 
 from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.asymmetric.utils import encode_dss_signature
 
-from proof_checker import Refused, b64, check_note, leaf_hash, need, number, root_from_path
+from c2sp_log import Checkpoint, Refused, b64, included, leaf_hash, need, number
 
 ORDER = 0xFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFEBAAEDCE6AF48A03BBFD25E8CD0364141
 EMPTY = b"SPARSE_MERKLE_PLACEHOLDER_HASH__"
+OPERATIONS = dict(enumerate(("put", "remove", "rename", "exchange", "mkdir", "rmdir", "accept"), 1))
+CAUSES = dict(enumerate(("mount", "put", "import", "recovered", "foreign")))
 
 
 def sha256(*parts):
@@ -47,55 +44,83 @@ class Reader:
         need(self.at == len(self.data), "trailing bytes")
 
 
-def content(r):
-    """Section 2, `content`: kind, size and hashes, or kind and target."""
-    kind = r.uint(1)
-    need(kind in (0, 1, 2), "content")
-    if kind == 1:
-        return ("symlink", r.bytes())
-    return ("encrypted" if kind else "file", r.uint(8), r.opt(lambda: (r.take(32), r.take(32))))
+def known(names: dict[int, str], tag: int) -> str:
+    need(tag in names, "unknown tag")
+    return names[tag]
 
 
-def state(r):
-    path, what = r.bytes(), content(r)
-    mode, uid, gid, mtime, evidence = r.uint(4), r.uint(4), r.uint(4), r.uint(8), r.uint(1)
-    need(mode <= 0o7777 and evidence <= 2, "state")
-    return path, what
+def path_of(data: bytes) -> bytes:
+    """Section 1."""
+    is_name = lambda name: name not in (b"", b".", b"..") and len(name) <= 255 and 0 not in name
+    need(len(data) <= 16383 and (not data or all(map(is_name, data.split(b"/")))), "path")
+    return data
 
 
-def transaction(data):
-    """Section 2: the content of a transaction about a file, after a check of its signature; or a coinbase."""
-    r = Reader(data)
-    need(r.uint(1) == 1, "version")
-    chain, envelope = r.take(32), r.uint(1)
-    if envelope == 2:
-        found = {"op": "coinbase", "height": r.uint(8), "block": r.take(32), "state": r.take(32)}
-        r.take(20), r.uint(8)
-        r.end()
-        return chain, found
-    need(envelope == 0, "not about a file")
-    author = r.take(64)
-    r.take(8 + 8 + 16)
-    need(r.uint(1) == 3, "not about a file")
-    bucket = r.take(32)
-    r.uint(8)
-    need(r.uint(1) <= 4, "cause")
-    r.opt(lambda: r.take(32)), r.opt(lambda: r.take(32))
-    op = r.uint(1)
-    found = {"bucket": bucket}
-    if op in (1, 7):
-        found["op"] = "put" if op == 1 else "accept"
-        found["path"], found["content"] = state(r)
-    elif op == 2 or op == 6:
-        found["op"], found["path"] = ("remove" if op == 2 else "rmdir"), r.bytes()
-    elif op == 3:
-        found["op"], found["path"], found["to"] = "rename", r.bytes(), r.bytes()
+def is_below(path: bytes, folder: bytes) -> bool:
+    return (path + b"/").startswith(folder + b"/")
+
+
+def content(r: Reader) -> dict:
+    """Section 2, `state` after its path."""
+    found: dict = {"kind": known({0: "file", 1: "link", 2: "encrypted"}, r.uint(1))}
+    if found["kind"] == "link":
+        found["target"] = r.bytes()
+        need(0 < len(found["target"]) <= 4095, "target")
     else:
-        raise Refused("operation")
-    signature = r.take(64)
-    r.end()
-    check_signature(author, data[:-64], signature)
-    return chain, found
+        found["size"], found["hashes"] = r.uint(8), r.opt(lambda: (r.take(32), r.take(32)))
+    mode, _owner_and_time, evidence = r.uint(4), r.take(16), r.uint(1)
+    need(mode <= 0o7777 and evidence <= 2, "state")
+    need(found["kind"] == "link" or (found["hashes"] is None) == (evidence == 2), "hashes and evidence")
+    return found
+
+
+def change(r: Reader) -> dict:
+    """Section 2, body 3. `moves` has each new path with its old one."""
+    bucket, _number, cause = r.take(32), r.uint(8), known(CAUSES, r.uint(1))
+    _prior, source = r.opt(lambda: r.take(32)), r.opt(lambda: r.take(32))
+    op, path = known(OPERATIONS, r.uint(1)), path_of(r.bytes())
+    found = {"bucket": bucket, "cause": cause, "op": op, "path": path, "moves": [], "content": None}
+    need(path or op == "mkdir", "the root")
+    if op in ("rename", "exchange"):
+        to = path_of(r.bytes())
+        need(to and not is_below(to, path) and not is_below(path, to), "paths of a move")
+        found["moves"] = [(to, path)] if op == "rename" else [(to, path), (path, to)]
+    need(source is None or found["moves"], "source")
+    if op in ("put", "accept"):
+        found["content"] = content(r)
+    need(op != "mkdir" or r.uint(4) <= 0o7777, "mode")
+    return found
+
+
+def transaction(data: bytes, log: Checkpoint) -> dict | None:
+    """Section 2: a signed transaction about a file, or a coinbase. None for any other entry."""
+    r = Reader(data)
+    try:
+        need(r.uint(1) == 1, "version")
+        chain, envelope = r.take(32), r.uint(1)
+        if envelope == 2:
+            found = {"op": "coinbase", "height": r.uint(8), "block": r.take(32), "state": r.take(32)}
+            r.take(20 + 8)
+        else:
+            author, _sequence, time, _salt = r.take(64), r.uint(8), r.uint(8), r.take(16)
+            need(envelope == 0 and r.uint(1) == 3, "not about a file")
+            found = {**change(r), "time": time, "txid": leaf_hash(data)}
+            r.take(64)
+        r.end()
+    except Refused:
+        return None
+    if envelope == 0:
+        check_signature(author, data[:-64], data[-64:])
+    need(log.origin == f"wizefs.invalid/{chain.hex()}", "another chain")
+    return found
+
+
+def takes_away(said: dict, path: bytes) -> bool:
+    """Section 8, "The file is gone"."""
+    if said["content"]:
+        return path != said["path"] and is_below(path, said["path"])
+    gone = [said["path"]] if said["op"] in ("remove", "rmdir") else [old for _, old in said["moves"]]
+    return any(is_below(path, folder) for folder in gone)
 
 
 def check_signature(author, message, signature):
@@ -107,23 +132,6 @@ def check_signature(author, message, signature):
         key.verify(encode_dss_signature(low, high), b"wizefs tx v1\x00" + message, ec.ECDSA(hashes.SHA256()))
     except (InvalidSignature, ValueError) as error:
         raise Refused("author's signature") from error
-
-
-def proven(text, vkey):
-    """Section 8, first kind: log index, txid, transaction, checkpoint."""
-    head, _, note = text.partition("\n\n")
-    lines = head.split("\n")
-    need(lines[0] == "c2sp.org/tlog-proof@v1" and len(lines) > 2, "first line")
-    need(lines[1].startswith("extra ") and lines[2].startswith("index "), "extra and index")
-    entry, index = b64(lines[1][6:]), number(lines[2][6:])
-    path = [b64(line) for line in lines[3:]]
-    need(all(len(p) == 32 for p in path), "hash length")
-    size, root = check_note(note, vkey)
-    txid = leaf_hash(entry)
-    need(root_from_path(index, size, txid, path) == root, "log root")
-    chain, said = transaction(entry)
-    need(note.startswith(f"wizefs.invalid/{chain.hex()}\n"), "another chain")
-    return index, txid, said, (size, root)
 
 
 def bit(key, at):
@@ -164,87 +172,77 @@ def rows_of(lines):
     return rows
 
 
-def bucket_is_open(value):
-    r = Reader(value)
+class State:
+    """Section 8: what all proofs of the state have. `words` begin the lines that say what the proof is about."""
+
+    def __init__(self, text: str, *words: str) -> None:
+        head, _, rest = text.partition("\n\n")
+        first, *lines = head.split("\n")
+        fields = [line.partition(" ") for line in lines[: len(words) + 1]]
+        need(first == "wizefs.invalid/state-proof@v1" and [field[0] for field in fields] == ["block", *words], "first lines")
+        self.block, self.subject = number(fields[0][2]), [field[2] for field in fields[1:]]
+        self.rows = rows_of(lines[len(fields) :])
+        entry, self.log = included(rest)
+        coinbase = transaction(entry, self.log)
+        need(coinbase and coinbase["op"] == "coinbase" and coinbase["height"] == self.block + 1, "coinbase")
+        self.root = coinbase["state"]
+
+    def value_of(self, row: bytes) -> bytes | None:
+        """The value of the next row, which must be this one."""
+        need(self.rows and self.rows[0][0] == row, "a row is missing")
+        return check_row(*self.rows.pop(0), self.root)
+
+    def end(self) -> None:
+        need(not self.rows, "more rows")
+
+
+def id_of(digits: str) -> bytes:
+    need(len(digits) == 64 and not digits.strip("0123456789abcdef"), "id")
+    return bytes.fromhex(digits)
+
+
+def bucket_is_open(value: bytes | None) -> bool:
+    r = Reader(value or b"")
     need(r.uint(1) == 1, "bucket")
-    r.bytes(), r.uint(1), r.take(64), r.opt(lambda: r.uint(4))
-    closed = r.uint(1)
+    _name, kind, _owner, _mode, closed = r.bytes(), r.uint(1), r.take(64), r.opt(lambda: r.uint(4)), r.uint(1)
     r.end()
+    need(1 <= kind <= 4 and closed <= 1, "bucket")
     return closed == 0
 
 
-def entry_of(value):
-    """Section 6, `entry`: the transaction that recorded the content, and a directory's id."""
+def entry_of(value: bytes) -> dict:
+    """Section 6, `entry`. `txid` is the transaction that recorded the content."""
     r = Reader(value)
     need(r.uint(1) == 1, "entry")
     txid, kind = r.take(32), r.uint(1)
+    need(kind <= 1, "entry")
     if kind == 1:
-        directory = r.take(32)
-        r.opt(lambda: r.uint(4))
-        r.end()
-        return txid, directory
-    need(kind == 0, "entry")
-    put = r.opt(lambda: r.take(32))
-    r.uint(1), content(r), r.take(4 + 4 + 4 + 8 + 1)
+        found = {"txid": txid, "kind": "folder", "id": r.take(32), "mode": r.opt(lambda: r.uint(4))}
+    else:
+        found = {"txid": r.opt(lambda: r.take(32)) or txid, "cause": known(CAUSES, r.uint(1)), **content(r)}
     r.end()
-    return put or txid, None
+    return found
 
 
-def standing(text, vkey):
-    """Section 8, state proofs: block, bucket, path, checkpoint, and the transaction of the content there or none."""
-    head, mark, rest = text.partition("\n\n")
-    need(mark, "no empty line")
-    lines = head.split("\n")
-    need(lines[0] == "wizefs.invalid/state-proof@v1" and len(lines) > 4, "first line")
-    fields = [line.partition(" ") for line in lines[1:4]]
-    need([field[0] for field in fields] == ["block", "bucket", "path"], "fields")
-    block, path = number(fields[0][2]), b64(fields[2][2])
-    need(len(fields[1][2]) == 64 and not fields[1][2].strip("0123456789abcdef"), "bucket")
-    bucket = bytes.fromhex(fields[1][2])
-    _, _, coinbase, checkpoint = proven(rest, vkey)
-    need(coinbase["op"] == "coinbase" and coinbase["height"] == block + 1, "coinbase")
-    rows = rows_of(lines[4:])
-    values = [check_row(*row, coinbase["state"]) for row in rows]
-    need(rows[0][0] == b"b" + bucket, "the bucket's row")
-    found, used = None, 1
-    if values[0] is not None and bucket_is_open(values[0]):
-        directory = bucket
-        for place, name in enumerate(path.split(b"/"), 1):
-            need(directory is not None and place < len(rows), "rows")
-            need(rows[place][0] == b"e" + bucket + directory + name, "an entry's row")
-            used, found, directory = place + 1, None, None
-            if values[place] is None:
-                break
-            found, directory = entry_of(values[place])
-            if directory is None and place < path.count(b"/") + 1:
-                found = None
-                break
-    need(used == len(rows), "more rows")
-    return block, bucket, path, checkpoint, found
+def standing(text: str) -> tuple[State, bytes, bytes, dict | None]:
+    """Section 8, "Proof of the state": the proof, the bucket, the path, and the entry there."""
+    state = State(text, "bucket", "path")
+    bucket, path = id_of(state.subject[0]), path_of(b64(state.subject[1]))
+    need(path, "the root")
+    entry = {"kind": "folder", "id": bucket} if bucket_is_open(state.value_of(b"b" + bucket)) else None
+    for name in path.split(b"/"):
+        value = state.value_of(b"e" + bucket + entry["id"] + name) if entry and entry["kind"] == "folder" else None
+        entry = None if value is None else entry_of(value)
+    state.end()
+    return state, bucket, path, entry
 
 
-def check(file, proof, state_proof, vkey):
-    _, txid, said, checkpoint = proven(proof, vkey)
-    need(said["op"] != "coinbase", "a coinbase")
-    if "content" in said:
-        need(said["content"][0] == "file" and said["content"][2], "no hashed file")
-        need(said["content"][1:2] == (len(file),) and said["content"][2][1] == sha256(file), "another content")
-    block, bucket, path, beside, found = standing(state_proof, vkey)
-    need(beside == checkpoint, "another checkpoint")
-    need((bucket, path) == (said["bucket"], said["path"]), "another path")
-    stands = "absent" if found is None else "current" if found == txid else "replaced"
-    return f"ok {said['op']} {path.decode()} {stands} {block}"
-
-
-def main():
-    text = lambda name: open(name, encoding="utf-8", newline="").read()
-    vkey, file, proof = text(sys.argv[1]).strip(), open(sys.argv[2], "rb").read(), text(sys.argv[3])
-    for name in sys.argv[4:]:
-        try:
-            print(check(file, proof, text(name), vkey))
-        except (Refused, UnicodeDecodeError) as why:
-            print(f"refused: {why}")
-
-
-if __name__ == "__main__":
-    main()
+def is_stated(entry: dict | None, path: bytes, said: dict) -> bool:
+    """Section 8, "The file is the current version" and "The file is gone"."""
+    if entry is None:
+        return takes_away(said, path)
+    if entry["txid"] != said["txid"]:
+        return False
+    if entry["kind"] != "folder":
+        return said["content"] is not None
+    return entry["mode"] is not None if said["op"] == "mkdir" else any(new == path for new, _ in said["moves"])

@@ -1,126 +1,183 @@
-"""Checks C2SP tlog-proof files, written from c2sp.org/tlog-proof, /tlog-checkpoint, /signed-note and RFC 6962/9162 alone.
+"""Compares a file with proofs, written from docs/FORMAT.md and the texts that it names. It shares no code with wizefs.
 
-usage: proof_checker.py VKEY CONTENT PROOF...
-Prints `ok` or `refused: why` for each proof: that the log's key signed a checkpoint of a log whose entry at the stated
-index is the extra data, and that the extra data holds the SHA-256 of CONTENT. A proof of ownership goes to token_checker.py.
+usage: proof_checker.py [--json] [--open OPEN] KEYS FILE PROOF...
+KEYS has verifier keys or a policy, and is - for none. A PROOF may be a page from the interface. PROOF.state is read if it exists.
+Prints a line for each proof: `ok` if the file matches and the signer is trusted, and otherwise `refused: why`. What `ok` does not
+stand for goes to standard error. With --json, the line has all of it, with the verdict of FORMAT.md. Slices are not read.
 """
-import base64
-import hashlib
+import argparse
+import codecs
+import json
+import os
+import re
 import sys
+from pathlib import Path
+from typing import NamedTuple
 
-from cryptography.exceptions import InvalidSignature
-from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PublicKey
+from blake3_hash import blake3
+from c2sp_log import Checkpoint, Refused, b64, checkpoint, continues, growth, included, need
+from c2sp_policy import Policy
+from format_checker import is_stated, sha256, standing, transaction
+from token_checker import ownership
+
+OPENING = "wizefs.invalid/opened-content@v1\n"
+WITHOUT_CONTENT = {"mkdir": "folder", "remove": "nothing", "rmdir": "nothing", "rename": "moved", "exchange": "unknown"}
+REFUSALS = {"differs": "another content", "missing": "the file does not exist", "uncompared": "nothing was compared"}
 
 
-class Refused(Exception):
-    pass
-
-
-def need(condition, why):
-    if not condition:
-        raise Refused(why)
-
-
-def b64(text):
+def decoded(data: bytes) -> str:
+    """Section 8, "Saved forms"."""
+    even, odd = data[::2].count(0), data[1::2].count(0)
+    if data.startswith(codecs.BOM_UTF16_LE) or (even == 0 and 4 * odd > len(data)):
+        return data.decode("utf-16-le", "replace")
+    if data.startswith(codecs.BOM_UTF16_BE) or (odd == 0 and 4 * even > len(data)):
+        return data.decode("utf-16-be", "replace")
     try:
-        raw = base64.b64decode(text, validate=True)
-    except ValueError as error:
-        raise Refused("base64") from error
-    need(base64.b64encode(raw).decode() == text, "base64 is not canonical")
-    return raw
+        return data.decode()
+    except UnicodeDecodeError:
+        return data.decode("cp1252", "replace")
 
 
-def number(text):
-    need(text.isascii() and text.isdigit() and (text == "0" or text[0] != "0"), "number")
-    return int(text)
+def tidy(text: str) -> str:
+    lines = "\n".join(line.strip(" \t\u00a0\ufeff") for line in re.split("\r\n|\r|\n", text)).strip("\n")
+    return re.sub("\n{3,}", "\n\n", lines) + "\n" if lines else ""
 
 
-def leaf_hash(entry):
-    return hashlib.sha256(b"\x00" + entry).digest()
+def read(path: str) -> str:
+    return tidy(decoded(Path(path).read_bytes()))
 
 
-def node_hash(left, right):
-    return hashlib.sha256(b"\x01" + left + right).digest()
+def texts(path: str) -> tuple[str, str, str]:
+    """The proof, the state proof and the opening. A missing one is empty."""
+    text = read(path)
+    tag = text.startswith("<") and re.search(r'id="given"( data-proof=".*?")>', text, re.DOTALL)
+    if not tag:
+        return text, read(path + ".state") if os.path.exists(path + ".state") else "", ""
+    unescaped = lambda value: re.sub(r"&#(\d{1,5});", lambda code: chr(int(code[1])), value)
+    found = {name: tidy(unescaped(value)) for name, value in re.findall(r' data-(\w+)="([^"]*)"', tag[1])}
+    proof, state, opening = (found.get(name, "") for name in ("proof", "state", "open"))
+    return proof or state, state, opening
 
 
-def root_from_path(index, size, leaf, path):
-    """RFC 9162 section 2.1.3.2."""
-    need(index < size, "index is not in the log")
-    fn, sn, r = index, size - 1, leaf
-    for p in path:
-        need(sn != 0, "path too long")
-        if fn & 1 or fn == sn:
-            r = node_hash(p, r)
-            while not fn & 1 and fn != 0:
-                fn >>= 1
-                sn >>= 1
-        else:
-            r = node_hash(r, p)
-        fn >>= 1
-        sn >>= 1
-    need(sn == 0, "path too short")
-    return r
+class Claim(NamedTuple):
+    log: Checkpoint
+    subject: dict
+    """What the proof says was there: its `kind`, and what belongs to that."""
+    facts: dict
 
 
-def check_note(note, vkey):
-    """The origin, size and root of a checkpoint that `vkey` signed."""
-    name, key_id, encoded = vkey.split("+", 2)
-    key = b64(encoded)
-    need(key[0] == 1 and len(key) == 33, "not an Ed25519 key")
-    expected = hashlib.sha256(name.encode() + b"\n\x01" + key[1:]).digest()[:4]
-    need(expected.hex() == key_id, "key id")
-    body, _, signatures = note.rpartition("\n\n")
-    need(body and signatures.endswith("\n"), "not a signed note")
-    body += "\n"
-    signed = False
-    for line in signatures[:-1].split("\n"):
-        need(line.startswith("\u2014 ") and line.count(" ") == 2, "signature line")
-        _, who, blob = line.split(" ")
-        raw = b64(blob)
-        if who == name and raw[:4] == expected:
-            try:
-                Ed25519PublicKey.from_public_bytes(key[1:]).verify(raw[4:], body.encode())
-            except InvalidSignature as error:
-                raise Refused("signature") from error
-            signed = True
-    need(signed, "not signed by the key")
-    origin, size, root = body.split("\n")[:3]
-    need(origin == name, "origin")
-    root = b64(root)
-    need(len(root) == 32, "root")
-    return number(size), root
+def claim_of(proof: str, state_proof: str) -> Claim:
+    """A new kind of proof is added here, and in `compare`."""
+    if proof.startswith("old "):
+        size, path, log = growth(proof)
+        return Claim(log, {"kind": "checkpoint", "size": size, "path": path}, {})
+    if re.match("wizefs.invalid/state-proof.*\n.*\ntoken ", proof):
+        state, digest, owned = ownership(proof)
+        return Claim(state.log, {"kind": "token", "sha256": digest}, {"owned": owned})
+    if proof.startswith("wizefs.invalid/state-proof"):
+        state, _, _, entry = standing(proof)
+        facts = {"cause": entry and entry.get("cause"), "standing": "current" if entry else "absent"}
+        return Claim(state.log, entry or {"kind": "nothing"}, facts)
+    data, log = included(proof)
+    said = transaction(data, log)
+    if said is None or said["op"] == "coinbase":
+        return Claim(log, {"kind": "unknown"}, {})
+    facts = {"op": said["op"], "cause": said["cause"], "time_by_the_owners_clock": said["time"]}
+    if not state_proof:
+        return Claim(log, said["content"] or {"kind": WITHOUT_CONTENT[said["op"]]}, facts)
+    state, bucket, path, entry = standing(state_proof)
+    need(state.log[:3] == log[:3], "another checkpoint")
+    need(bucket == said["bucket"] and is_stated(entry, path, said), "another version")
+    subject = (said["content"] or entry) if entry else {"kind": "nothing"}
+    return Claim(log, subject, {**facts, "standing": "current" if entry else "absent"})
 
 
-def check(text, vkey, digest):
-    head, _, note = text.partition("\n\n")
-    lines = head.split("\n")
-    need(lines[0] == "c2sp.org/tlog-proof@v1", "first line")
-    need(len(lines) > 2 and lines[1].startswith("extra ") and lines[2].startswith("index "), "extra and index")
-    entry, index = b64(lines[1][6:]), number(lines[2][6:])
-    path = [b64(line) for line in lines[3:]]
-    need(all(len(p) == 32 for p in path), "hash length")
-    size, root = check_note(note, vkey)
-    need(root_from_path(index, size, leaf_hash(entry), path) == root, "root")
-    need(digest in entry, "another content")
-
-
-def main():
-    vkey = open(sys.argv[1], encoding="utf-8").read().strip()
-    digest = hashlib.sha256(open(sys.argv[2], "rb").read()).digest()
-    for name in sys.argv[3:]:
+def is_content(claim: Claim, data: bytes, salt: bytes | None, policy: Policy) -> bool:
+    subject = claim.subject
+    if subject["kind"] == "token":
+        return sha256(data) == subject["sha256"]
+    if subject["kind"] == "checkpoint":
         try:
-            with open(name, encoding="utf-8", newline="") as proof:
-                text = proof.read()
-            if text.startswith("wizefs.invalid/state-proof"):
-                import token_checker  # Only here, because it builds on this file.
+            old = checkpoint(tidy(decoded(data)))
+            policy.signer(old)
+        except Refused:
+            return False
+        return old.size == subject["size"] and continues(old, claim.log, subject["path"])
+    first, second = subject["hashes"]
+    is_encrypted = subject["kind"] == "encrypted"
+    if is_encrypted and salt and sha256(b"wizefs commitment v1\0", salt, sha256(data)) == second:
+        return True
+    return len(data) == subject["size"] and (is_encrypted or sha256(data) == second) and blake3(data) == first
 
-                print(token_checker.verdict(text, vkey, digest))
-                continue
-            check(text, vkey, digest)
-            print("ok")
-        except (Refused, UnicodeDecodeError) as why:
-            print(f"refused: {why}")
+
+def compare(claim: Claim, file: str, salt: bytes | None, policy: Policy) -> str:
+    """Section 8, "Verdicts"."""
+    kind = claim.subject["kind"]
+    if kind == "unknown" or claim.subject.get("hashes", ()) is None:
+        return "uncompared"
+    try:
+        os.lstat(file)
+    except (FileNotFoundError, NotADirectoryError):
+        return "match" if kind in ("nothing", "moved") else "missing"
+    if kind == "link":
+        is_it = os.path.islink(file) and os.readlink(os.fsencode(file)) == claim.subject["target"]
+    elif kind == "folder":
+        is_it = os.path.isdir(file)
+    else:
+        is_it = kind not in ("nothing", "moved") and is_content(claim, Path(file).read_bytes(), salt, policy)
+    return "match" if is_it else "uncompared" if kind == "moved" or (kind == "encrypted" and not salt) else "differs"
+
+
+def salt_of(opening: str) -> bytes:
+    need(opening.startswith(OPENING) and len(b64(opening[len(OPENING) : -1])) == 32, "opening")
+    return b64(opening[len(OPENING) : -1])
+
+
+def verdict(args: argparse.Namespace, path: str) -> dict:
+    try:
+        policy = Policy("" if args.keys == "-" else read(args.keys))
+    except Refused as why:
+        return {"verdict": "bad-policy", "why": f"policy: {why}"}
+    try:
+        proof, state, opening = texts(path)
+        opening = read(args.open) if args.open else opening
+        claim = claim_of(proof, state)
+        signer = policy.signer(claim.log)
+        found = compare(claim, args.file, salt_of(opening) if opening else None, policy)
+    except Refused as why:
+        return {"verdict": "invalid", "why": str(why)}
+    except OSError as why:
+        return {"verdict": "missing", "why": str(why)}
+    why = REFUSALS.get(found, None if signer == "trusted" else f"signer {signer}")
+    return {"verdict": found, "why": why, "signer": signer, **claim.facts}
+
+
+def show(found: dict) -> None:
+    if found["why"]:
+        print(f"refused: {found['why']}")
+        return
+    print(f"ok {found.get('owned', '')}".strip())
+    if found.get("cause") == "foreign" or found.get("op") == "accept":
+        print("! foreign: this came from outside wizefs", file=sys.stderr)
+    if "time_by_the_owners_clock" in found:
+        print("! only the owner's clock says when", file=sys.stderr)
+
+
+def main(words: list[str]) -> None:
+    parser = argparse.ArgumentParser(usage=__doc__)
+    parser.add_argument("--json", action="store_true")
+    parser.add_argument("--open")
+    parser.add_argument("keys")
+    parser.add_argument("file")
+    parser.add_argument("proofs", nargs="+")
+    args = parser.parse_args(words)
+    for path in args.proofs:
+        found = verdict(args, path)
+        if args.json:
+            print(json.dumps(found))
+        else:
+            show(found)
 
 
 if __name__ == "__main__":
-    main()
+    main(sys.argv[1:])

@@ -322,15 +322,18 @@ fn an_independent_checker_agrees() {
     }
     let checker = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/proof_checker.py");
     let mut command = Command::new(python);
-    command.current_dir(root.outside()).args([checker, "keys", "a.bin"]).args(&files);
+    command.current_dir(root.outside()).args(["-B", checker, "keys", "a.bin"]).args(&files);
     let ran = Ran::from(command.output().unwrap()).expect(0);
     let verdicts: Vec<&str> = ran.stdout.lines().collect();
     assert_eq!((verdicts.len(), verdicts[0]), (files.len(), "ok"));
     for (verdict, file) in verdicts.iter().zip(&files).skip(1) {
         assert!(verdict.starts_with("refused"), "{}: {verdict}", file.display());
     }
-    let ran =
-        Command::new(python).current_dir(root.outside()).args([checker, "keys", "b.txt", "a.p"]).output().unwrap();
+    let ran = Command::new(python)
+        .current_dir(root.outside())
+        .args(["-B", checker, "keys", "b.txt", "a.p"])
+        .output()
+        .unwrap();
     assert_eq!(Ran::from(ran).expect(0).stdout.trim(), "refused: another content");
 }
 
@@ -341,17 +344,16 @@ fn a_stranger_with_the_format_page_agrees() {
     root.run("proof docs/sub/b.txt --state -o b.p").expect(0);
     root.run("remove a.bin docs").expect(0);
     root.run("proof docs/a.bin --state -o a.p").expect(0);
-    let checker = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/format_checker.py");
-    let said = |proof: &str, files: &[String]| {
+    let checker = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/proof_checker.py");
+    let said = |file: &str, proofs: &[String]| {
         let mut command = Command::new(python);
-        command.current_dir(root.outside()).args([checker, "keys", "b.txt", proof]).args(files);
-        let ran = Ran::from(command.output().unwrap()).expect(0);
-        ran.stdout.lines().map(str::to_owned).collect::<Vec<_>>()
+        command.current_dir(root.outside()).args(["-B", checker, "--json", "keys", file]).args(proofs);
+        Ran::from(command.output().unwrap()).expect(0).json_lines()
     };
-    let there = said("b.p", &["b.p.state".to_owned(), "a.p.state".to_owned()]);
-    assert!(there[0].starts_with("ok put sub/b.txt current "), "{there:?}");
-    assert!(there[1].starts_with("refused: "), "{there:?}");
-    assert!(said("a.p", &["a.p.state".to_owned()])[0].starts_with("ok remove a.bin absent "));
+    for (file, proof, op, standing) in [("b.txt", "b.p", "put", "current"), ("nothing", "a.p", "remove", "absent")] {
+        let found = &said(file, &[proof.to_owned()])[0];
+        assert_eq!([&found["verdict"], &found["op"], &found["standing"]], ["match", op, standing]);
+    }
     let good = fs::read(root.outside().join("b.p.state")).unwrap();
     let altered = (0..good.len()).step_by(3).map(|at| {
         let mut bytes = good.clone();
@@ -360,8 +362,10 @@ fn a_stranger_with_the_format_page_agrees() {
         format!("altered-{at}")
     });
     let files: Vec<String> = altered.collect();
-    for (verdict, file) in said("b.p", &files).iter().zip(&files) {
-        assert!(verdict.starts_with("refused: "), "{file}: {verdict}");
+    let verdicts = said("b.txt", &files);
+    assert_eq!(verdicts.len(), files.len());
+    for (verdict, file) in verdicts.iter().zip(&files) {
+        assert!(verdict["why"].is_string(), "{file}: {verdict}");
     }
 }
 

@@ -9,7 +9,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { chromium } from 'playwright-core';
 
-const program = process.env.WIZEFS ?? 'wizefs';
+export const program = process.env.WIZEFS ?? 'wizefs';
 /** Where pictures of the screens go. */
 export const pictures = process.env.WIZEFS_PICTURES ?? join(tmpdir(), 'wizefs-ui');
 mkdirSync(pictures, { recursive: true });

@@ -1,0 +1,105 @@
+"""Whom somebody trusts, written from c2sp.org/tlog-policy, /tlog-cosignature and /signed-note, and section 8 of docs/FORMAT.md."""
+import hashlib
+import re
+from typing import NamedTuple
+
+from cryptography.exceptions import InvalidSignature
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PublicKey
+
+from c2sp_log import Checkpoint, b64, need, number
+
+LOG, COSIGNER, ML_DSA = 1, 4, 6
+LENGTHS = {LOG: 32, COSIGNER: 32, ML_DSA: 1312}
+
+
+class Key(NamedTuple):
+    name: str
+    id: bytes
+    type: int
+    key: bytes
+    depth: int = 0
+
+    def has_signed(self, log: Checkpoint) -> bool:
+        """One wrong signature of this key refuses the checkpoint. Those of ML-DSA-44 cannot be checked here, and do not count."""
+        own = [raw[4:] for name, raw in log.signatures if (name, raw[:4]) == (self.name, self.id) and self.type != ML_DSA]
+        for signature in own:
+            message = log.body
+            if self.type == COSIGNER:
+                time, signature = int.from_bytes(signature[:8], "big"), signature[8:]
+                need(time < 1 << 63, "time of a cosignature")
+                message = f"cosignature/v1\ntime {time}\n{message}"
+            try:
+                Ed25519PublicKey.from_public_bytes(self.key).verify(signature, message.encode())
+            except InvalidSignature:
+                need(False, "signature")
+        return bool(own)
+
+
+class Group(NamedTuple):
+    needed: int
+    members: list["Key | Group"]
+    depth: int
+
+    def has_signed(self, log: Checkpoint) -> bool:
+        return sum(member.has_signed(log) for member in self.members) >= self.needed
+
+
+def key_of(line: str, types: tuple[int, ...]) -> Key:
+    need(line.count("+") >= 2, "not a verifier key")
+    name, key_id, encoded = line.split("+", 2)
+    typed = b64(encoded)
+    need(name and typed and typed[0] in types and len(typed) - 1 == LENGTHS[typed[0]], "type of a key")
+    need(hashlib.sha256(name.encode() + b"\n" + typed).digest()[:4].hex() == key_id, "key id")
+    return Key(name, bytes.fromhex(key_id), typed[0], typed[1:])
+
+
+class Policy:
+    """One verifier key in each line, or a tlog-policy."""
+
+    def __init__(self, text: str) -> None:
+        self.logs: list[Key] = []
+        self.members: dict[str, Key | Group] = {}
+        self.quorum: str | None = None
+        self.taken: set[object] = set()
+        is_policy = False
+        for words in (re.split("[ \t]+", line) for line in text.split("\n") if line and line[0] != "#"):
+            is_policy = is_policy or len(words) > 1
+            self.add([words[0].lower(), *words[1:]] if is_policy else ["log", *words])
+        need(self.quorum or not is_policy, "no quorum")
+
+    def once(self, *what: object) -> None:
+        need(what not in self.taken, "something appears twice")
+        self.taken.add(what)
+
+    def define(self, name: str, member: Key | Group) -> None:
+        need(name != "none" and name not in self.members and member.depth <= 16, "name or depth")
+        self.members[name] = member
+
+    def add(self, words: list[str]) -> None:
+        match words:
+            case ["log", key] | ["log", key, _]:
+                self.logs.append(key_of(key, (LOG,)))
+                self.once("log", self.logs[-1].key)
+            case ["witness", name, key] | ["witness", name, key, _]:
+                witness = key_of(key, (COSIGNER, ML_DSA))
+                self.once("witness", witness.key)
+                self.define(name, witness)
+            case ["group", name, count, *names]:
+                for member in names:
+                    need(member in self.members, "a member is not defined")
+                    self.once("member", member)
+                needed = 1 if count == "any" else len(names) if count == "all" else number(count)
+                need(0 < needed <= len(names), "threshold")
+                members = [self.members[member] for member in names]
+                self.define(name, Group(needed, members, 1 + max(member.depth for member in members)))
+            case ["quorum", name]:
+                need(self.quorum is None and (name == "none" or name in self.members), "quorum")
+                self.quorum = name
+            case _:
+                need(False, "not a line of a policy")
+
+    def signer(self, log: Checkpoint) -> str:
+        if not any(key.name == log.origin and key.has_signed(log) for key in self.logs):
+            return "unchecked"
+        quorum = self.members.get(self.quorum or "none")
+        return "trusted" if quorum is None or quorum.has_signed(log) else "too-few-witnesses"

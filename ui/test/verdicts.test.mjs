@@ -1,0 +1,50 @@
+// One set of cases, on which the command, the saved page and the Python checker must give the verdict that the case states.
+import assert from 'node:assert/strict';
+import { after, before } from 'node:test';
+import { isDeepStrictEqual } from 'node:util';
+import { Node, launch, test } from './node.mjs';
+import { ofDamage, ofForms, ofKinds, ofPolicies } from './verdicts/cases.mjs';
+import { forgedKinds, madeKinds } from './verdicts/kinds.mjs';
+import { laidOut, verifiers } from './verdicts/verifiers.mjs';
+
+let browser;
+let node;
+let kinds;
+before(async () => {
+  browser = await launch();
+  node = new Node();
+  kinds = await madeKinds(browser, node);
+});
+after(() => browser.close().finally(() => node.end()));
+
+/** What a verifier must answer. If it lacks what the case needs, it must only give no tick. */
+const expected = ({ verdict, signer, needs, file, isForeign = false }, lacks) => {
+  if (lacks.includes(needs) && (needs === 'slices' || file?.link)) return { hasTick: false };
+  return verdict === 'match'
+    ? { verdict, signer, hasTick: true, isForeign, hidesClock: false }
+    : { verdict, hasTick: false };
+};
+
+const expectAgreement = async (t, given) => {
+  const all = given.map((one) => Object.assign({ paths: laidOut(node.home, one) }, one));
+  const wrong = [];
+  for (const { name, lacks, answer } of verifiers(browser, node)) {
+    // A browser gives a page no folder. check.test.mjs shows what the page says to one.
+    const cases = all.filter(({ file, needs }) => !(file?.folder && lacks.includes(needs)));
+    const answers = await answer(cases);
+    cases.forEach((one, at) => {
+      const wanted = expected(one, lacks);
+      const found = Object.fromEntries(Object.keys(wanted).map((key) => [key, answers[at][key]]));
+      if (!isDeepStrictEqual(found, wanted)) wrong.push(`${name}: ${one.name}: ${JSON.stringify({ found, wanted })}`);
+    });
+  }
+  t.diagnostic(`${all.length} cases`);
+  assert.ok(wrong.length === 0, wrong.join('\n'));
+};
+
+test('all verifiers agree on each proof that wizefs makes', (t) => expectAgreement(t, ofKinds(kinds)));
+test('all verifiers agree on other entries of a log, and on unknown ones', (t) =>
+  expectAgreement(t, ofKinds(forgedKinds())));
+test('all verifiers agree on keys, witnesses and quorums', (t) => expectAgreement(t, ofPolicies(kinds)));
+test('all verifiers refuse a damaged proof', (t) => expectAgreement(t, ofDamage(kinds)));
+test('all verifiers read texts as people save them', (t) => expectAgreement(t, ofForms(kinds)));

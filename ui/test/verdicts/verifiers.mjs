@@ -1,0 +1,134 @@
+// Gives cases to the three verifiers, and reads their answers: the verdict, and for a match the signer and the warnings.
+import assert from 'node:assert/strict';
+import { execFileSync, spawnSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { open, program } from '../node.mjs';
+
+const NAMES = { proof: 'p', state: 'p.state', open: 'p.open', policy: 'keys', slice: 'p.slice' };
+
+/** Write the files of a case into a new folder. Returns their paths. That of the file may lead to nothing. */
+export const laidOut = (home, { texts, slice, file }) => {
+  const folder = mkdtempSync(join(home, 'case-'));
+  const paths = { file: join(folder, 'given') };
+  for (const [part, content] of Object.entries({ ...texts, slice })) {
+    if (content !== undefined) writeFileSync((paths[part] = join(folder, NAMES[part])), content);
+  }
+  if (typeof file === 'string' || Buffer.isBuffer(file)) writeFileSync(paths.file, file);
+  else if (file?.folder) mkdirSync(paths.file);
+  else if (file) {
+    writeFileSync(join(folder, file.link), 'what the link leads to');
+    symlinkSync(file.link, paths.file);
+  }
+  return paths;
+};
+
+/** What a text for people says beside its verdict. */
+const warnings = (text) => ({
+  hasTick: text.includes('✓'),
+  isForeign: text.includes('from outside wizefs'),
+  hidesClock: /\d\d:\d\d:\d\d/.test(text) && !text.includes("owner's clock"),
+});
+
+const COMMAND_FAILURES = [
+  [26, /nothing was compared/, 'uncompared'],
+  [26, /differs from the proven|, but \S+ (exists|is not)|does not continue/, 'differs'],
+  [26, /does not exist/, 'missing'],
+  [26, /./, 'invalid'],
+  [11, /given: No such file/i, 'missing'],
+  [2, /keys: line \d+/, 'bad-policy'],
+];
+
+const byCommand = (node, { range, paths }) => {
+  const options = Object.entries({ proof: paths.proof, policy: paths.policy, open: paths.open, range });
+  const words = options.flatMap(([name, value]) => (value ? [`--${name}`, value] : []));
+  const env = { ...node.env, WIZEFS_ROOT: join(node.home, 'no root') };
+  const { status, stdout, stderr } = spawnSync(program, ['verify', paths.file, ...words], { env, encoding: 'utf8' });
+  const failure = COMMAND_FAILURES.find(([code, text]) => code === status && text.test(stderr));
+  const verdict = status === 0 || status === 27 ? 'match' : (failure?.[2] ?? `${status}: ${stderr}`);
+  const untrusted = stderr.includes('too few witnesses') ? 'too-few-witnesses' : 'unchecked';
+  return { verdict, signer: status === 0 ? 'trusted' : untrusted, ...warnings(stdout) };
+};
+
+/** One process answers all cases, because Python starts slowly. */
+const byPython = (cases) => {
+  // The second one has the modules of Debian's packages, even if the first one is a different Python.
+  const python = ['python3', '/usr/bin/python3'].find(
+    (name) => spawnSync(name, ['-c', 'import cryptography']).status === 0,
+  );
+  assert.ok(python, 'python3 with the package cryptography is required');
+  const calls = cases.map(({ paths }) => [
+    '--json',
+    ...(paths.open ? ['--open', paths.open] : []),
+    paths.policy ?? '-',
+    paths.file,
+    paths.proof,
+  ]);
+  const script = 'import json, sys, proof_checker\nfor words in json.load(sys.stdin): proof_checker.main(words)';
+  const cwd = fileURLToPath(new URL('../../../tests/it', import.meta.url));
+  const printed = execFileSync(python, ['-B', '-c', script], { cwd, input: JSON.stringify(calls), encoding: 'utf8' });
+  return printed
+    .trim()
+    .split('\n')
+    .map((line) => {
+      const { verdict, signer, cause, op } = JSON.parse(line);
+      return {
+        verdict,
+        signer,
+        hasTick: verdict === 'match',
+        isForeign: cause === 'foreign' || op === 'accept',
+        hidesClock: false,
+      };
+    });
+};
+
+/** Give files to a checker page. Returns the verdict, the signer and the text of each row. */
+export const rowsAfter = async (page, files) => {
+  await page.setInputFiles('#proof-files', files);
+  await page.waitForFunction(() => document.querySelector('.verdict').hasChildNodes());
+  return page.evaluate(() =>
+    [...document.querySelectorAll('.verdict [data-verdict]')].map(({ dataset: { verdict, signer }, textContent }) => ({
+      verdict,
+      signer,
+      text: textContent,
+    })),
+  );
+};
+
+export const startOver = (page) => page.evaluate(() => document.querySelector('#checker > button').click());
+
+const byPage = async (page, { file, paths: { file: path, ...parts } }) => {
+  await startOver(page);
+  const rows = await rowsAfter(page, [...(file === null ? [] : [path]), ...Object.values(parts)]);
+  const said = warnings(rows.map(({ text }) => text).join('\n'));
+  // A policy that cannot be read has a row of its own. The file is still compared, but nobody is trusted.
+  const isBadPolicy =
+    rows.some(({ verdict }) => verdict === 'badPolicy') && rows.every(({ signer }) => signer !== 'trusted');
+  if (isBadPolicy) return { verdict: 'bad-policy', hasTick: false };
+  return { verdict: rows.map(({ verdict }) => verdict).join(' and '), signer: rows[0].signer, ...said };
+};
+
+export const checkerPage = (browser, node) => {
+  const path = join(mkdtempSync(join(node.home, 'page-')), 'check.html');
+  node.run('ui', '--save-checker', path);
+  return open(browser, pathToFileURL(path).href);
+};
+
+/** Each verifier, with what it does not support, and its answers to some cases. */
+export const verifiers = (browser, node) => [
+  { name: 'command', lacks: [], answer: (cases) => cases.map((one) => byCommand(node, one)) },
+  { name: 'Python checker', lacks: ['slices'], answer: byPython },
+  {
+    name: 'page',
+    lacks: ['slices', 'links and folders'],
+    answer: async (cases) => {
+      const page = await checkerPage(browser, node);
+      const answers = [];
+      for (const one of cases) answers.push(await byPage(page, one));
+      assert.deepEqual(page.problems, []);
+      await page.context().close();
+      return answers;
+    },
+  },
+];
