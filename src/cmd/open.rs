@@ -60,11 +60,17 @@ impl Args {
         sealed.or_else(|error| Sealed::read(Box::new(Cursor::new(self.as_text().ok_or(error)?)), HEADER_BYTES))
     }
 
-    /// The output of `age --armor` as somebody has saved it: in another encoding, or with blanks and empty lines.
+    /// The output of `age --armor` as somebody has saved it: in another encoding, or with empty lines before it.
     fn as_text(&self) -> Option<String> {
         let mut bytes = Vec::new();
         self.input().ok()?.take(TEXT_BYTES).read_to_end(&mut bytes).ok()?;
-        Some(text_file::tidy(&bytes))
+        Some(text_file::decode(&bytes).ok()?.trim_start().to_owned())
+    }
+
+    /// Whether it is armor with blanks around a line, which the format of age forbids.
+    fn has_blanks(&self) -> bool {
+        let armor = self.as_text().filter(|text| text.starts_with("-----BEGIN AGE"));
+        armor.is_some_and(|text| text.trim_end().lines().any(|line| line != line.trim()))
     }
 
     fn is_to_stdout(&self) -> bool {
@@ -78,6 +84,10 @@ impl Args {
 /// [`Kind::Unauthorised`] if it is sealed for somebody else; [`Kind::Passphrase`]; [`Kind::Damaged`]; [`Kind::FileExists`].
 pub fn run(context: &Context, args: &Args) -> Result<u8> {
     open(context, args).map_err(|error| match error.kind {
+        Kind::Damaged if args.has_blanks() => {
+            let text = format!("cannot open {}: it has blanks at the beginning or end of a line", args.file.display());
+            Error::new(Kind::Damaged, text).hint("remove them, because the format of age allows none")
+        }
         Kind::Damaged | Kind::Unauthorised | Kind::Untrusted => {
             Error { message: format!("cannot open {}: {}", args.file.display(), error.message), ..error }
         }

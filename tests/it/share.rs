@@ -66,9 +66,10 @@ fn age_opens_what_is_shared_and_the_other_way() {
         );
         assert!(shell(&root, &line).expect(0).stderr.contains("not signed"));
     }
-    let with_blanks = r#"age --armor -r "$(age-keygen -y bob.key)" <plan.pdf | sed 's/.*/ & \r/' >in.age
-        sed 's/.*/ & \r/' bob.key >saved.key; wizefs open in.age - -i saved.key | cmp - plan.pdf"#;
-    shell(&root, with_blanks).expect(0);
+    let saved_key = r"sed 's/.*/ & \r/' bob.key >saved.key; wizefs open plan.age - -i saved.key | cmp - plan.pdf";
+    shell(&root, saved_key).expect(0);
+    let with_blanks = shell(&root, "sed 's/$/ /' in.age >mailed.age; wizefs open mailed.age -").expect(26);
+    assert!(with_blanks.stderr.contains("it has blanks"), "{with_blanks:?}");
     let part = "wizefs contact add bob $(age-keygen -y bob.key); wizefs share docs/plan.pdf bob --range 7-10 -o - | age -d -i bob.key";
     assert_eq!(shell(&root, part).expect(0).stdout, "plan");
     assert_eq!(root.run("share --json").expect(0).json()["messages"].as_array().unwrap().len(), 2);
