@@ -26,6 +26,8 @@ pub struct FileHandle {
     pub pid: u32,
     /// Whether it was flushed after its last write. Writes that the kernel does itself are not counted.
     pub flushed: AtomicBool,
+    /// Shared by the writes that are on their way. A flush waits for them, because it lets the content be recorded.
+    pub(crate) writes: RwLock<()>,
     /// Number of [`SyncErrors`](crate::sync_errors::SyncErrors) when it was opened, or when its program last got one.
     sync_errors_seen: AtomicU64,
 }
@@ -35,7 +37,15 @@ impl FileHandle {
     pub(crate) fn new(inode: &Arc<Inode>, file: Option<File>, flags: i32, pid: u32) -> Self {
         let file = file.map_or_else(OnceLock::new, OnceLock::from);
         let sync_errors_seen = AtomicU64::new(inode.sync_errors.0.load(Ordering::Acquire));
-        Self { inode: inode.clone(), file, flags, pid, flushed: AtomicBool::new(false), sync_errors_seen }
+        Self {
+            inode: inode.clone(),
+            file,
+            flags,
+            pid,
+            flushed: AtomicBool::new(false),
+            writes: RwLock::new(()),
+            sync_errors_seen,
+        }
     }
 
     /// `fsync`, or `fdatasync`. An error is returned once on each handle that is open when it occurs.

@@ -6,6 +6,7 @@ use crate::handle::FileHandle;
 use crate::privilege::without_fsetid;
 use crate::settle::Outcome;
 use crate::vfs::{CopyRange, Durability, Fh, NODE};
+use parking_lot::RwLockReadGuard;
 use rustix::fs::FallocateFlags;
 use rustix::io::{Errno, ReadWriteFlags};
 use std::fs::File;
@@ -50,7 +51,7 @@ impl LoopbackFs {
         write: impl FnOnce(&File) -> FsResult<()>,
     ) -> FsResult<usize> {
         let handle = self.files.get(fh)?;
-        self.written_again(&handle)?;
+        let _writing = self.begin_change(&handle)?;
         let file = handle.file()?;
         if drop_set_id {
             // A request before this write has already cleared the bit that depends on the groups of the writer.
@@ -58,6 +59,12 @@ impl LoopbackFs {
         }
         write(file)?;
         Ok(data.len())
+    }
+
+    /// The content is about to change through `handle`. It is not recorded until the result is dropped.
+    fn begin_change<'a>(&self, handle: &'a FileHandle) -> FsResult<RwLockReadGuard<'a, ()>> {
+        let writing = handle.writes.read();
+        self.written_again(handle).map(|()| writing)
     }
 
     /// A flushed handle is written again, through a duplicate descriptor or a mapping that outlives the `close`.
@@ -75,6 +82,7 @@ impl LoopbackFs {
     /// Handle a `close(2)` of one descriptor. A file can have several.
     pub(super) fn flushed(&self, handle: &FileHandle) -> FsResult<()> {
         if handle.writable() {
+            let _no_write = handle.writes.write();
             // Count it under the lock, before `written_again` can see the mark and remove it.
             let mut writing = handle.inode.writing.lock();
             writing.flushed += u32::from(!handle.flushed.swap(true, Ordering::AcqRel));
@@ -119,7 +127,7 @@ impl LoopbackFs {
 
     pub(super) fn allocate(&self, fh: Fh, mode: FallocateFlags, offset: u64, len: u64) -> FsResult<()> {
         let handle = self.files.get(fh)?;
-        self.written_again(&handle)?;
+        let _writing = self.begin_change(&handle)?;
         let file = handle.file()?;
         Ok(without_fsetid(|| rustix::fs::fallocate(file, mode, offset, len))?)
     }
@@ -127,7 +135,7 @@ impl LoopbackFs {
     pub(super) fn copy(&self, range: CopyRange) -> FsResult<usize> {
         let (from, mut from_at) = (self.files.get(range.from.0)?, range.from.1);
         let (to, mut to_at) = (self.files.get(range.to.0)?, range.to.1);
-        self.written_again(&to)?;
+        let _writing = self.begin_change(&to)?;
         let len = usize::try_from(range.len).unwrap_or(usize::MAX).min(i32::MAX as usize);
         let (from, to) = (from.file()?, to.file()?);
         let copy = || rustix::fs::copy_file_range(from, Some(&mut from_at), to, Some(&mut to_at), len);
