@@ -5,12 +5,13 @@
 
 use crate::error::{FsError, FsResult};
 use crate::owner_access::granted;
+use crate::procfs::through_procfs;
 use parking_lot::Mutex;
 use rustix::fs::{CWD, Mode, OFlags};
 use rustix::io::Errno;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use std::fs::File;
-use std::os::fd::{AsFd, AsRawFd, OwnedFd};
+use std::os::fd::{AsFd, OwnedFd};
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -82,12 +83,6 @@ pub(crate) fn with_reserve<T>(mut open: impl FnMut() -> FsResult<T>) -> FsResult
         }
         opened => opened,
     }
-}
-
-/// Call `act` with the procfs path of the file behind `fd`, which works for a nameless file too. The path contains the number of
-/// the descriptor, so `fd` must stay open until `act` returns.
-pub fn through_procfs<T>(fd: impl AsFd, act: impl FnOnce(&Path) -> T) -> T {
-    act(Path::new(&format!("/proc/self/fd/{}", fd.as_fd().as_raw_fd())))
 }
 
 /// Open the file behind `fd` (which may be `O_PATH`) again with `flags`.

@@ -4,10 +4,11 @@
 #[doc(hidden)]
 pub use self::LeaseAnswer as Asked;
 
-pub use crate::descriptors::{reopen, reopen_noatime, through_procfs};
+pub use crate::descriptors::{reopen, reopen_noatime};
 use crate::error::{FsError, FsResult};
 use crate::inode::Inode;
 use crate::owner_access::granted;
+pub use crate::procfs::through_procfs;
 use crate::stat::{Kind, Stat};
 use parking_lot::RwLock;
 use rustix::fs::{Mode, OFlags};

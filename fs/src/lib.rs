@@ -32,6 +32,7 @@ pub mod meter;
 mod noatime;
 mod owner_access;
 mod privilege;
+mod procfs;
 pub mod read_only;
 pub mod recorder;
 pub mod recover;

@@ -4,14 +4,12 @@
 //! grants itself the missing bits for one system call. Programs gain nothing, because the kernel checks their requests against the
 //! real bits.
 
-use crate::descriptors::through_procfs;
 use crate::error::FsResult;
-use crate::privilege::is_in_group;
-use crate::stat::{Kind, Stat};
-use crate::vfs::Caller;
+use crate::procfs::through_procfs;
 use parking_lot::ReentrantMutex;
-use rustix::fs::Mode;
+use rustix::fs::{FileType, Mode};
 use rustix::io::Errno;
+use rustix::process::{Gid, getegid, geteuid, getgroups};
 use std::cell::Cell;
 use std::fs::Permissions;
 use std::io::ErrorKind;
@@ -45,19 +43,21 @@ struct Grant<'a> {
 impl<'a> Grant<'a> {
     /// `None` if the owner lacks nothing, or the node cannot change the bits and restore them.
     fn begin(fd: BorrowedFd<'a>) -> Option<Self> {
-        let stat = Stat::of_fd(fd).ok()?;
-        let needed = match stat.kind {
-            Kind::Directory => 0o700,
-            Kind::File => 0o600,
+        let stat = rustix::fs::fstat(fd).ok()?;
+        let mode = stat.st_mode & 0o7777;
+        let needed = match FileType::from_raw_mode(stat.st_mode) {
+            FileType::Directory => 0o700,
+            FileType::RegularFile => 0o600,
             _ => return None,
         };
-        let node = Caller::of_process();
+        let group = Gid::from_raw(stat.st_gid);
+        let is_member = || group == getegid() || getgroups().is_ok_and(|groups| groups.contains(&group));
         // chmod clears the set-group-id bit for a user outside the group.
-        let loses_bit = stat.mode & libc::S_ISGID != 0 && !is_in_group(node, stat.gid);
-        if stat.uid != node.uid || stat.mode & needed == needed || loses_bit {
+        let loses_bit = mode & libc::S_ISGID != 0 && !is_member();
+        if stat.st_uid != geteuid().as_raw() || mode & needed == needed || loses_bit {
             return None;
         }
-        set_mode(fd, stat.mode | needed).ok().map(|()| Self { fd, mode: stat.mode })
+        set_mode(fd, mode | needed).ok().map(|()| Self { fd, mode })
     }
 }
 
@@ -157,6 +157,7 @@ pub fn remove_tree(top: &Path) -> std::io::Result<()> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::stat::Stat;
     use std::fs::File;
 
     #[test]

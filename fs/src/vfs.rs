@@ -47,21 +47,12 @@ pub struct Caller {
 pub(crate) const NODE: Caller = Caller { uid: 0, gid: 0, pid: 0 };
 
 impl Caller {
-    /// This process.
-    pub(crate) fn of_process() -> Self {
-        static OWN: LazyLock<Caller> = LazyLock::new(|| Caller {
-            uid: rustix::process::geteuid().as_raw(),
-            gid: rustix::process::getegid().as_raw(),
-            pid: std::process::id(),
-        });
-        *OWN
-    }
-
     /// The user and group of the files that this caller creates.
     pub(crate) fn owner(self) -> (u32, u32) {
+        static OWN_IDS: LazyLock<(u32, u32)> =
+            LazyLock::new(|| (rustix::process::geteuid().as_raw(), rustix::process::getegid().as_raw()));
         let is_node = (self.uid, self.gid, self.pid) == (NODE.uid, NODE.gid, NODE.pid);
-        let who = if is_node { Self::of_process() } else { self };
-        (who.uid, who.gid)
+        if is_node { *OWN_IDS } else { (self.uid, self.gid) }
     }
 }
 

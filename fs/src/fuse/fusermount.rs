@@ -44,8 +44,15 @@ fn run_mount(mountpoint: &Path, options: &str) -> FsResult<OwnedFd> {
     // Now only the child has this end, so that `receive` returns when the child ends.
     drop(theirs);
     let device = receive(&ours);
-    let message = child.wait_with_output()?.stderr;
-    device?.ok_or_else(|| FsError::os(format!("{}: {}", what(), String::from_utf8_lossy(&message).trim()), Errno::PERM))
+    let said = child.wait_with_output()?.stderr;
+    let said = String::from_utf8_lossy(&said);
+    // It works as root, and a mount without `allow_other` keeps root out.
+    let cause = if said.contains("failed to access mountpoint") {
+        " (only root can mount inside another FUSE mount)"
+    } else {
+        ""
+    };
+    device?.ok_or_else(|| FsError::os(format!("{}: {}{cause}", what(), said.trim()), Errno::PERM))
 }
 
 /// Receive a descriptor. `None` if the other end is closed without sending one.
