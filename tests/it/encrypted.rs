@@ -187,6 +187,9 @@ fn create_with_mount_asks_for_the_passphrase_only_there() {
 
 #[test]
 fn large_files_and_many_files_need_little_memory() {
+    if !rustix::process::geteuid().is_root() {
+        return eprintln!("SKIPPED, only root may look into a node that has a key in its memory");
+    }
     let Some(root) = root_with_safe() else { return };
     root.run("mount safe --passfile pass").expect(0);
     // Forget what the passphrase needed.

@@ -123,7 +123,7 @@ fn copy(from: &Path, to: &Path) {
 // docs: SECURITY#encrypted-buckets
 #[test]
 fn changed_and_exchanged_records_are_found() {
-    check(|safe| safe.write("a", 5000, b"x"), &[("a", Read::Refused)], &[("damaged", "a")]);
+    check(|safe| safe.write("a", 5000, b"changed"), &[("a", Read::Refused)], &[("damaged", "a")]);
     let exchange = |safe: &Safe| {
         let stored = fs::read(safe.stored("a")).unwrap();
         safe.write("a", 0, &stored[4096..8192]);
@@ -236,7 +236,7 @@ fn of_an_open_file_only_the_changed_record_is_refused_and_an_older_one_is_not_fo
     safe.mount();
     let file = fs::OpenOptions::new().read(true).write(true).open(safe.mounted("a")).unwrap();
     file.write_all_at(&[7; 4040], 0).unwrap();
-    safe.write("a", 4096 * 4 + 100, b"x");
+    safe.write("a", 4096 * 4 + 100, b"changed");
     let mut piece = [0; 100];
     let found = file.read_exact_at(&mut piece, 4040 * 4 + 200).map_err(|error| error.raw_os_error());
     assert_eq!(found, Err(Some(libc::EIO)));

@@ -259,7 +259,7 @@ fn a_backing_that_knows_no_birth_and_forgets_what_is_removed_is_served() {
     }
     let tree = root.outside().join("tree");
     // One of many file systems in user space. It ends when the root's drop unmounts it.
-    let mounted = Command::new("bindfs").arg(root.outside().join("disk")).arg(&tree).status();
+    let mounted = Command::new("bindfs").arg("--no-allow-other").arg(root.outside().join("disk")).arg(&tree).status();
     if !mounted.is_ok_and(|status| status.success()) {
         assert_ne!(std::env::var("WIZEFS_REQUIRE_FUSE").as_deref(), Ok("1"), "bindfs is required: install it");
         eprintln!("SKIPPED, this test needs bindfs");

@@ -240,7 +240,7 @@ impl Writer {
             14 => fs::remove_dir_all(left),
             15 => symlink("a/target", one),
             16 => fs::hard_link(one, two),
-            17 => fs::set_permissions(one, fs::Permissions::from_mode(0o600 | self.random.below(0o100) as u32)),
+            17 => fs::set_permissions(one, fs::Permissions::from_mode(0o700 | self.random.below(0o100) as u32)),
             18 => Ok(rustix::fs::renameat_with(CWD, left, CWD, two, RenameFlags::EXCHANGE)?),
             19 => self.hold(&one),
             20 => self.keep(top),

@@ -121,7 +121,12 @@ fn what_is_mounted_in_a_folder_is_named_when_it_is_busy() {
     root.run("create inner").expect(0);
     fs::create_dir(root.mnt("docs", "below")).unwrap();
     let below = root.mnt("docs", "below");
-    root.run(&format!("mount inner {}", below.display())).expect(0);
+    let inner = root.run(&format!("mount inner {}", below.display()));
+    if !rustix::process::geteuid().is_root() {
+        assert!(inner.expect(40).stderr.contains("only root can mount inside another FUSE mount"));
+        return;
+    }
+    inner.expect(0);
     let busy = root.run("unmount docs").expect(13);
     assert!(busy.stderr.contains(&format!("the mount at {}", below.display())), "{busy:?}");
     root.run("unmount inner").expect(0);
