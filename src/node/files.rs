@@ -235,10 +235,13 @@ impl Node {
             } else {
                 fs.open_for_parts(path, size, hash).and_then(|content| content.check_beginning().map(|()| content))
             };
+            let is_archive = matches!(*fs, AnyBucket::Lz(_) | AnyBucket::Zip(_));
             drop(fs);
             match checked {
                 Ok(content) => return Ok((recorded, content)),
                 Err(FsError::Damaged(_)) => {}
+                // A damaged member fails its own checksum, before it is compared with the ledger.
+                Err(FsError::Os { errno: rustix::io::Errno::IO, .. }) if is_archive => {}
                 Err(error) => return Err(errors::cannot("read", name, path, error)),
             }
             // The content may be newer than the ledger's record. So record it now if necessary, and deliver all changes.
