@@ -5,9 +5,12 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 source scripts/lib/build.sh
 source scripts/lib/steps.sh
 source scripts/lib/tools.sh
+source scripts/lib/checks.sh
+source scripts/lib/interface.sh
 
 prepare test
 install_test_tools
+step "install the packages of ui/" enter_ui
 export WIZEFS_REQUIRE_FUSE=1 WIZEFS_SOAK_MINUTES="${WIZEFS_SOAK_MINUTES:-60}"
 export WIZEFS_TEST_FSX="${WIZEFS_TEST_FSX:-1000000}" WIZEFS_TEST_ENTRIES="${WIZEFS_TEST_ENTRIES:-1000000}"
 export WIZEFS_TEST_EXAMPLES="${WIZEFS_TEST_EXAMPLES:-200}" WIZEFS_TEST_ROUNDS="${WIZEFS_TEST_ROUNDS:-200}"
@@ -17,5 +20,6 @@ export WIZEFS_TEST_FILES="${WIZEFS_TEST_FILES:-20000}"
 # These tests take longer than the time limits of `./start.sh test` allow.
 step "the program" cargo test --release --locked --test it -- --nocapture \
     soak suites listing openapi encrypted cluster_kills key_history faulty kills_under_load large_tree
+WIZEFS_TEST_ALL_PLACES=1 step "the journey in every combination" rust_tests --package wizefs -- journey::
 step "the libraries" cargo test --release --locked --workspace --exclude wizefs --no-fail-fast -- --show-output
 report

@@ -48,6 +48,7 @@ mod in_place;
 mod integrity;
 mod interface;
 mod io_errors;
+mod journey;
 mod kernel_requests;
 mod key_history;
 mod large_tree;

@@ -1,0 +1,267 @@
+//! The days of the journey. Each of them ends with all files as they should be, on every machine.
+
+use super::office::{Bucket, Office, Place, start, stop};
+use super::ways::{Answer, Typed, Way, text};
+use crate::cluster::status;
+use crate::root::TestRoot;
+use std::fs::{self, File};
+use std::os::unix::fs::FileExt;
+use std::path::{Path, PathBuf};
+
+/// The largest file, which is damaged later. Its folder is write-protected.
+const SCAN: &str = "evidence/scan.bin";
+const SCAN_BYTES: usize = 600_000;
+/// A file that the person stores, with a name that needs escaping everywhere.
+const LETTER: &str = "Post 2026/Prüfung 100% #1.txt";
+
+pub(super) fn live(office: &Office, way: &dyn Way) {
+    let week = Week { office, way };
+    let days = [Week::begin, Week::work, Week::restart, Week::find_damage, Week::prove, Week::restore];
+    for (number, day) in days.iter().enumerate() {
+        eprintln!("day {}", number + 1);
+        day(&week);
+        office.expect_all_files();
+    }
+    week.delete();
+}
+
+struct Week<'a> {
+    office: &'a Office,
+    way: &'a dyn Way,
+}
+
+/// Check that a step was refused, and that the refusal has one of these texts.
+#[track_caller]
+fn expect_refused(answer: Answer, reasons: &[&str]) {
+    let said = answer.expect_err("this must be refused");
+    assert!(reasons.iter().any(|reason| said.contains(reason)), "{reasons:?} is not in: {said}");
+}
+
+/// Flip one bit in the middle of the largest file below a folder, and keep its times, as a failing disk does.
+fn flip_a_bit(machine: &TestRoot, folder: &Path) {
+    let largest = machine.shell(&format!("find '{}' -type f -printf '%s %p\\n' | sort -n | tail -1", folder.display()));
+    let path = largest.stdout.trim_end().split_once(' ').unwrap().1;
+    let before = fs::metadata(path).unwrap();
+    machine.shell(&format!("chmod u+w '{path}'"));
+    let file = File::options().read(true).write(true).open(path).unwrap();
+    let mut byte = [0];
+    file.read_exact_at(&mut byte, before.len() / 2).unwrap();
+    file.write_all_at(&[byte[0] ^ 1], before.len() / 2).unwrap();
+    file.set_modified(before.modified().unwrap()).unwrap();
+    file.set_permissions(before.permissions()).unwrap();
+}
+
+impl Week<'_> {
+    /// A file on the person's desk.
+    fn file(&self, name: &str) -> PathBuf {
+        self.office.desk().outside().join(name)
+    }
+
+    /// The way for changes. The mount of a copy is read-only, so there the person types commands.
+    fn changing(&self) -> &dyn Way {
+        if self.way.is_mount() && self.office.place == Place::OtherNode { &Typed } else { self.way }
+    }
+
+    #[track_caller]
+    fn store(&self, path: &str, content: &str) {
+        let file = self.file("to-store");
+        self.office.desk().shell("rm -f to-store; touch to-store");
+        fs::write(&file, content).unwrap();
+        self.changing().store(self.office, path, &file).unwrap();
+        self.office.home().shell(&format!("install -D -m 644 '{}' 'model/{path}'", file.display()));
+        self.office.sync();
+        self.expect_fetched(path);
+    }
+
+    fn fetch(&self, path: &str) -> Result<Vec<u8>, String> {
+        self.office.desk().shell("rm -f fetched");
+        self.way.fetch(self.office, path, &self.file("fetched")).map(|()| fs::read(self.file("fetched")).unwrap())
+    }
+
+    #[track_caller]
+    fn expect_fetched(&self, path: &str) {
+        assert!(self.fetch(path).unwrap() == fs::read(self.office.model().join(path)).unwrap(), "{path} differs");
+    }
+
+    /// Start a node. It mounts the bucket by itself, or says that it waits for the passphrase.
+    #[track_caller]
+    fn start(&self, machine: &TestRoot) {
+        start(machine);
+        if self.office.bucket == Bucket::Encrypted {
+            assert_eq!(status(machine)["not_recording"][0]["reason"], "passphrase");
+            self.way.unlock(self.office, machine).unwrap();
+        }
+        self.office.mountpoint(machine);
+        assert!(status(machine)["not_recording"][0].is_null());
+    }
+
+    /// The person has papers, some of them write-protected, and makes a bucket of them.
+    fn begin(&self) {
+        let office = self.office;
+        let mut scan = vec![0; SCAN_BYTES];
+        blake3::Hasher::new().finalize_xof().fill(&mut scan);
+        fs::write(office.home().outside().join("scan"), scan).unwrap();
+        office.home().shell(&format!(
+            "mkdir -p papers/evidence papers/drafts/empty; install -m 644 scan papers/{SCAN}; chmod -R a-w papers/evidence
+            seq 2000 >papers/drafts/table.csv; echo old >papers/old.txt; ln -s drafts/table.csv papers/latest
+            cp -a papers model"
+        ));
+        self.way.create(office).unwrap();
+        if matches!(office.bucket, Bucket::Own | Bucket::Lz) {
+            office.home().shell(&format!("cp -a papers/* '{}'", office.mountpoint(office.home()).display()));
+        }
+        office.sync();
+        if office.place == Place::OtherNode {
+            office.desk().run_long(&format!("mount {} --at-start {}", office.name(), office.pass())).expect(0);
+        }
+    }
+
+    /// Real programs work in the folder, and the person stores, replaces and removes files.
+    fn work(&self) {
+        let office = self.office;
+        office.work(
+            "sed -i s/1/one/ drafts/table.csv
+            sqlite3 drafts/cases.db 'create table t(a); insert into t select value from generate_series(1, 500)'
+            mkdir unpacked; tar -c drafts | tar -x -C unpacked; mv unpacked archive
+            rsync -a --inplace drafts/table.csv archive/copy.csv; chmod -R a-w archive; chmod 600 drafts/cases.db",
+        );
+        office.sync();
+        if self.way.is_mount() && office.place == Place::OtherNode {
+            expect_refused(self.way.store(office, "new", &office.model().join("old.txt")), &["Read-only file system"]);
+        }
+        self.store(LETTER, "the first draft\r\n");
+        self.store(LETTER, "what was sent\r\n");
+        self.changing().remove(office, "old.txt").unwrap();
+        fs::remove_file(office.model().join("old.txt")).unwrap();
+        self.expect_fetched(SCAN);
+    }
+
+    /// The machines are switched off in the evening, and one loses its power. Recording continues by itself.
+    fn restart(&self) {
+        let office = self.office;
+        stop(office.desk());
+        if office.bucket == Bucket::Encrypted {
+            start(office.desk());
+            expect_refused(self.fetch(LETTER).map(drop), &["is encrypted, and locked"]);
+            stop(office.desk());
+        }
+        self.start(office.desk());
+        office.work("echo 'just before the kill' >>drafts/table.csv");
+        office.home().kill_node();
+        self.start(office.home());
+        office.work("echo 'after the restart' >>drafts/table.csv");
+        self.store("drafts/notes.txt", "after the restart");
+        let log = office.home().run_long(&format!("log {} -n 1000 --json", office.name())).expect(0).json_lines();
+        assert!(log.iter().all(|line| line["cause"] != "foreign"), "{log:#?}");
+        if office.bucket == Bucket::InPlace {
+            self.accept_what_was_not_recorded();
+        }
+    }
+
+    /// The person has worked in the own folder while no node ran.
+    fn accept_what_was_not_recorded(&self) {
+        let home = self.office.home();
+        stop(home);
+        // With several machines, every command starts the node.
+        if self.office.place == Place::Alone {
+            assert_eq!(home.run("status --json").json()["not_recording"][0]["bucket"], "papers");
+        }
+        home.shell(
+            "for top in papers model; do
+                echo unseen >>$top/drafts/notes.txt; echo new >$top/unseen.txt; mv $top/drafts/empty $top/drafts/moved
+            done",
+        );
+        self.start(home);
+        home.run_long("verify papers").expect(26);
+        home.run_long("accept papers --all --yes").expect(0);
+        let newest = &home.run_long("log papers/unseen.txt --json").expect(0).json_lines()[0];
+        assert_eq!(newest["op"], "accept");
+    }
+
+    /// One bit flips on the disk. Nothing passes the file as right, and it is brought back.
+    fn find_damage(&self) {
+        let office = self.office;
+        let desk = office.desk();
+        let scan = format!("{}/{SCAN}", office.name());
+        stop(desk);
+        flip_a_bit(desk, &office.stored(desk));
+        self.start(desk);
+        let is_compared = !self.way.is_mount() || office.bucket == Bucket::Encrypted;
+        if is_compared {
+            // Over HTTP, a large file is compared while it is sent, and the download breaks off.
+            let reasons = ["differs from the ledger", "Input/output error", "transfer closed", "download has failed"];
+            expect_refused(self.fetch(SCAN).map(drop), &reasons);
+        }
+        let found = desk.run_long(&format!("verify {} --json", office.name())).expect(26).json_lines();
+        assert_eq!(
+            (found.len(), found[0]["type"].as_str(), found[0]["path"].as_str()),
+            (2, Some("damaged"), Some(SCAN))
+        );
+        if office.place == Place::Alone {
+            desk.run_long(&format!("repair {scan}")).expect(9);
+            desk.run_long(&format!("repair {scan} --from model/drafts/table.csv")).expect(1);
+            desk.run_long(&format!("repair {scan} --from model/{SCAN}")).expect(0);
+        } else {
+            desk.run_long(&format!("repair {}", office.name())).expect(0);
+        }
+        office.sync();
+        self.expect_fetched(SCAN);
+    }
+
+    /// The person proves a file to somebody who has only the keys.
+    fn prove(&self) {
+        let office = self.office;
+        let outsider = TestRoot::new();
+        let keys = match office.place {
+            Place::Alone => status(office.desk())["ledger"]["vkey"].as_str().unwrap().to_owned(),
+            _ => office.desk().run("nodes --policy").expect(0).stdout,
+        };
+        fs::write(outsider.outside().join("keys"), keys).unwrap();
+        let proof = outsider.outside().join("proof");
+        self.way.prove(office, LETTER, &proof).unwrap();
+        let open = if proof.with_extension("open").exists() { vec!["--open", "proof.open"] } else { Vec::new() };
+        let check = |file: &Path| {
+            outsider.run_args(&[&["verify", text(file), "--proof", "proof", "--policy", "keys"], &open[..]].concat())
+        };
+        check(&office.model().join(LETTER)).expect(0);
+        fs::write(outsider.outside().join("forged"), "what was said\r\n").unwrap();
+        check(&outsider.outside().join("forged")).expect(26);
+    }
+
+    /// The disk is replaced, and everything comes back from a backup.
+    fn restore(&self) {
+        let office = self.office;
+        let desk = office.desk();
+        desk.run_long("witness -o checkpoint").expect(0);
+        stop(desk);
+        let adopted = if office.stored(desk) == office.papers() { "papers" } else { "" };
+        desk.shell(&format!(
+            "tar -cf backup.tar root {adopted}; chmod -R u+w root {adopted}; rm -r root {adopted}; tar -xpf backup.tar"
+        ));
+        self.start(desk);
+        office.expect_all_files();
+        desk.run_long("witness -o checkpoint").expect(0);
+        desk.run_long("integrity").expect(0);
+        office.work("echo 'after the restore' >>drafts/table.csv");
+        self.store(LETTER, "after the restore");
+    }
+
+    /// The bucket is deleted on all machines. The person's own folder stays.
+    fn delete(&self) {
+        let office = self.office;
+        if office.place == Place::OtherNode {
+            expect_refused(self.way.delete(office, office.desk()), &["its home is", "A copy to read"]);
+        }
+        self.way.delete(office, office.home()).unwrap();
+        for machine in &office.machines {
+            machine.wait_for("the end of the bucket", || fs::read_dir(machine.path("buckets")).unwrap().count() == 0);
+            assert_eq!(machine.mounts(), Vec::<PathBuf>::new());
+            assert!(status(machine)["not_recording"][0].is_null());
+            stop(machine);
+        }
+        if office.bucket == Bucket::InPlace {
+            office.expect_as_model(&office.papers());
+        }
+        office.home().run_long("integrity").expect(0);
+    }
+}
