@@ -292,6 +292,7 @@ impl LoopbackBucket {
         /// How often a file is read if a program keeps writing it.
         const TRIES: usize = 3;
         let file = self.open_file(path)?;
+        self.wait_for_tick(&Stat::of_fd(&file)?);
         for _ in 0..TRIES {
             let began_ns = i64::try_from(now_us()).unwrap_or(i64::MAX).saturating_mul(1000);
             let stat = Stat::of_fd(&file)?;
@@ -312,6 +313,15 @@ impl LoopbackBucket {
             return Ok(ContentCheck { size: stat.size, hashes, ranges });
         }
         Err(FsError::Busy(format!("{path} changed while it was read")))
+    }
+
+    /// Wait for the next clock step if another program has just changed a file. Otherwise it could not be recognised.
+    fn wait_for_tick(&self, stat: &Stat) {
+        let age_ns = i64::try_from(now_us()).unwrap_or(i64::MAX).saturating_mul(1000).saturating_sub(stat.ctime_ns);
+        let row = || self.recorder.inode_row(self.recorder.inodes.id_of(stat)).ok().flatten();
+        if (0..=TICK_NS).contains(&age_ns) && !row().is_some_and(|row| row.matches(stat)) {
+            std::thread::sleep(Duration::from_nanos(TICK_NS.unsigned_abs()));
+        }
     }
 
     /// Note that the file at `path` has the recorded content, even if it was restored from a copy. What programs write to it from
