@@ -105,7 +105,7 @@ pub(crate) enum ChangeKind {
 /// Paths whose present state their owner accepts.
 #[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
 pub(crate) struct AcceptRequest {
-    /// The paths. If they take several requests, send the removed ones first, and each folder before its contents.
+    /// The paths. If they take several requests, send the removed ones first and the new ones last.
     pub(crate) paths: Vec<WirePath>,
 }
 

@@ -125,10 +125,18 @@ fn a_folder_that_the_interface_adds_is_mounted_again() {
     let rest = Service::start(root);
     let request = json!({"origin": "work", "from": work}).to_string();
     assert_eq!(rest.ask("POST", "/v1/buckets?detached=true&mount=true", "", &request).0, 200);
-    rest.root.wait_for("the mount", || rest.ask("GET", "/v1/settings", "", "").1.contains(r#""mount":["work"]"#));
+    rest.root.wait_for("the mount", || !rest.root.mounts().is_empty());
     rest.root.kill_node();
     rest.root.run("node").expect(0);
     expect_recording(&rest.root, "work", &work, "new");
+    rest.root.run("stop").expect(0);
+
+    // An import that was interrupted continues first.
+    shell(&rest.root.path("buckets/work"), r#"sed -i 's/"importing": false/"importing": true/' wizefs.conf"#);
+    fs::write(work.join("late"), "late").unwrap();
+    rest.root.run("node").expect(0);
+    rest.root.wait_for("the mount", || !rest.root.mounts().is_empty());
+    assert_eq!(last_change(&rest.root, "work/late"), "put import");
     rest.root.run("stop").expect(0);
 }
 
@@ -239,4 +247,16 @@ fn changes_that_another_program_made_in_an_archive_are_accepted_together() {
     root.run("accept packed --all").expect(0);
     root.run("verify packed").expect(0);
     assert_eq!(root.run("get a packed -").expect(0).stdout, "amore\n");
+}
+
+#[test]
+fn a_moved_folder_whose_name_was_used_again_is_recorded_after_it_is_accepted() {
+    let Some(root) = TestRoot::with_fuse() else { return };
+    let work = folder(&root);
+    root.run("create work --from cases/work").expect(0);
+    shell(&work, "mv old new; ln -s new old");
+    root.run("accept work --all").expect(0);
+    root.run("mount work --in-place").expect(0);
+    expect_recording(&root, "work", &work, "new/deep/d");
+    root.run("unmount work").expect(0);
 }

@@ -64,8 +64,9 @@ impl Node {
         let (sender, receiver) = sync_channel(1);
         let node = Arc::clone(self);
         let begun = std::thread::Builder::new().name("import".to_owned()).spawn(move || {
-            if node.run_import(&request, &sender) && mount {
-                node.mount_imported(&request);
+            if node.run_import(&request, mount, &sender) && mount {
+                node.want_at_start(&request.origin);
+                AtStart::of(&node).attempt(&request.origin, request.passphrase.clone());
             }
         });
         begun.map_err(|e| Error::io(crate::error::Kind::Internal, "cannot start the import", &e))?;
@@ -74,11 +75,14 @@ impl Node {
     }
 
     /// Returns whether the import is finished.
-    fn run_import(&self, request: &api::Create, sender: &SyncSender<Result<Started>>) -> bool {
+    fn run_import(&self, request: &api::Create, mount: bool, sender: &SyncSender<Result<Started>>) -> bool {
         let name = &request.origin;
         let done = self.create(request, &mut |progress| {
             if self.imports.unfinished.lock().insert(name.clone(), Ok(progress)).is_none() {
                 self.events.imported(self.height(), name, false);
+                if mount {
+                    self.want_at_start(name);
+                }
             }
             // Only the first word finds a listener.
             drop(sender.try_send(Ok(Started::Goes(progress))));
@@ -100,14 +104,18 @@ impl Node {
         is_finished
     }
 
-    /// Mount a bucket after its import. If that fails, the next start tries again.
-    fn mount_imported(&self, created: &api::Create) {
-        let name = &created.origin;
-        if !AtStart::of(self).attempt(name, created.passphrase.clone())
-            && let Err(error) = self.chosen.want_mount(&self.root, name, true)
-        {
-            tracing::warn!(bucket = %name, %error, "it is not mounted at the next start either");
+    /// If the import or the mount after it does not succeed, the next start tries again.
+    fn want_at_start(&self, name: &BucketName) {
+        if let Err(error) = self.chosen.want_mount(&self.root, name, true) {
+            tracing::warn!(bucket = %name, %error, "it is not mounted at the next start");
         }
+    }
+
+    /// Continue the adoption of a folder that the last node has not finished, and mount it then. Returns whether there is one.
+    pub(in crate::node) fn resume_import(&self, name: &BucketName) -> bool {
+        let Some(conf) = self.conf(name).ok().filter(|conf| conf.importing && conf.adopted) else { return false };
+        let request = api::Create { from: Some(conf.originpath), ..api::Create::new(name.clone()) };
+        self.to_arc().create_detached(request, true).is_ok()
     }
 
     /// The import of a bucket, until every file is recorded.

@@ -151,7 +151,9 @@ impl<'n> Foreign<'n> {
     /// The bucket was closed, or no block can be sealed.
     pub(crate) fn accept(&self, mut paths: Vec<WirePath>) -> Result<api::Accepted> {
         // What was renamed must leave its old name before it gets the new one, because the table knows it by its inode.
-        paths.sort_by_cached_key(|path| (!self.is_gone(path), path.bytes()));
+        let is_new =
+            |path: &WirePath| bucket_path(&path.bytes()).is_ok_and(|path| matches!(self.entry(&path), Ok(None)));
+        paths.sort_by_cached_key(|path| (!self.is_gone(path), is_new(path), path.bytes()));
         let (mut accepted, mut left) = (Vec::new(), Vec::new());
         for path in paths {
             match self.accept_one(&path) {

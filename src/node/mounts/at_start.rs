@@ -48,7 +48,8 @@ impl<'n> AtStart<'n> {
     pub(crate) fn mount_all(&self, mounted: &dyn Fn(&BucketName)) {
         for name in self.node.chosen.mounts() {
             // Somebody may have mounted it, and even unmounted it again, while the others were mounted.
-            if self.node.attempts.0.lock().contains_key(&name) && self.attempt(&name, None) {
+            let is_due = self.node.attempts.0.lock().contains_key(&name);
+            if is_due && !self.node.resume_import(&name) && self.attempt(&name, None) {
                 mounted(&name);
             }
         }
@@ -64,7 +65,7 @@ impl<'n> AtStart<'n> {
         false
     }
 
-    /// Mount a bucket. If it is mounted at each start, a request without a place and options means those that it has there.
+    /// Mount a bucket. If it is mounted at each start, a request without a place means the one that it has there.
     ///
     /// # Errors
     /// As [`Node::mount`].
@@ -143,21 +144,18 @@ impl<'n> AtStart<'n> {
         Some((mounted, used))
     }
 
-    /// A plain request gets the saved place and options. Without a place, an adopted folder is mounted over itself, so that programs
-    /// keep using its path.
+    /// A request without a place gets the saved one, and without options the saved ones. If no place is saved, an adopted folder is
+    /// mounted over itself, so that programs keep using its path.
     fn completed(&self, name: &BucketName, request: &MountRequest) -> Result<MountRequest> {
         let conf = self.node.conf(name)?;
-        let saved = if is_plain(request) { self.saved(name)? } else { None };
-        let mut completed = match saved {
-            // A bucket that was handed to another machine has no adopted folder any more.
-            Some(saved) => {
-                let MountRequest { passfile, passphrase, .. } = request.clone();
-                MountRequest { passfile, passphrase, in_place: false, ..saved }
-            }
-            None => request.clone(),
-        };
-        completed.in_place |= completed.mountpoint.is_none() && in_place::is_possible(&conf);
-        Ok(completed)
+        if request.mountpoint.is_some() || request.in_place {
+            return Ok(request.clone());
+        }
+        let saved = self.saved(name)?.unwrap_or_default();
+        let in_place = saved.mountpoint.is_none() && in_place::is_possible(&conf);
+        let MountRequest { passfile, passphrase, .. } = request.clone();
+        let options = if is_plain(request) { &saved } else { request };
+        Ok(MountRequest { mountpoint: saved.mountpoint.clone(), in_place, passfile, passphrase, ..*options })
     }
 
     fn file(&self, name: &BucketName) -> PathBuf {
