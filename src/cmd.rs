@@ -54,7 +54,7 @@ use crate::api::ErrorBody;
 use crate::cli::{Command, Global};
 use crate::client::Client;
 use crate::config::{Config, Listen, ListenArgs};
-use crate::error::{Error, Kind, Result};
+use crate::error::{Error, Kind, Result, listed};
 use crate::root::{Root, RootLock, socket};
 use crate::terminal::Terminal;
 use std::os::unix::process::CommandExt;
@@ -272,6 +272,18 @@ fn run_once(context: &Context, command: &Command) -> Result<u8> {
 /// An absolute path, from one that may be relative to the working directory.
 fn absolute(path: &std::path::Path) -> Result<std::path::PathBuf> {
     std::path::absolute(path).map_err(|e| Error::io(Kind::Usage, format!("cannot resolve {}", path.display()), &e))
+}
+
+/// End a command that has printed its result: it fails if it has left something out, and the error says what.
+fn expect_complete(left: &[String]) -> Result<()> {
+    if left.is_empty() { Ok(()) } else { Err(Error::new(Kind::Failed, listed(left))) }
+}
+
+/// Say that a change is in no block, although the command has waited for one.
+fn alert_if_pending(out: &Terminal, block: Option<u64>) {
+    if block.is_none() {
+        out.alert("the change is accepted, but not final yet: wizefs sync says why");
+    }
 }
 
 /// `block 7`, or `pending`.

@@ -278,6 +278,13 @@ impl Error {
     }
 }
 
+/// Several problems in one message. Of many, only the first are named.
+pub(crate) fn listed(problems: &[String]) -> String {
+    const MOST_NAMED: usize = 10;
+    let named = problems[..problems.len().min(MOST_NAMED)].join("; ");
+    if problems.len() > MOST_NAMED { format!("{named}; and {} more", problems.len() - MOST_NAMED) } else { named }
+}
+
 /// `No such file or directory (os error 2)` without the number, which does not help the reader.
 pub(crate) fn plain(error: &std::io::Error) -> String {
     let text = error.to_string();

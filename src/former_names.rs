@@ -70,7 +70,7 @@ impl Node {
     }
 
     pub fn contacts(&self) -> Result<api::Contacts> {
-        Mail::of(self).contacts()
+        Mail::of(self).contacts().map(|reply| reply.list)
     }
 
     pub fn add_contact(&self, name: &str, given: &str) -> Result<api::ContactChanged> {

@@ -52,6 +52,11 @@ impl Root {
         self.0.join("ledger")
     }
 
+    /// Why the last node could not finish its work when it stopped. It exists only then.
+    pub(crate) fn stop_failure(&self) -> PathBuf {
+        self.0.join("node.failure")
+    }
+
     /// Key files, with mode 0600 in a folder of mode 0700.
     pub fn wallets(&self) -> PathBuf {
         self.0.join("wallets")

@@ -27,7 +27,9 @@ use crate::verify;
 use axum::serve::ListenerExt;
 use background::Reporter;
 use std::convert::Infallible;
+use std::io::Write;
 use std::net::SocketAddr;
+use std::os::unix::fs::OpenOptionsExt;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
@@ -69,7 +71,8 @@ pub fn run(config: &Config, first: Option<FirstMount>, reporter: &Reporter) -> R
         runtime.shutdown_timeout(PATIENCE);
         // Closing first hashes files that were written a moment ago, so it may need more time.
         let _patience = supervisor::more_time_while(|| HASHED_BYTES.load(Ordering::Relaxed));
-        let closed = node.close();
+        let closed = expect_unmounted(&node).and(node.close());
+        note_failure(node.root(), closed.as_ref().err());
         tracing::info!("ended");
         served.and_then(|signal| closed.map(|()| signal))
     });
@@ -77,6 +80,28 @@ pub fn run(config: &Config, first: Option<FirstMount>, reporter: &Reporter) -> R
         reporter.failed(error);
     }
     result
+}
+
+/// Fail if a bucket is still mounted, although the node has unmounted all.
+fn expect_unmounted(node: &Node) -> Result<()> {
+    let Some(name) = node.bucket_names().into_iter().find(|name| node.bucket_state(name).1) else { return Ok(()) };
+    Err(Error::new(Kind::Fuse, format!("{name} could not be unmounted")))
+}
+
+/// Leave for `wizefs stop` why the end has failed. On a full disk, an empty file says that it has.
+fn note_failure(root: &Root, failure: Option<&Error>) {
+    let path = root.stop_failure();
+    let noted = match failure {
+        None => std::fs::remove_file(path)
+            .or_else(|e| if e.kind() == std::io::ErrorKind::NotFound { Ok(()) } else { Err(e) }),
+        Some(error) => {
+            let file = std::fs::File::options().write(true).create(true).truncate(true).mode(0o600).open(path);
+            file.and_then(|mut file| file.write_all(error.message.as_bytes()))
+        }
+    };
+    if let Err(error) = noted {
+        tracing::warn!(%error, "cannot note how the node has ended");
+    }
 }
 
 fn prepare(

@@ -191,6 +191,17 @@ pub struct Messages {
     pub problems: Vec<String>,
 }
 
+/// `wizefs contact list`.
+#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct ContactsReply {
+    /// The contacts that can be read.
+    #[serde(flatten)]
+    pub(crate) list: Contacts,
+    /// Why others are left out.
+    #[serde(default)]
+    pub(crate) problems: Vec<String>,
+}
+
 impl Messages {
     /// These messages, without problems.
     pub fn of(messages: Vec<Message>) -> Messages {

@@ -56,6 +56,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     }
     let uri = format!("/v1/buckets/{}/accept/{}", segment(bucket.as_str().as_bytes()), segments(path.as_bytes()));
     let warned: api::Warned<Changed> = context.with_node(|client| client.call(Method::POST, &uri, None::<&()>))?;
+    super::alert_if_pending(&context.out, warned.reply.block);
     if context.out.json {
         return context.out.document(&warned);
     }
@@ -78,7 +79,7 @@ fn accept_all(context: &Context, args: &Args, bucket: &BucketName, path: &Bucket
         changes.iter().try_for_each(|one| out.line(&line(bucket, one)))?;
     }
     let (damaged, mut edits): (Vec<_>, Vec<_>) = changes.iter().partition(|one| one.change == ChangeKind::Damaged);
-    edits.sort_by_key(|one| one.change != ChangeKind::Removed);
+    edits.sort_by_key(|one| (one.change != ChangeKind::Removed, one.change == ChangeKind::New));
     let question = format!("sign {} as yours?", count(edits.len() as u64, "change"));
     if asks && !edits.is_empty() && !out.confirm(&question)? {
         return Err(Error::new(Kind::Failed, "nothing was accepted"));

@@ -121,7 +121,7 @@ fn list(out: &Terminal, boxes: &Boxes) -> Result<()> {
     for used in &boxes.used {
         let (dash, place) = (out.dash(), format!("yours, at {}", used.at));
         table.row(out, [short(&used.id), dash, dash, dash, &place].map(str::to_owned).into())?;
-        used.problem.iter().for_each(|problem| out.warn(problem));
+        used.problem.iter().for_each(|problem| out.alert(problem));
     }
     table.flush(out)
 }

@@ -2,7 +2,7 @@
 
 use super::sending::{self, conversation_uri, exchange};
 use super::{Context, complete};
-use crate::api::{Contacts, Message, Messages, NewMessage, Staying};
+use crate::api::{Contacts, ContactsReply, Message, Messages, NewMessage, Staying};
 use crate::client::Client;
 use crate::config::ListenArgs;
 use crate::error::{Error, Kind, Result};
@@ -73,21 +73,22 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     let found: Messages =
         context.with_node(|client| exchange(out, client).and_then(|()| client.get(&conversation_uri(who))))?;
     if out.json {
-        return out.document(&found);
+        return out.document(&found).and(super::expect_complete(&found.problems));
     }
-    if found.messages.is_empty() {
+    if found.messages.is_empty() && found.problems.is_empty() {
         out.hint(&format!("there are no messages yet: wizefs chat {who} TEXT"));
     }
-    found.problems.iter().for_each(|problem| out.warn(problem));
-    found.messages.iter().try_for_each(|message| print(out, message))
+    found.messages.iter().try_for_each(|message| print(out, message))?;
+    super::expect_complete(&found.problems)
 }
 
 fn list(out: &Terminal, client: &Client) -> Result<()> {
     exchange(out, client)?;
-    let found: Contacts = client.get("/v1/contacts")?;
+    let reply: ContactsReply = client.get("/v1/contacts")?;
     if out.json {
-        return out.document(&found);
+        return out.document(&reply).and(super::expect_complete(&reply.problems));
     }
+    let ContactsReply { list: found, problems } = reply;
     let mut table = Table::new(&["WHO", "WHEN", "LAST MESSAGE"], &[]);
     for contact in &found.contacts {
         let cells = contact.last.as_ref().map_or([out.dash(), out.dash()].map(str::to_owned), |last| {
@@ -101,7 +102,7 @@ fn list(out: &Terminal, client: &Client) -> Result<()> {
         table.flush(out)?;
     }
     sending::hint_at_people(out, &found);
-    Ok(())
+    super::expect_complete(&problems)
 }
 
 /// Print a message. Its text is indented, so that it cannot look like the head of another message.

@@ -1,7 +1,7 @@
 //! `wizefs contact`.
 
 use super::{Context, complete, sending};
-use crate::api::{CardRequest, ContactChanged, Contacts, NewContact, OwnCard};
+use crate::api::{CardRequest, ContactChanged, Contacts, ContactsReply, NewContact, OwnCard};
 use crate::client::segment;
 use crate::error::{Error, Kind, Result};
 use crate::features::mail::format::box_protocol::host_address;
@@ -158,10 +158,12 @@ pub(super) fn small_text(path: &Path) -> Result<String> {
         .map_err(|why| Error::new(Kind::Usage, format!("{}: {why}", path.display())).without_hint())
 }
 
-fn list(out: &Terminal, found: &Contacts) -> Result<()> {
-    if out.json {
-        return out.document(found);
-    }
+fn list(out: &Terminal, reply: &ContactsReply) -> Result<()> {
+    if out.json { out.document(reply) } else { table(out, &reply.list) }?;
+    super::expect_complete(&reply.problems)
+}
+
+fn table(out: &Terminal, found: &Contacts) -> Result<()> {
     sending::hint_at_people(out, found);
     let mut known = found.contacts.iter().filter(|contact| !contact.request).peekable();
     if known.peek().is_none() {

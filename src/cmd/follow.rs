@@ -77,7 +77,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
                 Err(error) if matches!(error.kind, Kind::Signal(_)) => return Err(error),
                 // The others are followed all the same.
                 Err(error) => {
-                    context.out.warn(&format!("{name}: {error}"));
+                    context.out.alert(&format!("{name}: {error}"));
                     failed = failed.or(Some(error));
                 }
             }

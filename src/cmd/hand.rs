@@ -3,7 +3,7 @@
 use super::{Context, complete};
 use crate::api::{HandRequest, Handed};
 use crate::client::segment;
-use crate::error::Result;
+use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::terminal::count;
 use axum::http::Method;
@@ -13,7 +13,7 @@ use clap_complete::engine::ArgValueCompleter;
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 Run this on the machine where the bucket is changed now. If that machine is gone for good, run this on another one \
-with --force. Files that were never copied are lost.
+with --force. Files that were never copied are lost, and make the command exit with 26.
 
 Examples:
   wizefs hand docs lab                    waits until lab has all files
@@ -40,12 +40,12 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     let request = HandRequest { node: args.node.clone(), force: args.force };
     let handed: Handed = context.with_node(|client| client.call(Method::PUT, &uri, Some(&request)))?;
     if context.out.json {
-        return context.out.document(&handed);
+        context.out.document(&handed)?;
     }
     context.out.done(&format!("{} is changed on {} from now on", handed.bucket, handed.node));
-    if handed.missing > 0 {
-        let missing = count(handed.missing, "file");
-        context.out.warn(&format!("{missing} had not been copied; wizefs verify {} names them", handed.bucket));
+    if handed.missing == 0 {
+        return Ok(());
     }
-    Ok(())
+    let text = format!("{name} is handed over without {} that had not been copied", count(handed.missing, "file"));
+    Err(Error::new(Kind::Damaged, text).hint(format!("wizefs verify {name} names them")))
 }

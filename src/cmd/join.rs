@@ -56,7 +56,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         Err(error) => {
             // People who used the old node can continue with it.
             if had_node && let Err(e) = context.with_lasting_node(&args.listen, |_| Ok(())) {
-                context.out.warn(&format!("the node of this machine does not run any more: {e}"));
+                context.out.alert(&format!("the node of this machine does not run any more: {e}"));
             }
             return Err(error);
         }

@@ -57,7 +57,11 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     let bucket = segment(target.bucket.as_str().as_bytes());
     let uri = format!("/v1/buckets/{bucket}/entries/{}", segments(target.path.as_bytes()));
     let found: Entries = context.with_node(|client| client.get(&uri))?;
-    if context.out.json { context.out.document(&found) } else { table(&context.out, &found.entries) }
+    if context.out.json { context.out.document(&found) } else { table(&context.out, &found.entries) }?;
+    let unread = found.entries.iter().filter(|entry| entry.kind == "unreadable");
+    super::expect_complete(
+        &unread.map(|entry| format!("{}/{} cannot be read", target.bucket, entry.path.text())).collect::<Vec<_>>(),
+    )
 }
 
 fn table(out: &Terminal, entries: &[Entry]) -> Result<()> {

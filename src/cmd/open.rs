@@ -151,6 +151,10 @@ fn signed(out: &Terminal, client: &Client, args: &Args, message: &Message) -> Re
         _ if args.is_to_stdout() => Err(Error::new(Kind::Usage, "the letter has several files").hint("name a folder")),
         dest => Ok(dest.unwrap_or(Path::new("")).join(name)),
     };
+    if let Some(file) = message.files.iter().find(|file| file.at.is_none()) {
+        let text = format!("{} of this letter is no longer in the bucket of messages", file.name);
+        return Err(Error::new(Kind::FileMissing, text).hint(format!("ask {} to share it again", message.who)));
+    }
     let mut places = Vec::new();
     for file in &message.files {
         let (top, below) = file.name.split_at(file.name.find('/').unwrap_or(file.name.len()));
@@ -180,7 +184,7 @@ fn finish(out: &Terminal, args: &Args, message: Option<&Message>, files: &[PathB
         None => ("none", 0),
         Some(message) if message.who != message.from => ("contact", 0),
         Some(message) => {
-            out.warn("the signature is valid, but its owner is not among your contacts");
+            out.alert("the signature is valid, but its owner is not among your contacts");
             out.hint(&format!("if you know who it is: wizefs contact add NAME {}", message.from));
             ("stranger", Kind::Untrusted.exit())
         }

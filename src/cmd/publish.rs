@@ -4,7 +4,7 @@ use super::{Context, complete};
 use crate::api::{Proof, Published, Site, SiteChange, SiteChanged, Status, Staying, Stored, V, unhex};
 use crate::client::{Client, segment};
 use crate::config::ListenArgs;
-use crate::error::{Error, Kind, Result};
+use crate::error::{Error, Kind, Result, listed};
 use crate::features::sites::redirects::{FILE, Redirects};
 use crate::name::{BucketName, Target, escape, pasted};
 use crate::proof_check;
@@ -80,11 +80,24 @@ impl Source {
         Target::parse(&args.source).map(Source::Bucket).map_err(|error| mistaken(args, error))
     }
 
-    fn files(&self, client: &Client) -> Result<Vec<SourceFile>> {
+    /// The files of the site. The others are named.
+    fn files(&self, context: &Context, client: &Client) -> Result<Vec<SourceFile>> {
+        let mut left_out = Vec::new();
         let files = match self {
-            Source::Folder(folder) => source::of_folder(folder)?,
-            Source::Bucket(target) => source::of_bucket(client, &target.bucket, target.path.as_bytes())?,
+            Source::Folder(folder) => source::read_folder(folder, &mut left_out)?,
+            Source::Bucket(target) => {
+                source::read_bucket(client, &target.bucket, target.path.as_bytes(), &mut left_out)?
+            }
         };
+        if !left_out.is_empty() {
+            let mut names: Vec<String> =
+                left_out.iter().map(|path| String::from_utf8_lossy(path).into_owned()).collect();
+            names.sort();
+            context.out.alert(&format!(
+                "a site has no hidden files and makes its own sums, so these are left out: {}",
+                listed(&names)
+            ));
+        }
         // The generator may have failed, and the site should not vanish with its output.
         if files.is_empty() {
             return Err(Error::new(Kind::FileMissing, "there is no file to publish").hint("build the site first"));
@@ -183,7 +196,7 @@ fn print_result(context: &Context, site: &Site, done: Option<Done>) -> Result<()
         Some(url) => context.out.done(&format!("{what}; published at {url}")),
         None => {
             context.out.done(&what);
-            context.out.warn("the node has no port for browsers");
+            context.out.alert("the node has no port for browsers");
             context.out.hint("wizefs stop, then wizefs node --listen 127.0.0.1:13000");
         }
     }
@@ -220,7 +233,7 @@ fn publish(
     name: &BucketName,
     base: Option<&Base>,
 ) -> Result<Done> {
-    let files = source.files(client)?;
+    let files = source.files(context, client)?;
     let root = context.config()?.root;
     let mut spool = Spool::new(&root)?;
     let mut filling = Filling::begin(client, &root, name, None)?;
@@ -340,7 +353,7 @@ impl Surprises {
     fn print_warnings(&self, context: &Context, source: &Source, name: &BucketName) {
         if !self.lines.is_empty() {
             let lines: Vec<String> = self.lines.iter().map(ToString::to_string).collect();
-            context.out.warn(&format!("these lines of _redirects have no effect: {}", lines.join(", ")));
+            context.out.alert(&format!("these lines of _redirects have no effect: {}", lines.join(", ")));
         }
         let Some(public) = self.links_to() else { return };
         let links = count(self.links as u64, "link");
@@ -360,7 +373,8 @@ fn rehearse(context: &Context, client: &Client, source: &Source, name: &BucketNa
         Some(_) => Listing::read(client, name, b"")?,
         None => Listing::default(),
     };
-    let (files, mut spool, mut stored) = (source.files(client)?, Spool::new(&context.config()?.root)?, Vec::new());
+    let (files, mut spool, mut stored) =
+        (source.files(context, client)?, Spool::new(&context.config()?.root)?, Vec::new());
     for file in &files {
         let sha256 = file.read(client, &mut spool, base)?.sha256;
         if there.files.get(&file.path).is_none_or(|known| known.as_deref() != Some(sha256.as_str())) {

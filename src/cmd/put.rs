@@ -68,6 +68,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         client.upload(&uri, file, count)
     })?;
     drop(progress);
+    super::alert_if_pending(&context.out, stored.block);
     if context.out.json {
         return context.out.document(&stored);
     }

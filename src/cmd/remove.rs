@@ -46,6 +46,9 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     }
     let uri = format!("/v1/buckets/{}/files/{}", segment(bucket.as_str().as_bytes()), segments(path.as_bytes()));
     let removed: Changed = context.with_node(|client| client.call(Method::DELETE, &uri, None::<&()>))?;
+    if removed.txid.is_some() {
+        super::alert_if_pending(&context.out, removed.block);
+    }
     if context.out.json {
         return context.out.document(&removed);
     }

@@ -4,7 +4,7 @@ use super::Context;
 use super::complete;
 use crate::api::{Match, Matches, V};
 use crate::client::segment;
-use crate::error::Result;
+use crate::error::{Kind, Result};
 use crate::name::BucketName;
 use crate::terminal::{Table, Terminal, short, size};
 use axum::http::Method;
@@ -43,7 +43,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     let mut table = Table::new(&headings, &[false, true, false, true]);
     let mut entries = Vec::new();
     let mut found = false;
-    context.with_node(|client| {
+    let searched = context.with_node(|client| {
         client.lines(Method::GET, &uri, None::<&()>, |entry: Match, _| {
             found = true;
             if out.json {
@@ -52,15 +52,20 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
             }
             table.row(&out, cells(&out, &entry))
         })
-    })?;
-    match (out.json, found) {
+    });
+    if searched.as_ref().is_err_and(|error| error.kind != Kind::Passphrase) {
+        return searched;
+    }
+    let printed = match (out.json, found) {
         (true, _) => out.document(&Matches { v: V, entries }),
         (false, true) => table.flush(&out),
+        (false, false) if searched.is_err() => Ok(()),
         (false, false) => {
             out.hint(&format!("nothing matches {0}; try a part of the name, or a glob such as '*{0}*'", args.pattern));
             Ok(())
         }
-    }
+    };
+    printed.and(searched)
 }
 
 fn cells(out: &Terminal, entry: &Match) -> Vec<String> {

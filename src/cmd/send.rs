@@ -73,7 +73,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         })
     })?;
     if args.minenow && sent.block.is_none() {
-        context.out.warn("the transfer is accepted, but no block can be sealed for now: wizefs sync says why");
+        context.out.alert("the transfer is accepted, but no block can be sealed for now: wizefs sync says why");
     }
     if context.out.json {
         return context.out.document(&sent);

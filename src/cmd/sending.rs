@@ -39,7 +39,7 @@ pub(super) fn exchange(out: &Terminal, client: &Client) -> Result<()> {
     let done = client.call::<Messages>(Method::POST, "/v1/letters/exchange", None::<&()>);
     // After a signal, the node must not go on waiting for a box.
     let done = done.inspect_err(|_| drop(client.call::<Stopping>(Method::POST, "/v1/stop", None::<&()>)))?;
-    done.problems.iter().for_each(|problem| out.warn(problem));
+    done.problems.iter().for_each(|problem| out.alert(problem));
     Ok(())
 }
 
@@ -99,7 +99,10 @@ pub(super) fn send(
     people.iter().try_for_each(|who| newest(who, 0).map(drop))?;
     let mut sent = Messages::of(Vec::new());
     for who in &people {
-        sent.messages.extend(client.call::<Messages>(Method::POST, &conversation_uri(who), Some(new))?.messages);
+        let reply = client.call::<Messages>(Method::POST, &conversation_uri(who), Some(new));
+        let reply = reply.map_err(|error| after_others(error, &sent.messages))?;
+        sent.messages.extend(reply.messages);
+        sent.problems = reply.problems;
     }
     let (is_alone, mut written) = (sent.messages.len() == 1, Vec::new());
     for message in &mut sent.messages {
@@ -128,13 +131,21 @@ pub(super) fn send(
     if let Some(failed) = sent.messages.iter().find(|message| message.state == Delivery::Failed) {
         return Err(Error::new(Kind::Refused, format!("{} for {}: {}", subject(failed), failed.who, state(failed))));
     }
-    if written == ["-"] {
-        return Ok(());
+    if written != ["-"] && out.json {
+        out.document(&serde_json::json!({"v": sent.v, "messages": sent.messages, "files": written}))?;
+    } else if written != ["-"] {
+        sent.messages.iter().try_for_each(|message| out.id(&message.id))?;
     }
-    if out.json {
-        return out.document(&serde_json::json!({"v": sent.v, "messages": sent.messages, "files": written}));
+    super::expect_complete(&sent.problems)
+}
+
+/// Add to a failure who has got the message before it.
+fn after_others(error: Error, sent: &[Message]) -> Error {
+    let people: BTreeSet<&str> = sent.iter().map(who).collect();
+    if people.is_empty() {
+        return error;
     }
-    sent.messages.iter().try_for_each(|message| out.id(&message.id))
+    Error { message: format!("{error}; it was already written to {}", Vec::from_iter(people).join(", ")), ..error }
 }
 
 fn report(out: &Terminal, message: &Message, is_without_node: bool) {
@@ -147,7 +158,7 @@ fn report(out: &Terminal, message: &Message, is_without_node: bool) {
         }
         Delivery::Waiting => {
             out.done(&format!("sealed {what} for {who}; the letter is on its way"));
-            message.problem.iter().for_each(|problem| out.warn(problem));
+            message.problem.iter().for_each(|problem| out.alert(problem));
         }
         _ => out.done(&format!("sealed {what} for {who}; the letter is in the box")),
     }

@@ -92,7 +92,7 @@ fn share(context: &Context, args: &Args, target: &OsStr) -> Result<()> {
         }
         let known = client.get::<Contacts>("/v1/contacts")?.contacts;
         if !people.iter().all(|who| known.iter().any(|known| known.name == *who && known.address.is_some())) {
-            context.out.warn("people without wizefs get only the file: a text and an end are just recorded here");
+            context.out.alert("people without wizefs get only the file: a text and an end are just recorded here");
         } else if let Some(until) = &new.until {
             context.out.hint(&format!("their wizefs removes its copy at {until}; nothing can remove other copies"));
         }
@@ -124,13 +124,13 @@ fn end(out: &Terminal, client: &Client, id: &str) -> Result<()> {
 fn list(out: &Terminal, client: &Client) -> Result<()> {
     exchange(out, client)?;
     let found: Messages = client.get("/v1/shares")?;
+    let complete = super::expect_complete(&found.problems);
     if out.json {
-        return out.document(&found);
+        return out.document(&found).and(complete);
     }
-    found.problems.iter().for_each(|problem| out.warn(problem));
     if found.messages.is_empty() {
         out.hint("nothing is shared yet: wizefs share --help");
-        return Ok(());
+        return complete;
     }
     let mut table = Table::new(&["ID", "SINCE", "TO", "WHAT", "UNTIL", "STATE"], &[]);
     for one in &found.messages {
@@ -139,5 +139,5 @@ fn list(out: &Terminal, client: &Client) -> Result<()> {
             [short(&one.id), &out.time(&one.time), who(one), &subject(one), until, &state(one)].map(str::to_owned);
         table.row(out, cells.into())?;
     }
-    table.flush(out)
+    table.flush(out).and(complete)
 }

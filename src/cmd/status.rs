@@ -30,7 +30,7 @@ pub fn run(context: &Context, _args: &Args) -> Result<()> {
         let is_complete = |copy: &CopyLine| copy.state == CopyState::Complete;
         for bucket in list.buckets.iter().filter(|one| !one.copies.is_empty() && !one.copies.iter().any(is_complete)) {
             let home = bucket.home.as_deref().unwrap_or("its home");
-            context.out.warn(&format!("no reachable machine besides {home} has all files of {}", bucket.bucket));
+            context.out.alert(&format!("no reachable machine besides {home} has all files of {}", bucket.bucket));
         }
     }
     Ok(())

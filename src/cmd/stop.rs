@@ -20,7 +20,8 @@ pub struct Args {}
 /// Ask the node to stop, and wait until it has.
 ///
 /// # Errors
-/// [`Kind::Unreachable`] if none is running, [`Kind::Busy`] if it does not stop within 10 s.
+/// [`Kind::Unreachable`] if none is running, [`Kind::Busy`] if it does not stop within 10 s, [`Kind::Failed`] if it has
+/// left a mount or changes that are not recorded.
 pub fn run(context: &Context, _args: &Args) -> Result<()> {
     let config = context.config()?;
     let client = running(&config)?.ok_or_else(|| Error::new(Kind::Unreachable, "no node is running"))?;
@@ -30,6 +31,11 @@ pub fn run(context: &Context, _args: &Args) -> Result<()> {
         Err(e) => return Err(e),
     }
     client.wait_for_end()?;
+    if let Ok(why) = std::fs::read(Root::new(&config.root).stop_failure()) {
+        let why = if why.is_empty() { "see node.log".into() } else { String::from_utf8_lossy(&why) };
+        let error = Error::new(Kind::Failed, format!("the node has stopped, but could not finish its work: {why}"));
+        return Err(error.hint("remove the cause, and then run wizefs sync"));
+    }
     if context.out.json {
         return context.out.document(&json!({"v": crate::api::V, "stopped": true}));
     }

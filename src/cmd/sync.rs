@@ -42,15 +42,16 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     let uri = format!("/v1{scope}/sync?strict={}{copies}", args.strict);
     let synced: Synced = context.with_node(|client| client.call(Method::POST, &uri, None::<&()>))?;
     for path in &synced.open_writers {
-        context.out.warn(&format!("{path} is still being written; its size is recorded, but not its content"));
+        context.out.alert(&format!("{path} is still being written; its size is recorded, but not its content"));
     }
     for path in &synced.hashing {
-        context.out.warn(&format!("{path} is still being hashed, because most of it is holes; its size is recorded"));
+        context.out.alert(&format!("{path} is still being hashed, because most of it is holes; its size is recorded"));
     }
     if context.out.json {
         return context.out.document(&synced);
     }
     let transactions = count(synced.transactions, "transaction");
-    context.out.done(&format!("everything up to block {} is final ({transactions})", synced.height));
+    let rest = if synced.open_writers.is_empty() && synced.hashing.is_empty() { "" } else { " else" };
+    context.out.done(&format!("everything{rest} up to block {} is final ({transactions})", synced.height));
     Ok(())
 }

@@ -197,7 +197,7 @@ fn mint(out: &Terminal, client: &Client, args: &MintArgs) -> Result<()> {
 
 fn report(out: &Terminal, changed: &TokenChanged, done: &str, id: &str) -> Result<()> {
     if changed.sent.block.is_none() {
-        out.warn("the change is accepted, but not final yet: wizefs sync says why");
+        out.alert("the change is accepted, but not final yet: wizefs sync says why");
     }
     if out.json {
         return out.document(changed);

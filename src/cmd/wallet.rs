@@ -149,7 +149,7 @@ fn rotate(context: &Context, wallet: &str, pass: &PassArgs) -> Result<()> {
     })?;
     let (out, api::Rotated { sent, wallet: Line { name, .. } }) = (&context.out, &rotated);
     if sent.block.is_none() {
-        out.warn("the old key is valid until the change is final: wizefs sync says why it is not");
+        out.alert("the old key is valid until the change is final: wizefs sync says why it is not");
     }
     if out.json {
         return out.document(&rotated);
@@ -196,11 +196,11 @@ fn keep(context: &Context, name: &str, wallet: &Wallet, passphrase: Option<Secre
 
 fn list(context: &Context) -> Result<()> {
     let wallets: Wallets = context.with_node(|client| client.get("/v1/wallets"))?;
-    for problem in wallets::unread(&root(context)?)? {
-        context.out.warn(&format!("not listed: {problem}"));
-    }
+    let unread = wallets::unread(&root(context)?)?;
+    let complete =
+        super::expect_complete(&unread.iter().map(|problem| format!("not listed: {problem}")).collect::<Vec<_>>());
     if context.out.json {
-        return context.out.document(&wallets);
+        return context.out.document(&wallets).and(complete);
     }
     let mut table = Table::new(&["WALLET", "ADDRESS", "COINS", "PASSPHRASE"], &[false, false, true]);
     for wallet in wallets.wallets {
@@ -208,7 +208,7 @@ fn list(context: &Context) -> Result<()> {
         let sealed = if wallet.sealed { "yes" } else { "no" };
         table.row(&context.out, vec![wallet.name, wallet.address, wallet.balance.to_string(), sealed.to_owned()])?;
     }
-    table.flush(&context.out)
+    table.flush(&context.out).and(complete)
 }
 
 fn show(context: &Context, wallet: &Line) -> Result<()> {

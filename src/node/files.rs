@@ -402,7 +402,11 @@ impl Node {
                 for name in self.bucket_names() {
                     match self.sync_bucket(&name, &mut unhashed) {
                         Ok(()) => {}
-                        // The bucket was deleted at this moment, or is locked: what a crash left there is recorded when it is mounted.
+                        Err(error) if error.kind == Kind::Passphrase && self.has_unrecorded(&name)? => {
+                            let text = format!("{name} is locked, and has changes that a killed node has not recorded");
+                            failed = failed.or(Some(Error { message: text, ..error }));
+                        }
+                        // The bucket was deleted at this moment, or is locked and has nothing to record.
                         Err(error) if matches!(error.kind, Kind::BucketUnknown | Kind::Passphrase) => {}
                         Err(error) => failed = failed.or(Some(error)),
                     }

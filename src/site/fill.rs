@@ -1,7 +1,7 @@
 //! The bucket of a site while it is filled: what is in it, and how it becomes what it should be.
 
 use super::sums::folders_above;
-use crate::api::{Changed, Entries, Site, SiteChange, SiteChanged, Sites, Stored, Synced};
+use crate::api::{Changed, Entries, EntryState, Site, SiteChange, SiteChanged, Sites, Stored, Synced};
 use crate::client::{Client, segment, segments};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
@@ -39,7 +39,9 @@ impl Listing {
                     found.folders.insert(path.clone());
                     left.push(path);
                 } else {
-                    found.files.insert(path, entry.sha256.filter(|_| entry.kind == "file"));
+                    // The hash is that of the ledger, which a file that has changed no longer has.
+                    let differs = matches!(entry.state, Some(EntryState::Damaged | EntryState::Foreign));
+                    found.files.insert(path, entry.sha256.filter(|_| entry.kind == "file" && !differs));
                 }
             }
         }

@@ -69,6 +69,16 @@ fn sorted(mut files: Vec<SourceFile>) -> Vec<SourceFile> {
 /// # Errors
 /// As `Node::list`.
 pub fn of_bucket(client: &Client, name: &BucketName, below: &[u8]) -> Result<Vec<SourceFile>> {
+    read_bucket(client, name, below, &mut Vec::new())
+}
+
+/// As [`of_bucket`]. `left_out` gets the paths that a site does not have.
+pub(crate) fn read_bucket(
+    client: &Client,
+    name: &BucketName,
+    below: &[u8],
+    left_out: &mut Vec<Vec<u8>>,
+) -> Result<Vec<SourceFile>> {
     let prefix = if below.is_empty() { Vec::new() } else { [below, b"/"].concat() };
     let mut files = Vec::new();
     for (place, sha256) in Listing::read(client, name, below)?.files {
@@ -77,6 +87,7 @@ pub fn of_bucket(client: &Client, name: &BucketName, below: &[u8]) -> Result<Vec
             return Err(Error::new(Kind::NotAFile, text));
         };
         if is_added(&path) || path.split(|byte| *byte == b'/').any(is_left_out) {
+            left_out.push(path);
             continue;
         }
         if sha256.is_none()
@@ -102,6 +113,11 @@ type Left = (PathBuf, Vec<u8>, Vec<PathBuf>);
 /// # Errors
 /// [`Kind::FileMissing`]; [`Kind::NotAFile`] for a link out of the folder, a loop of links, and whatever is not a file.
 pub fn of_folder(folder: &Path) -> Result<Vec<SourceFile>> {
+    read_folder(folder, &mut Vec::new())
+}
+
+/// As [`of_folder`]. `left_out` gets the paths that a site does not have.
+pub(crate) fn read_folder(folder: &Path, left_out: &mut Vec<Vec<u8>>) -> Result<Vec<SourceFile>> {
     let cannot = |path: &Path, e: &std::io::Error| {
         Error::io(Kind::FileMissing, format!("cannot read {}", path.display()), e).without_hint()
     };
@@ -118,6 +134,7 @@ pub fn of_folder(folder: &Path) -> Result<Vec<SourceFile>> {
                 [below.as_slice(), b"/", name.as_bytes()].concat()
             };
             if is_left_out(name.as_bytes()) || is_added(&path) {
+                left_out.push(path);
                 continue;
             }
             seen += 1;

@@ -3,14 +3,11 @@
 use super::changes::differences;
 use super::{Check, Verdict};
 use crate::api::{self, Difference, Finding};
-use crate::error::{Error, Kind, Result};
+use crate::error::{Error, Kind, Result, listed};
 use crate::name::{BucketName, bucket_path};
 use crate::node::copies::Copies;
 use crate::node::{Node, Replaced};
 use wizefs_fs::{BucketPath, ignoring_write_protection};
-
-/// How many reasons an error names.
-const MOST_NAMED: usize = 10;
 
 /// Compare a path with the ledger, and fetch damaged and missing files from other nodes. Foreign files stay. What is replaced is saved
 /// below `ROOT/replaced` first.
@@ -70,10 +67,8 @@ pub(crate) fn repair_all(node: &Node, name: &BucketName, path: &BucketPath) -> R
 /// The error of a repair with failures. It has the kind of the first, and also says what was done.
 fn incomplete(reply: &api::RepairReply, failures: &[Error]) -> Option<Error> {
     let first = failures.first()?.clone();
-    let mut parts: Vec<String> = failures.iter().take(MOST_NAMED).map(|error| error.message.clone()).collect();
-    if failures.len() > MOST_NAMED {
-        parts.push(format!("{} more were not repaired", failures.len() - MOST_NAMED));
-    }
+    let reasons: Vec<String> = failures.iter().map(|error| error.message.clone()).collect();
+    let mut parts = vec![listed(&reasons)];
     if !reply.done.repaired.is_empty() {
         parts.push(format!("others that were repaired: {}", reply.done.repaired.len()));
     }

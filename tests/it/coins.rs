@@ -104,10 +104,10 @@ fn keys_are_protected_and_can_be_moved() {
     fs::remove_file(other.path("wallets/piped")).unwrap();
     // A damaged wallet is reported.
     fs::write(other.path("wallets/rotten"), &fs::read(other.path("wallets/b")).unwrap()[1..]).unwrap();
-    let list = other.run("wallet list").expect(0);
+    let list = other.run("wallet list").expect(1);
     assert!(list.stderr.contains("rotten") && !list.stdout.contains("rotten"), "{list:?}");
     assert_eq!(list.stderr.lines().count(), 1, "{list:?}");
-    let listed = other.run("wallet list --json").expect(0).json();
+    let listed = other.run("wallet list --json").expect(1).json();
     let names: Vec<_> = listed["wallets"].as_array().unwrap().iter().map(|wallet| wallet["name"].clone()).collect();
     assert_eq!(names, ["a", "b", "default"]);
     // The node never shows a secret.

@@ -316,8 +316,9 @@ fn what_cannot_be_looked_at_keeps_nobody_from_the_rest() {
     let found: Vec<_> = root.run("verify docs --json").expect(26).json_lines();
     let found: Vec<_> = found.iter().map(|line| (line["type"].as_str().unwrap(), line["path"].as_str())).collect();
     assert_eq!(found, [("foreign", Some("dead")), ("damaged", Some("late")), ("summary", None)]);
-    let listed = root.run("list docs --json").expect(0).json()["entries"].as_array().unwrap().len();
-    assert_eq!(listed, 4);
+    let listed = root.run("list docs --json").expect(1);
+    assert_eq!(listed.json()["entries"].as_array().unwrap().len(), 4);
+    assert!(listed.stderr.contains("docs/dead cannot be read"), "{listed:?}");
 
     // A recovery looks at everything, but does not treat what it cannot see as removed.
     append(&mounted.join("a"), "killed\n");

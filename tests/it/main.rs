@@ -45,6 +45,7 @@ mod homes;
 mod hostile_clients;
 mod hung_backing;
 mod in_place;
+mod incomplete;
 mod integrity;
 mod interface;
 mod io_errors;

@@ -88,7 +88,7 @@ pub(super) fn recorded(out: &Terminal, client: &Client, named: &OsStr) -> Result
 /// Find a content in the buckets of this machine. A copy that is not encrypted comes first, because it needs no `--open`.
 fn search(client: &Client, buckets: &[BucketStatus], id: &str) -> Result<Option<(BucketName, WirePath)>> {
     let (mut plain, mut encrypted) = (None, None);
-    client.lines(Method::GET, &format!("/v1/search?pattern={id}"), None::<&()>, |found: Match, _| {
+    let searched = client.lines(Method::GET, &format!("/v1/search?pattern={id}"), None::<&()>, |found: Match, _| {
         let bucket = buckets.iter().find(|bucket| found.bucket.as_deref() == Some(bucket.origin.as_str()));
         let Some(bucket) = bucket.filter(|bucket| found.current && bucket.home.is_none()) else { return Ok(()) };
         // The search also finds names. It has no SHA-256 for an encrypted file.
@@ -99,7 +99,9 @@ fn search(client: &Client, buckets: &[BucketStatus], id: &str) -> Result<Option<
         };
         place.get_or_insert((bucket.origin.clone(), found.path));
         Ok(())
-    })?;
+    });
+    // A file in a locked bucket cannot be used anyway.
+    searched.or_else(|error| if error.kind == Kind::Passphrase { Ok(()) } else { Err(error) })?;
     Ok(plain.or(encrypted))
 }
 

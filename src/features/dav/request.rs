@@ -1,5 +1,6 @@
 //! Checks what a WebDAV request asks for, before crate dav-server handles it.
 
+use super::entry::Named;
 use super::{PREFIX, Place, is_dav};
 use crate::api::url::segments;
 use crate::error::{Error, Kind, Result};
@@ -66,6 +67,8 @@ pub(super) struct Transfer {
     pub(super) to: (BucketName, BucketPath),
     target: BucketPath,
     is_copy: bool,
+    /// Whether a folder is meant with its contents.
+    is_deep: bool,
 }
 
 impl Transfer {
@@ -85,7 +88,8 @@ impl Transfer {
         let checked = checked.map_err(|e| Error::new(Kind::Internal, format!("a path in a header: {e}")))?;
         request.headers_mut().insert("destination", checked);
         let (from, to) = (Place::of(source.as_bytes())?.inside()?, Place::of(target.as_bytes())?.inside()?);
-        Ok(Transfer { from, to, target, is_copy: request.method().as_str() == "COPY" })
+        let is_deep = request.headers().get("depth").is_none_or(|depth| depth != "0");
+        Ok(Transfer { from, to, target, is_copy: request.method().as_str() == "COPY", is_deep })
     }
 
     /// The destination, in the folder of all buckets.
@@ -114,10 +118,33 @@ impl Transfer {
             }
             (Ok("file"), Ok("directory")) if self.is_copy => drop(node.get(&self.from.0, &self.from.1)?),
             (Ok("file"), _) => {}
+            (Ok("directory"), _) if self.is_copy && self.is_deep => {
+                return expect_visible(node, &self.from).map(|()| Purpose::Other);
+            }
             _ => return Ok(Purpose::Other),
         }
         Ok(Purpose::Replace(self.to.0, self.to.1))
     }
+}
+
+/// Refuse to copy a folder with something in it that WebDAV does not have, because the copy would lack it.
+fn expect_visible(node: &Node, (name, top): &(BucketName, BucketPath)) -> Result<()> {
+    let mut folders = vec![top.clone()];
+    while let Some(folder) = folders.pop() {
+        for entry in node.list(name, &folder)?.entries {
+            if Named::of(&entry, false).is_none() {
+                let text = format!(
+                    "WebDAV cannot copy {name}/{}: it has only files and folders with names in UTF-8",
+                    entry.path.text()
+                );
+                return Err(Error::new(Kind::NotAFile, text).hint("copy the folder in a mount"));
+            }
+            if entry.kind == "directory" {
+                folders.push(bucket_path(&entry.path.bytes())?);
+            }
+        }
+    }
+    Ok(())
 }
 
 /// The destination of a COPY or MOVE, which must be in a bucket.

@@ -21,11 +21,17 @@ pub(super) type Attachment = (FileNote, Box<dyn Read>);
 
 impl Mail<'_> {
     /// Open these files, and all files below these folders. `with_slices` if the recipient has wizefs.
-    pub(super) fn attachments(&self, wanted: &[FileAt], with_slices: bool) -> Result<Vec<Attachment>> {
+    /// `left` gets a sentence for each link and special file in a folder.
+    pub(super) fn attachments(
+        &self,
+        wanted: &[FileAt],
+        with_slices: bool,
+        left: &mut Vec<String>,
+    ) -> Result<Vec<Attachment>> {
         let mut all = Vec::new();
         for FileAt { bucket, path, range } in wanted {
             let top = bucket_path(path.as_bytes())?;
-            let paths = self.files_below(bucket, &top, FILES - all.len())?;
+            let paths = self.files_below(bucket, &top, FILES - all.len(), left)?;
             if range.is_some() && (wanted.len() > 1 || paths != [top.clone()]) {
                 return Err(Error::new(Kind::Usage, "a range is a part of one file").without_hint());
             }
@@ -41,7 +47,13 @@ impl Mail<'_> {
     }
 
     /// The regular files at and below a path.
-    fn files_below(&self, name: &BucketName, top: &BucketPath, most: usize) -> Result<Vec<BucketPath>> {
+    fn files_below(
+        &self,
+        name: &BucketName,
+        top: &BucketPath,
+        most: usize,
+        left: &mut Vec<String>,
+    ) -> Result<Vec<BucketPath>> {
         let bucket = self.node.bucket(name)?;
         let fs = bucket.fs()?;
         let kind = if top.is_root() { FoundKind::Directory } else { existing(&fs, name, top)?.kind };
@@ -53,7 +65,9 @@ impl Mail<'_> {
                         fs.list(&path).map_err(errors::fs)?.into_iter().rev().map(|found| (found.path, found.kind)),
                     );
                 }
-                FoundKind::Symlink | FoundKind::Special => {}
+                FoundKind::Symlink | FoundKind::Special => {
+                    left.push(format!("{name}/{path} was left out: it is not a regular file"));
+                }
                 _ if files.len() == most => {
                     let error = Error::new(Kind::TooLarge, format!("a message has at most {FILES} files"));
                     return Err(error.hint("share smaller folders, or an archive"));

@@ -121,14 +121,20 @@ impl Store<'_> {
 
     /// All contacts, and then the strangers. A damaged card does not affect the others.
     pub(super) fn people(&self) -> Result<Vec<Person>> {
-        let mut people = Vec::new();
+        let (people, problems) = self.people_and_problems()?;
+        problems.iter().for_each(|problem| tracing::warn!("{problem}"));
+        Ok(people)
+    }
+
+    fn people_and_problems(&self) -> Result<(Vec<Person>, Vec<String>)> {
+        let (mut people, mut problems) = (Vec::new(), Vec::new());
         for item in self.list("", "")?.into_iter().chain(self.list(REQUESTS, "")?).filter(|item| item.is_folder) {
             match self.person(&item.name) {
-                Err(error) if error.kind == Kind::Damaged => tracing::warn!("a contact is left out: {error}"),
+                Err(error) if error.kind == Kind::Damaged => problems.push(format!("a contact is left out: {error}")),
                 found => people.extend(found?),
             }
         }
-        Ok(people)
+        Ok((people, problems))
     }
 
     /// Store a card. The new keys of a contact go on the ledger, so that its tokens here follow them.
@@ -219,12 +225,14 @@ impl Mail<'_> {
     ///
     /// # Errors
     /// [`Kind::Passphrase`] while the bucket of messages is locked.
-    pub(crate) fn contacts(&self) -> Result<api::Contacts> {
-        let contacts = match self.message_store()? {
-            Some(store) => store.people()?.iter().map(|person| store.contact(person)).collect::<Result<_>>()?,
-            None => Vec::new(),
-        };
-        Ok(api::Contacts { v: api::V, contacts })
+    pub(crate) fn contacts(&self) -> Result<api::ContactsReply> {
+        let (mut contacts, mut problems) = (Vec::new(), Vec::new());
+        if let Some(store) = self.message_store()? {
+            let people;
+            (people, problems) = store.people_and_problems()?;
+            contacts = people.iter().map(|person| store.contact(person)).collect::<Result<_>>()?;
+        }
+        Ok(api::ContactsReply { list: api::Contacts { v: api::V, contacts }, problems })
     }
 
     /// The names and present keys of the contacts. There are none while the bucket of messages is locked.

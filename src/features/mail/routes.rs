@@ -26,7 +26,7 @@ pub(crate) fn routes() -> Routes {
     let used_box = about("Fetch from a box; needs node.sock or a session").body::<api::BoxLine>();
     Routes::new()
         .post("/v1/card", Changes::NoBucket, card, own_card.reply::<api::OwnCard>())
-        .get("/v1/contacts", contacts, about("Contacts, and strangers who have written").reply::<api::Contacts>())
+        .get("/v1/contacts", contacts, about("Contacts, and strangers who have written").reply::<api::ContactsReply>())
         .put("/v1/contacts/{who}", Changes::NoBucket, add_contact, new_contact.reply::<ContactChanged>())
         .delete(
             "/v1/contacts/{who}",

@@ -95,7 +95,8 @@ impl Mail<'_> {
     pub(crate) fn send_message(&self, who: &str, new: &NewMessage) -> Result<api::Messages> {
         let (_, person) = self.known_person(who)?;
         check(&person, new)?;
-        let attachments = self.attachments(&new.files, person.card().is_some())?;
+        let mut problems = Vec::new();
+        let attachments = self.attachments(&new.files, person.card().is_some(), &mut problems)?;
         let letters = match person.card() {
             Some(_) => vec![attachments],
             None => attachments.into_iter().map(|one| vec![one]).collect(),
@@ -104,7 +105,7 @@ impl Mail<'_> {
         let me = self.me()?;
         let messages = letters.into_iter().map(|files| me.write(&person, new, files)).collect::<Result<_>>()?;
         self.hurry(&Errand::Deliver(person.name));
-        Ok(api::Messages::of(messages))
+        Ok(api::Messages { problems, ..api::Messages::of(messages) })
     }
 
     /// End a share: record the end, take the letter back from the box, and ask the recipient's wizefs to remove the files.

@@ -307,7 +307,7 @@ impl Node {
     ///
     /// # Errors
     /// Its own folder cannot be read.
-    pub(super) fn has_unrecorded(&self, name: &BucketName) -> Result<bool> {
+    pub(in crate::node) fn has_unrecorded(&self, name: &BucketName) -> Result<bool> {
         let state = self.registry.lock().state_dir(name);
         is_all_recorded(&state).map(|is_all| !is_all).map_err(errors::fs)
     }

@@ -163,7 +163,9 @@ impl Node {
         }
         let wizefs_ledger::Forgotten { index, block, bucket } = gone;
         if !dry_run && let Err(error) = self.erase_ended_intents(&bucket) {
-            tracing::warn!(%error, "the bucket's intents may still contain names of erased files");
+            let message =
+                format!("the transaction is erased, but the intents of its bucket may still name the file: {error}");
+            return Err(Error { message, ..error });
         }
         Ok(api::Forgotten { v: api::V, txid: txid.to_string(), index, block, dry_run })
     }

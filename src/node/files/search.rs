@@ -99,7 +99,8 @@ impl Node {
     /// Write the matches to `lines`: files that buckets contain now and, for a hash, files that they contained earlier.
     ///
     /// # Errors
-    /// [`Kind::Usage`] for a bad pattern, [`Kind::BucketUnknown`]; the ledger cannot be read.
+    /// [`Kind::Usage`] for a bad pattern, [`Kind::BucketUnknown`]; the ledger cannot be read. [`Kind::Passphrase`] after the
+    /// matches, if a bucket is locked.
     pub fn search(&self, query: &SearchQuery, lines: &mut Lines) -> Result<()> {
         let pattern = Pattern::new(&query.pattern)?;
         let names = match &query.bucket {
@@ -123,7 +124,14 @@ impl Node {
             };
             self.search_history(&pattern, &history, pending, &shown, lines)?;
         }
-        Ok(())
+        // A copy for another machine is locked for good.
+        let is_locked =
+            |one: &api::BucketStatus| one.locked == Some(true) && (one.home.is_none() || query.bucket.is_some());
+        let buckets = names.iter().filter_map(|name| self.bucket_status(name).ok());
+        let locked: Vec<String> = buckets.filter(is_locked).map(|one| one.origin.to_string()).collect();
+        let Some(first) = locked.first() else { return Ok(()) };
+        let text = format!("names and contents in locked buckets were not searched: {}", locked.join(", "));
+        Err(Error::new(Kind::Passphrase, text).hint(format!("wizefs mount {first}")))
     }
 
     fn search_bucket(

@@ -1,0 +1,88 @@
+//! A command that has left something out says what, also with `--quiet`, and does not report plain success.
+
+use crate::first_day::shell;
+use crate::rest::Service;
+use crate::root::TestRoot;
+use std::fs;
+
+#[track_caller]
+fn expect_said(root: &TestRoot, line: &str, code: i32, words: &str) {
+    let ran = root.run(&format!("{line} --quiet")).expect(code);
+    assert!(ran.stderr.contains(words), "{ran:?}");
+}
+
+/// A root with the bucket `docs`, whose folder `d` has a file, a hidden file and a link.
+fn with_link() -> TestRoot {
+    let root = TestRoot::new();
+    shell(root.outside(), "mkdir -p tree/d; cd tree/d; echo a > a; echo b > .b; ln -s a link");
+    root.run("create docs --from tree").expect(0);
+    root
+}
+
+#[test]
+fn search_and_sync_name_a_locked_bucket() {
+    let Some(root) = TestRoot::with_fuse() else { return };
+    fs::write(root.outside().join("pass"), "correct horse battery staple\n").unwrap();
+    root.run("create docs").expect(0);
+    root.run("put pass docs/note").expect(0);
+    root.run("create safe --encrypt --passfile pass").expect(0);
+    expect_said(&root, "search note", 12, "not searched: safe");
+    assert_eq!(root.run("search note --json").expect(12).json()["entries"][0]["path"], "note");
+    root.run("search note docs").expect(0);
+    root.run("token mint pass").expect(0);
+    root.run("sync").expect(0);
+    root.run("mount safe --passfile pass").expect(0);
+    let open = fs::File::create(root.mnt("safe", "open")).unwrap();
+    expect_said(&root, "sync", 0, "safe/open is still being written");
+    root.kill_node();
+    drop(open);
+    expect_said(&root, "sync", 12, "safe is locked, and has changes");
+    root.run("mount safe --passfile pass").expect(0);
+    root.run("unmount safe").expect(0);
+    root.run("sync").expect(0);
+}
+
+#[test]
+fn share_names_a_link_and_lists_name_what_they_cannot_read() {
+    let root = with_link();
+    let friend = TestRoot::new();
+    fs::write(root.outside().join("card"), friend.run("contact card --as bob").expect(0).stdout).unwrap();
+    root.run("contact add bob card").expect(0);
+    expect_said(&root, "share docs/d bob -o letter", 1, "docs/d/link was left out");
+    assert!(root.outside().join("letter").exists());
+    shell(&root.path("buckets/messages/data/bob"), "for name in *; do [ -d $name ] || echo rot >> $name; done");
+    for line in ["contact list", "chat"] {
+        expect_said(&root, line, 1, "a contact is left out");
+    }
+}
+
+#[test]
+fn publish_names_hidden_files_and_replaces_a_page_that_has_changed() {
+    let root = with_link();
+    expect_said(&root, "publish ./tree/d site", 0, "left out: .b");
+    fs::write(root.path("buckets/site/data/a"), "defaced").unwrap();
+    root.run("publish ./tree/d site").expect(0);
+    assert_eq!(root.run("get a site -").expect(0).stdout, "a\n");
+    root.run("stop").expect(0);
+}
+
+#[test]
+fn webdav_does_not_copy_a_folder_in_part() {
+    let rest = Service::start(with_link());
+    let (status, reply) = rest.ask("COPY", "/dav/docs/d", "Destination: /dav/docs/e\r\n", "");
+    assert!(status == 409 && reply.contains("docs/d/link"), "{status} {reply}");
+    rest.root.run("list docs/e").expect(11);
+    assert_eq!(rest.ask("COPY", "/dav/docs/d", "Destination: /dav/docs/e\r\nDepth: 0\r\n", "").0, 201);
+}
+
+#[test]
+fn stop_says_that_an_archive_lacks_the_last_changes() {
+    let Some(root) = TestRoot::with_fuse() else { return };
+    root.run("create docs.zip --mount").expect(0);
+    let open = fs::File::create(root.mnt("docs.zip", "a")).unwrap();
+    shell(&root.path("buckets/docs.zip"), "echo b > b; rm docs.zip; python3 -m zipfile -c docs.zip b; rm b");
+    drop(open);
+    expect_said(&root, "stop", 1, "could not finish its work");
+    root.run("node").expect(0);
+    root.run("stop").expect(0);
+}
