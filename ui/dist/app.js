@@ -1764,13 +1764,13 @@ var useProgress = (isGoing, reload) => {
 };
 var REST = 3;
 var MOST_REST = 5e3;
-var keepFresh = async (loader, load3, show) => {
+var keepFresh = async (loader, load4, show) => {
   loader.isLoading = true;
   while (loader.isStale && !loader.isOver) {
     await inView();
     loader.isStale = false;
     const began = performance.now();
-    const [data, failure] = await load3().then(
+    const [data, failure] = await load4().then(
       (found) => [found, null],
       (error) => [null, notice(error)]
     );
@@ -1779,7 +1779,7 @@ var keepFresh = async (loader, load3, show) => {
   }
   loader.isLoading = false;
 };
-var useData = (load3, needs, isLive = true) => {
+var useData = (load4, needs, isLive = true) => {
   const [state, setState] = s2({ loader: null, data: null, failure: null });
   const [again, setAgain] = s2(0);
   const loader = A2(() => ({ isLoading: false, isStale: false, isOver: false }), [JSON.stringify(needs)]);
@@ -1792,7 +1792,7 @@ var useData = (load3, needs, isLive = true) => {
   y2(() => {
     loader.isStale = true;
     if (loader.isLoading) return;
-    void keepFresh(loader, load3, (data, failure) => {
+    void keepFresh(loader, load4, (data, failure) => {
       setState((old) => ({ loader, data: failure && old.loader === loader ? old.data : data, failure }));
     });
   }, [loader, again, isLive ? news.value : 0]);
@@ -1995,7 +1995,7 @@ var Unlock = ({ bucket, done, open }) => {
     setAsks(false);
     setLost(false);
   };
-  const connect2 = open ?? ((passphrase) => post(`/v1/buckets/${bucket}/mount`, { passphrase: inBase64(passphrase) }));
+  const connect2 = open ?? ((passphrase) => post(`/v1/buckets/${bucket}/mount?at_start=true`, { passphrase: inBase64(passphrase) }));
   const finish = () => {
     close();
     done();
@@ -2102,6 +2102,46 @@ var ChangePassphrase = ({ bucket, close }) => {
       /* @__PURE__ */ a4("button", { type: "button", onClick: close, children: t4.cancel })
     ] })
   ] }) });
+};
+
+// src/screens/recording.tsx
+var connect = (bucket, key = {}) => post(`/v1/buckets/${bucket}/mount?at_start=true`, key);
+var Stopped = ({ why }) => /* @__PURE__ */ a4($, { children: [
+  /* @__PURE__ */ a4(Mark, { state: why.reason === "mounting" ? "busy" : why.reason === "failed" ? "bad" : "warn", children: t4.notRecording }),
+  /* @__PURE__ */ a4("br", {}),
+  t4.whyNotRecording[why.reason],
+  why.reason === "failed" && /* @__PURE__ */ a4($, { children: [
+    " ",
+    safe(why.message)
+  ] })
+] });
+var LeftOut = ({ left: left2 }) => /* @__PURE__ */ a4("details", { children: [
+  /* @__PURE__ */ a4("summary", { children: /* @__PURE__ */ a4(Mark, { state: "bad", children: t4.notImported(left2.count, number(left2.count)) }) }),
+  /* @__PURE__ */ a4("ul", { class: "results", children: left2.unread.map(({ path: path2, problem }) => /* @__PURE__ */ a4("li", { children: [
+    safe(path2 ?? ""),
+    ": ",
+    /* @__PURE__ */ a4("small", { children: safe(problem) })
+  ] }, path2)) })
+] });
+var DECLINED = "wizefs-no-login";
+var LoginQuestion = () => {
+  const { data, reload } = useData(() => ask("/v1/settings"), []);
+  const { busy, failure, run } = useWork();
+  const [isDeclined, setDeclined] = s2(localStorage.getItem(DECLINED) !== null);
+  if (isDeclined || data?.login !== false || data.mount.length === 0) return null;
+  const agree = () => run(() => ask("/v1/settings", { method: "PATCH", json: { login: true } }).then(reload));
+  const decline = () => {
+    localStorage.setItem(DECLINED, "true");
+    setDeclined(true);
+  };
+  return /* @__PURE__ */ a4("section", { class: "card", "aria-label": t4.startAtLogin, children: [
+    /* @__PURE__ */ a4("p", { children: t4.loginWhy }),
+    /* @__PURE__ */ a4(Trouble, { failure }),
+    /* @__PURE__ */ a4("div", { class: "row", children: [
+      /* @__PURE__ */ a4("button", { type: "button", class: "main", disabled: busy, onClick: agree, children: t4.startAtLogin }),
+      /* @__PURE__ */ a4("button", { type: "button", onClick: decline, children: t4.noThanks })
+    ] })
+  ] });
 };
 
 // src/path.ts
@@ -2241,7 +2281,7 @@ var NewFolder = ({ wanted: wanted2, children }) => {
     run(async () => {
       const origin = nameFor(name, await taken());
       await post("/v1/buckets", { origin, ...keyOf(wanted2) });
-      await post(`/v1/buckets/${origin}/mount`, keyOf(wanted2));
+      await connect(origin, keyOf(wanted2));
       leave(origin, wanted2, "folders");
     });
   };
@@ -2300,7 +2340,7 @@ var OnePlace = ({ place: place2, label, open, choose, busy }) => {
   const name = safe(place2.name);
   return /* @__PURE__ */ a4("li", { children: [
     place2.archive ? /* @__PURE__ */ a4("span", { children: name }) : /* @__PURE__ */ a4("button", { type: "button", class: "plain", onClick: open, children: name }),
-    place2.used ? /* @__PURE__ */ a4(Mark, { state: "ok", children: t4.alreadyHere }) : /* @__PURE__ */ a4("button", { type: "button", disabled: busy, onClick: choose, "aria-label": label, children: t4.record })
+    place2.used ? /* @__PURE__ */ a4(Mark, { state: "none", children: t4.alreadyHere }) : /* @__PURE__ */ a4("button", { type: "button", disabled: busy, onClick: choose, "aria-label": label, children: t4.record })
   ] });
 };
 
@@ -2530,10 +2570,16 @@ var Status = () => {
   const { data, failure, reload } = useData(() => ask("/v1/status"), []);
   const node = data?.node;
   const ledger = data?.ledger;
+  const stopped = data?.not_recording ?? [];
   return /* @__PURE__ */ a4($, { children: [
     /* @__PURE__ */ a4(Title, { children: t4.screens.status }),
     /* @__PURE__ */ a4(Trouble, { failure, again: reload }),
-    node && /* @__PURE__ */ a4("p", { class: "big", children: node.problem ? /* @__PURE__ */ a4(Mark, { state: "bad", children: safe(node.problem) }) : /* @__PURE__ */ a4(Mark, { state: "ok", children: t4.nodeWorks }) }),
+    node && /* @__PURE__ */ a4("p", { class: "big", children: node.problem ? /* @__PURE__ */ a4(Mark, { state: "bad", children: safe(node.problem) }) : stopped.length > 0 ? /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.foldersNotRecording(stopped.length) }) : /* @__PURE__ */ a4(Mark, { state: "ok", children: t4.nodeWorks }) }),
+    stopped.map((why) => /* @__PURE__ */ a4("p", { children: [
+      /* @__PURE__ */ a4("a", { href: link("folders"), children: why.bucket }),
+      ": ",
+      /* @__PURE__ */ a4(Stopped, { why })
+    ] }, why.bucket)),
     node && ledger && /* @__PURE__ */ a4("dl", { children: [
       /* @__PURE__ */ a4("div", { children: [
         /* @__PURE__ */ a4("dt", { children: t4.version }),
@@ -2646,13 +2692,17 @@ var Begun = ({ bucket: name }) => {
   const { data: status } = useData(() => ask("/v1/status"), []);
   const bucket = data?.buckets.find((one) => one.origin === name);
   const isDone = !!bucket && !bucket.importing;
+  const stopped = data?.not_recording?.find((one) => one.bucket === name && one.reason === "failed");
+  const left2 = data?.not_imported?.find((one) => one.bucket === name);
   useProgress(!isDone, reload);
   return /* @__PURE__ */ a4($, { children: [
     /* @__PURE__ */ a4(Title, { children: name }),
     /* @__PURE__ */ a4(Trouble, { failure, again: reload }),
     bucket && /* @__PURE__ */ a4($, { children: [
       /* @__PURE__ */ a4(Said, { text: text(bucket), done: isDone }),
-      /* @__PURE__ */ a4("p", { class: "big", "aria-hidden": "true", children: /* @__PURE__ */ a4(Mark, { state: isDone ? "ok" : "busy", children: text(bucket) }) }),
+      /* @__PURE__ */ a4("p", { class: "big", "aria-hidden": "true", children: /* @__PURE__ */ a4(Mark, { state: !isDone ? "busy" : stopped ?? left2 ? "warn" : "ok", children: text(bucket) }) }),
+      left2 && /* @__PURE__ */ a4(LeftOut, { left: left2 }),
+      stopped && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Stopped, { why: stopped }) }),
       bucket.importing?.failure && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "bad", children: bucket.importing.failure }) }),
       !isDone && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4("small", { children: t4.mayClose }) })
     ] }),
@@ -3273,6 +3323,7 @@ var Messages = () => {
     busy && /* @__PURE__ */ a4(Mark, { state: "busy", children: t4.hashing }),
     failure?.kind === "passphrase" ? /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4("a", { href: link("folders"), children: t4.mail.locked }) }) : /* @__PURE__ */ a4(Trouble, { failure, again: reload }),
     /* @__PURE__ */ a4(Trouble, { failure: unopened, isOpen: true }),
+    data?.problems?.map((problem) => /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "warn", children: safe(problem) }) }, problem)),
     data?.contacts.length === 0 && /* @__PURE__ */ a4("p", { class: "empty", children: t4.mail.nobodyYet }),
     /* @__PURE__ */ a4("ul", { class: "cards", children: data?.contacts.map((contact) => /* @__PURE__ */ a4(Person, { contact }, contact.name)) }),
     /* @__PURE__ */ a4(Shares, {}),
@@ -3474,8 +3525,8 @@ var rename = async (bucket, path2, name) => {
 var PAGE2 = 200;
 var ROW = 41;
 var AROUND = 800;
-var Page = ({ page, load: load3, needs, row, columns, height }) => {
-  const { data } = useData(load3, needs);
+var Page = ({ page, load: load4, needs, row, columns, height }) => {
+  const { data } = useData(load4, needs);
   return /* @__PURE__ */ a4("tbody", { "data-page": page, children: data ? data.map(row) : /* @__PURE__ */ a4(Space, { columns, height }) });
 };
 var Space = ({ columns, height }) => /* @__PURE__ */ a4("tr", { "aria-hidden": "true", children: /* @__PURE__ */ a4("td", { colSpan: columns, style: { height: `${height}px`, padding: 0, border: 0 } }) });
@@ -3502,7 +3553,7 @@ var nearView = (top, pages, heightOf) => {
   }
   return { first, last: last2 };
 };
-var Rows = ({ total, load: load3, needs, columns, row, first }) => {
+var Rows = ({ total, load: load4, needs, columns, row, first }) => {
   const pages = Math.ceil(total / PAGE2);
   const start3 = _2(null);
   const heights = _2([]);
@@ -3542,7 +3593,7 @@ var Rows = ({ total, load: load3, needs, columns, row, first }) => {
         Page,
         {
           page,
-          load: () => load3(from, PAGE2),
+          load: () => load4(from, PAGE2),
           needs: [...needs, from],
           columns,
           row,
@@ -3745,7 +3796,7 @@ var What = ({ line }) => /* @__PURE__ */ a4($, { children: [
     ", ",
     size(line.size)
   ] }),
-  line.cause === "foreign" && /* @__PURE__ */ a4($, { children: [
+  (line.cause === "foreign" || line.op === "accept") && /* @__PURE__ */ a4($, { children: [
     " (",
     t4.causeForeign,
     ")"
@@ -3798,38 +3849,56 @@ var Bar = ({ ranges, size: size2 }) => /* @__PURE__ */ a4("svg", { viewBox: "0 0
     return /* @__PURE__ */ a4("rect", { class: "hurt", x: Math.min(first / size2 * 100, 100 - width), width, height: "4" }, first);
   })
 ] });
-var Damage = ({ bucket, path: path2, entry }) => {
-  const { busy, failure, run } = useWork();
-  const input = _2(null);
+var Difference = ({ entry }) => {
   const isForeign = entry.state === "foreign";
-  if (entry.state !== "damaged" && !isForeign) return null;
   const ranges = entry.ranges ?? [];
-  const checkAgain = () => post(`/v1/buckets/${bucket}/verify/${path2}`);
-  const accept = () => run(async () => {
-    await post(`/v1/buckets/${bucket}/accept/${path2}`);
-    await checkAgain();
-  });
-  const restore = (file) => {
-    if (!file) return;
-    run(async () => {
-      const history2 = await all(`/v1/buckets/${bucket}/log/${path2}?n=100`);
-      const recorded = history2.find((line) => line.sha256)?.sha256;
-      if (recorded && recorded !== await digest(file)) throw new Failure("other-copy", file.name);
-      await upload(fileUrl(bucket, path2), file);
-      await checkAgain();
-    });
-  };
-  return /* @__PURE__ */ a4("section", { class: "damage", "aria-label": t4.state, children: [
+  return /* @__PURE__ */ a4($, { children: [
     !isForeign && /* @__PURE__ */ a4("p", { children: t4.damagedText }),
     isForeign && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.foreignText }) }),
     !isForeign && ranges.length === 0 && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "bad", children: t4.allDiffers }) }),
     ranges.slice(0, 3).map(([first, end]) => /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "bad", children: t4.bytesDiffer(number(first), number(end), entry.block ?? 0) }) }, first)),
     ranges.length > 3 && /* @__PURE__ */ a4("p", { children: t4.moreRanges(ranges.length - 3) }),
-    ranges.length > 0 && /* @__PURE__ */ a4(Bar, { ranges, size: entry.size }),
+    ranges.length > 0 && /* @__PURE__ */ a4(Bar, { ranges, size: entry.size })
+  ] });
+};
+var restoreWith = async (bucket, path2, copy) => {
+  try {
+    return JSON.parse(await upload(`/v1/buckets/${bucket}/restore/${path2}`, copy)).saved ?? null;
+  } catch (error) {
+    throw failureOf(error).kind === "precondition" ? new Failure("other-copy", copy.name) : error;
+  }
+};
+var Damage = ({ bucket, path: path2, entry }) => {
+  const { busy, failure, run } = useWork();
+  const input = _2(null);
+  const [outcome, setOutcome] = s2(null);
+  if (entry.state !== "damaged" && entry.state !== "foreign") return outcome && /* @__PURE__ */ a4("p", { role: "status", children: outcome });
+  const checkAgain = () => post(`/v1/buckets/${bucket}/verify/${path2}`);
+  const accept2 = () => run(async () => {
+    const { warning } = await post(`/v1/buckets/${bucket}/accept/${path2}`);
+    setOutcome(warning ? /* @__PURE__ */ a4(Mark, { state: "warn", children: safe(warning) }) : null);
+    await checkAgain();
+  });
+  const restore = (file) => {
+    if (!file) return;
+    run(async () => {
+      const saved = await restoreWith(bucket, path2, file);
+      setOutcome(
+        saved ? /* @__PURE__ */ a4($, { children: [
+          t4.replacedSaved,
+          " ",
+          /* @__PURE__ */ a4("code", { children: safe(saved) })
+        ] }) : null
+      );
+      await checkAgain();
+    });
+  };
+  return /* @__PURE__ */ a4("section", { class: "damage", "aria-label": t4.state, children: [
+    /* @__PURE__ */ a4(Difference, { entry }),
     /* @__PURE__ */ a4(Trouble, { failure }),
     /* @__PURE__ */ a4("div", { class: "row", children: [
-      /* @__PURE__ */ a4("button", { type: "button", class: "main", disabled: busy, onClick: () => input.current?.click(), children: t4.haveRightCopy }),
-      /* @__PURE__ */ a4("button", { type: "button", disabled: busy, onClick: accept, children: t4.signIt }),
+      entry.blake3 && /* @__PURE__ */ a4("button", { type: "button", class: "main", disabled: busy, onClick: () => input.current?.click(), children: t4.haveRightCopy }),
+      /* @__PURE__ */ a4("button", { type: "button", disabled: busy, onClick: accept2, children: t4.signIt }),
       /* @__PURE__ */ a4("button", { type: "button", disabled: busy, onClick: () => run(checkAgain), children: t4.checkAgain })
     ] }),
     /* @__PURE__ */ a4(
@@ -4184,9 +4253,14 @@ var Actions = ({ bucket, path: path2, entry }) => {
   const { busy, failure, run } = useWork();
   const [asks, setAsks] = s2(null);
   const close = () => setAsks(null);
+  const prove = () => run(async () => {
+    const { findings } = await post(`/v1/buckets/${bucket}/verify/${path2}`);
+    const found = findings.find((one) => pathOf(one) === pathOf(entry) && one.difference !== "foreign");
+    setAsks(found && found.fields.join() !== "mode" ? "differs" : "proof");
+  });
   return /* @__PURE__ */ a4($, { children: [
     /* @__PURE__ */ a4("div", { class: "row", children: [
-      entry.blake3 && /* @__PURE__ */ a4("button", { type: "button", class: entry.state === "damaged" ? "" : "main", onClick: () => setAsks("proof"), children: t4.makeProof }),
+      entry.blake3 && /* @__PURE__ */ a4("button", { type: "button", class: entry.state === "damaged" ? "" : "main", disabled: busy, onClick: prove, children: t4.makeProof }),
       /* @__PURE__ */ a4("button", { type: "button", disabled: busy, onClick: () => run(() => download(bucket, path2)), children: t4.download }),
       entry.blake3 && /* @__PURE__ */ a4("button", { type: "button", onClick: () => setAsks("give"), children: t4.mail.give }),
       /* @__PURE__ */ a4(More, { label: t4.moreOf(safe(decode(last(path2)))), children: [
@@ -4200,6 +4274,11 @@ var Actions = ({ bucket, path: path2, entry }) => {
     asks === "give" && /* @__PURE__ */ a4(Give, { bucket, path: path2, close }),
     asks === "rename" && /* @__PURE__ */ a4(Rename, { bucket, path: path2, close }),
     asks === "delete" && /* @__PURE__ */ a4(Remove, { bucket, path: path2, close }),
+    asks === "differs" && /* @__PURE__ */ a4(Dialog, { title: t4.makeProof, close, children: [
+      /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "bad", children: t4.allDiffers }) }),
+      /* @__PURE__ */ a4("p", { children: t4.proofOfEarlier }),
+      /* @__PURE__ */ a4("button", { type: "button", onClick: () => setAsks("proof"), children: t4.proveEarlier })
+    ] }),
     asks === "proof" && /* @__PURE__ */ a4(MakeProof, { bucket, path: path2, close })
   ] });
 };
@@ -4241,32 +4320,38 @@ var Remove = ({ bucket, path: path2, close }) => {
     ] })
   ] });
 };
+var versionsOf = async (bucket, history2, copy) => {
+  const sha2562 = await digest(copy);
+  const isEncrypted = history2.some((line) => line.blake3 && !line.sha256);
+  const found = isEncrypted ? await all(`/v1/search?pattern=${sha2562}&bucket=${bucket}`) : [];
+  const isSame = (line) => line.sha256 === sha2562 || found.some((one) => one.txid === line.txid && !one.path?.includes(sha2562));
+  return history2.filter(isSame).map((line) => line.txid);
+};
 var History = ({ bucket, path: path2 }) => {
   const { data, failure } = useData(() => all(`/v1/buckets/${bucket}/log/${path2}?n=200`), [bucket, path2]);
   const [old, setOld] = s2(null);
   const { busy, failure: unread, run } = useWork();
   const input = _2(null);
   const compare = (file) => {
-    if (file) run(async () => setOld({ name: file.name, sha256: await digest(file) }));
+    if (file && data) run(async () => setOld({ name: file.name, versions: await versionsOf(bucket, data, file) }));
   };
   const drop = (event) => {
     event.preventDefault();
     event.stopPropagation();
     compare(event.dataTransfer?.files[0]);
   };
-  const isKnown = data?.some((line) => old !== null && line.sha256 === old.sha256);
   return /* @__PURE__ */ a4("section", { "aria-label": t4.history, onDragOver: (event) => event.preventDefault(), onDrop: drop, children: [
     /* @__PURE__ */ a4("h3", { children: t4.history }),
     /* @__PURE__ */ a4(Trouble, { failure: failure ?? unread }),
-    /* @__PURE__ */ a4("ol", { class: "line", children: data?.map((line) => /* @__PURE__ */ a4("li", { class: old && line.sha256 === old.sha256 ? "found" : "", children: [
+    /* @__PURE__ */ a4("ol", { class: "line", children: data?.map((line) => /* @__PURE__ */ a4("li", { class: old?.versions.includes(line.txid) ? "found" : "", children: [
       /* @__PURE__ */ a4(Moment, { of: line.time }),
       /* @__PURE__ */ a4("br", {}),
       /* @__PURE__ */ a4(What, { line }),
       /* @__PURE__ */ a4("br", {}),
       /* @__PURE__ */ a4(Standing, { line }),
-      old && line.sha256 === old.sha256 && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "ok", children: t4.isThisVersion(safe(old.name)) }) })
+      old?.versions.includes(line.txid) && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "ok", children: t4.isThisVersion(safe(old.name)) }) })
     ] }, line.txid)) }),
-    /* @__PURE__ */ a4("p", { role: "status", children: old && !isKnown && /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.isNoVersion(safe(old.name)) }) }),
+    /* @__PURE__ */ a4("p", { role: "status", children: old?.versions.length === 0 && /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.isNoVersion(safe(old.name)) }) }),
     /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4("small", { children: t4.oldCopy }) }),
     /* @__PURE__ */ a4("button", { type: "button", disabled: busy, onClick: () => input.current?.click(), children: t4.compareCopy }),
     /* @__PURE__ */ a4(
@@ -4287,8 +4372,8 @@ var entriesUrl = (bucket, folder, name, from, count) => `/v1/buckets/${bucket}/e
 var Files = ({ bucket, path: path2, isFile }) => {
   const folder = isFile ? parent(path2) : path2;
   const [filter, setFilter] = s2("");
-  const load3 = (from, count) => ask(entriesUrl(bucket, folder, filter, from, count));
-  const { data, failure, reload } = useData(() => load3(0, PAGE2), [bucket, folder, filter]);
+  const load4 = (from, count) => ask(entriesUrl(bucket, folder, filter, from, count));
+  const { data, failure, reload } = useData(() => load4(0, PAGE2), [bucket, folder, filter]);
   const isLocked = failure?.kind === "passphrase";
   const total = data?.total ?? 0;
   const list = _2(null);
@@ -4318,7 +4403,7 @@ var Files = ({ bucket, path: path2, isFile }) => {
               total,
               first: data?.entries ?? [],
               needs: [bucket, folder, filter],
-              load: async (from, count) => (await load3(from, count)).entries,
+              load: async (from, count) => (await load4(from, count)).entries,
               columns: 4,
               row: (entry) => /* @__PURE__ */ a4(Row2, { bucket, entry, picked: isFile ? path2 : null }, pathOf(entry))
             }
@@ -4434,17 +4519,35 @@ var Drop = ({
 // src/screens/findings.tsx
 var STATES3 = {
   damaged: ["bad", t4.isDamaged],
-  missing: ["bad", t4.isMissing],
-  foreign: ["warn", t4.isForeign]
+  removed: ["bad", t4.isMissing],
+  changed: ["warn", t4.isForeign],
+  new: ["warn", t4.isNew]
+};
+var MOST4 = 1e3;
+var ORDER = ["removed", "changed", "new"];
+var accept = async (bucket, changes) => {
+  const left2 = [];
+  const paths = changes.toSorted((a5, b3) => ORDER.indexOf(a5.change) - ORDER.indexOf(b3.change));
+  for (let from = 0; from < paths.length; from += MOST4) {
+    const reply2 = await post(`/v1/buckets/${bucket}/accept`, { paths: paths.slice(from, from + MOST4) });
+    left2.push(...reply2.left.map(({ problem }) => safe(problem)));
+  }
+  if (left2.length > 0) throw new Failure("not-accepted", left2.join("; "));
+};
+var load3 = async (bucket) => {
+  const found = await ask(`/v1/buckets/${bucket}/findings`);
+  return { ...found, ...await ask(`/v1/buckets/${bucket}/changes`) };
 };
 var Findings2 = ({ bucket }) => {
-  const { data, failure, reload } = useData(() => ask(`/v1/buckets/${bucket}/findings`), [bucket]);
+  const { data, failure, reload } = useData(() => load3(bucket), [bucket]);
   const { busy, failure: undone, run } = useWork();
-  const act = (what, path2) => () => run(async () => {
-    if (what === "accept") await post(`/v1/buckets/${bucket}/accept/${path2}`);
-    await post(`/v1/buckets/${bucket}/verify/${path2}`);
-    reload();
-  });
+  useProgress(!!data?.checking, reload);
+  const act = (work2) => run(() => work2().finally(reload));
+  const changes = data?.changes ?? [];
+  const damaged = changes.filter((one) => one.change === "damaged");
+  const edits = changes.filter((one) => one.change !== "damaged");
+  const checked = data?.checked;
+  const unnamed = checked ? checked.damaged + checked.missing + checked.foreign - changes.length : 0;
   return /* @__PURE__ */ a4($, { children: [
     /* @__PURE__ */ a4("header", { class: "head", children: [
       /* @__PURE__ */ a4("nav", { "aria-label": t4.path, class: "crumbs", children: [
@@ -4452,31 +4555,89 @@ var Findings2 = ({ bucket }) => {
         /* @__PURE__ */ a4("a", { href: link("folders", bucket), children: bucket }),
         /* @__PURE__ */ a4(Title, { children: t4.findings })
       ] }),
-      /* @__PURE__ */ a4("button", { type: "button", disabled: busy, onClick: () => run(() => post(`/v1/buckets/${bucket}/verify`)), children: t4.checkNow })
+      /* @__PURE__ */ a4(
+        "button",
+        {
+          type: "button",
+          disabled: busy || !!data?.checking,
+          onClick: () => act(() => post(`/v1/buckets/${bucket}/verify`)),
+          children: t4.checkNow
+        }
+      )
     ] }),
-    /* @__PURE__ */ a4(Trouble, { failure: failure ?? undone, again: reload }),
-    data?.checked && /* @__PURE__ */ a4("p", { children: [
-      t4.checkedEntries(t4.entries(data.checked.files, number(data.checked.files))),
-      " ",
-      /* @__PURE__ */ a4(Time, { of: data.checked.time })
-    ] }),
-    !!data?.findings.length && /* @__PURE__ */ a4("p", { children: t4.whatToDo }),
-    data?.findings.length === 0 && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "ok", children: t4.allMatches }) }),
-    /* @__PURE__ */ a4("ul", { class: "results", children: data?.findings.slice(0, 1e3).map((found) => {
-      const [state, text2] = STATES3[found.difference];
-      const path2 = pathOf(found);
-      return /* @__PURE__ */ a4("li", { class: "finding", children: [
-        /* @__PURE__ */ a4(Mark, { state, children: text2 }),
-        " ",
-        found.difference === "missing" ? safe(found.path ?? "") : /* @__PURE__ */ a4("a", { href: link("file", bucket, path2), children: safe(found.path ?? "") }),
-        /* @__PURE__ */ a4("span", { class: "row", children: [
-          /* @__PURE__ */ a4("button", { type: "button", disabled: busy, onClick: act("accept", path2), children: found.difference === "missing" ? t4.signGone : t4.signIt }),
-          /* @__PURE__ */ a4("button", { type: "button", disabled: busy, onClick: act("verify", path2), children: t4.checkAgain })
-        ] })
-      ] }, path2);
-    }) })
+    /* @__PURE__ */ a4(Trouble, { failure: failure ?? undone, again: reload, isOpen: !!undone }),
+    data && /* @__PURE__ */ a4(Summary, { found: data, isClean: changes.length === 0 && unnamed <= 0 }),
+    unnamed > 0 && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "bad", children: t4.unnamedFindings(number(unnamed)) }) }),
+    damaged.length > 0 && /* @__PURE__ */ a4("p", { children: t4.whatToDo }),
+    /* @__PURE__ */ a4(List, { bucket, changes: damaged, busy, act }),
+    edits.length > 0 && /* @__PURE__ */ a4(AcceptAll, { edits, busy, agree: (seen) => act(() => accept(bucket, seen)) }),
+    /* @__PURE__ */ a4(List, { bucket, changes: edits, busy, act })
   ] });
 };
+var Summary = ({ found: { checked, checking }, isClean }) => /* @__PURE__ */ a4("p", { children: checking ? /* @__PURE__ */ a4(Mark, { state: "busy", children: t4.checking(t4.files(checking.files, number(checking.files))) }) : checked ? /* @__PURE__ */ a4($, { children: [
+  t4.checkedEntries(t4.entries(checked.files, number(checked.files))),
+  " ",
+  /* @__PURE__ */ a4(Time, { of: checked.time }),
+  isClean && /* @__PURE__ */ a4($, { children: [
+    ". ",
+    t4.nothingOpen
+  ] })
+] }) : /* @__PURE__ */ a4(Mark, { state: "none", children: t4.neverChecked }) });
+var AcceptAll = ({ edits, busy, agree }) => {
+  const [asked, setAsked] = s2(null);
+  const count = (change2) => number((asked ?? edits).filter((one) => one.change === change2).length);
+  const sum = t4.changesSum(count("changed"), count("new"), count("removed"));
+  const close = () => setAsked(null);
+  return /* @__PURE__ */ a4("section", { class: "card", "aria-label": t4.changesAreMine, children: [
+    /* @__PURE__ */ a4("p", { children: sum }),
+    /* @__PURE__ */ a4("button", { type: "button", class: "main", disabled: busy, onClick: () => setAsked(edits), children: t4.changesAreMine }),
+    asked && /* @__PURE__ */ a4(Dialog, { title: t4.changesAreMine, close, children: [
+      /* @__PURE__ */ a4("p", { children: sum }),
+      /* @__PURE__ */ a4("p", { children: t4.acceptText }),
+      /* @__PURE__ */ a4("div", { class: "row", children: [
+        /* @__PURE__ */ a4(
+          "button",
+          {
+            type: "button",
+            class: "main",
+            onClick: () => {
+              close();
+              agree(asked);
+            },
+            children: t4.signThem
+          }
+        ),
+        /* @__PURE__ */ a4("button", { type: "button", onClick: close, children: t4.cancel })
+      ] })
+    ] })
+  ] });
+};
+var List = ({ bucket, changes, busy, act }) => /* @__PURE__ */ a4("ul", { class: "results", children: [
+  changes.slice(0, MOST4).map((one) => {
+    const [state, text2] = STATES3[one.change];
+    const path2 = pathOf(one);
+    const isRemoved = one.change === "removed";
+    return /* @__PURE__ */ a4("li", { class: "finding", children: [
+      /* @__PURE__ */ a4("span", { children: [
+        /* @__PURE__ */ a4(Mark, { state, children: text2 }),
+        " ",
+        isRemoved ? safe(one.path ?? "") : /* @__PURE__ */ a4("a", { href: link("file", bucket, path2), children: safe(one.path ?? "") })
+      ] }),
+      /* @__PURE__ */ a4("button", { type: "button", class: "plain", disabled: busy, onClick: () => act(() => accept(bucket, [one])), children: isRemoved ? t4.signGone : t4.signIt }),
+      /* @__PURE__ */ a4(
+        "button",
+        {
+          type: "button",
+          class: "plain",
+          disabled: busy,
+          onClick: () => act(() => post(`/v1/buckets/${bucket}/verify/${path2}`)),
+          children: t4.checkAgain
+        }
+      )
+    ] }, path2);
+  }),
+  changes.length > MOST4 && /* @__PURE__ */ a4("li", { children: t4.andMore(number(changes.length - MOST4)) })
+] });
 
 // src/screens/folders.tsx
 var Folders = () => {
@@ -4490,10 +4651,31 @@ var Folders = () => {
     ] }),
     /* @__PURE__ */ a4(Trouble, { failure, again: reload }),
     data && /* @__PURE__ */ a4("p", { children: t4.checkExplained }),
-    /* @__PURE__ */ a4("ul", { class: "cards", children: data?.buckets.map((bucket) => /* @__PURE__ */ a4(Card2, { bucket, reload }, bucket.origin)) })
+    /* @__PURE__ */ a4("ul", { class: "cards", children: data?.buckets.map((bucket) => /* @__PURE__ */ a4(
+      Card2,
+      {
+        bucket,
+        stopped: data.not_recording?.find((one) => one.bucket === bucket.origin),
+        left: data.not_imported?.find((one) => one.bucket === bucket.origin),
+        reload
+      },
+      bucket.origin
+    )) }),
+    data && /* @__PURE__ */ a4(LoginQuestion, {})
   ] });
 };
-var FolderState = ({ bucket }) => {
+var Differences = ({ origin, checked }) => {
+  const { data, failure } = useData(() => ask(`/v1/buckets/${origin}/changes`), [origin, checked], false);
+  if (!data && !failure) return null;
+  const count = (change2) => data?.changes.filter((one) => one.change === change2).length ?? 0;
+  const all2 = checked.damaged + checked.missing + checked.foreign;
+  const [removed, edits] = [count("removed"), count("new") + count("changed")];
+  const damaged = Math.min(checked.damaged, all2 - removed - edits);
+  if (damaged > 0) return /* @__PURE__ */ a4(Mark, { state: "bad", children: t4.damagedFiles(damaged, number(damaged)) });
+  if (all2 === checked.missing) return /* @__PURE__ */ a4(Mark, { state: "bad", children: t4.missingFiles(all2, number(all2)) });
+  return /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.foreignFiles(all2, number(all2)) });
+};
+var FolderState = ({ bucket, isRecording }) => {
   const { checked, checking, importing } = bucket;
   if (importing?.progress && !importing.failure) {
     const { files, bytes } = importing.progress;
@@ -4509,19 +4691,12 @@ var FolderState = ({ bucket }) => {
   if (!checked) return /* @__PURE__ */ a4(Mark, { state: "none", children: t4.neverChecked });
   const { damaged, missing, foreign, time } = checked;
   return /* @__PURE__ */ a4($, { children: [
-    damaged > 0 && /* @__PURE__ */ a4(Mark, { state: "bad", children: t4.damagedFiles(damaged, number(damaged)) }),
-    damaged === 0 && missing > 0 && /* @__PURE__ */ a4(Mark, { state: "bad", children: t4.missingFiles(missing, number(missing)) }),
-    damaged + missing === 0 && foreign > 0 && /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.foreignFiles(foreign, number(foreign)) }),
-    damaged + missing + foreign === 0 && /* @__PURE__ */ a4(Mark, { state: "ok", children: t4.allMatches }),
+    damaged + missing + foreign > 0 ? /* @__PURE__ */ a4(Differences, { origin: bucket.origin, checked }) : isRecording ? /* @__PURE__ */ a4(Mark, { state: "ok", children: t4.allMatches }) : t4.lastChecked,
     " ",
     /* @__PURE__ */ a4("small", { children: /* @__PURE__ */ a4(Time, { of: time }) })
   ] });
 };
-var connect = async (origin) => {
-  const { adopted, bucket } = await ask(`/v1/buckets/${origin}/check`);
-  await post(`/v1/buckets/${origin}/mount`, { in_place: adopted && bucket.kind === "loopback" });
-};
-var Card2 = ({ bucket, reload }) => {
+var Card2 = ({ bucket, stopped, left: left2, reload }) => {
   const { busy, failure, run } = useWork();
   const [deletes, setDeletes] = s2(false);
   const [changes, setChanges] = s2(false);
@@ -4533,16 +4708,16 @@ var Card2 = ({ bucket, reload }) => {
   const goOn2 = (key = {}) => post("/v1/buckets?detached=true&mount=true", { origin, from: importing?.from, ...key });
   const open = importing ? { open: (passphrase) => goOn2({ passphrase: inBase64(passphrase) }) } : {};
   return /* @__PURE__ */ a4("li", { class: "card", children: [
-    /* @__PURE__ */ a4(Description, { bucket }),
+    /* @__PURE__ */ a4(Description, { bucket, stopped, left: left2 }),
     /* @__PURE__ */ a4(Trouble, { failure }),
     /* @__PURE__ */ a4("div", { class: "row", children: [
       /* @__PURE__ */ a4(FindingsLink, { bucket }),
       importing && !importing.progress && !bucket.locked && /* @__PURE__ */ a4("button", { type: "button", disabled: busy, onClick: act(() => goOn2()), children: t4.tryAgain }),
       !importing && !bucket.locked && /* @__PURE__ */ a4("button", { type: "button", disabled: busy || !!bucket.checking, onClick: request2("verify"), children: t4.checkNow }),
       bucket.locked && /* @__PURE__ */ a4(Unlock, { bucket: origin, done: reload, ...open }),
-      !importing && !isConnected && !bucket.locked && /* @__PURE__ */ a4("button", { type: "button", disabled: busy, onClick: act(() => connect(origin)), children: t4.connect }),
+      !importing && !isConnected && !bucket.locked && /* @__PURE__ */ a4("button", { type: "button", class: stopped ? "main" : "", disabled: busy, onClick: act(() => connect(origin)), children: t4.connect }),
       /* @__PURE__ */ a4(More, { label: t4.moreOf(origin), children: [
-        isConnected && /* @__PURE__ */ a4("button", { type: "button", disabled: busy, onClick: request2("unmount"), children: isEncrypted ? t4.lock : t4.disconnect }),
+        isConnected && /* @__PURE__ */ a4("button", { type: "button", disabled: busy, onClick: request2("unmount?not_at_start=true"), children: isEncrypted ? t4.lock : t4.disconnect }),
         isEncrypted && /* @__PURE__ */ a4("button", { type: "button", onClick: () => setChanges(true), children: t4.changePassphrase }),
         isEncrypted && /* @__PURE__ */ a4("a", { class: "button", href: link("recovery", origin, "folders"), children: t4.saveRecovery }),
         kind === "lz" && /* @__PURE__ */ a4("button", { type: "button", disabled: busy, onClick: request2("compact"), children: t4.compact }),
@@ -4553,8 +4728,9 @@ var Card2 = ({ bucket, reload }) => {
     deletes && /* @__PURE__ */ a4(Delete, { bucket, close: () => setDeletes(false), done: reload })
   ] });
 };
-var Description = ({ bucket }) => {
+var Description = ({ bucket, stopped, left: left2 }) => {
   const { origin, kind, state, mountpoint } = bucket;
+  const isRecording = state === "mounted" || kind === "zip" || !!bucket.home;
   return /* @__PURE__ */ a4($, { children: [
     /* @__PURE__ */ a4("h2", { children: [
       /* @__PURE__ */ a4("a", { href: link("folders", origin), children: origin }),
@@ -4568,14 +4744,17 @@ var Description = ({ bucket }) => {
       ", ",
       size(bucket.bytes)
     ] }),
-    /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(FolderState, { bucket }) }),
+    stopped && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Stopped, { why: stopped }) }),
+    !(stopped && bucket.locked) && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(FolderState, { bucket, isRecording: isRecording && !left2 }) }),
+    left2 && /* @__PURE__ */ a4(LeftOut, { left: left2 }),
     bucket.home && /* @__PURE__ */ a4("p", { children: t4.copyOf(bucket.home) }),
     bucket.problem && /* @__PURE__ */ a4("p", { class: "bad", children: safe(bucket.problem) }),
-    !bucket.locked && /* @__PURE__ */ a4("p", { class: "where", children: state === "mounted" ? /* @__PURE__ */ a4($, { children: [
+    state === "mounted" && /* @__PURE__ */ a4("p", { class: "where", children: [
       t4.connected,
       " ",
       /* @__PURE__ */ a4("code", { children: safe(mountpoint ?? "") })
-    ] }) : t4.notConnected })
+    ] }),
+    !isRecording && !stopped && !bucket.locked && !bucket.importing && /* @__PURE__ */ a4("p", { class: "where", children: t4.notConnected })
   ] });
 };
 var FindingsLink = ({ bucket: { origin, checked } }) => checked && checked.damaged + checked.missing + checked.foreign > 0 ? /* @__PURE__ */ a4("a", { class: "button", href: link("findings", origin), children: t4.seeIt }) : null;
@@ -4779,6 +4958,7 @@ var Forget = ({ txid }) => {
 };
 
 // src/screens/search.tsx
+var MOST5 = 500;
 var isHash = (text2) => /^[0-9a-f]{64}$/i.test(text2);
 var blockOf = async (text2) => {
   if (!/^\d{1,15}$/.test(text2) && !isHash(text2)) return null;
@@ -4788,9 +4968,18 @@ var blockOf = async (text2) => {
     return null;
   }
 };
+var find = async (text2) => {
+  const matches = [];
+  try {
+    for await (const found of lines(`/v1/search?pattern=${encodeURIComponent(text2)}`)) matches.push(found);
+  } catch (error) {
+    if (failureOf(error).kind !== "passphrase") throw error;
+    return { matches, hasLocked: true };
+  }
+  return { matches, hasLocked: false };
+};
 var Search = ({ text: text2, file }) => {
-  const url2 = `/v1/search?pattern=${encodeURIComponent(text2)}`;
-  const { data, failure, reload } = useData(() => all(url2), [text2], false);
+  const { data, failure, reload } = useData(() => find(text2), [text2], false);
   const { data: block } = useData(() => blockOf(text2), [text2], false);
   const isAddress2 = /^1[1-9A-HJ-NP-Za-km-z]{25,40}$/.test(text2);
   return /* @__PURE__ */ a4($, { children: [
@@ -4799,8 +4988,12 @@ var Search = ({ text: text2, file }) => {
     typeof block === "number" && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4("a", { href: link("ledger", "block", String(block)), children: t4.block(block) }) }),
     isHash(text2) && /* @__PURE__ */ a4(TokenLink, { sha256: text2.toLowerCase() }),
     isAddress2 && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4("a", { href: link("wallet", text2), children: t4.addressOf(text2) }) }),
-    data?.length === 0 && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "none", children: isHash(text2) ? t4.contentUnknown : t4.noMatch }) }),
-    /* @__PURE__ */ a4("ul", { class: "results", children: data?.slice(0, 500).map((found) => /* @__PURE__ */ a4(Result, { found }, found.txid + pathOf(found))) })
+    data?.hasLocked && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.lockedNotSearched }) }),
+    data?.matches.length === 0 && !data.hasLocked && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "none", children: isHash(text2) ? t4.contentUnknown : t4.noMatch }) }),
+    /* @__PURE__ */ a4("ul", { class: "results", children: [
+      data?.matches.slice(0, MOST5).map((found) => /* @__PURE__ */ a4(Result, { found }, found.txid + pathOf(found))),
+      data && data.matches.length > MOST5 && /* @__PURE__ */ a4("li", { children: t4.andMore(number(data.matches.length - MOST5)) })
+    ] })
   ] });
 };
 var Result = ({ found }) => {
@@ -4827,7 +5020,7 @@ var Result = ({ found }) => {
       ] })
     ] }),
     " ",
-    found.current ? /* @__PURE__ */ a4(Mark, { state: "ok", children: t4.isThereNow }) : /* @__PURE__ */ a4(Mark, { state: "none", children: t4.wasThere })
+    /* @__PURE__ */ a4(Mark, { state: "none", children: found.current ? t4.isThereNow : t4.wasThere })
   ] });
 };
 
@@ -4841,7 +5034,7 @@ var draftOf = (given) => {
   if (items.length === 0) throw new Failure("no-files", "there is no file to publish");
   if (items.length > MOST_FILES) throw new Failure("too-large", "a site has at most 100,000 files");
   const words = top.toLowerCase().normalize("NFD").replace(/\p{M}/gu, "").match(/[a-z0-9]+/g) ?? [];
-  return { name: words.join("-"), items, base: null };
+  return { name: words.join("-"), items, hidden: given.length - items.length, base: null };
 };
 var Sites = () => {
   const { data, failure, reload } = useData(() => ask("/v1/sites"), []);
@@ -4867,6 +5060,7 @@ var Sites = () => {
     /* @__PURE__ */ a4(Trouble, { failure: failure ?? unread }),
     /* @__PURE__ */ a4("div", { role: "status", children: [
       last2 && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "ok", children: t4.sites.published(last2.name) }) }),
+      !!last2?.hidden && /* @__PURE__ */ a4("p", { children: t4.sites.hiddenLeftOut(last2.hidden) }),
       last2?.base && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.sites.linksLeave(safe(last2.base)) }) })
     ] }),
     last2?.base && /* @__PURE__ */ a4("button", { type: "button", onClick: () => setDraft(last2), children: t4.sites.keepLinks }),
@@ -4895,7 +5089,12 @@ var Card3 = ({ site, reload }) => {
     ] })
   ] });
 };
-var Publish = ({ draft: { items, base, name: suggested }, sites, close, done }) => {
+var Publish = ({
+  draft: { items, hidden, base, name: suggested },
+  sites,
+  close,
+  done
+}) => {
   const [name, setName] = s2(suggested);
   const [sent, setSent] = s2(0);
   const stop2 = A2(() => new AbortController(), []);
@@ -4907,7 +5106,7 @@ var Publish = ({ draft: { items, base, name: suggested }, sites, close, done }) 
     for (const { file, path: path2 } of items) form.append("filename", file, encode(path2));
     const url2 = `/v1/sites/${name}${base ? `?base=${encodeURIComponent(base)}` : ""}`;
     const reply2 = await upload(url2, form, { sent: setSent, signal: stop2.signal }).finally(() => setSent(0));
-    done({ name, items, base: JSON.parse(reply2).links_to ?? null });
+    done({ name, items, hidden, base: JSON.parse(reply2).links_to ?? null });
   };
   const title = t4.sites.publishTitle(t4.files(items.length, number(items.length)), size(bytes));
   return /* @__PURE__ */ a4(Ask, { title, action: replaces ? t4.sites.replace(name) : t4.sites.publish, send: send2, close, children: [

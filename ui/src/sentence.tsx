@@ -25,7 +25,7 @@ export const What = ({ line }: { line: LogLine }): JSX.Element => (
     <b>{line.token && line.sha256 ? <a href={link('token', line.sha256)}>{verb(line)}</a> : verb(line)}</b>
     {line.from && <> {t.from(safe(line.from))}</>}
     {typeof line.size === 'number' && <>, {size(line.size)}</>}
-    {line.cause === 'foreign' && <> ({t.causeForeign})</>}
+    {(line.cause === 'foreign' || line.op === 'accept') && <> ({t.causeForeign})</>}
   </>
 );
 

@@ -9,6 +9,7 @@ import { Mark, Title, Trouble, useWork } from '../parts.tsx';
 import { go } from '../route.ts';
 import { t } from '../texts.ts';
 import { inBase64, useNewPassphrase } from './passphrase.tsx';
+import { connect } from './recording.tsx';
 import { remember } from './recovery.tsx';
 
 /** A name for the folder on the ledger: only these characters, and none that another folder has. */
@@ -91,7 +92,7 @@ const NewFolder = ({ wanted, children }: { wanted: Wanted; children: ComponentCh
     run(async () => {
       const origin = nameFor(name, await taken());
       await post('/v1/buckets', { origin, ...keyOf(wanted) });
-      await post(`/v1/buckets/${origin}/mount`, keyOf(wanted));
+      await connect(origin, keyOf(wanted));
       leave(origin, wanted, 'folders');
     });
   };
@@ -181,7 +182,7 @@ const OnePlace = ({ place, label, open, choose, busy }: PlaceProps): JSX.Element
         </button>
       )}
       {place.used ? (
-        <Mark state="ok">{t.alreadyHere}</Mark>
+        <Mark state="none">{t.alreadyHere}</Mark>
       ) : (
         <button type="button" disabled={busy} onClick={choose} aria-label={label}>
           {t.record}

@@ -1,12 +1,13 @@
 // After the first folder was chosen: files are counted while they are recorded, and what can be done next.
 import type { JSX } from 'preact';
-import type { BucketStatus, Buckets, Status } from '../api-types.ts';
+import type { BucketStatus, BucketsReply, Status } from '../api-types.ts';
 import { ask } from '../api.ts';
 import { number, size } from '../format.ts';
 import { useData, useProgress } from '../live.ts';
 import { Mark, Said, Title, Trouble } from '../parts.tsx';
 import { link } from '../route.ts';
 import { t } from '../texts.ts';
+import { LeftOut, Stopped } from './recording.tsx';
 import { LoginOffer } from './settings.tsx';
 import { Checkpoint } from './status.tsx';
 
@@ -18,10 +19,12 @@ const text = (bucket: BucketStatus): string => {
 };
 
 export const Begun = ({ bucket: name }: { bucket: string }): JSX.Element => {
-  const { data, failure, reload } = useData(() => ask<Buckets>('/v1/buckets'), []);
+  const { data, failure, reload } = useData(() => ask<BucketsReply>('/v1/buckets'), []);
   const { data: status } = useData(() => ask<Status>('/v1/status'), []);
   const bucket = data?.buckets.find((one) => one.origin === name);
   const isDone = !!bucket && !bucket.importing;
+  const stopped = data?.not_recording?.find((one) => one.bucket === name && one.reason === 'failed');
+  const left = data?.not_imported?.find((one) => one.bucket === name);
   useProgress(!isDone, reload);
   return (
     <>
@@ -31,8 +34,14 @@ export const Begun = ({ bucket: name }: { bucket: string }): JSX.Element => {
         <>
           <Said text={text(bucket)} done={isDone} />
           <p class="big" aria-hidden="true">
-            <Mark state={isDone ? 'ok' : 'busy'}>{text(bucket)}</Mark>
+            <Mark state={!isDone ? 'busy' : (stopped ?? left) ? 'warn' : 'ok'}>{text(bucket)}</Mark>
           </p>
+          {left && <LeftOut left={left} />}
+          {stopped && (
+            <p>
+              <Stopped why={stopped} />
+            </p>
+          )}
           {bucket.importing?.failure && (
             <p>
               <Mark state="bad">{bucket.importing.failure}</Mark>

@@ -1,10 +1,9 @@
 // What a check has found in a file: the damaged bytes, and what can be done.
 import type { JSX } from 'preact';
-import { useRef } from 'preact/hooks';
-import type { Entry, LogLine } from '../api-types.ts';
-import { Failure, all, fileUrl, post, upload } from '../api.ts';
-import { number } from '../format.ts';
-import { digest } from '../hash.ts';
+import { useRef, useState } from 'preact/hooks';
+import type { Entry, RepairReply } from '../api-types.ts';
+import { Failure, failureOf, post, upload } from '../api.ts';
+import { number, safe } from '../format.ts';
 import { Mark, Trouble, useWork } from '../parts.tsx';
 import { t } from '../texts.ts';
 
@@ -19,30 +18,11 @@ const Bar = ({ ranges, size }: { ranges: [number, number][]; size: number }): JS
   </svg>
 );
 
-export const Damage = ({ bucket, path, entry }: { bucket: string; path: string; entry: Entry }): JSX.Element | null => {
-  const { busy, failure, run } = useWork();
-  const input = useRef<HTMLInputElement>(null);
+const Difference = ({ entry }: { entry: Entry }): JSX.Element => {
   const isForeign = entry.state === 'foreign';
-  if (entry.state !== 'damaged' && !isForeign) return null;
   const ranges = (entry.ranges ?? []) as [number, number][];
-  const checkAgain = (): Promise<unknown> => post(`/v1/buckets/${bucket}/verify/${path}`);
-  const accept = (): void =>
-    run(async () => {
-      await post(`/v1/buckets/${bucket}/accept/${path}`);
-      await checkAgain();
-    });
-  const restore = (file: File | undefined): void => {
-    if (!file) return;
-    run(async () => {
-      const history = await all<LogLine>(`/v1/buckets/${bucket}/log/${path}?n=100`);
-      const recorded = history.find((line) => line.sha256)?.sha256;
-      if (recorded && recorded !== (await digest(file))) throw new Failure('other-copy', file.name);
-      await upload(fileUrl(bucket, path), file);
-      await checkAgain();
-    });
-  };
   return (
-    <section class="damage" aria-label={t.state}>
+    <>
       {!isForeign && <p>{t.damagedText}</p>}
       {isForeign && (
         <p>
@@ -61,11 +41,55 @@ export const Damage = ({ bucket, path, entry }: { bucket: string; path: string; 
       ))}
       {ranges.length > 3 && <p>{t.moreRanges(ranges.length - 3)}</p>}
       {ranges.length > 0 && <Bar ranges={ranges} size={entry.size} />}
+    </>
+  );
+};
+
+/** The node compares the copy with the ledger, and saves the present bytes. Returns where. */
+const restoreWith = async (bucket: string, path: string, copy: File): Promise<string | null> => {
+  try {
+    return (JSON.parse(await upload(`/v1/buckets/${bucket}/restore/${path}`, copy)) as RepairReply).saved ?? null;
+  } catch (error) {
+    throw failureOf(error).kind === 'precondition' ? new Failure('other-copy', copy.name) : error;
+  }
+};
+
+export const Damage = ({ bucket, path, entry }: { bucket: string; path: string; entry: Entry }): JSX.Element | null => {
+  const { busy, failure, run } = useWork();
+  const input = useRef<HTMLInputElement>(null);
+  const [outcome, setOutcome] = useState<JSX.Element | null>(null);
+  if (entry.state !== 'damaged' && entry.state !== 'foreign') return outcome && <p role="status">{outcome}</p>;
+  const checkAgain = (): Promise<unknown> => post(`/v1/buckets/${bucket}/verify/${path}`);
+  const accept = (): void =>
+    run(async () => {
+      const { warning } = await post<{ warning?: string | null }>(`/v1/buckets/${bucket}/accept/${path}`);
+      setOutcome(warning ? <Mark state="warn">{safe(warning)}</Mark> : null);
+      await checkAgain();
+    });
+  const restore = (file: File | undefined): void => {
+    if (!file) return;
+    run(async () => {
+      const saved = await restoreWith(bucket, path, file);
+      setOutcome(
+        saved ? (
+          <>
+            {t.replacedSaved} <code>{safe(saved)}</code>
+          </>
+        ) : null,
+      );
+      await checkAgain();
+    });
+  };
+  return (
+    <section class="damage" aria-label={t.state}>
+      <Difference entry={entry} />
       <Trouble failure={failure} />
       <div class="row">
-        <button type="button" class="main" disabled={busy} onClick={() => input.current?.click()}>
-          {t.haveRightCopy}
-        </button>
+        {entry.blake3 && (
+          <button type="button" class="main" disabled={busy} onClick={() => input.current?.click()}>
+            {t.haveRightCopy}
+          </button>
+        )}
         <button type="button" disabled={busy} onClick={accept}>
           {t.signIt}
         </button>

@@ -1,14 +1,14 @@
 // One file: what is in it, its state, and its history through renames.
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import type { Entries, Entry, LogLine } from '../api-types.ts';
-import { all, ask, fileUrl, request } from '../api.ts';
+import type { Entries, Entry, Findings, LogLine, Match } from '../api-types.ts';
+import { all, ask, fileUrl, post, request } from '../api.ts';
 import * as dav from '../dav.ts';
 import { safe, size } from '../format.ts';
 import { digest } from '../hash.ts';
 import { useData } from '../live.ts';
 import { Dialog, Mark, Moment, More, Trouble, useWork } from '../parts.tsx';
-import { decode, last, parent } from '../path.ts';
+import { decode, last, parent, pathOf } from '../path.ts';
 import { go, link } from '../route.ts';
 import { download } from '../save.ts';
 import { Standing, What } from '../sentence.tsx';
@@ -62,13 +62,20 @@ export const OneFile = ({ bucket, path }: { bucket: string; path: string }): JSX
 
 const Actions = ({ bucket, path, entry }: { bucket: string; path: string; entry: Entry }): JSX.Element => {
   const { busy, failure, run } = useWork();
-  const [asks, setAsks] = useState<'rename' | 'delete' | 'proof' | 'give' | 'mint' | null>(null);
+  const [asks, setAsks] = useState<'rename' | 'delete' | 'proof' | 'differs' | 'give' | 'mint' | null>(null);
   const close = (): void => setAsks(null);
+  // A proof is about what was recorded. It would fail with a file that has changed since, so the file is compared first.
+  const prove = (): void =>
+    run(async () => {
+      const { findings } = await post<Findings>(`/v1/buckets/${bucket}/verify/${path}`);
+      const found = findings.find((one) => pathOf(one) === pathOf(entry) && one.difference !== 'foreign');
+      setAsks(found && found.fields.join() !== 'mode' ? 'differs' : 'proof');
+    });
   return (
     <>
       <div class="row">
         {entry.blake3 && (
-          <button type="button" class={entry.state === 'damaged' ? '' : 'main'} onClick={() => setAsks('proof')}>
+          <button type="button" class={entry.state === 'damaged' ? '' : 'main'} disabled={busy} onClick={prove}>
             {t.makeProof}
           </button>
         )}
@@ -97,6 +104,17 @@ const Actions = ({ bucket, path, entry }: { bucket: string; path: string; entry:
       {asks === 'give' && <Give bucket={bucket} path={path} close={close} />}
       {asks === 'rename' && <Rename bucket={bucket} path={path} close={close} />}
       {asks === 'delete' && <Remove bucket={bucket} path={path} close={close} />}
+      {asks === 'differs' && (
+        <Dialog title={t.makeProof} close={close}>
+          <p>
+            <Mark state="bad">{t.allDiffers}</Mark>
+          </p>
+          <p>{t.proofOfEarlier}</p>
+          <button type="button" onClick={() => setAsks('proof')}>
+            {t.proveEarlier}
+          </button>
+        </Dialog>
+      )}
       {asks === 'proof' && <MakeProof bucket={bucket} path={path} close={close} />}
     </>
   );
@@ -159,34 +177,44 @@ const Remove = ({ bucket, path, close }: AskProps): JSX.Element => {
   );
 };
 
+/** The transactions of this history that have recorded the content of a copy. */
+const versionsOf = async (bucket: string, history: LogLine[], copy: File): Promise<string[]> => {
+  const sha256 = await digest(copy);
+  // The ledger has no SHA-256 of an encrypted file. The node compares its commitments with the key.
+  const isEncrypted = history.some((line) => line.blake3 && !line.sha256);
+  const found = isEncrypted ? await all<Match>(`/v1/search?pattern=${sha256}&bucket=${bucket}`) : [];
+  const isSame = (line: LogLine): boolean =>
+    line.sha256 === sha256 || found.some((one) => one.txid === line.txid && !one.path?.includes(sha256));
+  return history.filter(isSame).map((line) => line.txid);
+};
+
 /** Facts, not bytes: old versions are not kept. An old copy can be compared with them. */
 const History = ({ bucket, path }: { bucket: string; path: string }): JSX.Element => {
   const { data, failure } = useData(() => all<LogLine>(`/v1/buckets/${bucket}/log/${path}?n=200`), [bucket, path]);
-  const [old, setOld] = useState<{ name: string; sha256: string } | null>(null);
+  const [old, setOld] = useState<{ name: string; versions: string[] } | null>(null);
   const { busy, failure: unread, run } = useWork();
   const input = useRef<HTMLInputElement>(null);
   const compare = (file: File | undefined): void => {
-    if (file) run(async () => setOld({ name: file.name, sha256: await digest(file) }));
+    if (file && data) run(async () => setOld({ name: file.name, versions: await versionsOf(bucket, data, file) }));
   };
   const drop = (event: DragEvent): void => {
     event.preventDefault();
     event.stopPropagation();
     compare(event.dataTransfer?.files[0]);
   };
-  const isKnown = data?.some((line) => old !== null && line.sha256 === old.sha256);
   return (
     <section aria-label={t.history} onDragOver={(event) => event.preventDefault()} onDrop={drop}>
       <h3>{t.history}</h3>
       <Trouble failure={failure ?? unread} />
       <ol class="line">
         {data?.map((line) => (
-          <li key={line.txid} class={old && line.sha256 === old.sha256 ? 'found' : ''}>
+          <li key={line.txid} class={old?.versions.includes(line.txid) ? 'found' : ''}>
             <Moment of={line.time} />
             <br />
             <What line={line} />
             <br />
             <Standing line={line} />
-            {old && line.sha256 === old.sha256 && (
+            {old?.versions.includes(line.txid) && (
               <p>
                 <Mark state="ok">{t.isThisVersion(safe(old.name))}</Mark>
               </p>
@@ -194,7 +222,7 @@ const History = ({ bucket, path }: { bucket: string; path: string }): JSX.Elemen
           </li>
         ))}
       </ol>
-      <p role="status">{old && !isKnown && <Mark state="warn">{t.isNoVersion(safe(old.name))}</Mark>}</p>
+      <p role="status">{old?.versions.length === 0 && <Mark state="warn">{t.isNoVersion(safe(old.name))}</Mark>}</p>
       <p>
         <small>{t.oldCopy}</small>
       </p>

@@ -1,29 +1,54 @@
-// What the last check of a folder has found. A finding goes when its path is checked again and matches.
+// What the last check of a folder has found: changes from outside, which can be accepted together, and damage.
 import type { JSX } from 'preact';
-import type { Finding, Findings as Found } from '../api-types.ts';
-import { ask, post } from '../api.ts';
+import { useState } from 'preact/hooks';
+import type { Accepted, ChangeKind, Findings as Found, ForeignChange, Review } from '../api-types.ts';
+import { Failure, ask, post } from '../api.ts';
 import { number, safe } from '../format.ts';
-import { useData } from '../live.ts';
-import { Mark, type State, Time, Title, Trouble, useWork } from '../parts.tsx';
+import { useData, useProgress } from '../live.ts';
+import { Dialog, Mark, type State, Time, Title, Trouble, useWork } from '../parts.tsx';
 import { pathOf } from '../path.ts';
 import { link } from '../route.ts';
 import { t } from '../texts.ts';
 
-const STATES: Record<Finding['difference'], [State, string]> = {
+const STATES: Record<ChangeKind, [State, string]> = {
   damaged: ['bad', t.isDamaged],
-  missing: ['bad', t.isMissing],
-  foreign: ['warn', t.isForeign],
+  removed: ['bad', t.isMissing],
+  changed: ['warn', t.isForeign],
+  new: ['warn', t.isNew],
+};
+
+/** The most paths on the screen, and in one request. */
+const MOST = 1000;
+
+/** What was renamed must leave its old name before it gets the new one. */
+const ORDER: ChangeKind[] = ['removed', 'changed', 'new'];
+
+/** Accept all of them, or fail with those that are left. */
+const accept = async (bucket: string, changes: ForeignChange[]): Promise<void> => {
+  const left: string[] = [];
+  const paths = changes.toSorted((a, b) => ORDER.indexOf(a.change) - ORDER.indexOf(b.change));
+  for (let from = 0; from < paths.length; from += MOST) {
+    const reply = await post<Accepted>(`/v1/buckets/${bucket}/accept`, { paths: paths.slice(from, from + MOST) });
+    left.push(...reply.left.map(({ problem }) => safe(problem)));
+  }
+  if (left.length > 0) throw new Failure('not-accepted', left.join('; '));
+};
+
+const load = async (bucket: string): Promise<Found & Review> => {
+  const found = await ask<Found>(`/v1/buckets/${bucket}/findings`);
+  return { ...found, ...(await ask<Review>(`/v1/buckets/${bucket}/changes`)) };
 };
 
 export const Findings = ({ bucket }: { bucket: string }): JSX.Element => {
-  const { data, failure, reload } = useData(() => ask<Found>(`/v1/buckets/${bucket}/findings`), [bucket]);
+  const { data, failure, reload } = useData(() => load(bucket), [bucket]);
   const { busy, failure: undone, run } = useWork();
-  const act = (what: string, path: string) => (): void =>
-    run(async () => {
-      if (what === 'accept') await post(`/v1/buckets/${bucket}/accept/${path}`);
-      await post(`/v1/buckets/${bucket}/verify/${path}`);
-      reload();
-    });
+  useProgress(!!data?.checking, reload);
+  const act = (work: () => Promise<unknown>): void => run(() => work().finally(reload));
+  const changes = data?.changes ?? [];
+  const damaged = changes.filter((one) => one.change === 'damaged');
+  const edits = changes.filter((one) => one.change !== 'damaged');
+  const checked = data?.checked;
+  const unnamed = checked ? checked.damaged + checked.missing + checked.foreign - changes.length : 0;
   return (
     <>
       <header class="head">
@@ -32,46 +57,116 @@ export const Findings = ({ bucket }: { bucket: string }): JSX.Element => {
           <a href={link('folders', bucket)}>{bucket}</a>
           <Title>{t.findings}</Title>
         </nav>
-        <button type="button" disabled={busy} onClick={() => run(() => post(`/v1/buckets/${bucket}/verify`))}>
+        <button
+          type="button"
+          disabled={busy || !!data?.checking}
+          onClick={() => act(() => post(`/v1/buckets/${bucket}/verify`))}
+        >
           {t.checkNow}
         </button>
       </header>
-      <Trouble failure={failure ?? undone} again={reload} />
-      {data?.checked && (
+      <Trouble failure={failure ?? undone} again={reload} isOpen={!!undone} />
+      {data && <Summary found={data} isClean={changes.length === 0 && unnamed <= 0} />}
+      {unnamed > 0 && (
         <p>
-          {t.checkedEntries(t.entries(data.checked.files, number(data.checked.files)))} <Time of={data.checked.time} />
+          <Mark state="bad">{t.unnamedFindings(number(unnamed))}</Mark>
         </p>
       )}
-      {!!data?.findings.length && <p>{t.whatToDo}</p>}
-      {data?.findings.length === 0 && (
-        <p>
-          <Mark state="ok">{t.allMatches}</Mark>
-        </p>
-      )}
-      <ul class="results">
-        {data?.findings.slice(0, 1000).map((found) => {
-          const [state, text] = STATES[found.difference];
-          const path = pathOf(found);
-          return (
-            <li key={path} class="finding">
-              <Mark state={state}>{text}</Mark>{' '}
-              {found.difference === 'missing' ? (
-                safe(found.path ?? '')
-              ) : (
-                <a href={link('file', bucket, path)}>{safe(found.path ?? '')}</a>
-              )}
-              <span class="row">
-                <button type="button" disabled={busy} onClick={act('accept', path)}>
-                  {found.difference === 'missing' ? t.signGone : t.signIt}
-                </button>
-                <button type="button" disabled={busy} onClick={act('verify', path)}>
-                  {t.checkAgain}
-                </button>
-              </span>
-            </li>
-          );
-        })}
-      </ul>
+      {damaged.length > 0 && <p>{t.whatToDo}</p>}
+      <List bucket={bucket} changes={damaged} busy={busy} act={act} />
+      {edits.length > 0 && <AcceptAll edits={edits} busy={busy} agree={(seen) => act(() => accept(bucket, seen))} />}
+      <List bucket={bucket} changes={edits} busy={busy} act={act} />
     </>
   );
 };
+
+const Summary = ({ found: { checked, checking }, isClean }: { found: Found; isClean: boolean }): JSX.Element => (
+  <p>
+    {checking ? (
+      <Mark state="busy">{t.checking(t.files(checking.files, number(checking.files)))}</Mark>
+    ) : checked ? (
+      <>
+        {t.checkedEntries(t.entries(checked.files, number(checked.files)))} <Time of={checked.time} />
+        {isClean && <>. {t.nothingOpen}</>}
+      </>
+    ) : (
+      <Mark state="none">{t.neverChecked}</Mark>
+    )}
+  </p>
+);
+
+type AllProps = { edits: ForeignChange[]; busy: boolean; agree: (seen: ForeignChange[]) => void };
+
+/** The question is about the list as it was when it was asked. */
+const AcceptAll = ({ edits, busy, agree }: AllProps): JSX.Element => {
+  const [asked, setAsked] = useState<ForeignChange[] | null>(null);
+  const count = (change: ChangeKind): string => number((asked ?? edits).filter((one) => one.change === change).length);
+  const sum = t.changesSum(count('changed'), count('new'), count('removed'));
+  const close = (): void => setAsked(null);
+  return (
+    <section class="card" aria-label={t.changesAreMine}>
+      <p>{sum}</p>
+      <button type="button" class="main" disabled={busy} onClick={() => setAsked(edits)}>
+        {t.changesAreMine}
+      </button>
+      {asked && (
+        <Dialog title={t.changesAreMine} close={close}>
+          <p>{sum}</p>
+          <p>{t.acceptText}</p>
+          <div class="row">
+            <button
+              type="button"
+              class="main"
+              onClick={() => {
+                close();
+                agree(asked);
+              }}
+            >
+              {t.signThem}
+            </button>
+            <button type="button" onClick={close}>
+              {t.cancel}
+            </button>
+          </div>
+        </Dialog>
+      )}
+    </section>
+  );
+};
+
+type ListProps = {
+  bucket: string;
+  changes: ForeignChange[];
+  busy: boolean;
+  act: (work: () => Promise<unknown>) => void;
+};
+
+const List = ({ bucket, changes, busy, act }: ListProps): JSX.Element => (
+  <ul class="results">
+    {changes.slice(0, MOST).map((one) => {
+      const [state, text] = STATES[one.change];
+      const path = pathOf(one);
+      const isRemoved = one.change === 'removed';
+      return (
+        <li key={path} class="finding">
+          <span>
+            <Mark state={state}>{text}</Mark>{' '}
+            {isRemoved ? safe(one.path ?? '') : <a href={link('file', bucket, path)}>{safe(one.path ?? '')}</a>}
+          </span>
+          <button type="button" class="plain" disabled={busy} onClick={() => act(() => accept(bucket, [one]))}>
+            {isRemoved ? t.signGone : t.signIt}
+          </button>
+          <button
+            type="button"
+            class="plain"
+            disabled={busy}
+            onClick={() => act(() => post(`/v1/buckets/${bucket}/verify/${path}`))}
+          >
+            {t.checkAgain}
+          </button>
+        </li>
+      );
+    })}
+    {changes.length > MOST && <li>{t.andMore(number(changes.length - MOST))}</li>}
+  </ul>
+);

@@ -1,7 +1,15 @@
 // The folders of this node: one card for each, with one state.
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import type { BucketStatus, Buckets, Checked } from '../api-types.ts';
+import type {
+  BucketStatus,
+  BucketsReply,
+  CheckSummary,
+  Checked,
+  NotImported,
+  NotRecording,
+  Review,
+} from '../api-types.ts';
 import { ask, post } from '../api.ts';
 import { number, safe, size } from '../format.ts';
 import { useData, useProgress } from '../live.ts';
@@ -10,9 +18,10 @@ import { link } from '../route.ts';
 import { t } from '../texts.ts';
 import { AddFolder } from './add-folder.tsx';
 import { ChangePassphrase, Unlock, inBase64 } from './passphrase.tsx';
+import { LeftOut, LoginQuestion, Stopped, connect } from './recording.tsx';
 
 export const Folders = (): JSX.Element => {
-  const { data, failure, reload } = useData(() => ask<Buckets>('/v1/buckets'), []);
+  const { data, failure, reload } = useData(() => ask<BucketsReply>('/v1/buckets'), []);
   useProgress(!!data?.buckets.some((bucket) => bucket.checking || bucket.importing?.progress), reload);
   if (data?.buckets.length === 0) return <AddFolder />;
   return (
@@ -27,15 +36,38 @@ export const Folders = (): JSX.Element => {
       {data && <p>{t.checkExplained}</p>}
       <ul class="cards">
         {data?.buckets.map((bucket) => (
-          <Card key={bucket.origin} bucket={bucket} reload={reload} />
+          <Card
+            key={bucket.origin}
+            bucket={bucket}
+            stopped={data.not_recording?.find((one) => one.bucket === bucket.origin)}
+            left={data.not_imported?.find((one) => one.bucket === bucket.origin)}
+            reload={reload}
+          />
         ))}
       </ul>
+      {data && <LoginQuestion />}
     </>
   );
 };
 
-/** The one state of a folder: what needs attention first. */
-const FolderState = ({ bucket }: { bucket: BucketStatus }): JSX.Element => {
+type Facts = { bucket: BucketStatus; stopped: NotRecording | undefined; left: NotImported | undefined };
+
+/** What the last check has found: what needs attention first. */
+const Differences = ({ origin, checked }: { origin: string; checked: CheckSummary }): JSX.Element | null => {
+  const { data, failure } = useData(() => ask<Review>(`/v1/buckets/${origin}/changes`), [origin, checked], false);
+  if (!data && !failure) return null;
+  const count = (change: string): number => data?.changes.filter((one) => one.change === change).length ?? 0;
+  const all = checked.damaged + checked.missing + checked.foreign;
+  const [removed, edits] = [count('removed'), count('new') + count('changed')];
+  // Those whose names are not known any more count as damage.
+  const damaged = Math.min(checked.damaged, all - removed - edits);
+  if (damaged > 0) return <Mark state="bad">{t.damagedFiles(damaged, number(damaged))}</Mark>;
+  if (all === checked.missing) return <Mark state="bad">{t.missingFiles(all, number(all))}</Mark>;
+  return <Mark state="warn">{t.foreignFiles(all, number(all))}</Mark>;
+};
+
+/** What is known of the files. A folder that is not recording may have changed since its check, so it is never green. */
+const FolderState = ({ bucket, isRecording }: { bucket: BucketStatus; isRecording: boolean }): JSX.Element => {
   const { checked, checking, importing } = bucket;
   if (importing?.progress && !importing.failure) {
     const { files, bytes } = importing.progress;
@@ -54,10 +86,13 @@ const FolderState = ({ bucket }: { bucket: BucketStatus }): JSX.Element => {
   const { damaged, missing, foreign, time } = checked;
   return (
     <>
-      {damaged > 0 && <Mark state="bad">{t.damagedFiles(damaged, number(damaged))}</Mark>}
-      {damaged === 0 && missing > 0 && <Mark state="bad">{t.missingFiles(missing, number(missing))}</Mark>}
-      {damaged + missing === 0 && foreign > 0 && <Mark state="warn">{t.foreignFiles(foreign, number(foreign))}</Mark>}
-      {damaged + missing + foreign === 0 && <Mark state="ok">{t.allMatches}</Mark>}{' '}
+      {damaged + missing + foreign > 0 ? (
+        <Differences origin={bucket.origin} checked={checked} />
+      ) : isRecording ? (
+        <Mark state="ok">{t.allMatches}</Mark>
+      ) : (
+        t.lastChecked
+      )}{' '}
       <small>
         <Time of={time} />
       </small>
@@ -65,13 +100,7 @@ const FolderState = ({ bucket }: { bucket: BucketStatus }): JSX.Element => {
   );
 };
 
-/** An own folder is connected over itself, so that programs keep using its path. */
-const connect = async (origin: string): Promise<void> => {
-  const { adopted, bucket } = await ask<Checked>(`/v1/buckets/${origin}/check`);
-  await post(`/v1/buckets/${origin}/mount`, { in_place: adopted && bucket.kind === 'loopback' });
-};
-
-const Card = ({ bucket, reload }: { bucket: BucketStatus; reload: () => void }): JSX.Element => {
+const Card = ({ bucket, stopped, left, reload }: Facts & { reload: () => void }): JSX.Element => {
   const { busy, failure, run } = useWork();
   const [deletes, setDeletes] = useState(false);
   const [changes, setChanges] = useState(false);
@@ -85,7 +114,7 @@ const Card = ({ bucket, reload }: { bucket: BucketStatus; reload: () => void }):
   const open = importing ? { open: (passphrase: string) => goOn({ passphrase: inBase64(passphrase) }) } : {};
   return (
     <li class="card">
-      <Description bucket={bucket} />
+      <Description bucket={bucket} stopped={stopped} left={left} />
       <Trouble failure={failure} />
       <div class="row">
         <FindingsLink bucket={bucket} />
@@ -101,13 +130,13 @@ const Card = ({ bucket, reload }: { bucket: BucketStatus; reload: () => void }):
         )}
         {bucket.locked && <Unlock bucket={origin} done={reload} {...open} />}
         {!importing && !isConnected && !bucket.locked && (
-          <button type="button" disabled={busy} onClick={act(() => connect(origin))}>
+          <button type="button" class={stopped ? 'main' : ''} disabled={busy} onClick={act(() => connect(origin))}>
             {t.connect}
           </button>
         )}
         <More label={t.moreOf(origin)}>
           {isConnected && (
-            <button type="button" disabled={busy} onClick={request('unmount')}>
+            <button type="button" disabled={busy} onClick={request('unmount?not_at_start=true')}>
               {isEncrypted ? t.lock : t.disconnect}
             </button>
           )}
@@ -139,8 +168,10 @@ const Card = ({ bucket, reload }: { bucket: BucketStatus; reload: () => void }):
   );
 };
 
-const Description = ({ bucket }: { bucket: BucketStatus }): JSX.Element => {
+const Description = ({ bucket, stopped, left }: Facts): JSX.Element => {
   const { origin, kind, state, mountpoint } = bucket;
+  // Nobody changes a copy, or an archive that can only be read.
+  const isRecording = state === 'mounted' || kind === 'zip' || !!bucket.home;
   return (
     <>
       <h2>
@@ -150,22 +181,25 @@ const Description = ({ bucket }: { bucket: BucketStatus }): JSX.Element => {
       <p>
         {t.files(bucket.files, number(bucket.files))}, {size(bucket.bytes)}
       </p>
-      <p>
-        <FolderState bucket={bucket} />
-      </p>
-      {bucket.home && <p>{t.copyOf(bucket.home)}</p>}
-      {bucket.problem && <p class="bad">{safe(bucket.problem)}</p>}
-      {!bucket.locked && (
-        <p class="where">
-          {state === 'mounted' ? (
-            <>
-              {t.connected} <code>{safe(mountpoint ?? '')}</code>
-            </>
-          ) : (
-            t.notConnected
-          )}
+      {stopped && (
+        <p>
+          <Stopped why={stopped} />
         </p>
       )}
+      {!(stopped && bucket.locked) && (
+        <p>
+          <FolderState bucket={bucket} isRecording={isRecording && !left} />
+        </p>
+      )}
+      {left && <LeftOut left={left} />}
+      {bucket.home && <p>{t.copyOf(bucket.home)}</p>}
+      {bucket.problem && <p class="bad">{safe(bucket.problem)}</p>}
+      {state === 'mounted' && (
+        <p class="where">
+          {t.connected} <code>{safe(mountpoint ?? '')}</code>
+        </p>
+      )}
+      {!isRecording && !stopped && !bucket.locked && !bucket.importing && <p class="where">{t.notConnected}</p>}
     </>
   );
 };

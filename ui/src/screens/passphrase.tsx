@@ -67,7 +67,7 @@ export const Unlock = ({ bucket, done, open }: UnlockProps): JSX.Element => {
     setLost(false);
   };
   const connect: Open =
-    open ?? ((passphrase) => post(`/v1/buckets/${bucket}/mount`, { passphrase: inBase64(passphrase) }));
+    open ?? ((passphrase) => post(`/v1/buckets/${bucket}/mount?at_start=true`, { passphrase: inBase64(passphrase) }));
   const finish = (): void => {
     close();
     done();

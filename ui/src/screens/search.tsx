@@ -1,14 +1,17 @@
 // What the search field finds: files by name, content or transaction, then blocks and addresses.
 import type { JSX } from 'preact';
 import type { Match } from '../api-types.ts';
-import { all, ask } from '../api.ts';
-import { safe, short, size } from '../format.ts';
+import { ask, failureOf, lines } from '../api.ts';
+import { number, safe, short, size } from '../format.ts';
 import { useData } from '../live.ts';
 import { Mark, Time, Title, Trouble } from '../parts.tsx';
 import { pathOf } from '../path.ts';
 import { link } from '../route.ts';
 import { t } from '../texts.ts';
 import { TokenLink } from './tokens.tsx';
+
+/** The most results on the screen. */
+const MOST = 500;
 
 const isHash = (text: string): boolean => /^[0-9a-f]{64}$/i.test(text);
 
@@ -22,10 +25,23 @@ const blockOf = async (text: string): Promise<number | null> => {
   }
 };
 
+type Results = { matches: Match[]; hasLocked: boolean };
+
+/** The node reports locked folders after it has searched the others. */
+const find = async (text: string): Promise<Results> => {
+  const matches: Match[] = [];
+  try {
+    for await (const found of lines<Match>(`/v1/search?pattern=${encodeURIComponent(text)}`)) matches.push(found);
+  } catch (error) {
+    if (failureOf(error).kind !== 'passphrase') throw error;
+    return { matches, hasLocked: true };
+  }
+  return { matches, hasLocked: false };
+};
+
 /** `file` is the name of a file that was dropped, whose hash is `text`. */
 export const Search = ({ text, file }: { text: string; file: string }): JSX.Element => {
-  const url = `/v1/search?pattern=${encodeURIComponent(text)}`;
-  const { data, failure, reload } = useData(() => all<Match>(url), [text], false);
+  const { data, failure, reload } = useData(() => find(text), [text], false);
   const { data: block } = useData(() => blockOf(text), [text], false);
   const isAddress = /^1[1-9A-HJ-NP-Za-km-z]{25,40}$/.test(text);
   return (
@@ -45,15 +61,21 @@ export const Search = ({ text, file }: { text: string; file: string }): JSX.Elem
           <a href={link('wallet', text)}>{t.addressOf(text)}</a>
         </p>
       )}
-      {data?.length === 0 && (
+      {data?.hasLocked && (
+        <p>
+          <Mark state="warn">{t.lockedNotSearched}</Mark>
+        </p>
+      )}
+      {data?.matches.length === 0 && !data.hasLocked && (
         <p>
           <Mark state="none">{isHash(text) ? t.contentUnknown : t.noMatch}</Mark>
         </p>
       )}
       <ul class="results">
-        {data?.slice(0, 500).map((found) => (
+        {data?.matches.slice(0, MOST).map((found) => (
           <Result key={found.txid + pathOf(found)} found={found} />
         ))}
+        {data && data.matches.length > MOST && <li>{t.andMore(number(data.matches.length - MOST))}</li>}
       </ul>
     </>
   );
@@ -82,7 +104,7 @@ const Result = ({ found }: { found: Match }): JSX.Element => {
           </>
         )}
       </small>{' '}
-      {found.current ? <Mark state="ok">{t.isThereNow}</Mark> : <Mark state="none">{t.wasThere}</Mark>}
+      <Mark state="none">{found.current ? t.isThereNow : t.wasThere}</Mark>
     </li>
   );
 };

@@ -13,7 +13,7 @@ import { t } from '../texts.ts';
 import { type Item, chosen, dropped } from '../upload.ts';
 
 /** A site before it is published. `base` is its public address, if links to it are to be changed. */
-type Draft = { name: string; items: Item[]; base: string | null };
+type Draft = { name: string; items: Item[]; hidden: number; base: string | null };
 
 const MOST_FILES = 100_000;
 
@@ -36,7 +36,7 @@ const draftOf = (given: Item[]): Draft => {
       .normalize('NFD')
       .replace(/\p{M}/gu, '')
       .match(/[a-z0-9]+/g) ?? [];
-  return { name: words.join('-'), items, base: null };
+  return { name: words.join('-'), items, hidden: given.length - items.length, base: null };
 };
 
 export const Sites = (): JSX.Element => {
@@ -70,6 +70,7 @@ export const Sites = (): JSX.Element => {
             <Mark state="ok">{t.sites.published(last.name)}</Mark>
           </p>
         )}
+        {!!last?.hidden && <p>{t.sites.hiddenLeftOut(last.hidden)}</p>}
         {last?.base && (
           <p>
             <Mark state="warn">{t.sites.linksLeave(safe(last.base))}</Mark>
@@ -129,7 +130,12 @@ const Card = ({ site, reload }: { site: Site; reload: () => void }): JSX.Element
 
 type PublishProps = { draft: Draft; sites: Site[]; close: () => void; done: (published: Draft) => void };
 
-const Publish = ({ draft: { items, base, name: suggested }, sites, close, done }: PublishProps): JSX.Element => {
+const Publish = ({
+  draft: { items, hidden, base, name: suggested },
+  sites,
+  close,
+  done,
+}: PublishProps): JSX.Element => {
   const [name, setName] = useState(suggested);
   const [sent, setSent] = useState(0);
   const stop = useMemo(() => new AbortController(), []);
@@ -141,7 +147,7 @@ const Publish = ({ draft: { items, base, name: suggested }, sites, close, done }
     for (const { file, path } of items) form.append('filename', file, encode(path));
     const url = `/v1/sites/${name}${base ? `?base=${encodeURIComponent(base)}` : ''}`;
     const reply = await upload(url, form, { sent: setSent, signal: stop.signal }).finally(() => setSent(0));
-    done({ name, items, base: (JSON.parse(reply) as Published).links_to ?? null });
+    done({ name, items, hidden, base: (JSON.parse(reply) as Published).links_to ?? null });
   };
   const title = t.sites.publishTitle(t.files(items.length, number(items.length)), size(bytes));
   return (

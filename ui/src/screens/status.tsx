@@ -1,27 +1,41 @@
 // Can the node work? What was kept outside, how the day went, and what wizefs doctor finds.
 import type { JSX } from 'preact';
-import type { Doctor, DoctorCheck, Sample, Samples, Status as NodeStatus } from '../api-types.ts';
+import type { Doctor, DoctorCheck, Sample, Samples, Status as NodeStatus, StatusReply } from '../api-types.ts';
 import { ask, post, request } from '../api.ts';
 import { number, safe, size } from '../format.ts';
 import { useData } from '../live.ts';
 import { Mark, type State, Time, Title, Trouble, useWork } from '../parts.tsx';
+import { link } from '../route.ts';
 import { saveAs } from '../save.ts';
 import { t } from '../texts.ts';
 import { Chart } from '../chart.tsx';
+import { Stopped } from './recording.tsx';
 
 export const Status = (): JSX.Element => {
-  const { data, failure, reload } = useData(() => ask<NodeStatus>('/v1/status'), []);
+  const { data, failure, reload } = useData(() => ask<StatusReply>('/v1/status'), []);
   const node = data?.node;
   const ledger = data?.ledger;
+  const stopped = data?.not_recording ?? [];
   return (
     <>
       <Title>{t.screens.status}</Title>
       <Trouble failure={failure} again={reload} />
       {node && (
         <p class="big">
-          {node.problem ? <Mark state="bad">{safe(node.problem)}</Mark> : <Mark state="ok">{t.nodeWorks}</Mark>}
+          {node.problem ? (
+            <Mark state="bad">{safe(node.problem)}</Mark>
+          ) : stopped.length > 0 ? (
+            <Mark state="warn">{t.foldersNotRecording(stopped.length)}</Mark>
+          ) : (
+            <Mark state="ok">{t.nodeWorks}</Mark>
+          )}
         </p>
       )}
+      {stopped.map((why) => (
+        <p key={why.bucket}>
+          <a href={link('folders')}>{why.bucket}</a>: <Stopped why={why} />
+        </p>
+      ))}
       {node && ledger && (
         <dl>
           <div>

@@ -4,6 +4,7 @@ import type * as en from './en-sharing.ts';
 export const sites: typeof en.sites = {
   explained:
     'Eine Website ist ein Ordner mit Seiten, die wizefs im Browser zeigt. Sie können später nachweisen, was wann auf jeder Seite stand.',
+  hiddenLeftOut: (count) => `Ausgelassene Dateien, weil ein Name in ihrem Pfad mit einem Punkt beginnt: ${count}`,
   drop: 'Legen Sie den Ordner einer Website hier ab. Um sie zu ändern, legen Sie ihn noch einmal ab.',
   choose: 'Ordner auswählen',
   publishTitle: (files, bytes) => `${files} veröffentlichen, ${bytes}`,

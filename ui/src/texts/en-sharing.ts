@@ -3,6 +3,7 @@
 export const sites = {
   explained:
     'A site is a folder of web pages that wizefs shows in browsers. You can prove later what each page said, and when.',
+  hiddenLeftOut: (count: number) => `Files left out, because a name in their path begins with a dot: ${count}`,
   drop: 'Drop the folder of a site here. To change a site, drop its folder again.',
   choose: 'Choose a folder',
   publishTitle: (files: string, bytes: string) => `Publish ${files}, ${bytes}`,
