@@ -1,6 +1,6 @@
 //! A bucket of any kind, for callers that treat all kinds alike.
 
-use crate::bucket::{ContentCheck, Found, FoundKind, LoopbackBucket, Stored, SyncReport};
+use crate::bucket::{ContentCheck, Found, LoopbackBucket, Stored, SyncReport};
 use crate::change::Cause;
 use crate::error::{FsError, FsResult};
 use crate::import::{ImportProgress, Unread, Watch};
