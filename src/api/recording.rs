@@ -48,11 +48,11 @@ pub(crate) struct BucketsReply {
     /// The buckets.
     #[serde(flatten)]
     pub(crate) list: Buckets,
-    /// As in the status.
-    #[serde(default)]
+    /// As in the status; absent if there is none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) not_recording: Vec<NotRecording>,
-    /// What imports without a client have left out since the node started.
-    #[serde(default)]
+    /// What imports without a client have left out since the node started; absent if nothing.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) not_imported: Vec<NotImported>,
 }
 
