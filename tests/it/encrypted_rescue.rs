@@ -104,7 +104,9 @@ fn what_verify_suggests_for_a_stray_works() {
         "for folder in $(find root/buckets/safe/data -maxdepth 1 -type d ! -name '*~'); do echo x > $folder/.DS_Store; done; up
         exits 26 wizefs verify safe 2> said; grep 'wizefs accept safe/d/.DS_Store' said; exits 26 wizefs verify safe/d/.DS_Store
         exits 1 cat m/d/.DS_Store; wizefs accept safe/d/.DS_Store; [ $(cat m/d/.DS_Store) = x ]
-        wizefs remove .DS_Store safe; wizefs verify safe; down",
+        wizefs remove .DS_Store safe; wizefs verify safe
+        mkdir root/buckets/safe/data/@eaDir; echo y > root/buckets/safe/data/@eaDir/thumb
+        wizefs accept safe --all --yes; [ $(cat m/@eaDir/thumb) = y ]; wizefs verify safe; down",
     );
 }
 

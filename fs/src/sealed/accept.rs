@@ -18,6 +18,12 @@ enum Loss {
     Refused,
 }
 
+fn undecryptable() -> FsError {
+    FsError::Damaged(
+        "nothing of it can be decrypted with the key of the bucket: restore it from a copy, or remove it".into(),
+    )
+}
+
 impl SealedBucket {
     /// As [`LoopbackBucket::accept`](crate::LoopbackBucket::accept). Records that cannot be decrypted are set aside, and read as
     /// zeros from then on.
@@ -50,8 +56,12 @@ impl SealedBucket {
         let mut number = 0;
         for path in other.iter().chain([path]) {
             let stored = self.stored_path(path)?;
-            if let Some(Found { kind: FoundKind::File, .. }) = self.inner().inspect(&stored)? {
-                warnings.extend(self.mend(&stored, loss)?);
+            match self.inner().inspect(&stored)? {
+                Some(Found { kind: FoundKind::File, .. }) => warnings.extend(self.mend(&stored, loss)?),
+                Some(Found { target: Some(target), .. }) if self.keys.opened_target(&target).is_none() => {
+                    return Err(undecryptable());
+                }
+                _ => {}
             }
             number = self.inner().accept_with(&stored, cause)?;
         }
@@ -73,9 +83,7 @@ impl SealedBucket {
             return Err(FsError::Busy("the file is open for writing by another program".into()));
         }
         if damage.is_total() {
-            let text =
-                "nothing of it can be decrypted with the key of the bucket: restore it from a copy, or remove it";
-            return Err(FsError::Damaged(text.into()));
+            return Err(undecryptable());
         }
         if loss == Loss::Refused && damage.loss().is_some() {
             let text = "a part of it cannot be decrypted: restore it from a copy, or accept it alone";

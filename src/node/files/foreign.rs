@@ -2,7 +2,7 @@
 
 use super::ledger_paths::opened_content;
 use crate::api::{self, ChangeKind, Difference, Finding, ForeignChange, Unread, WirePath};
-use crate::error::Result;
+use crate::error::{Kind, Result};
 use crate::name::{BucketName, bucket_path};
 use crate::node::copies::Copies;
 use crate::node::{Node, OpenBucket, errors};
@@ -174,10 +174,10 @@ impl<'n> Foreign<'n> {
 
     fn accept_one(&self, given: &WirePath) -> Result<()> {
         let path = bucket_path(&given.bytes())?;
-        // The removal of a folder takes everything in it along.
-        if self.is_gone(given) && self.entry(&path)?.is_none() {
-            return Ok(());
+        match self.node.accept_pending(&self.bucket, &path, AnyBucket::accept_as_foreign) {
+            // The removal of a folder takes everything in it along.
+            Err(error) if error.kind == Kind::FileMissing => Ok(()),
+            accepted => accepted.map(drop),
         }
-        self.node.accept_pending(&self.bucket, &path, AnyBucket::accept_as_foreign).map(drop)
     }
 }

@@ -75,6 +75,13 @@ fn a_file_that_was_cut_off_keeps_each_complete_record() {
 }
 
 #[test]
+fn a_link_whose_target_cannot_be_decrypted_is_not_accepted() {
+    let driver = Driver::new();
+    symlink("plain", driver.backing("link")).unwrap();
+    assert!(matches!(accept(&driver, "link"), Err(FsError::Damaged(_))));
+}
+
+#[test]
 fn a_restored_file_with_too_many_holes_is_known_by_its_data() {
     let driver = Driver::new();
     driver.write("image", b"old").unwrap();
