@@ -131,7 +131,7 @@ fn show(out: &Terminal, subject: &str, line: &VerifyLine) -> Result<()> {
             Ok(())
         }
         VerifyLine::Pending(path) => {
-            out.warn(&format!("{} is still being written or settled", at(path)));
+            out.warn(&format!("{} is still being written or settled, or has too many holes for a hash", at(path)));
             Ok(())
         }
         VerifyLine::Summary(summary) => summarise(out, subject, summary),

@@ -1978,12 +1978,12 @@ var useNewPassphrase = () => {
   const [isShown, setShown] = s2(false);
   const fields = /* @__PURE__ */ a4($, { children: [
     /* @__PURE__ */ a4(PassphraseField, { label: t4.newPassphrase, value: first, change: setFirst, isNew: true, isShown }),
+    /* @__PURE__ */ a4(Weakness, { passphrase: first }),
     /* @__PURE__ */ a4(PassphraseField, { label: t4.passphraseAgain, value: again, change: setAgain, isNew: true, isShown }),
     /* @__PURE__ */ a4("label", { class: "tick", children: [
       /* @__PURE__ */ a4("input", { type: "checkbox", checked: isShown, onChange: (event) => setShown(event.currentTarget.checked) }),
       t4.showPassphrase
     ] }),
-    /* @__PURE__ */ a4(Weakness, { passphrase: first }),
     /* @__PURE__ */ a4("p", { role: "status", children: again !== "" && first !== again && /* @__PURE__ */ a4(Mark, { state: "bad", children: t4.passphrasesDiffer }) })
   ] });
   return { fields, chosen: first !== "" && first === again ? first : null };

@@ -43,12 +43,12 @@ export const useNewPassphrase = (): { fields: JSX.Element; chosen: string | null
   const fields = (
     <>
       <PassphraseField label={t.newPassphrase} value={first} change={setFirst} isNew isShown={isShown} />
+      <Weakness passphrase={first} />
       <PassphraseField label={t.passphraseAgain} value={again} change={setAgain} isNew isShown={isShown} />
       <label class="tick">
         <input type="checkbox" checked={isShown} onChange={(event) => setShown(event.currentTarget.checked)} />
         {t.showPassphrase}
       </label>
-      <Weakness passphrase={first} />
       <p role="status">{again !== '' && first !== again && <Mark state="bad">{t.passphrasesDiffer}</Mark>}</p>
     </>
   );
