@@ -43,6 +43,11 @@ impl Mounted {
     fn place(&self) -> PathBuf {
         self.mount.present_mountpoint().unwrap_or_else(|| self.path.clone())
     }
+
+    /// Whether another program has unmounted or detached it. A detached mount still serves the files that are open.
+    fn is_removed(&self) -> bool {
+        self.mount.is_gone() || self.mount.present_mountpoint().is_none()
+    }
 }
 
 /// A bucket that was unmounted, and whose last changes are not recorded yet.
@@ -283,11 +288,15 @@ impl Node {
         if mounted.request.in_place && path != mounted.path {
             in_place::follow(&mut self.registry.lock(), name, &path);
         }
+        if mounted.is_removed() {
+            // Otherwise it would look like the mount of a killed node while its end is awaited.
+            self.registry.lock().clear_mountpoint(name);
+        }
         let Mounted { mount, ours, request, .. } = mounted;
         let detached = match mount.unmount().map_err(|failed| *failed) {
             Ok(None) => false,
             Ok(Some(mount)) => {
-                tracing::info!(bucket = %name, "still mounted elsewhere, by mount --bind or in another namespace");
+                tracing::info!(bucket = %name, "still in use: detached, or mounted by mount --bind or in another namespace");
                 self.detached.lock().push((name.clone(), mount));
                 true
             }
@@ -341,6 +350,13 @@ impl Node {
             Some(path) => (api::MountState::Stale, Some(path.to_owned())),
             None => (api::MountState::Unmounted, None),
         }
+    }
+
+    /// As [`Node::mount_state`], for users: a mount that another program has removed does not count, even before it is cleaned up.
+    pub(super) fn visible_mount_state(&self, name: &BucketName) -> (api::MountState, Option<PathBuf>) {
+        let open = self.open.lock().get(name).cloned();
+        let is_removed = open.is_some_and(|bucket| bucket.mount.lock().as_ref().is_some_and(Mounted::is_removed));
+        if is_removed { (api::MountState::Unmounted, None) } else { self.mount_state(name) }
     }
 
     /// How many requests of each kind the kernel has sent to each mount.
@@ -398,7 +414,7 @@ impl Node {
             ended.extend(self.open.lock().get(&name).cloned());
         }
         for bucket in self.open_buckets() {
-            let gone = bucket.mount.lock().take_if(|mounted| mounted.mount.is_gone());
+            let gone = bucket.mount.lock().take_if(|mounted| mounted.is_removed());
             if let Some(mounted) = gone {
                 tracing::info!(bucket = %bucket.name, "unmounted by another program");
                 self.take_away(&bucket, mounted, false)?;
@@ -412,7 +428,7 @@ impl Node {
     /// periodic check. For a caller that holds the lifecycle lock.
     fn notice_gone(&self, name: &BucketName) -> Result<()> {
         let Some(bucket) = self.open.lock().get(name).cloned() else { return Ok(()) };
-        let gone = bucket.mount.lock().take_if(|mounted| mounted.mount.present_mountpoint().is_none());
+        let gone = bucket.mount.lock().take_if(|mounted| mounted.is_removed());
         let Some(mounted) = gone else { return Ok(()) };
         self.take_away(&bucket, mounted, false).map(drop)
     }

@@ -260,3 +260,29 @@ fn a_moved_folder_whose_name_was_used_again_is_recorded_after_it_is_accepted() {
     expect_recording(&root, "work", &work, "new/deep/d");
     root.run("unmount work").expect(0);
 }
+
+// docs: OPERATIONS#mounting-at-each-start
+#[test]
+fn a_mount_that_was_detached_from_outside_is_not_recording() {
+    let Some(root) = TestRoot::with_fuse() else { return };
+    let work = folder(&root);
+    root.run("create work --from cases/work").expect(0);
+    let rest = Service::start(root);
+    let root = &rest.root;
+    root.run("mount work --in-place").expect(0);
+    let open = fs::File::open(work.join("a")).unwrap();
+    root.shell("fusermount3 -uz cases/work");
+    assert_eq!(not_recording(root), ["work unmounted"]);
+    let status: Value = serde_json::from_str(&rest.ask("GET", "/v1/status", "", "").1).unwrap();
+    assert_eq!(status["buckets"][0]["state"], "unmounted");
+    for line in ["status", "list"] {
+        let said = root.run(line).expect(0).stdout;
+        assert!(said.contains("not recording") && said.contains("it is not mounted"), "{said}");
+    }
+    root.run("mount work --in-place").expect(0);
+    assert!(not_recording(root).is_empty());
+    expect_recording(root, "work", &work, "while-open");
+    assert_eq!(std::io::read_to_string(open).unwrap(), "a");
+    expect_recording(root, "work", &work, "after");
+    root.run("unmount work").expect(0);
+}

@@ -29,7 +29,7 @@ impl Node {
     /// [`Kind::BucketUnknown`]; as [`Node::buckets`].
     pub fn bucket_status(&self, name: &BucketName) -> Result<api::BucketStatus> {
         let (conf, problem) = self.conf_or_known(name)?;
-        let (state, mountpoint) = self.mount_state(name);
+        let (state, mountpoint) = self.visible_mount_state(name);
         let counts = match bucket_id(&conf) {
             Ok(id) => match self.ledger.bucket(&id).map_err(errors::ledger)? {
                 Some(bucket) => self.own_files(&bucket)?,
