@@ -124,6 +124,20 @@ pub(super) fn bucket_table(out: &Terminal, buckets: &[BucketStatus], not_recordi
         )?;
     }
     table.flush(out)?;
+    for (text, hint) in buckets.iter().filter_map(last_findings) {
+        out.alert(&text);
+        out.hint(&hint);
+    }
     not_recording.iter().filter_map(|one| one.hint.as_deref()).for_each(|hint| out.hint(hint));
     Ok(())
+}
+
+/// What the last check of a bucket has found, and a hint. `None` if it has found nothing.
+pub(super) fn last_findings(bucket: &BucketStatus) -> Option<(String, String)> {
+    let (name, checked) = (&bucket.origin, bucket.checked.as_ref()?);
+    let counts = [(checked.damaged, "damaged"), (checked.missing, "missing"), (checked.foreign, "foreign")];
+    let found: Vec<String> =
+        counts.iter().filter(|(number, _)| *number > 0).map(|(number, word)| format!("{number} {word}")).collect();
+    let text = format!("the last check of {name} found files that differ from the ledger: {}", found.join(", "));
+    (!found.is_empty()).then(|| (text, format!("wizefs verify {name} checks again, and names them")))
 }

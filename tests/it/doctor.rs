@@ -93,3 +93,20 @@ fn damage_is_named_not_hidden() {
     fs::write(root.path("node.conf"), "{").unwrap();
     assert!(check(&report(&root, "", 1), "config").1.contains("node.conf"));
 }
+
+// docs: OPERATIONS#repair
+#[test]
+fn doctor_and_status_say_what_the_last_check_found() {
+    let root = TestRoot::new();
+    root.shell("mkdir lab; echo a >lab/a; echo b >lab/b; wizefs create lab --from lab; cp -a lab/a lab/b .");
+    root.shell("echo A >lab/a; rm lab/b; echo c >lab/c");
+    root.run("verify lab").expect(26);
+    let found = "1 damaged, 1 missing, 1 foreign";
+    let said = root.run("doctor").stdout;
+    assert!(said.contains(found) && !said.contains("all in order"), "{said}");
+    let said = root.run("status --quiet").expect(0).stderr;
+    assert!(said.contains(found), "{said}");
+    root.shell("cp -a a b lab; rm lab/c; wizefs verify lab");
+    assert!(root.run("doctor").stdout.contains("all in order"));
+    assert!(!root.run("status").expect(0).stderr.contains("last check"));
+}

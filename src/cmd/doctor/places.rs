@@ -3,6 +3,7 @@
 use super::{Context, Finding};
 use crate::api::{Checked, Status};
 use crate::client::{Client, segment};
+use crate::cmd::status::last_findings;
 use crate::config::{Config, Listen};
 use crate::error::Result;
 use crate::name::pasted;
@@ -249,6 +250,7 @@ fn ledger(status: &Status) -> Vec<Finding> {
 fn buckets(client: &Client, status: &Status) -> Vec<Finding> {
     let mut bad = Vec::new();
     for bucket in &status.buckets {
+        bad.extend(last_findings(bucket).map(|(text, hint)| Finding::warning("buckets", text, hint)));
         let uri = format!("/v1/buckets/{}/check", segment(bucket.origin.as_str().as_bytes()));
         match client.get::<Checked>(&uri) {
             Err(error) => bad.push(Finding::failed("buckets", &error)),
