@@ -9,13 +9,14 @@ mod file;
 mod locks;
 mod remote_copy;
 mod request;
+mod tree;
 
 use crate::error::{Error, Kind, Result};
 use crate::http::body::{self, Upload};
 use crate::http::forward::{Home, Sender, at_home};
 use crate::http::{blocking, content, failure};
 use crate::name::{BucketName, bucket_path};
-use crate::node::Node;
+use crate::node::{Node, errors};
 use axum::body::Body;
 use axum::extract::Request;
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode};
@@ -30,6 +31,7 @@ use futures_util::future::ready;
 use futures_util::{FutureExt, StreamExt};
 use request::{Purpose, Transfer};
 use std::sync::Arc;
+use tree::Tree;
 use wizefs_fs::BucketPath;
 
 /// The start of all WebDAV paths.
@@ -110,6 +112,11 @@ async fn answer(node: Arc<Node>, sender: Sender, mut request: Request) -> Result
             let node = Arc::clone(&node);
             purpose = blocking(move || transfer.purpose(&node)).await?;
         }
+        "DELETE" if request::is_deep(request.headers()) => {
+            request = request::harmless(request).await?;
+            let (node, (name, path)) = (Arc::clone(&node), Place::of(place.as_bytes())?.inside()?);
+            purpose = blocking(move || Purpose::of_delete(&node, &name, &path)).await?;
+        }
         _ => request = request::harmless(request).await?,
     }
     let config = DavHandler::builder().filesystem(Box::new(Buckets { node: Arc::clone(&node), purpose, tops }));
@@ -188,6 +195,7 @@ fn dav_error(error: &Error) -> FsError {
         // The crate has no errors for these; the reply gets the right status.
         Kind::Busy => FsError::LoopDetected,
         Kind::Passphrase => FsError::PathTooLong,
+        _ if errors::is_denied(error) => FsError::Forbidden,
         _ => {
             tracing::warn!("a WebDAV request failed: {error}");
             FsError::GeneralFailure
@@ -233,6 +241,14 @@ impl Buckets {
         parts(folder) > top.unwrap_or_default() + MOST_LEVELS
     }
 
+    /// Whether the crate must take this path for a file, so that it leaves the whole folder to one call of [`Tree`].
+    fn is_whole(&self, path: &DavPath) -> bool {
+        let path = path.as_bytes();
+        let path = path.strip_prefix(b"/").unwrap_or(path);
+        let path = path.strip_suffix(b"/").unwrap_or(path);
+        matches!(self.purpose, Purpose::Replace | Purpose::Delete) && self.tops.iter().any(|top| top.as_bytes() == path)
+    }
+
     /// Whether entity tags need quotes: as a property they do, but in headers the crate adds them itself.
     fn quotes_tags(&self) -> bool {
         matches!(self.purpose, Purpose::Properties)
@@ -251,19 +267,17 @@ impl Buckets {
         })
     }
 
-    /// Run a call that changes a source and a target in one bucket.
+    /// Run a call with a source and a target.
     fn between<'a>(
         &self,
         from: &DavPath,
         to: &DavPath,
-        work: impl FnOnce(&Node, (&BucketName, &BucketPath), (&BucketName, &BucketPath)) -> Result<(), FsError>
-        + Send
-        + 'static,
+        work: impl FnOnce(Tree<'_>, Tree<'_>) -> Result<()> + Send + 'static,
     ) -> FsFuture<'a, ()> {
         let (from, to) = (inside(from), inside(to));
         self.run(move |node| {
             let (from, to) = (from?, to?);
-            work(node, (&from.0, &from.1), (&to.0, &to.1))
+            work(Tree::at(node, &from.0, &from.1), Tree::at(node, &to.0, &to.1)).map_err(|error| dav_error(&error))
         })
     }
 }
@@ -315,6 +329,7 @@ impl DavFileSystem for Buckets {
 
     fn metadata<'a>(&'a self, path: &'a DavPath) -> FsFuture<'a, Box<dyn DavMetaData>> {
         let (place, quoted) = (Place::of(path.as_bytes()), self.quotes_tags());
+        let is_whole = self.is_whole(path);
         self.run(move |node| {
             let meta = match place.map_err(|error| dav_error(&error))? {
                 Place::Top => Meta::folder(),
@@ -323,7 +338,7 @@ impl DavFileSystem for Buckets {
                     Meta::of(&entry, quoted).ok_or(FsError::NotFound)?
                 }
             };
-            Ok(Box::new(meta) as Box<dyn DavMetaData>)
+            Ok(Box::new(if is_whole { meta.into_file() } else { meta }) as Box<dyn DavMetaData>)
         })
     }
 
@@ -336,32 +351,19 @@ impl DavFileSystem for Buckets {
     }
 
     fn remove_file<'a>(&'a self, path: &'a DavPath) -> FsFuture<'a, ()> {
-        let kept = match &self.purpose {
-            Purpose::Replace(name, path) => Some((name.clone(), path.clone())),
-            _ => None,
-        };
-        self.change(path, move |node, name, path| match kept {
-            // The crate removes what is at the destination first. A file is instead replaced in the same step.
-            Some(kept) if (&kept.0, &kept.1) == (name, path) => Ok(()),
-            _ => node.remove(name, path).map(drop),
-        })
+        match self.purpose {
+            // The crate removes the destination first. It must stay until its replacement is complete.
+            Purpose::Replace => ready(Ok(())).boxed(),
+            _ => self.change(path, |node, name, path| Tree::at(node, name, path).remove()),
+        }
     }
 
     fn rename<'a>(&'a self, from: &'a DavPath, to: &'a DavPath) -> FsFuture<'a, ()> {
-        self.between(from, to, |node, from, to| match from.0 == to.0 {
-            true => node.rename(from.0, from.1, to.1).map_err(|error| dav_error(&error)),
-            false => Err(FsError::IsRemote),
-        })
+        self.between(from, to, |from, to| from.move_to(to))
     }
 
     fn copy<'a>(&'a self, from: &'a DavPath, to: &'a DavPath) -> FsFuture<'a, ()> {
-        self.between(from, to, |node, from, to| {
-            let copied = node.recorded(from.0, from.1).and_then(|recorded| {
-                let (recorded, content) = node.open_recorded(from.0, from.1, recorded, false)?;
-                node.put(to.0, to.1, Some(recorded.mode), &mut content.reader()).map(drop)
-            });
-            copied.map_err(|error| dav_error(&error))
-        })
+        self.between(from, to, |from, to| from.copy_to(to))
     }
 
     /// Properties cannot be changed, so every change is refused.

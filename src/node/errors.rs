@@ -48,6 +48,12 @@ pub(super) fn cannot(what: &str, name: &BucketName, path: &BucketPath, error: Fs
     failed
 }
 
+/// Whether the file system has refused for lack of permission. That has no kind of its own, because exit codes must stay.
+pub(crate) fn is_denied(error: &Error) -> bool {
+    let is_reason = |errno: Errno| error.message.ends_with(&plain(&errno.into()));
+    error.kind == Kind::Failed && (is_reason(Errno::ACCESS) || is_reason(Errno::PERM))
+}
+
 fn of_errno(errno: Errno) -> Kind {
     match errno {
         Errno::NOENT => Kind::FileMissing,

@@ -148,3 +148,22 @@ fn webdav_makes_folders_in_each_kind() {
         fs::write(node.root.mnt(&format!("s{number}"), "new/a"), "it belongs to the user").unwrap();
     }
 }
+
+#[test]
+fn webdav_replaces_folders_in_each_kind() {
+    let Some(root) = TestRoot::with_fuse() else { return };
+    let node = Service::start(root);
+    for (number, (create, _)) in KINDS.iter().enumerate() {
+        let name = format!("s{number}");
+        node.root.shell(&format!("echo 'four words are enough' >pass; wizefs create {name} {create} --mount"));
+        let inside = |script: &str| node.root.shell(&format!("cd '{}'; {script}", node.root.mnt(&name, "").display()));
+        inside("mkdir -p a/sub b c; echo new >a/sub/f; touch a/gone b/old c/old; wizefs sync; rm a/gone");
+        for (method, from, to) in [("COPY", "a", "b"), ("MOVE", "b", "c"), ("DELETE", "a", "")] {
+            let head = format!("Destination: /dav/{name}/{to}\r\n");
+            let (status, reply) = node.ask(method, &format!("/dav/{name}/{from}"), &head, "");
+            assert_eq!(status, 204, "{method} {create}: {reply}");
+        }
+        assert_eq!(inside("find . -mindepth 1; cat c/sub/f").stdout, "./c\n./c/sub\n./c/sub/f\nnew\n", "{create}");
+        node.root.run(&format!("verify {name}")).expect(0);
+    }
+}

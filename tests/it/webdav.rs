@@ -190,13 +190,13 @@ fn folders_in_folders_do_not_take_the_stack() {
     let deep = |top: &str, levels: usize| format!("{top}{}", "/a".repeat(levels));
     assert_eq!(rest.ask("PUT", &deep("/v1/buckets/docs/files/d", 3000), "", "x").0, 200);
     assert_eq!(rest.ask("PROPFIND", "/dav/docs/d", "Depth: infinity\r\nX-Litmus: 1\r\n", "").0, 403);
-    assert_eq!(rest.ask("COPY", "/dav/docs/d", "Destination: /dav/docs/e\r\n", "").0, 207);
-    assert_eq!(rest.ask("DELETE", "/dav/docs/d", "", "").0, 207);
+    assert_eq!(rest.ask("COPY", "/dav/docs/d", "Destination: /dav/docs/e\r\n", "").0, 403);
+    assert_eq!(rest.ask("DELETE", "/dav/docs/d", "", "").0, 403);
     assert_eq!(rest.ask("PROPFIND", &deep("/dav/docs/d", 200), "Depth: 1\r\n", "").0, 207, "as far down as one names");
     // A search for locks looks at every folder above the path, whether it exists or not.
     assert_eq!(lock(&rest, &deep("/dav/docs/f", 8000), "").0, 409);
     assert_eq!(lock(&rest, "/dav/docs/d", "Depth: infinity\r\n").0, 200);
-    assert_eq!(rest.ask("DELETE", "/dav/docs/e", "", "").0 / 100, 2);
+    assert_eq!(rest.ask("DELETE", "/dav/docs/e", "", "").0, 404, "no part was copied");
     assert_eq!(rest.ask("GET", "/healthz", "", "").0, 200);
 }
 

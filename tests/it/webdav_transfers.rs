@@ -25,10 +25,10 @@ fn with_files() -> Service {
 /// Collect every file in a folder with its content, except for temporary files of uploads that are still being removed.
 fn files(folder: &Path, found: &mut BTreeMap<String, String>) {
     let paths = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
-    for path in paths.filter(|path| !path.file_name().unwrap().to_str().unwrap().starts_with(".wizefs-")) {
+    for path in paths.filter(|path| !path.file_name().unwrap().to_string_lossy().starts_with(".wizefs-put-")) {
         match path.is_dir() {
             true => files(&path, found),
-            false => drop(found.insert(path.to_str().unwrap().to_owned(), fs::read_to_string(&path).unwrap())),
+            false => drop(found.insert(path.display().to_string(), fs::read_to_string(&path).unwrap())),
         }
     }
 }
@@ -209,4 +209,76 @@ fn what_is_not_as_long_as_was_said_is_not_stored() {
     assert_eq!(rest.put_in_chunks("docs/keep", "", &["abc", "defg"]), 204);
     assert_eq!(rest.bytes("/dav/docs/new").2, b"abcde");
     assert_eq!(rest.bytes("/dav/docs/keep").2, b"abcdefg");
+}
+
+// docs: SECURITY#paths
+#[test]
+fn a_folder_is_not_copied_replaced_or_deleted_in_part() {
+    let cases = [
+        ("ln -s three e/link", "MOVE COPY DELETE", 409),
+        ("echo x > e/$'b\\xff'", "MOVE COPY DELETE", 409),
+        ("ln -s two d/sub/link", "COPY", 409),
+        ("echo x > d/sub/$'b\\xff'", "COPY", 409),
+        ("printf DOCS/d/sub/two > d/sub/two", "COPY", 500),
+        ("rm d/sub/two", "COPY", 500),
+        ("rm -r d/sub", "COPY", 500),
+    ];
+    for (change, methods, status) in cases {
+        let rest = with_files();
+        rest.root.shell(&format!("cd '{}'; {change}", rest.root.path("buckets/docs/data").display()));
+        let before = state(&rest);
+        for method in methods.split(' ') {
+            let from = if method == "DELETE" { "docs/e" } else { "docs/d" };
+            assert_eq!(rest.transfer(method, from, "/dav/docs/e", ""), status, "{method} after {change}");
+        }
+        if methods == "COPY" {
+            assert_eq!(rest.transfer("COPY", "docs/d", "/dav/docs/new", ""), status, "{change}");
+        }
+        assert_eq!(rest.transfer("COPY", "docs/d", "/dav/docs/e", "Overwrite: F\r\n"), 412, "{change}");
+        assert_eq!(state(&rest), before, "{change}");
+    }
+}
+
+#[test]
+fn a_lock_in_a_folder_holds_for_the_whole_folder() {
+    let rest = with_files();
+    rest.lock("/dav/docs/d/sub/two", 200);
+    let before = state(&rest);
+    for (method, from, to) in
+        [("DELETE", "docs/d", ""), ("MOVE", "docs/d", "/dav/docs/e"), ("COPY", "docs/e/", "/dav/docs/d")]
+    {
+        assert_eq!(rest.transfer(method, from, to, ""), 423, "{method}");
+    }
+    assert_eq!(state(&rest), before);
+}
+
+// docs: SECURITY#paths
+#[test]
+fn write_protection_is_forbidden_and_loses_nothing() {
+    if rustix::process::geteuid().is_root() {
+        return eprintln!("SKIPPED, permission bits do not bind root");
+    }
+    let rest = with_files();
+    let chmod = |mode: &str| {
+        rest.root.shell(&format!("chmod {mode} '{}'", rest.root.path("buckets/docs/data/d/sub").display()))
+    };
+    chmod("a-w");
+    let before = state(&rest).0;
+    assert_eq!(rest.ask("PUT", "/dav/docs/d/sub/new", "", "x").0, 403);
+    let requests = [
+        ("DELETE", "docs/d/sub/two", ""),
+        ("DELETE", "docs/d", ""),
+        ("MKCOL", "docs/d/sub/new", ""),
+        ("COPY", "docs/e", "/dav/docs/d"),
+        ("MOVE", "docs/e", "/dav/docs/d"),
+        // This fails only when the destination has made room.
+        ("MOVE", "docs/d/sub/two", "/dav/docs/e"),
+    ];
+    for (method, from, to) in requests {
+        assert_eq!(rest.transfer(method, from, to, ""), 403, "{method} {from}");
+        assert_eq!(state(&rest).0, before, "{method} {from}");
+    }
+    chmod("u+w");
+    assert_eq!(rest.transfer("DELETE", "docs/d/", "", ""), 204);
+    rest.root.run("verify docs").expect(0);
 }

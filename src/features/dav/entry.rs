@@ -20,6 +20,11 @@ impl Meta {
         Meta { folder: true, size: 0, modified: SystemTime::UNIX_EPOCH, tag: None }
     }
 
+    /// The same attributes, for something that is not to be entered.
+    pub(super) fn into_file(self) -> Meta {
+        Meta { folder: false, ..self }
+    }
+
     /// `None` for what WebDAV does not have: symbolic links and special files. The entity tag is the same as for a download.
     pub(super) fn of(entry: &api::Entry, quoted: bool) -> Option<Meta> {
         let folder = match entry.kind.as_str() {

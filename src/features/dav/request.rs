@@ -1,6 +1,6 @@
 //! Checks what a WebDAV request asks for, before crate dav-server handles it.
 
-use super::entry::Named;
+use super::tree::Tree;
 use super::{PREFIX, Place, is_dav};
 use crate::api::url::segments;
 use crate::error::{Error, Kind, Result};
@@ -13,7 +13,7 @@ use axum::extract::Request;
 use axum::http::{HeaderMap, HeaderValue, Method, Uri, header};
 use futures_util::StreamExt;
 use std::io;
-use wizefs_fs::BucketPath;
+use wizefs_fs::{BucketPath, FoundKind};
 
 /// Facts about the request that the crate does not pass on to its calls.
 #[derive(Debug, Clone)]
@@ -22,8 +22,10 @@ pub(super) enum Purpose {
     Properties,
     /// LOCK: if nothing is there, an empty file is created.
     Lock,
-    /// COPY or MOVE of a file to this path: an existing file is replaced in one step, or kept.
-    Replace(BucketName, BucketPath),
+    /// COPY or MOVE: the destination is replaced as a whole, or kept.
+    Replace,
+    /// DELETE of a folder with everything in it.
+    Delete,
     /// Everything else.
     Other,
 }
@@ -36,6 +38,20 @@ impl Purpose {
             _ => Purpose::Other,
         }
     }
+
+    /// # Errors
+    /// As [`Tree::expect_removable`].
+    pub(super) fn of_delete(node: &Node, name: &BucketName, path: &BucketPath) -> Result<Purpose> {
+        match node.kind_at(name, path) {
+            Ok(Some(FoundKind::Directory)) => Tree::at(node, name, path).expect_removable().map(|()| Purpose::Delete),
+            _ => Ok(Purpose::Other),
+        }
+    }
+}
+
+/// Whether a folder is meant with its contents.
+pub(super) fn is_deep(headers: &HeaderMap) -> bool {
+    headers.get("depth").is_none_or(|depth| depth != "0")
 }
 
 /// The path in the folder of all buckets, decoded once and checked like every path.
@@ -69,6 +85,7 @@ pub(super) struct Transfer {
     is_copy: bool,
     /// Whether a folder is meant with its contents.
     is_deep: bool,
+    may_overwrite: bool,
 }
 
 impl Transfer {
@@ -88,8 +105,9 @@ impl Transfer {
         let checked = checked.map_err(|e| Error::new(Kind::Internal, format!("a path in a header: {e}")))?;
         request.headers_mut().insert("destination", checked);
         let (from, to) = (Place::of(source.as_bytes())?.inside()?, Place::of(target.as_bytes())?.inside()?);
-        let is_deep = request.headers().get("depth").is_none_or(|depth| depth != "0");
-        Ok(Transfer { from, to, target, is_copy: request.method().as_str() == "COPY", is_deep })
+        let (is_copy, is_deep) = (request.method().as_str() == "COPY", is_deep(request.headers()));
+        let may_overwrite = request.headers().get("overwrite").is_none_or(|overwrite| overwrite != "F");
+        Ok(Transfer { from, to, target, is_copy, is_deep, may_overwrite })
     }
 
     /// The destination, in the folder of all buckets.
@@ -102,12 +120,11 @@ impl Transfer {
         !self.is_copy && self.from.0 != self.to.0
     }
 
-    /// The crate deletes the destination before it begins, so a failure could leave nothing. Therefore a file is not deleted but
-    /// replaced, and before a folder is deleted, the file that replaces it is known to be intact. The crate reports all other
-    /// problems of source and destination.
+    /// Refuse what could be done only in part, before anything changes. The crate reports all other problems of source and
+    /// destination.
     ///
     /// # Errors
-    /// [`Kind::NotAFile`] for a destination that WebDAV does not have; [`Kind::Damaged`].
+    /// [`Kind::NotAFile`] for a destination that WebDAV does not have; as [`Tree::expect_intact`] and [`Tree::expect_removable`].
     pub(super) fn purpose(self, node: &Node) -> Result<Purpose> {
         let kind = |(name, path): &(BucketName, BucketPath)| node.entry_at(name, path).map(|entry| entry.kind);
         let (source, target) = (kind(&self.from), kind(&self.to));
@@ -116,35 +133,21 @@ impl Transfer {
                 let text = format!("{}/{} is neither a file nor a folder", self.to.0, self.to.1);
                 return Err(Error::new(Kind::NotAFile, text));
             }
-            (Ok("file"), Ok("directory")) if self.is_copy => drop(node.get(&self.from.0, &self.from.1)?),
-            (Ok("file"), _) => {}
-            (Ok("directory"), _) if self.is_copy && self.is_deep => {
-                return expect_visible(node, &self.from).map(|()| Purpose::Other);
+            (Ok("directory"), _) if !self.is_deep => return Ok(Purpose::Other),
+            (_, Ok(_)) if !self.may_overwrite => {}
+            (Ok("file"), Ok("file") | Err(_)) => {}
+            (Ok("file" | "directory"), target) => {
+                if target.is_ok() {
+                    Tree::at(node, &self.to.0, &self.to.1).expect_removable()?;
+                }
+                if self.is_copy {
+                    Tree::at(node, &self.from.0, &self.from.1).expect_intact()?;
+                }
             }
-            _ => return Ok(Purpose::Other),
+            _ => {}
         }
-        Ok(Purpose::Replace(self.to.0, self.to.1))
+        Ok(Purpose::Replace)
     }
-}
-
-/// Refuse to copy a folder with something in it that WebDAV does not have, because the copy would lack it.
-fn expect_visible(node: &Node, (name, top): &(BucketName, BucketPath)) -> Result<()> {
-    let mut folders = vec![top.clone()];
-    while let Some(folder) = folders.pop() {
-        for entry in node.list(name, &folder)?.entries {
-            if Named::of(&entry, false).is_none() {
-                let text = format!(
-                    "WebDAV cannot copy {name}/{}: it has only files and folders with names in UTF-8",
-                    entry.path.text()
-                );
-                return Err(Error::new(Kind::NotAFile, text).hint("copy the folder in a mount"));
-            }
-            if entry.kind == "directory" {
-                folders.push(bucket_path(&entry.path.bytes())?);
-            }
-        }
-    }
-    Ok(())
 }
 
 /// The destination of a COPY or MOVE, which must be in a bucket.

@@ -2,10 +2,11 @@
 
 use super::ledger_paths::opened_content;
 use crate::api::{self, ChangeKind, Difference, Finding, ForeignChange, Unread, WirePath};
-use crate::error::{Kind, Result};
+use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, bucket_path};
 use crate::node::copies::Copies;
 use crate::node::{Node, OpenBucket, errors};
+use std::collections::BTreeSet;
 use std::os::unix::ffi::OsStrExt;
 use std::sync::Arc;
 use wizefs_fs::{AnyBucket, BucketPath, Found, FoundKind};
@@ -100,6 +101,23 @@ impl<'n> Foreign<'n> {
             folders.extend(found.into_iter().filter(|one| one.kind == FoundKind::Directory).map(|one| one.path));
         }
         Ok(false)
+    }
+
+    /// Refuse a folder that lacks an entry which the ledger has.
+    ///
+    /// # Errors
+    /// [`Kind::Damaged`] names the entry.
+    pub(crate) fn expect_none_missing(&self, folder: &BucketPath) -> Result<()> {
+        let (bucket, fs) = (&self.bucket.name, self.bucket.fs()?);
+        // A removal through the mount may still be on its way to the ledger.
+        fs.drain().map_err(errors::fs)?;
+        let recorded = self.node.recorded_in(&self.bucket, folder)?;
+        let found = fs.list(folder).map_err(errors::fs)?;
+        let names: BTreeSet<&[u8]> =
+            found.iter().filter_map(|one| Some(one.path.components().last()?.as_bytes())).collect();
+        let Some((name, _)) = recorded.iter().find(|(name, _)| !names.contains(name.as_slice())) else { return Ok(()) };
+        let text = format!("{bucket}/{folder}/{} is recorded, but missing", String::from_utf8_lossy(name));
+        Err(Error::new(Kind::Damaged, text).hint(format!("wizefs verify {bucket}")))
     }
 
     /// Say of each finding what has happened.

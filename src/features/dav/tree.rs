@@ -1,0 +1,167 @@
+//! Copies, moves and deletes files and folders as a whole. The WebDAV crate would go file by file, and leave half of the work
+//! after a failure. So everything is checked first, and a destination is kept until its replacement is complete.
+
+use super::MOST_LEVELS;
+use super::entry::Named;
+use crate::api;
+use crate::error::{Error, Kind, Result};
+use crate::name::{BucketName, bucket_path};
+use crate::node::{Foreign, Node};
+use wizefs_fs::{BucketPath, FoundKind};
+
+/// A file, or a folder with everything in it.
+#[derive(Clone, Copy)]
+pub(super) struct Tree<'a> {
+    node: &'a Node,
+    name: &'a BucketName,
+    top: &'a BucketPath,
+}
+
+/// A file or folder of a tree.
+struct Item {
+    path: BucketPath,
+    is_folder: bool,
+    /// It is a folder with entries that cannot be removed.
+    is_protected: bool,
+}
+
+impl<'a> Tree<'a> {
+    pub(super) fn at(node: &'a Node, name: &'a BucketName, top: &'a BucketPath) -> Tree<'a> {
+        Tree { node, name, top }
+    }
+
+    /// Everything in the tree, each folder before its entries. A client does not see what WebDAV does not have, so a tree with
+    /// such an entry is refused.
+    fn items(self) -> Result<Vec<Item>> {
+        let (mut items, mut waiting) = (Vec::new(), vec![(self.node.entry_at(self.name, self.top)?, 0)]);
+        while let Some((entry, level)) = waiting.pop() {
+            if level > 0 && Named::of(&entry, false).is_none() {
+                let place = format!("{}/{}", self.name, entry.path.text());
+                let text = format!("WebDAV cannot handle {place}: it has only files and folders with names in UTF-8");
+                return Err(Error::new(Kind::NotAFile, text).hint("do this in a mount"));
+            }
+            let (path, is_folder) = (bucket_path(&entry.path.bytes())?, entry.kind == "directory");
+            if is_folder && level > MOST_LEVELS {
+                let text = format!("{}/{} has more than {MOST_LEVELS} levels of folders", self.name, self.top);
+                return Err(Error::new(Kind::Unauthorised, text).hint("do this in a mount"));
+            }
+            let entries = if is_folder { self.node.list(self.name, &path)?.entries } else { Vec::new() };
+            items.push(Item { path, is_folder, is_protected: !entries.is_empty() && !is_writable(&entry) });
+            waiting.extend(entries.into_iter().map(|entry| (entry, level + 1)));
+        }
+        Ok(items)
+    }
+
+    /// Refuse a tree whose copy would be incomplete.
+    ///
+    /// # Errors
+    /// [`Kind::NotAFile`] for an entry that WebDAV does not have; [`Kind::Damaged`] for a damaged, foreign or missing one.
+    pub(super) fn expect_intact(self) -> Result<()> {
+        let foreign = Foreign::of(self.node, self.name)?;
+        for item in self.items()? {
+            if item.is_folder {
+                foreign.expect_none_missing(&item.path)?;
+            } else {
+                self.node.get(self.name, &item.path)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Refuse a tree that could be removed only in part.
+    ///
+    /// # Errors
+    /// [`Kind::NotAFile`] for an entry that WebDAV does not have; [`Kind::Unauthorised`] for a write-protected folder.
+    pub(super) fn expect_removable(self) -> Result<()> {
+        let parent = self.parent();
+        let protected = if is_writable(&self.node.entry_at(self.name, &parent)?) {
+            self.items()?.into_iter().find(|item| item.is_protected).map(|item| item.path)
+        } else {
+            Some(parent)
+        };
+        let Some(folder) = protected else { return Ok(()) };
+        Err(Error::new(Kind::Unauthorised, format!("{}/{folder} is write-protected", self.name)).without_hint())
+    }
+
+    fn parent(self) -> BucketPath {
+        self.top.split_last().map_or(BucketPath::ROOT, |(parent, _)| parent)
+    }
+
+    pub(super) fn remove(self) -> Result<()> {
+        self.remove_items(&self.items()?)
+    }
+
+    fn remove_items(self, items: &[Item]) -> Result<()> {
+        items.iter().rev().try_for_each(|item| match item.is_folder {
+            true => self.node.remove_dir(self.name, &item.path),
+            false => self.node.remove(self.name, &item.path).map(drop),
+        })
+    }
+
+    /// Move it within its bucket.
+    pub(super) fn move_to(self, target: Tree<'_>) -> Result<()> {
+        target.replace(self, || self.node.rename(self.name, self.top, target.top))
+    }
+
+    /// Copy it. A copy that fails is removed.
+    pub(super) fn copy_to(self, target: Tree<'_>) -> Result<()> {
+        let items = self.items()?;
+        target.replace(self, || {
+            let mut made = Vec::new();
+            let copied = items.iter().try_for_each(|item| self.copy_item(item, target).map(|copy| made.push(copy)));
+            if copied.is_err()
+                && let Err(error) = target.remove_items(&made)
+            {
+                tracing::warn!("a part of a failed WebDAV copy stays: {error}");
+            }
+            copied
+        })
+    }
+
+    fn copy_item(self, item: &Item, target: Tree<'_>) -> Result<Item> {
+        let below = &item.path.as_bytes()[self.top.as_bytes().len()..];
+        let path = bucket_path(&[target.top.as_bytes(), below].concat())?;
+        if item.is_folder {
+            self.node.make_dir(target.name, &path)?;
+        } else {
+            let recorded = self.node.recorded(self.name, &item.path)?;
+            let (recorded, content) = self.node.open_recorded(self.name, &item.path, recorded, false)?;
+            self.node.put(target.name, &path, Some(recorded.mode), &mut content.reader())?;
+        }
+        Ok(Item { path, is_folder: item.is_folder, is_protected: false })
+    }
+
+    /// Let `fill` put `source` in this place. A file replaces a file in one step. Anything else waits under another name, and
+    /// returns if `fill` fails.
+    fn replace(self, source: Tree<'_>, fill: impl FnOnce() -> Result<()>) -> Result<()> {
+        let Tree { node, name, top } = self;
+        match (node.kind_at(source.name, source.top)?, node.kind_at(name, top)?) {
+            (_, None) | (Some(FoundKind::File), Some(FoundKind::File)) => return fill(),
+            _ => {}
+        }
+        let aside = self.unused_neighbour()?;
+        node.rename(name, top, &aside)?;
+        if let Err(error) = fill() {
+            if let Err(stuck) = node.rename(name, &aside, top) {
+                tracing::error!("a WebDAV request failed, and its destination stays at {name}/{aside}: {stuck}");
+            }
+            return Err(error);
+        }
+        if let Err(error) = Tree::at(node, name, &aside).remove() {
+            tracing::warn!("a part of what WebDAV has replaced stays at {name}/{aside}: {error}");
+        }
+        Ok(())
+    }
+
+    fn unused_neighbour(self) -> Result<BucketPath> {
+        let time = jiff::Timestamp::now().as_nanosecond();
+        let parent = self.parent();
+        let slash = if parent.is_root() { "" } else { "/" };
+        bucket_path(&[parent.as_bytes(), format!("{slash}.wizefs-replaced-{time}").as_bytes()].concat())
+    }
+}
+
+/// Whether the permission bits of a folder let its owner remove entries. They do not bind root.
+fn is_writable(folder: &api::Entry) -> bool {
+    folder.mode & 0o300 == 0o300 || rustix::process::geteuid().is_root()
+}
