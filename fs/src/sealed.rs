@@ -7,6 +7,7 @@ mod bucket;
 mod content;
 mod copying;
 mod damage;
+mod detect;
 mod disk;
 mod fs;
 mod kernel;
@@ -21,5 +22,6 @@ mod strays;
 mod stream;
 
 pub use bucket::{KEY_FILE, SealedBucket, has_stored_names, is_key_of};
+pub use detect::{find_stored, is_record_of, is_stored, key_files_of, top_of};
 pub use fs::SealedFs;
 pub use stored::{is_all_recorded, open_stored};

@@ -3,6 +3,7 @@
 use super::attributes::USER;
 use super::bucket::KEY_FILE;
 use super::damage::Damage;
+use super::detect::{has_records, has_stored_name};
 use super::disk::Disk;
 use super::strays::names_for;
 use crate::cipher::{BucketKeys, Label, RECORD_BYTES, TEXT_BYTES, is_carrier, opened_size};
@@ -106,7 +107,8 @@ impl Source {
         let mut stored = None;
         if let Some(keys) = &self.keys {
             let damage = Damage::of(keys, &file).map_err(|error| of_source(path, error.errno()))?;
-            if damage.has_own_record || !self.is_stray(path) {
+            let is_of_another_bucket = || has_stored_name(path) && has_records(&file).unwrap_or(false);
+            if damage.has_own_record || !self.is_stray(path) || is_of_another_bucket() {
                 if damage.is_total() {
                     return Err(undecryptable("its content"));
                 }

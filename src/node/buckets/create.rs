@@ -2,7 +2,7 @@
 
 use super::backing::{self, resolve};
 use super::conf::bucket_id;
-use super::rescue::Rescue;
+use super::rescue::{Rescue, expect_no_stored_files};
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketKind, BucketName, pasted};
@@ -40,6 +40,11 @@ impl Node {
         request: &api::Create,
         progress: &mut dyn FnMut(api::Progress) -> ControlFlow<()>,
     ) -> Result<api::Created> {
+        let is_new_copy = request.passphrase.is_some() && !self.registry.lock().contains(&request.origin);
+        // This reads every folder, so it comes before the lock.
+        if let Some(from) = request.from.as_ref().filter(|_| is_new_copy && Rescue::of_request(request).is_none()) {
+            expect_no_stored_files(&request.origin, &backing::source(from, &self.root)?)?;
+        }
         let conf = {
             let _one_at_a_time = self.lifecycle.lock();
             match self.resumable(request)? {

@@ -51,7 +51,7 @@ fn failed(name: &BucketName, error: KeyError) -> Error {
     let wrong = format!("the passphrase of {name} is wrong");
     match error {
         KeyError::Passphrase(_) => Error::new(Kind::Passphrase, wrong)
-            .hint("try again, or use a recovery file: wizefs bucket passwd ORIGIN --recovery FILE"),
+            .hint(format!("try again, or use a recovery file: wizefs bucket passwd {name} --recovery FILE")),
         KeyError::Malformed(_) => Error::new(Kind::Damaged, error.to_string()),
         KeyError::Io(..) | KeyError::Sealed(_) | KeyError::Random(_) => Error::new(Kind::Failed, error.to_string()),
     }
@@ -77,8 +77,7 @@ impl Node {
         let name = &request.origin;
         may_encrypt(request, request.kind.unwrap_or_else(|| BucketKind::of_name(name)))?;
         let rescue = Rescue::of_request(request);
-        let writes_recovery = rescue.as_ref().is_none_or(Rescue::needs_old_passphrase);
-        let new_recovery = request.recovery.as_ref().filter(|_| writes_recovery);
+        let new_recovery = request.recovery.as_ref().filter(|_| rescue.is_none());
         let key = match (&rescue, &request.passphrase) {
             (Some(rescue), Some(passphrase)) => rescue.key(passphrase.bytes())?,
             _ => BucketKey::generate().map_err(|error| failed(name, error))?,

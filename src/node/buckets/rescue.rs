@@ -4,10 +4,11 @@
 
 use crate::api;
 use crate::error::{Error, Kind, Result};
+use crate::name::{BucketName, pasted};
 use crate::node::errors;
 use crate::recovery_key;
-use std::path::PathBuf;
-use wizefs_fs::sealed::{KEY_FILE, has_stored_names, is_key_of};
+use std::path::{Path, PathBuf};
+use wizefs_fs::sealed::{KEY_FILE, find_stored, has_stored_names, is_key_of, is_stored, key_files_of, top_of};
 use wizefs_ledger::{BucketKey, KeyError};
 
 /// The folder of the stored files in the bucket's own folder.
@@ -22,16 +23,15 @@ pub(crate) struct Rescue {
 }
 
 impl Rescue {
-    /// Look at the folder of `request`, which may be the stored folder or the bucket's own folder around it. Its recovery file
-    /// counts if it exists. `None` for an ordinary folder, even if it has a copy of a key file.
+    /// Look at the folder of `request`, which may be the stored folder, one in it, or the bucket's own folder around it. `None`
+    /// for an ordinary folder, even if it has a copy of a key file.
     pub(crate) fn of_request(request: &api::Create) -> Option<Rescue> {
         let from = request.from.as_ref()?.canonicalize().ok()?;
         let stored = if from.join("wizefs.conf").is_file() { from.join(DATA) } else { from };
-        let own = stored.ends_with(DATA).then(|| stored.with_file_name(KEY_FILE));
-        let key_files: Vec<_> = own.into_iter().chain([stored.join(KEY_FILE)]).filter(|path| path.is_file()).collect();
-        let recovery = request.recovery.clone().filter(|path| path.exists());
-        let has_key = recovery.is_some() || !key_files.is_empty();
-        (has_key && has_stored_names(&stored).ok()?).then_some(Rescue { stored, key_files, recovery })
+        let recovery = request.recovery.clone();
+        let has_recovery = recovery.as_ref().is_some_and(|path| path.exists());
+        let is_rescue = has_stored_names(&stored).ok()? && (has_recovery || is_stored(&stored));
+        is_rescue.then(|| Rescue { key_files: key_files_of(&stored), stored, recovery })
     }
 
     /// Whether the passphrase must be the one that the files have now. With the recovery key, it is a new one.
@@ -42,27 +42,57 @@ impl Rescue {
     /// The key of the stored files.
     ///
     /// # Errors
-    /// [`Kind::Passphrase`] for a wrong passphrase or recovery key; [`Kind::Damaged`] if no key file is intact.
+    /// [`Kind::Passphrase`] for a wrong passphrase or recovery key; [`Kind::Damaged`] if no key file is intact;
+    /// [`Kind::FileMissing`] if the recovery file does not exist.
     pub(super) fn key(&self, passphrase: &[u8]) -> Result<BucketKey> {
         let folder = self.stored.display();
         let is_its = |key: &BucketKey| is_key_of(&self.stored, key.secret()).map_err(errors::fs);
         if let Some(path) = &self.recovery {
+            if !path.exists() {
+                let text =
+                    format!("{folder} has encrypted files, and the recovery file {} does not exist", path.display());
+                let hint = "name the file with their recovery key, or leave --recovery out and give their passphrase";
+                return Err(Error::new(Kind::FileMissing, text).hint(hint));
+            }
             let key = recovery_key::load(path)?;
             let text = format!("{} is not the recovery key of {folder}", path.display());
             return if is_its(&key)? { Ok(key) } else { Err(Error::new(Kind::Passphrase, text)) };
         }
-        let mut error = Error::new(Kind::Damaged, format!("{folder} has encrypted files, but not their key file"));
+        let recover = "give their recovery key with --recovery FILE";
+        let problem = if self.key_files.is_empty() { "is missing" } else { "is damaged, or of another bucket" };
+        let mut error =
+            Error::new(Kind::Damaged, format!("{folder} has encrypted files, and their {KEY_FILE} {problem}"))
+                .hint(format!("put a copy of {KEY_FILE} into {}, or {recover}", top_of(&self.stored).display()));
         for path in &self.key_files {
             match std::fs::read(path).map(|file| BucketKey::open(&file, path, passphrase)) {
                 Ok(Ok((key, _))) if is_its(&key)? => return Ok(key),
                 Ok(Err(KeyError::Passphrase(_))) => {
-                    error =
-                        Error::new(Kind::Passphrase, format!("{folder} has encrypted files with another passphrase"));
+                    let text =
+                        format!("{folder} has encrypted files with another passphrase, or their {KEY_FILE} is damaged");
+                    error = Error::new(Kind::Passphrase, text).hint(format!("try again, or {recover}"));
                 }
                 Ok(_) => {}
                 Err(e) => return Err(Error::io(Kind::Failed, format!("cannot read {}", path.display()), &e)),
             }
         }
-        Err(error.hint("give their passphrase, or their recovery key with --recovery FILE"))
+        Err(error)
     }
+}
+
+/// Refuse to copy an ordinary folder with stored files somewhere in it, because the copy would not decrypt them.
+///
+/// # Errors
+/// [`Kind::Unsupported`].
+pub(super) fn expect_no_stored_files(name: &BucketName, source: &Path) -> Result<()> {
+    let Some(found) = find_stored(source) else { return Ok(()) };
+    let top = top_of(&found);
+    let text = format!(
+        "{} has the files of an encrypted bucket, and a copy of {} would not decrypt them",
+        top.display(),
+        source.display()
+    );
+    let recovery = if key_files_of(top).is_empty() { " --recovery FILE" } else { "" };
+    let rescue = format!("wizefs create {name} --encrypt --from {}{recovery}", pasted(top));
+    Err(Error::new(Kind::Unsupported, text)
+        .hint(format!("move them away to copy the rest, or rescue them alone: {rescue}")))
 }
