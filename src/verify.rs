@@ -424,7 +424,7 @@ impl Check<'_> {
                     fields: vec!["content"],
                     expected: api::hex(&hashes.blake3),
                     found: error.to_string(),
-                    ranges: size.checked_sub(1).map(|last| (0, last)).into_iter().collect(),
+                    ranges: self.bucket.content_size(*size).checked_sub(1).map(|last| (0, last)).into_iter().collect(),
                 });
             }
             checked => checked.map_err(errors::fs)?,
@@ -449,7 +449,7 @@ impl Check<'_> {
                 fields,
                 expected: api::hex(&hashes.blake3),
                 found: api::hex(&checked.hashes.blake3),
-                ranges: self.bucket.content_ranges(checked.ranges),
+                ranges: self.bucket.content_ranges(checked.ranges, *size),
             });
         }
         Ok(if leaf.cause == Cause::Foreign { Verdict::Foreign } else { Verdict::Ok })

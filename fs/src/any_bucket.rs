@@ -146,11 +146,25 @@ impl AnyBucket {
     /// # Errors
     /// The same errors.
     pub fn put(&self, path: &BucketPath, mode: Option<u32>, data: &mut dyn Read) -> FsResult<Stored> {
+        self.put_with_time(path, mode, None, data)
+    }
+
+    /// As [`AnyBucket::put`]. The file gets the modification time `mtime_ns` before it is recorded, if there is one.
+    ///
+    /// # Errors
+    /// The same errors.
+    pub fn put_with_time(
+        &self,
+        path: &BucketPath,
+        mode: Option<u32>,
+        mtime_ns: Option<i64>,
+        data: &mut dyn Read,
+    ) -> FsResult<Stored> {
         match self {
-            Self::Loopback(bucket) => bucket.put(path, mode, data),
+            Self::Loopback(bucket) => bucket.put_with_time(path, mode, mtime_ns, data),
             Self::Zip(_) => read_only(),
-            Self::Lz(bucket) => bucket.put(path, mode, data),
-            Self::Sealed(bucket) => bucket.put(path, mode, data),
+            Self::Lz(bucket) => bucket.put_with_time(path, mode, mtime_ns, data),
+            Self::Sealed(bucket) => bucket.put_with_time(path, mode, mtime_ns, data),
         }
     }
 

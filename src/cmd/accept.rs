@@ -64,7 +64,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         context.out.alert(&format!("{bucket}/{path}: {warning}"));
     }
     let accepted = warned.reply;
-    context.out.done(&format!("{bucket}/{path} accepted as it is, {}", standing(accepted.block)));
+    context.out.done(&format!("{bucket}/{path} accepted, {}", standing(accepted.block)));
     accepted.txid.map_or(Ok(()), |txid| context.out.id(&txid))
 }
 

@@ -150,3 +150,63 @@ fn a_key_file_among_ordinary_files_is_an_ordinary_file() {
         wizefs mount copy m --passfile new; same; wizefs unmount copy",
     );
 }
+
+// docs: OPERATIONS#encrypted-files-without-their-ledger
+#[test]
+fn stored_files_are_decrypted_or_refused_and_never_copied_as_they_are() {
+    check(
+        r#"cp -a root/buckets old; cp -a old/safe/data bare; rm bare/wizefs.key
+        copy() { wizefs create copy --encrypt --passfile pass --from "$@" 2> said; }
+        part=$(dirname $(find bare -mindepth 2 -type f -perm 664 -size 9 ! -path '*~*'))
+        for folder in bare $part; do exits 26 copy $folder; grep 'wizefs.key is missing' said; done
+        for folder in bare old/safe; do exits 11 copy $folder --recovery typo; grep 'typo does not exist' said; done
+        exits 9 copy old --recovery typo; grep -e '--from .*/old/safe/data$' said
+        mkdir above; mv bare above; exits 9 copy above; grep -e '--from .*/above/bare --recovery FILE' said
+        echo x > above/bare/wizefs.key; exits 26 copy above/bare; grep 'wizefs.key is damaged' said
+        [ ! -e typo ]; [ ! -e root/buckets/copy ]
+        copy old/safe/data/${part#bare/}; wizefs mount copy m --passfile pass; diff -r files/d m; wizefs unmount copy
+        wizefs create other --encrypt --passfile pass --from files/d; cp $(stored) root/buckets/other/data
+        exits 1 wizefs create mixed --encrypt --passfile pass --from root/buckets/other 2> said; grep 'cannot be decrypted' said"#,
+    );
+}
+
+#[test]
+fn names_in_base64_are_ordinary_names() {
+    check(
+        "mkdir cache; name=$(printf A%.0s $(seq 42)); echo text > cache/${name}A; cp files/film cache/${name}E
+        tar cf cache/${name}I files/d; touch cache/${name}M; echo text > cache/wizefs.key
+        wizefs create copy --encrypt --passfile pass --from cache --recovery new; [ -s new ]
+        wizefs mount copy m --passfile pass; diff -r cache m; wizefs unmount copy",
+    );
+}
+
+// docs: OPERATIONS#restoring-a-file
+#[test]
+fn a_stored_file_from_a_backup_repairs_its_file() {
+    check(
+        r#"up; film=$(stored); cp $film backup; time=$(stat -c %y m/film)
+        flip() { printf XXXX | dd of=$1 bs=1 seek=$2 conv=notrunc; }
+        for at in 100 200000; do
+            cp backup bad; flip bad $at; exits 1 wizefs repair safe/film --from bad 2> said
+            exits 1 grep 'wizefs put' said; grep -F -e "${film##*/}" said
+        done
+        repaired() { wizefs repair safe/film --from $1; same; [ "$(stat -c %y m/film)" = "$time" ]; wizefs verify safe; }
+        flip $film 9000; repaired backup; cmp backup $film
+        rm $film; repaired backup
+        flip $film 9000; repaired files/film
+        echo end | dd of=m/holes bs=1 seek=20000; wizefs sync; cp m/holes files
+        holes=$(find root/buckets/safe/data -type f -size +20k -size -30k); cp $holes backup; flip $holes 17000
+        wizefs repair safe/holes --from backup; same; down"#,
+    );
+}
+
+#[test]
+fn messages_about_a_small_damaged_file_are_exact() {
+    check(
+        r#"echo wrong > wrong; exits 12 wizefs mount safe m --passfile wrong 2> said; grep 'bucket passwd safe ' said
+        small=$(find root/buckets/safe/data -type f -perm 664 -size 9 ! -path '*~*' -links 1)
+        python3 -c 'import sys; f = open(sys.argv[1], "r+b"); b = f.read(42); f.seek(41); f.write(bytes([b[41] ^ 1]))' $small
+        up; exits 26 wizefs verify safe > said; grep ' 0-3 of 4$' said; exits 26 wizefs accept safe --all --yes
+        wizefs accept safe/d/a > said 2>&1; exits 1 grep 'as it is' said; same; down"#,
+    );
+}

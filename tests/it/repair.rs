@@ -60,6 +60,8 @@ fn only_the_right_copy_is_restored_in_each_kind_of_bucket() {
     {
         root.run(&format!("create {name} {flags}")).expect(0);
         root.run(&format!("put right {name}/a")).expect(0);
+        let time = || fs::metadata(root.path("buckets/plain/data/a")).and_then(|file| file.modified()).ok();
+        let recorded = time();
         shell(&root.path("buckets").join(name), damage);
         root.run(&format!("verify {name}")).expect(26);
         let log = root.run(&format!("log {name}")).expect(0).stdout;
@@ -69,6 +71,7 @@ fn only_the_right_copy_is_restored_in_each_kind_of_bucket() {
         assert_eq!(root.run(&format!("log {name}")).expect(0).stdout, log, "nothing is signed");
         assert!(!root.path("replaced").join(name).exists());
         let said = root.run(&format!("repair {name}/a --from right --quiet")).expect(0).stderr;
+        assert_eq!(time(), recorded);
         let folder = said.split_once("saved in ").unwrap().1.trim();
         assert_eq!(fs::read_dir(folder).unwrap().count(), 1, "{name}");
         assert_eq!(grep(Path::new(folder)).is_empty(), name != "plain", "{name}");

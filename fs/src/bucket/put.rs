@@ -22,6 +22,7 @@ use std::num::NonZeroU64;
 use std::os::unix::ffi::OsStrExt;
 use std::sync::Arc;
 use std::sync::mpsc::sync_channel;
+use std::time::{Duration, UNIX_EPOCH};
 
 /// Permission bits of a new file, unless the caller gives others.
 const NEW_MODE: u32 = 0o644;
@@ -58,11 +59,23 @@ impl LoopbackBucket {
     /// # Errors
     /// `EISDIR` for a directory, `ENOSPC`, or the error of reading `data`. The old content is then unchanged.
     pub fn put(&self, path: &BucketPath, mode: Option<u32>, data: &mut dyn Read) -> FsResult<Stored> {
+        self.put_with_time(path, mode, None, data)
+    }
+
+    /// As [`Self::put`]. The file gets the modification time `mtime_ns` before it is recorded, if there is one.
+    pub(crate) fn put_with_time(
+        &self,
+        path: &BucketPath,
+        mode: Option<u32>,
+        mtime_ns: Option<i64>,
+        data: &mut dyn Read,
+    ) -> FsResult<Stored> {
         self.admit_change(false)?;
         let (dir, name) = path.split_last().ok_or(Errno::ISDIR)?;
         let (dir, made) = self.make_dirs(&dir)?;
         let intents = made.iter().map(|made| made.intent).collect();
-        let (inode, reported) = self.put_in(&dir, name, mode, data, intents).inspect_err(|_| self.unmake_dirs(made))?;
+        let (inode, reported) =
+            self.put_in(&dir, name, mode, mtime_ns, data, intents).inspect_err(|_| self.unmake_dirs(made))?;
         self.notify_kernel(&dir, name);
         let Some(stored) = reported else { return self.settled(&inode) };
         self.recorder.stream.wait(stored.number)?;
@@ -76,6 +89,7 @@ impl LoopbackBucket {
         dir: &Arc<Inode>,
         name: &OsStr,
         mode: Option<u32>,
+        mtime_ns: Option<i64>,
         data: &mut dyn Read,
         mut intents: Vec<u64>,
     ) -> FsResult<(Arc<Inode>, Option<Stored>)> {
@@ -89,7 +103,7 @@ impl LoopbackBucket {
         let replaced = there.filter(|(inode, _)| inode.kind == Kind::File);
         let temporary = self.recorder.staged.new_name()?;
         let temporary = &temporary.name;
-        let (stage, hashed) = self.stage(dir, temporary, replaced, mode, data)?;
+        let (stage, hashed) = self.stage(dir, temporary, replaced, mode, mtime_ns, data)?;
         intents.push(stage);
         let (size, hashes) = (hashed.size, hashed.hashes);
         let replaced = self.fs.replace(dir, temporary, name, intents, hashed);
@@ -104,6 +118,7 @@ impl LoopbackBucket {
         name: &OsStr,
         replaced: Option<(Arc<Inode>, Stat)>,
         mode: Option<u32>,
+        mtime_ns: Option<i64>,
         data: &mut dyn Read,
     ) -> FsResult<(u64, Hashed<Aside>)> {
         let at = (dir.id.0, name.as_bytes().to_vec());
@@ -119,7 +134,13 @@ impl LoopbackBucket {
                 let mode = if mode.is_none() { stat.mode & 0o777 } else { Stat::of_fd(&file)?.mode };
                 self.take_after(&file, inode, stat, mode)?;
             }
-            receive(data, &mut file, self.recorder.outboards.hashing(), self.recorder.outboards.are_sealed())
+            let hashed =
+                receive(data, &mut file, self.recorder.outboards.hashing(), self.recorder.outboards.are_sealed())?;
+            if let Some(ns) = mtime_ns {
+                let distance = Duration::from_nanos(ns.unsigned_abs());
+                file.set_modified(if ns < 0 { UNIX_EPOCH - distance } else { UNIX_EPOCH + distance })?;
+            }
+            Ok(hashed)
         };
         let hashed = write().inspect_err(|_| self.unstage(dir, name, id))?;
         Ok((id, hashed))

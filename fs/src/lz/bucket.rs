@@ -147,10 +147,21 @@ impl LzBucket {
     /// # Errors
     /// The same errors, and those of [`LzBucket::sync`].
     pub fn put(&self, path: &BucketPath, mode: Option<u32>, data: &mut dyn Read) -> FsResult<Stored> {
+        self.put_with_time(path, mode, None, data)
+    }
+
+    /// As [`Self::put`]. The file gets the modification time `mtime_ns` before it is recorded, if there is one.
+    pub(crate) fn put_with_time(
+        &self,
+        path: &BucketPath,
+        mode: Option<u32>,
+        mtime_ns: Option<i64>,
+        data: &mut dyn Read,
+    ) -> FsResult<Stored> {
         self.stage.expect_writable()?;
         Reach::of(path).check()?;
         self.reach_to_change(path, true)?;
-        let stored = self.bucket.put(path, mode, data)?;
+        let stored = self.bucket.put_with_time(path, mode, mtime_ns, data)?;
         self.stage.commit()?;
         Ok(stored)
     }

@@ -50,8 +50,19 @@ impl SealedBucket {
     /// # Errors
     /// As there.
     pub fn put(&self, path: &BucketPath, mode: Option<u32>, data: &mut dyn Read) -> FsResult<Stored> {
+        self.put_with_time(path, mode, None, data)
+    }
+
+    /// As [`Self::put`]. The file gets the modification time `mtime_ns` before it is recorded, if there is one.
+    pub(crate) fn put_with_time(
+        &self,
+        path: &BucketPath,
+        mode: Option<u32>,
+        mtime_ns: Option<i64>,
+        data: &mut dyn Read,
+    ) -> FsResult<Stored> {
         let mut stored = super::stream::SealedStream::new(&self.keys, data)?;
-        let put = self.inner().put(&self.stored_path(path)?, mode, &mut stored)?;
+        let put = self.inner().put_with_time(&self.stored_path(path)?, mode, mtime_ns, &mut stored)?;
         Ok(Stored { size: opened_size(put.size).unwrap_or(put.size), ..put })
     }
 

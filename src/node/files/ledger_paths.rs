@@ -85,11 +85,16 @@ impl OpenBucket {
         self.keys.as_ref().map_or_else(|| stored.clone(), |keys| keys.opened_path(stored))
     }
 
-    /// The parts of the content that are in these parts of the stored file, first and last byte inclusive.
-    pub(crate) fn content_ranges(&self, stored: Vec<(u64, u64)>) -> Vec<(u64, u64)> {
+    /// The parts of the content that are in these parts of the stored file, first and last byte inclusive. The ledger has the file
+    /// with the size `recorded`.
+    pub(crate) fn content_ranges(&self, stored: Vec<(u64, u64)>, recorded: u64) -> Vec<(u64, u64)> {
         let (record, text) = (RECORD_BYTES as u64, TEXT_BYTES as u64);
-        let opened = |(first, last): (u64, u64)| (first / record * text, (last / record + 1) * text - 1);
-        if self.keys.is_none() { stored } else { stored.into_iter().map(opened).collect() }
+        let size = self.content_size(recorded);
+        let opened = |(first, last): (u64, u64)| {
+            let start = first / record * text;
+            (start < size).then(|| (start, size.min((last / record + 1) * text) - 1))
+        };
+        if self.keys.is_none() { stored } else { stored.into_iter().filter_map(opened).collect() }
     }
 
     /// The size of the content of a file that the ledger has with this one.

@@ -12,6 +12,8 @@ use std::cell::RefCell;
 use std::io::{self, Read};
 use std::ops::ControlFlow;
 use std::sync::Arc;
+use wizefs_fs::cipher::{BucketKeys, RECORD_BYTES};
+use wizefs_fs::sealed::is_record_of;
 use wizefs_fs::{BucketPath, ignoring_write_protection};
 use wizefs_ledger::{Cause, Content, FileOp, Hashes, History, Logged, Order};
 
@@ -21,18 +23,60 @@ pub(crate) struct Restore<'n> {
     bucket: Arc<OpenBucket>,
 }
 
+/// What the ledger has of a file.
+struct Recorded {
+    size: u64,
+    hashes: Hashes,
+    mode: u32,
+    mtime_ns: i64,
+}
+
+impl Recorded {
+    /// `None` for a link, and for a file without hashes.
+    fn of(content: &Content, mode: u32, mtime_ns: i64) -> Option<Recorded> {
+        let Content::File { size, hashes: Some(hashes) } = content else { return None };
+        Some(Recorded { size: *size, hashes: *hashes, mode, mtime_ns })
+    }
+}
+
 /// Content that is hashed while it is read.
 struct Hashing<'a> {
     content: &'a mut dyn Read,
-    sha256: &'a RefCell<Sha256>,
+    hashers: &'a RefCell<(Sha256, blake3::Hasher)>,
 }
 
 impl Read for Hashing<'_> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         let count = self.content.read(buffer)?;
-        self.sha256.borrow_mut().update(&buffer[..count]);
+        let (sha256, blake3) = &mut *self.hashers.borrow_mut();
+        sha256.update(&buffer[..count]);
+        blake3.update(&buffer[..count]);
         Ok(count)
     }
+}
+
+/// Whether `copy` is a stored file of the bucket with these keys, and a reader for all of it. Its first page that is not a hole
+/// decides. If it has only zeros, it is stored if it has the `stored_size`.
+fn peek<'a>(
+    keys: Option<&BucketKeys>,
+    stored_size: u64,
+    copy: &'a mut dyn Read,
+) -> io::Result<(bool, impl Read + use<'a>)> {
+    let mut zeros = 0;
+    let mut page = Vec::new();
+    let is_stored = loop {
+        let Some(keys) = keys else { break false };
+        let count = Read::take(&mut *copy, RECORD_BYTES as u64).read_to_end(&mut page)?;
+        if page.iter().any(|byte| *byte != 0) {
+            break is_record_of(keys, zeros / RECORD_BYTES as u64, &page);
+        }
+        zeros += count as u64;
+        page.clear();
+        if count < RECORD_BYTES {
+            break zeros == stored_size;
+        }
+    };
+    Ok((is_stored, io::repeat(0).take(zeros).chain(io::Cursor::new(page)).chain(copy)))
 }
 
 impl<'n> Restore<'n> {
@@ -43,29 +87,35 @@ impl<'n> Restore<'n> {
         Ok(Restore { node, bucket: node.bucket(name)? })
     }
 
-    /// Store `copy` at `path`. It is compared with the ledger, and the present bytes are saved, before it gets its name.
+    /// Store `copy` at `path`. It is compared with the ledger, and the present bytes are saved, before it gets its name. In an
+    /// encrypted bucket, it may be the content or the stored file.
     ///
     /// # Errors
     /// [`Kind::Precondition`] if it has another content; [`Kind::FileMissing`] if there is nothing to compare it with. Then nothing
     /// has changed.
     pub(crate) fn with_copy(&self, path: &BucketPath, copy: &mut dyn Read) -> Result<api::RepairReply> {
         let name = &self.bucket.name;
-        let (hashes, mode) = self.recorded(path)?;
+        let Recorded { size, hashes, mode, mtime_ns } = self.recorded(path)?;
+        let stored_path = self.bucket.stored_path(path)?;
+        let peeked = peek(self.bucket.keys(), size, copy);
+        let (is_stored, mut copy) = peeked.map_err(|e| Error::io(Kind::Failed, "cannot read the copy", &e))?;
         let replaced = Replaced::new(self.node, name)?;
         let fs = self.bucket.fs()?;
-        let sha256 = RefCell::new(Sha256::new());
+        let hashers = RefCell::new((Sha256::new(), blake3::Hasher::new()));
         let mut wanted = || {
-            if !self.is_content(&hashes, sha256.borrow().clone().finalize().into()) {
-                let text = format!("this copy is not what was recorded of {name}/{path}, so nothing was changed");
-                let hint =
-                    format!("to store it as a new version: wizefs put COPY {}", pasted(format!("{name}/{path}")));
-                return Err(Error::new(Kind::Precondition, text).hint(hint));
-            }
-            replaced.save(&fs.stored(), &self.bucket.stored_path(path)?)
+            let (sha256, blake3) = hashers.borrow().clone();
+            let is_recorded = match is_stored {
+                true => *blake3.finalize().as_bytes() == hashes.blake3,
+                false => self.is_content(&hashes, sha256.finalize().into()),
+            };
+            if is_recorded { replaced.save(&fs.stored(), &stored_path) } else { Err(self.refusal(path, &stored_path)) }
         };
-        let mut hashing = Hashing { content: copy, sha256: &sha256 };
+        let mut hashing = Hashing { content: &mut copy, hashers: &hashers };
         let mut content = Conditional { content: &mut hashing, wanted: &mut wanted, refused: None };
-        let stored = ignoring_write_protection(|| fs.put(path, Some(mode), &mut content));
+        let stored = ignoring_write_protection(|| match is_stored {
+            true => fs.stored().put_with_time(&stored_path, Some(mode), Some(mtime_ns), &mut content),
+            false => fs.put_with_time(path, Some(mode), Some(mtime_ns), &mut content),
+        });
         stored.map_err(|e| content.refused.unwrap_or_else(|| errors::cannot("restore", name, path, e)))?;
         drop(fs);
         self.node.seal_or_keep()?;
@@ -74,29 +124,39 @@ impl<'n> Restore<'n> {
         Ok(api::RepairReply { done, saved: replaced.folder(), foreign: Vec::new() })
     }
 
+    /// The error for a copy with another content. In an encrypted bucket it may be a damaged stored file, which nobody should `put`.
+    fn refusal(&self, path: &BucketPath, stored_path: &BucketPath) -> Error {
+        let name = &self.bucket.name;
+        let text = format!("this copy is not what was recorded of {name}/{path}, so nothing was changed");
+        Error::new(Kind::Precondition, text).hint(match self.bucket.keys() {
+            Some(_) => format!("try another copy; a backup of the root has it as buckets/{name}/data/{stored_path}"),
+            None => format!("to store it as a new version: wizefs put COPY {}", pasted(format!("{name}/{path}"))),
+        })
+    }
+
     /// Of an encrypted file, the ledger has a commitment in place of the SHA-256.
     fn is_content(&self, recorded: &Hashes, sha256: [u8; 32]) -> bool {
         recorded.sha256 == self.bucket.keys().map_or(sha256, |keys| keys.commitment(&recorded.blake3, &sha256))
     }
 
-    /// The hashes and the mode of the newest content at a path that is not foreign.
-    fn recorded(&self, path: &BucketPath) -> Result<(Hashes, u32)> {
+    /// The newest content at a path that is not foreign.
+    fn recorded(&self, path: &BucketPath) -> Result<Recorded> {
         let name = &self.bucket.name;
         let recorded = match self.node.leaf(&self.bucket, path)? {
             Some((_, leaf)) if leaf.cause == Cause::Foreign => self.before_foreign(path)?,
-            found => found.map(|(_, leaf)| (leaf.content, leaf.mode)),
+            found => found.and_then(|(_, leaf)| Recorded::of(&leaf.content, leaf.mode, leaf.mtime_ns)),
         };
-        let Some((Content::File { hashes: Some(hashes), .. }, mode)) = recorded else {
+        let Some(recorded) = recorded else {
             let text = format!("no content of {name}/{path} was recorded, so a copy cannot be compared with it");
             return Err(
                 Error::new(Kind::FileMissing, text).hint(format!("wizefs log {}", pasted(format!("{name}/{path}"))))
             );
         };
-        Ok((hashes, mode))
+        Ok(recorded)
     }
 
     /// What a file had before its foreign changes. A removal or an erased transaction ends the search.
-    fn before_foreign(&self, path: &BucketPath) -> Result<Option<(Content, u32)>> {
+    fn before_foreign(&self, path: &BucketPath) -> Result<Option<Recorded>> {
         let history = History::Path(self.bucket.id, self.bucket.tree_path(path)?);
         let mut found = None;
         let mut look = |logged: Option<Logged>| {
@@ -106,7 +166,7 @@ impl<'n> Restore<'n> {
             };
             match &file.op {
                 FileOp::Put(put) | FileOp::Accept(put) if file.cause != Cause::Foreign => {
-                    found = Some((put.content.clone(), put.mode));
+                    found = Recorded::of(&put.content, put.mode, put.mtime_ns);
                     ControlFlow::Break(())
                 }
                 FileOp::Remove { .. } | FileOp::Rmdir { .. } => ControlFlow::Break(()),
