@@ -109,11 +109,10 @@ try {
     const page = await open(browser, details.link);
     await page.locator('h1').waitFor();
     const answer = await Promise.race([steps[details.step](page, details), refusal(page)]).catch(async (error) => {
-      console.error(`The page says: ${await page.locator('body').innerText()}`);
-      throw error;
+      throw new Error(`the page says: ${await page.locator('body').innerText()}`, { cause: error });
     });
     await page.context().close();
-    console.log(JSON.stringify(answer ?? null));
+    process.stdout.write(`${JSON.stringify(answer ?? null)}\n`);
   }
 } finally {
   await browser.close();
