@@ -4067,18 +4067,21 @@ var TYPES = {
 var MOST3 = 256 << 20;
 var TEXT = 256 << 10;
 var EDITABLE = 1 << 20;
+var contentOf = (reply2) => reply2.arrayBuffer().catch((error) => {
+  throw new Failure("broken-off", String(error));
+});
 var load2 = async (bucket, path2, bytes) => {
   const name = last(path2).toLowerCase();
   const [kind, media] = TYPES[name.split(".").at(-1) ?? ""] ?? ["text", "text/plain"];
   const url2 = fileUrl(bucket, path2);
   if (kind !== "text") {
     if (bytes > MOST3 || kind === "pdf" && !navigator.pdfViewerEnabled) return null;
-    const content2 = await (await request(url2)).arrayBuffer();
+    const content2 = await contentOf(await request(url2));
     return { kind, url: URL.createObjectURL(new Blob([content2], { type: media })), text: "", tag: null };
   }
   const isWhole = bytes <= EDITABLE;
   const reply2 = await request(url2, isWhole ? {} : { headers: { range: `bytes=0-${TEXT - 1}` } });
-  const content = new Uint8Array(await reply2.arrayBuffer());
+  const content = new Uint8Array(await contentOf(reply2));
   if (content.includes(0)) return null;
   try {
     const text2 = new TextDecoder("utf-8", { fatal: true }).decode(content, { stream: !isWhole });

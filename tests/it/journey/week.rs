@@ -189,7 +189,13 @@ impl Week<'_> {
         let is_compared = !self.way.is_mount() || office.bucket == Bucket::Encrypted;
         if is_compared {
             // Over HTTP, a large file is compared while it is sent, and the download breaks off.
-            let reasons = ["differs from the ledger", "Input/output error", "transfer closed", "download has failed"];
+            let reasons = [
+                "differs from the ledger",
+                "Input/output error",
+                "transfer closed",
+                "download has failed",
+                "transfer broke off",
+            ];
             expect_refused(self.fetch(SCAN).map(drop), &reasons);
         }
         let found = desk.run_long(&format!("verify {} --json", office.name())).expect(26).json_lines();

@@ -1,7 +1,7 @@
 // A look at a file. The page names the type from a short list, so that nothing in a file can run.
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { type Failure, fileUrl, request } from '../api.ts';
+import { Failure, fileUrl, request } from '../api.ts';
 import { safe, safeText, size } from '../format.ts';
 import { Trouble, useWork } from '../parts.tsx';
 import { decode, last } from '../path.ts';
@@ -35,18 +35,24 @@ const EDITABLE = 1 << 20;
 
 type Shown = { kind: Kind; url: string; text: string; tag: string | null };
 
+/** The node breaks off a transfer when it meets a damaged part. */
+const contentOf = (reply: Response): Promise<ArrayBuffer> =>
+  reply.arrayBuffer().catch((error: unknown) => {
+    throw new Failure('broken-off', String(error));
+  });
+
 const load = async (bucket: string, path: string, bytes: number): Promise<Shown | null> => {
   const name = last(path).toLowerCase();
   const [kind, media] = TYPES[name.split('.').at(-1) ?? ''] ?? ['text', 'text/plain'];
   const url = fileUrl(bucket, path);
   if (kind !== 'text') {
     if (bytes > MOST || (kind === 'pdf' && !navigator.pdfViewerEnabled)) return null;
-    const content = await (await request(url)).arrayBuffer();
+    const content = await contentOf(await request(url));
     return { kind, url: URL.createObjectURL(new Blob([content], { type: media })), text: '', tag: null };
   }
   const isWhole = bytes <= EDITABLE;
   const reply = await request(url, isWhole ? {} : { headers: { range: `bytes=0-${TEXT - 1}` } });
-  const content = new Uint8Array(await reply.arrayBuffer());
+  const content = new Uint8Array(await contentOf(reply));
   if (content.includes(0)) return null;
   try {
     // The last character of a part may be cut in two.

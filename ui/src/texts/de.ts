@@ -589,6 +589,7 @@ export const de: Texts = {
     'not-final': 'Das ist gespeichert, aber noch nicht endgültig, weil andere Knoten nicht erreichbar sind',
     failed: 'Das hat nicht geklappt. Die Einzelheiten sagen, warum',
     page: 'Das hat nicht geklappt. Laden Sie die Seite neu',
+    'broken-off': 'Die Übertragung ist abgebrochen. Die Datei kann beschädigt sein: Prüfen Sie ihren Ordner',
     'no-files': 'In diesem Ordner sind keine Dateien',
     'not-accepted': 'Nicht alle Änderungen ließen sich unterschreiben',
     'other-copy': 'Auch diese Kopie ist nicht das, was aufgezeichnet wurde. Deshalb wurde sie nicht gespeichert',

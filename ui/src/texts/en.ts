@@ -579,6 +579,7 @@ export const en = {
     'not-final': 'This is stored, but not final yet, because other nodes cannot be reached',
     failed: 'That did not work. The details say why',
     page: 'That did not work. Load the page again',
+    'broken-off': 'The transfer broke off. The file may be damaged: check its folder',
     'no-files': 'There are no files in this folder',
     'not-accepted': 'Not all changes could be signed',
     'other-copy': 'This copy is not what was recorded either, so it was not stored',
