@@ -182,6 +182,8 @@ impl Node {
         root.create()?;
         let mut registry = Registry::open(root.path())?;
         removal::sweep(&root, &mut registry)?;
+        // This comes before a dead mount is cleared, which lets programs reach the folder below it.
+        registry.names().for_each(|name| wizefs_fs::recover::Session::note_none_runs(&registry.state_dir(name)));
         let features = Features::open(&root);
         phase("opening the ledger");
         let ledger = Arc::new(keys::open_ledger(&root, &registry, config.stamp_bits)?);

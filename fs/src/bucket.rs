@@ -141,6 +141,7 @@ impl LoopbackBucket {
         let leases = Leases::new(&root)?;
         let exclusive = !options.adopted || options.exclusive;
         let (session, left) = recover::Session::begin(&options.state, boot_id)?;
+        let left = left.adopted(options.adopted);
         let (intents, found) = Intents::open(&options.state.join("intents"), left.next_intent())?;
         let outboards = Outboards::new(options.state.join("outboards"))?;
         outboards.sweep();

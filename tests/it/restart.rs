@@ -286,3 +286,30 @@ fn a_mount_that_was_detached_from_outside_is_not_recording() {
     expect_recording(root, "work", &work, "after");
     root.run("unmount work").expect(0);
 }
+
+// docs: SEMANTICS#crashes
+#[test]
+fn what_is_written_while_the_node_is_dead_is_foreign_also_in_a_file_that_was_open() {
+    let Some(root) = TestRoot::with_fuse() else { return };
+    let work = folder(&root);
+    root.run("create work --from cases/work --at-start").expect(0);
+    let open = ["edited.log", "left.log"].map(|name| {
+        let mut log = fs::File::create(work.join(name)).unwrap();
+        std::io::Write::write_all(&mut log, b"measured").unwrap();
+        log
+    });
+    root.run("sync").expect(0);
+    root.kill_node();
+    drop(open);
+    assert_eq!(not_recording(&root), ["work unmounted"]);
+    let modified = |path: &Path| fs::metadata(path).unwrap().modified().unwrap();
+    root.wait_for("the next step of the clock of files", || {
+        fs::write(work.join("edited.log"), "invented").unwrap();
+        modified(&work.join("edited.log")) > modified(&root.path("buckets/work/ended"))
+    });
+    root.run("node").expect(0);
+    root.run("sync").expect(0);
+    assert_eq!(last_change(&root, "work/edited.log"), "put foreign");
+    assert_eq!(last_change(&root, "work/left.log"), "put recovered");
+    root.run("verify work").expect(26);
+}

@@ -6,7 +6,7 @@ use crate::error::FsResult;
 use crate::intent::{At, Intent, UnfinishedIntent};
 use crate::path::BucketPath;
 use crate::recorder::Recorder;
-use crate::stat::Id;
+use crate::stat::{Id, Stat};
 use std::collections::{HashMap, HashSet};
 use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt;
@@ -71,6 +71,11 @@ impl<'a> Claims<'a> {
     /// Whether an inode had changed behind the mount before one of its intents.
     pub(super) fn is_foreign(&self, inode: u64) -> bool {
         self.inodes.get(&inode).is_some_and(|(_, is_foreign)| *is_foreign)
+    }
+
+    /// Whether a file has changed since the end of the session.
+    pub(super) fn is_too_late(&self, stat: &Stat) -> bool {
+        self.left.was_over_at(stat)
     }
 
     /// Paths of changes whose data a power cut may have destroyed.

@@ -143,7 +143,10 @@ impl Replay<'_> {
 
     pub(super) fn look_at(&self, inode: &Arc<Inode>, cause: Cause, stat: &Stat) -> FsResult<()> {
         let row = self.recorder.inode_row(inode.id)?;
-        let is_foreign = self.claims.is_foreign(inode.id.0) || row.as_ref().is_some_and(InodeRow::is_foreign);
+        // The stage of an archive is repaired before this, which changes its files.
+        let is_too_late = self.recorder.behind.get().is_none() && self.claims.is_too_late(stat);
+        let is_foreign =
+            is_too_late || self.claims.is_foreign(inode.id.0) || row.as_ref().is_some_and(InodeRow::is_foreign);
         let cause = if is_foreign { Cause::Foreign } else { cause };
         let id = self.recorder.note_write(inode, row.as_ref().map(InodeRow::left), cause == Cause::Foreign, NODE)?;
         let mut ids = vec![id];

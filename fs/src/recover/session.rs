@@ -1,10 +1,10 @@
 //! The session file: in which boot the session ran, when it began, and whether it ended cleanly.
 //!
-//! The modification time of the file is the heartbeat of the session.
+//! The modification time of the file is the heartbeat of the session. That of the file `ended` says when it was known to be over.
 
 use crate::error::{FsError, FsResult};
 use crate::recorder::Recorder;
-use crate::stat::change_clock_ns;
+use crate::stat::{Stat, change_clock_ns};
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::fs::File;
 use std::io::Write;
@@ -13,6 +13,7 @@ use std::time::SystemTime;
 
 /// How long after the last heartbeat a change may still belong to the session.
 const AFTER_HEARTBEAT_NS: i64 = 60_000_000_000;
+const ENDED: &str = "ended";
 const MAGIC: &[u8; 8] = b"wizses\0\x01";
 
 #[derive(Debug, Clone, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
@@ -38,10 +39,35 @@ pub struct Session {
 pub struct Left {
     note: Option<Note>,
     heartbeat_ns: i64,
+    /// When it was first found dead.
+    found_dead_ns: Option<i64>,
     boot_id: String,
+    /// Whether programs can reach the backing without wizefs.
+    is_adopted: bool,
 }
 
 impl Left {
+    /// The same for a backing that is, or is not, an adopted folder.
+    pub(crate) fn adopted(self, is_adopted: bool) -> Self {
+        Self { is_adopted, ..self }
+    }
+
+    /// The latest time at which the session may have changed something.
+    fn end_ns(&self) -> i64 {
+        if !self.unclean() {
+            return self.heartbeat_ns;
+        }
+        let latest = self.heartbeat_ns.saturating_add(AFTER_HEARTBEAT_NS);
+        // An earlier time comes from a clock that was set back.
+        self.found_dead_ns.filter(|found| *found >= self.heartbeat_ns).map_or(latest, |found| found.min(latest))
+    }
+
+    /// Whether a file was changed when the session was over, so that no intent accounts for it. The change time alone does not say
+    /// that of a bucket's own folder, which may have been restored.
+    pub(super) fn was_over_at(&self, stat: &Stat) -> bool {
+        self.note.is_some() && stat.ctime_ns > self.end_ns() && (self.is_adopted || stat.mtime_ns > self.end_ns())
+    }
+
     /// Whether it did not end cleanly.
     pub fn unclean(&self) -> bool {
         self.note.as_ref().is_some_and(|note| !note.clean)
@@ -55,9 +81,7 @@ impl Left {
     /// Whether a change at this time belongs to the session. True only after a restart of the machine.
     pub fn covers(&self, ctime_ns: i64) -> bool {
         self.machine_went_down()
-            && self.note.as_ref().is_some_and(|note| {
-                (note.began_ns..=self.heartbeat_ns.saturating_add(AFTER_HEARTBEAT_NS)).contains(&ctime_ns)
-            })
+            && self.note.as_ref().is_some_and(|note| (note.began_ns..=self.end_ns()).contains(&ctime_ns))
     }
 
     /// The smallest number for the next intent.
@@ -77,13 +101,25 @@ impl Session {
             Ok(bytes) => Left {
                 note: Some(decode(&path, &bytes)?),
                 heartbeat_ns: modified_ns(&path)?,
+                found_dead_ns: modified_ns(&state.join(ENDED)).ok(),
                 boot_id: boot_id.to_owned(),
+                is_adopted: false,
             },
             Err(e) if e.kind() == std::io::ErrorKind::NotFound => Left::default(),
             Err(e) => return Err(FsError::os(path.display().to_string(), e)),
         };
         let session = Self { path, boot_id: boot_id.to_owned(), began_ns: change_clock_ns() };
         Ok((session, left))
+    }
+
+    /// Note that no session runs in the folder `state`. If the last one did not end cleanly, later changes are not its own.
+    pub fn note_none_runs(state: &Path) {
+        let path = state.join("session");
+        let is_unclean = std::fs::read(&path).is_ok_and(|bytes| decode(&path, &bytes).is_ok_and(|note| !note.clean));
+        // The first note counts. Without one, the heartbeat limits the session.
+        if is_unclean && let Err(error) = File::create_new(state.join(ENDED)) {
+            tracing::debug!(%error, "the end of the session is not noted now");
+        }
     }
 
     /// Write the session file, and sync it.
@@ -103,7 +139,11 @@ impl Session {
         file.write_all(MAGIC)?;
         file.write_all(&borsh::to_vec(&note)?)?;
         file.sync_all()?;
-        Ok(std::fs::rename(&temporary, &self.path)?)
+        std::fs::rename(&temporary, &self.path)?;
+        match std::fs::remove_file(self.path.with_file_name(ENDED)) {
+            Err(error) if error.kind() != std::io::ErrorKind::NotFound => Err(error.into()),
+            _ => Ok(()),
+        }
     }
 
     /// Write the heartbeat.
@@ -135,7 +175,7 @@ mod tests {
 
     fn left(boot_id: &str, clean: bool) -> Left {
         let note = Note { boot_id: "one".into(), began_ns: 100, clean, next_intent: 7 };
-        Left { note: Some(note), heartbeat_ns: 200, boot_id: boot_id.into() }
+        Left { note: Some(note), heartbeat_ns: 200, boot_id: boot_id.into(), ..Left::default() }
     }
 
     #[test]
@@ -146,5 +186,15 @@ mod tests {
         assert!(down.covers(150) && down.covers(100) && down.covers(200 + AFTER_HEARTBEAT_NS));
         assert!(!down.covers(99) && !down.covers(201 + AFTER_HEARTBEAT_NS));
         assert!(!Left::default().unclean());
+    }
+
+    #[test]
+    fn a_session_is_over_when_it_ends_or_is_found_dead() {
+        let end = |clean, found_dead_ns| Left { found_dead_ns, ..left("one", clean) }.end_ns();
+        assert_eq!(end(true, None), 200);
+        assert_eq!(end(false, Some(300)), 300);
+        for found_dead_ns in [None, Some(199), Some(i64::MAX)] {
+            assert_eq!(end(false, found_dead_ns), 200 + AFTER_HEARTBEAT_NS);
+        }
     }
 }
