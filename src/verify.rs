@@ -101,7 +101,8 @@ pub fn run(
         Copies::of(node).fetch_again(&bucket.id, &differing)?;
     }
     let bad = summary.damaged + summary.missing + summary.foreign > 0;
-    summary.exit = if bad { Kind::Damaged.exit() } else { 0 };
+    let failure = if bad { Some(Kind::Damaged) } else { locked.as_ref().map(|error| error.kind) };
+    summary.exit = failure.map_or(0, Kind::exit);
     summary.seconds = start.elapsed().as_secs_f64();
     node.counters.verified(&summary);
     // At the end, it makes no difference whether the reader is still there.

@@ -184,6 +184,7 @@ fn summarise(out: &Terminal, subject: &str, summary: &VerifySummary) -> Result<(
     let text = match findings(summary) {
         None => format!("{} {read}, all match the ledger", out.mark(true)),
         Some(found) if summary.exit == 0 => format!("! {read}: {} matching, {found}", summary.ok),
+        Some(found) if found.is_empty() => format!("! {read}: these match, but a locked bucket was not compared"),
         Some(found) => format!("{read}: {found}"),
     };
     out.line(&format!("{text}   {:.2} s", summary.seconds))
