@@ -15,32 +15,34 @@ also_as_root+='|external_changes|crash|load|lz|zip|encrypted|permissions'
 mounts() { awk '$3 == "fuse.wizefs" { print $2 }' /proc/self/mounts; }
 mounts | while read -r place; do umount --lazy --no-canonicalize "$(printf '%b' "$place")" 2>/dev/null || true; done
 
+is_open() { [[ "$(stat -Lc %A "$1")" == *[xt] ]]; }
+
 # Print the highest folder above a path that other users cannot enter.
 closed_above() {
     local folder="$1" closed=
     while folder="${folder%/*}" && [ -n "$folder" ]; do
-        [[ "$(stat -c %A "$folder")" == *[xt] ]] || closed="$folder"
+        is_open "$folder" || closed="$folder"
     done
     printf '%s' "$closed"
 }
 
-# Let everybody reach these folders, although they may be in the home of root. The rest of that home is hidden.
+# Let everybody reach these files and folders, although they may be in the home of root. The rest of that home is hidden.
 open_ways_to() {
-    local folder closed fd
+    local path closed fd
     local -A fds=() hidden=()
-    for folder in "$@"; do
-        [[ -d "$folder" && "$folder" == /* ]] || continue
-        closed=$(closed_above "$folder")
+    for path in "$@"; do
+        [[ -e "$path" && "$path" == /* && -z "${fds[$path]:-}" ]] || continue
+        closed=$(closed_above "$path")
         [ -n "$closed" ] || continue
-        exec {fd}<"$folder"
-        fds[$folder]=$fd
+        exec {fd}<"$path"
+        fds[$path]=$fd
         hidden[$closed]=1
     done
     for closed in "${!hidden[@]}"; do mount -t tmpfs -o mode=755 none "$closed"; done
-    for folder in "${!fds[@]}"; do
-        fd=${fds[$folder]}
-        (umask 022 && mkdir -p "$folder")
-        mount --no-canonicalize --bind "/proc/self/fd/$fd" "$folder"
+    for path in "${!fds[@]}"; do
+        fd=${fds[$path]}
+        if [ -d "/proc/self/fd/$fd" ]; then mkdir -p "$path"; else mkdir -p "${path%/*}" && touch -a "$path"; fi
+        mount --no-canonicalize --bind "/proc/self/fd/$fd" "$path"
         exec {fd}<&-
     done
 }
@@ -58,13 +60,18 @@ open_fuse() {
 }
 
 run_as_user() {
-    local places=("$PWD" "${CARGO_TARGET_DIR:-}" "${CARGO_HOME:-}" "${RUSTUP_HOME:-}") entries entry
+    local places=("${CARGO_TARGET_DIR:-}" "${CARGO_HOME:-}" "${RUSTUP_HOME:-}") entries entry
+    local as_user=(setpriv --reuid "$user" --regid "$user" --clear-groups)
+    umask 022
+    if is_open "$PWD"; then places+=("$PWD"); else places+=("$PWD"/* "$PWD"/.[!.]*); fi
     IFS=: read -ra entries <<<"$PATH"
     # The programs in a folder such as ~/.pyenv/shims need what lies beside it.
     for entry in "${entries[@]}"; do places+=("${entry%/*}"); done
-    open_ways_to "${places[@]}"
     open_fuse
-    setpriv --reuid "$user" --regid "$user" --clear-groups "$@"
+    open_ways_to "${places[@]}"
+    cd "$PWD"
+    "${as_user[@]}" test -w "${TMPDIR:-/tmp}" || export TMPDIR=/tmp
+    "${as_user[@]}" "$@"
     expect_no_mount
 }
 
@@ -74,7 +81,7 @@ if [[ "${CARGO_PKG_NAME:-}" == wizefs && "${1##*/}" == it-* ]]; then
     output=$(mktemp)
     # The output goes to a file, because a process that a test leaves behind would keep a pipe open.
     trap 'cat "$output"; rm -f "$output"' EXIT
-    export -f mounts closed_above open_ways_to open_fuse run_as_user expect_no_mount
+    export -f mounts is_open closed_above open_ways_to open_fuse run_as_user expect_no_mount
     user=$user unshare --mount bash -euo pipefail -c 'run_as_user "$@"' - "$@" >"$output" 2>&1
     grep -qa SKIPPED "$output" || [[ " $*" =~ \ ($also_as_root):: ]] || exit 0
     rm -f "$output"
