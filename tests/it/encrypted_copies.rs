@@ -97,3 +97,12 @@ fn an_encrypted_bucket_moves_with_its_passphrase() {
     assert_eq!(fs::read(old.mnt("safe", "new")).unwrap(), b"on lab");
     old.run("unmount safe").expect(0);
 }
+
+#[test]
+fn a_locked_copy_does_not_make_sync_fail_even_after_a_kill() {
+    let Some(roots) = machines_with_safe(b"film") else { return };
+    roots[1].run_long("sync").expect(0);
+    roots[1].kill_node();
+    roots[1].run_long("node").expect(0);
+    roots[1].run_long("sync").expect(0);
+}

@@ -302,11 +302,14 @@ impl Node {
         }
     }
 
-    /// Whether a locked bucket may have changes that are not recorded, because the node was killed.
+    /// Whether a locked bucket may have changes that are not recorded, because the node was killed. A copy records nothing.
     ///
     /// # Errors
     /// Its own folder cannot be read.
     pub(in crate::node) fn has_unrecorded(&self, name: &BucketName) -> Result<bool> {
+        if Copies::of(self).is_copy(&bucket_id(&self.conf(name)?)?)? {
+            return Ok(false);
+        }
         let state = self.registry.lock().state_dir(name);
         is_all_recorded(&state).map(|is_all| !is_all).map_err(errors::fs)
     }
