@@ -109,7 +109,8 @@ fn compare_link(file: &Path, target: &[u8]) -> Result<()> {
 
 /// Whether nothing is there. If `stat` fails for another reason, something may be there.
 fn is_gone(file: &Path) -> Result<bool> {
-    match file.symlink_metadata() {
+    // With a slash at its end, the name of a file would not be found. An empty name would not be found either.
+    match Path::new(".").join(file).components().as_path().symlink_metadata() {
         Ok(_) => Ok(false),
         Err(e) if matches!(e.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => Ok(true),
         Err(e) => Err(missing(file, &e)),

@@ -95,3 +95,15 @@ fn verify_gives_no_tick_while_a_bucket_is_locked() {
     assert!(said.starts_with('!') && said.contains("a locked bucket was not compared"), "{said}");
     assert_eq!(root.run("verify --json").expect(12).json()["exit"], 12);
 }
+
+#[test]
+fn a_removal_is_not_confirmed_by_a_name_that_only_looks_missing() {
+    let root = TestRoot::new();
+    root.shell(
+        "echo a >a; wizefs create d; wizefs put a d; wizefs remove a d; wizefs proof d/a -o proof
+        wizefs status --json | sed 's/.*\"vkey\":\"\\([^\"]*\\)\".*/\\1/' >key",
+    );
+    for (name, code) in [("gone", 0), ("a", 26), ("a/", 26), ("", 26)] {
+        root.run_args(&["verify", name, "--proof", "proof", "--policy", "key"]).expect(code);
+    }
+}

@@ -116,7 +116,7 @@ def compare(claim: Claim, file: str, salt: bytes | None, policy: Policy) -> str:
     if kind == "unknown" or claim.subject.get("hashes", ()) is None:
         return "uncompared"
     try:
-        os.lstat(file)
+        os.lstat(file.rstrip("/") or ".")
     except (FileNotFoundError, NotADirectoryError):
         return "match" if kind in ("nothing", "moved") else "missing"
     if kind == "link":
