@@ -330,7 +330,7 @@ impl Node {
         self.accept_with_warning(name, path).map(|accepted| accepted.reply)
     }
 
-    /// As [`Node::accept`]. The warning says which content of an encrypted file is lost.
+    /// As [`Node::accept`]. The warning says which content of an encrypted file is corrected or lost.
     pub(crate) fn accept_with_warning(
         &self,
         name: &BucketName,

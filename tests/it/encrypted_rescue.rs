@@ -207,6 +207,6 @@ fn messages_about_a_small_damaged_file_are_exact() {
         small=$(find root/buckets/safe/data -type f -perm 664 -size 9 ! -path '*~*' -links 1)
         python3 -c 'import sys; f = open(sys.argv[1], "r+b"); b = f.read(42); f.seek(41); f.write(bytes([b[41] ^ 1]))' $small
         up; exits 26 wizefs verify safe > said; grep ' 0-3 of 4$' said; exits 26 wizefs accept safe --all --yes
-        wizefs accept safe/d/a > said 2>&1; exits 1 grep 'as it is' said; same; down"#,
+        wizefs accept safe/d/a > said 2>&1; grep 'one wrong byte was corrected' said; same; down"#,
     );
 }

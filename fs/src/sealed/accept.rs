@@ -1,4 +1,4 @@
-//! `accept` in an encrypted bucket. What is accepted can be read afterwards, so strays are encrypted and damage is mended first.
+//! `accept` in an encrypted bucket. What is accepted can be read afterwards, so strays are encrypted and damage is repaired first.
 
 use super::bucket::SealedBucket;
 use super::damage::Damage;
@@ -34,7 +34,8 @@ impl SealedBucket {
         self.accept_with_warning(path).map(|(number, _)| number)
     }
 
-    /// As [`SealedBucket::accept`]. Also returns a sentence for the owner if content is lost, or if a stray got another name.
+    /// As [`SealedBucket::accept`]. Also returns a sentence for the owner if content is corrected or lost, or if a stray
+    /// got another name.
     ///
     /// # Errors
     /// The same errors.
@@ -57,7 +58,7 @@ impl SealedBucket {
         for path in other.iter().chain([path]) {
             let stored = self.stored_path(path)?;
             match self.inner().inspect(&stored)? {
-                Some(Found { kind: FoundKind::File, .. }) => warnings.extend(self.mend(&stored, loss)?),
+                Some(Found { kind: FoundKind::File, .. }) => warnings.extend(self.repair(&stored, loss)?),
                 Some(Found { target: Some(target), .. }) if self.keys.opened_target(&target).is_none() => {
                     return Err(undecryptable());
                 }
@@ -68,13 +69,13 @@ impl SealedBucket {
         Ok((number, (!warnings.is_empty()).then(|| warnings.join("; "))))
     }
 
-    /// Make all of a stored file readable. Returns what is lost.
-    fn mend(&self, stored: &BucketPath, loss: Loss) -> FsResult<Option<String>> {
+    /// Make all of a stored file readable. Returns what was corrected and what is lost, as sentences.
+    fn repair(&self, stored: &BucketPath, loss: Loss) -> FsResult<Vec<String>> {
         let file = self.inner().open_file(stored)?;
         let before = Stat::of_fd(&file)?;
         let damage = Damage::of(&self.keys, &file)?;
         if damage.is_none() {
-            return Ok(None);
+            return Ok(Vec::new());
         }
         let (inode, _) = self.inner().find(stored)?;
         // No writer can begin while this is held.
@@ -92,17 +93,17 @@ impl SealedBucket {
         let loss = damage.loss().map(|loss| self.save_lost(&damage, &file, loss)).transpose()?;
         let modified = file.metadata()?.modified()?;
         let writable = inode.open_granted(OFlags::RDWR | OFlags::NONBLOCK)?;
-        damage.mend(&writable)?;
+        damage.repair(&writable)?;
         // Only the owner of a file may set its time.
         if let Err(error) = writable.set_modified(modified) {
-            tracing::debug!(%error, "a mended file has a new modification time");
+            tracing::debug!(%error, "a repaired file has a new modification time");
         }
         drop(writing);
         self.inner().recorder().attributes_changed(&inode);
-        Ok(loss)
+        Ok(damage.correction().into_iter().chain(loss).collect())
     }
 
-    /// Save the bytes that mending discards. Returns `loss` with their place.
+    /// Save the bytes that the repair discards. Returns `loss` with their place.
     fn save_lost(&self, damage: &Damage, file: &File, loss: String) -> FsResult<String> {
         let folder = self.fs.set_aside.new_folder()?;
         let path = folder.join("damaged-records");

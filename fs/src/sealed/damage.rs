@@ -110,12 +110,15 @@ impl Damage {
         Ok(runs)
     }
 
+    fn is_lost(&self, index: u64) -> bool {
+        self.lost.get(self.lost.partition_point(|lost| lost.end <= index)).is_some_and(|lost| lost.contains(&index))
+    }
+
     /// The record with this number, decrypted.
     fn record(&self, opener: &mut Opener<'_>, file: &File, index: u64) -> FsResult<Record> {
         let mut record = [0; RECORD_BYTES];
-        let next_lost = self.lost.get(self.lost.partition_point(|lost| lost.end <= index));
         match self.corrected.get(&index) {
-            _ if next_lost.is_some_and(|lost| lost.contains(&index)) => {}
+            _ if self.is_lost(index) => {}
             Some(right) => record = **right,
             None => file.read(&mut record, index * RECORD)?,
         }
@@ -146,9 +149,20 @@ impl Damage {
         !self.has_own_record && (!self.lost.is_empty() || self.records == 0 && self.is_cut)
     }
 
-    /// Whether [`Damage::mend`] would change nothing.
+    /// Whether [`Damage::repair`] would change nothing.
     pub(super) fn is_none(&self) -> bool {
         self.corrected.is_empty() && self.lost.is_empty() && !self.has_junk && !self.is_cut
+    }
+
+    /// What is corrected without a loss, as a sentence. `None` if nothing is.
+    pub(super) fn correction(&self) -> Option<String> {
+        // A corrected record is lost all the same if it belongs to another file.
+        match self.corrected.keys().filter(|index| !self.is_lost(**index)).count() {
+            0 if self.has_junk && self.loss().is_none() => Some("wrong bytes behind the content were removed".into()),
+            0 => None,
+            1 => Some("one wrong byte was corrected".into()),
+            count => Some(format!("{count} wrong bytes were corrected")),
+        }
     }
 
     /// Which content is lost, as a sentence. `None` if all of it is there.
@@ -170,7 +184,7 @@ impl Damage {
         }
     }
 
-    /// Copy the bytes that [`Damage::mend`] discards to the same positions in `saved`, durably.
+    /// Copy the bytes that [`Damage::repair`] discards to the same positions in `saved`, durably.
     pub(super) fn save_lost(&self, file: &File, saved: &File) -> FsResult<()> {
         let mut record = [0; RECORD_BYTES];
         for index in self.lost.iter().cloned().flatten().chain([self.records]) {
@@ -182,7 +196,7 @@ impl Damage {
     }
 
     /// Rewrite `file` so that all of it can be decrypted. After a crash, the same can be done again.
-    pub(super) fn mend(&self, file: &File) -> FsResult<()> {
+    pub(super) fn repair(&self, file: &File) -> FsResult<()> {
         for (index, record) in &self.corrected {
             file.write(&record[..], index * RECORD)?;
         }

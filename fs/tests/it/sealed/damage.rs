@@ -35,10 +35,23 @@ fn damaged(size: usize, damage: impl Fn(&mut Vec<u8>)) -> Driver {
 fn one_bad_byte_anywhere_loses_nothing() {
     for (size, at) in [(9000, 0), (9000, 20), (9000, 5000), (9000, 3 * RECORD - 1), (9000, 3 * RECORD + 9), (5, 42)] {
         let driver = damaged(size, |stored| stored[at] ^= 0x5a);
-        assert_eq!(accept(&driver, "a").unwrap(), None, "byte {at}");
+        let said = if at < 3 * RECORD {
+            "one wrong byte was corrected"
+        } else {
+            "wrong bytes behind the content were removed"
+        };
+        assert_eq!(accept(&driver, "a").unwrap().as_deref(), Some(said), "byte {at}");
         assert!(driver.stored("a") == content(size), "byte {at}");
         driver.assert_recorded_is_there();
     }
+}
+
+#[test]
+fn corrected_bytes_are_counted_and_hide_no_loss() {
+    let driver = damaged(9000, |stored| [50, 5000, 8300, 8301].into_iter().for_each(|at| stored[at] ^= 1));
+    let warning = accept(&driver, "a").unwrap().unwrap();
+    assert!(warning.starts_with("2 wrong bytes were corrected; the bytes 8080-8999 cannot be decrypted"), "{warning}");
+    assert_eq!(accept(&driver, "a").unwrap(), None);
 }
 
 #[test]

@@ -102,13 +102,13 @@ impl Signed<Card> {
     pub(crate) fn find(text: &str) -> Option<Result<Signed<Card>>> {
         let lines: Vec<&str> = text[text.find('{')?..].lines().collect();
         let bare: Vec<&str> = lines.iter().map(|line| line.trim_start_matches(['>', ' ']).trim()).collect();
-        let mended = |joined: &String| {
+        let repaired = |joined: &String| {
             let (first, rest) = joined[joined.find(r#"{"v":"#)?..].rsplit_once(r#"{"signature":"#)?;
             Signed::parse(&format!("{first}\n{{\"signature\":{}}}", rest.split_once('}')?.0)).ok()
         };
         // A line was broken in a word or at a space. The signature shows which reading is right.
         let readings = [lines.concat(), bare.concat(), bare.join(" ")];
-        Some(readings.iter().find_map(mended).map_or_else(|| Signed::parse(text), Ok))
+        Some(readings.iter().find_map(repaired).map_or_else(|| Signed::parse(text), Ok))
     }
 
     /// Whether this card has the key of `known`, or one to which that key was handed over.
