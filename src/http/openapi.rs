@@ -14,7 +14,7 @@ use axum::routing::{self, MethodRouter};
 use std::sync::Arc;
 use utoipa::openapi::path::{HttpMethod, Operation, OperationBuilder, ParameterBuilder, ParameterIn, Paths};
 use utoipa::openapi::request_body::RequestBodyBuilder;
-use utoipa::openapi::schema::{ComponentsBuilder, ObjectBuilder, Schema, SchemaFormat, SchemaType, Type};
+use utoipa::openapi::schema::{AllOfBuilder, ComponentsBuilder, ObjectBuilder, Schema, SchemaFormat, SchemaType, Type};
 use utoipa::openapi::security::{Http, HttpAuthScheme, SecurityRequirement, SecurityScheme};
 use utoipa::openapi::{Content, InfoBuilder, KnownFormat, OpenApi, RefOr, Required, ResponseBuilder};
 use utoipa::{IntoParams, PartialSchema, ToSchema};
@@ -186,6 +186,20 @@ impl About {
     pub(crate) fn reply<T: ToSchema + 'static>(mut self) -> About {
         let content = Content::new(Some(self.schema::<T>()));
         self.reply = self.reply.content(JSON, content);
+        self
+    }
+
+    /// Each successful reply that is described so far may also have a `warning`, as in [`crate::api::Warned`].
+    pub(crate) fn warning(mut self, says: &str) -> About {
+        let text = ObjectBuilder::new().schema_type(SchemaType::new(Type::String)).description(Some(says));
+        let warning = ObjectBuilder::new().property("warning", text).build();
+        let mut reply = self.reply.build();
+        for content in reply.content.values_mut() {
+            let RefOr::T(content) = content else { continue };
+            let with_warning = |schema| AllOfBuilder::new().item(schema).item(warning.clone()).into();
+            content.schema = content.schema.take().map(with_warning);
+        }
+        self.reply = reply.into();
         self
     }
 

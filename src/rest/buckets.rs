@@ -5,7 +5,7 @@ use crate::api::lines;
 use crate::error::{Error, Kind, Result};
 use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{Changes, Routes, about};
-use crate::http::{answer, blocking, bucket_at, json, warn_if_weak};
+use crate::http::{IF_WEAK, answer, blocking, bucket_at, json, warn_if_weak};
 use crate::name::BucketName;
 use crate::node::copies::Copies;
 use crate::node::{AtStart, Node, Started};
@@ -29,7 +29,8 @@ pub(super) fn routes() -> Routes {
                 .query::<CreateQuery>()
                 .body::<api::Create>()
                 .reply::<api::Created>()
-                .lines::<api::CreateLine>(),
+                .lines::<api::CreateLine>()
+                .warning(IF_WEAK),
         )
         .delete(
             "/v1/buckets/{bucket}",
@@ -56,7 +57,8 @@ pub(super) fn routes() -> Routes {
             passphrase,
             about("Change the passphrase of an encrypted bucket")
                 .body::<api::NewPassphrase>()
-                .reply::<api::PassphraseChanged>(),
+                .reply::<api::PassphraseChanged>()
+                .warning(IF_WEAK),
         )
         .post(
             "/v1/buckets/{bucket}/recovery",

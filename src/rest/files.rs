@@ -48,7 +48,9 @@ pub(super) fn routes() -> Routes {
             "/v1/buckets/{bucket}/accept/{*path}",
             Changes::Bucket,
             accept,
-            about("Sign a foreign state as your own").reply::<api::Changed>(),
+            about("Sign a foreign state as your own")
+                .reply::<api::Changed>()
+                .warning("In an encrypted bucket: what was corrected, lost or renamed."),
         )
         .post(
             "/v1/buckets/{bucket}/accept",

@@ -23,7 +23,7 @@ pub(super) fn routes() -> Routes {
             "/v1/wallets",
             Changes::NoBucket,
             create,
-            about("Make a wallet").body::<api::NewWallet>().reply::<api::Wallet>(),
+            about("Make a wallet").body::<api::NewWallet>().reply::<api::Wallet>().warning(crate::http::IF_WEAK),
         )
         .post(
             "/v1/wallets/{name}/send",

@@ -35,7 +35,12 @@ pub(crate) fn routes() -> Routes {
             about("Remove a contact").reply::<ContactChanged>(),
         )
         .get("/v1/messages/{who}", messages, conversation.reply::<Messages>())
-        .post("/v1/messages/{who}", Changes::NoBucket, send, new_message.reply::<Messages>())
+        .post(
+            "/v1/messages/{who}",
+            Changes::NoBucket,
+            send,
+            new_message.reply::<Messages>().warning(crate::http::IF_WEAK),
+        )
         .delete("/v1/messages/{who}/{id}", Changes::NoBucket, end, about("End a share").reply::<Messages>())
         .get("/v1/shares", shares, about("Your messages that have files").reply::<Messages>())
         .put("/v1/letters", Changes::NoBucket, open, letter.reply::<Messages>())
