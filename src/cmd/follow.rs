@@ -191,7 +191,7 @@ fn follow(
         );
     }
     if version.is_foreign {
-        context.out.warn(&format!("{}{SUMS} came from outside wizefs, and nobody vouches for it", fetcher.address()));
+        context.out.alert(&format!("{}{SUMS} came from outside wizefs, and nobody vouches for it", fetcher.address()));
     }
     let there = if note.filled { Listing::read(client, name, b"")? } else { Listing::default() };
     let root = context.config()?.root;

@@ -141,6 +141,28 @@ fn a_second_root_keeps_a_checked_copy() {
 }
 
 #[test]
+fn sums_that_came_from_outside_get_a_warning() {
+    let Some(writer) = TestRoot::with_fuse() else { return };
+    let reader = TestRoot::new();
+    write(&writer.outside().join("site"), &[("index.html", "mine")]);
+    writer.run("publish ./site blog").expect(0);
+    let kept = writer.path("buckets/blog/data");
+    let server = Server::start(&kept);
+    let follow = format!("follow {} copy", server.address);
+    let said = reader.run(&follow).expect(0).stderr;
+    assert!(said.contains("by the owner's clock") && !said.contains("outside wizefs"), "{said}");
+    writer.shell(
+        "(cd root/buckets/blog/data; echo theirs >index.html; sha256sum index.html >SHA256SUMS)
+        mkdir m; wizefs mount blog m; chmod 600 m/SHA256SUMS; wizefs sync
+        wizefs proof blog/SHA256SUMS --state -o SHA256SUMS.proof
+        cp SHA256SUMS.proof* root/buckets/blog/data",
+    );
+    server.copy(&kept);
+    let said = reader.run(&format!("{follow} --quiet")).expect(0).stderr;
+    assert!(said.contains("SHA256SUMS came from outside wizefs"), "{said}");
+}
+
+#[test]
 fn what_is_wrong_is_refused_and_the_copy_stays() {
     let writer = TestRoot::new();
     let site = writer.outside().join("site");

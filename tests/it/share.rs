@@ -157,6 +157,26 @@ fn only_the_recipient_opens_a_letter_and_only_if_it_is_intact() {
 }
 
 #[test]
+fn a_letter_says_that_its_file_came_from_outside() {
+    let Some(ann) = TestRoot::with_fuse() else { return };
+    let (ann, bob) = (with_plan(ann), TestRoot::new());
+    introduce(&ann, "bob", &bob);
+    introduce(&bob, "ann", &ann);
+    ann.shell(
+        "mkdir m; wizefs mount docs m; echo theirs >root/buckets/docs/data/found; echo more >>m/found; wizefs sync",
+    );
+    for (name, is_proven, words) in
+        [("plan.pdf", true, "and recorded in their ledger"), ("found", false, "it came from outside wizefs")]
+    {
+        give(&ann, &format!("docs/{name}"), &bob, &format!("{name}.age"));
+        let said = bob.run(&format!("open {name}.age")).expect(0).stderr;
+        assert!(said.contains(words), "{said}");
+        let opened = bob.run(&format!("open {name}.age {name}.again --json")).expect(0).json();
+        assert_eq!(opened["message"]["files"][0]["proven"], is_proven);
+    }
+}
+
+#[test]
 fn parts_and_folders_arrive_and_nothing_else() {
     let (ann, bob) = pair();
     for (first, last, is_proven) in [(5, 20, false), (16384, 32767, true)] {
