@@ -1,8 +1,10 @@
 //! A command that has left something out says what, also with `--quiet`, and does not report plain success.
 
+use crate::cluster::{expect_votes, machines, put};
 use crate::first_day::shell;
 use crate::rest::Service;
 use crate::root::TestRoot;
+use crate::share::{give, pair};
 use std::fs;
 
 #[track_caller]
@@ -57,6 +59,42 @@ fn share_names_a_link_and_lists_name_what_they_cannot_read() {
 }
 
 #[test]
+fn open_names_a_file_that_is_no_longer_in_the_conversation() {
+    let (ann, bob) = pair();
+    give(&ann, "docs/plan.pdf", &bob, "letter");
+    let opened = bob.run("open letter first --json").expect(0).json();
+    let at = opened["message"]["files"][0]["at"]["path"].as_str().unwrap();
+    bob.run(&format!("remove {at} messages")).expect(0);
+    expect_said(&bob, "open letter second", 11, "plan.pdf");
+    assert!(!bob.outside().join("second").exists());
+}
+
+#[test]
+fn forget_says_that_the_intents_may_still_name_the_file() {
+    let root = TestRoot::new();
+    root.shell("echo a >a; wizefs create docs; wizefs node");
+    let put = root.run("put a docs --json").expect(0).json();
+    root.run("remove a docs").expect(0);
+    // The intents are rewritten under this name. The exit code is that of a folder in the place of a file.
+    fs::create_dir(root.path("buckets/docs/intents.new")).unwrap();
+    expect_said(&root, &format!("forget --yes {}", put["txid"].as_str().unwrap()), 11, "may still name the file");
+    assert_eq!(root.run_long("integrity --json").expect(0).json()["erased"], 1);
+}
+
+#[test]
+fn hand_counts_the_files_that_were_never_copied() {
+    let roots = machines(&["office", "lab", "vault"]);
+    expect_votes(&roots[0], 3);
+    roots[0].run_long("create docs --copies 1").expect(0);
+    assert_eq!(put(&roots[0], "docs", "a").expect(0).json()["status"], "final");
+    roots[0].kill_node();
+    let handed = roots[1].run_long("hand docs lab --force --quiet --json").expect(26);
+    assert!(handed.stderr.contains("without 1 file that had not been copied"), "{handed:?}");
+    assert_eq!(handed.json()["missing"], 1);
+    assert_eq!(roots[1].run_long("verify docs --json").expect(26).json_lines()[0]["path"], "a");
+}
+
+#[test]
 fn publish_names_hidden_files_and_replaces_a_page_that_has_changed() {
     let root = with_link();
     expect_said(&root, "publish ./tree/d site", 0, "left out: .b");
@@ -69,6 +107,8 @@ fn publish_names_hidden_files_and_replaces_a_page_that_has_changed() {
 #[test]
 fn webdav_does_not_copy_a_folder_in_part() {
     let rest = Service::start(with_link());
+    let (_, listing) = rest.ask("PROPFIND", "/dav/docs/d/", "Depth: 1\r\n", "");
+    assert!(listing.contains("docs/d/a") && !listing.contains("docs/d/link"), "{listing}");
     let (status, reply) = rest.ask("COPY", "/dav/docs/d", "Destination: /dav/docs/e\r\n", "");
     assert!(status == 409 && reply.contains("docs/d/link"), "{status} {reply}");
     rest.root.run("list docs/e").expect(11);
