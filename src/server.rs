@@ -39,7 +39,7 @@ use tokio::sync::watch;
 use tokio_rustls::TlsAcceptor;
 use wizefs_fs::meter::HASHED_BYTES;
 
-/// How often the node checks whether another program has unmounted a bucket.
+/// How often the node checks whether another program has unmounted a bucket, and whether a missing folder has come.
 const LOOK: Duration = Duration::from_secs(1);
 /// How often the node looks for a bucket that is due for a check.
 const CHECK_INTERVAL: Duration = Duration::from_secs(60);
@@ -371,6 +371,7 @@ async fn look_after_mounts(node: &Arc<Node>) -> Infallible {
             if is_due {
                 verify::check_due(&node)?;
             }
+            AtStart::of(&node).mount_late(&|name| verify::look_for_changes(&node, name));
             node.look_after_mounts()
         };
         match tokio::task::spawn_blocking(looked).await {

@@ -44,6 +44,9 @@ pub(crate) struct DatedProof {
     pub(crate) time: Option<String>,
     /// The time of an older transaction since which the content is unchanged. `first` proves that one.
     pub(crate) unchanged_since: Option<String>,
+    /// How the path on the disk is known to differ from what wizefs vouches for. No content was read for this.
+    #[serde(default)]
+    pub(crate) on_disk: Option<super::Difference>,
 }
 
 /// `wizefs proof --since`.

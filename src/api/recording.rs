@@ -1,6 +1,6 @@
 //! Types for folders whose changes are not recorded, and for what changed in them during that time.
 
-use super::{Buckets, Status, Unread, WirePath};
+use super::{Buckets, Status, Synced, Unread, WirePath};
 use crate::name::BucketName;
 use serde::{Deserialize, Serialize};
 
@@ -15,6 +15,12 @@ pub(crate) struct NotRecording {
     pub(crate) message: String,
     /// What to try.
     pub(crate) hint: Option<String>,
+}
+
+impl std::fmt::Display for NotRecording {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{} is not recording: {}", self.bucket, self.message)
+    }
 }
 
 /// Why changes are not recorded.
@@ -39,6 +45,17 @@ pub(crate) struct StatusReply {
     pub(crate) status: Status,
     /// Adopted buckets that are not mounted, and those that should be mounted since the start.
     #[serde(default)]
+    pub(crate) not_recording: Vec<NotRecording>,
+}
+
+/// `wizefs sync`.
+#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct SyncReply {
+    /// What is final.
+    #[serde(flatten)]
+    pub(crate) synced: Synced,
+    /// As in the status. What programs have changed in these buckets is not final. Absent if there is none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) not_recording: Vec<NotRecording>,
 }
 

@@ -1,5 +1,6 @@
 //! `wizefs check`.
 
+use super::status::last_findings;
 use super::{Context, complete};
 use crate::api::Checked;
 use crate::client::segment;
@@ -11,7 +12,8 @@ use clap_complete::engine::ArgValueCompleter;
 /// Check the structure and mount state of a bucket.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-Does not read the contents: wizefs verify does that. Exit code 1 means that something is wrong.
+Does not read the contents: wizefs verify does that. Exit code 1 means that something is wrong, or that the last verify has \
+found a difference.
 
 Examples:
   wizefs check docs")]
@@ -28,7 +30,11 @@ pub struct Args {
 pub fn run(context: &Context, args: &Args) -> Result<u8> {
     let name = BucketName::new(&args.origin)?;
     let uri = format!("/v1/buckets/{}/check", segment(args.origin.as_bytes()));
-    let checked: Checked = context.with_node(|client| client.get(&uri))?;
+    let mut checked: Checked = context.with_node(|client| client.get(&uri))?;
+    if let Some((text, hint)) = last_findings(&checked.bucket) {
+        checked.problems.push(format!("{text}: {hint}"));
+        checked.ok = false;
+    }
     let exit = if checked.ok { 0 } else { Kind::Failed.exit() };
     if context.out.json {
         context.out.document(&checked)?;

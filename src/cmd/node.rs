@@ -86,7 +86,7 @@ fn print_result(context: &Context, ready: serde_json::Value) -> Result<()> {
         context.out.done(&format!("its certificate has the SHA-256 fingerprint {fingerprint}"));
     }
     for stopped in not_recording.iter().filter(|one| one.reason != NotRecordingReason::Unmounted) {
-        context.out.alert(&format!("{} is not recording: {}", stopped.bucket, stopped.message));
+        context.out.alert(&stopped.to_string());
         stopped.hint.iter().for_each(|hint| context.out.hint(hint));
     }
     context.out.hint("wizefs stop");

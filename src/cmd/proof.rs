@@ -1,11 +1,11 @@
 //! `wizefs proof`.
 
 use super::{Context, complete};
-use crate::api::{Consistency, DatedProof, Proof};
+use crate::api::{Consistency, DatedProof, Difference, Proof};
 use crate::atomic_file::Replacement;
 use crate::client::{Client, segment, segments};
 use crate::error::{Error, Kind, Result};
-use crate::name::Target;
+use crate::name::{Target, pasted};
 use crate::proof_check::OPENING;
 use crate::terminal::Terminal;
 use crate::text_file;
@@ -116,6 +116,9 @@ fn prove(context: &Context, args: &Args, target: &Target, client: &Client) -> Re
         let slice = args.range.map(|range| slice(client, &bucket, &path, range)).transpose()?;
         dated.made.files = write(output, &dated.made, slice)?;
     }
+    if let Some(difference) = dated.on_disk {
+        warn(&context.out, target, difference);
+    }
     match &args.output {
         _ if context.out.json => return context.out.document(&dated),
         Some(_) => context.out.done(&result(&dated.made)),
@@ -174,6 +177,18 @@ fn result(proof: &Proof) -> String {
         None if is_there() => format!("{subject} is there at block {block}: {written}"),
         None => format!("nothing is at {subject} at block {block}: {written}"),
     }
+}
+
+/// Say that the proof is about the ledger, and that the folder has something else.
+fn warn(out: &Terminal, target: &Target, difference: Difference) {
+    let path = format!("{}/{}", target.bucket, target.path);
+    let what = match difference {
+        Difference::Damaged => "is damaged",
+        Difference::Missing => "is missing in the folder",
+        Difference::Foreign => "has a change from outside wizefs",
+    };
+    out.alert(&format!("{path} {what}; the proof shows only what was recorded"));
+    out.hint(&format!("wizefs verify {}", pasted(path)));
 }
 
 /// Say what the person who checks the proof will miss, and how to get a better one.

@@ -1,7 +1,7 @@
 //! `wizefs sync`.
 
 use super::{Context, complete};
-use crate::api::Synced;
+use crate::api::SyncReply;
 use crate::client::segment;
 use crate::error::Result;
 use crate::name::BucketName;
@@ -40,7 +40,9 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     let scope = bucket.map_or_else(String::new, |name| format!("/buckets/{}", segment(name.as_str().as_bytes())));
     let copies = args.copies.map_or_else(String::new, |copies| format!("&copies={copies}"));
     let uri = format!("/v1{scope}/sync?strict={}{copies}", args.strict);
-    let synced: Synced = context.with_node(|client| client.call(Method::POST, &uri, None::<&()>))?;
+    let reply: SyncReply = context.with_node(|client| client.call(Method::POST, &uri, None::<&()>))?;
+    let SyncReply { synced, not_recording } = &reply;
+    not_recording.iter().for_each(|stopped| context.out.alert(&stopped.to_string()));
     for path in &synced.open_writers {
         context.out.alert(&format!("{path} is still being written; its size is recorded, but not its content"));
     }
@@ -48,10 +50,11 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         context.out.alert(&format!("{path} is still being hashed, because most of it is holes; its size is recorded"));
     }
     if context.out.json {
-        return context.out.document(&synced);
+        return context.out.document(&reply);
     }
     let transactions = count(synced.transactions, "transaction");
-    let rest = if synced.open_writers.is_empty() && synced.hashing.is_empty() { "" } else { " else" };
+    let is_all = synced.open_writers.is_empty() && synced.hashing.is_empty() && not_recording.is_empty();
+    let rest = if is_all { "" } else { " else" };
     context.out.done(&format!("everything{rest} up to block {} is final ({transactions})", synced.height));
     Ok(())
 }

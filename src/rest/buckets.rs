@@ -79,7 +79,7 @@ pub(super) fn routes() -> Routes {
 }
 
 fn synced() -> crate::http::openapi::About {
-    about("Make everything done so far final").query::<SyncQuery>().reply::<api::Synced>()
+    about("Make everything done so far final").query::<SyncQuery>().reply::<api::SyncReply>()
 }
 
 async fn status(State(node): State<Arc<Node>>) -> Response {
@@ -229,10 +229,10 @@ struct SyncQuery {
 }
 
 impl SyncQuery {
-    fn work(&self, node: &Node, name: Option<&BucketName>) -> Result<api::Synced> {
+    fn work(&self, node: &Node, name: Option<&BucketName>) -> Result<api::SyncReply> {
         let synced = node.sync(name, self.strict)?;
         self.copies.map_or(Ok(()), |copies| Copies::of(node).expect_copies(name, copies))?;
-        Ok(synced)
+        Ok(api::SyncReply { synced, not_recording: AtStart::of(node).not_recording_of(name)? })
     }
 }
 

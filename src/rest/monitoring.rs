@@ -4,7 +4,7 @@ use crate::api;
 use crate::http::body::Sent;
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{blocking, json};
-use crate::node::Node;
+use crate::node::{AtStart, Node};
 use crate::{metrics, trace};
 use axum::extract::State;
 use axum::http::{StatusCode, header};
@@ -26,11 +26,12 @@ async fn healthz() -> &'static str {
     "ok\n"
 }
 
-/// The node accepts writes, and its mounts answer.
+/// The node accepts writes, its mounts answer, and those that are wanted at each start are there.
 async fn readyz(State(node): State<Arc<Node>>) -> Response {
-    match node.problem() {
-        None => "ready\n".into_response(),
-        Some(problem) => (StatusCode::SERVICE_UNAVAILABLE, format!("{problem}\n")).into_response(),
+    match blocking(move || Ok(node.problem().or_else(|| AtStart::of(&node).problem()))).await {
+        Ok(None) => "ready\n".into_response(),
+        Ok(Some(problem)) => (StatusCode::SERVICE_UNAVAILABLE, format!("{problem}\n")).into_response(),
+        Err(error) => error.into_response(),
     }
 }
 

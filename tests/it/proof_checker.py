@@ -159,6 +159,8 @@ def show(found: dict) -> None:
     print(f"ok {found.get('owned', '')}".strip())
     if found.get("cause") == "foreign" or found.get("op") == "accept":
         print("! foreign: this came from outside wizefs", file=sys.stderr)
+    if found.get("cause") == "recovered":
+        print("! this was found after a crash", file=sys.stderr)
     if "time_by_the_owners_clock" in found:
         print("! only the owner's clock says when", file=sys.stderr)
 

@@ -110,7 +110,7 @@ fn a_bucket_that_cannot_be_mounted_says_why_and_keeps_no_other_from_it() {
     assert_eq!(not_recording(&root), ["gone failed", "safe passphrase"]);
     assert!(!fs::read_to_string(root.path("buckets/safe/mount.json")).unwrap().contains("passphrase"));
     fs::rename(root.outside().join("away"), &work).unwrap();
-    root.run("mount gone").expect(0);
+    root.wait_for("the mount of the folder that came late", || not_recording(&root) == ["safe passphrase"]);
     root.run("mount safe --passfile pass").expect(0);
     assert_eq!(not_recording(&root), [""; 0]);
     expect_recording(&root, "gone", &work, "new");
@@ -269,7 +269,8 @@ fn a_mount_that_was_detached_from_outside_is_not_recording() {
     root.run("create work --from cases/work").expect(0);
     let rest = Service::start(root);
     let root = &rest.root;
-    root.run("mount work --in-place").expect(0);
+    root.run("mount work --at-start").expect(0);
+    rest.check("GET", "/readyz", "", (200, "ready\n"));
     let open = fs::File::open(work.join("a")).unwrap();
     root.shell("fusermount3 -uz cases/work");
     assert_eq!(not_recording(root), ["work unmounted"]);
@@ -279,6 +280,9 @@ fn a_mount_that_was_detached_from_outside_is_not_recording() {
         let said = root.run(line).expect(0).stdout;
         assert!(said.contains("not recording") && said.contains("it is not mounted"), "{said}");
     }
+    rest.check("GET", "/readyz", "", (503, "work is not recording: it is not mounted\n"));
+    assert!(root.run("sync work --quiet").expect(0).stderr.contains("work is not recording: it is not mounted"));
+    assert_eq!(root.run("sync --json").expect(0).json()["not_recording"][0]["bucket"], "work");
     root.run("mount work --in-place").expect(0);
     assert!(not_recording(root).is_empty());
     expect_recording(root, "work", &work, "while-open");
@@ -312,4 +316,28 @@ fn what_is_written_while_the_node_is_dead_is_foreign_also_in_a_file_that_was_ope
     assert_eq!(last_change(&root, "work/edited.log"), "put foreign");
     assert_eq!(last_change(&root, "work/left.log"), "put recovered");
     root.run("verify work").expect(26);
+    root.run("proof work/left.log -o left.proof").expect(0);
+    let verdict = root.run("verify cases/work/left.log --proof left.proof").expect(0);
+    assert!(format!("{}{}", verdict.stdout, verdict.stderr).contains("found after a crash"));
+}
+
+#[test]
+fn a_proof_and_a_check_say_what_is_known_to_differ_from_the_ledger() {
+    let root = TestRoot::new();
+    let work = folder(&root);
+    root.run("create work --from cases/work").expect(0);
+    fs::write(work.join("a"), "edited").unwrap();
+    fs::remove_file(work.join("b")).unwrap();
+    fs::write(work.join("new"), "added").unwrap();
+    let differences = [("a", json!("foreign")), ("b", json!("missing")), ("new", json!("foreign"))];
+    for (name, difference) in differences.into_iter().chain(["c", "old", "never"].map(|name| (name, Value::Null))) {
+        let made = root.run(&format!("proof work/{name} --state -o proof --json")).expect(0);
+        assert_eq!(made.json()["on_disk"], difference, "{name}");
+        assert_eq!(made.stderr.contains("shows only what was recorded"), !difference.is_null(), "{name}");
+    }
+    root.run("check work").expect(0);
+    root.run("verify work").expect(26);
+    assert!(root.run("check work").expect(1).stdout.contains("1 missing"));
+    root.run("accept work --all --yes").expect(0);
+    root.run("check work").expect(0);
 }

@@ -181,6 +181,7 @@ var checker = {
     unknown: "Im Eintrag des Nachweises geht es nicht um eine Datei, oder diese Seite kennt seine Art nicht."
   },
   foreign: "Fremd: Das kam von außerhalb von wizefs, und niemand steht dafür ein",
+  recovered: "Das wurde nach einem Absturz gefunden, und wizefs hat nicht alles davon entstehen sehen",
   accepted: "Das kam von außerhalb von wizefs, und der Besitzer hat es bestätigt",
   encryptedName: "(verschlüsselter Name)",
   fact: (op, path) => `${path}: ${op}`,

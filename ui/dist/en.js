@@ -178,6 +178,7 @@ var checker = {
     unknown: "The entry in the proof is not about a file, or is of a kind that this page does not know."
   },
   foreign: "Foreign: this came from outside wizefs, and nobody vouches for it",
+  recovered: "This was found after a crash, and wizefs has not seen all of it being written",
   accepted: "This came from outside wizefs, and the owner has accepted it",
   encryptedName: "an encrypted name",
   fact: (op, path) => `${path}: ${op}`,

@@ -6486,6 +6486,7 @@ var facts = (claim, isMatch, words) => {
   const found = [];
   const pathOf2 = (path) => subject.kind === "encrypted" ? t.encryptedName : shown(path);
   if (cause === "foreign") found.push(warn(t.foreign));
+  if (cause === "recovered") found.push(warn(t.recovered));
   if (recorded?.op === "accept") found.push(warn(t.accepted));
   if (recorded) {
     const size = head.size.toLocaleString(language);

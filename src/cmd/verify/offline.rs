@@ -130,6 +130,7 @@ fn limits(Verdict { verified, compared, cause }: &Verdict) -> impl Iterator<Item
     let is_accepted = verified.op.as_deref() == Some("accept");
     let limits = [
         (*cause == Some("foreign"), "foreign: this came from outside wizefs, and nobody vouches for it"),
+        (*cause == Some("recovered"), "this was found after a crash, and wizefs has not seen all of it being written"),
         (is_accepted, "this came from outside wizefs, and the owner has accepted it"),
         (*compared == "folder", "the proof shows only that a folder was there, not what was in it"),
         (*compared == "link", "the proof shows only where the link points, not what is there"),

@@ -5,7 +5,7 @@ use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, pasted};
 use crate::node::cluster::Cluster;
-use crate::node::{Node, errors};
+use crate::node::{Foreign, Node, errors};
 use crate::proof_check;
 use crate::proof_check::slice;
 use sha2::{Digest, Sha256};
@@ -107,7 +107,8 @@ impl ProofRequest {
         let proven = subject.txid.map(|txid| node.logged(&txid)).transpose()?.flatten();
         let unchanged_since = first.filter(|first| Some(first.txid) != subject.txid).and_then(time);
         let made = self.prove(node, name, path, subject)?;
-        Ok(api::DatedProof { made, time: proven.and_then(time), unchanged_since })
+        let on_disk = Foreign::of(node, name)?.difference(path);
+        Ok(api::DatedProof { made, time: proven.and_then(time), unchanged_since, on_disk })
     }
 
     fn subject(self, node: &Node, name: &BucketName, path: &BucketPath) -> Result<Subject> {

@@ -1,7 +1,7 @@
 //! Changes that did not come through wizefs: seen without reading any content, told from damage, and accepted together.
 
 use super::ledger_paths::opened_content;
-use crate::api::{self, ChangeKind, Difference, Finding, ForeignChange, Unread, WirePath};
+use crate::api::{self, ChangeKind, Difference, EntryState, Finding, ForeignChange, Unread, WirePath};
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, bucket_path};
 use crate::node::copies::Copies;
@@ -101,6 +101,29 @@ impl<'n> Foreign<'n> {
             folders.extend(found.into_iter().filter(|one| one.kind == FoundKind::Directory).map(|one| one.path));
         }
         Ok(false)
+    }
+
+    /// How a path differs from the ledger, as far as its size, its times and the last check say. No content is read.
+    pub(crate) fn difference(&self, path: &BucketPath) -> Option<Difference> {
+        let fs = self.bucket.fs().ok()?;
+        let is_on_its_way = fs.is_pending(path) || fs.is_undelivered(path);
+        let kind = fs.inspect(path).ok()?.map(|found| found.kind);
+        drop(fs);
+        // A copy follows the ledger a moment later.
+        let is_behind = is_on_its_way || Copies::of(self.node).is_copy(&self.bucket.id).ok()?;
+        match (kind, self.entry(path).ok()?) {
+            (None | Some(FoundKind::Special), None) => None,
+            (None, Some(_)) => Some(Difference::Missing).filter(|_| !is_behind),
+            (Some(FoundKind::Directory), Some(entry)) if entry.leaf().is_none() => None,
+            (Some(FoundKind::File | FoundKind::Symlink), Some(_)) => {
+                match self.node.list(&self.bucket.name, path).ok()?.entries.pop()?.state? {
+                    EntryState::Damaged => Some(Difference::Damaged),
+                    EntryState::Foreign => Some(Difference::Foreign),
+                    _ => None,
+                }
+            }
+            (Some(_), _) => Some(Difference::Foreign).filter(|_| !is_behind),
+        }
     }
 
     /// Refuse a folder that lacks an entry which the ledger has.

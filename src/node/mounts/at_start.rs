@@ -55,13 +55,26 @@ impl<'n> AtStart<'n> {
         }
     }
 
+    /// Try again to mount the buckets whose folder or mountpoint was missing, because a disk may come later than the node.
+    pub(crate) fn mount_late(&self, mounted: &dyn Fn(&BucketName)) {
+        let is_late = |error: &Error| matches!(error.kind, Kind::FileMissing | Kind::Mountpoint);
+        for name in self.node.chosen.mounts() {
+            let is_due = self.node.attempts.0.lock().get(&name).and_then(Option::as_ref).is_some_and(is_late);
+            if is_due && self.attempt(&name, None) {
+                mounted(&name);
+            }
+        }
+    }
+
     /// Mount a bucket for nobody who waits for the result, and keep the reason of a failure. Returns whether it is mounted.
     pub(in crate::node) fn attempt(&self, name: &BucketName, passphrase: Option<api::Passphrase>) -> bool {
         let Err(error) = self.add(name, &MountRequest { passphrase, ..MountRequest::default() }) else { return true };
-        tracing::info!(bucket = %name, %error, "not mounted");
-        self.node.attempts.0.lock().insert(name.clone(), Some(error));
-        // Open pages load the buckets again after each event.
-        self.node.events.imported(self.node.height(), name, true);
+        let before = self.node.attempts.0.lock().insert(name.clone(), Some(error.clone())).flatten();
+        if before.is_none_or(|before| before.message != error.message) {
+            tracing::info!(bucket = %name, %error, "not mounted");
+            // Open pages load the buckets again after each event.
+            self.node.events.imported(self.node.height(), name, true);
+        }
         false
     }
 
@@ -211,6 +224,29 @@ impl<'n> AtStart<'n> {
             }
         };
         NotRecording { bucket: name.clone(), reason, message: why, hint }
+    }
+
+    /// As [`AtStart::not_recording`], of one bucket or of all.
+    ///
+    /// # Errors
+    /// As [`Node::bucket_status`].
+    pub(crate) fn not_recording_of(&self, name: Option<&BucketName>) -> Result<Vec<NotRecording>> {
+        let buckets = match name {
+            Some(name) => vec![self.node.bucket_status(name)?],
+            None => self.node.buckets()?,
+        };
+        Ok(self.not_recording(&buckets))
+    }
+
+    /// A bucket that is wanted at each start and does not record. One that is being mounted or waits for a passphrase does not count,
+    /// because the node must stay in reach for that.
+    pub(crate) fn problem(&self) -> Option<String> {
+        let wanted = self.node.chosen.mounts();
+        let unmounted = wanted.iter().filter(|name| self.node.visible_mount_state(name).0 != MountState::Mounted);
+        let stopped = unmounted.filter_map(|name| self.not_recording_of(Some(name)).ok()?.pop());
+        let mut faults =
+            stopped.filter(|one| matches!(one.reason, NotRecordingReason::Failed | NotRecordingReason::Unmounted));
+        faults.next().map(|one| one.to_string())
     }
 
     /// The status of the node, with what it does not record.

@@ -59,6 +59,7 @@ const facts = (claim: Claim, isMatch: boolean, words: Words): HTMLElement[] => {
   const found: HTMLElement[] = [];
   const pathOf = (path: string): string => (subject.kind === 'encrypted' ? t.encryptedName : shown(path));
   if (cause === 'foreign') found.push(warn(t.foreign));
+  if (cause === 'recovered') found.push(warn(t.recovered));
   if (recorded?.op === 'accept') found.push(warn(t.accepted));
   if (recorded) {
     const size = head.size.toLocaleString(language);
