@@ -90,11 +90,16 @@ pub(crate) fn load(path: &Path) -> Result<BucketKey> {
     parse(&bytes, &path.display().to_string())
 }
 
-/// Write a new recovery file durably, with mode 0600.
+/// Write a new recovery file durably, with mode 0600. One that has this key already stays.
 ///
 /// # Errors
-/// The file exists, or cannot be written.
+/// The file has something else, or cannot be written.
 pub(crate) fn save(key: &BucketKey, path: &Path) -> Result<()> {
+    if path.symlink_metadata().is_ok() {
+        let text = format!("cannot write {}: the file exists, and is not the key of this bucket", path.display());
+        let error = Error::new(Kind::Failed, text).hint("name a new file; this one may be the key of another bucket");
+        return load(path).ok().filter(|saved| saved.secret() == key.secret()).map(drop).ok_or(error);
+    }
     let cannot = |e: std::io::Error| Error::io(Kind::Failed, format!("cannot write {}", path.display()), &e);
     let mut file = File::options().write(true).create_new(true).mode(0o600).open(path).map_err(cannot)?;
     let written = file.write_all(text(key).as_bytes()).and_then(|()| file.sync_all());

@@ -294,6 +294,18 @@ impl Recorder {
     /// # Errors
     /// The error of the sink.
     pub fn rows_of(&self, id: Id, parent: &Inode, name: &OsStr, stat: &Stat, content: Settled) -> FsResult<Vec<Row>> {
+        self.marked_rows_of(id, (parent, name), stat, content, false)
+    }
+
+    /// As [`Recorder::rows_of`], marked as foreign if `is_foreign`.
+    pub(crate) fn marked_rows_of(
+        &self,
+        id: Id,
+        (parent, name): (&Inode, &OsStr),
+        stat: &Stat,
+        content: Settled,
+        is_foreign: bool,
+    ) -> FsResult<Vec<Row>> {
         let at = (parent.id.0, name.as_bytes().to_vec());
         let others = if content == Settled::Symlink { self.inode_row(id)? } else { None };
         let mut links = others.map_or_else(Vec::new, |row| row.links);
@@ -307,6 +319,7 @@ impl Recorder {
             links,
             intent: self.intents.next() - 1,
         };
+        let row = row.marked(is_foreign);
         let name_row = NameRow { id: id.0, kind: stat.kind };
         Ok(vec![table::set(table::inode_key(id), &row)?, table::set(table::name_key(parent.id, name), &name_row)?])
     }

@@ -173,7 +173,8 @@ impl Recorder {
         let undisturbed = || is_undisturbed(lease.as_ref());
         let evidence = evidence(lease.as_ref());
         let next = if in_close && self.passes_through(inode) {
-            let next = self.note_write(inode, Some((stat.size, stat.ctime_ns)), false, NODE)?;
+            let is_foreign = inode.writing.lock().dirty.as_ref().is_some_and(|dirty| dirty.cause == Cause::Foreign);
+            let next = self.note_write(inode, Some((stat.size, stat.ctime_ns)), is_foreign, NODE)?;
             // As when a writer begins: the new data of an overwrite could reach the disk before the new change time.
             self.intents.sync().inspect_err(|_| self.intents.end_now(&[next]))?;
             Some(next)
@@ -300,8 +301,9 @@ impl Recorder {
         };
         let content = Settled::Hashed { hashes: found.hashes, lease: found.evidence == Evidence::Lease };
         let number = self.report_content(names, inode, dirty, &stat, content, found.evidence)?;
-        // A program that shares the descriptor may already be writing again.
-        writing.dirty = found.next.take().map(|id| Box::new(Dirty::new(vec![id], Cause::Mount, &stat)));
+        // A program that shares the descriptor may already be writing again. It adds to the content that was just reported.
+        let cause = if dirty.cause == Cause::Foreign { Cause::Foreign } else { Cause::Mount };
+        writing.dirty = found.next.take().map(|id| Box::new(Dirty::new(vec![id], cause, &stat)));
         writing.reports += 1;
         writing.last_hash = Some((Instant::now(), found.began.elapsed()));
         if writing.dirty.is_none() {
@@ -343,7 +345,9 @@ impl Recorder {
         let was_foreign = row.as_ref().is_some_and(InodeRow::is_foreign);
         let written = !dirty.times_set && stat.mtime_ns != dirty.mtime_before_ns;
         let same = !written && row.as_ref().is_some_and(|old| old.says_the_same(&new));
-        if same && (is_foreign || !was_foreign) && self.are_reported(inode, &links)? {
+        // Only hashes can show that what was touched behind the mount is still the recorded content.
+        let keeps_its_mark = is_foreign == was_foreign || (is_foreign && new.content.hashes().is_some());
+        if same && keeps_its_mark && self.are_reported(inode, &links)? {
             self.note(vec![table::set(table::inode_key(inode.id), &new.marked(was_foreign))?], intents);
             return Ok(None);
         }

@@ -1,7 +1,7 @@
 //! The chain of this node: recording statements, sealing them, and reading and proving the history.
 
 pub(super) mod events;
-mod first_put;
+pub(super) mod first_put;
 pub(crate) mod history;
 pub(super) mod keys;
 pub(crate) mod proofs;

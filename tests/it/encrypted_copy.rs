@@ -85,7 +85,10 @@ fn a_copy_that_was_killed_continues() {
     let refused = root.run("mount safe --passfile pass");
     if refused.code != 0 {
         assert!(refused.code == 6 && refused.stderr.contains("--encrypt --from"), "{refused:?}");
-        root.run(CREATE).expect(0);
+        root.run(&format!("{CREATE} --recovery pass")).expect(1);
+        root.run(&format!("{CREATE} --recovery key")).expect(0);
+        let key = root.run("bucket recovery safe --passfile pass").expect(0).stdout;
+        assert_eq!(fs::read_to_string(root.outside().join("key")).unwrap(), key);
         root.run("mount safe --passfile pass").expect(0);
     }
     assert_eq!(differences(&old, &root.mnt("safe", "")), "");

@@ -354,3 +354,24 @@ fn a_very_deep_folder_is_adopted_listed_and_verified() {
     let deepest = format!("docs{}", "/d".repeat(600));
     assert_eq!(root.run(&format!("list {deepest} --json")).expect(0).json()["entries"][0]["size"], 4);
 }
+
+// docs: SEMANTICS#foreign-content
+#[test]
+fn foreign_content_keeps_its_mark_through_a_durable_close_new_links_and_an_exchange() {
+    let Some(root) = TestRoot::with_fuse() else { return };
+    root.run("create docs").expect(0);
+    root.run("mount docs --durability close").expect(0);
+    root.shell(
+        "cd root/mnt/docs; echo mine | tee appended exchanged; truncate -s 1T holes; wizefs sync
+        (cd ../../buckets/docs/data; echo theirs >> appended; echo x 1<> holes; ln -s a linked; ln -s b other)
+        echo more >> appended; : >> holes; mv linked moved; ln -P moved linked; rm moved",
+    );
+    let [one, other] = ["exchanged", "other"].map(|name| root.mnt("docs", name));
+    rustix::fs::renameat_with(rustix::fs::CWD, &one, rustix::fs::CWD, &other, rustix::fs::RenameFlags::EXCHANGE)
+        .unwrap();
+    root.run("unmount docs").expect(0);
+    for name in ["appended", "holes", "linked", "exchanged"] {
+        assert!(root.run(&format!("verify docs/{name}")).expect(26).stdout.contains("foreign"), "{name}");
+    }
+    root.run("verify docs/other").expect(0);
+}

@@ -84,6 +84,21 @@ fn only_the_right_copy_is_restored_in_each_kind_of_bucket() {
 }
 
 #[test]
+fn the_right_copy_of_a_foreign_file_is_not_the_one_that_a_rename_replaced() {
+    let Some(root) = TestRoot::with_fuse() else { return };
+    root.run("create docs --mount").expect(0);
+    root.shell(
+        "echo kept > kept; echo discarded > discarded; docs=root/mnt/docs
+        cp kept $docs/a.bak; wizefs sync; cp discarded $docs/a; wizefs sync; mv $docs/a.bak $docs/a; wizefs sync
+        echo forged > root/buckets/docs/data/a; echo more >> $docs/a; wizefs sync",
+    );
+    root.run("repair docs/a --from discarded").expect(1);
+    root.run("repair docs/a --from kept").expect(0);
+    root.run("verify docs").expect(0);
+    root.run("unmount docs").expect(0);
+}
+
+#[test]
 fn the_right_copy_of_a_foreign_file_is_the_one_from_before() {
     let Some(root) = TestRoot::with_fuse() else { return };
     root.run("create docs").expect(0);

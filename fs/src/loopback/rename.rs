@@ -186,7 +186,7 @@ impl LoopbackFs {
         let inode = moved.inode;
         if inode.kind == Kind::Symlink {
             let stat = to.stat()?;
-            rows.extend(self.recorder.rows_of(inode.id, &to.dir, to.name, &stat, Settled::Symlink)?);
+            rows.extend(self.recorder.marked_rows_of(inode.id, (&to.dir, to.name), &stat, Settled::Symlink, true)?);
             self.recorder.imply_dirs(&to.dir, rows)?;
             let content = Content::Symlink { target: self.target(inode)? };
             return Ok(Some(Op::Put(table::put(path, content, &stat, Evidence::Lease))));
@@ -258,7 +258,9 @@ impl LoopbackFs {
         if ops.is_empty() {
             self.recorder.note(rows, ends);
         } else {
-            self.recorder.emit_all(done.names, Cause::Mount, ops, rows, ends);
+            let has_foreign_link = ops.iter().any(|op| matches!(op, Op::Put(_)));
+            let cause = if has_foreign_link { Cause::Foreign } else { Cause::Mount };
+            self.recorder.emit_all(done.names, cause, ops, rows, ends);
         }
         // Unreported content will be reported under its new name, so the intent must last until then. Each side needs an intent
         // of its own, because the other may be reported or removed earlier.

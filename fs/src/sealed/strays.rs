@@ -9,9 +9,11 @@ use super::stream::SealedStream;
 use crate::bucket::{Found, FoundKind};
 use crate::cipher::{Label, is_carrier};
 use crate::error::{FsError, FsResult};
+use crate::lease::{LeaseAnswer, ReadLease};
 use crate::listing::names_in;
 use crate::owner_access::granted;
 use crate::path::BucketPath;
+use crate::stat::Stat;
 use crate::vfs::Ino;
 use rustix::fs::{AtFlags, Mode, OFlags, RenameFlags};
 use std::ffi::{OsStr, OsString};
@@ -28,6 +30,14 @@ pub(super) fn names_for(stray: &OsStr) -> impl Iterator<Item = OsString> {
         name
     });
     std::iter::once(stray.to_owned()).chain(numbered)
+}
+
+/// Refuse a stray that has a writer or has changed, because its last bytes would be lost with it.
+fn expect_at_rest(file: &File, before: &Stat) -> FsResult<()> {
+    if matches!(ReadLease::ask(file)?, LeaseAnswer::Writers) || !Stat::of_fd(file)?.same_times(before) {
+        return Err(FsError::Busy("another program is still writing the file".into()));
+    }
+    Ok(())
 }
 
 impl SealedFs {
@@ -134,15 +144,17 @@ impl SealedBucket {
         let (dir, name) = self.place_of(to)?;
         let file = (stray.kind == FoundKind::File).then(|| self.inner().open_file(&stray.path)).transpose()?;
         match (file, &stray.target) {
-            (Some(mut file), _) if !Damage::of(&self.keys, &file)?.has_own_record => {
-                std::io::Seek::rewind(&mut file)?;
+            (Some(file), _) if !Damage::of(&self.keys, &file)?.has_own_record => {
+                std::io::Seek::rewind(&mut &file)?;
+                let before = Stat::of_fd(&file)?;
                 let flags = OFlags::WRONLY | OFlags::CREATE | OFlags::EXCL | OFlags::CLOEXEC;
                 let create = || Ok(rustix::fs::openat(&*dir, &name, flags, Mode::from_raw_mode(stray.mode & 0o777))?);
                 let mut stored = File::from(granted(&dir, create)?);
                 let mut encrypt = || -> FsResult<()> {
-                    std::io::copy(&mut SealedStream::new(&self.keys, &mut file)?, &mut stored)?;
+                    std::io::copy(&mut SealedStream::new(&self.keys, &mut &file)?, &mut stored)?;
                     stored.set_modified(file.metadata()?.modified()?)?;
-                    Ok(stored.sync_all()?)
+                    stored.sync_all()?;
+                    expect_at_rest(&file, &before)
                 };
                 encrypt().or_else(|error| unlink(&dir, &name).and(Err(error)))?;
                 unlink(&from_dir, &from_name)?;

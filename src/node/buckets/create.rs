@@ -9,6 +9,7 @@ use crate::name::{BucketKind, BucketName, pasted};
 use crate::node::cluster::{Cluster, membership};
 use crate::node::copies::Copies;
 use crate::node::{Node, errors};
+use crate::recovery_key;
 use crate::registry::{BucketConf, text_of};
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
@@ -51,6 +52,8 @@ impl Node {
                 Some(conf) if conf.source.is_some() => {
                     let unlocked = self.unlock(&conf, request.passphrase.as_ref());
                     unlocked.map_err(|error| error.hint(continuing(&conf)))?;
+                    let save = |path| recovery_key::save(&self.key(&conf.origin)?, path);
+                    request.recovery.as_deref().map_or(Ok(()), save).inspect_err(|_| self.lock_again(&conf.origin))?;
                     conf
                 }
                 Some(conf) => self.with_passfile(conf, request.passfile.as_deref())?,

@@ -17,7 +17,11 @@ const MOST: usize = 10_000;
 
 /// The checks of all buckets.
 #[derive(Default)]
-pub(in crate::node) struct Checks(Mutex<BTreeMap<BucketName, Check>>);
+pub(in crate::node) struct Checks {
+    all: Mutex<BTreeMap<BucketName, Check>>,
+    /// Held while findings are changed and saved, so that no change overwrites another.
+    changing: Mutex<()>,
+}
 
 #[derive(Clone, Default)]
 struct Check {
@@ -137,14 +141,13 @@ impl Node {
     }
 
     pub(in crate::node) fn last_check(&self, name: &BucketName) -> (Arc<Findings>, Option<Progress>) {
-        let known = self.checks.0.lock().get(name).cloned().unwrap_or_default();
+        let known = self.checks.all.lock().get(name).cloned().unwrap_or_default();
         if let Some(last) = known.last {
             return (last, known.running);
         }
         let read = std::fs::read(self.findings_file(name)).ok().and_then(|text| text_file::json(&text).ok());
         let last = Arc::new(read.unwrap_or_else(|| none(name)));
-        self.checks.0.lock().entry(name.clone()).or_default().last = Some(Arc::clone(&last));
-        (last, known.running)
+        (Arc::clone(self.checks.all.lock().entry(name.clone()).or_default().last.get_or_insert(last)), known.running)
     }
 
     /// Keep what a check has found.
@@ -162,6 +165,7 @@ impl Node {
     }
 
     fn change_findings(&self, name: BucketName, change: impl FnOnce(&mut Findings)) {
+        let _one_at_a_time = self.checks.changing.lock();
         let file = self.findings_file(&name);
         let mut findings = Findings::clone(&self.last_check(&name).0);
         change(&mut findings);
@@ -175,7 +179,7 @@ impl Node {
         if let Err(error) = written {
             tracing::warn!(bucket = %name, %error, "the result of the check is forgotten when the node ends");
         }
-        self.checks.0.lock().entry(name.clone()).or_default().last = Some(Arc::new(findings));
+        self.checks.all.lock().entry(name.clone()).or_default().last = Some(Arc::new(findings));
         self.events.verified(self.height(), &name, true);
     }
 
@@ -195,7 +199,7 @@ impl Node {
 
     /// Note how far a check is; `None` when it has ended. Returns false if another one runs already.
     pub(crate) fn note_check(&self, name: &BucketName, progress: Option<Progress>, begins: bool) -> bool {
-        let mut checks = self.checks.0.lock();
+        let mut checks = self.checks.all.lock();
         let check = checks.entry(name.clone()).or_default();
         if begins && check.running.is_some() {
             return false;
@@ -210,7 +214,7 @@ impl Node {
 
     /// The bucket is gone.
     pub(super) fn forget_checks(&self, name: &BucketName) {
-        self.checks.0.lock().remove(name);
+        self.checks.all.lock().remove(name);
     }
 }
 

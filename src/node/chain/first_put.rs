@@ -1,4 +1,4 @@
-//! Finds since when a file has had its content: the oldest put of an unbroken run of that content.
+//! Follows a file back through its puts: to the oldest of an unbroken run of its content, or to the last one that is not foreign.
 //!
 //! A `chmod`, or saving the same bytes again, is a new put. Each transaction names the one whose entry it replaced (`prior`), and a
 //! move also the one whose entry it moved (`source`). The run ends at another content, a removal, or an erased transaction.
@@ -6,7 +6,7 @@
 use crate::error::Result;
 use crate::node::errors;
 use std::collections::HashSet;
-use wizefs_ledger::{Content, FileOp, Ledger, Logged, Transaction, TreePath, TxId};
+use wizefs_ledger::{Cause, Content, FileBody, FileOp, Ledger, Logged, Put, Transaction, TreePath, TxId};
 
 /// An entry: the transaction that set or moved it, and the path that it had later.
 type Place = (TxId, TreePath);
@@ -25,7 +25,6 @@ pub(super) fn first_put(
         let logged = ledger.transaction(&txid).map_err(errors::ledger)?;
         let Some(logged) = logged.filter(|_| seen.insert((txid, path.clone()))) else { continue };
         let Some(change) = logged.transaction.as_ref().and_then(Transaction::file) else { continue };
-        let at = |txid: Option<TxId>, path: &TreePath| txid.map(|txid| (txid, path.clone()));
         let (moved, before) = match &change.op {
             // The entry of an implied folder names the put of a file below it.
             FileOp::Put(put) | FileOp::Accept(put) if name(&put.path) == name(&path) && is_same(&put.content) => {
@@ -36,15 +35,45 @@ pub(super) fn first_put(
                 }
                 continue;
             }
-            FileOp::Rename { from, to } => (at(change.source, from), at(change.prior, to)),
-            FileOp::Exchange { a, b } if is_at(&path, b, a) => (at(change.source, a), at(change.prior, b)),
-            FileOp::Exchange { a, b } if is_at(&path, a, b) => (at(change.prior, b), at(change.source, a)),
-            _ => continue,
+            _ => before_move(change, &path),
         };
         replaced.extend(before);
         entries.extend(moved.map(|entry| (entry, replaced)));
     }
     Ok(first)
+}
+
+/// The newest put that is not foreign among those that lead to this entry. What was moved to a path comes before what it replaced.
+pub(in crate::node) fn last_vouched_put(ledger: &Ledger, entry: Place) -> Result<Option<Put>> {
+    let mut seen = HashSet::new();
+    let mut entries = vec![entry];
+    while let Some((txid, path)) = entries.pop() {
+        let logged = ledger.transaction(&txid).map_err(errors::ledger)?.filter(|_| seen.insert((txid, path.clone())));
+        let Some(change) = logged.as_ref().and_then(|logged| logged.transaction.as_ref()?.file()) else { continue };
+        let (moved, replaced) = match &change.op {
+            FileOp::Put(put) | FileOp::Accept(put) if name(&put.path) == name(&path) => match change.cause {
+                Cause::Foreign => (None, at(change.prior, &put.path)),
+                _ => return Ok(Some(Put::clone(put))),
+            },
+            _ => before_move(change, &path),
+        };
+        entries.extend(replaced.into_iter().chain(moved));
+    }
+    Ok(None)
+}
+
+/// The entry that a change has moved to `path`, and the one that it has replaced there.
+fn before_move(change: &FileBody, path: &TreePath) -> (Option<Place>, Option<Place>) {
+    match &change.op {
+        FileOp::Rename { from, to } => (at(change.source, from), at(change.prior, to)),
+        FileOp::Exchange { a, b } if is_at(path, b, a) => (at(change.source, a), at(change.prior, b)),
+        FileOp::Exchange { a, b } if is_at(path, a, b) => (at(change.prior, b), at(change.source, a)),
+        _ => (None, None),
+    }
+}
+
+fn at(txid: Option<TxId>, path: &TreePath) -> Option<Place> {
+    txid.map(|txid| (txid, path.clone()))
 }
 
 /// Whether `path` is this side of an exchange. A folder above it may have been renamed since.

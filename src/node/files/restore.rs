@@ -5,17 +5,17 @@ use super::replaced::Replaced;
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, pasted};
+use crate::node::chain::first_put::last_vouched_put;
 use crate::node::copies::Copies;
 use crate::node::{Node, OpenBucket, errors};
 use sha2::{Digest, Sha256};
 use std::cell::RefCell;
 use std::io::{self, Read};
-use std::ops::ControlFlow;
 use std::sync::Arc;
 use wizefs_fs::cipher::{BucketKeys, RECORD_BYTES};
 use wizefs_fs::sealed::is_record_of;
 use wizefs_fs::{BucketPath, ignoring_write_protection};
-use wizefs_ledger::{Cause, Content, FileOp, Hashes, History, Logged, Order};
+use wizefs_ledger::{Cause, Content, Hashes};
 
 /// Restores files of one bucket.
 pub(crate) struct Restore<'n> {
@@ -118,7 +118,11 @@ impl<'n> Restore<'n> {
         });
         stored.map_err(|e| content.refused.unwrap_or_else(|| errors::cannot("restore", name, path, e)))?;
         drop(fs);
-        self.node.seal_or_keep()?;
+        self.node.seal_or_keep().map_err(|error| {
+            let saved = replaced.folder().map(|folder| format!("; the replaced bytes are saved in {folder}"));
+            let done = format!("{name}/{path} was restored, but that is not recorded yet");
+            Error { message: format!("{done}: {error}{}", saved.unwrap_or_default()), ..error }
+        })?;
         let done = api::Repaired { v: api::V, bucket: name.clone(), repaired: vec![path.into()] };
         self.node.forget_findings(name, &done.repaired);
         Ok(api::RepairReply { done, saved: replaced.folder(), foreign: Vec::new() })
@@ -143,7 +147,10 @@ impl<'n> Restore<'n> {
     fn recorded(&self, path: &BucketPath) -> Result<Recorded> {
         let name = &self.bucket.name;
         let recorded = match self.node.leaf(&self.bucket, path)? {
-            Some((_, leaf)) if leaf.cause == Cause::Foreign => self.before_foreign(path)?,
+            Some((entry, leaf)) if leaf.cause == Cause::Foreign => {
+                let put = last_vouched_put(&self.node.ledger, (entry.txid, self.bucket.tree_path(path)?))?;
+                put.and_then(|put| Recorded::of(&put.content, put.mode, put.mtime_ns))
+            }
             found => found.and_then(|(_, leaf)| Recorded::of(&leaf.content, leaf.mode, leaf.mtime_ns)),
         };
         let Some(recorded) = recorded else {
@@ -153,27 +160,5 @@ impl<'n> Restore<'n> {
             );
         };
         Ok(recorded)
-    }
-
-    /// What a file had before its foreign changes. A removal or an erased transaction ends the search.
-    fn before_foreign(&self, path: &BucketPath) -> Result<Option<Recorded>> {
-        let history = History::Path(self.bucket.id, self.bucket.tree_path(path)?);
-        let mut found = None;
-        let mut look = |logged: Option<Logged>| {
-            let Some(logged) = logged else { return ControlFlow::Continue(()) };
-            let Some(file) = logged.transaction.as_ref().and_then(|transaction| transaction.file()) else {
-                return ControlFlow::Break(());
-            };
-            match &file.op {
-                FileOp::Put(put) | FileOp::Accept(put) if file.cause != Cause::Foreign => {
-                    found = Recorded::of(&put.content, put.mode, put.mtime_ns);
-                    ControlFlow::Break(())
-                }
-                FileOp::Remove { .. } | FileOp::Rmdir { .. } => ControlFlow::Break(()),
-                _ => ControlFlow::Continue(()),
-            }
-        };
-        self.node.ledger.visit_history(&history, Order::NewestFirst, None, &mut look).map_err(errors::ledger)?;
-        Ok(found)
     }
 }

@@ -157,6 +157,20 @@ fn strays_are_encrypted_when_they_are_accepted() {
 }
 
 #[test]
+fn a_stray_that_is_still_being_written_stays() {
+    let driver = Driver::new();
+    driver.mkdir("d").unwrap();
+    driver.sync();
+    let mut stray = fs::File::create(driver.backing("d").join("download")).unwrap();
+    std::io::Write::write_all(&mut stray, b"first").unwrap();
+    assert_eq!(accept(&driver, "d/download").unwrap_err().errno(), rustix::io::Errno::BUSY);
+    std::io::Write::write_all(&mut stray, b" second").unwrap();
+    drop(stray);
+    accept(&driver, "d/download").unwrap();
+    assert_eq!(driver.stored("d/download"), b"first second");
+}
+
+#[test]
 fn a_stray_is_removed_on_request_and_does_not_keep_its_folder() {
     let driver = Driver::new();
     driver.mkdir("d").unwrap();
