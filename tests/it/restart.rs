@@ -270,7 +270,7 @@ fn a_mount_that_was_detached_from_outside_is_not_recording() {
     let rest = Service::start(root);
     let root = &rest.root;
     root.run("mount work --at-start").expect(0);
-    rest.check("GET", "/readyz", "", (200, "ready\n"));
+    rest.check("GET", "/readyz", "", (200, "ready"));
     let open = fs::File::open(work.join("a")).unwrap();
     root.shell("fusermount3 -uz cases/work");
     assert_eq!(not_recording(root), ["work unmounted"]);
@@ -280,7 +280,7 @@ fn a_mount_that_was_detached_from_outside_is_not_recording() {
         let said = root.run(line).expect(0).stdout;
         assert!(said.contains("not recording") && said.contains("it is not mounted"), "{said}");
     }
-    rest.check("GET", "/readyz", "", (503, "work is not recording: it is not mounted\n"));
+    rest.check("GET", "/readyz", "", (503, "work is not recording: it is not mounted"));
     assert!(root.run("sync work --quiet").expect(0).stderr.contains("work is not recording: it is not mounted"));
     assert_eq!(root.run("sync --json").expect(0).json()["not_recording"][0]["bucket"], "work");
     root.run("mount work --in-place").expect(0);
