@@ -21,8 +21,11 @@ pub(super) enum Subject<'a> {
     },
     Folder,
     Nothing,
-    /// Something left the path, and the proof does not say what it was.
-    Moved,
+    /// Something went from one path to another, and the proof does not say what it was.
+    Moved {
+        from: &'a [u8],
+        to: &'a [u8],
+    },
 }
 
 impl<'a> Subject<'a> {
@@ -43,7 +46,7 @@ impl<'a> Subject<'a> {
             }
             FileOp::Mkdir { .. } => Subject::Folder,
             FileOp::Remove { .. } | FileOp::Rmdir { .. } => Subject::Nothing,
-            FileOp::Rename { .. } => Subject::Moved,
+            FileOp::Rename { from, to } => Subject::Moved { from: from.as_bytes(), to: to.as_bytes() },
             FileOp::Exchange { .. } => return Err(only_moved()),
         })
     }
@@ -65,9 +68,12 @@ impl<'a> Subject<'a> {
                 Err(uncompared("the file was still being written, so the proof has only its size"))
             }
             Subject::Leaf { content: Content::Symlink { target }, .. } => compare_link(file, target).map(|()| "link"),
-            Subject::Nothing | Subject::Moved if is_gone(file)? => Ok("absence"),
+            Subject::Nothing if is_gone(file)? => Ok("absence"),
+            Subject::Moved { from, to } if shared_names(file, from) > shared_names(file, to) && is_gone(file)? => {
+                Ok("absence")
+            }
             Subject::Nothing => Err(damaged(format!("the proof says that nothing was there, but {shown} exists"))),
-            Subject::Moved => Err(only_moved()),
+            Subject::Moved { .. } => Err(only_moved()),
             Subject::Folder if is_gone(file)? => Err(damaged(format!("the folder {shown} does not exist"))),
             Subject::Folder if file.is_dir() => Ok("folder"),
             Subject::Folder => Err(damaged(format!("the proof is for a folder, but {shown} is not a folder"))),
@@ -105,6 +111,12 @@ fn compare_link(file: &Path, target: &[u8]) -> Result<()> {
         }
         Err(e) => Err(missing(file, &e)),
     }
+}
+
+/// How many names at the end of `file` are those of a recorded path.
+fn shared_names(file: &Path, recorded: &[u8]) -> usize {
+    let names = file.iter().rev().zip(recorded.rsplit(|byte| *byte == b'/'));
+    names.take_while(|(given, recorded)| given.as_bytes() == *recorded).count()
 }
 
 /// Whether nothing is there. If `stat` fails for another reason, something may be there.

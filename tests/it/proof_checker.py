@@ -49,6 +49,8 @@ def read(path: str) -> str:
 
 def texts(path: str) -> tuple[str, str, str]:
     """The proof, the state proof and the opening. A missing one is empty."""
+    if not os.path.exists(path) and os.path.exists(path + ".state"):
+        return read(path + ".state"), "", ""
     text = read(path)
     tag = text.startswith("<") and re.search(r'id="given"( data-proof=".*?")>', text, re.DOTALL)
     if not tag:
@@ -84,7 +86,7 @@ def claim_of(proof: str, state_proof: str) -> Claim:
         return Claim(log, {"kind": "unknown"}, {})
     facts = {"op": said["op"], "cause": said["cause"], "time_by_the_owners_clock": said["time"]}
     if not state_proof:
-        return Claim(log, said["content"] or {"kind": WITHOUT_CONTENT[said["op"]]}, facts)
+        return Claim(log, said["content"] or {"kind": WITHOUT_CONTENT[said["op"]], "moves": said["moves"]}, facts)
     state, bucket, path, entry = standing(state_proof)
     need(state.log[:3] == log[:3], "another checkpoint")
     need(bucket == said["bucket"] and is_stated(entry, path, said), "another version")
@@ -110,10 +112,19 @@ def is_content(claim: Claim, data: bytes, salt: bytes | None, policy: Policy) ->
     return len(data) == subject["size"] and (is_encrypted or sha256(data) == second) and blake3(data) == first
 
 
+def shared_names(file: str, recorded: bytes) -> int:
+    given = [os.fsencode(name) for name in Path(file).parts]
+    return len(os.path.commonprefix([given[::-1], recorded.split(b"/")[::-1]]))
+
+
 def compare(claim: Claim, file: str, salt: bytes | None, policy: Policy) -> str:
     """Section 8, "Verdicts"."""
     kind = claim.subject["kind"]
     if kind == "unknown" or claim.subject.get("hashes", ()) is None:
+        return "uncompared"
+    if salt and kind not in ("encrypted", "token", "checkpoint"):
+        return "uncompared"
+    if kind == "moved" and any(shared_names(file, old) <= shared_names(file, new) for new, old in claim.subject["moves"]):
         return "uncompared"
     try:
         os.lstat(file.rstrip("/") or ".")

@@ -18,10 +18,10 @@ before(async () => {
 after(() => browser.close().finally(() => node.end()));
 
 /** What a verifier must answer. If it lacks what the case needs, it must only give no tick. */
-const expected = ({ verdict, signer, needs, file, isForeign = false }, lacks) => {
-  if (lacks.includes(needs) && (needs === 'slices' || file?.link)) return { hasTick: false };
+const expected = ({ verdict, signer, needs, file, isForeign = false, isRecovered = false }, lacks) => {
+  if (lacks.includes(needs) && (needs !== 'links and folders' || file?.link)) return { hasTick: false };
   return verdict === 'match'
-    ? { verdict, signer, hasTick: true, isForeign, hidesClock: false }
+    ? { verdict, signer, hasTick: true, isForeign, isRecovered, hidesClock: false }
     : { verdict, hasTick: false };
 };
 

@@ -39,24 +39,32 @@ const trustOf = (policies: Trusted[], head: Head): Trust => {
 class Evidence {
   readonly policies: Trusted[];
   readonly proofs: Proof[];
+  /** Policies that are compared as files. They give no trust, but what they demand still counts. */
+  readonly compared: Trusted[];
   readonly #slices: string[];
   readonly #trusts = new Map<Claim, Trust>();
 
-  constructor(items: Item[]) {
+  constructor(items: Item[], compared: Item[] = []) {
+    this.compared = policiesIn(compared);
     this.#slices = items.filter(({ role }) => role === 'slice').map(({ name }) => name);
     this.policies = policiesIn(items);
     this.proofs = proofsIn(items).map((proof) =>
       amended(proof, (claim) => {
-        this.#trusts.set(claim, trustOf(this.policies, claim.head));
+        this.#trusts.set(claim, this.#trustOf(claim.head));
         return {};
       }),
     );
   }
 
+  #trustOf(head: Head): Trust {
+    const unmet = this.compared.filter(({ policy }) => !policy || signerOf(policy, head) === 'too-few-witnesses');
+    return trustOf([...this.policies, ...unmet], head);
+  }
+
   async find(proof: Proof, file: Item | null): Promise<Finding> {
     const { items, salts, claim } = proof;
     if (!claim) return { verdict: 'invalid', items, why: proof.why };
-    const vouch = (head: Head): Trust => trustOf(this.policies, head);
+    const vouch = (head: Head): Trust => this.#trustOf(head);
     const found = await compare(claim.subject, file?.given ?? null, { salts, vouch });
     // With a slice, the file may be a genuine part of the recorded one.
     const verdict = found === 'differs' && this.#slices.includes(`${items[0]?.name}.slice`) ? 'uncompared' : found;
@@ -107,7 +115,10 @@ const rowsOfFiles = async (evidence: Evidence, files: Item[], used: Set<Proof>):
 
 export const check = async (given: Item[]): Promise<Row[]> => {
   const items = await withoutSubjects(given);
-  const evidence = new Evidence(items);
+  const evidence = new Evidence(
+    items,
+    given.filter((item) => !items.includes(item)),
+  );
   const used = new Set<Proof>();
   const files = items.filter(({ role }) => role === 'file');
   const rows = await rowsOfFiles(evidence, files, used);
@@ -120,7 +131,7 @@ export const check = async (given: Item[]): Promise<Row[]> => {
     if (role === 'slice' || role === 'unreadable' || (role === 'opening' && !parts.has(file)))
       rows.push({ file, lone: role });
   }
-  for (const trusted of evidence.policies) {
+  for (const trusted of [...evidence.policies, ...evidence.compared]) {
     if (!trusted.policy) rows.push({ file: trusted.item, lone: 'badPolicy', line: trusted.line });
   }
   return rows;

@@ -8,7 +8,7 @@ import { decode, tidy } from './text.ts';
 import { type Owned, isTokenProof, tokenProof } from './token.ts';
 import { type Recorded, fileOf, movesOf, takesAway } from './transaction.ts';
 
-/** What a proof says was there. After `moved`, nothing is at the old path. An `exchanged` or `unknown` one says nothing. */
+/** What a proof says was there. An `exchanged` or `unknown` one says nothing. */
 export type Subject =
   | Content
   | { kind: 'token'; sha256: string }
@@ -107,10 +107,15 @@ const isIt = async (subject: Subject, given: Measured, { salts, vouch }: Means):
   return false;
 };
 
+/** Whether an opening contradicts the proof. */
+export const refusesOpening = ({ kind }: Subject): boolean => !['encrypted', 'token', 'checkpoint'].includes(kind);
+
 export const compare = async (subject: Subject, given: Measured | null, means: Means): Promise<Verdict> => {
   const { kind } = subject;
-  if (kind === 'unknown' || kind === 'exchanged' || ('hashes' in subject && !subject.hashes)) return 'uncompared';
-  if (!given) return kind === 'nothing' || kind === 'moved' ? 'match' : 'missing';
+  // A missing file has no name here, so it may be the new one of a move as well as the old one.
+  if (['unknown', 'exchanged', 'moved'].includes(kind) || ('hashes' in subject && !subject.hashes)) return 'uncompared';
+  if (means.salts.length > 0 && refusesOpening(subject)) return 'uncompared';
+  if (!given) return kind === 'nothing' ? 'match' : 'missing';
   if (await isIt(subject, given, means)) return 'match';
-  return kind === 'moved' || (kind === 'encrypted' && means.salts.length === 0) ? 'uncompared' : 'differs';
+  return kind === 'encrypted' && means.salts.length === 0 ? 'uncompared' : 'differs';
 };

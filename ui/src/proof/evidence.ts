@@ -104,14 +104,14 @@ const withStates = (proofs: Proof[]): Proof[] => {
   return joined.filter((proof) => !used.has(proof));
 };
 
-/** Give an opening to the encrypted proof with its name, or else to all that have none. */
+/** Give an opening to the proof with its name, or else to all encrypted ones that have none. */
 const withOpenings = (proofs: Proof[], items: Item[]): Proof[] => {
   const openings = items.filter((item) => item.role === 'opening');
   const loose = openings.filter(({ name }) => !proofs.some((proof) => name === `${nameOf(proof)}.open`));
   return proofs.map((proof) => {
-    if (proof.claim?.subject.kind !== 'encrypted' || proof.salts.length > 0) return proof;
+    if (!proof.claim || proof.salts.length > 0) return proof;
     const named = openings.filter(({ name }) => name === `${nameOf(proof)}.open`);
-    const own = named.length > 0 ? named : loose;
+    const own = named.length > 0 || proof.claim.subject.kind !== 'encrypted' ? named : loose;
     const salts = (): Uint8Array[] => own.map((item) => saltOf('text' in item ? item.text : ''));
     return amended({ ...proof, items: [...proof.items, ...own] }, () => ({ salts: salts() }));
   });

@@ -2,7 +2,7 @@
 import { type Child, element, line, safe } from '../dom.ts';
 import type { ProofTexts } from '../texts/en.ts';
 import type { Finding, Row, Trust } from './check.ts';
-import type { Claim, Verdict } from './claim.ts';
+import { type Claim, type Verdict, refusesOpening } from './claim.ts';
 import type { Item } from './evidence.ts';
 import { readable } from './path.ts';
 
@@ -42,7 +42,7 @@ const headline = (verdict: Verdict, claim: Claim, file: Item | null, { t, langua
   switch (verdict) {
     case 'match':
       if (file) return [ok(isLog ? t.continued(name, head.size.toLocaleString(language)) : t.matches(name))];
-      return recorded && !standing ? [ok(t.fact(t.ops[recorded.op], shown(recorded.from ?? recorded.path)))] : [];
+      return recorded && !standing ? [ok(t.fact(t.ops[recorded.op], shown(recorded.path)))] : [];
     case 'differs':
       if (isFile) return [bad(isLog ? t.notContinued(name) : t.other(name))];
       return [bad(t.otherKind(name)), plain(limit)];
@@ -104,6 +104,8 @@ const ofFinding = (finding: Finding, file: Item | null, words: Words): HTMLEleme
   const { verdict, claim, trust } = finding;
   const isMatch = verdict === 'match';
   const lines = [...headline(verdict, claim, file, words), ...facts(claim, isMatch, words)];
+  if (refusesOpening(claim.subject) && finding.items.some(({ role }) => role === 'opening'))
+    lines.push(warn(t.notEncrypted));
   const marks = { 'data-verdict': verdict, 'data-signer': trust.signer };
   return element('div', marks, ...lines, signer(trust, claim, isMatch, t), source);
 };

@@ -1,7 +1,7 @@
 // The place where proofs are checked, without any library: the same in the interface and in the page that works from a disk.
 import { type Child, element, line, receive, safe } from '../dom.ts';
 import type { ProofTexts } from '../texts/en.ts';
-import { check } from './check.ts';
+import { type Row, check } from './check.ts';
 import { type Item, itemOf } from './evidence.ts';
 import { showRows } from './rows.ts';
 
@@ -12,9 +12,12 @@ const keyField = (t: ProofTexts, choose: (key: string) => void): HTMLElement => 
   return element('details', {}, element('summary', {}, t.haveKey), element('label', {}, t.keyOfLog, input), button);
 };
 
-/** The keys and policies. They have no row of their own, and would be unseen until a proof names their log. */
-const listOf = (items: Item[], t: ProofTexts): HTMLElement[] => {
-  const names = items.filter(({ role }) => role === 'policy').map(({ name }) => safe(name));
+/** The keys and policies that are believed. They have no row of their own, and would be unseen until a proof names their log. */
+const listOf = (items: Item[], rows: Row[], t: ProofTexts): HTMLElement[] => {
+  const compared = new Set(rows.map(({ file }) => (file?.role === 'file' ? file.given : undefined)));
+  const names = items
+    .filter(({ role, given }) => role === 'policy' && !compared.has(given))
+    .map(({ name }) => safe(name));
   return names.length > 0 ? [element('p', {}, `${t.roles.policy}: ${names.join(', ')}`)] : [];
 };
 
@@ -31,8 +34,9 @@ export const showChecker = (place: HTMLElement, t: ProofTexts, language: string,
   const look = async (): Promise<Child[]> => {
     for (const { given } of items) if (given) given.progress = (part) => progress.setAttribute('value', String(part));
     again.hidden = items.length === 0;
-    list.replaceChildren(...listOf(items, t));
-    return showRows(await check(items), { t, language });
+    const rows = await check(items);
+    list.replaceChildren(...listOf(items, rows, t));
+    return showRows(rows, { t, language });
   };
   /** One change at a time. The old verdict goes at once, because it says nothing about the new files. */
   const change = (next: () => Item[] | Promise<Item[]>): void => {

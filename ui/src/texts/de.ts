@@ -48,6 +48,7 @@ export const checker: ProofTexts = {
   },
   foreign: 'Fremd: Das kam von außerhalb von wizefs, und niemand steht dafür ein',
   recovered: 'Das wurde nach einem Absturz gefunden, und wizefs hat nicht alles davon entstehen sehen',
+  notEncrypted: 'Im Nachweis geht es um keine verschlüsselte Datei. Beginnen Sie neu, ohne die Datei, die ihn öffnet.',
   accepted: 'Das kam von außerhalb von wizefs, und der Besitzer hat es bestätigt',
   encryptedName: '(verschlüsselter Name)',
   fact: (op, path) => `${path}: ${op}`,
@@ -148,6 +149,7 @@ export const de: Texts = {
   files: (count, shown) => `${shown} ${one(count, 'Datei', 'Dateien')}`,
   entries: (count, shown) => `${shown} ${one(count, 'Eintrag', 'Einträge')}`,
   connected: 'Andere Programme finden ihn unter',
+  workThere: 'Arbeiten Sie nur dort. Nicht aufgezeichnet werden Änderungen in',
   notConnected: 'Keine Aufzeichnung: Andere Programme können ihn erst nutzen, wenn er verbunden ist',
   notRecording: 'Keine Aufzeichnung',
   whyNotRecording: {
@@ -353,7 +355,8 @@ export const de: Texts = {
       'Das Protokoll setzt diesen Prüfpunkt nicht fort. Es fehlen Einträge, die Geschichte wurde also zurückgesetzt. Bewahren Sie den Prüfpunkt auf, denn er beweist das.',
     otherLog:
       'Dieser Prüfpunkt gehört zu einem anderen Protokoll. Wenn er hier erstellt wurde, wurde die ganze Geschichte ersetzt.',
-    altered: 'Dieser Prüfpunkt wurde nach dem Unterschreiben verändert. Er sagt deshalb nichts über das Protokoll.',
+    altered:
+      'Dieser Prüfpunkt wurde nach dem Unterschreiben verändert, oder die Unterschrift dieses Protokolls fehlt. Er sagt deshalb nichts über das Protokoll.',
     notCheckpoint: 'Diese Datei ist kein Prüfpunkt, oder sie ist abgeschnitten.',
   },
 

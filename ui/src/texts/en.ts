@@ -46,6 +46,7 @@ export const checker = {
   },
   foreign: 'Foreign: this came from outside wizefs, and nobody vouches for it',
   recovered: 'This was found after a crash, and wizefs has not seen all of it being written',
+  notEncrypted: 'The proof is not about an encrypted file. Start over without the file that opens it.',
   accepted: 'This came from outside wizefs, and the owner has accepted it',
   encryptedName: 'an encrypted name',
   fact: (op: string, path: string) => `${path}: ${op}`,
@@ -145,6 +146,7 @@ export const en = {
   files: (count: number, shown: string) => `${shown} ${one(count, 'file', 'files')}`,
   entries: (count: number, shown: string) => `${shown} ${one(count, 'entry', 'entries')}`,
   connected: 'Other programs find it at',
+  workThere: 'Work only there. Changes are not recorded if you make them in',
   notConnected: 'Not recording: other programs cannot use it until it is connected',
   notRecording: 'Not recording',
   whyNotRecording: {
@@ -344,7 +346,8 @@ export const en = {
     shorter:
       'The ledger does not continue this checkpoint. Entries are missing, so the history was set back. Keep the checkpoint, because it proves that.',
     otherLog: 'This checkpoint is of another ledger. If it was made here, the whole history was replaced.',
-    altered: 'This checkpoint was changed after it was signed, so it says nothing about the ledger.',
+    altered:
+      'This checkpoint was changed after it was signed, or has no signature of this ledger. So it says nothing about the ledger.',
     notCheckpoint: 'This file is not a checkpoint, or is cut off.',
   },
 

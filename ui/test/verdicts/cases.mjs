@@ -96,6 +96,8 @@ export const ofDamage = (kinds) => {
     ['state of another absence', 'removal with state', { state: kinds['never there'].texts.proof }],
     ['changed ownership', 'ownership', { proof: altered(kinds.ownership.texts.proof, ' value ', 60) }],
     ['changed page', 'page', { proof: altered(kinds.page.texts.proof, '\nextra ', 300) }],
+    ['opening for a plain file', 'file', { open }, 'uncompared'],
+    ['only the state is left', 'file with state', { proof: undefined }, 'match'],
     ['cut opening', 'encrypted file', { open: open.slice(0, -5) }],
     ['another opening', 'encrypted file', { open: altered(open, '\n', 3) }, 'differs'],
   ];

@@ -2,6 +2,7 @@
 //
 // A kind has `texts` (proof, state, open), the verifier `key` of its log, a `right` file, and `verdicts` for the right file, a wrong
 // one, and none. A file is its content, `{ link }` or `{ folder }`. `needs` names what a verifier must support to see the right one.
+// `fileName` is the name under which the file is given.
 import {
   appendFileSync,
   chmodSync,
@@ -39,6 +40,7 @@ const ABSENCE = ['differs', 'differs', 'match'];
 const NO_CONTENT = ['uncompared', 'uncompared', 'uncompared'];
 const OTHER_CONTENT = ['differs', 'differs', 'missing'];
 export const INVALID = ['invalid', 'invalid', 'invalid'];
+const OLD_NAME = { fileName: 'renamed', verdicts: ['uncompared', 'uncompared', 'match'], needs: 'names' };
 const FOLDER = { right: { folder: true }, verdicts: CONTENT, needs: 'links and folders' };
 
 /** Make things happen in a node. */
@@ -49,7 +51,7 @@ const live = (node) => {
   node.run('create', 'docs', '--mount');
   node.run('create', 'safe', '--encrypt', '--passfile', 'pass', '--mount');
   node.run('witness', '-o', 'kept');
-  for (const name of ['file', 'foreign', 'accepted', 'removed', 'erased', 'renamed', 'implied/a', 'again'])
+  for (const name of ['file', 'foreign', 'accepted', 'removed', 'erased', 'renamed', 'implied/a', 'again', 'same'])
     store(`docs/${name}`);
   store('docs/empty', '');
   store('safe/file');
@@ -62,6 +64,7 @@ const live = (node) => {
   for (const name of ['foreign', 'again']) chmodSync(at(name), 0o400);
   renameSync(at('renamed'), at('new name'));
   renameSync(at('moved'), at('new place'));
+  renameSync(at('same'), at('implied/same'));
   rmdirSync(at('gone'));
   node.run('remove', 'removed', 'docs');
   node.run('forget', '--yes', node.json('remove', 'erased', 'docs').txid);
@@ -124,8 +127,11 @@ export const madeKinds = async (browser, node) => {
     folder: { ...proof('docs/folder'), ...FOLDER },
     'implied folder': { ...proof('docs/implied', '--state'), ...FOLDER },
     'moved folder with state': { ...proof('docs/new place', '--state'), ...FOLDER },
-    rename: { ...proof('docs/renamed'), verdicts: ['uncompared', 'uncompared', 'match'] },
-    'rename, given a folder': { ...proof('docs/renamed'), ...FOLDER, verdicts: ['uncompared', 'uncompared', 'match'] },
+    rename: { ...proof('docs/renamed'), ...OLD_NAME },
+    'rename, under another name': { ...proof('docs/renamed'), verdicts: NO_CONTENT },
+    'move that keeps the name': { ...proof('docs/same'), fileName: 'same', verdicts: NO_CONTENT },
+    'moved folder': { ...proof('docs/new place'), ...FOLDER, fileName: 'new place', verdicts: NO_CONTENT },
+    'rename, given a folder': { ...proof('docs/renamed'), ...FOLDER, ...OLD_NAME },
     'rename with state': { ...proof('docs/renamed', '--state'), verdicts: ABSENCE },
     removal: { ...proof('docs/removed'), verdicts: ABSENCE },
     'removal with state': { ...proof('docs/removed', '--state'), verdicts: ABSENCE },
@@ -200,7 +206,7 @@ export const forgedKinds = () => {
     'open file': oddPut({ evidence: 2 }),
     'open encrypted file': oddPut({ evidence: 2, kind: 2 }),
     'state of an open file': { texts: { proof: stateProofOf(stateOf(RIGHT, { evidence: 2 })) }, verdicts: NO_CONTENT },
-    'recovered file': oddPut({}, { cause: 3 }, CONTENT),
+    'recovered file': { ...oddPut({}, { cause: 3 }, CONTENT), isRecovered: true },
     'name that is not UTF-8': oddPut({}, { path: Buffer.of(0xff, 0x1b) }, CONTENT),
     'file with another size': oddPut({ size: 1 }, {}, OTHER_CONTENT),
     'file with another BLAKE3': oddPut({ first: WRONG }, {}, OTHER_CONTENT),

@@ -9,9 +9,9 @@ import { open, program } from '../node.mjs';
 const NAMES = { proof: 'p', state: 'p.state', open: 'p.open', policy: 'keys', slice: 'p.slice' };
 
 /** Write the files of a case into a new folder. Returns their paths. That of the file may lead to nothing. */
-export const laidOut = (home, { texts, slice, file }) => {
+export const laidOut = (home, { texts, slice, file, fileName = 'given' }) => {
   const folder = mkdtempSync(join(home, 'case-'));
-  const paths = { file: join(folder, 'given') };
+  const paths = { file: join(folder, fileName) };
   for (const [part, content] of Object.entries({ ...texts, slice })) {
     if (content !== undefined) writeFileSync((paths[part] = join(folder, NAMES[part])), content);
   }
@@ -24,10 +24,14 @@ export const laidOut = (home, { texts, slice, file }) => {
   return paths;
 };
 
+/** A state proof alone is found under the name of its proof. */
+const proofIn = ({ proof, state }) => proof ?? state.replace(/\.state$/, '');
+
 /** What a text for people says beside its verdict. */
 const warnings = (text) => ({
   hasTick: text.includes('✓'),
   isForeign: text.includes('from outside wizefs'),
+  isRecovered: text.includes('after a crash'),
   hidesClock: /\d\d:\d\d:\d\d/.test(text) && !text.includes("owner's clock"),
 });
 
@@ -41,7 +45,7 @@ const COMMAND_FAILURES = [
 ];
 
 const byCommand = (node, { range, paths }) => {
-  const options = Object.entries({ proof: paths.proof, policy: paths.policy, open: paths.open, range });
+  const options = Object.entries({ proof: proofIn(paths), policy: paths.policy, open: paths.open, range });
   const words = options.flatMap(([name, value]) => (value ? [`--${name}`, value] : []));
   const env = { ...node.env, WIZEFS_ROOT: join(node.home, 'no root') };
   const { status, stdout, stderr } = spawnSync(program, ['verify', paths.file, ...words], { env, encoding: 'utf8' });
@@ -63,7 +67,7 @@ const byPython = (cases) => {
     ...(paths.open ? ['--open', paths.open] : []),
     paths.policy ?? '-',
     paths.file,
-    paths.proof,
+    proofIn(paths),
   ]);
   const script = 'import json, sys, proof_checker\nfor words in json.load(sys.stdin): proof_checker.main(words)';
   const cwd = fileURLToPath(new URL('../../../tests/it', import.meta.url));
@@ -78,6 +82,7 @@ const byPython = (cases) => {
         signer,
         hasTick: verdict === 'match',
         isForeign: cause === 'foreign' || op === 'accept',
+        isRecovered: cause === 'recovered',
         hidesClock: false,
       };
     });
@@ -121,7 +126,7 @@ export const verifiers = (browser, node) => [
   { name: 'Python checker', lacks: ['slices'], answer: byPython },
   {
     name: 'page',
-    lacks: ['slices', 'links and folders'],
+    lacks: ['slices', 'links and folders', 'names'],
     answer: async (cases) => {
       const page = await checkerPage(browser, node);
       const answers = [];
