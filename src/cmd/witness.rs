@@ -8,7 +8,7 @@ use crate::error::{Error, Kind, Result};
 use crate::text_file;
 use axum::http::Method;
 use std::path::{Path, PathBuf};
-use wizefs_ledger::{Checkpoint, ConsistencyFile, Policy, Vkey};
+use wizefs_ledger::{Checkpoint, ConsistencyFile, Policy, Trust, Vkey};
 
 /// Save a checkpoint, so that a rewritten history can be detected.
 #[derive(Debug, clap::Args)]
@@ -42,7 +42,7 @@ fn witness(context: &Context, args: &Args, client: &Client) -> Result<()> {
     let note = match old.as_ref().zip(kept.as_deref()) {
         None => String::from_utf8_lossy(&client.text("/log/checkpoint")?).into_owned(),
         Some((old, kept)) => extended(client, old).map_err(|error| match error.kind {
-            Kind::LedgerDamaged if is_altered(client, kept) => altered(),
+            Kind::LedgerDamaged if is_altered(client, old, kept) => altered(),
             _ => error,
         })?,
     };
@@ -83,14 +83,16 @@ fn kept(path: &Path) -> Result<Option<String>> {
     }
 }
 
-/// Whether a checkpoint has a signature of this log's key that is not valid. Then it says nothing about the history.
-fn is_altered(client: &Client, kept: &str) -> bool {
+/// Whether a checkpoint names this log, but has no valid signature of its key. Then it says nothing about the history.
+fn is_altered(client: &Client, old: &Checkpoint, kept: &str) -> bool {
     let key = client.get::<api::Status>("/v1/status").ok().and_then(|status| Vkey::parse(&status.ledger.vkey));
-    key.is_some_and(|key| Policy::of_logs(vec![key]).judge(kept).is_err())
+    key.is_some_and(|key| {
+        key.name == old.origin && !matches!(Policy::of_logs(vec![key]).judge(kept), Ok(Trust::Trusted(_)))
+    })
 }
 
 fn altered() -> Error {
-    let text = "the saved checkpoint was changed after it was signed, so it says nothing about the history";
+    let text = "the saved checkpoint was changed after it was signed, or this log has not signed it, so it says nothing about the history";
     Error::new(Kind::Damaged, text).hint("use another copy of it, or choose another name")
 }
 

@@ -147,9 +147,13 @@ fn a_checkpoint_is_renewed_however_it_was_saved_and_an_altered_one_accuses_nobod
         assert_eq!(fs::read_to_string(&path).unwrap(), note);
     }
     let size = format!("\n{}\n", note.lines().nth(1).unwrap());
+    let (start, signature) = note.rsplit_once(' ').unwrap();
+    let other_key_id = format!("{start} {}{}", if signature.starts_with('A') { 'B' } else { 'A' }, &signature[1..]);
     for other in ["\n1\n", "\n999\n"] {
-        fs::write(&path, note.replace(&size, other)).unwrap();
-        assert_eq!(root.run("witness -o kept --json").expect(26).error().1, "damaged");
+        for note in [&note, &other_key_id] {
+            fs::write(&path, note.replace(&size, other)).unwrap();
+            assert_eq!(root.run("witness -o kept --json").expect(26).error().1, "damaged");
+        }
     }
 }
 

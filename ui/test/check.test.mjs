@@ -170,6 +170,11 @@ test('each file has a row of its own, and none is left out', async (t) => {
   // A bare key does not weaken a policy.
   const strict = node.file('policy', `log ${readFileSync(key)}\nwitness a ${witnessKey('a')}\nquorum a\n`);
   await expect([files[0], proofs[0], key, strict], [/^match too-few-witnesses/]);
+  // A policy that a proof names gives no trust, but keeps its quorum.
+  const named = node.file('policy.tlog-proof', readFileSync(proofs[1]));
+  await expect([files[0], proofs[0], key, strict, named], [/^differs too-few-witnesses/, /^match too-few-witnesses/]);
+  assert.equal(await page.getByText(/You trust.*policy/).count(), 0);
+  await expect([files[0], proofs[0], key], [/^match trusted/]);
   // The next pair is added to the last one.
   assert.deepEqual(
     (await rowsAfter(page, [proofs[1], files[1]])).map(({ verdict }) => verdict),
@@ -230,8 +235,10 @@ test('a kept checkpoint is read in each saved form, and a changed history is nam
   }
   assert.deepEqual(await look(page, 'checkpoint-missing'), []);
   await expect(first.replace(/\n\d+\n/, '\n2\n'), 'was changed after it was signed');
-  await expect(readFileSync(at('foreign')), 'of another ledger');
   await expect('a letter', 'not a checkpoint');
+  const otherKeyId = (_, start, id) => `${start}${id === 'AAAA' ? 'BBBB' : 'AAAA'}`;
+  await expect(first.replace(/\n\d+\n/, '\n2\n').replace(/(\u2014 \S+ )(.{4})/, otherKeyId), 'has no signature');
+  await expect(readFileSync(at('foreign')), 'of another ledger');
   for (const name of ['b', 'c']) node.run('put', node.file(name, name), 'case');
   node.run('sync');
   await expect(readFileSync(at('second')), 'The history was rewritten');

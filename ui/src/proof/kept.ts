@@ -23,7 +23,7 @@ const unlessRefused = <T>(read: () => T): T | null => {
 const accusation = (old: Head, vkey: string, verdict: 'shorter' | 'rewritten'): Kept => {
   const policy = policyOf(vkey);
   if (policy.logs[0]?.name !== old.origin) return { verdict: 'otherLog' };
-  return { verdict: unlessRefused(() => signerOf(policy, old)) ? verdict : 'altered' };
+  return { verdict: unlessRefused(() => signerOf(policy, old)) === 'trusted' ? verdict : 'altered' };
 };
 
 /** `since` asks the node for the proof of growth. It returns null if the log has fewer entries. */
