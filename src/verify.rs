@@ -8,7 +8,7 @@ mod kept;
 mod recorded;
 mod repair;
 
-pub(crate) use changes::{look_for_changes, review};
+pub(crate) use changes::{accept_reviewed, look_for_changes, review};
 pub(crate) use kept::check_due;
 pub use kept::{begin, run_alone};
 pub use repair::repair;
@@ -81,10 +81,7 @@ pub fn run(
         let used = bucket.fs()?;
         // Of an encrypted bucket, what is stored is compared: the ledger has stored paths and hashes.
         let fs = used.stored();
-        let stored = match &*used {
-            AnyBucket::Sealed(encrypted) => encrypted.place_on_disk(&path).map_err(errors::fs)?,
-            _ => path.clone(),
-        };
+        let stored = place_on_disk(&used, &path)?;
         fs.drain().map_err(errors::fs)?;
         let (emit, reported_at) = (&mut emit, &mut reported_at);
         let mut check = Check { node, bucket: &bucket, fs: &fs, detail, reported_at, emit, summary: &mut summary };
@@ -108,6 +105,13 @@ pub fn run(
     // At the end, it makes no difference whether the reader is still there.
     let _ended = emit(&VerifyLine::Summary(summary));
     locked.filter(|_| !bad).map_or(Ok(()), Err)
+}
+
+fn place_on_disk(fs: &AnyBucket, path: &BucketPath) -> Result<BucketPath> {
+    match fs {
+        AnyBucket::Sealed(encrypted) => encrypted.place_on_disk(path).map_err(errors::fs),
+        _ => Ok(path.clone()),
+    }
 }
 
 struct Check<'a> {

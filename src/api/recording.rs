@@ -71,6 +71,18 @@ pub(crate) struct BucketsReply {
     /// What imports without a client have left out since the node started; absent if nothing.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) not_imported: Vec<NotImported>,
+    /// Adopted folders that are mounted at another place; absent if there is none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) mounted_elsewhere: Vec<MountedElsewhere>,
+}
+
+/// An adopted folder that is not mounted over itself. Only changes at its mountpoint are recorded.
+#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct MountedElsewhere {
+    /// The bucket.
+    pub(crate) bucket: BucketName,
+    /// The folder itself.
+    pub(crate) folder: String,
 }
 
 /// What an import could not read.
@@ -122,8 +134,19 @@ pub(crate) enum ChangeKind {
 /// Paths whose present state their owner accepts.
 #[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
 pub(crate) struct AcceptRequest {
-    /// The paths. If they take several requests, send the removed ones first and the new ones last.
-    pub(crate) paths: Vec<WirePath>,
+    /// The paths. If they take several requests, send the removed ones first, each folder after its contents, and the new ones last.
+    pub(crate) paths: Vec<ReviewedPath>,
+}
+
+/// A path to accept.
+#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct ReviewedPath {
+    /// The path.
+    #[serde(flatten)]
+    pub(crate) path: WirePath,
+    /// What its owner was shown. The path is checked again, and is left if that finds something else.
+    #[serde(default)]
+    pub(crate) change: Option<ChangeKind>,
 }
 
 /// The reply to [`AcceptRequest`].

@@ -1,7 +1,7 @@
 //! `wizefs accept`.
 
 use super::{Context, complete, standing};
-use crate::api::{self, AcceptRequest, Accepted, ChangeKind, Changed, ForeignChange, Review, Unread};
+use crate::api::{self, AcceptRequest, Accepted, ChangeKind, Changed, ForeignChange, Review, ReviewedPath, Unread};
 use crate::client::{segment, segments};
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, Target, escape};
@@ -13,6 +13,8 @@ use wizefs_fs::BucketPath;
 
 /// The most bytes of paths in one request.
 const REQUEST_BYTES: usize = 64 << 10;
+/// What a request needs for a path, besides the path itself.
+const ENTRY_BYTES: usize = 32;
 
 /// Sign a foreign state as your own.
 #[derive(Debug, clap::Args)]
@@ -80,6 +82,9 @@ fn accept_all(context: &Context, args: &Args, bucket: &BucketName, path: &Bucket
     }
     let (damaged, mut edits): (Vec<_>, Vec<_>) = changes.iter().partition(|one| one.change == ChangeKind::Damaged);
     edits.sort_by_key(|one| (one.change != ChangeKind::Removed, one.change == ChangeKind::New));
+    // The removal of a folder takes its contents along, so they must not come in a later request.
+    let removed = edits.partition_point(|one| one.change == ChangeKind::Removed);
+    edits[..removed].reverse();
     let question = format!("sign {} as yours?", count(edits.len() as u64, "change"));
     if asks && !edits.is_empty() && !out.confirm(&question)? {
         return Err(Error::new(Kind::Failed, "nothing was accepted"));
@@ -122,11 +127,12 @@ fn line(bucket: &BucketName, one: &ForeignChange) -> String {
 
 /// Accept the changes. Returns how many were accepted, and the others.
 fn send(context: &Context, uri: &str, changes: &[&ForeignChange]) -> Result<(u64, Vec<Unread>)> {
-    let longest = changes.iter().map(|one| one.path.text().len()).max().unwrap_or_default();
+    let longest = changes.iter().map(|one| one.path.text().len() + ENTRY_BYTES).max().unwrap_or(1);
     let (mut accepted, mut left) = (0, Vec::new());
     context.with_node(|client| {
-        for part in changes.chunks(REQUEST_BYTES.div_ceil(longest.max(1))) {
-            let request = AcceptRequest { paths: part.iter().map(|one| one.path.clone()).collect() };
+        for part in changes.chunks(REQUEST_BYTES.div_ceil(longest)) {
+            let paths = part.iter().map(|one| ReviewedPath { path: one.path.clone(), change: Some(one.change) });
+            let request = AcceptRequest { paths: paths.collect() };
             let reply: Accepted = client.call(Method::POST, &format!("{uri}/accept"), Some(&request))?;
             accepted += reply.accepted;
             left.extend(reply.left);

@@ -42,7 +42,12 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
             Some(root) => {
                 context.out.warn(&format!("there is no root folder {}", root.display()));
                 let list = Buckets { v: api::V, buckets: Vec::new() };
-                BucketsReply { list, not_recording: Vec::new(), not_imported: Vec::new() }
+                BucketsReply {
+                    list,
+                    not_recording: Vec::new(),
+                    not_imported: Vec::new(),
+                    mounted_elsewhere: Vec::new(),
+                }
             }
         };
         if context.out.json {

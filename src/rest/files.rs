@@ -7,7 +7,7 @@ use crate::http::openapi::{About, Changes, Routes, about};
 use crate::http::ranges::conditions;
 use crate::http::{answer, body, bucket_at, content, rest_of};
 use crate::name::{BucketName, bucket_path};
-use crate::node::{Foreign, ListQuery, Node, Restore};
+use crate::node::{ListQuery, Node, Restore};
 use crate::verify;
 use axum::body::Body;
 use axum::extract::State;
@@ -211,7 +211,7 @@ async fn accept(State(node): State<Arc<Node>>, uri: Uri) -> Response {
 }
 
 async fn accept_many(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response {
-    answer(move || Foreign::of(&node, &bucket_at(&uri, 2)?)?.accept(sent.json::<api::AcceptRequest>()?.paths)).await
+    answer(move || verify::accept_reviewed(&node, &bucket_at(&uri, 2)?, sent.json::<api::AcceptRequest>()?.paths)).await
 }
 
 async fn restore(State(node): State<Arc<Node>>, uri: Uri, headers: HeaderMap, content: Body) -> Response {

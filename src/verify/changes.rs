@@ -1,13 +1,14 @@
 //! Finds what has changed in a folder while it was not recording.
 
-use super::{Tell, kept, run};
-use crate::api;
+use super::{Check, Tell, kept, place_on_disk, run};
+use crate::api::{self, ChangeKind, ReviewedPath, Unread, VerifyLine, VerifySummary};
 use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
-use crate::node::{AtStart, Foreign, Node};
+use crate::name::{BucketName, bucket_path};
+use crate::node::{AtStart, Finished, Foreign, Node, errors};
 use std::ops::ControlFlow;
 use std::sync::Arc;
-use wizefs_fs::BucketPath;
+use std::time::Instant;
+use wizefs_fs::{AnyBucket, BucketPath};
 
 /// After an adopted folder that is wanted at each start was mounted, look in a thread of its own whether anything in it was touched.
 /// Only then is it checked, because that reads every byte.
@@ -45,6 +46,69 @@ pub(crate) fn review(node: &Node, name: &BucketName, path: &BucketPath, check: b
     } else {
         node.findings(name).below(path)
     })
+}
+
+/// Accept paths, but leave those that are no longer as their owner has seen them. That list may be days old.
+///
+/// # Errors
+/// As [`Foreign::accept`].
+pub(crate) fn accept_reviewed(node: &Node, name: &BucketName, paths: Vec<ReviewedPath>) -> Result<api::Accepted> {
+    let foreign = Foreign::of(node, name)?;
+    let (mut same, mut left) = (Vec::new(), Vec::new());
+    for ReviewedPath { path, change } in paths {
+        let expect = |seen| expect_as_seen(node, name, &bucket_path(&path.bytes())?, seen);
+        match change.map_or(Ok(()), expect) {
+            Ok(()) => same.push(path),
+            Err(error) => left.push(Unread { path, problem: error.message }),
+        }
+    }
+    let mut reply = foreign.accept(same)?;
+    reply.ok &= left.is_empty();
+    reply.left.append(&mut left);
+    Ok(reply)
+}
+
+/// Refuse a path with another kind of change, and keep what is there now for the next review.
+fn expect_as_seen(node: &Node, name: &BucketName, path: &BucketPath, seen: ChangeKind) -> Result<()> {
+    let now = Foreign::of(node, name)?.review(own_differences(node, name, path)?)?;
+    // In an encrypted bucket, a path in a stray folder is found only after that folder was accepted.
+    let may_be_in_stray = seen == ChangeKind::New
+        && now.changes.is_empty()
+        && matches!(*node.stored_bucket(name)?.fs()?, AnyBucket::Sealed(_));
+    if may_be_in_stray || now.changes.iter().any(|one| one.change == seen) {
+        return Ok(());
+    }
+    match differences(node, name, path, &mut |_| Ok(())) {
+        Err(error) if error.kind == Kind::FileMissing => {
+            let time = jiff::Timestamp::now().to_string();
+            node.keep_findings(Finished { bucket: name, path, time, files: 0, findings: Vec::new() });
+        }
+        checked => drop(checked?),
+    }
+    Err(Error::new(Kind::Failed, format!("{name}/{path} is no longer as it was listed, so look at it again")))
+}
+
+/// Compare a path with the ledger, but not the contents of a folder. The result is not kept.
+fn own_differences(node: &Node, name: &BucketName, path: &BucketPath) -> Result<Vec<api::Finding>> {
+    let (time, mut findings) = (jiff::Timestamp::now().to_string(), Vec::new());
+    let bucket = node.stored_bucket(name)?;
+    let used = bucket.fs()?;
+    let stored = place_on_disk(&used, path)?;
+    let mut check = Check {
+        node,
+        bucket: &bucket,
+        fs: &used.stored(),
+        detail: Tell::default(),
+        reported_at: &mut Instant::now(),
+        emit: &mut |line: &VerifyLine| {
+            findings.extend(kept::finding(line, &time));
+            ControlFlow::Continue(())
+        },
+        summary: &mut VerifySummary::default(),
+    };
+    let (entry, found) = (check.entry(&stored)?, check.fs.inspect(&stored).map_err(errors::fs)?);
+    let _has_contents = check.path(&stored, entry, found)?;
+    Ok(findings)
 }
 
 /// Compare a path with the ledger, and return all differences. `seen` gets each one before anything is done about it.

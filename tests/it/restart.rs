@@ -80,6 +80,7 @@ fn a_bucket_leaves_the_list_when_it_is_asked_to_or_deleted() {
     assert!(root.run("unmount stays").expect(0).stderr.contains("--not-at-start"));
     root.run("unmount leaves").expect(0);
     root.run("unmount leaves --not-at-start").expect(0);
+    assert!(!root.path("buckets/leaves/mount.json").exists());
     root.run("delete deleted --unmount").expect(0);
     root.run("create deleted").expect(0);
     root.run("stop").expect(0);
@@ -235,6 +236,38 @@ fn changes_of_the_meantime_are_found_and_accepted_together_but_damage_is_not() {
     assert_eq!(root.run("accept work --all --json").expect(0).json()["changes"], json!([]));
     expect_recording(&root, "work", &work, "new/deep/d");
     root.run("stop").expect(0);
+}
+
+// docs: SEMANTICS#foreign-content
+#[test]
+fn only_what_was_reviewed_is_accepted() {
+    let root = TestRoot::new();
+    let work = folder(&root);
+    root.run("create work --from cases/work").expect(0);
+    shell(&work, "rm -r a old; chmod 400 b; echo more >> c; echo new > brief");
+    let rest = Service::start(root);
+    let ask = |method, tail: &str, body: &str| -> Value {
+        serde_json::from_str(&rest.ask(method, &format!("/v1/buckets/work/{tail}"), "", body).1).unwrap()
+    };
+    let accept = |paths: &Value| ask("POST", "accept", &json!({ "paths": paths }).to_string());
+    let seen = ask("GET", "changes?check=true", "");
+    // The contents of a removed folder may come in an earlier request than the folder.
+    let (last, earlier) = seen["changes"].as_array().unwrap().split_last().unwrap();
+    assert_eq!(last["path"], "old/deep/d");
+    assert_eq!(accept(&json!([last]))["accepted"], 1);
+    shell(&work, "echo wrong > a; rm brief; chmod 600 b; printf x > b; chmod 400 b; touch -d 2020-01-01 b");
+    let reply = accept(&json!(earlier));
+    let left: Vec<&Value> = reply["left"].as_array().unwrap().iter().map(|one| &one["path"]).collect();
+    assert_eq!(json!([reply["ok"], reply["accepted"], left]), json!([false, 3, ["a", "b", "brief"]]));
+    for path in ["work/a", "work/b"] {
+        assert_eq!(last_change(&rest.root, path), "put import");
+    }
+    let now = json!([{"path": "a", "change": "changed"}, {"path": "b", "change": "damaged"}]);
+    assert_eq!(ask("GET", "changes", "")["changes"], now);
+    assert_eq!(accept(&now)["accepted"], 2);
+    rest.root.run("verify work").expect(0);
+    let reply = accept(&json!([{"path": "typo"}, {"path": "other", "change": "removed"}]));
+    assert_eq!(json!([reply["ok"], reply["accepted"]]), json!([false, 0]));
 }
 
 #[test]

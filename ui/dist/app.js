@@ -4530,7 +4530,10 @@ var MOST4 = 1e3;
 var ORDER = ["removed", "changed", "new"];
 var accept = async (bucket, changes) => {
   const left2 = [];
-  const paths = changes.toSorted((a5, b3) => ORDER.indexOf(a5.change) - ORDER.indexOf(b3.change));
+  const removed = changes.filter(({ change: change2 }) => change2 === "removed").toReversed();
+  const paths = [...removed, ...changes.filter(({ change: change2 }) => change2 !== "removed")].toSorted(
+    (a5, b3) => ORDER.indexOf(a5.change) - ORDER.indexOf(b3.change)
+  );
   for (let from = 0; from < paths.length; from += MOST4) {
     const reply2 = await post(`/v1/buckets/${bucket}/accept`, { paths: paths.slice(from, from + MOST4) });
     left2.push(...reply2.left.map(({ problem }) => safe(problem)));
@@ -4660,6 +4663,7 @@ var Folders = () => {
         bucket,
         stopped: data.not_recording?.find((one) => one.bucket === bucket.origin),
         left: data.not_imported?.find((one) => one.bucket === bucket.origin),
+        bypass: data.mounted_elsewhere?.find((one) => one.bucket === bucket.origin)?.folder,
         reload
       },
       bucket.origin
@@ -4699,7 +4703,7 @@ var FolderState = ({ bucket, isRecording }) => {
     /* @__PURE__ */ a4("small", { children: /* @__PURE__ */ a4(Time, { of: time }) })
   ] });
 };
-var Card2 = ({ bucket, stopped, left: left2, reload }) => {
+var Card2 = ({ bucket, stopped, left: left2, bypass, reload }) => {
   const { busy, failure, run } = useWork();
   const [deletes, setDeletes] = s2(false);
   const [changes, setChanges] = s2(false);
@@ -4711,7 +4715,7 @@ var Card2 = ({ bucket, stopped, left: left2, reload }) => {
   const goOn2 = (key = {}) => post("/v1/buckets?detached=true&mount=true", { origin, from: importing?.from, ...key });
   const open = importing ? { open: (passphrase) => goOn2({ passphrase: inBase64(passphrase) }) } : {};
   return /* @__PURE__ */ a4("li", { class: "card", children: [
-    /* @__PURE__ */ a4(Description, { bucket, stopped, left: left2 }),
+    /* @__PURE__ */ a4(Description, { bucket, stopped, left: left2, bypass }),
     /* @__PURE__ */ a4(Trouble, { failure }),
     /* @__PURE__ */ a4("div", { class: "row", children: [
       /* @__PURE__ */ a4(FindingsLink, { bucket }),
@@ -4731,7 +4735,7 @@ var Card2 = ({ bucket, stopped, left: left2, reload }) => {
     deletes && /* @__PURE__ */ a4(Delete, { bucket, close: () => setDeletes(false), done: reload })
   ] });
 };
-var Description = ({ bucket, stopped, left: left2 }) => {
+var Description = ({ bucket, stopped, left: left2, bypass }) => {
   const { origin, kind, state, mountpoint } = bucket;
   const isRecording = state === "mounted" || kind === "zip" || !!bucket.home;
   return /* @__PURE__ */ a4($, { children: [
@@ -4756,6 +4760,11 @@ var Description = ({ bucket, stopped, left: left2 }) => {
       t4.connected,
       " ",
       /* @__PURE__ */ a4("code", { children: safe(mountpoint ?? "") })
+    ] }),
+    bypass && /* @__PURE__ */ a4("p", { class: "where", children: [
+      /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.workThere }),
+      " ",
+      /* @__PURE__ */ a4("code", { children: safe(bypass) })
     ] }),
     !isRecording && !stopped && !bucket.locked && !bucket.importing && /* @__PURE__ */ a4("p", { class: "where", children: t4.notConnected })
   ] });

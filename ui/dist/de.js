@@ -182,6 +182,7 @@ var checker = {
   },
   foreign: "Fremd: Das kam von außerhalb von wizefs, und niemand steht dafür ein",
   recovered: "Das wurde nach einem Absturz gefunden, und wizefs hat nicht alles davon entstehen sehen",
+  notEncrypted: "Im Nachweis geht es um keine verschlüsselte Datei. Beginnen Sie neu, ohne die Datei, die ihn öffnet.",
   accepted: "Das kam von außerhalb von wizefs, und der Besitzer hat es bestätigt",
   encryptedName: "(verschlüsselter Name)",
   fact: (op, path) => `${path}: ${op}`,
@@ -272,6 +273,7 @@ var de = {
   files: (count, shown) => `${shown} ${one(count, "Datei", "Dateien")}`,
   entries: (count, shown) => `${shown} ${one(count, "Eintrag", "Einträge")}`,
   connected: "Andere Programme finden ihn unter",
+  workThere: "Arbeiten Sie nur dort. Nicht aufgezeichnet werden Änderungen in",
   notConnected: "Keine Aufzeichnung: Andere Programme können ihn erst nutzen, wenn er verbunden ist",
   notRecording: "Keine Aufzeichnung",
   whyNotRecording: {
@@ -442,7 +444,7 @@ var de = {
     rewritten: "Das Protokoll setzt diesen Prüfpunkt nicht fort. Die Geschichte wurde umgeschrieben. Bewahren Sie den Prüfpunkt auf, denn er beweist das.",
     shorter: "Das Protokoll setzt diesen Prüfpunkt nicht fort. Es fehlen Einträge, die Geschichte wurde also zurückgesetzt. Bewahren Sie den Prüfpunkt auf, denn er beweist das.",
     otherLog: "Dieser Prüfpunkt gehört zu einem anderen Protokoll. Wenn er hier erstellt wurde, wurde die ganze Geschichte ersetzt.",
-    altered: "Dieser Prüfpunkt wurde nach dem Unterschreiben verändert. Er sagt deshalb nichts über das Protokoll.",
+    altered: "Dieser Prüfpunkt wurde nach dem Unterschreiben verändert, oder die Unterschrift dieses Protokolls fehlt. Er sagt deshalb nichts über das Protokoll.",
     notCheckpoint: "Diese Datei ist kein Prüfpunkt, oder sie ist abgeschnitten."
   },
   ops: {

@@ -179,6 +179,7 @@ var checker = {
   },
   foreign: "Foreign: this came from outside wizefs, and nobody vouches for it",
   recovered: "This was found after a crash, and wizefs has not seen all of it being written",
+  notEncrypted: "The proof is not about an encrypted file. Start over without the file that opens it.",
   accepted: "This came from outside wizefs, and the owner has accepted it",
   encryptedName: "an encrypted name",
   fact: (op, path) => `${path}: ${op}`,
@@ -269,6 +270,7 @@ var en = {
   files: (count, shown) => `${shown} ${one(count, "file", "files")}`,
   entries: (count, shown) => `${shown} ${one(count, "entry", "entries")}`,
   connected: "Other programs find it at",
+  workThere: "Work only there. Changes are not recorded if you make them in",
   notConnected: "Not recording: other programs cannot use it until it is connected",
   notRecording: "Not recording",
   whyNotRecording: {
@@ -439,7 +441,7 @@ var en = {
     rewritten: "The ledger does not continue this checkpoint. The history was rewritten. Keep the checkpoint, because it proves that.",
     shorter: "The ledger does not continue this checkpoint. Entries are missing, so the history was set back. Keep the checkpoint, because it proves that.",
     otherLog: "This checkpoint is of another ledger. If it was made here, the whole history was replaced.",
-    altered: "This checkpoint was changed after it was signed, so it says nothing about the ledger.",
+    altered: "This checkpoint was changed after it was signed, or has no signature of this ledger. So it says nothing about the ledger.",
     notCheckpoint: "This file is not a checkpoint, or is cut off."
   },
   ops: {

@@ -3987,7 +3987,7 @@ var unlessRefused = (read2) => {
 var accusation = (old, vkey, verdict) => {
   const policy = policyOf(vkey);
   if (policy.logs[0]?.name !== old.origin) return { verdict: "otherLog" };
-  return { verdict: unlessRefused(() => signerOf(policy, old)) ? verdict : "altered" };
+  return { verdict: unlessRefused(() => signerOf(policy, old)) === "trusted" ? verdict : "altered" };
 };
 var compareKept = async (saved, vkey, since) => {
   const old = unlessRefused(() => checkpoint(tidy(decode(saved))));
@@ -6254,12 +6254,14 @@ var isIt = async (subject, given, { salts, vouch }) => {
   for (const salt of kind === "encrypted" ? salts : []) if (await given.isCommitted(hashes.sha256, salt)) return true;
   return false;
 };
+var refusesOpening = ({ kind }) => !["encrypted", "token", "checkpoint"].includes(kind);
 var compare = async (subject, given, means) => {
   const { kind } = subject;
-  if (kind === "unknown" || kind === "exchanged" || "hashes" in subject && !subject.hashes) return "uncompared";
-  if (!given) return kind === "nothing" || kind === "moved" ? "match" : "missing";
+  if (["unknown", "exchanged", "moved"].includes(kind) || "hashes" in subject && !subject.hashes) return "uncompared";
+  if (means.salts.length > 0 && refusesOpening(subject)) return "uncompared";
+  if (!given) return kind === "nothing" ? "match" : "missing";
   if (await isIt(subject, given, means)) return "match";
-  return kind === "moved" || kind === "encrypted" && means.salts.length === 0 ? "uncompared" : "differs";
+  return kind === "encrypted" && means.salts.length === 0 ? "uncompared" : "differs";
 };
 
 // src/proof/evidence.ts
@@ -6331,9 +6333,9 @@ var withOpenings = (proofs, items) => {
   const openings = items.filter((item) => item.role === "opening");
   const loose = openings.filter(({ name }) => !proofs.some((proof) => name === `${nameOf(proof)}.open`));
   return proofs.map((proof) => {
-    if (proof.claim?.subject.kind !== "encrypted" || proof.salts.length > 0) return proof;
+    if (!proof.claim || proof.salts.length > 0) return proof;
     const named = openings.filter(({ name }) => name === `${nameOf(proof)}.open`);
-    const own = named.length > 0 ? named : loose;
+    const own = named.length > 0 || proof.claim.subject.kind !== "encrypted" ? named : loose;
     const salts = () => own.map((item) => saltOf("text" in item ? item.text : ""));
     return amended({ ...proof, items: [...proof.items, ...own] }, () => ({ salts: salts() }));
   });
@@ -6364,22 +6366,29 @@ var trustOf = (policies, head) => {
 var Evidence = class {
   policies;
   proofs;
+  /** Policies that are compared as files. They give no trust, but what they demand still counts. */
+  compared;
   #slices;
   #trusts = /* @__PURE__ */ new Map();
-  constructor(items) {
+  constructor(items, compared = []) {
+    this.compared = policiesIn(compared);
     this.#slices = items.filter(({ role }) => role === "slice").map(({ name }) => name);
     this.policies = policiesIn(items);
     this.proofs = proofsIn(items).map(
       (proof) => amended(proof, (claim) => {
-        this.#trusts.set(claim, trustOf(this.policies, claim.head));
+        this.#trusts.set(claim, this.#trustOf(claim.head));
         return {};
       })
     );
   }
+  #trustOf(head) {
+    const unmet = this.compared.filter(({ policy }) => !policy || signerOf(policy, head) === "too-few-witnesses");
+    return trustOf([...this.policies, ...unmet], head);
+  }
   async find(proof, file) {
     const { items, salts, claim } = proof;
     if (!claim) return { verdict: "invalid", items, why: proof.why };
-    const vouch = (head) => trustOf(this.policies, head);
+    const vouch = (head) => this.#trustOf(head);
     const found = await compare(claim.subject, file?.given ?? null, { salts, vouch });
     const verdict = found === "differs" && this.#slices.includes(`${items[0]?.name}.slice`) ? "uncompared" : found;
     return { verdict, items, claim, trust: this.#trusts.get(claim) ?? vouch(claim.head) };
@@ -6423,7 +6432,10 @@ var rowsOfFiles = async (evidence, files, used) => {
 };
 var check = async (given) => {
   const items = await withoutSubjects(given);
-  const evidence = new Evidence(items);
+  const evidence = new Evidence(
+    items,
+    given.filter((item) => !items.includes(item))
+  );
   const used = /* @__PURE__ */ new Set();
   const files = items.filter(({ role }) => role === "file");
   const rows = await rowsOfFiles(evidence, files, used);
@@ -6436,7 +6448,7 @@ var check = async (given) => {
     if (role === "slice" || role === "unreadable" || role === "opening" && !parts.has(file))
       rows.push({ file, lone: role });
   }
-  for (const trusted of evidence.policies) {
+  for (const trusted of [...evidence.policies, ...evidence.compared]) {
     if (!trusted.policy) rows.push({ file: trusted.item, lone: "badPolicy", line: trusted.line });
   }
   return rows;
@@ -6470,7 +6482,7 @@ var headline = (verdict, claim, file, { t, language }) => {
   switch (verdict) {
     case "match":
       if (file) return [ok(isLog ? t.continued(name, head.size.toLocaleString(language)) : t.matches(name))];
-      return recorded && !standing ? [ok(t.fact(t.ops[recorded.op], shown(recorded.from ?? recorded.path)))] : [];
+      return recorded && !standing ? [ok(t.fact(t.ops[recorded.op], shown(recorded.path)))] : [];
     case "differs":
       if (isFile) return [bad(isLog ? t.notContinued(name) : t.other(name))];
       return [bad(t.otherKind(name)), plain(limit)];
@@ -6524,6 +6536,8 @@ var ofFinding = (finding, file, words) => {
   const { verdict, claim, trust } = finding;
   const isMatch = verdict === "match";
   const lines = [...headline(verdict, claim, file, words), ...facts(claim, isMatch, words)];
+  if (refusesOpening(claim.subject) && finding.items.some(({ role }) => role === "opening"))
+    lines.push(warn(t.notEncrypted));
   const marks = { "data-verdict": verdict, "data-signer": trust.signer };
   return element("div", marks, ...lines, signer(trust, claim, isMatch, t), source);
 };
@@ -6554,8 +6568,9 @@ var keyField = (t, choose) => {
   button.addEventListener("click", () => choose(input.value));
   return element("details", {}, element("summary", {}, t.haveKey), element("label", {}, t.keyOfLog, input), button);
 };
-var listOf = (items, t) => {
-  const names = items.filter(({ role }) => role === "policy").map(({ name }) => safe(name));
+var listOf = (items, rows, t) => {
+  const compared = new Set(rows.map(({ file }) => file?.role === "file" ? file.given : void 0));
+  const names = items.filter(({ role, given }) => role === "policy" && !compared.has(given)).map(({ name }) => safe(name));
   return names.length > 0 ? [element("p", {}, `${t.roles.policy}: ${names.join(", ")}`)] : [];
 };
 var showChecker = (place, t, language, first = []) => {
@@ -6570,8 +6585,9 @@ var showChecker = (place, t, language, first = []) => {
   const look = async () => {
     for (const { given } of items) if (given) given.progress = (part) => progress.setAttribute("value", String(part));
     again.hidden = items.length === 0;
-    list.replaceChildren(...listOf(items, t));
-    return showRows(await check(items), { t, language });
+    const rows = await check(items);
+    list.replaceChildren(...listOf(items, rows, t));
+    return showRows(rows, { t, language });
   };
   const change = (next) => {
     result.replaceChildren();

@@ -1,6 +1,6 @@
 // Made from the node's /openapi.json by ui/build.mjs.
 
-export type AcceptRequest = { paths: (WirePath)[] };
+export type AcceptRequest = { paths: (ReviewedPath)[] };
 export type Accepted = { accepted: number; left: (Unread)[]; ok: boolean; v: number };
 export type Block = { count: number; first_index: number; hash: string; height: number; log_root: string; node?: string | null; nonce: number; previous: string; sealer: string; stamp_bits: number; state_root: string; time: string; transactions: (LogLine)[]; v: number };
 export type BlockEvent = { count: number; first_index: number; hash: string; height: number; time: string; v: number };
@@ -11,7 +11,7 @@ export type BucketKind = "loopback" | "zip" | "lz";
 export type BucketName = string;
 export type BucketStatus = { bytes: number; checked?: CheckSummary | null; checking?: Progress | null; files: number; home?: string | null; importing?: Importing | null; kind: BucketKind; locked?: boolean | null; mountpoint?: string | null; origin: BucketName; problem?: string | null; state: MountState };
 export type Buckets = { buckets: (BucketStatus)[]; v: number };
-export type BucketsReply = (Buckets) & ({ not_imported?: (NotImported)[]; not_recording?: (NotRecording)[] });
+export type BucketsReply = (Buckets) & ({ mounted_elsewhere?: (MountedElsewhere)[]; not_imported?: (NotImported)[]; not_recording?: (NotRecording)[] });
 export type CardRequest = { name?: string | null };
 export type ChangeKind = "new" | "changed" | "removed" | "damaged";
 export type Changed = (WirePath) & ({ block?: number | null; bucket: BucketName; status: TxStatus; txid?: string | null; v: number });
@@ -81,6 +81,7 @@ export type MountEvent = { bucket: BucketName; mountpoint: string; read_only: bo
 export type MountRequest = { allow_other?: boolean; durability?: Durability; exclusive?: boolean; in_place?: boolean; mountpoint?: string | null; noexec?: boolean; passfile?: string | null; passphrase?: string | null; read_only?: boolean };
 export type MountState = "mounted" | "unmounted" | "stale";
 export type Mounted = { bucket: BucketName; bypassing?: (string)[]; cleared_stale: boolean; mountpoint: string; pid: number; read_only: boolean; recovered: number; rest?: string | null; v: number };
+export type MountedElsewhere = { bucket: BucketName; folder: string };
 export type Named = { data: Origin };
 export type NewBox = { at?: string | null; quota?: number | null };
 export type NewContact = { card: string };
@@ -119,6 +120,7 @@ export type RepairReply = (Repaired) & ({ foreign?: (WirePath)[]; saved?: string
 export type Repaired = { bucket: BucketName; repaired: (WirePath)[]; v: number };
 export type Replayed = { done: number; total: number };
 export type Review = { bucket: BucketName; changes: (ForeignChange)[]; v: number };
+export type ReviewedPath = (WirePath) & ({ change?: ChangeKind | null });
 export type Rotated = (Sent) & ({ wallet: Wallet });
 export type Sample = { files: number; free: number; memory: number; pending: number; time: string; transactions: number; unsettled: number };
 export type Samples = { samples: (Sample)[]; v: number };

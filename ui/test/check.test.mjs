@@ -173,7 +173,7 @@ test('each file has a row of its own, and none is left out', async (t) => {
   // A policy that a proof names gives no trust, but keeps its quorum.
   const named = node.file('policy.tlog-proof', readFileSync(proofs[1]));
   await expect([files[0], proofs[0], key, strict, named], [/^differs too-few-witnesses/, /^match too-few-witnesses/]);
-  assert.equal(await page.getByText(/You trust.*policy/).count(), 0);
+  assert.equal(await page.locator('p', { hasText: 'You trust:' }).textContent(), 'You trust: log.vkey');
   await expect([files[0], proofs[0], key], [/^match trusted/]);
   // The next pair is added to the last one.
   assert.deepEqual(
@@ -208,6 +208,8 @@ test('the dialog offers the date since which a file is unchanged, also in an enc
   assert.deepEqual(names.toSorted(), ['log.vkey', 'report.txt.tlog-proof', 'report.txt.tlog-proof.open']);
 });
 
+const otherKeyId = (_, start, id) => `${start}${id === 'AAAA' ? 'BBBB' : 'AAAA'}`;
+
 test('a kept checkpoint is read in each saved form, and a changed history is named', async (t) => {
   const node = new Node();
   t.after(() => node.end());
@@ -236,7 +238,6 @@ test('a kept checkpoint is read in each saved form, and a changed history is nam
   assert.deepEqual(await look(page, 'checkpoint-missing'), []);
   await expect(first.replace(/\n\d+\n/, '\n2\n'), 'was changed after it was signed');
   await expect('a letter', 'not a checkpoint');
-  const otherKeyId = (_, start, id) => `${start}${id === 'AAAA' ? 'BBBB' : 'AAAA'}`;
   await expect(first.replace(/\n\d+\n/, '\n2\n').replace(/(\u2014 \S+ )(.{4})/, otherKeyId), 'has no signature');
   await expect(readFileSync(at('foreign')), 'of another ledger');
   for (const name of ['b', 'c']) node.run('put', node.file(name, name), 'case');

@@ -59,6 +59,12 @@ test('a folder is connected again, and its changes of the meantime are accepted 
   await press(page, 'Make a proof');
   await page.getByText('would fail with this file').waitFor();
   assert.deepEqual(await look(page, 'proof-of-changed'), []);
+
+  node.run('unmount', 'Records', '--not-at-start');
+  node.run('mount', 'Records');
+  const later = await open(browser, node.link());
+  await later.getByText(/Work only there.*Records$/).waitFor();
+  assert.deepEqual(await look(later, 'mounted-elsewhere'), []);
 });
 
 test('an encrypted folder waits for its passphrase, and takes only the right copy of a file', async (t) => {

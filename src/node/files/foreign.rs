@@ -195,9 +195,10 @@ impl<'n> Foreign<'n> {
         let is_new =
             |path: &WirePath| bucket_path(&path.bytes()).is_ok_and(|path| matches!(self.entry(&path), Ok(None)));
         paths.sort_by_cached_key(|path| (!self.is_gone(path), is_new(path), path.bytes()));
+        let were_recorded: Vec<bool> = paths.iter().map(|path| !is_new(path)).collect();
         let (mut accepted, mut left) = (Vec::new(), Vec::new());
-        for path in paths {
-            match self.accept_one(&path) {
+        for (path, was_recorded) in paths.into_iter().zip(were_recorded) {
+            match self.accept_one(&path, was_recorded) {
                 Ok(()) => accepted.push(path),
                 Err(error) => left.push(Unread { path, problem: error.message }),
             }
@@ -213,11 +214,11 @@ impl<'n> Foreign<'n> {
             .is_ok_and(|kind| kind.is_none())
     }
 
-    fn accept_one(&self, given: &WirePath) -> Result<()> {
+    fn accept_one(&self, given: &WirePath, was_recorded: bool) -> Result<()> {
         let path = bucket_path(&given.bytes())?;
         match self.node.accept_pending(&self.bucket, &path, AnyBucket::accept_as_foreign) {
             // The removal of a folder takes everything in it along.
-            Err(error) if error.kind == Kind::FileMissing => Ok(()),
+            Err(error) if error.kind == Kind::FileMissing && was_recorded => Ok(()),
             accepted => accepted.map(drop),
         }
     }

@@ -127,13 +127,20 @@ impl<'n> AtStart<'n> {
         self.remove(name).map(|()| unmounted)
     }
 
-    /// Mount a bucket at the start no more.
+    /// Mount a bucket at the start no more, and forget its place and options.
     ///
     /// # Errors
     /// [`Kind::ConfigSave`].
     pub(in crate::node) fn remove(&self, name: &BucketName) -> Result<()> {
         self.node.attempts.end(name);
-        self.node.chosen.want_mount(&self.node.root, name, false)
+        self.node.chosen.want_mount(&self.node.root, name, false)?;
+        let path = self.file(name);
+        match std::fs::remove_file(&path) {
+            Err(e) if e.kind() != std::io::ErrorKind::NotFound => {
+                Err(Error::io(Kind::ConfigSave, format!("cannot remove {}", path.display()), &e))
+            }
+            _ => Ok(()),
+        }
     }
 
     /// The mount that a bucket has, if it fulfils the request.
@@ -265,7 +272,20 @@ impl<'n> AtStart<'n> {
     pub(crate) fn buckets(&self) -> Result<api::BucketsReply> {
         let list = api::Buckets { v: api::V, buckets: self.node.buckets()? };
         let not_imported = self.node.imports.not_imported();
-        Ok(api::BucketsReply { not_recording: self.not_recording(&list.buckets), not_imported, list })
+        let mounted_elsewhere = list.buckets.iter().filter_map(|bucket| self.elsewhere(bucket)).collect();
+        Ok(api::BucketsReply {
+            not_recording: self.not_recording(&list.buckets),
+            not_imported,
+            mounted_elsewhere,
+            list,
+        })
+    }
+
+    fn elsewhere(&self, bucket: &BucketStatus) -> Option<api::MountedElsewhere> {
+        let conf = self.node.conf(&bucket.origin).ok().filter(in_place::is_possible)?;
+        let is_elsewhere = bucket.state == MountState::Mounted && !self.node.is_in_place(&conf);
+        is_elsewhere
+            .then(|| api::MountedElsewhere { bucket: conf.origin, folder: conf.originpath.display().to_string() })
     }
 }
 

@@ -26,7 +26,11 @@ const ORDER: ChangeKind[] = ['removed', 'changed', 'new'];
 /** Accept all of them, or fail with those that are left. */
 const accept = async (bucket: string, changes: ForeignChange[]): Promise<void> => {
   const left: string[] = [];
-  const paths = changes.toSorted((a, b) => ORDER.indexOf(a.change) - ORDER.indexOf(b.change));
+  // The removal of a folder takes its contents along, so they must not come in a later request.
+  const removed = changes.filter(({ change }) => change === 'removed').toReversed();
+  const paths = [...removed, ...changes.filter(({ change }) => change !== 'removed')].toSorted(
+    (a, b) => ORDER.indexOf(a.change) - ORDER.indexOf(b.change),
+  );
   for (let from = 0; from < paths.length; from += MOST) {
     const reply = await post<Accepted>(`/v1/buckets/${bucket}/accept`, { paths: paths.slice(from, from + MOST) });
     left.push(...reply.left.map(({ problem }) => safe(problem)));

@@ -41,6 +41,7 @@ export const Folders = (): JSX.Element => {
             bucket={bucket}
             stopped={data.not_recording?.find((one) => one.bucket === bucket.origin)}
             left={data.not_imported?.find((one) => one.bucket === bucket.origin)}
+            bypass={data.mounted_elsewhere?.find((one) => one.bucket === bucket.origin)?.folder}
             reload={reload}
           />
         ))}
@@ -50,7 +51,13 @@ export const Folders = (): JSX.Element => {
   );
 };
 
-type Facts = { bucket: BucketStatus; stopped: NotRecording | undefined; left: NotImported | undefined };
+/** `bypass` is an adopted folder whose changes do not pass through its mount. */
+type Facts = {
+  bypass: string | undefined;
+  bucket: BucketStatus;
+  stopped: NotRecording | undefined;
+  left: NotImported | undefined;
+};
 
 /** What the last check has found: what needs attention first. */
 const Differences = ({ origin, checked }: { origin: string; checked: CheckSummary }): JSX.Element | null => {
@@ -100,7 +107,7 @@ const FolderState = ({ bucket, isRecording }: { bucket: BucketStatus; isRecordin
   );
 };
 
-const Card = ({ bucket, stopped, left, reload }: Facts & { reload: () => void }): JSX.Element => {
+const Card = ({ bucket, stopped, left, bypass, reload }: Facts & { reload: () => void }): JSX.Element => {
   const { busy, failure, run } = useWork();
   const [deletes, setDeletes] = useState(false);
   const [changes, setChanges] = useState(false);
@@ -114,7 +121,7 @@ const Card = ({ bucket, stopped, left, reload }: Facts & { reload: () => void })
   const open = importing ? { open: (passphrase: string) => goOn({ passphrase: inBase64(passphrase) }) } : {};
   return (
     <li class="card">
-      <Description bucket={bucket} stopped={stopped} left={left} />
+      <Description bucket={bucket} stopped={stopped} left={left} bypass={bypass} />
       <Trouble failure={failure} />
       <div class="row">
         <FindingsLink bucket={bucket} />
@@ -168,7 +175,7 @@ const Card = ({ bucket, stopped, left, reload }: Facts & { reload: () => void })
   );
 };
 
-const Description = ({ bucket, stopped, left }: Facts): JSX.Element => {
+const Description = ({ bucket, stopped, left, bypass }: Facts): JSX.Element => {
   const { origin, kind, state, mountpoint } = bucket;
   // Nobody changes a copy, or an archive that can only be read.
   const isRecording = state === 'mounted' || kind === 'zip' || !!bucket.home;
@@ -197,6 +204,11 @@ const Description = ({ bucket, stopped, left }: Facts): JSX.Element => {
       {state === 'mounted' && (
         <p class="where">
           {t.connected} <code>{safe(mountpoint ?? '')}</code>
+        </p>
+      )}
+      {bypass && (
+        <p class="where">
+          <Mark state="warn">{t.workThere}</Mark> <code>{safe(bypass)}</code>
         </p>
       )}
       {!isRecording && !stopped && !bucket.locked && !bucket.importing && <p class="where">{t.notConnected}</p>}
