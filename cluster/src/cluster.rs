@@ -5,21 +5,23 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::time::Duration;
 
-use openraft::storage::Snapshot;
-use openraft::{Config, EntryPayload, SnapshotPolicy};
+use openraft::raft::AppendEntriesResponse;
+use openraft::{Config, SnapshotPolicy};
 use parking_lot::Mutex;
 use tokio::runtime::Handle;
 use tokio::sync::{Notify, watch};
 use tokio::time::Instant;
 use wizefs_ledger::block::CertificateKind;
-use wizefs_ledger::{BucketId, Hash, Ledger, LedgerError, MergedBlock};
+use wizefs_ledger::{BucketId, Hash, Ledger, LedgerError};
 
 use crate::blocks::Blocks;
-use crate::log::{Log, ROWS, VOTE, begin_as, pack, unpack};
+use crate::contacts::Contacts;
+use crate::disk::Disk;
+use crate::log::{Log, ROWS, VOTE, begin_as, ordered, pack, term_and_index, unpack};
 use crate::machine::{Chain, voters_in};
-use crate::message::{Message, PeerError, Peers, Reply, pack_lane};
-use crate::network::{CatchUp, Network};
-use crate::runtime::{Ordered, Raft, Types, blocking};
+use crate::message::{Message, PeerError, Peers, Reply, pack_lane, refused};
+use crate::network::{Network, ordered_by, unpack_append};
+use crate::runtime::{Ordered, Raft, blocking};
 
 /// Receives the results of sealing with other nodes.
 pub trait Listener: Send + Sync + 'static {
@@ -36,6 +38,7 @@ pub struct Timing {
     /// Interval between heartbeats of the master.
     pub heartbeat: Duration,
     /// Limits of a node's random wait before an election. If a master is silent, openraft first waits for the maximum, too.
+    /// On a far link, a node waits for at least three round trips.
     pub patience: (Duration, Duration),
     /// Time after which pending transactions, and requests for a block, are sent again.
     pub again: Duration,
@@ -72,6 +75,13 @@ pub struct Cluster {
     pub(crate) peers: Arc<dyn Peers>,
     pub(crate) timing: Timing,
     pub(crate) chain: Chain,
+    pub(crate) disk: Arc<Disk>,
+    pub(crate) blocks: Arc<Blocks>,
+    pub(crate) contacts: Arc<Contacts>,
+    /// The term and the last index of raft's log when this node started.
+    pub(crate) found_at_start: (u64, Option<u64>),
+    /// Held while blocks are fetched for a message of the master.
+    pub(crate) fetching: tokio::sync::Mutex<()>,
     /// What the master merges next.
     pub(crate) lanes: Mutex<Lanes>,
     /// Signalled when the master has something to merge.
@@ -105,24 +115,22 @@ impl Cluster {
         timing: Timing,
     ) -> Result<Arc<Cluster>, LedgerError> {
         let failed = |error: &dyn std::fmt::Display| LedgerError::Refused(format!("raft does not start: {error}"));
-        let config = Config {
-            cluster_name: "wizefs".into(),
-            heartbeat_interval: timing.heartbeat.as_millis() as u64,
-            election_timeout_min: timing.patience.0.as_millis() as u64,
-            election_timeout_max: timing.patience.1.as_millis() as u64,
-            snapshot_policy: SnapshotPolicy::LogsSinceLast(LOG_LENGTH),
-            max_in_snapshot_log_to_keep: LOG_KEPT,
-            replication_lag_threshold: 2 * LOG_LENGTH,
-            ..Config::default()
-        };
-        let config = config.validate().map_err(|error| failed(&error))?;
+        let config = config(timing).validate().map_err(|error| failed(&error))?;
         blocking(|| begin_as(me, &ledger))?;
         let is_first = blocking(|| has_sealed_alone(me, &ledger))?;
-        let grown = watch::Sender::new(ledger.tip().header.height);
-        let chain = Chain { ledger: Arc::clone(&ledger), peers: Arc::clone(&peers), listener, grown };
-        let (network, log) = (Network(Arc::clone(&peers)), Log(Arc::clone(&ledger)));
-        let raft =
-            Raft::new(me, Arc::new(config), network, log, chain.clone()).await.map_err(|error| failed(&error))?;
+        let found_at_start = blocking(|| term_and_index(&ledger))?;
+        let disk = Disk::new(Arc::clone(&ledger));
+        let blocks = Arc::new(blocking(|| Blocks::load(&ledger))?);
+        let contacts = Arc::new(Contacts::new());
+        let chain = Chain::new(&disk, &blocks, &peers, listener);
+        let network = Network {
+            peers: Arc::clone(&peers),
+            blocks: Arc::clone(&blocks),
+            contacts: Arc::clone(&contacts),
+            heartbeat: timing.heartbeat,
+        };
+        let raft = Raft::new(me, Arc::new(config), network, Log(Arc::clone(&disk)), chain.clone()).await;
+        let raft = raft.map_err(|error| failed(&error))?;
         if is_first {
             let alone = BTreeMap::from([(me, openraft::EmptyNode::new())]);
             raft.initialize(alone).await.map_err(|error| failed(&error))?;
@@ -134,6 +142,11 @@ impl Cluster {
             peers,
             timing,
             chain,
+            disk,
+            blocks,
+            contacts,
+            found_at_start,
+            fetching: tokio::sync::Mutex::default(),
             lanes: Mutex::default(),
             work: Notify::new(),
             mine: Mutex::default(),
@@ -148,6 +161,9 @@ impl Cluster {
         tokio::spawn(Arc::clone(&cluster).until_ended(Cluster::merge));
         tokio::spawn(Arc::clone(&cluster).until_ended(Cluster::collect));
         tokio::spawn(Arc::clone(&cluster).until_ended(Cluster::keep_members));
+        tokio::spawn(Arc::clone(&cluster).until_ended(Cluster::guard_office));
+        tokio::spawn(Arc::clone(&cluster).until_ended(Cluster::look_for_majority));
+        tokio::spawn(Arc::clone(&cluster).until_ended(|cluster| async move { cluster.disk.watch().await }));
         Ok(cluster)
     }
 
@@ -162,6 +178,8 @@ impl Cluster {
     /// Stop taking part in the cluster.
     pub async fn stop(&self) {
         self.ended.send_replace(true);
+        self.contacts.set_withdrawn(true);
+        self.disk.close();
         if let Err(error) = self.raft.shutdown().await {
             tracing::warn!(%error, "raft ended badly");
         }
@@ -189,24 +207,13 @@ impl Cluster {
     /// # Errors
     /// See [`LedgerError`].
     pub fn adopt_ordered(ledger: &Arc<Ledger>) -> Result<(), LedgerError> {
-        let blocks = Blocks(Arc::clone(ledger));
-        for Ordered { hash, .. } in Log(Arc::clone(ledger)).ordered()? {
+        let blocks = Blocks::load(ledger)?;
+        for Ordered { hash, .. } in ordered(ledger)? {
             if let Some(block) = blocks.get(&Hash(hash))? {
                 ledger.adopt(&block, &[])?;
             }
         }
         Ok(())
-    }
-
-    /// Fetch the blocks that this node lacks from the other nodes. A node needs this if it was away for so long that it
-    /// does not know the present nodes, and the master does not reach it.
-    pub async fn look_for_blocks(&self) {
-        let others = self.ledger.nodes().map(|nodes| nodes.list).unwrap_or_default();
-        for node in others.iter().filter(|node| node.number != self.me) {
-            if let Err(error) = self.chain.fetch_all(node.number).await {
-                tracing::debug!(%error, node = node.number, "no blocks from there");
-            }
-        }
     }
 
     /// Get the number of this node.
@@ -230,11 +237,6 @@ impl Cluster {
         false
     }
 
-    /// Get the number of the master, if a majority follows one.
-    pub fn master(&self) -> Option<u64> {
-        self.raft.metrics().borrow().current_leader
-    }
-
     /// Get the numbers of the nodes that have a vote.
     pub fn voters(&self) -> Vec<u64> {
         self.raft.metrics().borrow().membership_config.voter_ids().collect()
@@ -245,36 +247,25 @@ impl Cluster {
     /// # Errors
     /// [`PeerError::Refused`] if the message is malformed, or this node cannot answer it.
     pub async fn answer(self: &Arc<Cluster>, from: u64, message: Message) -> Result<Reply, PeerError> {
-        let refuse = |error: &dyn std::fmt::Display| PeerError::Refused(error.to_string());
+        let must_write =
+            matches!(message, Message::Append(_) | Message::Vote(_) | Message::CatchUp(_) | Message::Block(_));
+        // Otherwise these messages would pile up until the disk works again.
+        if must_write && let Some(why) = self.disk.trouble() {
+            return Err(PeerError::Refused(why));
+        }
         match message {
-            Message::Append(bytes) => {
-                let rpc: openraft::raft::AppendEntriesRequest<Types> =
-                    unpack(&bytes).map_err(|error| refuse(&error))?;
-                for entry in &rpc.entries {
-                    if let EntryPayload::Normal(ordered) = &entry.payload {
-                        self.have_block(from, ordered.height, Hash(ordered.hash)).await?;
-                    }
-                }
-                self.raft.append_entries(rpc).await.map(|reply| pack(&reply)).map_err(|error| refuse(&error))
-            }
+            Message::Append(bytes) => self.append(from, &bytes).await,
             Message::Vote(bytes) => {
-                let rpc = unpack(&bytes).map_err(|error| refuse(&error))?;
-                self.raft.vote(rpc).await.map(|reply| pack(&reply)).map_err(|error| refuse(&error))
+                let rpc = unpack(&bytes).map_err(refused)?;
+                self.raft.vote(rpc).await.map(|reply| pack(&reply)).map_err(refused)
             }
-            Message::CatchUp(bytes) => self.catch_up(from, unpack(&bytes).map_err(|error| refuse(&error))?).await,
-            Message::Block(bytes) => {
-                let block = MergedBlock::from_bytes(&bytes).map_err(|error| refuse(&error))?;
-                let kept = blocking(|| self.keep_block(&block));
-                kept.map(|()| Vec::new()).map_err(|error| refuse(&error))
-            }
+            Message::CatchUp(bytes) => self.catch_up(from, unpack(&bytes).map_err(refused)?).await,
+            Message::Block(bytes) => self.keep_blocks(&[bytes]).map(|()| Vec::new()),
             Message::GetBlock(hash) => {
-                let found =
-                    blocking(|| Blocks(Arc::clone(&self.ledger)).find(&hash)).map_err(|error| refuse(&error))?;
-                found
-                    .map(|block| block.to_bytes())
-                    .ok_or_else(|| PeerError::Refused(format!("there is no block {hash}")))
+                let found = self.disk.run(|_| self.blocks.find(&hash)).map_err(refused)?;
+                found.map(|block| block.to_bytes()).ok_or_else(|| refused(format!("there is no block {hash}")))
             }
-            Message::GetBlocks(after) => blocking(|| blocks_after(&self.ledger, after)).map_err(|error| refuse(&error)),
+            Message::GetBlocks(after) => blocking(|| blocks_after(&self.ledger, after)).map_err(refused),
             Message::Lane(_) | Message::Mine | Message::Newest => self.answer_or_pass(from, message).await,
             Message::Passed(author, message) => self.as_master((author, from), *message).await,
             Message::Members => Ok(pack(&self.members())),
@@ -282,56 +273,30 @@ impl Cluster {
         }
     }
 
-    /// Keep a block until it is ordered. Ignore it if the chain already has its height.
-    fn keep_block(&self, block: &MergedBlock) -> Result<(), LedgerError> {
-        match block.block.header.height > self.ledger.tip().header.height {
-            true => Blocks(Arc::clone(&self.ledger)).keep(block),
-            false => Ok(()),
+    /// Take entries of raft's log, or a heartbeat. An entry is confirmed only when its block is here.
+    async fn append(self: &Arc<Cluster>, from: u64, bytes: &[u8]) -> Result<Reply, PeerError> {
+        let (rpc, attachment) = unpack_append(bytes)?;
+        self.keep_blocks(&attachment.blocks)?;
+        self.have_blocks(from, ordered_by(&rpc.entries)).await?;
+        let reply = self.raft.append_entries(rpc).await.map_err(refused)?;
+        if !matches!(reply, AppendEntriesResponse::HigherVote(_)) {
+            self.contacts.note_master(Duration::from_millis(attachment.round_trip_ms));
+            self.contacts.note_majority(Duration::from_millis(attachment.since_majority_ms));
         }
+        Ok(pack(&reply))
     }
+}
 
-    /// Fetch an ordered block from the node `from`, if it is not here. The fetch continues even if that node stops
-    /// waiting for the answer, so the block is here when it asks again.
-    async fn have_block(self: &Arc<Cluster>, from: u64, height: u64, hash: Hash) -> Result<(), PeerError> {
-        let refuse = |error: &dyn std::fmt::Display| PeerError::Refused(error.to_string());
-        let blocks = Blocks(Arc::clone(&self.ledger));
-        if height <= self.ledger.tip().header.height
-            || blocking(|| blocks.has(&hash)).map_err(|error| refuse(&error))?
-        {
-            return Ok(());
-        }
-        let cluster = Arc::clone(self);
-        let fetched = tokio::spawn(async move {
-            let reply = match cluster.peers.ask(from, Message::GetBlock(hash)).await {
-                // If another block took its height, the master has deleted it. Then that other block is needed.
-                Err(PeerError::Refused(_)) => {
-                    return cluster.chain.fetch(&[from], height).await.map_err(|e| refuse(&e));
-                }
-                reply => reply?,
-            };
-            let block = MergedBlock::from_bytes(&reply).map_err(|error| PeerError::Refused(error.to_string()))?;
-            if block.block.hash() != hash {
-                return Err(PeerError::Refused("the answer contains another block".into()));
-            }
-            blocking(|| blocks.keep(&block)).map_err(|error| PeerError::Refused(error.to_string()))
-        });
-        fetched.await.map_err(|error| refuse(&error))?
-    }
-
-    /// Fetch the blocks that this node lacks from the master, then continue with raft's log from there. This node
-    /// starts no election during the fetch.
-    async fn catch_up(self: &Arc<Cluster>, from: u64, to: CatchUp) -> Result<Reply, PeerError> {
-        let cluster = Arc::clone(self);
-        let done = tokio::spawn(async move {
-            cluster.raft.runtime_config().elect(false);
-            let fetched = cluster.chain.fetch(&[from], to.up_to.0).await;
-            cluster.raft.runtime_config().elect(true);
-            fetched.map_err(|error| PeerError::Refused(error.to_string()))?;
-            let snapshot = Snapshot { meta: to.meta, snapshot: Box::new(to.up_to) };
-            let reply = cluster.raft.install_full_snapshot(to.vote, snapshot).await;
-            reply.map(|reply| pack(&reply)).map_err(|error| PeerError::Refused(error.to_string()))
-        });
-        done.await.map_err(|error| PeerError::Refused(error.to_string()))?
+fn config(timing: Timing) -> Config {
+    Config {
+        cluster_name: "wizefs".into(),
+        heartbeat_interval: timing.heartbeat.as_millis() as u64,
+        election_timeout_min: timing.patience.0.as_millis() as u64,
+        election_timeout_max: timing.patience.1.as_millis() as u64,
+        snapshot_policy: SnapshotPolicy::LogsSinceLast(LOG_LENGTH),
+        max_in_snapshot_log_to_keep: LOG_KEPT,
+        replication_lag_threshold: 2 * LOG_LENGTH,
+        ..Config::default()
     }
 }
 

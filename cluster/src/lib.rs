@@ -9,6 +9,10 @@
 
 mod blocks;
 mod cluster;
+mod contacts;
+mod disk;
+mod fetch;
+mod leadership;
 mod log;
 mod machine;
 mod master;

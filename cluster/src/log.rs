@@ -3,7 +3,6 @@
 use std::fmt::Debug;
 use std::ops::{Bound, ControlFlow, RangeBounds};
 use std::sync::Arc;
-use std::time::Duration;
 
 use openraft::storage::{LogFlushed, LogState, RaftLogStorage};
 use openraft::{EntryPayload, OptionalSend, RaftLogReader, StorageIOError, Vote};
@@ -11,7 +10,8 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use wizefs_ledger::{Ledger, LedgerError, Row};
 
-use crate::runtime::{Entry, LogId, Ordered, StorageError, Types, blocking};
+use crate::disk::Disk;
+use crate::runtime::{Entry, LogId, Ordered, StorageError, Types};
 
 /// Prefix of all rows of raft.
 pub(crate) const ROWS: &[u8] = b"raft/";
@@ -20,8 +20,6 @@ pub(crate) const VOTE: &[u8] = b"raft/vote";
 const PURGED: &[u8] = b"raft/purged";
 /// The number of the node for which the other rows were written.
 const NUMBER: &[u8] = b"raft/number";
-/// Interval between attempts to write to a full disk. An error would stop raft for good.
-const FULL: Duration = Duration::from_secs(1);
 
 /// Encode a value as bytes. The functions of postcard that return a `Vec` need a feature of serde, for which half of
 /// all packages would be compiled a second time.
@@ -44,62 +42,75 @@ pub(crate) fn unpack<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, LedgerError
     postcard::from_bytes(bytes).map_err(|error| LedgerError::Refused(format!("cannot decode data of raft: {error}")))
 }
 
-/// Work on the ledger. If the disk is full, wait and try again.
-pub(crate) async fn patiently<T>(mut work: impl FnMut() -> Result<T, LedgerError>) -> Result<T, LedgerError> {
-    loop {
-        match blocking(&mut work) {
-            Err(LedgerError::Full) => tokio::time::sleep(FULL).await,
-            done => return done,
-        }
-    }
-}
-
 fn key(index: u64) -> Vec<u8> {
     [ENTRIES, &index.to_be_bytes()].concat()
 }
 
+/// Read and decode a row.
+pub(crate) fn stored<T: DeserializeOwned>(ledger: &Ledger, key: &[u8]) -> Result<Option<T>, LedgerError> {
+    ledger.local(key)?.map(|bytes| unpack(&bytes)).transpose()
+}
+
+/// Get the stored indexes within a range.
+fn indexes(ledger: &Ledger, range: &impl RangeBounds<u64>) -> Result<Vec<u64>, LedgerError> {
+    let mut found = Vec::new();
+    ledger.local_scan(ENTRIES, &mut |key, _| {
+        let index = key.last_chunk().map(|index| u64::from_be_bytes(*index));
+        found.extend(index.filter(|index| range.contains(index)));
+        ControlFlow::Continue(())
+    })?;
+    Ok(found)
+}
+
+/// Get the entries from the index `first` to the end of a range, or to the first one that is missing.
+fn entries_from(ledger: &Ledger, first: u64, range: &impl RangeBounds<u64>) -> Result<Vec<Entry>, LedgerError> {
+    let wanted = (first..).take_while(|index| range.contains(index));
+    wanted.map_while(|index| stored(ledger, &key(index)).transpose()).collect()
+}
+
+fn log_state(ledger: &Ledger) -> Result<LogState<Types>, LedgerError> {
+    let last_purged_log_id: Option<LogId> = stored(ledger, PURGED)?;
+    let last = match indexes(ledger, &(..))?.last() {
+        Some(index) => stored::<Entry>(ledger, &key(*index))?.map(|entry| entry.log_id),
+        None => None,
+    };
+    Ok(LogState { last_purged_log_id, last_log_id: last.or(last_purged_log_id) })
+}
+
+/// Get the term of the stored vote, and the last index of the log.
+pub(crate) fn term_and_index(ledger: &Ledger) -> Result<(u64, Option<u64>), LedgerError> {
+    let vote: Vote<u64> = stored(ledger, VOTE)?.unwrap_or_default();
+    Ok((vote.leader_id().get_term(), log_state(ledger)?.last_log_id.map(|last| last.index)))
+}
+
+/// Get the blocks that the log orders, oldest first.
+pub(crate) fn ordered(ledger: &Ledger) -> Result<Vec<Ordered>, LedgerError> {
+    let mut found = Vec::new();
+    ledger.local_scan(ENTRIES, &mut |_, bytes| {
+        if let Ok(Entry { payload: EntryPayload::Normal(ordered), .. }) = unpack(bytes) {
+            found.push(ordered);
+        }
+        ControlFlow::Continue(())
+    })?;
+    Ok(found)
+}
+
 #[derive(Clone)]
-pub(crate) struct Log(pub(crate) Arc<Ledger>);
+pub(crate) struct Log(pub(crate) Arc<Disk>);
 
 impl Log {
     async fn write(&self, rows: Vec<Row>) -> Result<(), StorageError> {
-        let written = patiently(|| self.0.write_local(&rows).and_then(|()| self.0.sync())).await;
+        let written = self.0.retry(|ledger| ledger.write_local(&rows).and_then(|()| ledger.sync())).await;
         written.map_err(|error| StorageIOError::write_logs(&error).into())
     }
 
-    fn stored<T: DeserializeOwned>(&self, key: &[u8]) -> Result<Option<T>, StorageError> {
-        let found = blocking(|| self.0.local(key)).and_then(|bytes| bytes.map(|bytes| unpack(&bytes)).transpose());
-        found.map_err(|error| StorageIOError::read_logs(&error).into())
-    }
-
-    /// Get the stored indexes within a range.
-    fn indexes(&self, range: impl RangeBounds<u64>) -> Result<Vec<u64>, StorageError> {
-        let mut found = Vec::new();
-        let scanned = blocking(|| {
-            self.0.local_scan(ENTRIES, &mut |key, _| {
-                let index = key.last_chunk().map(|index| u64::from_be_bytes(*index));
-                found.extend(index.filter(|index| range.contains(index)));
-                ControlFlow::Continue(())
-            })
-        });
-        scanned.map_err(|error| StorageIOError::read_logs(&error))?;
-        Ok(found)
-    }
-
-    /// Get the blocks that the log orders, oldest first.
-    pub(crate) fn ordered(&self) -> Result<Vec<Ordered>, LedgerError> {
-        let mut found = Vec::new();
-        self.0.local_scan(ENTRIES, &mut |_, bytes| {
-            if let Ok(Entry { payload: EntryPayload::Normal(ordered), .. }) = unpack(bytes) {
-                found.push(ordered);
-            }
-            ControlFlow::Continue(())
-        })?;
-        Ok(found)
+    async fn read<T>(&self, work: impl FnMut(&Ledger) -> Result<T, LedgerError>) -> Result<T, StorageError> {
+        self.0.retry(work).await.map_err(|error| StorageIOError::read_logs(&error).into())
     }
 
     async fn remove(&self, range: impl RangeBounds<u64>, mut rows: Vec<Row>) -> Result<(), StorageError> {
-        rows.extend(self.indexes(range)?.into_iter().map(|index| (key(index), None)));
+        let removed = self.read(move |ledger| indexes(ledger, &range)).await?;
+        rows.extend(removed.into_iter().map(|index| (key(index), None)));
         self.write(rows).await
     }
 }
@@ -115,18 +126,14 @@ impl RaftLogReader<Types> for Log {
             Bound::Unbounded => 0,
         };
         // openraft usually asks for a few entries at the end, so look up the first one instead of scanning all entries.
-        let first = match self.stored::<Entry>(&key(first))? {
-            Some(_) => Some(first),
-            None => self.indexes(range.clone())?.first().copied(),
-        };
-        let mut found = Vec::new();
-        for index in first.into_iter().flat_map(|first| first..).take_while(|index| range.contains(index)) {
-            match self.stored(&key(index))? {
-                Some(entry) => found.push(entry),
-                None => break,
-            }
-        }
-        Ok(found)
+        self.read(move |ledger| match entries_from(ledger, first, &range)? {
+            found if found.is_empty() => match indexes(ledger, &range)?.first() {
+                Some(first) => entries_from(ledger, *first, &range),
+                None => Ok(found),
+            },
+            found => Ok(found),
+        })
+        .await
     }
 }
 
@@ -134,12 +141,7 @@ impl RaftLogStorage<Types> for Log {
     type LogReader = Log;
 
     async fn get_log_state(&mut self) -> Result<LogState<Types>, StorageError> {
-        let last_purged_log_id: Option<LogId> = self.stored(PURGED)?;
-        let last = match self.indexes(..)?.last() {
-            Some(index) => self.stored::<Entry>(&key(*index))?.map(|entry| entry.log_id),
-            None => None,
-        };
-        Ok(LogState { last_purged_log_id, last_log_id: last.or(last_purged_log_id) })
+        self.read(log_state).await
     }
 
     async fn get_log_reader(&mut self) -> Log {
@@ -151,7 +153,7 @@ impl RaftLogStorage<Types> for Log {
     }
 
     async fn read_vote(&mut self) -> Result<Option<Vote<u64>>, StorageError> {
-        self.stored(VOTE)
+        self.read(|ledger| stored(ledger, VOTE)).await
     }
 
     async fn append<I>(&mut self, entries: I, callback: LogFlushed<Types>) -> Result<(), StorageError>

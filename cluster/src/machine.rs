@@ -6,15 +6,18 @@ use openraft::storage::{RaftStateMachine, Snapshot};
 use openraft::{EntryPayload, OptionalSend, RaftSnapshotBuilder, SnapshotMeta, StorageIOError};
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
-use wizefs_ledger::{Adopted, Hash, Ledger, LedgerError, MergedBlock, Row};
+use wizefs_ledger::{Adopted, BucketId, Hash, Ledger, LedgerError, MergedBlock, Row};
 
 use crate::blocks::Blocks;
 use crate::cluster::Listener;
-use crate::log::{pack, patiently, unpack};
+use crate::disk::Disk;
+use crate::log::{pack, stored};
 use crate::message::{Message, Peers, unpack_blocks};
-use crate::runtime::{Entry, LogId, Ordered, Outcome, StorageError, StoredMembership, Types, UpTo};
+use crate::runtime::{Entry, LogId, Ordered, Outcome, StorageError, StoredMembership, Types, UpTo, blocking};
 
 const APPLIED: &[u8] = b"raft/applied";
+/// How often a node is asked for blocks before a fetch fails.
+const TRIES: usize = 3;
 
 /// How far raft's log is applied. This row is written together with the block of the last applied entry.
 #[derive(Clone, Default, Serialize, Deserialize)]
@@ -25,13 +28,15 @@ struct Applied {
 
 /// Get the nodes that have a vote, as of the last entry that was applied.
 pub(crate) fn voters_in(ledger: &Ledger) -> Result<Vec<u64>, LedgerError> {
-    let applied: Option<Applied> = ledger.local(APPLIED)?.map(|bytes| unpack(&bytes)).transpose()?;
+    let applied: Option<Applied> = stored(ledger, APPLIED)?;
     Ok(applied.map(|applied| applied.members.voter_ids().collect()).unwrap_or_default())
 }
 
 #[derive(Clone)]
 pub(crate) struct Chain {
     pub(crate) ledger: Arc<Ledger>,
+    pub(crate) disk: Arc<Disk>,
+    pub(crate) blocks: Arc<Blocks>,
     pub(crate) peers: Arc<dyn Peers>,
     pub(crate) listener: Arc<dyn Listener>,
     /// Height of the last block.
@@ -39,8 +44,25 @@ pub(crate) struct Chain {
 }
 
 impl Chain {
-    fn applied(&self) -> Result<Applied, LedgerError> {
-        self.ledger.local(APPLIED)?.map_or_else(|| Ok(Applied::default()), |bytes| unpack(&bytes))
+    pub(crate) fn new(
+        disk: &Arc<Disk>,
+        blocks: &Arc<Blocks>,
+        peers: &Arc<dyn Peers>,
+        listener: Arc<dyn Listener>,
+    ) -> Chain {
+        Chain {
+            ledger: Arc::clone(&disk.ledger),
+            disk: Arc::clone(disk),
+            blocks: Arc::clone(blocks),
+            peers: Arc::clone(peers),
+            listener,
+            grown: watch::Sender::new(disk.ledger.tip().header.height),
+        }
+    }
+
+    async fn applied(&self) -> Result<Applied, StorageError> {
+        let applied = self.disk.retry(|ledger| stored(ledger, APPLIED)).await;
+        applied.map(Option::unwrap_or_default).map_err(|error| StorageIOError::read_state_machine(&error).into())
     }
 
     /// Apply an entry of raft's log. Returns whether its block is part of the chain now, and true for an entry without
@@ -52,66 +74,87 @@ impl Chain {
         }
         let row = (APPLIED.to_vec(), Some(pack(&*applied)));
         let EntryPayload::Normal(Ordered { height, hash }) = entry.payload else {
-            patiently(|| self.ledger.write_local(std::slice::from_ref(&row))).await?;
+            self.disk.retry(|ledger| ledger.write_local(std::slice::from_ref(&row))).await?;
             return Ok(true);
         };
-        let (blocks, hash) = (Blocks(Arc::clone(&self.ledger)), Hash(hash));
-        if let Some(block) = patiently(|| blocks.get(&hash)).await? {
-            let mut rows = patiently(|| blocks.settled(height)).await?;
-            rows.push(row);
-            let adopted = self.adopt(&block, &rows).await;
-            // The other nodes agreed on this block, so either this node is wrong, or they are.
-            return adopted.inspect_err(|error| self.listener.disagrees(&error.to_string()));
-        }
-        // This node fetched the block without raft, or another block took its height.
-        if self.ledger.tip().header.height < height {
-            return Err(LedgerError::Refused(format!("block {height} was ordered, but is not here")));
-        }
-        patiently(|| self.ledger.write_local(std::slice::from_ref(&row))).await?;
-        Ok(self.ledger.block_by_hash(&hash)?.is_some())
+        let mut rows = self.blocks.settled(height);
+        rows.push(row);
+        let applied = self.disk.retry(|ledger| self.write_ordered(ledger, height, &Hash(hash), &rows)).await?;
+        self.blocks.note_deleted(&rows);
+        Ok(applied)
     }
 
-    async fn adopt(&self, block: &MergedBlock, rows: &[Row]) -> Result<bool, LedgerError> {
-        let Adopted::Written(changes) = patiently(|| self.ledger.adopt(block, rows)).await? else { return Ok(false) };
-        crate::runtime::blocking(|| self.listener.adopted(&changes));
-        self.grown.send_replace(block.block.header.height);
-        Ok(true)
+    /// Write an ordered block and private rows. Returns whether the block is part of the chain now.
+    fn write_ordered(&self, ledger: &Ledger, height: u64, hash: &Hash, rows: &[Row]) -> Result<bool, LedgerError> {
+        if ledger.tip().header.height >= height {
+            // This node fetched the block without raft, or another block took its height.
+            ledger.write_local(rows)?;
+        } else {
+            let missing = || LedgerError::Refused(format!("block {height} was ordered, but is not here"));
+            let block = self.blocks.get(hash)?.ok_or_else(missing)?;
+            let adopted = ledger.adopt(&block, rows);
+            if let Err(error @ LedgerError::Refused(_)) = &adopted {
+                // The other nodes agreed on this block, so either this node is wrong, or they are.
+                self.listener.disagrees(&error.to_string());
+            }
+            if let Adopted::Written(changes) = adopted? {
+                self.announce(&changes);
+                return Ok(true);
+            }
+        }
+        // A write that the disk reported as failed may have added the block.
+        if *self.grown.borrow() < ledger.tip().header.height {
+            self.announce(&[]);
+        }
+        Ok(ledger.block_by_hash(hash)?.is_some())
     }
 
-    /// Fetch the blocks up to a height from one of these nodes. Every block in a node's chain is final.
-    pub(crate) async fn fetch(&self, from: &[u64], height: u64) -> Result<(), LedgerError> {
-        let mut why = "no other node is known".to_owned();
-        for node in from.iter().cycle().take(from.len() * 3) {
-            match self.fetch_from(*node, height).await {
-                Ok(()) => return Ok(()),
-                Err(error @ (LedgerError::Poisoned(_) | LedgerError::Store(_))) => return Err(error),
-                Err(error) => why = error.to_string(),
+    /// Notify the node and the waiting tasks that the chain has grown.
+    fn announce(&self, changes: &[(BucketId, u64)]) {
+        self.listener.adopted(changes);
+        self.grown.send_replace(self.ledger.tip().header.height);
+    }
+
+    /// Fetch the blocks up to a height from a node.
+    pub(crate) async fn fetch(&self, node: u64, height: u64) -> Result<(), LedgerError> {
+        let mut why = format!("node {node} does not have them");
+        for _ in 0..TRIES {
+            match self.fetch_available(node, height).await {
+                Ok(()) if self.ledger.tip().header.height >= height => return Ok(()),
+                Ok(()) => {}
+                Err(LedgerError::Refused(error)) => why = error,
+                Err(error) => return Err(error),
             }
         }
         Err(LedgerError::Refused(format!("cannot fetch the blocks up to {height}: {why}")))
     }
 
-    /// Fetch all blocks that a node has after the last one here.
-    pub(crate) async fn fetch_all(&self, node: u64) -> Result<(), LedgerError> {
-        self.fetch_from(node, u64::MAX).await
-    }
-
-    async fn fetch_from(&self, node: u64, height: u64) -> Result<(), LedgerError> {
+    /// Fetch blocks from a node until the chain has this height, or the node has no more. Every block in a node's chain is
+    /// final.
+    pub(crate) async fn fetch_available(&self, node: u64, height: u64) -> Result<(), LedgerError> {
         let refused = |why: String| LedgerError::Refused(why);
         while self.ledger.tip().header.height < height {
             let last = self.ledger.tip().header.height;
             let reply =
                 self.peers.ask(node, Message::GetBlocks(last)).await.map_err(|error| refused(error.to_string()))?;
-            let blocks =
-                unpack_blocks(&reply).ok_or_else(|| refused("the answer does not contain blocks".to_owned()))?;
-            for block in &blocks {
-                self.adopt(block, &[]).await?;
-            }
-            if blocks.is_empty() && height == u64::MAX {
+            let blocks = blocking(|| unpack_blocks(&reply));
+            let blocks = blocks.ok_or_else(|| refused("the answer does not contain blocks".to_owned()))?;
+            if blocks.is_empty() {
                 return Ok(());
             }
+            self.disk.run(|ledger| self.adopt_fetched(ledger, &blocks))?;
             if self.ledger.tip().header.height == last {
-                return Err(refused(format!("node {node} has no block after {last}")));
+                return Err(refused(format!("the blocks of node {node} do not follow block {last}")));
+            }
+        }
+        Ok(())
+    }
+
+    /// Adopt the blocks of one answer, except those that have arrived in another way meanwhile.
+    fn adopt_fetched(&self, ledger: &Ledger, blocks: &[MergedBlock]) -> Result<(), LedgerError> {
+        for block in blocks.iter().filter(|block| block.block.header.height > ledger.tip().header.height) {
+            if let Adopted::Written(changes) = ledger.adopt(block, &[])? {
+                self.announce(&changes);
             }
         }
         Ok(())
@@ -121,7 +164,7 @@ impl Chain {
 impl RaftSnapshotBuilder<Types> for Chain {
     async fn build_snapshot(&mut self) -> Result<Snapshot<Types>, StorageError> {
         // The height is read last, so that the blocks up to it contain at least what was applied.
-        let Applied { last, members } = self.applied().map_err(|error| StorageIOError::read_state_machine(&error))?;
+        let Applied { last, members } = self.applied().await?;
         let height = self.ledger.tip().header.height;
         let snapshot_id = format!("{height}-{}", last.map_or(0, |last| last.index));
         let meta = SnapshotMeta { last_log_id: last, last_membership: members, snapshot_id };
@@ -133,7 +176,7 @@ impl RaftStateMachine<Types> for Chain {
     type SnapshotBuilder = Chain;
 
     async fn applied_state(&mut self) -> Result<(Option<LogId>, StoredMembership), StorageError> {
-        let Applied { last, members } = self.applied().map_err(|error| StorageIOError::read_state_machine(&error))?;
+        let Applied { last, members } = self.applied().await?;
         Ok((last, members))
     }
 
@@ -142,7 +185,7 @@ impl RaftStateMachine<Types> for Chain {
         I: IntoIterator<Item = Entry> + OptionalSend,
         I::IntoIter: OptionalSend,
     {
-        let mut applied = self.applied().map_err(|error| StorageIOError::read_state_machine(&error))?;
+        let mut applied = self.applied().await?;
         let mut outcomes = Vec::new();
         for entry in entries {
             let log_id = entry.log_id;
@@ -168,12 +211,12 @@ impl RaftStateMachine<Types> for Chain {
     ) -> Result<(), StorageError> {
         let applied = Applied { last: meta.last_log_id, members: meta.last_membership.clone() };
         let row = [(APPLIED.to_vec(), Some(pack(&applied)))];
-        let written = patiently(|| self.ledger.write_local(&row).and_then(|()| self.ledger.sync())).await;
+        let written = self.disk.retry(|ledger| ledger.write_local(&row).and_then(|()| ledger.sync())).await;
         written.map_err(|error| StorageIOError::write_snapshot(Some(meta.signature()), &error).into())
     }
 
     async fn get_current_snapshot(&mut self) -> Result<Option<Snapshot<Types>>, StorageError> {
-        let applied = self.applied().map_err(|error| StorageIOError::read_state_machine(&error))?;
+        let applied = self.applied().await?;
         if applied.last.is_none() {
             return Ok(None);
         }

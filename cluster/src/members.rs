@@ -15,8 +15,14 @@ const LOOK: Duration = Duration::from_millis(500);
 /// Maximum number of entries of raft's log that a node may lack to get a vote.
 const CAUGHT_UP: u64 = 20;
 
+/// How long a node that has left stays a member, besides two round trips. It must learn that its last block is final.
+const FAREWELL: Duration = Duration::from_secs(1);
+
 /// Since when nodes lack entries of raft's log, by node and its last entry.
 type Lagging = BTreeMap<(u64, Option<u64>), Instant>;
+
+/// Since when the chain has not listed members, by node.
+type Leaving = BTreeMap<u64, Instant>;
 
 /// How many of the nodes vote. The number is always odd, because one more voter would not survive more failures, but
 /// would make it easier to lose the majority.
@@ -56,24 +62,25 @@ impl Cluster {
     /// Change raft's members step by step until they match the chain. A failed step is tried again later.
     pub(crate) async fn keep_members(self: Arc<Cluster>) {
         let (mut lagging, mut grown) = (Lagging::new(), self.chain.grown.subscribe());
+        let mut leaving = Leaving::new();
         let newest = || self.ledger.nodes().map(|nodes| nodes.last);
         loop {
             let known = newest();
-            match self.ledger.nodes().filter(|_| self.master() == Some(self.me)) {
+            match self.ledger.nodes().filter(|_| self.elected() == Some(self.me)) {
                 None => lagging.clear(),
-                Some(nodes) => match self.take_step(&nodes, &mut lagging).await {
+                Some(nodes) => match self.take_step(&nodes, &mut lagging, &mut leaving).await {
                     Ok(true) => continue,
                     Ok(false) => {}
                     Err(error) => tracing::debug!(error, "the members are not yet those of the chain"),
                 },
             }
-            // Only a new node is urgent. One that leaves needs a moment to learn that its last block is final.
+            // Only a new node is urgent.
             drop(tokio::time::timeout(LOOK, grown.wait_for(|_| newest() != known)).await);
         }
     }
 
     /// Make one change of membership, if one is needed. Returns whether it added nodes.
-    async fn take_step(&self, nodes: &Nodes, lagging: &mut Lagging) -> Result<bool, String> {
+    async fn take_step(&self, nodes: &Nodes, lagging: &mut Lagging, leaving: &mut Leaving) -> Result<bool, String> {
         let metrics = self.raft.metrics().borrow().clone();
         let known: BTreeSet<u64> = metrics.membership_config.nodes().map(|(node, _)| *node).collect();
         let voting: BTreeSet<u64> = metrics.membership_config.voter_ids().collect();
@@ -87,8 +94,11 @@ impl Cluster {
         let is_near = |index: Option<u64>| index.is_some_and(|index| index + CAUGHT_UP >= last);
         let caught_up = replicated.filter(|(_, index)| is_near(*index)).map(|(node, _)| node);
         let wanted = voters(nodes, self.me, &voting, &caught_up.chain([self.me]).collect(), &away.collect());
+        let unlisted = known.iter().copied().filter(|node| nodes.get(*node).is_none());
+        *leaving = unlisted.map(|node| (node, leaving.get(&node).copied().unwrap_or_else(Instant::now))).collect();
+        let has_left = |node: &u64| leaving[node].elapsed() > FAREWELL + 2 * self.contacts.round_trip_to(*node);
         let gone: BTreeSet<u64> =
-            known.iter().copied().filter(|node| nodes.get(*node).is_none() && !voting.contains(node)).collect();
+            leaving.keys().copied().filter(|node| has_left(node) && !voting.contains(node)).collect();
         // If the master fails during a change, two sets of voters remain, and both must agree.
         let is_halfway = metrics.membership_config.membership().get_joint_config().len() > 1;
         let adds = !new.is_empty();

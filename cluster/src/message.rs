@@ -63,6 +63,11 @@ pub enum PeerError {
     Refused(String),
 }
 
+/// Refuse a message for this reason.
+pub(crate) fn refused(why: impl std::fmt::Display) -> PeerError {
+    PeerError::Refused(why.to_string())
+}
+
 /// The connection to the other nodes.
 pub trait Peers: Send + Sync + 'static {
     /// Send a message to the node with this number. The caller may drop the future at any time.

@@ -1,4 +1,4 @@
-//! The types and the runtime for openraft: tokio, with random numbers that a simulation can repeat.
+//! The types and the runtime for openraft: tokio, with longer timeouts and random numbers that a simulation can repeat.
 
 use std::cell::RefCell;
 use std::future::Future;
@@ -9,8 +9,11 @@ use rand::rngs::StdRng;
 use rand::{RngCore, SeedableRng};
 use serde::{Deserialize, Serialize};
 
-/// What raft orders: the height and hash of a block. The block itself is sent separately, because openraft cancels a
-/// request that takes longer than a heartbeat.
+/// The shortest time for which openraft waits for an answer. It asks for the interval of its heartbeats, which is less than the
+/// round trip of a far or busy link.
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// What raft orders: the height and hash of a block. The block itself is not in the log, because the chain stores it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Ordered {
     pub(crate) height: u64,
@@ -54,7 +57,7 @@ pub(crate) fn seed_chance(seed: u64) {
     CHANCE.with_borrow_mut(|chance| *chance = StdRng::seed_from_u64(seed));
 }
 
-/// Tokio, with random numbers from [`Chance`].
+/// Tokio, with [`ANSWER_TIMEOUT`] and random numbers from [`Chance`].
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct Runtime;
 
@@ -108,7 +111,7 @@ impl AsyncRuntime for Runtime {
     }
 
     fn timeout<R, F: Future<Output = R> + OptionalSend>(duration: Duration, future: F) -> Self::Timeout<R, F> {
-        TokioRuntime::timeout(duration, future)
+        TokioRuntime::timeout(duration.max(ANSWER_TIMEOUT), future)
     }
 
     fn timeout_at<R, F: Future<Output = R> + OptionalSend>(deadline: Self::Instant, future: F) -> Self::Timeout<R, F> {

@@ -18,9 +18,17 @@ use wizefs_ledger::{
     BucketId, BucketKind, Draft, Label, Ledger, LogKey, NodeRecord, Nodes, OpenOptions, Role, Statement, TxId, Wallet,
 };
 
+use crate::blocks::Blocks;
 use crate::cluster::{Cluster, Listener, Timing};
+use crate::disk::Disk;
 use crate::message::{Message, PeerError, Peers, Reply};
 use crate::runtime::{StorageError, Types, seed_chance};
+
+mod costs;
+mod faulty_store;
+mod mishaps;
+
+use faulty_store::{Faults, FaultyStore};
 
 /// Time after the last fault within which all nodes must have the same chain again.
 const RECOVERY: Duration = Duration::from_secs(120);
@@ -44,9 +52,14 @@ fn nodes(numbers: impl IntoIterator<Item = u64>) -> Nodes {
 }
 
 fn open(store: &Arc<MemoryStore>, number: u64) -> Arc<Ledger> {
+    open_faulty(store, &Arc::default(), number)
+}
+
+fn open_faulty(store: &Arc<MemoryStore>, faults: &Arc<Faults>, number: u64) -> Arc<Ledger> {
+    let store = Arc::new(FaultyStore { rows: Arc::clone(store), faults: Arc::clone(faults) });
     let options = OpenOptions::new(wallet(number), LogKey::from_seed(&[7; 32]));
     let options = OpenOptions { stamp_bits: 0, mempool_limit: 1 << 16, create: true, ..options };
-    let ledger = Ledger::open_store(Arc::clone(store) as _, options).unwrap();
+    let ledger = Ledger::open_store(store, options).unwrap();
     assert_eq!(ledger.poisoned(), None);
     Arc::new(ledger)
 }
@@ -66,6 +79,7 @@ impl Listener for Silent {
 struct Running {
     node: Arc<Cluster>,
     store: Arc<MemoryStore>,
+    faults: Arc<Faults>,
     /// Set when the node is killed. What it does after that is on no disk, so it must not reach other nodes either.
     is_dead: Arc<AtomicBool>,
 }
@@ -78,6 +92,10 @@ struct World {
     chance: Mutex<StdRng>,
     /// Percentage of lost messages.
     lost: u32,
+    /// What each message and each answer takes, besides a random delay.
+    distance: Mutex<Duration>,
+    /// All messages that were sent, with their receivers.
+    sent: Mutex<Vec<(u64, Message)>>,
 }
 
 struct Gate {
@@ -87,13 +105,25 @@ struct Gate {
 }
 
 impl World {
+    fn new(seed: u64, lost: u32) -> Arc<World> {
+        Arc::new(World {
+            running: Mutex::default(),
+            cut: Mutex::default(),
+            chance: Mutex::new(StdRng::seed_from_u64(seed)),
+            lost,
+            distance: Mutex::default(),
+            sent: Mutex::default(),
+        })
+    }
+
     async fn pass(&self, from: u64, to: u64) -> Result<(), PeerError> {
         let (delay, is_lost) = {
             let mut chance = self.chance.lock();
             let slow = if chance.gen_ratio(1, 20) { 300 } else { 5 };
             (chance.gen_range(0..slow), chance.gen_ratio(self.lost, 100))
         };
-        tokio::time::sleep(Duration::from_millis(delay)).await;
+        let distance = *self.distance.lock();
+        tokio::time::sleep(distance + Duration::from_millis(delay)).await;
         if is_lost || self.cut.lock().contains(&(from, to)) {
             // As in a real network, the sender is not notified.
             tokio::time::sleep(Duration::from_secs(5)).await;
@@ -107,6 +137,7 @@ impl Peers for Gate {
     fn ask(&self, to: u64, message: Message) -> Pin<Box<dyn Future<Output = Result<Reply, PeerError>> + Send + '_>> {
         Box::pin(async move {
             let away = || PeerError::Unreachable("it does not run".into());
+            self.world.sent.lock().push((to, message.clone()));
             self.world.pass(self.me, to).await?;
             let other = self.world.running.lock().get(&to).cloned().ok_or_else(away)?;
             if self.is_dead.load(Ordering::Relaxed) {
@@ -135,8 +166,7 @@ struct Trial {
 impl Trial {
     /// Start one node, and add others up to `count`.
     async fn new(seed: u64, count: u64, lost: u32) -> Trial {
-        let chance = Mutex::new(StdRng::seed_from_u64(seed));
-        let world = Arc::new(World { running: Mutex::default(), cut: Mutex::default(), chance, lost });
+        let world = World::new(seed, lost);
         let mut trial = Trial { world, stopped: BTreeMap::new(), finals: Vec::new(), names: 0 };
         let store = Arc::new(MemoryStore::default());
         let first = open(&store, 1);
@@ -171,6 +201,18 @@ impl Trial {
         Arc::clone(&self.world.running.lock()[&number].node)
     }
 
+    fn faults(&self, number: u64) -> Arc<Faults> {
+        Arc::clone(&self.world.running.lock()[&number].faults)
+    }
+
+    /// Create a bucket on a node, and wait until it is final there.
+    async fn create_finally(&mut self, number: u64) -> TxId {
+        let txid = self.create(number).unwrap();
+        let node = self.node(number);
+        self.until("it is final", || node.ledger.pending().count() == 0).await;
+        txid
+    }
+
     fn state(&mut self, ledger: &Ledger, number: u64, statement: Statement) -> Option<TxId> {
         ledger.submit(&wallet(number), vec![Draft { time_us: 1, statement }], &[]).ok().map(|txids| txids[0])
     }
@@ -181,17 +223,18 @@ impl Trial {
 
     /// Start the machine with the wallet of node `machine` as node `number`.
     async fn run_as(&mut self, number: u64, machine: u64, store: Arc<MemoryStore>) {
-        let ledger = open(&store, machine);
+        let faults = Arc::default();
+        let ledger = open_faulty(&store, &faults, machine);
         let is_dead = Arc::new(AtomicBool::new(false));
         let gate = Arc::new(Gate { me: number, is_dead: Arc::clone(&is_dead), world: Arc::clone(&self.world) });
         let timing = Timing { away: Duration::from_secs(30), ..Timing::default() };
         let node = Cluster::start(number, ledger, gate, Arc::new(Silent), timing).await.unwrap();
-        self.world.running.lock().insert(number, Running { node, store, is_dead });
+        self.world.running.lock().insert(number, Running { node, store, faults, is_dead });
     }
 
     /// Kill a node. What it still does afterwards does not reach its disk.
     async fn kill(&mut self, number: u64) {
-        let Some(Running { node, store, is_dead }) = self.world.running.lock().remove(&number) else { return };
+        let Some(Running { node, store, is_dead, .. }) = self.world.running.lock().remove(&number) else { return };
         is_dead.store(true, Ordering::Relaxed);
         self.stopped.insert(number, Arc::new(MemoryStore::new(store.rows())));
         node.stop().await;
@@ -330,7 +373,7 @@ fn a_node_that_was_away_gets_past_a_block_that_was_ordered_and_passed_over() {
         let txid = trial.state(&master.ledger, 1, Statement::Nodes(nodes(1..=3))).unwrap();
         let lanes = [master.ledger.lane(u64::MAX), Vec::new()];
         for block in lanes.map(|lane| master.ledger.propose(&[lane], true).unwrap().unwrap()) {
-            crate::blocks::Blocks(Arc::clone(&master.ledger)).keep(&block).unwrap();
+            master.blocks.keep(&block).unwrap();
             let ordered = crate::runtime::Ordered { height: block.block.header.height, hash: block.block.hash().0 };
             master.raft.client_write(ordered).await.unwrap();
         }
@@ -457,15 +500,11 @@ struct Stores;
 impl openraft::testing::StoreBuilder<Types, crate::log::Log, crate::machine::Chain> for Stores {
     async fn build(&self) -> Result<((), crate::log::Log, crate::machine::Chain), StorageError> {
         let ledger = open(&Arc::new(MemoryStore::default()), 1);
-        let chance = Mutex::new(StdRng::seed_from_u64(0));
-        let world = Arc::new(World { running: Mutex::default(), cut: Mutex::default(), chance, lost: 0 });
-        let chain = crate::machine::Chain {
-            ledger: Arc::clone(&ledger),
-            peers: Arc::new(Gate { me: 1, is_dead: Arc::default(), world }),
-            listener: Arc::new(Silent),
-            grown: tokio::sync::watch::Sender::new(0),
-        };
-        Ok(((), crate::log::Log(ledger), chain))
+        let peers: Arc<dyn Peers> = Arc::new(Gate { me: 1, is_dead: Arc::default(), world: World::new(0, 0) });
+        let blocks = Arc::new(Blocks::load(&ledger).unwrap());
+        let disk = Disk::new(ledger);
+        let chain = crate::machine::Chain::new(&disk, &blocks, &peers, Arc::new(Silent));
+        Ok(((), crate::log::Log(disk), chain))
     }
 }
 

@@ -11,11 +11,13 @@ use tokio::time::{Instant, sleep, timeout};
 use wizefs_ledger::Pending;
 
 use crate::cluster::Cluster;
-use crate::message::{Message, PeerError, Reply, unpack_lane};
+use crate::message::{Message, PeerError, Reply, refused, unpack_lane};
 use crate::runtime::blocking;
 
 /// How long a node uses another one to reach the master, before it tries the direct way again.
 const DETOUR: Duration = Duration::from_secs(60);
+/// The slowest rate at which pending transactions are expected to arrive, in bytes a second.
+const SLOWEST_RATE: u64 = 32 << 10;
 
 impl Cluster {
     /// Send the pending transactions below `cut` to the master, and wait for at most `patience` until they are final.
@@ -50,7 +52,7 @@ impl Cluster {
                 if let Err(error) = self.ask_master(Message::Mine).await {
                     tracing::debug!(%error, "the master was not asked for a block");
                 }
-                if timeout(self.timing.again, grown.changed()).await.is_ok() {
+                if timeout(self.timeout_for(&Message::Mine), grown.changed()).await.is_ok() {
                     return;
                 }
             }
@@ -87,17 +89,39 @@ impl Cluster {
                 self.handing.notified().await;
                 continue;
             }
-            let (lane, master) = (blocking(|| self.ledger.lane(ready)), self.master());
-            let is_taken = self.ask_master(Message::Lane(lane)).await.is_ok();
-            self.is_stuck.store(!is_taken, Ordering::Release);
-            let patience = if is_taken { self.timing.again } else { self.timing.heartbeat };
-            let mut metrics = self.raft.metrics();
+            let mut server = self.raft.server_metrics();
+            let master = server.borrow().current_leader;
+            let lane = Message::Lane(self.ledger.lane(ready));
+            let sent = async {
+                let is_taken = self.ask_master(lane).await.is_ok();
+                self.is_stuck.store(!is_taken, Ordering::Release);
+                sleep(if is_taken { self.timeout_for(&Message::Mine) } else { self.timing.heartbeat }).await;
+            };
             // The next round checks again what is pending. A new master does not have what the old one took.
             tokio::select! {
                 biased;
                 _ = grown.wait_for(|_| self.ledger.pending().first > first) => {}
-                Ok(_) = metrics.wait_for(|metrics| metrics.current_leader != master) => {}
-                () = sleep(patience) => {}
+                Ok(_) = server.wait_for(|now| now.current_leader != master) => {}
+                () = sent => {}
+            }
+        }
+    }
+
+    /// Get the time to wait for the answer to a message for the master. The master may first have to ask the voters.
+    fn timeout_for(&self, message: &Message) -> Duration {
+        let bytes = match message {
+            Message::Lane(lane) => lane.iter().map(|transaction| transaction.len() as u64).sum(),
+            _ => 0,
+        };
+        self.timing.again + 4 * self.contacts.round_trip() + Duration::from_secs(bytes / SLOWEST_RATE)
+    }
+
+    /// While no master reaches this node, ask through the others whether a majority follows one.
+    pub(crate) async fn look_for_majority(self: Arc<Cluster>) {
+        loop {
+            sleep(self.timing.again).await;
+            if self.contacts.since_majority() > self.timing.again && self.ask_master(Message::Newest).await.is_ok() {
+                self.contacts.note_majority(Duration::ZERO);
             }
         }
     }
@@ -114,13 +138,14 @@ impl Cluster {
     pub(crate) async fn collect(self: Arc<Cluster>) {
         loop {
             sleep(self.timing.again).await;
-            if self.master() != Some(self.me) {
+            if self.elected() != Some(self.me) {
                 continue;
             }
             for node in self.members().into_iter().filter(|node| *node != self.me) {
                 let cluster = Arc::clone(&self);
                 tokio::spawn(async move {
-                    let asked = timeout(cluster.timing.again, cluster.peers.ask(node, Message::GetLane)).await;
+                    let patience = cluster.timing.again + cluster.contacts.round_trip_to(node);
+                    let asked = timeout(patience, cluster.peers.ask(node, Message::GetLane)).await;
                     let lane = asked.ok().and_then(Result::ok).and_then(|reply| unpack_lane(&reply));
                     if let Some(lane) = lane.filter(|lane| !lane.is_empty()) {
                         cluster.lanes.lock().insert((node, node), lane);
@@ -133,7 +158,7 @@ impl Cluster {
 
     /// Send a message to the master, through another node if the master is not reachable from here.
     async fn ask_master(&self, message: Message) -> Result<Reply, PeerError> {
-        let master = self.master();
+        let master = self.elected();
         if master == Some(self.me) {
             return self.as_master((self.me, self.me), message).await;
         }
@@ -143,7 +168,7 @@ impl Cluster {
         ways.extend(others.filter(|node| *node != self.me && Some(*node) != detour && Some(*node) != master));
         let mut why = PeerError::Unreachable("no other node is known".into());
         for node in ways {
-            match timeout(self.timing.again, self.peers.ask(node, message.clone())).await {
+            match timeout(self.timeout_for(&message), self.peers.ask(node, message.clone())).await {
                 Ok(Ok(reply)) => {
                     if Some(node) == master {
                         *self.detour.lock() = None;
@@ -163,11 +188,12 @@ impl Cluster {
 
     /// Answer a message for the master from the node `from`, or pass it on to the master.
     pub(crate) async fn answer_or_pass(&self, from: u64, message: Message) -> Result<Reply, PeerError> {
-        match self.master() {
+        match self.elected() {
             Some(master) if master == self.me => self.as_master((from, from), message).await,
             Some(master) if master != from => {
+                let patience = self.timeout_for(&message);
                 let passed = self.peers.ask(master, Message::Passed(from, Box::new(message)));
-                timeout(self.timing.again, passed)
+                timeout(patience, passed)
                     .await
                     .map_err(|_| PeerError::Unreachable("the master does not answer".into()))?
             }
@@ -178,7 +204,7 @@ impl Cluster {
     /// Answer a message of the node `author`, which the node `via` has sent. A false author harms nobody, because
     /// transactions are signed, and those that came through different nodes are kept apart.
     pub(crate) async fn as_master(&self, (author, via): (u64, u64), message: Message) -> Result<Reply, PeerError> {
-        if self.master() != Some(self.me) {
+        if self.elected() != Some(self.me) {
             return Err(PeerError::Refused("this node is not the master".into()));
         }
         match message {
@@ -200,8 +226,8 @@ impl Cluster {
 
     /// Get the height of the last block, after a majority has confirmed that this node is the master.
     async fn newest(&self) -> Result<u64, PeerError> {
-        let confirmed = self.raft.ensure_linearizable().await;
-        confirmed.map_err(|error| PeerError::Refused(error.to_string()))?;
+        let confirmed = timeout(self.timeout_for(&Message::Newest), self.confirm_office()).await;
+        confirmed.map_err(|_| refused("a majority does not answer"))??;
         Ok(self.ledger.tip().header.height)
     }
 }

@@ -1,0 +1,97 @@
+//! Counts the messages, syncs and scans that a write and catching up need.
+
+use tokio::time::sleep;
+
+use super::*;
+use crate::log::{pack, unpack};
+use crate::network::{ATTACHED_BYTES, unpack_append};
+use wizefs_ledger::Pair;
+
+impl Trial {
+    /// Count the messages of one kind that were sent since the list was cleared.
+    fn count(&self, is_counted: impl Fn(u64, &Message) -> bool) -> usize {
+        self.world.sent.lock().iter().filter(|(to, message)| is_counted(*to, message)).count()
+    }
+
+    /// Have the master order empty blocks, and wait for them.
+    async fn mine(&self, blocks: u64) {
+        let master = self.node(1);
+        for _ in 0..blocks {
+            let mut grown = master.chain.grown.subscribe();
+            master.answer(1, Message::Mine).await.unwrap();
+            grown.changed().await.unwrap();
+        }
+    }
+}
+
+#[test]
+fn a_small_block_travels_with_its_entry_and_a_large_one_before_it() {
+    simulate(20, || async {
+        let mut trial = Trial::new(20, 3, 0).await;
+        sleep(Duration::from_secs(2)).await;
+        trial.world.sent.lock().clear();
+        let scans = |trial: &Trial| [1, 2, 3].map(|number| trial.faults(number).scans.load(Ordering::Relaxed));
+        let before = scans(&trial);
+        let mut stated = vec![trial.create_finally(2).await];
+        sleep(Duration::from_secs(2)).await;
+        let is_block = |_, message: &Message| matches!(message, Message::Block(_) | Message::GetBlock(_));
+        assert_eq!((trial.count(is_block), scans(&trial)), (0, before));
+        let author = trial.node(2);
+        for pair in Pair::setting(b"large", Some(&vec![7; ATTACHED_BYTES])).unwrap() {
+            stated.extend(trial.state(&author.ledger, 2, Statement::KeyValue(pair)));
+        }
+        stated.push(trial.create_finally(2).await);
+        assert_eq!(trial.count(|_, message| matches!(message, Message::Block(_))), 2);
+        trial.settle(&stated).await;
+        for Running { node, .. } in trial.world.running.lock().values() {
+            assert_eq!(Blocks::load(&node.ledger).unwrap().settled(u64::MAX), [], "no kept block is left");
+        }
+    });
+}
+
+#[test]
+fn entries_are_understood_with_and_without_their_attachment() {
+    simulate(21, || async {
+        let mut trial = Trial::new(21, 3, 0).await;
+        trial.create_finally(2).await;
+        let sent = trial.world.sent.lock().clone();
+        let mut attached = 0;
+        for (_, message) in sent {
+            let Message::Append(bytes) = message else { continue };
+            attached += unpack_append(&bytes).unwrap().1.blocks.len();
+            // Earlier versions read and write only this.
+            let plain = pack(&unpack::<openraft::raft::AppendEntriesRequest<Types>>(&bytes).unwrap());
+            assert_eq!(pack(&unpack_append(&plain).unwrap().0), plain);
+        }
+        assert!(attached > 0);
+    });
+}
+
+#[test]
+fn a_node_that_was_away_gets_many_blocks_in_one_answer() {
+    simulate(22, || async {
+        let mut trial = Trial::new(22, 3, 0).await;
+        trial.kill(3).await;
+        trial.mine(40).await;
+        trial.world.sent.lock().clear();
+        trial.start_again(3).await;
+        trial.settle(&[]).await;
+        let fetches = trial.count(|_, message| matches!(message, Message::GetBlock(_) | Message::GetBlocks(_)));
+        assert_eq!(fetches, 1);
+    });
+}
+
+#[test]
+fn a_master_calls_a_node_that_is_away_for_long_a_few_times_a_second() {
+    simulate(23, || async {
+        let mut trial = Trial::new(23, 3, 0).await;
+        trial.kill(3).await;
+        trial.mine(520).await;
+        sleep(Duration::from_secs(1)).await;
+        trial.world.sent.lock().clear();
+        sleep(Duration::from_secs(10)).await;
+        assert!(trial.count(|_, message| matches!(message, Message::CatchUp(_))) > 0, "the log is too short for it");
+        assert!(trial.count(|to, _| to == 3) < 70, "{}", trial.count(|to, _| to == 3));
+        trial.settle(&[]).await;
+    });
+}

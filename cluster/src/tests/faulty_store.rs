@@ -1,0 +1,89 @@
+//! A store in memory whose writes can fail, and whose syncs are counted.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+
+use parking_lot::Mutex;
+use wizefs_ledger::store::memory::MemoryStore;
+use wizefs_ledger::store::{Batch, Column, Direction, Read, Store, StoreError, SyncMode, Visitor};
+
+/// What goes wrong with the disk of a node, and what it has done.
+#[derive(Default)]
+pub(super) struct Faults {
+    /// The error of every write and sync.
+    pub(super) lasting: Mutex<Option<StoreError>>,
+    /// After this many more writes and syncs, one takes effect, but reports an error.
+    pub(super) once_after: Mutex<Option<usize>>,
+    /// Whether reads fail.
+    pub(super) is_unreadable: AtomicBool,
+    pub(super) syncs: AtomicUsize,
+    /// Number of scans of private rows.
+    pub(super) scans: AtomicUsize,
+}
+
+pub(super) struct FaultyStore {
+    pub(super) rows: Arc<MemoryStore>,
+    pub(super) faults: Arc<Faults>,
+}
+
+impl FaultyStore {
+    fn attempt(&self, mode: SyncMode, work: impl FnOnce() -> Result<(), StoreError>) -> Result<(), StoreError> {
+        self.recover()?;
+        work()?;
+        self.faults.syncs.fetch_add(usize::from(mode == SyncMode::Synced), Ordering::Relaxed);
+        let mut left = self.faults.once_after.lock();
+        let fails = *left == Some(0);
+        *left = left.and_then(|left| left.checked_sub(1));
+        if fails { Err(StoreError::Io("one error".into())) } else { Ok(()) }
+    }
+}
+
+impl Read for FaultyStore {
+    fn get(&self, column: Column, key: &[u8]) -> Result<Option<Vec<u8>>, StoreError> {
+        match self.faults.is_unreadable.load(Ordering::Relaxed) {
+            true => Err(StoreError::Io("unreadable".into())),
+            false => self.rows.get(column, key),
+        }
+    }
+
+    fn scan(
+        &self,
+        column: Column,
+        from: &[u8],
+        direction: Direction,
+        visit: &mut Visitor<'_>,
+    ) -> Result<(), StoreError> {
+        self.faults.scans.fetch_add(usize::from(column == Column::Local), Ordering::Relaxed);
+        self.rows.scan(column, from, direction, visit)
+    }
+}
+
+impl Store for FaultyStore {
+    fn write(&self, batch: Batch, mode: SyncMode) -> Result<(), StoreError> {
+        self.attempt(mode, || self.rows.write(batch, mode))
+    }
+
+    fn sync(&self) -> Result<(), StoreError> {
+        self.attempt(SyncMode::Synced, || Ok(()))
+    }
+
+    fn snapshot(&self, work: &mut dyn FnMut(&dyn Read)) -> Result<(), StoreError> {
+        self.rows.snapshot(work)
+    }
+
+    fn recover(&self) -> Result<(), StoreError> {
+        self.faults.lasting.lock().clone().map_or(Ok(()), Err)
+    }
+
+    fn clear(&self, column: Column) -> Result<(), StoreError> {
+        self.rows.clear(column)
+    }
+
+    fn purge(&self, beginnings: &[(Column, Vec<u8>)]) -> Result<(), StoreError> {
+        self.rows.purge(beginnings)
+    }
+
+    fn free_space(&self) -> Option<u64> {
+        None
+    }
+}
