@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
 """Compares three wizefs nodes with three members of etcd, all on this machine: benches/cluster/run.py [WIZEFS [PART...]]
 
-The parts are alone, writes, kills and files. Without one, all are measured. TMPDIR chooses the disk.
+The parts are alone, writes, growth, kills and files. Without one, all are measured. TMPDIR chooses the disk.
 Needs wrk and etcd (Debian: apt-get install wrk etcd-server; or micromamba create -p DIR -c conda-forge etcd, with DIR/bin in PATH).
-WIZEFS_LOAD_SECONDS (10), WIZEFS_KILLS (100), WIZEFS_FILES (5000) and WIZEFS_LOAD_MIB (512) change how long it takes. Everything
-stays below one temporary directory and on loopback.
+WIZEFS_LOAD_SECONDS (10), WIZEFS_KILLS (100), WIZEFS_WRITES (10000), WIZEFS_FILES (5000) and WIZEFS_LOAD_MIB (512) change how
+long it takes. Everything stays below one temporary directory and on loopback.
 """
 import json
 import os
@@ -21,6 +21,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 SECONDS = int(os.environ.get("WIZEFS_LOAD_SECONDS", 10))
 KILLS = int(os.environ.get("WIZEFS_KILLS", 100))
+WRITES = int(os.environ.get("WIZEFS_WRITES", 10_000))
 FILES = int(os.environ.get("WIZEFS_FILES", 5000))
 MIB = int(os.environ.get("WIZEFS_LOAD_MIB", 512))
 NAMES = ["office", "lab", "vault"]
@@ -254,6 +255,15 @@ def writes(cluster):
     print(f"{cluster.name}: catching up with {missing} transactions: {rate:.0f}/s")
 
 
+def growth(cluster: Wizefs | Etcd) -> None:
+    """Whether writes get slower: the median of the 200 writes around number 100, and around number WRITES."""
+    follower = (cluster.leader() + 1) % 3
+    took = [until("a write", lambda: cluster.put(follower, f"grow{number:08}")) * 1000 for number in range(WRITES + 100)]
+    early = statistics.median(took[:200])
+    late = statistics.median(took[-200:])
+    print(f"{cluster.name}: write 100 takes {early:.2f} ms, write {WRITES} takes {late:.2f} ms: {late / early:.2f} times")
+
+
 def alone(cluster):
     """A node that has invited nobody, for comparison."""
     cluster.start(0)
@@ -308,7 +318,7 @@ def many_files(cluster):
 
 def main():
     program = sys.argv[1] if len(sys.argv) > 1 else f"{os.environ['CARGO_TARGET_DIR']}/release/wizefs"
-    parts = {"alone": alone, "writes": writes, "kills": kills, "files": files}
+    parts = {"alone": alone, "writes": writes, "growth": growth, "kills": kills, "files": files}
     for needed in ["wrk", "etcd", program]:
         shutil.which(needed) or sys.exit(f"missing: {needed}")
     print(f"{os.cpu_count()} processors, load {os.getloadavg()[0]:.1f} before")
