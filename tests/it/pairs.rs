@@ -22,6 +22,12 @@ fn the_requests_of_hraftd_work_on_a_single_machine() {
     keys.check("GET", "/key", "", (400, r#"{"":""}"#));
     keys.check("POST", "/key", r#"{"a": "1", "b": "2"}"#, (200, ""));
     keys.check("GET", "/key/b?level=linearizable", "", (200, r#"{"b":"2"}"#));
+    for path in ["/key/", "/key/a"] {
+        let pair = format!(r#"{{"b":"{path}"}}"#);
+        keys.check("POST", path, &pair, (200, ""));
+        keys.check("GET", "/key/b", "", (200, &pair));
+    }
+    keys.check("GET", "/key/a", "", (200, r#"{"a":"1"}"#));
     keys.check("DELETE", "/key/user1", "", (200, ""));
     keys.check("GET", "/key/user1", "", (200, r#"{"user1":""}"#));
     keys.check("GET", "/check", "", (200, r#"{"check":"true"}"#));

@@ -26,13 +26,21 @@ struct Pairs(BTreeMap<String, String>);
 
 pub(crate) fn routes() -> Routes {
     let newest = "The value of a key; empty when it has none";
+    let ignored = "As POST /key: the path is ignored";
     Routes::new()
         .get("/key", no_key, about("Refused: name a key").reply::<Pairs>())
         .post("/key", Changes::NoBucket, store, about("Give keys new values; final on reply").body::<Pairs>())
+        .get("/key/", no_key, about("Refused: name a key").reply::<Pairs>())
+        .post("/key/", Changes::NoBucket, store, about(ignored).body::<Pairs>())
+        .post("/key/{key}", Changes::NoBucket, store, about(ignored).body::<Pairs>())
         .get("/key/{key}", fetch, about(newest).query::<Level>().reply::<Pairs>())
         .delete("/key/{key}", Changes::NoBucket, remove, about("Remove a key").reply::<()>())
         .post("/join", Changes::NoBucket, join, about("Refused: machines join by wizefs invite").body::<Joining>())
-        .get("/check", check, about("Whether this node merges the blocks").reply::<MasterCheck>())
+        .get(
+            "/check",
+            check,
+            about("Whether this node is the master, and a majority follows it").reply::<MasterCheck>(),
+        )
 }
 
 /// The routes of `--key-listen`. The additional paths have another meaning on the main address.
