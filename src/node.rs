@@ -299,8 +299,13 @@ impl Node {
         self.keys_changed.subscribe()
     }
 
-    /// Why the node accepts no writes, or does not answer the kernel. `None` if it works.
+    /// Why the node accepts no writes, does not answer the kernel, or makes nothing final. `None` if it works.
     pub fn problem(&self) -> Option<String> {
+        self.own_problem().or_else(|| Cluster::of(self).missing_majority())
+    }
+
+    /// As [`Node::problem`], but only what is wrong with this machine.
+    fn own_problem(&self) -> Option<String> {
         if let Some(why) = self.ledger.poisoned() {
             return Some(format!("the ledger is damaged and accepts no changes: {why}"));
         }

@@ -92,7 +92,7 @@ impl Node {
         if let Some(bucket) = self.open.lock().get(name) {
             problems.extend(bucket.fs_at_once().and_then(|fs| fs.trouble()));
         }
-        problems.extend(self.problem());
+        problems.extend(self.own_problem());
         let BucketConf { originpath: backing, adopted, .. } = conf;
         Ok(api::Checked { v: api::V, ok: problems.is_empty(), bucket: status, backing, adopted, problems })
     }

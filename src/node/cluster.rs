@@ -33,6 +33,10 @@ const LOOK: Duration = Duration::from_millis(500);
 const GREET: Duration = Duration::from_secs(3);
 /// How long the others must refuse this node until it says so. A new node is refused until all others have its block.
 const REFUSED: Duration = Duration::from_secs(15);
+/// After it begins to take part, a node waits this long for a master before it asks the others for blocks.
+const FIRST_CALL: Duration = Duration::from_secs(2);
+/// Shortest time between two starts of raft, if it ends by itself.
+const RESTART: Duration = Duration::from_secs(5);
 /// How long a node waits for the others to confirm that it has left.
 const FAREWELL: Duration = Duration::from_secs(30);
 
@@ -154,7 +158,25 @@ impl<'a> Cluster<'a> {
                     it prints here, with --again";
         let trouble = self.state.trouble.lock().clone();
         let set_back = self.state.links.is_set_back().then(|| rollback::TROUBLE.to_owned());
-        trouble.or(set_back).or_else(|| is_refused.then(|| text.to_owned()))
+        trouble.or(set_back).or_else(|| is_refused.then(|| text.to_owned())).or_else(|| self.consensus()?.trouble())
+    }
+
+    /// Say that nothing becomes final, if this node has not heard of a master with a majority for some time.
+    pub(super) fn missing_majority(&self) -> Option<String> {
+        let is_missing = self.has_others() && self.consensus()?.lacks_majority();
+        is_missing.then(|| "a majority of the machines is away or cannot write, so changes stay pending".to_owned())
+    }
+
+    /// Wait a moment until the master is connected with this node. A node that leaves learns of its last block only over a
+    /// connection that is already open.
+    fn wait_for_master(&self) {
+        let until = Instant::now() + SHORT_PATIENCE;
+        while self.has_others()
+            && self.consensus().and_then(|cluster| cluster.master()).is_none()
+            && Instant::now() < until
+        {
+            std::thread::sleep(Duration::from_millis(20));
+        }
     }
 
     /// Get the address on which this node listens for the others, if it does.
@@ -331,10 +353,14 @@ impl<'a> Cluster<'a> {
         self.consensus().is_some_and(|consensus| consensus.wait_for_all(SHORT_PATIENCE))
     }
 
-    /// Whether this node is the master, which merges the transactions of all nodes. A node that is alone always is the
-    /// master.
+    /// Whether this node is the master, which merges the transactions of all nodes, and a majority follows it. A node that
+    /// is alone always is the master.
     pub(crate) fn is_master(&self) -> bool {
-        self.consensus().is_none_or(|cluster| cluster.master() == Some(cluster.number()))
+        match self.node.ledger.standing() {
+            Standing::Alone => true,
+            Standing::Together => self.consensus().is_some_and(|cluster| cluster.master() == Some(cluster.number())),
+            Standing::Gone => false,
+        }
     }
 
     /// Stop sealing with the others. [`tend`] starts it again if the chain requires it.
@@ -349,6 +375,7 @@ impl<'a> Cluster<'a> {
 /// Take part in the cluster exactly while the chain has several nodes and this is one of them.
 async fn tend(node: Weak<Node>) {
     let (mut since, mut greeted) = (Instant::now(), None::<Instant>);
+    let mut started = Instant::now();
     // A node that starts takes part at once.
     let mut pause = Duration::ZERO;
     loop {
@@ -364,6 +391,7 @@ async fn tend(node: Weak<Node>) {
                 if let Err(error) = take_part(&node).await {
                     tracing::error!(%error, "this node cannot seal with the others");
                 }
+                started = Instant::now();
                 greet_in_turn(&node, &mut greeted);
             }
             // This node was set back, or has a new number because of that.
@@ -372,9 +400,15 @@ async fn tend(node: Weak<Node>) {
             {
                 Cluster::of(&node).end_sealing_together().await;
             }
+            (Standing::Together, Some(cluster)) if started.elapsed() > RESTART && needs_restart(&node, &cluster) => {
+                tracing::error!(why = cluster.trouble(), "raft has ended, and is started again");
+                Cluster::of(&node).end_sealing_together().await;
+                pause = Duration::ZERO;
+            }
             (Standing::Together, Some(cluster)) => {
                 greet_in_turn(&node, &mut greeted);
-                if node.cluster.is_behind.swap(false, Ordering::AcqRel) || cluster.master().is_none() {
+                let is_left_out = cluster.master().is_none() && started.elapsed() > FIRST_CALL;
+                if node.cluster.is_behind.swap(false, Ordering::AcqRel) || is_left_out {
                     cluster.look_for_blocks().await;
                 }
             }
@@ -395,6 +429,12 @@ async fn tend(node: Weak<Node>) {
             _ => {}
         }
     }
+}
+
+/// Whether raft has ended for a reason that a new start may cure. A block that this node refuses, or damage, would end it
+/// again.
+fn needs_restart(node: &Node, cluster: &Consensus) -> bool {
+    cluster.has_ended() && node.cluster.trouble.lock().is_none() && node.ledger.poisoned().is_none()
 }
 
 async fn take_part(node: &Arc<Node>) -> Result<()> {

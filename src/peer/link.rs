@@ -139,6 +139,8 @@ pub(super) struct Link {
     height: Mutex<Option<u64>>,
     /// The highest block that it ever reported.
     pub(super) highest: Mutex<u64>,
+    /// Held while `highest` is written to the ledger.
+    pub(super) saving_height: Mutex<()>,
     /// Whether it reported that it was set back to an old copy of its root.
     pub(super) is_set_back: AtomicBool,
     pub(super) instances: Mutex<Instances>,

@@ -2,6 +2,7 @@
 
 use super::Links;
 use crate::error::{Error, Kind, Result};
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Instant;
 use wizefs_cluster::Message;
@@ -30,10 +31,17 @@ impl Links {
         if height <= self.highest(number) {
             return;
         }
-        *self.link(number).highest.lock() = height;
-        if let Err(error) = self.ledger.write_local(&[(height_key(number), Some(height.to_be_bytes().to_vec()))]) {
-            tracing::debug!(%error, "cannot save the height of a node");
-        }
+        let link = self.link(number);
+        *link.highest.lock() = height;
+        let ledger = Arc::clone(&self.ledger);
+        // A disk that hangs must not stop the threads that answer requests. It holds at most one thread for each node.
+        tokio::task::spawn_blocking(move || {
+            let Some(_saving) = link.saving_height.try_lock() else { return };
+            let row = (height_key(number), Some(link.highest.lock().to_be_bytes().to_vec()));
+            if let Err(error) = ledger.write_local(&[row]) {
+                tracing::debug!(%error, "cannot save the height of a node");
+            }
+        });
     }
 
     /// Whether this root was replaced by an old copy.

@@ -1,12 +1,13 @@
-//! One of three machines is frozen, has a slow or a full disk, or a wrong clock. The others go on, and nothing final is lost.
+//! One of three machines is frozen, has a slow, hanging, failing or full disk, or a wrong clock. The others go on, and nothing final is lost.
 //!
 //! `WIZEFS_TEST_FROZEN_SECONDS` is the least time for which a master is frozen.
 
 use crate::agreement::{Finals, eventually, expect_agreement, master, put_finally};
-use crate::cluster::{expect_votes, joined, machines, nodes, put};
+use crate::cluster::{expect_votes, invite, joined, machines, nodes, put, status};
 use crate::crash::parameter;
 use crate::disk_full::disk;
 use crate::failing_disk::library;
+use crate::rest::Service;
 use crate::root::{TestRoot, finish, finish_within};
 use rustix::process::Signal;
 use std::fs::{self, OpenOptions};
@@ -109,10 +110,15 @@ fn a_master_with_a_full_disk_is_replaced_until_it_has_space() {
     let full = master(&all);
     // The node keeps a reserve on its disk, and gives it up when it is needed.
     let mut filler = fill_up(&all[full].path(""));
-    eventually("it to refuse files", || {
+    let others_only: Vec<&TestRoot> = others(full).map(|other| all[other]).collect();
+    eventually("another master", || {
         filler = fill_up(&all[full].path(""));
-        put(all[full], NAMES[full], "refused").code != 0
+        others_only[0].run_long("mine");
+        others_only.iter().any(|root| is_master(root))
     });
+    assert!(!is_master(all[full]));
+    assert!(problem(all[full]).ends_with("is full"), "{}", problem(all[full]));
+    assert_ne!(put(all[full], NAMES[full], "refused").code, 0);
     for other in others(full) {
         put_finally(all[other], NAMES[other], "without-it");
         finals.notice(all[other]);
@@ -121,4 +127,75 @@ fn a_master_with_a_full_disk_is_replaced_until_it_has_space() {
     eventually("it to work again", || put(all[full], NAMES[full], "again").code == 0);
     assert_eq!(nodes(all[full]).len(), 3);
     expect_agreement(&all, &finals);
+}
+
+fn is_master(root: &TestRoot) -> bool {
+    nodes(root).iter().any(|node| node["own"] == true && node["role"] == "master")
+}
+
+/// Get the problem that a node reports, or an empty text.
+fn problem(root: &TestRoot) -> String {
+    status(root)["node"]["problem"].as_str().unwrap_or_default().to_owned()
+}
+
+// docs: CLUSTER#when-a-disk-fails
+#[test]
+fn a_master_whose_disk_hangs_or_fails_says_so_and_returns_by_itself() {
+    let office = TestRoot::new();
+    let (library, fault) = (library(&office, "failing_disk.c"), office.outside().join("fault"));
+    let mut node = office.command(&["node"]);
+    finish(node.env("LD_PRELOAD", library).env("FAILING", &fault).spawn().unwrap()).expect(0);
+    let roots = joined(vec![office, TestRoot::new(), TestRoot::new()], &NAMES);
+    let (all, mut finals) = (with_buckets(&roots), Finals::default());
+    // Each write takes 12 s.
+    fs::write(&fault, "write -12000").unwrap();
+    put_finally(all[1], NAMES[1], "while-it-hangs");
+    finals.notice(all[1]);
+    eventually("it to report the disk", || problem(all[0]).contains("has not answered"));
+    assert!(!is_master(all[0]));
+    fs::write(&fault, format!("fdatasync {}", libc::EIO)).unwrap();
+    eventually("it to report the error", || problem(all[0]).contains("fails"));
+    let doctor = all[0].run_long("doctor");
+    assert!(doctor.code != 0 && format!("{doctor:?}").contains("dmesg"), "{doctor:?}");
+    fs::remove_file(&fault).unwrap();
+    // The majority now needs the machine whose disk has failed.
+    all[2].kill_node();
+    put_finally(all[1], NAMES[1], "afterwards");
+    eventually("it to be well", || problem(all[0]).is_empty());
+    all[2].run("node").expect(0);
+    expect_agreement(&all, &finals);
+}
+
+// docs: OPERATIONS#monitoring
+#[test]
+fn a_master_that_has_lost_the_others_says_so() {
+    let office = Service::start(TestRoot::new());
+    let others = [TestRoot::new(), TestRoot::new()];
+    for (root, name) in others.iter().zip(&NAMES[1..]) {
+        root.run_long(&format!("{} --as {name}", invite(&office.root))).expect(0);
+    }
+    expect_votes(&office.root, 3);
+    office.root.run_long("create docs").expect(0);
+    let says = |check: bool| office.ask("GET", "/check", "", "").1 == format!(r#"{{"check":"{check}"}}"#);
+    eventually("it to say that it is the master", || says(true));
+    others.iter().for_each(TestRoot::kill_node);
+    eventually("it to say that it is not", || says(false));
+    eventually("it not to be ready", || office.ask("GET", "/readyz", "", "").0 == 503);
+    assert!(problem(&office.root).contains("majority"));
+    let doctor = office.root.run_long("doctor");
+    assert!(doctor.code != 0 && format!("{doctor:?}").contains("wizefs nodes"), "{doctor:?}");
+    office.root.run("check docs").expect(0);
+    others[0].run("node").expect(0);
+    eventually("it to be ready", || office.ask("GET", "/readyz", "", "").0 == 200);
+}
+
+#[test]
+fn a_machine_leaves_right_after_it_has_joined() {
+    let roots = machines(&NAMES);
+    for name in ["first", "second", "third"] {
+        let visitor = TestRoot::new();
+        visitor.run_long(&format!("{} --as {name}", invite(&roots[0]))).expect(0);
+        visitor.run_long("leave").expect(0);
+    }
+    eventually("three machines", || nodes(&roots[1]).len() == 3);
 }

@@ -233,10 +233,7 @@ fn ledger(status: &Status) -> Vec<Finding> {
     let ledger = &status.ledger;
     let mut found = Vec::new();
     match &status.node.problem {
-        Some(problem) if problem.contains("disk") => {
-            found.push(Finding::error("ledger", problem.clone(), "free some space"));
-        }
-        Some(problem) => found.push(Finding::error("ledger", problem.clone(), "wizefs integrity shows the damage")),
+        Some(problem) => found.push(Finding::error("ledger", problem.clone(), remedy(problem))),
         None => found.push(Finding::ok("ledger", format!("block {}, head {}", ledger.height, short(&ledger.head)))),
     }
     let head = ledger.head_time.as_deref().and_then(|time| time.parse::<jiff::Timestamp>().ok());
@@ -245,6 +242,20 @@ fn ledger(status: &Status) -> Vec<Finding> {
         found.push(Finding::error("clock", text, "set the clock: sudo timedatectl set-ntp true"));
     }
     found
+}
+
+/// What to do about the problem that a node reports.
+fn remedy(problem: &str) -> &'static str {
+    let has = |word| problem.contains(word);
+    match () {
+        () if has("damaged") => "wizefs integrity shows the damage",
+        () if has("disk") && has("full") => "free some space",
+        () if has("disk") => {
+            "dmesg may show what is wrong with the disk. The node continues by itself when it works again"
+        }
+        () if has("machines") || has("the others") => "wizefs nodes shows the state of the other machines",
+        () => "wizefs integrity shows the damage",
+    }
 }
 
 fn buckets(client: &Client, status: &Status) -> Vec<Finding> {

@@ -138,6 +138,7 @@ impl Cluster<'_> {
         if self.is_wallet_node() {
             return self.leave_through_others(name);
         }
+        self.wait_for_master();
         let mut is_own = false;
         self.change_nodes(|nodes| {
             let Some(at) = nodes.list.iter().position(|node| node.name.as_str() == name) else {
