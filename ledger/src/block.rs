@@ -36,7 +36,7 @@ pub struct Genesis {
     pub emission: u64,
     /// Coins that every later block creates.
     pub reward: u64,
-    /// Leading zero bits that every block hash must have.
+    /// Leading zero bits that the hash of a stamped block must have.
     pub stamp_bits: u8,
 }
 
@@ -66,7 +66,8 @@ pub struct Header {
     pub height: u64,
     /// Hash of the block before; zero in genesis.
     pub previous: BlockHash,
-    /// max(time of the block before, sealer's clock), microseconds since 1970 UTC.
+    /// The sealer's clock, or the time of the block before if that is later. Microseconds since 1970 UTC. Under rules 2, a block of
+    /// several nodes may be earlier than the one before.
     pub time_us: u64,
     /// The node that sealed and signed it.
     pub sealer: PublicKey,

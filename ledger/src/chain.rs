@@ -27,17 +27,20 @@ use crate::store::{Column, Direction, Store, StoreError, Visitor, scan_prefix};
 use crate::transaction::{Nodes, Transaction};
 use crate::wallet::{KeyError, Wallet};
 
+mod adopt;
 mod coins;
 mod copy;
 mod forget;
 pub(crate) mod history;
 pub(crate) mod index;
 mod keys;
+mod late;
 mod merge;
 mod open;
 mod prove;
 mod query;
 mod restate;
+mod rules;
 mod seal;
 mod submit;
 #[cfg(test)]
@@ -49,11 +52,11 @@ pub use copy::Arrival;
 pub use forget::Forgotten;
 pub use keys::Owner;
 pub use merge::{Adopted, MergedBlock, Standing};
-pub(crate) use merge::{may_recover, may_seal};
 pub(crate) use open::{FIRST_PENDING, GENESIS, LATEST_CHECKPOINT, TIP, verifier};
 pub use prove::Bundle;
 pub use query::Named;
-pub(crate) use seal::{SEVERAL_NODES, coinbase, write_state};
+pub(crate) use rules::{HeaderRules, is_marker, may_recover, may_seal};
+pub(crate) use seal::{coinbase, write_state};
 
 /// Default number of pending transactions from which submit waits.
 pub const MEMPOOL_LIMIT: u64 = 8_192;
@@ -191,6 +194,12 @@ pub struct Ledger {
     writer: Mutex<()>,
     sealer: Mutex<()>,
     live: Mutex<Live>,
+    /// The block that this node proposed last, so that adopting it does not repeat the work.
+    proposed: Mutex<Option<(Block, adopt::Checked)>>,
+    /// Height of the last block that is known to be on the disk.
+    synced: AtomicU64,
+    /// Held while the tip file is written or compared, because a sync writes it without the sealer's lock.
+    tip_file: Mutex<()>,
     /// Signalled when transactions are added to the pending ones.
     arrived: Condvar,
     /// See [`Ledger::revision`].

@@ -15,8 +15,8 @@ use crate::keyfile::{self, KeyError, KeyKind, random};
 pub(crate) const ED25519: u8 = 0x01;
 /// Note signature type of a timestamped Ed25519 cosignature.
 pub(crate) const COSIGNATURE: u8 = 0x04;
-/// The longest accepted checkpoint, in bytes (the limit that witnesses use for notes).
-const MAX_NOTE: usize = 65_536;
+/// The longest accepted checkpoint, in bytes. A cosignature with ML-DSA-44 alone has more than 3,000.
+pub const MAX_NOTE: usize = 1 << 20;
 
 /// The Ed25519 key that signs checkpoints.
 #[derive(Clone)]
@@ -316,6 +316,37 @@ mod tests {
         assert_eq!(Checkpoint::verify(&note, &stranger), Err(CheckpointError::Signature));
         let elsewhere = Vkey { name: "example.org/log".into(), ..vkey };
         assert_eq!(Checkpoint::verify(&note, &elsewhere), Err(CheckpointError::Origin));
+    }
+
+    #[test]
+    fn a_note_has_room_for_many_large_cosignatures() {
+        let (checkpoint, note, vkey) = signed();
+        let line = format!("\u{2014} witness.example {}\n", STANDARD.encode([7; 2432]));
+        let with = |count: usize| Checkpoint::verify(&(note.clone() + &line.repeat(count)), &vkey);
+        assert_eq!(with(300), Ok(checkpoint));
+        assert_eq!(with(MAX_NOTE / line.len() + 1), Err(CheckpointError::Malformed));
+    }
+
+    #[test]
+    fn only_the_exact_line_of_a_witness_is_its_cosignature() {
+        let (checkpoint, ..) = signed();
+        let key = LogKey::from_seed(&[4; 32]);
+        let holds = |line: &str| checkpoint.is_cosigned_in(line, "lab", &key.public());
+        let line = checkpoint.cosign("lab", &key, 7);
+        assert!(holds(&line));
+        let wrong = [
+            checkpoint.cosign("vault", &key, 7),
+            checkpoint.cosign("lab", &LogKey::from_seed(&[5; 32]), 7),
+            checkpoint.cosign("lab", &key, u64::MAX),
+            Checkpoint { size: 13, ..checkpoint.clone() }.cosign("lab", &key, 7),
+            line.repeat(2),
+            line.replace('\n', "\r\n"),
+            line.trim_end().to_owned(),
+            String::new(),
+        ];
+        for line in wrong {
+            assert!(!holds(&line), "{line}");
+        }
     }
 
     #[test]

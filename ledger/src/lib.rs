@@ -18,6 +18,7 @@ mod keyfile;
 mod log;
 pub mod mempool;
 mod mine;
+mod parallel;
 pub mod proof;
 mod reserve;
 pub mod state;
@@ -48,8 +49,8 @@ pub use proof::{
 };
 pub use state::{Bucket, BucketRecord, Counts, Entry, EntryNode, Leaf, Loan, StoredValue, Token};
 pub use transaction::{
-    Authored, Body, BucketKind, Cause, Coinbase, Content, Envelope, Evidence, FileBody, FileOp, Hashes, MAX_NODES,
-    MAX_SEATS, MAX_TITLE, Mint, NodeRecord, Nodes, Output, OutputRef, Pair, Put, RULES, Role, TokenId, TokenOp,
-    Transaction, Transfer,
+    Authored, Body, BucketKind, Cause, Coinbase, Content, Envelope, Evidence, FIRST_RULES, FileBody, FileOp, Hashes,
+    MAX_NODES, MAX_SEATS, MAX_TITLE, Mint, NodeRecord, Nodes, Output, OutputRef, Pair, Put, RULES, Role, TokenId,
+    TokenOp, Transaction, Transfer,
 };
 pub use wallet::{KeyError, PublicKey, Signature, Wallet, WalletFile};

@@ -1,6 +1,5 @@
 //! Hashcash stamps: a nonce that makes a header's hash start with zero bits.
 
-use std::num::NonZero;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 
@@ -9,6 +8,7 @@ use sha2::{Digest, Sha256};
 use crate::block::Header;
 use crate::codec::encode;
 use crate::hash::Hash;
+use crate::parallel::processors;
 
 /// The length of the nonce, at the end of the header.
 const NONCE: usize = 8;
@@ -37,8 +37,7 @@ pub(crate) fn stamp_soon(header: Header) -> Header {
 
 /// Find a nonce on threads with this name.
 fn find(header: Header, name: &str) -> Header {
-    let processors = thread::available_parallelism().map_or(1, NonZero::get) as u64;
-    let threads = if header.stamp_bits >= HARD_BITS || name == SOON { processors } else { 1 };
+    let threads = if header.stamp_bits >= HARD_BITS || name == SOON { processors() as u64 } else { 1 };
     let found = AtomicBool::new(false);
     if header.stamp_bits <= QUICK_BITS {
         return search(&header, 0, 1, &found).unwrap_or(header);

@@ -9,7 +9,7 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use crate::address::AddressHash;
 use crate::codec::{Label, TreePath, decode};
 use crate::hash::{BucketId, Hash, TxId};
-use crate::store::{Column, Direction, Read, StoreError, Visitor};
+use crate::store::{Column, Read, StoreError, Visitor};
 use crate::transaction::{BucketKind, FileOp, Nodes, OutputRef, TokenId};
 use crate::wallet::PublicKey;
 
@@ -290,14 +290,17 @@ impl View for Sealed<'_> {
     }
 
     fn scan(&self, prefix: &[u8], from: &[u8], visit: &mut Visitor<'_>) -> Result<(), StoreError> {
-        self.0.scan(Column::State, from, Direction::Forward, &mut |row, value| {
-            if row.starts_with(prefix) { visit(row, value) } else { ControlFlow::Break(()) }
-        })
+        self.0.scan_within(Column::State, prefix, from, visit)
     }
 }
 
 /// Rows that are changed but not sealed, each with the number of the last pending transaction that changed it.
 pub(crate) type Overlay = BTreeMap<Vec<u8>, (Option<Vec<u8>>, u64)>;
+
+/// Add effects to an overlay in which the numbers do not matter.
+pub(crate) fn cover(over: &mut Overlay, effects: &[Effect]) {
+    over.extend(effects.iter().map(|(row, value)| (row.clone(), (value.clone(), 0))));
+}
 
 /// A state with changes on top of it.
 pub(crate) struct Layered<'a> {

@@ -157,6 +157,22 @@ pub trait Read: Sync {
         direction: Direction,
         visit: &mut Visitor<'_>,
     ) -> Result<(), StoreError>;
+
+    /// Visit the rows that start with `prefix` in key order, from the first at or after `from`, which also starts with it.
+    ///
+    /// # Errors
+    /// See [`StoreError`].
+    fn scan_within(
+        &self,
+        column: Column,
+        prefix: &[u8],
+        from: &[u8],
+        visit: &mut Visitor<'_>,
+    ) -> Result<(), StoreError> {
+        self.scan(column, from, Direction::Forward, &mut |key, value| {
+            if key.starts_with(prefix) { visit(key, value) } else { ControlFlow::Break(()) }
+        })
+    }
 }
 
 /// A store. Conformance tests run against every implementation.
@@ -211,7 +227,5 @@ pub trait Store: Read + Send + Sync {
 /// # Errors
 /// See [`StoreError`].
 pub fn scan_prefix(read: &dyn Read, column: Column, prefix: &[u8], visit: &mut Visitor<'_>) -> Result<(), StoreError> {
-    read.scan(column, prefix, Direction::Forward, &mut |key, value| {
-        if key.starts_with(prefix) { visit(key, value) } else { ControlFlow::Break(()) }
-    })
+    read.scan_within(column, prefix, prefix, visit)
 }

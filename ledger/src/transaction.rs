@@ -13,11 +13,12 @@ mod content;
 mod nodes;
 mod pair;
 mod rules;
+mod skip;
 mod token;
 
 pub use coins::{Output, OutputRef, Transfer};
 pub use content::{Content, Hashes};
-pub use nodes::{MAX_NODES, NodeRecord, Nodes, RULES, Role};
+pub use nodes::{FIRST_RULES, MAX_NODES, NodeRecord, Nodes, RULES, Role};
 pub use pair::{MAX_KEY, MAX_VALUE, Pair, Part};
 pub use token::{MAX_SEATS, MAX_TITLE, Mint, TokenId, TokenOp};
 
@@ -71,12 +72,14 @@ pub struct Authored {
     /// Random bytes that make the leaf hash unguessable.
     pub salt: [u8; 16],
     /// What is stated.
+    #[borsh(serialize_with = "skip::write_body", deserialize_with = "skip::read_body")]
     pub body: Body,
     /// Signature over [`TRANSACTION_DOMAIN`] and all canonical bytes before it; always the last 64 bytes.
     pub signature: Signature,
 }
 
-/// What an author states. Tags 17, 19, 20, 22 and 24 are reserved for: stake, grant, name, message, rotation of the log key.
+/// What an author states. Tag 6 is [`Body::is_skip`]. Tags 17, 19, 20, 22 and 24 are reserved for: stake, grant, name, message,
+/// rotation of the log key.
 #[derive(Debug, Clone, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 #[borsh(use_discriminant = true)]
 #[repr(u8)]
@@ -341,6 +344,11 @@ impl Transaction {
         }
     }
 
+    /// Whether it only uses up a sequence number.
+    pub(crate) fn is_skip(&self) -> bool {
+        self.body().is_some_and(Body::is_skip)
+    }
+
     /// The change of a token it states, if it is one.
     pub fn token(&self) -> Option<&TokenOp> {
         match self.body()? {
@@ -420,6 +428,7 @@ impl Body {
             Body::Copies { .. } => [5, 0],
             Body::Nodes(_) => [16, 0],
             Body::Token(_) => [18, 0],
+            Body::KeyValue(_) if self.is_skip() => [skip::TAG, 0],
             Body::KeyValue(_) => [21, 0],
             Body::Rotate(_) => [23, 0],
         }

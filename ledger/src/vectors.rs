@@ -144,6 +144,7 @@ fn transactions() -> Vec<(&'static str, Transaction)> {
         ("burn", authored(14, Body::Token(TokenOp::Burn { token }))),
         ("mint-opened", authored(15, Body::Token(TokenOp::MintOpened { mint, token, salt: [5; 32] }))),
         ("rotate", authored(16, Body::Rotate(crate::Handover::sign(&wallet(), &next)))),
+        ("skip", authored(17, Body::SKIP)),
     ]
 }
 

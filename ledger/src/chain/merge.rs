@@ -1,21 +1,17 @@
-//! Merges the pending transactions of several nodes into one block, which every node checks completely before it writes it.
+//! Merges the pending transactions of several nodes into one block.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 
-use super::seal::{Laid, Parent, lay};
-use super::submit::{in_parallel, local_batch};
+use super::adopt::Applied;
 use super::*;
 use crate::block::{CertificateKind, Header};
 use crate::mempool::{Draft, Statement};
 use crate::mine::stamp_soon;
-use crate::state::apply::{apply_or_void, apply_pending};
-use crate::state::{Effect, Look, Overlay};
-use crate::store::SyncMode;
+use crate::state::Look;
 use crate::transaction::{Envelope, Role};
-use crate::wallet::PublicKey;
 
 /// Maximum number of transactions in a merged block, without the coinbase.
-const MOST_MERGED: usize = 8_192;
+pub(super) const MOST_MERGED: usize = 8_192;
 /// Maximum size of all transactions in a merged block, in bytes.
 const MOST_BYTES: usize = 4 << 20;
 
@@ -63,24 +59,6 @@ impl MergedBlock {
     }
 }
 
-/// Whether the wallet with the first key `sealer` may seal the next block: a single node seals by itself, several must agree.
-pub(crate) fn may_seal(genesis: &Genesis, nodes: Option<&Nodes>, sealer: &PublicKey, kind: CertificateKind) -> bool {
-    match (nodes, kind) {
-        (None, kind) => *sealer == genesis.wallet && kind == CertificateKind::Solo,
-        (Some(nodes), CertificateKind::Solo) => nodes.seals(sealer) && nodes.list.len() == 1,
-        (Some(nodes), CertificateKind::Raft) => nodes.seals(sealer),
-    }
-}
-
-/// Whether a block that [`may_seal`] refuses may be one with which a node continued alone. Such a block must also state
-/// a new epoch.
-pub(crate) fn may_recover(nodes: Option<&Nodes>, sealer: &PublicKey, kind: CertificateKind) -> bool {
-    kind == CertificateKind::Solo && nodes.is_some_and(|nodes| nodes.seals(sealer))
-}
-
-/// A decoded transaction of a lane: id, transaction, canonical bytes.
-type Stated<'a> = (TxId, Transaction, &'a Vec<u8>);
-
 impl Ledger {
     /// The chain's nodes; none until the chain states them.
     pub fn nodes(&self) -> Option<Nodes> {
@@ -107,15 +85,21 @@ impl Ledger {
         let nodes = self.nodes().filter(|nodes| nodes.list.len() > 1).ok_or_else(|| refused("this node is alone"))?;
         let own = nodes.of(self.wallet.public()).filter(|node| node.role == Role::Miner).cloned();
         let own = own.ok_or_else(|| refused("this node does not seal blocks of the chain"))?;
-        let statement = Statement::Nodes(Nodes { epoch: nodes.epoch + 1, list: vec![own], ..nodes });
+        // A pending statement may have raised the rules, or given a number.
+        let newest = self.read(Look(&Current(self)).nodes())?.unwrap_or(nodes);
+        let statement = Statement::Nodes(Nodes { epoch: newest.epoch + 1, list: vec![own], ..newest });
         self.submit_own(vec![Draft { time_us, statement }], &[])?;
         let sealer = self.sealer.lock();
         self.check_health()?;
         self.seal_now(&sealer, u64::MAX)
     }
 
-    /// The oldest pending transactions with numbers below `cut`, as many as one block may take.
+    /// The oldest pending transactions with numbers below `cut`, as many as one block may take. Statements that came too late
+    /// are first replaced by skips, because the block would end at them.
     pub fn lane(&self, cut: u64) -> Vec<Vec<u8>> {
+        if let Err(error) = self.skip_late() {
+            tracing::warn!(%error, "cannot replace the statements that came too late");
+        }
         let waiting = self.live.lock().mempool.range(0, cut);
         let mut room = MOST_BYTES;
         let fitting = waiting.into_iter().take(MOST_MERGED).map_while(|(_, waiting)| {
@@ -126,7 +110,7 @@ impl Ledger {
     }
 
     /// Build and sign a block from the transactions in these lanes that apply, without writing it. None if none applies, unless
-    /// `is_always`.
+    /// `is_always`. Such a block has a stamp under all rules, and so has one that transfers coins.
     ///
     /// # Errors
     /// See [`LedgerError`].
@@ -134,80 +118,38 @@ impl Ledger {
         self.revive()?;
         let _sealer = self.sealer.lock();
         self.check_health()?;
-        let sealed = Sealed(&*self.store);
-        let (mut over, mut taken, mut room) = (Overlay::new(), Vec::new(), MOST_BYTES);
+        let mut applied = Applied::default();
+        let mut room = MOST_BYTES;
+        let mut wants_stamp = is_always;
         for lane in lanes {
             for (txid, transaction, bytes) in self.stated(lane) {
-                if taken.len() == MOST_MERGED || bytes.len() > room {
+                if applied.taken.len() == MOST_MERGED || bytes.len() > room {
                     break;
                 }
-                let effects = match apply_or_void(&Layered { over: &over, base: &sealed }, txid, &transaction) {
-                    Ok(effects) => effects,
+                match applied.add(&*self.store, txid, &transaction, bytes) {
+                    Ok(()) => {}
                     Err(ApplyError::Store(error)) => return Err(self.unread(error)),
                     // Its wallet was faster through another node. The node that accepted it sees that, and drops it.
                     Err(_) if !self.is_of_node(&transaction)? => continue,
-                    // It was sealed before, or an earlier one is missing. The same is true of all that follow.
+                    // It was sealed before, came too late, or an earlier one is missing. So all that follow must wait.
                     Err(_) => break,
-                };
+                }
                 room -= bytes.len();
-                cover(&mut over, &effects);
-                taken.push(Waiting::new(txid, &transaction, bytes.clone(), effects));
+                wants_stamp |= matches!(transaction.envelope, Envelope::Transfer(_));
             }
         }
-        if taken.is_empty() && !is_always {
+        if applied.taken.is_empty() && !is_always {
             return Ok(None);
         }
         let signer = self.final_signer()?;
-        let laid = self.laid(&taken, signer.public(), CertificateKind::Raft)?;
-        let block = Block::sign(stamp_soon(laid.header), &signer);
-        Ok(Some(MergedBlock { block, transactions: taken.into_iter().map(|waiting| waiting.bytes).collect() }))
-    }
-
-    /// Write a block of another node, or one on which the nodes agreed, and private rows in the same synced write. The block is
-    /// checked completely first. If it does not follow the last block, only the rows are written.
-    ///
-    /// # Errors
-    /// [`LedgerError::Refused`] if the block is invalid. Then nothing is written, and this node disagrees with the others. For
-    /// the rest see [`LedgerError`].
-    pub fn adopt(&self, merged: &MergedBlock, rows: &[Row]) -> Result<Adopted> {
-        self.revive()?;
-        let _sealer = self.sealer.lock();
-        self.check_health()?;
-        self.make_room()?;
-        if merged.block.header.previous != self.tip().hash() {
-            self.store.write(local_batch(rows), SyncMode::Synced).map_err(|error| self.failed(error))?;
-            return Ok(Adopted::PassedOver);
-        }
-        let refused = |why: String| LedgerError::Refused(format!("block {}: {why}", merged.block.header.height));
-        let sealer = self.read(Look(&Sealed(&*self.store)).signs_for(&merged.block.header.sealer))?;
-        let sealer = sealer.ok_or_else(|| refused("the key of its sealer is retired".into()))?;
-        self.judge_header(merged, &sealer).map_err(|why| refused(why.into()))?;
-        let stated = self.stated(&merged.transactions);
-        if stated.len() != merged.transactions.len() {
-            return Err(refused("a transaction is malformed, or not signed by its author".into()));
-        }
-        let sealed = Sealed(&*self.store);
-        let (mut over, mut taken) = (Overlay::new(), Vec::with_capacity(stated.len()));
-        for (txid, transaction, bytes) in stated {
-            let effects = match apply_or_void(&Layered { over: &over, base: &sealed }, txid, &transaction) {
-                Ok(effects) => effects,
-                Err(ApplyError::Store(error)) => return Err(self.unread(error)),
-                Err(why) => return Err(refused(format!("a transaction does not apply: {why}"))),
-            };
-            cover(&mut over, &effects);
-            taken.push(Waiting::new(txid, &transaction, bytes.clone(), effects));
-        }
-        let header = &merged.block.header;
-        let laid = self.laid(&taken, &header.sealer, header.certificate)?;
-        if *header != (Header { time_us: header.time_us, nonce: header.nonce, ..laid.header.clone() }) {
-            return Err(refused("its header does not match its transactions".into()));
-        }
-        let first_left = self.first_left(&taken, &over)?;
-        let changes = self.pending_changes(first_left);
-        let mut made = laid.finish(merged.block.clone(), &self.log_key);
-        made.batch.rows.extend(local_batch(rows).rows);
-        self.write_block(made, first_left)?;
-        Ok(Adopted::Written(changes))
+        let transactions = applied.taken.iter().map(|waiting| waiting.bytes.clone()).collect();
+        let checked = self.lay_out(applied, signer.public(), CertificateKind::Raft)?;
+        let rules = self.header_rules(CertificateKind::Raft);
+        let header =
+            Header { time_us: rules.time_us(now_us()), stamp_bits: rules.stamp_bits(wants_stamp), ..checked.header() };
+        let block = Block::sign(stamp_soon(header), &signer);
+        *self.proposed.lock() = Some((block.clone(), checked));
+        Ok(Some(MergedBlock { block, transactions }))
     }
 
     /// The block at a height as it is sent to another node. None above the last block, or if one of its transactions is erased.
@@ -226,106 +168,4 @@ impl Ledger {
         }
         Ok(Some(MergedBlock { block, transactions }))
     }
-
-    /// Apply pending transactions to the last block again. In a chain of several nodes, other nodes may have changed the state
-    /// since they were accepted.
-    pub(super) fn still_true(&self, waiting: Vec<Arc<Waiting>>) -> Result<Vec<Arc<Waiting>>> {
-        if self.live.lock().nodes.is_none() {
-            return Ok(waiting);
-        }
-        let sealed = Sealed(&*self.store);
-        let (mut over, mut taken) = (Overlay::new(), Vec::with_capacity(waiting.len()));
-        for waiting in waiting {
-            let transaction = waiting.transaction();
-            let effects = match apply_pending(&Layered { over: &over, base: &sealed }, waiting.txid, &transaction) {
-                Ok(effects) => effects,
-                Err(ApplyError::Store(error)) => return Err(self.unread(error)),
-                Err(other) => return Err(LedgerError::Refused(other.to_string())),
-            };
-            // What has no effects any more is dropped.
-            if !effects.is_empty() {
-                cover(&mut over, &effects);
-                taken.push(Arc::new(Waiting::new(waiting.txid, &transaction, waiting.bytes.clone(), effects)));
-            }
-        }
-        Ok(taken)
-    }
-
-    /// Decode transactions and check their signatures on all processors, up to the first invalid one. Those that are pending here
-    /// were already checked when they were accepted.
-    fn stated<'a>(&self, lane: &'a [Vec<u8>]) -> Vec<Stated<'a>> {
-        let txids = in_parallel(lane, |bytes| Transaction::id(bytes));
-        let known: Vec<bool> = {
-            let live = self.live.lock();
-            txids.iter().map(|txid| live.mempool.get(txid).is_some()).collect()
-        };
-        let lane: Vec<_> = lane.iter().zip(txids).zip(known).collect();
-        let read = in_parallel(&lane, |((bytes, txid), is_known)| {
-            let transaction = Transaction::from_bytes(bytes).ok()?;
-            // A coinbase has no author. It is refused, because a node may not create coins for itself.
-            let is_stated = transaction.author().is_some() && transaction.chain == self.chain;
-            (is_stated && (*is_known || transaction.signature_holds(bytes))).then_some((*txid, transaction, *bytes))
-        });
-        read.into_iter().map_while(|stated| stated).collect()
-    }
-
-    /// Check the header and signature of a block that follows the last one. The error is the broken rule.
-    fn judge_header(&self, merged: &MergedBlock, sealer: &PublicKey) -> std::result::Result<(), &'static str> {
-        let (header, live) = (&merged.block.header, self.live.lock());
-        let is_stamped = merged.block.hash().leading_zero_bits() >= u32::from(self.genesis.stamp_bits);
-        match () {
-            () if !may_seal(&self.genesis, live.nodes.as_ref(), sealer, header.certificate) => {
-                Err("its sealer may not seal it")
-            }
-            () if !is_stamped || !merged.block.signature_holds() => Err("its stamp or signature does not hold"),
-            () if header.time_us < live.tip.header.time_us => Err("its time is before the previous block's"),
-            () if merged.transactions.len() > MOST_MERGED => Err("it has more transactions than a block may have"),
-            () => Ok(()),
-        }
-    }
-
-    fn laid(&self, taken: &[Waiting], sealer: &PublicKey, certificate: CertificateKind) -> Result<Laid> {
-        let (tip, edge) = {
-            let live = self.live.lock();
-            (live.tip.clone(), live.edge.clone())
-        };
-        let parent = Parent { genesis: &self.genesis, tip: Some(&tip), edge };
-        let taken: Vec<&Waiting> = taken.iter().collect();
-        lay(&*self.store, parent, &taken, sealer, certificate).map_err(|error| self.unread(error))
-    }
-
-    /// Whether this is a statement of a node's wallet. Those are never dropped, because they record files.
-    fn is_of_node(&self, transaction: &Transaction) -> Result<bool> {
-        let Envelope::Authored(authored) = &transaction.envelope else { return Ok(false) };
-        let wallet = self.first_key(&authored.author)?;
-        Ok(self.live.lock().nodes.as_ref().is_none_or(|nodes| nodes.of(&wallet).is_some()))
-    }
-
-    /// Number of the first own transaction that stays pending when `taken` is sealed, which leads to the state `over`.
-    fn first_left(&self, taken: &[Waiting], over: &Overlay) -> Result<u64> {
-        let (mut first, left) = {
-            let live = self.live.lock();
-            let sealed = taken.iter().filter_map(|waiting| live.mempool.number(&waiting.txid)).max();
-            let first = sealed.map_or(live.mempool.span().first, |last| last + 1);
-            (first, live.mempool.range(first, u64::MAX))
-        };
-        let sealed = Sealed(&*self.store);
-        for (number, waiting) in left {
-            let transaction = waiting.transaction();
-            if self.is_of_node(&transaction)? {
-                break;
-            }
-            match apply_pending(&Layered { over, base: &sealed }, waiting.txid, &transaction) {
-                // Its wallet was faster through another node, so it would stay pending forever.
-                Ok(effects) if effects.is_empty() => first = number + 1,
-                Err(ApplyError::Store(error)) => return Err(self.unread(error)),
-                _ => break,
-            }
-        }
-        Ok(first)
-    }
-}
-
-fn cover(over: &mut Overlay, effects: &[Effect]) {
-    over.extend(effects.iter().map(|(row, value)| (row.clone(), (value.clone(), 0))));
 }

@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::fsck::Problem;
+use crate::parallel::in_parallel;
 use crate::reserve::free_space;
 use crate::state::Look;
 use crate::state::apply::apply_pending;
@@ -147,6 +148,9 @@ impl Ledger {
         if genesis.log_key != options.log_key.public() {
             return Err(other("log key"));
         }
+        if let (None, Some(nodes)) = (&live.poisoned, &live.nodes) {
+            rules::renew_marker(&*store, nodes);
+        }
         Ok(Ledger {
             chain: genesis.chain_id(),
             store,
@@ -159,6 +163,10 @@ impl Ledger {
             mempool_limit: options.mempool_limit.max(1),
             writer: Mutex::new(()),
             sealer: Mutex::new(()),
+            // Opening a store writes what its write-ahead log has to the disk.
+            synced: AtomicU64::new(live.tip.header.height),
+            tip_file: Mutex::new(()),
+            proposed: Mutex::new(None),
             live: Mutex::new(live),
             arrived: Condvar::new(),
             room: Condvar::new(),
@@ -217,6 +225,7 @@ fn check_tip(
 ) -> std::result::Result<(), StoreError> {
     let corrupt = |what: &str| Err(StoreError::Corrupt(format!("block {height}: {what}")));
     live.nodes = Look(&Sealed(store)).nodes()?;
+    live.nodes.as_ref().map_or(Ok(()), Nodes::check_rules).map_err(StoreError::Corrupt)?;
     let header = &live.tip.header;
     let is_sealer = live.nodes.is_some() || Look(&Sealed(store)).first_key(&header.sealer)? == genesis.wallet;
     if header.height != height || header.chain != genesis.chain_id() || !is_sealer {
@@ -249,13 +258,13 @@ fn load_pending(
     live.mempool = Mempool::new(first);
     let mut rows = Vec::new();
     scan_prefix(store, Column::Mempool, b"", &mut |key, value| {
-        if (key, value) != SEVERAL_NODES {
+        if !is_marker(key, value) {
             rows.push((key.to_vec(), value.to_vec()));
         }
         ControlFlow::Continue(())
     })?;
     let decoded: Vec<_> = rows.into_iter().map(|(key, bytes)| (key, Transaction::from_bytes(&bytes), bytes)).collect();
-    let holds = submit::in_parallel(&decoded, |(_, transaction, bytes)| {
+    let holds = in_parallel(&decoded, |(_, transaction, bytes)| {
         transaction.as_ref().is_ok_and(|transaction| transaction.signature_holds(bytes))
     });
     for ((key, transaction, bytes), holds) in decoded.into_iter().zip(holds) {

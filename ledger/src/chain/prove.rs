@@ -68,10 +68,19 @@ impl Ledger {
     /// # Errors
     /// The path is the root; or see [`LedgerError`].
     pub fn prove_state(&self, bucket: &BucketId, path: &TreePath) -> Result<StateProof> {
+        self.prove_state_waiting(bucket, path, &|_| {})
+    }
+
+    /// As [`Ledger::prove_state`], also in a chain of several nodes. There, `wait` gets the height of the next block, and should
+    /// return when this node has that block. It may have any transactions.
+    ///
+    /// # Errors
+    /// [`LedgerError::Refused`] if the block did not come; as [`Ledger::prove_state`].
+    pub fn prove_state_waiting(&self, bucket: &BucketId, path: &TreePath, wait: &dyn Fn(u64)) -> Result<StateProof> {
         if path.is_root() {
             return Err(LedgerError::Refused("the root directory is not an entry".into()));
         }
-        let (block, rows, coinbase) = self.prove_rows(&|prove| {
+        let (block, rows, coinbase) = self.prove_rows(wait, &|prove| {
             let mut rows = vec![prove(row::bucket(bucket))?];
             let mut directory = *bucket;
             let closed = rows[0].value.as_deref().map(stored::<crate::state::BucketRecord>).transpose();
@@ -95,7 +104,15 @@ impl Ledger {
     /// # Errors
     /// [`LedgerError::Refused`] if the content has no token then; or see [`LedgerError`].
     pub fn prove_token(&self, id: &TokenId) -> Result<TokenProof> {
-        let (block, rows, coinbase) = self.prove_rows(&|prove| {
+        self.prove_token_waiting(id, &|_| {})
+    }
+
+    /// As [`Ledger::prove_token`], with the `wait` of [`Ledger::prove_state_waiting`].
+    ///
+    /// # Errors
+    /// As both.
+    pub fn prove_token_waiting(&self, id: &TokenId, wait: &dyn Fn(u64)) -> Result<TokenProof> {
+        let (block, rows, coinbase) = self.prove_rows(wait, &|prove| {
             let sealed = Sealed(&*self.store);
             let token = self.read(Look(&sealed).row::<Token>(&row::token(id)))?;
             let owner = token.ok_or_else(|| LedgerError::Refused(format!("there is no token {id}")))?.owner.address();
@@ -109,6 +126,7 @@ impl Ledger {
     /// Prove the rows that `choose` asks for. Returns the block after which they hold, and the proof of the next coinbase.
     fn prove_rows(
         &self,
+        wait: &dyn Fn(u64),
         choose: &dyn Fn(&Prover<'_>) -> Result<Vec<RowProof>>,
     ) -> Result<(u64, Vec<RowProof>, ProofFile)> {
         self.revive()?;
@@ -118,10 +136,19 @@ impl Ledger {
         let map: &dyn Read = before.as_ref().map_or(&*self.store, |before| before);
         let version = tip.header.height + u64::from(before.is_some());
         let rows = choose(&|row| self.prove_row(map, version, row))?;
-        let next = if before.is_some() { tip } else { self.seal_locked(&sealer, 0)? };
-        let block = next.header.height - 1;
-        let (checkpoint, size) = self.newest_checkpoint();
+        let block = tip.header.height - u64::from(before.is_some());
+        let needs_others = before.is_none() && self.standing() == Standing::Together;
+        if before.is_none() && !needs_others {
+            self.seal_locked(&sealer, 0)?;
+        }
         drop(sealer);
+        if needs_others {
+            wait(block + 1);
+        }
+        // A block is in the store a moment before it is the last one.
+        let (checkpoint, size) = self.newest_checkpoint();
+        let next = self.block(block + 1)?.filter(|next| next.header.log_size <= size);
+        let next = next.ok_or_else(|| LedgerError::Refused("the chain's nodes seal blocks together".into()))?;
         let coinbase = self.transaction_at(next.header.first_index)?;
         let coinbase = coinbase.map(|coinbase| self.prove_at(&coinbase.txid, checkpoint, size)).transpose()?.flatten();
         let missing = || LedgerError::Store(StoreError::Corrupt("the coinbase of the last block is missing".into()));

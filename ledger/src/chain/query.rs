@@ -18,6 +18,11 @@ impl Ledger {
         self.live.lock().tip.clone()
     }
 
+    /// Height of the last block that survives a power cut. See [`Ledger::adopt_logged`].
+    pub fn synced_height(&self) -> u64 {
+        self.synced.load(Ordering::Acquire)
+    }
+
     /// Number of transactions in the log, including coinbases.
     pub fn size(&self) -> u64 {
         self.live.lock().tip.header.log_size
@@ -333,6 +338,7 @@ impl Ledger {
         let mut report = report.map_err(unmade)?;
         if let Some(dir) = &self.dir {
             let _nobody_seals = self.sealer.lock();
+            let _nobody_syncs = self.tip_file.lock();
             self.read(tip::check(dir, &*self.store))?.into_iter().for_each(|problem| report.push(problem));
         }
         if let Some(dir) = &self.dir

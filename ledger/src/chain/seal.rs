@@ -14,10 +14,6 @@ use crate::store::{Batch, Read, SyncMode};
 use crate::transaction::{Coinbase, Envelope, Nodes, Version};
 use crate::wallet::PublicKey;
 
-/// The row of [`Column::Mempool`] that marks a chain of several nodes. A program that knows only chains of one node takes it for
-/// a transaction of a later version, and writes nothing.
-pub(crate) const SEVERAL_NODES: (&[u8], &[u8]) = (&[0xff; 8], &[2]);
-
 /// What a block is built on, besides its transactions.
 pub(super) struct Parent<'a> {
     pub(super) genesis: &'a Genesis,
@@ -82,7 +78,7 @@ impl Ledger {
         let waiting: Vec<&Waiting> = sealed.iter().map(|waiting| &**waiting).collect();
         let parent = Parent { genesis: &self.genesis, tip: Some(&tip), edge };
         let made = assemble(&*self.store, parent, &waiting, &self.final_signer()?, &self.log_key);
-        self.write_block(made.map_err(|error| self.unread(error))?, first_pending)
+        self.write_block(made.map_err(|error| self.unread(error))?, first_pending, SyncMode::Synced)
     }
 
     /// Refuse to seal a block that the other nodes do not know.
@@ -94,17 +90,15 @@ impl Ledger {
         }
     }
 
-    /// Write a block in one synced write, and drop the pending transactions below `first_pending`.
-    pub(super) fn write_block(&self, mut made: Sealing, first_pending: u64) -> Result<Block> {
+    /// Write a block in one write, and drop the pending transactions below `first_pending`.
+    pub(super) fn write_block(&self, mut made: Sealing, first_pending: u64, mode: SyncMode) -> Result<Block> {
         for number in self.pending().first..first_pending {
             made.batch.delete(Column::Mempool, number.to_be_bytes());
         }
         made.batch.put(Column::Meta, FIRST_PENDING, first_pending.to_be_bytes());
-        self.store.write(made.batch, SyncMode::Synced).map_err(|error| self.failed(error))?;
-        if let Some(dir) = &self.dir
-            && let Err(error) = tip::note(dir, &made.block)
-        {
-            tracing::warn!(%error, "cannot note the last block in the tip file");
+        self.store.write(made.batch, mode).map_err(|error| self.failed(error))?;
+        if mode == SyncMode::Synced {
+            self.note_synced(&made.block);
         }
         let mut live = self.live.lock();
         live.tip = made.block.clone();
@@ -115,6 +109,25 @@ impl Ledger {
         self.revised();
         self.room.notify_all();
         Ok(made.block)
+    }
+
+    /// Sync all earlier writes to the disk.
+    pub(super) fn sync_store(&self) -> Result<()> {
+        let written = self.tip();
+        self.store.sync().map_err(|error| self.failed(error))?;
+        self.note_synced(&written);
+        Ok(())
+    }
+
+    /// Note that a block is on the disk. Only then may the tip file name it, or a power cut would look like damage.
+    fn note_synced(&self, block: &Block) {
+        let _tip_file = self.tip_file.lock();
+        if self.synced.fetch_max(block.header.height, Ordering::AcqRel) < block.header.height
+            && let Some(dir) = &self.dir
+            && let Err(error) = tip::note(dir, block)
+        {
+            tracing::warn!(%error, "cannot note the last block in the tip file");
+        }
     }
 }
 
@@ -209,8 +222,8 @@ pub(super) fn lay(
     let previous = parent.tip.map(|tip| tip.header.state_root);
     let state_root = write_state(read, height, previous, &leaves, &mut batch)?;
     let nodes = stated_nodes(&leaves)?;
-    if nodes.is_some() {
-        batch.put(Column::Mempool, SEVERAL_NODES.0, SEVERAL_NODES.1);
+    if let Some(nodes) = &nodes {
+        rules::put_marker(&mut batch, nodes);
     }
     let header = Header {
         version: HeaderVersion::V1,

@@ -1,42 +1,18 @@
 //! Accepts drafts: signs them and stores them as pending transactions, in one write.
 
-use std::num::NonZero;
-use std::thread;
-
 use super::*;
 use crate::mempool::{Draft, Statement};
+use crate::parallel::in_parallel;
 use crate::state::{Look, Memo, Overlay};
 use crate::store::{Batch, SyncMode};
 use crate::transaction::{Authored, Body, BucketKind, Envelope, FileBody, TokenOp, Version};
 use crate::wallet::{PublicKey, Signature};
-
-/// From this number of items on, a second thread is worth its start.
-const WORTH_A_THREAD: usize = 16;
 
 /// Number of pending transactions from which [`Ledger::submit`] waits, in a chain of several nodes.
 const MOST_WAITING: u64 = 65_536;
 
 /// Private rows removed in one write.
 const CLEARED: usize = 4_096;
-
-/// Map items on all processors, and keep their order.
-pub(crate) fn in_parallel<T: Sync, R: Send>(items: &[T], work: impl Fn(&T) -> R + Sync) -> Vec<R> {
-    let threads = thread::available_parallelism().map_or(1, NonZero::get);
-    if items.len() < WORTH_A_THREAD || threads == 1 {
-        return items.iter().map(work).collect();
-    }
-    let work = &work;
-    let parts = items.chunks(items.len().div_ceil(threads));
-    thread::scope(|scope| {
-        let running: Vec<_> =
-            parts.map(|part| scope.spawn(move || part.iter().map(work).collect::<Vec<R>>())).collect();
-        let join = |thread: thread::ScopedJoinHandle<'_, Vec<R>>| match thread.join() {
-            Ok(done) => done,
-            Err(panic) => std::panic::resume_unwind(panic),
-        };
-        running.into_iter().flat_map(join).collect()
-    })
-}
 
 impl Ledger {
     /// Sign and accept drafts, and write private rows with them, in one atomic write that is not synced. Waits while the mempool
@@ -156,7 +132,7 @@ impl Ledger {
         match apply(view, txid, &transaction) {
             Ok(effects) => Ok(Waiting::new(txid, &transaction, bytes, effects)),
             Err(ApplyError::Store(error)) => Err(self.unread(error)),
-            Err(error @ (ApplyError::Refused(_) | ApplyError::Spent(_))) => {
+            Err(error @ (ApplyError::Refused(_) | ApplyError::Spent(_) | ApplyError::Rules(_))) => {
                 Err(LedgerError::Refused(error.to_string()))
             }
             Err(ApplyError::Prior) => {
@@ -199,9 +175,13 @@ impl Ledger {
                 Body::File(body)
             }
         };
+        self.unsigned(author, sequence, draft.time_us, body)
+    }
+
+    /// A statement with a new salt, and without a signature.
+    pub(super) fn unsigned(&self, author: &PublicKey, sequence: u64, time_us: u64, body: Body) -> Result<Transaction> {
         let salt = random().map_err(|error| LedgerError::Store(StoreError::Io(error.to_string())))?;
-        let signature = Signature::UNSIGNED;
-        let authored = Authored { author: *author, sequence, time_us: draft.time_us, salt, body, signature };
+        let authored = Authored { author: *author, sequence, time_us, salt, body, signature: Signature::UNSIGNED };
         Ok(Transaction { version: Version::V1, chain: self.chain, envelope: Envelope::Authored(authored) })
     }
 
@@ -234,8 +214,8 @@ impl Ledger {
         let mut from = prefix.to_vec();
         loop {
             let mut rows: Vec<Row> = Vec::new();
-            self.read(self.store.scan(Column::Local, &from, Direction::Forward, &mut |key, _| {
-                if !key.starts_with(prefix) || rows.len() == CLEARED {
+            self.read(self.store.scan_within(Column::Local, prefix, &from, &mut |key, _| {
+                if rows.len() == CLEARED {
                     return ControlFlow::Break(());
                 }
                 rows.push((key.to_vec(), None));
@@ -279,14 +259,15 @@ impl Ledger {
         Ok(())
     }
 
-    /// Sync all accepted transactions and private rows to the disk. This must happen before anybody sees a pending transaction.
+    /// Sync all accepted transactions, blocks and private rows to the disk. This must happen before anybody sees a pending
+    /// transaction.
     ///
     /// # Errors
     /// See [`LedgerError`].
     pub fn sync(&self) -> Result<()> {
         self.revive()?;
         self.check_health()?;
-        self.store.sync().map_err(|error| self.failed(error))
+        self.sync_store()
     }
 }
 

@@ -9,6 +9,7 @@ use crate::store::{Batch, SyncMode};
 use crate::transaction::{BucketKind, Cause, Content, Evidence, FileOp, Hashes, Put};
 use crate::wait::wait_until;
 
+mod adoptions;
 mod coins;
 mod crashes;
 mod forgets;
@@ -19,6 +20,7 @@ mod merged;
 mod paths;
 mod proofs;
 mod rotations;
+mod rules;
 mod tokens;
 
 pub(crate) fn options() -> OpenOptions {

@@ -1,7 +1,7 @@
 //! The tip file: it names the last sealed block, so that a store which lost its end is noticed before it is continued.
 //!
-//! It is overwritten in place after each block, without a sync. That is enough for a power cut, because a block is synced in the
-//! store before anybody learns of it: the block in the file exists, and an older line only claims less. The file is shorter than
+//! It is overwritten in place whenever a block is known to be synced in the store, without a sync of its own. That is enough for a
+//! power cut: the block in the file exists, and an older line only claims less. The file is shorter than
 //! the 512 bytes that a disk writes at once, so it has an old line or a new one, never a mix, and its checksum shows damage. The
 //! file protects against damage of the store itself: in its write-ahead log, or by files that are missing or too old.
 
@@ -39,7 +39,7 @@ pub(super) fn is_there(dir: &Path) -> bool {
     dir.join(FILE).exists()
 }
 
-/// Write the block that was just sealed into the file.
+/// Write a block that is on the disk into the file.
 pub(super) fn note(dir: &Path, block: &Block) -> io::Result<()> {
     let line = line(block.header.height, &block.hash());
     let file = OpenOptions::new().write(true).open(dir.join(FILE))?;

@@ -10,7 +10,7 @@ use super::trie::Trie;
 use super::{Report, every, readable};
 use crate::block::{Block, Genesis};
 use crate::chain::index::{block_rows, index_rows, txid_key};
-use crate::chain::{FIRST_PENDING, LATEST_CHECKPOINT, SEVERAL_NODES, verifier};
+use crate::chain::{FIRST_PENDING, LATEST_CHECKPOINT, is_marker, verifier};
 use crate::checkpoint::{Checkpoint, origin};
 use crate::codec::decode;
 use crate::hash::Hash;
@@ -247,7 +247,7 @@ fn pending(read: &dyn Read, genesis: &Genesis, rows: &dyn View, report: &mut Rep
     let mut over = Overlay::new();
     let mut problem: Option<String> = None;
     let scanned = every(read, Column::Mempool, &mut |key, bytes| {
-        if problem.is_some() || (key, bytes) == SEVERAL_NODES {
+        if problem.is_some() || is_marker(key, bytes) {
             return;
         }
         let judged = Transaction::from_bytes(bytes).map_err(|error| error.to_string()).and_then(|transaction| {

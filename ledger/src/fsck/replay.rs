@@ -12,7 +12,7 @@ use super::trie::Trie;
 use super::{Progress, Report, erased_leaf};
 use crate::block::{Block, Genesis};
 use crate::chain::index::{block_rows, index_rows, txid_key};
-use crate::chain::{TIP, coinbase, may_recover, may_seal};
+use crate::chain::{HeaderRules, TIP, coinbase, may_recover, may_seal};
 use crate::codec::encode;
 use crate::hash::Hash;
 use crate::log::{Edge, TILE, read_tile};
@@ -254,15 +254,12 @@ impl Replay<'_, '_> {
             (header.chain == self.chain, "the header belongs to another chain"),
             (header.height == height, "the header has the wrong height"),
             (header.previous == tip.map_or(Hash::ZERO, Block::hash), "the hash of the previous block is wrong"),
-            (
-                header.time_us >= tip.map_or(0, |tip| tip.header.time_us),
-                "the time is earlier than that of the previous block",
-            ),
-            (header.stamp_bits == self.genesis.stamp_bits, "the required stamp differs from that of the chain"),
-            (block.hash().leading_zero_bits() >= u32::from(header.stamp_bits), "the stamp is not valid"),
             (block.signature_holds(), "the block's signature is not valid"),
         ];
-        rules.into_iter().filter(|(holds, _)| !holds).map(|(_, problem)| problem).collect()
+        let parent_time_us = tip.map_or(0, |tip| tip.header.time_us);
+        let of_chain = HeaderRules::new(self.genesis, self.sealers.nodes.as_ref(), parent_time_us, header.certificate);
+        let broken = rules.into_iter().filter(|(holds, _)| !holds).map(|(_, problem)| problem);
+        broken.chain(of_chain.broken_by(header)).collect()
     }
 
     /// Check the transactions of a block. Returns the leaf hash of each; none for one that cannot be read.

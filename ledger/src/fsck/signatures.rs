@@ -1,11 +1,11 @@
 //! Checks signatures on separate threads while the replay continues.
 
-use std::num::NonZero;
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
-use std::thread::{self, Scope, ScopedJoinHandle};
+use std::thread::{Scope, ScopedJoinHandle};
 
 use parking_lot::Mutex;
 
+use crate::parallel::processors;
 use crate::transaction::Transaction;
 
 /// How many transactions are passed on at once.
@@ -47,7 +47,6 @@ impl<'s> Signatures<'s> {
         sender: SyncSender<Vec<Signed>>,
         queue: &'e Queue,
     ) -> Signatures<'s> {
-        let threads = thread::available_parallelism().map_or(1, NonZero::get);
         let work = move || {
             let mut bad = Vec::new();
             loop {
@@ -57,7 +56,7 @@ impl<'s> Signatures<'s> {
                 bad.extend(chunk.iter().filter(fails).map(|signed| (signed.block, signed.index)));
             }
         };
-        let workers = (0..threads).map(|_| scope.spawn(work)).collect();
+        let workers = (0..processors()).map(|_| scope.spawn(work)).collect();
         Signatures { chunk: Vec::with_capacity(CHUNK), queue: Some(sender), workers }
     }
 

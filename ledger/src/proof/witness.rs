@@ -17,6 +17,15 @@ pub(super) struct Witness {
     key: Vec<u8>,
 }
 
+impl Checkpoint {
+    /// Whether `line` is exactly one line with a valid cosignature of this witness, as [`Checkpoint::cosign`] makes it.
+    pub fn is_cosigned_in(&self, line: &str, name: &str, key: &[u8; 32]) -> bool {
+        let witness = Witness { name: name.to_owned(), kind: ED25519, key: key.to_vec() };
+        let line = line.strip_suffix('\n').and_then(NoteLine::parse);
+        line.is_some_and(|line| witness.made(&line) && witness.has_signed(self, &self.text(), &line.signature))
+    }
+}
+
 impl Witness {
     /// Read a verifier key line.
     pub(super) fn parse(line: &str) -> Option<Witness> {

@@ -4,6 +4,7 @@
 //! stop the recording. So a put replaces whatever was at its path or above it, and a rmdir removes everything that is still
 //! recorded below.
 
+use std::cmp::Ordering;
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
@@ -35,6 +36,9 @@ pub(crate) enum ApplyError {
     /// It spends an output that does not exist.
     #[error("output {}:{} is already spent, or never existed", .0.txid, .0.index)]
     Spent(OutputRef),
+    /// It needs other rules than those that the chain has, or than this program knows.
+    #[error("{0}")]
+    Rules(String),
     /// The state cannot be read.
     #[error(transparent)]
     Store(#[from] StoreError),
@@ -55,38 +59,56 @@ pub(crate) fn apply(view: &dyn View, txid: TxId, transaction: &Transaction) -> R
     Ok(step.rows.into_iter().collect())
 }
 
-/// As [`apply`], for a chain in which several nodes make statements at the same time. A statement that comes too late uses up its
-/// sequence number and changes nothing else, because otherwise its author could state nothing more.
+/// As [`apply`], for a transaction of a block. Under rules 1, a statement that came too late is void: it uses up its sequence
+/// number and changes nothing else. Later rules refuse it, and its author states a skip.
 pub(crate) fn apply_or_void(view: &dyn View, txid: TxId, transaction: &Transaction) -> Result<Vec<Effect>, ApplyError> {
     let refused = match apply(view, txid, transaction) {
         Err(refused @ (ApplyError::Refused(_) | ApplyError::Prior)) => refused,
         applied => return applied,
     };
-    let Envelope::Authored(Authored { author, sequence, .. }) = &transaction.envelope else { return Err(refused) };
+    let Envelope::Authored(authored) = &transaction.envelope else { return Err(refused) };
     let look = Look(view);
-    if look.nodes()?.is_none() || look.sequence(author)? != *sequence || look.signs_for(author)?.is_none() {
-        return Err(refused);
+    let may_be_void = look.nodes()?.is_some_and(|nodes| !nodes.has_rules_2());
+    if may_be_void
+        && look.sequence(&authored.author)? == authored.sequence
+        && look.signs_for(&authored.author)?.is_some()
+    {
+        return Ok(void(authored));
     }
-    Ok(vec![(row::author(author), Some(encode(&(sequence + 1))))])
+    Err(refused)
 }
 
-/// As [`apply_or_void`], for a transaction that was accepted earlier. It has no effects if its coins were spent or its key was
-/// retired through another node since then, or if the chain has used its sequence number for another statement. That happens when
-/// a wallet is used on two nodes at once, and after the ledger was replaced by an older copy.
+/// As [`apply_or_void`], for a transaction that was accepted earlier. A late statement of a node is void under all rules, because
+/// a skip will have the same effect.
+///
+/// A transaction has no effects if its coins were spent or its key was retired through another node since then, or if the chain
+/// has used its sequence number for another statement. That happens when a wallet is used on two nodes at once, and after the
+/// ledger was replaced by an older copy. Under rules 2 the same is true of a late statement of another wallet, for which no node
+/// can sign a skip.
 pub(crate) fn apply_pending(view: &dyn View, txid: TxId, transaction: &Transaction) -> Result<Vec<Effect>, ApplyError> {
     let refused = match apply_or_void(view, txid, transaction) {
         Err(refused @ (ApplyError::Spent(_) | ApplyError::Refused(_) | ApplyError::Prior)) => refused,
         applied => return applied,
     };
     let look = Look(view);
-    let is_overtaken = match &transaction.envelope {
-        Envelope::Transfer(_) => true,
-        Envelope::Authored(authored) => {
-            look.sequence(&authored.author)? > authored.sequence || look.signs_for(&authored.author)?.is_none()
-        }
-        Envelope::Coinbase(_) => false,
+    let Some(nodes) = look.nodes()? else { return Err(refused) };
+    let authored = match &transaction.envelope {
+        Envelope::Authored(authored) => authored,
+        Envelope::Transfer(_) => return Ok(Vec::new()),
+        Envelope::Coinbase(_) => return Err(refused),
     };
-    if is_overtaken && look.nodes()?.is_some() { Ok(Vec::new()) } else { Err(refused) }
+    let Some(wallet) = look.signs_for(&authored.author)? else { return Ok(Vec::new()) };
+    match authored.sequence.cmp(&look.sequence(&authored.author)?) {
+        _ if nodes.has_rules_2() && nodes.of(&wallet).is_none() => Ok(Vec::new()),
+        Ordering::Less => Ok(Vec::new()),
+        Ordering::Equal => Ok(void(authored)),
+        Ordering::Greater => Err(refused),
+    }
+}
+
+/// The effects of a statement that only uses up its sequence number.
+fn void(authored: &Authored) -> Vec<Effect> {
+    vec![(row::author(&authored.author), Some(encode(&(authored.sequence + 1))))]
 }
 
 /// One transaction being applied: reads see its own writes.
@@ -125,6 +147,9 @@ impl Step<'_> {
     }
 
     fn authored(&mut self, authored: &Authored) -> Result<(), ApplyError> {
+        if authored.body.is_skip() && !self.look().nodes()?.is_some_and(|nodes| nodes.has_rules_2()) {
+            return Err(ApplyError::Rules("a skip needs rules 2".into()));
+        }
         let author = &self.wallet_of(&authored.author)?;
         let next = self.look().sequence(&authored.author)?;
         if authored.sequence != next {
@@ -132,6 +157,7 @@ impl Step<'_> {
         }
         self.set(row::author(&authored.author), encode(&(next + 1)));
         match &authored.body {
+            body if body.is_skip() => Ok(()),
             Body::CreateBucket { name, kind } => self.create_bucket(name, *kind, author),
             Body::DeleteBucket { bucket } => {
                 let mut record = self.open_bucket(bucket, author)?;
@@ -161,6 +187,7 @@ impl Step<'_> {
                 }
                 let before = self.look().nodes()?;
                 nodes.check_follows(before.as_ref(), author).map_err(ApplyError::Refused)?;
+                nodes.check_rules().map_err(ApplyError::Rules)?;
                 self.set(row::nodes(), encode(&(EntryVersion::V1, nodes)));
                 Ok(())
             }

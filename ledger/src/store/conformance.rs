@@ -36,6 +36,25 @@ fn scanned(read: &dyn Read, from: &[u8], direction: Direction, most: usize) -> V
     keys
 }
 
+fn prefixes_end_where_they_should(store: &dyn Store) {
+    let keys: [&[u8]; 7] = [b"a", b"a\xff", b"a\xff\0", b"a\xff\xff", b"b", b"\xff", b"\xff\xff"];
+    let mut batch = Batch::default();
+    keys.iter().for_each(|key| batch.put(Column::Local, *key, []));
+    store.write(batch, SyncMode::Buffered).unwrap();
+    for prefix in keys.into_iter().chain([&b""[..], b"c"]) {
+        for from in keys.into_iter().filter(|key| key.starts_with(prefix)).chain([prefix]) {
+            let mut found = Vec::new();
+            let mut keep = |key: &[u8], _: &[u8]| {
+                found.push(key.to_vec());
+                ControlFlow::Continue(())
+            };
+            store.scan_within(Column::Local, prefix, from, &mut keep).unwrap();
+            let expected: Vec<_> = keys.into_iter().filter(|key| key.starts_with(prefix) && *key >= from).collect();
+            assert_eq!(found, expected, "{prefix:?} {from:?}");
+        }
+    }
+}
+
 fn conforms(store: &dyn Store) {
     assert_eq!(store.get(Column::Meta, b"x").unwrap(), None);
     assert!(scanned(store, b"", Direction::Forward, 9).is_empty());
@@ -65,6 +84,7 @@ fn conforms(store: &dyn Store) {
     };
     store.snapshot(work).unwrap();
     assert_eq!(scanned(store, b"ba", Direction::Forward, 1), ["bb"]);
+    prefixes_end_where_they_should(store);
     store.sync().unwrap();
     store.recover().unwrap();
     assert_eq!(scanned(store, b"", Direction::Forward, 9), ["a", "b", "bb", "c"]);

@@ -288,6 +288,22 @@ impl Read for RocksStore {
         let db = self.db()?;
         walk(db.raw_iterator_cf(handle(&db, column)?), from, direction, &self.is_closing, visit)
     }
+
+    /// Without the upper bound, RocksDB would step over all deleted rows behind the prefix to find the next key.
+    fn scan_within(
+        &self,
+        column: Column,
+        prefix: &[u8],
+        from: &[u8],
+        visit: &mut Visitor<'_>,
+    ) -> Result<(), StoreError> {
+        let db = self.db()?;
+        let mut options = ReadOptions::default();
+        if let Some(end) = end_of(prefix) {
+            options.set_iterate_upper_bound(end);
+        }
+        walk(db.raw_iterator_cf_opt(handle(&db, column)?, options), from, Direction::Forward, &self.is_closing, visit)
+    }
 }
 
 /// A snapshot of an open store.

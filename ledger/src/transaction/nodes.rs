@@ -7,13 +7,15 @@ use crate::wallet::PublicKey;
 
 /// Maximum number of nodes of a chain.
 pub const MAX_NODES: usize = 16;
-/// The rules by which this program judges transactions and blocks. A chain requires a number that all its nodes know.
-pub const RULES: u32 = 1;
+/// The newest rules by which this program judges transactions and blocks. A chain requires a number that all its nodes know.
+pub const RULES: u32 = 2;
+/// The rules of a chain until they are raised.
+pub const FIRST_RULES: u32 = 1;
 
 /// The nodes of a chain. Until it states them, it has a single node, with the wallet in the genesis parameters.
 #[derive(Debug, Clone, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Nodes {
-    /// Rules that blocks after this one follow.
+    /// Rules for the transactions after this statement, and for the headers after its block.
     pub rules: u32,
     /// Counts how often the chain was continued without a majority of its nodes.
     pub epoch: u64,
@@ -66,6 +68,20 @@ impl Nodes {
     /// Whether a wallet may seal blocks.
     pub fn seals(&self, wallet: &PublicKey) -> bool {
         self.of(wallet).is_some_and(|node| node.role == Role::Miner)
+    }
+
+    /// Whether rules 2 apply: the log has only what took effect, and a block of several nodes needs no stamp and may be earlier than
+    /// its parent.
+    pub(crate) fn has_rules_2(&self) -> bool {
+        self.rules >= 2
+    }
+
+    /// Check that this program knows the rules. The error says what to do.
+    pub(crate) fn check_rules(&self) -> Result<(), String> {
+        match self.rules {
+            ..=RULES => Ok(()),
+            rules => Err(format!("the chain has rules {rules}, and this program knows only {RULES}: update wizefs")),
+        }
     }
 
     /// Check the rules that need no earlier statement. The error is the broken rule.

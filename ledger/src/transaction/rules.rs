@@ -9,6 +9,7 @@ type Broken = &'static str;
 impl Transaction {
     pub(super) fn check_shape(&self) -> Result<(), Broken> {
         match &self.envelope {
+            _ if self.is_skip() => Ok(()),
             Envelope::Authored(Authored { body: Body::File(file), .. }) => file.check_shape(),
             Envelope::Authored(Authored { body: Body::Nodes(nodes), .. }) => nodes.check_shape(),
             Envelope::Authored(Authored { body: Body::KeyValue(pair), .. }) => pair.check_shape(),

@@ -5,14 +5,14 @@ use proptest::prelude::*;
 use super::*;
 use crate::chain::merge::{Adopted, MergedBlock};
 use crate::codec::Label;
-use crate::transaction::{NodeRecord, Role};
+use crate::transaction::{FIRST_RULES, NodeRecord, RULES, Role};
 
 /// The wallet of a node. Number 1 created the chain.
 pub(super) fn wallet(number: u64) -> Wallet {
     Wallet::from_secret(&[number as u8; 32]).unwrap()
 }
 
-fn nodes(numbers: &[u64]) -> Nodes {
+pub(super) fn nodes(numbers: &[u64]) -> Nodes {
     let record = |number: &u64| NodeRecord {
         number: *number,
         name: Label::new(format!("node{number}")).unwrap(),
@@ -22,7 +22,7 @@ fn nodes(numbers: &[u64]) -> Nodes {
         role: Role::Miner,
         stake: 0,
     };
-    Nodes { rules: 1, epoch: 0, last: 9, list: numbers.iter().map(record).collect() }
+    Nodes { rules: RULES, epoch: 0, last: 9, list: numbers.iter().map(record).collect() }
 }
 
 pub(super) fn state(ledger: &Ledger, author: &Wallet, statement: Statement) -> Result<TxId> {
@@ -43,17 +43,21 @@ pub(super) fn open(rows: Rows, number: u64) -> (Ledger, Arc<MemoryStore>) {
 
 /// Several nodes that share a chain.
 pub(super) struct Cluster {
-    nodes: Vec<(Ledger, Arc<MemoryStore>)>,
+    pub(super) nodes: Vec<(Ledger, Arc<MemoryStore>)>,
 }
 
 impl Cluster {
     pub(super) fn new(count: u64) -> Cluster {
+        Cluster::with_rules(count, RULES)
+    }
+
+    pub(super) fn with_rules(count: u64, rules: u32) -> Cluster {
         let store = Arc::new(MemoryStore::default());
         let ledger = Ledger::open_store(store.clone(), options()).unwrap();
         create(&ledger, "old").unwrap();
         ledger.seal(u64::MAX).unwrap();
         let numbers: Vec<u64> = (1..=count).collect();
-        state(&ledger, &wallet(1), Statement::Nodes(nodes(&numbers))).unwrap();
+        state(&ledger, &wallet(1), Statement::Nodes(Nodes { rules, ..nodes(&numbers) })).unwrap();
         ledger.seal(u64::MAX).unwrap();
         let rows = store.rows();
         let others = (2..=count).map(|number| open(rows.clone(), number));
@@ -65,7 +69,7 @@ impl Cluster {
     }
 
     /// The block that the node with this number proposes from everything that is pending.
-    fn proposed_by(&self, number: u64) -> Option<MergedBlock> {
+    pub(super) fn proposed_by(&self, number: u64) -> Option<MergedBlock> {
         let lanes: Vec<_> = self.nodes.iter().map(|(ledger, _)| ledger.lane(u64::MAX)).collect();
         self.ledger(number).propose(&lanes, false).unwrap()
     }
@@ -86,7 +90,7 @@ impl Cluster {
     }
 
     /// Check that all nodes have the same rows in every column of the chain.
-    fn assert_equal(&self) {
+    pub(super) fn assert_equal(&self) {
         let chain = |store: &MemoryStore| {
             let rows = store.rows().0.into_iter();
             let is_own = |column: &Column, key: &[u8]| *column == Column::Local || key == FIRST_PENDING;
@@ -199,14 +203,13 @@ fn altered(good: &MergedBlock, genesis: &Genesis) -> Vec<(&'static str, MergedBl
     vec![
         ("chain", sealed_again(&|other| other.block.header.chain = Hash([1; 32]))),
         ("height", sealed_again(&|other| other.block.header.height += 1)),
-        ("time", sealed_again(&|other| other.block.header.time_us = 1)),
         ("sealer", sealed_again(&|other| other.block.header.sealer = *wallet(2).public())),
         ("first index", sealed_again(&|other| other.block.header.first_index += 1)),
         ("count", sealed_again(&|other| other.block.header.count += 1)),
         ("log size", sealed_again(&|other| other.block.header.log_size += 1)),
         ("log root", sealed_again(&|other| other.block.header.log_root = Hash([1; 32]))),
         ("state root", sealed_again(&|other| other.block.header.state_root = Hash([1; 32]))),
-        ("stamp bits", sealed_again(&|other| other.block.header.stamp_bits = 0)),
+        ("stamp bits", sealed_again(&|other| other.block.header.stamp_bits = 1)),
         ("certificate", sealed_again(&|other| other.block.header.certificate = crate::block::CertificateKind::Solo)),
         ("nonce", unsigned(&|other| other.block.header.nonce += 1)),
         ("signature", unsigned(&|other| other.block.signature.0[5] ^= 1)),
@@ -307,6 +310,8 @@ fn several_nodes_seal_together_and_the_last_one_alone_again() {
     // It accepted its own bucket of that name before it saw the other one.
     let block = cluster.ledger(2).seal(u64::MAX).unwrap().unwrap();
     assert_eq!((block.header.certificate, block.header.count), (crate::block::CertificateKind::Solo, 2));
+    let last = cluster.ledger(2).transaction_at(block.header.log_size - 1).unwrap().unwrap();
+    assert!(last.transaction.unwrap().is_skip());
     assert_clean(cluster.ledger(2));
     let (again, _) = open(cluster.nodes[1].1.rows(), 2);
     again.seal_always(u64::MAX).unwrap();
@@ -396,8 +401,11 @@ fn step() -> impl Strategy<Value = Step> {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(48))]
     #[test]
-    fn whatever_nodes_state_in_whatever_order_they_have_one_chain(steps in prop::collection::vec(step(), 1..40)) {
-        let cluster = Cluster::new(3);
+    fn whatever_nodes_state_in_whatever_order_they_have_one_chain(
+        steps in prop::collection::vec(step(), 1..40),
+        rules in FIRST_RULES..=RULES,
+    ) {
+        let cluster = Cluster::with_rules(3, rules);
         let mut buckets = [None; 3];
         let mut changes = [0; 3];
         for step in steps {

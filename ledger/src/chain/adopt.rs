@@ -1,0 +1,250 @@
+//! Checks a block of several nodes completely, and writes it.
+
+use std::collections::BTreeMap;
+use std::sync::mpsc::sync_channel;
+use std::thread;
+
+use super::merge::MOST_MERGED;
+use super::seal::{Laid, Parent, lay};
+use super::submit::local_batch;
+use super::*;
+use crate::block::{CertificateKind, Header};
+use crate::parallel::in_parallel;
+use crate::state::apply::apply_or_void;
+use crate::state::{Look, Overlay, cover};
+use crate::store::{Read, SyncMode};
+use crate::transaction::Body;
+use crate::wallet::PublicKey;
+
+/// The signatures of at most this many blocks are checked before their turn.
+const AHEAD: usize = 64;
+
+/// A decoded transaction of a lane: id, transaction, canonical bytes.
+type Stated<'a> = (TxId, Transaction, &'a [u8]);
+
+/// The transactions of a block whose signatures are all valid. The error is the broken rule.
+type Signed<'a> = std::result::Result<Vec<Stated<'a>>, &'static str>;
+
+/// What a node changes because of a transaction. A power cut must not leave those changes without their block.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+enum Reach {
+    /// Only rows of the ledger.
+    #[default]
+    Ledger,
+    /// Also the files of a bucket.
+    Files,
+    /// Also its buckets or keys.
+    Node,
+}
+
+/// Transactions that apply one after the other to the state after the last block.
+#[derive(Default)]
+pub(super) struct Applied {
+    pub(super) taken: Vec<Waiting>,
+    /// Their combined effects.
+    over: Overlay,
+    reach: Reach,
+}
+
+impl Applied {
+    /// Add a transaction if it applies.
+    pub(super) fn add(
+        &mut self,
+        read: &dyn Read,
+        txid: TxId,
+        transaction: &Transaction,
+        bytes: &[u8],
+    ) -> std::result::Result<(), ApplyError> {
+        let effects = apply_or_void(&Layered { over: &self.over, base: &Sealed(read) }, txid, transaction)?;
+        cover(&mut self.over, &effects);
+        self.taken.push(Waiting::new(txid, transaction, bytes.to_vec(), effects));
+        self.reach = self.reach.max(match transaction.body() {
+            Some(Body::KeyValue(_)) if !transaction.is_skip() => Reach::Ledger,
+            Some(Body::KeyValue(_) | Body::File(_)) => Reach::Files,
+            _ => Reach::Node,
+        });
+        Ok(())
+    }
+}
+
+/// Everything that follows from the transactions of the next block.
+pub(super) struct Checked {
+    applied: Applied,
+    laid: Laid,
+}
+
+impl Checked {
+    /// The header, in which the sealer may still choose time, stamp and nonce.
+    pub(super) fn header(&self) -> Header {
+        self.laid.header.clone()
+    }
+}
+
+impl Ledger {
+    /// Write a block of another node, or one on which the nodes agreed, and private rows in the same synced write. The block is
+    /// checked completely first. If it does not follow the last block, only the rows are written.
+    ///
+    /// # Errors
+    /// [`LedgerError::Refused`] if the block is invalid. Then nothing is written, and this node disagrees with the others. For
+    /// the rest see [`LedgerError`].
+    pub fn adopt(&self, merged: &MergedBlock, rows: &[Row]) -> Result<Adopted> {
+        self.adopt_with(merged, None, rows, Reach::Ledger)
+    }
+
+    /// As [`Ledger::adopt`], for a block that a majority has on its disks, so that this node gets it again after a power cut. If
+    /// the block only changes values, it is not synced before the next [`Ledger::sync`]. Until then, tell other nodes only the
+    /// [`Ledger::synced_height`].
+    ///
+    /// # Errors
+    /// As [`Ledger::adopt`].
+    pub fn adopt_logged(&self, merged: &MergedBlock, rows: &[Row]) -> Result<Adopted> {
+        self.adopt_with(merged, None, rows, Reach::Files)
+    }
+
+    /// Adopt final blocks that this node has missed, oldest first. They are synced together, and the signatures of the next ones
+    /// are checked while one is written. If only the first blocks are valid, these are written.
+    ///
+    /// # Errors
+    /// As [`Ledger::adopt`]. [`LedgerError::Refused`] only if no block was written.
+    pub fn adopt_all(&self, blocks: &[MergedBlock]) -> Result<Adopted> {
+        let last = self.tip().header.height;
+        let blocks = blocks.iter().skip_while(|merged| merged.block.header.height <= last);
+        let mut changes: Option<BTreeMap<BucketId, u64>> = None;
+        let adopted = thread::scope(|scope| {
+            let (sender, receiver) = sync_channel(AHEAD);
+            scope.spawn(move || {
+                blocks.map(|merged| (merged, self.signed(merged))).all(|next| sender.send(next).is_ok())
+            });
+            for (merged, signed) in receiver {
+                if let Adopted::Written(own) = self.adopt_with(merged, Some(signed), &[], Reach::Node)? {
+                    changes.get_or_insert_default().extend(own);
+                }
+            }
+            Ok(())
+        });
+        match (adopted, changes) {
+            (Ok(()) | Err(LedgerError::Refused(_)), Some(changes)) => {
+                self.sync_store().map(|()| Adopted::Written(changes.into_iter().collect()))
+            }
+            (adopted, _) => adopted.map(|()| Adopted::PassedOver),
+        }
+    }
+
+    /// Adopt a block, and sync it if it has a transaction of the reach `synced_from` or more.
+    fn adopt_with(
+        &self,
+        merged: &MergedBlock,
+        signed: Option<Signed<'_>>,
+        rows: &[Row],
+        synced_from: Reach,
+    ) -> Result<Adopted> {
+        self.revive()?;
+        let _sealer = self.sealer.lock();
+        self.check_health()?;
+        self.make_room()?;
+        let mode = |reach| if reach >= synced_from { SyncMode::Synced } else { SyncMode::Buffered };
+        if merged.block.header.previous != self.tip().hash() {
+            self.store.write(local_batch(rows), mode(Reach::Ledger)).map_err(|error| self.failed(error))?;
+            return Ok(Adopted::PassedOver);
+        }
+        let Checked { applied, laid } = match self.own_proposal(merged) {
+            Some(checked) => checked,
+            None => self.check(&merged.block.header, signed.unwrap_or_else(|| self.signed(merged)))?,
+        };
+        let first_left = self.first_left(&applied.taken, &applied.over)?;
+        let changes = self.pending_changes(first_left);
+        let mut made = laid.finish(merged.block.clone(), &self.log_key);
+        made.batch.rows.extend(local_batch(rows).rows);
+        self.write_block(made, first_left, mode(applied.reach))?;
+        Ok(Adopted::Written(changes))
+    }
+
+    /// What this node found out when it proposed exactly this block. A node that may not seal gets nothing.
+    fn own_proposal(&self, merged: &MergedBlock) -> Option<Checked> {
+        let (block, checked) = self.proposed.lock().take()?;
+        let is_same = block == merged.block
+            && checked.applied.taken.iter().map(|waiting| &waiting.bytes).eq(&merged.transactions);
+        (is_same && self.may_be_sealed_by(self.wallet.public(), &block.header)).then_some(checked)
+    }
+
+    fn may_be_sealed_by(&self, sealer: &PublicKey, header: &Header) -> bool {
+        may_seal(&self.genesis, self.live.lock().nodes.as_ref(), sealer, header.certificate)
+    }
+
+    /// Check what needs no state: the signatures of a block and of its transactions.
+    fn signed<'a>(&self, merged: &'a MergedBlock) -> Signed<'a> {
+        if merged.transactions.len() > MOST_MERGED {
+            return Err("it has more transactions than a block may have");
+        }
+        if !merged.block.signature_holds() {
+            return Err("its signature is not valid");
+        }
+        let stated = self.stated(&merged.transactions);
+        match stated.len() == merged.transactions.len() {
+            true => Ok(stated),
+            false => Err("a transaction is malformed, or not signed by its author"),
+        }
+    }
+
+    /// Check the rest of a block that follows the last one.
+    fn check(&self, header: &Header, signed: Signed<'_>) -> Result<Checked> {
+        let refused = |why: &str| LedgerError::Refused(format!("block {}: {why}", header.height));
+        let sealer = self.read(Look(&Sealed(&*self.store)).signs_for(&header.sealer))?;
+        let sealer = sealer.ok_or_else(|| refused("the key of its sealer is retired"))?;
+        if !self.may_be_sealed_by(&sealer, header) {
+            return Err(refused("its sealer may not seal it"));
+        }
+        if let Some(broken) = self.header_rules(header.certificate).broken_by(header).next() {
+            return Err(refused(broken));
+        }
+        let mut applied = Applied::default();
+        for (txid, transaction, bytes) in signed.map_err(refused)? {
+            applied.add(&*self.store, txid, &transaction, bytes).map_err(|error| match error {
+                ApplyError::Store(error) => self.unread(error),
+                why => refused(&format!("a transaction does not apply: {why}")),
+            })?;
+        }
+        let checked = self.lay_out(applied, &header.sealer, header.certificate)?;
+        let Header { time_us, stamp_bits, nonce, .. } = *header;
+        if *header != (Header { time_us, stamp_bits, nonce, ..checked.header() }) {
+            return Err(refused("its header does not match its transactions"));
+        }
+        Ok(checked)
+    }
+
+    /// The rules for the header of the next block.
+    pub(super) fn header_rules(&self, kind: CertificateKind) -> HeaderRules {
+        let live = self.live.lock();
+        HeaderRules::new(&self.genesis, live.nodes.as_ref(), live.tip.header.time_us, kind)
+    }
+
+    /// Decode transactions and check their signatures on all processors, up to the first invalid one. Those that are pending here
+    /// were already checked when they were accepted.
+    pub(super) fn stated<'a>(&self, lane: &'a [Vec<u8>]) -> Vec<Stated<'a>> {
+        let txids: Vec<TxId> = lane.iter().map(|bytes| Transaction::id(bytes)).collect();
+        let known: Vec<bool> = {
+            let live = self.live.lock();
+            txids.iter().map(|txid| live.mempool.number(txid).is_some()).collect()
+        };
+        let lane: Vec<_> = lane.iter().zip(txids).zip(known).collect();
+        let read = in_parallel(&lane, |&((bytes, txid), is_known)| {
+            let transaction = Transaction::from_bytes(bytes).ok()?;
+            // A coinbase has no author. It is refused, because a node may not create coins for itself.
+            let is_stated = transaction.author().is_some() && transaction.chain == self.chain;
+            (is_stated && (is_known || transaction.signature_holds(bytes))).then_some((txid, transaction, &bytes[..]))
+        });
+        read.into_iter().map_while(|stated| stated).collect()
+    }
+
+    /// Build the header and the rows of the next block.
+    pub(super) fn lay_out(&self, applied: Applied, sealer: &PublicKey, kind: CertificateKind) -> Result<Checked> {
+        let (tip, edge) = {
+            let live = self.live.lock();
+            (live.tip.clone(), live.edge.clone())
+        };
+        let parent = Parent { genesis: &self.genesis, tip: Some(&tip), edge };
+        let taken: Vec<&Waiting> = applied.taken.iter().collect();
+        let laid = self.read(lay(&*self.store, parent, &taken, sealer, kind))?;
+        Ok(Checked { applied, laid })
+    }
+}

@@ -1,0 +1,98 @@
+//! Who may seal a block and what its header must satisfy under the rules of its chain, and the row that keeps programs with
+//! earlier rules from writing.
+
+use crate::block::{CertificateKind, Genesis, Header};
+use crate::store::{Batch, Column, Store, SyncMode};
+use crate::transaction::Nodes;
+use crate::wallet::PublicKey;
+
+/// Key of the row of [`Column::Mempool`] that marks a chain which has stated its nodes. Its value is one byte: the rules plus 1. A
+/// program that does not know these rules takes the row for a transaction of a later version, and writes nothing.
+const MARKER: [u8; 8] = [0xff; 8];
+/// A sealer whose clock is at most this far behind the last block keeps the time of that block, in microseconds.
+const CLOCK_SKEW_US: u64 = 30_000_000;
+
+/// Whether a row of [`Column::Mempool`] is the marker, and not a transaction.
+pub(crate) fn is_marker(key: &[u8], value: &[u8]) -> bool {
+    key == MARKER && matches!(value, [2..=u8::MAX])
+}
+
+fn marker(nodes: &Nodes) -> [u8; 1] {
+    [u8::try_from(nodes.rules.max(1)).unwrap_or(u8::MAX).saturating_add(1)]
+}
+
+/// Mark the chain as one of these nodes.
+pub(super) fn put_marker(batch: &mut Batch, nodes: &Nodes) {
+    batch.put(Column::Mempool, MARKER, marker(nodes));
+}
+
+/// Correct the marker, because an earlier program may have written the block that raised the rules.
+pub(super) fn renew_marker(store: &dyn Store, nodes: &Nodes) {
+    if store.get(Column::Mempool, &MARKER).is_ok_and(|found| found.is_some_and(|found| found == marker(nodes))) {
+        return;
+    }
+    let mut batch = Batch::default();
+    put_marker(&mut batch, nodes);
+    if let Err(error) = store.write(batch, SyncMode::Synced) {
+        tracing::warn!(%error, "cannot mark the ledger for earlier programs");
+    }
+}
+
+/// Whether the wallet with the first key `sealer` may seal the next block: a single node seals by itself, several must agree.
+pub(crate) fn may_seal(genesis: &Genesis, nodes: Option<&Nodes>, sealer: &PublicKey, kind: CertificateKind) -> bool {
+    match (nodes, kind) {
+        (None, kind) => *sealer == genesis.wallet && kind == CertificateKind::Solo,
+        (Some(nodes), CertificateKind::Solo) => nodes.seals(sealer) && nodes.list.len() == 1,
+        (Some(nodes), CertificateKind::Raft) => nodes.seals(sealer),
+    }
+}
+
+/// Whether a block that [`may_seal`] refuses may be one with which a node continued alone. Such a block must also state
+/// a new epoch.
+pub(crate) fn may_recover(nodes: Option<&Nodes>, sealer: &PublicKey, kind: CertificateKind) -> bool {
+    kind == CertificateKind::Solo && nodes.is_some_and(|nodes| nodes.seals(sealer))
+}
+
+/// What the stamp and the time of the next block must be.
+pub(crate) struct HeaderRules {
+    stamp_bits: u8,
+    parent_time_us: u64,
+    /// Whether the block needs no stamp, and may be earlier than its parent.
+    is_relaxed: bool,
+}
+
+impl HeaderRules {
+    /// The rules for a block of this kind. `nodes` are those after its parent.
+    pub(crate) fn new(
+        genesis: &Genesis,
+        nodes: Option<&Nodes>,
+        parent_time_us: u64,
+        kind: CertificateKind,
+    ) -> HeaderRules {
+        let is_relaxed = kind == CertificateKind::Raft && nodes.is_some_and(Nodes::has_rules_2);
+        HeaderRules { stamp_bits: genesis.stamp_bits, parent_time_us, is_relaxed }
+    }
+
+    /// The stamp of a new block.
+    pub(super) fn stamp_bits(&self, wants_stamp: bool) -> u8 {
+        if self.is_relaxed && !wants_stamp { 0 } else { self.stamp_bits }
+    }
+
+    /// The time of a new block. It goes back only if one of the two clocks is wrong.
+    pub(super) fn time_us(&self, now_us: u64) -> u64 {
+        let is_far_behind = self.parent_time_us.saturating_sub(now_us) > CLOCK_SKEW_US;
+        if self.is_relaxed && is_far_behind { now_us } else { self.parent_time_us.max(now_us) }
+    }
+
+    /// The rules that a header breaks.
+    pub(crate) fn broken_by(&self, header: &Header) -> impl Iterator<Item = &'static str> + use<> {
+        let is_in_order = self.is_relaxed || header.time_us >= self.parent_time_us;
+        let is_allowed = [self.stamp_bits(true), self.stamp_bits(false)].contains(&header.stamp_bits);
+        let rules = [
+            (is_in_order, "the time is earlier than that of the previous block"),
+            (is_allowed, "the required stamp differs from that of the chain"),
+            (header.hash().leading_zero_bits() >= u32::from(header.stamp_bits), "the stamp is not valid"),
+        ];
+        rules.into_iter().filter(|(holds, _)| !holds).map(|(_, problem)| problem)
+    }
+}
