@@ -30,7 +30,7 @@ const CURRENT: &str = "current";
 /// The standing of a path where nothing is.
 const ABSENT: &str = "absent";
 /// The most bytes to read of a checkpoint; none is longer, also in UTF-16.
-const MOST_NOTE: u64 = 4 * 65_536;
+const MOST_NOTE: u64 = 4 * wizefs_ledger::checkpoint::MAX_NOTE as u64;
 
 /// What to check about a file.
 pub struct Claim<'a> {

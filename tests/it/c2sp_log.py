@@ -71,7 +71,7 @@ def digest(line: str) -> bytes:
 
 def checkpoint(note: str) -> Checkpoint:
     """What a signed note states. A policy judges its signatures."""
-    need(len(note.encode()) <= 65536 and all(char >= " " or char == "\n" for char in note), "not a signed note")
+    need(len(note.encode()) <= 1 << 20 and all(char >= " " or char == "\n" for char in note), "not a signed note")
     body, _, lines = note.rpartition("\n\n")
     need(body.count("\n") >= 2 and lines.endswith("\n"), "not a signed note")
     signatures = []

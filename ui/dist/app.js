@@ -2713,6 +2713,10 @@ var Begun = ({ bucket: name }) => {
   ] });
 };
 
+// src/proof/text.ts
+var MOST_NOTE = 1 << 20;
+var MOST_SAVED_NOTE = 4 * MOST_NOTE;
+
 // src/screens/check.tsx
 var load = () => import("./proof.js");
 var Check = () => {
@@ -2736,7 +2740,6 @@ var Check = () => {
     /* @__PURE__ */ a4(Kept, {})
   ] });
 };
-var MOST = 4 * 65536;
 var since = async (size2) => {
   try {
     return (await ask(`/v1/log/since/${size2}`)).proof;
@@ -2757,7 +2760,9 @@ var Kept = () => {
     run(async () => {
       const { compareKept } = await load();
       const { ledger } = await ask("/v1/status");
-      setResult(await compareKept(new Uint8Array(await file.slice(0, MOST).arrayBuffer()), ledger.vkey, since));
+      setResult(
+        await compareKept(new Uint8Array(await file.slice(0, MOST_SAVED_NOTE).arrayBuffer()), ledger.vkey, since)
+      );
     });
   };
   return /* @__PURE__ */ a4("section", { class: "card", children: [
@@ -3153,12 +3158,12 @@ var Choose2 = ({ label, isMain, isFolder, multiple, take }) => {
 };
 
 // src/screens/attach.tsx
-var MOST2 = 100;
+var MOST = 100;
 var namesIn = async ([bucket, ...folder], filter) => {
   if (!bucket)
     return (await ask("/v1/buckets")).buckets.map(({ origin }) => `${origin}/`).filter((name) => name.includes(filter));
   const { entries } = await ask(
-    `/v1/buckets/${bucket}/entries/${encode(folder.join("/"))}?n=${MOST2}&name=${encodeURIComponent(filter)}`
+    `/v1/buckets/${bucket}/entries/${encode(folder.join("/"))}?n=${MOST}&name=${encodeURIComponent(filter)}`
   );
   return entries.map(({ path: path2, kind }) => last(path2 ?? "") + (kind === "directory" ? "/" : ""));
 };
@@ -3206,7 +3211,7 @@ var Attach = ({ take, close }) => {
         children: safe(name)
       }
     ) }, name)) }),
-    data?.length === MOST2 && /* @__PURE__ */ a4("p", { children: t4.mail.moreNames })
+    data?.length === MOST && /* @__PURE__ */ a4("p", { children: t4.mail.moreNames })
   ] });
 };
 
@@ -4064,7 +4069,7 @@ var TYPES = {
   mp4: ["film", "video/mp4"],
   webm: ["film", "video/webm"]
 };
-var MOST3 = 256 << 20;
+var MOST2 = 256 << 20;
 var TEXT = 256 << 10;
 var EDITABLE = 1 << 20;
 var contentOf = (reply2) => reply2.arrayBuffer().catch((error) => {
@@ -4075,7 +4080,7 @@ var load2 = async (bucket, path2, bytes) => {
   const [kind, media] = TYPES[name.split(".").at(-1) ?? ""] ?? ["text", "text/plain"];
   const url2 = fileUrl(bucket, path2);
   if (kind !== "text") {
-    if (bytes > MOST3 || kind === "pdf" && !navigator.pdfViewerEnabled) return null;
+    if (bytes > MOST2 || kind === "pdf" && !navigator.pdfViewerEnabled) return null;
     const content2 = await contentOf(await request(url2));
     return { kind, url: URL.createObjectURL(new Blob([content2], { type: media })), text: "", tag: null };
   }
@@ -4526,7 +4531,7 @@ var STATES3 = {
   changed: ["warn", t4.isForeign],
   new: ["warn", t4.isNew]
 };
-var MOST4 = 1e3;
+var MOST3 = 1e3;
 var ORDER = ["removed", "changed", "new"];
 var accept = async (bucket, changes) => {
   const left2 = [];
@@ -4534,8 +4539,8 @@ var accept = async (bucket, changes) => {
   const paths = [...removed, ...changes.filter(({ change: change2 }) => change2 !== "removed")].toSorted(
     (a5, b3) => ORDER.indexOf(a5.change) - ORDER.indexOf(b3.change)
   );
-  for (let from = 0; from < paths.length; from += MOST4) {
-    const reply2 = await post(`/v1/buckets/${bucket}/accept`, { paths: paths.slice(from, from + MOST4) });
+  for (let from = 0; from < paths.length; from += MOST3) {
+    const reply2 = await post(`/v1/buckets/${bucket}/accept`, { paths: paths.slice(from, from + MOST3) });
     left2.push(...reply2.left.map(({ problem }) => safe(problem)));
   }
   if (left2.length > 0) throw new Failure("not-accepted", left2.join("; "));
@@ -4619,7 +4624,7 @@ var AcceptAll = ({ edits, busy, agree }) => {
   ] });
 };
 var List = ({ bucket, changes, busy, act }) => /* @__PURE__ */ a4("ul", { class: "results", children: [
-  changes.slice(0, MOST4).map((one) => {
+  changes.slice(0, MOST3).map((one) => {
     const [state, text2] = STATES3[one.change];
     const path2 = pathOf(one);
     const isRemoved = one.change === "removed";
@@ -4642,7 +4647,7 @@ var List = ({ bucket, changes, busy, act }) => /* @__PURE__ */ a4("ul", { class:
       )
     ] }, path2);
   }),
-  changes.length > MOST4 && /* @__PURE__ */ a4("li", { children: t4.andMore(number(changes.length - MOST4)) })
+  changes.length > MOST3 && /* @__PURE__ */ a4("li", { children: t4.andMore(number(changes.length - MOST3)) })
 ] });
 
 // src/screens/folders.tsx
@@ -4970,7 +4975,7 @@ var Forget = ({ txid }) => {
 };
 
 // src/screens/search.tsx
-var MOST5 = 500;
+var MOST4 = 500;
 var isHash = (text2) => /^[0-9a-f]{64}$/i.test(text2);
 var blockOf = async (text2) => {
   if (!/^\d{1,15}$/.test(text2) && !isHash(text2)) return null;
@@ -5003,8 +5008,8 @@ var Search = ({ text: text2, file }) => {
     data?.hasLocked && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.lockedNotSearched }) }),
     data?.matches.length === 0 && !data.hasLocked && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "none", children: isHash(text2) ? t4.contentUnknown : t4.noMatch }) }),
     /* @__PURE__ */ a4("ul", { class: "results", children: [
-      data?.matches.slice(0, MOST5).map((found) => /* @__PURE__ */ a4(Result, { found }, found.txid + pathOf(found))),
-      data && data.matches.length > MOST5 && /* @__PURE__ */ a4("li", { children: t4.andMore(number(data.matches.length - MOST5)) })
+      data?.matches.slice(0, MOST4).map((found) => /* @__PURE__ */ a4(Result, { found }, found.txid + pathOf(found))),
+      data && data.matches.length > MOST4 && /* @__PURE__ */ a4("li", { children: t4.andMore(number(data.matches.length - MOST4)) })
     ] })
   ] });
 };

@@ -461,6 +461,7 @@ var de = {
     coinbase: "versiegelte einen Block für",
     nodes: "änderte die Liste der Computer",
     erased: "löschte einen Eintrag",
+    skip: "zog eine verspätete Änderung zurück",
     rotate: "wechselte den Schlüssel",
     mint: "als Token eingetragen",
     give: "übertrug ein Token",

@@ -458,6 +458,7 @@ var en = {
     coinbase: "sealed a block for",
     nodes: "changed the list of computers",
     erased: "erased an entry",
+    skip: "withdrew a change that came too late",
     rotate: "changed its key",
     mint: "registered as a token",
     give: "gave a token away",

@@ -2103,8 +2103,55 @@ var addressOf = (hashed) => {
   return `1${encoded}`;
 };
 
+// src/proof/text.ts
+var encodingOf = (bytes) => {
+  if (bytes[0] === 255 && bytes[1] === 254) return "utf-16le";
+  if (bytes[0] === 254 && bytes[1] === 255) return "utf-16be";
+  const zeros = (side) => bytes.filter((byte, at) => byte === 0 && at % 2 === side).length;
+  const [even, odd] = [zeros(0), zeros(1)];
+  if (even === 0 && 4 * odd > bytes.length) return "utf-16le";
+  return odd === 0 && 4 * even > bytes.length ? "utf-16be" : "utf-8";
+};
+var decode = (bytes) => {
+  const encoding = encodingOf(bytes);
+  try {
+    return new TextDecoder(encoding, { fatal: encoding === "utf-8" }).decode(bytes);
+  } catch {
+    return new TextDecoder("windows-1252").decode(bytes);
+  }
+};
+var BLANKS = " 	 \uFEFF";
+var trim = (line2) => {
+  let start = 0;
+  let end = line2.length;
+  while (start < end && BLANKS.includes(line2.charAt(start))) start += 1;
+  while (start < end && BLANKS.includes(line2.charAt(end - 1))) end -= 1;
+  return line2.slice(start, end);
+};
+var linesOf = (saved) => saved.split(/\r\n|\r|\n/).map(trim);
+var tidy = (saved) => {
+  const lines = linesOf(saved).filter((line2, at, all) => line2 !== "" || Boolean(all[at - 1]));
+  if (lines.at(-1) === "") lines.pop();
+  return lines.map((line2) => `${line2}
+`).join("");
+};
+var pageOf = (read2) => ({
+  proof: tidy(read2("proof") ?? ""),
+  state: tidy(read2("state") ?? ""),
+  open: tidy(read2("open") ?? "")
+});
+var unescaped = (value) => value.replace(/&#(\d{1,5});/g, (_, code) => String.fromCharCode(Number(code)));
+var inPage = (text2) => {
+  const start = text2.startsWith("<") ? text2.search(/id="given"\sdata-proof="/) : -1;
+  const end = text2.indexOf('">', start);
+  if (start < 0 || end < 0) return null;
+  const tag = text2.slice(start, end);
+  return pageOf((name) => unescaped(tag.split(` data-${name}="`)[1]?.split('"')[0] ?? ""));
+};
+var MOST_NOTE = 1 << 20;
+var MOST_SAVED_NOTE = 4 * MOST_NOTE;
+
 // src/proof/log.ts
-var MOST_NOTE = 65536;
 var node = (left, right) => hash(Uint8Array.of(1), left, right);
 var rootFromPath = (index, size, leaf, path) => {
   need(index < size, "notInLog");
@@ -3810,52 +3857,6 @@ function ed(opts) {
   return eddsa(ed25519_Point, sha512, Object.assign({ adjustScalarBytes, toMontgomery, toMontgomerySecret, zip215: true }, opts));
 }
 var ed25519 = /* @__PURE__ */ ed({});
-
-// src/proof/text.ts
-var encodingOf = (bytes) => {
-  if (bytes[0] === 255 && bytes[1] === 254) return "utf-16le";
-  if (bytes[0] === 254 && bytes[1] === 255) return "utf-16be";
-  const zeros = (side) => bytes.filter((byte, at) => byte === 0 && at % 2 === side).length;
-  const [even, odd] = [zeros(0), zeros(1)];
-  if (even === 0 && 4 * odd > bytes.length) return "utf-16le";
-  return odd === 0 && 4 * even > bytes.length ? "utf-16be" : "utf-8";
-};
-var decode = (bytes) => {
-  const encoding = encodingOf(bytes);
-  try {
-    return new TextDecoder(encoding, { fatal: encoding === "utf-8" }).decode(bytes);
-  } catch {
-    return new TextDecoder("windows-1252").decode(bytes);
-  }
-};
-var BLANKS = " 	 \uFEFF";
-var trim = (line2) => {
-  let start = 0;
-  let end = line2.length;
-  while (start < end && BLANKS.includes(line2.charAt(start))) start += 1;
-  while (start < end && BLANKS.includes(line2.charAt(end - 1))) end -= 1;
-  return line2.slice(start, end);
-};
-var linesOf = (saved) => saved.split(/\r\n|\r|\n/).map(trim);
-var tidy = (saved) => {
-  const lines = linesOf(saved).filter((line2, at, all) => line2 !== "" || Boolean(all[at - 1]));
-  if (lines.at(-1) === "") lines.pop();
-  return lines.map((line2) => `${line2}
-`).join("");
-};
-var pageOf = (read2) => ({
-  proof: tidy(read2("proof") ?? ""),
-  state: tidy(read2("state") ?? ""),
-  open: tidy(read2("open") ?? "")
-});
-var unescaped = (value) => value.replace(/&#(\d{1,5});/g, (_, code) => String.fromCharCode(Number(code)));
-var inPage = (text2) => {
-  const start = text2.startsWith("<") ? text2.search(/id="given"\sdata-proof="/) : -1;
-  const end = text2.indexOf('">', start);
-  if (start < 0 || end < 0) return null;
-  const tag = text2.slice(start, end);
-  return pageOf((name) => unescaped(tag.split(` data-${name}="`)[1]?.split('"')[0] ?? ""));
-};
 
 // src/proof/policy.ts
 var LOG = 1;
@@ -6194,7 +6195,6 @@ var takesAway = (recorded, path) => {
 };
 
 // src/proof/claim.ts
-var MOST_NOTE2 = 4 * 65536;
 var isProof = (text2) => isLogProof(text2) || isStateProof(text2) || isGrowth(text2);
 var WITHOUT_CONTENT = { mkdir: "folder", remove: "nothing", rmdir: "nothing", rename: "moved" };
 var subjectOf = ({ op, content }) => content ?? { kind: op in WITHOUT_CONTENT ? WITHOUT_CONTENT[op] : "exchanged" };
@@ -6237,7 +6237,7 @@ var withState = (claim, state) => {
 };
 var isContinued = async (growth, file, vouch) => {
   try {
-    const old = checkpoint(tidy(decode(new Uint8Array(await file.slice(0, MOST_NOTE2).arrayBuffer()))));
+    const old = checkpoint(tidy(decode(new Uint8Array(await file.slice(0, MOST_SAVED_NOTE).arrayBuffer()))));
     vouch(old);
     return continues(growth, old);
   } catch (error) {
@@ -6265,7 +6265,7 @@ var compare = async (subject, given, means) => {
 };
 
 // src/proof/evidence.ts
-var MOST = 1 << 20;
+var MOST = 2 * MOST_SAVED_NOTE;
 var roleOf = async (file) => {
   const saved = decode(new Uint8Array(await file.slice(0, file.size <= MOST ? MOST : 1).arrayBuffer()));
   const text2 = tidy(saved);

@@ -4,7 +4,7 @@ import type { Cause, Content, Measured } from './content.ts';
 import { type Growth, continues, growthOf, isGrowth } from './growth.ts';
 import { type Head, checkpoint, isLogProof, logProof } from './log.ts';
 import { type Standing, isStateProof, stateProof } from './state.ts';
-import { decode, tidy } from './text.ts';
+import { MOST_SAVED_NOTE, decode, tidy } from './text.ts';
 import { type Owned, isTokenProof, tokenProof } from './token.ts';
 import { type Recorded, fileOf, movesOf, takesAway } from './transaction.ts';
 
@@ -27,9 +27,6 @@ export type Claim = {
 
 /** Only `match` gets a tick. With `missing`, the proof needs a file. With `uncompared`, no file can be compared with it. */
 export type Verdict = 'match' | 'differs' | 'missing' | 'uncompared';
-
-/** No checkpoint is longer, also in UTF-16. */
-const MOST_NOTE = 4 * 65_536;
 
 export const isProof = (text: string): boolean => isLogProof(text) || isStateProof(text) || isGrowth(text);
 
@@ -84,7 +81,7 @@ export const withState = (claim: Claim, state: Claim): Claim => {
 /** `vouch` refuses a checkpoint with a wrong signature. */
 const isContinued = async (growth: Growth, file: File, vouch: (head: Head) => unknown): Promise<boolean> => {
   try {
-    const old = checkpoint(tidy(decode(new Uint8Array(await file.slice(0, MOST_NOTE).arrayBuffer()))));
+    const old = checkpoint(tidy(decode(new Uint8Array(await file.slice(0, MOST_SAVED_NOTE).arrayBuffer()))));
     vouch(old);
     return continues(growth, old);
   } catch (error) {

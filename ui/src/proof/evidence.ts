@@ -4,7 +4,7 @@ import { type Claim, claimOf, fits, isProof, withState } from './claim.ts';
 import { Measured, OPENING, saltOf } from './content.ts';
 import { readable } from './path.ts';
 import { BadPolicy, type Policy, isPolicy, policyOf } from './policy.ts';
-import { type Page, decode, inPage, tidy } from './text.ts';
+import { MOST_SAVED_NOTE, type Page, decode, inPage, tidy } from './text.ts';
 
 export type Role =
   | { role: 'file' | 'slice' | 'unreadable' }
@@ -19,8 +19,8 @@ export type Proof = { items: Item[]; salts: Uint8Array[] } & ({ claim: Claim } |
 
 export type Trusted = { item: Item; policy: Policy } | { item: Item; policy: null; line: number };
 
-/** Texts of proofs are small. */
-const MOST = 1 << 20;
+/** Texts of proofs are small. A page has two checkpoints. */
+const MOST = 2 * MOST_SAVED_NOTE;
 
 const roleOf = async (file: File): Promise<Role> => {
   // The first byte of a large file is read too, because a dropped folder fails only then.

@@ -1,12 +1,11 @@
 // The log: where an entry stands, and the head that is signed (docs/FORMAT.md, sections 5 and 8).
 import { Refused, base64, decimal, hash, hex, need, same, text } from './bytes.ts';
+import { MOST_NOTE } from './text.ts';
 
 export type Signature = { name: string; id: string; signature: Uint8Array };
 /** `body` is the text that the signatures cover. A policy judges them. */
 export type Head = { origin: string; size: number; root: Uint8Array; body: string; signatures: Signature[] };
 export type Entry = { bytes: Uint8Array; txid: string; index: number; head: Head };
-
-const MOST_NOTE = 65_536;
 
 export const node = (left: Uint8Array, right: Uint8Array): Uint8Array => hash(Uint8Array.of(1), left, right);
 

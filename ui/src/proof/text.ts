@@ -60,3 +60,8 @@ export const inPage = (text: string): Page | null => {
   const tag = text.slice(start, end);
   return pageOf((name) => unescaped(tag.split(` data-${name}="`)[1]?.split('"')[0] ?? ''));
 };
+
+/** The longest checkpoint, in bytes. */
+export const MOST_NOTE = 1 << 20;
+/** No file with a checkpoint is longer, also in UTF-16. */
+export const MOST_SAVED_NOTE = 4 * MOST_NOTE;

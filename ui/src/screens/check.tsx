@@ -6,6 +6,7 @@ import { Failure, ask } from '../api.ts';
 import { number } from '../format.ts';
 import { Mark, Title, Trouble, useWork } from '../parts.tsx';
 import type { Kept as Result } from '../proof/kept.ts';
+import { MOST_SAVED_NOTE } from '../proof/text.ts';
 import { region, t } from '../texts.ts';
 
 /** Most visits need no cryptography, so it comes with this screen. */
@@ -38,9 +39,6 @@ export const Check = (): JSX.Element => {
   );
 };
 
-/** No checkpoint is longer, also in UTF-16. */
-const MOST = 4 * 65_536;
-
 /** The proof that the log continues its first entries; null if it does not have that many. */
 const since = async (size: number): Promise<string | null> => {
   try {
@@ -65,7 +63,9 @@ const Kept = (): JSX.Element => {
     run(async () => {
       const { compareKept } = await load();
       const { ledger } = await ask<Status>('/v1/status');
-      setResult(await compareKept(new Uint8Array(await file.slice(0, MOST).arrayBuffer()), ledger.vkey, since));
+      setResult(
+        await compareKept(new Uint8Array(await file.slice(0, MOST_SAVED_NOTE).arrayBuffer()), ledger.vkey, since),
+      );
     });
   };
   return (

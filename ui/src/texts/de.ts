@@ -374,6 +374,7 @@ export const de: Texts = {
     coinbase: 'versiegelte einen Block für',
     nodes: 'änderte die Liste der Computer',
     erased: 'löschte einen Eintrag',
+    skip: 'zog eine verspätete Änderung zurück',
     rotate: 'wechselte den Schlüssel',
     mint: 'als Token eingetragen',
     give: 'übertrug ein Token',

@@ -2,6 +2,8 @@
 import { KEY, ML_DSA_KEY, cosigned, strangerFor, witnessKey } from './forged.mjs';
 
 const WITNESSES = ['a', 'b', 'c'].map((name) => `witness ${name} ${witnessKey(name)}\n`).join('');
+/** As long as a cosignature with ML-DSA-44. 320 of them are 1 MiB. */
+const LARGE_LINE = `\u2014 witness.example.org ${'A'.repeat(3248)}\n`;
 const majority = (key) => `# Two of three\nlog ${key}\n${WITNESSES}group most 2 a b c\nquorum most\n`;
 
 /** The case of a kind with its right file and its key, unless `changes` say otherwise. */
@@ -60,6 +62,8 @@ export const ofPolicies = ({ file: kind }) => {
     'forged witness': [majority(key), cosigned(by('a', 'b'), ['c'], 1), invalid],
     'forged witness whom nobody trusts': [key, cosigned(proof, ['c'], 1)],
     'line of a later kind': [key, `${proof}\u2014 wizefs.invalid/time@v1 ${'A'.repeat(8000)}\n\u2014 odd\n`],
+    'many large cosignatures': [key, proof + LARGE_LINE.repeat(310)],
+    'too many large cosignatures': [key, proof + LARGE_LINE.repeat(330), invalid],
     'cut key': [key.slice(0, -4), proof, bad],
     'no quorum': [log, proof, bad],
     'two quorums': [quorum('quorum a\nquorum none'), proof, bad],
