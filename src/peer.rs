@@ -71,7 +71,7 @@ pub(crate) struct Version {
     pub(crate) rules: u32,
     /// Id of its chain.
     pub(crate) chain: String,
-    /// Height of its last block.
+    /// Height of its last block that survives a power cut.
     pub(crate) height: u64,
     /// Its clock, microseconds since 1970 UTC.
     pub(crate) time_us: u64,

@@ -99,6 +99,7 @@ pub(crate) fn line(logged: &Logged, bucket: Option<String>) -> LogLine {
             Body::Token(TokenOp::Lend { .. }) => "lend".clone_into(&mut line.op),
             Body::Token(TokenOp::Burn { .. }) => "burn".clone_into(&mut line.op),
             Body::Rotate(_) => "rotate".clone_into(&mut line.op),
+            Body::KeyValue(_) if body.is_skip() => "skip".clone_into(&mut line.op),
             Body::KeyValue(pair) => {
                 fill_path(&mut line, if pair.value.is_some() { "set" } else { "unset" }, &pair.key);
                 line.size = pair.value.as_ref().map(|part| part.0.len() as u64);

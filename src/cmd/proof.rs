@@ -1,7 +1,7 @@
 //! `wizefs proof`.
 
 use super::{Context, complete};
-use crate::api::{Consistency, DatedProof, Difference, Proof};
+use crate::api::{Consistency, DatedProof, Difference, NodePolicy, Proof};
 use crate::atomic_file::Replacement;
 use crate::client::{Client, segment, segments};
 use crate::error::{Error, Kind, Result};
@@ -13,7 +13,7 @@ use clap_complete::engine::ArgValueCompleter;
 use std::ffi::OsString;
 use std::io::Read;
 use std::path::{Path, PathBuf};
-use wizefs_ledger::{ProofFile, StateProof, Transaction};
+use wizefs_ledger::{Policy, ProofFile, StateProof, Transaction, Trust};
 
 /// Write a proof of what a file contains, and since when.
 #[derive(Debug, clap::Args)]
@@ -119,6 +119,9 @@ fn prove(context: &Context, args: &Args, target: &Target, client: &Client) -> Re
     if let Some(difference) = dated.on_disk {
         warn(&context.out, target, difference);
     }
+    if let Some(text) = dated.made.proof.as_ref().or(dated.made.state.as_ref()) {
+        warn_of_few_signatures(&context.out, client, text);
+    }
     match &args.output {
         _ if context.out.json => return context.out.document(&dated),
         Some(_) => context.out.done(&result(&dated.made)),
@@ -189,6 +192,18 @@ fn warn(out: &Terminal, target: &Target, difference: Difference) {
     };
     out.alert(&format!("{path} {what}; the proof shows only what was recorded"));
     out.hint(&format!("wizefs verify {}", pasted(path)));
+}
+
+/// Say so if the text of a proof does not satisfy the policy of its own chain.
+pub(super) fn warn_of_few_signatures(out: &Terminal, client: &Client, text: &str) {
+    // A machine that is alone has no policy.
+    let Ok(NodePolicy { policy, .. }) = client.get("/v1/nodes/policy") else { return };
+    let last_part = text.rfind(PROOF).and_then(|at| ProofFile::parse(&text[at..]).ok());
+    let trust = Policy::parse(&policy).ok().zip(last_part).map(|(policy, proof)| policy.judge(&proof.checkpoint));
+    if matches!(trust, Some(Ok(Trust::TooFewWitnesses(_)))) {
+        out.alert("too few machines have signed this proof, so the policy of wizefs nodes --policy refuses it");
+        out.hint("make it again when a majority is reachable: wizefs nodes");
+    }
 }
 
 /// Say what the person who checks the proof will miss, and how to get a better one.

@@ -275,6 +275,7 @@ fn list(out: &Terminal, client: &Client, owner: Option<&str>) -> Result<()> {
 
 fn prove(out: &Terminal, client: &Client, token: &Token, output: Option<&Path>) -> Result<()> {
     let proof = client.text(&format!("/v1/tokens/{}/proof", token.sha256))?;
+    super::proof::warn_of_few_signatures(out, client, &String::from_utf8_lossy(&proof));
     if let Some(path) = output {
         super::proof::replace(path, &proof, super::proof::STATE_PROOF)?;
         out.done(&format!("proof of who owns {}: {}", label(token), path.display()));

@@ -4,6 +4,7 @@ mod cosign;
 pub(super) mod membership;
 mod recovery;
 pub(super) mod rollback;
+mod rules;
 
 use super::copies::Copies;
 use super::{Node, errors};
@@ -296,6 +297,7 @@ impl<'a> Cluster<'a> {
         if !self.state.is_tended.swap(true, Ordering::AcqRel) {
             self.state.runtime.get_or_init(Handle::current);
             tokio::spawn(tend(Weak::clone(&self.node.weak)));
+            tokio::spawn(rules::raise_when_known(Weak::clone(&self.node.weak)));
             Copies::of(self.node).start_copying();
         }
     }

@@ -9,6 +9,7 @@ pub(super) mod replaced;
 pub(super) mod restore;
 pub(super) mod search;
 
+use super::cluster::Cluster;
 use super::copies::Copies;
 use super::{Node, OpenBucket, errors};
 use crate::api::{self, TxStatus};
@@ -452,6 +453,17 @@ impl Node {
             if found.is_none() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
         };
         self.ledger.visit_history(&history, Order::NewestFirst, None, &mut look).map_err(errors::ledger)?;
+        // A change that came too late is not in the log, so what was found is an older one, or one of the new home.
+        if let Some((_, home)) = Cluster::of(self).home_elsewhere(&bucket.name)? {
+            let own = found.as_ref().and_then(|logged| logged.transaction.as_ref());
+            let own = own.filter(|tx| tx.file().is_some_and(|file| file.change == number)).and_then(|tx| tx.author());
+            if own.map(|key| self.ledger.first_key(key)).transpose().map_err(errors::ledger)?
+                != Some(*self.wallet.public())
+            {
+                let text = format!("{}/{path} is not recorded, because {home} has just become its home", bucket.name);
+                return Err(Error::new(Kind::Refused, text).hint("try again"));
+            }
+        }
         Ok(found)
     }
 

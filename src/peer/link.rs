@@ -137,6 +137,8 @@ pub(super) struct Link {
     heard: Mutex<Option<Instant>>,
     /// Height of its last block, as it last reported.
     height: Mutex<Option<u64>>,
+    /// The newest rules that its program knows, as it last reported.
+    rules: Mutex<u32>,
     /// The highest block that it ever reported.
     pub(super) highest: Mutex<u64>,
     /// Held while `highest` is written to the ledger.
@@ -252,6 +254,11 @@ impl Links {
         (is_reachable, *link.height.lock())
     }
 
+    /// Get the newest rules that the program of a node knows, as it last reported; 0 if it has not reported any.
+    pub(crate) fn rules_of(&self, number: u64) -> u32 {
+        *self.link(number).rules.lock()
+    }
+
     /// Note that a node was silent, or sent wrong bytes, when it was asked for a file.
     pub(super) fn doubt(&self, number: u64) {
         *self.link(number).doubted.lock() = Some(Instant::now());
@@ -268,7 +275,7 @@ impl Links {
             protocol: PROTOCOL,
             rules: RULES,
             chain: self.ledger.chain_id().to_string(),
-            height: self.ledger.tip().header.height,
+            height: self.ledger.synced_height(),
             time_us: now_us(),
             port: self.port.load(Ordering::Acquire),
             addresses: self.addresses(),
@@ -307,6 +314,7 @@ impl Links {
         if !version.set_back {
             self.reported(number, version.height);
         }
+        *link.rules.lock() = version.rules;
         *link.heard.lock() = Some(Instant::now());
         *link.height.lock() = Some(version.height);
         if let Some(address) = address {

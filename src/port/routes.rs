@@ -22,7 +22,7 @@ use tokio::sync::mpsc;
 use tower::ServiceExt;
 use wizefs_cluster::{Message, PeerError, blocks_after, unpack_lane};
 use wizefs_fs::BucketPath;
-use wizefs_ledger::{Hash, RULES};
+use wizefs_ledger::Hash;
 
 /// Maximum size of a request from another node, in bytes. The largest ones contain a block.
 const MOST: usize = 32 << 20;
@@ -318,7 +318,7 @@ async fn answer(node: &Arc<Node>, caller: Caller, message: Message) -> Response 
 /// Answer the first request of an invited machine. It is not a node yet.
 async fn join(State(node): Shared, Extension(caller): Extension<Caller>, Json(asking): Json<Asking>) -> Response {
     let judged = blocking(move || {
-        if asking.protocol != PROTOCOL || asking.rules < RULES {
+        if asking.protocol != PROTOCOL {
             let text =
                 format!("this machine has wizefs {}, the other one {}", env!("CARGO_PKG_VERSION"), asking.program);
             return Err(Error::new(Kind::Refused, text).hint("install the same version on both"));

@@ -9,11 +9,11 @@ use crate::node::{Foreign, Node, errors};
 use crate::proof_check;
 use crate::proof_check::slice;
 use sha2::{Digest, Sha256};
-use std::cell::LazyCell;
+use std::cell::{Cell, LazyCell};
 use wizefs_fs::{BucketPath, cipher};
 use wizefs_ledger::{
-    BucketId, Checkpoint, Content, Entry, FileOp, Hash, History, LedgerError, Logged, Order, ProofFile, Standing,
-    StateProof, Transaction, TreePath, TxId,
+    BucketId, Checkpoint, Content, Entry, FileOp, Hash, History, LedgerError, Logged, Order, ProofFile, StateProof,
+    Transaction, TreePath, TxId,
 };
 
 /// The private row about the last checkpoint that was saved elsewhere: the size of its log, and the time in microseconds since
@@ -32,21 +32,18 @@ pub struct LastWitnessed {
 }
 
 impl Node {
-    /// Make a proof of the state, which needs an empty block after it. With other nodes, that block is requested, and one with
-    /// transactions may come instead.
-    pub(crate) fn with_next_block<T>(&self, prove: impl Fn() -> Result<T, LedgerError>) -> Result<T> {
-        const TRIES: usize = 20;
-        let mut proven = prove();
-        for _ in 1..TRIES {
-            if !matches!(proven, Err(LedgerError::Refused(_))) || self.ledger.standing() != Standing::Together {
-                break;
+    /// Make a proof of the state, which needs the next block. `prove` gets the function that waits for a block of several nodes.
+    pub(crate) fn with_next_block<T>(&self, prove: impl FnOnce(&dyn Fn(u64)) -> Result<T, LedgerError>) -> Result<T> {
+        Cluster::of(self).try_for_newest();
+        let failed = Cell::new(None);
+        let proven = prove(&|height| {
+            if self.ledger.tip().header.height < height {
+                failed.set(self.seal_empty_block().err());
             }
-            self.seal_empty_block()?;
-            proven = prove();
-        }
+        });
         // A node that is alone may have sealed the block itself.
         self.sealer.announce(self);
-        proven.map_err(errors::ledger)
+        proven.map_err(|error| failed.take().unwrap_or_else(|| errors::ledger(error)))
     }
 }
 
@@ -122,8 +119,8 @@ impl ProofRequest {
         if path.is_root() {
             return Err(Error::new(Kind::NotAFile, format!("{name} is a bucket: name a file in it")));
         }
-        let state =
-            self.state.then(|| node.with_next_block(|| node.ledger.prove_state(&id, &path_there))).transpose()?;
+        let prove_state = || node.with_next_block(|wait| node.ledger.prove_state_waiting(&id, &path_there, wait));
+        let state = self.state.then(prove_state).transpose()?;
         let entry = match &state {
             Some(state) => state.check().map_err(|e| Error::new(Kind::LedgerDamaged, e.to_string()))?.entry,
             None => node.ledger.entry(&id, &path_there).map_err(errors::ledger)?,

@@ -145,6 +145,9 @@ impl Sealer {
         }
         node.finish_rotations();
         self.announce(node);
+        if has_unsynced_block(node) {
+            self.notice();
+        }
     }
 
     /// Notify requests that follow the log or the events that there is a new block.
@@ -162,6 +165,15 @@ impl Sealer {
         }
         *blocks
     }
+}
+
+fn has_unsynced_block(node: &Node) -> bool {
+    node.ledger.synced_height() < node.ledger.tip().header.height
+}
+
+/// Sync the last blocks if no later write has done that, because the other nodes hear only of synced ones.
+fn sync_blocks(node: &Node) -> Result<()> {
+    if has_unsynced_block(node) { node.ledger.sync().map_err(errors::ledger) } else { Ok(()) }
 }
 
 /// Make the data and names of a bucket durable. A bucket that is being opened is synced through the path of its backing, because
@@ -197,7 +209,7 @@ fn run(node: &Weak<Node>, shared: &Shared) {
     let mut rest = Duration::ZERO;
     while gather(shared, pause, rest) {
         let Some(node) = node.upgrade() else { return };
-        match node.sealer.seal(&node, cluster::SHORT_PATIENCE) {
+        match sync_blocks(&node).and_then(|()| node.sealer.seal(&node, cluster::SHORT_PATIENCE)) {
             Ok(()) => {
                 let took = *node.sealer.sealing.lock();
                 pause = (took * PAUSE_FACTOR).clamp(INTERVAL, INTERVAL_MAX);

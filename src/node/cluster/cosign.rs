@@ -13,7 +13,8 @@ use wizefs_ledger::{Checkpoint, NodeRecord, Nodes};
 const PATIENCE: Duration = Duration::from_secs(2);
 
 impl Cluster<'_> {
-    /// Cosign a checkpoint, if this node's own log has the same root at that size. Returns the line to add.
+    /// Cosign a checkpoint, if this node's own log has the same root at that size. Returns the line to add. The line
+    /// does not say that the checkpoint is the newest, because the chain may grow while a proof is made.
     ///
     /// # Errors
     /// [`Kind::Refused`] if it does not.
@@ -44,25 +45,37 @@ impl Cluster<'_> {
         let Some(nodes) = self.node.ledger.nodes().filter(|nodes| nodes.list.len() > 1) else { return note };
         let own = self.cosign(&note);
         let lines = self.runtime().map(|runtime| runtime.block_on(self.ask_to_cosign(&nodes, &note)));
-        for line in own.into_iter().chain(lines.unwrap_or_default()) {
-            note.push_str(&line);
+        let lines: Vec<String> = own.into_iter().chain(lines.unwrap_or_default()).collect();
+        if lines.len() < majority(&nodes) {
+            tracing::warn!(
+                signed = lines.len(),
+                nodes = nodes.list.len(),
+                "a proof lacks the signatures of a majority"
+            );
         }
+        note.extend(lines);
         note
     }
 
+    /// Collect the valid cosignatures of the other nodes. A single wrong line would make the whole proof invalid.
     async fn ask_to_cosign(&self, nodes: &Nodes, note: &str) -> Vec<String> {
+        let Ok(stated) = Checkpoint::unchecked(note) else { return Vec::new() };
         let mut asked = JoinSet::new();
         for other in nodes.list.iter().filter(|node| node.wallet != *self.node.wallet.public()) {
-            let (links, number, note) = (self.links().clone(), other.number, note.to_owned());
-            if links.heard(number).0 {
-                asked.spawn(async move { links.cosign(number, note).await });
+            let (links, other, note) = (self.links().clone(), other.clone(), note.to_owned());
+            if links.heard(other.number).0 {
+                asked.spawn(async move { links.cosign(other.number, note).await.map(|line| (other, line)) });
             }
         }
+        let is_valid = |node: &NodeRecord, line: &str| {
+            stated.is_cosigned_in(line, &witness_name(&stated.origin, node), &node.cosigner_key)
+        };
         let mut lines = Vec::new();
         let all = async {
             while let Some(answered) = asked.join_next().await {
                 match answered {
-                    Ok(Ok(line)) => lines.push(line),
+                    Ok(Ok((other, line))) if is_valid(&other, &line) => lines.push(line),
+                    Ok(Ok((other, _))) => tracing::warn!(node = %other.name, "its cosignature is not valid"),
                     Ok(Err(error)) => tracing::debug!(%error, "not cosigned"),
                     Err(error) => tracing::warn!(%error, "asking for a cosignature failed"),
                 }
@@ -71,8 +84,6 @@ impl Cluster<'_> {
         if tokio::time::timeout(PATIENCE, all).await.is_err() {
             tracing::debug!("not all nodes cosigned in time");
         }
-        // The answers become part of a file, so only accept single whole lines.
-        lines.retain(|line| line.ends_with('\n') && line.lines().count() == 1 && line.starts_with("\u{2014} "));
         lines
     }
 
@@ -94,10 +105,15 @@ impl Cluster<'_> {
             text += &format!("witness node:{} {key}\n", node.name);
             members += &format!(" node:{}", node.name);
         }
-        let majority = nodes.list.len() / 2 + 1;
+        let majority = majority(&nodes);
         text += &format!("group majority {majority}{members}\nquorum majority\n");
         Ok(text)
     }
+}
+
+/// The number of cosignatures that the policy requires.
+fn majority(nodes: &Nodes) -> usize {
+    nodes.list.len() / 2 + 1
 }
 
 /// Get the name of a node in its cosignatures. Its number would not do, because that changes when it is set back.

@@ -1,13 +1,13 @@
 //! The chain's nodes: invite, add, remove and list them.
 
-use super::{Cluster, beside};
+use super::{Cluster, beside, rules};
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::errors;
 use crate::peer::{self, Admitted, Asking};
 use std::net::SocketAddr;
-use wizefs_ledger::{BucketId, Draft, Label, LogKey, NodeRecord, Nodes, RULES, Role, Standing, Statement};
+use wizefs_ledger::{BucketId, Draft, FIRST_RULES, Label, LogKey, NodeRecord, Nodes, Role, Standing, Statement};
 
 /// How often a change to the list of nodes is tried, if other nodes change it at the same time.
 const TRIES: usize = 5;
@@ -85,6 +85,7 @@ impl Cluster<'_> {
                 return Err(error.hint("join with another root: wizefs --root DIR join INVITATION"));
             }
         }
+        rules::with_newcomer(&nodes, asking)?;
         // The chain must list its nodes before the new machine copies it, because the copy must say who may seal
         // blocks.
         let nodes = if self.node.ledger.nodes().is_none() { self.change_nodes(|_| Ok(true))? } else { nodes };
@@ -111,6 +112,7 @@ impl Cluster<'_> {
             if nodes.list.iter().any(|node| node.peer_key == *key) {
                 return Ok(false);
             }
+            nodes.rules = rules::with_newcomer(nodes, asking)?;
             nodes.last += 1;
             let (number, name) = (nodes.last, free_name(nodes, &wanted)?);
             let cosigner_key = asking.cosigner;
@@ -193,7 +195,7 @@ impl Cluster<'_> {
             role: Role::Miner,
             stake: 0,
         };
-        Ok(Nodes { rules: RULES, epoch: 0, last: 1, list: vec![own] })
+        Ok(Nodes { rules: FIRST_RULES, epoch: 0, last: 1, list: vec![own] })
     }
 
     /// Change the list of nodes. If another node changed it first, try again. `change` returns whether there is

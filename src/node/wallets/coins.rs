@@ -191,17 +191,23 @@ impl Node {
         })
     }
 
-    /// Seal a block now, even if nothing is pending, because each block pays a reward.
+    /// Seal a block with a stamp now, even if nothing is pending, because each block pays a reward.
     ///
     /// # Errors
     /// As [`Node::seal`].
     pub fn mine(&self) -> Result<api::Block> {
-        let before = self.ledger.tip().header.height;
+        let mut height = self.ledger.tip().header.height + 1;
         self.seal()?;
-        if self.ledger.tip().header.height == before {
-            self.seal_empty_block()?;
+        // Blocks of other nodes may come first, and need no stamp.
+        loop {
+            match self.ledger.block(height).map_err(errors::ledger)? {
+                Some(block) if block.header.stamp_bits == self.ledger.genesis().stamp_bits => {
+                    return self.block(Some(&height.to_string()));
+                }
+                Some(_) => height += 1,
+                None => self.seal_empty_block()?,
+            }
         }
-        self.block(None)
     }
 
     /// Keep a transaction until [`Node::sign_transfer`] gets its signature. Returns the hash to sign.

@@ -1,0 +1,65 @@
+//! The rules of the chain: the master raises them once every node has a program that knows them.
+
+use super::{Cluster, beside};
+use crate::error::{Error, Kind, Result};
+use crate::node::Node;
+use crate::peer::Asking;
+use std::sync::Weak;
+use std::time::Duration;
+use wizefs_ledger::{Nodes, RULES};
+
+/// Interval between checks whether all nodes know the rules of this program.
+const INTERVAL: Duration = Duration::from_secs(1);
+
+/// Raise the rules as soon as this node is the master, and all nodes know them. Ends when the chain has them.
+pub(super) async fn raise_when_known(node: Weak<Node>) {
+    loop {
+        tokio::time::sleep(INTERVAL).await;
+        let Some(node) = node.upgrade().filter(|node| !node.is_stopping()) else { return };
+        let Some(nodes) = node.ledger.nodes() else { continue };
+        if nodes.rules >= RULES {
+            return;
+        }
+        let cluster = Cluster::of(&node);
+        let is_master = cluster.has_others() && cluster.consensus().is_some() && cluster.is_master();
+        if is_master
+            && are_known(&cluster, &nodes)
+            && let Err(error) = beside(move || raise(&Cluster::of(&node))).await
+        {
+            tracing::warn!(%error, "cannot raise the rules of the chain yet");
+        }
+    }
+}
+
+/// Whether all other nodes have just reported the rules of this program. One that is away may return with an earlier program.
+fn are_known(cluster: &Cluster<'_>, nodes: &Nodes) -> bool {
+    let links = cluster.links();
+    let mut others = nodes.list.iter().filter(|node| node.wallet != *cluster.node.wallet.public());
+    others.all(|node| links.heard(node.number).0 && links.rules_of(node.number) >= RULES)
+}
+
+fn raise(cluster: &Cluster<'_>) -> Result<()> {
+    // Without a majority, the statement would wait here, and each further attempt would add one.
+    cluster.have_newest()?;
+    let nodes = cluster.change_nodes(|nodes| {
+        let is_due = nodes.rules < RULES && are_known(cluster, nodes);
+        if is_due {
+            nodes.rules = RULES;
+        }
+        Ok(is_due)
+    })?;
+    tracing::info!(rules = nodes.rules, "the rules of the chain");
+    Ok(())
+}
+
+/// The rules of the chain once a machine has joined these nodes. With the first one, they are the newest that both know.
+///
+/// # Errors
+/// [`Kind::Refused`] if its program does not know the rules of the chain.
+pub(super) fn with_newcomer(nodes: &Nodes, asking: &Asking) -> Result<u32> {
+    if asking.rules < nodes.rules {
+        let text = format!("the chain has rules {}, and the joining machine knows only {}", nodes.rules, asking.rules);
+        return Err(Error::new(Kind::Refused, text).hint("update wizefs on the joining machine"));
+    }
+    Ok(if nodes.list.len() == 1 { asking.rules.min(RULES) } else { nodes.rules })
+}

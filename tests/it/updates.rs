@@ -1,0 +1,129 @@
+//! A cluster of the released program is updated machine by machine. `./start.sh soak` builds that program.
+
+use crate::agreement::{Finals, eventually, expect_agreement};
+use crate::root::{PATIENCE, Ran, TestRoot, finish_within};
+use crate::rules::{stamp_of_a_put, under_load};
+use std::fs;
+use std::ops::ControlFlow;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+use std::sync::Mutex;
+use wizefs_ledger::store::rocks::RocksStore;
+use wizefs_ledger::store::{Column, scan_prefix};
+
+const NAMES: [&str; 3] = ["office", "lab", "vault"];
+
+/// Run a command line with this program in a root.
+fn run(program: &Path, root: &TestRoot, line: &str) -> Ran {
+    let mut command = Command::new(program);
+    for (name, value) in root.command(&[""]).get_envs() {
+        match value {
+            Some(value) => command.env(name, value),
+            None => command.env_remove(name),
+        };
+    }
+    command.args(line.split(' ')).current_dir(root.outside());
+    finish_within(
+        PATIENCE * 15,
+        command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap(),
+    )
+}
+
+/// Let the machine `name` join, with one program on both sides or with two.
+fn join((inviting, host): (&Path, &TestRoot), (joining, root): (&Path, &TestRoot), name: &str) -> Ran {
+    let line = run(inviting, host, "invite --at 127.0.0.1:0").expect(0).stdout;
+    run(joining, root, &format!("{} --as {name}", line.trim().strip_prefix("wizefs ").unwrap()))
+}
+
+/// All rows of the ledger of a stopped node.
+fn rows(root: &TestRoot) -> Vec<(Column, Vec<u8>, Vec<u8>)> {
+    let store = RocksStore::open_read_only(&root.path("ledger")).unwrap();
+    let mut rows = Vec::new();
+    for column in Column::ALL {
+        let mut keep = |key: &[u8], value: &[u8]| {
+            rows.push((column, key.to_vec(), value.to_vec()));
+            ControlFlow::Continue(())
+        };
+        scan_prefix(&store, column, b"", &mut keep).unwrap();
+    }
+    rows
+}
+
+/// The released program and this one.
+fn programs() -> Option<(PathBuf, PathBuf)> {
+    let Some(released) = std::env::var_os("WIZEFS_TEST_RELEASED") else {
+        eprintln!(
+            "SKIPPED: this test needs the program of 078c19e in WIZEFS_TEST_RELEASED, as ./start.sh soak builds it"
+        );
+        return None;
+    };
+    Some((released.into(), env!("CARGO_BIN_EXE_wizefs").into()))
+}
+
+#[test]
+fn a_cluster_is_updated_machine_by_machine_under_load_and_the_released_program_then_changes_no_row() {
+    let Some((old, new)) = programs() else { return };
+    let roots = NAMES.map(|_| TestRoot::new());
+    for at in 1..3 {
+        join((&old, &roots[0]), (&old, &roots[at]), NAMES[at]).expect(0);
+    }
+    eventually("three votes", || run(&old, &roots[0], "nodes --json").stdout.matches("\"voter\"").count() == 2);
+    roots.iter().zip(NAMES).for_each(|(root, name)| drop(run(&old, root, &format!("create {name}")).expect(0)));
+    let stored = Mutex::new(Vec::new());
+    for updated in 0..3 {
+        let write = |at: &usize, round| {
+            let file = format!("{updated}-{round}");
+            fs::write(roots[*at].outside().join(&file), &file).unwrap();
+            run(if *at < updated { &new } else { &old }, &roots[*at], &format!("put {file} {}", NAMES[*at])).expect(0);
+            stored.lock().unwrap().push((NAMES[*at], file));
+        };
+        let more_files = || {
+            let count = stored.lock().unwrap().len();
+            eventually("more files", || stored.lock().unwrap().len() >= count + 6);
+        };
+        under_load(&[(updated + 1) % 3, (updated + 2) % 3], write, || {
+            more_files();
+            run(&old, &roots[updated], "stop").expect(0);
+            roots[updated].expect_no_node();
+            more_files();
+            roots[updated].run("node").expect(0);
+            more_files();
+            match updated {
+                2 => eventually("the rules to be raised", || stamp_of_a_put(&roots[2], "vault") == 0),
+                _ => assert_eq!(stamp_of_a_put(&roots[updated], NAMES[updated]), 16),
+            }
+        });
+    }
+    assert!(join((&new, &roots[0]), (&old, &TestRoot::new()), "late").stderr.contains("knows only 1"));
+    expect_agreement(&roots.each_ref(), &Finals::default());
+    for (bucket, file) in stored.into_inner().unwrap() {
+        assert_eq!(fs::read_to_string(roots[0].path(format!("buckets/{bucket}/data/{file}"))).unwrap(), file);
+    }
+
+    let (office, before) = (&roots[0], rows(&roots[0]));
+    for line in ["put stamped office", "create other", "mine", "recover --yes", "integrity", "integrity --rebuild"] {
+        let ran = run(&old, office, line);
+        assert!(ran.code != 0 && ran.code != 2, "{line}: {ran:?}");
+    }
+    run(&old, office, "stop");
+    office.expect_no_node();
+    assert!(rows(office) == before, "the released program has changed a row");
+    roots.iter().for_each(|root| drop(root.run_long("node").expect(0)));
+    office.run_long("integrity").expect(0);
+    assert_eq!(stamp_of_a_put(office, "office"), 0);
+}
+
+#[test]
+fn the_released_program_joins_a_new_chain_and_the_rules_wait_for_it() {
+    let Some((old, new)) = programs() else { return };
+    let [office, lab] = [TestRoot::new(), TestRoot::new()];
+    join((&new, &office), (&old, &lab), "lab").expect(0);
+    office.run_long("create docs").expect(0);
+    assert_eq!(stamp_of_a_put(&office, "docs"), 16);
+    eventually("the file on the other machine", || run(&old, &lab, "get stamped docs -").stdout == "stamped");
+    run(&old, &lab, "stop").expect(0);
+    lab.expect_no_node();
+    lab.run("node").expect(0);
+    eventually("the rules to be raised", || stamp_of_a_put(&office, "docs") == 0);
+    expect_agreement(&[&office, &lab], &Finals::default());
+}
