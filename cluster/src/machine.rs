@@ -92,7 +92,7 @@ impl Chain {
         } else {
             let missing = || LedgerError::Refused(format!("block {height} was ordered, but is not here"));
             let block = self.blocks.get(hash)?.ok_or_else(missing)?;
-            let adopted = ledger.adopt(&block, rows);
+            let adopted = ledger.adopt_logged(&block, rows);
             if let Err(error @ LedgerError::Refused(_)) = &adopted {
                 // The other nodes agreed on this block, so either this node is wrong, or they are.
                 self.listener.disagrees(&error.to_string());
@@ -152,10 +152,8 @@ impl Chain {
 
     /// Adopt the blocks of one answer, except those that have arrived in another way meanwhile.
     fn adopt_fetched(&self, ledger: &Ledger, blocks: &[MergedBlock]) -> Result<(), LedgerError> {
-        for block in blocks.iter().filter(|block| block.block.header.height > ledger.tip().header.height) {
-            if let Adopted::Written(changes) = ledger.adopt(block, &[])? {
-                self.announce(&changes);
-            }
+        if let Adopted::Written(changes) = ledger.adopt_all(blocks)? {
+            self.announce(&changes);
         }
         Ok(())
     }

@@ -27,6 +27,7 @@ use crate::runtime::{StorageError, Types, seed_chance};
 mod costs;
 mod faulty_store;
 mod mishaps;
+mod power_cuts;
 
 use faulty_store::{Faults, FaultyStore};
 
@@ -48,7 +49,7 @@ fn nodes(numbers: impl IntoIterator<Item = u64>) -> Nodes {
         stake: 0,
     };
     let list: Vec<NodeRecord> = numbers.into_iter().map(record).collect();
-    Nodes { rules: 1, epoch: 0, last: list.last().map_or(0, |node| node.number), list }
+    Nodes { rules: wizefs_ledger::RULES, epoch: 0, last: list.last().map_or(0, |node| node.number), list }
 }
 
 fn open(store: &Arc<MemoryStore>, number: u64) -> Arc<Ledger> {
@@ -389,9 +390,14 @@ fn two_nodes_with_one_name_at_once_leave_one_bucket() {
         let name = || Statement::CreateBucket { name: Label::new("docs").unwrap(), kind: BucketKind::Loopback };
         let (one, two) = (trial.node(1), trial.node(2));
         let stated = [trial.state(&one.ledger, 1, name()).unwrap(), trial.state(&two.ledger, 2, name()).unwrap()];
-        trial.settle(&stated).await;
-        let known = stated.iter().filter(|id| one.ledger.bucket(id).unwrap().is_some()).count();
-        assert_eq!(known, 1);
+        trial.settle(&[]).await;
+        let known = stated.map(|id| one.ledger.bucket(&id).unwrap().is_some());
+        assert_ne!(known[0], known[1]);
+        assert_eq!(
+            stated.map(|id| one.ledger.transaction(&id).unwrap().is_some()),
+            known,
+            "the late one is not logged"
+        );
     });
 }
 

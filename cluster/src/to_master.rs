@@ -91,7 +91,10 @@ impl Cluster {
             }
             let mut server = self.raft.server_metrics();
             let master = server.borrow().current_leader;
-            let lane = Message::Lane(self.ledger.lane(ready));
+            let height = *grown.borrow();
+            // Replacing late statements waits for the disk.
+            let lane = || Message::Lane(self.ledger.lane(ready));
+            let lane = if self.ledger.is_lane_late() { blocking(lane) } else { lane() };
             let sent = async {
                 let is_taken = self.ask_master(lane).await.is_ok();
                 self.is_stuck.store(!is_taken, Ordering::Release);
@@ -100,7 +103,7 @@ impl Cluster {
             // The next round checks again what is pending. A new master does not have what the old one took.
             tokio::select! {
                 biased;
-                _ = grown.wait_for(|_| self.ledger.pending().first > first) => {}
+                _ = grown.wait_for(|now| self.ledger.pending().first > first || *now > height && self.ledger.is_lane_late()) => {}
                 Ok(_) = server.wait_for(|now| now.current_leader != master) => {}
                 () = sent => {}
             }

@@ -95,3 +95,20 @@ fn a_master_calls_a_node_that_is_away_for_long_a_few_times_a_second() {
         trial.settle(&[]).await;
     });
 }
+
+#[test]
+fn a_statement_that_came_too_late_is_skipped_without_a_timeout() {
+    simulate(37, || async {
+        let mut trial = Trial::new(37, 3, 0).await;
+        let nodes = [2, 3].map(|number| trial.node(number));
+        for node in &nodes {
+            let same = Statement::CreateBucket { name: Label::new("same").unwrap(), kind: BucketKind::Loopback };
+            trial.state(&node.ledger, node.number(), same).unwrap();
+            node.order(u64::MAX, Duration::ZERO);
+        }
+        let begun = tokio::time::Instant::now();
+        trial.until("nothing is pending", || nodes.iter().all(|node| node.ledger.pending().count() == 0)).await;
+        assert!(begun.elapsed() < Timing::default().again, "{:?}", begun.elapsed());
+        trial.settle(&[]).await;
+    });
+}

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
 use parking_lot::Mutex;
-use wizefs_ledger::store::memory::MemoryStore;
+use wizefs_ledger::store::memory::{MemoryStore, Rows};
 use wizefs_ledger::store::{Batch, Column, Direction, Read, Store, StoreError, SyncMode, Visitor};
 
 /// What goes wrong with the disk of a node, and what it has done.
@@ -17,6 +17,8 @@ pub(super) struct Faults {
     /// Whether reads fail.
     pub(super) is_unreadable: AtomicBool,
     pub(super) syncs: AtomicUsize,
+    /// What a power cut leaves. It is kept up to date once a test has set it.
+    pub(super) synced: Mutex<Option<Rows>>,
     /// Number of scans of private rows.
     pub(super) scans: AtomicUsize,
 }
@@ -31,6 +33,9 @@ impl FaultyStore {
         self.recover()?;
         work()?;
         self.faults.syncs.fetch_add(usize::from(mode == SyncMode::Synced), Ordering::Relaxed);
+        if let (SyncMode::Synced, Some(synced)) = (mode, &mut *self.faults.synced.lock()) {
+            *synced = self.rows.rows();
+        }
         let mut left = self.faults.once_after.lock();
         let fails = *left == Some(0);
         *left = left.and_then(|left| left.checked_sub(1));
