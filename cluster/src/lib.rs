@@ -19,6 +19,7 @@ mod master;
 mod members;
 mod message;
 mod network;
+mod position;
 mod runtime;
 #[cfg(test)]
 mod tests;
@@ -26,3 +27,4 @@ mod to_master;
 
 pub use cluster::{Cluster, Listener, Timing, blocks_after};
 pub use message::{Message, PeerError, Peers, Reply, pack_lane, unpack_blocks, unpack_lane};
+pub use position::{LongestLog, Position};

@@ -68,7 +68,7 @@ fn entries_from(ledger: &Ledger, first: u64, range: &impl RangeBounds<u64>) -> R
     wanted.map_while(|index| stored(ledger, &key(index)).transpose()).collect()
 }
 
-fn log_state(ledger: &Ledger) -> Result<LogState<Types>, LedgerError> {
+pub(crate) fn log_state(ledger: &Ledger) -> Result<LogState<Types>, LedgerError> {
     let last_purged_log_id: Option<LogId> = stored(ledger, PURGED)?;
     let last = match indexes(ledger, &(..))?.last() {
         Some(index) => stored::<Entry>(ledger, &key(*index))?.map(|entry| entry.log_id),
