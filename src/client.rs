@@ -137,10 +137,11 @@ impl Client {
     }
 
     fn each_line(&self, request: Request<Body>, each: &mut dyn FnMut(&[u8]) -> Result<()>) -> Result<()> {
+        let lost = if_lost(&request);
         self.block_on(async {
             let mut reply = self.send(request).await?.into_body();
             let mut text = Vec::new();
-            while let Some(chunk) = next_chunk(&mut reply).await? {
+            while let Some(chunk) = next_chunk(&mut reply).await.map_err(lost)? {
                 text.extend_from_slice(&chunk);
                 let mut start = 0;
                 while let Some(length) = text[start..].iter().position(|b| *b == b'\n') {
@@ -149,7 +150,7 @@ impl Client {
                 }
                 text.drain(..start);
             }
-            if text.is_empty() { Ok(()) } else { Err(ended_early()) }
+            if text.is_empty() { Ok(()) } else { Err(lost(ended_early())) }
         })
     }
 
@@ -283,9 +284,10 @@ impl Client {
     fn whole(&self, request: Request<Body>) -> Result<Bytes> {
         // Uploads show their own progress.
         let is_upload = request.method() == Method::PUT;
+        let lost = if_lost(&request);
         let asked = async {
             let reply = self.send(request).await?;
-            Ok(reply.into_body().collect().await.map_err(broken)?.to_bytes())
+            Ok(reply.into_body().collect().await.map_err(broken).map_err(lost)?.to_bytes())
         };
         self.block_on(async {
             tokio::select! {
@@ -333,7 +335,7 @@ impl Client {
         });
         let repeatable = is_repeatable(&request);
         let reply = sender.send_request(request).await;
-        let reply = reply.map_err(|e| if repeatable { ended_before_answer(&e) } else { broken(e) })?;
+        let reply = reply.map_err(|e| if repeatable { ended_before_answer(&e) } else { unknown_result(broken(e)) })?;
         Ok(reply.map(Body::new))
     }
 
@@ -404,10 +406,23 @@ fn broken(error: impl std::fmt::Display) -> Error {
     Error::new(Kind::Unreachable, format!("the connection to the node was lost: {error}")).hint("see node.log")
 }
 
+/// Say of a lost answer that the request may have been carried out.
+fn unknown_result(lost: Error) -> Error {
+    let error = Error::new(lost.kind, format!("the result is unknown, because {lost}"));
+    error.hint("wizefs log shows what was changed, and node.log why the answer was lost")
+}
+
+/// What to add to the error if the answer to this request is lost.
+fn if_lost(request: &Request<Body>) -> fn(Error) -> Error {
+    if request.method() == Method::GET { |lost| lost } else { unknown_result }
+}
+
 /// Whether a request may be sent twice, so that another node can be asked if this one dies.
 fn is_repeatable(request: &Request<Body>) -> bool {
-    let path = request.uri().path();
-    request.method() == Method::GET || ["/mount", "/unmount", "/sync"].iter().any(|end| path.ends_with(end))
+    // A file or a bucket may have the name of an action.
+    let segments: Vec<&str> = request.uri().path().split('/').skip(1).collect();
+    let is_action = matches!(segments[..], ["v1", "sync"] | ["v1", "buckets", _, "mount" | "unmount" | "sync"]);
+    request.method() == Method::GET || (request.method() == Method::POST && is_action)
 }
 
 /// The node was killed or stopped before it answered. The caller asks the next node, as after [`Kind::Stopping`] from a node.
@@ -426,6 +441,16 @@ fn gone() -> Error {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_change_is_not_repeated_because_of_the_name_of_its_file() {
+        let is_repeated = |method, uri| is_repeatable(&request(method, uri, Body::empty()).unwrap());
+        assert!(
+            is_repeated(Method::POST, "/v1/buckets/docs/mount?at_start=true") && is_repeated(Method::POST, "/v1/sync")
+        );
+        assert!(!is_repeated(Method::DELETE, "/v1/buckets/docs/files/sync"));
+        assert!(!is_repeated(Method::DELETE, "/v1/buckets/mount"));
+    }
 
     #[test]
     fn a_line_with_an_error_is_that_error() {
