@@ -170,7 +170,7 @@ fn unquoted(word: &[u8]) -> Vec<u8> {
 }
 
 /// The text as it would be typed in a word that begins with this character, which may be an open quote.
-fn quoted(text: &[u8], first: Option<u8>) -> Vec<u8> {
+pub(super) fn quoted(text: &[u8], first: Option<u8>) -> Vec<u8> {
     let special: &[u8] = match first {
         // The quote is closed and opened again.
         Some(b'\'') => return String::from_utf8_lossy(text).replace('\'', "'\\''").into_bytes(),

@@ -44,5 +44,5 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     }
     context.out.line(&format!("wizefs join {}", invited.invitation))?;
     context.out.hint("run this line on the other machine within an hour");
-    Ok(())
+    super::login::advise_start_at_boot(context)
 }

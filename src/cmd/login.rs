@@ -1,10 +1,16 @@
 //! `wizefs login`.
 
-use super::Context;
+use super::{Context, complete};
 use crate::api::V;
 use crate::config::autostart;
 use crate::error::Result;
 use serde_json::json;
+use std::os::unix::ffi::OsStrExt;
+use std::path::Path;
+
+/// The unit of the package, and the root that it serves.
+const SYSTEM_UNIT: &str = "/usr/lib/systemd/system/wizefs-node.service";
+const SYSTEM_ROOT: &str = "/var/lib/wizefs";
 
 /// Whether the node starts when you log in.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
@@ -18,7 +24,8 @@ pub enum Switch {
 /// Start the node when you log in
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-Writes a unit for systemd in your own folder. The node then mounts the buckets that were mounted with --at-start.
+Writes a unit for systemd in your own folder. The node then mounts the buckets that were mounted with --at-start. \
+After loginctl enable-linger, it starts at boot and needs no login.
 
 Examples:
   wizefs login        is it on?
@@ -35,12 +42,31 @@ pub struct Args {
 /// # Errors
 /// As `autostart::set`.
 pub fn run(context: &Context, args: &Args) -> Result<()> {
+    let root = context.config()?.root;
     if let Some(switch) = args.switch {
-        autostart::set(&context.config()?.root, switch == Switch::On)?;
+        autostart::set(&root, switch == Switch::On)?;
     }
-    let is_on = autostart::is_on() == Some(true);
+    let is_on = autostart::is_on_for(&root) == Some(true);
     if context.out.json {
         return context.out.document(&json!({"v": V, "login": is_on}));
     }
     context.out.line(if is_on { "the node starts when you log in" } else { "the node does not start when you log in" })
+}
+
+/// Say how the node of this root is started at boot, without a login.
+pub(super) fn advise_start_at_boot(context: &Context) -> Result<()> {
+    let root = context.config()?.root;
+    let word = |path: &Path| String::from_utf8_lossy(&complete::quoted(path.as_os_str().as_bytes(), None)).into_owned();
+    let how = if root == Path::new(SYSTEM_ROOT) && Path::new(SYSTEM_UNIT).exists() {
+        "systemctl enable wizefs-node".to_owned()
+    } else if autostart::is_on_for(&root).is_some() {
+        format!("wizefs --root {} login on && loginctl enable-linger", word(&root))
+    } else {
+        let program = std::env::current_exe().unwrap_or_else(|_| "wizefs".into());
+        // In a crontab, a percent sign ends the line.
+        let line = format!("@reboot {} --root {} node", word(&program), word(&root)).replace('%', "\\%");
+        format!("add this line with crontab -e: {line}")
+    };
+    context.out.hint(&format!("to start this node at boot: {how}"));
+    Ok(())
 }

@@ -116,7 +116,7 @@ fn mount_at_start(context: &Context, args: &Args, bucket: &BucketName, request: 
     })?;
     print_result(context, &mounted, args.notifypid)?;
     context.out.done(&format!("{bucket} is mounted again whenever the node starts"));
-    if autostart::is_on() == Some(false) {
+    if autostart::is_on_for(&context.config()?.root) == Some(false) {
         context.out.hint("wizefs login on starts the node when you log in");
     }
     Ok(())

@@ -1,11 +1,12 @@
 //! Starts the node when its user logs in: a unit of systemd for the user, and the link that enables it.
 //!
-//! systemd reads both at the next login, so nothing needs to be asked of it now.
+//! systemd reads both at the next login, so nothing needs to be asked of it now. Each root has its own unit.
 
 use crate::atomic_file::replace_file;
 use crate::error::{Error, Kind, Result};
 use std::fs;
 use std::io::ErrorKind;
+use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::{DirBuilderExt, symlink};
 use std::path::{Path, PathBuf};
 
@@ -20,13 +21,37 @@ fn units() -> Option<PathBuf> {
     SYSTEMD.iter().any(|folder| Path::new(folder).is_dir()).then(|| config.join("systemd/user"))
 }
 
-fn enabled(units: &Path) -> PathBuf {
-    units.join("default.target.wants").join(UNIT)
+fn enabled(units: &Path, name: &str) -> PathBuf {
+    units.join("default.target.wants").join(name)
 }
 
-/// Whether the node starts at the login of this user; `None` if this machine has no systemd.
+fn is_enabled(units: &Path, name: &str) -> bool {
+    enabled(units, name).symlink_metadata().is_ok()
+}
+
+/// The name of the unit for a root: [`UNIT`], unless that one starts another root.
+fn unit_name(units: &Path, root: &Path) -> String {
+    let same = |root: &Path| root.canonicalize().unwrap_or_else(|_| root.to_owned());
+    let own = format!("wizefs-{}.service", &blake3::hash(same(root).as_os_str().as_bytes()).to_hex()[..8]);
+    let text = fs::read_to_string(enabled(units, UNIT)).unwrap_or_default();
+    let is_taken = root_in(&text).is_some_and(|other| same(&other) != same(root));
+    if is_taken || is_enabled(units, &own) { own } else { UNIT.to_owned() }
+}
+
+/// The root that a [`unit`] starts.
+fn root_in(unit: &str) -> Option<PathBuf> {
+    let (path, _) = unit.split_once(" --root \"")?.1.rsplit_once("\" node --fg")?;
+    Some(path.replace("%%", "%").replace("$$", "$").replace("\\\"", "\"").replace("\\\\", "\\").into())
+}
+
+/// Whether the first root that was set starts at the login of this user; `None` if this machine has no systemd.
 pub fn is_on() -> Option<bool> {
-    units().map(|units| enabled(&units).symlink_metadata().is_ok())
+    units().map(|units| is_enabled(&units, UNIT))
+}
+
+/// Whether the node of this root starts at the login of this user; `None` if this machine has no systemd.
+pub(crate) fn is_on_for(root: &Path) -> Option<bool> {
+    units().map(|units| is_enabled(&units, &unit_name(&units, root)))
 }
 
 /// Start the node of this root at the login of this user, or do so no more.
@@ -39,7 +64,8 @@ pub fn set(root: &Path, on: bool) -> Result<()> {
         error.hint("add this to what your desktop starts: wizefs node")
     })?;
     let failed = |e: std::io::Error| Error::io(Kind::ConfigSave, format!("cannot change {}", units.display()), &e);
-    let link = enabled(&units);
+    let name = unit_name(&units, root);
+    let link = enabled(&units, &name);
     match fs::remove_file(&link) {
         Err(e) if e.kind() != ErrorKind::NotFound => return Err(failed(e)),
         _ if !on => return Ok(()),
@@ -48,15 +74,15 @@ pub fn set(root: &Path, on: bool) -> Result<()> {
     let program = std::env::current_exe().map_err(failed)?;
     let folder = link.parent().unwrap_or(&units);
     fs::DirBuilder::new().recursive(true).mode(0o755).create(folder).map_err(failed)?;
-    replace_file(&units.join(UNIT), unit(&program, root).as_bytes(), 0o644).map_err(failed)?;
-    symlink(format!("../{UNIT}"), &link).map_err(failed)
+    replace_file(&units.join(&name), unit(&program, root).as_bytes(), 0o644).map_err(failed)?;
+    symlink(format!("../{name}"), &link).map_err(failed)
 }
 
 fn unit(program: &Path, root: &Path) -> String {
     format!(
         "# Written by wizefs login on; wizefs login off disables it.\n\
          [Unit]\nDescription=wizefs\nDocumentation=man:wizefs(1)\n\n\
-         [Service]\nType=notify\nExecStart={} --root {} node --fg\nRestart=on-failure\nSuccessExitStatus=143\n\
+         [Service]\nType=notify\nExecStart={} --root {} node --fg\nRestart=on-failure\nRestartSec=3\nSuccessExitStatus=143\n\
          TimeoutStopSec=90\n\n[Install]\nWantedBy=default.target\n",
         quoted(program),
         quoted(root)
@@ -77,6 +103,7 @@ mod tests {
     fn systemd_reads_the_paths_as_they_are() {
         fn check(path: &str, expect: &str) {
             assert_eq!(quoted(Path::new(path)), expect);
+            assert_eq!(root_in(&unit(Path::new("/w"), Path::new(path))), Some(path.into()));
         }
         check("/home/a b/100%", "\"/home/a b/100%%\"");
         check("/a\"b\\c$d", "\"/a\\\"b\\\\c$$d\"");

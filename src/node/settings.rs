@@ -63,7 +63,7 @@ impl Node {
             users,
             mount,
             verify_every,
-            login: autostart::is_on(),
+            login: autostart::is_on_for(self.root.path()),
         }
     }
 

@@ -192,6 +192,7 @@ fn settings_are_kept_in_node_conf_beside_others() {
     rest.root.wait_for("the mount at the start", || rest.root.mounts().len() == 1);
 }
 
+// docs: OPERATIONS#starting-at-boot
 #[test]
 fn the_node_can_be_started_at_login() {
     let root = TestRoot::new();
@@ -208,8 +209,17 @@ fn the_node_can_be_started_at_login() {
     let link = config.join("systemd/user/default.target.wants/wizefs.service");
     let unit = fs::read_to_string(&link).unwrap();
     assert!(unit.contains(&format!("--root \"{}\" node --fg", root.path("").display())), "{unit}");
+    // A second root gets a unit of its own, by the command that `invite` advises.
+    let shell = |line: &str| root.shell(&format!("export XDG_CONFIG_HOME='{}'; {line}", config.display())).expect(0);
+    let advice =
+        shell("wizefs --root 'the second' invite --at 127.0.0.1:0 2>&1; wizefs --root 'the second' stop").stdout;
+    let advice = advice.split_once("at boot: ").unwrap().1.split_once(" && loginctl enable-linger").unwrap().0;
+    shell(advice);
+    assert_eq!(fs::read_to_string(&link).unwrap(), unit);
     run("off").expect(0);
     assert!(!link.exists());
+    let left: Vec<_> = fs::read_dir(link.parent().unwrap()).unwrap().map(|link| link.unwrap().path()).collect();
+    assert!(left.len() == 1 && fs::read_to_string(&left[0]).unwrap().contains("/the second\" node --fg"), "{left:?}");
 }
 
 /// What would make text of users part of a page.
