@@ -3,17 +3,23 @@
 //! The port is closed until the first invitation. A machine whose key is not on the chain can only ask to join.
 
 mod address;
+mod connection;
 mod content;
+mod discovery;
 mod instances;
 mod invitation;
 mod join;
 mod keys;
 mod link;
+mod names;
+mod pacing;
 mod rejoin;
 pub(crate) mod root_marker;
 mod voting_rights;
 
+pub(crate) use address::bind;
 pub use address::reachable_address;
+pub(crate) use connection::Traffic;
 pub(crate) use content::{Arriving, Holder, PART_BYTES, Part, Wanted};
 pub use invitation::Invitation;
 pub(crate) use invitation::{GOOD_FOR, Invitations, with_port};
@@ -21,12 +27,14 @@ pub(crate) use join::{Admitted, Asking, greet};
 pub use join::{Joined, Joining, join};
 pub(crate) use keys::key_in;
 pub use keys::{Expected, PeerKeys};
-pub(crate) use link::{CopyPositions, Links, Ways};
+pub(crate) use link::{CopyPositions, Links, Undelivered, Ways};
+pub(crate) use pacing::Paced;
+pub(crate) use voting_rights::Progress;
 
 use crate::error::{Error, Kind};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use tokio::sync::watch;
 use wizefs_ledger::LedgerError;
 
@@ -49,8 +57,8 @@ fn failed(error: LedgerError) -> Error {
     Error::new(kind, error.to_string())
 }
 
-/// Choose where a node listens that others reach at `HOST:PORT`: on all addresses, or only on loopback if `HOST` is a
-/// loopback address.
+/// Choose where a node listens that others reach at `HOST:PORT`: on all addresses of IPv4 and IPv6, or only on loopback if
+/// `HOST` is a loopback address.
 pub(crate) fn listen_for(reached_at: Option<&str>) -> SocketAddr {
     let (host, port) = reached_at.and_then(|at| at.rsplit_once(':')).unwrap_or_default();
     let port = port.parse().unwrap_or(DEFAULT_PORT);
@@ -58,7 +66,7 @@ pub(crate) fn listen_for(reached_at: Option<&str>) -> SocketAddr {
     match ip {
         Ok(ip) if ip.is_loopback() => SocketAddr::new(ip, port),
         _ if host == "localhost" => SocketAddr::new(Ipv4Addr::LOCALHOST.into(), port),
-        _ => SocketAddr::new(Ipv4Addr::UNSPECIFIED.into(), port),
+        _ => SocketAddr::new(Ipv6Addr::UNSPECIFIED.into(), port),
     }
 }
 
@@ -79,6 +87,12 @@ pub(crate) struct Version {
     pub(crate) port: u16,
     /// The addresses of the other nodes that it knows, by number.
     pub(crate) addresses: BTreeMap<u64, SocketAddr>,
+    /// The address on which it listens, if that is only one. It may connect from another one.
+    #[serde(default)]
+    pub(crate) listen: Option<SocketAddr>,
+    /// The host names of the nodes that it knows.
+    #[serde(default)]
+    pub(crate) names: names::NameList,
     /// A number that it drew when it started. Two running copies of one root have different ones.
     #[serde(default)]
     pub(crate) instance: u64,

@@ -5,7 +5,7 @@ mod routes;
 use crate::error::{Error, Kind, Result};
 use crate::http::connections::reached;
 use crate::node::{Node, Opening};
-use crate::peer::{PeerKeys, Port, key_in};
+use crate::peer::{Paced, PeerKeys, Port, Traffic, bind, key_in};
 use axum::Extension;
 use hyper::server::conn::http2;
 use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
@@ -19,7 +19,7 @@ use tokio::sync::{Semaphore, watch};
 use tokio::time::timeout;
 use tokio_rustls::TlsAcceptor;
 
-/// Maximum number of connections. Each node has one or two.
+/// Maximum number of connections. Each other node has one for messages and one for files.
 const PLACES: usize = 64;
 /// Timeout for the TLS handshake.
 const PATIENCE: Duration = Duration::from_secs(10);
@@ -35,7 +35,8 @@ async fn listen(node: Arc<Node>, keys: Arc<PeerKeys>, at: SocketAddr) -> Result<
         let error = Error::io(Kind::PortTaken, format!("cannot listen for other nodes on {at}"), &e);
         error.hint("choose another address with --peer-listen ADDR:PORT")
     };
-    let listener = TcpListener::bind(at).await.map_err(taken)?;
+    let listener = bind(at).and_then(|listener| listener.set_nonblocking(true).map(|()| listener));
+    let listener = listener.and_then(TcpListener::from_std).map_err(taken)?;
     let address = listener.local_addr().map_err(taken)?;
     let (end, ended) = watch::channel(false);
     tokio::spawn(accept(listener, keys.acceptor()?, Arc::downgrade(&node), ended));
@@ -85,13 +86,16 @@ async fn serve(stream: TcpStream, from: SocketAddr, tls: &TlsAcceptor, node: Arc
     if let Err(error) = stream.set_nodelay(true) {
         tracing::debug!(%error, "cannot set TCP_NODELAY");
     }
-    let stream = match timeout(PATIENCE, tls.accept(stream)).await {
+    let mut stream = match timeout(PATIENCE, tls.accept(Paced::new(stream))).await {
         Ok(Ok(stream)) => stream,
         Ok(Err(error)) => return tracing::debug!(%error, %from, "no TLS"),
         Err(_) => return tracing::debug!(%from, "no TLS in time"),
     };
     let key = stream.get_ref().1.peer_certificates().and_then(|certificates| key_in(certificates.first()?));
     let Some(key) = key else { return };
+    if stream.get_ref().1.server_name() == Some(Traffic::Files.server_name()) {
+        stream.get_mut().0.start_pacing();
+    }
     let service = TowerToHyperService::new(router(node).layer(Extension(Caller { key, from })));
     let mut http = http2::Builder::new(TokioExecutor::new());
     http.timer(TokioTimer::new()).keep_alive_interval(KEEP_ALIVE).adaptive_window(true);

@@ -122,6 +122,13 @@ pub struct InviteRequest {
     pub wallet: bool,
 }
 
+/// Where a node can be reached.
+#[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct AddressRequest {
+    /// HOST or HOST:PORT.
+    pub(crate) at: String,
+}
+
 /// A request to join the chain of another machine.
 #[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct JoinRequest {

@@ -12,7 +12,7 @@ use crate::root::{Root, RootLock};
 use crate::terminal::interrupt::{interrupted, runtime};
 use crate::terminal::{self, Measure, count};
 use axum::http::Method;
-use std::net::{SocketAddr, TcpListener};
+use std::net::SocketAddr;
 use wizefs_ledger::Label;
 
 /// Keep the history of the machine that invited this one.
@@ -114,8 +114,8 @@ fn free_address(configured: Listen, invitation: &Invitation) -> Result<SocketAdd
     } else if configured == Listen::Off {
         wanted.set_port(peer::DEFAULT_PORT);
     }
-    let free = TcpListener::bind(wanted).and_then(|listener| listener.local_addr());
-    free.map_err(|e| {
+    let free = peer::bind(wanted).and_then(|listener| listener.local_addr());
+    free.map(|free| SocketAddr::new(wanted.ip(), free.port())).map_err(|e| {
         let error = Error::io(Kind::PortTaken, format!("cannot listen for other nodes on {wanted}"), &e);
         error.hint("choose another address with --peer-listen ADDR:PORT")
     })
@@ -135,6 +135,5 @@ fn print_result(context: &Context, joined: &Joined) -> Result<()> {
     }
     let blocks = count(joined.height + 1, "block");
     context.out.done(&format!("{} is a node of the chain of {}: {blocks} are here", joined.name, joined.host));
-    context.out.hint("to start it with the machine: systemctl enable --now wizefs-node, or wizefs node");
-    Ok(())
+    super::login::advise_start_at_boot(context)
 }

@@ -1,9 +1,11 @@
 //! `wizefs nodes`.
 
 use super::Context;
-use crate::api::{CopyList, CopyState, NodeLine, NodeList, NodePolicy};
+use crate::api::{AddressRequest, CopyList, CopyState, NodeLine, NodeList, NodePolicy};
+use crate::client::segment;
 use crate::error::Result;
 use crate::terminal::Table;
+use axum::http::Method;
 
 /// The machines that keep this history.
 #[derive(Debug, clap::Args)]
@@ -14,8 +16,15 @@ COPIES says how many copies of other machines' buckets are complete.
 Examples:
   wizefs nodes
   wizefs nodes --json                     for programs
+  wizefs nodes lab --at lab.example       lab has a new address, or a name that outlasts its address
   wizefs nodes --policy > keys            for verify --policy: proofs need a majority of these machines")]
 pub struct Args {
+    /// The machine that --at is about
+    #[arg(value_name = "NODE", requires = "at")]
+    node: Option<String>,
+    /// Tell all machines where they reach NODE: HOST or HOST:PORT
+    #[arg(long, value_name = "HOST", requires = "node", conflicts_with = "policy")]
+    at: Option<String>,
     /// Print the keys of the machines, for wizefs verify --policy
     #[arg(long)]
     policy: bool,
@@ -30,7 +39,10 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         let found: NodePolicy = context.with_node(|client| client.get("/v1/nodes/policy"))?;
         return if context.out.json { context.out.document(&found) } else { context.out.raw(found.policy.as_bytes()) };
     }
-    let list: NodeList = context.with_node(|client| client.get("/v1/nodes"))?;
+    let list: NodeList = match args.node.as_ref().zip(args.at.as_ref()) {
+        Some((name, at)) => add_address(context, name, at)?,
+        None => context.with_node(|client| client.get("/v1/nodes"))?,
+    };
     let out = &context.out;
     if out.json {
         return out.document(&list);
@@ -56,6 +68,16 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         table.row(out, cells)?;
     }
     table.flush(out)
+}
+
+fn add_address(context: &Context, name: &str, at: &str) -> Result<NodeList> {
+    let uri = format!("/v1/nodes/{}/addresses", segment(name.as_bytes()));
+    let request = AddressRequest { at: at.to_owned() };
+    let list: NodeList = context.with_node(|client| client.call(Method::POST, &uri, Some(&request)))?;
+    if list.nodes.iter().any(|node| node.name == name && !node.reachable) {
+        context.out.alert(&format!("{name} does not answer at {at} now; the machines keep trying it"));
+    }
+    Ok(list)
 }
 
 /// Say how many of the copies that a node keeps for the others are complete. `None` if it keeps none, or is away.

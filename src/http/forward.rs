@@ -8,6 +8,7 @@ use crate::name::BucketName;
 use crate::node::Node;
 use crate::node::cluster::Cluster;
 use crate::node::copies::Copies;
+use crate::peer::Undelivered;
 use axum::body::{Body, HttpBody, to_bytes};
 use axum::extract::Request;
 use axum::http::{HeaderMap, Method, Uri, Version, header};
@@ -60,13 +61,21 @@ impl Home {
         *request.uri_mut() = format!("https://wizefs.invalid/peer/home{path}").parse::<Uri>().map_err(malformed)?;
         *request.version_mut() = Version::HTTP_2;
         remove_own(request.headers_mut());
+        let only_reads = request.method().is_safe();
         let reply = Cluster::of(&self.node).links().forward(self.number, request).await;
-        let mut reply = reply.map_err(|error| self.away(error))?.map(Body::new);
+        let mut reply = match reply {
+            Ok(reply) => reply.map(Body::new),
+            Err(Undelivered::NotSent(error)) if error.kind != Kind::Unreachable => return Err(error),
+            Err(Undelivered::AnswerLost) if !only_reads => return Err(self.unknown_result()),
+            Err(_) => return Err(self.away()),
+        };
         *reply.version_mut() = Version::default();
         remove_own(reply.headers_mut());
         if reply.status().is_success() {
-            // The client may read the file here next.
-            blocking(move || Copies::of(&self.node).expect_update(&self.bucket)).await?;
+            // The client may read the file here next. The change is made, whatever happens to the copy.
+            if let Err(error) = blocking(move || Copies::of(&self.node).expect_update(&self.bucket)).await {
+                tracing::debug!(%error, "the copy does not have a change yet");
+            }
         }
         Ok(reply)
     }
@@ -94,11 +103,7 @@ impl Home {
 
     /// Call a `/v1` route of the home, for a client that uses another protocol.
     pub(crate) async fn call<T: DeserializeOwned>(self, method: Method, path: &str, body: Body) -> Result<T> {
-        let unknown = Error::new(
-            Kind::Unreachable,
-            format!("the answer of {} cannot be read, so the result is unknown", self.name),
-        );
-        let unknown = unknown.hint(format!("wizefs log {}", self.bucket));
+        let unknown = self.unknown_result();
         let request = Request::builder().method(method).uri(path).body(body).map_err(malformed)?;
         let (head, body) = self.forward(request).await?.into_parts();
         let Ok(json) = to_bytes(body, JSON_LIMIT).await else { return Err(unknown) };
@@ -108,10 +113,14 @@ impl Home {
         Err(serde_json::from_slice::<ErrorBody>(&json).map_or(unknown, Error::from))
     }
 
-    fn away(&self, error: Error) -> Error {
-        if error.kind != Kind::Unreachable {
-            return error;
-        }
+    fn unknown_result(&self) -> Error {
+        let Home { bucket, name, .. } = self;
+        let text = format!("{bucket} is changed on {name}, whose answer was lost, so the result is unknown");
+        Error::new(Kind::Unreachable, text)
+            .hint(format!("when {name} is reachable, wizefs log {bucket} shows the result"))
+    }
+
+    fn away(&self) -> Error {
         let Home { bucket, name, .. } = self;
         let text = format!("{bucket} is changed on {name}, which is not reachable: nothing was changed");
         Error::new(Kind::Unreachable, text)

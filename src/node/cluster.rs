@@ -138,6 +138,11 @@ impl<'a> Cluster<'a> {
 
     /// Get this node's part in the cluster, while it takes part.
     pub(crate) fn consensus(&self) -> Option<Arc<Consensus>> {
+        self.running_consensus().filter(|_| !self.state.links.is_returning())
+    }
+
+    /// As [`Cluster::consensus`], also while this node returns after it was set back. Then it votes, but hands in nothing.
+    pub(crate) fn running_consensus(&self) -> Option<Arc<Consensus>> {
         self.state.consensus.read().clone()
     }
 
@@ -232,7 +237,11 @@ impl<'a> Cluster<'a> {
         }
         let until = Instant::now() + PATIENCE;
         let has_all = self.cluster_by(until).is_some_and(|cluster| cluster.wait_for_all(left_until(until)));
-        if has_all { Ok(()) } else { Err(self.not_final()) }
+        if has_all {
+            return Ok(());
+        }
+        let hint = "try again when more nodes are reachable; wizefs nodes shows which are missing";
+        Err(self.no_majority(Error::new(Kind::NotFinal, "no majority answers").hint(hint)))
     }
 
     /// Request a block, even an empty one, and wait for it.
@@ -248,11 +257,16 @@ impl<'a> Cluster<'a> {
     }
 
     fn not_final(&self) -> Error {
+        self.no_majority(Error::new(Kind::NotFinal, "stored here, not final"))
+    }
+
+    /// Add to an error why there is no majority.
+    fn no_majority(&self, error: Error) -> Error {
         let nodes = self.node.ledger.nodes().map(|nodes| nodes.list).unwrap_or_default();
         let is_there = |number| self.state.links.heard(number).0;
         let (own, links) = (self.node.wallet.public(), &self.state.links);
         let reachable = nodes.iter().filter(|node| node.wallet == *own || is_there(node.number)).count();
-        let text = format!("stored here, not final: {reachable} of {} nodes reachable", nodes.len());
+        let text = format!("{error}: {reachable} of {} nodes reachable", nodes.len());
         if links.is_set_back() {
             return Error::new(Kind::NotFinal, format!("{text}: {}", rollback::TROUBLE)).hint(rollback::HINT);
         }
@@ -264,7 +278,7 @@ impl<'a> Cluster<'a> {
                 );
                 Error::new(Kind::NotFinal, why).hint(rollback::HINT)
             }
-            None => Error::new(Kind::NotFinal, text),
+            None => Error { message: text, ..error },
         }
     }
 
@@ -284,9 +298,11 @@ impl<'a> Cluster<'a> {
         let open = self.state.open.get().ok_or_else(nobody)?;
         let port = open(self.node.to_arc(), keys, at).await?;
         let address = port.address;
-        self.state.links.set_port(address.port());
-        config::file::change(self.node.root.path(), &[Setting::PeerListen(Some(address))])?;
-        *self.state.listen.lock() = Listen::On(address);
+        self.state.links.set_listen(address);
+        // A machine that has no IPv6 now may have it at the next start.
+        let wanted = SocketAddr::new(at.ip(), address.port());
+        config::file::change(self.node.root.path(), &[Setting::PeerListen(Some(wanted))])?;
+        *self.state.listen.lock() = Listen::On(wanted);
         *self.state.port.lock() = Some(port);
         self.begin_tending();
         Ok(address)
@@ -371,6 +387,7 @@ impl<'a> Cluster<'a> {
         if let Some(cluster) = cluster {
             cluster.stop().await;
         }
+        self.state.links.set_returning(None);
     }
 }
 

@@ -1,6 +1,29 @@
-//! Finds the address at which other machines reach this one.
+//! This machine's own addresses: where it listens for other nodes, and where they reach it.
 
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+use rustix::net::{AddressFamily, SocketFlags, SocketType, socket_with, sockopt};
+use std::io;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener};
+
+/// Listen on an address. `[::]` means all addresses of both families, or those of IPv4 on a machine without IPv6.
+pub(crate) fn bind(at: SocketAddr) -> io::Result<TcpListener> {
+    if at.ip() != Ipv6Addr::UNSPECIFIED {
+        return TcpListener::bind(at);
+    }
+    match bind_both(at) {
+        Err(error) if error != rustix::io::Errno::ADDRINUSE => TcpListener::bind((Ipv4Addr::UNSPECIFIED, at.port())),
+        bound => Ok(bound?),
+    }
+}
+
+fn bind_both(at: SocketAddr) -> rustix::io::Result<TcpListener> {
+    let socket = socket_with(AddressFamily::INET6, SocketType::STREAM, SocketFlags::CLOEXEC, None)?;
+    // The default of this option is a setting of the machine.
+    sockopt::set_ipv6_v6only(&socket, false)?;
+    sockopt::set_socket_reuseaddr(&socket, true)?;
+    rustix::net::bind(&socket, &at)?;
+    rustix::net::listen(&socket, 128)?;
+    Ok(socket.into())
+}
 
 /// Get the first address at which other machines can reach this one, IPv4 before IPv6. `None` without a network.
 pub fn reachable_address() -> Option<IpAddr> {
@@ -14,7 +37,8 @@ pub fn reachable_address() -> Option<IpAddr> {
     unsafe {
         while let Some(entry) = next.as_ref() {
             next = entry.ifa_next;
-            found.extend(entry.ifa_addr.as_ref().and_then(|address| ip(address)));
+            let is_connected = entry.ifa_flags & libc::IFF_RUNNING as u32 != 0;
+            found.extend(entry.ifa_addr.as_ref().filter(|_| is_connected).and_then(|address| ip(address)));
         }
         libc::freeifaddrs(first);
     }

@@ -248,7 +248,7 @@ impl Read for Arriving<'_> {
 async fn receive(links: Arc<Links>, (node, patience): (u64, Duration), uri: String) -> Received {
     let mut received = Vec::new();
     let asked = async {
-        let mut sender = links.sender(node).await?;
+        let mut sender = links.file_sender(node).await?;
         send(&mut sender, Method::GET, &uri, Vec::new()).await
     };
     let mut body = match timeout(patience, asked).await {

@@ -1,8 +1,11 @@
 //! Makes this machine a node of an existing chain. It becomes a node only after it has received the whole chain. If
 //! this is interrupted, the same command can be run again.
 
+use super::connection::{Sender, Traffic, connect};
+use super::discovery::address_row;
 use super::keys::Expected;
-use super::link::{Sender, address_row, ask, connect, read, send};
+use super::link::{ask, read, send};
+use super::names::Names;
 use super::{Invitation, PROTOCOL, PeerKeys, failed, rejoin};
 use crate::config::Config;
 use crate::error::{Error, Kind, Result};
@@ -23,6 +26,9 @@ use wizefs_ledger::{Arrival, Block, Label, Ledger, LedgerError, LogKey, OpenOpti
 
 /// Folder in the root folder for the chain while it is being received.
 const ARRIVING: &str = "joining";
+/// What to do if the other nodes may count on this machine already.
+const FINISH: &str =
+    "run the same command again; or, on another machine, see wizefs nodes and remove this one with wizefs leave";
 
 /// What a new machine sends about itself with each request.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -116,16 +122,20 @@ pub async fn join(config: &Config, invitation: &Invitation, joining: &Joining, b
         (wallet_at(&root.wallets().join(wallets::DEFAULT))?, PeerKeys::of(&root)?)
     };
     let asking = Asking::new(invitation, joining, &wallet, &keys);
-    let (mut sender, host) = connect(&invitation.address, &keys, Expected::Digest(invitation.digest)).await?;
+    let (mut sender, host) =
+        connect(&invitation.address, &keys, Expected::Digest(invitation.digest), Traffic::Files).await?;
     let Admitted { mut addresses, host_number, .. } = ask(&mut sender, "/peer/join", &asking).await?;
     addresses.insert(host_number, host);
     let folder = root.path().join(ARRIVING);
     let block = receive(&mut sender, &asking, &folder, &addresses, bytes).await?;
-    let admitted: Admitted = ask(&mut sender, "/peer/join/end", &asking).await?;
+    let admitted: Admitted = ask(&mut sender, "/peer/join/end", &asking).await.map_err(unknown_result)?;
     let seed =
         admitted.log_key.ok_or_else(|| Error::new(Kind::Failed, "the inviting node did not send the log key"))?;
     let log_key = LogKey::from_seed(&seed);
-    let arrived = follow(&mut sender, &folder, &wallet, &log_key).await?;
+    let arrived = follow(&mut sender, &folder, &wallet, &log_key).await.map_err(|error| unfinished(&error))?;
+    if let Some(key) = arrived.nodes().and_then(|nodes| Some(nodes.get(host_number)?.peer_key)) {
+        Names::load(&arrived).add(&arrived, &key, &invitation.address)?;
+    }
     if joining.again {
         rejoin::note_buckets(&root, &arrived)?;
     }
@@ -137,6 +147,19 @@ pub async fn join(config: &Config, invitation: &Invitation, joining: &Joining, b
     Ok(Joined { name: admitted.name, host: admitted.host, height: block.header.height.max(admitted.height) })
 }
 
+/// The inviting node may have added this machine, although its answer is lost, or says that this is not final yet.
+fn unknown_result(error: Error) -> Error {
+    if !matches!(error.kind, Kind::Unreachable | Kind::NotFinal) {
+        return error;
+    }
+    Error::new(error.kind, format!("it is unknown whether the chain lists this machine now: {error}")).hint(FINISH)
+}
+
+fn unfinished(error: &Error) -> Error {
+    Error::new(error.kind, format!("the chain lists this machine, but its last blocks are not here: {error}"))
+        .hint(FINISH)
+}
+
 /// Ask the inviting node whether this machine may join. Nothing changes here. Returns the name of that node.
 ///
 /// # Errors
@@ -144,7 +167,8 @@ pub async fn join(config: &Config, invitation: &Invitation, joining: &Joining, b
 pub(crate) async fn greet(root: &Root, invitation: &Invitation, joining: &Joining) -> Result<String> {
     let (wallet, keys) = (wallet_at(&root.wallets().join(wallets::DEFAULT))?, PeerKeys::of(root)?);
     let asking = Asking::new(invitation, joining, &wallet, &keys);
-    let (mut sender, _) = connect(&invitation.address, &keys, Expected::Digest(invitation.digest)).await?;
+    let (mut sender, _) =
+        connect(&invitation.address, &keys, Expected::Digest(invitation.digest), Traffic::Messages).await?;
     let admitted: Admitted = ask(&mut sender, "/peer/join", &asking).await?;
     Ok(admitted.host)
 }

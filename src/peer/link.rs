@@ -1,7 +1,9 @@
-//! Connections to other nodes. Each node has one, which is opened when it is needed and shared by all messages.
+//! Connections to other nodes. Each node has one for messages and one for files, which are opened when they are needed.
 
+use super::connection::{Sender, Shared, Traffic};
+use super::discovery::unknown_address;
 use super::instances::Instances;
-use super::keys::Expected;
+use super::names::Names;
 use super::{PROTOCOL, PeerKeys, Version};
 use crate::api;
 use crate::error::{Error, Kind, Result};
@@ -10,25 +12,17 @@ use axum::body::Body;
 use axum::http::{Method, Request, Response, StatusCode, header};
 use http_body_util::{BodyExt, Limited};
 use hyper::body::Incoming;
-use hyper::client::conn::http2::{self, SendRequest};
-use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::pin::Pin;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU16, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
-use tokio::net::TcpStream;
 use tokio::time::timeout;
-use tokio_rustls::rustls::pki_types::ServerName;
-use wizefs_cluster::{Message, PeerError, Peers, Reply};
-use wizefs_ledger::{BucketId, Ledger, RULES, Row};
+use wizefs_cluster::{LongestLog, Message, PeerError, Peers, Reply};
+use wizefs_ledger::{BucketId, Ledger, RULES};
 
-/// Timeout for opening a connection.
-const CONNECT: Duration = Duration::from_secs(3);
-/// Interval between keep-alive pings on a connection, and timeout for their answers.
-const KEEP_ALIVE: Duration = Duration::from_secs(4);
 /// Timeout for an answer to a message between voters, and to a machine that joins. It is long, because a node that is far
 /// behind fetches blocks before it answers.
 const ANSWER: Duration = Duration::from_secs(600);
@@ -43,41 +37,16 @@ const DOUBT: Duration = Duration::from_secs(600);
 /// This node logs a warning if the clock of another node differs by more than this.
 const CLOCK_OFF: Duration = Duration::from_secs(1);
 
-const ADDRESSES: &[u8] = b"peer/address/";
-
 /// The copies on a node, by bucket id, each with the position in the log up to which it is complete.
 pub(crate) type CopyPositions = BTreeMap<String, Option<u64>>;
 
-pub(super) type Sender = SendRequest<Body>;
-
-/// Make the private row with the address of a node.
-pub(super) fn address_row(number: u64, address: SocketAddr) -> Row {
-    ([ADDRESSES, &number.to_be_bytes()].concat(), Some(address.to_string().into_bytes()))
-}
-
-/// Connect to the node at an address, if it has the expected key. Also returns the resolved address.
-pub(super) async fn connect(address: &str, keys: &PeerKeys, expected: Expected) -> Result<(Sender, SocketAddr)> {
-    let failed = |what: &str| Error::new(Kind::Unreachable, format!("{address} {what}")).without_hint();
-    let stream = timeout(CONNECT, TcpStream::connect(address)).await;
-    let stream = stream.map_err(|_| failed("does not answer"))?;
-    let stream =
-        stream.map_err(|e| Error::io(Kind::Unreachable, format!("cannot reach {address}"), &e).without_hint())?;
-    let found = stream.peer_addr().and_then(|found| stream.set_nodelay(true).map(|()| found));
-    let found = found.map_err(|e| failed(&e.to_string()))?;
-    let name = ServerName::try_from("wizefs.invalid").map_err(|e| failed(&e.to_string()))?;
-    let spoken = timeout(CONNECT, keys.connector(expected)?.connect(name, stream)).await;
-    let stream = spoken.map_err(|_| failed("does not speak TLS"))?;
-    let stream = stream.map_err(|e| failed(&format!("is not the expected node: {e}")))?;
-    let mut http = http2::Builder::new(TokioExecutor::new());
-    http.timer(TokioTimer::new()).keep_alive_interval(KEEP_ALIVE).keep_alive_timeout(KEEP_ALIVE);
-    http.adaptive_window(true);
-    let (sender, connection) = http.handshake(TokioIo::new(stream)).await.map_err(|e| failed(&e.to_string()))?;
-    tokio::spawn(async move {
-        if let Err(error) = connection.await {
-            tracing::debug!(%error, "a connection to another node ended");
-        }
-    });
-    Ok((sender, found))
+/// Why a request that changes something has no answer.
+#[derive(Debug)]
+pub(crate) enum Undelivered {
+    /// It has not left this node.
+    NotSent(Error),
+    /// It has left, and the other node may have carried it out.
+    AnswerLost,
 }
 
 /// Send a request. Returns the body of the answer, which is not read yet.
@@ -102,7 +71,7 @@ pub(super) async fn send(sender: &mut Sender, method: Method, path: &str, body: 
 }
 
 /// Send a question for which the other node only has to look something up, and read the whole answer.
-async fn look_up(sender: &mut Sender, method: Method, path: &str, body: Vec<u8>) -> Result<Vec<u8>> {
+pub(super) async fn look_up(sender: &mut Sender, method: Method, path: &str, body: Vec<u8>) -> Result<Vec<u8>> {
     let answer = timeout(SOON, async { read(send(sender, method, path, body).await?).await });
     answer.await.map_err(|_| Error::new(Kind::Unreachable, "the node does not answer").without_hint())?
 }
@@ -130,9 +99,14 @@ pub(super) async fn ask<T: serde::de::DeserializeOwned>(
 /// One other node.
 #[derive(Default)]
 pub(super) struct Link {
-    /// Locked while a connection is being opened.
-    sender: tokio::sync::Mutex<Option<Sender>>,
-    address: Mutex<Option<SocketAddr>>,
+    pub(super) messages: Arc<Shared>,
+    pub(super) files: Arc<Shared>,
+    /// Where connections are opened.
+    pub(super) address: Mutex<Option<SocketAddr>>,
+    /// Where else the node may be, newest first.
+    pub(super) candidates: Mutex<Vec<SocketAddr>>,
+    /// Locked while the node is searched for.
+    pub(super) searching: tokio::sync::Mutex<()>,
     /// When the node last answered.
     heard: Mutex<Option<Instant>>,
     /// Height of its last block, as it last reported.
@@ -156,37 +130,36 @@ pub(crate) struct Links {
     /// Loaded on first use, because a node that is alone has no keys.
     keys: Mutex<Option<Arc<PeerKeys>>>,
     pub(super) ledger: Arc<Ledger>,
-    links: Mutex<BTreeMap<u64, Arc<Link>>>,
-    /// This node's own port for other nodes.
-    port: AtomicU16,
+    pub(super) links: Mutex<BTreeMap<u64, Arc<Link>>>,
+    pub(super) names: Names,
+    /// Where this node listens for the others.
+    listen: Mutex<Option<SocketAddr>>,
     /// Number of bytes of files that arrived from other nodes.
     received: AtomicU64,
     /// See [`Version`].
     instance: u64,
     /// Whether this root was replaced by an old copy. Then this node neither votes nor confirms blocks.
     pub(super) is_set_back: AtomicBool,
+    /// Set while this node votes although it was set back, because the others have no majority without it.
+    pub(super) longest_log: Mutex<Option<LongestLog>>,
 }
 
 impl Links {
     /// Create the connections, with the addresses that were known when the node last ran.
     pub(crate) fn new(root: Root, ledger: Arc<Ledger>) -> Arc<Links> {
-        let mut known = Vec::new();
-        let scanned = ledger.local_scan(ADDRESSES, &mut |key, value| {
-            let number = key[ADDRESSES.len()..].try_into().map(u64::from_be_bytes);
-            let address = std::str::from_utf8(value).ok().and_then(|text| text.parse::<SocketAddr>().ok());
-            known.extend(number.ok().zip(address));
-            std::ops::ControlFlow::Continue(())
+        let links = Arc::new(Links {
+            root,
+            keys: Mutex::default(),
+            names: Names::load(&ledger),
+            ledger,
+            links: Mutex::default(),
+            listen: Mutex::default(),
+            received: AtomicU64::new(0),
+            instance: now_us(),
+            is_set_back: AtomicBool::new(false),
+            longest_log: Mutex::default(),
         });
-        if let Err(error) = scanned {
-            tracing::warn!(%error, "the addresses of the other nodes cannot be read");
-        }
-        let (keys, links, port) = (Mutex::default(), Mutex::default(), AtomicU16::new(0));
-        let instance = now_us();
-        let (received, is_set_back) = (AtomicU64::new(0), AtomicBool::new(false));
-        let links = Arc::new(Links { root, keys, ledger, links, port, received, instance, is_set_back });
-        for (number, address) in known {
-            *links.link(number).address.lock() = Some(address);
-        }
+        links.load_addresses();
         links
     }
 
@@ -202,9 +175,9 @@ impl Links {
         Ok(Arc::clone(keys.insert(Arc::new(PeerKeys::of(&self.root)?))))
     }
 
-    /// Set this node's own port for other nodes.
-    pub(crate) fn set_port(&self, port: u16) {
-        self.port.store(port, Ordering::Release);
+    /// Set where this node listens for the others.
+    pub(crate) fn set_listen(&self, address: SocketAddr) {
+        *self.listen.lock() = Some(address);
     }
 
     /// Note that bytes of a file have arrived.
@@ -219,32 +192,6 @@ impl Links {
 
     pub(super) fn link(&self, number: u64) -> Arc<Link> {
         Arc::clone(self.links.lock().entry(number).or_default())
-    }
-
-    /// Save the address of a node.
-    pub(crate) fn found(&self, number: u64, address: SocketAddr) {
-        let link = self.link(number);
-        if link.address.lock().replace(address) == Some(address) {
-            return;
-        }
-        if let Err(error) = self.ledger.write_local(&[address_row(number, address)]) {
-            tracing::debug!(%error, "cannot save the address of a node");
-        }
-    }
-
-    /// Save addresses that another node reported, for nodes that this one does not reach. Their own address may be outdated.
-    fn learn_addresses(&self, addresses: &BTreeMap<u64, SocketAddr>) {
-        for (number, address) in addresses {
-            if !self.heard(*number).0 {
-                self.found(*number, *address);
-            }
-        }
-    }
-
-    /// Get the known addresses, by node number.
-    pub(crate) fn addresses(&self) -> BTreeMap<u64, SocketAddr> {
-        let links = self.links.lock();
-        links.iter().filter_map(|(number, link)| Some((*number, (*link.address.lock())?))).collect()
     }
 
     /// Whether a node answered lately, and the height that it last reported.
@@ -271,14 +218,17 @@ impl Links {
 
     /// Describe this node to the one with this number.
     pub(crate) fn version(&self, to: u64) -> Version {
+        let listen = *self.listen.lock();
         Version {
             protocol: PROTOCOL,
             rules: RULES,
             chain: self.ledger.chain_id().to_string(),
             height: self.ledger.synced_height(),
             time_us: now_us(),
-            port: self.port.load(Ordering::Acquire),
+            port: listen.map_or(0, |listen| listen.port()),
             addresses: self.addresses(),
+            listen: listen.filter(|listen| !listen.ip().is_unspecified()),
+            names: self.names.all(),
             instance: self.instance,
             known_height: self.highest(to),
             set_back: self.is_set_back(),
@@ -296,10 +246,6 @@ impl Links {
         }
         if version.chain != self.ledger.chain_id().to_string() {
             return refuse("the other node has another chain".to_owned());
-        }
-        let off = Duration::from_micros(version.time_us.abs_diff(now_us()));
-        if off > CLOCK_OFF {
-            tracing::warn!(node = number, "its clock differs from this one's by {:.1} s", off.as_secs_f64());
         }
         let link = self.link(number);
         if link.instances.lock().heard(version.instance, Instant::now()) {
@@ -320,66 +266,86 @@ impl Links {
         if let Some(address) = address {
             self.found(number, address);
         }
-        self.learn_addresses(&version.addresses);
+        self.learn_addresses(number, version);
         Ok(())
     }
 
-    /// Ask a node for its version, which shows that it is reachable.
+    /// Ask a node for its version, which shows that it is reachable. If it is not at its address, search for it.
     pub(crate) async fn greet(self: &Arc<Links>, number: u64) -> Result<()> {
-        let mut sender = self.sender(number).await?;
-        self.introduce(number, &mut sender).await
+        if let Some(mut sender) = self.link(number).messages.get() {
+            return self.introduce(number, &mut sender).await;
+        }
+        // A new connection begins with a greeting.
+        match self.sender(number).await {
+            Err(error) if error.kind == Kind::Unreachable && self.search(number).await? => Ok(()),
+            opened => opened.map(drop),
+        }
     }
 
     /// Exchange versions with a node.
-    async fn introduce(&self, number: u64, sender: &mut Sender) -> Result<()> {
-        let version = timeout(SOON, ask(sender, "/peer/version", &self.version(number))).await;
+    pub(super) async fn introduce(&self, number: u64, sender: &mut Sender) -> Result<()> {
+        let own = self.version(number);
+        let version = timeout(SOON, ask(sender, "/peer/version", &own)).await;
         let version: Version =
             version.map_err(|_| Error::new(Kind::Unreachable, "the node does not answer").without_hint())??;
+        // The other node has read its clock at some time between the question and the answer.
+        let off = own.time_us.saturating_sub(version.time_us).max(version.time_us.saturating_sub(now_us()));
+        let off = Duration::from_micros(off);
+        if off > CLOCK_OFF {
+            tracing::warn!(node = number, "its clock differs from this one's by {:.1} s", off.as_secs_f64());
+        }
         self.meet(number, None, &version)
     }
 
-    /// Get a connection to a node. If the caller stops waiting, the connection is still opened, and the next caller
-    /// gets it.
+    fn address_of(&self, number: u64) -> Result<String> {
+        let address = *self.link(number).address.lock();
+        address.map(|address| address.to_string()).ok_or_else(|| unknown_address(number))
+    }
+
+    /// Get the connection for messages to a node.
     pub(super) async fn sender(self: &Arc<Links>, number: u64) -> Result<Sender> {
-        let unknown =
-            move || Error::new(Kind::Unreachable, format!("the address of node {number} is not known")).without_hint();
         let link = self.link(number);
-        if let Ok(kept) = link.sender.try_lock()
-            && let Some(sender) = kept.as_ref().filter(|sender| !sender.is_closed())
-        {
-            return Ok(sender.clone());
+        if let Some(sender) = link.messages.get() {
+            return Ok(sender);
         }
         let links = Arc::clone(self);
-        let connected = tokio::spawn(async move {
-            let mut kept = link.sender.lock().await;
-            if let Some(sender) = kept.as_ref().filter(|sender| !sender.is_closed()) {
-                return Ok(sender.clone());
-            }
-            let address = (*link.address.lock()).ok_or_else(unknown)?;
-            let key = links.ledger.nodes().and_then(|nodes| Some(nodes.get(number)?.peer_key)).ok_or_else(unknown)?;
-            let keys = links.keys()?;
-            let (mut sender, _) = connect(&address.to_string(), &keys, Expected::Key(key)).await?;
-            links.introduce(number, &mut sender).await?;
-            *kept = Some(sender.clone());
-            Ok(sender)
-        });
-        connected.await.map_err(|e| Error::new(Kind::Internal, e.to_string()))?
+        link.messages.open(async move { links.reach_at(number, &[links.address_of(number)?].into()).await }).await
+    }
+
+    /// Get the connection for the contents of files, and for other large transfers.
+    pub(super) async fn file_sender(self: &Arc<Links>, number: u64) -> Result<Sender> {
+        // The nodes greet one another on the other connection.
+        self.sender(number).await?;
+        let link = self.link(number);
+        if let Some(sender) = link.files.get() {
+            return Ok(sender);
+        }
+        let links = Arc::clone(self);
+        let attempt = async move { Ok(links.connect(number, &links.address_of(number)?, Traffic::Files).await?.0) };
+        link.files.open(attempt).await
     }
 
     /// Send the request of a client to another node.
-    pub(crate) async fn forward(self: &Arc<Links>, node: u64, request: Request<Body>) -> Result<Response<Incoming>> {
-        let failed = |e: hyper::Error| {
-            Error::new(Kind::Unreachable, format!("the connection to the node failed: {e}")).without_hint()
-        };
-        let mut sender = self.sender(node).await?;
-        sender.ready().await.map_err(failed)?;
-        sender.send_request(request).await.map_err(failed)
+    pub(crate) async fn forward(
+        self: &Arc<Links>,
+        node: u64,
+        request: Request<Body>,
+    ) -> Result<Response<Incoming>, Undelivered> {
+        let mut sender = self.file_sender(node).await.map_err(Undelivered::NotSent)?;
+        // Only a request that hyper gives back is certain not to have left.
+        sender.try_send_request(request).await.map_err(|mut failure| match failure.take_message() {
+            Some(_) => Undelivered::NotSent(Error::new(Kind::Unreachable, "the connection to the node is closed")),
+            None => Undelivered::AnswerLost,
+        })
     }
 
-    /// Ask another node to remove this one from the chain.
-    pub(crate) async fn leave(self: &Arc<Links>, node: u64) -> Result<()> {
-        let mut sender = self.sender(node).await?;
-        read(send(&mut sender, Method::POST, "/peer/leave", Vec::new()).await?).await.map(drop)
+    /// Ask another node to remove this one from the chain. The inner result is its answer.
+    pub(crate) async fn leave(self: &Arc<Links>, node: u64) -> Result<Result<()>, Undelivered> {
+        let mut sender = self.sender(node).await.map_err(Undelivered::NotSent)?;
+        match send(&mut sender, Method::POST, "/peer/leave", Vec::new()).await {
+            Err(error) if error.kind == Kind::Unreachable => Err(Undelivered::AnswerLost),
+            answer => Ok(answer.map(drop)),
+        }
     }
 
     /// Ask another node for a new number, because this one was set back.
@@ -418,9 +384,10 @@ impl Links {
     async fn exchange(self: &Arc<Links>, to: u64, message: Message) -> Result<Reply> {
         self.expect_single(to)?;
         let mut sender = self.sender(to).await?;
-        self.expect_voice(&message)?;
+        let election = self.expect_voice_to_send(&message)?;
         let (method, path, body) = request_of(message)?;
         let reply = read(send(&mut sender, method, &path, body).await?).await?;
+        election.map_or(Ok(()), |election| election.check(&reply))?;
         *self.link(to).heard.lock() = Some(Instant::now());
         Ok(reply)
     }

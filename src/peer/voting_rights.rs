@@ -1,17 +1,45 @@
 //! Which nodes may take part in votes: not one of which two copies run, and not one that was set back to an old copy of its root.
 
 use super::Links;
+use super::link::look_up;
 use crate::error::{Error, Kind, Result};
+use axum::http::Method;
+use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Instant;
-use wizefs_cluster::Message;
+use wizefs_cluster::{LongestLog, Message, Position};
 
 /// Rows with the highest block that each node ever reported.
 const HEIGHTS: &[u8] = b"peer/height/";
 
 fn height_key(number: u64) -> Vec<u8> {
     [HEIGHTS, &number.to_be_bytes()].concat()
+}
+
+/// How far a node has come. A node that was set back asks all others for this.
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+pub(crate) struct Progress {
+    /// Height of its last block.
+    pub(crate) height: u64,
+    /// The highest block that any node ever reported to it.
+    pub(crate) highest: u64,
+    pub(crate) is_set_back: bool,
+    pub(crate) position: Position,
+}
+
+/// A request for votes by a node that was set back.
+pub(super) struct Election(LongestLog, Vec<u8>);
+
+impl Election {
+    /// Refuse a vote for this node while another one has a longer log.
+    pub(super) fn check(&self, reply: &[u8]) -> Result<()> {
+        if self.0.forbids(&self.1, reply) { Err(shorter_log()) } else { Ok(()) }
+    }
+}
+
+fn shorter_log() -> Error {
+    Error::new(Kind::Refused, "another node has a longer log")
 }
 
 impl Links {
@@ -53,16 +81,46 @@ impl Links {
         self.is_set_back.store(is_set_back, Ordering::Release);
     }
 
+    /// Whether this node votes although it was set back.
+    pub(crate) fn is_returning(&self) -> bool {
+        self.longest_log.lock().is_some()
+    }
+
+    /// Let this node vote although it was set back, or end that.
+    pub(crate) fn set_returning(&self, longest_log: Option<LongestLog>) {
+        *self.longest_log.lock() = longest_log;
+    }
+
+    /// Say how far this node has come.
+    pub(crate) fn own_progress(&self, number: u64) -> Result<Progress> {
+        let position = Position::of(number, &self.ledger).map_err(super::failed)?;
+        let nodes = self.ledger.nodes().unwrap_or_default();
+        let highest = (1..=nodes.last).map(|number| self.highest(number)).max().unwrap_or_default();
+        Ok(Progress { height: self.ledger.tip().header.height, highest, is_set_back: self.is_set_back(), position })
+    }
+
+    /// Ask another node how far it has come.
+    pub(crate) async fn progress(self: &Arc<Links>, node: u64) -> Result<Progress> {
+        self.expect_single(node)?;
+        let reply = look_up(&mut self.sender(node).await?, Method::GET, "/peer/progress", Vec::new()).await?;
+        serde_json::from_slice(&reply).map_err(|e| Error::new(Kind::Failed, e.to_string()))
+    }
+
     /// Whether another node reported that its root was replaced by an old copy.
     pub(crate) fn has_no_voice(&self, number: u64) -> bool {
         self.link(number).is_set_back.load(Ordering::Acquire)
     }
 
-    /// Refuse to vote and to confirm blocks on a node that was set back.
+    /// Refuse to vote and to confirm blocks on a node that was set back. While it returns, refuse only a vote for a short log.
     ///
     /// # Errors
     /// [`Kind::Refused`].
     pub(crate) fn expect_voice(&self, message: &Message) -> Result<()> {
+        match (*self.longest_log.lock(), message) {
+            (Some(longest), Message::Vote(request)) if !longest.admits(request) => return Err(shorter_log()),
+            (Some(_), _) => return Ok(()),
+            (None, _) => {}
+        }
         let needs_voice = matches!(message, Message::Append(_) | Message::Vote(_) | Message::CatchUp(_));
         if needs_voice && self.is_set_back() {
             return Err(Error::new(
@@ -71,6 +129,15 @@ impl Links {
             ));
         }
         Ok(())
+    }
+
+    /// As [`Links::expect_voice`], for a message of this node. Returns what the reply must be checked with.
+    pub(super) fn expect_voice_to_send(&self, message: &Message) -> Result<Option<Election>> {
+        let longest = *self.longest_log.lock();
+        match (longest, message) {
+            (Some(longest), Message::Vote(request)) => Ok(Some(Election(longest, request.clone()))),
+            _ => self.expect_voice(message).map(|()| None),
+        }
     }
 
     /// Refuse a node of which two copies run. Each of them would answer for the other one, and what they have confirmed could be

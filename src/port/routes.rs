@@ -79,6 +79,7 @@ pub(super) fn router(node: Arc<Node>) -> Router {
         .route("/peer/newest", get(newest))
         .route("/peer/leave", post(leave))
         .route("/peer/renumber", post(renumber))
+        .route("/peer/progress", get(progress))
         .route("/peer/members", get(members))
         .route("/peer/lane", get(left_over))
         .layer(DefaultBodyLimit::max(MOST))
@@ -186,6 +187,15 @@ async fn leave(State(node): Shared, Extension(caller): Extension<Caller>) -> Res
 
 async fn renumber(State(node): Shared, Extension(caller): Extension<Caller>) -> Response {
     blocking(move || Cluster::of(&node).renumber(caller.number(&node)?)).await.into_response()
+}
+
+async fn progress(State(node): Shared, Extension(caller): Extension<Caller>) -> Response {
+    let progress = blocking(move || {
+        caller.number(&node)?;
+        let cluster = Cluster::of(&node);
+        cluster.links().own_progress(cluster.own_number().unwrap_or_default())
+    });
+    progress.await.map(Json).into_response()
 }
 
 async fn newest(State(node): Shared, Extension(caller): Extension<Caller>, Query(author): Query<Author>) -> Response {
@@ -306,7 +316,7 @@ async fn answer(node: &Arc<Node>, caller: Caller, message: Message) -> Response 
     if let Err(error) = Cluster::of(node).links().expect_voice(&message) {
         return error.into_response();
     }
-    let Some(cluster) = Cluster::of(node).consensus() else {
+    let Some(cluster) = Cluster::of(node).running_consensus() else {
         return Error::new(Kind::Stopping, "this node does not take part at the moment").into_response();
     };
     match cluster.answer(number, message).await {

@@ -47,6 +47,12 @@ pub(super) fn routes() -> Routes {
             set_copies,
             about("Choose how many machines must have its files").body::<api::CopiesRequest>().reply::<api::Copies>(),
         )
+        .post(
+            "/v1/nodes/{name}/addresses",
+            Changes::NoBucket,
+            add_address,
+            about("Say where a node can be reached").body::<api::AddressRequest>().reply::<api::NodeList>(),
+        )
         .delete(
             "/v1/nodes/{name}",
             Changes::NoBucket,
@@ -103,6 +109,12 @@ async fn set_copies(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Resp
         Copies::of(&node).set_copies(&bucket_at(&uri, 2)?, request.copies)
     })
     .await
+}
+
+async fn add_address(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response {
+    let name = String::from_utf8_lossy(&segment(&uri, 2)).into_owned();
+    let added = async { Cluster::of(&node).add_address(&name, &sent.json::<api::AddressRequest>()?.at).await };
+    added.await.map_or_else(IntoResponse::into_response, |nodes| json(&nodes))
 }
 
 async fn remove(State(node): State<Arc<Node>>, uri: Uri) -> Response {

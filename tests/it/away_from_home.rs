@@ -3,9 +3,11 @@
 use crate::cluster::{expect_one_history, invite, put, status};
 use crate::grpc::{python, run_python};
 use crate::rest::Service;
-use crate::root::TestRoot;
+use crate::root::{TestRoot, finish};
+use rustix::process::Signal;
 use serde_json::Value;
 use std::fs;
+use std::io::{BufRead, BufReader, Read};
 
 /// The home of `docs`, and a second machine with a copy and all listeners. The bucket has the file `a`.
 fn home_and_lab() -> (Service, Service) {
@@ -72,6 +74,31 @@ fn a_client_that_still_sends_learns_that_the_home_is_away() {
     assert!(refused.stderr.contains("docs is changed on"), "{refused:?}");
     let (_, _, reply) = lab.exchange("PUT", "/dav/docs/large", "", &vec![7; 32 << 20]);
     assert!(String::from_utf8(reply).unwrap().contains("docs is changed on"));
+}
+
+// docs: CLUSTER#when-machines-are-away
+#[test]
+fn a_change_whose_answer_is_lost_has_an_unknown_result() {
+    let (home, lab) = home_and_lab();
+    // The connection is open, so the request leaves.
+    put(&lab.root, "docs", "b").expect(0);
+    home.root.signal(Signal::STOP);
+    let lost = lab.root.run_long("remove a docs").expect(60);
+    assert!(lost.stderr.contains("the result is unknown"), "{lost:?}");
+    home.root.kill_node();
+    let refused = lab.root.run_long("remove b docs").expect(60);
+    assert!(refused.stderr.contains("nothing was changed"), "{refused:?}");
+
+    // The command's own node dies, and the name of the file is that of a request that may be repeated.
+    lab.root.signal(Signal::STOP);
+    let mut command = lab.root.start("remove sync docs");
+    let mut stderr = BufReader::new(command.stderr.take().unwrap());
+    let mut said = String::new();
+    stderr.read_line(&mut said).unwrap();
+    lab.root.kill_node();
+    stderr.read_to_string(&mut said).unwrap();
+    finish(command).expect(60);
+    assert!(said.contains("the result is unknown"), "{said}");
 }
 
 #[test]

@@ -221,3 +221,30 @@ fn two_running_copies_of_one_root_do_not_harm_the_others() {
     put_finally(all[0], "docs", "four");
     expect_agreement(&all, &finals);
 }
+
+#[test]
+fn all_roots_may_move_to_new_disks_and_some_of_them_may_be_old() {
+    let roots = machines(&NAMES);
+    let (all, mut finals) = (roots.iter().collect::<Vec<_>>(), Finals::default());
+    expect_votes(all[0], 3);
+    all[0].run_long("create docs").expect(0);
+    // The first time, the home is moved as it is. The second time, it gets a copy that lacks a final file.
+    for (old, file) in [(2, "one"), (0, "two")] {
+        eventually("three votes", || all.iter().all(|root| sees_three_votes(root)));
+        all[old].run_long("stop").expect(0);
+        save(all[old]);
+        all[old].run("node").expect(0);
+        put_finally(all[0], "docs", file);
+        expect_copies(all[0], "docs");
+        finals.notice(all[0]);
+        all.iter().for_each(|root| root.kill_node());
+        (0..all.len()).filter(|at| *at != old).for_each(|at| save(all[at]));
+        all.iter().for_each(|root| set_back(root));
+        all.iter().for_each(|root| drop(root.run("node").expect(0)));
+        eventually("the home to take files", || put(all[0], "docs", &format!("after-{file}")).code == 0);
+        eventually("no problem", || all.iter().all(|root| status(root)["node"]["problem"].is_null()));
+        assert_eq!(all[0].run_long(&format!("get {file} docs -")).expect(0).stdout, file);
+    }
+    assert_eq!(status(all[0])["buckets"].as_array().unwrap().len(), 1, "nothing was stored aside");
+    expect_agreement(&all, &finals);
+}

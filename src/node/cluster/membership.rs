@@ -5,8 +5,8 @@ use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::errors;
-use crate::peer::{self, Admitted, Asking};
-use std::net::SocketAddr;
+use crate::peer::{self, Admitted, Asking, Undelivered};
+use std::net::{Ipv4Addr, SocketAddr};
 use wizefs_ledger::{BucketId, Draft, FIRST_RULES, Label, LogKey, NodeRecord, Nodes, Role, Standing, Statement};
 
 /// How often a change to the list of nodes is tried, if other nodes change it at the same time.
@@ -24,10 +24,7 @@ impl Cluster<'_> {
         if self.is_wallet_node() {
             return Err(Error::new(Kind::Refused, "this node never gets a vote: another one has to invite"));
         }
-        let wanted = request.at.as_deref().map(|at| {
-            peer::with_port(at).ok_or_else(|| Error::new(Kind::Usage, format!("{at:?} is not HOST or HOST:PORT")))
-        });
-        let wanted = wanted.transpose()?;
+        let wanted = request.at.as_deref().map(host_and_port).transpose()?;
         let open = self.open_port(wanted.as_deref()).await?;
         let address = match wanted {
             // Port 0 means any free port. Its number is known now.
@@ -44,14 +41,42 @@ impl Cluster<'_> {
                 SocketAddr::new(own, open.port()).to_string()
             }
         };
+        if open.ip() == Ipv4Addr::UNSPECIFIED && address.starts_with('[') {
+            let error =
+                Error::new(Kind::Usage, format!("{address} is an IPv6 address, and this node listens only on IPv4"));
+            return Err(error.hint(format!("wizefs stop; wizefs node --peer-listen '[::]:{}'", open.port())));
+        }
+        let is_given = request.at.is_some();
         let (node, wallet, name) = (self.node.to_arc(), request.wallet, request.name.clone());
         let invitation = beside(move || {
             name.map_or(Ok(()), |name| Cluster::of(&node).name_itself(&name))?;
             let keys = Cluster::of(&node).links().keys()?;
+            if is_given {
+                Cluster::of(&node).links().add_name(&keys.public(), &address)?;
+            }
             node.cluster.invitations.make(&node.ledger, &keys, address, wallet)
         });
         let until = jiff::Timestamp::now() + peer::GOOD_FOR;
         Ok(api::Invited { v: api::V, invitation: invitation.await?.to_string(), until: until.to_string() })
+    }
+
+    /// Remember where a node can be reached, and try to reach it there. The other nodes learn it from this one.
+    ///
+    /// # Errors
+    /// [`Kind::NotFound`]; [`Kind::Usage`].
+    pub(crate) async fn add_address(&self, name: &str, at: &str) -> Result<api::NodeList> {
+        let nodes = self.node.ledger.nodes().unwrap_or_default();
+        let record = nodes.list.into_iter().find(|node| node.name.as_str() == name).ok_or_else(|| no_node(name))?;
+        let at = host_and_port(at)?;
+        let node = self.node.to_arc();
+        let saved = at.clone();
+        beside(move || Cluster::of(&node).links().add_name(&record.peer_key, &saved)).await?;
+        if Some(record.number) != self.own_number()
+            && let Err(error) = self.links().reach_at(record.number, &[at].into()).await
+        {
+            tracing::warn!(%error, node = name, "not reachable at the given address");
+        }
+        Ok(self.nodes())
     }
 
     /// Give this machine another name on the chain.
@@ -142,18 +167,19 @@ impl Cluster<'_> {
         }
         self.wait_for_master();
         let mut is_own = false;
-        self.change_nodes(|nodes| {
-            let Some(at) = nodes.list.iter().position(|node| node.name.as_str() == name) else {
-                let error = Error::new(Kind::NotFound, format!("the chain has no node {name}"));
-                return Err(error.hint("wizefs nodes lists them"));
-            };
+        let removed = self.change_nodes(|nodes| {
+            let at = nodes.list.iter().position(|node| node.name.as_str() == name).ok_or_else(|| no_node(name))?;
             if nodes.list.len() == 1 {
                 return Err(Error::new(Kind::Refused, format!("{name} is the only node, so it cannot leave")));
             }
             is_own = nodes.list.remove(at).wallet == *self.node.wallet.public();
             Ok(true)
-        })?;
-        Ok(api::LeftNode { v: api::V, name: name.to_owned(), own: is_own })
+        });
+        match removed {
+            // Nodes that have removed this one do not answer it any more.
+            Err(error) if is_own && error.kind == Kind::NotFinal => Err(may_have_left(error.kind)),
+            removed => removed.map(|_| api::LeftNode { v: api::V, name: name.to_owned(), own: is_own }),
+        }
     }
 
     /// Whether this node never gets a vote. Then it cannot change the list of nodes.
@@ -173,8 +199,10 @@ impl Cluster<'_> {
         let mut why = Error::new(Kind::Unreachable, "no other node is reachable");
         for node in nodes.list.iter().filter(|node| node.role == Role::Miner) {
             match runtime.block_on(links.leave(node.number)) {
-                Ok(()) => return Ok(api::LeftNode { v: api::V, name: name.to_owned(), own: true }),
-                Err(error) => why = error,
+                Ok(Ok(())) => return Ok(api::LeftNode { v: api::V, name: name.to_owned(), own: true }),
+                Ok(Err(error)) if error.kind == Kind::NotFinal => return Err(may_have_left(error.kind)),
+                Err(Undelivered::AnswerLost) => return Err(may_have_left(Kind::Unreachable)),
+                Ok(Err(error)) | Err(Undelivered::NotSent(error)) => why = error,
             }
         }
         Err(why)
@@ -285,6 +313,19 @@ impl Cluster<'_> {
         let nodes = self.node.ledger.nodes()?;
         Some(nodes.of(wallet).map_or_else(|| "a node that left".to_owned(), |node| node.name.to_string()))
     }
+}
+
+fn host_and_port(at: &str) -> Result<String> {
+    peer::with_port(at).ok_or_else(|| Error::new(Kind::Usage, format!("{at:?} is not HOST or HOST:PORT")))
+}
+
+fn no_node(name: &str) -> Error {
+    Error::new(Kind::NotFound, format!("the chain has no node {name}")).hint("wizefs nodes lists them")
+}
+
+fn may_have_left(kind: Kind) -> Error {
+    let text = "this machine has asked to leave, but the others have not confirmed it, so the result is unknown";
+    Error::new(kind, text).hint("it may still take effect; wizefs nodes on another machine shows whether it has")
 }
 
 /// Make the error for a name that another node's bucket already has. Names are unique on the whole chain.

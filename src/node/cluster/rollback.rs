@@ -2,30 +2,41 @@
 //!
 //! Such a machine neither votes nor changes files. It asks the others for a new number, and begins again under that. A majority
 //! without this machine must agree, so they have everything that was ever final.
+//!
+//! A root that was only moved to another disk looks the same. If so many were moved that no such majority exists, the machines compare
+//! how far all of them have come, and elect the one with the longest log.
 
 use super::{Cluster, beside};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::copies::{Copies, sink};
 use crate::node::errors;
-use crate::peer::{Ways, root_marker};
+use crate::peer::{Progress, Ways, root_marker};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::timeout;
-use wizefs_cluster::{Cluster as Consensus, Message, Peers, unpack_blocks};
+use wizefs_cluster::{Cluster as Consensus, LongestLog, Message, Peers, unpack_blocks};
 use wizefs_ledger::{Adopted, BucketId, NodeRecord, Nodes, Role};
 
 /// The private row of a machine that was set back: its number, and the height of its last block when that was noticed.
 const ROW: &[u8] = b"peer/set-back";
 /// How long another node may take to send blocks, or to agree on a new number.
 const PATIENCE: Duration = Duration::from_secs(20);
+/// How long a returning node waits for a master, before it greets the others again.
+const RETURN_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// What this machine says about itself.
-pub(in crate::node) const TROUBLE: &str = "this machine was set back to an old copy of its root folder. It has no vote and changes no files \
-    until a majority of the machines is there without it. Start the others, and it continues by itself";
+pub(in crate::node) const TROUBLE: &str = "this machine was set back to an old copy of its root folder, or that folder was moved. It \
+    changes no files until it has compared its history with the other machines, which must be running";
 /// What to do on any machine.
-pub(super) const HINT: &str = "start the other machines, and it continues by itself. If they are gone for good: wizefs recover, on \
-    the machine with the highest block";
+pub(super) const HINT: &str = "start the other machines, and it continues by itself. If they are gone for good, or all have old copies: \
+    wizefs recover, on the machine with the highest block";
+
+/// Whether the voters that were not set back are too few to give the others new numbers.
+fn lacks_majority(all: &[Progress]) -> bool {
+    let voters = || all.iter().filter(|node| node.position.is_voter());
+    2 * voters().filter(|node| !node.is_set_back).count() <= voters().count()
+}
 
 impl Cluster<'_> {
     /// Whether this node may vote and confirm blocks. If it was set back, try to bring it up to date.
@@ -40,6 +51,9 @@ impl Cluster<'_> {
         })
         .await?;
         let Some((number, height)) = self.set_back_as()? else { return Ok(true) };
+        if let Some(consensus) = self.running_consensus() {
+            return self.finish_return(consensus, number).await.map(|()| false);
+        }
         let others = self.others();
         let mut reached = 0;
         for other in &others {
@@ -59,7 +73,11 @@ impl Cluster<'_> {
             let is_newest = reached == others.len() && self.node.ledger.tip().header.height == height;
             return if is_newest { returning.await } else { Ok(false) };
         }
-        for other in others.iter().filter(|other| other.role == Role::Miner) {
+        if self.begin_return(number, &others).await? {
+            return Ok(true);
+        }
+        for other in others.iter().filter(|other| other.role == Role::Miner && !self.links().has_no_voice(other.number))
+        {
             match timeout(PATIENCE, self.links().renumber(other.number)).await {
                 Ok(Ok(())) => break,
                 Ok(Err(error)) => tracing::debug!(%error, node = %other.name, "no new number from there"),
@@ -69,6 +87,40 @@ impl Cluster<'_> {
         Ok(false)
     }
 
+    /// Let this node vote under its old number, if the others need that, and if all that may ever vote say how far they have come.
+    /// Returns whether it votes.
+    async fn begin_return(&self, number: u64, others: &[NodeRecord]) -> Result<bool> {
+        let mut all = vec![self.links().own_progress(number)?];
+        for other in others {
+            match self.links().progress(other.number).await {
+                Ok(progress) => all.push(progress),
+                Err(_) if other.role == Role::Wallet => {}
+                Err(_) => return Ok(false),
+            }
+        }
+        // If a node remembers a block that none has, all have old copies, and a person must decide.
+        let height = self.node.ledger.tip().header.height;
+        if !lacks_majority(&all) || all.iter().any(|node| node.height != height || node.highest > height) {
+            return Ok(false);
+        }
+        let positions: Vec<_> = all.iter().map(|node| node.position).collect();
+        let longest = LongestLog::prepare(number, &self.node.ledger, &positions).map_err(errors::ledger)?;
+        self.links().set_returning(Some(longest));
+        tracing::info!(height, "all machines have the same blocks, so this one votes again");
+        Ok(true)
+    }
+
+    /// Accept changes again when a new master has made everything final that the longest log had.
+    async fn finish_return(&self, consensus: Arc<Consensus>, number: u64) -> Result<()> {
+        if self.own_number() != Some(number) || consensus.has_ended() {
+            self.end_sealing_together().await;
+            return Ok(());
+        }
+        let node = self.node.to_arc();
+        beside(move || if consensus.wait_for_all(RETURN_TIMEOUT) { Cluster::of(&node).end_set_back() } else { Ok(()) })
+            .await
+    }
+
     /// Get the other nodes of the chain.
     pub(in crate::node) fn others(&self) -> Vec<NodeRecord> {
         let nodes = self.node.ledger.nodes().unwrap_or_default();
@@ -76,7 +128,7 @@ impl Cluster<'_> {
     }
 
     /// Get the number that the chain has for this node now.
-    pub(in crate::node) fn own_number(&self) -> Option<u64> {
+    pub(crate) fn own_number(&self) -> Option<u64> {
         self.node.ledger.nodes().and_then(|nodes| Some(nodes.of(self.node.wallet.public())?.number))
     }
 
@@ -145,6 +197,7 @@ impl Cluster<'_> {
             .and_then(|()| self.node.ledger.sync())
             .map_err(errors::ledger)?;
         self.links().set_back(false);
+        self.links().set_returning(None);
         Ok(())
     }
 
