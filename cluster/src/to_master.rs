@@ -52,7 +52,7 @@ impl Cluster {
                 if let Err(error) = self.ask_master(Message::Mine).await {
                     tracing::debug!(%error, "the master was not asked for a block");
                 }
-                if timeout(self.timeout_for(&Message::Mine), grown.changed()).await.is_ok() {
+                if timeout(self.answer_timeout(), grown.changed()).await.is_ok() {
                     return;
                 }
             }
@@ -98,7 +98,7 @@ impl Cluster {
             let sent = async {
                 let is_taken = self.ask_master(lane).await.is_ok();
                 self.is_stuck.store(!is_taken, Ordering::Release);
-                sleep(if is_taken { self.timeout_for(&Message::Mine) } else { self.timing.heartbeat }).await;
+                sleep(if is_taken { self.answer_timeout() } else { self.timing.heartbeat }).await;
             };
             // The next round checks again what is pending. A new master does not have what the old one took.
             tokio::select! {
@@ -110,13 +110,18 @@ impl Cluster {
         }
     }
 
-    /// Get the time to wait for the answer to a message for the master. The master may first have to ask the voters.
+    /// Get the time to wait for the master, which may first have to ask the voters.
+    fn answer_timeout(&self) -> Duration {
+        self.timing.again + 4 * self.contacts.round_trip()
+    }
+
+    /// Get the time to wait until a message has reached the master, and is answered.
     fn timeout_for(&self, message: &Message) -> Duration {
         let bytes = match message {
             Message::Lane(lane) => lane.iter().map(|transaction| transaction.len() as u64).sum(),
             _ => 0,
         };
-        self.timing.again + 4 * self.contacts.round_trip() + Duration::from_secs(bytes / SLOWEST_RATE)
+        self.answer_timeout() + Duration::from_secs(bytes / SLOWEST_RATE)
     }
 
     /// While no master reaches this node, ask through the others whether a majority follows one.
@@ -229,7 +234,7 @@ impl Cluster {
 
     /// Get the height of the last block, after a majority has confirmed that this node is the master.
     async fn newest(&self) -> Result<u64, PeerError> {
-        let confirmed = timeout(self.timeout_for(&Message::Newest), self.confirm_office()).await;
+        let confirmed = timeout(self.answer_timeout(), self.confirm_office()).await;
         confirmed.map_err(|_| refused("a majority does not answer"))??;
         Ok(self.ledger.tip().header.height)
     }

@@ -69,6 +69,8 @@ pub(super) struct State {
     is_behind: AtomicBool,
     /// Why this node no longer follows the others.
     trouble: Mutex<Option<String>>,
+    /// Why the last attempt to take part has failed.
+    start_error: Mutex<Option<String>>,
     /// Since when the other nodes have refused this one, because its key is not on their chain.
     refused: Mutex<Option<Instant>>,
     /// Whether [`tend`] runs. A node that is alone does not need it.
@@ -90,6 +92,7 @@ impl State {
             listen: Mutex::new(listen),
             is_behind: AtomicBool::new(false),
             trouble: Mutex::default(),
+            start_error: Mutex::default(),
             refused: Mutex::default(),
             is_tended: AtomicBool::new(false),
             runtime: OnceLock::new(),
@@ -164,7 +167,15 @@ impl<'a> Cluster<'a> {
                     it prints here, with --again";
         let trouble = self.state.trouble.lock().clone();
         let set_back = self.state.links.is_set_back().then(|| rollback::TROUBLE.to_owned());
-        trouble.or(set_back).or_else(|| is_refused.then(|| text.to_owned())).or_else(|| self.consensus()?.trouble())
+        trouble.or(set_back).or_else(|| is_refused.then(|| text.to_owned())).or_else(|| self.raft_trouble())
+    }
+
+    /// Get the reason why raft does not run or cannot write, although this node should take part.
+    fn raft_trouble(&self) -> Option<String> {
+        match self.consensus() {
+            Some(cluster) => cluster.trouble(),
+            None => self.state.start_error.lock().clone().filter(|_| self.has_others()),
+        }
     }
 
     /// Say that nothing becomes final, if this node has not heard of a master with a majority for some time.
@@ -407,9 +418,10 @@ async fn tend(node: Weak<Node>) {
         }
         match (standing, cluster) {
             (Standing::Together, None) => {
-                if let Err(error) = take_part(&node).await {
-                    tracing::error!(%error, "this node cannot seal with the others");
-                }
+                let error = take_part(&node).await.err();
+                let error = error.map(|error| format!("this node cannot seal with the others: {error}"));
+                error.iter().for_each(|error| tracing::error!("{error}"));
+                *node.cluster.start_error.lock() = error;
                 started = Instant::now();
                 greet_in_turn(&node, &mut greeted);
             }

@@ -12,8 +12,11 @@ use crate::root::{TestRoot, finish, finish_within};
 use rustix::process::Signal;
 use std::fs::{self, OpenOptions};
 use std::io::Write;
+use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
+use wizefs_ledger::store::rocks::RocksStore;
+use wizefs_ledger::store::{Batch, Column, Store, SyncMode, scan_prefix};
 
 const NAMES: [&str; 3] = ["office", "lab", "vault"];
 
@@ -187,6 +190,47 @@ fn a_master_that_has_lost_the_others_says_so() {
     office.root.run("check docs").expect(0);
     others[0].run("node").expect(0);
     eventually("it to be ready", || office.ask("GET", "/readyz", "", "").0 == 200);
+}
+
+/// Stop a node, replace the row after the last entry of raft's log, and start the node again. `make` gets the last entry.
+fn forge_entry(root: &TestRoot, make: impl FnOnce(Vec<u8>) -> Vec<u8>) {
+    root.run_long("stop").expect(0);
+    root.expect_no_node();
+    let store = RocksStore::open_existing(&root.path("ledger")).unwrap();
+    let mut last = (Vec::new(), Vec::new());
+    let mut visit = |key: &[u8], entry: &[u8]| {
+        last = (key.to_vec(), entry.to_vec());
+        ControlFlow::Continue(())
+    };
+    scan_prefix(&store, Column::Local, b"raft/log/", &mut visit).unwrap();
+    let (mut key, entry) = last;
+    *key.last_mut().unwrap() += 1;
+    let mut batch = Batch::default();
+    batch.put(Column::Local, key, make(entry));
+    store.write(batch, SyncMode::Synced).unwrap();
+    drop(store);
+    root.run("node").expect(0);
+}
+
+#[test]
+fn a_node_whose_raft_ends_or_does_not_start_says_so_and_tries_again() {
+    let roots = machines(&NAMES[..2]);
+    let office = &roots[0];
+    office.wait_for("the other machine to follow", || nodes(&roots[1]).iter().any(|node| node["role"] == "master"));
+    office.run_long("mine").expect(0);
+    // An entry has one byte each for term, master, index, kind and height. This one orders a block that nobody has.
+    forge_entry(office, |mut entry| {
+        entry[2] += 1;
+        entry[4] += 1;
+        entry
+    });
+    eventually("it to report the end", || problem(office).contains("was ordered, but is not here"));
+    assert!(!is_master(office));
+    let starts = || fs::read_to_string(office.path("node.log")).unwrap().matches("sealing together with the").count();
+    let before = starts();
+    eventually("another start", || starts() > before);
+    forge_entry(office, |_| Vec::new());
+    eventually("it to report the start", || problem(office).contains("cannot seal with the others"));
 }
 
 #[test]
