@@ -1,9 +1,10 @@
 //! Rules 2 on running machines: when they are raised, that the log has only what took effect, and proofs while others write.
 
 use crate::agreement::{Finals, eventually, expect_agreement, put_finally};
-use crate::cluster::{expect_votes, joined, machines, put};
+use crate::cluster::{expect_votes, joined, machines, put, status};
 use crate::failing_disk::library;
-use crate::root::{TestRoot, finish};
+use crate::root::{PATIENCE, TestRoot, finish, finish_within};
+use rustix::process::Signal;
 use serde_json::Value;
 use std::fs;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -100,6 +101,30 @@ fn a_put_that_came_too_late_is_not_in_the_log_but_in_the_separate_bucket() {
     assert!(log.iter().any(|line| line["op"] == "skip" && line["node"] == "vault"), "{log:#?}");
     assert_eq!(lab.run("log docs/contract --json").expect(0).json_lines().len(), 1);
     expect_agreement(&[office, lab, vault], &Finals::default());
+}
+
+#[test]
+fn a_put_on_a_home_that_was_just_replaced_is_not_called_final_unless_it_is_recorded() {
+    let roots = machines(&NAMES);
+    let [office, lab, vault] = &roots[..] else { unreachable!() };
+    expect_votes(office, 3);
+    vault.run_long("create docs").expect(0);
+    put_finally(vault, "docs", "contract");
+    vault.run_long("sync --copies 3").expect(0);
+    vault.kill_node();
+    eventually("the new home", || lab.run_long("hand docs lab --force").code == 0);
+    fs::write(vault.outside().join("contract"), "late").unwrap();
+    // The others cannot tell the old home about the new one before it has accepted the put.
+    [office, lab].iter().for_each(|root| root.signal(Signal::STOP));
+    vault.run("node").expect(0);
+    let mut put = vault.start("put contract docs --json");
+    eventually("the put", || status(vault)["ledger"]["pending"] != 0 || put.try_wait().unwrap().is_some());
+    [office, lab].iter().for_each(|root| root.signal(Signal::CONT));
+    let put = finish_within(PATIENCE * 15, put);
+    // On a busy machine, the command stops waiting before the others answer.
+    let is_pending = put.code == 0 && put.json()["status"] == "pending";
+    assert!(is_pending || put.stderr.contains("docs/contract is not recorded"), "{put:?}");
+    eventually("the separate bucket", || vault.run_long("get contract docs.vault -").stdout == "late");
 }
 
 #[test]

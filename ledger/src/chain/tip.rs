@@ -1,9 +1,9 @@
 //! The tip file: it names the last sealed block, so that a store which lost its end is noticed before it is continued.
 //!
 //! It is overwritten in place whenever a block is known to be synced in the store, without a sync of its own. That is enough for a
-//! power cut: the block in the file exists, and an older line only claims less. The file is shorter than
-//! the 512 bytes that a disk writes at once, so it has an old line or a new one, never a mix, and its checksum shows damage. The
-//! file protects against damage of the store itself: in its write-ahead log, or by files that are missing or too old.
+//! power cut: the block in the file exists, and an older line only claims less. The file is shorter than the 512 bytes that a disk
+//! writes at once, so it has an old line or a new one, never a mix, and its checksum shows damage. The file protects against damage
+//! of the store itself: in its write-ahead log, or by files that are missing or too old.
 
 use std::fs::{File, OpenOptions};
 use std::io::{self, Write};

@@ -215,10 +215,8 @@ impl Cluster<'_> {
             }
             let node = self.node.to_arc();
             let adopted = beside(move || {
-                for block in &blocks {
-                    if let Adopted::Written(changes) = node.ledger.adopt(block, &[]).map_err(errors::ledger)? {
-                        node.sealer.sealed(&node, &changes);
-                    }
+                if let Adopted::Written(changes) = node.ledger.adopt_all(&blocks).map_err(errors::ledger)? {
+                    node.sealer.sealed(&node, &changes);
                 }
                 Ok(node.ledger.tip().header.height)
             });
