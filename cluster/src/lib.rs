@@ -5,8 +5,6 @@
 //! are private rows of the ledger, and can be deleted, because the chain itself is the state. This crate needs the
 //! ledger and tokio, but no network: nodes reach one another through [`Peers`].
 
-#![expect(clippy::result_large_err, reason = "openraft's traits have this error")]
-
 mod blocks;
 mod cluster;
 mod contacts;
