@@ -16,7 +16,7 @@ export WIZEFS_TEST_FSX="${WIZEFS_TEST_FSX:-1000000}" WIZEFS_TEST_ENTRIES="${WIZE
 export WIZEFS_TEST_EXAMPLES="${WIZEFS_TEST_EXAMPLES:-200}" WIZEFS_TEST_ROUNDS="${WIZEFS_TEST_ROUNDS:-200}"
 export WIZEFS_TEST_FROZEN_SECONDS="${WIZEFS_TEST_FROZEN_SECONDS:-60}" WIZEFS_SEEDS="${WIZEFS_SEEDS:-1000}"
 export WIZEFS_TEST_KILLS="${WIZEFS_TEST_KILLS:-1000}" WIZEFS_TEST_LOAD_KILLS="${WIZEFS_TEST_LOAD_KILLS:-50}"
-export WIZEFS_TEST_FILES="${WIZEFS_TEST_FILES:-20000}"
+export WIZEFS_TEST_FILES="${WIZEFS_TEST_FILES:-20000}" WIZEFS_TEST_LOSSES="${WIZEFS_TEST_LOSSES:-50}"
 # Build the last release from the history, unoptimised, for the tests that update a cluster.
 release=078c19e
 released="$CARGO_TARGET_DIR/released/$release"
@@ -30,7 +30,7 @@ step "build $release" build_release
 [ ! -x "$released/target/debug/wizefs" ] || export WIZEFS_TEST_RELEASED="$released/target/debug/wizefs"
 # These tests take longer than the time limits of `./start.sh test` allow.
 step "the program" cargo test --release --locked --test it -- --nocapture \
-    soak suites listing openapi encrypted cluster_kills key_history faulty kills_under_load large_tree updates::
+    soak suites listing openapi encrypted cluster_kills copy_model key_history faulty kills_under_load large_tree updates::
 WIZEFS_TEST_ALL_PLACES=1 step "the journey in every combination" rust_tests --package wizefs -- journey::
 step "the libraries" cargo test --release --locked --workspace --exclude wizefs --no-fail-fast -- --show-output
 report

@@ -5,6 +5,7 @@
 use crate::api::{MountState, Status};
 use crate::error::{Error, Kind, Result};
 use crate::node::Node;
+use crate::node::cluster::Cluster;
 pub use crate::node::counters::Counters;
 use crate::node::counters::{Request, Verified};
 use prometheus_client::encoding::{EncodeMetric, MetricEncoder, NoLabelSet, text};
@@ -33,6 +34,8 @@ pub fn text(node: &Node) -> Result<String> {
     ledger(&mut registry, &status);
     buckets(&mut registry, &status);
     mounts(&mut registry);
+    let received = Values::counter([(vec![], Cluster::of(node).links().received())]);
+    registry.register("wizefs_copy_received_bytes", "Bytes of files that other machines have sent", received);
     requests(&mut registry, &node.counters);
     verified(&mut registry, *node.counters.verified.lock());
     process(&mut registry, &status);

@@ -5,6 +5,7 @@
 mod address;
 mod connection;
 mod content;
+pub(crate) mod copying;
 mod discovery;
 mod instances;
 mod invitation;

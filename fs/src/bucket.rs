@@ -5,11 +5,14 @@ mod copied;
 mod disk_errors;
 mod files;
 mod folders;
+mod metadata;
 mod put;
+mod reuse;
 
 pub use crate::vfs::Durability;
 pub use copied::Attributes;
 pub use files::{ContentCheck, Found, FoundKind};
+pub use metadata::Metadata;
 pub use put::Stored;
 
 // The former name, which programs may still use.

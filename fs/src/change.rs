@@ -223,4 +223,9 @@ pub trait ChangeSink: Send + Sync {
     fn has_link(&self, _path: &BucketPath, _target: &[u8]) -> Result<bool, SinkError> {
         Ok(true)
     }
+
+    /// Whether other machines may keep copies of the bucket.
+    fn has_copies(&self) -> bool {
+        false
+    }
 }

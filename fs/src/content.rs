@@ -204,19 +204,29 @@ impl Outboards {
         size: u64,
         keep_going: &mut dyn FnMut() -> bool,
     ) -> FsResult<Option<Hashes>> {
-        let mut inner = self.aside();
-        if has_inner_hashes(size) {
-            // For a file that is almost all holes, they would need more space than the file.
-            let on_disk = file.metadata()?.blocks().saturating_mul(512);
-            inner.is_wanted = size / GROUP_BYTES * PAIR_BYTES <= on_disk || !has_hole(file, size);
-        }
-        let Some(hashed) = hash_by(self.hashing_to(inner), file, size, keep_going)? else { return Ok(None) };
+        let Some(hashed) = self.hash_aside(file, size, keep_going)? else { return Ok(None) };
         if !hashed.is_opened {
             return Err(FsError::Damaged("it was not stored by this bucket, or is damaged".into()));
         }
         let hashes = hashed.hashes;
         self.keep(ino, hashed);
         Ok(Some(hashes))
+    }
+
+    /// Hash as [`hash`] does. The inner hashes stay in a temporary file until [`Outboards::keep`].
+    pub(crate) fn hash_aside(
+        &self,
+        file: &File,
+        size: u64,
+        keep_going: &mut dyn FnMut() -> bool,
+    ) -> FsResult<Option<Hashed<Aside>>> {
+        let mut inner = self.aside();
+        if has_inner_hashes(size) {
+            // For a file that is almost all holes, they would need more space than the file.
+            let on_disk = file.metadata()?.blocks().saturating_mul(512);
+            inner.is_wanted = size / GROUP_BYTES * PAIR_BYTES <= on_disk || !has_hole(file, size);
+        }
+        hash_by(self.hashing_to(inner), file, size, keep_going)
     }
 
     /// The inner hashes of `file`, whose content has the BLAKE3 hash `expected`. If they are lost, they are computed and stored

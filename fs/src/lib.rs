@@ -39,6 +39,7 @@ pub mod recover;
 mod removed;
 pub mod sealed;
 pub mod settle;
+pub mod sparse;
 pub mod stat;
 pub mod stream;
 pub mod sync_errors;
@@ -50,7 +51,7 @@ pub mod zip;
 
 pub use any_bucket::AnyBucket;
 pub use bucket::{
-    Attributes, BucketOptions, ContentCheck, Durability, Found, FoundKind, LoopbackBucket, Stored, SyncReport,
+    Attributes, BucketOptions, ContentCheck, Durability, Found, FoundKind, LoopbackBucket, Metadata, Stored, SyncReport,
 };
 pub use case_sensitivity::expect_case_sensitive;
 pub use change::{Cause, Change, ChangeSink, Content, Evidence, Hashes, Op, Put, Row, RowVisitor, SinkError};

@@ -226,6 +226,27 @@ impl Verified {
         Ok(())
     }
 
+    /// The hashes of the subtrees of BLAKE3 that have `unit_bytes` each, except for the last. That size is a power of two, at least
+    /// 16 KiB, and less than the content's. No content is read. Content of a single piece has none.
+    ///
+    /// # Errors
+    /// [`FsError::Damaged`] if the inner hashes are.
+    pub fn subtree_hashes(&self, unit_bytes: u64) -> FsResult<Vec<[u8; 32]>> {
+        let Content::Tree(inner) = &self.source.content else { return Ok(Vec::new()) };
+        let mut stack =
+            vec![Subtree { group: 0, groups: self.source.size.div_ceil(GROUP_BYTES), before: 0, hash: None }];
+        let mut hashes = Vec::new();
+        while let Some(subtree) = stack.pop() {
+            if subtree.groups <= (unit_bytes / GROUP_BYTES).max(1) {
+                hashes.extend(subtree.hash);
+            } else {
+                let [left, right] = self.source.halves(inner, &subtree, ReadWriteFlags::empty())?;
+                stack.extend([right, left]);
+            }
+        }
+        Ok(hashes)
+    }
+
     /// A reader of the whole content. It fails where the content is damaged.
     pub fn reader(&self) -> impl Read + Send + use<> {
         self.all().into_reader()

@@ -2,11 +2,14 @@
 
 mod catch_up;
 mod change_home;
-mod fetch;
+mod compare;
+mod download;
 mod former_home;
 mod holders;
 mod list;
+mod mirror;
 mod repair;
+mod serve;
 pub(super) mod sink;
 
 use super::buckets::conf::bucket_id;
@@ -16,18 +19,20 @@ use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketKind, BucketName};
 use crate::notary::Notary;
+use crate::peer::Links;
 use crate::registry::BucketConf;
 use holders::holders;
-use sink::{Follower, ToDo, seen_row};
-use std::collections::BTreeSet;
+use mirror::{Pass, Problems};
+use parking_lot::Mutex;
+use sink::{Follower, seen_row};
+use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 use tokio::sync::Notify;
-use wizefs_fs::sealed::open_stored;
-use wizefs_fs::{AnyBucket, BucketPath, ChangeSink, Verified};
-use wizefs_ledger::{Bucket, BucketId, FileOp, History, Nodes, Order, TreePath};
+use wizefs_fs::{BucketPath, ChangeSink, LoopbackBucket};
+use wizefs_ledger::{Bucket, BucketId, History, Logged, Nodes, Order, TreePath};
 
 /// Interval between checks for something to copy.
 const LOOK: Duration = Duration::from_millis(500);
@@ -37,10 +42,6 @@ const REST: Duration = Duration::from_millis(100);
 const AGAIN: Duration = Duration::from_secs(3);
 /// How long a mount waits for a copy that makes no progress.
 const STUCK: Duration = Duration::from_secs(5);
-/// Number of private rows in one write.
-const ROWS: usize = 4096;
-/// Number of paths that are updated before their data is synced.
-const PATHS: usize = 512;
 
 /// What the task that updates copies shares with the node.
 #[derive(Default)]
@@ -53,6 +54,17 @@ pub(super) struct State {
     updated: AtomicU64,
     /// Number of finished rounds through all buckets.
     rounds: AtomicU64,
+    /// Why paths of each copy failed when they were last tried.
+    problems: Mutex<BTreeMap<BucketId, Problems>>,
+    metadata: compare::Comparisons,
+}
+
+/// A path that a copy lacks.
+pub(crate) struct Lack {
+    /// Where, as it is stored.
+    pub(crate) path: TreePath,
+    /// Why the last try failed. `None` while it only waits for its turn.
+    pub(crate) problem: Option<String>,
 }
 
 /// Keep the copies on this node up to date with the chain, until the node stops.
@@ -99,6 +111,10 @@ pub(crate) struct Copies<'a> {
 impl<'a> Copies<'a> {
     pub(crate) fn of(node: &'a Node) -> Copies<'a> {
         Copies { node, state: &node.copies }
+    }
+
+    fn links(&self) -> &'a Arc<Links> {
+        Cluster::of(self.node).links()
     }
 
     /// Start the task that updates the copies, on the caller's runtime.
@@ -160,42 +176,58 @@ impl<'a> Copies<'a> {
     /// Make the files of a bucket what the chain says. Returns whether all of them are.
     pub(super) fn follow_home(&self, name: &BucketName, bucket: &Bucket) -> Result<bool> {
         self.make_copy(name, bucket)?;
-        let open = self.node.open.lock().get(name).map(|open| open.id);
-        if open.map_or_else(|| bucket_id(&self.node.conf(name)?), Ok)? != bucket.id {
-            let text = format!("another bucket of this node is called {name}");
-            return Err(Error::new(Kind::BucketExists, text));
+        let is_leaving = self.was_home(&bucket.id)? || !self.is_copy(&bucket.id)?;
+        if !is_leaving {
+            self.begin_comparison(bucket)?;
         }
-        if self.was_home(&bucket.id)? || !self.is_copy(&bucket.id)? {
-            self.leave_home(name, bucket)?;
-        }
-        let open = self.node.stored_bucket(name)?;
-        self.note_changes(&open.id, &open.fs()?.stored())?;
-        let (mut tried, mut has_copied) = (BTreeSet::new(), false);
-        loop {
-            let paths = sink::all_to_do(&self.node.ledger, &open.id, PATHS, &tried).map_err(errors::ledger)?;
-            if paths.is_empty() && tried.is_empty() && has_copied {
-                self.drop_arriving(name);
+        let size = self.node.ledger.size();
+        let is_done = !is_leaving && self.copied(&bucket.id)? >= Some(size) || {
+            if bucket_id(&self.node.conf(name)?)? != bucket.id {
+                return Err(Error::new(Kind::BucketExists, format!("another bucket of this node is called {name}")));
             }
-            if paths.is_empty() || self.node.is_stopping() {
-                return Ok(paths.is_empty() && tried.is_empty());
+            if is_leaving {
+                self.leave_home(name, bucket)?;
             }
-            let used = open.fs()?;
-            let fs = used.stored();
-            let AnyBucket::Loopback(copy) = &fs else {
-                return Err(Error::new(Kind::Unsupported, format!("the copy of {name} is not a folder")));
-            };
-            let done = self.make_true(copy, bucket, &paths);
-            has_copied = true;
-            self.state.updated.fetch_add(done.len() as u64, Ordering::Relaxed);
-            let through = fs.sync().map_err(errors::fs)?.through;
-            fs.persist().map_err(errors::fs)?;
-            let rows: Vec<_> = done.iter().map(|path| sink::done(&open.id, path)).collect();
-            self.node.ledger.write_local(&rows).map_err(errors::ledger)?;
-            fs.retire(through);
-            let again = paths.iter().filter(|(path, what)| *what == ToDo::Read && done.contains(path));
-            self.node.repaired(name, &again.map(|(path, _)| path.clone()).collect::<Vec<_>>());
-            tried.extend(paths.into_iter().map(|(path, _)| path).filter(|path| !done.contains(path)));
+            Pass::new(self, name, bucket)?.run()?
+        };
+        if is_done {
+            self.state.metadata.complete(&bucket.id);
         }
+        Ok(is_done)
+    }
+
+    /// Keep the problems of a pass, and log those that are new. After a whole pass, they replace the earlier ones.
+    fn note_problems(&self, name: &BucketName, bucket: &BucketId, problems: Problems, is_whole: bool) {
+        let mut all = self.state.problems.lock();
+        let known = all.entry(*bucket).or_default();
+        for (path, error) in problems.iter().filter(|(path, _)| !known.contains_key(*path)) {
+            // A file that has changed again, and a machine that is away, are everyday events.
+            match error.kind {
+                Kind::Busy | Kind::Damaged | Kind::Unreachable | Kind::Stopping => {
+                    tracing::debug!(bucket = %name, %path, %error, "not copied yet");
+                }
+                _ => tracing::warn!(bucket = %name, %path, %error, "not copied"),
+            }
+        }
+        if is_whole { *known = problems } else { known.extend(problems) }
+    }
+
+    /// Get the first `most` paths that the copy of a bucket lacks. A folder stands for all that was not compared in it yet.
+    ///
+    /// # Errors
+    /// The ledger cannot be read.
+    pub(crate) fn lacking(&self, bucket: &BucketId, most: usize) -> Result<Vec<Lack>> {
+        let marked = sink::all_to_do(&self.node.ledger, bucket, most, |_| true).map_err(errors::ledger)?;
+        let problems = self.state.problems.lock();
+        let problem = |path: &TreePath| Some(problems.get(bucket)?.get(path)?.message.clone());
+        Ok(marked.into_iter().map(|(path, _)| Lack { problem: problem(&path), path }).collect())
+    }
+
+    /// Create the missing folders above a path.
+    fn make_way(&self, files: &LoopbackBucket, path: &BucketPath) -> Result<()> {
+        let refuse =
+            |found: &wizefs_fs::Found| Err(Error::new(Kind::FileExists, format!("{} is not a folder", found.path)));
+        mirror::make_folders_above(files, path, &refuse)
     }
 
     /// Keep a copy of another node's bucket from now on, because this node is about to become its home.
@@ -211,9 +243,8 @@ impl<'a> Copies<'a> {
             return Ok(());
         }
         let (size, id) = (self.node.ledger.size(), &bucket.id);
-        self.note_below(id, &TreePath::root())?;
-        // This row makes it a copy, so it is written before anybody can open the bucket.
-        self.node.ledger.write_local(&[(seen_row(id), Some(size.to_be_bytes().to_vec()))]).map_err(errors::ledger)?;
+        // These rows make it a copy, so they are written before anybody can open the bucket.
+        self.node.ledger.write_local(&sink::rows_of_new_copy(id, size)).map_err(errors::ledger)?;
         let backing = self.node.registry.lock().own_backing(name, BucketKind::Loopback);
         self.node.registry.lock().make_state_dir(name)?;
         super::buckets::backing::make(BucketKind::Loopback, &backing)?;
@@ -223,84 +254,21 @@ impl<'a> Copies<'a> {
         Ok(())
     }
 
-    /// Mark the paths of a bucket that changed on the chain since the last call. The first call marks all paths.
-    fn note_changes(&self, bucket: &BucketId, fs: &AnyBucket) -> Result<()> {
-        let seen = self.marked_until(bucket)?;
-        let size = self.node.ledger.size();
-        if seen.is_some_and(|seen| seen >= size) {
-            return Ok(());
-        }
-        let mut paths = BTreeSet::new();
-        match seen {
-            None => self.note_below(bucket, &TreePath::root())?,
-            Some(seen) => {
-                let mut ops = Vec::new();
-                let history = History::Bucket(*bucket);
-                let visited = self.node.ledger.visit_history(&history, Order::OldestFirst, Some(seen), &mut |logged| {
-                    let file = logged.as_ref().and_then(|logged| logged.transaction.as_ref()).and_then(|tx| tx.file());
-                    ops.extend(file.map(|file| file.op.clone()));
-                    ControlFlow::Continue(())
-                });
-                visited.map_err(errors::ledger)?;
-                for op in &ops {
-                    self.move_here(bucket, fs, op)?;
-                    let (path, other) = op.paths();
-                    for path in [Some(path), other].into_iter().flatten() {
-                        // Everything below a folder has moved with it.
-                        let is_moved = !op.moves().is_empty() && self.is_folder(bucket, path)?;
-                        if is_moved {
-                            self.note_below(bucket, path)?;
-                        } else {
-                            paths.insert(path.clone());
-                        }
-                    }
-                }
-            }
-        }
-        let rows = paths.iter().map(|path| sink::to_do(bucket, path.as_bytes(), ToDo::Look));
-        let rows: Vec<_> = rows.chain([(seen_row(bucket), Some(size.to_be_bytes().to_vec()))]).collect();
-        self.node.ledger.write_local(&rows).map_err(errors::ledger)
+    /// Visit the final transactions of a copy's bucket whose paths are not marked yet, oldest first.
+    fn visit_news(&self, bucket: &BucketId, visit: &mut dyn FnMut(Logged) -> ControlFlow<()>) -> Result<()> {
+        let (history, seen) = (History::Bucket(*bucket), self.marked_until(bucket)?);
+        let mut each = |logged: Option<Logged>| match logged {
+            Some(logged) if logged.index.is_some() => visit(logged),
+            Some(_) => ControlFlow::Break(()),
+            None => ControlFlow::Continue(()),
+        };
+        self.node.ledger.visit_history(&history, Order::OldestFirst, seen, &mut each).map_err(errors::ledger)
     }
 
     /// Get the position in the log up to which the changed paths of a copy are marked.
     pub(super) fn marked_until(&self, bucket: &BucketId) -> Result<Option<u64>> {
         let seen = self.node.ledger.local(&seen_row(bucket)).map_err(errors::ledger)?;
         Ok(seen.and_then(|bytes| bytes.try_into().ok()).map(u64::from_be_bytes))
-    }
-
-    /// Mark a directory, and everything that the chain has below it.
-    fn note_below(&self, bucket: &BucketId, top: &TreePath) -> Result<()> {
-        let (mut rows, mut written) = (vec![sink::to_do(bucket, top.as_bytes(), ToDo::Look)], Ok(()));
-        let visited = self.node.ledger.entries(bucket, &mut |path, _| {
-            if path.below(top).is_some() {
-                rows.push(sink::to_do(bucket, path.as_bytes(), ToDo::Look));
-            }
-            if rows.len() >= ROWS {
-                written = self.node.ledger.write_local(&std::mem::take(&mut rows));
-            }
-            if written.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
-        });
-        visited.and(written).and_then(|()| self.node.ledger.write_local(&rows)).map_err(errors::ledger)
-    }
-
-    /// Repeat a move in the copy, so that the file is not fetched again. This is done only if the chain still has the
-    /// file at its new path.
-    fn move_here(&self, bucket: &BucketId, fs: &AnyBucket, op: &FileOp) -> Result<()> {
-        let FileOp::Rename { from, to } = op else { return Ok(()) };
-        let entry = |path: &TreePath| self.node.ledger.entry(bucket, path).map_err(errors::ledger);
-        let (Some(_), None) = (entry(to)?, entry(from)?) else { return Ok(()) };
-        let path =
-            |path: &TreePath| BucketPath::new(path.as_bytes()).map_err(|e| Error::new(Kind::BadPath, e.to_string()));
-        if let Err(error) = fs.rename(&path(from)?, &path(to)?) {
-            // The file is not here yet, or something else is at its new path. Then it is fetched.
-            tracing::debug!(%from, %to, %error, "not moved");
-        }
-        Ok(())
-    }
-
-    fn is_folder(&self, bucket: &BucketId, path: &TreePath) -> Result<bool> {
-        let entry = self.node.ledger.entry(bucket, path).map_err(errors::ledger)?;
-        Ok(entry.is_some_and(|entry| entry.is_directory()))
     }
 
     /// Delete the copies of buckets that were deleted at their homes.
@@ -404,25 +372,16 @@ impl<'a> Copies<'a> {
         if known.is_some_and(|known| known.record.owner == *self.node.wallet.public()) && !self.is_behind(bucket)? {
             return Ok(Some(self.node.ledger.size()));
         }
-        // The position is read first, because paths are marked before it grows.
-        let seen = self.marked_until(bucket)?;
-        let marked = sink::all_to_do(&self.node.ledger, bucket, 1, &BTreeSet::new()).map_err(errors::ledger)?;
-        Ok(seen.filter(|_| marked.is_empty()))
-    }
-
-    /// Count the marked paths of a copy.
-    pub(super) fn to_do_in(&self, bucket: &BucketId) -> Result<u64> {
-        let to_do = sink::all_to_do(&self.node.ledger, bucket, usize::MAX, &BTreeSet::new()).map_err(errors::ledger)?;
-        Ok(to_do.len() as u64)
-    }
-
-    /// Delete what arrived of large files that are no longer needed.
-    pub(super) fn drop_arriving(&self, name: &BucketName) {
-        if let Err(error) = std::fs::remove_dir_all(self.arriving_folder(name))
-            && error.kind() != std::io::ErrorKind::NotFound
-        {
-            tracing::warn!(bucket = %name, %error, "parts of files that are no longer needed stay");
+        if !self.is_copy(bucket)? {
+            return Ok(None);
         }
+        // The position is read first, because paths are marked before it grows.
+        let mut position = self.node.ledger.size();
+        self.visit_news(bucket, &mut |logged| {
+            position = position.min(logged.index.unwrap_or(position));
+            ControlFlow::Break(())
+        })?;
+        Ok(Some(position).filter(|_| self.lacking(bucket, 1).is_ok_and(|lacking| lacking.is_empty())))
     }
 
     /// Delete a copy, after its bucket was deleted at its home.
@@ -434,22 +393,5 @@ impl<'a> Copies<'a> {
         self.node.remove_bucket(name, id, || Ok(()))?;
         tracing::info!(bucket = %name, "deleted, because its home deleted it");
         Ok(())
-    }
-
-    /// Open the content with this size and BLAKE3 at a path, for another node.
-    ///
-    /// # Errors
-    /// [`Kind::BucketUnknown`] and [`Kind::FileMissing`] if it is not here; [`Kind::Damaged`] if the content differs.
-    pub(crate) fn content(&self, id: &BucketId, path: &BucketPath, size: u64, blake3: &[u8; 32]) -> Result<Verified> {
-        let (name, bucket) = self.bucket_by_id(id)?;
-        if bucket.record.kind == wizefs_ledger::BucketKind::Sealed {
-            let backing = self.node.conf(&name)?.originpath;
-            let state = self.node.registry.lock().state_dir(&name);
-            return open_stored(&backing, &state, path, size, blake3).map_err(errors::fs);
-        }
-        self.node.refuse_private(&name)?;
-        let bucket = self.node.bucket(&name)?;
-        let content = bucket.fs()?.open_for_parts(path, size, blake3).map_err(errors::fs)?;
-        Ok(content)
     }
 }

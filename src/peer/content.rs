@@ -11,6 +11,7 @@ use http_body_util::BodyExt;
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 use std::io::{self, Read};
+use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::runtime::Handle;
@@ -22,16 +23,17 @@ use wizefs_ledger::{BucketId, TreePath};
 const PATIENCE: Duration = Duration::from_secs(5);
 /// Maximum silence of a node in the middle of a slice, and before its answer if no other node is left to ask. It may have to
 /// read the whole file first.
-const SILENCE: Duration = Duration::from_secs(30);
+pub(super) const SILENCE: Duration = Duration::from_secs(30);
 /// Maximum number of bytes that are requested at once. The next ones are requested while these are checked.
 pub(crate) const PART_BYTES: u64 = 2 << 20;
 
 /// The content that the chain has for a file.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, Deserialize)]
 pub(crate) struct Wanted {
     /// Size in bytes.
     pub(crate) size: u64,
     /// BLAKE3.
+    #[serde(with = "as_hex")]
     pub(crate) blake3: [u8; 32],
 }
 
@@ -91,7 +93,9 @@ pub(crate) struct Arriving<'a> {
     doubt: Box<Doubt<'a>>,
     runtime: Handle,
     wanted: Wanted,
-    /// Number of bytes that have arrived and were checked.
+    /// The parts of the file that are requested, in order.
+    ranges: Vec<Range<u64>>,
+    /// The position behind the last byte that has arrived and was checked.
     at: u64,
     /// The nodes that may have the file. The first one is being asked.
     holders: VecDeque<Holder>,
@@ -107,12 +111,12 @@ pub(crate) struct Arriving<'a> {
 }
 
 impl<'a> Arriving<'a> {
-    /// Receive the file at `path` of a bucket from position `from` on, which is a multiple of 16 KiB.
+    /// Receive the file at `path` of a bucket in these `ranges`, each of which begins at a multiple of 16 KiB.
     pub(crate) fn new(
         links: &'a Arc<Links>,
         runtime: Handle,
         (bucket, path): (&BucketId, &TreePath),
-        (wanted, from): (Wanted, u64),
+        (wanted, ranges): (Wanted, Vec<Range<u64>>),
         holders: Vec<Holder>,
     ) -> Arriving<'a> {
         let (uri, on) = (format!("/peer/content/{bucket}/{}", segments(path.as_bytes())), runtime.clone());
@@ -121,19 +125,19 @@ impl<'a> Arriving<'a> {
             let uri = format!("{uri}?size={size}&blake3={}&first={first}&last={last}", crate::api::hex(&blake3));
             on.spawn(receive(Arc::clone(links), (node, patience), uri))
         };
-        Arriving::by((Box::new(ask), Box::new(|node| links.doubt(node))), runtime, (wanted, from), holders)
+        Arriving::by((Box::new(ask), Box::new(|node| links.doubt(node))), runtime, (wanted, ranges), holders)
     }
 
     fn by(
         (ask, doubt): (Box<Ask<'a>>, Box<Doubt<'a>>),
         runtime: Handle,
-        (wanted, from): (Wanted, u64),
+        (wanted, ranges): (Wanted, Vec<Range<u64>>),
         holders: Vec<Holder>,
     ) -> Arriving<'a> {
         let why = Error::new(Kind::Unreachable, "no node that has the file is reachable").without_hint();
         let (holders, piece) = (holders.into(), io::Cursor::default());
         let (silent, has_time, coming) = (Vec::new(), false, None);
-        Arriving { ask, doubt, runtime, wanted, at: from, holders, silent, has_time, coming, piece, why }
+        Arriving { ask, doubt, runtime, wanted, ranges, at: 0, holders, silent, has_time, coming, piece, why }
     }
 
     /// Get the reason why reading failed.
@@ -141,17 +145,20 @@ impl<'a> Arriving<'a> {
         self.why.clone()
     }
 
-    fn part_at(&self, first: u64) -> Part {
+    /// The first part to request at or behind a position.
+    fn part_from(&self, at: u64) -> Option<Part> {
         let Wanted { size, blake3 } = self.wanted;
-        Part { size, blake3, first, last: (first + PART_BYTES).min(size) - 1 }
+        let range = self.ranges.get(self.ranges.partition_point(|range| range.end <= at))?;
+        let first = range.start.max(at);
+        Some(Part { size, blake3, first, last: (first + PART_BYTES).min(range.end) - 1 })
     }
 
-    /// Get the next checked bytes. `None` at the end.
+    /// Get the next checked bytes, with their position. `None` at the end.
     ///
     /// # Errors
     /// No node has the rest. [`Arriving::why`] says more.
-    pub(crate) fn next_piece(&mut self) -> io::Result<Option<Vec<u8>>> {
-        while self.at < self.wanted.size {
+    pub(crate) fn next_piece(&mut self) -> io::Result<Option<(u64, Vec<u8>)>> {
+        while let Some(part) = self.part_from(self.at) {
             let Some(holder) = self.holders.front().cloned() else {
                 if let Some(silent) = self.silent.pop() {
                     self.has_time = true;
@@ -161,9 +168,8 @@ impl<'a> Arriving<'a> {
                 return Err(io::Error::new(io::ErrorKind::NotConnected, self.why.message.clone()));
             };
             let patience = if self.has_time { SILENCE } else { PATIENCE };
-            let part = self.part_at(self.at);
             let answer = match self.coming.take() {
-                Some((at, answer)) if at == self.at => answer,
+                Some((at, answer)) if at == part.first => answer,
                 _ => (self.ask)(holder.number, part, patience),
             };
             let received = self.runtime.block_on(answer);
@@ -171,17 +177,16 @@ impl<'a> Arriving<'a> {
                 let error = Error::new(Kind::Internal, e.to_string());
                 (Vec::new(), Some(Problem::Failed(error)))
             });
-            let next = part.last + 1;
-            if problem.is_none() && next < self.wanted.size {
-                self.coming = Some((next, (self.ask)(holder.number, self.part_at(next), patience)));
+            if let Some(next) = self.part_from(part.last + 1).filter(|_| problem.is_none()) {
+                self.coming = Some((next.first, (self.ask)(holder.number, next, patience)));
             }
             let (bytes, end) = decode_beginning(&slice, &part.blake3, part.size, part.first, part.last);
-            self.at += bytes.len() as u64;
+            self.at = part.first + bytes.len() as u64;
             if end != End::Whole {
                 self.leave(&holder, end, problem);
             }
             if !bytes.is_empty() {
-                return Ok(Some(bytes));
+                return Ok(Some((part.first, bytes)));
             }
         }
         Ok(None)
@@ -237,7 +242,7 @@ impl Read for Arriving<'_> {
                 return Ok(count);
             }
             match self.next_piece()? {
-                Some(piece) => self.piece = io::Cursor::new(piece),
+                Some((_, piece)) => self.piece = io::Cursor::new(piece),
                 None => return Ok(0),
             }
         }
@@ -345,8 +350,12 @@ mod tests {
         let wanted = Wanted { size: SIZE as u64, blake3: *blake3::hash(&bytes).as_bytes() };
         let doubted = Mutex::new(Vec::new());
         let doubt = |number| doubted.lock().push(number);
-        let mut arriving =
-            Arriving::by((Box::new(ask), Box::new(doubt)), runtime.handle().clone(), (wanted, from), holders);
+        let mut arriving = Arriving::by(
+            (Box::new(ask), Box::new(doubt)),
+            runtime.handle().clone(),
+            (wanted, std::iter::once(from..wanted.size).collect()),
+            holders,
+        );
         let mut content = Vec::new();
         let read = arriving.read_to_end(&mut content).map(|_| content);
         let why = arriving.why();

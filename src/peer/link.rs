@@ -207,7 +207,7 @@ impl Links {
     }
 
     /// Note that a node was silent, or sent wrong bytes, when it was asked for a file.
-    pub(super) fn doubt(&self, number: u64) {
+    pub(crate) fn doubt(&self, number: u64) {
         *self.link(number).doubted.lock() = Some(Instant::now());
     }
 

@@ -5,7 +5,8 @@ use crate::http::{blocking, rest_of, segment};
 use crate::node::cluster::Cluster;
 use crate::node::copies::Copies;
 use crate::node::{Node, errors};
-use crate::peer::{Admitted, Asking, PART_BYTES, PROTOCOL, Part, Version};
+use crate::peer::copying::{Outline, decode, encode};
+use crate::peer::{Admitted, Asking, PART_BYTES, PROTOCOL, Part, Version, Wanted};
 use crate::rest::home_router;
 use axum::body::{Body, Bytes};
 use axum::extract::{DefaultBodyLimit, Path, Query, Request, State};
@@ -22,7 +23,7 @@ use tokio::sync::mpsc;
 use tower::ServiceExt;
 use wizefs_cluster::{Message, PeerError, blocks_after, unpack_lane};
 use wizefs_fs::BucketPath;
-use wizefs_ledger::Hash;
+use wizefs_ledger::{Hash, TreePath};
 
 /// Maximum size of a request from another node, in bytes. The largest ones contain a block.
 const MOST: usize = 32 << 20;
@@ -72,6 +73,9 @@ pub(super) fn router(node: Arc<Node>) -> Router {
         .route("/peer/block/{hash}", get(block))
         .route("/peer/blocks", get(blocks))
         .route("/peer/content/{bucket}/{*path}", get(content))
+        .route("/peer/outline/{bucket}/{*path}", get(outline))
+        .route("/peer/metadata/{bucket}", post(metadata))
+        .route("/peer/compare/{bucket}/{number}", post(compare))
         .route("/peer/mine", post(mine))
         .route("/peer/copied/{bucket}", get(copied).post(copy))
         .route("/peer/copies", get(copies))
@@ -276,16 +280,64 @@ async fn content(
         return error.into_response();
     }
     let made = blocking(move || {
-        let malformed = || Error::new(Kind::Usage, "not a part of a file in a bucket");
-        let bucket = String::from_utf8_lossy(&segment(&uri, 2)).parse::<Hash>().map_err(|_| malformed())?;
-        let path = BucketPath::new(rest_of(&uri, 3)).map_err(|_| malformed())?;
+        let (bucket, path) = file_in(&uri)?;
         let Part { size, blake3, first, last } = part;
         if first > last || last >= size || last - first >= PART_BYTES {
-            return Err(malformed());
+            return Err(Error::new(Kind::Usage, "not a part of this file"));
         }
         Copies::of(&node).content(&bucket, &path, size, &blake3)?.slice(first, last).map_err(errors::fs)
     });
     made.await.into_response()
+}
+
+/// The bucket and the path that follow the name of a route.
+fn file_in(uri: &Uri) -> Result<(Hash, BucketPath)> {
+    let path = BucketPath::new(rest_of(uri, 3)).map_err(|_| Error::new(Kind::Usage, "not a path in a bucket"))?;
+    Ok((hash_in(&String::from_utf8_lossy(&segment(uri, 2)))?, path))
+}
+
+/// Whether the hashes of an outline are wanted.
+#[derive(Deserialize)]
+struct Hashes {
+    hashes: bool,
+}
+
+/// Describe a file, so that another node can leave out its holes and the parts that it has.
+async fn outline(
+    State(node): Shared,
+    Extension(caller): Extension<Caller>,
+    uri: Uri,
+    Query(Wanted { size, blake3 }): Query<Wanted>,
+    Query(Hashes { hashes }): Query<Hashes>,
+) -> Response {
+    let made = blocking(move || {
+        caller.number(&node)?;
+        let (bucket, path) = file_in(&uri)?;
+        let content = Copies::of(&node).content(&bucket, &path, size, &blake3)?;
+        encode(&Outline::of(&content, hashes).map_err(errors::fs)?)
+    });
+    made.await.into_response()
+}
+
+async fn metadata(
+    State(node): Shared,
+    Extension(caller): Extension<Caller>,
+    Path(bucket): Path<String>,
+    paths: Bytes,
+) -> Response {
+    let found = blocking(move || {
+        caller.number(&node)?;
+        encode(&Copies::of(&node).metadata(&hash_in(&bucket)?, &decode::<Vec<TreePath>>(&paths)?)?)
+    });
+    found.await.into_response()
+}
+
+async fn compare(
+    State(node): Shared,
+    Extension(caller): Extension<Caller>,
+    Path((bucket, number)): Path<(String, u64)>,
+) -> Response {
+    caller.number(&node).and_then(|_| encode(&Copies::of(&node).compare(&hash_in(&bucket)?, number))).into_response()
 }
 
 /// Serve a client of another node, because this node is the home of the bucket.

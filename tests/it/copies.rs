@@ -2,7 +2,6 @@
 
 use crate::cluster::{expect_one_history, expect_votes, machines, name_of, nodes, put};
 use crate::root::TestRoot;
-use sha2::{Digest, Sha256};
 use std::fs;
 use std::os::unix::fs::{PermissionsExt, symlink};
 
@@ -115,8 +114,7 @@ fn a_file_that_arrived_in_part_is_continued() {
         fs::write(roots[0].outside().join(name), &large).unwrap();
         roots[0].run_long(&format!("put {name} docs")).expect(0);
         // This is what a killed node leaves.
-        let id = Sha256::digest([blake3::hash(&large).as_bytes(), name.as_bytes()].concat());
-        let id: String = id.iter().map(|byte| format!("{byte:02x}")).collect();
+        let id = blake3::hash(name.as_bytes()).to_string();
         let mut part = large[..30_000_000].to_vec();
         part[5] ^= u8::from(name == "bad");
         let folder = roots[1].path("buckets/docs/arriving");

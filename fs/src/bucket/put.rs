@@ -173,7 +173,7 @@ impl LoopbackBucket {
         Ok(rustix::fs::fchmod(file, Mode::from_raw_mode(mode))?)
     }
 
-    fn unstage(&self, dir: &Inode, name: &OsStr, id: u64) {
+    pub(super) fn unstage(&self, dir: &Inode, name: &OsStr, id: u64) {
         let removed = dir.fd().and_then(|fd| granted(&fd, || Ok(rustix::fs::unlinkat(&*fd, name, AtFlags::empty())?)));
         match removed {
             Ok(()) => self.recorder.intents.end_now(&[id]),

@@ -1,4 +1,6 @@
 //! Attributes. New permission bits are recorded. New owners and times are not; the next put includes them.
+//!
+//! If other machines have copies, a new owner or access control list is recorded like new permission bits, so that they learn of it.
 
 use super::LoopbackFs;
 use crate::change::{Cause, Op};
@@ -34,7 +36,7 @@ impl LoopbackFs {
         let others = set.mode.is_some() || set.uid.is_some() || set.gid.is_some();
         let others = others || (set.drop_set_id && set.size.is_none());
         if others || set.atime.is_some() || set.mtime.is_some() {
-            self.change_attributes(&inode, who, || apply(&inode, &set, who))?;
+            self.change_attributes(&inode, who, false, || apply(&inode, &set, who))?;
         }
         if set.mtime.is_some()
             && let Some(dirty) = &mut inode.writing.lock().dirty
@@ -73,7 +75,13 @@ impl LoopbackFs {
 
     /// Call `act`, which changes the change time of `inode` and perhaps its permission bits. If the file was unchanged since its
     /// last report, the table gets the new values, and new permission bits are reported with a put that repeats the content.
-    fn change_attributes(&self, inode: &Arc<Inode>, who: Caller, act: impl FnOnce() -> FsResult<()>) -> FsResult<()> {
+    pub(crate) fn change_attributes(
+        &self,
+        inode: &Arc<Inode>,
+        who: Caller,
+        is_of_access_list: bool,
+        act: impl FnOnce() -> FsResult<()>,
+    ) -> FsResult<()> {
         if !inode.kind.is_recorded() {
             return act();
         }
@@ -115,7 +123,9 @@ impl LoopbackFs {
         };
         (row.ctime_ns, row.mode) = (after.ctime_ns, after.mode);
         let inode_row = table::set(table::inode_key(inode.id), &row)?;
-        let ops = if after.mode == before.mode { Vec::new() } else { self.mode_ops(inode, &row, &after)? };
+        let is_of_access = is_of_access_list || (after.uid, after.gid) != (before.uid, before.gid);
+        let is_reported = after.mode != before.mode || (is_of_access && self.recorder.stream.sink().has_copies());
+        let ops = if is_reported { self.mode_ops(inode, &row, &after)? } else { Vec::new() };
         if ops.is_empty() {
             self.recorder.note(vec![inode_row], vec![id]);
         } else {
@@ -140,7 +150,7 @@ impl LoopbackFs {
         let inode = self.inode(ino)?;
         inode.capabilities.may_be_set();
         let set = |path: &Path| rustix::fs::setxattr(path, name, value, flags);
-        self.change_attributes(&inode, NODE, || Ok(through_procfs(inode.fd()?, set)?))?;
+        self.change_attributes(&inode, NODE, is_access_list(name), || Ok(through_procfs(inode.fd()?, set)?))?;
         self.list_changed(&inode, name);
         Ok(())
     }
@@ -155,10 +165,15 @@ impl LoopbackFs {
     pub(super) fn remove_xattr(&self, ino: Ino, name: &OsStr) -> FsResult<()> {
         let inode = self.inode(ino)?;
         let remove = |path: &Path| rustix::fs::removexattr(path, name);
-        self.change_attributes(&inode, NODE, || Ok(through_procfs(inode.fd()?, remove)?))?;
+        self.change_attributes(&inode, NODE, is_access_list(name), || Ok(through_procfs(inode.fd()?, remove)?))?;
         self.list_changed(&inode, name);
         Ok(())
     }
+}
+
+/// Whether an extended attribute is the access control list of a file, or the one that a folder gives to new files.
+fn is_access_list(name: &OsStr) -> bool {
+    name == ACCESS_LIST || name == "system.posix_acl_default"
 }
 
 /// Set everything except the size. The owner comes before the mode, because a new owner clears the set-id bits.

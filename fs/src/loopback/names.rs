@@ -106,7 +106,7 @@ impl LoopbackFs {
         let (id, ()) = self.with_intent(intent, who, || {
             let follow = AtFlags::SYMLINK_FOLLOW;
             let link = |from: &Path| rustix::fs::linkat(rustix::fs::CWD, from, &*place.fd, name, follow);
-            Ok(through_procfs(inode.fd()?, link)?)
+            changing(&place.fd, || Ok(through_procfs(inode.fd()?, link)?))
         })?;
         inode.add_name(&place.dir, name);
         let after = inode.stat()?;

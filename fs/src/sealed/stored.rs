@@ -1,8 +1,10 @@
 //! Stored files of an encrypted bucket for other machines, which compare them with the ledger and cannot read them. This needs no key,
 //! so a locked bucket has them too.
 
+use crate::bucket::Metadata;
 use crate::content::Outboards;
 use crate::error::{FsError, FsResult};
+use crate::owner_access::granted;
 use crate::path::BucketPath;
 use crate::recover::Session;
 use crate::stat::{Id, Stat};
@@ -23,17 +25,30 @@ pub fn open_stored(
     size: u64,
     expected: &[u8; 32],
 ) -> FsResult<Verified> {
-    let mut names = path.components().peekable();
-    let mut at: OwnedFd = openat(CWD, backing, OFlags::PATH | OFlags::DIRECTORY | OFlags::CLOEXEC, Mode::empty())?;
-    while let Some(name) = names.next() {
-        let kind = if names.peek().is_some() { OFlags::PATH | OFlags::DIRECTORY } else { OFlags::NONBLOCK };
-        let opened = openat(&at, name, kind | OFlags::NOFOLLOW | OFlags::CLOEXEC, Mode::empty());
-        at = opened.map_err(|errno| FsError::os(path.to_string(), errno))?;
-    }
-    Verified::open(at.into(), size, *expected, |file| {
+    Verified::open(open_below(backing, path, OFlags::NONBLOCK)?.into(), size, *expected, |file| {
         let stat = Stat::of_fd(file)?;
         Outboards::new(state.join("outboards"))?.inner_hashes(Id::of(stat.ino, stat.btime_ns).0, file, size, expected)
     })
+}
+
+/// Get the metadata of what is stored at `path` in `backing`.
+///
+/// # Errors
+/// As [`crate::LoopbackBucket::metadata`].
+pub fn stored_metadata(backing: &Path, path: &BucketPath) -> FsResult<Metadata> {
+    Metadata::of(open_below(backing, path, OFlags::PATH)?, |stat| Id::of(stat.ino, stat.btime_ns))
+}
+
+/// Open `path` in `backing` with `flags`, without following a symbolic link.
+fn open_below(backing: &Path, path: &BucketPath, flags: OFlags) -> FsResult<OwnedFd> {
+    let mut names = path.components().peekable();
+    let mut at: OwnedFd = openat(CWD, backing, OFlags::PATH | OFlags::DIRECTORY | OFlags::CLOEXEC, Mode::empty())?;
+    while let Some(name) = names.next() {
+        let kind = if names.peek().is_some() { OFlags::PATH | OFlags::DIRECTORY } else { flags };
+        let open = || Ok(openat(&at, name, kind | OFlags::NOFOLLOW | OFlags::CLOEXEC, Mode::empty())?);
+        at = granted(&at, open).map_err(|error| FsError::os(path.to_string(), error.errno()))?;
+    }
+    Ok(at)
 }
 
 /// Whether everything in a bucket was recorded before it was closed. If the node was killed, the next one records the rest when the

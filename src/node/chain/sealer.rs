@@ -309,4 +309,8 @@ impl ChangeSink for WakingSink {
     fn has_link(&self, path: &wizefs_fs::BucketPath, target: &[u8]) -> Result<bool, SinkError> {
         self.notary.has_link(path, target)
     }
+
+    fn has_copies(&self) -> bool {
+        self.ledger.nodes().is_some()
+    }
 }

@@ -3,14 +3,13 @@
 //! Such a bucket is treated as a copy until it has all files that the other nodes can send. Only then can it be changed.
 
 use super::holders::holders;
-use super::{Copies, sink};
+use super::{Copies, mirror, sink};
 use crate::api;
 use crate::error::Result;
 use crate::name::BucketName;
 use crate::node::cluster::{Cluster, PATIENCE, SHORT_PATIENCE};
 use crate::node::errors;
 use crate::notary::bucket_key;
-use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 use tokio::time::timeout;
 use wizefs_ledger::{Bucket, BucketId, History, Order};
@@ -116,9 +115,11 @@ impl Copies<'_> {
 
     /// Delete the rows that only copies have. The numbers of changes continue from the last one on the chain.
     fn end_copy(&self, name: &BucketName, bucket: &BucketId) -> Result<()> {
-        self.drop_arriving(name);
+        let folder = self.node.registry.lock().state_dir(name);
+        mirror::clean_up(&self.node.ledger, bucket, &folder)?;
+        self.state.problems.lock().remove(bucket);
         let last = self.last_change_in(bucket)?.map_or(0, |last| last.number);
-        let to_do = sink::all_to_do(&self.node.ledger, bucket, usize::MAX, &BTreeSet::new()).map_err(errors::ledger)?;
+        let to_do = sink::all_to_do(&self.node.ledger, bucket, usize::MAX, |_| true).map_err(errors::ledger)?;
         let mut rows = vec![(bucket_key(bucket, b'#', &[]), Some(last.to_be_bytes().to_vec()))];
         rows.extend(to_do.iter().map(|(path, _)| sink::done(bucket, path)));
         rows.extend(sink::rows_of_copy(bucket));

@@ -43,13 +43,16 @@ impl Copies<'_> {
                 )));
             }
             Some(_) => {}
-            None if !force => self.expect_copied(name, new.number, node)?,
+            None if !force => {
+                self.expect_copied(name, new.number, node)?;
+                self.expect_metadata_kept(&bucket, new)?;
+            }
             None => {}
         }
         let mut missing = 0;
         if new.wallet == *self.node.wallet.public() {
             self.expect_copy(name)?;
-            missing = self.to_do_in(&bucket.id)?;
+            missing = self.lacking(&bucket.id, usize::MAX)?.len() as u64;
         }
         let is_own = bucket.record.owner == *self.node.wallet.public();
         let _one_at_a_time = self.node.lifecycle.lock();

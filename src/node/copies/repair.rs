@@ -1,11 +1,12 @@
 //! Repairs damaged files with the recorded content, which other nodes of the chain have.
 
 use super::Copies;
-use super::fetch::{FOLDER_MODE, attributes, unless_full};
+use super::download::{Download, attributes, unless_full};
+use super::mirror::FOLDER_MODE;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, pasted};
 use crate::node::buckets::conf::bucket_id;
-use crate::node::copies::sink::{self, ToDo};
+use crate::node::copies::sink::{self, Marks, ToDo};
 use crate::node::files::conditions::Conditional;
 use crate::node::{OpenBucket, Replaced, errors};
 use crate::peer::Wanted;
@@ -45,7 +46,9 @@ impl Copies<'_> {
             return Ok(false);
         }
         let path = tree_path(path)?;
-        if sink::is_marked(&self.node.ledger, id, &path, ToDo::Look).map_err(errors::ledger)? {
+        let marks = Marks::of(&self.node.ledger, id);
+        if matches!(marks.get(&path)?, Some(ToDo::Look | ToDo::Deep)) || marks.above(&path)?.contains(&Some(ToDo::Deep))
+        {
             return Ok(true);
         }
         let last = self.node.ledger.last_change(id, &path).map_err(errors::ledger)?;
@@ -114,7 +117,8 @@ impl Copies<'_> {
         };
         match (&leaf.content, &fs) {
             (Content::File { size, hashes: Some(hashes) }, _) => {
-                let mut arriving = self.arriving(&known, &at, Wanted { size: *size, blake3: hashes.blake3 }, 0)?;
+                let wanted = Wanted { size: *size, blake3: hashes.blake3 };
+                let mut arriving = Download { copies: self, bucket: &known, path: &at, wanted }.whole()?;
                 // This comes when all has arrived, so that it includes what a program has written in the meantime.
                 let mut save = || replaced.save(&fs, &stored);
                 let mut content = Conditional { content: &mut arriving, wanted: &mut save, refused: None };

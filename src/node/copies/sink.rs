@@ -2,9 +2,10 @@
 //! keeps the rows of the bucket's table, and marks paths that may differ from the chain, so that they are fetched
 //! again.
 
+use crate::error;
+use crate::node::errors;
 use crate::notary::{bucket_key, trouble};
 use std::cell::Cell;
-use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 use wizefs_fs::{BucketPath, Cause, Change, ChangeSink, Row, RowVisitor, SinkError};
@@ -22,6 +23,20 @@ const SEEN: u8 = b's';
 /// Row of a bucket whose home was set back to an old copy of its root. Until its files are up to date, it is treated as a copy.
 const BEHIND: u8 = b'b';
 
+/// Row of a copy that has got the metadata of all its paths from other nodes, or will when its marked paths are done.
+const METADATA: u8 = b'm';
+
+/// Get the key of the row [`METADATA`].
+pub(super) fn metadata_row(bucket: &BucketId) -> Vec<u8> {
+    bucket_key(bucket, METADATA, &[])
+}
+
+/// Make the rows of a bucket that becomes a copy at this position in the log. Everything in it is marked.
+pub(super) fn rows_of_new_copy(bucket: &BucketId, position: u64) -> [wizefs_ledger::Row; 3] {
+    let seen = (seen_row(bucket), Some(position.to_be_bytes().to_vec()));
+    [to_do(bucket, &[], ToDo::Deep), (metadata_row(bucket), Some(Vec::new())), seen]
+}
+
 /// Get the key of the row [`BEHIND`].
 pub(crate) fn behind_row(bucket: &BucketId) -> Vec<u8> {
     bucket_key(bucket, BEHIND, &[])
@@ -33,8 +48,8 @@ pub(crate) fn seen_row(bucket: &BucketId) -> Vec<u8> {
 }
 
 /// Make the rows that delete what only copies have.
-pub(crate) fn rows_of_copy(bucket: &BucketId) -> [wizefs_ledger::Row; 3] {
-    [(seen_row(bucket), None), (behind_row(bucket), None), (bucket_key(bucket, LAST, &[]), None)]
+pub(crate) fn rows_of_copy(bucket: &BucketId) -> [wizefs_ledger::Row; 4] {
+    [SEEN, BEHIND, LAST, METADATA].map(|tag| (bucket_key(bucket, tag, &[]), None))
 }
 
 thread_local! {
@@ -56,13 +71,76 @@ pub(crate) fn following<T>(work: impl FnOnce() -> T) -> T {
     wizefs_fs::ignoring_write_protection(work)
 }
 
-/// How to compare a marked path with the chain.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+/// How to compare a marked path with the chain. Each way includes those before it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum ToDo {
     /// Compare the chain with what the copy's table has for the path.
-    Look = 0,
+    Look,
+    /// If it is a folder, also compare everything below it.
+    Deep,
     /// Read the file again, because the table may be wrong.
-    Read = 1,
+    Read,
+}
+
+impl ToDo {
+    fn to_byte(self) -> u8 {
+        match self {
+            ToDo::Look => 0,
+            ToDo::Read => 1,
+            ToDo::Deep => 2,
+        }
+    }
+
+    fn of(row: &[u8]) -> ToDo {
+        [ToDo::Look, ToDo::Deep].into_iter().find(|what| row == [what.to_byte()]).unwrap_or(ToDo::Read)
+    }
+}
+
+/// The marked paths of a copy.
+pub(super) struct Marks<'a> {
+    ledger: &'a Ledger,
+    bucket: &'a BucketId,
+}
+
+impl<'a> Marks<'a> {
+    pub(super) fn of(ledger: &'a Ledger, bucket: &'a BucketId) -> Marks<'a> {
+        Marks { ledger, bucket }
+    }
+
+    pub(super) fn get(&self, path: &TreePath) -> error::Result<Option<ToDo>> {
+        let row = self.ledger.local(&bucket_key(self.bucket, TO_DO, path.as_bytes())).map_err(errors::ledger)?;
+        Ok(row.map(|row| ToDo::of(&row)))
+    }
+
+    /// Mark a path, unless it has a stronger mark.
+    pub(super) fn add(&self, path: &TreePath, what: ToDo) -> error::Result<()> {
+        if self.get(path)? >= Some(what) {
+            return Ok(());
+        }
+        self.ledger.write_local(&[to_do(self.bucket, path.as_bytes(), what)]).map_err(errors::ledger)
+    }
+
+    /// The marks of the folders above a path, from its own folder up to the root.
+    pub(super) fn above(&self, path: &TreePath) -> error::Result<Vec<Option<ToDo>>> {
+        let folder_of = |path: &TreePath| path.split().map(|(folder, _)| folder);
+        std::iter::successors(folder_of(path), folder_of).map(|folder| self.get(&folder)).collect()
+    }
+
+    /// Mark `to`, because the copy has moved `from` there, and take the marks below `from` along.
+    pub(super) fn follow_move(&self, from: &TreePath, to: &TreePath) -> error::Result<()> {
+        let key =
+            |path: &TreePath, rest: &[u8]| bucket_key(self.bucket, TO_DO, &[path.as_bytes(), b"/", rest].concat());
+        let (prefix, mut rows) = (key(from, b""), Vec::new());
+        let scanned = self.ledger.local_scan(&prefix, &mut |old, row| {
+            rows.extend([(old.to_vec(), None), (key(to, &old[prefix.len()..]), Some(row.to_vec()))]);
+            ControlFlow::Continue(())
+        });
+        scanned.and_then(|()| self.ledger.write_local(&rows)).map_err(errors::ledger)?;
+        // A deep mark of the root covers both places.
+        let is_unsure = self.above(from)?.into_iter().rev().skip(1).any(|mark| mark > Some(ToDo::Look));
+        let least = if is_unsure { ToDo::Deep } else { ToDo::Look };
+        self.add(to, self.get(from)?.map_or(least, |own| own.max(least)))
+    }
 }
 
 /// Receives the changes in one copy.
@@ -86,12 +164,7 @@ impl Follower {
 
 /// Make the row that marks a path.
 pub(crate) fn to_do(bucket: &BucketId, path: &[u8], what: ToDo) -> wizefs_ledger::Row {
-    (bucket_key(bucket, TO_DO, path), Some(vec![what as u8]))
-}
-
-/// Whether a path is marked in this way.
-pub(crate) fn is_marked(ledger: &Ledger, bucket: &BucketId, path: &TreePath, what: ToDo) -> Result<bool, LedgerError> {
-    Ok(ledger.local(&bucket_key(bucket, TO_DO, path.as_bytes()))? == Some(vec![what as u8]))
+    (bucket_key(bucket, TO_DO, path), Some(vec![what.to_byte()]))
 }
 
 /// Make the row that removes the mark from a path.
@@ -99,19 +172,18 @@ pub(crate) fn done(bucket: &BucketId, path: &TreePath) -> wizefs_ledger::Row {
     (bucket_key(bucket, TO_DO, path.as_bytes()), None)
 }
 
-/// Get at most `most` marked paths of a copy, without those in `tried`.
+/// Get the first `most` marked paths of a copy that are wanted, in order.
 pub(crate) fn all_to_do(
     ledger: &Ledger,
     bucket: &BucketId,
     most: usize,
-    tried: &BTreeSet<TreePath>,
+    is_wanted: impl Fn(&TreePath) -> bool,
 ) -> Result<Vec<(TreePath, ToDo)>, LedgerError> {
     let prefix = bucket_key(bucket, TO_DO, &[]);
     let mut found = Vec::new();
     ledger.local_scan(&prefix, &mut |key, value| {
-        let path = TreePath::new(&key[prefix.len()..]).ok().filter(|path| !tried.contains(path));
-        let what = if value == [ToDo::Look as u8] { ToDo::Look } else { ToDo::Read };
-        found.extend(path.map(|path| (path, what)));
+        let path = TreePath::new(&key[prefix.len()..]).ok().filter(&is_wanted);
+        found.extend(path.map(|path| (path, ToDo::of(value))));
         if found.len() < most { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
     })?;
     Ok(found)
@@ -162,7 +234,7 @@ impl ChangeSink for Follower {
 
     /// Visit the marked paths. A path stays marked until its data is on disk.
     fn unsealed(&self, visit: &mut dyn FnMut(&BucketPath)) -> Result<(), SinkError> {
-        let paths = all_to_do(&self.ledger, &self.bucket, usize::MAX, &BTreeSet::new()).map_err(trouble)?;
+        let paths = all_to_do(&self.ledger, &self.bucket, usize::MAX, |_| true).map_err(trouble)?;
         for path in paths.iter().filter_map(|(path, _)| BucketPath::new(path.as_bytes()).ok()) {
             visit(&path);
         }

@@ -1,0 +1,178 @@
+//! Brings a copy to the recorded tree, and never gives up a content that the tree still names.
+//!
+//! One pass has three steps. `replay` marks the paths of new transactions, and repeats their moves. `batch` makes each marked path
+//! what the chain says, with contents that are here before those of other nodes. What either step removes or replaces goes to the
+//! spare folder, which is emptied last.
+
+mod batch;
+mod files;
+mod index;
+mod metadata;
+mod replay;
+mod tree;
+
+pub(super) use tree::{FOLDER_MODE, make_folders_above};
+
+use super::Copies;
+use super::sink::{self, ToDo};
+use crate::error::{Error, Kind, Result};
+use crate::name::BucketName;
+use crate::node::{Replaced, errors};
+use index::Index;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+use wizefs_fs::{AnyBucket, BucketPath, LoopbackBucket};
+use wizefs_ledger::{Bucket, BucketId, Entry, Ledger, TreePath};
+
+/// Number of paths that are updated before their data is synced.
+const PATHS: usize = 512;
+/// The folder for contents that have left the tree, each under its BLAKE3.
+const SPARE: &str = "spare";
+/// The folder for large files that have not arrived completely.
+const ARRIVING: &str = "arriving";
+
+/// Why paths could not be brought up to date.
+pub(super) type Problems = BTreeMap<TreePath, Error>;
+
+/// A copy, open for changes.
+struct Mirror<'a> {
+    copies: &'a Copies<'a>,
+    ledger: &'a Ledger,
+    bucket: &'a Bucket,
+    fs: &'a AnyBucket,
+    copy: &'a LoopbackBucket,
+    index: Index<'a>,
+    /// The bucket's own folder.
+    folder: &'a Path,
+    /// For an adopted folder, in which people may have left files of their own.
+    replaced: Option<&'a Replaced>,
+}
+
+/// One pass over a copy.
+pub(super) struct Pass<'a> {
+    copies: &'a Copies<'a>,
+    name: &'a BucketName,
+    bucket: &'a Bucket,
+    folder: PathBuf,
+    replaced: Option<Replaced>,
+}
+
+impl<'a> Pass<'a> {
+    pub(super) fn new(copies: &'a Copies<'a>, name: &'a BucketName, bucket: &'a Bucket) -> Result<Pass<'a>> {
+        let folder = copies.node.registry.lock().state_dir(name);
+        let replaced = copies.node.conf(name)?.adopted.then(|| Replaced::new(copies.node, name)).transpose()?;
+        Ok(Pass { copies, name, bucket, folder, replaced })
+    }
+
+    /// Try each marked path once. Returns whether none is left. The pass ends early at a new move, which the next one repeats.
+    pub(super) fn run(&self) -> Result<bool> {
+        let (node, id) = (self.copies.node, &self.bucket.id);
+        self.with(|mirror| mirror.replay())?;
+        let mut problems = Problems::new();
+        let is_through = loop {
+            let paths = sink::all_to_do(&node.ledger, id, PATHS, |path| !problems.contains_key(path));
+            let paths = paths.map_err(errors::ledger)?;
+            if paths.is_empty() || node.is_stopping() {
+                break paths.is_empty();
+            }
+            let Some(failed) = self.with(|mirror| mirror.update(&paths))? else { break false };
+            let repaired = paths.into_iter().filter(|(path, what)| *what == ToDo::Read && !failed.contains_key(path));
+            node.repaired(self.name, &repaired.map(|(path, _)| path).collect::<Vec<_>>());
+            problems.extend(failed);
+        };
+        if is_through || problems.values().any(|problem| problem.kind == Kind::NoSpace) {
+            self.with(|mirror| mirror.empty_spare())?;
+        }
+        if is_through {
+            let parts = problems.keys().map(part_name).collect();
+            remove_all_but(&self.folder.join(ARRIVING), &parts)?;
+        }
+        let is_done = is_through && problems.is_empty();
+        self.copies.note_problems(self.name, id, problems, is_through);
+        Ok(is_done)
+    }
+
+    /// The bucket is held only for one step, so that it can be mounted or closed in between.
+    fn with<T>(&self, step: impl FnOnce(&Mirror<'_>) -> Result<T>) -> Result<T> {
+        let Pass { copies, name, bucket, folder, replaced } = self;
+        let open = copies.node.stored_bucket(name)?;
+        let used = open.fs()?;
+        let fs = used.stored();
+        let AnyBucket::Loopback(copy) = &fs else {
+            return Err(Error::new(Kind::Unsupported, format!("the copy of {name} is not a folder")));
+        };
+        let (ledger, replaced) = (&*copies.node.ledger, replaced.as_ref());
+        step(&Mirror { copies, ledger, bucket, fs: &fs, copy, index: Index::new(ledger, bucket.id), folder, replaced })
+    }
+}
+
+impl Mirror<'_> {
+    fn entry(&self, path: &TreePath) -> Result<Option<Entry>> {
+        self.ledger.entry(&self.bucket.id, path).map_err(errors::ledger)
+    }
+
+    /// Bring the changes in the copy to the disk, and then write `rows`, which say that they are made.
+    fn commit(&self, rows: &[wizefs_ledger::Row]) -> Result<()> {
+        let through = self.fs.sync().map_err(errors::fs)?.through;
+        self.fs.persist().map_err(errors::fs)?;
+        self.ledger.write_local(rows).map_err(errors::ledger)?;
+        self.fs.retire(through);
+        Ok(())
+    }
+
+    /// Delete the spare contents that no marked path needs.
+    fn empty_spare(&self) -> Result<()> {
+        let spare = self.folder.join(SPARE);
+        if !spare.exists() {
+            return Ok(());
+        }
+        self.replay()?;
+        let mut paths = sink::all_to_do(self.ledger, &self.bucket.id, usize::MAX, |_| true).map_err(errors::ledger)?;
+        let mut needed = BTreeSet::new();
+        while let Some((path, what)) = paths.pop() {
+            let content = self.entry(&path)?.and_then(|entry| entry.leaf()?.content.file()?.1);
+            needed.extend(content.map(|blake3| crate::api::hex(&blake3)));
+            if content.is_none() && (what != ToDo::Look || self.found(&path)?.is_none()) {
+                paths.extend(self.recorded_in(&path)?.into_iter().map(|below| (below, ToDo::Deep)));
+            }
+        }
+        // A move may have hidden a path from this search. Then the next pass comes at once.
+        if self.has_new_moves()? { Ok(()) } else { remove_all_but(&spare, &needed) }
+    }
+}
+
+/// Delete what a bucket has only while it is a copy.
+pub(super) fn clean_up(ledger: &Ledger, bucket: &BucketId, folder: &Path) -> Result<()> {
+    Index::new(ledger, *bucket).clear()?;
+    [SPARE, ARRIVING].into_iter().try_for_each(|name| remove_all_but(&folder.join(name), &BTreeSet::new()))
+}
+
+/// The name under which the file for a path arrives. A newer version of the file continues with what is there.
+fn part_name(path: &TreePath) -> String {
+    blake3::hash(path.as_bytes()).to_string()
+}
+
+/// Delete the files in a folder that have none of these names, and the folder if none is left.
+fn remove_all_but(folder: &Path, names: &BTreeSet<String>) -> Result<()> {
+    let remove = || {
+        let mut is_empty = true;
+        for file in std::fs::read_dir(folder)? {
+            let file = file?;
+            match file.file_name().to_str().is_some_and(|name| names.contains(name)) {
+                true => is_empty = false,
+                false => std::fs::remove_file(file.path())?,
+            }
+        }
+        if is_empty { std::fs::remove_dir(folder) } else { Ok(()) }
+    };
+    match remove() {
+        Err(e) if e.kind() != std::io::ErrorKind::NotFound => {
+            Err(Error::io(Kind::Failed, format!("cannot empty {}", folder.display()), &e))
+        }
+        _ => Ok(()),
+    }
+}
+
+pub(super) fn bucket_path(path: &TreePath) -> Result<BucketPath> {
+    crate::name::bucket_path(path.as_bytes())
+}

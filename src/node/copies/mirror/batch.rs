@@ -1,0 +1,139 @@
+//! Makes some marked paths of a copy what the chain says: first their names, then their contents, and last their metadata.
+
+use super::metadata::{Asked, Given};
+use super::tree::FOLDER_MODE;
+use super::{Mirror, Problems, bucket_path};
+use crate::error::{Error, Kind, Result};
+use crate::node::copies::sink::{self, Marks, ToDo};
+use crate::node::errors;
+use crate::peer::Wanted;
+use std::collections::BTreeMap;
+use std::sync::atomic::Ordering;
+use wizefs_fs::{BucketPath, FoundKind};
+use wizefs_ledger::{Content, EntryNode, Leaf, TreePath};
+
+/// What the chain has at a path.
+pub(super) enum Recorded {
+    Nothing,
+    /// With its permission bits, unless it is only implied.
+    Folder(Option<u32>),
+    Leaf(Box<Leaf>),
+}
+
+/// A path of a batch.
+pub(super) struct Item {
+    pub(super) path: TreePath,
+    pub(super) at: BucketPath,
+    pub(super) what: ToDo,
+    pub(super) recorded: Recorded,
+    /// Its metadata, if a node has it.
+    pub(super) given: Option<Given>,
+}
+
+impl Item {
+    /// The content of a file.
+    fn wanted(&self) -> Option<Wanted> {
+        let Recorded::Leaf(leaf) = &self.recorded else { return None };
+        let (size, blake3) = leaf.content.file()?;
+        Some(Wanted { size, blake3: blake3? })
+    }
+}
+
+impl Mirror<'_> {
+    /// Update these paths, and remove their marks. Returns those that failed, or `None` if moves must be repeated first.
+    pub(super) fn update(&self, paths: &[(TreePath, ToDo)]) -> Result<Option<Problems>> {
+        let mut items = self.items(paths)?;
+        if self.has_new_moves()? {
+            return Ok(None);
+        }
+        let asked = self.ask_for_metadata(&mut items)?;
+        let mut problems = Problems::new();
+        let mut files = Vec::new();
+        for item in &items {
+            match self.make_name(item) {
+                Ok(()) => files.extend(item.wanted().map(|wanted| (item, wanted))),
+                Err(error) => drop(problems.insert(item.path.clone(), error)),
+            }
+        }
+        problems.extend(self.make_contents(&files));
+        // A folder gets its time when nothing in it changes any more.
+        for item in items.iter().rev() {
+            if !problems.contains_key(&item.path)
+                && let Err(error) = self.apply_metadata(item)
+            {
+                problems.insert(item.path.clone(), error);
+            }
+        }
+        problems.retain(|path, _| paths.binary_search_by(|(marked, _)| marked.cmp(path)).is_ok());
+        if problems.len() == paths.len() {
+            return Ok(Some(problems));
+        }
+        if let Asked::Failed(error) = asked {
+            problems = paths.iter().map(|(path, _)| (path.clone(), error.clone())).chain(problems).collect();
+        }
+        let done = paths.iter().filter(|(path, _)| !problems.contains_key(path));
+        let rows: Vec<_> = done.map(|(path, _)| sink::done(&self.bucket.id, path)).collect();
+        self.copies.state.updated.fetch_add(rows.len() as u64, Ordering::Relaxed);
+        self.copies.state.metadata.count(&self.bucket.id, rows.len());
+        self.commit(&rows).map(|()| Some(problems))
+    }
+
+    /// The paths and the folders that they are in, each before what is in it.
+    fn items(&self, paths: &[(TreePath, ToDo)]) -> Result<Vec<Item>> {
+        let folders = paths.iter().filter_map(|(path, _)| Some((path.split()?.0, ToDo::Look)));
+        let all: BTreeMap<TreePath, ToDo> = folders.chain(paths.iter().cloned()).collect();
+        let mut items = Vec::with_capacity(all.len());
+        for (path, what) in all {
+            let recorded = match self.entry(&path)?.map(|entry| entry.node) {
+                _ if path.is_root() => {
+                    let bucket = self.ledger.bucket(&self.bucket.id).map_err(errors::ledger)?;
+                    Recorded::Folder(bucket.and_then(|bucket| bucket.record.mode))
+                }
+                Some(EntryNode::Directory { mode, .. }) => Recorded::Folder(mode),
+                Some(EntryNode::Leaf(leaf)) => Recorded::Leaf(Box::new(leaf)),
+                None => Recorded::Nothing,
+            };
+            items.push(Item { at: bucket_path(&path)?, path, what, recorded, given: None });
+        }
+        Ok(items)
+    }
+
+    /// Remove what must go, and make a folder or a symbolic link. A file only gets room.
+    fn make_name(&self, item: &Item) -> Result<()> {
+        let found = self.copy.inspect(&item.at).map_err(errors::fs)?;
+        let kind = found.as_ref().map(|found| found.kind);
+        let remove = || found.as_ref().map_or(Ok(()), |found| self.remove(found));
+        let clear = || remove().and_then(|()| self.make_way(&item.at));
+        let content = match &item.recorded {
+            Recorded::Nothing => return remove(),
+            Recorded::Folder(_) if kind == Some(FoundKind::Directory) => return self.mark_below(item, false),
+            Recorded::Folder(_) => {
+                clear()?;
+                self.copy.make_dir(&item.at, FOLDER_MODE).map_err(errors::fs)?;
+                return self.mark_below(item, true);
+            }
+            Recorded::Leaf(leaf) => &leaf.content,
+        };
+        match content {
+            // An older content stays until a later change has the new one.
+            Content::File { hashes: None, .. } => {
+                Err(Error::new(Kind::Busy, "only its size is recorded so far").without_hint())
+            }
+            Content::File { .. } if kind == Some(FoundKind::File) => Ok(()),
+            Content::File { .. } => clear(),
+            Content::Symlink { target } if found.as_ref().and_then(|it| it.target.as_ref()) == Some(target) => Ok(()),
+            Content::Symlink { target } => {
+                clear().and_then(|()| self.copy.make_symlink(&item.at, target).map_err(errors::fs))
+            }
+        }
+    }
+
+    /// Mark what is in a folder, if the folder is new or has a deep mark. That mark may have come from this very batch.
+    fn mark_below(&self, folder: &Item, is_new: bool) -> Result<()> {
+        let marks = Marks::of(self.ledger, &self.bucket.id);
+        if !is_new && marks.get(&folder.path)? <= Some(ToDo::Look) {
+            return Ok(());
+        }
+        self.paths_in(&folder.path)?.iter().try_for_each(|below| marks.add(below, ToDo::Deep))
+    }
+}

@@ -1,0 +1,213 @@
+//! Gives files their contents: as hard links, from the spare folder, from other paths, and only then from other nodes.
+
+use super::batch::Item;
+use super::index::Origin;
+use super::{ARRIVING, Mirror, Problems, part_name};
+use crate::error::{Error, Kind, Result};
+use crate::node::copies::download::{Download, Room, SMALL_BYTES};
+use crate::node::copies::sink::ToDo;
+use crate::node::errors;
+use crate::peer::Wanted;
+use parking_lot::Mutex;
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::io::Read;
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
+use std::sync::mpsc::sync_channel;
+use wizefs_fs::{BucketPath, FoundKind, sparse};
+
+/// Files that are fetched at once.
+const AT_ONCE: usize = 4;
+/// Permission bits of a file until it has its access control list.
+const PRIVATE: u32 = 0o600;
+
+/// A content that is ready to get its name.
+enum Ready {
+    /// A small one, which was compared with the chain.
+    Bytes(Vec<u8>),
+    /// A file beside the bucket, and the node whose outline it follows.
+    File(PathBuf, Option<u64>),
+}
+
+fn failed(error: std::io::Error) -> Error {
+    errors::fs(error.into())
+}
+
+impl Mirror<'_> {
+    /// Give these files their contents. Each content is fetched once.
+    pub(super) fn make_contents(&self, files: &[(&Item, Wanted)]) -> Problems {
+        let mut problems = Problems::new();
+        let room = Room::new(self.folder);
+        // The index lacks what a file has now in a copy of an earlier version, and at a former home.
+        for (item, _) in files {
+            if let (Ok(Some(known)), Ok((inode, _))) = (self.copy.known_content(&item.at), self.copy.inode_at(&item.at))
+            {
+                problems.extend(self.index.add(inode, known.blake3).err().map(|error| (item.path.clone(), error)));
+            }
+        }
+        let mut missing: BTreeMap<[u8; 32], Vec<(&Item, Wanted)>> = BTreeMap::new();
+        for &(item, wanted) in files {
+            match self.reuse(item, wanted, &room) {
+                Ok(true) => {}
+                Ok(false) => missing.entry(wanted.blake3).or_default().push((item, wanted)),
+                Err(error) => drop(problems.insert(item.path.clone(), error)),
+            }
+        }
+        let threads = AT_ONCE.min(missing.len());
+        let missing = Mutex::new(missing.into_values());
+        let (sender, fetched) = sync_channel(AT_ONCE);
+        std::thread::scope(|scope| {
+            for sender in std::iter::repeat_n(sender, threads) {
+                let (mut next, room) = (std::iter::from_fn(|| missing.lock().next()), &room);
+                scope.spawn(move || next.try_for_each(|same| sender.send((self.fetch(&same, room), same)).ok()));
+            }
+            for (ready, same) in fetched {
+                let placed = ready.and_then(|(at, ready)| self.place(same[at].0, same[at].1, ready).map(|()| at));
+                for (at, (item, wanted)) in same.into_iter().enumerate() {
+                    let is_done = placed.clone().and_then(|first| Ok(first == at || self.reuse(item, wanted, &room)?));
+                    let damaged = || Error::new(Kind::Damaged, "its content was damaged after it had arrived");
+                    let problem = is_done.map_or_else(Some, |is_done| (!is_done).then(damaged));
+                    problems.extend(problem.map(|error| (item.path.clone(), error)));
+                }
+            }
+        });
+        problems
+    }
+
+    /// Give a file its content without the network. Returns whether that was possible.
+    fn reuse(&self, item: &Item, wanted: Wanted, room: &Room<'_>) -> Result<bool> {
+        if self.keep_or_link(item, wanted)? {
+            return Ok(true);
+        }
+        let spare = self.spare_path(&wanted.blake3);
+        if spare.exists() && self.place_if_right(item, wanted, Ready::File(spare, None))? {
+            return Ok(true);
+        }
+        for inode in self.index.inodes_with(&wanted.blake3)? {
+            let Some(other) = self.copy.paths_of(inode, 1).map_err(errors::fs)?.pop() else {
+                self.index.set(inode, None)?;
+                continue;
+            };
+            // Until a node says more, the new file is open to no more people than the one that it is made of.
+            let metadata = self.copy.metadata(&other).ok().filter(|_| item.given.is_none());
+            if let Some(ready) = self.duplicate(&other, (item, wanted), room)?
+                && self.place_if_right(item, wanted, ready)?
+            {
+                metadata.map(|it| self.copy.set_metadata(&item.at, &it)).transpose().map_err(errors::fs)?;
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// Keep the file that is at a path, or make the path a hard link, as it is on the home. Returns whether one of that was possible.
+    fn keep_or_link(&self, item: &Item, wanted: Wanted) -> Result<bool> {
+        let own = self.has_content(&item.at, wanted, item.what)?.then(|| self.copy.inode_at(&item.at));
+        let own = own.transpose().map_err(errors::fs)?;
+        let origin = item.given.as_ref().map(|given| Origin { blake3: wanted.blake3, inode: given.origin });
+        if let Some(inode) = origin.map(|origin| self.index.inode_of(origin)).transpose()?.flatten() {
+            if own.is_some_and(|(own, _)| own == inode) {
+                return Ok(true);
+            }
+            if let Some(other) = self.copy.paths_of(inode, 1).map_err(errors::fs)?.pop()
+                && self.has_content(&other, wanted, item.what)?
+            {
+                self.found(&item.path)?.map_or(Ok(()), |found| self.remove(&found))?;
+                return self.copy.make_link(&other, &item.at).map(|()| true).map_err(errors::fs);
+            }
+        }
+        let Some((inode, names)) = own else { return Ok(false) };
+        // Its other names are another file's on the home, if one of them has claimed the inode.
+        let is_claimed = self.index.origin_of(inode)?.is_some_and(|claim| claim.inode != inode);
+        if origin.is_some() && names > 1 && is_claimed { Ok(false) } else { self.claim(item, wanted).map(|()| true) }
+    }
+
+    /// Whether the wanted content is at a path.
+    fn has_content(&self, path: &BucketPath, wanted: Wanted, what: ToDo) -> Result<bool> {
+        let found = self.copy.inspect(path).map_err(errors::fs)?;
+        if found.is_none_or(|found| found.kind != FoundKind::File || found.size != wanted.size) {
+            return Ok(false);
+        }
+        let known = self.copy.known_content(path).map_err(errors::fs)?.filter(|_| what != ToDo::Read);
+        // Reading a file takes less time than fetching it again.
+        let known = known.or_else(|| Some(self.copy.check_content(path, &wanted.blake3).ok()?.hashes));
+        Ok(known.is_some_and(|hashes| hashes.blake3 == wanted.blake3))
+    }
+
+    /// Copy the file at `other`. `None` if it cannot be read, or turns out to have another content.
+    fn duplicate(&self, other: &BucketPath, (item, wanted): (&Item, Wanted), room: &Room<'_>) -> Result<Option<Ready>> {
+        let Ok(file) = self.copy.open_file(other) else { return Ok(None) };
+        let _taken = room.take(file.metadata().map_err(failed)?.blocks() * 512)?;
+        if wanted.size < SMALL_BYTES {
+            let mut bytes = Vec::new();
+            let is_read = file.take(SMALL_BYTES).read_to_end(&mut bytes).is_ok();
+            return Ok((is_read && blake3::hash(&bytes) == wanted.blake3).then_some(Ready::Bytes(bytes)));
+        }
+        let part = self.part_of(item)?;
+        let copied = File::create(&part).and_then(|to| sparse::copy(&file, &to));
+        Ok(copied.is_ok().then_some(Ready::File(part, None)))
+    }
+
+    fn part_of(&self, item: &Item) -> Result<PathBuf> {
+        let folder = self.folder.join(ARRIVING);
+        std::fs::create_dir_all(&folder).map_err(failed)?;
+        Ok(folder.join(part_name(&item.path)))
+    }
+
+    /// Fetch a content under one of its paths. Returns which one that is.
+    fn fetch(&self, same: &[(&Item, Wanted)], room: &Room<'_>) -> Result<(usize, Ready)> {
+        let mut problem = Error::new(Kind::Stopping, "the node is stopping");
+        for (at, &(item, wanted)) in same.iter().enumerate().take_while(|_| !self.copies.node.is_stopping()) {
+            let download = Download { copies: self.copies, bucket: self.bucket, path: &item.path, wanted };
+            let ready = if wanted.size < SMALL_BYTES {
+                download.small(room).map(Ready::Bytes)
+            } else {
+                let (part, old) = (self.part_of(item)?, self.copy.open_file(&item.at).ok());
+                download.large(&part, old.as_ref(), room).map(|node| Ready::File(part, node))
+            };
+            match ready {
+                Ok(ready) => return Ok((at, ready)),
+                Err(error) if error.kind == Kind::NoSpace => return Err(error),
+                Err(error) => problem = error,
+            }
+        }
+        Err(problem)
+    }
+
+    fn place_if_right(&self, item: &Item, wanted: Wanted, ready: Ready) -> Result<bool> {
+        match self.place(item, wanted, ready) {
+            Err(error) if error.kind == Kind::Damaged => Ok(false),
+            placed => placed.map(|()| true),
+        }
+    }
+
+    /// Give a content its name. A file that turns out to have another content is deleted.
+    fn place(&self, item: &Item, wanted: Wanted, ready: Ready) -> Result<()> {
+        self.replacing(&item.at, || match ready {
+            Ready::Bytes(bytes) => {
+                self.copy.put(&item.at, Some(PRIVATE), &mut &bytes[..]).map(drop).map_err(errors::fs)
+            }
+            Ready::File(file, node) => self.move_in(&file, (item, wanted), node),
+        })?;
+        self.claim(item, wanted)
+    }
+
+    fn move_in(&self, file: &Path, (item, wanted): (&Item, Wanted), outlined_by: Option<u64>) -> Result<()> {
+        let moved = self.copy.move_in(file, &item.at, &wanted.blake3).map_err(errors::fs);
+        if moved.as_ref().is_err_and(|error| error.kind == Kind::Damaged) {
+            outlined_by.into_iter().for_each(|node| self.copies.links().doubt(node));
+            std::fs::remove_file(file).map_err(failed)?;
+        }
+        moved
+    }
+
+    /// Note in the index what a file has.
+    fn claim(&self, item: &Item, wanted: Wanted) -> Result<()> {
+        let (inode, _) = self.copy.inode_at(&item.at).map_err(errors::fs)?;
+        match &item.given {
+            Some(given) => self.index.set(inode, Some(Origin { blake3: wanted.blake3, inode: given.origin })),
+            None => self.index.add(inode, wanted.blake3),
+        }
+    }
+}

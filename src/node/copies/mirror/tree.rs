@@ -1,0 +1,104 @@
+//! Changes names in a copy. No content leaves it without a name in the spare folder.
+
+use super::{Mirror, SPARE, bucket_path};
+use crate::error::{Error, Kind, Result};
+use crate::node::errors;
+use std::collections::BTreeSet;
+use std::path::PathBuf;
+use wizefs_fs::{BucketPath, Found, FoundKind, LoopbackBucket};
+use wizefs_ledger::TreePath;
+
+/// Permission bits of a folder of which nobody says anything else.
+pub(in crate::node::copies) const FOLDER_MODE: u32 = 0o755;
+
+/// Create the missing folders above a path. `remove` gets what is in their way.
+pub(in crate::node::copies) fn make_folders_above(
+    copy: &LoopbackBucket,
+    path: &BucketPath,
+    remove: &dyn Fn(&Found) -> Result<()>,
+) -> Result<()> {
+    let mut missing = Vec::new();
+    let mut above = path.split_last().map(|(above, _)| above);
+    while let Some(folder) = above.take() {
+        match copy.inspect(&folder).map_err(errors::fs)? {
+            Some(found) if found.kind == FoundKind::Directory => break,
+            found => found.map_or(Ok(()), |found| remove(&found))?,
+        }
+        above = folder.split_last().map(|(above, _)| above);
+        missing.push(folder);
+    }
+    missing.iter().rev().try_for_each(|folder| copy.make_dir(folder, FOLDER_MODE).map_err(errors::fs))
+}
+
+impl Mirror<'_> {
+    pub(super) fn found(&self, path: &TreePath) -> Result<Option<Found>> {
+        self.copy.inspect(&bucket_path(path)?).map_err(errors::fs)
+    }
+
+    /// The paths that the chain has in a folder.
+    pub(super) fn recorded_in(&self, folder: &TreePath) -> Result<BTreeSet<TreePath>> {
+        let named = self.ledger.list(&self.bucket.id, folder).map_err(errors::ledger)?.unwrap_or_default();
+        Ok(named.iter().filter_map(|(name, _)| folder.join(name)).collect())
+    }
+
+    /// The paths that the chain or the copy has in a folder. Special files are never recorded, and do not count.
+    pub(super) fn paths_in(&self, folder: &TreePath) -> Result<BTreeSet<TreePath>> {
+        let found = self.copy.list(&bucket_path(folder)?).map_err(errors::fs)?;
+        let found = found.iter().filter(|found| found.kind != FoundKind::Special);
+        let mut paths = self.recorded_in(folder)?;
+        paths.extend(found.filter_map(|found| TreePath::new(found.path.as_bytes()).ok()));
+        Ok(paths)
+    }
+
+    pub(super) fn make_way(&self, path: &BucketPath) -> Result<()> {
+        make_folders_above(self.copy, path, &|found| self.remove(found))
+    }
+
+    pub(super) fn spare_path(&self, blake3: &[u8; 32]) -> PathBuf {
+        self.folder.join(SPARE).join(crate::api::hex(blake3))
+    }
+
+    /// Remove what is at a path, with all below it.
+    pub(super) fn remove(&self, top: &Found) -> Result<()> {
+        let (mut left, mut folders) = (vec![top.clone()], Vec::new());
+        while let Some(found) = left.pop() {
+            if found.kind == FoundKind::Directory {
+                left.extend(self.copy.list(&found.path).map_err(errors::fs)?);
+                folders.push(found.path);
+            } else {
+                self.replacing(&found.path, || self.copy.remove(&found.path).map(drop).map_err(errors::fs))?;
+            }
+        }
+        folders.iter().rev().try_for_each(|folder| self.copy.remove_dir(folder).map_err(errors::fs))
+    }
+
+    /// Call `act`, which replaces or removes what is at `path`. A file gets a name in the spare folder first, unless it has another.
+    pub(super) fn replacing(&self, path: &BucketPath, act: impl FnOnce() -> Result<()>) -> Result<()> {
+        if self.copy.inspect(path).map_err(errors::fs)?.is_none_or(|found| found.kind != FoundKind::File) {
+            return act();
+        }
+        let known = self.copy.known_content(path).map_err(errors::fs)?;
+        if let (None, Some(replaced)) = (known, self.replaced) {
+            replaced.save(self.fs, path)?;
+        }
+        // A file that the disk cannot read has no content to keep.
+        let hashes = known.or_else(|| Some(self.copy.check_content(path, &[0; 32]).ok()?.hashes));
+        let (inode, _) = self.copy.inode_at(path).map_err(errors::fs)?;
+        let is_last = self.copy.paths_of(inode, 2).map_err(errors::fs)?.iter().all(|other| other == path);
+        match hashes {
+            Some(hashes) if is_last => {
+                let made = std::fs::create_dir_all(self.folder.join(SPARE));
+                made.map_err(|e| Error::io(Kind::Failed, "cannot create the folder for spare contents", &e))?;
+                self.copy.link_out(path, &self.spare_path(&hashes.blake3)).map_err(errors::fs)?;
+            }
+            Some(hashes) => self.index.add(inode, hashes.blake3)?,
+            None => {}
+        }
+        act()?;
+        if is_last {
+            self.index.set(inode, None)?;
+            self.copy.forget_if_gone(inode).map_err(errors::fs)?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,128 @@
+//! What a copy asks other nodes beside contents: the outline of a file, and metadata. The answers are encoded with borsh.
+
+use super::Links;
+use super::content::{SILENCE, Wanted};
+use super::link::{read, send};
+use crate::api::url::segments;
+use crate::error::{Error, Kind, Result};
+use axum::http::Method;
+use borsh::{BorshDeserialize, BorshSerialize};
+use std::ops::Range;
+use std::sync::Arc;
+use tokio::time::timeout;
+use wizefs_fs::{FsError, Metadata, Verified, sparse};
+use wizefs_ledger::{BucketId, TreePath};
+
+/// Size of the parts of a file that are compared with the chain.
+pub(crate) const GROUP_BYTES: u64 = 16 << 10;
+/// The most hashes in an outline.
+const MOST_HASHES: u64 = 4096;
+/// The most ranges in an outline.
+const MOST_RANGES: usize = 1 << 16;
+
+/// Where a file has data, and the hashes by which a node can find the parts that it has already.
+#[derive(Debug, BorshSerialize, BorshDeserialize)]
+pub(crate) struct Outline {
+    /// Everything except the holes, in order.
+    pub(crate) data: Vec<Range<u64>>,
+    /// The BLAKE3 subtree hash of each unit, if they were asked for.
+    pub(crate) hashes: Vec<[u8; 32]>,
+}
+
+impl Outline {
+    /// The number of bytes for which the outline of a file of this size has one hash.
+    pub(crate) fn unit_bytes(size: u64) -> u64 {
+        size.div_ceil(MOST_HASHES).next_power_of_two().max(GROUP_BYTES)
+    }
+
+    /// The outline of a file about which only the size is known.
+    pub(crate) fn blank(size: u64) -> Outline {
+        Outline { data: std::iter::once(0..size).collect(), hashes: Vec::new() }
+    }
+
+    /// # Errors
+    /// The file or its inner hashes cannot be read.
+    pub(crate) fn of(content: &Verified, with_hashes: bool) -> Result<Outline, FsError> {
+        let (size, mut outline) = (content.size(), Outline::blank(content.size()));
+        if let Some(file) = content.file() {
+            outline.data = sparse::data_of(file, size, MOST_RANGES)?;
+        }
+        if with_hashes {
+            outline.hashes = content.subtree_hashes(Outline::unit_bytes(size))?;
+        }
+        Ok(outline)
+    }
+}
+
+/// What a node says about the metadata of a path.
+#[derive(Debug, Clone, BorshSerialize, BorshDeserialize)]
+pub(crate) enum Answer {
+    Known(Metadata),
+    /// The path has none beside the chain's: it is in an archive, or gone.
+    Nothing,
+    /// The node may not read it.
+    Unreadable,
+    /// The node has only a copy, which is not up to date there.
+    Unknown,
+}
+
+/// The answers for the first paths of a request.
+#[derive(Debug, BorshSerialize, BorshDeserialize)]
+pub(crate) struct Answers {
+    /// The user and the group as which the node runs.
+    pub(crate) user: (u32, u32),
+    pub(crate) paths: Vec<Answer>,
+}
+
+/// How far a node is with comparing all metadata of its copy with the home's.
+#[derive(Debug, Clone, Default, BorshSerialize, BorshDeserialize)]
+pub(crate) struct Comparison {
+    /// The number of paths that it has compared.
+    pub(crate) paths: u64,
+    pub(crate) is_done: bool,
+    /// The first things that it cannot keep, as sentences.
+    pub(crate) losses: Vec<String>,
+}
+
+pub(crate) fn encode(value: &impl BorshSerialize) -> Result<Vec<u8>> {
+    borsh::to_vec(value).map_err(|e| Error::io(Kind::Internal, "cannot encode a message", &e))
+}
+
+pub(crate) fn decode<T: BorshDeserialize>(bytes: &[u8]) -> Result<T> {
+    T::try_from_slice(bytes).map_err(|e| Error::io(Kind::Failed, "a message of another node is malformed", &e))
+}
+
+/// Asks one node about one bucket. A node that is too old for a question gives [`Kind::Unsupported`].
+pub(crate) struct Source<'a> {
+    pub(crate) links: &'a Arc<Links>,
+    pub(crate) node: u64,
+    pub(crate) bucket: &'a BucketId,
+}
+
+impl Source<'_> {
+    pub(crate) async fn outline(&self, path: &TreePath, wanted: Wanted, with_hashes: bool) -> Result<Outline> {
+        let (path, size, blake3) = (segments(path.as_bytes()), wanted.size, crate::api::hex(&wanted.blake3));
+        let uri = format!("/peer/outline/{}/{path}?size={size}&blake3={blake3}&hashes={with_hashes}", self.bucket);
+        self.ask(Method::GET, &uri, Vec::new()).await
+    }
+
+    pub(crate) async fn metadata(&self, paths: &[&TreePath]) -> Result<Answers> {
+        self.ask(Method::POST, &format!("/peer/metadata/{}", self.bucket), encode(&paths)?).await
+    }
+
+    /// Begin the comparison with this number, or ask how far it is.
+    pub(crate) async fn compare(&self, number: u64) -> Result<Comparison> {
+        self.ask(Method::POST, &format!("/peer/compare/{}/{number}", self.bucket), Vec::new()).await
+    }
+
+    async fn ask<T: BorshDeserialize>(&self, method: Method, uri: &str, body: Vec<u8>) -> Result<T> {
+        let asked = async { read(send(&mut self.links.file_sender(self.node).await?, method, uri, body).await?).await };
+        match timeout(SILENCE, asked).await {
+            Ok(Ok(reply)) => decode(&reply),
+            // A route that does not exist has no message.
+            Ok(Err(error)) if error.message.is_empty() => Err(Error::new(Kind::Unsupported, "the node is too old")),
+            Ok(Err(error)) => Err(error),
+            Err(_) => Err(Error::new(Kind::Unreachable, "the node does not answer").without_hint()),
+        }
+    }
+}
