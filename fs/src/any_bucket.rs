@@ -70,6 +70,16 @@ impl AnyBucket {
         }
     }
 
+    /// The directory bucket behind it, if there is one: for an `lz` bucket, that of its stage.
+    pub(crate) fn inner(&self) -> Option<&Arc<LoopbackBucket>> {
+        match self {
+            Self::Loopback(bucket) => Some(bucket),
+            Self::Lz(bucket) => Some(bucket.inner()),
+            Self::Sealed(bucket) => Some(bucket.inner()),
+            Self::Zip(_) => None,
+        }
+    }
+
     /// Whether it can never change.
     pub fn is_read_only(&self) -> bool {
         matches!(self, Self::Zip(_))
@@ -351,6 +361,45 @@ impl AnyBucket {
             Self::Zip(bucket) => bucket.open_for_parts(path, size, expected),
             Self::Lz(bucket) => bucket.open_for_parts(path, size, expected),
             Self::Sealed(bucket) => bucket.open_verified(path, size, expected),
+        }
+    }
+
+    /// As [`AnyBucket::open_for_parts`] of the [stored](AnyBucket::stored) files, but the file may have grown since it had this
+    /// content. Of an encrypted file, only recent contents can be opened after it has grown.
+    ///
+    /// # Errors
+    /// The same errors.
+    pub fn open_beginning(&self, path: &BucketPath, size: u64, expected: &[u8; 32]) -> FsResult<Verified> {
+        match self {
+            Self::Loopback(bucket) => bucket.open_beginning(path, size, expected),
+            Self::Zip(bucket) => bucket.open_for_parts(path, size, expected),
+            Self::Lz(bucket) => bucket.open_beginning(path, size, expected),
+            Self::Sealed(bucket) => bucket.inner().open_beginning(path, size, expected),
+        }
+    }
+
+    /// At most `most` stored paths that have changes, or new contents, which are in no sealed block.
+    ///
+    /// # Errors
+    /// The error of the sink or the backing.
+    pub fn unsealed(&self, most: usize) -> FsResult<Vec<BucketPath>> {
+        self.inner().map_or(Ok(Vec::new()), |bucket| bucket.unsealed(most))
+    }
+
+    /// The stored paths of the files that programs have open for writing through the bucket, also after it was closed.
+    ///
+    /// # Errors
+    /// The error of the backing.
+    pub fn written(&self) -> FsResult<Vec<BucketPath>> {
+        self.inner().map_or(Ok(Vec::new()), |bucket| bucket.written())
+    }
+
+    /// Whether it has nothing to do, and could be closed and opened again unnoticed. An encrypted bucket would need its key for that.
+    pub fn is_idle(&self) -> bool {
+        match self {
+            Self::Loopback(_) | Self::Zip(_) => self.unsettled() == 0,
+            Self::Lz(bucket) => bucket.is_idle(),
+            Self::Sealed(_) => false,
         }
     }
 

@@ -5,6 +5,7 @@ mod copied;
 mod disk_errors;
 mod files;
 mod folders;
+mod growing;
 mod metadata;
 mod put;
 mod reuse;
@@ -31,6 +32,7 @@ use crate::noatime;
 use crate::path::BucketPath;
 use crate::recorder::{Parts, Recorder};
 use crate::recover::{self, Recovery};
+use crate::stat::change_clock_ns;
 use crate::stream::Stream;
 use crate::vfs::{CachePolicy, Kernel};
 use crate::writers::{Heard, Writers};
@@ -45,14 +47,15 @@ use std::time::{Duration, Instant};
 
 /// Interval of the heartbeat, and of the search for files that stay open.
 const PULSE: Duration = Duration::from_secs(5);
-/// A file that stays open for writing is reported at most this often.
-const OPEN_REPORT: Duration = Duration::from_secs(60);
 /// How long [`LoopbackBucket::sync`] waits for the kernel to release a file that its program has closed.
 const RELEASE_WAIT: Duration = Duration::from_secs(2);
 
 /// How long [`LoopbackBucket::sync`] waits for the hashes of files that are almost all holes. Programs create such files in a
 /// moment, however large they are.
 const HOLLOW_WAIT: Duration = Duration::from_millis(300);
+
+/// The time of a file may be this far ahead of the clock for change times.
+const CLOCK_LAG_NS: i64 = 20_000_000;
 
 /// How long the kernel may cache names and attributes if other programs may change the backing.
 const SHARED_TTL: Duration = Duration::from_secs(1);
@@ -98,7 +101,7 @@ impl std::fmt::Debug for LoopbackBucket {
 pub struct SyncReport {
     /// The ledger has every change up to this number.
     pub through: u64,
-    /// Files that are still open for writing. Only their size is recorded.
+    /// Files that are still being written. What they had at one moment is recorded, or else their size.
     pub open_writers: Vec<BucketPath>,
     /// Files that are still being hashed, because they are almost all holes. Only their size is recorded.
     pub hashing: Vec<BucketPath>,
@@ -164,6 +167,7 @@ impl LoopbackBucket {
         let recovery = recover::recover(&recorder, &found, &left)?;
         recorder.end_sealed()?;
         session.write(&recorder, false)?;
+        recorder.intents.beat_before_notes(session.heartbeat());
         let bucket = Arc::new(Self {
             fs: Arc::new(LoopbackFs::new(recorder.clone())),
             recorder,
@@ -207,13 +211,13 @@ impl LoopbackBucket {
         *self.recorder.kernel.write() = kernel;
     }
 
-    /// Record everything done so far. Files that no program is writing are hashed, and the others are reported by size. Returns
-    /// when the changes are pending in the ledger.
+    /// Record everything done so far. A file that is overwritten while it is hashed is reported by size. Returns when the
+    /// changes are pending in the ledger.
     ///
     /// # Errors
     /// The ledger cannot accept the changes.
     pub fn sync(&self) -> FsResult<SyncReport> {
-        let start = Instant::now();
+        let start = (Instant::now(), change_clock_ns());
         let mut waiting = Vec::new();
         for inode in self.recorder.dirty_inodes() {
             let mut writing = inode.writing.lock();
@@ -233,7 +237,7 @@ impl LoopbackBucket {
             }
         }
         for (inode, progress) in unhashed {
-            self.recorder.report_open(&inode)?;
+            self.recorder.report_open_content(&inode)?;
             let links = self.recorder.current_links(&inode, None)?;
             let files = if progress == Progress::Waiting { &mut report.hashing } else { &mut report.open_writers };
             files.extend(links.into_iter().map(|(_, path)| path));
@@ -247,18 +251,21 @@ impl LoopbackBucket {
     }
 
     /// Wait until the content of `inode` has been reported more than `reports` times. Stop waiting if the file stays open for
-    /// writing, or if it is almost all holes and the wait, which began at `start`, takes too long. `patience` is the time
-    /// for an unknown writer to end.
+    /// writing. Also stop if the wait, which began at `start`, takes too long, and the file is written again and again or is almost
+    /// all holes. `patience` is the time for an unknown writer to end.
     fn wait_for_report(
         &self,
         inode: &Arc<Inode>,
         reports: u64,
-        start: Instant,
+        (start, start_ns): (Instant, i64),
         patience: Duration,
     ) -> FsResult<Progress> {
         loop {
             let seen = self.recorder.queue.jobs_ended();
             match progress(inode, reports, || self.is_kernel_busy(), start + RELEASE_WAIT) {
+                Progress::Waiting if start.elapsed() > RELEASE_WAIT && is_written_after(inode, start_ns) => {
+                    return Ok(Progress::Open);
+                }
                 Progress::Waiting if is_worth_it(inode, start) || !self.recorder.is_hollow(inode) => {
                     self.recorder.queue.push(inode, true);
                 }
@@ -269,6 +276,8 @@ impl LoopbackBucket {
             if let Some(problem) = self.recorder.stream.problem() {
                 return Err(problem.into());
             }
+            // A closed bucket has no workers.
+            self.recorder.stream.expect_running()?;
             self.recorder.queue.wait_for_job(seen, Duration::from_millis(10));
         }
     }
@@ -364,6 +373,14 @@ fn is_worth_it(inode: &Inode, start: Instant) -> bool {
     start.elapsed() < HOLLOW_WAIT && inode.writing.lock().dirty.as_ref().is_some_and(|dirty| !dirty.reported_open)
 }
 
+/// Whether a program has written the file after this time of the clock for change times.
+fn is_written_after(inode: &Inode, time_ns: i64) -> bool {
+    // A write sets both times to the same value, and a change of attributes does not.
+    inode
+        .stat()
+        .is_ok_and(|stat| stat.mtime_ns == stat.ctime_ns && stat.ctime_ns > time_ns.saturating_add(CLOCK_LAG_NS))
+}
+
 /// `busy` says whether the kernel may still have to report a `close` from which a program has returned.
 fn progress(inode: &Inode, reports: u64, busy: impl FnOnce() -> bool, release_by: Instant) -> Progress {
     let writing = inode.writing.lock();
@@ -382,9 +399,10 @@ fn is_held(writing: &Writing, busy: impl FnOnce() -> bool, release_by: Instant) 
     writing.writers > 0 && (Instant::now() > release_by || !closing())
 }
 
-/// The pulse thread writes the heartbeat, reports files that stay open, and notices writers that ended without a release.
+/// The pulse thread writes the heartbeat, queues files that stay open, and notices writers that ended without a release.
 fn beat(recorder: &Recorder, session: &recover::Session) {
     let mut next = Instant::now() + PULSE;
+    let mut next_intent = recorder.intents.next();
     loop {
         match recorder.writers.wait(next) {
             Heard::Stop => return,
@@ -395,7 +413,11 @@ fn beat(recorder: &Recorder, session: &recover::Session) {
             continue;
         }
         next = Instant::now() + PULSE;
-        session.beat();
+        // Nothing changes without an intent.
+        let earlier = std::mem::replace(&mut next_intent, recorder.intents.next());
+        if earlier != next_intent || recorder.intents.live() > 0 {
+            session.beat();
+        }
         recorder.inodes.give_back();
         if let Err(error) = recorder.end_sealed() {
             tracing::warn!(%error, "cannot find out which changes are sealed");
@@ -404,10 +426,10 @@ fn beat(recorder: &Recorder, session: &recover::Session) {
             let overdue = {
                 let writing = inode.writing.lock();
                 let busy = writing.writers > 0 || writing.refused;
-                busy && writing.dirty.as_ref().is_some_and(|d| d.since.elapsed() >= OPEN_REPORT)
+                busy && writing.dirty.as_ref().is_some_and(|dirty| dirty.is_overdue())
             };
-            if overdue && let Err(error) = recorder.report_open(&inode) {
-                tracing::warn!(ino = inode.ino.0, %error, "open file not reported");
+            if overdue {
+                recorder.queue.push(&inode, true);
             }
         }
     }

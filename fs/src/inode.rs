@@ -148,7 +148,7 @@ pub struct Dirty {
     pub mtime_before_ns: i64,
     /// A program set the times itself, so they say nothing about writes.
     pub times_set: bool,
-    /// When this began, or when the open writers were last reported.
+    /// When this began, or when the file was last hashed although it was not at rest.
     pub since: Instant,
     /// Whether it was reported as open for writing since then.
     pub reported_open: bool,

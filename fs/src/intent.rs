@@ -12,6 +12,7 @@ pub use record::{At, Intent, Record};
 pub use self::UnfinishedIntent as Found;
 
 use crate::error::{FsError, FsResult};
+use crate::heartbeat::Heartbeat;
 use borsh::BorshDeserialize;
 use parking_lot::Mutex;
 use record::{MAGIC, encode, parse};
@@ -19,6 +20,7 @@ use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::Write;
 use std::path::{Path, PathBuf};
+use std::sync::{Arc, OnceLock};
 
 /// Files smaller than this are not rewritten.
 const COMPACT_BYTES: u64 = 4 * 1024 * 1024;
@@ -30,6 +32,7 @@ pub struct Intents {
     state: Mutex<State>,
     /// Held while the file is synced. Other threads wait, and then find that their intents are synced too.
     syncing: Mutex<()>,
+    heartbeat: OnceLock<Arc<Heartbeat>>,
 }
 
 #[derive(Debug)]
@@ -96,8 +99,18 @@ impl Intents {
         };
         // Rewrite the file, because records must not be appended to a torn one.
         state.rewrite(path)?;
-        let intents = Self { path: path.to_owned(), state: Mutex::new(state), syncing: Mutex::default() };
+        let intents = Self {
+            path: path.to_owned(),
+            state: Mutex::new(state),
+            syncing: Mutex::default(),
+            heartbeat: OnceLock::new(),
+        };
         Ok((intents, found))
+    }
+
+    /// From now on, each intent comes after a recent heartbeat.
+    pub(crate) fn beat_before_notes(&self, heartbeat: Arc<Heartbeat>) {
+        self.heartbeat.get_or_init(|| heartbeat);
     }
 
     /// Write `intent` to the file. It is not yet on the disk when this returns.
@@ -105,6 +118,9 @@ impl Intents {
     /// # Errors
     /// The intent cannot be written. The operation must not continue.
     pub fn note(&self, intent: Intent, uid: u32, pid: u32) -> FsResult<u64> {
+        if let Some(heartbeat) = self.heartbeat.get() {
+            heartbeat.before_change();
+        }
         let mut state = self.state.lock();
         let id = state.next;
         let record = Record::Noted { id, time_us: crate::stream::now_us(), uid, pid, intent };

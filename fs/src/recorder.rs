@@ -3,8 +3,10 @@
 //! Lock order: namespace, then [`Inode::writing`], then the stream or the intents. No thread waits for a hash while it holds the
 //! namespace lock, because the worker needs that lock to report.
 
+mod ends;
 mod foreign;
 mod former_names;
+mod open_files;
 mod queue;
 mod recorded;
 
@@ -23,6 +25,8 @@ use crate::stream::Stream;
 use crate::table::{self, InodeRow, NameRow, Settled};
 use crate::vfs::{Caller, Durability, Ino, Kernel};
 use crate::writers::Writers;
+use ends::Ends;
+use open_files::OpenFiles;
 use parking_lot::{Mutex, MutexGuard, RwLock, RwLockReadGuard};
 use rustix::io::Errno;
 use std::collections::HashMap;
@@ -69,6 +73,9 @@ pub struct Recorder {
     pub staged: Staged,
     /// The kernel, while the bucket is mounted.
     pub(crate) kernel: RwLock<Option<Arc<dyn Kernel>>>,
+    /// The ends of recent contents of encrypted files that grow.
+    pub(crate) ends: Ends,
+    open_files: OpenFiles,
     namespace: Mutex<()>,
     /// Locked for reading, by many threads at once, from when a new file is in the backing until it is known to be unreported.
     making: RwLock<()>,
@@ -142,6 +149,8 @@ impl Recorder {
             behind: OnceLock::new(),
             staged: Staged::default(),
             kernel: RwLock::new(None),
+            ends: Ends::default(),
+            open_files: OpenFiles::default(),
             namespace: Mutex::new(()),
             making: RwLock::default(),
             dirty: Mutex::new(HashMap::new()),
@@ -418,6 +427,7 @@ impl Recorder {
     /// The content of `inode` has been reported, or the file is gone. Call this while `writing` is locked.
     pub fn mark_clean(&self, inode: &Inode) {
         self.dirty.lock().remove(&inode.id);
+        self.open_files.forget(inode.id);
     }
 
     /// Every inode with unreported content.

@@ -14,6 +14,7 @@ use crate::lease::{LeaseAnswer, ReadLease};
 use crate::meter;
 use crate::path::BucketPath;
 use crate::recorder::{Namespace, Recorder, at_of};
+use crate::snapshot::END_BYTES;
 use crate::stat::{Id, Kind, Stat};
 use crate::table::{self, InodeRow, NameRow, Settled};
 use crate::vfs::NODE;
@@ -22,6 +23,7 @@ use rustix::io::Errno;
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::os::unix::ffi::OsStrExt;
+use std::os::unix::fs::FileExt;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
@@ -70,6 +72,9 @@ impl Recorder {
             if let Outcome::Done(Some(_)) = outcome {
                 meter::SETTLE_LAG.observe(since.elapsed());
             }
+            if !matches!(outcome, Outcome::Done(_)) {
+                self.report_if_overdue(&inode);
+            }
             match outcome {
                 Outcome::Done(_) | Outcome::Writers => {
                     pauses.remove(&inode.id.0);
@@ -83,6 +88,16 @@ impl Recorder {
                 }
             }
             self.queue.job_ended();
+        }
+    }
+
+    /// Report a file that has not come to rest for long, unless another worker is hashing it.
+    fn report_if_overdue(&self, inode: &Arc<Inode>) {
+        let writing = inode.writing.lock();
+        let is_overdue = writing.hashing.is_none() && writing.dirty.as_ref().is_some_and(|dirty| dirty.is_overdue());
+        drop(writing);
+        if is_overdue && let Err(error) = self.report_open_content(inode) {
+            tracing::warn!(ino = inode.ino.0, %error, "open file not reported");
         }
     }
 
@@ -164,6 +179,7 @@ impl Recorder {
             hashes => hashes?,
         };
         let Some(hashes) = hashes else { return Ok(self.disturbed(flag)) };
+        self.keep_end(inode, &file, &stat, &hashes)?;
         let asked_again = if is_let_in { ask()? } else { LeaseAnswer::Unsupported };
         let lease = match asked_again {
             LeaseAnswer::Granted(again) => Some(again),
@@ -186,6 +202,19 @@ impl Recorder {
         // It is still there if nothing was reported.
         self.intents.end_now(found.next.as_slice());
         outcome
+    }
+
+    /// Keep the end of an encrypted file that has grown since its last report, because it will probably grow again.
+    fn keep_end(&self, inode: &Inode, file: &File, stat: &Stat, hashes: &Hashes) -> FsResult<()> {
+        if self.outboards.are_sealed() && self.inode_row(inode.id)?.is_some_and(|row| row.size < stat.size) {
+            let mut end = vec![0; stat.size.min(END_BYTES as u64) as usize];
+            let at = stat.size - end.len() as u64;
+            // If the file has become shorter, this content is not reported.
+            if file.read_exact_at(&mut end, at).is_ok() {
+                self.ends.keep(hashes.blake3, &end);
+            }
+        }
+        Ok(())
     }
 
     /// Report a file with too many holes by its size. The hash of its data stays here, so that a restored copy can be recognised.
@@ -445,7 +474,7 @@ impl Recorder {
         Ok(Some(dir))
     }
 
-    /// Report the size of a file that stays open for writing. Its hash follows when the writers are gone.
+    /// Report the size of a file that stays open for writing. Its hash follows later.
     ///
     /// # Errors
     /// As [`Recorder::settle`].
@@ -455,7 +484,6 @@ impl Recorder {
         let Some(dirty) = &mut writing.dirty else {
             return Ok(());
         };
-        dirty.since = Instant::now();
         let first = !std::mem::replace(&mut dirty.reported_open, true);
         // A removed file has nothing to report.
         let Some(stat) = inode.stat_named()? else { return Ok(()) };

@@ -5,6 +5,7 @@ use crate::error::{FsError, FsResult};
 use crate::path::BucketPath;
 use crate::removed::Removed;
 use parking_lot::{Condvar, Mutex, MutexGuard};
+use rustix::io::Errno;
 use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::ops::ControlFlow;
 use std::os::fd::OwnedFd;
@@ -158,6 +159,7 @@ impl Stream {
     /// # Errors
     /// The problem that prevents delivery.
     pub fn admit(&self, frees: bool) -> FsResult<()> {
+        self.expect_running()?;
         if !frees {
             self.removed.free();
         }
@@ -180,6 +182,14 @@ impl Stream {
                 None => self.progress.wait(&mut state),
             }
         }
+    }
+
+    /// A detached mount can outlive its bucket. Nobody would record the changes in it.
+    ///
+    /// # Errors
+    /// `EROFS` if the stream has been stopped.
+    pub(crate) fn expect_running(&self) -> FsResult<()> {
+        if self.state.lock().stopping { Err(FsError::os("the bucket is closed", Errno::ROFS)) } else { Ok(()) }
     }
 
     /// As [`Removed::keep`], if many changes wait. Call this before the removal is queued, because its delivery frees the file.

@@ -448,7 +448,7 @@ impl InnerHashes {
 /// # Errors
 /// [`FsError::Damaged`] if the file ends earlier. With [`ReadWriteFlags::NOWAIT`], `EAGAIN` if some of the bytes are not in the
 /// kernel's memory.
-fn fill(file: &File, bytes: &mut [u8], start: u64, how: ReadWriteFlags) -> FsResult<()> {
+pub(crate) fn fill(file: &File, bytes: &mut [u8], start: u64, how: ReadWriteFlags) -> FsResult<()> {
     let mut filled = 0;
     while filled < bytes.len() {
         let mut room = [io::IoSliceMut::new(&mut bytes[filled..])];

@@ -12,8 +12,8 @@ use clap_complete::engine::ArgValueCompleter;
 /// Wait until everything done so far is final.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-Prints the names of files that are still being written, and of large files that are almost all holes while they are hashed. Their size \
-is recorded, but not their content.
+Prints the names of files that are still being written. What they contain at this moment is recorded, or only their size if they are \
+overwritten meanwhile. Also prints large files that are almost all holes while they are hashed.
 
 Examples:
   wizefs sync                             all buckets
@@ -44,7 +44,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     let SyncReply { synced, not_recording } = &reply;
     not_recording.iter().for_each(|stopped| context.out.alert(&stopped.to_string()));
     for path in &synced.open_writers {
-        context.out.alert(&format!("{path} is still being written; its size is recorded, but not its content"));
+        context.out.alert(&format!("{path} is still being written, so its content is not final"));
     }
     for path in &synced.hashing {
         context.out.alert(&format!("{path} is still being hashed, because most of it is holes; its size is recorded"));

@@ -157,7 +157,9 @@ impl Node {
             if found.kind != FoundKind::File {
                 return Err(Error::new(Kind::NotAFile, format!("{name}/{path} is not a regular file")));
             }
-            establish(&fs, path)?;
+            if !establish(&fs, path)? {
+                return Err(being_written(name, path));
+            }
             let error = match self.last_recorded(&bucket, path) {
                 Err(error) if error.kind == Kind::Damaged => error,
                 last_recorded => break last_recorded?,
@@ -196,7 +198,7 @@ impl Node {
             return Err(foreign("is not accepted"));
         }
         let Some((recorded_size, Some(blake3))) = leaf.content.file() else {
-            return Err(Error::new(Kind::Busy, format!("{name}/{path} is still being written")));
+            return Err(being_written(name, path));
         };
         let logged = self.logged(&entry.content_txid())?;
         let stored = api::Stored {
@@ -281,6 +283,7 @@ impl Node {
         known: &Arc<Recorded>,
     ) -> Option<(Arc<Recorded>, Verified)> {
         let bucket = self.open.lock().get(name).cloned()?;
+        bucket.is_used();
         let fs = bucket.fs_at_once()?;
         let file = fs.open_settled(path, PIECE_BYTES).ok()??;
         let recorded = match known.revision == self.ledger.revision() {
@@ -400,7 +403,9 @@ impl Node {
             Some(name) => self.sync_bucket(name, &mut unhashed)?,
             // Buckets that are not open may have changes that a killed node left.
             None => {
-                for name in self.bucket_names() {
+                for name in
+                    self.bucket_names().into_iter().filter(|name| !self.is_closed_cleanly(name).unwrap_or(false))
+                {
                     match self.sync_bucket(&name, &mut unhashed) {
                         Ok(()) => {}
                         Err(error) if error.kind == Kind::Passphrase && self.has_unrecorded(&name)? => {
@@ -428,7 +433,7 @@ impl Node {
         Ok(api::Synced { v: api::V, height, transactions, open_writers, hashing })
     }
 
-    /// Sync a bucket, and add the files for which only the size is recorded.
+    /// Sync a bucket, and add the files that are still being written or hashed.
     fn sync_bucket(&self, name: &BucketName, unhashed: &mut Unhashed) -> Result<()> {
         let bucket = self.bucket(name)?;
         // A bucket that was closed in between was synced by that.
@@ -513,14 +518,19 @@ fn unreadable(fs: &AnyBucket, name: &BucketName, path: &BucketPath) -> Option<Er
     Some(error)
 }
 
-/// Bring the ledger's record of `path` up to date.
-pub(super) fn establish(fs: &AnyBucket, path: &BucketPath) -> Result<()> {
+/// Bring the ledger's record of `path` up to date. Returns false if that cannot be known, because a program is writing the file.
+pub(super) fn establish(fs: &AnyBucket, path: &BucketPath) -> Result<bool> {
     if fs.is_pending(path) {
-        fs.record().map_err(errors::fs)?;
-    } else if fs.is_undelivered(path) {
+        return Ok(!fs.record().map_err(errors::fs)?.open_writers.contains(path));
+    }
+    if fs.is_undelivered(path) {
         fs.drain().map_err(errors::fs)?;
     }
-    Ok(())
+    Ok(true)
+}
+
+fn being_written(name: &BucketName, path: &BucketPath) -> Error {
+    Error::new(Kind::Busy, format!("{name}/{path} is still being written"))
 }
 
 pub(crate) fn existing(fs: &AnyBucket, name: &BucketName, path: &BucketPath) -> Result<Found> {

@@ -13,6 +13,7 @@ use super::{Node, OpenBucket, Role, errors};
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
+use std::cell::LazyCell;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -383,9 +384,9 @@ impl Node {
     /// # Errors
     /// Their changes could not be recorded.
     pub fn look_after_mounts(&self) -> Result<()> {
+        self.let_unused_go();
         let ended = {
             let Some(_one_at_a_time) = self.lifecycle.try_lock() else { return Ok(()) };
-            self.let_unused_go();
             self.take_gone_away()?
         };
         if ended.is_empty() {
@@ -413,8 +414,11 @@ impl Node {
             mount.wait();
             ended.extend(self.open.lock().get(&name).cloned());
         }
+        // The table is read once, because it has a line for each mount.
+        let table = LazyCell::new(|| wizefs_fs::mount_table().unwrap_or_default());
+        let is_listed = |mounted: &Mounted| !mounted.mount.is_gone() && mounted.mount.mountpoint_in(&table).is_some();
         for bucket in self.open_buckets() {
-            let gone = bucket.mount.lock().take_if(|mounted| mounted.is_removed());
+            let gone = bucket.mount.lock().take_if(|mounted| !is_listed(mounted) && mounted.is_removed());
             if let Some(mounted) = gone {
                 tracing::info!(bucket = %bucket.name, "unmounted by another program");
                 self.take_away(&bucket, mounted, false)?;

@@ -243,7 +243,9 @@ sys.stdin.readline()
     assert_eq!(synced["open_writers"], serde_json::json!(["docs/mapped"]));
     root.run("sync --strict").expect(13);
     let line = &root.run("log docs/mapped -n 1 --json").expect(0).json_lines()[0];
-    assert_eq!((&line["evidence"], &line["blake3"], &line["size"]), (&"open-writers".into(), &().into(), &8192.into()));
+    assert_eq!((&line["evidence"], &line["size"]), (&"stat".into(), &8192.into()));
+    root.run("proof docs/mapped").expect(13);
+    root.run("get mapped docs -").expect(13);
     assert_eq!(root.run("verify docs --json").expect(0).json_lines()[0]["type"], "pending");
     told.write_all(b"\n").unwrap();
     assert_eq!(said.next().unwrap().unwrap(), "written");

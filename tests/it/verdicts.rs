@@ -82,7 +82,7 @@ fn an_open_file_has_no_proof_and_is_not_said_to_match() {
     });
     for more in ["", "--state", "--first"] {
         let refused = root.run(&format!("proof docs/run.csv -o p {more}")).expect(13);
-        assert!(refused.stderr.contains("only its size") && !root.outside().join("p").exists(), "{refused:?}");
+        assert!(refused.stderr.contains("still being written") && !root.outside().join("p").exists(), "{refused:?}");
     }
     let said = root.run("verify docs").expect(0).stdout;
     assert!(said.starts_with("! docs: ") && said.contains("1 matching, 1 pending and not compared"), "{said}");

@@ -55,6 +55,7 @@ impl LoopbackBucket {
         rustix::fs::fadvise(&file, 0, None, Advice::DontNeed)?;
         if let Some(dirty) = &mut writing.dirty {
             dirty.received = None;
+            self.recorder.doubt_open_content(inode, dirty);
         } else {
             let row = self.recorder.inode_row(inode.id)?;
             let id = self.recorder.note_write(inode, row.as_ref().map(InodeRow::left), true, NODE)?;

@@ -97,16 +97,6 @@ impl LoopbackBucket {
 }
 
 impl AnyBucket {
-    /// The directory bucket behind it, if there is one: for an `lz` bucket, that of its stage.
-    fn inner(&self) -> Option<&Arc<LoopbackBucket>> {
-        match self {
-            Self::Loopback(bucket) => Some(bucket),
-            Self::Lz(bucket) => Some(bucket.inner()),
-            Self::Sealed(bucket) => Some(bucket.inner()),
-            Self::Zip(_) => None,
-        }
-    }
-
     /// Mount at `mountpoint`, which must be an empty directory. The mount is usable when this returns.
     ///
     /// # Errors
@@ -336,10 +326,15 @@ impl Mount {
 
     /// Where it is mounted now, also after a folder above it was renamed. `None` if it was unmounted or detached.
     pub fn present_mountpoint(&self) -> Option<PathBuf> {
-        let (Some(first), Ok(table)) = (&self.entry, mount_table()) else { return Some(self.mountpoint.clone()) };
+        mount_table().map_or_else(|_| Some(self.mountpoint.clone()), |table| self.mountpoint_in(&table))
+    }
+
+    /// As [`Mount::present_mountpoint`], by a table of mounts that was just read.
+    pub fn mountpoint_in(&self, table: &[MountEntry]) -> Option<PathBuf> {
+        let Some(first) = &self.entry else { return Some(self.mountpoint.clone()) };
         // The kernel gives the numbers of a mount that has ended to the next one.
-        let is_it = |entry: &MountEntry| entry.id == first.id && entry.device == first.device && !self.is_gone();
-        table.into_iter().find(is_it).map(|entry| entry.mountpoint)
+        let is_it = |entry: &&MountEntry| entry.id == first.id && entry.device == first.device && !self.is_gone();
+        table.iter().find(is_it).map(|entry| entry.mountpoint.clone())
     }
 
     /// Take it out of the table of mounts, unless another program has done that.

@@ -69,7 +69,8 @@ impl LoopbackFs {
 
     /// A flushed handle is written again, through a duplicate descriptor or a mapping that outlives the `close`.
     fn written_again(&self, handle: &FileHandle) -> FsResult<()> {
-        if !handle.flushed.load(Ordering::Acquire) {
+        // If the bucket was closed, the file has kept its intent. The pages of a mapping would be lost if this failed.
+        if !handle.flushed.load(Ordering::Acquire) || self.recorder.stream.expect_running().is_err() {
             return Ok(());
         }
         // Counts this handle once more as a writer, which notes an intent if the content has been reported in the meantime. The
@@ -111,6 +112,7 @@ impl LoopbackFs {
 
     /// Report the content, and wait until the ledger has it. If other programs are still writing, report the size only.
     fn record_now(&self, handle: &FileHandle) -> FsResult<()> {
+        self.recorder.stream.expect_running()?;
         let mut outcome = Outcome::Changed;
         let is_hollow = self.recorder.is_hollow(&handle.inode);
         for _ in 0..TRIES {

@@ -35,6 +35,8 @@ pub struct LzBucket {
     fs: Arc<LzFs>,
     pub(super) bucket: Arc<LoopbackBucket>,
     pub(super) stage: Arc<Stage>,
+    /// Number of references to the stage that the bucket itself has. A reader of a member has one more.
+    own_references: usize,
     state: PathBuf,
     follower: Mutex<Option<JoinHandle<()>>>,
 }
@@ -84,7 +86,8 @@ impl LzBucket {
         let follower = Arc::clone(&stage);
         let thread = std::thread::Builder::new().name("archive".into()).spawn(move || follower.follow())?;
         let fs = Arc::new(LzFs::new(StageFs::new(bucket.vfs(), Arc::clone(&stage)), Arc::clone(&stage)));
-        Ok((Arc::new(Self { fs, bucket, stage, state, follower: Mutex::new(Some(thread)) }), recovery))
+        let own_references = Arc::strong_count(&stage);
+        Ok((Arc::new(Self { fs, bucket, stage, own_references, state, follower: Mutex::new(Some(thread)) }), recovery))
     }
 
     /// The file system, for the FUSE adapter.
@@ -283,6 +286,21 @@ impl LzBucket {
             Ok(())
         };
         Verified::part(Box::new(read_at), size, *expected, inner)
+    }
+
+    /// As [`LoopbackBucket::open_beginning`].
+    pub(crate) fn open_beginning(&self, path: &BucketPath, size: u64, expected: &[u8; 32]) -> FsResult<Verified> {
+        let hollow = self.reach(path, false)?.and_then(|inode| self.stage.hollow(&inode));
+        if hollow.is_some_and(|hollow| !*hollow.is_full.read()) {
+            return self.open_for_parts(path, size, expected);
+        }
+        self.bucket.open_beginning(path, size, expected)
+    }
+
+    /// Whether the archive contains everything, and nobody reads it.
+    pub(crate) fn is_idle(&self) -> bool {
+        let is_read = Arc::strong_count(&self.stage) > self.own_references;
+        !is_read && self.bucket.unsettled() == 0 && self.stage.is_committed() && !self.is_outdated()
     }
 
     /// As [`LoopbackBucket::list`].

@@ -3,12 +3,14 @@
 //! The modification time of the file is the heartbeat of the session. That of the file `ended` says when it was known to be over.
 
 use crate::error::{FsError, FsResult};
+use crate::heartbeat::Heartbeat;
 use crate::recorder::Recorder;
 use crate::stat::{Stat, change_clock_ns};
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::fs::File;
 use std::io::Write;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::SystemTime;
 
 /// How long after the last heartbeat a change may still belong to the session.
@@ -32,6 +34,7 @@ pub struct Session {
     path: PathBuf,
     boot_id: String,
     began_ns: i64,
+    heartbeat: Arc<Heartbeat>,
 }
 
 /// What the last session left.
@@ -108,7 +111,8 @@ impl Session {
             Err(e) if e.kind() == std::io::ErrorKind::NotFound => Left::default(),
             Err(e) => return Err(FsError::os(path.display().to_string(), e)),
         };
-        let session = Self { path, boot_id: boot_id.to_owned(), began_ns: change_clock_ns() };
+        let heartbeat = Arc::new(Heartbeat::new(path.clone()));
+        let session = Self { path, boot_id: boot_id.to_owned(), began_ns: change_clock_ns(), heartbeat };
         Ok((session, left))
     }
 
@@ -148,10 +152,11 @@ impl Session {
 
     /// Write the heartbeat.
     pub fn beat(&self) {
-        let file = File::options().write(true).open(&self.path);
-        if let Err(error) = file.and_then(|file| file.set_modified(SystemTime::now())) {
-            tracing::warn!(%error, "cannot write the heartbeat");
-        }
+        self.heartbeat.beat();
+    }
+
+    pub(crate) fn heartbeat(&self) -> Arc<Heartbeat> {
+        Arc::clone(&self.heartbeat)
     }
 }
 

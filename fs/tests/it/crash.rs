@@ -334,15 +334,15 @@ fn what_went_with_a_directory_behind_the_mount_stays_foreign() {
 // docs: SEMANTICS#crashes
 #[test]
 fn a_file_recorded_while_it_was_open_gets_its_content_after_a_kill() {
-    let driver = Driver::new();
+    let driver = Driver::with(Durability::Strict);
     for name in ["a", "b"] {
         driver.hold(name, b'1').unwrap();
     }
-    assert_eq!(driver.reported().len(), 2);
-    assert!(driver.reported().iter().all(|reported| reported.starts_with("open")), "{:?}", driver.reported());
+    driver.held.borrow().iter().for_each(|fh| driver.fsync(*fh));
     driver.write_fh(driver.held.borrow()[1], 0, b"more");
     let driver = driver.crash("boot", Lost::default());
     driver.assert_recorded_is_there();
+    assert_eq!(driver.reported()[..2], ["open a", "open b"]);
     assert_eq!(driver.reported().len(), 4);
     assert!(
         driver.reported()[2..].iter().all(|reported| reported.starts_with("recovered put")),

@@ -1,24 +1,97 @@
 //! The promises of `close`, `fsync` and `sync`.
 
-use super::driver::{Driver, me};
+use super::driver::{Driver, Lost, me};
 use crate::wait::wait_until;
 use std::os::unix::fs::MetadataExt;
 use std::sync::atomic::{AtomicBool, Ordering};
 use wizefs_fs::vfs::Ino;
-use wizefs_fs::{BucketPath, Durability, Evidence, Op, SinkError};
+use wizefs_fs::{BucketPath, Change, Content, Durability, Evidence, FsError, Op, Put, SinkError};
 
 // docs: SEMANTICS#files-that-stay-open, SEMANTICS#wizefs-sync
 #[test]
-fn an_open_file_is_recorded_by_size_and_named_by_the_barrier() {
+fn an_open_file_is_hashed_and_named_by_the_barrier() {
     let driver = Driver::new();
     let fh = driver.create("a").unwrap();
     driver.write_fh(fh, 0, b"12345");
     let report = driver.bucket.sync().unwrap();
     assert_eq!(report.open_writers, [BucketPath::new("a").unwrap()]);
-    assert_eq!(driver.reported()[0], "open a");
+    assert_eq!(driver.reported(), ["put a"], "it has not changed since");
+    assert!(driver.bucket.is_pending(&report.open_writers[0]), "a check does not compare it");
+    assert_eq!(driver.bucket.unsealed(9).unwrap().len(), 1);
+    driver.seal();
+    assert_eq!(driver.bucket.unsealed(9).unwrap(), []);
+    driver.write_fh(fh, 0, b"54321");
+    assert_eq!(driver.bucket.unsealed(9).unwrap().len(), 1);
+    assert_eq!(driver.reported(), ["put a", "put a"]);
     driver.close(fh);
     driver.assert_recorded_is_there();
-    assert_eq!(driver.reported().last().unwrap(), "put a");
+    let puts = puts(&driver);
+    assert_eq!(puts.iter().map(|put| put.evidence).collect::<Vec<_>>()[..2], [Evidence::Stat; 2]);
+    assert_eq!(puts[1].content, puts[2].content);
+}
+
+fn puts(driver: &Driver) -> Vec<Put> {
+    let put = |change: Change| if let Op::Put(put) = change.op { Some(put) } else { None };
+    driver.sink.changes().into_iter().filter_map(put).collect()
+}
+
+// docs: SEMANTICS#files-that-stay-open
+#[test]
+fn the_recorded_beginnings_of_a_growing_file_can_be_read() {
+    let driver = Driver::new();
+    let (fh, mut size) = (driver.create("open").unwrap(), 0);
+    driver.write("closed", b"").unwrap();
+    driver.bucket.sync().unwrap();
+    for count in [1, 4039, 5000, 200_000, 7, 3] {
+        let line: Vec<u8> = (size..size + count).map(|at| (at % 251) as u8).collect();
+        driver.write_fh(fh, size, &line);
+        driver.append("closed", &line).unwrap();
+        driver.bucket.sync().unwrap();
+        size += count;
+    }
+    let read = |put: &Put| {
+        let Content::File { size, hashes: Some(hashes) } = put.content else { panic!("{put:?}") };
+        let content = driver.bucket.open_beginning(&put.path, size, &hashes.blake3)?;
+        content.check().and_then(|()| content.slice(size.saturating_sub(1), size.saturating_sub(1)))
+    };
+    let puts = puts(&driver).split_off(2);
+    assert_eq!(puts.len(), 12);
+    puts.iter().for_each(|put| drop(read(put).unwrap()));
+    driver.write_fh(fh, 0, b"overwritten");
+    assert!(matches!(read(puts.last().unwrap()), Err(FsError::Damaged(_))));
+    driver.close(fh);
+}
+
+// docs: SEMANTICS#crashes
+#[test]
+fn what_is_written_after_an_open_file_was_hashed_is_recovered() {
+    for boot in ["boot", "another boot"] {
+        let driver = Driver::new();
+        let fh = driver.create("a").unwrap();
+        driver.write_fh(fh, 0, b"12345");
+        driver.bucket.sync().unwrap();
+        driver.seal();
+        driver.write_fh(fh, 0, b"54321");
+        let driver = driver.crash(boot, Lost::default());
+        driver.assert_recorded_is_there();
+        assert_eq!(driver.reported(), ["put a", "recovered put a"]);
+    }
+}
+
+#[test]
+fn a_closed_bucket_takes_only_writes_to_files_that_are_open() {
+    let driver = Driver::new();
+    let fh = driver.create("a").unwrap();
+    driver.vfs_flush(fh);
+    driver.write_fh(fh, 0, b"1");
+    driver.bucket.close().unwrap();
+    assert_eq!(driver.mkdir("d"), Err(rustix::io::Errno::ROFS));
+    assert_eq!(driver.create("b"), Err(rustix::io::Errno::ROFS));
+    driver.vfs_flush(fh);
+    driver.write_fh(fh, 1, b"2");
+    assert_eq!(driver.bucket.written().unwrap().len(), 1);
+    driver.close(fh);
+    assert_eq!(driver.bucket.written().unwrap(), []);
 }
 
 #[test]

@@ -1,8 +1,11 @@
-//! Releases adopted folders that nobody uses, so that their owner can remove the disk.
+//! Closes buckets that nobody uses. An open one has threads and descriptors, and keeps the owner of an adopted folder from removing
+//! its disk. A closed bucket is opened again when it is needed.
 
+use super::backing;
 use crate::api::MountState;
-use crate::name::BucketName;
-use crate::node::{Node, OpenBucket, errors};
+use crate::error::Result;
+use crate::name::{BucketKind, BucketName};
+use crate::node::{Node, OpenBucket};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use wizefs_fs::AnyBucket;
@@ -10,37 +13,79 @@ use wizefs_fs::AnyBucket;
 /// An adopted folder is closed if it was not used during this many checks of the mounts. Reopening it for each request of a
 /// client would cost more than keeping it open.
 const LOOKS: u32 = 5;
+/// Of the other buckets that are not mounted, this many stay open: those that were used last.
+const KEPT: usize = 6;
+/// The rest are closed after this many checks.
+const LOOKS_OF_REST: u32 = 3;
 
 impl OpenBucket {
     /// Note that the bucket is in use.
     pub(in crate::node) fn is_used(&self) {
         self.unused.store(0, Ordering::Relaxed);
     }
+
+    fn is_adopted_folder(&self) -> bool {
+        self.adopted && matches!(self.fs_at_once().as_deref(), Some(AnyBucket::Loopback(_)))
+    }
 }
 
 impl Node {
-    /// Close adopted folders that have not been used for a while. For a caller that holds the lifecycle lock.
+    /// Close the buckets that have not been used for a while.
     pub(in crate::node) fn let_unused_go(&self) {
-        let unused = |bucket: &Arc<OpenBucket>| bucket.unused.fetch_add(1, Ordering::Relaxed) % LOOKS == LOOKS - 1;
-        let names: Vec<_> = self.open_buckets().iter().filter(|one| unused(one)).map(|one| one.name.clone()).collect();
-        names.iter().for_each(|name| self.let_go(name));
+        let mut unmounted = Vec::new();
+        for bucket in self.open_buckets() {
+            if bucket.mount.try_lock().is_some_and(|mount| mount.is_none()) {
+                let looks = bucket.unused.fetch_add(1, Ordering::Relaxed).saturating_add(1);
+                unmounted.push((looks, bucket.is_adopted_folder(), bucket.name.clone()));
+            }
+        }
+        unmounted.sort();
+        for (rank, (looks, is_adopted_folder, name)) in unmounted.into_iter().enumerate() {
+            if (is_adopted_folder && looks >= LOOKS) || (rank >= KEPT && looks >= LOOKS_OF_REST) {
+                let Some(_one_at_a_time) = self.lifecycle.try_lock() else { return };
+                self.close_idle(&name);
+            }
+        }
     }
 
-    /// Close a bucket that adopted a folder, unless it is mounted, in use, or has changes that are not recorded. It is reopened
-    /// when it is needed. For a caller that holds the lifecycle lock.
+    /// Close a bucket at once if it adopted a folder. For a caller that holds the lifecycle lock.
     pub(in crate::node) fn let_go(&self, name: &BucketName) {
+        let open = self.open.lock().get(name).cloned();
+        if open.is_some_and(|bucket| bucket.is_adopted_folder()) {
+            self.close_idle(name);
+        }
+    }
+
+    /// Whether a bucket is closed, and opening it would find nothing to record.
+    pub(in crate::node) fn is_closed_cleanly(&self, name: &BucketName) -> Result<bool> {
+        if self.open.lock().contains_key(name) {
+            return Ok(false);
+        }
+        let conf = self.conf(name)?;
+        Ok(conf.kind()? == BucketKind::Loopback && backing::is_there(&conf)? && !self.has_unrecorded(name)?)
+    }
+
+    /// Close a bucket, unless it is mounted, in use, or has changes that are not final. For a caller that holds the lifecycle lock.
+    fn close_idle(&self, name: &BucketName) {
         if self.mount_state(name).0 != MountState::Unmounted || self.refuse_while_detached(name).is_err() {
+            return;
+        }
+        let Some(bucket) = self.open.lock().get(name).cloned() else { return };
+        // Each use from now on resets this. If the bucket stays open, the next check tries again.
+        bucket.unused.fetch_max(LOOKS, Ordering::Relaxed);
+        // Everybody who uses the bucket holds a reference to it, as do the table and this function.
+        let is_unused = || Arc::strong_count(&bucket) == 2 && bucket.unused.load(Ordering::Relaxed) >= LOOKS;
+        if !is_unused() || !self.is_all_durable(&bucket) {
             return;
         }
         // Held until the bucket is closed. Otherwise another request could open it a second time.
         let _opened_by_nobody = self.opening.lock();
-        let Some(bucket) = self.take_unused(name) else { return };
-        // Closing ends the bucket's intents, so the changes that they describe must be final before.
-        if let Err(error) = bucket.fs().and_then(|fs| fs.persist().map_err(errors::fs)).and_then(|()| self.seal()) {
-            tracing::debug!(bucket = %name, %error, "stays open");
-            self.open.lock().insert(name.clone(), bucket);
+        let mut open = self.open.lock();
+        if !is_unused() || !open.get(name).is_some_and(|known| Arc::ptr_eq(known, &bucket)) {
             return;
         }
+        open.remove(name);
+        drop(open);
         let closed = bucket.fs.read().close();
         bucket.closed.store(true, Ordering::Release);
         match closed {
@@ -50,21 +95,11 @@ impl Node {
         }
     }
 
-    fn take_unused(&self, name: &BucketName) -> Option<Arc<OpenBucket>> {
-        let mut open = self.open.lock();
-        let bucket = open.get(name).filter(|bucket| bucket.adopted)?;
-        // Everybody who uses the bucket holds a reference to it.
-        let is_free = Arc::strong_count(bucket) == 1;
-        // Archives stay open, because changes may still have to be written into them, and the open bucket reports their state.
-        let is_at_rest = match bucket.fs_at_once().as_deref() {
-            Some(AnyBucket::Loopback(bucket)) => bucket.unsettled() == 0,
-            _ => false,
-        };
-        if is_free && is_at_rest {
-            return open.remove(name);
-        }
-        // The next check tries again.
-        bucket.unused.store(LOOKS - 1, Ordering::Relaxed);
-        None
+    /// Closing ends the intents of a bucket, so the changes that they describe must be final and on the disk before.
+    fn is_all_durable(&self, bucket: &OpenBucket) -> bool {
+        let Some(fs) = bucket.fs_at_once().filter(|fs| fs.is_idle()) else { return false };
+        let is_pending = self.ledger.pending_changes(u64::MAX).iter().any(|(id, _)| *id == bucket.id);
+        let failed = |error: &wizefs_fs::FsError| tracing::debug!(bucket = %bucket.name, %error, "stays open");
+        !is_pending && fs.persist().inspect_err(failed).is_ok()
     }
 }

@@ -58,9 +58,9 @@ fn unproven(name: &BucketName, path: &BucketPath, is_there: bool) -> Error {
     error.hint(format!("wizefs list {name} shows the files"))
 }
 
-/// The error for a file of which the ledger has no hash. Its proof would fit no content.
+/// The error for a file whose present content has no hash in the ledger, or may change at any moment. Its proof might not fit it.
 fn unhashed(name: &BucketName, path: &BucketPath) -> Error {
-    let text = format!("{name}/{path} is still being written, so only its size is recorded");
+    let text = format!("{name}/{path} is still being written, so its content is not final");
     let verify = format!("wizefs verify {}", pasted(format!("{name}/{path}")));
     Error::new(Kind::Busy, text).hint(format!("close the file and try again; if no program has it open: {verify}"))
 }
@@ -114,7 +114,9 @@ impl ProofRequest {
             let text = format!("{name} is not encrypted: a proof of {name}/{path} is already about its content");
             return Err(Error::new(Kind::Unsupported, text));
         }
-        node.sync(Some(name), false)?;
+        if node.sync(Some(name), false)?.open_writers.contains(&format!("{name}/{path}")) {
+            return Err(unhashed(name, path));
+        }
         let (id, path_there) = (bucket.id, bucket.tree_path(path)?);
         if path.is_root() {
             return Err(Error::new(Kind::NotAFile, format!("{name} is a bucket: name a file in it")));

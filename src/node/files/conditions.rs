@@ -70,14 +70,12 @@ impl Node {
         let there = match fs.inspect(path).map_err(errors::fs)? {
             None => None,
             Some(found) if found.kind != FoundKind::File => Some(String::new()),
-            Some(_) => {
-                files::establish(fs, path)?;
-                match self.last_recorded(bucket, path) {
-                    Ok(recorded) => Some(recorded.tag()),
-                    Err(error) if matches!(error.kind, Kind::Busy | Kind::Damaged) => Some(String::new()),
-                    Err(error) => return Err(error),
-                }
-            }
+            Some(_) if !files::establish(fs, path)? => Some(String::new()),
+            Some(_) => match self.last_recorded(bucket, path) {
+                Ok(recorded) => Some(recorded.tag()),
+                Err(error) if matches!(error.kind, Kind::Busy | Kind::Damaged) => Some(String::new()),
+                Err(error) => return Err(error),
+            },
         };
         if conditions.hold(there.as_deref()) {
             return Ok(());

@@ -130,6 +130,8 @@ fn present_state(
     let leaf = entry.and_then(Entry::leaf);
     let metadata = entry.map_or(Metadata::Changed, |entry| compare(bucket, fs, found, entry));
     let is_open = leaf.and_then(|leaf| leaf.content.file()).is_some_and(|(_, blake3)| blake3.is_none());
+    let is_open = is_open
+        || (leaf.is_some_and(|leaf| leaf.evidence == wizefs_ledger::Evidence::Stat) && fs.is_pending(&found.path));
     // A copy follows the ledger a moment later.
     let is_behind = is_copy && metadata == Metadata::Changed;
     let is_on_its_way = || is_behind || fs.is_pending(&found.path) || fs.is_undelivered(&found.path);
