@@ -206,15 +206,15 @@ impl Node {
     }
 
     pub fn hand(&self, name: &BucketName, node: &str, force: bool) -> Result<api::Handed> {
-        Copies::of(self).hand(name, node, force)
+        Copies::of(self).hand(name, node, force).map(|reply| reply.handed)
     }
 
     pub fn copies(&self, name: &BucketName) -> Result<api::Copies> {
-        Copies::of(self).copies(name)
+        Copies::of(self).copies(name).map(|reply| reply.copies)
     }
 
     pub fn set_copies(&self, name: &BucketName, copies: u8) -> Result<api::Copies> {
-        Copies::of(self).set_copies(name, copies)
+        Copies::of(self).set_copies(name, copies).map(|reply| reply.copies)
     }
 
     pub fn expect_copies(&self, name: Option<&BucketName>, copies: u8) -> Result<()> {

@@ -192,7 +192,7 @@ pub struct Handed {
     pub bucket: crate::name::BucketName,
     /// The new home, on which the bucket is changed from now on.
     pub node: String,
-    /// Number of files that were never copied to this node, if it is the new home.
+    /// Number of files that were never copied to the new home.
     pub missing: u64,
 }
 

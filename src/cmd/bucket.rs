@@ -1,7 +1,7 @@
 //! `wizefs bucket`: settings of one bucket.
 
 use super::{Context, complete};
-use crate::api::{Copies, CopiesRequest, NewPassphrase, Passphrase, PassphraseChanged, Recovery, RecoveryRequest};
+use crate::api::{CopiesReply, CopiesRequest, NewPassphrase, Passphrase, PassphraseChanged, Recovery, RecoveryRequest};
 use crate::client::segment;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
@@ -81,21 +81,28 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
 
 fn show_copies(context: &Context, name: &BucketName, wanted: Option<u8>) -> Result<()> {
     let uri = format!("/v1/buckets/{}/copies", segment(name.as_str().as_bytes()));
-    let copies: Copies = context.with_node(|client| match wanted {
+    let reply: CopiesReply = context.with_node(|client| match wanted {
         Some(copies) => client.call(Method::PUT, &uri, Some(&CopiesRequest { copies })),
         None => client.get(&uri),
     })?;
     if context.out.json {
-        return context.out.document(&copies);
+        return context.out.document(&reply);
     }
+    let CopiesReply { copies, lacking } = reply;
     for line in &copies.nodes {
+        let lacks: Vec<_> = lacking.iter().filter(|lack| lack.node == line.node).collect();
         let state = match (line.home, line.complete) {
-            (true, _) => "changes it",
+            (true, _) if lacks.is_empty() => "changes it",
+            (true, _) => "changes it, but lacks:",
+            (false, Some(false)) if !lacks.is_empty() => "is copying, and lacks:",
             (false, Some(true)) => "has all files",
             (false, Some(false)) => "is copying",
             (false, None) => "not reachable",
         };
         context.out.line(&format!("{:<16} {state}", line.node))?;
+        for lack in lacks {
+            context.out.line(&format!("  {}: {}", lack.path, lack.reason))?;
+        }
     }
     let missing = u64::from(copies.copies).saturating_sub(copies.nodes.len().max(1) as u64);
     if missing > 0 {

@@ -1,7 +1,7 @@
 //! `wizefs hand`.
 
 use super::{Context, complete};
-use crate::api::{HandRequest, Handed};
+use crate::api::{HandRequest, HandedReply};
 use crate::client::segment;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
@@ -13,7 +13,7 @@ use clap_complete::engine::ArgValueCompleter;
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 Run this on the machine where the bucket is changed now. If that machine is gone for good, run this on another one \
-with --force. Files that were never copied are lost, and make the command exit with 26.
+with --force. Files that were never copied are named, and make the command exit with 26.
 
 Examples:
   wizefs hand docs lab                    waits until lab has all files
@@ -38,10 +38,12 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     let name = BucketName::new(&args.origin)?;
     let uri = format!("/v1/buckets/{}/home", segment(name.as_str().as_bytes()));
     let request = HandRequest { node: args.node.clone(), force: args.force };
-    let handed: Handed = context.with_node(|client| client.call(Method::PUT, &uri, Some(&request)))?;
+    let reply: HandedReply = context.with_node(|client| client.call(Method::PUT, &uri, Some(&request)))?;
     if context.out.json {
-        context.out.document(&handed)?;
+        context.out.document(&reply)?;
     }
+    let HandedReply { handed, lacking } = reply;
+    lacking.iter().for_each(|line| context.out.alert(&line.to_string()));
     context.out.done(&format!("{} is changed on {} from now on", handed.bucket, handed.node));
     if handed.missing == 0 {
         return Ok(());

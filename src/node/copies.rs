@@ -3,23 +3,26 @@
 mod catch_up;
 mod change_home;
 mod compare;
+mod deleted;
 mod download;
 mod former_home;
 mod holders;
+mod lacking;
 mod list;
 mod mirror;
 mod repair;
 mod serve;
 pub(super) mod sink;
+mod waiting;
 
 use super::buckets::conf::bucket_id;
 use super::cluster::Cluster;
 use super::{Node, errors};
-use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketKind, BucketName};
 use crate::notary::Notary;
 use crate::peer::Links;
+use crate::peer::copying::Lack;
 use crate::registry::BucketConf;
 use holders::holders;
 use mirror::{Pass, Problems};
@@ -56,15 +59,13 @@ pub(super) struct State {
     rounds: AtomicU64,
     /// Why paths of each copy failed when they were last tried.
     problems: Mutex<BTreeMap<BucketId, Problems>>,
+    /// Why the last work on a bucket failed as a whole.
+    failures: Mutex<BTreeMap<BucketId, String>>,
+    /// Number of requests for contents that this node has answered.
+    served: AtomicU64,
+    /// The buckets when the deleted ones were last removed.
+    without_deleted: Mutex<deleted::Inventory>,
     metadata: compare::Comparisons,
-}
-
-/// A path that a copy lacks.
-pub(crate) struct Lack {
-    /// Where, as it is stored.
-    pub(crate) path: TreePath,
-    /// Why the last try failed. `None` while it only waits for its turn.
-    pub(crate) problem: Option<String>,
 }
 
 /// Keep the copies on this node up to date with the chain, until the node stops.
@@ -140,17 +141,28 @@ impl<'a> Copies<'a> {
             return Ok(false);
         }
         let mut is_done = true;
-        for bucket in self.node.ledger.buckets().map_err(errors::ledger)? {
+        let buckets = self.node.ledger.buckets().map_err(errors::ledger)?;
+        for bucket in &buckets {
             if self.node.is_stopping() {
                 return Ok(false);
             }
-            let followed = self.follow_bucket(&nodes, &bucket.id).inspect_err(|error| {
-                tracing::warn!(bucket = %bucket.record.name, %error, "the copy here is out of date");
-            });
-            is_done &= followed.unwrap_or(false);
+            is_done &= self.note_outcome(bucket, self.follow_bucket(&nodes, &bucket.id));
         }
-        self.drop_deleted()?;
-        Ok(is_done)
+        Ok(self.drop_deleted(&buckets)? && is_done)
+    }
+
+    /// Keep the error that stops all work on a bucket, and log it if it is new. Returns whether the work is done.
+    fn note_outcome(&self, bucket: &Bucket, is_done: Result<bool>) -> bool {
+        let mut failures = self.state.failures.lock();
+        match &is_done {
+            Ok(_) => drop(failures.remove(&bucket.id)),
+            Err(error) if failures.get(&bucket.id) == Some(&error.message) => {}
+            Err(error) => {
+                tracing::warn!(bucket = %bucket.record.name, %error, "the copy here is out of date");
+                failures.insert(bucket.id, error.message.clone());
+            }
+        }
+        is_done.unwrap_or(false)
     }
 
     /// Update the files of a bucket, if this node needs them from the others. Returns whether it has all that it needs.
@@ -203,7 +215,7 @@ impl<'a> Copies<'a> {
         for (path, error) in problems.iter().filter(|(path, _)| !known.contains_key(*path)) {
             // A file that has changed again, and a machine that is away, are everyday events.
             match error.kind {
-                Kind::Busy | Kind::Damaged | Kind::Unreachable | Kind::Stopping => {
+                Kind::Busy | Kind::Damaged | Kind::Unreachable | Kind::Stopping | Kind::BucketUnknown => {
                     tracing::debug!(bucket = %name, %path, %error, "not copied yet");
                 }
                 _ => tracing::warn!(bucket = %name, %path, %error, "not copied"),
@@ -269,20 +281,6 @@ impl<'a> Copies<'a> {
     pub(super) fn marked_until(&self, bucket: &BucketId) -> Result<Option<u64>> {
         let seen = self.node.ledger.local(&seen_row(bucket)).map_err(errors::ledger)?;
         Ok(seen.and_then(|bytes| bytes.try_into().ok()).map(u64::from_be_bytes))
-    }
-
-    /// Delete the copies of buckets that were deleted at their homes.
-    fn drop_deleted(&self) -> Result<()> {
-        for name in self.node.bucket_names() {
-            let Ok(id) = self.node.conf(&name).and_then(|conf| bucket_id(&conf)) else { continue };
-            let known = self.node.ledger.bucket(&id).map_err(errors::ledger)?;
-            let is_gone =
-                known.is_some_and(|known| known.record.closed && known.record.owner != *self.node.wallet.public());
-            if is_gone {
-                self.drop_copy(&name, &id)?;
-            }
-        }
-        Ok(())
     }
 
     /// Get the sink for the changes in a bucket: a notary, or a [`Follower`] if the bucket is a copy.
@@ -382,16 +380,5 @@ impl<'a> Copies<'a> {
             ControlFlow::Break(())
         })?;
         Ok(Some(position).filter(|_| self.lacking(bucket, 1).is_ok_and(|lacking| lacking.is_empty())))
-    }
-
-    /// Delete a copy, after its bucket was deleted at its home.
-    fn drop_copy(&self, name: &BucketName, id: &BucketId) -> Result<()> {
-        let _one_at_a_time = self.node.lifecycle.lock();
-        if self.node.mount_state(name).0 != api::MountState::Unmounted {
-            self.node.unmount_now(name, true)?;
-        }
-        self.node.remove_bucket(name, id, || Ok(()))?;
-        tracing::info!(bucket = %name, "deleted, because its home deleted it");
-        Ok(())
     }
 }

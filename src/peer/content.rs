@@ -220,7 +220,7 @@ impl<'a> Arriving<'a> {
         };
         tracing::debug!(node = number, at = self.at, error = %problem, "the rest is fetched from another node");
         // A node without a copy does not say why the others failed.
-        if self.why.kind != Kind::Damaged && matches!(problem.kind, Kind::Damaged | Kind::Unreachable) {
+        if self.why.kind != Kind::Damaged && matches!(problem.kind, Kind::Damaged | Kind::Unreachable | Kind::Busy) {
             self.why = problem;
         }
     }

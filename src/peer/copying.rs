@@ -1,4 +1,4 @@
-//! What a copy asks other nodes beside contents: the outline of a file, and metadata. The answers are encoded with borsh.
+//! What a copy asks other nodes beside contents: the outline of a file, metadata, and what they lack. The answers are encoded with borsh.
 
 use super::Links;
 use super::content::{SILENCE, Wanted};
@@ -84,6 +84,32 @@ pub(crate) struct Comparison {
     pub(crate) losses: Vec<String>,
 }
 
+/// A path that a copy lacks.
+#[derive(Debug, Clone, BorshSerialize, BorshDeserialize)]
+pub(crate) struct Lack {
+    /// Where, as it is stored.
+    pub(crate) path: TreePath,
+    /// Why the last try failed. `None` while it only waits for its turn.
+    pub(crate) problem: Option<String>,
+}
+
+/// What a node lacks of a bucket, and whether it works on that.
+#[derive(Debug, Clone, Default, BorshSerialize, BorshDeserialize)]
+pub(crate) struct Lacking {
+    /// How often it has tried all its copies since it started.
+    pub(crate) rounds: u64,
+    /// Changes while it copies anything.
+    pub(crate) progress: u64,
+    /// The number of paths that it lacks. All are counted only if it was asked for contents alone.
+    pub(crate) count: u64,
+    /// The first of them.
+    pub(crate) paths: Vec<Lack>,
+    /// Why it cannot work on the bucket at all.
+    pub(crate) failure: Option<String>,
+    /// Of the home: the first paths whose changes are in no block yet.
+    pub(crate) unsent: Vec<TreePath>,
+}
+
 pub(crate) fn encode(value: &impl BorshSerialize) -> Result<Vec<u8>> {
     borsh::to_vec(value).map_err(|e| Error::io(Kind::Internal, "cannot encode a message", &e))
 }
@@ -113,6 +139,10 @@ impl Source<'_> {
     /// Begin the comparison with this number, or ask how far it is.
     pub(crate) async fn compare(&self, number: u64) -> Result<Comparison> {
         self.ask(Method::POST, &format!("/peer/compare/{}/{number}", self.bucket), Vec::new()).await
+    }
+
+    pub(crate) async fn lacking(&self, contents_only: bool) -> Result<Lacking> {
+        self.ask(Method::GET, &format!("/peer/lacking/{}/{contents_only}", self.bucket), Vec::new()).await
     }
 
     async fn ask<T: BorshDeserialize>(&self, method: Method, uri: &str, body: Vec<u8>) -> Result<T> {

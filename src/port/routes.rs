@@ -78,6 +78,7 @@ pub(super) fn router(node: Arc<Node>) -> Router {
         .route("/peer/compare/{bucket}/{number}", post(compare))
         .route("/peer/mine", post(mine))
         .route("/peer/copied/{bucket}", get(copied).post(copy))
+        .route("/peer/lacking/{bucket}/{contents_only}", get(lacking))
         .route("/peer/copies", get(copies))
         .route("/peer/cosign", post(cosign))
         .route("/peer/newest", get(newest))
@@ -158,6 +159,18 @@ async fn copied(State(node): Shared, Extension(caller): Extension<Caller>, Path(
         .await
         .map(Json)
         .into_response()
+}
+
+async fn lacking(
+    State(node): Shared,
+    Extension(caller): Extension<Caller>,
+    Path((bucket, contents_only)): Path<(String, bool)>,
+) -> Response {
+    let found = blocking(move || {
+        caller.number(&node)?;
+        encode(&Copies::of(&node).own_lacking(&hash_in(&bucket)?, contents_only)?)
+    });
+    found.await.into_response()
 }
 
 async fn copy(State(node): Shared, Extension(caller): Extension<Caller>, Path(bucket): Path<String>) -> Response {
@@ -285,7 +298,7 @@ async fn content(
         if first > last || last >= size || last - first >= PART_BYTES {
             return Err(Error::new(Kind::Usage, "not a part of this file"));
         }
-        Copies::of(&node).content(&bucket, &path, size, &blake3)?.slice(first, last).map_err(errors::fs)
+        Copies::of(&node).with_content(&bucket, &path, Wanted { size, blake3 }, |content| content.slice(first, last))
     });
     made.await.into_response()
 }
@@ -307,14 +320,13 @@ async fn outline(
     State(node): Shared,
     Extension(caller): Extension<Caller>,
     uri: Uri,
-    Query(Wanted { size, blake3 }): Query<Wanted>,
+    Query(wanted): Query<Wanted>,
     Query(Hashes { hashes }): Query<Hashes>,
 ) -> Response {
     let made = blocking(move || {
         caller.number(&node)?;
         let (bucket, path) = file_in(&uri)?;
-        let content = Copies::of(&node).content(&bucket, &path, size, &blake3)?;
-        encode(&Outline::of(&content, hashes).map_err(errors::fs)?)
+        encode(&Copies::of(&node).with_content(&bucket, &path, wanted, |content| Outline::of(content, hashes))?)
     });
     made.await.into_response()
 }

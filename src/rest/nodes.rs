@@ -34,18 +34,20 @@ pub(super) fn routes() -> Routes {
             "/v1/buckets/{bucket}/home",
             Changes::LocalBucket,
             hand,
-            about("Make another node the home of a bucket").body::<api::HandRequest>().reply::<api::Handed>(),
+            about("Make another node the home of a bucket").body::<api::HandRequest>().reply::<api::HandedReply>(),
         )
         .get(
             "/v1/buckets/{bucket}/copies",
             copies_of_bucket,
-            about("The machines that have its files").reply::<api::Copies>(),
+            about("The machines that have its files").reply::<api::CopiesReply>(),
         )
         .put(
             "/v1/buckets/{bucket}/copies",
             Changes::LocalBucket,
             set_copies,
-            about("Choose how many machines must have its files").body::<api::CopiesRequest>().reply::<api::Copies>(),
+            about("Choose how many machines must have its files")
+                .body::<api::CopiesRequest>()
+                .reply::<api::CopiesReply>(),
         )
         .post(
             "/v1/nodes/{name}/addresses",

@@ -71,6 +71,7 @@ mod module_order;
 mod monitoring;
 mod mount;
 mod old_roots;
+mod open_files;
 mod open_flags;
 mod openapi;
 mod ordinary_user;

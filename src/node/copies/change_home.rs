@@ -1,17 +1,18 @@
 //! Moves a bucket to another home.
 
 use super::Copies;
+use super::waiting::TIMEOUT;
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
-use crate::node::buckets::conf::bucket_id;
 use crate::node::cluster::Cluster;
 use crate::node::errors;
-use std::time::{Duration, Instant};
-use wizefs_ledger::{Draft, Statement};
+use crate::peer::copying::Lacking;
+use std::time::Duration;
+use wizefs_ledger::{Bucket, Draft, NodeRecord, Statement};
 
-/// How long the new home may take to fetch the files that it lacks.
-const PATIENCE: Duration = Duration::from_secs(60);
+/// How long a new home may make no progress before it gets a bucket by force.
+const FORCED_TIMEOUT: Duration = Duration::from_secs(5);
 
 impl Copies<'_> {
     /// Make another node the home of a bucket, on which it is changed. The change is final when this returns. With
@@ -21,7 +22,7 @@ impl Copies<'_> {
     /// [`Kind::BucketUnknown`]; [`Kind::NotFound`] for the node; [`Kind::AlreadyMounted`]; [`Kind::Busy`] while the new
     /// home lacks files; [`Kind::Refused`] on a node that is not the home, unless `force`; [`Kind::NotFinal`]. An archive
     /// becomes a folder.
-    pub(crate) fn hand(&self, name: &BucketName, node: &str, force: bool) -> Result<api::Handed> {
+    pub(crate) fn hand(&self, name: &BucketName, node: &str, force: bool) -> Result<api::HandedReply> {
         // Without a majority, the statement would stay pending, and take effect at any later time.
         Cluster::of(self.node).have_newest()?;
         let bucket = self.known(name)?;
@@ -30,9 +31,12 @@ impl Copies<'_> {
             let error = Error::new(Kind::NotFound, format!("the chain has no node {node}"));
             error.hint("wizefs nodes lists them")
         })?;
-        let handed = |missing| api::Handed { v: api::V, bucket: name.clone(), node: node.to_owned(), missing };
+        let handed = |missing, lacking| api::HandedReply {
+            handed: api::Handed { v: api::V, bucket: name.clone(), node: node.to_owned(), missing },
+            lacking,
+        };
         if bucket.record.owner == new.wallet {
-            return Ok(handed(0));
+            return Ok(handed(0, Vec::new()));
         }
         self.node.refuse_private(name)?;
         match Cluster::of(self.node).other_node(&bucket.record.owner) {
@@ -44,16 +48,13 @@ impl Copies<'_> {
             }
             Some(_) => {}
             None if !force => {
-                self.expect_copied(name, new.number, node)?;
+                self.expect_copied(name, &bucket, new)?;
                 self.expect_metadata_kept(&bucket, new)?;
             }
             None => {}
         }
-        let mut missing = 0;
-        if new.wallet == *self.node.wallet.public() {
-            self.expect_copy(name)?;
-            missing = self.lacking(&bucket.id, usize::MAX)?.len() as u64;
-        }
+        let lacking = if force { self.fetch_for(&bucket, new)? } else { Lacking::default() };
+        let lines = self.lines(&bucket, new, &lacking)?;
         let is_own = bucket.record.owner == *self.node.wallet.public();
         let _one_at_a_time = self.node.lifecycle.lock();
         if is_own {
@@ -67,30 +68,41 @@ impl Copies<'_> {
         tracing::info!(bucket = %name, %node, force, "handed over");
         drop(_one_at_a_time);
         self.wait_until_writable(name)?;
-        Ok(handed(missing))
+        Ok(handed(lacking.count, lines))
     }
 
     /// Wait until the new home has all files of a bucket of this node. The bucket must not be mounted.
-    fn expect_copied(&self, name: &BucketName, number: u64, node: &str) -> Result<()> {
+    fn expect_copied(&self, name: &BucketName, bucket: &Bucket, new: &NodeRecord) -> Result<()> {
         let conf = self.node.conf(name)?;
         if self.node.mount_state(name).0 == api::MountState::Mounted {
             let error = Error::new(Kind::AlreadyMounted, format!("{name} is mounted here"));
             return Err(error.hint(format!("wizefs unmount {name}")));
         }
         self.node.record_all(&conf)?;
-        let (id, size, until) = (bucket_id(&conf)?, self.node.ledger.size(), Instant::now() + PATIENCE);
-        Cluster::of(self.node).runtime()?.block_on(Cluster::of(self.node).links().ask_to_copy(number, &id))?;
-        loop {
-            let asked = Cluster::of(self.node).runtime()?.block_on(Cluster::of(self.node).links().copied(number, &id));
-            match asked {
-                Ok(Some(copied)) if copied >= size => return Ok(()),
-                Err(error) => return Err(error),
-                _ if Instant::now() > until => {
-                    let error = Error::new(Kind::Busy, format!("{node} does not have all files of {name} yet"));
-                    return Err(error.hint("try again later"));
-                }
-                _ => std::thread::sleep(Duration::from_millis(200)),
-            }
+        let Some(lacking) = self.copy_to(bucket, new, TIMEOUT)? else { return Ok(()) };
+        let text = format!("{name} is not handed over: {}", self.why_stuck(bucket, new, &lacking)?);
+        let hint = format!("try again later, or give that up: wizefs hand {name} {} --force", new.name);
+        Err(Error::new(Kind::Busy, text).hint(hint))
+    }
+
+    /// Let a new home fetch what the remaining machines have, and get the contents that it still lacks.
+    fn fetch_for(&self, bucket: &Bucket, new: &NodeRecord) -> Result<Lacking> {
+        match self.copy_to(bucket, new, FORCED_TIMEOUT) {
+            // It fetches the files when it is back.
+            Err(error) if error.kind == Kind::Unreachable => Ok(Lacking::default()),
+            Err(error) => Err(error),
+            Ok(None) => Ok(Lacking::default()),
+            Ok(Some(_)) => self.lacking_on(new, &bucket.id, true),
         }
+    }
+
+    /// Have a node copy a bucket, and wait for that. Returns what it lacks if it gets stuck.
+    fn copy_to(&self, bucket: &Bucket, node: &NodeRecord, timeout: Duration) -> Result<Option<Lacking>> {
+        if node.wallet == *self.node.wallet.public() {
+            self.keep_copy(&bucket.id)?;
+        } else {
+            Cluster::of(self.node).runtime()?.block_on(self.links().ask_to_copy(node.number, &bucket.id))?;
+        }
+        self.wait_for_node(node, bucket, timeout)
     }
 }

@@ -3,7 +3,7 @@
 
 use super::Copies;
 use crate::api;
-use crate::error::{Error, Kind, Result};
+use crate::error::{Error, Kind, Result, listed};
 use crate::name::{BucketKind, BucketName};
 use crate::node::copies::sink::{self, ToDo};
 use crate::node::errors;
@@ -15,7 +15,7 @@ use std::ops::ControlFlow;
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::Path;
-use wizefs_fs::{AnyBucket, BucketPath, Found, FoundKind};
+use wizefs_fs::{AnyBucket, BucketPath, Found, FoundKind, Mount};
 use wizefs_ledger::{Bucket, BucketId, Content, FileOp, History, Order, TreePath};
 
 /// Folder for the files of an archive until all of them are unpacked.
@@ -25,22 +25,16 @@ impl Copies<'_> {
     /// Turn a bucket of this node into a copy. Nothing is lost, because files that are not on the chain are first
     /// stored in the new bucket `NAME.NODE`.
     pub(super) fn leave_home(&self, name: &BucketName, bucket: &Bucket) -> Result<()> {
-        self.reopen(name, &|| Ok(()))?;
-        // Seal what is pending. Otherwise it would look as if it were on the chain. It comes too late to change
-        // anything there.
-        self.node.seal()?;
+        self.end_changes(name, bucket)?;
+        if bucket.record.owner != *self.node.wallet.public() {
+            self.node.ledger.write_local(&[(sink::behind_row(&bucket.id), None)]).map_err(errors::ledger)?;
+        }
         let open = self.node.stored_bucket(name)?;
         let used = open.fs()?;
         let fs = used.stored();
-        let mut differing = Vec::new();
-        self.find_own(&fs, bucket, &BucketPath::default(), &mut differing)?;
+        let differing = self.find_own(&fs, bucket)?;
         let own: Vec<_> = differing.iter().filter(|(_, is_recorded)| !is_recorded).map(|(found, _)| found).collect();
-        if !own.is_empty() {
-            let aside = self.bucket_for_own(name, self.node.ledger.copies(&bucket.id).map_err(errors::ledger)?)?;
-            own.iter().try_for_each(|found| self.store_aside(&fs, found, &aside))?;
-            self.node.seal_or_keep()?;
-            tracing::warn!(bucket = %name, files = own.len(), %aside, "changed only here: stored in a separate bucket");
-        }
+        self.store_own(name, bucket, &fs, &own)?;
         if !matches!(fs, AnyBucket::Loopback(_)) {
             let folder = self.node.registry.lock().state_dir(name).join(UNPACKING);
             self.unpack(&fs, &bucket.id, &folder)?;
@@ -56,6 +50,49 @@ impl Copies<'_> {
         self.node.ledger.write_local(&rows).map_err(errors::ledger)
     }
 
+    /// Let no program begin a change in a bucket that this node has lost. A file that is open for writing can still change, without
+    /// this node if the kernel writes it itself. So the files stay as they are until it is closed.
+    ///
+    /// # Errors
+    /// [`Kind::Busy`] names such files.
+    pub(super) fn end_changes(&self, name: &BucketName, bucket: &Bucket) -> Result<()> {
+        // With this row, the bucket also catches up if it is handed back meanwhile.
+        let (ledger, row) = (&self.node.ledger, sink::behind_row(&bucket.id));
+        if ledger.local(&row).map_err(errors::ledger)?.is_none() {
+            self.reopen(name, &|| ledger.write_local(&[(row.clone(), Some(Vec::new()))]).map_err(errors::ledger))?;
+        }
+        let bucket_of = |(other, mount): &(BucketName, Mount)| (other == name).then(|| mount.bucket().clone());
+        let detached: Vec<AnyBucket> = self.node.detached.lock().iter().filter_map(bucket_of).collect();
+        let mut written = Vec::new();
+        for fs in detached {
+            written.extend(fs.written().map_err(errors::fs)?);
+        }
+        if written.is_empty() {
+            // A program may have outlived a killed node.
+            written = self.node.stored_bucket(name)?.fs()?.stored().record().map_err(errors::fs)?.open_writers;
+        }
+        if !written.is_empty() {
+            written.sort();
+            let files: Vec<_> = written.iter().map(|path| format!("{name}/{path}")).collect();
+            let text = format!("a program on this former home still writes {}, and must close that", listed(&files));
+            return Err(Error::new(Kind::Busy, text));
+        }
+        // Seal what is pending. Otherwise it would look as if it were on the chain. It comes too late to change
+        // anything there.
+        self.node.seal().map(drop)
+    }
+
+    /// Store files and links in a new bucket, if there are any.
+    pub(super) fn store_own(&self, name: &BucketName, bucket: &Bucket, fs: &AnyBucket, own: &[&Found]) -> Result<()> {
+        if !own.is_empty() {
+            let aside = self.bucket_for_own(name, self.node.ledger.copies(&bucket.id).map_err(errors::ledger)?)?;
+            own.iter().try_for_each(|found| self.store_aside(fs, found, &aside))?;
+            self.node.seal_or_keep()?;
+            tracing::warn!(bucket = %name, files = own.len(), %aside, "changed only here: stored in a separate bucket");
+        }
+        Ok(())
+    }
+
     /// Store a file or link in the bucket `aside`.
     fn store_aside(&self, fs: &AnyBucket, found: &Found, aside: &BucketName) -> Result<()> {
         let (aside, path) = (self.node.bucket(aside)?, &found.path);
@@ -64,31 +101,24 @@ impl Copies<'_> {
             self.make_way(aside, path)?;
             return aside.make_symlink(path, target).map_err(errors::fs);
         }
-        let checked = fs.check_content(path, &[0; 32]).map_err(errors::fs)?;
-        let content = fs.open_for_parts(path, checked.size, &checked.hashes.blake3).map_err(errors::fs)?;
-        aside.put(path, Some(found.mode), &mut content.reader()).map(drop).map_err(errors::fs)
+        let mut content = fs.open_file(path).map_err(errors::fs)?;
+        aside.put_with_time(path, Some(found.mode), Some(found.mtime_ns), &mut content).map(drop).map_err(errors::fs)
     }
 
-    /// Collect what differs from the chain below a folder, and whether it may be dropped: a folder, or an older recorded content.
-    fn find_own(
-        &self,
-        fs: &AnyBucket,
-        bucket: &Bucket,
-        folder: &BucketPath,
-        own: &mut Vec<(Found, bool)>,
-    ) -> Result<()> {
-        for found in fs.list(folder).map_err(errors::fs)? {
+    /// Collect what differs from the chain, and whether it may be dropped: a folder, or an older recorded content.
+    fn find_own(&self, fs: &AnyBucket, bucket: &Bucket) -> Result<Vec<(Found, bool)>> {
+        let mut own = Vec::new();
+        walk(fs, &BucketPath::default(), &mut |found| {
             let path = TreePath::new(found.path.as_bytes()).map_err(|e| Error::new(Kind::BadPath, e.to_string()))?;
             let entry = self.node.ledger.entry(&bucket.id, &path).map_err(errors::ledger)?;
             let blake3 = match found.kind {
                 FoundKind::Directory => {
-                    self.find_own(fs, bucket, &found.path, own)?;
                     own.extend(entry.is_none().then_some((found, true)));
-                    continue;
+                    return Ok(());
                 }
                 FoundKind::File => Some(blake3_of(fs, &found.path)?),
                 _ if found.target.is_some() => None,
-                _ => continue,
+                _ => return Ok(()),
             };
             let is_same = |content: &Content| match content {
                 Content::File { hashes, .. } => hashes.is_some_and(|hashes| Some(hashes.blake3) == blake3),
@@ -100,8 +130,9 @@ impl Copies<'_> {
                     bucket.record.owner == *self.node.wallet.public() && self.was_recorded(&bucket.id, path, &is_same);
                 own.push((found, is_recorded));
             }
-        }
-        Ok(())
+            Ok(())
+        })?;
+        Ok(own)
     }
 
     /// Whether the chain says that a path had a certain content at some time.
@@ -195,8 +226,19 @@ impl Copies<'_> {
     }
 }
 
+/// Visit everything below a folder, each folder after what is in it.
+pub(super) fn walk(fs: &AnyBucket, folder: &BucketPath, visit: &mut dyn FnMut(Found) -> Result<()>) -> Result<()> {
+    for found in fs.list(folder).map_err(errors::fs)? {
+        if found.kind == FoundKind::Directory {
+            walk(fs, &found.path, visit)?;
+        }
+        visit(found)?;
+    }
+    Ok(())
+}
+
 /// Get the hash of a file. It is read only if the bucket's table does not have it.
-fn blake3_of(fs: &AnyBucket, path: &BucketPath) -> Result<[u8; 32]> {
+pub(super) fn blake3_of(fs: &AnyBucket, path: &BucketPath) -> Result<[u8; 32]> {
     if let AnyBucket::Loopback(files) = fs
         && let Some(known) = files.known_content(path).map_err(errors::fs)?
     {

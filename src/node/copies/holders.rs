@@ -1,21 +1,23 @@
 //! The machines that have the files of a bucket: how many must have them, and which have them now.
 
 use super::Copies;
+use super::mirror::bucket_path;
+use super::waiting::{POLL_INTERVAL, TIMEOUT, Watch};
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::cluster::Cluster;
 use crate::node::errors;
+use crate::peer::copying::{Lack, Lacking};
+use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
-use wizefs_ledger::{Bucket, BucketId, Draft, Hash, NodeRecord, Nodes, Role, Statement};
+use wizefs_ledger::{Bucket, BucketId, Draft, Hash, NodeRecord, Nodes, Role, Statement, TreePath};
 
 /// Number of machines that have the files of a bucket, unless its owner chose another one. Each mount on another machine adds
 /// one.
 const COPIES: u8 = 3;
 /// How long to wait for a machine that is not reachable.
-const PATIENCE: Duration = Duration::from_secs(10);
-/// Interval between questions to the other machines.
-const LOOK: Duration = Duration::from_millis(200);
+const AWAY_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Get the nodes that must have a copy of a bucket, if `copies` nodes must have its files.
 pub(super) fn holders(nodes: &Nodes, bucket: &Bucket, copies: u8) -> Vec<u64> {
@@ -39,30 +41,71 @@ impl Copies<'_> {
         known.ok_or_else(|| Error::new(Kind::BucketUnknown, format!("there is no bucket {name}")))
     }
 
-    /// Show which machines must have the files of a bucket, and which have all of them now.
+    /// Get the home of a bucket, and the machines that must have a copy.
+    fn machines_of(&self, bucket: &Bucket) -> Result<Vec<NodeRecord>> {
+        let nodes = self.node.ledger.nodes().unwrap_or_default();
+        let numbers = holders(&nodes, bucket, self.copies_wanted(bucket)?);
+        let is_one = |node: &NodeRecord| node.wallet == bucket.record.owner || numbers.contains(&node.number);
+        Ok(nodes.list.into_iter().filter(is_one).collect())
+    }
+
+    /// Show which machines must have the files of a bucket, which have all of them now, and what the others lack.
     ///
     /// # Errors
     /// [`Kind::BucketUnknown`].
-    pub(crate) fn copies(&self, name: &BucketName) -> Result<api::Copies> {
+    pub(crate) fn copies(&self, name: &BucketName) -> Result<api::CopiesReply> {
         let bucket = self.known(name)?;
-        let copies = self.copies_wanted(&bucket)?;
-        let nodes = self.node.ledger.nodes().unwrap_or_default();
-        let numbers = holders(&nodes, &bucket, copies);
+        let machines = self.machines_of(&bucket)?;
         let is_home = |node: &NodeRecord| node.wallet == bucket.record.owner;
-        let having = nodes.list.iter().filter(|node| is_home(node) || numbers.contains(&node.number));
-        let lines = having.map(|node| api::HolderLine {
-            node: node.name.to_string(),
-            home: is_home(node),
-            complete: self.has_all(node, &bucket, self.node.ledger.size()).ok(),
-        });
-        Ok(api::Copies { v: api::V, bucket: name.clone(), copies, nodes: lines.collect() })
+        // The home is asked first, because its changes move on into blocks.
+        let home = machines.iter().find(|node| is_home(node)).filter(|home| self.has_all(home, &bucket, 0).is_ok());
+        let unsent = home.and_then(|home| self.lacking_on(home, &bucket.id, false).ok()).unwrap_or_default().unsent;
+        let position = self.end_of(&bucket.id)?;
+        let ask = |node: &NodeRecord| {
+            let has_all = self.has_all(node, &bucket, position)?;
+            let mut lacking = if has_all { Lacking::default() } else { self.lacking_on(node, &bucket.id, false)? };
+            let is_new = |path: &&TreePath| !is_home(node) && !lacking.paths.iter().any(|lack| lack.path == **path);
+            let problem = Some("it has changed on its home, and is not in a block yet".to_owned());
+            let new: Vec<_> = unsent.iter().filter(is_new).cloned().collect();
+            lacking.paths.extend(new.into_iter().map(|path| Lack { path, problem: problem.clone() }));
+            Ok::<_, Error>((has_all && lacking.paths.is_empty(), lacking))
+        };
+        let mut answers: Vec<_> = machines.iter().map(|node| ask(node).ok()).collect();
+        let failed = answers.iter().flatten().flat_map(|(_, lacking)| &lacking.paths);
+        let lost = self.missing_here(&bucket, failed.filter(|lack| lack.problem.is_some()).map(|lack| &lack.path));
+        let (mut nodes, mut lines) = (Vec::new(), Vec::new());
+        for (node, answer) in machines.iter().zip(&mut answers) {
+            if let Some((complete, lacking)) = answer {
+                if is_home(node) && *complete {
+                    (*complete, lacking.paths) = (lost.is_empty(), lost.clone());
+                }
+                lines.extend(self.lines(&bucket, node, lacking)?);
+            }
+            let complete = answer.as_ref().map(|(complete, _)| *complete);
+            nodes.push(api::HolderLine { node: node.name.to_string(), home: is_home(node), complete });
+        }
+        let copies = api::Copies { v: api::V, bucket: name.clone(), copies: self.copies_wanted(&bucket)?, nodes };
+        Ok(api::CopiesReply { copies, lacking: lines })
+    }
+
+    /// Get those of `paths` that the chain has, but this node does not, although it is the home.
+    fn missing_here<'p>(&self, bucket: &Bucket, paths: impl Iterator<Item = &'p TreePath>) -> Vec<Lack> {
+        let is_missing = |path: &TreePath| {
+            let open = self.node.stored_bucket(&BucketName::new(bucket.record.name.as_str())?)?;
+            let (fs, at) = (open.fs()?.stored(), bucket_path(path)?);
+            let is_gone = fs.inspect(&at).map_err(errors::fs)?.is_none() && !fs.is_undelivered(&at);
+            Ok::<_, Error>(is_gone && self.node.ledger.entry(&bucket.id, path).map_err(errors::ledger)?.is_some())
+        };
+        let paths: BTreeSet<_> = paths.filter(|_| bucket.record.owner == *self.node.wallet.public()).collect();
+        let lack = |path: &TreePath| Lack { path: path.clone(), problem: Some("it is missing there".to_owned()) };
+        paths.into_iter().filter(|path| is_missing(path).unwrap_or(false)).map(lack).collect()
     }
 
     /// Choose how many machines must have the files of a bucket of this node. Copies that exist stay.
     ///
     /// # Errors
     /// [`Kind::BucketUnknown`]; [`Kind::Refused`] for a copy; [`Kind::Usage`] for 0; [`Kind::NotFinal`].
-    pub(crate) fn set_copies(&self, name: &BucketName, copies: u8) -> Result<api::Copies> {
+    pub(crate) fn set_copies(&self, name: &BucketName, copies: u8) -> Result<api::CopiesReply> {
         let bucket = self.known(name)?;
         if copies == 0 {
             return Err(Error::new(Kind::Usage, "at least one machine has the files of a bucket"));
@@ -86,22 +129,10 @@ impl Copies<'_> {
         self.node.ledger.submit_own(vec![Draft { time_us, statement }], &[]).map(drop).map_err(errors::ledger)
     }
 
-    /// Whether a node has all files of a bucket, as of a position in the log.
-    fn has_all(&self, node: &NodeRecord, bucket: &Bucket, size: u64) -> Result<bool> {
-        let copied = if node.wallet == *self.node.wallet.public() {
-            self.copied(&bucket.id)?
-        } else {
-            Cluster::of(self.node)
-                .runtime()?
-                .block_on(Cluster::of(self.node).links().copied(node.number, &bucket.id))?
-        };
-        Ok(copied.is_some_and(|copied| copied >= size))
-    }
-
     /// Wait until this number of machines have everything that is now in a bucket, or in all buckets of this node.
     ///
     /// # Errors
-    /// [`Kind::Usage`] if fewer machines have copies; [`Kind::NotFinal`] if too few are reachable.
+    /// [`Kind::Usage`] if fewer machines have copies; [`Kind::NotFinal`] says which ones are away or stuck.
     pub(crate) fn expect_copies(&self, name: Option<&BucketName>, copies: u8) -> Result<()> {
         let buckets = match name {
             Some(name) => vec![self.known(name)?],
@@ -110,40 +141,52 @@ impl Copies<'_> {
                 all.into_iter().filter(|bucket| bucket.record.owner == *self.node.wallet.public()).collect()
             }
         };
-        let size = self.node.ledger.size();
-        for bucket in &buckets {
-            self.expect_copies_of(bucket, copies, size)?;
-        }
-        Ok(())
+        let positions = buckets.iter().map(|bucket| self.end_of(&bucket.id)).collect::<Result<Vec<_>>>()?;
+        buckets.iter().zip(positions).try_for_each(|(bucket, position)| self.expect_copies_of(bucket, copies, position))
     }
 
-    fn expect_copies_of(&self, bucket: &Bucket, copies: u8, size: u64) -> Result<()> {
-        let (name, nodes) = (&bucket.record.name, self.node.ledger.nodes().unwrap_or_default());
-        let numbers = holders(&nodes, bucket, self.copies_wanted(bucket)?);
-        if usize::from(copies) > numbers.len() + 1 {
-            let error = Error::new(Kind::Usage, format!("{name} is kept on {} machines only", numbers.len() + 1));
+    fn expect_copies_of(&self, bucket: &Bucket, copies: u8, position: u64) -> Result<()> {
+        let (name, wanted, machines) = (&bucket.record.name, usize::from(copies), self.machines_of(bucket)?);
+        let most = machines.iter().filter(|node| node.wallet != bucket.record.owner).count() + 1;
+        if wanted > most {
+            let error = Error::new(Kind::Usage, format!("{name} is kept on {most} machines only"));
             return Err(
                 error.hint(format!("wizefs bucket copies {name} {copies}, and wizefs invite for more machines"))
             );
         }
-        let mut reached = Instant::now();
+        let mut open: Vec<_> = machines.iter().map(|node| (node, Watch::new(TIMEOUT), Instant::now())).collect();
         loop {
-            let asked = |node: &&NodeRecord| numbers.contains(&node.number) || node.wallet == bucket.record.owner;
-            let replies: Vec<_> =
-                nodes.list.iter().filter(asked).map(|node| self.has_all(node, bucket, size)).collect();
-            let complete = replies.iter().filter(|reply| matches!(reply, Ok(true))).count();
+            let mut hopeless = Vec::new();
+            open.retain_mut(|(node, watch, heard)| {
+                let lacking = match self.has_all(node, bucket, position) {
+                    Ok(true) => return false,
+                    Ok(false) => self.lacking_on(node, &bucket.id, false),
+                    Err(error) => Err(error),
+                };
+                match lacking {
+                    Ok(lacking) => {
+                        *heard = Instant::now();
+                        hopeless
+                            .extend(watch.is_stuck(&lacking, *heard).then(|| self.why_stuck(bucket, node, &lacking)));
+                    }
+                    Err(_) if heard.elapsed() > AWAY_TIMEOUT => hopeless.push(Ok(format!("{} is away", node.name))),
+                    Err(_) => {}
+                }
+                true
+            });
+            let complete = machines.len() - open.len();
             // A node that is alone has no list.
-            if complete.max(1) >= usize::from(copies) {
+            if complete.max(1) >= wanted {
                 return Ok(());
             }
-            if replies.iter().filter(|reply| reply.is_ok()).count() >= usize::from(copies) {
-                reached = Instant::now();
+            if self.node.is_stopping() || machines.len() - hopeless.len() < wanted {
+                let reasons = hopeless.into_iter().collect::<Result<Vec<_>>>()?;
+                let text =
+                    [format!("{name} is complete on {complete} of {copies} machines")].into_iter().chain(reasons);
+                let error = Error::new(Kind::NotFinal, text.collect::<Vec<_>>().join("; "));
+                return Err(error.hint(format!("wizefs bucket copies {name} shows what each machine lacks")));
             }
-            if self.node.is_stopping() || reached.elapsed() > PATIENCE {
-                let text = format!("{name} is complete on {complete} of {copies} machines, and the others are away");
-                return Err(Error::new(Kind::NotFinal, text).hint("wizefs nodes shows which ones are reachable"));
-            }
-            std::thread::sleep(LOOK);
+            std::thread::sleep(POLL_INTERVAL);
         }
     }
 }

@@ -18,13 +18,18 @@ use wizefs_ledger::{Bucket, Nodes};
 const PATIENCE: Duration = Duration::from_secs(3);
 
 impl Copies<'_> {
-    /// Get the copies of other nodes' buckets on this one.
+    /// Get the copies of other nodes' buckets on this one. A bucket of this node is listed, as incomplete, if it has changes that no
+    /// copy can have yet.
     pub(crate) fn own_copies(&self) -> Result<CopyPositions> {
         let mut copies = CopyPositions::new();
         for bucket in self.node.ledger.buckets().map_err(errors::ledger)? {
-            let is_here = self.node.bucket_names().iter().any(|name| name.as_str() == bucket.record.name.as_str());
-            if is_here && bucket.record.owner != *self.node.wallet.public() {
+            if !self.node.registry.lock().contains(&BucketName::new(bucket.record.name.as_str())?) {
+                continue;
+            }
+            if bucket.record.owner != *self.node.wallet.public() {
                 copies.insert(bucket.id.to_string(), self.copied(&bucket.id)?);
+            } else if !self.unsent(&bucket.id, 1)?.is_empty() {
+                copies.insert(bucket.id.to_string(), None);
             }
         }
         Ok(copies)
@@ -36,16 +41,20 @@ impl Copies<'_> {
     /// The ledger cannot be read.
     pub(crate) fn copy_list(&self) -> Result<api::CopyList> {
         let Some(nodes) = self.node.ledger.nodes() else { return Ok(api::CopyList { v: api::V, buckets: Vec::new() }) };
+        let buckets = self.node.ledger.buckets().map_err(errors::ledger)?;
+        let positions = buckets.iter().map(|bucket| self.end_of(&bucket.id)).collect::<Result<Vec<_>>>()?;
         let mut reported = self.ask_for_copies(&nodes)?;
         if let Some(own) = nodes.of(self.node.wallet.public()) {
             reported.insert(own.number, self.own_copies()?);
         }
-        let buckets = self.node.ledger.buckets().map_err(errors::ledger)?;
-        let buckets = buckets
-            .iter()
-            .map(|bucket| copies_of(&nodes, bucket, self.copies_wanted(bucket)?, &reported))
-            .collect::<Result<_>>()?;
-        Ok(api::CopyList { v: api::V, buckets })
+        let line = |(bucket, position): (&Bucket, u64)| {
+            let line = copies_of(&nodes, (bucket, position), self.copies_wanted(bucket)?, &reported)?;
+            if line.copies.iter().any(|copy| copy.state == CopyState::Complete) {
+                self.note_copied(bucket, position)?;
+            }
+            Ok(line)
+        };
+        Ok(api::CopyList { v: api::V, buckets: buckets.iter().zip(positions).map(line).collect::<Result<_>>()? })
     }
 
     /// Ask all nodes that can be reached at the same time.
@@ -67,17 +76,19 @@ impl Copies<'_> {
 
 fn copies_of(
     nodes: &Nodes,
-    bucket: &Bucket,
+    (bucket, position): (&Bucket, u64),
     wanted: u8,
     reported: &BTreeMap<u64, CopyPositions>,
 ) -> Result<BucketCopies> {
     let (id, expected) = (bucket.id.to_string(), holders(nodes, bucket, wanted));
+    let home = nodes.of(&bucket.record.owner);
+    let is_all_sent = home.and_then(|home| reported.get(&home.number)?.get(&id)).is_none();
     let others = nodes.list.iter().filter(|node| node.wallet != bucket.record.owner);
     let copies = others.filter_map(|node| {
         let is_expected = expected.contains(&node.number);
         let state = match reported.get(&node.number).map(|copies| copies.get(&id)) {
-            Some(Some(Some(_))) => CopyState::Complete,
-            Some(Some(None)) => CopyState::Copying,
+            Some(Some(Some(copied))) if is_all_sent && *copied >= position => CopyState::Complete,
+            Some(Some(_)) => CopyState::Copying,
             Some(None) if is_expected => CopyState::Copying,
             None if is_expected => CopyState::Unknown,
             _ => return None,
@@ -86,7 +97,7 @@ fn copies_of(
     });
     Ok(BucketCopies {
         bucket: BucketName::new(bucket.record.name.as_str())?,
-        home: nodes.of(&bucket.record.owner).map(|node| node.name.to_string()),
+        home: home.map(|node| node.name.to_string()),
         copies: copies.collect(),
     })
 }

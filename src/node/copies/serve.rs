@@ -2,10 +2,13 @@
 
 use super::Copies;
 use super::mirror::bucket_path;
-use crate::error::Result;
+use crate::error::{Error, Kind, Result};
 use crate::node::errors;
+use crate::node::files::ledger_paths::tree_path;
+use crate::peer::Wanted;
 use crate::peer::copying::{Answer, Answers};
 use rustix::io::Errno;
+use std::sync::atomic::Ordering;
 use wizefs_fs::sealed::{open_stored, stored_metadata};
 use wizefs_fs::{AnyBucket, BucketPath, FsError, Metadata, Verified};
 use wizefs_ledger::{BucketId, BucketKind, TreePath};
@@ -14,27 +17,60 @@ use wizefs_ledger::{BucketId, BucketKind, TreePath};
 const XATTR_BYTES: usize = 4 << 20;
 
 impl Copies<'_> {
-    /// Open the content with this size and BLAKE3 at a path, for another node.
+    /// Call `read` with the wanted content of a path, for another node. The file may have grown since it had that content.
     ///
     /// # Errors
-    /// [`BucketUnknown`](crate::error::Kind::BucketUnknown) and [`FileMissing`](crate::error::Kind::FileMissing) if it is not here; [`Damaged`](crate::error::Kind::Damaged) if the content differs.
-    pub(crate) fn content(&self, id: &BucketId, path: &BucketPath, size: u64, blake3: &[u8; 32]) -> Result<Verified> {
+    /// [`Kind::BucketUnknown`] and [`Kind::FileMissing`] if it is not here; [`Kind::Busy`] if it has changed again;
+    /// [`Kind::Damaged`] if it differs for another reason.
+    pub(crate) fn with_content<T>(
+        &self,
+        id: &BucketId,
+        path: &BucketPath,
+        wanted: Wanted,
+        read: impl FnOnce(&Verified) -> Result<T, FsError>,
+    ) -> Result<T> {
         let (name, bucket) = self.bucket_by_id(id)?;
-        if bucket.record.kind == BucketKind::Sealed {
-            let backing = self.node.conf(&name)?.originpath;
-            let state = self.node.registry.lock().state_dir(&name);
-            return open_stored(&backing, &state, path, size, blake3).map_err(errors::fs);
+        let open = match bucket.record.kind {
+            BucketKind::Sealed => self.node.open_bucket(id),
+            _ => Some(self.node.refuse_private(&name).and_then(|()| self.node.bucket(&name))?),
+        };
+        let fs = open.as_ref().map(|open| open.fs().map(|fs| fs.stored())).transpose()?;
+        let content = match &fs {
+            Some(fs) => fs.open_beginning(path, wanted.size, &wanted.blake3),
+            None => {
+                let backing = self.node.conf(&name)?.originpath;
+                let state = self.node.registry.lock().state_dir(&name);
+                open_stored(&backing, &state, path, wanted.size, &wanted.blake3)
+            }
+        };
+        match content.and_then(|content| read(&content)) {
+            Ok(answer) => {
+                self.state.served.fetch_add(1, Ordering::Relaxed);
+                Ok(answer)
+            }
+            Err(FsError::Damaged(_)) if self.is_awaited(id, path)? => {
+                Err(Error::new(Kind::FileMissing, "this copy does not have it yet").without_hint())
+            }
+            Err(FsError::Damaged(_)) if self.has_changed(id, fs.as_ref(), path, wanted)? => {
+                Err(Error::new(Kind::Busy, "it has changed again since it was recorded").without_hint())
+            }
+            Err(error) => Err(errors::cannot("send", &name, path, error)),
         }
-        self.node.refuse_private(&name)?;
-        let bucket = self.node.bucket(&name)?;
-        let content = bucket.fs()?.open_for_parts(path, size, blake3).map_err(errors::fs)?;
-        Ok(content)
+    }
+
+    /// Whether a newer content than the wanted one is recorded at a path, or is about to be.
+    fn has_changed(&self, id: &BucketId, fs: Option<&AnyBucket>, path: &BucketPath, wanted: Wanted) -> Result<bool> {
+        if fs.is_some_and(|fs| fs.is_pending(path) || fs.is_undelivered(path)) {
+            return Ok(true);
+        }
+        let entry = self.node.ledger.entry(id, &tree_path(path)?).map_err(errors::ledger)?;
+        Ok(entry.and_then(|entry| entry.leaf()?.content.file()?.1) != Some(wanted.blake3))
     }
 
     /// Get the metadata of the first of these paths, for another node. A copy answers only for paths that are up to date.
     ///
     /// # Errors
-    /// [`BucketUnknown`](crate::error::Kind::BucketUnknown) if the bucket is not here.
+    /// [`Kind::BucketUnknown`] if the bucket is not here.
     pub(crate) fn metadata(&self, id: &BucketId, paths: &[TreePath]) -> Result<Answers> {
         let (name, bucket) = self.bucket_by_id(id)?;
         let is_home = bucket.record.owner == *self.node.wallet.public() && !self.is_behind(id)?;

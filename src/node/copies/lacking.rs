@@ -1,0 +1,142 @@
+//! What the machines lack of a bucket, and why.
+
+use super::Copies;
+use super::mirror::bucket_path;
+use crate::api;
+use crate::error::{Error, Kind, Result};
+use crate::name::BucketName;
+use crate::node::cluster::Cluster;
+use crate::node::errors;
+use crate::node::files::ledger_paths::tree_path;
+use crate::notary::bucket_key;
+use crate::peer::copying::{Lack, Lacking, Source};
+use std::ops::ControlFlow;
+use std::sync::atomic::Ordering;
+use wizefs_fs::{AnyBucket, meter};
+use wizefs_ledger::{Bucket, BucketId, History, NodeRecord, Order, TreePath};
+
+/// The most paths that are named for one machine.
+pub(super) const MOST_NAMED: usize = 100;
+/// Paths are counted up to this number.
+const MOST_COUNTED: usize = 100_000;
+/// Hashing this many bytes counts as progress, because a large file is hashed after it has arrived.
+const HASHED_STEP: u64 = 256 << 20;
+/// Row of a home with the position in the log up to which another machine is known to have had all its files.
+const COPIED: u8 = b'k';
+
+impl Copies<'_> {
+    /// Say what this node lacks of a bucket. A home names the changes that no other machine can have yet. With `contents_only`,
+    /// all paths are counted, except those that lack only their attributes.
+    ///
+    /// # Errors
+    /// The ledger or the bucket cannot be read.
+    pub(crate) fn own_lacking(&self, id: &BucketId, contents_only: bool) -> Result<Lacking> {
+        let steps = self.state.updated.load(Ordering::Relaxed) + self.links().received();
+        let progress = steps + meter::HASHED_BYTES.load(Ordering::Relaxed) / HASHED_STEP;
+        let rounds = self.state.rounds.load(Ordering::Relaxed);
+        let mut paths = self.lacking(id, if contents_only { MOST_COUNTED } else { MOST_NAMED })?;
+        let is_unmarked = paths.is_empty();
+        if contents_only {
+            paths.retain(|lack| !self.has_content(id, lack).unwrap_or(false));
+        }
+        let failure = self.state.failures.lock().get(id).cloned();
+        if is_unmarked && failure.is_none() && self.copied(id)? < Some(self.end_of(id)?) {
+            // It has not looked at the newest changes yet.
+            paths.push(Lack { path: TreePath::root(), problem: None });
+        }
+        let count = paths.len().max(failure.iter().len()) as u64;
+        paths.truncate(MOST_NAMED);
+        Ok(Lacking { rounds, progress, count, paths, failure, unsent: self.unsent(id, MOST_NAMED)? })
+    }
+
+    /// Whether a copy has the recorded content at a marked path.
+    fn has_content(&self, id: &BucketId, lack: &Lack) -> Result<bool> {
+        let entry = self.node.ledger.entry(id, &lack.path).map_err(errors::ledger)?;
+        let Some((_, blake3)) = entry.and_then(|entry| entry.leaf()?.content.file()) else {
+            // When a folder is tried, what it lacks gets marks of its own.
+            return Ok(lack.problem.is_some());
+        };
+        let open = self.node.stored_bucket(&self.bucket_by_id(id)?.0)?;
+        let AnyBucket::Loopback(files) = open.fs()?.stored() else { return Ok(false) };
+        let known = files.known_content(&bucket_path(&lack.path)?).map_err(errors::fs)?;
+        Ok(known.is_some_and(|known| Some(known.blake3) == blake3))
+    }
+
+    /// Get at most `most` paths of a bucket of this node that have changed, but not in a block yet.
+    pub(super) fn unsent(&self, id: &BucketId, most: usize) -> Result<Vec<TreePath>> {
+        let open = self.node.open_bucket(id);
+        let Some(fs) = open.as_ref().and_then(|open| open.fs_at_once()) else { return Ok(Vec::new()) };
+        if self.is_copy(id)? {
+            return Ok(Vec::new());
+        }
+        fs.unsealed(most).map_err(errors::fs)?.iter().map(tree_path).collect()
+    }
+
+    /// Ask a node what it lacks. One that is too old names nothing.
+    pub(super) fn lacking_on(&self, node: &NodeRecord, id: &BucketId, contents_only: bool) -> Result<Lacking> {
+        if node.wallet == *self.node.wallet.public() {
+            return self.own_lacking(id, contents_only);
+        }
+        let source = Source { links: self.links(), node: node.number, bucket: id };
+        match Cluster::of(self.node).runtime()?.block_on(source.lacking(contents_only)) {
+            Err(error) if error.kind == Kind::Unsupported => {
+                Ok(Lacking { progress: self.state.served.load(Ordering::Relaxed), ..Lacking::default() })
+            }
+            lacking => lacking,
+        }
+    }
+
+    /// Whether a node has all files of a bucket, as of a position in the log.
+    pub(super) fn has_all(&self, node: &NodeRecord, bucket: &Bucket, position: u64) -> Result<bool> {
+        if node.wallet == *self.node.wallet.public() {
+            return Ok(self.copied(&bucket.id)? >= Some(position));
+        }
+        let copied = Cluster::of(self.node).runtime()?.block_on(self.links().copied(node.number, &bucket.id))?;
+        if copied >= Some(position) {
+            self.note_copied(bucket, position)?;
+        }
+        Ok(copied >= Some(position))
+    }
+
+    /// Get the position in the log that follows the last final transaction of a bucket.
+    pub(super) fn end_of(&self, id: &BucketId) -> Result<u64> {
+        let mut last = None;
+        let visited = self.node.ledger.visit_history(&History::Bucket(*id), Order::NewestFirst, None, &mut |logged| {
+            last = logged.and_then(|logged| logged.index);
+            if last.is_some() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+        });
+        visited.map_err(errors::ledger).map(|()| last.map_or(0, |last| last + 1))
+    }
+
+    /// Another machine has all files of a bucket up to this position. Only the home remembers that.
+    pub(super) fn note_copied(&self, bucket: &Bucket, position: u64) -> Result<()> {
+        if bucket.record.owner != *self.node.wallet.public() || self.known_copied(&bucket.id)? >= position {
+            return Ok(());
+        }
+        let row = (bucket_key(&bucket.id, COPIED, &[]), Some(position.to_be_bytes().to_vec()));
+        if let Err(error) = self.node.ledger.write_local(&[row]) {
+            tracing::debug!(%error, "cannot note how far a bucket is copied");
+        }
+        Ok(())
+    }
+
+    /// Get the last position that [`Self::note_copied`] was given.
+    pub(super) fn known_copied(&self, id: &BucketId) -> Result<u64> {
+        let row = self.node.ledger.local(&bucket_key(id, COPIED, &[])).map_err(errors::ledger)?;
+        Ok(row.and_then(|bytes| bytes.try_into().ok()).map_or(0, u64::from_be_bytes))
+    }
+
+    /// Describe what a node lacks. Names are decrypted if the bucket is unlocked here.
+    pub(super) fn lines(&self, bucket: &Bucket, node: &NodeRecord, lacking: &Lacking) -> Result<Vec<api::LackLine>> {
+        let (name, open) = (BucketName::new(bucket.record.name.as_str())?, self.node.open_bucket(&bucket.id));
+        let whole = lacking.failure.clone().map(|failure| Lack { path: TreePath::root(), problem: Some(failure) });
+        let line = |lack: &Lack| {
+            let stored = bucket_path(&lack.path)?;
+            let path = open.as_ref().map_or(stored.clone(), |open| open.opened_path(&stored));
+            let path = if path.is_root() { name.to_string() } else { format!("{name}/{path}") };
+            let reason = lack.problem.clone().unwrap_or_else(|| "it waits for its turn".to_owned());
+            Ok::<_, Error>(api::LackLine { node: node.name.to_string(), path, reason })
+        };
+        whole.iter().chain(&lacking.paths).map(line).collect()
+    }
+}
