@@ -57,7 +57,11 @@ fn the_tip_file_names_only_synced_blocks() {
     let cluster = Cluster::new(2);
     let dir = tempfile::tempdir().unwrap();
     let arrival = Arrival::begin(dir.path()).unwrap();
-    cluster.ledger(1).export(&mut |piece| ControlFlow::Continue(arrival.take(&piece).unwrap())).unwrap();
+    let mut take = |piece: Vec<u8>| {
+        arrival.take(&piece).unwrap();
+        ControlFlow::Continue(())
+    };
+    cluster.ledger(1).export(&mut take).unwrap();
     let height = arrival.finish(&[]).unwrap().header.height;
     let ledger = Ledger::open(dir.path(), OpenOptions { wallet: wallet(2), ..options() }).unwrap();
     let named = || std::fs::read_to_string(dir.path().join("tip")).unwrap()[..20].parse::<u64>().unwrap();
