@@ -208,8 +208,8 @@ impl<'a> Copies<'a> {
         Ok(is_done)
     }
 
-    /// Keep the problems of a pass, and log those that are new. After a whole pass, they replace the earlier ones.
-    fn note_problems(&self, name: &BucketName, bucket: &BucketId, problems: Problems, is_whole: bool) {
+    /// Keep the problems of a pass, and log those that are new.
+    fn note_problems(&self, name: &BucketName, bucket: &BucketId, problems: Problems) {
         let mut all = self.state.problems.lock();
         let known = all.entry(*bucket).or_default();
         for (path, error) in problems.iter().filter(|(path, _)| !known.contains_key(*path)) {
@@ -221,7 +221,7 @@ impl<'a> Copies<'a> {
                 _ => tracing::warn!(bucket = %name, %path, %error, "not copied"),
             }
         }
-        if is_whole { *known = problems } else { known.extend(problems) }
+        *known = problems;
     }
 
     /// Get the first `most` paths that the copy of a bucket lacks. A folder stands for all that was not compared in it yet.
@@ -268,13 +268,25 @@ impl<'a> Copies<'a> {
 
     /// Visit the final transactions of a copy's bucket whose paths are not marked yet, oldest first.
     fn visit_news(&self, bucket: &BucketId, visit: &mut dyn FnMut(Logged) -> ControlFlow<()>) -> Result<()> {
-        let (history, seen) = (History::Bucket(*bucket), self.marked_until(bucket)?);
+        self.visit_final(bucket, self.marked_until(bucket)?, visit)
+    }
+
+    /// Visit the final transactions of a bucket from a position in the log on.
+    fn visit_final(
+        &self,
+        bucket: &BucketId,
+        from: Option<u64>,
+        visit: &mut dyn FnMut(Logged) -> ControlFlow<()>,
+    ) -> Result<()> {
         let mut each = |logged: Option<Logged>| match logged {
             Some(logged) if logged.index.is_some() => visit(logged),
             Some(_) => ControlFlow::Break(()),
             None => ControlFlow::Continue(()),
         };
-        self.node.ledger.visit_history(&history, Order::OldestFirst, seen, &mut each).map_err(errors::ledger)
+        self.node
+            .ledger
+            .visit_history(&History::Bucket(*bucket), Order::OldestFirst, from, &mut each)
+            .map_err(errors::ledger)
     }
 
     /// Get the position in the log up to which the changed paths of a copy are marked.

@@ -58,8 +58,10 @@ impl Outline {
 #[derive(Debug, Clone, BorshSerialize, BorshDeserialize)]
 pub(crate) enum Answer {
     Known(Metadata),
-    /// The path has none beside the chain's: it is in an archive, or gone.
+    /// The path has none beside the chain's: it is in an archive, or lost.
     Nothing,
+    /// A later change has moved or removed it.
+    Outdated,
     /// The node may not read it.
     Unreadable,
     /// The node has only a copy, which is not up to date there.

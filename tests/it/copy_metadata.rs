@@ -86,3 +86,18 @@ fn a_hand_that_would_lose_attributes_is_refused() {
     roots[0].run_long("hand docs lab --force").expect(0);
     assert_eq!(roots[1].run("get a docs -").expect(0).stdout, "a\n");
 }
+
+#[test]
+fn a_list_that_no_copy_has_fetched_gives_the_group_no_rights() {
+    let Some(roots) = mounted_on(&["office", "lab", "vault"]).filter(|roots| has_lists(&roots[0])) else { return };
+    expect_votes(&roots[0], 3);
+    roots[0].shell("wizefs create own --copies 2; wizefs mount own; cd root/mnt/own; echo a > a; chmod 600 a; wizefs sync own --copies 2");
+    let holder = roots[1..].iter().find(|root| root.path("buckets/own/data/a").exists()).unwrap();
+    holder.run("stop").expect(0);
+    roots[0].shell("cd root/mnt/own; setfacl -m u:1001:rw a; mkdir later; wizefs sync own");
+    roots[0].kill_node();
+    holder.run("node").expect(0);
+    holder.wait_for("the last changes", || holder.path("buckets/own/data/later").exists());
+    holder.run_long(&format!("hand own {} --force", crate::cluster::name_of(holder))).expect(26);
+    assert_eq!(holder.shell("stat -c %a root/buckets/own/data/a").stdout, "600\n");
+}

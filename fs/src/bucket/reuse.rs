@@ -72,10 +72,16 @@ impl LoopbackBucket {
     /// # Errors
     /// The error of a system call.
     pub fn link_out(&self, path: &BucketPath, outside: &Path) -> FsResult<()> {
-        match link_or_copy(&self.open_file(path)?, CWD, outside.as_os_str()) {
-            Err(error) if error.errno() == Errno::EXIST => Ok(()),
-            linked => linked,
+        if outside.exists() {
+            return Ok(());
         }
+        // A copy that a crash has cut short must not have the final name.
+        let temporary = outside.with_extension("new");
+        if temporary.exists() {
+            std::fs::remove_file(&temporary)?;
+        }
+        link_or_copy(&self.open_file(path)?, CWD, temporary.as_os_str())?;
+        Ok(std::fs::rename(temporary, outside)?)
     }
 
     /// Drop the row and the inner hashes of an inode that has no name in the bucket any more.

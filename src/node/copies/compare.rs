@@ -1,10 +1,9 @@
 //! Compares all metadata of a copy with that of its home: before the copy becomes the home, and after the home could not be asked.
 
 use super::Copies;
-use super::sink::{self, Marks, ToDo};
+use super::sink::{HasMetadata, Marks, ToDo};
 use crate::error::{Error, Kind, Result, listed};
 use crate::node::cluster::Cluster;
-use crate::node::errors;
 use crate::peer::copying::{Comparison, Source};
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
@@ -112,12 +111,12 @@ impl Copies<'_> {
     pub(super) fn begin_comparison(&self, bucket: &Bucket) -> Result<()> {
         let (ledger, id, state) = (&self.node.ledger, &bucket.id, &self.state.metadata);
         let requested = state.requests.lock().get(id).filter(|request| !request.has_begun).map(|it| it.number);
-        let has_all = ledger.local(&sink::metadata_row(id)).map_err(errors::ledger)?.is_some();
+        let has_all = HasMetadata::of(ledger, id)? == HasMetadata::All;
         if requested.is_none() && (has_all || !self.can_ask_home(bucket)) {
             return Ok(());
         }
         Marks::of(ledger, id).add(&TreePath::root(), ToDo::Deep)?;
-        ledger.write_local(&[(sink::metadata_row(id), Some(Vec::new()))]).map_err(errors::ledger)?;
+        HasMetadata::All.set(ledger, id)?;
         if let Some(request) = state.requests.lock().get_mut(id).filter(|request| Some(request.number) == requested) {
             request.has_begun = true;
         }

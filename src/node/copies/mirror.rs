@@ -8,6 +8,7 @@ mod batch;
 mod files;
 mod index;
 mod metadata;
+mod moves;
 mod replay;
 mod tree;
 
@@ -19,6 +20,7 @@ use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::{Replaced, errors};
 use index::Index;
+use moves::NewMoves;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use wizefs_fs::{AnyBucket, BucketPath, LoopbackBucket};
@@ -64,32 +66,27 @@ impl<'a> Pass<'a> {
         Ok(Pass { copies, name, bucket, folder, replaced })
     }
 
-    /// Try each marked path once. Returns whether none is left. The pass ends early at a new move, which the next one repeats.
+    /// Try each marked path once. Returns whether none is left.
     pub(super) fn run(&self) -> Result<bool> {
         let (node, id) = (self.copies.node, &self.bucket.id);
         self.with(|mirror| mirror.replay())?;
-        let mut problems = Problems::new();
-        let is_through = loop {
+        let (mut problems, mut moves) = (Problems::new(), NewMoves::default());
+        while !node.is_stopping() {
             let paths = sink::all_to_do(&node.ledger, id, PATHS, |path| !problems.contains_key(path));
             let paths = paths.map_err(errors::ledger)?;
-            if paths.is_empty() || node.is_stopping() {
-                break paths.is_empty();
+            if paths.is_empty() {
+                self.with(|mirror| mirror.empty_spare())?;
+                remove_all_but(&self.folder.join(ARRIVING), &problems.keys().map(part_name).collect())?;
+                let is_done = problems.is_empty();
+                self.copies.note_problems(self.name, id, problems);
+                return Ok(is_done);
             }
-            let Some(failed) = self.with(|mirror| mirror.update(&paths))? else { break false };
+            let failed = self.with(|mirror| mirror.update(&paths, &mut moves))?;
             let repaired = paths.into_iter().filter(|(path, what)| *what == ToDo::Read && !failed.contains_key(path));
             node.repaired(self.name, &repaired.map(|(path, _)| path).collect::<Vec<_>>());
             problems.extend(failed);
-        };
-        if is_through || problems.values().any(|problem| problem.kind == Kind::NoSpace) {
-            self.with(|mirror| mirror.empty_spare())?;
         }
-        if is_through {
-            let parts = problems.keys().map(part_name).collect();
-            remove_all_but(&self.folder.join(ARRIVING), &parts)?;
-        }
-        let is_done = is_through && problems.is_empty();
-        self.copies.note_problems(self.name, id, problems, is_through);
-        Ok(is_done)
+        Ok(false)
     }
 
     /// The bucket is held only for one step, so that it can be mounted or closed in between.
@@ -127,17 +124,27 @@ impl Mirror<'_> {
             return Ok(());
         }
         self.replay()?;
+        remove_all_but(&spare, &self.needed()?)
+    }
+
+    /// The names in the spare folder of the contents that marked paths need.
+    fn needed(&self) -> Result<BTreeSet<String>> {
         let mut paths = sink::all_to_do(self.ledger, &self.bucket.id, usize::MAX, |_| true).map_err(errors::ledger)?;
-        let mut needed = BTreeSet::new();
-        while let Some((path, what)) = paths.pop() {
-            let content = self.entry(&path)?.and_then(|entry| entry.leaf()?.content.file()?.1);
-            needed.extend(content.map(|blake3| crate::api::hex(&blake3)));
-            if content.is_none() && (what != ToDo::Look || self.found(&path)?.is_none()) {
-                paths.extend(self.recorded_in(&path)?.into_iter().map(|below| (below, ToDo::Deep)));
+        let (mut needed, mut moves) = (BTreeSet::new(), NewMoves::default());
+        loop {
+            while let Some((path, what)) = paths.pop() {
+                let content = self.entry(&path)?.and_then(|entry| entry.leaf()?.content.file()?.1);
+                needed.extend(content.map(|blake3| crate::api::hex(&blake3)));
+                if content.is_none() && (what != ToDo::Look || self.found(&path)?.is_none()) {
+                    paths.extend(self.recorded_in(&path)?.into_iter().map(|below| (below, ToDo::Deep)));
+                }
             }
+            // A move may have hidden a path from this search.
+            if !moves.update(self.copies, &self.bucket.id)? {
+                return Ok(needed);
+            }
+            paths.extend(std::mem::take(&mut moves.ends).into_iter().map(|end| (end, ToDo::Deep)));
         }
-        // A move may have hidden a path from this search. Then the next pass comes at once.
-        if self.has_new_moves()? { Ok(()) } else { remove_all_but(&spare, &needed) }
     }
 }
 

@@ -2,6 +2,7 @@
 
 use super::Copies;
 use super::mirror::bucket_path;
+use super::sink::HasMetadata;
 use crate::error::{Error, Kind, Result};
 use crate::node::errors;
 use crate::node::files::ledger_paths::tree_path;
@@ -74,7 +75,7 @@ impl Copies<'_> {
     pub(crate) fn metadata(&self, id: &BucketId, paths: &[TreePath]) -> Result<Answers> {
         let (name, bucket) = self.bucket_by_id(id)?;
         let is_home = bucket.record.owner == *self.node.wallet.public() && !self.is_behind(id)?;
-        let has_all = self.node.ledger.local(&super::sink::metadata_row(id)).map_err(errors::ledger)?.is_some();
+        let has_some = HasMetadata::of(&self.node.ledger, id)? != HasMetadata::None;
         let backing = self.node.conf(&name)?.originpath;
         let open = match bucket.record.kind {
             BucketKind::Sealed => None,
@@ -90,8 +91,12 @@ impl Copies<'_> {
         let (mut answers, mut bytes) = (Answers { user, paths: Vec::new() }, 0);
         for path in paths {
             let at = bucket_path(path)?;
-            let is_known = is_home || has_all && !self.is_awaited(id, &at)?;
-            let answer = if is_known { answer_of(read(&at))? } else { Answer::Unknown };
+            let is_known = is_home || has_some && !self.is_awaited(id, &at)?;
+            let is_outdated = || {
+                let is_on_its_way = fs.as_ref().is_some_and(|fs| fs.is_undelivered(&at));
+                is_on_its_way || self.node.ledger.entry(id, path).is_ok_and(|entry| entry.is_none())
+            };
+            let answer = if is_known { answer_of(read(&at), is_outdated)? } else { Answer::Unknown };
             if let Answer::Known(metadata) = &answer {
                 bytes += metadata.xattrs.values().map(Vec::len).sum::<usize>();
             }
@@ -104,11 +109,13 @@ impl Copies<'_> {
     }
 }
 
-fn answer_of(read: Result<Option<Metadata>, FsError>) -> Result<Answer> {
+fn answer_of(read: Result<Option<Metadata>, FsError>, is_outdated: impl Fn() -> bool) -> Result<Answer> {
     match read {
         Ok(metadata) => Ok(metadata.map_or(Answer::Nothing, Answer::Known)),
         Err(error) if matches!(error.errno(), Errno::MFILE | Errno::NFILE | Errno::NOMEM) => Err(errors::fs(error)),
-        Err(error) if matches!(error.errno(), Errno::NOENT | Errno::NOTDIR | Errno::LOOP) => Ok(Answer::Nothing),
+        Err(error) if matches!(error.errno(), Errno::NOENT | Errno::NOTDIR | Errno::LOOP) => {
+            Ok(if is_outdated() { Answer::Outdated } else { Answer::Nothing })
+        }
         Err(_) => Ok(Answer::Unreadable),
     }
 }

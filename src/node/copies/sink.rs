@@ -23,18 +23,39 @@ const SEEN: u8 = b's';
 /// Row of a bucket whose home was set back to an old copy of its root. Until its files are up to date, it is treated as a copy.
 const BEHIND: u8 = b'b';
 
-/// Row of a copy that has got the metadata of all its paths from other nodes, or will when its marked paths are done.
+/// Row with [`HasMetadata`].
 const METADATA: u8 = b'm';
 
-/// Get the key of the row [`METADATA`].
-pub(super) fn metadata_row(bucket: &BucketId) -> Vec<u8> {
-    bucket_key(bucket, METADATA, &[])
+/// For which paths a copy has got metadata from other nodes, or will when its marked paths are done.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum HasMetadata {
+    /// An earlier version has made the copy.
+    None,
+    /// For some paths, no node has answered.
+    Most,
+    All,
+}
+
+impl HasMetadata {
+    pub(super) fn of(ledger: &Ledger, bucket: &BucketId) -> error::Result<HasMetadata> {
+        let row = ledger.local(&bucket_key(bucket, METADATA, &[])).map_err(errors::ledger)?;
+        let is_it = |has: &HasMetadata| row == has.row(bucket).1;
+        Ok([HasMetadata::All, HasMetadata::Most].into_iter().find(is_it).unwrap_or(HasMetadata::None))
+    }
+
+    pub(super) fn set(self, ledger: &Ledger, bucket: &BucketId) -> error::Result<()> {
+        ledger.write_local(&[self.row(bucket)]).map_err(errors::ledger)
+    }
+
+    fn row(self, bucket: &BucketId) -> wizefs_ledger::Row {
+        (bucket_key(bucket, METADATA, &[]), Some(vec![self as u8]))
+    }
 }
 
 /// Make the rows of a bucket that becomes a copy at this position in the log. Everything in it is marked.
 pub(super) fn rows_of_new_copy(bucket: &BucketId, position: u64) -> [wizefs_ledger::Row; 3] {
     let seen = (seen_row(bucket), Some(position.to_be_bytes().to_vec()));
-    [to_do(bucket, &[], ToDo::Deep), (metadata_row(bucket), Some(Vec::new())), seen]
+    [to_do(bucket, &[], ToDo::Deep), HasMetadata::All.row(bucket), seen]
 }
 
 /// Get the key of the row [`BEHIND`].

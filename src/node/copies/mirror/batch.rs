@@ -1,6 +1,7 @@
 //! Makes some marked paths of a copy what the chain says: first their names, then their contents, and last their metadata.
 
 use super::metadata::{Asked, Given};
+use super::moves::NewMoves;
 use super::tree::FOLDER_MODE;
 use super::{Mirror, Problems, bucket_path};
 use crate::error::{Error, Kind, Result};
@@ -24,10 +25,15 @@ pub(super) enum Recorded {
 pub(super) struct Item {
     pub(super) path: TreePath,
     pub(super) at: BucketPath,
-    pub(super) what: ToDo,
+    /// `None` for a folder that is in the batch only because of a path in it.
+    pub(super) what: Option<ToDo>,
     pub(super) recorded: Recorded,
     /// Its metadata, if a node has it.
     pub(super) given: Option<Given>,
+    /// Whether its home has moved or removed it, in a change that is not final yet.
+    pub(super) is_outdated: bool,
+    /// The permission bits of the file that the copy had there.
+    pub(super) old_mode: Option<u32>,
 }
 
 impl Item {
@@ -40,12 +46,11 @@ impl Item {
 }
 
 impl Mirror<'_> {
-    /// Update these paths, and remove their marks. Returns those that failed, or `None` if moves must be repeated first.
-    pub(super) fn update(&self, paths: &[(TreePath, ToDo)]) -> Result<Option<Problems>> {
+    /// Update these paths, and remove their marks. Returns those that failed, or must wait for a move.
+    pub(super) fn update(&self, paths: &[(TreePath, ToDo)], moves: &mut NewMoves) -> Result<Problems> {
         let mut items = self.items(paths)?;
-        if self.has_new_moves()? {
-            return Ok(None);
-        }
+        moves.update(self.copies, &self.bucket.id)?;
+        items.retain(|item| !moves.cover(&item.path));
         let asked = self.ask_for_metadata(&mut items)?;
         let mut problems = Problems::new();
         let mut files = Vec::new();
@@ -59,14 +64,20 @@ impl Mirror<'_> {
         // A folder gets its time when nothing in it changes any more.
         for item in items.iter().rev() {
             if !problems.contains_key(&item.path)
-                && let Err(error) = self.apply_metadata(item)
+                && let Err(error) = self.apply_metadata(item, &asked)
             {
                 problems.insert(item.path.clone(), error);
             }
         }
+        // A folder may have been listed after its move.
+        moves.update(self.copies, &self.bucket.id)?;
+        let outdated = items.iter().filter(|item| item.is_outdated).map(|item| &item.path);
+        for path in paths.iter().map(|(path, _)| path).filter(|path| moves.cover(path)).chain(outdated) {
+            problems.insert(path.clone(), Error::new(Kind::Busy, "it has just been moved or removed").without_hint());
+        }
         problems.retain(|path, _| paths.binary_search_by(|(marked, _)| marked.cmp(path)).is_ok());
         if problems.len() == paths.len() {
-            return Ok(Some(problems));
+            return Ok(problems);
         }
         if let Asked::Failed(error) = asked {
             problems = paths.iter().map(|(path, _)| (path.clone(), error.clone())).chain(problems).collect();
@@ -75,13 +86,13 @@ impl Mirror<'_> {
         let rows: Vec<_> = done.map(|(path, _)| sink::done(&self.bucket.id, path)).collect();
         self.copies.state.updated.fetch_add(rows.len() as u64, Ordering::Relaxed);
         self.copies.state.metadata.count(&self.bucket.id, rows.len());
-        self.commit(&rows).map(|()| Some(problems))
+        self.commit(&rows).map(|()| problems)
     }
 
     /// The paths and the folders that they are in, each before what is in it.
     fn items(&self, paths: &[(TreePath, ToDo)]) -> Result<Vec<Item>> {
-        let folders = paths.iter().filter_map(|(path, _)| Some((path.split()?.0, ToDo::Look)));
-        let all: BTreeMap<TreePath, ToDo> = folders.chain(paths.iter().cloned()).collect();
+        let folders = paths.iter().filter_map(|(path, _)| Some((path.split()?.0, None)));
+        let all: BTreeMap<_, _> = folders.chain(paths.iter().map(|(path, what)| (path.clone(), Some(*what)))).collect();
         let mut items = Vec::with_capacity(all.len());
         for (path, what) in all {
             let recorded = match self.entry(&path)?.map(|entry| entry.node) {
@@ -93,7 +104,17 @@ impl Mirror<'_> {
                 Some(EntryNode::Leaf(leaf)) => Recorded::Leaf(Box::new(leaf)),
                 None => Recorded::Nothing,
             };
-            items.push(Item { at: bucket_path(&path)?, path, what, recorded, given: None });
+            let old_mode =
+                self.found(&path).ok().flatten().filter(|old| old.kind == FoundKind::File).map(|old| old.mode);
+            items.push(Item {
+                at: bucket_path(&path)?,
+                path,
+                what,
+                recorded,
+                given: None,
+                is_outdated: false,
+                old_mode,
+            });
         }
         Ok(items)
     }
@@ -107,9 +128,10 @@ impl Mirror<'_> {
         let content = match &item.recorded {
             Recorded::Nothing => return remove(),
             Recorded::Folder(_) if kind == Some(FoundKind::Directory) => return self.mark_below(item, false),
-            Recorded::Folder(_) => {
+            Recorded::Folder(mode) => {
                 clear()?;
-                self.copy.make_dir(&item.at, FOLDER_MODE).map_err(errors::fs)?;
+                // It is private until it has its access control list.
+                self.copy.make_dir(&item.at, mode.map_or(FOLDER_MODE, |_| 0o700)).map_err(errors::fs)?;
                 return self.mark_below(item, true);
             }
             Recorded::Leaf(leaf) => &leaf.content,
@@ -131,7 +153,7 @@ impl Mirror<'_> {
     /// Mark what is in a folder, if the folder is new or has a deep mark. That mark may have come from this very batch.
     fn mark_below(&self, folder: &Item, is_new: bool) -> Result<()> {
         let marks = Marks::of(self.ledger, &self.bucket.id);
-        if !is_new && marks.get(&folder.path)? <= Some(ToDo::Look) {
+        if !is_new && (folder.what.is_none() || marks.get(&folder.path)? <= Some(ToDo::Look)) {
             return Ok(());
         }
         self.paths_in(&folder.path)?.iter().try_for_each(|below| marks.add(below, ToDo::Deep))

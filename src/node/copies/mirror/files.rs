@@ -1,6 +1,6 @@
 //! Gives files their contents: as hard links, from the spare folder, from other paths, and only then from other nodes.
 
-use super::batch::Item;
+use super::batch::{Item, Recorded};
 use super::index::Origin;
 use super::{ARRIVING, Mirror, Problems, part_name};
 use crate::error::{Error, Kind, Result};
@@ -12,7 +12,7 @@ use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::Read;
-use std::os::unix::fs::MetadataExt;
+use std::os::unix::fs::{MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::mpsc::sync_channel;
 use wizefs_fs::{BucketPath, FoundKind, sparse};
@@ -120,16 +120,19 @@ impl Mirror<'_> {
         let Some((inode, names)) = own else { return Ok(false) };
         // Its other names are another file's on the home, if one of them has claimed the inode.
         let is_claimed = self.index.origin_of(inode)?.is_some_and(|claim| claim.inode != inode);
-        if origin.is_some() && names > 1 && is_claimed { Ok(false) } else { self.claim(item, wanted).map(|()| true) }
+        // Without metadata, only other permission bits show that.
+        let has_other_mode = matches!(&item.recorded, Recorded::Leaf(leaf) if item.old_mode != Some(leaf.mode));
+        let is_separate = if origin.is_some() { is_claimed } else { has_other_mode };
+        if names > 1 && is_separate { Ok(false) } else { self.claim(item, wanted).map(|()| true) }
     }
 
     /// Whether the wanted content is at a path.
-    fn has_content(&self, path: &BucketPath, wanted: Wanted, what: ToDo) -> Result<bool> {
+    fn has_content(&self, path: &BucketPath, wanted: Wanted, what: Option<ToDo>) -> Result<bool> {
         let found = self.copy.inspect(path).map_err(errors::fs)?;
         if found.is_none_or(|found| found.kind != FoundKind::File || found.size != wanted.size) {
             return Ok(false);
         }
-        let known = self.copy.known_content(path).map_err(errors::fs)?.filter(|_| what != ToDo::Read);
+        let known = self.copy.known_content(path).map_err(errors::fs)?.filter(|_| what != Some(ToDo::Read));
         // Reading a file takes less time than fetching it again.
         let known = known.or_else(|| Some(self.copy.check_content(path, &wanted.blake3).ok()?.hashes));
         Ok(known.is_some_and(|hashes| hashes.blake3 == wanted.blake3))
@@ -145,7 +148,8 @@ impl Mirror<'_> {
             return Ok((is_read && blake3::hash(&bytes) == wanted.blake3).then_some(Ready::Bytes(bytes)));
         }
         let part = self.part_of(item)?;
-        let copied = File::create(&part).and_then(|to| sparse::copy(&file, &to));
+        let created = File::options().write(true).create(true).truncate(true).mode(PRIVATE).open(&part);
+        let copied = created.and_then(|to| sparse::copy(&file, &to));
         Ok(copied.is_ok().then_some(Ready::File(part, None)))
     }
 

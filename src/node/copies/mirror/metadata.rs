@@ -6,10 +6,10 @@ use super::batch::{Item, Recorded};
 use crate::error::{Error, Kind, Result};
 use crate::node::cluster::Cluster;
 use crate::node::copies::download::attributes;
-use crate::node::copies::sink;
+use crate::node::copies::sink::HasMetadata;
 use crate::node::errors;
 use crate::peer::copying::{Answer, Source};
-use wizefs_fs::Metadata;
+use wizefs_fs::{Attributes, Metadata};
 use wizefs_ledger::{Leaf, NodeRecord, TreePath};
 
 /// The metadata of a path on another node.
@@ -26,6 +26,8 @@ pub(super) struct Given {
 pub(super) enum Asked {
     /// Everything is known that can be now.
     Done,
+    /// The home cannot be reached, or this node is the home.
+    Away,
     /// The home can answer, but has not this time. So the paths stay marked.
     Failed(Error),
 }
@@ -37,19 +39,22 @@ impl Mirror<'_> {
             items.iter_mut().filter(|it| !matches!(it.recorded, Recorded::Nothing)).collect();
         let mut nodes = self.copies.sources(self.bucket)?;
         nodes.sort_by_key(|node| node.wallet != self.bucket.record.owner);
+        let mut asked = Asked::Away;
         for node in nodes {
-            if let Err(error) = self.ask_node(&node, &mut open)
-                && node.wallet == self.bucket.record.owner
-                && self.copies.answers_for_metadata(self.bucket, node.number)
-            {
-                return Ok(Asked::Failed(error));
+            match self.ask_node(&node, &mut open) {
+                _ if node.wallet != self.bucket.record.owner => {}
+                Err(error) if self.copies.answers_for_metadata(self.bucket, node.number) => {
+                    return Ok(Asked::Failed(error));
+                }
+                Err(error) if error.kind == Kind::Unreachable => {}
+                Ok(()) | Err(_) => asked = Asked::Done,
             }
         }
         if !open.is_empty() {
-            self.ledger.write_local(&[(sink::metadata_row(&self.bucket.id), None)]).map_err(errors::ledger)?;
+            HasMetadata::of(self.ledger, &self.bucket.id)?.min(HasMetadata::Most).set(self.ledger, &self.bucket.id)?;
             open.iter().for_each(|item| self.note_loss(item, "attributes", "no machine has sent them"));
         }
-        Ok(Asked::Done)
+        Ok(asked)
     }
 
     /// Ask one node. The paths for which it has an answer leave `open`.
@@ -67,6 +72,7 @@ impl Mirror<'_> {
                 match answer {
                     Answer::Unknown => unknown += 1,
                     Answer::Nothing => open.remove(unknown).given = None,
+                    Answer::Outdated => open.remove(unknown).is_outdated = true,
                     Answer::Unreadable => self.note_loss(open.remove(unknown), "attributes", "they cannot be read"),
                     Answer::Known(metadata) => {
                         let origin = metadata.inode ^ node.number.reverse_bits();
@@ -79,21 +85,17 @@ impl Mirror<'_> {
     }
 
     /// Give a path the metadata of its home, or else what the chain has. The permission bits are always the chain's.
-    pub(super) fn apply_metadata(&self, item: &Item) -> Result<()> {
+    pub(super) fn apply_metadata(&self, item: &Item, asked: &Asked) -> Result<()> {
         let (mode, leaf) = match &item.recorded {
             Recorded::Nothing => return Ok(()),
             Recorded::Folder(mode) => (*mode, None),
             Recorded::Leaf(leaf) => (Some(leaf.mode), Some(&**leaf)),
         };
-        let Some(given) = &item.given else {
-            let set = match (leaf, mode) {
-                (Some(leaf), _) if leaf.content.file().is_some() => {
-                    self.copy.set_attributes(&item.at, attributes(leaf))
-                }
-                (None, Some(mode)) => self.copy.set_mode(&item.at, mode),
-                _ => Ok(()),
-            };
-            return set.map_err(errors::fs);
+        let given = match (&item.given, leaf, mode) {
+            (Some(given), ..) => given,
+            (None, Some(leaf), _) if leaf.content.file().is_some() => return self.apply_recorded(item, leaf, asked),
+            (None, None, Some(mode)) => return self.copy.set_mode(&item.at, mode).map_err(errors::fs),
+            (None, ..) => return Ok(()),
         };
         let mut wanted = if given.is_of_home { given.metadata.clone() } else { self.merged(item, given, leaf) };
         wanted.mode = mode.unwrap_or(wanted.mode);
@@ -108,6 +110,17 @@ impl Mirror<'_> {
             self.note_loss(item, "extended attributes", "its disk or its user cannot set them");
         }
         Ok(())
+    }
+
+    /// Give a file the attributes that the chain has. New rights of the group alone may stand for an access control list, and would
+    /// then be too wide without it. So they wait for the home.
+    fn apply_recorded(&self, item: &Item, leaf: &Leaf, asked: &Asked) -> Result<()> {
+        let of_group_alone = leaf.mode & 0o070 & !(leaf.mode << 3);
+        let withheld = item.old_mode.filter(|_| !matches!(asked, Asked::Done)).map_or(0, |old| of_group_alone & !old);
+        let attributes = Attributes { mode: leaf.mode & !withheld, ..attributes(leaf) };
+        self.copy.set_attributes(&item.at, attributes).map_err(errors::fs)?;
+        let unknown = || Error::new(Kind::Unreachable, "no machine has sent its access control list").without_hint();
+        if withheld == 0 { Ok(()) } else { Err(unknown()) }
     }
 
     /// The metadata for a path about which only another copy has answered. That one is up to date only in who has access, and has

@@ -40,16 +40,6 @@ impl Mirror<'_> {
         }
     }
 
-    /// Whether the chain has moves that are not repeated yet. Until then, its paths may mean other files than those of the copy.
-    pub(super) fn has_new_moves(&self) -> Result<bool> {
-        let mut has_move = false;
-        self.copies.visit_news(&self.bucket.id, &mut |logged| {
-            has_move = is_move(&logged);
-            if has_move { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
-        })?;
-        Ok(has_move)
-    }
-
     fn replay_these(&self, news: &[Logged], has_moves: bool) -> Result<()> {
         let Some(last) = news.last().and_then(|logged| logged.index) else { return Ok(()) };
         let (id, root) = (&self.bucket.id, TreePath::root());
@@ -64,8 +54,10 @@ impl Mirror<'_> {
             let (path, what) = match logged.transaction.as_ref().map(|transaction| &transaction.envelope) {
                 Some(Envelope::Authored(authored)) => match &authored.body {
                     Body::File(file) => self.repeat(&file.op, &authored.author, &marks)?,
-                    // Under rules 1, the log may have moves that came too late, and had no effect.
-                    Body::Hand { .. } if has_moves => (root.clone(), ToDo::Deep),
+                    // Another home has other inodes. And under rules 1, the log may have moves that came too late.
+                    Body::Hand { .. } if has_moves || self.bucket.record.owner != *self.copies.node.wallet.public() => {
+                        (root.clone(), ToDo::Deep)
+                    }
                     _ => continue,
                 },
                 _ => (root.clone(), ToDo::Deep),

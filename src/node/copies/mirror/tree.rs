@@ -2,6 +2,7 @@
 
 use super::{Mirror, SPARE, bucket_path};
 use crate::error::{Error, Kind, Result};
+use crate::node::copies::download::Room;
 use crate::node::errors;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -74,9 +75,8 @@ impl Mirror<'_> {
 
     /// Call `act`, which replaces or removes what is at `path`. A file gets a name in the spare folder first, unless it has another.
     pub(super) fn replacing(&self, path: &BucketPath, act: impl FnOnce() -> Result<()>) -> Result<()> {
-        if self.copy.inspect(path).map_err(errors::fs)?.is_none_or(|found| found.kind != FoundKind::File) {
-            return act();
-        }
+        let found = self.copy.inspect(path).map_err(errors::fs)?;
+        let Some(found) = found.filter(|found| found.kind == FoundKind::File) else { return act() };
         let known = self.copy.known_content(path).map_err(errors::fs)?;
         if let (None, Some(replaced)) = (known, self.replaced) {
             replaced.save(self.fs, path)?;
@@ -86,11 +86,7 @@ impl Mirror<'_> {
         let (inode, _) = self.copy.inode_at(path).map_err(errors::fs)?;
         let is_last = self.copy.paths_of(inode, 2).map_err(errors::fs)?.iter().all(|other| other == path);
         match hashes {
-            Some(hashes) if is_last => {
-                let made = std::fs::create_dir_all(self.folder.join(SPARE));
-                made.map_err(|e| Error::io(Kind::Failed, "cannot create the folder for spare contents", &e))?;
-                self.copy.link_out(path, &self.spare_path(&hashes.blake3)).map_err(errors::fs)?;
-            }
+            Some(hashes) if is_last => self.keep_spare(&found, &hashes.blake3)?,
             Some(hashes) => self.index.add(inode, hashes.blake3)?,
             None => {}
         }
@@ -100,5 +96,17 @@ impl Mirror<'_> {
             self.copy.forget_if_gone(inode).map_err(errors::fs)?;
         }
         Ok(())
+    }
+
+    fn keep_spare(&self, file: &Found, blake3: &[u8; 32]) -> Result<()> {
+        // An adopted folder may be on another disk, from which the file must be copied.
+        if self.replaced.is_some()
+            && let Err(error) = Room::new(self.folder).take(file.size)
+        {
+            return if self.needed()?.contains(&crate::api::hex(blake3)) { Err(error) } else { Ok(()) };
+        }
+        let made = std::fs::create_dir_all(self.folder.join(SPARE));
+        made.map_err(|e| Error::io(Kind::Failed, "cannot create the folder for spare contents", &e))?;
+        self.copy.link_out(&file.path, &self.spare_path(blake3)).map_err(errors::fs)
     }
 }
