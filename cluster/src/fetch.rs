@@ -56,7 +56,18 @@ impl Cluster {
             return Ok(());
         }
         let cluster = Arc::clone(self);
-        tokio::spawn(async move { cluster.fetch_ordered(from, ordered).await }).await.map_err(refused)?
+        let fetched = async move { cluster.until_next_vote(cluster.fetch_ordered(from, ordered)).await };
+        tokio::spawn(fetched).await.map_err(refused)?
+    }
+
+    /// Give up a fetch at an election. The old master's disk may hang, and the new one's fetch would wait behind this one.
+    async fn until_next_vote<T>(&self, fetch: impl Future<Output = Result<T, PeerError>>) -> Result<T, PeerError> {
+        let mut metrics = self.raft.server_metrics();
+        let vote = *metrics.borrow().vote.leader_id();
+        tokio::select! {
+            fetched = fetch => fetched,
+            _ = metrics.wait_for(|now| *now.vote.leader_id() != vote) => Err(refused("another master is elected")),
+        }
     }
 
     async fn fetch_ordered(&self, from: u64, mut ordered: Vec<Ordered>) -> Result<(), PeerError> {
@@ -93,8 +104,11 @@ impl Cluster {
     pub(crate) async fn catch_up(self: &Arc<Cluster>, from: u64, to: CatchUp) -> Result<Reply, PeerError> {
         let cluster = Arc::clone(self);
         let done = tokio::spawn(async move {
-            let _one_at_a_time = cluster.fetching.lock().await;
-            cluster.chain.fetch(from, to.up_to.0).await.map_err(refused)?;
+            let fetch = async {
+                let one_at_a_time = cluster.fetching.lock().await;
+                cluster.chain.fetch(from, to.up_to.0).await.map(|()| one_at_a_time).map_err(refused)
+            };
+            let _one_at_a_time = cluster.until_next_vote(fetch).await?;
             let snapshot = Snapshot { meta: to.meta, snapshot: Box::new(to.up_to) };
             cluster.raft.install_full_snapshot(to.vote, snapshot).await.map(|reply| pack(&reply)).map_err(refused)
         });

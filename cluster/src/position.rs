@@ -33,6 +33,12 @@ impl Position {
         })
     }
 
+    /// Whether a voter has the longest of these logs. Otherwise nobody could win an election.
+    pub fn has_candidate(all: &[Position]) -> bool {
+        let longest = all.iter().map(|position| position.last).max();
+        all.iter().any(|position| position.is_voter && Some(position.last) == longest)
+    }
+
     /// Whether the node has a vote, as far as it knows.
     pub fn is_voter(&self) -> bool {
         self.is_voter

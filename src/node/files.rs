@@ -9,7 +9,6 @@ pub(super) mod replaced;
 pub(super) mod restore;
 pub(super) mod search;
 
-use super::cluster::Cluster;
 use super::copies::Copies;
 use super::{Node, OpenBucket, errors};
 use crate::api::{self, TxStatus};
@@ -419,7 +418,16 @@ impl Node {
                 }
             }
         }
+        let pending = self.ledger.pending_changes(self.ledger.pending().next);
         self.seal()?;
+        for (id, _) in pending {
+            let Some(taken) = self.taken_over(&id)?.filter(|it| name.is_none_or(|name| name.as_str() == it)) else {
+                continue;
+            };
+            let text = format!("the last changes in {taken} are not recorded, because it has just got another home");
+            failed =
+                failed.or(Some(Error::new(Kind::Refused, text).hint("wizefs list shows the bucket that gets them")));
+        }
         if let Some(error) = failed {
             return Err(error);
         }
@@ -431,6 +439,12 @@ impl Node {
         }
         let (height, transactions) = (self.ledger.tip().header.height, self.ledger.size());
         Ok(api::Synced { v: api::V, height, transactions, open_writers, hashing })
+    }
+
+    /// The name of a bucket, if another node is its home now.
+    fn taken_over(&self, id: &wizefs_ledger::BucketId) -> Result<Option<String>> {
+        let known = self.ledger.bucket(id).map_err(errors::ledger)?;
+        Ok(known.filter(|known| known.record.owner != *self.wallet.public()).map(|known| known.record.name.to_string()))
     }
 
     /// Sync a bucket, and add the files that are still being written or hashed.
@@ -459,13 +473,13 @@ impl Node {
         };
         self.ledger.visit_history(&history, Order::NewestFirst, None, &mut look).map_err(errors::ledger)?;
         // A change that came too late is not in the log, so what was found is an older one, or one of the new home.
-        if let Some((_, home)) = Cluster::of(self).home_elsewhere(&bucket.name)? {
+        if let Some(name) = self.taken_over(&bucket.id)? {
             let own = found.as_ref().and_then(|logged| logged.transaction.as_ref());
             let own = own.filter(|tx| tx.file().is_some_and(|file| file.change == number)).and_then(|tx| tx.author());
             if own.map(|key| self.ledger.first_key(key)).transpose().map_err(errors::ledger)?
                 != Some(*self.wallet.public())
             {
-                let text = format!("{}/{path} is not recorded, because {home} has just become its home", bucket.name);
+                let text = format!("{name}/{path} is not recorded, because {name} has just got another home");
                 return Err(Error::new(Kind::Refused, text).hint("try again"));
             }
         }

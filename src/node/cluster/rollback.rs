@@ -15,7 +15,7 @@ use crate::peer::{Progress, Ways, root_marker};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::timeout;
-use wizefs_cluster::{Cluster as Consensus, LongestLog, Message, Peers, unpack_blocks};
+use wizefs_cluster::{Cluster as Consensus, LongestLog, Message, Peers, Position, unpack_blocks};
 use wizefs_ledger::{Adopted, BucketId, NodeRecord, Nodes, Role};
 
 /// The private row of a machine that was set back: its number, and the height of its last block when that was noticed.
@@ -104,6 +104,9 @@ impl Cluster<'_> {
             return Ok(false);
         }
         let positions: Vec<_> = all.iter().map(|node| node.position).collect();
+        if !Position::has_candidate(&positions) {
+            return Ok(false);
+        }
         let longest = LongestLog::prepare(number, &self.node.ledger, &positions).map_err(errors::ledger)?;
         self.links().set_returning(Some(longest));
         tracing::info!(height, "all machines have the same blocks, so this one votes again");
