@@ -153,6 +153,11 @@ impl<T> HandleTable<T> {
         self.open.read().values().filter(|handle| is_one(handle)).count()
     }
 
+    /// All open handles.
+    pub(crate) fn all(&self) -> Vec<Arc<T>> {
+        self.open.read().values().cloned().collect()
+    }
+
     /// Close a number.
     pub fn remove(&self, fh: Fh) -> Option<Arc<T>> {
         self.open.write().remove(&fh.0)

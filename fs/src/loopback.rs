@@ -8,7 +8,7 @@ mod names;
 mod rename;
 mod twice;
 
-pub(crate) use attributes::ACCESS_LIST;
+pub(crate) use attributes::{ACCESS_LIST, Access};
 
 use crate::descriptors::fill_reserve;
 use crate::error::{FsError, FsResult};

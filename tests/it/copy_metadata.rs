@@ -102,3 +102,14 @@ fn a_list_that_no_copy_has_fetched_gives_the_group_no_rights() {
     holder.run_long("verify own").expect(26);
     assert_eq!(holder.shell("stat -c %a root/buckets/own/data/a").stdout, "600\n");
 }
+
+#[test]
+fn a_new_list_of_an_open_file_reaches_the_copy() {
+    let Some(roots) = mounted_on(&["office", "lab"]).filter(|roots| has_lists(&roots[0])) else { return };
+    roots[0].shell(
+        "cd root/mnt/docs; exec 3>> log; echo one >&3; wizefs sync docs --copies 2
+        setfacl -m u:1001:-,m::r log; wizefs sync docs --copies 2",
+    );
+    roots[1].shell("getfacl -n root/buckets/docs/data/log | grep -x user:1001:---");
+    roots[0].run("unmount docs").expect(0);
+}

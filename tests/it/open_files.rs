@@ -150,3 +150,35 @@ fn idle_buckets_are_closed_and_opened_again() {
     }
     root.run("verify").expect(0);
 }
+
+#[test]
+fn no_copy_is_complete_while_a_locked_home_has_changes_of_a_killed_node() {
+    let Some(roots) = machines(&["office", "lab"]) else { return };
+    roots[0].shell(
+        "echo correct horse battery staple > pass; wizefs create safe --encrypt --passfile pass --mount
+        wizefs sync safe --copies 2",
+    );
+    let open = appending(&roots[0], "safe", "log");
+    roots[0].kill_node();
+    drop(open);
+    roots[0].run_long("node").expect(0);
+    roots[0].wait_for("the answer of lab", || !copies(&roots[0], "safe")["nodes"][1]["complete"].is_null());
+    assert_eq!(copies(&roots[0], "safe")["nodes"][1]["complete"], false);
+    roots[0].shell("wizefs mount safe --passfile pass; wizefs sync safe --copies 2; wizefs unmount safe");
+    assert_eq!(copies(&roots[0], "safe")["nodes"][1]["complete"], true);
+}
+
+#[test]
+fn a_former_home_waits_for_a_writer_whose_file_a_durable_close_has_reported() {
+    let Some(roots) = machines(&["office", "lab", "vault"]) else { return };
+    expect_votes(&roots[0], 3);
+    roots[0].shell("wizefs create docs; wizefs mount docs --durability close");
+    let mut log = appending(&roots[0], "docs", "log");
+    log.try_clone().unwrap().write_all(b"one\n").unwrap();
+    roots[1].run_long("hand docs lab --force");
+    let home = name_of(&roots[0]);
+    roots[0].wait_for("its refusal", || copies(&roots[1], "docs")["lacking"].to_string().contains("still writes"));
+    log.write_all(b"two\n").unwrap();
+    drop(log);
+    roots[0].wait_for("the later line", || roots[0].run(&format!("get log docs.{home} -")).stdout == "one\ntwo\n");
+}

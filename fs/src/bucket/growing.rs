@@ -73,9 +73,11 @@ impl LoopbackBucket {
     /// The files that programs have open for writing through the bucket, also after it was closed.
     pub(crate) fn written(&self) -> FsResult<Vec<BucketPath>> {
         let mut paths = Vec::new();
-        for inode in self.recorder.dirty_inodes().iter().filter(|inode| inode.writing.lock().writers > 0) {
-            paths.extend(self.recorder.current_links(inode, None)?.into_iter().map(|(_, path)| path));
+        for inode in self.fs.open_for_writing() {
+            paths.extend(self.recorder.current_links(&inode, None)?.into_iter().map(|(_, path)| path));
         }
+        paths.sort();
+        paths.dedup();
         Ok(paths)
     }
 }

@@ -3,6 +3,7 @@
 use super::LoopbackBucket;
 use crate::error::{FsError, FsResult};
 use crate::intent::Intent;
+use crate::loopback::Access;
 use crate::owner_access::changing;
 use crate::path::BucketPath;
 use crate::procfs::through_procfs;
@@ -62,7 +63,7 @@ impl LoopbackBucket {
         if number.is_none() {
             self.settled(&inode)?;
         }
-        self.fs.change_attributes(&inode, NODE, false, || Ok(std::fs::remove_file(source)?))?;
+        self.fs.change_attributes(&inode, NODE, Access::Same, || Ok(std::fs::remove_file(source)?))?;
         self.recorder.stream.drain()
     }
 

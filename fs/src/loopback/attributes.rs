@@ -27,6 +27,22 @@ pub(super) const CAPABILITIES: &str = "security.capability";
 /// The extended attribute that holds a POSIX access control list.
 pub(crate) const ACCESS_LIST: &str = "system.posix_acl_access";
 
+/// How a change of attributes may change who has access, apart from the permission bits.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Access {
+    Same,
+    /// It sets the owner or the group, perhaps to the present ones.
+    Owner,
+    /// It changes the access control list of a file, or the one that a folder gives to new files.
+    List,
+}
+
+impl Access {
+    fn of_xattr(name: &OsStr) -> Self {
+        if name == ACCESS_LIST || name == "system.posix_acl_default" { Self::List } else { Self::Same }
+    }
+}
+
 impl LoopbackFs {
     pub(super) fn set_attributes(&self, ino: Ino, fh: Option<Fh>, set: SetAttr, who: Caller) -> FsResult<Attr> {
         let inode = self.inode(ino)?;
@@ -36,7 +52,8 @@ impl LoopbackFs {
         let others = set.mode.is_some() || set.uid.is_some() || set.gid.is_some();
         let others = others || (set.drop_set_id && set.size.is_none());
         if others || set.atime.is_some() || set.mtime.is_some() {
-            self.change_attributes(&inode, who, false, || apply(&inode, &set, who))?;
+            let access = if set.uid.is_some() || set.gid.is_some() { Access::Owner } else { Access::Same };
+            self.change_attributes(&inode, who, access, || apply(&inode, &set, who))?;
         }
         if set.mtime.is_some()
             && let Some(dirty) = &mut inode.writing.lock().dirty
@@ -79,7 +96,7 @@ impl LoopbackFs {
         &self,
         inode: &Arc<Inode>,
         who: Caller,
-        is_of_access_list: bool,
+        access: Access,
         act: impl FnOnce() -> FsResult<()>,
     ) -> FsResult<()> {
         if !inode.kind.is_recorded() {
@@ -88,7 +105,7 @@ impl LoopbackFs {
         // The next put will contain the attributes. The lock prevents a report in between.
         let writing = inode.writing.lock();
         if writing.dirty.is_some() {
-            return act();
+            return act().and_then(|()| self.force_next_put(inode, access));
         }
         drop(writing);
         self.recorder.stream.admit(false)?;
@@ -96,7 +113,7 @@ impl LoopbackFs {
         // Hold this to the end. Otherwise a new writer would see a change time that is newer than the one in the table.
         let mut writing = inode.writing.lock();
         if writing.dirty.is_some() {
-            return act();
+            return act().and_then(|()| self.force_next_put(inode, access));
         }
         let before = inode.stat()?;
         let row = self.recorder.inode_row(inode.id)?;
@@ -123,13 +140,27 @@ impl LoopbackFs {
         };
         (row.ctime_ns, row.mode) = (after.ctime_ns, after.mode);
         let inode_row = table::set(table::inode_key(inode.id), &row)?;
-        let is_of_access = is_of_access_list || (after.uid, after.gid) != (before.uid, before.gid);
+        let is_of_access = access == Access::List || (after.uid, after.gid) != (before.uid, before.gid);
         let is_reported = after.mode != before.mode || (is_of_access && self.recorder.stream.sink().has_copies());
         let ops = if is_reported { self.mode_ops(inode, &row, &after)? } else { Vec::new() };
         if ops.is_empty() {
             self.recorder.note(vec![inode_row], vec![id]);
         } else {
             self.recorder.emit_all(&names, row.cause_again(), ops, vec![inode_row], vec![id]);
+        }
+        Ok(())
+    }
+
+    /// Have the next report of an unreported file be a put even if its content is the same, if copies must learn of new access.
+    fn force_next_put(&self, inode: &Inode, access: Access) -> FsResult<()> {
+        /// No file has these permission bits.
+        const UNKNOWN_MODE: u32 = u32::MAX;
+        if access != Access::Same
+            && self.recorder.stream.sink().has_copies()
+            && let Some(row) = self.recorder.inode_row(inode.id)?
+        {
+            let row = InodeRow { mode: UNKNOWN_MODE, ..row };
+            self.recorder.note(vec![table::set(table::inode_key(inode.id), &row)?], Vec::new());
         }
         Ok(())
     }
@@ -150,7 +181,7 @@ impl LoopbackFs {
         let inode = self.inode(ino)?;
         inode.capabilities.may_be_set();
         let set = |path: &Path| rustix::fs::setxattr(path, name, value, flags);
-        self.change_attributes(&inode, NODE, is_access_list(name), || Ok(through_procfs(inode.fd()?, set)?))?;
+        self.change_attributes(&inode, NODE, Access::of_xattr(name), || Ok(through_procfs(inode.fd()?, set)?))?;
         self.list_changed(&inode, name);
         Ok(())
     }
@@ -165,15 +196,10 @@ impl LoopbackFs {
     pub(super) fn remove_xattr(&self, ino: Ino, name: &OsStr) -> FsResult<()> {
         let inode = self.inode(ino)?;
         let remove = |path: &Path| rustix::fs::removexattr(path, name);
-        self.change_attributes(&inode, NODE, is_access_list(name), || Ok(through_procfs(inode.fd()?, remove)?))?;
+        self.change_attributes(&inode, NODE, Access::of_xattr(name), || Ok(through_procfs(inode.fd()?, remove)?))?;
         self.list_changed(&inode, name);
         Ok(())
     }
-}
-
-/// Whether an extended attribute is the access control list of a file, or the one that a folder gives to new files.
-fn is_access_list(name: &OsStr) -> bool {
-    name == ACCESS_LIST || name == "system.posix_acl_default"
 }
 
 /// Set everything except the size. The owner comes before the mode, because a new owner clears the set-id bits.

@@ -3,6 +3,7 @@
 use super::LoopbackFs;
 use crate::error::FsResult;
 use crate::handle::FileHandle;
+use crate::inode::Inode;
 use crate::privilege::without_fsetid;
 use crate::settle::Outcome;
 use crate::vfs::{CopyRange, Durability, Fh, NODE};
@@ -61,6 +62,11 @@ impl LoopbackFs {
         Ok(data.len())
     }
 
+    /// The files that programs have open for writing. A durable close may have reported them, although they are still open.
+    pub(crate) fn open_for_writing(&self) -> Vec<Arc<Inode>> {
+        self.files.all().iter().filter(|handle| handle.writable()).map(|handle| handle.inode.clone()).collect()
+    }
+
     /// The content is about to change through `handle`. It is not recorded until the result is dropped.
     fn begin_change<'a>(&self, handle: &'a FileHandle) -> FsResult<RwLockReadGuard<'a, ()>> {
         let writing = handle.writes.read();
@@ -69,7 +75,7 @@ impl LoopbackFs {
 
     /// A flushed handle is written again, through a duplicate descriptor or a mapping that outlives the `close`.
     fn written_again(&self, handle: &FileHandle) -> FsResult<()> {
-        // If the bucket was closed, the file has kept its intent. The pages of a mapping would be lost if this failed.
+        // If the bucket was closed, its next opening finds the change. The pages of a mapping would be lost if this failed.
         if !handle.flushed.load(Ordering::Acquire) || self.recorder.stream.expect_running().is_err() {
             return Ok(());
         }

@@ -20,6 +20,8 @@ use wizefs_ledger::{Bucket, BucketId, Content, FileOp, History, Order, TreePath}
 
 /// Folder for the files of an archive until all of them are unpacked.
 const UNPACKING: &str = "unpacking";
+/// Row with the name of the separate bucket while files are stored in it, so that another try continues there.
+const ASIDE: u8 = b'a';
 
 impl Copies<'_> {
     /// Turn a bucket of this node into a copy. Nothing is lost, because files that are not on the chain are first
@@ -85,9 +87,19 @@ impl Copies<'_> {
     /// Store files and links in a new bucket, if there are any.
     pub(super) fn store_own(&self, name: &BucketName, bucket: &Bucket, fs: &AnyBucket, own: &[&Found]) -> Result<()> {
         if !own.is_empty() {
-            let aside = self.bucket_for_own(name, self.node.ledger.copies(&bucket.id).map_err(errors::ledger)?)?;
+            let (ledger, row) = (&self.node.ledger, bucket_key(&bucket.id, ASIDE, &[]));
+            let begun = ledger.local(&row).map_err(errors::ledger)?.and_then(|name| String::from_utf8(name).ok());
+            let begun = begun.and_then(|name| BucketName::new(&name).ok());
+            let aside = match begun.filter(|name| self.node.registry.lock().contains(name)) {
+                Some(aside) => aside,
+                None => self.bucket_for_own(name, ledger.copies(&bucket.id).map_err(errors::ledger)?)?,
+            };
+            ledger.write_local(&[(row.clone(), Some(aside.as_str().into()))]).map_err(errors::ledger)?;
             own.iter().try_for_each(|found| self.store_aside(fs, found, &aside))?;
+            // The originals go next, so a failing disk must stop this.
+            self.node.bucket(&aside)?.fs()?.persist().map_err(errors::fs)?;
             self.node.seal_or_keep()?;
+            ledger.write_local(&[(row, None)]).map_err(errors::ledger)?;
             tracing::warn!(bucket = %name, files = own.len(), %aside, "changed only here: stored in a separate bucket");
         }
         Ok(())
@@ -99,6 +111,9 @@ impl Copies<'_> {
         let aside = aside.fs()?;
         if let (Some(target), AnyBucket::Loopback(aside)) = (&found.target, &*aside) {
             self.make_way(aside, path)?;
+            if aside.inspect(path).map_err(errors::fs)?.is_some() {
+                aside.remove(path).map_err(errors::fs)?;
+            }
             return aside.make_symlink(path, target).map_err(errors::fs);
         }
         let mut content = fs.open_file(path).map_err(errors::fs)?;

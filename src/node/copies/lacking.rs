@@ -64,6 +64,14 @@ impl Copies<'_> {
 
     /// Get at most `most` paths of a bucket of this node that have changed, but not in a block yet.
     pub(super) fn unsent(&self, id: &BucketId, most: usize) -> Result<Vec<TreePath>> {
+        if self.node.open_bucket(id).is_none()
+            && let Ok((name, _)) = self.bucket_by_id(id)
+            && self.node.has_unrecorded(&name).unwrap_or(false)
+            && self.node.bucket(&name).is_err()
+        {
+            // A killed node has left changes, and the bucket cannot be opened to find them.
+            return Ok(vec![TreePath::root()]);
+        }
         let open = self.node.open_bucket(id);
         let Some(fs) = open.as_ref().and_then(|open| open.fs_at_once()) else { return Ok(Vec::new()) };
         if self.is_copy(id)? {
