@@ -2816,6 +2816,7 @@ var CopyState = ({ copy }) => {
 };
 var Row = ({ bucket, nodes, done }) => {
   const [hands, setHands] = s2(false);
+  const [taken2, setTaken] = s2(null);
   const home = nodes.find((node) => node.name === bucket.home);
   const others = nodes.filter((node) => node !== home && node.reachable);
   return /* @__PURE__ */ a4("tr", { children: [
@@ -2838,9 +2839,13 @@ var Row = ({ bucket, nodes, done }) => {
           bucket,
           own: nodes.find((node) => node.own)?.name ?? "",
           close: () => setHands(false),
-          done
+          done: (reply2) => {
+            setTaken(reply2);
+            done();
+          }
         }
-      )
+      ),
+      taken2 && taken2.missing > 0 && /* @__PURE__ */ a4(Missing, { taken: taken2, close: () => setTaken(null) })
     ] })
   ] });
 };
@@ -2881,9 +2886,10 @@ var HandOver = ({ bucket, others, close, done }) => {
 var TakeOver = ({ bucket, own, close, done }) => {
   const { busy, failure, run } = useWork();
   const take = () => run(async () => {
-    await ask(`/v1/buckets/${bucket.bucket}/home`, { method: "PUT", json: { node: own, force: true } });
+    const json = { node: own, force: true };
+    const reply2 = await ask(`/v1/buckets/${bucket.bucket}/home`, { method: "PUT", json });
     close();
-    done();
+    done(reply2);
   });
   return /* @__PURE__ */ a4(Dialog, { title: t4.takeOverTitle(bucket.bucket), close, children: [
     /* @__PURE__ */ a4("p", { children: t4.takeOverText(bucket.home ?? t4.hasLeft) }),
@@ -2894,6 +2900,10 @@ var TakeOver = ({ bucket, own, close, done }) => {
     ] })
   ] });
 };
+var Missing = ({ taken: taken2, close }) => /* @__PURE__ */ a4(Dialog, { title: t4.takenWithout(taken2.bucket, taken2.missing), close, children: [
+  /* @__PURE__ */ a4("ul", { children: taken2.lacking?.map(({ path: path2 }) => /* @__PURE__ */ a4("li", { children: safe(path2) }, path2)) }),
+  /* @__PURE__ */ a4("button", { type: "button", onClick: close, children: t4.close })
+] });
 
 // src/screens/join.tsx
 var LINE = /^(?:wizefs join )?((?:[\w.-]+|\[[\da-f:.]+\]):\d{1,5}\/[1-9A-HJ-NP-Za-km-z]{40,60})$/i;

@@ -610,6 +610,7 @@ var de = {
   handOverText: (name) => `Von da an wird der Ordner auf ${name} geändert. Hier kann man ihn weiter lesen.`,
   takeOver: "Übernehmen",
   takeOverTitle: (name) => `${name} übernehmen`,
+  takenWithout: (name, count) => `${name} ist übernommen, aber ${count === 1 ? "1 Datei fehlt" : `${count} Dateien fehlen`}`,
   takeOverText: (name) => `Tun Sie das nur, wenn es ${name} endgültig nicht mehr gibt. Dieser Computer macht mit den Dateien weiter, die hierher kopiert wurden. Andere sind verloren.`,
   thisBrowser: "Dieser Browser",
   language: "Sprache",

@@ -607,6 +607,7 @@ var en = {
   handOverText: (name) => `From then on, the folder is changed on ${name}. Here it can still be read.`,
   takeOver: "Take over",
   takeOverTitle: (name) => `Take ${name} over`,
+  takenWithout: (name, count) => `${name} was taken over, but ${count === 1 ? "1 file is" : `${count} files are`} missing`,
   takeOverText: (name) => `Do this only if ${name} is gone for good. This computer continues with the files that were copied to it. Others are lost.`,
   thisBrowser: "This browser",
   language: "Language",

@@ -68,7 +68,15 @@ test('a second computer joins, gets copies, and takes a folder over', async (t) 
   lab.run('stop');
   await card('lab').getByText('Cannot be reached').waitFor();
   await row.getByRole('button', { name: 'Take over' }).click();
+  await page.route('**/home', async (route) => {
+    const reply = await (await route.fetch()).json();
+    await route.fulfill({ json: { ...reply, missing: 1, lacking: [{ path: 'case/scan.tif' }] } });
+  });
   await page.getByRole('dialog').getByRole('button', { name: 'Take over' }).click();
+  const missing = page.getByRole('dialog', { name: 'case was taken over, but 1 file is missing' });
+  await missing.getByText('case/scan.tif').waitFor();
+  assert.deepEqual(await look(page, 'taken-without'), []);
+  await missing.getByRole('button', { name: 'Close' }).last().click();
   await row.getByText('(this computer)').waitFor();
   vault.run('stop');
   await page.getByText('Too few computers can be reached').waitFor();

@@ -1,8 +1,9 @@
 // Which computer has which folder, and moving a folder to another one.
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import type { BucketCopies, BucketStatus, Buckets, CopyLine, CopyList, NodeLine } from '../api-types.ts';
+import type { BucketCopies, BucketStatus, Buckets, CopyLine, CopyList, HandedReply, NodeLine } from '../api-types.ts';
 import { ask, post } from '../api.ts';
+import { safe } from '../format.ts';
 import { useData, useProgress } from '../live.ts';
 import { Dialog, Mark, Trouble, useWork } from '../parts.tsx';
 import { t } from '../texts.ts';
@@ -60,6 +61,7 @@ type RowProps = { bucket: BucketCopies; nodes: NodeLine[]; done: () => void };
 
 const Row = ({ bucket, nodes, done }: RowProps): JSX.Element => {
   const [hands, setHands] = useState(false);
+  const [taken, setTaken] = useState<HandedReply | null>(null);
   const home = nodes.find((node) => node.name === bucket.home);
   const others = nodes.filter((node) => node !== home && node.reachable);
   return (
@@ -95,9 +97,13 @@ const Row = ({ bucket, nodes, done }: RowProps): JSX.Element => {
             bucket={bucket}
             own={nodes.find((node) => node.own)?.name ?? ''}
             close={() => setHands(false)}
-            done={done}
+            done={(reply) => {
+              setTaken(reply);
+              done();
+            }}
           />
         )}
+        {taken && taken.missing > 0 && <Missing taken={taken} close={() => setTaken(null)} />}
       </td>
     </tr>
   );
@@ -156,16 +162,17 @@ const HandOver = ({ bucket, others, close, done }: HandOverProps): JSX.Element =
   );
 };
 
-type TakeOverProps = { bucket: BucketCopies; own: string; close: () => void; done: () => void };
+type TakeOverProps = { bucket: BucketCopies; own: string; close: () => void; done: (reply: HandedReply) => void };
 
 /** The computer that changed a folder is lost, so this one continues with the copy. */
 const TakeOver = ({ bucket, own, close, done }: TakeOverProps): JSX.Element => {
   const { busy, failure, run } = useWork();
   const take = (): void =>
     run(async () => {
-      await ask(`/v1/buckets/${bucket.bucket}/home`, { method: 'PUT', json: { node: own, force: true } });
+      const json = { node: own, force: true };
+      const reply = await ask<HandedReply>(`/v1/buckets/${bucket.bucket}/home`, { method: 'PUT', json });
       close();
-      done();
+      done(reply);
     });
   return (
     <Dialog title={t.takeOverTitle(bucket.bucket)} close={close}>
@@ -182,3 +189,17 @@ const TakeOver = ({ bucket, own, close, done }: TakeOverProps): JSX.Element => {
     </Dialog>
   );
 };
+
+/** The files that had not been copied when a folder was taken over. */
+const Missing = ({ taken, close }: { taken: HandedReply; close: () => void }): JSX.Element => (
+  <Dialog title={t.takenWithout(taken.bucket, taken.missing)} close={close}>
+    <ul>
+      {taken.lacking?.map(({ path }) => (
+        <li key={path}>{safe(path)}</li>
+      ))}
+    </ul>
+    <button type="button" onClick={close}>
+      {t.close}
+    </button>
+  </Dialog>
+);

@@ -534,6 +534,8 @@ export const en = {
   handOverText: (name: string) => `From then on, the folder is changed on ${name}. Here it can still be read.`,
   takeOver: 'Take over',
   takeOverTitle: (name: string) => `Take ${name} over`,
+  takenWithout: (name: string, count: number) =>
+    `${name} was taken over, but ${count === 1 ? '1 file is' : `${count} files are`} missing`,
   takeOverText: (name: string) =>
     `Do this only if ${name} is gone for good. This computer continues with the files that were copied to it. Others are lost.`,
 
