@@ -88,7 +88,11 @@ fn who_writes_a_file_that_is_being_hashed_does_not_wait_for_the_hash() {
         file.write_all(&[round]).unwrap();
         let hashed = bytes_read(&root) - before;
         assert!(hashed < SIZE / 4, "{hashed} bytes were hashed before the write");
+        // `sync` goes on to hash the open file.
+        fs::remove_file(&slow).unwrap();
         finish(barrier).expect(0);
+        fs::write(&slow, "pread -1000").unwrap();
+        file.write_all(&[round]).unwrap();
     }
     fs::remove_file(slow).unwrap();
     drop(file);

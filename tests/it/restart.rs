@@ -336,6 +336,7 @@ fn what_is_written_while_the_node_is_dead_is_foreign_also_in_a_file_that_was_ope
         log
     });
     root.run("sync").expect(0);
+    std::io::Write::write_all(&mut &open[1], b" again").unwrap();
     root.kill_node();
     drop(open);
     assert_eq!(not_recording(&root), ["work unmounted"]);

@@ -254,12 +254,12 @@ impl Replay<'_, '_> {
             (header.chain == self.chain, "the header belongs to another chain"),
             (header.height == height, "the header has the wrong height"),
             (header.previous == tip.map_or(Hash::ZERO, Block::hash), "the hash of the previous block is wrong"),
-            (block.signature_holds(), "the block's signature is not valid"),
         ];
         let parent_time_us = tip.map_or(0, |tip| tip.header.time_us);
         let of_chain = HeaderRules::new(self.genesis, self.sealers.nodes.as_ref(), parent_time_us, header.certificate);
         let broken = rules.into_iter().filter(|(holds, _)| !holds).map(|(_, problem)| problem);
-        broken.chain(of_chain.broken_by(header)).collect()
+        let unsigned = (!block.signature_holds()).then_some("the block's signature is not valid");
+        broken.chain(of_chain.broken_by(header)).chain(unsigned).collect()
     }
 
     /// Check the transactions of a block. Returns the leaf hash of each; none for one that cannot be read.
