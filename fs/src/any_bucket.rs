@@ -394,6 +394,14 @@ impl AnyBucket {
         self.inner().map_or(Ok(Vec::new()), |bucket| bucket.written())
     }
 
+    /// Close the files that are still open in a closed bucket whose last mount is gone. The kernel may end a detached mount before
+    /// it has sent the last release. The descriptor would then count as a writer for ever.
+    pub fn release_if_closed(&self) {
+        if let Some(bucket) = self.inner().filter(|bucket| bucket.recorder().stream.expect_running().is_err()) {
+            bucket.vfs().open_files().into_iter().for_each(|fh| self.vfs().release(fh));
+        }
+    }
+
     /// Whether it has nothing to do, and could be closed and opened again unnoticed. An encrypted bucket would need its key for that.
     pub fn is_idle(&self) -> bool {
         match self {

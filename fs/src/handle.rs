@@ -153,9 +153,14 @@ impl<T> HandleTable<T> {
         self.open.read().values().filter(|handle| is_one(handle)).count()
     }
 
-    /// All open handles.
-    pub(crate) fn all(&self) -> Vec<Arc<T>> {
-        self.open.read().values().cloned().collect()
+    /// What `pick` takes from the open handles. They are not cloned, because a release needs the last reference.
+    pub(crate) fn filter_map<U>(&self, pick: impl Fn(&T) -> Option<U>) -> Vec<U> {
+        self.open.read().values().filter_map(|handle| pick(handle)).collect()
+    }
+
+    /// The numbers of all open handles.
+    pub(crate) fn numbers(&self) -> Vec<Fh> {
+        self.open.read().keys().map(|number| Fh(*number)).collect()
     }
 
     /// Close a number.

@@ -66,6 +66,8 @@ pub(super) struct State {
     /// The buckets when the deleted ones were last removed.
     without_deleted: Mutex<deleted::Inventory>,
     metadata: compare::Comparisons,
+    /// The inodes and contents that were saved before a foreign content replaced them.
+    saved: Mutex<std::collections::BTreeSet<(u64, [u8; 32])>>,
 }
 
 /// Keep the copies on this node up to date with the chain, until the node stops.

@@ -412,6 +412,9 @@ impl Node {
         let gone: Vec<_> = self.detached.lock().extract_if(.., |(_, mount)| mount.is_gone()).collect();
         for (name, mut mount) in gone {
             mount.wait();
+            if self.refuse_while_detached(&name).is_ok() {
+                mount.bucket().release_if_closed();
+            }
             ended.extend(self.open.lock().get(&name).cloned());
         }
         // The table is read once, because it has a line for each mount.

@@ -94,3 +94,17 @@ fn a_file_that_is_too_large_for_a_copy_stops_nothing_else() {
     roots[1].shell("wizefs create own; echo text > note; wizefs put note own");
     roots[0].shell("wizefs remove film docs; wizefs sync docs --copies 3");
 }
+
+// docs: CLUSTER#damaged-files
+#[test]
+fn damage_that_the_home_records_as_foreign_does_not_destroy_the_good_copy() {
+    let Some(roots) = mounted_on(&["office", "lab"]) else { return };
+    roots[0].shell(
+        "cd root/mnt/docs; echo pay 100 > f; wizefs sync docs --copies 2; echo Xay 100 > ../../buckets/docs/data/f
+        ln f backup; wizefs sync docs --copies 2; echo more >> f; wizefs sync docs --copies 2",
+    );
+    let saved = roots[1].shell("find $PWD/root/replaced -type f").stdout;
+    assert_eq!(saved.lines().count(), 1, "{saved}");
+    roots[0].shell(&format!("wizefs unmount docs; wizefs repair docs/f --from {saved}"));
+    assert_eq!(roots[0].run("get f docs -").expect(0).stdout, "pay 100\n");
+}

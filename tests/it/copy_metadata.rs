@@ -16,7 +16,7 @@ const WORK: &str = r#"cd root/mnt/docs; mkdir private; ln -s given symlink
     tag() { python3 -c 'import os, sys; os.setxattr(sys.argv[1], "user.case", b"17")' $1; }
     ln linked private/link; tag tagged; tag private; chmod 444 tagged; wizefs sync docs --copies 2
     setfacl -m u:1001:-,m::r salaries; setfacl -d -m u:1001:r private
-    [ $UID != 0 ] || { chown 1001:1002 given private; chgrp 2000 salaries; }
+    [ $UID != 0 ] || { chown -h 1001:1002 given private symlink; chgrp 2000 salaries; }
     wizefs sync docs --copies 2"#;
 
 fn has_lists(root: &TestRoot) -> bool {
@@ -55,7 +55,7 @@ fn after_a_forced_hand_no_file_is_open_to_more_people() {
     // The new home gets everything from another copy.
     roots[1].run("stop").expect(0);
     roots[0].shell(WORK);
-    let access = "cd root/mnt/docs; find . ! -type l | sort | xargs getfacl -n";
+    let access = "cd root/mnt/docs; find . ! -type l | sort | xargs getfacl -n; stat -c %u symlink";
     let before = roots[0].shell(access).stdout;
     roots[0].kill_node();
     roots[1].run("node").expect(0);

@@ -172,13 +172,15 @@ fn no_copy_is_complete_while_a_locked_home_has_changes_of_a_killed_node() {
 fn a_former_home_waits_for_a_writer_whose_file_a_durable_close_has_reported() {
     let Some(roots) = machines(&["office", "lab", "vault"]) else { return };
     expect_votes(&roots[0], 3);
-    roots[0].shell("wizefs create docs; wizefs mount docs --durability close");
-    let mut log = appending(&roots[0], "docs", "log");
+    roots[0].shell("wizefs create docs; wizefs mount docs --durability close; mkdir -m 700 root/mnt/docs/own");
+    let mut log = appending(&roots[0], "docs", "own/log");
     log.try_clone().unwrap().write_all(b"one\n").unwrap();
     roots[1].run_long("hand docs lab --force");
     let home = name_of(&roots[0]);
     roots[0].wait_for("its refusal", || copies(&roots[1], "docs")["lacking"].to_string().contains("still writes"));
     log.write_all(b"two\n").unwrap();
     drop(log);
-    roots[0].wait_for("the later line", || roots[0].run(&format!("get log docs.{home} -")).stdout == "one\ntwo\n");
+    roots[0].wait_for("the later line", || roots[0].run(&format!("get own/log docs.{home} -")).stdout == "one\ntwo\n");
+    let mode = || roots[0].shell(&format!("stat -c %a root/buckets/docs.{home}/data/own")).stdout;
+    roots[0].wait_for("the rights of its folder", || mode() == "700\n");
 }

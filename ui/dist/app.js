@@ -2900,10 +2900,7 @@ var TakeOver = ({ bucket, own, close, done }) => {
     ] })
   ] });
 };
-var Missing = ({ taken: taken2, close }) => /* @__PURE__ */ a4(Dialog, { title: t4.takenWithout(taken2.bucket, taken2.missing), close, children: [
-  /* @__PURE__ */ a4("ul", { children: taken2.lacking?.map(({ path: path2 }) => /* @__PURE__ */ a4("li", { children: safe(path2) }, path2)) }),
-  /* @__PURE__ */ a4("button", { type: "button", onClick: close, children: t4.close })
-] });
+var Missing = ({ taken: taken2, close }) => /* @__PURE__ */ a4(Dialog, { title: t4.takenWithout(taken2.bucket, taken2.missing), close, children: /* @__PURE__ */ a4("ul", { children: taken2.lacking?.map(({ path: path2 }) => /* @__PURE__ */ a4("li", { children: safe(path2) }, path2)) }) });
 
 // src/screens/join.tsx
 var LINE = /^(?:wizefs join )?((?:[\w.-]+|\[[\da-f:.]+\]):\d{1,5}\/[1-9A-HJ-NP-Za-km-z]{40,60})$/i;

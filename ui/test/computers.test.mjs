@@ -76,7 +76,7 @@ test('a second computer joins, gets copies, and takes a folder over', async (t) 
   const missing = page.getByRole('dialog', { name: 'case was taken over, but 1 file is missing' });
   await missing.getByText('case/scan.tif').waitFor();
   assert.deepEqual(await look(page, 'taken-without'), []);
-  await missing.getByRole('button', { name: 'Close' }).last().click();
+  await missing.getByRole('button', { name: 'Close' }).click();
   await row.getByText('(this computer)').waitFor();
   vault.run('stop');
   await page.getByText('Too few computers can be reached').waitFor();

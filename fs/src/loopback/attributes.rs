@@ -3,7 +3,7 @@
 //! If other machines have copies, a new owner or access control list is recorded like new permission bits, so that they learn of it.
 
 use super::LoopbackFs;
-use crate::change::{Cause, Op};
+use crate::change::{Cause, Content, Evidence, Op};
 use crate::error::FsResult;
 use crate::inode::Inode;
 use crate::intent::Intent;
@@ -170,6 +170,10 @@ impl LoopbackFs {
         for (_, path) in self.recorder.current_links(inode, Some(row))? {
             let op = match inode.kind {
                 Kind::Directory => Some(Op::Mkdir { path, mode: after.mode }),
+                Kind::Symlink => {
+                    let content = Content::Symlink { target: self.target(inode)? };
+                    Some(Op::Put(table::put(path, content, after, Evidence::Lease)))
+                }
                 _ => row.put_again(path, after).map(Op::Put),
             };
             ops.extend(op);

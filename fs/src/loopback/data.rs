@@ -64,7 +64,12 @@ impl LoopbackFs {
 
     /// The files that programs have open for writing. A durable close may have reported them, although they are still open.
     pub(crate) fn open_for_writing(&self) -> Vec<Arc<Inode>> {
-        self.files.all().iter().filter(|handle| handle.writable()).map(|handle| handle.inode.clone()).collect()
+        self.files.filter_map(|handle| handle.writable().then(|| handle.inode.clone()))
+    }
+
+    /// The numbers of the open files.
+    pub(crate) fn open_files(&self) -> Vec<Fh> {
+        self.files.numbers()
     }
 
     /// The content is about to change through `handle`. It is not recorded until the result is dropped.

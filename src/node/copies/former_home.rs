@@ -9,8 +9,10 @@ use crate::node::copies::sink::{self, ToDo};
 use crate::node::errors;
 use crate::notary::bucket_key;
 use crate::registry::BucketConf;
+use std::collections::BTreeSet;
 use std::ffi::OsStr;
 use std::fs::{DirBuilder, File};
+use std::iter::successors;
 use std::ops::ControlFlow;
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::DirBuilderExt;
@@ -96,11 +98,33 @@ impl Copies<'_> {
             };
             ledger.write_local(&[(row.clone(), Some(aside.as_str().into()))]).map_err(errors::ledger)?;
             own.iter().try_for_each(|found| self.store_aside(fs, found, &aside))?;
+            self.copy_metadata(fs, own, &aside)?;
             // The originals go next, so a failing disk must stop this.
             self.node.bucket(&aside)?.fs()?.persist().map_err(errors::fs)?;
             self.node.seal_or_keep()?;
             ledger.write_local(&[(row, None)]).map_err(errors::ledger)?;
             tracing::warn!(bucket = %name, files = own.len(), %aside, "changed only here: stored in a separate bucket");
+        }
+        Ok(())
+    }
+
+    /// Give the files in the bucket `aside`, and the folders above them, the owners and rights of their originals.
+    fn copy_metadata(&self, fs: &AnyBucket, own: &[&Found], aside: &BucketName) -> Result<()> {
+        let aside = self.node.bucket(aside)?;
+        let AnyBucket::Loopback(to) = aside.fs()?.stored() else { return Ok(()) };
+        let folder_of = |path: &BucketPath| path.split_last().map(|(folder, _)| folder);
+        let paths: BTreeSet<_> = own.iter().flat_map(|found| successors(Some(found.path.clone()), folder_of)).collect();
+        for path in paths.iter().rev() {
+            let copied = match fs {
+                AnyBucket::Loopback(from) => from.metadata(path).and_then(|it| to.set_metadata(path, &it)).map(drop),
+                _ => match fs.inspect(path).map_err(errors::fs)? {
+                    Some(found) if found.kind == FoundKind::Directory => to.set_mode(path, found.mode),
+                    _ => Ok(()),
+                },
+            };
+            if let Err(error) = copied {
+                tracing::warn!(bucket = %aside.name, %path, %error, "stored without its owner and attributes");
+            }
         }
         Ok(())
     }

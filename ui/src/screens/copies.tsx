@@ -198,8 +198,5 @@ const Missing = ({ taken, close }: { taken: HandedReply; close: () => void }): J
         <li key={path}>{safe(path)}</li>
       ))}
     </ul>
-    <button type="button" onClick={close}>
-      {t.close}
-    </button>
   </Dialog>
 );

@@ -5,13 +5,16 @@ use super::moves::NewMoves;
 use super::tree::FOLDER_MODE;
 use super::{Mirror, Problems, bucket_path};
 use crate::error::{Error, Kind, Result};
+use crate::name::BucketName;
+use crate::node::chain::first_put::last_vouched_put;
+use crate::node::copies::download::Room;
 use crate::node::copies::sink::{self, Marks, ToDo};
-use crate::node::errors;
+use crate::node::{Replaced, errors};
 use crate::peer::Wanted;
 use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
 use wizefs_fs::{BucketPath, FoundKind};
-use wizefs_ledger::{Content, EntryNode, Leaf, TreePath};
+use wizefs_ledger::{Cause, Content, EntryNode, Leaf, TreePath};
 
 /// What the chain has at a path.
 pub(super) enum Recorded {
@@ -125,6 +128,7 @@ impl Mirror<'_> {
         let kind = found.as_ref().map(|found| found.kind);
         let remove = || found.as_ref().map_or(Ok(()), |found| self.remove(found));
         let clear = || remove().and_then(|()| self.make_way(&item.at));
+        self.save_vouched(item)?;
         let content = match &item.recorded {
             Recorded::Nothing => return remove(),
             Recorded::Folder(_) if kind == Some(FoundKind::Directory) => return self.mark_below(item, false),
@@ -148,6 +152,32 @@ impl Mirror<'_> {
                 clear().and_then(|()| self.copy.make_symlink(&item.at, target).map_err(errors::fs))
             }
         }
+    }
+
+    /// Save the file at a path if a foreign content is about to replace it, and it has the last content that was not foreign. The
+    /// foreign one may be damage on the home.
+    fn save_vouched(&self, item: &Item) -> Result<()> {
+        let is_foreign = matches!(&item.recorded, Recorded::Leaf(leaf) if leaf.cause == Cause::Foreign);
+        let (true, Some(wanted), Some(_)) = (is_foreign, item.wanted(), item.old_mode) else { return Ok(()) };
+        let Some(entry) = self.entry(&item.path)? else { return Ok(()) };
+        let vouched = last_vouched_put(self.ledger, (entry.txid, item.path.clone()))?;
+        let Some((size, Some(blake3))) = vouched.and_then(|put| put.content.file()) else { return Ok(()) };
+        let Some(inode) = self.copy.inode_at(&item.at).ok().map(|(inode, _)| inode) else { return Ok(()) };
+        if blake3 == wanted.blake3 || !self.has_content(&item.at, Wanted { size, blake3 }, None)? {
+            return Ok(());
+        }
+        // It is saved only once, although the new content may take several tries.
+        if self.copies.state.saved.lock().contains(&(inode, blake3)) {
+            return Ok(());
+        }
+        drop(Room::new(self.folder).take(size)?);
+        let name = BucketName::new(self.bucket.record.name.as_str())?;
+        let replaced = Replaced::new(self.copies.node, &name)?;
+        replaced.save(self.fs, &item.at)?;
+        self.copies.state.saved.lock().insert((inode, blake3));
+        let folder = replaced.folder().unwrap_or_default();
+        tracing::warn!(bucket = %name, path = %item.path, folder, "foreign on its home: the content before is saved");
+        Ok(())
     }
 
     /// Mark what is in a folder, if the folder is new or has a deep mark. That mark may have come from this very batch.

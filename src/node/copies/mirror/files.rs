@@ -127,7 +127,7 @@ impl Mirror<'_> {
     }
 
     /// Whether the wanted content is at a path.
-    fn has_content(&self, path: &BucketPath, wanted: Wanted, what: Option<ToDo>) -> Result<bool> {
+    pub(super) fn has_content(&self, path: &BucketPath, wanted: Wanted, what: Option<ToDo>) -> Result<bool> {
         let found = self.copy.inspect(path).map_err(errors::fs)?;
         if found.is_none_or(|found| found.kind != FoundKind::File || found.size != wanted.size) {
             return Ok(false);
