@@ -14,6 +14,7 @@ pub use crate::vfs::Durability;
 pub use copied::Attributes;
 pub use files::{ContentCheck, Found, FoundKind};
 pub use metadata::Metadata;
+pub(crate) use put::NewFile;
 pub use put::Stored;
 
 // The former name, which programs may still use.

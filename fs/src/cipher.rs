@@ -9,11 +9,11 @@ mod record;
 
 pub(crate) use content::Opening;
 pub(crate) use correct::corrected;
-pub(crate) use name::{is_carrier, looks_stored};
+pub(crate) use name::looks_stored;
 pub(crate) use record::{Record, Sealer, id_of, is_hole, text};
 
 pub use keys::{BucketKeys, KEY_FILE_MAGIC, commitment};
-pub use name::{Label, SealedName};
+pub use name::{Label, SealedName, is_carrier};
 pub use record::{FileId, NotOpened, Opener, RECORD_BYTES, TEXT_BYTES, opened_size, stored_size};
 
 #[cfg(test)]

@@ -6,10 +6,12 @@
 mod ends;
 mod foreign;
 mod former_names;
+mod observed;
 mod open_files;
 mod queue;
 mod recorded;
 
+pub(crate) use observed::{Expected, Observation, changed_meanwhile};
 pub use queue::Queue;
 
 use crate::change::{Cause, Op, Row};

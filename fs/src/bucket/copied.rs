@@ -1,12 +1,17 @@
 //! Additional operations for a copy of another machine's bucket: known hashes, symbolic links, owners and times.
 
 use super::LoopbackBucket;
+use super::metadata::if_possible;
 use crate::change::Hashes;
 use crate::error::FsResult;
 use crate::path::BucketPath;
+use crate::stat::Stat;
 use crate::table::Settled;
 use crate::vfs::{NODE, ReadFs, SetAttr, SetTime, Vfs};
+use rustix::fs::Mode;
 use rustix::io::Errno;
+use std::fs::File;
+use std::time::{Duration, UNIX_EPOCH};
 
 /// Attributes of a file as they were recorded.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -19,6 +24,37 @@ pub struct Attributes {
     pub gid: u32,
     /// Modification time, nanoseconds since 1970.
     pub mtime_ns: i64,
+}
+
+impl Attributes {
+    /// Give these attributes to a file whose content is complete. The owner stays if this process may not change it.
+    ///
+    /// # Errors
+    /// The error of a system call.
+    pub fn give_to(&self, file: &File) -> FsResult<()> {
+        let mut stat = Stat::of_fd(file)?;
+        if (stat.uid, stat.gid) != (self.uid, self.gid) {
+            // An ordinary user may be able to set the group, but not the owner.
+            for (uid, gid) in [(None, Some(self.gid)), (Some(self.uid), None)] {
+                if_possible(std::os::unix::fs::fchown(file, uid, gid).map_err(Into::into))?;
+            }
+            stat = Stat::of_fd(file)?;
+        }
+        set_modified(file, self.mtime_ns)?;
+        Ok(rustix::fs::fchmod(file, Mode::from_raw_mode(self.mode_for(&stat)))?)
+    }
+
+    /// The permission bits for a file with the owner of `stat`. A set-id bit would give the rights of somebody else.
+    pub(crate) fn mode_for(&self, stat: &Stat) -> u32 {
+        let user = if stat.uid == self.uid { 0 } else { libc::S_ISUID };
+        let group = if stat.gid == self.gid { 0 } else { libc::S_ISGID };
+        self.mode & 0o7777 & !(user | group)
+    }
+}
+
+pub(super) fn set_modified(file: &File, mtime_ns: i64) -> std::io::Result<()> {
+    let distance = Duration::from_nanos(mtime_ns.unsigned_abs());
+    file.set_modified(if mtime_ns < 0 { UNIX_EPOCH - distance } else { UNIX_EPOCH + distance })
 }
 
 impl LoopbackBucket {

@@ -88,7 +88,7 @@ impl LoopbackBucket {
     }
 
     /// Settle `inode` now, and wait until the ledger has the change.
-    pub(super) fn settled(&self, inode: &Arc<Inode>) -> FsResult<Stored> {
+    pub(crate) fn settled(&self, inode: &Arc<Inode>) -> FsResult<Stored> {
         let busy = || FsError::Busy("the file is open for writing by another program".into());
         let release_by = Instant::now() + RELEASE_WAIT;
         let gone_by = (!inode.writing.lock().refused).then(|| Instant::now() + BRIEF_WRITER);

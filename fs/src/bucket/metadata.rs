@@ -63,7 +63,7 @@ fn names_of(fd: impl AsFd) -> FsResult<Vec<Vec<u8>>> {
 }
 
 /// Ignore that the node's user may not do something, or that the file system cannot.
-fn if_possible<T>(done: FsResult<T>) -> FsResult<()> {
+pub(super) fn if_possible<T>(done: FsResult<T>) -> FsResult<()> {
     match done {
         Err(error) if !matches!(error.errno(), Errno::PERM | Errno::OPNOTSUPP | Errno::INVAL | Errno::TOOBIG) => {
             Err(error)

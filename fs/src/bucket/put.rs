@@ -1,6 +1,7 @@
 //! `put`: receives a file beside its destination, hashes it at the same time, and renames it into place.
 
 use super::LoopbackBucket;
+use super::copied::{Attributes, set_modified};
 use crate::change::Hashes;
 use crate::cipher::RECORD_BYTES;
 use crate::content::Aside;
@@ -11,6 +12,8 @@ use crate::intent::Intent;
 use crate::loopback::ACCESS_LIST;
 use crate::owner_access::{changing, granted};
 use crate::path::BucketPath;
+use crate::recorder::Expected;
+use crate::sparse;
 use crate::stat::{Kind, OWN_XATTRS, Stat};
 use crate::vfs::ReadFs;
 use rustix::fs::{Advice, AtFlags, Gid, Mode, OFlags, Uid, XattrFlags};
@@ -22,7 +25,6 @@ use std::num::NonZeroU64;
 use std::os::unix::ffi::OsStrExt;
 use std::sync::Arc;
 use std::sync::mpsc::sync_channel;
-use std::time::{Duration, UNIX_EPOCH};
 
 /// Permission bits of a new file, unless the caller gives others.
 const NEW_MODE: u32 = 0o644;
@@ -42,6 +44,25 @@ pub struct Stored {
     pub size: u64,
     /// Hashes of the content.
     pub hashes: Hashes,
+}
+
+/// What a put does, apart from storing the content.
+pub(crate) struct NewFile<'a> {
+    pub(crate) mode: Option<u32>,
+    pub(crate) mtime_ns: Option<i64>,
+    /// Of a file that is restored: the attributes that it gets when it is complete. Its zeros become holes.
+    pub(crate) recorded: Option<Attributes>,
+    /// What it may replace.
+    pub(crate) expected: Expected<'a>,
+}
+
+/// Which zeros of a received file take no space on the disk.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Holes {
+    Nowhere,
+    /// A part of a page at the end.
+    AtEnd,
+    Everywhere,
 }
 
 /// A directory that was created for a put.
@@ -74,8 +95,8 @@ impl LoopbackBucket {
         let (dir, name) = path.split_last().ok_or(Errno::ISDIR)?;
         let (dir, made) = self.make_dirs(&dir)?;
         let intents = made.iter().map(|made| made.intent).collect();
-        let (inode, reported) =
-            self.put_in(&dir, name, mode, mtime_ns, data, intents).inspect_err(|_| self.unmake_dirs(made))?;
+        let new = NewFile { mode, mtime_ns, recorded: None, expected: Expected::Anything };
+        let (inode, reported) = self.put_in(&dir, name, &new, data, intents).inspect_err(|_| self.unmake_dirs(made))?;
         self.notify_kernel(&dir, name);
         let Some(stored) = reported else { return self.settled(&inode) };
         self.recorder.stream.wait(stored.number)?;
@@ -84,12 +105,11 @@ impl LoopbackBucket {
 
     /// As [`LoopbackBucket::put`], in an open directory. The `intents` end with the put. Returns what was stored, if it has
     /// already been reported.
-    fn put_in(
+    pub(crate) fn put_in(
         &self,
         dir: &Arc<Inode>,
         name: &OsStr,
-        mode: Option<u32>,
-        mtime_ns: Option<i64>,
+        new: &NewFile<'_>,
         data: &mut dyn Read,
         mut intents: Vec<u64>,
     ) -> FsResult<(Arc<Inode>, Option<Stored>)> {
@@ -103,10 +123,10 @@ impl LoopbackBucket {
         let replaced = there.filter(|(inode, _)| inode.kind == Kind::File);
         let temporary = self.recorder.staged.new_name()?;
         let temporary = &temporary.name;
-        let (stage, hashed) = self.stage(dir, temporary, replaced, mode, mtime_ns, data)?;
+        let (stage, hashed) = self.stage(dir, temporary, replaced, new, data)?;
         intents.push(stage);
         let (size, hashes) = (hashed.size, hashed.hashes);
-        let replaced = self.fs.replace(dir, temporary, name, intents, hashed);
+        let replaced = self.fs.replace_if(dir, temporary, name, intents, hashed, new.expected);
         let (inode, number) = replaced.inspect_err(|_| self.unstage(dir, temporary, stage))?;
         Ok((inode, number.map(|number| Stored { number, size, hashes })))
     }
@@ -117,8 +137,7 @@ impl LoopbackBucket {
         dir: &Arc<Inode>,
         name: &OsStr,
         replaced: Option<(Arc<Inode>, Stat)>,
-        mode: Option<u32>,
-        mtime_ns: Option<i64>,
+        &NewFile { mode, mtime_ns, recorded, .. }: &NewFile<'_>,
         data: &mut dyn Read,
     ) -> FsResult<(u64, Hashed<Aside>)> {
         let at = (dir.id.0, name.as_bytes().to_vec());
@@ -134,11 +153,17 @@ impl LoopbackBucket {
                 let mode = if mode.is_none() { stat.mode & 0o777 } else { Stat::of_fd(&file)?.mode };
                 self.take_after(&file, inode, stat, mode)?;
             }
-            let hashed =
-                receive(data, &mut file, self.recorder.outboards.hashing(), self.recorder.outboards.are_sealed())?;
-            if let Some(ns) = mtime_ns {
-                let distance = Duration::from_nanos(ns.unsigned_abs());
-                file.set_modified(if ns < 0 { UNIX_EPOCH - distance } else { UNIX_EPOCH + distance })?;
+            let holes = match recorded {
+                Some(_) => Holes::Everywhere,
+                None if self.recorder.outboards.are_sealed() => Holes::AtEnd,
+                None => Holes::Nowhere,
+            };
+            let hashed = receive(data, &mut file, self.recorder.outboards.hashing(), holes)?;
+            if let Some(mtime_ns) = mtime_ns {
+                set_modified(&file, mtime_ns)?;
+            }
+            if let Some(recorded) = recorded {
+                recorded.give_to(&file)?;
             }
             Ok(hashed)
         };
@@ -238,14 +263,8 @@ fn is_kept(name: &[u8]) -> bool {
     !name.is_empty() && !name.starts_with(b"security.") && !name.starts_with(OWN_XATTRS.as_bytes())
 }
 
-/// Write `data` to `file` and hash it. Unless the content is small, it is hashed while more is received. With `ends_in_hole`, a part of
-/// a page at the end takes no space on the disk if it is zeros.
-fn receive(
-    data: &mut dyn Read,
-    file: &mut File,
-    mut hashing: Hashing<Aside>,
-    ends_in_hole: bool,
-) -> FsResult<Hashed<Aside>> {
+/// Write `data` to `file` and hash it. Unless the content is small, it is hashed while more is received.
+fn receive(data: &mut dyn Read, file: &mut File, mut hashing: Hashing<Aside>, holes: Holes) -> FsResult<Hashed<Aside>> {
     let mut piece = vec![0; PIECE_BYTES];
     let (mut size, mut on_its_way) = (0, 0);
     let mut take = |piece: &mut Vec<u8>| -> io::Result<bool> {
@@ -253,17 +272,21 @@ fn receive(
         let count = fill(data, piece)?;
         piece.truncate(count);
         size += count as u64;
-        let end = if ends_in_hole && count < PIECE_BYTES { count % RECORD_BYTES } else { 0 };
+        let is_last = count < PIECE_BYTES;
+        let end = if holes == Holes::AtEnd && is_last { count % RECORD_BYTES } else { 0 };
         let hole = if piece[count - end..].iter().all(|byte| *byte == 0) { end } else { 0 };
-        file.write_all(&piece[..count - hole])?;
-        if hole > 0 {
+        match holes {
+            Holes::Everywhere => sparse::write_at(file, piece, size - count as u64)?,
+            Holes::Nowhere | Holes::AtEnd => file.write_all(&piece[..count - hole])?,
+        }
+        if hole > 0 || (holes == Holes::Everywhere && is_last && piece.last().is_none_or(|byte| *byte == 0)) {
             file.set_len(size)?;
         }
         if size - on_its_way >= WRITTEN_BACK_BYTES {
             start_writing_back(file, on_its_way, size);
             on_its_way = size;
         }
-        Ok(count == PIECE_BYTES)
+        Ok(!is_last)
     };
     if !take(&mut piece)? {
         hashing.update(&piece)?;

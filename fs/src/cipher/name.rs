@@ -53,7 +53,7 @@ pub enum SealedName {
 }
 
 /// Whether a stored name is the first part of a long one.
-pub(crate) fn is_carrier(stored: &[u8]) -> bool {
+pub fn is_carrier(stored: &[u8]) -> bool {
     stored.len() == CARRIER_CHARS + 1 && stored[CARRIER_CHARS] == CARRIER_END
 }
 

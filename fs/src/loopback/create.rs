@@ -11,10 +11,11 @@ use crate::inode::{Inode, Received};
 use crate::intent::Intent;
 use crate::lease::reopen;
 use crate::owner_access::changing;
+use crate::recorder::{Expected, changed_meanwhile};
 use crate::stat::Stat;
 use crate::table::{self, Settled};
 use crate::vfs::{Attr, Caller, Ino, NODE, Opened};
-use rustix::fs::{AtFlags, FileType, Mode, OFlags};
+use rustix::fs::{AtFlags, FileType, Mode, OFlags, RenameFlags};
 use rustix::io::Errno;
 use rustix::process::{Gid, Uid};
 use std::ffi::OsStr;
@@ -138,8 +139,21 @@ impl LoopbackFs {
         dir: &Arc<Inode>,
         temporary: &OsStr,
         name: &OsStr,
+        intents: Vec<u64>,
+        hashed: Hashed<Aside>,
+    ) -> FsResult<(Arc<Inode>, Option<u64>)> {
+        self.replace_if(dir, temporary, name, intents, hashed, Expected::Anything)
+    }
+
+    /// As [`LoopbackFs::replace`], but busy unless `name` has what is expected.
+    pub(crate) fn replace_if(
+        &self,
+        dir: &Arc<Inode>,
+        temporary: &OsStr,
+        name: &OsStr,
         mut intents: Vec<u64>,
         hashed: Hashed<Aside>,
+        expected: Expected<'_>,
     ) -> FsResult<(Arc<Inode>, Option<u64>)> {
         let fd = dir.fd()?;
         let from = Place { dir: dir.clone(), fd: fd.clone(), name: temporary };
@@ -147,9 +161,11 @@ impl LoopbackFs {
         let names = self.recorder.lock_names();
         let (inode, stat) = self.recorder.inodes.open_name(dir, temporary)?;
         let target = open_place(&self.recorder.inodes, &to)?;
+        let locked = target.as_ref().map(|(target, _)| (&**target, target.writing.lock()));
+        self.recorder.check_name(expected, locked.as_ref().map(|(target, writing)| (*target, &**writing)))?;
         let intent = Intent::Rename { from: from.at(), to: to.at(), inode: inode.id.0 };
-        let rename = || Ok(rustix::fs::renameat(&*from.fd, temporary, &*to.fd, name)?);
-        let (id, ()) = self.with_intent(intent, NODE, || changing(&to.fd, rename))?;
+        let (id, ()) = self.with_intent(intent, NODE, || changing(&to.fd, || give_name(&from, &to, expected)))?;
+        drop(locked);
         inode.drop_name(dir.ino, temporary);
         inode.add_name(dir, name);
         if let Some((target, before)) = &target {
@@ -266,6 +282,19 @@ impl LoopbackFs {
         let given = give_to(place, who, mode).and_then(|()| self.entry(&place.dir, place.name));
         given.inspect_err(|_| take_back(place, removed_by))
     }
+}
+
+/// Rename a received file. A file can appear at a free name at any time, because creating one takes no lock.
+fn give_name(from: &Place<'_>, to: &Place<'_>, expected: Expected<'_>) -> FsResult<()> {
+    if let Expected::Nothing = expected {
+        match rustix::fs::renameat_with(&*from.fd, from.name, &*to.fd, to.name, RenameFlags::NOREPLACE) {
+            Err(Errno::EXIST) => return Err(changed_meanwhile()),
+            // Not every file system has this flag.
+            Err(Errno::INVAL) => {}
+            renamed => return Ok(renamed?),
+        }
+    }
+    Ok(rustix::fs::renameat(&*from.fd, from.name, &*to.fd, to.name)?)
 }
 
 /// Change the owner of a new file at `place` to the caller. This clears the set-id bits, so they are set again.

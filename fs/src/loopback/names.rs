@@ -11,7 +11,7 @@ use crate::intent::{At, Intent};
 use crate::lease::through_procfs;
 use crate::owner_access::changing;
 use crate::path::BucketPath;
-use crate::recorder::Namespace;
+use crate::recorder::{Expected, Namespace};
 use crate::stat::{Kind, Stat};
 use crate::table::{self, InodeRow, NameRow};
 use crate::vfs::{Attr, Caller, Ino, NODE};
@@ -163,18 +163,29 @@ impl LoopbackFs {
     /// # Errors
     /// `EISDIR` for a directory, or the error of a system call.
     pub fn remove_in(&self, dir: &Arc<Inode>, name: &OsStr, cause: Cause) -> FsResult<u64> {
+        self.remove_if(dir, name, cause, Expected::Anything)
+    }
+
+    /// As [`LoopbackFs::remove_in`], but busy unless the name has what is expected.
+    pub(crate) fn remove_if(
+        &self,
+        dir: &Arc<Inode>,
+        name: &OsStr,
+        cause: Cause,
+        expected: Expected<'_>,
+    ) -> FsResult<u64> {
         let place = Place { dir: dir.clone(), fd: dir.fd()?, name };
         if place.stat()?.kind == Kind::Directory {
             return Err(Errno::ISDIR.into());
         }
-        self.remove_at(&place, cause, NODE)
+        self.remove_at(&place, cause, NODE, expected)
     }
 
     pub(super) fn remove_name(&self, parent: Ino, name: &OsStr, who: Caller) -> FsResult<()> {
-        self.remove_at(&self.place(parent, name)?, Cause::Mount, who).map(drop)
+        self.remove_at(&self.place(parent, name)?, Cause::Mount, who, Expected::Anything).map(drop)
     }
 
-    fn remove_at(&self, place: &Place<'_>, cause: Cause, who: Caller) -> FsResult<u64> {
+    fn remove_at(&self, place: &Place<'_>, cause: Cause, who: Caller, expected: Expected<'_>) -> FsResult<u64> {
         let name = place.name;
         self.recorder.stream.admit(true)?;
         let names = self.recorder.lock_names();
@@ -186,6 +197,7 @@ impl LoopbackFs {
         // Open the file before it is removed, because its other names must be checked afterwards.
         let (inode, before) = self.recorder.inodes.leaving(&place.dir, name)?;
         let mut writing = inode.writing.lock();
+        self.recorder.check_name(expected, Some((&inode, &writing)))?;
         let intent = Intent::Remove { at: place.at(), inode: inode.id.0 };
         let (id, ()) = self.with_intent(intent, who, || place.unlink(AtFlags::empty()))?;
         inode.drop_name(place.dir.ino, name);

@@ -124,6 +124,13 @@ impl LzBucket {
         Ok(found)
     }
 
+    /// Call this before the bucket on the stage is changed at `path`.
+    pub(crate) fn prepare_change(&self, path: &BucketPath) -> FsResult<()> {
+        self.stage.expect_writable()?;
+        Reach::of(path).check()?;
+        self.reach_to_change(path, true).map(drop)
+    }
+
     /// Fill the directories on the way to `path`. With `whole`, also fill the directory at `path` itself.
     fn reach(&self, path: &BucketPath, whole: bool) -> FsResult<Option<Arc<Inode>>> {
         let recorder = self.stage.recorder()?;
@@ -161,9 +168,7 @@ impl LzBucket {
         mtime_ns: Option<i64>,
         data: &mut dyn Read,
     ) -> FsResult<Stored> {
-        self.stage.expect_writable()?;
-        Reach::of(path).check()?;
-        self.reach_to_change(path, true)?;
+        self.prepare_change(path)?;
         let stored = self.bucket.put_with_time(path, mode, mtime_ns, data)?;
         self.stage.commit()?;
         Ok(stored)

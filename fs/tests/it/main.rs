@@ -15,6 +15,7 @@ mod holes;
 mod lz;
 mod operations;
 mod random_operations;
+mod restoring;
 mod sealed;
 #[path = "../../../zip/tests/it/wait.rs"]
 mod wait;

@@ -1,0 +1,261 @@
+//! The changes that bring back a recorded tree, in a bucket of any kind.
+//!
+//! Paths, targets and contents are the stored ones, so nothing is encrypted anew. A file is replaced or removed only if it is still
+//! as the caller has observed it. Write protection is ignored. The changes do not wait for the ledger or for an archive, so the
+//! caller syncs the bucket after the last one.
+
+use crate::any_bucket::AnyBucket;
+use crate::bucket::{Attributes, Found, FoundKind, LoopbackBucket, NewFile};
+use crate::change::Cause;
+use crate::error::{FsError, FsResult};
+use crate::inode::Inode;
+use crate::owner_access::ignoring_write_protection;
+use crate::path::BucketPath;
+use crate::recorder::{Expected, Observation, changed_meanwhile};
+use crate::vfs::{Caller, NODE, ReadFs, SetAttr, SetTime, Vfs};
+use rustix::fs::RenameFlags;
+use rustix::io::Errno;
+use std::ffi::OsStr;
+use std::io::Read;
+use std::sync::Arc;
+
+/// What was at a path when the caller looked.
+#[derive(Debug, Clone)]
+pub struct Observed {
+    found: Found,
+    inode: Observation,
+}
+
+impl Observed {
+    /// Its path, kind and attributes.
+    pub fn found(&self) -> &Found {
+        &self.found
+    }
+
+    /// The BLAKE3 of the file's last report, if its attributes show no change since.
+    pub fn reported_blake3(&self) -> Option<[u8; 32]> {
+        self.inode.hashes.map(|hashes| hashes.blake3)
+    }
+
+    /// Whether a program writes the file, or has written what is not reported yet.
+    pub fn is_written(&self) -> bool {
+        self.inode.is_written
+    }
+
+    /// Whether the file has hard links, which share its attributes.
+    pub fn has_other_names(&self) -> bool {
+        self.inode.stat.nlink > 1
+    }
+}
+
+/// A bucket, for the changes of a restore.
+#[derive(Debug)]
+pub struct Restoring {
+    stored: AnyBucket,
+    inner: Arc<LoopbackBucket>,
+}
+
+/// The caller who gets what is created: this owner if the node may give files away.
+fn creator(uid: u32, gid: u32) -> Caller {
+    if rustix::process::geteuid().is_root() { Caller { uid, gid, ..NODE } } else { NODE }
+}
+
+impl Restoring {
+    /// Begin to change `bucket`.
+    ///
+    /// # Errors
+    /// `EOPNOTSUPP` for a zip bucket; the reason why the bucket accepts no changes now.
+    pub fn of(bucket: &AnyBucket) -> FsResult<Self> {
+        let inner = bucket.inner().ok_or_else(|| FsError::os("a zip bucket is read-only", Errno::OPNOTSUPP))?;
+        inner.admit_change(true)?;
+        Ok(Self { stored: bucket.stored(), inner: Arc::clone(inner) })
+    }
+
+    /// Look at what a listing of the [stored](AnyBucket::stored) files has found.
+    ///
+    /// # Errors
+    /// `ENOENT` if it is gone; the error of the backing or the sink.
+    pub fn observe(&self, found: Found) -> FsResult<Observed> {
+        let (inode, _) = self.inner.find(&found.path)?;
+        let inode = self.inner.recorder().observe(&inode, &inode.writing.lock())?;
+        let (size, mode) = (inode.stat.size, inode.stat.mode);
+        Ok(Observed { found: Found { size, mode, ..found }, inode })
+    }
+
+    /// Read a file to see whether it has this content. Its attributes alone would not show damage.
+    ///
+    /// # Errors
+    /// The error of reading.
+    pub fn has_content(&self, file: &mut Observed, size: u64, blake3: &[u8; 32]) -> FsResult<bool> {
+        let path = &file.found.path;
+        if file.found.kind != FoundKind::File || file.found.size != size {
+            return Ok(false);
+        }
+        if file.reported_blake3() == Some(*blake3)
+            && self.stored.open_for_parts(path, size, blake3).and_then(|content| content.check()).is_ok()
+        {
+            return Ok(true);
+        }
+        // This needs no inner hashes, which may be what is damaged.
+        let is_same = self.stored.check_content(path, blake3)?.hashes.blake3 == *blake3;
+        // Reading may have needed a grant, or may have shown that a copy is the recorded file.
+        let after = self.observe(file.found.clone())?;
+        if after.inode.looks_like(&file.inode) {
+            *file = after;
+        }
+        Ok(is_same)
+    }
+
+    /// Call `act` with the folder of `path` and its last name.
+    fn change<T>(&self, path: &BucketPath, act: impl FnOnce(&Arc<Inode>, &OsStr) -> FsResult<T>) -> FsResult<T> {
+        ignoring_write_protection(|| {
+            if let AnyBucket::Lz(archive) = &self.stored {
+                archive.prepare_change(path)?;
+            }
+            let (dir, name) = path.split_last().ok_or(Errno::ISDIR)?;
+            let (dir, _) = self.inner.find(&dir)?;
+            let done = act(&dir, name)?;
+            self.inner.notify_kernel(&dir, name);
+            Ok(done)
+        })
+    }
+
+    /// Store a file with these attributes, in a folder that exists. Zeros become holes.
+    ///
+    /// # Errors
+    /// Busy if the path does not have `replaced` any more; as [`LoopbackBucket::put`]. The path is then unchanged.
+    pub fn put(
+        &self,
+        path: &BucketPath,
+        attributes: Attributes,
+        replaced: Option<&Observed>,
+        data: &mut dyn Read,
+    ) -> FsResult<()> {
+        self.inner.admit_change(false)?;
+        let expected = replaced.map_or(Expected::Nothing, |replaced| Expected::Unchanged(&replaced.inode));
+        // The file is private until it has its owner.
+        let new = NewFile { mode: Some(0o600), mtime_ns: None, recorded: Some(attributes), expected };
+        match self.change(path, |dir, name| self.inner.put_in(dir, name, &new, data, Vec::new()))? {
+            (_, Some(_)) => Ok(()),
+            (inode, None) => self.inner.settled(&inode).map(drop),
+        }
+    }
+
+    /// Make a symbolic link where nothing is.
+    ///
+    /// # Errors
+    /// As symlink(2); the ledger accepts nothing.
+    pub fn make_symlink(&self, path: &BucketPath, target: &[u8], attributes: Attributes) -> FsResult<()> {
+        self.inner.admit_change(false)?;
+        let fs = self.inner.vfs();
+        self.change(path, |dir, name| {
+            let made = fs.symlink(dir.ino, name, target, creator(attributes.uid, attributes.gid))?;
+            let time = SetAttr { mtime: Some(SetTime::At(attributes.mtime_ns)), ..SetAttr::default() };
+            let dated = fs.setattr(made.ino, None, time, NODE);
+            // The kernel did not look this link up, so drop its reference.
+            fs.forget(made.ino, 1);
+            dated.map(drop)
+        })
+    }
+
+    /// Make a folder with exactly these permission bits. It gets the owner of its parent, because its own is not recorded.
+    ///
+    /// # Errors
+    /// As mkdir(2); the ledger accepts nothing.
+    pub fn make_dir(&self, path: &BucketPath, mode: u32) -> FsResult<()> {
+        self.inner.admit_change(false)?;
+        let fs = self.inner.vfs();
+        let made = self.change(path, |dir, name| {
+            let parent = dir.stat()?;
+            fs.mkdir(dir.ino, name, mode, creator(parent.uid, parent.gid))
+        })?;
+        fs.forget(made.ino, 1);
+        if made.stat.mode == mode { Ok(()) } else { self.inner.set_mode(path, mode) }
+    }
+
+    /// Give a folder these permission bits.
+    ///
+    /// # Errors
+    /// As chmod(2); the ledger accepts nothing.
+    pub fn set_dir_mode(&self, path: &BucketPath, mode: u32) -> FsResult<()> {
+        self.inner.admit_change(false)?;
+        if let AnyBucket::Lz(archive) = &self.stored {
+            archive.prepare_change(path)?;
+        }
+        self.inner.recognize(path)?;
+        self.inner.set_mode(path, mode)
+    }
+
+    /// Give a file these attributes, and keep its content.
+    ///
+    /// # Errors
+    /// Busy if the file has changed; as chmod(2).
+    pub fn set_attributes(&self, file: &Observed, attributes: Attributes) -> FsResult<()> {
+        self.inner.admit_change(false)?;
+        let path = &file.found.path;
+        self.change(path, |_, _| {
+            let inode = self.unchanged(file)?;
+            // Only new permission bits are reported, so they come last.
+            self.inner.set_attributes(path, Attributes { mode: file.found.mode & 0o777, ..attributes })?;
+            self.inner.set_mode(path, attributes.mode_for(&inode.stat()?))
+        })
+    }
+
+    fn unchanged(&self, file: &Observed) -> FsResult<Arc<Inode>> {
+        let (inode, _) = self.inner.find(&file.found.path)?;
+        self.inner.recorder().check_name(Expected::Unchanged(&file.inode), Some((&inode, &inode.writing.lock())))?;
+        Ok(inode)
+    }
+
+    /// Move a file to a path at which nothing is.
+    ///
+    /// # Errors
+    /// Busy if the file has changed, or something is there; as rename(2).
+    pub fn rename(&self, file: &Observed, to: &BucketPath) -> FsResult<()> {
+        self.inner.admit_change(false)?;
+        let fs = self.inner.vfs();
+        self.change(&file.found.path, |old_dir, old_name| {
+            self.change(to, |dir, name| {
+                self.unchanged(file)?;
+                let rename = |flags| fs.rename((old_dir.ino, old_name), (dir.ino, name), flags, NODE);
+                match rename(RenameFlags::NOREPLACE) {
+                    Err(error) if error.errno() == Errno::EXIST => Err(changed_meanwhile()),
+                    // Not every file system has this flag.
+                    Err(error) if error.errno() == Errno::INVAL && self.inner.inspect(to)?.is_none() => {
+                        rename(RenameFlags::empty())
+                    }
+                    moved => moved,
+                }
+            })
+        })
+    }
+
+    /// Remove a file, a link or an empty folder.
+    ///
+    /// # Errors
+    /// Busy if a file has changed; as unlink(2) and rmdir(2).
+    pub fn remove(&self, old: &Observed) -> FsResult<()> {
+        let path = &old.found.path;
+        if old.found.kind == FoundKind::Directory {
+            return ignoring_write_protection(|| self.stored.remove_dir(path));
+        }
+        self.inner.admit_change(true)?;
+        let expected = Expected::Unchanged(&old.inode);
+        self.change(path, |dir, name| self.inner.vfs().remove_if(dir, name, Cause::Put, expected)).map(drop)
+    }
+
+    /// Record the removal of something that the ledger has, and the backing lacks.
+    ///
+    /// # Errors
+    /// Busy if something is there now; the ledger accepts nothing.
+    pub fn record_removal(&self, path: &BucketPath) -> FsResult<()> {
+        if self.stored.inspect(path)?.is_some() {
+            return Err(changed_meanwhile());
+        }
+        match self.stored.accept(path) {
+            // It has gone with its folder.
+            Err(error) if error.errno() == Errno::NOENT => Ok(()),
+            accepted => accepted.map(drop),
+        }
+    }
+}
