@@ -24,6 +24,7 @@ mod status;
 mod tokens;
 mod ui;
 pub mod url;
+mod versions;
 
 pub use coins::*;
 pub use create::*;
@@ -43,6 +44,7 @@ pub use sites::*;
 pub use status::*;
 pub use tokens::*;
 pub use ui::*;
+pub(crate) use versions::*;
 
 use crate::error::{Error, Kind};
 use crate::name::{BucketKind, BucketName};

@@ -1,7 +1,7 @@
 //! The command line: global options, the list of commands, and the help.
 //!
-//! A new command is one file in `cmd/` with its arguments and its run function, one variant here and one entry in `GROUPS`. A
-//! test fails if the entry is missing.
+//! A new command is one file in `cmd/` with its arguments and its run function, one variant of [`AnyCommand`] and one entry in
+//! `GROUPS`. A test fails if the entry is missing.
 
 pub mod fstab;
 
@@ -84,6 +84,19 @@ fn after_long_help() -> String {
     arg_required_else_help = true,
     max_term_width = 120
 )]
+#[non_exhaustive]
+pub struct CommandLine {
+    /// Flags of every command.
+    #[command(flatten)]
+    pub global: Global,
+    /// What to do.
+    #[command(subcommand)]
+    pub command: AnyCommand,
+}
+
+/// A command line with one of the commands in [`Command`]. [`CommandLine`] knows all commands.
+#[derive(Debug, Parser)]
+#[command(name = "wizefs", version, arg_required_else_help = true)]
 pub struct Cli {
     /// Flags of every command.
     #[command(flatten)]
@@ -93,10 +106,10 @@ pub struct Cli {
     pub command: Command,
 }
 
-impl Cli {
+impl CommandLine {
     /// Add this flag to each wizefs command in a text.
     pub(crate) fn with_flag(text: &str, flag: &str) -> String {
-        let program = Cli::command();
+        let program = CommandLine::command();
         let mut words = text.split(' ').peekable();
         let mut typed = Vec::new();
         while let Some(word) = words.next() {
@@ -163,7 +176,25 @@ impl Global {
     }
 }
 
-/// Every command, with its alias.
+/// Every command.
+#[derive(Debug, Subcommand)]
+#[non_exhaustive]
+pub enum AnyCommand {
+    /// One of the first commands.
+    #[command(flatten)]
+    First(Box<Command>),
+}
+
+impl AnyCommand {
+    /// The command, if it is one of [`Command`].
+    pub fn first(&self) -> Option<&Command> {
+        match self {
+            AnyCommand::First(command) => Some(command),
+        }
+    }
+}
+
+/// The first commands, with their aliases. Other programs match all of them, so new ones belong in [`AnyCommand`].
 #[derive(Debug, Subcommand)]
 pub enum Command {
     /// Create a bucket, or adopt a folder as one
@@ -326,7 +357,7 @@ mod tests {
     #[test]
     fn commands_in_a_text_are_given_a_flag() {
         fn check(text: &str, expect: &str) {
-            assert_eq!(Cli::with_flag(text, "--root /r"), expect);
+            assert_eq!(CommandLine::with_flag(text, "--root /r"), expect);
         }
         check("wizefs mount docs", "wizefs --root /r mount docs");
         check("x: wizefs d a, or wizefs ls", "x: wizefs --root /r d a, or wizefs --root /r ls");
@@ -337,12 +368,12 @@ mod tests {
 
     #[test]
     fn the_parser_is_sound() {
-        Cli::command().debug_assert();
+        CommandLine::command().debug_assert();
     }
 
     #[test]
     fn the_help_has_every_exit_code() {
-        let help = Cli::command().render_long_help().to_string();
+        let help = CommandLine::command().render_long_help().to_string();
         for (code, meaning) in EXIT_CODES {
             assert!(help.contains(&format!("{code:>5}  {meaning}\n")), "{code} {meaning}");
         }
@@ -351,7 +382,7 @@ mod tests {
 
     #[test]
     fn every_command_teaches_with_examples() {
-        for command in Cli::command().get_subcommands() {
+        for command in CommandLine::command().get_subcommands() {
             let help = command.get_after_help().map(ToString::to_string).unwrap_or_default();
             let (_, examples) = help.split_once("Examples:\n").unwrap_or_else(|| panic!("{}", command.get_name()));
             let name = command.get_name();
@@ -361,7 +392,7 @@ mod tests {
 
     #[test]
     fn every_command_is_in_the_help() {
-        for command in Cli::command().get_subcommands().filter(|command| !command.is_hide_set()) {
+        for command in CommandLine::command().get_subcommands().filter(|command| !command.is_hide_set()) {
             let mut words = GROUPS.split_whitespace();
             assert!(words.any(|word| word == command.get_name()), "{} is not in GROUPS", command.get_name());
             for alias in command.get_visible_aliases() {
@@ -373,7 +404,7 @@ mod tests {
     #[test]
     fn global_flags_work_before_and_after_the_command() {
         fn check(line: &str, expect: (bool, bool, &str)) {
-            let cli = Cli::try_parse_from(line.split(' ')).unwrap();
+            let cli = CommandLine::try_parse_from(line.split(' ')).unwrap();
             let Global { json, quiet, root, .. } = cli.global;
             let root = root.as_deref().and_then(|root| root.to_str());
             assert_eq!((json, quiet, root), (expect.0, expect.1, Some(expect.2)), "{line}");

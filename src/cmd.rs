@@ -51,7 +51,7 @@ pub mod wallet;
 pub mod witness;
 
 use crate::api::ErrorBody;
-use crate::cli::{Command, Global};
+use crate::cli::{AnyCommand, Command, Global};
 use crate::client::Client;
 use crate::config::{Config, Listen, ListenArgs};
 use crate::error::{Error, Kind, Result, listed};
@@ -177,10 +177,26 @@ fn ended(context: &Context, signal: Option<u8>) -> Result<u8> {
 ///
 /// # Errors
 /// Any failure; its kind has the exit code.
+pub fn run_any(context: &Context, command: &AnyCommand) -> Result<u8> {
+    match command {
+        AnyCommand::First(command) => run(context, command),
+    }
+}
+
+/// As [`run_any`], for one of the first commands.
+///
+/// # Errors
+/// Any failure; its kind has the exit code.
 pub fn run(context: &Context, command: &Command) -> Result<u8> {
-    match run_once(context, command) {
-        // The node is stopping. Wait for that, and start again as a process without threads, which may become the node itself.
-        Err(e) if e.kind == Kind::Stopping && !command.reads_once() => {
+    refuse_missing_root(context, command.needs_root())?;
+    let result = run_once(context, command);
+    if command.reads_once() { result } else { restart_if_stopping(context, result) }
+}
+
+/// If the node is stopping, wait for that, and start again as a process without threads, which may become the node itself.
+fn restart_if_stopping(context: &Context, result: Result<u8>) -> Result<u8> {
+    match result {
+        Err(e) if e.kind == Kind::Stopping => {
             let root = Root::new(&context.config()?.root);
             // Another command may become the next node first.
             let is_next = || matches!(socket::connect(root.path()), Ok(Some(_)));
@@ -208,15 +224,14 @@ fn missing_root(context: &Context) -> Result<Option<PathBuf>> {
 }
 
 /// Refuse a command that needs an existing root folder if there is none, so that it does not create an empty one.
-fn refuse_missing_root(context: &Context, command: &Command) -> Result<()> {
-    let Some(kind) = command.needs_root() else { return Ok(()) };
+fn refuse_missing_root(context: &Context, kind: Option<Kind>) -> Result<()> {
+    let Some(kind) = kind else { return Ok(()) };
     let Some(root) = missing_root(context)? else { return Ok(()) };
     let error = Error::new(kind, format!("there is no root folder {}", root.display()));
     Err(error.hint("check --root; wizefs create ORIGIN makes a root with its first bucket"))
 }
 
 fn run_once(context: &Context, command: &Command) -> Result<u8> {
-    refuse_missing_root(context, command)?;
     match command {
         Command::Create(args) => create::run(context, args).map(|()| 0),
         Command::Delete(args) => delete::run(context, args).map(|()| 0),

@@ -94,7 +94,7 @@ pub enum Kind {
     NotFinal,
     /// The caller may not do this.
     Unauthorised,
-    /// Interrupted by this signal.
+    /// Interrupted by this signal; see also [`Kind::NOT_KEPT`].
     Signal(u8),
 }
 
@@ -145,6 +145,7 @@ const TABLE: &[ErrorRow] = &[
     row(Kind::BadPath, "bad-path", 11, 400, 3, "a path is relative, and each part has 1 to 255 bytes and is not . or .."),
     row(Kind::Passphrase, "passphrase", 12, 401, 16, ""),
     row(Kind::Busy, "busy", 13, 423, 9, "close the programs that use it, and try again"),
+    row(Kind::NOT_KEPT, "not-kept", 14, 410, 5, "wizefs versions ORIGIN/PATH shows which versions are kept"),
     row(Kind::ConfigOpen, "config-open", 20, 500, 13, "check the owner and the permissions of the file"),
     row(Kind::ConfigParse, "config-parse", 21, 500, 13, "repair the file, or restore a copy; wizefs does not overwrite it"),
     row(Kind::ConfigSave, "config-save", 22, 500, 13, "check the free space and the permissions of the folder"),
@@ -174,6 +175,7 @@ pub const EXIT_CODES: &[(u8, &str)] = &[
     (11, "file: missing, exists, not a file, bad path"),
     (12, "passphrase missing or wrong"),
     (13, "busy"),
+    (14, "the content of that version is not kept"),
     (20, "configuration cannot be opened"),
     (21, "configuration cannot be understood"),
     (22, "configuration cannot be saved"),
@@ -192,24 +194,31 @@ pub const EXIT_CODES: &[(u8, &str)] = &[
 pub const EXIT_BY_SIGNAL: &str = "ended by signal n";
 
 impl Kind {
+    /// The ledger has this version, but this machine does not keep its content.
+    ///
+    /// It is not a variant, because other programs match all variants. No signal has this number.
+    pub const NOT_KEPT: Kind = Kind::Signal(129);
+
+    /// The signal that interrupted the work, if that is the failure.
+    pub(crate) fn signal(self) -> Option<u8> {
+        match self {
+            Kind::Signal(number) if self != Kind::NOT_KEPT => Some(number),
+            _ => None,
+        }
+    }
+
     fn row(self) -> &'static ErrorRow {
         TABLE.iter().find(|row| row.kind == self).unwrap_or(&TABLE[0])
     }
 
     /// The process exit code.
     pub fn exit(self) -> u8 {
-        match self {
-            Kind::Signal(number) => 128_u8.saturating_add(number),
-            other => other.row().exit,
-        }
+        self.signal().map_or_else(|| self.row().exit, |number| 128_u8.saturating_add(number))
     }
 
     /// The name in `--json` and REST errors.
     pub fn name(self) -> &'static str {
-        match self {
-            Kind::Signal(_) => "interrupted",
-            other => other.row().name,
-        }
+        if self.signal().is_some() { "interrupted" } else { self.row().name }
     }
 
     /// The HTTP status of a reply with this failure.
@@ -219,10 +228,7 @@ impl Kind {
 
     /// The gRPC status code of a reply with this failure.
     pub fn grpc(self) -> u8 {
-        match self {
-            Kind::Signal(_) => 1,
-            other => other.row().grpc,
-        }
+        if self.signal().is_some() { 1 } else { self.row().grpc }
     }
 
     /// The kind that another process calls `name`; unknown names are [`Kind::Failed`].
@@ -313,6 +319,7 @@ mod tests {
         check(Kind::Unsupported, 9, 400);
         check(Kind::FileMissing, 11, 404);
         check(Kind::Busy, 13, 423);
+        check(Kind::NOT_KEPT, 14, 410);
         check(Kind::ConfigParse, 21, 500);
         check(Kind::Damaged, 26, 500);
         check(Kind::Background, 31, 500);

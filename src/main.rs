@@ -8,7 +8,7 @@ use clap_complete::CompleteEnv;
 use std::ffi::OsString;
 use std::path::PathBuf;
 use std::process::ExitCode;
-use wizefs::cli::{Cli, Command, fstab};
+use wizefs::cli::{Command, CommandLine, fstab};
 use wizefs::client;
 use wizefs::cmd::completions::VARIABLE;
 use wizefs::cmd::{self, Context, mount};
@@ -22,12 +22,12 @@ static LOOK_AT_STDIN: extern "C" fn() = stdin::look;
 
 fn main() -> ExitCode {
     interrupt::survive_questions();
-    CompleteEnv::with_factory(Cli::command).var(VARIABLE).complete();
+    CompleteEnv::with_factory(CommandLine::command).var(VARIABLE).complete();
     let program = std::env::args_os().next();
     if fstab::is_helper(program.as_deref()) {
         return mount_helper();
     }
-    match Cli::try_parse() {
+    match CommandLine::try_parse() {
         Ok(cli) => ExitCode::from(run(cli)),
         Err(error) => usage(&error),
     }
@@ -37,14 +37,10 @@ fn main() -> ExitCode {
 fn mount_helper() -> ExitCode {
     let parsed = fstab::arguments(std::env::args_os().skip(1)).and_then(|arguments| {
         let program = OsString::from("wizefs");
-        Cli::try_parse_from(std::iter::once(program).chain(arguments)).map_err(|e| e.to_string())
+        CommandLine::try_parse_from(std::iter::once(program).chain(arguments)).map_err(|e| e.to_string())
     });
     match parsed {
-        Ok(Cli { global, command: Command::Mount(args) })
-            if mount::is_there(&Context { global: global.clone(), out: Terminal::new(false, true) }, &args) =>
-        {
-            ExitCode::SUCCESS
-        }
+        Ok(cli) if is_mounted(&cli) => ExitCode::SUCCESS,
         Ok(cli) => ExitCode::from(if run(cli) == 0 { 0 } else { fstab::EXIT_FAILED }),
         Err(text) => {
             talk(&format!("mount.wizefs: {}", text.trim_end()));
@@ -53,8 +49,14 @@ fn mount_helper() -> ExitCode {
     }
 }
 
+/// Whether the command line asks for a mount that is already there.
+fn is_mounted(cli: &CommandLine) -> bool {
+    let context = Context { global: cli.global.clone(), out: Terminal::new(false, true) };
+    matches!(cli.command.first(), Some(Command::Mount(args)) if mount::is_there(&context, args))
+}
+
 /// Run a command line and return its exit code.
-fn run(cli: Cli) -> u8 {
+fn run(cli: CommandLine) -> u8 {
     match cli.global.color {
         clap::ColorChoice::Auto => {}
         clap::ColorChoice::Always => anstream::ColorChoice::Always.write_global(),
@@ -69,7 +71,7 @@ fn run(cli: Cli) -> u8 {
     };
     client::say_on(out);
     let context = Context { global: cli.global, out };
-    match cmd::run(&context, &cli.command) {
+    match cmd::run_any(&context, &cli.command) {
         Ok(code) => code,
         Err(error) => {
             // A reader that has seen enough (`| head`) is not an error to report.
@@ -86,7 +88,7 @@ const FALSE: [&str; 7] = ["", "n", "no", "f", "false", "off", "0"];
 
 /// Print the help for `wizefs` without arguments. If a variable such as WIZEFS_ROOT is set, clap does not do it.
 fn show_help() -> ExitCode {
-    match Cli::command().print_help() {
+    match CommandLine::command().print_help() {
         Ok(()) => ExitCode::from(Kind::Usage.exit()),
         Err(_) => ExitCode::FAILURE,
     }
@@ -121,11 +123,12 @@ fn message(text: &str) -> String {
 }
 
 /// Commands are silent unless asked. The background node logs what an operator should know. `WIZEFS_TRACE` takes a filter.
-fn trace(cli: &Cli) {
-    let default = match (cli.global.debug, cli.command.may_go_to_the_background()) {
+fn trace(cli: &CommandLine) {
+    let command = cli.command.first();
+    let default = match (cli.global.debug, command.is_some_and(Command::may_go_to_the_background)) {
         (true, _) => "debug,hyper_util=info,hyper=info,h2=info",
         (false, true) => "info",
-        (false, false) if matches!(cli.command, Command::Mount(_) | Command::Node(_)) => "warn",
+        (false, false) if matches!(command, Some(Command::Mount(_) | Command::Node(_))) => "warn",
         // A command that is its own node already prints the error of its failed request.
         (false, false) => "warn,wizefs::rest=error,wizefs::http=error",
     };
@@ -139,7 +142,7 @@ mod tests {
     #[test]
     fn a_mistake_is_reported_in_one_line() {
         fn check(given: &[&str], expect: &str) {
-            let error = Cli::try_parse_from(["wizefs"].iter().chain(given)).err().unwrap();
+            let error = CommandLine::try_parse_from(["wizefs"].iter().chain(given)).err().unwrap();
             assert_eq!(message(&error.to_string()), expect, "{given:?}");
         }
         check(&["create"], "the following required arguments were not provided: <ORIGIN>");

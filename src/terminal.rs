@@ -12,7 +12,7 @@ pub use progress::{Measure, Progress};
 pub use table::Table;
 
 use crate::api::ErrorBody;
-use crate::cli::Cli;
+use crate::cli::CommandLine;
 use crate::error::{Error, Kind, Result};
 use crate::name::{escape, pasted};
 use interrupt::unless_interrupted;
@@ -58,7 +58,7 @@ impl Terminal {
 
     /// A hint with the root folder in its commands.
     fn pasted(&self, hint: &str) -> String {
-        self.root.map_or_else(|| hint.to_owned(), |flag| Cli::with_flag(hint, flag))
+        self.root.map_or_else(|| hint.to_owned(), |flag| CommandLine::with_flag(hint, flag))
     }
 
     /// Whether a person is there to answer.

@@ -150,7 +150,7 @@ fn talk(context: &Context, client: &Client, who: &str) -> Result<()> {
     let watcher =
         Client::running(&context.config()?)?.ok_or_else(|| Error::new(Kind::Stopping, "the node has stopped"))?;
     let watching = std::thread::Builder::new().spawn(move || match follow(&out, &watcher, &name) {
-        Err(error) if !matches!(error.kind, Kind::Signal(_)) => out.error(&error),
+        Err(error) if error.kind.signal().is_none() => out.error(&error),
         _ => {}
     });
     drop(watching.map_err(|e| Error::io(Kind::Internal, "cannot start", &e))?);

@@ -142,7 +142,7 @@ fn create(context: &Context, client: &Client, request: &Create) -> Result<Create
     });
     drop(bar);
     match result {
-        Err(e) if matches!(e.kind, Kind::Signal(_)) && request.from.is_some() => {
+        Err(e) if e.kind.signal().is_some() && request.from.is_some() => {
             Err(e.hint("the same command continues where this one stopped"))
         }
         Err(e) => Err(e),

@@ -74,7 +74,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
             let Some(from) = &note.from else { continue };
             match Fetcher::new(from).and_then(|fetcher| follow(context, client, fetcher, &name, None, false)) {
                 Ok(one) => done.push(one),
-                Err(error) if matches!(error.kind, Kind::Signal(_)) => return Err(error),
+                Err(error) if error.kind.signal().is_some() => return Err(error),
                 // The others are followed all the same.
                 Err(error) => {
                     context.out.alert(&format!("{name}: {error}"));

@@ -2,7 +2,7 @@
 
 use super::Context;
 use crate::api::V;
-use crate::cli::{self, Cli};
+use crate::cli::{self, CommandLine};
 use crate::error::{EXIT_BY_SIGNAL, EXIT_CODES, Error, Kind, Result};
 use crate::terminal::count;
 use clap::{Command, CommandFactory};
@@ -30,7 +30,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     let cannot =
         |path: &Path, e: &std::io::Error| Error::io(Kind::Failed, format!("cannot write {}", path.display()), e);
     std::fs::create_dir_all(&args.dir).map_err(|e| cannot(&args.dir, &e))?;
-    let mut command = Cli::command().disable_help_subcommand(true);
+    let mut command = CommandLine::command().disable_help_subcommand(true);
     command.build();
     let mut files = Vec::new();
     for (name, page) in pages(&command).map_err(|e| cannot(&args.dir, &e))? {
@@ -156,7 +156,7 @@ mod tests {
 
     #[test]
     fn every_command_has_a_page_with_its_flags_and_the_exit_codes() {
-        let mut command = Cli::command().disable_help_subcommand(true);
+        let mut command = CommandLine::command().disable_help_subcommand(true);
         command.build();
         let pages = pages(&command).unwrap();
         let plain =

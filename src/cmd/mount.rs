@@ -161,7 +161,7 @@ pub(super) fn mount(
             return asked.map(|()| 0);
         }
         return match unmount_on_signal(&client, bucket, asked.and_then(|()| stay_with(&client, bucket))) {
-            Err(Error { kind: Kind::Signal(signal), .. }) => super::ended(context, Some(signal)),
+            Err(error) if error.kind.signal().is_some() => super::ended(context, error.kind.signal()),
             stayed => stayed.map(|()| 0),
         };
     }
@@ -228,7 +228,7 @@ fn stay_with(client: &Client, bucket: &BucketName) -> Result<()> {
 
 /// A signal unmounts the bucket, as it does if the node itself is in the foreground.
 fn unmount_on_signal(client: &Client, bucket: &BucketName, stayed: Result<()>) -> Result<()> {
-    if stayed.as_ref().is_err_and(|e| matches!(e.kind, Kind::Signal(_))) {
+    if stayed.as_ref().is_err_and(|e| e.kind.signal().is_some()) {
         match super::unmount::unmount(client, bucket, "lazy=true") {
             Err(e) if e.kind != Kind::NotMounted => return Err(e),
             _ => {}

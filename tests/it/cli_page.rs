@@ -7,7 +7,7 @@ use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
-use wizefs::cli::Cli;
+use wizefs::cli::CommandLine;
 use wizefs::error::EXIT_CODES;
 
 /// The heading of the flags that the page describes only once.
@@ -36,7 +36,7 @@ fn codes(text: &str) -> Vec<&str> {
 
 /// Every command. A command with subcommands is replaced by these.
 fn commands() -> BTreeMap<String, Command> {
-    let mut top = Cli::command().disable_help_subcommand(true);
+    let mut top = CommandLine::command().disable_help_subcommand(true);
     top.build();
     let mut all = BTreeMap::new();
     for command in top.get_subcommands() {

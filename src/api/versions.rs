@@ -1,0 +1,407 @@
+//! Types for old versions: `versions`, `diff`, `restore`, `bucket versions`, `bucket hold` and `forget --content`.
+
+use super::{Entries, Entry, Forgotten, LogLine, Mounted, Progress, WirePath};
+use crate::name::BucketName;
+use serde::{Deserialize, Serialize};
+
+/// Which contents of a bucket a machine keeps.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum, utoipa::ToSchema)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum VersionsMode {
+    /// Keep present and replaced contents
+    On,
+    /// Keep only present contents, for repairs
+    Present,
+    /// Keep none
+    Off,
+}
+
+/// What a machine keeps of a bucket.
+#[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct VersionsState {
+    /// Which contents.
+    pub(crate) mode: VersionsMode,
+    /// A replaced content stays at least this many days.
+    pub(crate) days: u32,
+    /// The most bytes that the packs may have.
+    pub(crate) space: u64,
+    /// The bytes that they have.
+    pub(crate) bytes: u64,
+    /// From this block on, each content that the bucket had is kept. Null while that is true of no block.
+    pub(crate) complete_since: Option<u64>,
+    /// The number of present files whose content should be kept, and is not.
+    pub(crate) not_kept: u64,
+    /// The legal hold, if there is one.
+    pub(crate) hold: Option<Hold>,
+    /// Whether the bucket is older than versions, and its owner has not chosen a mode yet.
+    pub(crate) is_undecided: bool,
+    /// Why contents are not kept, or why the settings or the packs cannot be used.
+    pub(crate) problem: Option<String>,
+    /// The mounts of its past.
+    pub(crate) mounts: Vec<PastMount>,
+}
+
+/// `wizefs bucket versions`.
+#[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct VersionsReply {
+    /// [`super::V`].
+    pub(crate) v: u32,
+    /// The bucket.
+    pub(crate) bucket: BucketName,
+    /// What is kept.
+    #[serde(flatten)]
+    pub(crate) state: VersionsState,
+    /// The part of `bytes` that no present content needs.
+    pub(crate) replaced_bytes: u64,
+    /// The time of the block `complete_since`.
+    pub(crate) complete_since_time: Option<String>,
+}
+
+/// New settings. What is absent stays as it is.
+#[derive(Debug, Clone, Default, Serialize, Deserialize, utoipa::ToSchema)]
+#[serde(default, deny_unknown_fields)]
+pub(crate) struct VersionsRequest {
+    /// `present` erases the replaced contents, and `off` all.
+    pub(crate) mode: Option<VersionsMode>,
+    /// A replaced content stays at least this many days.
+    pub(crate) days: Option<u32>,
+    /// The most bytes that the packs may have.
+    pub(crate) space: Option<u64>,
+}
+
+/// A line of the reply to long work: its progress, and last its result.
+#[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
+#[serde(untagged)]
+pub(crate) enum Working<T> {
+    /// How far it is.
+    Progress {
+        /// Files and bytes so far. While the history is read, `files` counts transactions.
+        progress: Progress,
+    },
+    /// The result.
+    Done(T),
+}
+
+/// A legal hold: no recorded content of the bucket may be dropped or erased.
+#[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct Hold {
+    /// Why.
+    pub(crate) reason: String,
+    /// The transaction that began it.
+    pub(crate) txid: String,
+    /// Its block.
+    pub(crate) block: Option<u64>,
+    /// Its time.
+    pub(crate) time: String,
+}
+
+/// Begins a hold.
+#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct HoldRequest {
+    /// Why. Every machine of the chain can read it, and it cannot be erased.
+    pub(crate) reason: String,
+}
+
+/// `wizefs bucket hold`.
+#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct HoldReply {
+    /// [`super::V`].
+    pub(crate) v: u32,
+    /// The bucket.
+    pub(crate) bucket: BucketName,
+    /// Its hold, if there is one.
+    pub(crate) hold: Option<Hold>,
+}
+
+/// The point in the history of a bucket that a WHEN means.
+#[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct Moment {
+    /// The block that was named, or that has the last transaction of the bucket until then.
+    pub(crate) block: u64,
+    /// Whether the bucket has further transactions in that block, which came later.
+    pub(crate) is_within_block: bool,
+    /// The time of that block or transaction.
+    pub(crate) time: String,
+    /// A WHEN that always means this moment.
+    pub(crate) at: String,
+    /// Whether erased changes may hide files.
+    pub(crate) may_hide_files: bool,
+}
+
+/// A line of `wizefs versions`: a put, newest first.
+#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct VersionLine {
+    /// The transaction.
+    #[serde(flatten)]
+    pub(crate) put: LogLine,
+    /// Whether this machine keeps the content.
+    pub(crate) kept: bool,
+    /// Whether the file is this version now.
+    pub(crate) present: bool,
+}
+
+/// An entry of a folder as it was.
+#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct PastEntry {
+    /// What was recorded.
+    #[serde(flatten)]
+    pub(crate) entry: Entry,
+    /// The transaction that recorded the content. As a WHEN, it gives this version.
+    pub(crate) txid: String,
+    /// Whether this machine keeps the content.
+    pub(crate) kept: bool,
+    /// Whether the file was being written. Then this is the content that it had before, if it had one.
+    pub(crate) was_open: bool,
+    /// In a list of deleted entries: when it was deleted.
+    pub(crate) deleted: Option<String>,
+}
+
+/// `wizefs list --at`.
+#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct PastEntries {
+    /// [`super::V`].
+    pub(crate) v: u32,
+    /// Sorted by name.
+    pub(crate) entries: Vec<PastEntry>,
+    /// How many there are, with those that were not wanted.
+    pub(crate) total: u64,
+    /// The moment.
+    pub(crate) moment: Moment,
+}
+
+/// The entries of a folder, now or in the past.
+#[derive(Debug, Serialize, utoipa::ToSchema)]
+#[serde(untagged)]
+pub(crate) enum Listing {
+    /// With `at`.
+    Past(PastEntries),
+    /// Without.
+    Present(Entries),
+}
+
+/// What happened to a path between two moments.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum DiffChange {
+    /// Nothing was there before.
+    Added,
+    /// It has another content, kind or mode.
+    Changed,
+    /// Nothing is there afterwards.
+    Removed,
+    /// It was at the path `from` before.
+    Moved,
+}
+
+/// What was recorded at a path at one moment.
+#[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct DiffSide {
+    /// `file`, `symlink` or `directory`.
+    pub(crate) kind: String,
+    /// Bytes.
+    pub(crate) size: u64,
+    /// Permission bits.
+    pub(crate) mode: u32,
+    /// BLAKE3 in the ledger; null for a file that was being written.
+    pub(crate) blake3: Option<String>,
+    /// Where a symbolic link points.
+    pub(crate) target: Option<String>,
+    /// The transaction that recorded it.
+    pub(crate) txid: String,
+}
+
+/// A line of `wizefs diff`.
+#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct DiffLine {
+    /// [`super::V`].
+    pub(crate) v: u32,
+    /// What happened.
+    pub(crate) change: DiffChange,
+    /// Where.
+    #[serde(flatten)]
+    pub(crate) path: WirePath,
+    /// The earlier path of what was moved.
+    pub(crate) from: Option<String>,
+    /// Its bytes, if they are not UTF-8.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) from_b64: Option<String>,
+    /// What it was.
+    pub(crate) before: Option<DiffSide>,
+    /// What it became.
+    pub(crate) after: Option<DiffSide>,
+}
+
+/// What to bring back.
+#[derive(Debug, Clone, Default, Deserialize, utoipa::IntoParams)]
+#[serde(default)]
+pub(crate) struct RestoreQuery {
+    /// WHEN. For a file, the default is its last content that is not the present one.
+    pub(crate) at: Option<String>,
+    /// Also remove what was not there then.
+    pub(crate) delete: bool,
+    /// Replace bytes that are not kept, and skip what cannot be brought back.
+    pub(crate) force: bool,
+    /// Only say what would happen.
+    pub(crate) dry_run: bool,
+}
+
+/// A path that `restore` has left as it is.
+#[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct Skipped {
+    /// The path.
+    #[serde(flatten)]
+    pub(crate) path: WirePath,
+    /// The name of the error kind, such as `not-kept` or `busy`.
+    pub(crate) kind: String,
+    /// Why, as a sentence.
+    pub(crate) problem: String,
+}
+
+/// `wizefs restore`.
+#[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct Restored {
+    /// [`super::V`].
+    pub(crate) v: u32,
+    /// The bucket.
+    pub(crate) bucket: BucketName,
+    /// The block of `moment`.
+    pub(crate) block: u64,
+    /// The moment that was brought back.
+    pub(crate) moment: Moment,
+    /// The number of files and links that were brought back.
+    pub(crate) restored: u64,
+    /// The number of those that were removed.
+    pub(crate) removed: u64,
+    /// The number of folders that were made, removed or given their mode.
+    pub(crate) folders: u64,
+    /// The number of newer files and links that stay, because `delete` was not given.
+    pub(crate) newer: u64,
+    /// The number of files whose bytes were given up, because `force` was given. An undo does not bring them back.
+    pub(crate) lost: u64,
+    /// What is not as it was then. Unless this is empty, the restore has failed.
+    pub(crate) skipped: Vec<Skipped>,
+    /// Files that were being written then. They get the content that they had before.
+    pub(crate) were_open: Vec<WirePath>,
+    /// The block to restore, with `delete`, to undo this. Null if nothing was changed.
+    pub(crate) undo: Option<u64>,
+    /// Whether nothing was changed, because of `dry_run`.
+    pub(crate) dry_run: bool,
+}
+
+/// A line of the stream of a tree. That of a file is followed by its bytes.
+#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+#[serde(tag = "type", rename_all = "lowercase")]
+pub(crate) enum TreeLine {
+    /// A folder comes before its entries.
+    Entry(TreeEntry),
+    /// The last line.
+    Done(Restored),
+}
+
+/// A file, link or folder in the stream of a tree.
+#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct TreeEntry {
+    /// Its path below the wanted folder, which itself has the empty path. A wanted file has its name.
+    #[serde(flatten)]
+    pub(crate) path: WirePath,
+    /// `file`, `symlink` or `directory`.
+    pub(crate) kind: String,
+    /// The number of bytes that follow: the content of a file, or the target of a link.
+    pub(crate) size: u64,
+    /// Permission bits.
+    pub(crate) mode: u32,
+    /// Owner and group; null for a folder.
+    #[schema(value_type = Option<[u32; 2]>)]
+    pub(crate) owner: Option<(u32, u32)>,
+    /// Modification time in nanoseconds since 1970; null for a folder.
+    pub(crate) mtime_ns: Option<i64>,
+    /// Whether its content did not come through wizefs.
+    pub(crate) is_foreign: bool,
+}
+
+/// A mount of the past.
+#[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct PastMount {
+    /// The block of its moment. `ORIGIN@BLOCK` is its name.
+    pub(crate) block: u64,
+    /// Where.
+    pub(crate) mountpoint: String,
+}
+
+/// `wizefs mount`.
+#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct MountReply {
+    /// The mount.
+    #[serde(flatten)]
+    pub(crate) mounted: Mounted,
+    /// The moment, for a mount of the past.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) moment: Option<Moment>,
+}
+
+/// `wizefs forget TXID`.
+#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct ForgetReply {
+    /// The transaction.
+    #[serde(flatten)]
+    pub(crate) forgotten: Forgotten,
+    /// `ORIGIN/PATH` of another version with the same content, because of which that content stays.
+    #[serde(default)]
+    pub(crate) content_stays: Option<String>,
+}
+
+/// `wizefs forget --content`.
+#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct ContentsErased {
+    /// [`super::V`].
+    pub(crate) v: u32,
+    /// The bucket.
+    pub(crate) bucket: BucketName,
+    /// The number of replaced versions whose content is erased.
+    pub(crate) erased: u64,
+    /// The number of those whose content stays, because another version has it too.
+    pub(crate) staying: u64,
+    /// `ORIGIN/PATH` of one such other version.
+    pub(crate) content_stays: Option<String>,
+    /// The bytes that the packs have lost.
+    pub(crate) freed: u64,
+    /// Whether nothing was erased, because of `dry_run`.
+    pub(crate) dry_run: bool,
+}
+
+/// `wizefs verify --versions`, for one bucket.
+#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct PacksChecked {
+    /// [`super::V`].
+    pub(crate) v: u32,
+    /// Always `versions`.
+    pub(crate) r#type: String,
+    /// The bucket.
+    pub(crate) bucket: BucketName,
+    /// Bytes read.
+    pub(crate) bytes: u64,
+    /// The number of damaged or missing records.
+    pub(crate) damaged: u64,
+    /// The number of versions that were kept before, and are not any more. The others were healed from present files.
+    pub(crate) lost: u64,
+}
+
+/// The reply to a rebuild of the index of packs.
+#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct Reindexed {
+    /// [`super::V`].
+    pub(crate) v: u32,
+    /// The number of records that the index lacked.
+    pub(crate) records: u64,
+}
+
+/// A bucket that does not keep all its present contents.
+#[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct NotKept {
+    /// The bucket.
+    pub(crate) bucket: BucketName,
+    /// The number of files.
+    pub(crate) files: u64,
+    /// The same as a sentence, with the reason.
+    pub(crate) message: String,
+}
