@@ -19,6 +19,6 @@ mod running_programs;
 mod watchdog;
 
 pub use holders::{Holder, users_of};
-pub use mount::{Mount, MountOptions, UnmountError, clear_stale_mount};
+pub use mount::{Mount, MountOptions, UnmountError, clear_stale_mount, mount_immutable};
 pub use mountinfo::{MountEntry, mount_table};
 pub use watchdog::{Requests, Unanswered};

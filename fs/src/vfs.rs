@@ -138,6 +138,12 @@ pub struct CachePolicy {
     pub immutable: bool,
 }
 
+impl CachePolicy {
+    /// For a file system in which nothing changes.
+    pub(crate) const IMMUTABLE: Self =
+        Self { ttl: Duration::from_secs(24 * 60 * 60), exclusive: true, close_is_silent: true, immutable: true };
+}
+
 /// The kernel's side of a mount. Its caches must be invalidated after each change that does not come through the mount.
 pub trait Kernel: std::fmt::Debug + Send + Sync {
     /// `name` in `dir` was created, replaced or removed.

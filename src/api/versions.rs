@@ -128,13 +128,31 @@ pub(crate) struct Moment {
     pub(crate) may_hide_files: bool,
 }
 
+/// `after block 815`, for sentences.
+impl std::fmt::Display for Moment {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{} block {}", if self.is_within_block { "within" } else { "after" }, self.block)
+    }
+}
+
+/// What `wizefs get --at` says of a file besides its record. It is the JSON in the field `wizefs-past` of the reply.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct PastFile {
+    /// The moment.
+    pub(crate) moment: Moment,
+    /// Whether the file was being written. Then this is the content that it had before.
+    pub(crate) was_open: bool,
+    /// Whether its content did not come through wizefs.
+    pub(crate) is_foreign: bool,
+}
+
 /// A line of `wizefs versions`: a put, newest first.
 #[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
 pub(crate) struct VersionLine {
     /// The transaction.
     #[serde(flatten)]
     pub(crate) put: LogLine,
-    /// Whether this machine keeps the content.
+    /// Whether this machine keeps the content. The present version can be read even if it is not kept.
     pub(crate) kept: bool,
     /// Whether the file is this version now.
     pub(crate) present: bool,
@@ -148,7 +166,7 @@ pub(crate) struct PastEntry {
     pub(crate) entry: Entry,
     /// The transaction that recorded the content. As a WHEN, it gives this version.
     pub(crate) txid: String,
-    /// Whether this machine keeps the content.
+    /// Whether this machine has the content: in its packs, or in a present file.
     pub(crate) kept: bool,
     /// Whether the file was being written. Then this is the content that it had before, if it had one.
     pub(crate) was_open: bool,
@@ -208,6 +226,8 @@ pub(crate) struct DiffSide {
     pub(crate) target: Option<String>,
     /// The transaction that recorded it.
     pub(crate) txid: String,
+    /// Whether its content did not come through wizefs.
+    pub(crate) is_foreign: bool,
 }
 
 /// A line of `wizefs diff`.
@@ -326,6 +346,15 @@ pub(crate) struct PastMount {
     pub(crate) block: u64,
     /// Where.
     pub(crate) mountpoint: String,
+}
+
+/// The mounts of the past of one bucket.
+#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct PastMountList {
+    /// [`super::V`].
+    pub(crate) v: u32,
+    /// The mounts, oldest moment first.
+    pub(crate) mounts: Vec<PastMount>,
 }
 
 /// `wizefs mount`.

@@ -19,7 +19,8 @@ use crate::any_bucket::AnyBucket;
 use crate::bucket::LoopbackBucket;
 use crate::descriptors::fill_reserve;
 use crate::error::{FsError, FsResult};
-use crate::vfs::{Ino, Kernel};
+use crate::read_only::ReadOnly;
+use crate::vfs::{CachePolicy, Ino, Kernel, ReadFs, Vfs};
 use fuser::{BackgroundSession, Config, INodeNo, Notifier, Session, SessionACL};
 use rustix::fs::OFlags;
 use rustix::io::Errno;
@@ -45,9 +46,11 @@ pub struct MountOptions {
     pub threads: usize,
 }
 
-/// A mounted bucket.
-pub struct Mount {
-    bucket: AnyBucket,
+/// A mounted bucket, or another file system that [`mount_immutable`] has mounted.
+pub struct Mount<B = AnyBucket> {
+    bucket: B,
+    /// Tells the bucket that the kernel has no more caches of it.
+    notify_unmounted: fn(&B),
     mountpoint: PathBuf,
     /// Its line in the table of mounts when it began.
     entry: Option<MountEntry>,
@@ -56,7 +59,7 @@ pub struct Mount {
     session: Option<BackgroundSession>,
 }
 
-impl Drop for Mount {
+impl<B> Drop for Mount<B> {
     fn drop(&mut self) {
         if let Some(replayer) = &self.replayer {
             replayer.end();
@@ -64,7 +67,7 @@ impl Drop for Mount {
     }
 }
 
-impl std::fmt::Debug for Mount {
+impl<B> std::fmt::Debug for Mount<B> {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Mount").field("mountpoint", &self.mountpoint).finish_non_exhaustive()
     }
@@ -123,8 +126,29 @@ impl AnyBucket {
         let notifier = session.notifier();
         self.served_to(Some(Arc::new(Mounted { notifier, control, replayer: replayer.clone() })));
         let (bucket, mountpoint, session) = (self.clone(), mountpoint.to_owned(), Some(session));
-        Ok(Mount { bucket, mountpoint, entry, watch, replayer, session })
+        let notify_unmounted = |bucket: &AnyBucket| bucket.served_to(None);
+        Ok(Mount { bucket, notify_unmounted, mountpoint, entry, watch, replayer, session })
     }
+}
+
+/// Mount a file system in which nothing ever changes, so that the kernel may cache all of it. Otherwise as [`AnyBucket::mount`].
+///
+/// # Errors
+/// The kernel or fusermount3 refused.
+pub fn mount_immutable<T: ReadFs + 'static>(
+    fs: Arc<T>,
+    mountpoint: &Path,
+    mut options: MountOptions,
+) -> FsResult<Mount<Arc<T>>> {
+    options.read_only = true;
+    fill_reserve();
+    let watch = Watch::default();
+    let adapter = adapter(Arc::new(ReadOnly(Arc::clone(&fs))), CachePolicy::IMMUTABLE, Arc::default(), &options);
+    let session = mounted(adapter, watch.clone(), mountpoint, &options)?.spawn();
+    let session = session.map_err(|error| FsError::os(at(mountpoint), error)).inspect_err(|_| undo(mountpoint))?;
+    let entry = top_at(mountpoint).inspect(|entry| raise_readahead(entry.device));
+    let mountpoint = mountpoint.to_owned();
+    Ok(Mount { bucket: fs, notify_unmounted: |_| (), mountpoint, entry, watch, replayer: None, session: Some(session) })
 }
 
 /// The kernel behind a mount.
@@ -170,17 +194,7 @@ fn start(
     mountpoint: &Path,
     options: &MountOptions,
 ) -> FsResult<BackgroundSession> {
-    let trust = bucket.trust();
-    let adapter = Adapter {
-        vfs: bucket.vfs(),
-        trust,
-        checked: is_checked(options),
-        backings: Backings::new(trust.exclusive),
-        listings: Listings::default(),
-        running: Running::default(),
-        plain: Plain::default(),
-        replay,
-    };
+    let adapter = adapter(bucket.vfs(), bucket.trust(), replay, options);
     let session = mounted(adapter, watch, mountpoint, options)?;
     // The kernel would read what is stored.
     let is_sealed = matches!(bucket, AnyBucket::Sealed(_));
@@ -193,11 +207,27 @@ fn start(
         }
         session.spawn().map_err(|error| FsError::os(at(mountpoint), error))
     };
-    serve().inspect_err(|_| {
-        if let Err(errno) = unmount(mountpoint, true) {
-            tracing::warn!(%errno, "cannot remove the half-made mount");
-        }
-    })
+    serve().inspect_err(|_| undo(mountpoint))
+}
+
+fn adapter(vfs: Arc<dyn Vfs>, trust: CachePolicy, replay: Arc<Replay>, options: &MountOptions) -> Adapter {
+    Adapter {
+        vfs,
+        trust,
+        checked: is_checked(options),
+        backings: Backings::new(trust.exclusive),
+        listings: Listings::default(),
+        running: Running::default(),
+        plain: Plain::default(),
+        replay,
+    }
+}
+
+/// Remove a mount that nothing serves.
+fn undo(mountpoint: &Path) {
+    if let Err(errno) = unmount(mountpoint, true) {
+        tracing::warn!(%errno, "cannot remove the half-made mount");
+    }
 }
 
 /// Whether the kernel checks permissions. If it does, it asks for the attributes of a directory again after each name that is
@@ -224,9 +254,7 @@ fn mounted(
     // The kernel itself keeps other users out. It still sends requests in their name, such as the `close` of a file that they
     // inherited open.
     served.and_then(|served| Session::from_fd(served, device, SessionACL::All, config)).map_err(|error| {
-        if let Err(errno) = unmount(mountpoint, true) {
-            tracing::warn!(%errno, "cannot remove the half-made mount");
-        }
+        undo(mountpoint);
         FsError::os(at(mountpoint), error)
     })
 }
@@ -289,15 +317,24 @@ fn raise_readahead(device: u64) {
     }
 }
 
-impl Mount {
+impl<B> Mount<B> {
     /// The folder at which it was mounted.
     pub fn mountpoint(&self) -> &Path {
         &self.mountpoint
     }
 
     /// The bucket that is mounted.
-    pub fn bucket(&self) -> &AnyBucket {
+    pub fn bucket(&self) -> &B {
         &self.bucket
+    }
+
+    /// Make the kernel drop the attributes, content and listing that it has cached of an inode. This waits for running reads of it.
+    pub fn drop_cached(&self, ino: Ino) {
+        if let Some(session) = &self.session
+            && let Err(error) = session.notifier().inval_inode(INodeNo(ino.0), 0, 0)
+        {
+            tracing::trace!(%error, "nothing is cached");
+        }
     }
 
     /// Wait until it is unmounted.
@@ -392,7 +429,7 @@ impl Mount {
         if !self.ends_soon() {
             return Ok(Some(self));
         }
-        self.bucket.served_to(None);
+        (self.notify_unmounted)(&self.bucket);
         self.wait();
         Ok(None)
     }

@@ -23,7 +23,7 @@ impl Verified {
     ///
     /// # Errors
     /// [`FsError::Damaged`](crate::FsError::Damaged) for a length that no stored file has.
-    pub(crate) fn opened(self, keys: &Arc<BucketKeys>) -> FsResult<Self> {
+    pub fn opened(self, keys: &Arc<BucketKeys>) -> FsResult<Self> {
         opened_size(self.source.size).ok_or_else(damaged)?;
         Ok(Self { keys: Some(Arc::clone(keys)), ..self })
     }

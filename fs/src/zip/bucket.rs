@@ -21,7 +21,6 @@ use std::io::{Seek, SeekFrom, Write};
 use std::os::unix::fs::{FileExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::Duration;
 use wizefs_zip::reader::{Convention, Member, RowKind};
 
 /// Rows of the bucket's table: the archive as it was recorded, and how much of it has been imported.
@@ -29,8 +28,6 @@ const ARCHIVE_KEY: &[u8] = b"zip-archive";
 const NEXT_KEY: &[u8] = b"zip-next";
 /// Number of bytes that are read at once.
 const CHUNK_BYTES: usize = 1024 * 1024;
-/// The members of an open archive do not change.
-const TTL: Duration = Duration::from_secs(24 * 60 * 60);
 
 /// How to open a zip bucket.
 #[derive(Debug, Clone)]
@@ -122,7 +119,7 @@ impl ZipBucket {
     }
 
     pub(crate) fn trust(&self) -> CachePolicy {
-        CachePolicy { ttl: TTL, exclusive: true, close_is_silent: true, immutable: true }
+        CachePolicy::IMMUTABLE
     }
 
     /// Record every member that is not recorded yet. Returns when the changes are pending in the ledger, with a list of the
