@@ -30,6 +30,7 @@ use crate::wallet::{KeyError, Wallet};
 mod adopt;
 mod coins;
 mod copy;
+mod find;
 mod forget;
 pub(crate) mod history;
 pub(crate) mod index;
@@ -37,6 +38,7 @@ mod keys;
 mod late;
 mod merge;
 mod open;
+mod past;
 mod prove;
 mod query;
 mod restate;
@@ -49,10 +51,12 @@ pub(crate) mod tip;
 mod tokens;
 
 pub use copy::Arrival;
+pub use find::Lifetime;
 pub use forget::Forgotten;
 pub use keys::Owner;
 pub use merge::{Adopted, MergedBlock, Standing};
 pub(crate) use open::{FIRST_PENDING, GENESIS, LATEST_CHECKPOINT, TIP, verifier};
+pub use past::{Past, Removed, Replaced};
 pub use prove::Bundle;
 pub use query::Named;
 pub(crate) use rules::{HeaderRules, is_marker, may_recover, may_seal};
@@ -196,6 +200,7 @@ pub struct Ledger {
     live: Mutex<Live>,
     /// The block that this node proposed last, so that adopting it does not repeat the work.
     proposed: Mutex<Option<(Block, adopt::Checked)>>,
+    pasts: past::Indexes,
     /// Height of the last block that is known to be on the disk.
     synced: AtomicU64,
     /// Held while the tip file is written or compared, because a sync writes it without the sealer's lock.

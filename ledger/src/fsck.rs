@@ -20,6 +20,7 @@ use crate::transaction::StateUpdate;
 use watched::Watched;
 
 mod derived;
+mod earlier;
 mod rebuild;
 mod repeats;
 mod replay;
@@ -31,6 +32,7 @@ mod tests;
 mod trie;
 mod watched;
 
+pub(crate) use earlier::state_after;
 pub use rebuild::{RebuildError, rebuild_dir};
 pub(crate) use rows::sweep;
 

@@ -180,6 +180,11 @@ pub(crate) type Effect = (Vec<u8>, Option<Vec<u8>>);
 pub(crate) mod row {
     use super::*;
 
+    pub(crate) const AUTHOR: u8 = b'a';
+    pub(crate) const BUCKET: u8 = b'b';
+    pub(crate) const NODES: u8 = b'm';
+    pub(crate) const KEY: u8 = b'w';
+
     /// Prefix of the keys of all entries of a bucket.
     pub(crate) fn entry_prefix(bucket: &BucketId) -> Vec<u8> {
         [b"e", &bucket.0[..]].concat()
@@ -189,12 +194,18 @@ pub(crate) mod row {
         [b"e", &bucket.0[..], &directory.0, name].concat()
     }
 
+    /// Directory and name in the key of an entry; none for another row.
+    pub(crate) fn entry_fields(row: &[u8]) -> Option<(DirectoryId, &[u8])> {
+        let (_bucket, rest) = row.strip_prefix(b"e")?.split_first_chunk::<32>()?;
+        rest.split_first_chunk().map(|(directory, name)| (Hash(*directory), name))
+    }
+
     pub(crate) fn bucket(id: &BucketId) -> Vec<u8> {
-        [b"b", &id.0[..]].concat()
+        [&[BUCKET], &id.0[..]].concat()
     }
 
     pub(crate) fn author(key: &PublicKey) -> Vec<u8> {
-        [b"a", &key.0[..]].concat()
+        [&[AUTHOR], &key.0[..]].concat()
     }
 
     pub(crate) fn output(output: &OutputRef) -> Vec<u8> {
@@ -203,7 +214,7 @@ pub(crate) mod row {
 
     /// The chain's nodes. The row exists once the chain has stated them.
     pub(crate) fn nodes() -> Vec<u8> {
-        vec![b'm']
+        vec![NODES]
     }
 
     /// Number of nodes that must have the files of a bucket. The row exists once it was stated.
@@ -236,7 +247,7 @@ pub(crate) mod row {
 
     /// Row of a key, by its address. It exists once the key took part in a rotation.
     pub(crate) fn key(address: &AddressHash) -> Vec<u8> {
-        [b"w", &address.0[..]].concat()
+        [&[KEY], &address.0[..]].concat()
     }
 
     pub(crate) fn counts(bucket: &BucketId) -> Vec<u8> {

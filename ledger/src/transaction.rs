@@ -435,6 +435,18 @@ impl Body {
     }
 }
 
+impl Erased {
+    /// Whether it was a change in a bucket.
+    pub(crate) fn is_change(&self) -> bool {
+        matches!(self.kind, [3, _])
+    }
+
+    /// Whether it was a rename or an exchange.
+    pub(crate) fn is_move(&self) -> bool {
+        matches!(self.kind, [3, 3 | 4])
+    }
+}
+
 impl FileOp {
     /// Tag of [`FileOp::Put`].
     const PUT: u8 = 1;

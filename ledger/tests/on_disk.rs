@@ -425,7 +425,11 @@ fn what_is_forgotten_is_in_no_file_of_the_ledger() {
     let dir = tempfile::tempdir().unwrap();
     let first = replaced_secret(dir.path());
     let ledger = Ledger::open(dir.path(), options()).unwrap();
+    let bucket = ledger.bucket_named("docs").unwrap().unwrap().id;
+    let index_past = || ledger.past(&bucket, &mut |_| ControlFlow::Continue(())).unwrap().unwrap();
+    index_past();
     ledger.forget(&first).unwrap();
+    index_past();
     assert_eq!(holding(dir.path()), 0);
 }
 

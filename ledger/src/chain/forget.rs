@@ -50,6 +50,8 @@ impl Ledger {
             return refuse("only transactions about files can be erased");
         };
         let updates = self.updates_of(place.index)?;
+        let past = self.pasts.of(&place.bucket);
+        let mut past = past.lock();
         let locks = (self.writer.lock(), self.sealer.lock());
         self.check_health()?;
         // Another call may have erased it since.
@@ -68,9 +70,13 @@ impl Ledger {
                 batch.delete(Column::Index, key);
             }
         });
-        self.store.write(batch, SyncMode::Synced).map_err(|error| self.failed(error))?;
-        // It is erased now. Removing its bytes from the disk may take long, so others may write during that time.
+        past.discard(&mut batch);
+        let written = self.store.write(batch, SyncMode::Synced).map_err(|error| self.failed(error));
+        // Removing its bytes from the disk may take long, so others may write during that time.
         drop(locks);
+        self.pasts.note_erasure();
+        drop(past);
+        written?;
         self.purge()?;
         Ok(place)
     }
@@ -94,12 +100,30 @@ impl Ledger {
         let mut done = Batch::default();
         for (key, bucket) in erased {
             said.push((Column::Transactions, key[UNPURGED.len()..].to_vec()));
-            // The entries of its bucket.
-            said.push((Column::State, row::entry_prefix(&self.read(stored(&bucket))?)));
+            // The entries of its bucket, present and past.
+            let bucket = self.read(stored(&bucket))?;
+            said.push((Column::State, row::entry_prefix(&bucket)));
+            self.drop_past(&bucket)?;
             done.delete(Column::Meta, key);
         }
-        self.store.purge(&said).map_err(|error| self.failed(error))?;
+        self.purge_rows(&said)?;
         self.store.write(done, SyncMode::Synced).map_err(|error| self.failed(error))
+    }
+
+    /// Rewrite the store's files, so that former values of the private rows with this prefix are gone from the disk.
+    ///
+    /// # Errors
+    /// See [`LedgerError`].
+    pub fn purge_local(&self, prefix: &[u8]) -> Result<()> {
+        self.revive()?;
+        self.check_health()?;
+        self.make_room()?;
+        self.purge_rows(&[(Column::Local, prefix.to_vec())])
+    }
+
+    fn purge_rows(&self, prefixes: &[(Column, Vec<u8>)]) -> Result<()> {
+        self.pasts.wait_for_snapshots();
+        self.store.purge(prefixes).map_err(|error| self.failed(error))
     }
 
     /// The place of an erased transaction whose bytes may still be on the disk.

@@ -2,9 +2,13 @@
 //!
 //! Hashes are cut to 16 bytes in these keys, so readers compare the complete one.
 
+use std::ops::ControlFlow;
+
 use crate::block::Block;
 use crate::codec::{TreePath, encode};
 use crate::hash::{BlockHash, BucketId, Hash, TxId};
+use crate::state::stored;
+use crate::store::{Column, Direction, Read, StoreError};
 use crate::transaction::{Authored, Body, Envelope, Transaction};
 
 /// Bytes of a hash kept in a key.
@@ -42,6 +46,16 @@ pub(crate) fn block_key(hash: &BlockHash) -> Vec<u8> {
 /// Key of the row with the height of a block, by the log index of its first transaction.
 pub(crate) fn first_key(index: u64) -> Vec<u8> {
     key_at(vec![b'f'], index)
+}
+
+/// Height of the last block that begins at or before entry `index` of the log.
+pub(crate) fn height_of(read: &dyn Read, index: u64) -> Result<Option<u64>, StoreError> {
+    let mut found = None;
+    read.scan(Column::Index, &first_key(index), Direction::Backward, &mut |key, value| {
+        found = key.starts_with(b"f").then(|| stored(value));
+        ControlFlow::Break(())
+    })?;
+    found.transpose()
 }
 
 /// The bucket a transaction is about.

@@ -167,6 +167,7 @@ impl Ledger {
             synced: AtomicU64::new(live.tip.header.height),
             tip_file: Mutex::new(()),
             proposed: Mutex::new(None),
+            pasts: past::Indexes::default(),
             live: Mutex::new(live),
             arrived: Condvar::new(),
             room: Condvar::new(),

@@ -1,7 +1,9 @@
 //! Creates proofs of transactions, of the state at a path, and that one log continues another; and reads the tiles of the log.
 
+use std::cell::RefCell;
 use std::collections::HashMap;
 
+use super::query::unmade;
 use super::*;
 use crate::log::{Stored, TILE, read_tile};
 use crate::proof::{ConsistencyFile, ConsistencyProof, InclusionProof, ProofFile, RowProof, StateProof, TokenProof};
@@ -11,6 +13,12 @@ use crate::transaction::{Envelope, OutputRef, TokenId};
 
 /// Proves one row of the state.
 type Prover<'a> = dyn Fn(Vec<u8>) -> Result<RowProof> + 'a;
+/// Proves the rows that a proof needs.
+type Chooser<'a> = dyn Fn(&Prover<'_>) -> Result<Vec<RowProof>> + 'a;
+
+fn refuse_root(path: &TreePath) -> Result<()> {
+    if path.is_root() { Err(LedgerError::Refused("the root directory is not an entry".into())) } else { Ok(()) }
+}
 
 impl Ledger {
     /// Prove that entry `index` is in the log as it was at `size` entries.
@@ -77,26 +85,74 @@ impl Ledger {
     /// # Errors
     /// [`LedgerError::Refused`] if the block did not come; as [`Ledger::prove_state`].
     pub fn prove_state_waiting(&self, bucket: &BucketId, path: &TreePath, wait: &dyn Fn(u64)) -> Result<StateProof> {
-        if path.is_root() {
-            return Err(LedgerError::Refused("the root directory is not an entry".into()));
-        }
-        let (block, rows, coinbase) = self.prove_rows(wait, &|prove| {
-            let mut rows = vec![prove(row::bucket(bucket))?];
-            let mut directory = *bucket;
-            let closed = rows[0].value.as_deref().map(stored::<crate::state::BucketRecord>).transpose();
-            let closed = self.read(closed)?.is_none_or(|record| record.closed);
-            for name in path.components().take(if closed { 0 } else { usize::MAX }) {
-                let proof = prove(row::entry(bucket, &directory, name))?;
-                let entry = self.read(proof.value.as_deref().map(stored::<Entry>).transpose())?;
-                rows.push(proof);
-                match entry.map(|entry| entry.node) {
-                    Some(EntryNode::Directory { id, .. }) => directory = id,
-                    _ => break,
-                }
-            }
-            Ok(rows)
-        })?;
+        refuse_root(path)?;
+        let (block, rows, coinbase) = self.prove_rows(wait, None, &|prove| self.rows_of_path(bucket, path, prove))?;
         Ok(StateProof { block, bucket: *bucket, path: path.clone(), rows, coinbase })
+    }
+
+    /// As [`Ledger::prove_state_waiting`], after block `height`. Only the last state is stored, so for an earlier one this takes
+    /// as long as a check of the chain up to that block.
+    ///
+    /// # Errors
+    /// [`LedgerError::Refused`] if there is no such block, the bucket did not exist yet, or an erased transaction hides the state;
+    /// as [`Ledger::prove_state_waiting`].
+    pub fn prove_state_at(
+        &self,
+        bucket: &BucketId,
+        path: &TreePath,
+        height: u64,
+        wait: &dyn Fn(u64),
+    ) -> Result<StateProof> {
+        refuse_root(path)?;
+        let tip = self.tip().header;
+        let block = self.block(height)?.filter(|_| height <= tip.height);
+        let block = block.ok_or_else(|| LedgerError::Refused(format!("there is no block {height}")))?;
+        let choose = |prove: &Prover<'_>| self.rows_of_path(bucket, path, prove);
+        let is_stored = height == tip.height || height + 1 == tip.height && tip.count == 1;
+        let stored = is_stored.then(|| self.prove_rows(wait, Some(height), &choose)).transpose()?;
+        let (rows, coinbase) = match stored {
+            Some((proven, rows, coinbase)) if proven == height => (rows, coinbase),
+            _ => (self.prove_replayed(&block, &choose)?, self.prove_next_coinbase(height)?),
+        };
+        if rows.first().is_none_or(|bucket| bucket.value.is_none()) {
+            return Err(LedgerError::Refused(format!("the bucket did not exist after block {height}")));
+        }
+        Ok(StateProof { block: height, bucket: *bucket, path: path.clone(), rows, coinbase })
+    }
+
+    /// Prove the row of a bucket, and one for each component of a path, as far as the path can be followed.
+    fn rows_of_path(&self, bucket: &BucketId, path: &TreePath, prove: &Prover<'_>) -> Result<Vec<RowProof>> {
+        let mut rows = vec![prove(row::bucket(bucket))?];
+        let mut directory = *bucket;
+        let closed = rows[0].value.as_deref().map(stored::<crate::state::BucketRecord>).transpose();
+        let closed = self.read(closed)?.is_none_or(|record| record.closed);
+        for name in path.components().take(if closed { 0 } else { usize::MAX }) {
+            let proof = prove(row::entry(bucket, &directory, name))?;
+            let entry = self.read(proof.value.as_deref().map(stored::<Entry>).transpose())?;
+            rows.push(proof);
+            match entry.map(|entry| entry.node) {
+                Some(EntryNode::Directory { id, .. }) => directory = id,
+                _ => break,
+            }
+        }
+        Ok(rows)
+    }
+
+    /// Prove the rows that `choose` asks for in the state after a block, by replaying the chain up to it.
+    fn prove_replayed(&self, block: &Block, choose: &Chooser<'_>) -> Result<Vec<RowProof>> {
+        let height = block.header.height;
+        let hidden = || {
+            LedgerError::Refused(format!(
+                "the state after block {height} cannot be proven, because a transaction that led to it is erased"
+            ))
+        };
+        // Blocks never change, so this needs no snapshot. One would keep erased bytes on the disk.
+        let state = crate::fsck::state_after(&*self.store, self.dir.as_deref(), block).map_err(unmade)?;
+        let state = RefCell::new(state.ok_or_else(hidden)?);
+        choose(&|row| {
+            let (value, proof) = state.borrow_mut().prove(&row).map_err(unmade)?.ok_or_else(hidden)?;
+            Ok(RowProof { row, value, proof })
+        })
     }
 
     /// Prove who owns a content after the last block. This may seal an empty block, as [`Ledger::prove_state`] does.
@@ -112,7 +168,7 @@ impl Ledger {
     /// # Errors
     /// As both.
     pub fn prove_token_waiting(&self, id: &TokenId, wait: &dyn Fn(u64)) -> Result<TokenProof> {
-        let (block, rows, coinbase) = self.prove_rows(wait, &|prove| {
+        let (block, rows, coinbase) = self.prove_rows(wait, None, &|prove| {
             let sealed = Sealed(&*self.store);
             let token = self.read(Look(&sealed).row::<Token>(&row::token(id)))?;
             let owner = token.ok_or_else(|| LedgerError::Refused(format!("there is no token {id}")))?.owner.address();
@@ -123,16 +179,18 @@ impl Ledger {
         Ok(TokenProof { block, token: *id, rows, coinbase })
     }
 
-    /// Prove the rows that `choose` asks for. Returns the block after which they hold, and the proof of the next coinbase.
+    /// Prove the rows that `choose` asks for. Returns the block after which they hold, and the proof of the next coinbase. An
+    /// empty last block serves as that next block, unless the state after it is `wanted`.
     fn prove_rows(
         &self,
         wait: &dyn Fn(u64),
-        choose: &dyn Fn(&Prover<'_>) -> Result<Vec<RowProof>>,
+        wanted: Option<u64>,
+        choose: &Chooser<'_>,
     ) -> Result<(u64, Vec<RowProof>, ProofFile)> {
         self.revive()?;
         let sealer = self.sealer.lock();
         let tip = self.tip();
-        let before = self.before_coinbase(&tip)?;
+        let before = self.before_coinbase(&tip)?.filter(|_| wanted != Some(tip.header.height));
         let map: &dyn Read = before.as_ref().map_or(&*self.store, |before| before);
         let version = tip.header.height + u64::from(before.is_some());
         let rows = choose(&|row| self.prove_row(map, version, row))?;
@@ -145,6 +203,11 @@ impl Ledger {
         if needs_others {
             wait(block + 1);
         }
+        Ok((block, rows, self.prove_next_coinbase(block)?))
+    }
+
+    /// Prove the coinbase that repeats the state root after a block.
+    fn prove_next_coinbase(&self, block: u64) -> Result<ProofFile> {
         // A block is in the store a moment before it is the last one.
         let (checkpoint, size) = self.newest_checkpoint();
         let next = self.block(block + 1)?.filter(|next| next.header.log_size <= size);
@@ -152,7 +215,7 @@ impl Ledger {
         let coinbase = self.transaction_at(next.header.first_index)?;
         let coinbase = coinbase.map(|coinbase| self.prove_at(&coinbase.txid, checkpoint, size)).transpose()?.flatten();
         let missing = || LedgerError::Store(StoreError::Corrupt("the coinbase of the last block is missing".into()));
-        Ok((block, rows, coinbase.ok_or_else(missing)?))
+        coinbase.ok_or_else(missing)
     }
 
     /// Prove that a transaction is in the log of the checkpoint of a state proof.

@@ -2,7 +2,7 @@
 
 use std::time::Instant;
 
-use super::index::{block_key, first_key, txid_key};
+use super::index::{block_key, height_of, txid_key};
 use super::*;
 use crate::codec::Label;
 use crate::hash::BlockHash;
@@ -91,7 +91,15 @@ impl Ledger {
     /// # Errors
     /// See [`LedgerError`].
     pub fn local_scan(&self, prefix: &[u8], visit: &mut Visitor<'_>) -> Result<()> {
-        self.read(scan_prefix(&*self.store, Column::Local, prefix, visit))
+        self.local_scan_from(prefix, prefix, visit)
+    }
+
+    /// As [`Ledger::local_scan`], starting at the first of these rows whose whole key is at least `from`.
+    ///
+    /// # Errors
+    /// See [`LedgerError`].
+    pub fn local_scan_from(&self, prefix: &[u8], from: &[u8], visit: &mut Visitor<'_>) -> Result<()> {
+        self.read(self.store.scan_within(Column::Local, prefix, from.max(prefix), visit))
     }
 
     /// The block at a height.
@@ -129,16 +137,10 @@ impl Ledger {
         if index >= self.size() {
             return Ok(None);
         }
-        let mut found = None;
-        let scanned = self.store.scan(Column::Index, &first_key(index), Direction::Backward, &mut |key, value| {
-            found = key.starts_with(b"f").then(|| value.to_vec());
-            ControlFlow::Break(())
-        });
-        self.read(scanned)?;
-        found.map(|height| self.read(stored(&height))).transpose()
+        self.read(height_of(&*self.store, index))
     }
 
-    fn indexed(&self, key: &[u8]) -> Result<Option<u64>> {
+    pub(super) fn indexed(&self, key: &[u8]) -> Result<Option<u64>> {
         let value = self.read(self.store.get(Column::Index, key))?;
         value.map(|value| self.read(stored(&value))).transpose()
     }
@@ -236,31 +238,9 @@ impl Ledger {
         bucket: &BucketId,
         visit: &mut dyn FnMut(&TreePath, &Entry) -> ControlFlow<()>,
     ) -> Result<()> {
-        let mut stack = vec![Walk::new(TreePath::root(), *bucket)];
-        while let Some(walk) = stack.last_mut() {
-            if walk.page.len() == 0 && !walk.done {
-                let page = self.children(bucket, &walk.id, &walk.from, PAGE)?;
-                walk.done = page.len() < PAGE;
-                // The first name after the last one of this page.
-                walk.from = page.last().map_or_else(Vec::new, |(name, _)| [name, &b"\0"[..]].concat());
-                walk.page = page.into_iter();
-            }
-            let Some((name, entry)) = walk.page.next() else {
-                stack.pop();
-                continue;
-            };
-            let Some(path) = walk.directory.join(&name) else {
-                let what = format!("an entry in {:?} has no valid name", walk.directory);
-                return self.read(Err(StoreError::Corrupt(what)));
-            };
-            if visit(&path, &entry).is_break() {
-                break;
-            }
-            if let EntryNode::Directory { id, .. } = entry.node {
-                stack.push(Walk::new(path, id));
-            }
-        }
-        Ok(())
+        let children = |id: &DirectoryId, from: &[u8], limit| self.children(bucket, id, from, limit);
+        let Some(directory) = walk_tree(TreePath::root(), *bucket, &children, visit)? else { return Ok(()) };
+        self.read(Err(StoreError::Corrupt(format!("an entry in {directory:?} has no valid name"))))
     }
 
     /// A bucket, open or deleted, including pending changes.
@@ -373,6 +353,41 @@ pub(super) fn unmade(error: StoreError) -> LedgerError {
 
 /// Entries that a walk reads at once, because a directory may not fit into memory.
 const PAGE: usize = 1_024;
+
+/// Returns at most a number of entries of a directory, starting at a name.
+type Children<'a> = dyn Fn(&DirectoryId, &[u8], usize) -> Result<Vec<Named>> + 'a;
+
+/// Visit everything below a directory: each directory before its contents. The walk ends at an entry that has no valid path, and
+/// returns the directory of that entry.
+pub(super) fn walk_tree(
+    top: TreePath,
+    id: DirectoryId,
+    children: &Children<'_>,
+    visit: &mut dyn FnMut(&TreePath, &Entry) -> ControlFlow<()>,
+) -> Result<Option<TreePath>> {
+    let mut stack = vec![Walk::new(top, id)];
+    while let Some(walk) = stack.last_mut() {
+        if walk.page.len() == 0 && !walk.done {
+            let page = children(&walk.id, &walk.from, PAGE)?;
+            walk.done = page.len() < PAGE;
+            // The first name after the last one of this page.
+            walk.from = page.last().map_or_else(Vec::new, |(name, _)| [name, &b"\0"[..]].concat());
+            walk.page = page.into_iter();
+        }
+        let Some((name, entry)) = walk.page.next() else {
+            stack.pop();
+            continue;
+        };
+        let Some(path) = walk.directory.join(&name) else { return Ok(Some(walk.directory.clone())) };
+        if visit(&path, &entry).is_break() {
+            break;
+        }
+        if let EntryNode::Directory { id, .. } = entry.node {
+            stack.push(Walk::new(path, id));
+        }
+    }
+    Ok(None)
+}
 
 /// A directory being walked.
 struct Walk {

@@ -17,6 +17,7 @@ mod golden;
 mod histories;
 mod hostile;
 mod merged;
+mod past;
 mod paths;
 mod proofs;
 mod rotations;

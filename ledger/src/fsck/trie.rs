@@ -4,6 +4,7 @@
 //! that leaf, and any other has the hash of its two halves.
 
 use crate::hash::Hash;
+use crate::state::MapProof;
 use crate::state::map::EMPTY_ROOT;
 use std::ops::{Index, IndexMut};
 
@@ -183,6 +184,24 @@ impl Trie {
             None => EMPTY_ROOT,
             Some(root) => self.hash(root, 0),
         }
+    }
+
+    /// Prove what is under a key.
+    pub(crate) fn prove(&mut self, key: &Hash) -> MapProof {
+        let mut siblings = Vec::new();
+        let mut next = self.root;
+        while let Some(at) = next.filter(|at| at & LEAF == 0) {
+            let fork = self.forks[at];
+            // The key may leave the bits that all keys below have in common. Then its place is empty.
+            let leaves_at = first_difference(key, &self.key_below(at)).filter(|differs| *differs < fork.bit);
+            let half = bit(key, fork.bit);
+            let (level, sibling) = leaves_at.map_or((fork.bit, fork.halves[1 - half]), |level| (level, at));
+            siblings.resize(usize::from(level), EMPTY_ROOT);
+            siblings.push(self.hash(sibling, level + 1));
+            next = leaves_at.is_none().then_some(fork.halves[half]);
+        }
+        siblings.reverse();
+        MapProof { leaf: next.map(|at| self.leaves[at & !LEAF]), siblings }
     }
 
     /// Hash of the subtree at `at`, seen from `depth`.

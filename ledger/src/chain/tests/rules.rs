@@ -14,7 +14,7 @@ fn raise(cluster: &Cluster) {
 }
 
 /// Make a block of the pending transactions of one node final on all.
-fn merge_only(cluster: &Cluster, number: u64) -> MergedBlock {
+pub(super) fn merge_only(cluster: &Cluster, number: u64) -> MergedBlock {
     let merged = cluster.ledger(1).propose(&[cluster.ledger(number).lane(u64::MAX)], false).unwrap().unwrap();
     cluster.nodes.iter().for_each(|(ledger, _)| drop(ledger.adopt(&merged, &[]).unwrap()));
     merged

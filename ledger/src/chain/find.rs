@@ -1,0 +1,99 @@
+//! Finds what users name: transactions by the beginning of their ids, and the buckets that had a name.
+
+use super::index::txid_key;
+use super::*;
+use crate::hash::decode_hex;
+use crate::state::{BucketRecord, row, stored};
+use crate::transaction::Body;
+
+/// When a bucket existed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Lifetime {
+    /// The bucket.
+    pub id: BucketId,
+    /// Log index of its creation.
+    pub created: u64,
+    /// Log index of its deletion; none until that is final.
+    pub deleted: Option<u64>,
+}
+
+impl Ledger {
+    /// Every bucket whose creation with this name is final, open or deleted, oldest first.
+    ///
+    /// # Errors
+    /// See [`LedgerError`].
+    pub fn buckets_ever_named(&self, name: &str) -> Result<Vec<Lifetime>> {
+        let mut named = Vec::new();
+        self.read(scan_prefix(&*self.store, Column::State, &[row::BUCKET], &mut |key, value| {
+            match stored::<BucketRecord>(value) {
+                Ok(record) if record.name.as_str() != name => {}
+                record => named.push(record.and_then(|record| Ok((stored(&key[1..])?, record.closed)))),
+            }
+            ControlFlow::Continue(())
+        }))?;
+        let mut lifetimes = Vec::new();
+        for bucket in named {
+            let (id, is_closed) = self.read(bucket)?;
+            let deleted = if is_closed { self.deleted(&id)? } else { None };
+            lifetimes.push(Lifetime { id, created: self.created(&id)?, deleted });
+        }
+        lifetimes.sort_unstable_by_key(|lifetime| lifetime.created);
+        Ok(lifetimes)
+    }
+
+    /// Log index of the creation of a bucket that the sealed state has.
+    pub(super) fn created(&self, bucket: &BucketId) -> Result<u64> {
+        let missing = || StoreError::Corrupt(format!("the creation of bucket {bucket} is missing"));
+        self.read(self.indexed(&txid_key(bucket))?.ok_or_else(missing))
+    }
+
+    /// Log index of the deletion of a bucket. Void statements may follow it.
+    fn deleted(&self, bucket: &BucketId) -> Result<Option<u64>> {
+        let is_deletion = |logged: &Logged| {
+            matches!(logged.transaction.as_ref().and_then(Transaction::body), Some(Body::DeleteBucket { .. }))
+        };
+        let mut deleted = None;
+        self.visit_history(&History::Bucket(*bucket), Order::NewestFirst, None, &mut |logged| {
+            deleted = logged.filter(is_deletion).map(|logged| logged.index);
+            if deleted.is_some() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+        })?;
+        Ok(deleted.flatten())
+    }
+
+    /// At most two transactions whose ids begin with these hexadecimal digits. They may be pending, final or erased.
+    ///
+    /// # Errors
+    /// [`LedgerError::Refused`] unless `hex` is 12 to 64 hexadecimal digits; or see [`LedgerError`].
+    pub fn transactions_beginning(&self, hex: &str) -> Result<Vec<Logged>> {
+        let bound = |filled: String| {
+            let mut id = Hash::ZERO;
+            decode_hex(&filled, &mut id.0).filter(|()| hex.len() >= 12).map(|()| id)
+        };
+        let (Some(lowest), Some(highest)) = (bound(format!("{hex:0<64}")), bound(format!("{hex:f<64}"))) else {
+            return Err(LedgerError::Refused("the id of a transaction has 12 to 64 hexadecimal digits".into()));
+        };
+        let ids = lowest..=highest;
+        // The pending ones are read first, so that one which is sealed meanwhile is not missed.
+        let pending = self.live.lock().mempool.range(0, u64::MAX);
+        let pending = pending.iter().filter(|(_, waiting)| ids.contains(&waiting.txid));
+        let mut found: Vec<Logged> = pending.map(|(_, waiting)| Logged::pending(waiting)).collect();
+        let last = txid_key(&highest);
+        let mut indexes = Vec::new();
+        self.read(self.store.scan(Column::Index, &txid_key(&lowest), Direction::Forward, &mut |key, index| {
+            if key > &last[..] {
+                return ControlFlow::Break(());
+            }
+            indexes.push(stored(index));
+            ControlFlow::Continue(())
+        }))?;
+        for index in indexes {
+            if let Some(logged) = self.transaction_at(self.read(index)?)?.filter(|logged| ids.contains(&logged.txid)) {
+                found.retain(|pending| pending.txid != logged.txid);
+                found.push(logged);
+            }
+        }
+        found.truncate(2);
+        Ok(found)
+    }
+}

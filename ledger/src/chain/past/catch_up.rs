@@ -1,0 +1,209 @@
+//! Brings the index of a bucket's past up to date, and drops one that does not belong to the chain any more.
+//!
+//! The lock of an index is taken before the ledger's own locks. It is held for one batch at a time, and readers never take it.
+
+use std::collections::HashMap;
+use std::ops::{ControlFlow, Range};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use parking_lot::Mutex;
+
+use super::replay::{FORMAT, Replay, Status, has_room, indexes};
+use super::rows::{Rows, prefix};
+use super::search::{Search, block_of};
+use super::{Past, StoreResult};
+use crate::chain::{Current, Ledger, LedgerError, Result};
+use crate::codec::decode;
+use crate::hash::BucketId;
+use crate::state::{Look, Overlay, Sealed};
+use crate::store::{Batch, Column, StoreError};
+
+/// Transactions that one call counts again. Counting a million at once would delay a short command.
+const RECOUNTED: usize = 65_536;
+
+/// What a ledger has in memory about the indexes of its buckets.
+#[derive(Default)]
+pub(in crate::chain) struct Indexes {
+    all: Mutex<HashMap<BucketId, Arc<Mutex<Index>>>>,
+    pub(super) search: Search,
+    /// Held while a comparison has a snapshot of the store.
+    snapshot: Mutex<()>,
+}
+
+/// What is in memory about the index of one bucket.
+pub(in crate::chain) struct Index {
+    bucket: BucketId,
+    unwritten: Arc<Overlay>,
+    /// Shared with each [`Past`] of this index.
+    is_dropped: Arc<AtomicBool>,
+    /// None until the index is first used.
+    recount: Option<Recount>,
+}
+
+/// Counts the transactions of a bucket once after each opening. An earlier program may have erased one of them, and it knows
+/// nothing of the index. The index is still true then, but it holds what was erased.
+struct Recount {
+    /// The part of the log that is not counted yet.
+    part: Range<u64>,
+    /// The number of transactions that it must have.
+    expected: u64,
+}
+
+impl Indexes {
+    /// The index of a bucket.
+    pub(in crate::chain) fn of(&self, bucket: &BucketId) -> Arc<Mutex<Index>> {
+        self.all.lock().entry(*bucket).or_insert_with(|| Arc::new(Mutex::new(Index::new(*bucket)))).clone()
+    }
+
+    /// Note that a transaction may have been erased.
+    pub(in crate::chain) fn note_erasure(&self) {
+        self.search.reset_stubs();
+    }
+
+    /// Wait until no earlier snapshot is left, because a snapshot keeps removed rows on the disk.
+    pub(in crate::chain) fn wait_for_snapshots(&self) {
+        drop(self.snapshot.lock());
+    }
+}
+
+impl Index {
+    fn new(bucket: BucketId) -> Index {
+        Index { bucket, unwritten: Arc::default(), is_dropped: Arc::default(), recount: None }
+    }
+
+    /// End the use of this index. Once `batch` is written, its rows do not count any more, also after a crash.
+    pub(in crate::chain) fn discard(&mut self, batch: &mut Batch) {
+        *self = Index::new(self.bucket);
+        batch.delete(Column::Local, prefix(&self.bucket));
+    }
+
+    fn clear(&mut self, ledger: &Ledger) -> Result<()> {
+        *self = Index::new(self.bucket);
+        ledger.clear_local(&prefix(&self.bucket))
+    }
+
+    fn rows<'a>(&self, ledger: &'a Ledger) -> Rows<'a> {
+        Rows { store: &*ledger.store, bucket: self.bucket, unwritten: self.unwritten.clone() }
+    }
+
+    fn past(&self, status: Status) -> Past {
+        let unwritten = self.unwritten.clone();
+        Past {
+            bucket: self.bucket,
+            end: status.end,
+            unwritten,
+            unsure: status.unsure,
+            is_dropped: self.is_dropped.clone(),
+        }
+    }
+
+    /// The status of the rows. Rows that have none, or that belong to another chain, are removed first.
+    fn status(&mut self, ledger: &Ledger) -> Result<Status> {
+        let rows = self.rows(ledger);
+        let status = ledger.read(rows.status())?.and_then(|bytes| decode::<Status>(&bytes).ok());
+        if let Some(status) = status.filter(|status| status.format == FORMAT)
+            && ledger.read(block_of(rows.store, status.end.saturating_sub(1)))?.hash() == status.block
+        {
+            self.recount.get_or_insert(Recount { part: 0..status.end, expected: status.count });
+            return Ok(status);
+        }
+        if !ledger.read(rows.is_empty())? {
+            if !has_room(ledger) {
+                return Err(LedgerError::Full);
+            }
+            self.clear(ledger)?;
+        }
+        self.recount = Some(Recount { part: 0..0, expected: 0 });
+        let created = ledger.created(&self.bucket)?;
+        Ok(Status { format: FORMAT, end: created, searched: created, change: Some(0), ..Status::default() })
+    }
+
+    /// Continue the recount, and remove the rows from the disk if it fails.
+    fn recount(&mut self, ledger: &Ledger) -> Result<()> {
+        self.status(ledger)?;
+        let Some(recount) = self.recount.as_mut().filter(|recount| !recount.part.is_empty()) else { return Ok(()) };
+        let found = ledger.read(indexes(&*ledger.store, &self.bucket, recount.part.clone(), RECOUNTED))?;
+        let next = found.get(RECOUNTED - 1).map_or(recount.part.end, |last| last + 1);
+        match recount.expected.checked_sub(found.len() as u64) {
+            Some(expected) if expected == 0 || next < recount.part.end => {
+                *recount = Recount { part: next..recount.part.end, expected };
+                Ok(())
+            }
+            _ if !has_room(ledger) || ledger.poisoned().is_some() => Ok(()),
+            _ => self.clear(ledger).and_then(|()| ledger.purge_local(&prefix(&self.bucket))),
+        }
+    }
+
+    /// Do the next piece of work towards `end`. Returns the number of transactions that were replayed.
+    fn advance(&mut self, ledger: &Ledger, status: Status, end: u64) -> StoreResult<u64> {
+        let before = status.count;
+        let mut replay = Replay::new(ledger, self.rows(ledger), status);
+        let mut result = Ok(());
+        if replay.status.end < end {
+            result = replay.advance(end);
+        } else {
+            let _snapshot = ledger.pasts.snapshot.lock();
+            ledger.store.snapshot(&mut |snapshot| result = replay.compare(snapshot))?;
+        }
+        // After a failure, the store may have later rows than these.
+        self.unwritten = if result.is_ok() { replay.rows.unwritten } else { Arc::default() };
+        result.map(|()| replay.status.count - before)
+    }
+}
+
+impl Drop for Index {
+    fn drop(&mut self) {
+        self.is_dropped.store(true, Ordering::SeqCst);
+    }
+}
+
+impl Ledger {
+    /// Bring the index of a bucket's past up to the last block, and return it. The bucket may be deleted. `progress` gets the
+    /// number of transactions that this call has replayed, after each batch. If it breaks, the result is `None`, and the work so
+    /// far stays.
+    ///
+    /// # Errors
+    /// [`LedgerError::Refused`] if there is no such bucket. [`LedgerError::Full`] if the disk is full and the index lacks too much
+    /// to keep it in memory. For the rest see [`LedgerError`].
+    pub fn past(&self, bucket: &BucketId, progress: &mut dyn FnMut(u64) -> ControlFlow<()>) -> Result<Option<Past>> {
+        if self.read(Look(&Current(self)).bucket(bucket))?.is_none() {
+            return Err(LedgerError::Refused(format!("there is no bucket {bucket}")));
+        }
+        let end = self.size();
+        let index = self.pasts.of(bucket);
+        if self.read(Look(&Sealed(&*self.store)).bucket(bucket))?.is_none() {
+            return Ok(Some(index.lock().past(Status { end, ..Status::default() })));
+        }
+        if has_room(self)
+            && let Err(error) = self.revive()
+        {
+            tracing::debug!(%error, "new rows of a bucket's past stay in memory");
+        }
+        index.lock().recount(self)?;
+        let mut done = 0;
+        loop {
+            let mut index = index.lock();
+            let status = index.status(self)?;
+            if status.end >= end && status.stubs.is_empty() {
+                return Ok(Some(index.past(status)));
+            }
+            done += index.advance(self, status, end).map_err(|error| match error {
+                StoreError::Full => LedgerError::Full,
+                error => self.unread(error),
+            })?;
+            drop(index);
+            if progress(done).is_break() {
+                return Ok(None);
+            }
+        }
+    }
+
+    /// Remove the index of a bucket's past. The next [`Ledger::past`] builds it again.
+    ///
+    /// # Errors
+    /// See [`LedgerError`].
+    pub fn drop_past(&self, bucket: &BucketId) -> Result<()> {
+        self.pasts.of(bucket).lock().clear(self)
+    }
+}

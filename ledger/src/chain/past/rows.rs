@@ -1,0 +1,339 @@
+//! The private rows of a bucket's past. Each key begins with `past` and the id of the bucket:
+//!
+//! ```text
+//! (nothing)                          the status of the replay; without it, the other rows do not count
+//! e | directory | name | 0 | !index  what a transaction left at this name
+//! g | index | put                    a content that left the tree
+//! m | !index                         permission bits of the root
+//! t | !time | !index                 a transaction of the bucket
+//! x | !index                         an erased transaction that may have changed the bucket
+//! ```
+//!
+//! Numbers are big-endian, and `!` inverts their bits. So one forward seek finds the last row before a position.
+
+use std::ops::ControlFlow;
+use std::sync::Arc;
+
+use borsh::{BorshDeserialize, BorshSerialize};
+
+use super::{Removed, Replaced, StoreResult, directory_id};
+use crate::codec::{TreePath, encode};
+use crate::hash::BucketId;
+use crate::state::{DirectoryId, Entry, Layered, Overlay, View, stored};
+use crate::store::{Column, Read, StoreError, Visitor};
+
+/// How many rows to read at once.
+pub(super) const PAGE: usize = 1_024;
+/// A listing steps over this many rows of one name. After that it seeks, because a file may have been saved very often.
+const STEPS: usize = 16;
+
+const ENTRY: u8 = b'e';
+const REPLACED: u8 = b'g';
+const ROOT_MODE: u8 = b'm';
+const TIME: u8 = b't';
+const ERASED: u8 = b'x';
+
+/// Prefix of the keys of a bucket, and key of its status. So the status is the first row that a removal takes.
+pub(super) fn prefix(bucket: &BucketId) -> Vec<u8> {
+    [b"past", &bucket.0[..]].concat()
+}
+
+/// What a transaction left at a name.
+#[derive(Default, BorshSerialize, BorshDeserialize)]
+pub(super) struct Value {
+    pub(super) entry: Option<Entry>,
+    /// If the entry is a file without hashes: the last entry of that file with hashes.
+    pub(super) earlier: Option<Entry>,
+    /// If there is no entry: whether the one before was moved away.
+    pub(super) is_moved: bool,
+}
+
+/// An entry, and the row that it is in.
+#[derive(Clone)]
+pub(super) struct Found {
+    pub(super) directory: DirectoryId,
+    pub(super) name: Vec<u8>,
+    /// Log index of the transaction that wrote the row.
+    pub(super) index: u64,
+    pub(super) entry: Entry,
+    earlier: Option<Entry>,
+}
+
+impl Value {
+    /// The entry in the row with this key; none if the row has none.
+    pub(super) fn found(self, directory: &DirectoryId, name: &[u8], index: u64) -> Option<Found> {
+        Some(Found { directory: *directory, name: name.to_vec(), index, entry: self.entry?, earlier: self.earlier })
+    }
+}
+
+impl Found {
+    /// The newest entry of this file that has hashes.
+    pub(super) fn last_hashed(&self) -> Option<Entry> {
+        let (_, blake3) = self.entry.leaf()?.content.file()?;
+        if blake3.is_some() { Some(self.entry.clone()) } else { self.earlier.clone() }
+    }
+}
+
+/// The entries along a path with their own paths, from the outermost one, as far as the path can be followed.
+pub(super) fn trail(
+    root: &DirectoryId,
+    path: &TreePath,
+    child: impl Fn(&DirectoryId, &[u8]) -> StoreResult<Option<Found>>,
+) -> StoreResult<Vec<(TreePath, Found)>> {
+    let mut trail: Vec<(TreePath, Found)> = Vec::new();
+    for name in path.components() {
+        let (directory, reached) = match trail.last() {
+            Some((above, found)) => (directory_id(&found.entry), above.join(name)),
+            None => (Some(*root), TreePath::root().join(name)),
+        };
+        let Some((directory, reached)) = directory.zip(reached) else { break };
+        let Some(found) = child(&directory, name)? else { break };
+        trail.push((reached, found));
+    }
+    Ok(trail)
+}
+
+fn inverted(number: u64) -> [u8; 8] {
+    (!number).to_be_bytes()
+}
+
+/// Split a key into its beginning and the inverted index at its end.
+fn split_index(key: &[u8]) -> StoreResult<(&[u8], u64)> {
+    let malformed = || StoreError::Corrupt("a row of a bucket's past has a malformed key".into());
+    let (beginning, index) = key.split_last_chunk().ok_or_else(malformed)?;
+    Ok((beginning, !u64::from_be_bytes(*index)))
+}
+
+/// The private rows of a store.
+struct Local<'a>(&'a dyn Read);
+
+impl View for Local<'_> {
+    fn get(&self, row: &[u8]) -> StoreResult<Option<Vec<u8>>> {
+        self.0.get(Column::Local, row)
+    }
+
+    fn scan(&self, prefix: &[u8], from: &[u8], visit: &mut Visitor<'_>) -> StoreResult<()> {
+        self.0.scan_within(Column::Local, prefix, from, visit)
+    }
+}
+
+/// The rows of one bucket: those in the store, and changes that are not written yet.
+pub(super) struct Rows<'a> {
+    pub(super) store: &'a dyn Read,
+    pub(super) bucket: BucketId,
+    pub(super) unwritten: Arc<Overlay>,
+}
+
+impl Rows<'_> {
+    fn key(&self, tag: u8, fields: &[&[u8]]) -> Vec<u8> {
+        let mut key = prefix(&self.bucket);
+        key.push(tag);
+        fields.iter().for_each(|field| key.extend_from_slice(field));
+        key
+    }
+
+    /// Visit the rows with a prefix, from the one that continues with `from`. The visitor gets the keys without the prefix.
+    fn scan(
+        &self,
+        prefix: &[u8],
+        from: &[u8],
+        mut visit: impl FnMut(&[u8], &[u8]) -> StoreResult<ControlFlow<()>>,
+    ) -> StoreResult<()> {
+        let mut result = Ok(());
+        let rows = Layered { over: &self.unwritten, base: &Local(self.store) };
+        rows.scan(prefix, &[prefix, from].concat(), &mut |key, value| {
+            visit(&key[prefix.len()..], value).unwrap_or_else(|error| {
+                result = Err(error);
+                ControlFlow::Break(())
+            })
+        })?;
+        result
+    }
+
+    /// Index and value of the last row before `end`, among those whose keys are the prefix and an index.
+    fn last<T: BorshDeserialize>(&self, prefix: &[u8], end: u64) -> StoreResult<Option<(u64, T)>> {
+        let Some(newest) = end.checked_sub(1) else { return Ok(None) };
+        let mut last = None;
+        self.scan(prefix, &inverted(newest), |key, value| {
+            last = Some((split_index(key)?.1, stored(value)?));
+            Ok(ControlFlow::Break(()))
+        })?;
+        Ok(last)
+    }
+
+    /// The bytes of the status.
+    pub(super) fn status(&self) -> StoreResult<Option<Vec<u8>>> {
+        Layered { over: &self.unwritten, base: &Local(self.store) }.get(&prefix(&self.bucket))
+    }
+
+    /// Whether there is no row at all.
+    pub(super) fn is_empty(&self) -> StoreResult<bool> {
+        let mut is_empty = true;
+        self.scan(&prefix(&self.bucket), b"", |_, _| {
+            is_empty = false;
+            Ok(ControlFlow::Break(()))
+        })?;
+        Ok(is_empty)
+    }
+
+    pub(super) fn child(&self, end: u64, directory: &DirectoryId, name: &[u8]) -> StoreResult<Option<Found>> {
+        if name.contains(&0) {
+            return Ok(None);
+        }
+        let last = self.last::<Value>(&self.key(ENTRY, &[&directory.0, name, &[0]]), end)?;
+        Ok(last.and_then(|(index, value)| value.found(directory, name, index)))
+    }
+
+    /// Visit the last row before `end` of each name in a directory, from the name `from`: name, index, value.
+    fn names(
+        &self,
+        end: u64,
+        directory: &DirectoryId,
+        from: &[u8],
+        mut visit: impl FnMut(&[u8], u64, Value) -> ControlFlow<()>,
+    ) -> StoreResult<()> {
+        let Some(newest) = end.checked_sub(1) else { return Ok(()) };
+        let prefix = self.key(ENTRY, &[&directory.0]);
+        let mut seek = Some(from.to_vec());
+        let mut current = Vec::new();
+        let mut is_done = false;
+        while let Some(start) = seek.take() {
+            let mut steps = 0;
+            self.scan(&prefix, &start, |key, value| {
+                let (name, index) = split_index(key)?;
+                let name = name.strip_suffix(&[0]).unwrap_or(name);
+                if name != current {
+                    current = name.to_vec();
+                    is_done = name < from;
+                    steps = 0;
+                }
+                if !is_done && index < end {
+                    is_done = true;
+                    return Ok(visit(name, index, stored(value)?));
+                }
+                steps += 1;
+                if steps < STEPS {
+                    return Ok(ControlFlow::Continue(()));
+                }
+                seek = Some(if is_done { [name, &[1]].concat() } else { [name, &[0], &inverted(newest)].concat() });
+                Ok(ControlFlow::Break(()))
+            })?;
+        }
+        Ok(())
+    }
+
+    /// At most `limit` entries of a directory at `end`, from the name `from`.
+    pub(super) fn children(
+        &self,
+        end: u64,
+        directory: &DirectoryId,
+        from: &[u8],
+        limit: usize,
+    ) -> StoreResult<Vec<Found>> {
+        let mut children = Vec::new();
+        self.names(end, directory, from, |name, index, value| {
+            children.extend(value.found(directory, name, index));
+            if children.len() < limit { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+        })?;
+        children.truncate(limit);
+        Ok(children)
+    }
+
+    /// The names of a directory whose last row before `end` removed an entry.
+    pub(super) fn removed(&self, end: u64, directory: &DirectoryId) -> StoreResult<Vec<Removed>> {
+        let mut names = Vec::new();
+        self.names(end, directory, b"", |name, index, value| {
+            if value.entry.is_none() && !value.is_moved {
+                names.push((name.to_vec(), index));
+            }
+            ControlFlow::Continue(())
+        })?;
+        let mut removed = Vec::new();
+        for (name, index) in names {
+            let last = self.child(index, directory, &name)?;
+            removed.extend(last.map(|last| Removed { name, entry: last.entry, index }));
+        }
+        Ok(removed)
+    }
+
+    /// A page of replaced contents. `from` is a log index at first, and then the start of the next page.
+    pub(super) fn replaced(&self, from: &mut Vec<u8>) -> StoreResult<Vec<Replaced>> {
+        let mut page = Vec::new();
+        self.scan(&self.key(REPLACED, &[]), &from.clone(), |key, value| {
+            if page.len() == PAGE {
+                return Ok(ControlFlow::Break(()));
+            }
+            page.push(stored(value)?);
+            *from = [key, &[0]].concat();
+            Ok(ControlFlow::Continue(()))
+        })?;
+        Ok(page)
+    }
+
+    pub(super) fn root_mode(&self, end: u64) -> StoreResult<Option<u32>> {
+        Ok(self.last(&self.key(ROOT_MODE, &[]), end)?.map(|(_, mode)| mode))
+    }
+
+    /// The last erased transaction before `end` that may have changed the bucket.
+    pub(super) fn last_erased(&self, end: u64) -> StoreResult<Option<u64>> {
+        Ok(self.last(&self.key(ERASED, &[]), end)?.map(|(index, ())| index))
+    }
+
+    /// The last transaction before `end` among those with the greatest time up to `time_us`.
+    pub(super) fn index_at_time(&self, time_us: u64, end: u64) -> StoreResult<Option<u64>> {
+        let mut found = None;
+        self.scan(&self.key(TIME, &[]), &inverted(time_us), |key, _| {
+            found = Some(split_index(key)?.1).filter(|index| *index < end);
+            Ok(if found.is_some() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) })
+        })?;
+        Ok(found)
+    }
+
+    fn write(&mut self, key: Vec<u8>, value: Option<Vec<u8>>) {
+        Arc::make_mut(&mut self.unwritten).insert(key, (value, 0));
+    }
+
+    pub(super) fn set_status(&mut self, status: Vec<u8>) {
+        self.write(prefix(&self.bucket), Some(status));
+    }
+
+    pub(super) fn set_entry(&mut self, directory: &DirectoryId, name: &[u8], index: u64, value: &Value) {
+        self.write(self.key(ENTRY, &[&directory.0, name, &[0], &inverted(index)]), Some(encode(value)));
+    }
+
+    /// Remove the rows of a name that are later than `index`.
+    pub(super) fn remove_after(&mut self, directory: &DirectoryId, name: &[u8], index: u64) -> StoreResult<()> {
+        let prefix = self.key(ENTRY, &[&directory.0, name, &[0]]);
+        let mut later = Vec::new();
+        self.scan(&prefix, b"", |key, _| {
+            if split_index(key)?.1 <= index {
+                return Ok(ControlFlow::Break(()));
+            }
+            later.push([&prefix, key].concat());
+            Ok(ControlFlow::Continue(()))
+        })?;
+        later.into_iter().for_each(|key| self.write(key, None));
+        Ok(())
+    }
+
+    /// Note that an entry left the tree, if it is a file with hashes.
+    pub(super) fn add_replaced(&mut self, path: TreePath, entry: &Entry, index: u64, time_us: u64) {
+        let Some((size, Some(blake3))) = entry.leaf().and_then(|leaf| leaf.content.file()) else { return };
+        let put = entry.content_txid();
+        let replaced = Replaced { index, time_us, size, blake3, put, path };
+        self.write(self.key(REPLACED, &[&index.to_be_bytes(), &put.0]), Some(encode(&replaced)));
+    }
+
+    pub(super) fn set_root_mode(&mut self, index: u64, mode: u32) {
+        self.write(self.key(ROOT_MODE, &[&inverted(index)]), Some(encode(&mode)));
+    }
+
+    pub(super) fn add_time(&mut self, index: u64, time_us: u64) {
+        self.write(self.key(TIME, &[&inverted(time_us), &inverted(index)]), Some(Vec::new()));
+    }
+
+    pub(super) fn add_erased(&mut self, index: u64, time_us: u64) {
+        self.add_time(index, time_us);
+        self.write(self.key(ERASED, &[&inverted(index)]), Some(Vec::new()));
+    }
+}
