@@ -1,7 +1,7 @@
 //! Which nodes may take part in votes: not one of which two copies run, and not one that was set back to an old copy of its root.
 
 use super::Links;
-use super::link::look_up;
+use super::link::{Link, look_up};
 use crate::error::{Error, Kind, Result};
 use axum::http::Method;
 use serde::{Deserialize, Serialize};
@@ -42,6 +42,26 @@ fn shorter_log() -> Error {
     Error::new(Kind::Refused, "another node has a longer log")
 }
 
+impl Link {
+    fn raise_highest(&self, height: u64) {
+        let mut highest = self.highest.lock();
+        *highest = height.max(*highest);
+    }
+
+    /// Save the highest block. If another thread is saving, that one saves this height afterwards.
+    fn save_highest(&self, mut save: impl FnMut(u64)) {
+        while let Some(saving) = self.saving_height.try_lock() {
+            let height = *self.highest.lock();
+            save(height);
+            // The height is compared after the unlock, so that it includes each caller that was turned away.
+            drop(saving);
+            if *self.highest.lock() == height {
+                return;
+            }
+        }
+    }
+}
+
 impl Links {
     /// Get the highest block that a node ever reported.
     pub(super) fn highest(&self, number: u64) -> u64 {
@@ -60,15 +80,15 @@ impl Links {
             return;
         }
         let link = self.link(number);
-        *link.highest.lock() = height;
+        link.raise_highest(height);
         let ledger = Arc::clone(&self.ledger);
         // A disk that hangs must not stop the threads that answer requests. It holds at most one thread for each node.
         tokio::task::spawn_blocking(move || {
-            let Some(_saving) = link.saving_height.try_lock() else { return };
-            let row = (height_key(number), Some(link.highest.lock().to_be_bytes().to_vec()));
-            if let Err(error) = ledger.write_local(&[row]) {
-                tracing::debug!(%error, "cannot save the height of a node");
-            }
+            link.save_highest(|height| {
+                if let Err(error) = ledger.write_local(&[(height_key(number), Some(height.to_be_bytes().to_vec()))]) {
+                    tracing::debug!(%error, "cannot save the height of a node");
+                }
+            });
         });
     }
 
@@ -162,5 +182,24 @@ impl Links {
             0 | 1 => Ok(()),
             _ => Err(Error::new(Kind::Busy, "another process with the key of this node was heard just now")),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_height_that_is_reported_during_a_save_is_saved_afterwards() {
+        let link = Link::default();
+        let mut saved = Vec::new();
+        link.raise_highest(5);
+        link.save_highest(|height| {
+            saved.push(height);
+            link.raise_highest(7);
+            link.raise_highest(6);
+            link.save_highest(|_| panic!("two saves at once"));
+        });
+        assert_eq!(saved, [5, 7]);
     }
 }
