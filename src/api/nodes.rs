@@ -129,6 +129,17 @@ pub(crate) struct AddressRequest {
     pub(crate) at: String,
 }
 
+/// The reply to [`AddressRequest`].
+#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct AddressReply {
+    /// The nodes.
+    #[serde(flatten)]
+    pub(crate) list: NodeList,
+    /// Why the node was not reached at that address. Absent if it was, or if it is this node.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) problem: Option<String>,
+}
+
 /// A request to join the chain of another machine.
 #[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct JoinRequest {
@@ -192,7 +203,7 @@ pub struct Handed {
     pub bucket: crate::name::BucketName,
     /// The new home, on which the bucket is changed from now on.
     pub node: String,
-    /// Number of files that were never copied to the new home.
+    /// Number of files that were never copied to the new home. At least 1 if they cannot be counted.
     pub missing: u64,
 }
 

@@ -1,7 +1,7 @@
 //! `wizefs nodes`.
 
 use super::Context;
-use crate::api::{AddressRequest, CopyList, CopyState, NodeLine, NodeList, NodePolicy};
+use crate::api::{AddressReply, AddressRequest, CopyList, CopyState, NodeLine, NodeList, NodePolicy};
 use crate::client::segment;
 use crate::error::Result;
 use crate::terminal::Table;
@@ -73,11 +73,11 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
 fn add_address(context: &Context, name: &str, at: &str) -> Result<NodeList> {
     let uri = format!("/v1/nodes/{}/addresses", segment(name.as_bytes()));
     let request = AddressRequest { at: at.to_owned() };
-    let list: NodeList = context.with_node(|client| client.call(Method::POST, &uri, Some(&request)))?;
-    if list.nodes.iter().any(|node| node.name == name && !node.reachable) {
-        context.out.alert(&format!("{name} does not answer at {at} now; the machines keep trying it"));
+    let reply: AddressReply = context.with_node(|client| client.call(Method::POST, &uri, Some(&request)))?;
+    if let Some(problem) = reply.problem {
+        context.out.alert(&format!("{name} does not answer at {at} now, but the address is saved: {problem}"));
     }
-    Ok(list)
+    Ok(reply.list)
 }
 
 /// Say how many of the copies that a node keeps for the others are complete. `None` if it keeps none, or is away.

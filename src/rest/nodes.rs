@@ -53,7 +53,7 @@ pub(super) fn routes() -> Routes {
             "/v1/nodes/{name}/addresses",
             Changes::NoBucket,
             add_address,
-            about("Say where a node can be reached").body::<api::AddressRequest>().reply::<api::NodeList>(),
+            about("Say where a node can be reached").body::<api::AddressRequest>().reply::<api::AddressReply>(),
         )
         .delete(
             "/v1/nodes/{name}",
@@ -116,7 +116,7 @@ async fn set_copies(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Resp
 async fn add_address(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response {
     let name = String::from_utf8_lossy(&segment(&uri, 2)).into_owned();
     let added = async { Cluster::of(&node).add_address(&name, &sent.json::<api::AddressRequest>()?.at).await };
-    added.await.map_or_else(IntoResponse::into_response, |nodes| json(&nodes))
+    added.await.map_or_else(IntoResponse::into_response, |reply| json(&reply))
 }
 
 async fn remove(State(node): State<Arc<Node>>, uri: Uri) -> Response {

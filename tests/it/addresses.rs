@@ -96,6 +96,13 @@ fn machines_with_new_addresses_are_found_under_their_names() {
 fn a_machine_is_told_the_new_address_of_another() {
     let roots = machines(&["office", "lab"]);
     let name = name_of(&roots[0]);
+    // The connection that exists does not hide that an address is that of another machine.
+    eventually("both to reach one another", || roots.iter().all(reaches_all));
+    let listed = crate::cluster::nodes(&roots[0]);
+    let lab = listed.iter().find(|node| node["name"] == "lab").unwrap()["address"].as_str().unwrap();
+    assert_eq!(roots[0].run(&format!("nodes lab --at {lab} --quiet")).expect(0).stderr, "");
+    let wrong = roots[1].run(&format!("nodes {name} --at {lab} --quiet")).expect(0);
+    assert!(wrong.stderr.contains("does not answer"), "{wrong:?}");
     let port = stop(&roots[0]);
     stop(&roots[1]);
     roots[1].run("node --peer-listen 127.0.0.3:0").expect(0);

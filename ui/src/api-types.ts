@@ -2,6 +2,7 @@
 
 export type AcceptRequest = { paths: (ReviewedPath)[] };
 export type Accepted = { accepted: number; left: (Unread)[]; ok: boolean; v: number };
+export type AddressReply = (NodeList) & ({ problem?: string | null });
 export type AddressRequest = { at: string };
 export type Block = { count: number; first_index: number; hash: string; height: number; log_root: string; node?: string | null; nonce: number; previous: string; sealer: string; stamp_bits: number; state_root: string; time: string; transactions: (LogLine)[]; v: number };
 export type BlockEvent = { count: number; first_index: number; hash: string; height: number; time: string; v: number };

@@ -64,19 +64,18 @@ impl Cluster<'_> {
     ///
     /// # Errors
     /// [`Kind::NotFound`]; [`Kind::Usage`].
-    pub(crate) async fn add_address(&self, name: &str, at: &str) -> Result<api::NodeList> {
+    pub(crate) async fn add_address(&self, name: &str, at: &str) -> Result<api::AddressReply> {
         let nodes = self.node.ledger.nodes().unwrap_or_default();
         let record = nodes.list.into_iter().find(|node| node.name.as_str() == name).ok_or_else(|| no_node(name))?;
         let at = host_and_port(at)?;
         let node = self.node.to_arc();
         let saved = at.clone();
         beside(move || Cluster::of(&node).links().add_name(&record.peer_key, &saved)).await?;
-        if Some(record.number) != self.own_number()
-            && let Err(error) = self.links().reach_at(record.number, &[at].into()).await
-        {
-            tracing::warn!(%error, node = name, "not reachable at the given address");
+        let mut problem = None;
+        if Some(record.number) != self.own_number() {
+            problem = self.links().reach_at(record.number, &[at].into()).await.err().map(|error| error.message);
         }
-        Ok(self.nodes())
+        Ok(api::AddressReply { list: self.nodes(), problem })
     }
 
     /// Give this machine another name on the chain.
