@@ -136,7 +136,8 @@ const USERS: &str = "\
 # One name or number in each line; * means everybody. wizefs reads this when the node starts.
 ";
 
-fn make_folder(path: &Path, mode: u32) -> Result<()> {
+/// Make a folder and those above it, unless it exists.
+pub(crate) fn make_folder(path: &Path, mode: u32) -> Result<()> {
     DirBuilder::new()
         .recursive(true)
         .mode(mode)

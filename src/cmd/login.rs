@@ -46,6 +46,13 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     if let Some(switch) = args.switch {
         autostart::set(&root, switch == Switch::On)?;
     }
+    if args.switch == Some(Switch::On) {
+        for other in autostart::other_roots(&root) {
+            let what = if other.is_dir() { "also starts" } else { "is missing, but is still set to start" };
+            let other = word(&other);
+            context.out.alert(&format!("{other} {what} when you log in; to end that: wizefs --root {other} login off"));
+        }
+    }
     let is_on = autostart::is_on_for(&root) == Some(true);
     if context.out.json {
         return context.out.document(&json!({"v": V, "login": is_on}));
@@ -53,11 +60,15 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     context.out.line(if is_on { "the node starts when you log in" } else { "the node does not start when you log in" })
 }
 
+/// A path as one word of a shell.
+fn word(path: &Path) -> String {
+    String::from_utf8_lossy(&complete::quoted(path.as_os_str().as_bytes(), None)).into_owned()
+}
+
 /// Say how the node of this root is started at boot, without a login.
 pub(super) fn advise_start_at_boot(context: &Context) -> Result<()> {
     let root = context.config()?.root;
-    let word = |path: &Path| String::from_utf8_lossy(&complete::quoted(path.as_os_str().as_bytes(), None)).into_owned();
-    let how = if root == Path::new(SYSTEM_ROOT) && Path::new(SYSTEM_UNIT).exists() {
+    let how = if root == Path::new(SYSTEM_ROOT) && Path::new(SYSTEM_UNIT).exists() && autostart::has_systemd() {
         "systemctl enable wizefs-node".to_owned()
     } else if autostart::is_on_for(&root).is_some() {
         format!("wizefs --root {} login on && loginctl enable-linger", word(&root))

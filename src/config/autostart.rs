@@ -4,6 +4,8 @@
 
 use crate::atomic_file::replace_file;
 use crate::error::{Error, Kind, Result};
+use crate::root::make_folder;
+use std::collections::BTreeMap;
 use std::fs;
 use std::io::ErrorKind;
 use std::os::unix::ffi::OsStrExt;
@@ -11,31 +13,68 @@ use std::os::unix::fs::{DirBuilderExt, symlink};
 use std::path::{Path, PathBuf};
 
 const UNIT: &str = "wizefs.service";
-/// Folders that exist where systemd is installed.
-const SYSTEMD: [&str; 3] = ["/run/systemd/system", "/usr/lib/systemd/system", "/lib/systemd/system"];
+/// Paths of a running or installed systemd. Its folder of units proves nothing, because packages create that, ours too.
+const SYSTEMD: [&str; 3] = ["run/systemd/system", "usr/lib/systemd/systemd", "lib/systemd/systemd"];
+/// The folder with the links that enable units.
+const ENABLED: &str = "default.target.wants";
+
+/// Whether this machine has systemd.
+pub(crate) fn has_systemd() -> bool {
+    has_systemd_below(Path::new("/"))
+}
+
+fn has_systemd_below(top: &Path) -> bool {
+    SYSTEMD.iter().any(|path| top.join(path).exists())
+}
 
 /// The folder with the units of this user.
 fn units() -> Option<PathBuf> {
     let variable = |name| std::env::var_os(name).map(PathBuf::from).filter(|path| path.is_absolute());
     let config = variable("XDG_CONFIG_HOME").or_else(|| Some(variable("HOME")?.join(".config")))?;
-    SYSTEMD.iter().any(|folder| Path::new(folder).is_dir()).then(|| config.join("systemd/user"))
+    has_systemd().then(|| config.join("systemd/user"))
 }
 
 fn enabled(units: &Path, name: &str) -> PathBuf {
-    units.join("default.target.wants").join(name)
+    units.join(ENABLED).join(name)
 }
 
 fn is_enabled(units: &Path, name: &str) -> bool {
     enabled(units, name).symlink_metadata().is_ok()
 }
 
-/// The name of the unit for a root: [`UNIT`], unless that one starts another root.
+/// A root without the links in its path, if it exists.
+fn resolved(root: &Path) -> PathBuf {
+    root.canonicalize().unwrap_or_else(|_| root.to_owned())
+}
+
+/// The roots that start at login, by the name of their unit.
+fn enabled_roots(units: &Path) -> BTreeMap<String, PathBuf> {
+    let links = fs::read_dir(units.join(ENABLED)).into_iter().flatten().flatten();
+    let names = links.filter_map(|link| link.file_name().into_string().ok()).filter(|name| name.starts_with("wizefs"));
+    let with_root = |name: String| {
+        let root = root_in(&fs::read_to_string(enabled(units, &name)).ok()?)?;
+        Some((name, root))
+    };
+    names.filter_map(with_root).collect()
+}
+
+/// The name of the unit for a root: the one that starts it, or else [`UNIT`], unless that one starts another root.
 fn unit_name(units: &Path, root: &Path) -> String {
-    let same = |root: &Path| root.canonicalize().unwrap_or_else(|_| root.to_owned());
-    let own = format!("wizefs-{}.service", &blake3::hash(same(root).as_os_str().as_bytes()).to_hex()[..8]);
-    let text = fs::read_to_string(enabled(units, UNIT)).unwrap_or_default();
-    let is_taken = root_in(&text).is_some_and(|other| same(&other) != same(root));
-    if is_taken || is_enabled(units, &own) { own } else { UNIT.to_owned() }
+    let root = resolved(root);
+    let roots = enabled_roots(units);
+    match roots.iter().find(|(_, other)| resolved(other) == root) {
+        Some((name, _)) => name.clone(),
+        None if roots.contains_key(UNIT) => {
+            format!("wizefs-{}.service", &blake3::hash(root.as_os_str().as_bytes()).to_hex()[..8])
+        }
+        None => UNIT.to_owned(),
+    }
+}
+
+/// The other roots that start at the login of this user.
+pub(crate) fn other_roots(root: &Path) -> Vec<PathBuf> {
+    let roots = units().map(|units| enabled_roots(&units)).unwrap_or_default();
+    roots.into_values().filter(|other| resolved(other) != resolved(root)).collect()
 }
 
 /// The root that a [`unit`] starts.
@@ -57,7 +96,7 @@ pub(crate) fn is_on_for(root: &Path) -> Option<bool> {
 /// Start the node of this root at the login of this user, or do so no more.
 ///
 /// # Errors
-/// [`Kind::Unsupported`] without systemd; [`Kind::ConfigSave`] if the files cannot be written.
+/// [`Kind::Unsupported`] without systemd; [`Kind::ConfigSave`] if the files cannot be written; [`Kind::Root`].
 pub fn set(root: &Path, on: bool) -> Result<()> {
     let units = units().ok_or_else(|| {
         let error = Error::new(Kind::Unsupported, "this machine has no systemd, which would start wizefs at login");
@@ -71,6 +110,8 @@ pub fn set(root: &Path, on: bool) -> Result<()> {
         _ if !on => return Ok(()),
         _ => {}
     }
+    // The unit starts no root that is missing.
+    make_folder(root, 0o755)?;
     let program = std::env::current_exe().map_err(failed)?;
     let folder = link.parent().unwrap_or(&units);
     fs::DirBuilder::new().recursive(true).mode(0o755).create(folder).map_err(failed)?;
@@ -78,10 +119,13 @@ pub fn set(root: &Path, on: bool) -> Result<()> {
     symlink(format!("../{name}"), &link).map_err(failed)
 }
 
+/// The text of a unit. Without its condition, the node of a root that was moved would create an empty one, and take the ports.
 fn unit(program: &Path, root: &Path) -> String {
+    // systemd reads no quotes in a condition. The slash after the path protects a blank or a backslash at its end.
+    let folder = root.to_string_lossy().replace('%', "%%");
     format!(
         "# Written by wizefs login on; wizefs login off disables it.\n\
-         [Unit]\nDescription=wizefs\nDocumentation=man:wizefs(1)\n\n\
+         [Unit]\nDescription=wizefs\nDocumentation=man:wizefs(1)\nConditionPathIsDirectory={folder}/\n\n\
          [Service]\nType=notify\nExecStart={} --root {} node --fg\nRestart=on-failure\nRestartSec=3\nSuccessExitStatus=143\n\
          TimeoutStopSec=90\n\n[Install]\nWantedBy=default.target\n",
         quoted(program),
@@ -108,5 +152,16 @@ mod tests {
         check("/home/a b/100%", "\"/home/a b/100%%\"");
         check("/a\"b\\c$d", "\"/a\\\"b\\\\c$$d\"");
         assert!(unit(Path::new("/w"), Path::new("/r")).contains("ExecStart=\"/w\" --root \"/r\" node --fg\n"));
+        assert!(unit(Path::new("/w"), Path::new("/a b%$")).contains("\nConditionPathIsDirectory=/a b%%$/\n"));
+    }
+
+    #[test]
+    fn the_units_of_a_package_are_not_taken_for_systemd() {
+        let top = tempfile::tempdir().unwrap();
+        fs::create_dir_all(top.path().join("usr/lib/systemd/system")).unwrap();
+        symlink("usr/lib", top.path().join("lib")).unwrap();
+        assert!(!has_systemd_below(top.path()));
+        fs::write(top.path().join("usr/lib/systemd/systemd"), "").unwrap();
+        assert!(has_systemd_below(top.path()));
     }
 }

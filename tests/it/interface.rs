@@ -220,6 +220,13 @@ fn the_node_can_be_started_at_login() {
     assert!(!link.exists());
     let left: Vec<_> = fs::read_dir(link.parent().unwrap()).unwrap().map(|link| link.unwrap().path()).collect();
     assert!(left.len() == 1 && fs::read_to_string(&left[0]).unwrap().contains("/the second\" node --fg"), "{left:?}");
+    // After a move, the unit of the old place is named, and can be disabled without creating a root there.
+    let warning = shell("mv 'the second' moved; wizefs --root moved login on --quiet").stderr;
+    assert!(warning.contains("is missing"), "{warning}");
+    shell(warning.split_once("to end that: ").unwrap().1);
+    assert!(!left[0].exists() && link.exists() && !root.outside().join("the second").exists());
+    assert!(shell("wizefs --root new login on").stderr.contains("/moved also starts"));
+    assert!(root.outside().join("new").is_dir(), "the unit needs the folder");
 }
 
 /// What would make text of users part of a page.
