@@ -48,6 +48,10 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     if handed.missing == 0 {
         return Ok(());
     }
-    let text = format!("{name} is handed over without {} that had not been copied", count(handed.missing, "file"));
-    Err(Error::new(Kind::Damaged, text).hint(format!("wizefs verify {name} names them")))
+    let text = if lacking.iter().any(|line| line.path == name.as_str()) {
+        format!("{name} is handed over, but {} may lack files of it", handed.node)
+    } else {
+        format!("{name} is handed over without {} that had not been copied", count(handed.missing, "file"))
+    };
+    Err(Error::new(Kind::Damaged, text).hint(format!("on {}, wizefs verify {name} names them", handed.node)))
 }

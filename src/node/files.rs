@@ -395,7 +395,8 @@ impl Node {
     /// bucket fails, the others are synced nevertheless.
     ///
     /// # Errors
-    /// If `strict`, [`Kind::Busy`] names those files; [`Kind::BucketUnknown`]; the first failure of a bucket.
+    /// If `strict`, [`Kind::Busy`] names those files; [`Kind::BucketUnknown`]; [`Kind::Passphrase`] for a locked bucket, but only
+    /// if a killed node left changes in it; the first failure of a bucket.
     pub fn sync(&self, name: Option<&BucketName>, strict: bool) -> Result<api::Synced> {
         let (mut unhashed, mut failed) = (Unhashed::default(), None);
         match name {
@@ -407,12 +408,8 @@ impl Node {
                 {
                     match self.sync_bucket(&name, &mut unhashed) {
                         Ok(()) => {}
-                        Err(error) if error.kind == Kind::Passphrase && self.has_unrecorded(&name)? => {
-                            let text = format!("{name} is locked, and has changes that a killed node has not recorded");
-                            failed = failed.or(Some(Error { message: text, ..error }));
-                        }
-                        // The bucket was deleted at this moment, or is locked and has nothing to record.
-                        Err(error) if matches!(error.kind, Kind::BucketUnknown | Kind::Passphrase) => {}
+                        // The bucket was deleted at this moment.
+                        Err(error) if error.kind == Kind::BucketUnknown => {}
                         Err(error) => failed = failed.or(Some(error)),
                     }
                 }
@@ -449,7 +446,15 @@ impl Node {
 
     /// Sync a bucket, and add the files that are still being written or hashed.
     fn sync_bucket(&self, name: &BucketName, unhashed: &mut Unhashed) -> Result<()> {
-        let bucket = self.bucket(name)?;
+        let bucket = match self.bucket(name) {
+            Err(error) if error.kind == Kind::Passphrase && !self.has_unrecorded(name)? => return Ok(()),
+            Err(error) if error.kind == Kind::Passphrase => {
+                let text = format!("{name} is locked, and has changes that a killed node has not recorded");
+                let hint = format!("wizefs mount {name}; wizefs unmount {name}");
+                return Err(Error::new(Kind::Passphrase, text).hint(hint));
+            }
+            bucket => bucket?,
+        };
         // A bucket that was closed in between was synced by that.
         let Ok(fs) = bucket.fs() else { return Ok(()) };
         let report = fs.sync().map_err(errors::fs)?;

@@ -33,12 +33,15 @@ fn search_and_sync_name_a_locked_bucket() {
     root.run("search note docs").expect(0);
     root.run("token mint pass").expect(0);
     root.run("sync").expect(0);
+    root.run("sync safe --copies 1").expect(0);
+    root.run("proof safe/open").expect(12);
     root.run("mount safe --passfile pass").expect(0);
     let open = fs::File::create(root.mnt("safe", "open")).unwrap();
     expect_said(&root, "sync", 0, "safe/open is still being written");
     root.kill_node();
     drop(open);
     expect_said(&root, "sync", 12, "safe is locked, and has changes");
+    expect_said(&root, "sync safe", 12, "safe is locked, and has changes");
     root.run("mount safe --passfile pass").expect(0);
     root.run("unmount safe").expect(0);
     root.run("sync").expect(0);
@@ -92,6 +95,23 @@ fn hand_counts_the_files_that_were_never_copied() {
     assert!(handed.stderr.contains("without 1 file that had not been copied"), "{handed:?}");
     assert_eq!(handed.json()["missing"], 1);
     assert_eq!(roots[1].run_long("verify docs --json").expect(26).json_lines()[0]["path"], "a");
+}
+
+#[test]
+fn hand_does_not_vouch_for_a_new_home_that_is_away() {
+    let roots = machines(&["office", "lab", "vault"]);
+    expect_votes(&roots[0], 3);
+    roots[0].run_long("create docs --copies 1").expect(0);
+    put(&roots[0], "docs", "a").expect(0);
+    roots[1].kill_node();
+    let handed = roots[0].run_long("hand docs lab --force --quiet --json").expect(26);
+    assert!(handed.stderr.contains("lab may lack files"), "{handed:?}");
+    let reply = handed.json();
+    assert!(reply["missing"] == 1 && reply["lacking"][0]["path"] == "docs", "{reply}");
+    assert!(reply["lacking"][0]["reason"].as_str().unwrap().contains("does not answer"), "{reply}");
+    roots[1].run("node").expect(0);
+    roots[1].wait_for("the file", || roots[1].run("get a docs -").stdout == "a");
+    roots[1].wait_for("the new home", || put(&roots[1], "docs", "b").code == 0);
 }
 
 #[test]

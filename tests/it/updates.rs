@@ -114,6 +114,16 @@ fn a_cluster_is_updated_machine_by_machine_under_load_and_the_released_program_t
 }
 
 #[test]
+fn hand_does_not_vouch_for_a_stuck_node_of_the_released_program() {
+    let Some((old, new)) = programs() else { return };
+    let [office, lab] = [TestRoot::new(), TestRoot::new()];
+    join((&new, &office), (&old, &lab), "lab").expect(0);
+    office.shell("echo a > a; wizefs create docs --copies 1; wizefs put a docs; rm root/buckets/docs/data/a");
+    let handed = office.run_long("hand docs lab --force").expect(26);
+    assert!(handed.stderr.contains("too old to name the files"), "{handed:?}");
+}
+
+#[test]
 fn the_released_program_joins_a_new_chain_and_the_rules_wait_for_it() {
     let Some((old, new)) = programs() else { return };
     let [office, lab] = [TestRoot::new(), TestRoot::new()];

@@ -284,24 +284,6 @@ impl Node {
         Ok(())
     }
 
-    /// Record everything in a bucket that is to be handed over. A locked one has nothing to record, unless the node was killed.
-    ///
-    /// # Errors
-    /// As [`Node::sync`]; [`Kind::Passphrase`] if a locked bucket must be unlocked for that.
-    pub(in crate::node) fn record_all(&self, conf: &BucketConf) -> Result<()> {
-        let name = &conf.origin;
-        match self.sync(Some(name), true) {
-            Err(error) if error.kind == Kind::Passphrase => {
-                if !self.has_unrecorded(name)? {
-                    return self.seal().map(drop);
-                }
-                let text = format!("{name} is locked, and the node was killed before it had recorded everything in it");
-                Err(Error::new(Kind::Passphrase, text).hint(format!("wizefs mount {name}; wizefs unmount {name}")))
-            }
-            synced => synced.map(drop),
-        }
-    }
-
     /// Whether a locked bucket may have changes that are not recorded, because the node was killed. A copy records nothing.
     ///
     /// # Errors

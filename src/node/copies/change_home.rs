@@ -73,27 +73,32 @@ impl Copies<'_> {
 
     /// Wait until the new home has all files of a bucket of this node. The bucket must not be mounted.
     fn expect_copied(&self, name: &BucketName, bucket: &Bucket, new: &NodeRecord) -> Result<()> {
-        let conf = self.node.conf(name)?;
         if self.node.mount_state(name).0 == api::MountState::Mounted {
             let error = Error::new(Kind::AlreadyMounted, format!("{name} is mounted here"));
             return Err(error.hint(format!("wizefs unmount {name}")));
         }
-        self.node.record_all(&conf)?;
+        self.node.sync(Some(name), true)?;
         let Some(lacking) = self.copy_to(bucket, new, TIMEOUT)? else { return Ok(()) };
         let text = format!("{name} is not handed over: {}", self.why_stuck(bucket, new, &lacking)?);
         let hint = format!("try again later, or give that up: wizefs hand {name} {} --force", new.name);
         Err(Error::new(Kind::Busy, text).hint(hint))
     }
 
-    /// Let a new home fetch what the remaining machines have, and get the contents that it still lacks.
+    /// Let a new home fetch what the remaining machines have, and get the contents that it still lacks. If it does not say
+    /// which, the bucket as a whole is named.
     fn fetch_for(&self, bucket: &Bucket, new: &NodeRecord) -> Result<Lacking> {
-        match self.copy_to(bucket, new, FORCED_TIMEOUT) {
-            // It fetches the files when it is back.
-            Err(error) if error.kind == Kind::Unreachable => Ok(Lacking::default()),
-            Err(error) => Err(error),
-            Ok(None) => Ok(Lacking::default()),
-            Ok(Some(_)) => self.lacking_on(new, &bucket.id, true),
-        }
+        let lacking = self.copy_to(bucket, new, FORCED_TIMEOUT).and_then(|stuck| match stuck {
+            Some(_) => self.ask_lacking(new, &bucket.id, true),
+            None => Ok(Lacking::default()),
+        });
+        let reason = match lacking {
+            Err(error) if error.kind == Kind::Unreachable => "it does not answer, so it is unknown which files it has",
+            Err(error) if error.kind == Kind::Unsupported => {
+                "its copy is not complete, and its program is too old to name the files"
+            }
+            lacking => return lacking,
+        };
+        Ok(Lacking { count: 1, failure: Some(reason.to_owned()), ..Lacking::default() })
     }
 
     /// Have a node copy a bucket, and wait for that. Returns what it lacks if it gets stuck.

@@ -59,11 +59,11 @@ impl Copies<'_> {
         let is_home = |node: &NodeRecord| node.wallet == bucket.record.owner;
         // The home is asked first, because its changes move on into blocks.
         let home = machines.iter().find(|node| is_home(node)).filter(|home| self.has_all(home, &bucket, 0).is_ok());
-        let unsent = home.and_then(|home| self.lacking_on(home, &bucket.id, false).ok()).unwrap_or_default().unsent;
+        let unsent = home.and_then(|home| self.lacking_on(home, &bucket.id).ok()).unwrap_or_default().unsent;
         let position = self.end_of(&bucket.id)?;
         let ask = |node: &NodeRecord| {
             let has_all = self.has_all(node, &bucket, position)?;
-            let mut lacking = if has_all { Lacking::default() } else { self.lacking_on(node, &bucket.id, false)? };
+            let mut lacking = if has_all { Lacking::default() } else { self.lacking_on(node, &bucket.id)? };
             let is_new = |path: &&TreePath| !is_home(node) && !lacking.paths.iter().any(|lack| lack.path == **path);
             let problem = Some("it has changed on its home, and is not in a block yet".to_owned());
             let new: Vec<_> = unsent.iter().filter(is_new).cloned().collect();
@@ -160,7 +160,7 @@ impl Copies<'_> {
             open.retain_mut(|(node, watch, heard)| {
                 let lacking = match self.has_all(node, bucket, position) {
                     Ok(true) => return false,
-                    Ok(false) => self.lacking_on(node, &bucket.id, false),
+                    Ok(false) => self.lacking_on(node, &bucket.id),
                     Err(error) => Err(error),
                 };
                 match lacking {

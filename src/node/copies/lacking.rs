@@ -80,13 +80,21 @@ impl Copies<'_> {
         fs.unsealed(most).map_err(errors::fs)?.iter().map(tree_path).collect()
     }
 
-    /// Ask a node what it lacks. One that is too old names nothing.
-    pub(super) fn lacking_on(&self, node: &NodeRecord, id: &BucketId, contents_only: bool) -> Result<Lacking> {
+    /// Ask a node what it lacks.
+    ///
+    /// # Errors
+    /// It does not answer; [`Kind::Unsupported`] if its program is too old.
+    pub(super) fn ask_lacking(&self, node: &NodeRecord, id: &BucketId, contents_only: bool) -> Result<Lacking> {
         if node.wallet == *self.node.wallet.public() {
             return self.own_lacking(id, contents_only);
         }
         let source = Source { links: self.links(), node: node.number, bucket: id };
-        match Cluster::of(self.node).runtime()?.block_on(source.lacking(contents_only)) {
+        Cluster::of(self.node).runtime()?.block_on(source.lacking(contents_only))
+    }
+
+    /// Ask a node whose copy is not complete what it lacks. One that is too old names nothing.
+    pub(super) fn lacking_on(&self, node: &NodeRecord, id: &BucketId) -> Result<Lacking> {
+        match self.ask_lacking(node, id, false) {
             Err(error) if error.kind == Kind::Unsupported => {
                 Ok(Lacking { progress: self.state.served.load(Ordering::Relaxed), ..Lacking::default() })
             }

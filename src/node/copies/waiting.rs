@@ -60,7 +60,7 @@ impl Copies<'_> {
     ) -> Result<Option<Lacking>> {
         let (position, mut watch) = (self.end_of(&bucket.id)?, Watch::new(timeout));
         while !self.has_all(node, bucket, position)? {
-            let lacking = self.lacking_on(node, &bucket.id, false)?;
+            let lacking = self.lacking_on(node, &bucket.id)?;
             if watch.is_stuck(&lacking, Instant::now()) {
                 return Ok(Some(lacking));
             }
