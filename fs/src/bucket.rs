@@ -150,7 +150,7 @@ impl LoopbackBucket {
         let (session, left) = recover::Session::begin(&options.state, boot_id)?;
         let left = left.adopted(options.adopted);
         let (intents, found) = Intents::open(&options.state.join("intents"), left.next_intent())?;
-        let outboards = Outboards::new(options.state.join("outboards"))?;
+        let outboards = Outboards::new(options.state.join("outboards"))?.recording_to(Arc::clone(&sink));
         outboards.sweep();
         let inodes = InodeTable::new(root)?;
         inodes.keep_devices(options.state.join("devices"))?;

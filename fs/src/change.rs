@@ -2,6 +2,7 @@
 
 use crate::path::BucketPath;
 use std::ops::ControlFlow;
+use std::sync::Arc;
 
 /// One committed change. Numbers of a bucket start at 1 and have no gaps.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -174,6 +175,16 @@ pub enum SinkError {
 /// Called with the key and value of each row. Break to stop.
 pub type RowVisitor<'a> = &'a mut dyn FnMut(&[u8], &[u8]) -> ControlFlow<()>;
 
+/// Gets the bytes of one content while it is hashed. It lives until that change is reported, or is given up. It returns no errors,
+/// because a change is recorded in any case.
+pub trait ContentWriter: std::fmt::Debug + Send + Sync {
+    /// Take the next bytes.
+    fn write(&self, bytes: &[u8]);
+
+    /// The content is complete, and has this hash.
+    fn finish(&self, blake3: &[u8; 32]);
+}
+
 /// Receives the changes of a bucket. The notary is one; tests keep them in memory.
 ///
 /// A sink also stores the bucket's private rows, and commits both in one batch. So the table always matches the accepted changes,
@@ -227,5 +238,10 @@ pub trait ChangeSink: Send + Sync {
     /// Whether other machines may keep copies of the bucket.
     fn has_copies(&self) -> bool {
         false
+    }
+
+    /// A writer for a content that is about to be hashed and reported, if the sink keeps contents.
+    fn content_writer(&self) -> Option<Arc<dyn ContentWriter>> {
+        None
     }
 }

@@ -3,7 +3,7 @@
 //! The inner hashes of the BLAKE3 tree (the outboard) are stored beside the bucket, so that damage can be narrowed down to byte
 //! ranges (crate bao-tree).
 
-use crate::change::Hashes;
+use crate::change::{ChangeSink, ContentWriter, Hashes};
 use crate::cipher::BucketKeys;
 use crate::error::{FsError, FsResult};
 use crate::hashing::{Hashed, Hashing};
@@ -113,11 +113,18 @@ pub fn has_inner_hashes(size: u64) -> bool {
 }
 
 /// The inner hashes of the files of a bucket, one file for each inode.
-#[derive(Debug)]
 pub struct Outboards {
     dir: PathBuf,
     /// Of an encrypted bucket, whose second hashes are of what is in its files.
     keys: OnceLock<Arc<BucketKeys>>,
+    /// Gets the contents that are hashed to be recorded.
+    sink: Option<Arc<dyn ChangeSink>>,
+}
+
+impl std::fmt::Debug for Outboards {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Outboards").field("dir", &self.dir).finish_non_exhaustive()
+    }
 }
 
 impl Outboards {
@@ -127,7 +134,12 @@ impl Outboards {
     /// The directory cannot be created.
     pub fn new(dir: PathBuf) -> FsResult<Self> {
         std::fs::create_dir_all(dir.join(NEW))?;
-        Ok(Self { dir, keys: OnceLock::new() })
+        Ok(Self { dir, keys: OnceLock::new(), sink: None })
+    }
+
+    /// Offer each content that is hashed to be recorded to `sink`.
+    pub(crate) fn recording_to(self, sink: Arc<dyn ChangeSink>) -> Self {
+        Self { sink: Some(sink), ..self }
     }
 
     /// The files are those of the encrypted bucket with these keys.
@@ -168,7 +180,13 @@ impl Outboards {
 
     /// Start a pass whose inner hashes stay in a temporary file until [`Outboards::keep`]. Each thread can have one at a time.
     pub fn hashing(&self) -> Hashing<Aside> {
-        self.hashing_to(self.aside())
+        self.recording(self.aside())
+    }
+
+    fn recording(&self, mut inner: Aside) -> Hashing<Aside> {
+        let writer = self.sink.as_ref().and_then(|sink| sink.content_writer());
+        inner.writer.clone_from(&writer);
+        self.hashing_to(inner).writing_to(writer)
     }
 
     fn aside(&self) -> Aside {
@@ -177,6 +195,7 @@ impl Outboards {
             path: self.dir.join(NEW).join(format!("{:?}", std::thread::current().id())),
             is_wanted: true,
             file: None,
+            writer: None,
         }
     }
 
@@ -204,13 +223,24 @@ impl Outboards {
         size: u64,
         keep_going: &mut dyn FnMut() -> bool,
     ) -> FsResult<Option<Hashes>> {
+        Ok(self.hash_to_report(ino, file, size, keep_going)?.map(|(hashes, _)| hashes))
+    }
+
+    /// As [`Outboards::hash`], and return what the caller holds until the change is reported.
+    pub(crate) fn hash_to_report(
+        &self,
+        ino: u64,
+        file: &File,
+        size: u64,
+        keep_going: &mut dyn FnMut() -> bool,
+    ) -> FsResult<Option<(Hashes, Unreported)>> {
         let Some(hashed) = self.hash_aside(file, size, keep_going)? else { return Ok(None) };
         if !hashed.is_opened {
             return Err(FsError::Damaged("it was not stored by this bucket, or is damaged".into()));
         }
-        let hashes = hashed.hashes;
+        let result = (hashed.hashes, hashed.inner.unreported());
         self.keep(ino, hashed);
-        Ok(Some(hashes))
+        Ok(Some(result))
     }
 
     /// Hash as [`hash`] does. The inner hashes stay in a temporary file until [`Outboards::keep`].
@@ -226,7 +256,7 @@ impl Outboards {
             let on_disk = file.metadata()?.blocks().saturating_mul(512);
             inner.is_wanted = size / GROUP_BYTES * PAIR_BYTES <= on_disk || !has_hole(file, size);
         }
-        hash_by(self.hashing_to(inner), file, size, keep_going)
+        hash_by(self.recording(inner), file, size, keep_going)
     }
 
     /// The inner hashes of `file`, whose content has the BLAKE3 hash `expected`. If they are lost, they are computed and stored
@@ -351,9 +381,18 @@ pub struct Aside {
     /// If not, they are dropped.
     is_wanted: bool,
     file: Option<io::Result<io::BufWriter<File>>>,
+    writer: Unreported,
 }
 
+/// While this lives, the sink does not take a content for unused, although no change names it yet.
+pub(crate) type Unreported = Option<Arc<dyn ContentWriter>>;
+
 impl Aside {
+    /// What the caller of [`Outboards::keep`] holds until the change is reported.
+    pub(crate) fn unreported(&self) -> Unreported {
+        self.writer.clone()
+    }
+
     fn create(&self) -> io::Result<io::BufWriter<File>> {
         let options = File::options().read(true).write(true).create(true).truncate(true).to_owned();
         let mut file = io::BufWriter::new(options.open(&self.path)?);

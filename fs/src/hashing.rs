@@ -3,7 +3,7 @@
 //! The length need not be known in advance: a subtree is finished when more bytes follow it, and the last group at the end. The
 //! result is the plain BLAKE3 hash of the same bytes.
 
-use crate::change::Hashes;
+use crate::change::{ContentWriter, Hashes};
 use crate::cipher::{BucketKeys, Opening};
 use crate::verified::GROUP_BYTES;
 use blake3::Hasher;
@@ -18,6 +18,8 @@ enum Content {
     Plain(Sha256),
     /// A commitment to the SHA-256 of what they are when opened.
     Sealed(Box<Opening>),
+    /// Nobody needs it.
+    Skipped,
 }
 
 /// A pass in progress. Pairs of inner hashes go to `inner` in post-order, 64 bytes each.
@@ -31,6 +33,7 @@ pub struct Hashing<W> {
     /// Hashes of the complete subtrees that they form, from the left, each larger than the next.
     subtrees: Vec<ChainingValue>,
     inner: W,
+    writer: Option<Arc<dyn ContentWriter>>,
 }
 
 /// The result of a pass.
@@ -62,8 +65,18 @@ impl<W: Write> Hashing<W> {
         Self::of(Content::Sealed(Box::new(Opening::new(keys))), inner)
     }
 
+    /// As [`Hashing::new`], for a caller that needs only BLAKE3.
+    pub(crate) fn without_second_hash(inner: W) -> Self {
+        Self::of(Content::Skipped, inner)
+    }
+
     fn of(content: Content, inner: W) -> Self {
-        Self { content, size: 0, group: Hasher::new(), groups: 0, subtrees: Vec::new(), inner }
+        Self { content, size: 0, group: Hasher::new(), groups: 0, subtrees: Vec::new(), inner, writer: None }
+    }
+
+    /// Also pass the bytes to `writer`. The caller holds it until the change is reported.
+    pub(crate) fn writing_to(self, writer: Option<Arc<dyn ContentWriter>>) -> Self {
+        Self { writer, ..self }
     }
 
     /// Add the next bytes.
@@ -74,6 +87,10 @@ impl<W: Write> Hashing<W> {
         match &mut self.content {
             Content::Plain(sha256) => sha256.update(bytes),
             Content::Sealed(opening) => opening.update(bytes),
+            Content::Skipped => {}
+        }
+        if let Some(writer) = &self.writer {
+            writer.write(bytes);
         }
         self.size += bytes.len() as u64;
         while !bytes.is_empty() {
@@ -130,7 +147,11 @@ impl<W: Write> Hashing<W> {
         let content = match self.content {
             Content::Plain(sha256) => Some(sha256.finalize().into()),
             Content::Sealed(opening) => opening.finish(&blake3),
+            Content::Skipped => None,
         };
+        if let Some(writer) = &self.writer {
+            writer.finish(&blake3);
+        }
         let hashes = Hashes { blake3, sha256: content.unwrap_or_default() };
         Ok(Hashed { size: self.size, hashes, is_opened: content.is_some(), inner: self.inner })
     }

@@ -32,6 +32,7 @@ pub mod memory;
 pub mod meter;
 mod noatime;
 mod owner_access;
+pub mod packs;
 mod privilege;
 mod procfs;
 pub mod read_only;
@@ -57,7 +58,9 @@ pub use bucket::{
     Attributes, BucketOptions, ContentCheck, Durability, Found, FoundKind, LoopbackBucket, Metadata, Stored, SyncReport,
 };
 pub use case_sensitivity::expect_case_sensitive;
-pub use change::{Cause, Change, ChangeSink, Content, Evidence, Hashes, Op, Put, Row, RowVisitor, SinkError};
+pub use change::{
+    Cause, Change, ChangeSink, Content, ContentWriter, Evidence, Hashes, Op, Put, Row, RowVisitor, SinkError,
+};
 pub use error::FsError;
 pub use fuse::{
     Holder, Mount, MountEntry, MountOptions, Requests, Unanswered, UnmountError, clear_stale_mount, mount_table,

@@ -7,7 +7,7 @@
 pub use crate::recorder::Queue;
 
 use crate::change::{Cause, Content, Evidence, Hashes, Op};
-use crate::content;
+use crate::content::{self, Unreported};
 use crate::error::{FsError, FsResult};
 use crate::inode::{Dirty, Inode, Name, Received, Writing};
 use crate::lease::{LeaseAnswer, ReadLease};
@@ -169,16 +169,16 @@ impl Recorder {
             // At the end of a session, stop hashing. The next session continues.
             is_undisturbed(lease.as_ref()) && !self.queue.is_stopping() && (!is_let_in || is_as_before())
         };
-        let hashes = match self.hash(inode, &file, &stat, &mut keep_going) {
+        let hashed = match self.hash(inode, &file, &stat, &mut keep_going) {
             // If an encrypted file cannot be decrypted, only its size is known, and no program has written it so.
             Err(FsError::Damaged(why)) if is_undisturbed(lease.as_ref()) && Stat::of_fd(&file)?.same_times(&stat) => {
                 tracing::warn!(ino = inode.ino.0, %why, "recorded as foreign, by its size");
                 return self.report_damaged(inode).map(Outcome::Done);
             }
             Err(FsError::Damaged(_)) => None,
-            hashes => hashes?,
+            hashed => hashed?,
         };
-        let Some(hashes) = hashes else { return Ok(self.disturbed(flag)) };
+        let Some((hashes, _unreported)) = hashed else { return Ok(self.disturbed(flag)) };
         self.keep_end(inode, &file, &stat, &hashes)?;
         let asked_again = if is_let_in { ask()? } else { LeaseAnswer::Unsupported };
         let lease = match asked_again {
@@ -252,12 +252,12 @@ impl Recorder {
         file: &File,
         before: &Stat,
         keep_going: &mut dyn FnMut() -> bool,
-    ) -> FsResult<Option<Hashes>> {
+    ) -> FsResult<Option<(Hashes, Unreported)>> {
         let received = inode.writing.lock().dirty.as_ref().and_then(|dirty| dirty.received);
         if let Some(received) = received.filter(|it| (it.size, it.ctime_ns) == (before.size, before.ctime_ns)) {
-            return Ok(Some(received.hashes));
+            return Ok(Some((received.hashes, None)));
         }
-        self.outboards.hash(inode.id.0, file, before.size, keep_going)
+        self.outboards.hash_to_report(inode.id.0, file, before.size, keep_going)
     }
 
     /// Report the result under every name of the inode, if it is still valid.

@@ -178,6 +178,7 @@ impl LoopbackFs {
         let before = Stat { mtime_ns: i64::MIN, ..stat };
         intents.push(id);
         let hashes = hashed.hashes;
+        let _unreported = hashed.inner.unreported();
         self.recorder.outboards.keep(inode.id.0, hashed);
         let mut writing = inode.writing.lock();
         // A program may have opened it by its temporary name.

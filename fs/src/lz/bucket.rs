@@ -7,7 +7,7 @@ use super::plan::Puts;
 use super::stage::Stage;
 use crate::bucket::{BucketOptions, ContentCheck, Found, LoopbackBucket, Stored, SyncReport};
 use crate::change::Cause;
-use crate::change::{ChangeSink, Hashes};
+use crate::change::{ChangeSink, ContentWriter, Hashes};
 use crate::error::{FsError, FsResult};
 use crate::hashing::{self, Hashed, Hashing};
 use crate::inode::Inode;
@@ -372,15 +372,15 @@ impl LzBucket {
         if *is_full {
             return self.bucket.check_content(path, expected);
         }
-        let (size, hashes) = self.hash(hollow.member)?;
+        let (size, hashes) = self.hash(hollow.member, None)?;
         let differs = hashes.blake3 != *expected && size > 0;
         let ranges = if differs { vec![(0, size - 1)] } else { Vec::new() };
         Ok(ContentCheck { size, hashes, ranges })
     }
 
-    /// Size and hashes of a member.
-    pub(super) fn hash(&self, member: MemberId) -> FsResult<(u64, Hashes)> {
-        let hashed = self.hashed(member, hashing::plain())?;
+    /// Size and hashes of a member. Its bytes also go to `writer`.
+    pub(super) fn hash(&self, member: MemberId, writer: Option<Arc<dyn ContentWriter>>) -> FsResult<(u64, Hashes)> {
+        let hashed = self.hashed(member, hashing::plain().writing_to(writer))?;
         Ok((hashed.size, hashed.hashes))
     }
 

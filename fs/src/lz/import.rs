@@ -4,7 +4,7 @@
 
 use super::bucket::LzBucket;
 use super::view::{Number, TOP};
-use crate::change::{Cause, Content, Evidence, Op, Put, Row};
+use crate::change::{Cause, Content, ContentWriter, Evidence, Op, Put, Row};
 use crate::error::{FsError, FsResult};
 use crate::import::{ImportProgress, Unread, Watch};
 use crate::path::BucketPath;
@@ -13,6 +13,7 @@ use crate::stream::now_us;
 use crate::table::{self, InodeRow, NameRow, Settled};
 use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt;
+use std::sync::Arc;
 use wizefs_zip::archive::MemberInfo;
 
 impl LzBucket {
@@ -78,12 +79,13 @@ impl Import<'_> {
         if kind == Kind::Directory {
             self.dirs.push((number, id));
         }
+        let writer = recorder.stream.sink().content_writer();
         let (op, content) = match (kind, &info) {
             (Kind::Directory, info) => {
                 let op = info.as_ref().map(|info| Op::Mkdir { path, mode: info.mode });
                 (op, Settled::Directory)
             }
-            (_, Some(info)) => match self.content(info) {
+            (_, Some(info)) => match self.content(info, writer.clone()) {
                 Ok((content, settled)) => (Some(Op::Put(put(path, content, info, stage.owner))), settled),
                 Err(error) => {
                     self.unread.push(Unread { path, problem: error.to_string() });
@@ -104,11 +106,11 @@ impl Import<'_> {
         Ok(())
     }
 
-    fn content(&mut self, info: &MemberInfo) -> FsResult<(Content, Settled)> {
+    fn content(&mut self, info: &MemberInfo, writer: Option<Arc<dyn ContentWriter>>) -> FsResult<(Content, Settled)> {
         if info.kind == Kind::Symlink {
             return Ok((Content::Symlink { target: self.bucket.stage.target(info)? }, Settled::Symlink));
         }
-        let (size, hashes) = self.bucket.hash(info.id)?;
+        let (size, hashes) = self.bucket.hash(info.id, writer)?;
         self.progress.bytes += size;
         Ok((Content::File { size, hashes: Some(hashes) }, Settled::Hashed { hashes, lease: true }))
     }

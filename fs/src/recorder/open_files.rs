@@ -152,6 +152,7 @@ impl Recorder {
         if self.outboards.are_sealed() {
             self.ends.keep(hashed.hashes.blake3, &end);
         }
+        let _unreported = hashed.inner.unreported();
         self.outboards.keep(inode.id.0, hashed);
         let without_intents = Dirty::new(Vec::new(), dirty.cause, &stat);
         self.report_content(&names, inode, &without_intents, &stat, content, Evidence::Stat).map(drop)

@@ -1,0 +1,372 @@
+//! Packs: the kept contents of one bucket, in pieces of which each is stored once. docs/FORMAT.md section 12 describes every byte.
+//!
+//! A pass appends records while it hashes a file. Their places stay in memory until [`Packs::sync`] has brought them to the disk,
+//! so no row of the index points to bytes that a power cut could take. A pack that is longer than its row says is read when it is
+//! opened.
+
+mod check;
+mod index;
+mod reader;
+mod record;
+mod sweep;
+#[cfg(test)]
+mod tests;
+mod writer;
+
+pub use check::Checked;
+pub use index::PackRows;
+pub use sweep::{Purpose, Sweep};
+
+use crate::error::{FsError, FsResult};
+use index::{Index, Indexed, Location, PackKey};
+use parking_lot::{Mutex, RwLock};
+use record::{HEADER_BYTES, Id, Record};
+use rustix::io::Errno;
+use std::collections::{BTreeMap, HashMap};
+use std::fs::{DirBuilder, File};
+use std::io::{self, ErrorKind};
+use std::os::unix::fs::{DirBuilderExt, FileExt, OpenOptionsExt};
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::SystemTime;
+
+/// A pack is closed when it has this many bytes,
+const PACK_BYTES: u64 = 16 << 20;
+
+/// or this many records.
+const PACK_RECORDS: u32 = 16_384;
+
+/// Packs leave a tenth of their disk free, within these bounds.
+const FLOOR_BYTES: (u64, u64) = (256 << 20, 8 << 30);
+
+/// The kept contents of one bucket.
+pub struct Packs {
+    folder: PathBuf,
+    index: Index,
+    /// Held while rows are written, before `state`.
+    indexing: Mutex<()>,
+    /// Held by a sweep or a check, before `indexing`.
+    sweeping: Mutex<()>,
+    /// Shared while a content is marked, and exclusive while a sweep removes rows; between `sweeping` and `indexing`.
+    marking: RwLock<()>,
+    state: Mutex<State>,
+}
+
+#[derive(Default)]
+struct State {
+    /// The most bytes that new contents may bring the packs to. `None` if none are wanted.
+    limit: Option<u64>,
+    packs: BTreeMap<PackKey, Pack>,
+    /// The sum of their lengths.
+    bytes: u64,
+    /// The pack that gets new records.
+    active: Option<PackKey>,
+    /// The records that have no row yet.
+    unsynced: HashMap<Id, Location>,
+    pins: HashMap<u64, writer::Pinned>,
+    next_pin: u64,
+    /// What the sweep that runs has found in use.
+    marks: Option<sweep::Marks>,
+    /// Whether records have gone since [`Packs::clear_losses`].
+    has_losses: bool,
+    failed_syncs: u64,
+    /// When the folder was last changed, as far as that is known here.
+    folder_time: Option<SystemTime>,
+}
+
+struct Pack {
+    name: String,
+    length: u64,
+    records: u32,
+    /// Open while it has unsynced bytes.
+    file: Option<Arc<File>>,
+    /// Whether its name is on the disk.
+    is_listed: bool,
+}
+
+impl Pack {
+    fn is_full(&self) -> bool {
+        self.length >= PACK_BYTES || self.records >= PACK_RECORDS
+    }
+
+    fn number(&self) -> u64 {
+        parse_name(&self.name).map_or(0, |(number, _)| number)
+    }
+}
+
+/// The number and the random part of `NUMBER-RANDOM`.
+fn parse_name(name: &str) -> Option<(u64, PackKey)> {
+    let (number, random) = name.split_once('-').filter(|(_, random)| random.len() == 16)?;
+    Some((number.parse().ok()?, PackKey(u64::from_str_radix(random, 16).ok()?)))
+}
+
+fn no_room() -> FsError {
+    FsError::os("no room for versions", Errno::NOSPC)
+}
+
+impl std::fmt::Debug for Packs {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Packs").field("folder", &self.folder).finish_non_exhaustive()
+    }
+}
+
+impl Packs {
+    /// Open the packs in `folder`, which need not exist yet. They take no new contents until [`Packs::set_limit`].
+    ///
+    /// # Errors
+    /// The folder, a pack or the rows cannot be read.
+    pub fn open(folder: PathBuf, rows: Box<dyn PackRows>) -> FsResult<Arc<Self>> {
+        let packs = Self {
+            folder,
+            index: Index::new(rows),
+            indexing: Mutex::default(),
+            sweeping: Mutex::default(),
+            marking: RwLock::default(),
+            state: Mutex::default(),
+        };
+        let mut indexed = packs.index.packs()?;
+        let mut tails = Vec::new();
+        let mut state = packs.state.lock();
+        state.has_losses = packs.index.has_losses()?;
+        for (key, name) in packs.names()? {
+            let length = std::fs::metadata(packs.folder.join(&name))?.len();
+            let known = indexed.remove(&key).unwrap_or_default();
+            let pack = Pack { name, length, records: known.records, file: None, is_listed: known.length > 0 };
+            state.has_losses |= length < known.length;
+            // Rows point behind the end of a pack that was cut short, so nothing else may come there.
+            state.active = Some(key).filter(|_| !pack.is_full() && length >= known.length);
+            state.bytes += length;
+            state.packs.insert(key, pack);
+            tails.extend((length > known.length).then_some((key, known.length)));
+        }
+        state.has_losses |= !indexed.is_empty();
+        drop(state);
+        for (key, start) in tails {
+            packs.scan(key, start)?;
+        }
+        Ok(Arc::new(packs))
+    }
+
+    /// The packs in the folder, oldest first.
+    fn names(&self) -> FsResult<Vec<(PackKey, String)>> {
+        let entries = match std::fs::read_dir(&self.folder) {
+            Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Vec::new()),
+            entries => entries.map_err(|error| FsError::os(self.folder.display().to_string(), error))?,
+        };
+        let mut names = Vec::new();
+        for entry in entries {
+            let name = entry?.file_name().to_string_lossy().into_owned();
+            names.extend(parse_name(&name).map(|(number, key)| (number, key, name)));
+        }
+        names.sort();
+        Ok(names.into_iter().map(|(_, key, name)| (key, name)).collect())
+    }
+
+    /// Keep the contents that are hashed from now on, while the packs have at most `limit` bytes. With `None`, keep no more.
+    pub fn set_limit(&self, limit: Option<u64>) {
+        self.state.lock().limit = limit;
+    }
+
+    /// The bytes of all packs.
+    pub fn bytes(&self) -> u64 {
+        self.state.lock().bytes
+    }
+
+    /// The most bytes that the packs may have now: `space`, or less if their disk is too full for that.
+    ///
+    /// # Errors
+    /// The kernel cannot say how much space is free.
+    pub fn capacity(&self, space: u64) -> FsResult<u64> {
+        self.capacity_with(self.bytes(), space)
+    }
+
+    fn capacity_with(&self, bytes: u64, space: u64) -> FsResult<u64> {
+        let mut folders = self.folder.ancestors().map(rustix::fs::statvfs);
+        let disk = folders.find(|disk| !matches!(disk, Err(Errno::NOENT))).ok_or(Errno::NOENT)??;
+        // Some file systems do not count their blocks.
+        if disk.f_blocks == 0 {
+            return Ok(space);
+        }
+        let floor = (disk.f_blocks.saturating_mul(disk.f_frsize) / 10).clamp(FLOOR_BYTES.0, FLOOR_BYTES.1);
+        Ok(disk.f_bavail.saturating_mul(disk.f_frsize).saturating_add(bytes).saturating_sub(floor).min(space))
+    }
+
+    /// Whether records may have gone since [`Packs::clear_losses`]: by a sweep, by damage, or with a pack that somebody removed.
+    ///
+    /// # Errors
+    /// The folder cannot be read.
+    pub fn has_losses(&self) -> FsResult<bool> {
+        let mut state = self.state.lock();
+        let time = std::fs::metadata(&self.folder).and_then(|folder| folder.modified()).ok();
+        // A second change within one step of the clock would not show.
+        let is_old = |time: &SystemTime| time.elapsed().is_ok_and(|age| age.as_millis() > 50);
+        if !state.packs.is_empty() && (time.is_none() || time != state.folder_time) {
+            let names: BTreeMap<PackKey, String> = self.names()?.into_iter().collect();
+            let gone: Vec<PackKey> = state.packs.keys().filter(|key| !names.contains_key(key)).copied().collect();
+            gone.into_iter().for_each(|key| state.remove_pack(key));
+            state.folder_time = time.filter(is_old);
+        }
+        Ok(state.has_losses)
+    }
+
+    /// The caller has noted the losses so far.
+    ///
+    /// # Errors
+    /// The rows cannot be written.
+    pub fn clear_losses(&self) -> FsResult<()> {
+        let _indexing = self.indexing.lock();
+        let mut state = self.state.lock();
+        let gone = self.index.packs()?.into_keys().filter(|key| !state.packs.contains_key(key));
+        self.index.clear_losses(gone)?;
+        state.has_losses = false;
+        Ok(())
+    }
+
+    /// Where a record is, if it is kept.
+    fn find(&self, state: &State, id: &Id) -> FsResult<Option<Location>> {
+        let found = match state.unsynced.get(id) {
+            Some(location) => Some(location.clone()),
+            None => self.index.location(id)?,
+        };
+        Ok(found.filter(|location| state.holds(location)))
+    }
+
+    /// Append a record, unless the packs would have more than `limit` bytes then.
+    fn append(&self, state: &mut State, record: &Record<'_>, size: u64, limit: Option<u64>) -> FsResult<()> {
+        let length = (HEADER_BYTES + record.body.len()) as u64;
+        if let Some(limit) = limit
+            && state.bytes + length > self.capacity_with(state.bytes, limit)?
+        {
+            return Err(no_room());
+        }
+        let key = match state.active {
+            Some(key) => key,
+            None => self.create(state)?,
+        };
+        let pack = state.packs.get_mut(&key).ok_or(Errno::NOENT)?;
+        let written = self.writable(pack).and_then(|file| {
+            let written = file.write_all_at(&record.to_bytes(), pack.length);
+            // A part of a record would escape an erasure.
+            written.inspect_err(|_| drop(file.set_len(pack.length)))
+        });
+        if let Err(error) = written {
+            // The next record gets a new pack, unless that would only leave empty ones behind.
+            state.active = state.active.filter(|_| pack.length == 0 && error.kind() != ErrorKind::NotFound);
+            return Err(FsError::os(format!("write the pack {}", pack.name), error));
+        }
+        let location = Location::of(record, size, (key, pack.records, pack.length));
+        pack.length += length;
+        pack.records += 1;
+        state.active = Some(key).filter(|_| !pack.is_full());
+        state.bytes += length;
+        state.mark(&location);
+        state.unsynced.insert(record.id, location);
+        Ok(())
+    }
+
+    fn writable(&self, pack: &mut Pack) -> io::Result<Arc<File>> {
+        let file = match &pack.file {
+            Some(file) => Arc::clone(file),
+            None => Arc::new(File::options().write(true).open(self.folder.join(&pack.name))?),
+        };
+        pack.file = Some(Arc::clone(&file));
+        Ok(file)
+    }
+
+    /// Begin a new pack.
+    fn create(&self, state: &mut State) -> FsResult<PackKey> {
+        let mut random = [0; 8];
+        rustix::rand::getrandom(&mut random, rustix::rand::GetRandomFlags::empty())?;
+        let key = PackKey(u64::from_be_bytes(random));
+        let number = state.packs.values().map(Pack::number).max().unwrap_or(0) + 1;
+        let name = format!("{number:08}-{:016x}", key.0);
+        DirBuilder::new().recursive(true).mode(0o700).create(&self.folder)?;
+        let file = File::options().write(true).create_new(true).mode(0o600).open(self.folder.join(&name))?;
+        state.packs.insert(key, Pack { name, length: 0, records: 0, file: Some(Arc::new(file)), is_listed: false });
+        state.active = Some(key);
+        Ok(key)
+    }
+
+    /// Bring all records so far to the disk, and then write their rows.
+    ///
+    /// # Errors
+    /// The disk fails; then these records are given up. The rows cannot be written; then the next call tries again.
+    pub fn sync(&self) -> FsResult<()> {
+        let _indexing = self.indexing.lock();
+        let state = self.state.lock();
+        let open = state.packs.iter().filter_map(|(key, pack)| Some((*key, pack, pack.file.clone()?)));
+        let is_listed = open.clone().all(|(_, pack, _)| pack.is_listed);
+        let (files, packs): (Vec<Arc<File>>, Vec<(PackKey, Indexed)>) =
+            open.map(|(key, pack, file)| (file, (key, Indexed { length: pack.length, records: pack.records }))).unzip();
+        let records = state.unsynced.clone();
+        drop(state);
+        if files.is_empty() {
+            return Ok(());
+        }
+        let synced = files.iter().try_for_each(|file| file.sync_data());
+        if let Err(error) = synced.and_then(|()| if is_listed { Ok(()) } else { self.sync_folder() }) {
+            self.state.lock().give_up_unsynced();
+            return Err(FsError::os("sync the packs", error));
+        }
+        self.index.add(&packs, &records)?;
+        let mut state = self.state.lock();
+        state.unsynced.retain(|id, location| records.get(id) != Some(location));
+        state.unsynced.shrink_to_fit();
+        for (key, indexed) in packs {
+            if let Some(pack) = state.packs.get_mut(&key) {
+                pack.is_listed = true;
+                pack.file.take_if(|_| pack.length == indexed.length);
+            }
+        }
+        Ok(())
+    }
+
+    /// Bring the names of the packs to the disk, and that of their folder.
+    fn sync_folder(&self) -> io::Result<()> {
+        self.folder.ancestors().take(2).try_for_each(|folder| File::open(folder)?.sync_all())
+    }
+
+    /// Delete all packs and their rows, and keep no more contents.
+    ///
+    /// # Errors
+    /// A pack or the rows cannot be removed. The next call continues.
+    pub fn erase(&self) -> FsResult<()> {
+        let _sweeping = self.sweeping.lock();
+        let _indexing = self.indexing.lock();
+        let mut state = self.state.lock();
+        state.limit = None;
+        let names = self.names()?;
+        for (key, name) in &names {
+            std::fs::remove_file(self.folder.join(name))?;
+            state.remove_pack(*key);
+        }
+        drop(state);
+        if !names.is_empty() {
+            self.sync_folder()?;
+        }
+        self.index.clear()
+    }
+}
+
+impl State {
+    /// Whether the pack of a record is there, and long enough.
+    fn holds(&self, location: &Location) -> bool {
+        self.packs.get(&location.pack).is_some_and(|pack| location.end() <= pack.length)
+    }
+
+    fn remove_pack(&mut self, key: PackKey) {
+        self.bytes -= self.packs.remove(&key).map_or(0, |pack| pack.length);
+        self.active.take_if(|active| *active == key);
+        self.unsynced.retain(|_, location| location.pack != key);
+        self.has_losses = true;
+    }
+
+    /// After a failed sync, the kernel may show bytes that are not on the disk. Later contents must not build on them.
+    fn give_up_unsynced(&mut self) {
+        self.packs.values_mut().for_each(|pack| pack.file = None);
+        self.unsynced.clear();
+        self.active = None;
+        self.failed_syncs += 1;
+        self.has_losses = true;
+    }
+}

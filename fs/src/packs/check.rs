@@ -1,0 +1,274 @@
+//! Work on whole packs: finds their records without the index, checks them, and moves them into another pack.
+
+use super::index::{Location, PackKey};
+use super::record::{Entry, HEADER_BYTES, Id, Kind, Record, entries, list_id};
+use super::{Packs, State};
+use crate::error::{FsError, FsResult};
+use rustix::io::Errno;
+use std::collections::HashMap;
+use std::fs::File;
+use std::io::ErrorKind;
+use std::ops::ControlFlow;
+use std::os::unix::fs::FileExt;
+use std::sync::Arc;
+
+/// The index is read once for packs with about this many records.
+const GROUP_RECORDS: u32 = 100_000;
+
+/// A failing disk loses at least this many bytes.
+const PAGE_BYTES: usize = 4096;
+
+/// No pack is longer, unless something else has written to it.
+const MAX_PACK_BYTES: u64 = 2 * super::PACK_BYTES;
+
+/// The result of [`Packs::check`].
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Checked {
+    /// Bytes read.
+    pub bytes: u64,
+    /// The number of records that were damaged or missing.
+    pub damaged: u64,
+}
+
+/// Read from `start` on. What is missing, or what the disk cannot read, becomes zeros.
+fn read_lossy(file: &File, start: u64, length: usize) -> FsResult<Vec<u8>> {
+    let mut bytes = vec![0; length];
+    let mut at = 0;
+    let mut step = length;
+    while at < length {
+        match file.read_at(&mut bytes[at..length.min(at + step)], start + at as u64) {
+            Ok(0) => break,
+            Ok(count) => at += count,
+            Err(error) if error.raw_os_error() != Some(libc::EIO) => return Err(error.into()),
+            Err(_) if step > PAGE_BYTES => step = PAGE_BYTES,
+            Err(_) => at += PAGE_BYTES - (start as usize + at) % PAGE_BYTES,
+        }
+    }
+    Ok(bytes)
+}
+
+/// A record as it should be, and whether its pack has it so. `None` if its content is lost.
+fn read_record(file: &File, id: &Id, location: &Location) -> FsResult<Option<(Record<'static>, bool)>> {
+    let stored = read_lossy(file, location.offset.into(), location.length as usize)?;
+    let body =
+        if location.kind == Kind::List { &location.list } else { stored.get(HEADER_BYTES..).unwrap_or_default() };
+    let record = Record { kind: location.kind, id: *id, body: body.to_vec().into() };
+    let is_same = |found: Record<'_>| (found.kind, found.id, &*found.body) == (record.kind, *id, body);
+    let is_intact = Record::parse(&stored).is_some_and(is_same);
+    Ok((record.checked_size() == Some(location.size)).then_some((record, is_intact)))
+}
+
+impl Packs {
+    /// `None` if the pack is gone.
+    fn open_pack(&self, key: PackKey) -> FsResult<Option<File>> {
+        let Some(name) = self.state.lock().packs.get(&key).map(|pack| pack.name.clone()) else { return Ok(None) };
+        match File::open(self.folder.join(&name)) {
+            Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
+            file => file.map(Some).map_err(|error| FsError::os(format!("open the pack {name}"), error)),
+        }
+    }
+
+    /// Index the records of a pack from `start` on that match their ids and are not known. Returns their number.
+    pub(super) fn scan(&self, key: PackKey, start: u64) -> FsResult<u64> {
+        let Some(file) = self.open_pack(key)?.map(Arc::new) else { return Ok(0) };
+        let bytes =
+            read_lossy(&file, start, file.metadata()?.len().min(MAX_PACK_BYTES).saturating_sub(start) as usize)?;
+        let mut at = 0;
+        let mut added = 0;
+        while at < bytes.len() {
+            let found = Record::parse(&bytes[at..]).and_then(|record| Some((record.checked_size()?, record)));
+            let Some((size, record)) = found else {
+                at += 1;
+                continue;
+            };
+            let mut state = self.state.lock();
+            if self.is_better(&state, &record)?
+                && let Some(pack) = state.packs.get_mut(&key)
+            {
+                let location = Location::of(&record, size, (key, pack.records, start + at as u64));
+                pack.records += 1;
+                pack.file = self.writable(pack).ok().or_else(|| Some(Arc::clone(&file)));
+                state.unsynced.insert(record.id, location);
+                added += 1;
+            }
+            at += HEADER_BYTES + record.body.len();
+        }
+        if let Some(pack) = self.state.lock().packs.get_mut(&key) {
+            pack.file = self.writable(pack).ok().or(Some(file));
+        }
+        // The records can be used all the same, for example on a full disk.
+        if let Err(error) = self.sync() {
+            tracing::warn!(%error, "the index of the packs is not up to date");
+        }
+        Ok(added)
+    }
+
+    /// Whether a record that a scan has found should be used. A top list may be torn, so it replaces only one that leads nowhere.
+    fn is_better(&self, state: &State, record: &Record<'_>) -> FsResult<bool> {
+        let Some(known) = self.find(state, &record.id)? else { return Ok(true) };
+        if known.kind != Kind::List || known.list == *record.body || list_id(&known.list) == record.id {
+            return Ok(false);
+        }
+        let is_whole = |list: &[u8]| {
+            let is_there =
+                |entry: Entry| FsResult::Ok(self.find(state, &entry.id)?.is_some_and(|found| found.size == entry.size));
+            entries(list).try_fold(true, |all, entry| FsResult::Ok(all && is_there(entry)?))
+        };
+        Ok(!is_whole(&known.list)? && (record.kind != Kind::List || is_whole(&record.body)?))
+    }
+
+    /// Read all packs, and add the records that the index lacks. Returns their number.
+    ///
+    /// # Errors
+    /// The packs or the index cannot be read.
+    pub fn reindex(&self) -> FsResult<u64> {
+        let _sweeping = self.sweeping.lock();
+        self.names()?.into_iter().map(|(key, _)| self.scan(key, 0)).sum()
+    }
+
+    /// Call `visit` with each of these packs and its records, in their order.
+    fn each_pack(
+        &self,
+        keys: &[PackKey],
+        visit: &mut dyn FnMut(PackKey, Vec<(Id, Location)>) -> FsResult<()>,
+    ) -> FsResult<()> {
+        let mut rest = keys;
+        while !rest.is_empty() {
+            let mut records = 0;
+            let fits = |key: &&PackKey| {
+                let has_room = records < GROUP_RECORDS;
+                records += self.state.lock().packs.get(key).map_or(0, |pack| pack.records);
+                has_room
+            };
+            let group;
+            (group, rest) = rest.split_at(rest.iter().take_while(fits).count());
+            let mut found: HashMap<PackKey, Vec<(Id, Location)>> = group.iter().map(|key| (*key, Vec::new())).collect();
+            self.index.records(|rows| {
+                for (id, location) in rows.into_iter().filter_map(|(id, location)| Some((id, location?))) {
+                    found.get_mut(&location.pack).into_iter().for_each(|all| all.push((id, location.clone())));
+                }
+                Ok(())
+            })?;
+            for key in group {
+                let mut records = found.remove(key).unwrap_or_default();
+                records.sort_by_key(|(_, location)| location.offset);
+                visit(*key, records)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Append a record again, unless it has moved or gone since it was at `location`.
+    fn move_record(&self, record: &Record<'_>, location: &Location) -> FsResult<()> {
+        let mut state = self.state.lock();
+        if self.find(&state, &record.id)?.as_ref() != Some(location) {
+            return Ok(());
+        }
+        self.append(&mut state, record, location.size, None)
+    }
+
+    /// Remove the row of a damaged record, so that the next pass with its content stores it again.
+    fn drop_record(&self, id: &Id, location: &Location) -> FsResult<()> {
+        let _indexing = self.indexing.lock();
+        let mut state = self.state.lock();
+        if self.find(&state, id)?.is_some_and(|now| now != *location) {
+            return Ok(());
+        }
+        tracing::warn!(folder = %self.folder.display(), offset = location.offset, "a record of a pack is damaged");
+        state.unsynced.remove(id);
+        state.has_losses = true;
+        self.index.remove(&[*id])
+    }
+
+    /// Move the records of these packs that have rows to the active one, and delete them.
+    pub(super) fn rewrite(&self, keys: &[PackKey]) -> FsResult<()> {
+        self.each_pack(keys, &mut |key, records| {
+            let Some(file) = self.open_pack(key)? else { return Ok(()) };
+            let failures = self.state.lock().failed_syncs;
+            for (id, location) in &records {
+                match read_record(&file, id, location)? {
+                    Some((record, _)) => self.move_record(&record, location)?,
+                    None => self.drop_record(id, location)?,
+                }
+            }
+            if !records.is_empty() {
+                self.sync().and_then(|()| self.index.sync())?;
+            }
+            let mut state = self.state.lock();
+            // Another thread may have met the failure.
+            if state.failed_syncs != failures {
+                return Err(FsError::os("sync the packs", Errno::IO));
+            }
+            if let Some(pack) = state.packs.get(&key) {
+                std::fs::remove_file(self.folder.join(&pack.name))?;
+            }
+            state.remove_pack(key);
+            Ok(())
+        })?;
+        Ok(if keys.is_empty() { Ok(()) } else { self.sync_folder() }?)
+    }
+
+    /// Compare each record with its id. A damaged one is not kept from then on, unless the index has enough to write it again.
+    /// `progress` is called after each pack.
+    ///
+    /// # Errors
+    /// [`FsError::Interrupted`] if `progress` breaks; the packs or the index cannot be read.
+    pub fn check(&self, progress: &mut dyn FnMut(&Checked) -> ControlFlow<()>) -> FsResult<Checked> {
+        let _sweeping = self.sweeping.lock();
+        self.has_losses().and_then(|_| self.sync())?;
+        let mut checked = Checked::default();
+        self.index.records(|rows| {
+            for (id, location) in rows.into_iter().filter_map(|(id, location)| Some((id, location?))) {
+                if self.find(&self.state.lock(), &id)?.is_none() {
+                    checked.damaged += 1;
+                    self.drop_record(&id, &location)?;
+                }
+            }
+            Ok(())
+        })?;
+        let keys: Vec<PackKey> = self.names()?.into_iter().map(|(key, _)| key).collect();
+        self.each_pack(&keys, &mut |key, records| {
+            let Some(file) = self.open_pack(key)? else { return Ok(()) };
+            for (id, location) in records {
+                checked.bytes += u64::from(location.length);
+                match read_record(&file, &id, &location)? {
+                    Some((_, true)) => continue,
+                    Some((record, false)) => self.move_record(&record, &location)?,
+                    None => self.drop_record(&id, &location)?,
+                }
+                checked.damaged += 1;
+            }
+            if progress(&checked).is_break() { Err(FsError::Interrupted) } else { Ok(()) }
+        })?;
+        self.sync().map(|()| checked)
+    }
+
+    /// Find out why a content differs from its hash, and remove those rows. If all pieces are right, its top list is wrong.
+    pub(super) fn drop_damage(&self, top: Entry) -> FsResult<()> {
+        let mut open = None;
+        let mut is_found = false;
+        let is_whole = self.walk(top, &mut |entry, location| {
+            if location.kind == Kind::List {
+                return Ok(ControlFlow::Continue(true));
+            }
+            let read = self.locate(entry, &mut open).and_then(|location| {
+                let (_, file) = open.as_ref().ok_or(Errno::NOENT)?;
+                Ok((read_record(file, &entry.id, &location)?.is_some(), location))
+            });
+            let damaged = match read {
+                Ok((is_right, location)) => Some(location).filter(|_| !is_right),
+                Err(error) if matches!(error.errno(), Errno::NOENT | Errno::NODATA) => Some(location.clone()),
+                Err(error) => return Err(error),
+            };
+            is_found |= damaged.is_some();
+            damaged.map_or(Ok(()), |location| self.drop_record(&entry.id, &location))?;
+            Ok(ControlFlow::Continue(false))
+        })?;
+        let list = self.find(&self.state.lock(), &top.id)?.filter(|found| found.kind == Kind::List);
+        match list {
+            Some(list) if is_whole && !is_found && !self.matches_hash(top)? => self.drop_record(&top.id, &list),
+            _ => Ok(()),
+        }
+    }
+}

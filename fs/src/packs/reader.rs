@@ -1,0 +1,219 @@
+//! Reads a kept content. No byte leaves before it is compared with the BLAKE3 hash from the ledger.
+
+use super::Packs;
+use super::index::{Location, PackKey};
+use super::record::{Entry, HEADER_BYTES, Kind, decompress, entries};
+use super::sweep::Purpose;
+use super::writer::{Pin, Pinned};
+use crate::error::{FsError, FsResult};
+use crate::hashing::Hashing;
+use crate::verified::{InnerHashes, PIECE_BYTES, Verified, fill};
+use parking_lot::Mutex;
+use rustix::fs::{MemfdFlags, Mode, OFlags};
+use rustix::io::{Errno, ReadWriteFlags};
+use std::fs::File;
+use std::io::{BufWriter, Write};
+use std::ops::ControlFlow;
+use std::sync::Arc;
+
+/// No content has more levels of lists. A damaged list could name itself.
+const MAX_DEPTH: usize = 32;
+
+/// The inner hashes of a smaller content stay in memory.
+const SMALL_BYTES: u64 = 256 << 20;
+
+fn not_kept() -> FsError {
+    FsError::os("the content is not kept", Errno::NODATA)
+}
+
+fn damaged() -> FsError {
+    FsError::Damaged("the kept content is damaged".into())
+}
+
+impl Packs {
+    /// Visit the records of a content, each list before its entries. `visit` says whether those are wanted, or breaks. Returns false
+    /// if a record is missing.
+    pub(super) fn walk(
+        &self,
+        top: Entry,
+        visit: &mut dyn FnMut(&Entry, &Location) -> FsResult<ControlFlow<(), bool>>,
+    ) -> FsResult<bool> {
+        let mut is_whole = true;
+        let mut stack = Vec::from_iter((top.size > 0).then_some((top, 0)));
+        while let Some((entry, depth)) = stack.pop() {
+            let found = self.find(&self.state.lock(), &entry.id)?;
+            let Some(location) = found.filter(|found| found.size == entry.size && depth < MAX_DEPTH) else {
+                is_whole = false;
+                continue;
+            };
+            match visit(&entry, &location)? {
+                ControlFlow::Continue(true) => {
+                    let start = stack.len();
+                    stack.extend(entries(&location.list).map(|below| (below, depth + 1)));
+                    stack[start..].reverse();
+                    // A run of zeros is the same record many times.
+                    stack.dedup();
+                }
+                ControlFlow::Continue(false) => {}
+                ControlFlow::Break(()) => break,
+            }
+        }
+        Ok(is_whole)
+    }
+
+    /// Whether the index has all pieces of a content. Nothing of it is read.
+    ///
+    /// # Errors
+    /// The index cannot be read.
+    pub fn is_kept(&self, size: u64, blake3: &[u8; 32]) -> FsResult<bool> {
+        self.walk(Entry { id: *blake3, size }, &mut |_, location| {
+            Ok(ControlFlow::Continue(location.kind == Kind::List))
+        })
+    }
+
+    /// Open a content. A large one is read once for that. Records that turn out to be damaged are not kept from then on.
+    ///
+    /// # Errors
+    /// `ENODATA` if it is not kept; [`FsError::Damaged`]; the error of reading.
+    pub fn open_content(self: &Arc<Self>, size: u64, blake3: &[u8; 32]) -> FsResult<Verified> {
+        let top = Entry { id: *blake3, size };
+        let mut state = self.state.lock();
+        let pin = Pin::new(self, &mut state, Pinned { entries: vec![top], is_of_reader: true });
+        let is_swept = state.marks.as_ref().is_some_and(|marks| marks.purpose == Purpose::Room);
+        drop(state);
+        if is_swept {
+            self.mark_all(top)?;
+        }
+        let cursor = Mutex::new(Cursor::new(top));
+        let read_at = Box::new(move |bytes: &mut [u8], at| cursor.lock().read_at(pin.packs(), bytes, at));
+        match Verified::part(read_at, size, *blake3, || Cursor::new(top).inner_hashes(self)) {
+            Err(error) if matches!(error.errno(), Errno::IO | Errno::NOENT) => {
+                self.drop_damage(top)?;
+                Err(damaged())
+            }
+            opened => opened,
+        }
+    }
+
+    /// Whether the pieces in the lists of a content have its hash. A read may have failed only once.
+    pub(super) fn matches_hash(&self, top: Entry) -> FsResult<bool> {
+        let mut hasher = blake3::Hasher::new();
+        let mut cursor = Cursor::new(top);
+        cursor.read_all(self, &mut |bytes| Ok(hasher.write_all(bytes)?))?;
+        Ok(hasher.finalize() == top.id)
+    }
+
+    /// Find a record, and open its pack unless it is `open` already. A sweep cannot move the record in between.
+    pub(super) fn locate(&self, entry: &Entry, open: &mut Option<(PackKey, File)>) -> FsResult<Location> {
+        let state = self.state.lock();
+        let location = self.find(&state, &entry.id)?.filter(|found| found.size == entry.size).ok_or_else(not_kept)?;
+        if location.kind != Kind::List && open.as_ref().is_none_or(|(key, _)| *key != location.pack) {
+            let name = &state.packs.get(&location.pack).ok_or_else(not_kept)?.name;
+            let file =
+                File::open(self.folder.join(name)).map_err(|e| FsError::os(format!("open the pack {name}"), e))?;
+            *open = Some((location.pack, file));
+        }
+        Ok(location)
+    }
+}
+
+/// Reads the bytes of a content without checking them, and remembers what the next read will probably need.
+struct Cursor {
+    top: Entry,
+    /// The lowest list that was used, and the position of its first byte.
+    list: Option<(u64, Vec<Entry>)>,
+    pack: Option<(PackKey, File)>,
+    /// The last piece that was decompressed, and its position.
+    piece: Option<(u64, Vec<u8>)>,
+}
+
+impl Cursor {
+    fn new(top: Entry) -> Self {
+        Self { top, list: None, pack: None, piece: None }
+    }
+
+    fn read_all(&mut self, packs: &Packs, visit: &mut dyn FnMut(&[u8]) -> FsResult<()>) -> FsResult<()> {
+        let mut buffer = vec![0; PIECE_BYTES as usize];
+        for at in (0..self.top.size).step_by(buffer.len()) {
+            let part = &mut buffer[..(self.top.size - at).min(PIECE_BYTES) as usize];
+            self.read_at(packs, part, at)?;
+            visit(part)?;
+        }
+        Ok(())
+    }
+
+    fn read_at(&mut self, packs: &Packs, mut bytes: &mut [u8], mut at: u64) -> FsResult<()> {
+        while !bytes.is_empty() {
+            let count = self.read_some(packs, bytes, at)?;
+            bytes = &mut bytes[count..];
+            at += count as u64;
+        }
+        Ok(())
+    }
+
+    /// Read up to the end of the piece at this position.
+    fn read_some(&mut self, packs: &Packs, bytes: &mut [u8], at: u64) -> FsResult<usize> {
+        let has_it = |(start, piece): &(u64, Vec<u8>)| (*start..start + piece.len() as u64).contains(&at);
+        let (start, piece) = match self.piece.take().filter(has_it) {
+            Some(known) => known,
+            None => {
+                let (start, location) = self.piece_at(packs, at)?;
+                let (_, file) = self.pack.as_ref().ok_or_else(not_kept)?;
+                let body = u64::from(location.offset) + HEADER_BYTES as u64;
+                if location.kind == Kind::Bytes {
+                    let count = bytes.len().min((start + location.size - at) as usize);
+                    return fill(file, &mut bytes[..count], body + at - start, ReadWriteFlags::empty()).map(|()| count);
+                }
+                let mut frame = vec![0; location.end().saturating_sub(body) as usize];
+                fill(file, &mut frame, body, ReadWriteFlags::empty())?;
+                let piece = decompress(&frame, location.size as usize).map(|piece| (start, piece));
+                piece.filter(has_it).ok_or_else(damaged)?
+            }
+        };
+        let rest = &piece[(at - start) as usize..];
+        let count = bytes.len().min(rest.len());
+        bytes[..count].copy_from_slice(&rest[..count]);
+        self.piece = Some((start, piece));
+        Ok(count)
+    }
+
+    /// The piece that has this position, and the position of its first byte.
+    fn piece_at(&mut self, packs: &Packs, at: u64) -> FsResult<(u64, Location)> {
+        let entry_in = |(start, list): &(u64, Vec<Entry>)| {
+            let mut end = *start;
+            let entry = list.iter().find(|entry| {
+                end = end.saturating_add(entry.size);
+                *start <= at && at < end
+            })?;
+            Some((end - entry.size, *entry))
+        };
+        let mut list = self.list.take().filter(|list| entry_in(list).is_some()).unwrap_or_else(|| (0, vec![self.top]));
+        for _ in 0..MAX_DEPTH {
+            let (start, entry) = entry_in(&list).ok_or_else(damaged)?;
+            let location = packs.locate(&entry, &mut self.pack)?;
+            if location.kind != Kind::List {
+                self.list = Some(list);
+                return Ok((start, location));
+            }
+            list = (start, entries(&location.list).collect());
+        }
+        Err(damaged())
+    }
+
+    /// Read all of the content, and compare it with its hash. The inner hashes go to a nameless file, so no erasure has to find them.
+    fn inner_hashes(&mut self, packs: &Packs) -> FsResult<InnerHashes> {
+        let flags = OFlags::TMPFILE | OFlags::RDWR | OFlags::CLOEXEC;
+        let is_small = self.top.size < SMALL_BYTES;
+        let has_room = || packs.capacity_with(0, u64::MAX).is_ok_and(|room| room > self.top.size / 128);
+        let on_disk = (!is_small && has_room()).then(|| rustix::fs::open(&packs.folder, flags, Mode::RUSR).ok());
+        let file =
+            on_disk.flatten().map_or_else(|| rustix::fs::memfd_create("inner hashes", MemfdFlags::CLOEXEC), Ok)?;
+        let mut hashing = Hashing::without_second_hash(BufWriter::new(File::from(file)));
+        self.read_all(packs, &mut |bytes| Ok(hashing.update(bytes)?))?;
+        let hashed = hashing.finish()?;
+        if hashed.hashes.blake3 != self.top.id {
+            return Err(damaged());
+        }
+        Ok(InnerHashes { file: hashed.inner.into_inner().map_err(|error| error.into_error())?, start: 0, path: None })
+    }
+}

@@ -1,0 +1,281 @@
+//! Cuts a content into pieces while it is hashed, and stores those that the packs lack, with the lists above them.
+
+use super::record::{Entry, HEADER_BYTES, Id, Kind, MAX_PIECE_BYTES, Record};
+use super::{Packs, State, no_room};
+use crate::change::ContentWriter;
+use crate::error::FsResult;
+use fastcdc::v2020::FastCDC;
+use parking_lot::Mutex;
+use std::collections::HashSet;
+use std::io::Read;
+use std::sync::Arc;
+
+const MIN_PIECE_BYTES: usize = 16 << 10;
+const AVERAGE_PIECE_BYTES: usize = 64 << 10;
+
+/// A level with more entries is split into lists.
+const TOP_ENTRIES: u64 = 64;
+
+/// A list below the top has at most this many entries.
+const MAX_ENTRIES: usize = 1024;
+
+/// Such a list ends after an id whose first byte is below this.
+const LIST_END: u8 = 4;
+
+/// Records that are in use although no transaction may name them.
+#[derive(Debug)]
+pub(super) struct Pinned {
+    pub(super) entries: Vec<Entry>,
+    /// An erasure does not wait for readers.
+    pub(super) is_of_reader: bool,
+}
+
+/// Keeps records from a sweep until it is dropped. That of a pass must last until its change is reported.
+#[derive(Debug)]
+pub(super) struct Pin {
+    packs: Arc<Packs>,
+    number: u64,
+}
+
+impl Pin {
+    pub(super) fn new(packs: &Arc<Packs>, state: &mut State, pinned: Pinned) -> Self {
+        state.next_pin += 1;
+        state.pins.insert(state.next_pin, pinned);
+        Self { packs: Arc::clone(packs), number: state.next_pin }
+    }
+
+    pub(super) fn packs(&self) -> &Packs {
+        &self.packs
+    }
+
+    fn entries<'s>(&self, state: &'s mut State) -> &'s mut Vec<Entry> {
+        &mut state.pins.entry(self.number).or_insert(Pinned { entries: Vec::new(), is_of_reader: false }).entries
+    }
+}
+
+impl Drop for Pin {
+    fn drop(&mut self) {
+        self.packs.state.lock().pins.remove(&self.number);
+    }
+}
+
+/// The entries of one level that are in no list yet.
+#[derive(Default)]
+struct Level {
+    entries: Vec<Entry>,
+    /// With those that are.
+    count: u64,
+}
+
+impl Level {
+    /// The entries of the next list, if it is complete.
+    fn take_list(&mut self) -> Option<Vec<Entry>> {
+        let is_end = |(at, entry): (usize, &Entry)| at > 0 && entry.id[0] < LIST_END || at + 1 == MAX_ENTRIES;
+        let last = self.entries.iter().enumerate().position(is_end).filter(|_| self.count > TOP_ENTRIES)?;
+        Some(self.entries.drain(..=last).collect())
+    }
+}
+
+/// A content on its way into the packs.
+pub(super) struct Writer {
+    pin: Pin,
+    /// The most bytes that this content may bring the packs to.
+    limit: u64,
+    /// The bytes behind the last cut.
+    rest: Vec<u8>,
+    /// The pieces first.
+    levels: Vec<Level>,
+}
+
+impl Packs {
+    /// Begin a content, unless none are wanted.
+    pub(super) fn writer(self: &Arc<Self>, limit: u64) -> Option<Writer> {
+        let mut state = self.state.lock();
+        state.limit?;
+        let pin = Pin::new(self, &mut state, Pinned { entries: Vec::new(), is_of_reader: false });
+        Some(Writer { pin, limit, rest: Vec::new(), levels: Vec::new() })
+    }
+
+    /// A writer for a pass that hashes a content, unless none are wanted.
+    pub fn content_writer(self: &Arc<Self>) -> Option<Arc<dyn ContentWriter>> {
+        Some(Arc::new(Pass(Mutex::new(Stage::Writing(self.writer(u64::MAX)?)))))
+    }
+
+    /// Keep a content, while the packs have at most `limit` bytes. A transaction must name it already.
+    ///
+    /// # Errors
+    /// `ENOSPC` if there is no room; the error of reading or writing.
+    pub fn store(self: &Arc<Self>, content: &mut dyn Read, limit: u64) -> FsResult<()> {
+        let mut writer = self.writer(limit).ok_or_else(no_room)?;
+        let mut hasher = blake3::Hasher::new();
+        let mut bytes = Vec::new();
+        while content.take(MAX_PIECE_BYTES as u64).read_to_end(&mut bytes)? > 0 {
+            hasher.update(&bytes);
+            writer.update(&bytes)?;
+            bytes.clear();
+        }
+        writer.finish(hasher.finalize().into()).map(drop)
+    }
+
+    /// About the bytes by which [`Packs::store`] would let the packs grow. Counting stops above `most`.
+    ///
+    /// # Errors
+    /// The error of reading.
+    pub fn growth(&self, content: &mut dyn Read, most: u64) -> FsResult<u64> {
+        let mut growth = 0;
+        let mut counted = HashSet::new();
+        let mut rest = Vec::new();
+        while growth <= most {
+            content.take((MAX_PIECE_BYTES - rest.len()) as u64).read_to_end(&mut rest)?;
+            if rest.is_empty() {
+                break;
+            }
+            let piece = first_piece(&rest);
+            let id = blake3::hash(piece).into();
+            if self.find(&self.state.lock(), &id)?.is_none() && counted.insert(id) {
+                // The second header is more than its share of the lists.
+                growth += (2 * HEADER_BYTES + Record::piece(id, piece).body.len()) as u64;
+            }
+            rest.drain(..piece.len());
+        }
+        Ok(growth)
+    }
+}
+
+/// The writer of a pass. After an error it takes no more bytes, and the content is not kept.
+struct Pass(Mutex<Stage>);
+
+enum Stage {
+    Writing(Writer),
+    Done { _pin: Pin },
+    Failed,
+}
+
+impl Pass {
+    fn step(&self, step: impl FnOnce(Writer) -> FsResult<Stage>) {
+        let mut stage = self.0.lock();
+        if let Stage::Writing(writer) = std::mem::replace(&mut *stage, Stage::Failed) {
+            match step(writer) {
+                Ok(next) => *stage = next,
+                Err(error) => tracing::debug!(%error, "a content is not kept"),
+            }
+        }
+    }
+}
+
+impl std::fmt::Debug for Pass {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Pass").finish_non_exhaustive()
+    }
+}
+
+impl ContentWriter for Pass {
+    fn write(&self, bytes: &[u8]) {
+        self.step(|mut writer| writer.update(bytes).map(|()| Stage::Writing(writer)));
+    }
+
+    fn finish(&self, blake3: &[u8; 32]) {
+        self.step(|writer| writer.finish(*blake3).map(|pin| Stage::Done { _pin: pin }));
+    }
+}
+
+impl Writer {
+    /// Add the next bytes.
+    pub(super) fn update(&mut self, bytes: &[u8]) -> FsResult<()> {
+        self.rest.extend_from_slice(bytes);
+        self.cut(MAX_PIECE_BYTES)
+    }
+
+    /// Store pieces while at least `least` bytes are left. A cut depends on the bytes up to the largest piece.
+    fn cut(&mut self, least: usize) -> FsResult<()> {
+        let mut rest = std::mem::take(&mut self.rest);
+        let mut at = 0;
+        while rest.len() - at >= least {
+            let piece = first_piece(&rest[at..]);
+            self.add_piece(blake3::hash(piece).into(), piece)?;
+            at += piece.len();
+        }
+        rest.drain(..at);
+        self.rest = rest;
+        Ok(())
+    }
+
+    fn add_piece(&mut self, id: Id, bytes: &[u8]) -> FsResult<()> {
+        let entry = Entry { id, size: bytes.len() as u64 };
+        if !self.claim(&mut self.pin.packs.state.lock(), entry, None)? {
+            self.store(&Record::piece(id, bytes), entry.size)?;
+        }
+        self.push(0, entry)
+    }
+
+    /// Use the record that the packs have for an entry. Returns false if they have none, or another `list`.
+    fn claim(&self, state: &mut State, entry: Entry, list: Option<&[u8]>) -> FsResult<bool> {
+        let found = self.pin.packs.find(state, &entry.id)?.filter(|found| found.size == entry.size);
+        let Some(found) = found.filter(|found| found.list == list.unwrap_or_default()) else { return Ok(false) };
+        state.mark(&found);
+        self.pin.entries(state).push(entry);
+        Ok(true)
+    }
+
+    fn store(&self, record: &Record<'_>, size: u64) -> FsResult<Entry> {
+        let entry = Entry { id: record.id, size };
+        let mut state = self.pin.packs.state.lock();
+        if !self.claim(&mut state, entry, (record.kind == Kind::List).then_some(&record.body))? {
+            let limit = state.limit.ok_or_else(no_room)?.min(self.limit);
+            self.pin.packs.append(&mut state, record, size, Some(limit))?;
+            self.pin.entries(&mut state).push(entry);
+        }
+        Ok(entry)
+    }
+
+    fn store_list(&self, entries: &[Entry], content: Option<Id>) -> FsResult<Entry> {
+        let list = self.store(&Record::list(entries, content), entries.iter().map(|entry| entry.size).sum())?;
+        // The list pins its entries from now on, so the pin stays small.
+        let waiting = self.levels.iter().flat_map(|level| &level.entries).copied();
+        *self.pin.entries(&mut self.pin.packs.state.lock()) = waiting.chain([list]).collect();
+        Ok(list)
+    }
+
+    fn push(&mut self, level: usize, entry: Entry) -> FsResult<()> {
+        if level == self.levels.len() {
+            self.levels.push(Level::default());
+        }
+        self.levels[level].entries.push(entry);
+        self.levels[level].count += 1;
+        while let Some(entries) = self.levels[level].take_list() {
+            let list = self.store_list(&entries, None)?;
+            self.push(level + 1, list)?;
+        }
+        Ok(())
+    }
+
+    /// Store the rest, and the top list under the BLAKE3 of the whole `content`. An empty content needs no record.
+    pub(super) fn finish(mut self, content: Id) -> FsResult<Pin> {
+        if self.levels.is_empty() && !self.rest.is_empty() && first_piece(&self.rest).len() == self.rest.len() {
+            let only = std::mem::take(&mut self.rest);
+            return self.add_piece(content, &only).map(|()| self.pin);
+        }
+        self.cut(1)?;
+        let mut at = 0;
+        while let Some(level) = self.levels.get_mut(at) {
+            let is_top = level.count <= TOP_ENTRIES;
+            match std::mem::take(&mut level.entries).as_slice() {
+                [] => {}
+                [only] if only.id == content => {}
+                entries if is_top => return self.store_list(entries, Some(content)).map(|_| self.pin),
+                [only] => self.push(at + 1, *only)?,
+                entries => {
+                    let list = self.store_list(entries, None)?;
+                    self.push(at + 1, list)?;
+                }
+            }
+            at += 1;
+        }
+        Ok(self.pin)
+    }
+}
+
+pub(super) fn first_piece(bytes: &[u8]) -> &[u8] {
+    let first = FastCDC::new(bytes, MIN_PIECE_BYTES, AVERAGE_PIECE_BYTES, MAX_PIECE_BYTES).next();
+    &bytes[..first.map_or(bytes.len(), |piece| piece.length)]
+}
