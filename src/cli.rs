@@ -226,7 +226,7 @@ pub enum Command {
     /// Write a bucket into an encrypted archive
     #[command(hide = true)]
     Export(cmd::export::Args),
-    /// Choose the number of copies of a bucket, or change its passphrase
+    /// Choose the copies and versions of a bucket, hold it, or change its passphrase
     Bucket(cmd::bucket::Args),
     /// Check the structure and mount state of a bucket
     Check(cmd::check::Args),
@@ -242,7 +242,7 @@ pub enum Command {
     Sync(cmd::sync::Args),
     /// Write a proof of what a file contains, and since when
     Proof(cmd::proof::Args),
-    /// Erase the content of a transaction
+    /// Erase a transaction and its content, or old contents alone
     Forget(cmd::forget::Args),
     /// Save a checkpoint, so that a rewritten history can be detected
     Witness(cmd::witness::Args),
@@ -294,7 +294,7 @@ pub enum Command {
     Nodes(cmd::nodes::Args),
     /// Make another machine the home of a bucket, where it is changed
     Hand(cmd::hand::Args),
-    /// Replace damaged files with the recorded content from another machine
+    /// Replace damaged files with the recorded content
     Repair(cmd::repair::Args),
     /// Continue with this machine alone, if most of the others are lost for good
     Recover(cmd::recover::Args),

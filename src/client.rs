@@ -7,13 +7,14 @@ mod waiting;
 
 pub use waiting::say_on;
 
-use crate::api::ErrorBody;
 pub use crate::api::url::{segment, segments};
+use crate::api::{ErrorBody, Working};
 use crate::config::Config;
 use crate::error::{Error, Kind, Result};
 use crate::node::{Node, Role, uncovered};
 use crate::rest;
 use crate::root::{Root, RootLock, lock_holder, socket};
+use crate::terminal::Progress;
 use crate::terminal::interrupt::{self, interrupted};
 use axum::Router;
 use axum::body::{Body, Bytes};
@@ -134,6 +135,25 @@ impl Client {
         mut each: impl FnMut(T, &[u8]) -> Result<()>,
     ) -> Result<()> {
         self.each_line(request(method, uri, json_body(body)?)?, &mut |line| each(decode_line(line)?, line))
+    }
+
+    /// Send a request for long work, show its progress, and return its result.
+    pub(crate) fn work<T: DeserializeOwned>(
+        &self,
+        method: Method,
+        uri: &str,
+        body: Option<&impl Serialize>,
+        bar: &Progress,
+    ) -> Result<T> {
+        let mut result = None;
+        self.lines(method, uri, body, |line, _| {
+            match line {
+                Working::Progress { progress } => bar.set(progress.bytes, progress.files),
+                Working::Done(done) => result = Some(done),
+            }
+            Ok(())
+        })?;
+        result.ok_or_else(ended_early)
     }
 
     fn each_line(&self, request: Request<Body>, each: &mut dyn FnMut(&[u8]) -> Result<()>) -> Result<()> {

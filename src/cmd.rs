@@ -301,6 +301,27 @@ fn alert_if_pending(out: &Terminal, block: Option<u64>) {
     }
 }
 
+/// Reads a size with a binary unit.
+fn parse_size(text: &str) -> std::result::Result<u64, String> {
+    let text = text.to_ascii_uppercase();
+    let (number, unit) = text.split_at(text.find(|c: char| !c.is_ascii_digit()).unwrap_or(text.len()));
+    let unit = unit.trim().trim_end_matches('B').trim_end_matches('I');
+    let power = ["", "K", "M", "G", "T"].iter().position(|known| *known == unit);
+    let bytes = power.and_then(|power| number.parse::<u64>().ok()?.checked_mul(1 << (10 * power)));
+    bytes.ok_or_else(|| "expected a whole number with a unit, such as 500M or 2G".into())
+}
+
+/// Ask a person before `what` is erased. Without one, fail and name the command that does not ask.
+fn confirm_erasure(context: &Context, what: &str, command: &str) -> Result<()> {
+    if !context.out.is_interactive() {
+        return Err(Error::new(Kind::Usage, "this cannot be undone").hint(command));
+    }
+    match context.out.confirm(&format!("erase {what}? This cannot be undone."))? {
+        true => Ok(()),
+        false => Err(Error::new(Kind::Failed, "nothing was erased")),
+    }
+}
+
 /// `block 7`, or `pending`.
 fn standing(block: Option<u64>) -> String {
     match block {

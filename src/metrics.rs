@@ -2,12 +2,13 @@
 //!
 //! docs/OPERATIONS.md lists the names.
 
-use crate::api::{MountState, Status};
+use crate::api::{MountState, Status, VersionsState};
 use crate::error::{Error, Kind, Result};
 use crate::node::Node;
 use crate::node::cluster::Cluster;
 pub use crate::node::counters::Counters;
 use crate::node::counters::{Request, Verified};
+use crate::node::versions::Versions;
 use prometheus_client::encoding::{EncodeMetric, MetricEncoder, NoLabelSet, text};
 use prometheus_client::metrics::MetricType;
 use prometheus_client::metrics::gauge::ConstGauge;
@@ -33,6 +34,7 @@ pub fn text(node: &Node) -> Result<String> {
     registry.register("wizefs_problem", "1 while something prevents the node from working: see wizefs status", problem);
     ledger(&mut registry, &status);
     buckets(&mut registry, &status);
+    versions(&mut registry, node, &status);
     mounts(&mut registry);
     let received = Values::counter([(vec![], Cluster::of(node).links().received())]);
     registry.register("wizefs_copy_received_bytes", "Bytes of files that other machines have sent", received);
@@ -69,6 +71,17 @@ fn buckets(registry: &mut Registry, status: &Status) {
     registry.register("wizefs_bucket_mounted", "1 while the bucket is mounted", mounted);
     registry.register("wizefs_bucket_files", "Files and symbolic links in the ledger", each(&|bucket| bucket.files));
     registry.register("wizefs_bucket_bytes", "Bytes of these files", each(&|bucket| bucket.bytes));
+}
+
+fn versions(registry: &mut Registry, node: &Node, status: &Status) {
+    let names = status.buckets.iter().map(|bucket| &bucket.origin);
+    let states: Vec<_> = names.filter_map(|name| Some((name, Versions::of(node).state(name).ok()?))).collect();
+    let each = |value: fn(&VersionsState) -> u64| {
+        Values::gauge(states.iter().map(|(name, state)| (vec![("bucket", name.to_string())], value(state))))
+    };
+    let help = "Present files whose content should be kept, and is not";
+    registry.register("wizefs_contents_not_kept", help, each(|state| state.not_kept));
+    registry.register("wizefs_versions_bytes", "Bytes of the kept contents", each(|state| state.bytes));
 }
 
 fn mounts(registry: &mut Registry) {

@@ -14,6 +14,7 @@ mod listeners;
 mod mounts;
 mod sessions;
 mod settings;
+pub(crate) mod versions;
 pub(crate) mod wallets;
 
 pub use buckets::encryption::key_file;
@@ -53,6 +54,7 @@ use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::{Duration, SystemTime};
 use tokio::sync::watch;
+use versions::Versions;
 use wallets::coins;
 use wizefs_fs::AnyBucket;
 use wizefs_fs::cipher::BucketKeys;
@@ -98,6 +100,7 @@ pub struct Node {
     events: events::Events,
     cluster: cluster::State,
     copies: Arc<copies::State>,
+    versions: versions::State,
     /// Who uses the services with a browser.
     sessions: Arc<Sessions>,
     chosen: settings::Chosen,
@@ -192,6 +195,7 @@ impl Node {
             events: events::Events::new(),
             cluster: cluster::State::new(&root, &ledger, config.peer_listen),
             copies: Arc::default(),
+            versions: versions::State::default(),
             root,
             role,
             stays: AtomicBool::new(false),
@@ -225,6 +229,7 @@ impl Node {
         node.forget_gone_mounts()?;
         node.finish_rotations();
         node.sealer.start()?;
+        Versions::of(&node).start()?;
         Ok(node)
     }
 
@@ -386,7 +391,9 @@ impl Node {
     /// # Errors
     /// Something could not be settled or sealed. It stays pending until the next start.
     pub fn close(&self) -> Result<()> {
+        Versions::of(self).stop();
         let mut result = self.settle_within(Duration::ZERO);
+        Versions::of(self).finish_command();
         for bucket in &self.open_buckets() {
             result = result.and(bucket.fs.read().close().map_err(errors::fs));
         }

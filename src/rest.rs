@@ -14,6 +14,7 @@ mod proofs;
 mod sessions;
 mod v0;
 mod v0_put;
+mod versions;
 mod wallets;
 
 use crate::api;
@@ -52,6 +53,7 @@ fn routes() -> Routes {
         .merge(events::routes())
         .merge(files::routes())
         .merge(history::routes())
+        .merge(versions::routes())
         .merge(wallets::routes())
         .merge(sessions::routes())
         .merge(v0::routes())

@@ -1,21 +1,24 @@
 //! Replies of unknown length: JSON lines, or one document, which a worker thread produces while the client reads.
 
-use crate::api::ErrorBody;
+use crate::api::{ErrorBody, Progress, Working};
 use crate::error::{Error, Kind, Result};
 use axum::body::{Body, Bytes};
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use serde::Serialize;
+use std::cell::RefCell;
 use std::ops::ControlFlow;
 use std::time::{Duration, Instant};
-use tokio::sync::Semaphore;
 use tokio::sync::mpsc::{Receiver, Sender, channel};
+use tokio::sync::{Semaphore, oneshot};
 
 /// Lines are sent together when they reach this size ...
 const BATCH_BYTES: usize = 16 * 1024;
 /// ... or when the oldest has waited this long and another one arrives.
 const BATCH_TIME: Duration = Duration::from_millis(50);
 
+/// The shortest time between two lines of progress.
+const PROGRESS_INTERVAL: Duration = Duration::from_millis(100);
 /// The most streamed replies at once, because each needs a worker thread while its client reads.
 static STREAMS: Semaphore = Semaphore::const_new(128);
 
@@ -80,6 +83,33 @@ pub(crate) fn lines(work: impl FnOnce(&mut Lines) -> Result<()> + Send + 'static
         Ok(())
     };
     streamed("application/x-ndjson", work)
+}
+
+/// Gets the progress of long work, and may stop it.
+pub(crate) type Watch<'a> = &'a dyn Fn(Progress) -> ControlFlow<()>;
+
+/// Reply with lines of [`Working`]. A failure before the first line gets its HTTP status, and a later one becomes the last line.
+pub(crate) async fn working<T: Serialize>(work: impl FnOnce(Watch<'_>) -> Result<T> + Send + 'static) -> Response {
+    let (early, early_failure) = oneshot::channel();
+    let reply = lines(move |lines| {
+        let state = RefCell::new((lines, Some(early)));
+        let result = work(&|progress| {
+            let (lines, early) = &mut *state.borrow_mut();
+            if lines.sent.elapsed() < PROGRESS_INTERVAL {
+                return ControlFlow::Continue(());
+            }
+            early.take();
+            lines.line(&Working::<T>::Progress { progress })
+        });
+        match (result, state.into_inner()) {
+            // The work is done, even if nobody reads the result.
+            (Ok(done), (lines, _)) => _ = lines.line(&Working::Done(done)),
+            (Err(error), (_, Some(early))) => drop(early.send(error)),
+            (Err(error), (_, None)) => return Err(error),
+        }
+        Ok(())
+    });
+    early_failure.await.map_or(reply, IntoResponse::into_response)
 }
 
 /// Reply with one JSON document, which a worker thread writes piece by piece. A failure cuts it off.

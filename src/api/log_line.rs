@@ -1,6 +1,6 @@
 //! A transaction of the ledger as a line of the log.
 
-use crate::api::{BlockEvent, LogLine, Receiver, TxStatus, V, WirePath, hex, text_and_bytes, time};
+use crate::api::{BlockEvent, HOLD_KEY, LogLine, Receiver, TxStatus, V, WirePath, hex, text_and_bytes, time};
 use wizefs_ledger::{
     Authored, Block, Body, BucketId, Cause, Content, Envelope, Evidence, FileBody, FileOp, Logged, Put, TokenOp,
     Transaction, TreePath,
@@ -27,7 +27,8 @@ pub(crate) fn bucket_id(logged: &Logged) -> Option<BucketId> {
             Body::DeleteBucket { bucket } | Body::Hand { bucket, .. } | Body::Copies { bucket, .. } => *bucket,
             Body::File(file) => file.bucket,
             Body::Token(op) => op.mint()?.bucket,
-            Body::Nodes(_) | Body::KeyValue(_) | Body::Rotate(_) => return None,
+            Body::KeyValue(pair) => std::str::from_utf8(pair.key.strip_prefix(HOLD_KEY)?).ok()?.parse().ok()?,
+            Body::Nodes(_) | Body::Rotate(_) => return None,
         }),
         Envelope::Transfer(_) | Envelope::Coinbase(_) => None,
     }
@@ -100,6 +101,10 @@ pub(crate) fn line(logged: &Logged, bucket: Option<String>) -> LogLine {
             Body::Token(TokenOp::Burn { .. }) => "burn".clone_into(&mut line.op),
             Body::Rotate(_) => "rotate".clone_into(&mut line.op),
             Body::KeyValue(_) if body.is_skip() => "skip".clone_into(&mut line.op),
+            Body::KeyValue(pair) if pair.key.starts_with(HOLD_KEY) => {
+                if pair.value.is_some() { "hold" } else { "hold-end" }.clone_into(&mut line.op);
+                line.target = pair.value.as_ref().map(|reason| String::from_utf8_lossy(&reason.0).into_owned());
+            }
             Body::KeyValue(pair) => {
                 fill_path(&mut line, if pair.value.is_some() { "set" } else { "unset" }, &pair.key);
                 line.size = pair.value.as_ref().map(|part| part.0.len() as u64);

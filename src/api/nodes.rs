@@ -230,6 +230,9 @@ pub(crate) struct RepairReply {
     /// Files that did not come through wizefs. They stay as they are.
     #[serde(default)]
     pub(crate) foreign: Vec<super::WirePath>,
+    /// Present if the kept contents of the bucket were damaged.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) versions: Option<super::PacksChecked>,
 }
 
 /// A request to choose how many machines must have the files of a bucket.

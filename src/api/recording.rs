@@ -1,8 +1,11 @@
 //! Types for folders whose changes are not recorded, and for what changed in them during that time.
 
-use super::{Buckets, Status, Synced, Unread, WirePath};
+use super::{
+    BucketStatus, Buckets, LedgerStatus, NodeLine, NodeStatus, NotKept, Synced, Unread, VersionsState, WirePath,
+};
 use crate::name::BucketName;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 
 /// A bucket in which programs' changes are not recorded now.
 #[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
@@ -37,12 +40,34 @@ pub(crate) enum NotRecordingReason {
     Failed,
 }
 
-/// `wizefs status`.
+/// A bucket in `wizefs status`.
+#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct BucketReply {
+    /// The bucket.
+    #[serde(flatten)]
+    pub(crate) status: BucketStatus,
+    /// What this machine keeps of it. Null if that cannot be read.
+    #[serde(default)]
+    pub(crate) versions: Option<VersionsState>,
+}
+
+/// `wizefs status`: all of [`super::Status`], and more.
 #[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
 pub(crate) struct StatusReply {
-    /// The node, the ledger and the buckets.
-    #[serde(flatten)]
-    pub(crate) status: Status,
+    /// [`super::V`].
+    pub(crate) v: u32,
+    /// The process.
+    pub(crate) node: NodeStatus,
+    /// The chain.
+    pub(crate) ledger: LedgerStatus,
+    /// The buckets.
+    pub(crate) buckets: Vec<BucketReply>,
+    /// The machines that keep the chain. Empty until another one joins.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) nodes: Vec<NodeLine>,
+    /// Requests of the kernel for each mount, by the names of FUSE. Reads and writes that bypass the node are not included.
+    #[serde(default)]
+    pub(crate) requests: BTreeMap<BucketName, BTreeMap<String, u64>>,
     /// Adopted buckets that are not mounted, and those that should be mounted since the start.
     #[serde(default)]
     pub(crate) not_recording: Vec<NotRecording>,
@@ -57,6 +82,9 @@ pub(crate) struct SyncReply {
     /// As in the status. What programs have changed in these buckets is not final. Absent if there is none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) not_recording: Vec<NotRecording>,
+    /// The buckets with contents that should be kept, and are not. Absent if there is none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) not_kept: Vec<NotKept>,
 }
 
 /// `wizefs list`.

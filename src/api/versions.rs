@@ -1,11 +1,24 @@
 //! Types for old versions: `versions`, `diff`, `restore`, `bucket versions`, `bucket hold` and `forget --content`.
 
 use super::{Entries, Entry, Forgotten, LogLine, Mounted, Progress, WirePath};
+use crate::error::{Error, Kind};
 use crate::name::BucketName;
 use serde::{Deserialize, Serialize};
 
 /// Which contents of a bucket a machine keeps.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum, utoipa::ToSchema)]
+#[derive(
+    Debug,
+    Clone,
+    Copy,
+    PartialEq,
+    Eq,
+    Serialize,
+    Deserialize,
+    clap::ValueEnum,
+    utoipa::ToSchema,
+    borsh::BorshSerialize,
+    borsh::BorshDeserialize,
+)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum VersionsMode {
     /// Keep present and replaced contents
@@ -82,6 +95,9 @@ pub(crate) enum Working<T> {
     Done(T),
 }
 
+/// Begins the key of the value that is a hold. The bucket's id follows, in hex. No text begins with this byte.
+pub(crate) const HOLD_KEY: &[u8] = b"\xFFhold/";
+
 /// A legal hold: no recorded content of the bucket may be dropped or erased.
 #[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
 pub(crate) struct Hold {
@@ -93,6 +109,14 @@ pub(crate) struct Hold {
     pub(crate) block: Option<u64>,
     /// Its time.
     pub(crate) time: String,
+}
+
+impl Hold {
+    /// The error for whatever would erase something of this bucket.
+    pub(crate) fn refusal(&self, bucket: &str) -> Error {
+        let text = format!("nothing of {bucket} may be erased, because it is under a hold: {}", self.reason);
+        Error::new(Kind::Refused, text).hint(format!("when the hold is over: wizefs bucket hold {bucket} --end"))
+    }
 }
 
 /// Begins a hold.
@@ -111,6 +135,9 @@ pub(crate) struct HoldReply {
     pub(crate) bucket: BucketName,
     /// Its hold, if there is one.
     pub(crate) hold: Option<Hold>,
+    /// Present if this machine keeps no contents that the hold could protect.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) warning: Option<String>,
 }
 
 /// The point in the history of a bucket that a WHEN means.
@@ -411,8 +438,8 @@ pub(crate) struct PacksChecked {
     pub(crate) bytes: u64,
     /// The number of damaged or missing records.
     pub(crate) damaged: u64,
-    /// The number of versions that were kept before, and are not any more. The others were healed from present files.
-    pub(crate) lost: u64,
+    /// If any are: the number of versions that are not kept, after all were healed that present files can heal.
+    pub(crate) not_kept: u64,
 }
 
 /// The reply to a rebuild of the index of packs.
@@ -433,4 +460,10 @@ pub(crate) struct NotKept {
     pub(crate) files: u64,
     /// The same as a sentence, with the reason.
     pub(crate) message: String,
+}
+
+impl std::fmt::Display for NotKept {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{}: {}", self.bucket, self.message)
+    }
 }

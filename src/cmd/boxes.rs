@@ -29,7 +29,7 @@ enum What {
         #[arg(value_name = "NAME")]
         name: String,
         /// How much may wait, such as 500M [default: 1G]
-        #[arg(long, value_name = "SIZE", value_parser = bytes)]
+        #[arg(long, value_name = "SIZE", value_parser = super::parse_size)]
         quota: Option<u64>,
         /// Where others reach this node [default: the address of --site-listen]
         #[arg(long, value_name = "URL")]
@@ -56,16 +56,6 @@ impl Args {
     pub fn makes_root(&self) -> bool {
         matches!(self.what, What::Add { .. } | What::Use { .. })
     }
-}
-
-/// Reads a size with a binary unit.
-fn bytes(text: &str) -> std::result::Result<u64, String> {
-    let text = text.to_ascii_uppercase();
-    let (number, unit) = text.split_at(text.find(|c: char| !c.is_ascii_digit()).unwrap_or(text.len()));
-    let unit = unit.trim().trim_end_matches('B').trim_end_matches('I');
-    let power = ["", "K", "M", "G", "T"].iter().position(|known| *known == unit);
-    let bytes = power.and_then(|power| number.parse::<u64>().ok()?.checked_mul(1 << (10 * power)));
-    bytes.ok_or_else(|| "expected a whole number with a unit, such as 500M or 2G".into())
 }
 
 /// Do what the subcommand says.

@@ -1,5 +1,7 @@
 //! `wizefs bucket`: settings of one bucket.
 
+pub(super) mod versions;
+
 use super::{Context, complete};
 use crate::api::{CopiesReply, CopiesRequest, NewPassphrase, Passphrase, PassphraseChanged, Recovery, RecoveryRequest};
 use crate::client::segment;
@@ -14,12 +16,14 @@ use std::fs::File;
 use std::path::{Path, PathBuf};
 use wizefs_ledger::BucketKey;
 
-/// Choose how many machines have the files of a bucket, change its passphrase, or print its recovery key.
+/// Choose the copies and versions of a bucket, hold it, change its passphrase, or print its recovery key.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 Examples:
   wizefs bucket copies docs               the machines that have the files
   wizefs bucket copies docs 2             from now on, two machines must have them
+  wizefs bucket versions docs             the old contents that this machine keeps
+  wizefs bucket hold docs \"Case 17\"       nothing may be dropped or erased
   wizefs bucket passwd safe               change the passphrase of the bucket safe
   wizefs bucket recovery safe             print the key that opens it if the passphrase is lost
   wizefs bucket passwd safe --recovery -  type that key, and choose a new passphrase
@@ -40,6 +44,10 @@ enum What {
         #[arg(value_name = "N", value_parser = clap::value_parser!(u8).range(1..))]
         copies: Option<u8>,
     },
+    /// Show or choose which contents this machine keeps
+    Versions(versions::VersionsArgs),
+    /// Show, begin or end a legal hold
+    Hold(versions::HoldArgs),
     /// Change the passphrase
     Passwd {
         /// The bucket
@@ -71,6 +79,8 @@ enum What {
 pub fn run(context: &Context, args: &Args) -> Result<()> {
     match &args.what {
         What::Copies { origin, copies } => show_copies(context, &BucketName::new(origin)?, *copies),
+        What::Versions(args) => versions::versions(context, args),
+        What::Hold(args) => versions::hold(context, args),
         What::Passwd { origin, old, new_passfile, recovery } => {
             let new = PassArgs { passfile: new_passfile.clone(), extpass: None };
             change_passphrase(context, &BucketName::new(origin)?, old, &new, recovery.as_deref())

@@ -1,8 +1,9 @@
 //! `wizefs create`.
 
+use super::bucket::versions::promise;
 use super::{Context, absolute, standing};
-use crate::api::{self, Create, CreateLine, Created, Passphrase, Progress};
-use crate::client::Client;
+use crate::api::{self, Create, CreateLine, Created, Passphrase, Progress, VersionsMode, VersionsReply};
+use crate::client::{Client, segment};
 use crate::config::ListenArgs;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketKind, BucketName};
@@ -10,6 +11,7 @@ use crate::node::Rescue;
 use crate::passphrase::PassArgs;
 use crate::terminal::{self, Measure, count, size};
 use axum::http::Method;
+use clap::ValueEnum;
 use rustix::fs::MemfdFlags;
 use std::fs::File;
 use std::io::Write;
@@ -49,6 +51,9 @@ pub struct Args {
     /// Number of machines that must have the files, with this one [default: 3]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(1..))]
     copies: Option<u8>,
+    /// Which contents to keep, so that they can be brought back [default: on; off for a read-only archive]
+    #[arg(long, value_name = "MODE", value_enum, ignore_case = true)]
+    versions: Option<VersionsMode>,
     /// Encrypt names and contents of all files with a passphrase
     #[arg(long)]
     encrypt: bool,
@@ -93,12 +98,17 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     } else {
         request.passfile = args.passfile.as_deref().map(absolute).transpose()?;
     }
-    let created = context.with_node(|client| create(context, client, &request))?;
+    let (created, versions) = context.with_node(|client| {
+        let created = create(context, client, &request, args.versions)?;
+        let uri = format!("/v1/buckets/{}/versions", segment(created.bucket.as_str().as_bytes()));
+        Ok((created, client.get::<VersionsReply>(&uri)))
+    })?;
     let copied = request.from.as_deref().filter(|_| encrypts);
     if !created.unread.is_empty() {
         return Err(incomplete(context, &created, copied));
     }
     print_result(context, &created, copied);
+    print_versions(context, versions);
     if rescue.is_some() && !encrypts {
         context.out.alert("these are the files of an encrypted bucket: --encrypt makes a bucket that can read them");
     }
@@ -124,7 +134,7 @@ fn read_passphrase(args: &Args, rescue: Option<&Rescue>) -> Result<Passphrase> {
     }))
 }
 
-fn create(context: &Context, client: &Client, request: &Create) -> Result<Created> {
+fn create(context: &Context, client: &Client, request: &Create, versions: Option<VersionsMode>) -> Result<Created> {
     let what = match &request.from {
         None => "creating".to_owned(),
         Some(from) if request.passphrase.is_some() => format!("encrypting a copy of {}", from.display()),
@@ -132,7 +142,9 @@ fn create(context: &Context, client: &Client, request: &Create) -> Result<Create
     };
     let bar = terminal::Progress::start(&context.out, what, Measure::Bytes, None);
     let mut created = None;
-    let result = client.lines(Method::POST, "/v1/buckets", Some(request), |line: CreateLine, _| {
+    let mode = versions.and_then(|mode| mode.to_possible_value());
+    let uri = format!("/v1/buckets{}", mode.map_or_else(String::new, |mode| format!("?versions={}", mode.get_name())));
+    let result = client.lines(Method::POST, &uri, Some(request), |line: CreateLine, _| {
         match line {
             CreateLine::Progress { progress } => bar.set(progress.bytes, progress.files),
             CreateLine::Created(bucket) => created = Some(bucket),
@@ -185,6 +197,18 @@ fn print_result(context: &Context, created: &Created, copied: Option<&Path>) {
             format!("bucket {name} {does} {}: {}, {} {done}", folder.display(), count(files, "file"), size(bytes))
         }
     });
+}
+
+/// Say what the new bucket keeps, because that takes space.
+fn print_versions(context: &Context, versions: Result<VersionsReply>) {
+    match versions {
+        Ok(VersionsReply { state, .. }) if state.mode == VersionsMode::Off => {}
+        Ok(VersionsReply { bucket, state, .. }) => {
+            context.out.done(&format!("versions are {}, in up to {}", promise(&state), size(state.space)));
+            state.problem.iter().for_each(|problem| context.out.alert(&format!("{bucket}: {problem}")));
+        }
+        Err(error) => context.out.alert(&format!("it may keep no versions: {error}")),
+    }
 }
 
 /// Name everything that the bucket lacks. Returns the failure of the command.

@@ -1,7 +1,7 @@
 //! `wizefs delete`.
 
 use super::{Context, complete};
-use crate::api::{Checked, Deleted, MountState, V};
+use crate::api::{Checked, Deleted, HoldReply, MountState, V};
 use crate::client::segment;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
@@ -17,7 +17,7 @@ Examples:
   wizefs delete docs --dry-run            what would be deleted, and what would stay
   wizefs delete docs --yes                do not ask
   wizefs delete docs --unmount            unmount it first
-The ledger keeps its history.")]
+The ledger keeps its history. Its old versions are erased on this machine, also those of an adopted folder.")]
 pub struct Args {
     /// The bucket
     #[arg(value_name = "ORIGIN", add = ArgValueCompleter::new(complete::buckets))]
@@ -42,6 +42,11 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     let check = format!("/v1/buckets/{}/check", segment(args.origin.as_bytes()));
     if args.dry_run {
         let checked: Checked = context.with_node(|client| client.get(&check))?;
+        let uri = format!("/v1/buckets/{}/hold", segment(args.origin.as_bytes()));
+        // An older node knows no holds.
+        if let Ok(HoldReply { hold: Some(hold), .. }) = context.with_node(|client| client.get(&uri)) {
+            return Err(hold.refusal(name.as_str()));
+        }
         return foretell(context, args, &checked);
     }
     if !args.yes && context.out.is_interactive() {
@@ -72,7 +77,10 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
 
 fn confirm(context: &Context, checked: &Checked) -> Result<()> {
     let (origin, what) = (&checked.bucket.origin, contents(checked));
-    if context.out.confirm(&format!("delete {origin} ({what}) at {}?", checked.backing.display()))? {
+    if context
+        .out
+        .confirm(&format!("delete {origin} ({what}) at {}, and its old versions?", checked.backing.display()))?
+    {
         Ok(())
     } else {
         Err(Error::new(Kind::Failed, "nothing was deleted"))

@@ -4,6 +4,7 @@
 
 mod machine;
 mod places;
+mod versions;
 
 use super::Context;
 use crate::api::V;
@@ -19,7 +20,7 @@ use serde::Serialize;
 Checks the FUSE device and its helper, the folders and their permissions, free space, dead mounts, ports, the clock, the node, the \
 ledger and every bucket. Exit code 1 means that something prevents wizefs from working. Warnings do not count.
 
---fix makes keys private, detaches dead mounts and loads the FUSE module, if it is allowed to. The rest is up to you.
+--fix makes keys private, detaches dead mounts, rebuilds the index of the kept contents, and loads the FUSE module, if it is allowed to. The rest is up to you.
 
 Examples:
   wizefs doctor
@@ -108,6 +109,10 @@ fn root(context: &Context, config: &Config, fix: bool) -> Vec<Finding> {
     found.extend(places::permissions(&root, fix));
     found.extend(places::users(&root, fix));
     found.extend(places::node_and_ledger(context, config, &root, fix));
+    // A node that hangs or cannot start has its finding already.
+    if fix && root.ledger().is_dir() && found.iter().all(|finding| finding.status != Outcome::Error) {
+        found.extend(versions::reindex(context).unwrap_or_else(|error| vec![Finding::failed("versions", &error)]));
+    }
     found
 }
 

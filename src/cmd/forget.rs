@@ -1,26 +1,40 @@
 //! `wizefs forget`.
 
-use super::Context;
-use crate::api::Forgotten;
-use crate::client::segment;
-use crate::error::{Error, Kind, Result};
+use super::{Context, complete, confirm_erasure};
+use crate::api::{ContentsErased, ForgetReply};
+use crate::client::{segment, segments};
+use crate::error::Result;
+use crate::name::{Target, pasted};
+use crate::terminal::{Measure, Progress, count, size};
 use axum::http::Method;
+use clap_complete::engine::ArgValueCompleter;
+use std::ffi::{OsStr, OsString};
 
-/// Erase the content of a transaction.
+/// Erase a transaction and its content, or old contents alone.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-Erases the path, sizes and hashes in the transaction. Its own hash, author and time stay, so that all other proofs and the checks \
-of the log remain valid. Proofs and copies made earlier are not affected. The transaction for the present content of a path \
-cannot be erased: remove or replace the file first. This takes as long as wizefs integrity.
+Erases the path, sizes and hashes in the transaction, and the version that it has put. Its own hash, author and time stay, so that \
+all other proofs and the checks of the log remain valid. Proofs and copies made earlier are not affected. The transaction for the \
+present content of a path cannot be erased: remove or replace the file first. This takes as long as wizefs integrity.
+
+With --content, the transactions stay, and only replaced contents are erased. That works on one machine of several, too.
 
 Examples:
   wizefs log docs --json                  shows transaction ids
   wizefs forget TXID --dry-run            check whether it can be erased
-  wizefs forget TXID --yes                without a terminal, --yes is required")]
+  wizefs forget TXID --yes                without a terminal, --yes is required
+  wizefs forget --content docs/a.txt      all earlier contents of a file
+  wizefs forget --content docs --before 2025   all that were replaced until the end of 2025")]
 pub struct Args {
     /// The id of the transaction, from wizefs log --json
-    #[arg(value_name = "TXID")]
-    txid: String,
+    #[arg(value_name = "TXID", required_unless_present = "content")]
+    txid: Option<String>,
+    /// Erase the replaced contents of this bucket, folder or file on this machine
+    #[arg(long, value_name = "ORIGIN[/PATH]", conflicts_with = "txid", add = ArgValueCompleter::new(complete::targets))]
+    content: Option<OsString>,
+    /// With --content: only those that were replaced until WHEN
+    #[arg(long, value_name = "WHEN", requires = "content", conflicts_with = "txid")]
+    before: Option<String>,
     /// Do not ask
     #[arg(long, short)]
     yes: bool,
@@ -32,17 +46,27 @@ pub struct Args {
 /// Ask, and erase.
 ///
 /// # Errors
-/// [`Kind::Refused`] for a transaction that is unknown, pending, current or not about a file.
+/// [`crate::error::Kind::Refused`] for a transaction that is unknown, pending, current or not about a file, and under a hold.
 pub fn run(context: &Context, args: &Args) -> Result<()> {
+    match &args.content {
+        Some(target) => forget_contents(context, args, target),
+        None => forget_transaction(context, args, args.txid.as_deref().unwrap_or_default()),
+    }
+}
+
+fn forget_transaction(context: &Context, args: &Args, txid: &str) -> Result<()> {
     if !args.yes && !args.dry_run {
-        confirm(context, &args.txid)?;
+        confirm_erasure(context, &format!("the content of {txid}"), &format!("wizefs forget --yes {txid}"))?;
     }
-    let uri = format!("/v1/transactions/{}/forget?dry_run={}", segment(args.txid.as_bytes()), args.dry_run);
-    let gone: Forgotten = context.with_node(|client| client.call(Method::POST, &uri, None::<&()>))?;
+    let uri = format!("/v1/transactions/{}/forget?dry_run={}", segment(txid.as_bytes()), args.dry_run);
+    let reply: ForgetReply = context.with_node(|client| client.call(Method::POST, &uri, None::<&()>))?;
+    if let Some(other) = &reply.content_stays {
+        context.out.alert(&format!("the content stays: {other} has it too"));
+    }
     if context.out.json {
-        return context.out.document(&gone);
+        return context.out.document(&reply);
     }
-    let what = format!("transaction {} in block {}", gone.index, gone.block);
+    let what = format!("transaction {} in block {}", reply.forgotten.index, reply.forgotten.block);
     if args.dry_run {
         return context.out.line(&format!("would erase {what}"));
     }
@@ -50,13 +74,36 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     Ok(())
 }
 
-fn confirm(context: &Context, txid: &str) -> Result<()> {
-    if !context.out.is_interactive() {
-        return Err(Error::new(Kind::Usage, "this cannot be undone").hint(format!("wizefs forget --yes {txid}")));
+fn forget_contents(context: &Context, args: &Args, typed: &OsStr) -> Result<()> {
+    let out = &context.out;
+    let Target { bucket, path, .. } = Target::parse(typed)?;
+    let shown = typed.to_string_lossy();
+    let before = args.before.clone();
+    if !args.yes && !args.dry_run {
+        let until = before.as_ref().map_or_else(String::new, |at| format!(" --before {at}"));
+        let again = format!("wizefs forget --yes --content {}{until}", pasted(typed));
+        confirm_erasure(context, &format!("the replaced contents of {shown} on this machine"), &again)?;
     }
-    if context.out.confirm(&format!("erase the content of {txid}? This cannot be undone."))? {
-        Ok(())
-    } else {
-        Err(Error::new(Kind::Failed, "nothing was erased"))
+    let tail = if path.is_root() { String::new() } else { format!("/{}", segments(path.as_bytes())) };
+    let until = before.map_or_else(String::new, |at| format!("&before={}", segment(at.as_bytes())));
+    let uri = format!(
+        "/v1/buckets/{}/packs/forget{tail}?dry_run={}{until}",
+        segment(bucket.as_str().as_bytes()),
+        args.dry_run
+    );
+    let progress = Progress::start(out, format!("erasing contents of {shown}"), Measure::Bytes, None);
+    let reply: ContentsErased = context.with_node(|client| client.work(Method::POST, &uri, None::<&()>, &progress))?;
+    drop(progress);
+    if let Some(other) = &reply.content_stays {
+        out.alert(&format!("the content of {} stays: {other} has it too", count(reply.staying, "version")));
+    }
+    let what = format!("{} of {shown}", count(reply.erased, "replaced version"));
+    match () {
+        () if out.json => out.document(&reply),
+        () if args.dry_run => out.line(&format!("would erase {what}")),
+        () => {
+            out.done(&format!("erased {what} on this machine, {} freed", size(reply.freed)));
+            Ok(())
+        }
     }
 }

@@ -77,12 +77,12 @@ fn print_result(context: &Context, ready: serde_json::Value) -> Result<()> {
     if context.out.json {
         return context.out.document(&reply);
     }
-    let StatusReply { status, not_recording } = reply;
-    let pid = status.node.pid.unwrap_or_default();
-    let rest = status.node.rest.as_deref().unwrap_or("off");
-    let grpc = status.node.grpc.as_deref().unwrap_or("off");
+    let StatusReply { node, not_recording, .. } = reply;
+    let pid = node.pid.unwrap_or_default();
+    let rest = node.rest.as_deref().unwrap_or("off");
+    let grpc = node.grpc.as_deref().unwrap_or("off");
     context.out.done(&format!("the node runs (pid {pid}, REST {rest}, gRPC {grpc})"));
-    if let Some(fingerprint) = &status.node.tls {
+    if let Some(fingerprint) = &node.tls {
         context.out.done(&format!("its certificate has the SHA-256 fingerprint {fingerprint}"));
     }
     for stopped in not_recording.iter().filter(|one| one.reason != NotRecordingReason::Unmounted) {

@@ -1,7 +1,7 @@
 //! `wizefs put`.
 
 use super::{Context, complete, standing};
-use crate::api::Stored;
+use crate::api::{Stored, Warned};
 use crate::client::{segment, segments};
 use crate::error::{Error, Kind, Result};
 use crate::name::{Target, bucket_path, pasted};
@@ -60,7 +60,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     let what = format!("storing {}/{path}", target.bucket);
     let progress = Progress::start(&context.out, what, Measure::Bytes, size_known);
     let count = progress.counter();
-    let stored: Stored = context.with_node(|client| {
+    let reply: Warned<Stored> = context.with_node(|client| {
         if stdin {
             return client.upload(&uri, stdin::open()?, count);
         }
@@ -68,9 +68,11 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         client.upload(&uri, file, count)
     })?;
     drop(progress);
+    let stored = &reply.reply;
     super::alert_if_pending(&context.out, stored.block);
+    reply.warning.iter().for_each(|warning| context.out.alert(warning));
     if context.out.json {
-        return context.out.document(&stored);
+        return context.out.document(&reply);
     }
     let place = standing(stored.block);
     context.out.done(&format!("{}/{} stored: {}, {place}", stored.bucket, stored.path.text(), size(stored.size)));

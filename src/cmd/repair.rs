@@ -1,5 +1,6 @@
 //! `wizefs repair`.
 
+use super::verify::versions::damage;
 use super::{Context, complete};
 use crate::api::RepairReply;
 use crate::client::{segment, segments};
@@ -11,11 +12,11 @@ use clap_complete::engine::ArgValueCompleter;
 use std::ffi::OsString;
 use std::path::PathBuf;
 
-/// Replace damaged files with the recorded content from another machine.
+/// Replace damaged files with the recorded content.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-Compares the files with the ledger, and fetches the content of damaged and missing ones from the other machines of the chain. Files \
-that did not come through wizefs stay as they are, and make the command exit with 26. The bytes that are replaced are saved below \
+Compares the files with the ledger, and takes the content of damaged and missing ones from the kept versions, or else from the other \
+machines of the chain. For a whole bucket, it then heals the kept versions from the files. Files that did not come through wizefs stay as they are, and make the command exit with 26. The bytes that are replaced are saved below \
 ROOT/replaced first.
 
 Examples:
@@ -53,6 +54,9 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     } else {
         print_result(context, &bucket, &reply);
     }
+    if let Some(checked) = reply.versions.as_ref().filter(|checked| checked.not_kept > 0) {
+        return Err(Error::new(Kind::Damaged, damage(checked)).hint(format!("wizefs bucket versions {bucket}")));
+    }
     if reply.foreign.is_empty() {
         return Ok(());
     }
@@ -67,9 +71,14 @@ fn print_result(context: &Context, bucket: &BucketName, reply: &RepairReply) {
     }
     if !repaired.is_empty() {
         context.out.done(&format!("{} repaired", count(repaired.len() as u64, "file")));
-    } else if reply.foreign.is_empty() {
+    } else if reply.foreign.is_empty() && reply.versions.is_none() {
         context.out.done("nothing was damaged");
     }
+    reply
+        .versions
+        .iter()
+        .filter(|checked| checked.not_kept == 0)
+        .for_each(|checked| context.out.done(&damage(checked)));
     if let Some(folder) = &reply.saved {
         context.out.alert(&format!("the replaced bytes are saved in {folder}"));
     }

@@ -2,9 +2,9 @@
 
 use super::Context;
 use crate::api::{
-    BucketStatus, CopyLine, CopyList, CopyState, MountState, NodeLine, NodeRole, NotRecording, StatusReply,
+    BucketReply, BucketStatus, CopyLine, CopyList, CopyState, MountState, NodeLine, NodeRole, NotRecording, StatusReply,
 };
-use crate::error::Result;
+use crate::error::{Result, listed};
 use crate::terminal::{Table, Terminal, count, short, size};
 
 /// Show the node, the ledger and the buckets.
@@ -25,7 +25,7 @@ pub fn run(context: &Context, _args: &Args) -> Result<()> {
         return context.out.document(&reply);
     }
     show(&context.out, &reply)?;
-    if reply.status.nodes.len() > 1 {
+    if reply.nodes.len() > 1 {
         let list: CopyList = context.with_node(|client| client.get("/v1/nodes/copies"))?;
         let is_complete = |copy: &CopyLine| copy.state == CopyState::Complete;
         for bucket in list.buckets.iter().filter(|one| !one.copies.is_empty() && !one.copies.iter().any(is_complete)) {
@@ -44,8 +44,7 @@ fn nodes_line(nodes: &[NodeLine]) -> String {
     if away.is_empty() { line } else { format!("{line}   away: {}", away.join(", ")) }
 }
 
-fn show(out: &Terminal, reply: &StatusReply) -> Result<()> {
-    let status = &reply.status;
+fn show(out: &Terminal, status: &StatusReply) -> Result<()> {
     let node = &status.node;
     match node.pid {
         Some(pid) => {
@@ -89,7 +88,32 @@ fn show(out: &Terminal, reply: &StatusReply) -> Result<()> {
         return Ok(());
     }
     out.line("")?;
-    bucket_table(out, &status.buckets, &reply.not_recording)
+    let buckets: Vec<BucketStatus> = status.buckets.iter().map(|bucket| bucket.status.clone()).collect();
+    bucket_table(out, &buckets, &status.not_recording)?;
+    show_versions(out, &status.buckets);
+    Ok(())
+}
+
+/// Name holds and contents that are not kept, and the first bucket whose owner has not chosen yet.
+fn show_versions(out: &Terminal, buckets: &[BucketReply]) {
+    let states = buckets.iter().filter_map(|bucket| Some((&bucket.status.origin, bucket.versions.as_ref()?)));
+    for (name, state) in states.clone() {
+        if let Some(hold) = &state.hold {
+            out.warn(&format!("{name} is under a hold: {}", hold.reason));
+        }
+        if let Some(problem) = &state.problem {
+            out.alert(&format!("{name}: {problem}"));
+            out.hint(&format!("wizefs bucket versions {name}"));
+        }
+    }
+    let undecided: Vec<String> =
+        states.filter(|(_, state)| state.is_undecided).map(|(name, _)| name.to_string()).collect();
+    if let Some(first) = undecided.first() {
+        out.hint(&format!(
+            "old versions are not kept in {}; to choose: wizefs bucket versions {first} on",
+            listed(&undecided)
+        ));
+    }
 }
 
 /// The buckets as `status` and `list` show them.

@@ -23,7 +23,7 @@ pub struct Args {
     /// Wait only for this bucket [default: all buckets]
     #[arg(value_name = "ORIGIN", add = ArgValueCompleter::new(complete::buckets))]
     origin: Option<String>,
-    /// Fail with exit code 13 if a file is still being written
+    /// Fail with exit code 13 if a file is still being written, and with 14 if a content is not kept
     #[arg(long)]
     strict: bool,
     /// Also wait until this number of machines have all files
@@ -41,7 +41,8 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     let copies = args.copies.map_or_else(String::new, |copies| format!("&copies={copies}"));
     let uri = format!("/v1{scope}/sync?strict={}{copies}", args.strict);
     let reply: SyncReply = context.with_node(|client| client.call(Method::POST, &uri, None::<&()>))?;
-    let SyncReply { synced, not_recording } = &reply;
+    let SyncReply { synced, not_recording, not_kept } = &reply;
+    not_kept.iter().for_each(|bucket| context.out.alert(&bucket.to_string()));
     not_recording.iter().for_each(|stopped| context.out.alert(&stopped.to_string()));
     for path in &synced.open_writers {
         context.out.alert(&format!("{path} is still being written, so its content is not final"));

@@ -1,6 +1,7 @@
 //! `wizefs verify`.
 
 mod offline;
+pub(super) mod versions;
 
 use super::{Context, complete};
 use crate::api::{Buckets, VerifyLine, VerifyPath, VerifySummary};
@@ -47,6 +48,9 @@ pub struct Args {
     /// Print every file, not only differences
     #[arg(short, long)]
     verbose: bool,
+    /// Also read all kept contents of the bucket, and heal their damage from the present files
+    #[arg(long, conflicts_with = "proof")]
+    versions: bool,
 }
 
 impl Args {
@@ -80,6 +84,8 @@ pub fn run(context: &Context, args: &Args) -> Result<u8> {
         },
     );
     let out = context.out;
+    let check_packs = |client: &Client| versions::check(&out, client, target.as_ref().map(|target| &target.bucket));
+    let has_damaged_packs = args.versions && context.with_node(check_packs)?;
     let progress = Progress::start(&out, format!("verifying {subject}"), Measure::Bytes, None);
     let mut exit = None;
     context.with_node(|client| {
@@ -87,6 +93,13 @@ pub fn run(context: &Context, args: &Args) -> Result<u8> {
         let uri = format!("{scope}?verbose={}&progress=true", args.verbose);
         client.lines(Method::GET, &uri, None::<&()>, |line: VerifyLine, raw| {
             match &line {
+                VerifyLine::Summary(summary) if has_damaged_packs => {
+                    exit = Some(Kind::Damaged.exit());
+                    if out.json {
+                        let summary = VerifySummary { exit: Kind::Damaged.exit(), ..summary.clone() };
+                        return out.document(&VerifyLine::Summary(summary));
+                    }
+                }
                 VerifyLine::Summary(summary) => exit = Some(summary.exit),
                 VerifyLine::Progress(so_far) => {
                     progress.set(so_far.bytes, so_far.files);

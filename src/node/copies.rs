@@ -13,10 +13,12 @@ mod mirror;
 mod repair;
 mod serve;
 pub(super) mod sink;
+mod versions;
 mod waiting;
 
 use super::buckets::conf::bucket_id;
 use super::cluster::Cluster;
+use super::versions::Versions;
 use super::{Node, errors};
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketKind, BucketName};
@@ -190,6 +192,7 @@ impl<'a> Copies<'a> {
     /// Make the files of a bucket what the chain says. Returns whether all of them are.
     pub(super) fn follow_home(&self, name: &BucketName, bucket: &Bucket) -> Result<bool> {
         self.make_copy(name, bucket)?;
+        Versions::of(self.node).begin_copy(&bucket.id, || self.ask_for_keeping(bucket))?;
         let is_leaving = self.was_home(&bucket.id)? || !self.is_copy(&bucket.id)?;
         if !is_leaving {
             self.begin_comparison(bucket)?;
@@ -202,7 +205,9 @@ impl<'a> Copies<'a> {
             if is_leaving {
                 self.leave_home(name, bucket)?;
             }
-            Pass::new(self, name, bucket)?.run()?
+            let is_done = Pass::new(self, name, bucket)?.run()?;
+            Versions::of(self.node).copied(&bucket.id, size);
+            is_done
         };
         if is_done {
             self.state.metadata.complete(&bucket.id);
@@ -258,7 +263,8 @@ impl<'a> Copies<'a> {
         }
         let (size, id) = (self.node.ledger.size(), &bucket.id);
         // These rows make it a copy, so they are written before anybody can open the bucket.
-        self.node.ledger.write_local(&sink::rows_of_new_copy(id, size)).map_err(errors::ledger)?;
+        let rows = [&sink::rows_of_new_copy(id, size)[..], &[Versions::row_of_new_copy(id)]].concat();
+        self.node.ledger.write_local(&rows).map_err(errors::ledger)?;
         let backing = self.node.registry.lock().own_backing(name, BucketKind::Loopback);
         self.node.registry.lock().make_state_dir(name)?;
         super::buckets::backing::make(BucketKind::Loopback, &backing)?;
@@ -301,11 +307,12 @@ impl<'a> Copies<'a> {
     pub(super) fn sink_of(&self, conf: &BucketConf) -> Result<Arc<dyn ChangeSink>> {
         let id = bucket_id(conf)?;
         let home = self.home_of(conf)?;
+        let packs = Versions::of(self.node).packs(&id);
         if home.is_some() || self.is_behind(&id)? {
-            return Ok(Arc::new(Follower::new(Arc::clone(&self.node.ledger), id, home)));
+            return Ok(Arc::new(Follower::new(Arc::clone(&self.node.ledger), id, home, packs)));
         }
         let notary = Notary::own(Arc::clone(&self.node.ledger), id).map_err(errors::ledger)?;
-        Ok(self.node.sealer.sink(self.node, Arc::new(notary)))
+        Ok(self.node.sealer.sink(self.node, Arc::new(notary), packs))
     }
 
     /// Get the name of a bucket's home, if that is another node.

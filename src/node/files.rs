@@ -8,6 +8,7 @@ pub(super) mod listing;
 pub(super) mod replaced;
 pub(super) mod restore;
 pub(super) mod search;
+pub(super) mod stored;
 
 use super::copies::Copies;
 use super::{Node, OpenBucket, errors};

@@ -3,6 +3,7 @@
 use super::Links;
 use super::content::{SILENCE, Wanted};
 use super::link::{read, send};
+use crate::api::VersionsMode;
 use crate::api::url::segments;
 use crate::error::{Error, Kind, Result};
 use axum::http::Method;
@@ -112,6 +113,14 @@ pub(crate) struct Lacking {
     pub(crate) unsent: Vec<TreePath>,
 }
 
+/// Which contents of a bucket a node keeps.
+#[derive(Debug, Clone, Copy, BorshSerialize, BorshDeserialize)]
+pub(crate) struct Keeping {
+    pub(crate) mode: VersionsMode,
+    /// It has all that were replaced from this position in the log on.
+    pub(crate) complete_from: u64,
+}
+
 pub(crate) fn encode(value: &impl BorshSerialize) -> Result<Vec<u8>> {
     borsh::to_vec(value).map_err(|e| Error::io(Kind::Internal, "cannot encode a message", &e))
 }
@@ -145,6 +154,10 @@ impl Source<'_> {
 
     pub(crate) async fn lacking(&self, contents_only: bool) -> Result<Lacking> {
         self.ask(Method::GET, &format!("/peer/lacking/{}/{contents_only}", self.bucket), Vec::new()).await
+    }
+
+    pub(crate) async fn keeping(&self) -> Result<Option<Keeping>> {
+        self.ask(Method::GET, &format!("/peer/keeping/{}", self.bucket), Vec::new()).await
     }
 
     async fn ask<T: BorshDeserialize>(&self, method: Method, uri: &str, body: Vec<u8>) -> Result<T> {

@@ -4,6 +4,7 @@ use crate::error::{Error, Kind, Result};
 use crate::http::{blocking, rest_of, segment};
 use crate::node::cluster::Cluster;
 use crate::node::copies::Copies;
+use crate::node::versions::Versions;
 use crate::node::{Node, errors};
 use crate::peer::copying::{Outline, decode, encode};
 use crate::peer::{Admitted, Asking, PART_BYTES, PROTOCOL, Part, Version, Wanted};
@@ -79,6 +80,7 @@ pub(super) fn router(node: Arc<Node>) -> Router {
         .route("/peer/mine", post(mine))
         .route("/peer/copied/{bucket}", get(copied).post(copy))
         .route("/peer/lacking/{bucket}/{contents_only}", get(lacking))
+        .route("/peer/keeping/{bucket}", get(keeping))
         .route("/peer/copies", get(copies))
         .route("/peer/cosign", post(cosign))
         .route("/peer/newest", get(newest))
@@ -171,6 +173,12 @@ async fn lacking(
         encode(&Copies::of(&node).own_lacking(&hash_in(&bucket)?, contents_only)?)
     });
     found.await.into_response()
+}
+
+async fn keeping(State(node): Shared, Extension(caller): Extension<Caller>, Path(bucket): Path<String>) -> Response {
+    blocking(move || caller.number(&node).and_then(|_| encode(&Versions::of(&node).keeping(&hash_in(&bucket)?)?)))
+        .await
+        .into_response()
 }
 
 async fn copy(State(node): Shared, Extension(caller): Extension<Caller>, Path(bucket): Path<String>) -> Response {

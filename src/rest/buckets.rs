@@ -2,12 +2,13 @@
 
 use crate::api;
 use crate::api::lines;
-use crate::error::{Error, Kind, Result};
+use crate::error::{Error, Kind, Result, listed};
 use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{IF_WEAK, answer, blocking, bucket_at, json, warn_if_weak};
 use crate::name::BucketName;
 use crate::node::copies::Copies;
+use crate::node::versions::Versions;
 use crate::node::{AtStart, Node, Started};
 use crate::verify;
 use axum::extract::State;
@@ -100,7 +101,7 @@ async fn create(State(node): State<Arc<Node>>, QueryParams(query): QueryParams<C
     let warned = move |line| warn_if_weak(line, passphrase.as_ref().map(api::Passphrase::bytes));
     if query.detached && request.from.is_some() {
         return answer(move || {
-            Ok(warned(match node.create_detached(request, query.mount)? {
+            Ok(warned(match node.create_detached_keeping(request, query.versions, query.mount)? {
                 Started::Goes(progress) => api::CreateLine::Progress { progress },
                 Started::Done(created) => api::CreateLine::Created(*created),
             }))
@@ -108,11 +109,14 @@ async fn create(State(node): State<Arc<Node>>, QueryParams(query): QueryParams<C
         .await;
     }
     if request.from.is_none() {
-        let create = move || node.create(&request, &mut |_| std::ops::ControlFlow::Continue(()));
+        let create =
+            move || node.create_keeping(&request, query.versions, &mut |_| std::ops::ControlFlow::Continue(()));
         return answer(move || create().map(api::CreateLine::Created).map(warned)).await;
     }
     lines::lines(move |lines| {
-        let created = node.create(&request, &mut |progress| lines.line(&api::CreateLine::Progress { progress }))?;
+        let created = node.create_keeping(&request, query.versions, &mut |progress| {
+            lines.line(&api::CreateLine::Progress { progress })
+        })?;
         // The bucket exists, even if nobody reads the last line.
         let _gone = lines.line(&warned(api::CreateLine::Created(created)));
         Ok(())
@@ -126,6 +130,9 @@ struct CreateQuery {
     detached: bool,
     /// With `detached`: mount it when every file is recorded and at each start, a folder over itself.
     mount: bool,
+    /// Which contents to keep. The default is `on`, and `off` for a read-only archive.
+    #[param(inline)]
+    versions: Option<api::VersionsMode>,
 }
 
 #[derive(Debug, Default, Deserialize, IntoParams)]
@@ -222,7 +229,7 @@ async fn unmount(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): Qu
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(default)]
 struct SyncQuery {
-    /// Fail if files are still being written.
+    /// Fail if files are still being written, or if contents are not kept.
     strict: bool,
     /// Also wait until this number of machines have all files.
     copies: Option<u8>,
@@ -232,7 +239,13 @@ impl SyncQuery {
     fn work(&self, node: &Node, name: Option<&BucketName>) -> Result<api::SyncReply> {
         let synced = node.sync(name, self.strict)?;
         self.copies.map_or(Ok(()), |copies| Copies::of(node).expect_copies(name, copies))?;
-        Ok(api::SyncReply { synced, not_recording: AtStart::of(node).not_recording_of(name)? })
+        let not_kept = Versions::of(node).sync(name)?;
+        if let Some(first) = not_kept.first().filter(|_| self.strict) {
+            let problems: Vec<String> = not_kept.iter().map(ToString::to_string).collect();
+            let error = Error::new(Kind::NOT_KEPT, format!("everything is final, but not kept: {}", listed(&problems)));
+            return Err(error.hint(format!("wizefs bucket versions {}", first.bucket)));
+        }
+        Ok(api::SyncReply { synced, not_recording: AtStart::of(node).not_recording_of(name)?, not_kept })
     }
 }
 

@@ -7,6 +7,7 @@ use crate::http::openapi::{About, Changes, Routes, about};
 use crate::http::ranges::conditions;
 use crate::http::{answer, body, bucket_at, content, rest_of};
 use crate::name::{BucketName, bucket_path};
+use crate::node::versions::Versions;
 use crate::node::{ListQuery, Node, Restore};
 use crate::verify;
 use axum::body::Body;
@@ -36,7 +37,8 @@ pub(super) fn routes() -> Routes {
             conditional("Store a file, and replace an existing one")
                 .query::<StoreQuery>()
                 .upload(BYTES)
-                .reply::<api::Stored>(),
+                .reply::<api::Stored>()
+                .warning("Present if the content should be kept as a version, and is not."),
         )
         .delete(
             "/v1/buckets/{bucket}/files/{*path}",
@@ -137,7 +139,8 @@ async fn store(
             true => node.put_pending(&conditions(&headers), &name, &path, mode, &mut upload),
             false => node.put_if(&conditions(&headers), &name, &path, mode, &mut upload),
         };
-        upload.settle(stored)
+        let warning = || Versions::of(&node).warning(&name, &path);
+        upload.settle(stored).map(|reply| api::Warned { reply, warning: (!query.pending).then(warning).flatten() })
     })
     .await
 }
@@ -193,7 +196,8 @@ async fn remove(
 }
 
 fn about_repair() -> About {
-    about("Replace damaged files with the recorded content from another node").reply::<api::RepairReply>()
+    about("Replace damaged files with the recorded content from the kept versions or another node")
+        .reply::<api::RepairReply>()
 }
 
 async fn repair(State(node): State<Arc<Node>>, uri: Uri) -> Response {

@@ -51,7 +51,7 @@ pub(super) fn routes() -> Routes {
             "/v1/transactions/{txid}/forget",
             Changes::LocalBucket,
             forget,
-            about("Erase the content of a transaction").query::<ForgetQuery>().reply::<api::Forgotten>(),
+            about("Erase the content of a transaction").query::<ForgetQuery>().reply::<api::ForgetReply>(),
         )
 }
 
@@ -158,7 +158,7 @@ struct ForgetQuery {
 
 async fn forget(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): QueryParams<ForgetQuery>) -> Response {
     let txid = String::from_utf8_lossy(&segment(&uri, 2)).into_owned();
-    answer(move || node.forget(&txid, query.dry_run)).await
+    answer(move || node.forget_with_content(&txid, query.dry_run)).await
 }
 
 #[derive(Debug, Default, Deserialize, IntoParams)]

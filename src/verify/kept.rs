@@ -6,6 +6,7 @@ use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::Node;
 use crate::node::copies::Copies;
+use crate::node::versions::Versions;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 use wizefs_fs::BucketPath;
@@ -87,7 +88,7 @@ pub(crate) fn check_due(node: &Arc<Node>) -> Result<()> {
     begin(node, &bucket.origin)
 }
 
-/// Check a whole bucket in a thread of its own.
+/// Check a whole bucket and its packs in a thread of its own.
 ///
 /// # Errors
 /// The thread cannot be started.
@@ -95,7 +96,10 @@ pub fn begin(node: &Arc<Node>, name: &BucketName) -> Result<()> {
     let (name, node) = (name.clone(), Arc::clone(node));
     let begun = std::thread::Builder::new().name("check".to_owned()).spawn(move || {
         lower_priority();
-        if let Err(error) = run_alone(&node, &name, &BucketPath::ROOT) {
+        let go_on = |_| if node.is_stopping() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) };
+        let checked =
+            run_alone(&node, &name, &BucketPath::ROOT).and_then(|()| Versions::of(&node).check(&name, &go_on));
+        if let Err(error) = checked {
             tracing::warn!(bucket = %name, %error, "the check has stopped");
         }
     });

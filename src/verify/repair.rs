@@ -1,4 +1,4 @@
-//! `repair`: finds what is damaged, and replaces it with the recorded content from other nodes.
+//! `repair`: finds what is damaged, and replaces it with the recorded content from the packs or from other nodes.
 
 use super::changes::differences;
 use super::{Check, Verdict};
@@ -6,14 +6,15 @@ use crate::api::{self, Difference, Finding};
 use crate::error::{Error, Kind, Result, listed};
 use crate::name::{BucketName, bucket_path};
 use crate::node::copies::Copies;
+use crate::node::versions::{Versions, unwatched};
 use crate::node::{Node, Replaced};
 use wizefs_fs::{BucketPath, ignoring_write_protection};
 
-/// Compare a path with the ledger, and fetch damaged and missing files from other nodes. Foreign files stay. What is replaced is saved
+/// Compare a path with the ledger, and replace damaged and missing files. Foreign files stay. What is replaced is saved
 /// below `ROOT/replaced` first.
 ///
 /// # Errors
-/// As [`super::run`]; [`Kind::Unsupported`] on a node that is alone; [`Kind::Unreachable`].
+/// As [`super::run`]; [`Kind::Unsupported`] if a node that is alone does not keep a content; [`Kind::Unreachable`].
 pub fn repair(node: &Node, name: &BucketName, path: &BucketPath) -> Result<api::Repaired> {
     repair_all(node, name, path).map(|reply| reply.done)
 }
@@ -44,6 +45,9 @@ pub(crate) fn repair_all(node: &Node, name: &BucketName, path: &BucketPath) -> R
         }
     }
     failures.extend(node.seal_or_keep().err());
+    // The files are right now, so they can heal the packs.
+    let checked = path.is_root().then(|| Versions::of(node).check(name, &unwatched)).transpose();
+    let versions = checked.map_err(|error| failures.push(error)).unwrap_or_default().filter(|it| it.damaged > 0);
     let mut repaired = Vec::new();
     for path in &fetched {
         let own = api::WirePath::from(path);
@@ -60,6 +64,7 @@ pub(crate) fn repair_all(node: &Node, name: &BucketName, path: &BucketPath) -> R
         done: api::Repaired { v: api::V, bucket: name.clone(), repaired },
         saved: replaced.folder(),
         foreign,
+        versions,
     };
     incomplete(&reply, &failures).map_or(Ok(reply), Err)
 }

@@ -5,7 +5,7 @@ use crate::structure::{expect_none, sources};
 use std::collections::BTreeSet;
 
 /// The folders of the core.
-const CORE: [&str; 7] = ["buckets", "chain", "cluster", "copies", "files", "mounts", "wallets"];
+const CORE: [&str; 8] = ["buckets", "chain", "cluster", "copies", "files", "mounts", "versions", "wallets"];
 
 /// The features that may use another one, with their reasons.
 const BETWEEN_FEATURES: [(&str, &str, &str); 2] = [
@@ -53,7 +53,7 @@ fn named_after(code: &str, start: &str) -> Vec<String> {
 #[test]
 fn only_the_core_adds_methods_to_the_node() {
     let found = files_where(|path, code| {
-        let has_own_type = is_in(path, "node/cluster") || is_in(path, "node/copies");
+        let has_own_type = ["node/cluster", "node/copies", "node/versions"].iter().any(|module| is_in(path, module));
         let is_allowed = is_in(path, "node") && !has_own_type || path == "former_names.rs";
         let is_for_node = |line: &str| line.ends_with(" Node {") || line.ends_with("::Node {");
         !is_allowed && code.lines().any(|line| line.starts_with("impl") && is_for_node(line))

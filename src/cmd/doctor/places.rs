@@ -1,6 +1,6 @@
 //! The root folder: its folders, permissions and free space; ports, the node, the ledger and the buckets.
 
-use super::{Context, Finding};
+use super::{Context, Finding, versions};
 use crate::api::{Checked, Status};
 use crate::client::{Client, segment};
 use crate::cmd::status::last_findings;
@@ -161,6 +161,7 @@ fn served(client: Client, root: &Root) -> Vec<Finding> {
             let mut found = vec![node(&status)];
             found.extend(ledger(&status));
             found.extend(buckets(&client, &status));
+            found.extend(versions::check(&client).unwrap_or_else(|error| vec![Finding::failed("versions", &error)]));
             found
         });
         sender.send(found)
@@ -214,6 +215,7 @@ fn unserved(context: &Context) -> Result<Vec<Finding>> {
         let status: Status = client.get("/v1/status")?;
         let mut found = ledger(&status);
         found.extend(buckets(client, &status));
+        found.extend(versions::check(client)?);
         Ok(found)
     })
 }

@@ -8,6 +8,7 @@ use crate::error::{Error, Kind, Result};
 use crate::name::{BucketKind, BucketName, pasted};
 use crate::node::cluster::{Cluster, membership};
 use crate::node::copies::Copies;
+use crate::node::versions::Versions;
 use crate::node::{Node, errors};
 use crate::recovery_key;
 use crate::registry::{BucketConf, text_of};
@@ -41,6 +42,16 @@ impl Node {
         request: &api::Create,
         progress: &mut dyn FnMut(api::Progress) -> ControlFlow<()>,
     ) -> Result<api::Created> {
+        self.create_keeping(request, None, progress)
+    }
+
+    /// As [`Node::create`]. A new bucket keeps these versions instead of the default.
+    pub(crate) fn create_keeping(
+        &self,
+        request: &api::Create,
+        versions: Option<api::VersionsMode>,
+        progress: &mut dyn FnMut(api::Progress) -> ControlFlow<()>,
+    ) -> Result<api::Created> {
         let is_new_copy = request.passphrase.is_some() && !self.registry.lock().contains(&request.origin);
         // This reads every folder, so it comes before the lock.
         if let Some(from) = request.from.as_ref().filter(|_| is_new_copy && Rescue::of_request(request).is_none()) {
@@ -57,8 +68,8 @@ impl Node {
                     conf
                 }
                 Some(conf) => self.with_passfile(conf, request.passfile.as_deref())?,
-                None if request.passphrase.is_some() => self.create_encrypted(request)?,
-                None => self.create_new(request, None)?,
+                None if request.passphrase.is_some() => self.create_encrypted(request, versions)?,
+                None => self.create_new(request, versions, None)?,
             }
         };
         self.seal_or_keep()?;
@@ -98,7 +109,12 @@ impl Node {
     }
 
     /// A new bucket, encrypted with `key` if there is one. Then it adopts nothing: an existing folder is copied into it.
-    pub(super) fn create_new(&self, request: &api::Create, key: Option<BucketKey>) -> Result<BucketConf> {
+    pub(super) fn create_new(
+        &self,
+        request: &api::Create,
+        versions: Option<api::VersionsMode>,
+        key: Option<BucketKey>,
+    ) -> Result<BucketConf> {
         let name = &request.origin;
         let kind = request.kind.unwrap_or_else(|| BucketKind::of_name(name));
         let others = self.backings();
@@ -131,6 +147,7 @@ impl Node {
             Cluster::of(self).expect_own(name, &id)?;
         }
         conf.id = id.to_string();
+        Versions::of(self).create(&conf, versions)?;
         if let (Some(key), Some(passphrase)) = (key, &request.passphrase) {
             self.keep_key(&conf, key, passphrase)?;
         }
@@ -180,6 +197,7 @@ impl Node {
             Ok(())
         })?;
         self.seal_or_keep()?;
+        Versions::of(self).changed(&bucket.id);
         let unread = unread.into_iter().map(|one| api::Unread { path: (&one.path).into(), problem: one.problem });
         Ok((Some(api::Progress { files: report.files, bytes: report.bytes }), unread.collect()))
     }

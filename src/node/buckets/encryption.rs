@@ -12,6 +12,7 @@ use crate::error::{Error, Kind, Result};
 use crate::name::{BucketKind, BucketName};
 use crate::node::cluster::Cluster;
 use crate::node::copies::Copies;
+use crate::node::versions::Versions;
 use crate::node::{Node, OpenBucket, errors};
 use crate::registry::BucketConf;
 use crate::{recovery_key, text_file};
@@ -73,7 +74,11 @@ fn may_encrypt(request: &api::Create, kind: BucketKind) -> Result<()> {
 impl Node {
     /// A new encrypted bucket, which is locked again: its owner unlocks it when it is mounted. One into which a folder is to be
     /// copied stays unlocked for that.
-    pub(super) fn create_encrypted(&self, request: &api::Create) -> Result<BucketConf> {
+    pub(super) fn create_encrypted(
+        &self,
+        request: &api::Create,
+        versions: Option<api::VersionsMode>,
+    ) -> Result<BucketConf> {
         let name = &request.origin;
         may_encrypt(request, request.kind.unwrap_or_else(|| BucketKind::of_name(name)))?;
         let rescue = Rescue::of_request(request);
@@ -83,7 +88,7 @@ impl Node {
             _ => BucketKey::generate().map_err(|error| failed(name, error))?,
         };
         new_recovery.map_or(Ok(()), |path| recovery_key::save(&key, path))?;
-        let created = self.create_new(request, Some(key)).and_then(|conf| {
+        let created = self.create_new(request, versions, Some(key)).and_then(|conf| {
             let bucket = self.bucket(name)?;
             self.restore_key_file(&conf, &bucket)?;
             Ok(conf)
@@ -393,6 +398,7 @@ impl Node {
         }
         changed?;
         self.seal_or_keep()?;
+        Versions::of(self).erase_key_files(&bucket_id(&conf)?)?;
         Ok(api::PassphraseChanged { v: api::V, bucket: name.clone() })
     }
 }

@@ -61,10 +61,20 @@ impl Node {
     /// # Errors
     /// As [`Node::create`], if it fails before that.
     pub fn create_detached(self: &Arc<Node>, request: api::Create, mount: bool) -> Result<Started> {
+        self.create_detached_keeping(request, None, mount)
+    }
+
+    /// As [`Node::create_detached`]. A new bucket keeps these versions instead of the default.
+    pub(crate) fn create_detached_keeping(
+        self: &Arc<Node>,
+        request: api::Create,
+        versions: Option<api::VersionsMode>,
+        mount: bool,
+    ) -> Result<Started> {
         let (sender, receiver) = sync_channel(1);
         let node = Arc::clone(self);
         let begun = std::thread::Builder::new().name("import".to_owned()).spawn(move || {
-            if node.run_import(&request, mount, &sender) && mount {
+            if node.run_import((&request, versions), mount, &sender) && mount {
                 node.want_at_start(&request.origin);
                 AtStart::of(&node).attempt(&request.origin, request.passphrase.clone());
             }
@@ -75,9 +85,14 @@ impl Node {
     }
 
     /// Returns whether the import is finished.
-    fn run_import(&self, request: &api::Create, mount: bool, sender: &SyncSender<Result<Started>>) -> bool {
+    fn run_import(
+        &self,
+        (request, versions): (&api::Create, Option<api::VersionsMode>),
+        mount: bool,
+        sender: &SyncSender<Result<Started>>,
+    ) -> bool {
         let name = &request.origin;
-        let done = self.create(request, &mut |progress| {
+        let done = self.create_keeping(request, versions, &mut |progress| {
             if self.imports.unfinished.lock().insert(name.clone(), Ok(progress)).is_none() {
                 self.events.imported(self.height(), name, false);
                 if mount {

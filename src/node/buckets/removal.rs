@@ -5,6 +5,7 @@ use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketKind, BucketName};
 use crate::node::copies::Copies;
+use crate::node::versions::{Holds, Versions};
 use crate::node::{AtStart, Node, errors};
 use crate::notary::Notary;
 use crate::registry::{BucketConf, Registry};
@@ -26,6 +27,8 @@ impl Node {
         let _one_at_a_time = self.lifecycle.lock();
         let conf = self.conf_or_known(name)?.0;
         Copies::of(self).refuse_copy(&conf)?;
+        let id = bucket_id(&conf)?;
+        Holds::of(self).refuse(&id)?;
         let node_ends = match self.mount_state(name) {
             (api::MountState::Unmounted, _) => false,
             (api::MountState::Mounted, mountpoint) if !unmount => {
@@ -38,7 +41,6 @@ impl Node {
         };
         self.refuse_while_detached(name)?;
         self.complete_archive(&conf)?;
-        let id = bucket_id(&conf)?;
         let txid = self.remove_bucket(name, &id, || {
             let txid = match self.ledger.bucket(&id).map_err(errors::ledger)? {
                 Some(bucket) if !bucket.record.closed => {
@@ -47,6 +49,10 @@ impl Node {
                 _ => id,
             };
             self.seal_or_keep().map(|()| txid)
+        })?;
+        Versions::of(self).remove(&id).map_err(|error| {
+            let message = format!("{name} is deleted, but its versions are not erased yet: {error}");
+            Error { message, ..error }.hint("wizefs sync tries it again")
         })?;
         tracing::info!(bucket = %name, "deleted");
         let released = conf.adopted.then_some(conf.originpath);

@@ -7,6 +7,7 @@ use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::buckets::conf::bucket_id;
 use crate::node::files::ledger_paths::{opened_transaction, tree_path};
+use crate::node::versions::{Holds, Versions};
 use crate::node::{Node, errors};
 use crate::notary::Notary;
 use crate::wallets;
@@ -145,6 +146,11 @@ impl Node {
     /// # Errors
     /// [`Kind::Refused`] for a transaction that is unknown, pending, current or not about a file.
     pub fn forget(&self, txid: &str, dry_run: bool) -> Result<api::Forgotten> {
+        self.forget_with_content(txid, dry_run).map(|reply| reply.forgotten)
+    }
+
+    /// As [`Node::forget`], and say if the kept content stays for another version.
+    pub(crate) fn forget_with_content(&self, txid: &str, dry_run: bool) -> Result<api::ForgetReply> {
         let txid: wizefs_ledger::Hash = txid.parse().map_err(|_| {
             Error::new(Kind::Usage, "a transaction id has 64 hexadecimal digits").hint("wizefs log --json prints them")
         })?;
@@ -152,22 +158,27 @@ impl Node {
             let text = "nothing can be erased while several machines keep the history: the others would still have it";
             return Err(Error::new(Kind::Refused, text));
         }
-        let mut gone = self.ledger.may_forget(&txid).map_err(errors::ledger)?;
-        if !dry_run {
-            let known = self.ledger.bucket(&gone.bucket).map_err(errors::ledger)?;
+        Versions::of(self).finish_erasures();
+        let wizefs_ledger::Forgotten { index, block, bucket } =
+            self.ledger.may_forget(&txid).map_err(errors::ledger)?;
+        let forgotten = api::Forgotten { v: api::V, txid: txid.to_string(), index, block, dry_run };
+        if dry_run {
+            return Holds::of(self).refuse(&bucket).map(|()| api::ForgetReply { forgotten, content_stays: None });
+        }
+        let content_stays = Versions::of(self).forget((&bucket, &txid), || {
+            let known = self.ledger.bucket(&bucket).map_err(errors::ledger)?;
             if known.is_some_and(|known| known.record.closed) {
                 // The deleted bucket may have left notes in the ledger. Remove them before `forget` rewrites the ledger's files.
-                Notary::clear(&self.ledger, &gone.bucket).map_err(errors::ledger)?;
+                Notary::clear(&self.ledger, &bucket).map_err(errors::ledger)?;
             }
-            gone = self.ledger.forget(&txid).map_err(errors::ledger)?;
-        }
-        let wizefs_ledger::Forgotten { index, block, bucket } = gone;
-        if !dry_run && let Err(error) = self.erase_ended_intents(&bucket) {
+            self.ledger.forget(&txid).map(drop).map_err(errors::ledger)
+        })?;
+        if let Err(error) = self.erase_ended_intents(&bucket) {
             let message =
                 format!("the transaction is erased, but the intents of its bucket may still name the file: {error}");
             return Err(Error { message, ..error });
         }
-        Ok(api::Forgotten { v: api::V, txid: txid.to_string(), index, block, dry_run })
+        Ok(api::ForgetReply { forgotten, content_stays })
     }
 
     /// Remove ended intents of a bucket, because they contain names. If the bucket is not open, opening it removes them.

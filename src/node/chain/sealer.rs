@@ -6,6 +6,7 @@
 use crate::error::{Error, Kind, Result};
 use crate::node::cluster::Cluster;
 use crate::node::cluster::{self, rollback};
+use crate::node::versions::Versions;
 use crate::node::{Node, errors};
 use crate::peer::Links;
 use parking_lot::{Condvar, Mutex};
@@ -14,7 +15,8 @@ use std::io::ErrorKind;
 use std::sync::{Arc, Weak};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
-use wizefs_fs::{Change, ChangeSink, Row, RowVisitor, SinkError};
+use wizefs_fs::packs::Packs;
+use wizefs_fs::{Change, ChangeSink, ContentWriter, Row, RowVisitor, SinkError};
 use wizefs_ledger::{BucketId, Standing};
 
 /// Pause between blocks while there is work.
@@ -83,9 +85,20 @@ impl Sealer {
     }
 
     /// The sink for the changes of a bucket. It passes them to the notary, and wakes the sealer.
-    pub(in crate::node) fn sink(&self, node: &Node, notary: Arc<dyn ChangeSink>) -> Arc<dyn ChangeSink> {
+    pub(in crate::node) fn sink(
+        &self,
+        node: &Node,
+        notary: Arc<dyn ChangeSink>,
+        packs: Option<Arc<Packs>>,
+    ) -> Arc<dyn ChangeSink> {
         let links = Arc::clone(Cluster::of(node).links());
-        Arc::new(WakingSink { notary, links, ledger: Arc::clone(&node.ledger), shared: Arc::clone(&self.shared) })
+        Arc::new(WakingSink {
+            notary,
+            packs,
+            links,
+            ledger: Arc::clone(&node.ledger),
+            shared: Arc::clone(&self.shared),
+        })
     }
 
     /// Wake the sealer for work that did not come through a bucket.
@@ -106,6 +119,7 @@ impl Sealer {
         let end = node.ledger.pending().next;
         for (id, _) in node.ledger.pending_changes(end) {
             persist(node, &id)?;
+            Versions::of(node).persist(&id);
         }
         loop {
             let first = node.ledger.pending().first;
@@ -137,6 +151,7 @@ impl Sealer {
     /// Handle a new block, which has this node's own changes up to these numbers.
     pub(in crate::node) fn sealed(&self, node: &Node, changes: &[(BucketId, u64)]) {
         for (id, last) in changes {
+            Versions::of(node).changed(id);
             if let Some(bucket) = node.open_bucket(id)
                 && let Some(fs) = bucket.fs_at_once()
             {
@@ -269,6 +284,7 @@ impl Drop for Sealer {
 /// A sink whose submits wake the sealer. It admits no changes while the machine is set back, because its files may be old.
 struct WakingSink {
     notary: Arc<dyn ChangeSink>,
+    packs: Option<Arc<Packs>>,
     links: Arc<Links>,
     ledger: Arc<wizefs_ledger::Ledger>,
     shared: Arc<Shared>,
@@ -312,5 +328,9 @@ impl ChangeSink for WakingSink {
 
     fn has_copies(&self) -> bool {
         self.ledger.nodes().is_some()
+    }
+
+    fn content_writer(&self) -> Option<Arc<dyn ContentWriter>> {
+        self.packs.as_ref()?.content_writer()
     }
 }

@@ -7,6 +7,7 @@ use crate::error::Result;
 use crate::name::{BucketKind, BucketName};
 use crate::node::buckets::conf::bucket_id;
 use crate::node::errors;
+use crate::node::versions::Versions;
 use std::collections::HashSet;
 use std::ops::ControlFlow;
 use wizefs_fs::sealed::KEY_FILE;
@@ -51,6 +52,7 @@ impl Copies<'_> {
         }
         self.node.remove_bucket(name, &bucket.id, || Ok(()))?;
         self.state.problems.lock().remove(&bucket.id);
+        Versions::of(self.node).changed(&bucket.id);
         tracing::info!(bucket = %name, "deleted, because its home deleted it");
         Ok(())
     }

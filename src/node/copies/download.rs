@@ -99,16 +99,16 @@ impl<'a> Download<'a> {
     /// Fetch the content into the file `part`, which may have some of it from an earlier try. `old` is what the path has now.
     /// Returns the node whose outline was followed. The caller compares the whole file with the chain.
     pub(super) fn large(&self, part: &Path, old: Option<&File>, room: &Room<'_>) -> Result<Option<u64>> {
-        let fetched = self.assemble(part, old, room);
+        let options = File::options().read(true).write(true).create(true).truncate(false).mode(0o600).to_owned();
+        let fetched = self.assemble(&options.open(part).map_err(failed)?, old, room);
         if fetched.as_ref().is_err_and(|error| error.kind == Kind::NoSpace) {
             std::fs::remove_file(part).map_err(failed)?;
         }
         fetched
     }
 
-    fn assemble(&self, part: &Path, old: Option<&File>, room: &Room<'_>) -> Result<Option<u64>> {
-        let options = File::options().read(true).write(true).create(true).truncate(false).mode(0o600).to_owned();
-        let part = options.open(part).map_err(failed)?;
+    /// As [`Download::large`], into an open file.
+    pub(super) fn assemble(&self, part: &File, old: Option<&File>, room: &Room<'_>) -> Result<Option<u64>> {
         let kept_bytes = part.metadata().map_err(failed)?.blocks() * 512;
         let (node, outline) = self.outline(kept_bytes > 0 || old.is_some())?;
         let data = whole_groups(&outline.data, self.wanted.size);
@@ -117,7 +117,7 @@ impl<'a> Download<'a> {
         if kept_bytes > 0 {
             tracing::info!(bucket = %self.bucket.record.name, path = %self.path, "continuing to fetch it");
         }
-        let assembly = Assembly { part: &part, is_continued: kept_bytes > 0, old, size: self.wanted.size };
+        let assembly = Assembly { part, is_continued: kept_bytes > 0, old, size: self.wanted.size };
         let missing = assembly.reuse(&outline.hashes).map_err(failed)?;
         let mut arriving = self.arriving(intersection(&missing, &data))?;
         while let Some((at, piece)) = arriving.next_piece().map_err(|_| arriving.why())? {
@@ -126,7 +126,7 @@ impl<'a> Download<'a> {
             }
             // Other programs may fill the disk in the meantime.
             room.check(0, data_bytes)?;
-            sparse::write_at(&part, &piece, at).map_err(failed)?;
+            sparse::write_at(part, &piece, at).map_err(failed)?;
         }
         Ok(node)
     }

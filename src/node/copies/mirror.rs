@@ -18,6 +18,7 @@ use super::Copies;
 use super::sink::{self, ToDo};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
+use crate::node::versions::Versions;
 use crate::node::{Replaced, errors};
 use index::Index;
 use moves::NewMoves;
@@ -112,6 +113,7 @@ impl Mirror<'_> {
     fn commit(&self, rows: &[wizefs_ledger::Row]) -> Result<()> {
         let through = self.fs.sync().map_err(errors::fs)?.through;
         self.fs.persist().map_err(errors::fs)?;
+        Versions::of(self.copies.node).persist(&self.bucket.id);
         self.ledger.write_local(rows).map_err(errors::ledger)?;
         self.fs.retire(through);
         Ok(())

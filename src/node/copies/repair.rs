@@ -1,4 +1,4 @@
-//! Repairs damaged files with the recorded content, which other nodes of the chain have.
+//! Repairs damaged files with the recorded content, which the packs or other nodes of the chain have.
 
 use super::Copies;
 use super::download::{Download, attributes, unless_full};
@@ -6,10 +6,13 @@ use super::mirror::FOLDER_MODE;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, pasted};
 use crate::node::buckets::conf::bucket_id;
+use crate::node::cluster::Cluster;
 use crate::node::copies::sink::{self, Marks, ToDo};
 use crate::node::files::conditions::Conditional;
+use crate::node::versions::Versions;
 use crate::node::{OpenBucket, Replaced, errors};
 use crate::peer::Wanted;
+use std::io::Read;
 use std::time::Duration;
 use wizefs_fs::{AnyBucket, BucketPath, FoundKind};
 use wizefs_ledger::{BucketId, Content, EntryNode, TreePath};
@@ -19,6 +22,12 @@ const STUCK: Duration = Duration::from_secs(30);
 
 fn tree_path(path: &BucketPath) -> Result<TreePath> {
     TreePath::new(path.as_bytes()).map_err(|e| Error::new(Kind::BadPath, e.to_string()))
+}
+
+/// The error of a node that is alone, and whose packs cannot give a content.
+fn nowhere(name: &BucketName, path: &BucketPath, why: &Error) -> Error {
+    let error = Error::new(Kind::Unsupported, format!("no other machine has {name}/{path}, and {why}"));
+    error.hint(format!("if you have a copy: wizefs repair {} --from COPY", pasted(format!("{name}/{path}"))))
 }
 
 impl Copies<'_> {
@@ -82,18 +91,13 @@ impl Copies<'_> {
         Err(Error::new(Kind::Unreachable, text).hint("wizefs nodes shows which ones are away"))
     }
 
-    /// Make a path of a bucket of this node what the ledger says. The content of a file comes from another node. What was there is
+    /// Make a path of a bucket of this node what the ledger says. The content of a file comes from the packs, or else from another node. What was there is
     /// saved in `replaced` first.
     ///
     /// # Errors
-    /// [`Kind::Unsupported`] on a node that is alone; [`Kind::Unreachable`]; as [`Replaced::save`].
+    /// [`Kind::Unsupported`] if a node that is alone does not keep the content; [`Kind::Unreachable`]; as [`Replaced::save`].
     pub(crate) fn fetch_recorded(&self, bucket: &OpenBucket, path: &BucketPath, replaced: &Replaced) -> Result<()> {
         let (name, at, stored) = (&bucket.name, bucket.tree_path(path)?, bucket.stored_path(path)?);
-        if self.node.ledger.nodes().is_none_or(|nodes| nodes.list.len() < 2) {
-            let error = Error::new(Kind::Unsupported, format!("no other machine has {name}/{path}"));
-            return Err(error
-                .hint(format!("if you have a copy: wizefs repair {} --from COPY", pasted(format!("{name}/{path}")))));
-        }
         let known = self.node.ledger.bucket(&bucket.id).map_err(errors::ledger)?;
         let entry = self.node.ledger.entry(&bucket.id, &at).map_err(errors::ledger)?;
         let (Some(known), Some(entry)) = (known, entry) else {
@@ -118,13 +122,22 @@ impl Copies<'_> {
         match (&leaf.content, &fs) {
             (Content::File { size, hashes: Some(hashes) }, _) => {
                 let wanted = Wanted { size: *size, blake3: hashes.blake3 };
-                let mut arriving = Download { copies: self, bucket: &known, path: &at, wanted }.whole()?;
-                // This comes when all has arrived, so that it includes what a program has written in the meantime.
-                let mut save = || replaced.save(&fs, &stored);
-                let mut content = Conditional { content: &mut arriving, wanted: &mut save, refused: None };
-                let put = fs.put(&stored, Some(leaf.mode), &mut content);
-                let refused = content.refused;
-                put.map_err(|error| refused.unwrap_or_else(|| unless_full(error, &arriving)))?;
+                let put = |content: &mut dyn Read| {
+                    // This comes when all has arrived, so that it includes what a program has written in the meantime.
+                    let mut save = || replaced.save(&fs, &stored);
+                    let mut content = Conditional { content, wanted: &mut save, refused: None };
+                    let put = fs.put(&stored, Some(leaf.mode), &mut content);
+                    content.refused.map_or(Ok(put), Err)
+                };
+                let kept = Versions::of(self.node).open(&bucket.id, wanted.size, &wanted.blake3);
+                match kept.and_then(|kept| kept.check().map(|()| kept).map_err(errors::fs)) {
+                    Ok(kept) => drop(put(&mut kept.reader())?.map_err(failed)?),
+                    Err(why) if !Cluster::of(self.node).has_others() => return Err(nowhere(name, path, &why)),
+                    Err(_) => {
+                        let mut arriving = Download { copies: self, bucket: &known, path: &at, wanted }.whole()?;
+                        put(&mut arriving)?.map_err(|error| unless_full(error, &arriving))?;
+                    }
+                }
                 if let AnyBucket::Loopback(files) = &fs {
                     files.set_attributes(&stored, attributes(&leaf)).map_err(failed)?;
                 }
@@ -142,7 +155,7 @@ impl Copies<'_> {
                 return Err(Error::new(Kind::Unsupported, text));
             }
         }
-        tracing::info!(bucket = %name, %path, "replaced with the recorded content from another node");
+        tracing::info!(bucket = %name, %path, "replaced with the recorded content");
         Ok(())
     }
 }

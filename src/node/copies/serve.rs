@@ -6,11 +6,13 @@ use super::sink::HasMetadata;
 use crate::error::{Error, Kind, Result};
 use crate::node::errors;
 use crate::node::files::ledger_paths::tree_path;
+use crate::node::files::stored::StoredFiles;
+use crate::node::versions::Versions;
 use crate::peer::Wanted;
 use crate::peer::copying::{Answer, Answers};
 use rustix::io::Errno;
 use std::sync::atomic::Ordering;
-use wizefs_fs::sealed::{open_stored, stored_metadata};
+use wizefs_fs::sealed::stored_metadata;
 use wizefs_fs::{AnyBucket, BucketPath, FsError, Metadata, Verified};
 use wizefs_ledger::{BucketId, BucketKind, TreePath};
 
@@ -18,7 +20,8 @@ use wizefs_ledger::{BucketId, BucketKind, TreePath};
 const XATTR_BYTES: usize = 4 << 20;
 
 impl Copies<'_> {
-    /// Call `read` with the wanted content of a path, for another node. The file may have grown since it had that content.
+    /// Call `read` with the wanted content of a path, for another node. It comes from the file, which may have grown since, or from
+    /// the packs.
     ///
     /// # Errors
     /// [`Kind::BucketUnknown`] and [`Kind::FileMissing`] if it is not here; [`Kind::Busy`] if it has changed again;
@@ -28,44 +31,36 @@ impl Copies<'_> {
         id: &BucketId,
         path: &BucketPath,
         wanted: Wanted,
-        read: impl FnOnce(&Verified) -> Result<T, FsError>,
+        read: impl Fn(&Verified) -> Result<T, FsError>,
     ) -> Result<T> {
         let (name, bucket) = self.bucket_by_id(id)?;
-        let open = match bucket.record.kind {
-            BucketKind::Sealed => self.node.open_bucket(id),
-            _ => Some(self.node.refuse_private(&name).and_then(|()| self.node.bucket(&name))?),
-        };
-        let fs = open.as_ref().map(|open| open.fs().map(|fs| fs.stored())).transpose()?;
-        let content = match &fs {
-            Some(fs) => fs.open_beginning(path, wanted.size, &wanted.blake3),
-            None => {
-                let backing = self.node.conf(&name)?.originpath;
-                let state = self.node.registry.lock().state_dir(&name);
-                open_stored(&backing, &state, path, wanted.size, &wanted.blake3)
-            }
-        };
-        match content.and_then(|content| read(&content)) {
-            Ok(answer) => {
-                self.state.served.fetch_add(1, Ordering::Relaxed);
-                Ok(answer)
-            }
-            Err(FsError::Damaged(_)) if self.is_awaited(id, path)? => {
-                Err(Error::new(Kind::FileMissing, "this copy does not have it yet").without_hint())
-            }
-            Err(FsError::Damaged(_)) if self.has_changed(id, fs.as_ref(), path, wanted)? => {
-                Err(Error::new(Kind::Busy, "it has changed again since it was recorded").without_hint())
-            }
-            Err(error) => Err(errors::cannot("send", &name, path, error)),
+        if bucket.record.kind != BucketKind::Sealed {
+            self.node.refuse_private(&name)?;
         }
+        let from_packs = || read(&Versions::of(self.node).open(id, wanted.size, &wanted.blake3)?).map_err(errors::fs);
+        let from_file = || {
+            let files = StoredFiles::of(self.node, &bucket)?;
+            match files.open(path, wanted).and_then(|content| read(&content)) {
+                Err(FsError::Damaged(_)) if self.is_awaited(id, path)? => {
+                    Err(Error::new(Kind::FileMissing, "this copy does not have it yet").without_hint())
+                }
+                Err(FsError::Damaged(_)) if files.is_changing(path) || !self.is_at(id, path, wanted)? => {
+                    Err(Error::new(Kind::Busy, "it has changed again since it was recorded").without_hint())
+                }
+                answer => answer.map_err(|error| errors::cannot("send", &name, path, error)),
+            }
+        };
+        let answer = match self.is_at(id, path, wanted)? {
+            true => from_file().or_else(|error| from_packs().map_err(|_| error)),
+            false => from_packs().or_else(|_| from_file()),
+        };
+        answer.inspect(|_| _ = self.state.served.fetch_add(1, Ordering::Relaxed))
     }
 
-    /// Whether a newer content than the wanted one is recorded at a path, or is about to be.
-    fn has_changed(&self, id: &BucketId, fs: Option<&AnyBucket>, path: &BucketPath, wanted: Wanted) -> Result<bool> {
-        if fs.is_some_and(|fs| fs.is_pending(path) || fs.is_undelivered(path)) {
-            return Ok(true);
-        }
+    /// Whether the ledger has the wanted content at a path.
+    fn is_at(&self, id: &BucketId, path: &BucketPath, wanted: Wanted) -> Result<bool> {
         let entry = self.node.ledger.entry(id, &tree_path(path)?).map_err(errors::ledger)?;
-        Ok(entry.and_then(|entry| entry.leaf()?.content.file()?.1) != Some(wanted.blake3))
+        Ok(entry.and_then(|entry| entry.leaf()?.content.file()?.1) == Some(wanted.blake3))
     }
 
     /// Get the metadata of the first of these paths, for another node. A copy answers only for paths that are up to date.

@@ -8,7 +8,8 @@ use crate::notary::{bucket_key, trouble};
 use std::cell::Cell;
 use std::ops::ControlFlow;
 use std::sync::Arc;
-use wizefs_fs::{BucketPath, Cause, Change, ChangeSink, Row, RowVisitor, SinkError};
+use wizefs_fs::packs::Packs;
+use wizefs_fs::{BucketPath, Cause, Change, ChangeSink, ContentWriter, Row, RowVisitor, SinkError};
 use wizefs_ledger::{BucketId, Ledger, LedgerError, Space, TreePath};
 
 /// Rows of marked paths, which may differ from the chain.
@@ -170,16 +171,22 @@ pub(crate) struct Follower {
     bucket: BucketId,
     /// Why programs cannot change the copy.
     why: String,
+    packs: Option<Arc<Packs>>,
 }
 
 impl Follower {
     /// The sink of a bucket that is changed on the node `home`, or of one that is behind.
-    pub(crate) fn new(ledger: Arc<Ledger>, bucket: BucketId, home: Option<String>) -> Follower {
+    pub(crate) fn new(
+        ledger: Arc<Ledger>,
+        bucket: BucketId,
+        home: Option<String>,
+        packs: Option<Arc<Packs>>,
+    ) -> Follower {
         let why = match home {
             Some(home) => format!("this is a copy: files are changed on {home}"),
             None => "the newest files are still being fetched from the other machines".to_owned(),
         };
-        Follower { ledger, bucket, why }
+        Follower { ledger, bucket, why, packs }
     }
 }
 
@@ -251,6 +258,10 @@ impl ChangeSink for Follower {
 
     fn has_link(&self, path: &BucketPath, target: &[u8]) -> Result<bool, SinkError> {
         crate::notary::has_link(&self.ledger, &self.bucket, path, target)
+    }
+
+    fn content_writer(&self) -> Option<Arc<dyn ContentWriter>> {
+        self.packs.as_ref()?.content_writer()
     }
 
     /// Visit the marked paths. A path stays marked until its data is on disk.

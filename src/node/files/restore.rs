@@ -125,7 +125,7 @@ impl<'n> Restore<'n> {
         })?;
         let done = api::Repaired { v: api::V, bucket: name.clone(), repaired: vec![path.into()] };
         self.node.forget_findings(name, &done.repaired);
-        Ok(api::RepairReply { done, saved: replaced.folder(), foreign: Vec::new() })
+        Ok(api::RepairReply { done, saved: replaced.folder(), foreign: Vec::new(), versions: None })
     }
 
     /// The error for a copy with another content. In an encrypted bucket it may be a damaged stored file, which nobody should `put`.

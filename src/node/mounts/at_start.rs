@@ -8,6 +8,7 @@ use crate::api::{self, BucketStatus, MountRequest, MountState, NotRecording, Not
 use crate::config::{self, unreadable};
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketKind, BucketName};
+use crate::node::versions::Versions;
 use crate::node::{Node, Role};
 use crate::text_file;
 use parking_lot::Mutex;
@@ -261,8 +262,14 @@ impl<'n> AtStart<'n> {
     /// # Errors
     /// As [`Node::status`].
     pub(crate) fn status(&self) -> Result<api::StatusReply> {
-        let status = self.node.status()?;
-        Ok(api::StatusReply { not_recording: self.not_recording(&status.buckets), status })
+        let api::Status { v, node, ledger, buckets, nodes, requests } = self.node.status()?;
+        let not_recording = self.not_recording(&buckets);
+        let with_versions = |status: BucketStatus| api::BucketReply {
+            versions: Versions::of(self.node).state(&status.origin).ok(),
+            status,
+        };
+        let buckets = buckets.into_iter().map(with_versions).collect();
+        Ok(api::StatusReply { v, node, ledger, buckets, nodes, requests, not_recording })
     }
 
     /// The buckets of the node, with what it does not record.

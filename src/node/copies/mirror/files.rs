@@ -1,4 +1,4 @@
-//! Gives files their contents: as hard links, from the spare folder, from other paths, and only then from other nodes.
+//! Gives files their contents: as hard links, from the spare folder, from other paths, from the packs, and only then from other nodes.
 
 use super::batch::{Item, Recorded};
 use super::index::Origin;
@@ -7,6 +7,7 @@ use crate::error::{Error, Kind, Result};
 use crate::node::copies::download::{Download, Room, SMALL_BYTES};
 use crate::node::copies::sink::ToDo;
 use crate::node::errors;
+use crate::node::versions::Versions;
 use crate::peer::Wanted;
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
@@ -15,7 +16,7 @@ use std::io::Read;
 use std::os::unix::fs::{MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::mpsc::sync_channel;
-use wizefs_fs::{BucketPath, FoundKind, sparse};
+use wizefs_fs::{BucketPath, FoundKind, FsError, sparse};
 
 /// Files that are fetched at once.
 const AT_ONCE: usize = 4;
@@ -98,7 +99,32 @@ impl Mirror<'_> {
                 return Ok(true);
             }
         }
-        Ok(false)
+        self.unpack(item, wanted, room)?.map_or(Ok(false), |ready| self.place_if_right(item, wanted, ready))
+    }
+
+    /// Take a content out of the packs. `None` if they cannot give it.
+    fn unpack(&self, item: &Item, wanted: Wanted, room: &Room<'_>) -> Result<Option<Ready>> {
+        let Ok(content) = Versions::of(self.copies.node).open(&self.bucket.id, wanted.size, &wanted.blake3) else {
+            return Ok(None);
+        };
+        if wanted.size < SMALL_BYTES {
+            let mut bytes = Vec::new();
+            return Ok(content.reader().read_to_end(&mut bytes).ok().map(|_| Ready::Bytes(bytes)));
+        }
+        // A download counts only the parts that are no holes.
+        let Ok(_taken) = room.take(wanted.size) else { return Ok(None) };
+        let part = self.part_of(item)?;
+        let write = || -> Result<(), FsError> {
+            let file = File::options().write(true).create(true).truncate(true).mode(PRIVATE).open(&part)?;
+            file.set_len(wanted.size)?;
+            let (mut pieces, mut at) = (content.all(), 0);
+            while let Some(piece) = pieces.next_piece()? {
+                sparse::write_at(&file, &piece, at)?;
+                at += piece.len() as u64;
+            }
+            Ok(())
+        };
+        Ok(write().ok().map(|()| Ready::File(part, None)))
     }
 
     /// Keep the file that is at a path, or make the path a hard link, as it is on the home. Returns whether one of that was possible.

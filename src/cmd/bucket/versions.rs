@@ -1,0 +1,156 @@
+//! `wizefs bucket versions` and `wizefs bucket hold`.
+
+use crate::api::{HoldReply, HoldRequest, VersionsMode, VersionsReply, VersionsRequest, VersionsState};
+use crate::client::segment;
+use crate::cmd::{Context, complete, confirm_erasure, parse_size};
+use crate::error::{Error, Kind, Result};
+use crate::name::BucketName;
+use crate::terminal::{Measure, Progress, Terminal, count, size};
+use axum::http::Method;
+use clap_complete::engine::ArgValueCompleter;
+
+#[derive(Debug, clap::Args)]
+#[command(after_help = "\
+A content stays while it is present, for the number of days after that, and then for as long as there is room. Each machine has its \
+own settings. If the space is full of contents that must stay, new ones are recorded, but not kept.
+
+Examples:
+  wizefs bucket versions docs                       what is kept
+  wizefs bucket versions docs on                    keep versions, and store the present files now
+  wizefs bucket versions docs --days 365 --space 200G
+  wizefs bucket versions docs off --yes             erase all kept contents")]
+pub(super) struct VersionsArgs {
+    /// The bucket
+    #[arg(value_name = "ORIGIN", add = ArgValueCompleter::new(complete::buckets))]
+    origin: String,
+    /// Which contents to keep; the others are erased
+    #[arg(value_name = "MODE", value_enum, ignore_case = true)]
+    mode: Option<VersionsMode>,
+    /// Keep a replaced content for at least N days [default: 30]
+    #[arg(long, value_name = "N")]
+    days: Option<u32>,
+    /// The most space for the kept contents, such as 50G [default: a quarter of the disk]
+    #[arg(long, value_name = "SIZE", value_parser = parse_size)]
+    space: Option<u64>,
+    /// Do not ask before contents are erased
+    #[arg(long, short)]
+    yes: bool,
+}
+
+#[derive(Debug, clap::Args)]
+#[command(after_help = "\
+Under a hold, no machine drops a kept content of the bucket. They refuse forget, delete, and the modes present and off. Files can \
+still be changed. The hold and its reason are signed and recorded, and cannot be erased.
+
+Examples:
+  wizefs bucket hold docs \"Case 17\"
+  wizefs bucket hold docs                 show it
+  wizefs bucket hold docs --end")]
+pub(super) struct HoldArgs {
+    /// The bucket
+    #[arg(value_name = "ORIGIN", add = ArgValueCompleter::new(complete::buckets))]
+    origin: String,
+    /// Begin a hold for this reason
+    #[arg(value_name = "REASON")]
+    reason: Option<String>,
+    /// End the hold
+    #[arg(long, conflicts_with = "reason")]
+    end: bool,
+}
+
+fn uri(name: &BucketName, what: &str) -> String {
+    format!("/v1/buckets/{}/{what}", segment(name.as_str().as_bytes()))
+}
+
+/// Show the settings, or change them first. Fails if a change leaves contents that should be kept and are not.
+pub(super) fn versions(context: &Context, args: &VersionsArgs) -> Result<()> {
+    let name = BucketName::new(&args.origin)?;
+    let (uri, out) = (uri(&name, "versions"), &context.out);
+    let request = VersionsRequest { mode: args.mode, days: args.days, space: args.space };
+    let is_change = args.mode.is_some() || args.days.is_some() || args.space.is_some();
+    if !args.yes && args.mode.is_some_and(|mode| mode != VersionsMode::On) {
+        let now: VersionsReply = context.with_node(|client| client.get(&uri))?;
+        let (word, what) = match args.mode {
+            Some(VersionsMode::Off) => ("off", "all kept contents"),
+            _ => ("present", "the replaced contents"),
+        };
+        if now.state.bytes > 0 {
+            let again = format!("wizefs bucket versions {name} {word} --yes");
+            confirm_erasure(context, &format!("{what} of {name} on this machine"), &again)?;
+        }
+    }
+    let progress = Progress::start(out, format!("keeping the contents of {name}"), Measure::Bytes, None);
+    let reply: VersionsReply = context.with_node(|client| match is_change {
+        true => client.work(Method::PUT, &uri, Some(&request), &progress),
+        false => client.get(&uri),
+    })?;
+    drop(progress);
+    if out.json { out.document(&reply) } else { show(out, &reply) }?;
+    match reply.state.problem {
+        Some(problem) if is_change && reply.state.not_kept > 0 => {
+            let error = Error::new(Kind::NOT_KEPT, format!("the settings of {name} are changed, but {problem}"));
+            return Err(error.without_hint());
+        }
+        Some(problem) => out.alert(&format!("{name}: {problem}")),
+        None => {}
+    }
+    Ok(())
+}
+
+/// What a bucket keeps, as the end of a sentence.
+pub(in crate::cmd) fn promise(state: &VersionsState) -> String {
+    match (state.mode, state.days) {
+        (VersionsMode::On, 0) => "on: while there is room".to_owned(),
+        (VersionsMode::On, days) => format!("on: at least {}, then while there is room", count(days.into(), "day")),
+        (VersionsMode::Present, _) => "present: replaced contents are erased".to_owned(),
+        (VersionsMode::Off, _) => "off: no contents are kept".to_owned(),
+    }
+}
+
+fn show(out: &Terminal, reply: &VersionsReply) -> Result<()> {
+    let state = &reply.state;
+    out.line(&format!("versions  {}", promise(state)))?;
+    if state.mode != VersionsMode::Off {
+        let (bytes, space, replaced) = (size(state.bytes), size(state.space), size(reply.replaced_bytes));
+        out.line(&format!("space     {bytes} of {space}; {replaced} of that for replaced contents"))?;
+    }
+    match (state.complete_since, &reply.complete_since_time) {
+        (Some(block), Some(time)) => out.line(&format!("complete  since block {block} ({})", out.time(time)))?,
+        _ if state.mode == VersionsMode::On => out.line("complete  no")?,
+        _ => {}
+    }
+    if let Some(hold) = &state.hold {
+        out.line(&format!("hold      {} ({})", hold.reason, out.time(&hold.time)))?;
+    }
+    for mount in &state.mounts {
+        out.line(&format!("mounted   {}@{} at {}", reply.bucket, mount.block, mount.mountpoint))?;
+    }
+    if state.is_undecided {
+        out.hint(&format!("wizefs bucket versions {} on", reply.bucket));
+    }
+    Ok(())
+}
+
+/// Begin or end a hold, and show it.
+pub(super) fn hold(context: &Context, args: &HoldArgs) -> Result<()> {
+    let name = BucketName::new(&args.origin)?;
+    let out = &context.out;
+    let reply: HoldReply = context.with_node(|client| match &args.reason {
+        Some(reason) => client.call(Method::PUT, &uri(&name, "hold"), Some(&HoldRequest { reason: reason.clone() })),
+        None if args.end => client.call(Method::DELETE, &uri(&name, "hold"), None::<&()>),
+        None => client.get(&uri(&name, "hold")),
+    })?;
+    reply.warning.iter().for_each(|warning| out.alert(warning));
+    match &reply.hold {
+        _ if out.json => return out.document(&reply),
+        None if args.end => out.done(&format!("the hold of {name} has ended")),
+        None => out.line(&format!("{name} is under no hold"))?,
+        Some(hold) => {
+            let block = hold.block.unwrap_or_default();
+            let text =
+                format!("{name} is under a hold since block {block} ({}): {}", out.time(&hold.time), hold.reason);
+            if args.reason.is_some() { out.done(&text) } else { out.line(&text)? }
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,43 @@
+//! `wizefs verify --versions`: reads the packs.
+
+use crate::api::{Buckets, PacksChecked};
+use crate::client::{Client, segment};
+use crate::error::Result;
+use crate::name::BucketName;
+use crate::terminal::{Measure, Progress, Terminal, count, size};
+use axum::http::Method;
+
+/// Check the packs of one bucket or of all, and print the results. Returns whether any was damaged.
+pub(super) fn check(out: &Terminal, client: &Client, bucket: Option<&BucketName>) -> Result<bool> {
+    let names = match bucket {
+        Some(name) => vec![name.clone()],
+        None => client.get::<Buckets>("/v1/buckets")?.buckets.into_iter().map(|bucket| bucket.origin).collect(),
+    };
+    let mut is_damaged = false;
+    for name in names {
+        let uri = format!("/v1/buckets/{}/packs/verify", segment(name.as_str().as_bytes()));
+        let progress = Progress::start(out, format!("verifying the versions of {name}"), Measure::Bytes, None);
+        let checked: PacksChecked = client.work(Method::POST, &uri, None::<&()>, &progress)?;
+        drop(progress);
+        is_damaged |= checked.damaged > 0;
+        match checked.damaged {
+            _ if out.json => out.document(&checked)?,
+            0 if out.quiet => {}
+            0 if checked.bytes == 0 => out.line(&format!("{} {name}: no contents are kept", out.dash()))?,
+            0 => {
+                out.line(&format!("{} {name}: {} of kept contents, no damage", out.mark(true), size(checked.bytes)))?
+            }
+            _ => out.line(&format!("{} {}", out.mark(false), damage(&checked)))?,
+        }
+    }
+    Ok(is_damaged)
+}
+
+/// What a check of damaged packs has found and healed.
+pub(in crate::cmd) fn damage(checked: &PacksChecked) -> String {
+    let rest = match checked.not_kept {
+        0 => "all are healed from the present files".to_owned(),
+        left => format!("after healing from the present files, it lacks {}", count(left, "version")),
+    };
+    format!("{}: the kept contents had {}; {rest}", checked.bucket, count(checked.damaged, "damaged piece"))
+}

@@ -1,0 +1,57 @@
+//! What a copy asks other nodes for its versions: which ones they keep, and contents that have left the tree.
+
+use super::Copies;
+use super::download::{Download, Room, SMALL_BYTES};
+use crate::error::{Error, Kind, Result};
+use crate::name::BucketName;
+use crate::node::cluster::Cluster;
+use crate::node::errors;
+use crate::peer::Wanted;
+use crate::peer::copying::{Keeping, Source};
+use rustix::fs::{Mode, OFlags};
+use std::fs::File;
+use std::io::{Cursor, Read, Seek};
+use wizefs_ledger::{Bucket, TreePath};
+
+impl Copies<'_> {
+    /// Ask the home of a bucket what it keeps, or another machine if the home is away. An older program keeps nothing.
+    pub(super) fn ask_for_keeping(&self, bucket: &Bucket) -> Result<Option<Keeping>> {
+        let runtime = Cluster::of(self.node).runtime()?;
+        for node in self.sources(bucket)? {
+            let is_home = node.wallet == bucket.record.owner;
+            match runtime.block_on(Source { links: self.links(), node: node.number, bucket: &bucket.id }.keeping()) {
+                Ok(keeping) if is_home || keeping.is_some() => return Ok(keeping),
+                Err(error) if is_home && error.kind == Kind::Unsupported => return Ok(None),
+                _ => {}
+            }
+        }
+        Err(Error::new(Kind::Unreachable, "no machine says which versions it keeps"))
+    }
+
+    /// Fetch a content that was at a path once. Parts that the file there still has are not sent. The caller compares the result with
+    /// its hash.
+    pub(in crate::node) fn fetch_replaced(
+        &self,
+        bucket: &Bucket,
+        path: &TreePath,
+        wanted: Wanted,
+    ) -> Result<Box<dyn Read>> {
+        let download = Download { copies: self, bucket, path, wanted };
+        let folder = self.node.root.path();
+        let room = Room::new(folder);
+        if wanted.size < SMALL_BYTES {
+            return Ok(Box::new(Cursor::new(download.small(&room)?)));
+        }
+        let present = || {
+            let open = self.node.stored_bucket(&BucketName::new(bucket.record.name.as_str()).ok()?).ok()?;
+            let fs = open.fs().ok()?.stored();
+            fs.open_file(&super::mirror::bucket_path(path).ok()?).ok()
+        };
+        // It has no name, so that nothing of it stays after a crash.
+        let file = rustix::fs::open(folder, OFlags::TMPFILE | OFlags::RDWR | OFlags::CLOEXEC, Mode::RUSR | Mode::WUSR);
+        let mut file = File::from(file.map_err(|errno| errors::fs(errno.into()))?);
+        download.assemble(&file, present().as_ref(), &room)?;
+        file.rewind().map_err(|error| errors::fs(error.into()))?;
+        Ok(Box::new(file))
+    }
+}

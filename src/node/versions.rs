@@ -1,0 +1,165 @@
+//! Versions: the recorded contents that this machine keeps, so that they can be brought back.
+//!
+//! A content goes into the packs of its bucket in the pass that hashes it. Everything else is a [`job::Job`]: it counts what is not
+//! kept, stores that later, and drops or erases contents. The keeper runs jobs in the background, and commands run them when they
+//! need the result.
+
+mod check;
+mod choice;
+mod copy;
+mod erase;
+mod fill;
+mod hold;
+mod job;
+mod keeper;
+mod report;
+mod repository;
+mod rows;
+mod settings;
+mod sweep;
+mod tally;
+
+pub(crate) use hold::Holds;
+
+use super::buckets::conf::bucket_id;
+use super::{Node, errors};
+use crate::api::{self, VersionsMode};
+use crate::error::{Error, Kind, Result};
+use crate::name::BucketName;
+use job::Effort;
+use parking_lot::Mutex;
+use repository::Repository;
+use rustix::io::Errno;
+use std::collections::BTreeMap;
+use std::ops::ControlFlow;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use wizefs_fs::packs::Packs;
+use wizefs_fs::{FsError, Verified};
+use wizefs_ledger::BucketId;
+
+/// The repositories that are open, and the keeper.
+#[derive(Default)]
+pub(super) struct State {
+    repositories: Mutex<BTreeMap<BucketId, Arc<Mutex<Option<Arc<Repository>>>>>>,
+    keeper: keeper::Keeper,
+}
+
+/// The kept contents of all buckets.
+#[derive(Clone, Copy)]
+pub(crate) struct Versions<'n> {
+    node: &'n Node,
+}
+
+/// While this lives, no content of its bucket is dropped to make room.
+pub(crate) struct Protection(Option<Arc<Repository>>);
+
+impl Drop for Protection {
+    fn drop(&mut self) {
+        if let Some(repository) = &self.0 {
+            repository.protections.fetch_sub(1, Ordering::AcqRel);
+        }
+    }
+}
+
+/// For work whose progress nobody watches.
+pub(crate) fn unwatched(_: api::Progress) -> ControlFlow<()> {
+    ControlFlow::Continue(())
+}
+
+impl<'n> Versions<'n> {
+    pub(crate) fn of(node: &'n Node) -> Versions<'n> {
+        Versions { node }
+    }
+
+    fn folder(&self) -> PathBuf {
+        self.node.root.path().join("versions")
+    }
+
+    /// Opening reads the end of a pack after a crash, so other buckets do not wait for it.
+    fn repository(&self, id: &BucketId) -> Result<Arc<Repository>> {
+        let slot = Arc::clone(self.node.versions.repositories.lock().entry(*id).or_default());
+        let mut slot = slot.lock();
+        if let Some(repository) = &*slot {
+            return Ok(Arc::clone(repository));
+        }
+        let opened = Repository::open(&self.node.ledger, *id, self.folder().join(id.to_string()))?;
+        Ok(Arc::clone(slot.insert(Arc::new(opened))))
+    }
+
+    /// The buckets that have settings or packs here.
+    fn all(&self) -> Vec<BucketId> {
+        let entries = std::fs::read_dir(self.folder()).into_iter().flatten().flatten();
+        entries.filter_map(|entry| entry.file_name().to_str()?.parse().ok()).collect()
+    }
+
+    /// The bucket with this name, or else the last deleted one whose versions are still here.
+    fn named(&self, name: &BucketName) -> Result<BucketId> {
+        let unknown = match self.node.conf(name) {
+            Err(error) if error.kind == Kind::BucketUnknown => error,
+            conf => return bucket_id(&conf?),
+        };
+        let here = self.all();
+        let ever = self.node.ledger.buckets_ever_named(name.as_str()).map_err(errors::ledger)?;
+        ever.iter().map(|bucket| bucket.id).rfind(|id| here.contains(id)).ok_or(unknown)
+    }
+
+    /// The packs into which a bucket's passes write. If they cannot be opened, the bucket works without them.
+    pub(super) fn packs(&self, id: &BucketId) -> Option<Arc<Packs>> {
+        let opened = self.repository(id).inspect_err(|error| tracing::warn!(%error, "contents are not kept"));
+        Some(Arc::clone(&opened.ok()?.packs))
+    }
+
+    /// Bring the new contents of a bucket to the disk. A failure keeps no change from its block: the content counts as not kept.
+    pub(super) fn persist(&self, id: &BucketId) {
+        if let Some(Err(error)) = self.packs(id).map(|packs| packs.sync()) {
+            tracing::warn!(%error, "new contents may not be kept");
+        }
+    }
+
+    /// Which contents of a bucket this machine keeps.
+    pub(crate) fn mode(&self, id: &BucketId) -> VersionsMode {
+        self.repository(id).map_or(VersionsMode::Off, |repository| repository.settings().mode)
+    }
+
+    /// Whether the packs have all pieces of a stored content. Nothing of it is read.
+    ///
+    /// # Errors
+    /// The packs or their index cannot be read.
+    pub(crate) fn is_kept(&self, id: &BucketId, size: u64, blake3: &[u8; 32]) -> Result<bool> {
+        let packs = &self.repository(id)?.packs;
+        packs.has_losses().and_then(|_| packs.is_kept(size, blake3)).map_err(errors::fs)
+    }
+
+    /// Open a stored content. Each byte is compared with its hash.
+    ///
+    /// # Errors
+    /// [`Kind::NOT_KEPT`]; [`Kind::Damaged`].
+    pub(crate) fn open(&self, id: &BucketId, size: u64, blake3: &[u8; 32]) -> Result<Verified> {
+        self.repository(id)?.open_content(size, blake3).map_err(|error| match error {
+            FsError::Damaged(why) => {
+                self.changed(id);
+                Error::new(Kind::Damaged, why).hint("wizefs verify --versions checks all kept contents")
+            }
+            error if error.errno() == Errno::NODATA => Error::new(Kind::NOT_KEPT, "its content is not kept"),
+            error => errors::fs(error),
+        })
+    }
+
+    /// Store the present contents of a bucket that should be kept and are not, as far as there is room.
+    ///
+    /// # Errors
+    /// The ledger or the packs cannot be used.
+    pub(crate) fn keep_present(&self, id: &BucketId) -> Result<()> {
+        self.tend(id, Effort::All)
+    }
+
+    /// Drop no content of a bucket for room while the result lives. This waits for a sweep that has begun.
+    pub(crate) fn protect(&self, id: &BucketId) -> Protection {
+        Protection(self.repository(id).ok().inspect(|repository| {
+            repository.protections.fetch_add(1, Ordering::AcqRel);
+            drop(repository.turn());
+        }))
+    }
+}

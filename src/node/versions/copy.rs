@@ -1,0 +1,127 @@
+//! The versions of a copy. It begins with the mode of its home, and fetches the contents that were replaced before it got them.
+
+use super::fill::Watched;
+use super::job::Job;
+use super::settings::{Settings, Source};
+use super::tally::Tally;
+use super::{Versions, rows, unwatched};
+use crate::api::VersionsMode;
+use crate::error::{Error, Kind, Result};
+use crate::node::cluster::Cluster;
+use crate::node::copies::Copies;
+use crate::node::errors;
+use crate::peer::Wanted;
+use crate::peer::copying::Keeping;
+use std::sync::atomic::Ordering;
+use wizefs_ledger::{BucketId, Replaced};
+
+impl Versions<'_> {
+    /// The row of a new copy, which says that it must still learn the mode of its home.
+    pub(in crate::node) fn row_of_new_copy(id: &BucketId) -> wizefs_ledger::Row {
+        (rows::key(id, rows::UNASKED, &[]), Some(Vec::new()))
+    }
+
+    fn is_unasked(&self, id: &BucketId) -> Result<bool> {
+        Ok(self.node.ledger.local(&rows::key(id, rows::UNASKED, &[])).map_err(errors::ledger)?.is_some())
+    }
+
+    /// What this machine keeps of a bucket, for a new copy. `None` if nobody has chosen a mode.
+    ///
+    /// # Errors
+    /// [`Kind::BucketUnknown`] if this machine does not know that yet.
+    pub(crate) fn keeping(&self, id: &BucketId) -> Result<Option<Keeping>> {
+        if self.node.backing_of(id)?.is_none() || self.is_unasked(id)? {
+            return Err(Error::new(Kind::BucketUnknown, "this node does not have the bucket yet"));
+        }
+        let repository = self.repository(id)?;
+        let (settings, tally) = (repository.settings(), repository.tally());
+        let complete_from = if tally.needs_survey { tally.followed } else { tally.gap.map_or(0, |gap| gap + 1) };
+        Ok((settings.source != Source::Nobody).then_some(Keeping { mode: settings.mode, complete_from }))
+    }
+
+    /// Give a new copy the mode that `ask` gets from another machine. If none answers, the next call asks again.
+    ///
+    /// # Errors
+    /// The settings cannot be saved.
+    pub(in crate::node) fn begin_copy(
+        &self,
+        id: &BucketId,
+        ask: impl FnOnce() -> Result<Option<Keeping>>,
+    ) -> Result<()> {
+        if !self.is_unasked(id)? {
+            return Ok(());
+        }
+        let Ok(keeping) = ask() else { return Ok(()) };
+        let repository = self.repository(id)?;
+        let job = Job::begin(*self, &repository, &unwatched)?;
+        let ledger = &self.node.ledger;
+        let Some(keeping) = keeping.filter(|_| repository.settings().source == Source::Nobody) else {
+            return ledger.write_local(&[(rows::key(id, rows::UNASKED, &[]), None)]).map_err(errors::ledger);
+        };
+        let settings = Settings::new(keeping.mode, Source::File);
+        let followed = match keeping.mode {
+            VersionsMode::On => {
+                job.past()?.end_at_time(ledger, settings.protected_since_us()).map_err(errors::ledger)?
+            }
+            VersionsMode::Present | VersionsMode::Off => Some(u64::MAX),
+        };
+        let followed = followed.unwrap_or(0).max(keeping.complete_from).min(ledger.size());
+        repository.save_settings(settings)?;
+        repository.reset_tally(ledger, &Tally::beginning_at(followed))
+    }
+
+    /// A copy has tried all paths that changed before the log had this size.
+    pub(in crate::node) fn copied(&self, id: &BucketId, size: u64) {
+        if let Ok(repository) = self.repository(id) {
+            repository.copied.fetch_max(size, Ordering::AcqRel);
+            self.changed(id);
+        }
+    }
+}
+
+impl Job<'_> {
+    /// The position in the log up to which contents have had their chance to arrive. `None` for a copy that has not tried yet.
+    pub(super) fn arrived_until(&self) -> Result<Option<u64>> {
+        let copies = Copies::of(self.node);
+        if !copies.is_copy(&self.bucket.id)? {
+            return Ok(Some(self.ledger.size()));
+        }
+        let tried = Some(self.repository.copied.load(Ordering::Acquire)).filter(|size| *size > 0);
+        Ok(tried.or(copies.copied(&self.bucket.id)?))
+    }
+
+    fn wants_to_fetch(&self) -> Result<bool> {
+        Ok(self.repository.settings().mode == VersionsMode::On && Copies::of(self.node).is_copy(&self.bucket.id)?)
+    }
+
+    /// Whether this is a copy that cannot ask its home now.
+    pub(super) fn is_home_away(&self) -> Result<bool> {
+        let cluster = Cluster::of(self.node);
+        let home = cluster.others().into_iter().find(|node| node.wallet == self.bucket.record.owner);
+        Ok(self.wants_to_fetch()? && home.is_some_and(|home| !cluster.links().heard(home.number).0))
+    }
+
+    /// Get a replaced content from another machine, if this is a copy. Returns whether it is kept then.
+    ///
+    /// # Errors
+    /// The job is stopped, or the home has gone away. The next job then tries again.
+    pub(super) fn fetch(&self, replaced: &Replaced, is_initial: bool) -> Result<bool> {
+        if !self.wants_to_fetch()? || self.room(is_initial)? == 0 {
+            return Ok(false);
+        }
+        let wanted = Wanted { size: replaced.size, blake3: replaced.blake3 };
+        let stored = Copies::of(self.node).fetch_replaced(&self.bucket, &replaced.path, wanted).and_then(|content| {
+            let limit = self.repository.limit(is_initial);
+            self.repository.packs.store(&mut Watched { job: self, content }, limit).map_err(errors::fs)
+        });
+        self.advance(1, 0)?;
+        match stored {
+            Err(error) if error.kind == Kind::Stopping || self.is_home_away()? => return Err(error),
+            Err(error) => {
+                tracing::debug!(bucket = %self.name, path = %replaced.path, %error, "a version is not kept here")
+            }
+            Ok(()) => {}
+        }
+        self.is_kept(wanted.size, &wanted.blake3)
+    }
+}

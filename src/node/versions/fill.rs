@@ -1,0 +1,170 @@
+//! Stores present contents that are not kept: those of an older bucket, those from a time without room, and damaged ones.
+
+use super::job::{Effort, Job};
+use super::tally::{Obstacle, Unkept, Update};
+use crate::error::{Kind, Result};
+use crate::node::errors;
+use crate::node::files::stored::StoredFiles;
+use crate::peer::Wanted;
+use std::collections::HashMap;
+use std::io::{self, Read};
+use wizefs_fs::Verified;
+
+/// With less room than this, no content is tried.
+const LEAST_ROOM: u64 = 4096;
+/// The tree is searched once for this many contents that were moved.
+const MOVED_AT_ONCE: usize = 50_000;
+
+/// A content whose reading shows as progress, and can be stopped.
+pub(super) struct Watched<'a, R> {
+    pub(super) job: &'a Job<'a>,
+    pub(super) content: R,
+}
+
+impl<R: Read> Read for Watched<'_, R> {
+    fn read(&mut self, bytes: &mut [u8]) -> io::Result<usize> {
+        let count = self.content.read(bytes)?;
+        self.job.advance(0, count as u64).map(|()| count).map_err(io::Error::other)
+    }
+}
+
+struct Fill<'a> {
+    job: &'a Job<'a>,
+    effort: Effort,
+    update: Update<'a>,
+    /// Contents that are not at the paths of their rows any more.
+    moved: HashMap<[u8; 32], Vec<Unkept>>,
+    /// The room that changes need, if it was found out only now.
+    wanted: u64,
+}
+
+impl Job<'_> {
+    /// Returns the number of bytes that would make room for more of them.
+    pub(super) fn fill(&self, effort: Effort) -> Result<u64> {
+        let mut fill = Fill { job: self, effort, update: Update::new(self), moved: HashMap::new(), wanted: 0 };
+        if fill.update.tally.unkept == 0 {
+            return Ok(0);
+        }
+        if matches!(effort, Effort::Changes | Effort::All) {
+            self.repository.unreadable.lock().clear();
+        }
+        let filled = fill.class(true).and_then(|()| fill.class(false));
+        fill.update.write().and(filled).map(|()| fill.wanted)
+    }
+
+    /// The bytes by which the packs may still grow.
+    pub(super) fn room(&self, is_initial: bool) -> Result<u64> {
+        Ok(self.repository.capacity(is_initial)?.saturating_sub(self.repository.packs.bytes()))
+    }
+}
+
+impl Fill<'_> {
+    /// Try the contents that the bucket had at its beginning, or the others.
+    fn class(&mut self, is_initial: bool) -> Result<()> {
+        let mut from = 0;
+        loop {
+            let page = self.update.page(is_initial, from)?;
+            let Some(last) = page.last() else { return self.find_moved() };
+            from = last.index + 1;
+            if self.job.room(is_initial)? < LEAST_ROOM {
+                self.note_no_room(is_initial)?;
+                return self.find_moved();
+            }
+            if is_initial && self.effort == Effort::Changes {
+                return Ok(());
+            }
+            page.into_iter().try_for_each(|row| self.one(row))?;
+            if self.moved.len() >= MOVED_AT_ONCE {
+                self.find_moved()?;
+            }
+        }
+    }
+
+    fn note_no_room(&mut self, is_initial: bool) -> Result<()> {
+        let repository = self.job.repository;
+        self.update.tally.obstacle = match is_initial {
+            _ if repository.capacity(is_initial)? < repository.limit(is_initial) => Obstacle::Disk,
+            true => Obstacle::Half,
+            false => Obstacle::Space,
+        };
+        Ok(())
+    }
+
+    fn one(&mut self, row: Unkept) -> Result<()> {
+        let job = self.job;
+        job.advance(0, 0)?;
+        if job.is_kept(row.size, &row.blake3)? {
+            return self.update.remove(row.index).map(drop);
+        }
+        if row.growth > job.room(row.is_initial)? {
+            return self.note_no_room(row.is_initial);
+        }
+        if job.repository.unreadable.lock().contains(&row.index) {
+            return Ok(());
+        }
+        let entry = job.ledger.entry(&job.bucket.id, &row.path).map_err(errors::ledger)?;
+        if entry.and_then(|entry| entry.leaf()?.content.file()?.1) == Some(row.blake3) {
+            return self.store(row);
+        }
+        self.moved.entry(row.blake3).or_default().push(row);
+        Ok(())
+    }
+
+    fn find_moved(&mut self) -> Result<()> {
+        let job = self.job;
+        let mut moved = std::mem::take(&mut self.moved);
+        if moved.is_empty() {
+            return Ok(());
+        }
+        job.each_present(&job.past()?, self.update.tally.followed, &mut |present| {
+            moved.remove(&present.blake3).into_iter().flatten().try_for_each(|row| {
+                let row = Unkept { path: present.path.clone(), ..row };
+                self.update.set(row.clone()).and_then(|()| self.store(row))
+            })
+        })?;
+        // The others are replaced key files, and puts that came too late to take effect.
+        let followed = self.update.tally.followed;
+        let mut gone = moved.into_values().flatten().filter(|row| row.index < followed);
+        gone.try_for_each(|row| self.update.remove(row.index).map(drop))
+    }
+
+    fn store(&mut self, row: Unkept) -> Result<()> {
+        let job = self.job;
+        let wanted = Wanted { size: row.size, blake3: row.blake3 };
+        let path = crate::name::bucket_path(row.path.as_bytes())?;
+        let stored = StoredFiles::of(job.node, &job.bucket)
+            .and_then(|files| self.store_from(&files.open(&path, wanted).map_err(errors::fs)?, &row));
+        job.advance(1, 0)?;
+        match stored {
+            Ok(None) => self.update.remove(row.index).map(drop),
+            Ok(Some(growth)) => {
+                self.wanted += if row.is_initial || growth > job.repository.capacity(false)? { 0 } else { growth };
+                self.note_no_room(row.is_initial)?;
+                self.update.set(Unkept { growth, ..row })
+            }
+            Err(error) if error.kind == Kind::NoSpace => self.note_no_room(row.is_initial),
+            Err(error) => {
+                tracing::debug!(bucket = %job.name, %path, %error, "not kept yet");
+                job.repository.unreadable.lock().insert(row.index);
+                self.update.tally.obstacle = Obstacle::Unreadable;
+                Ok(())
+            }
+        }
+    }
+
+    /// Returns the room that the content needs, if there is less. Half a content would only take the room of others.
+    fn store_from(&self, content: &Verified, row: &Unkept) -> Result<Option<u64>> {
+        let job = self.job;
+        let packs = &job.repository.packs;
+        let room = job.room(row.is_initial)?;
+        if row.size + row.size / 128 + LEAST_ROOM > room {
+            let most = if row.is_initial { room } else { job.repository.capacity(false)? };
+            let growth = packs.growth(&mut Watched { job, content: content.reader() }, most).map_err(errors::fs)?;
+            if growth > room {
+                return Ok(Some(growth));
+            }
+        }
+        let stored = packs.store(&mut Watched { job, content: content.reader() }, job.repository.limit(row.is_initial));
+        stored.map(|()| None).map_err(errors::fs)
+    }
+}

@@ -1,0 +1,108 @@
+//! Legal holds. A hold is a value on the chain, so it is signed, dated, and known to all machines.
+
+use super::Versions;
+use super::settings::now_us;
+use crate::api;
+use crate::error::{Error, Kind, Result};
+use crate::name::BucketName;
+use crate::node::cluster::Cluster;
+use crate::node::{Node, errors};
+use wizefs_ledger::{Body, BucketId, Draft, Pair, Statement, TxId};
+
+/// The longest reason, in bytes.
+const MAX_REASON: usize = 1000;
+
+pub(crate) struct Holds<'n> {
+    node: &'n Node,
+}
+
+impl<'n> Holds<'n> {
+    pub(crate) fn of(node: &'n Node) -> Holds<'n> {
+        Holds { node }
+    }
+
+    fn key(id: &BucketId) -> Vec<u8> {
+        [api::HOLD_KEY, id.to_string().as_bytes()].concat()
+    }
+
+    pub(super) fn get(&self, id: &BucketId) -> Result<Option<api::Hold>> {
+        let stored = self.node.ledger.value(&Holds::key(id)).map_err(errors::ledger)?;
+        stored.map(|stored| self.described(&stored.value, &stored.txid)).transpose()
+    }
+
+    fn described(&self, reason: &[u8], txid: &TxId) -> Result<api::Hold> {
+        let logged = self.node.logged(txid)?;
+        Ok(api::Hold {
+            reason: String::from_utf8_lossy(reason).into_owned(),
+            txid: txid.to_string(),
+            block: logged.as_ref().and_then(|logged| logged.block),
+            time: api::time(logged.map_or(0, |logged| i64::try_from(logged.time_us).unwrap_or(i64::MAX))),
+        })
+    }
+
+    /// Refuse to erase anything of a bucket that is under a hold, or about to be.
+    ///
+    /// # Errors
+    /// [`Kind::Refused`].
+    pub(crate) fn refuse(&self, id: &BucketId) -> Result<()> {
+        Cluster::of(self.node).try_for_newest();
+        let key = Holds::key(id);
+        let pending = self.node.ledger.pending_from(0).into_iter().find_map(|(_, txid, transaction)| {
+            let Body::KeyValue(Pair { key: own, value: Some(reason), .. }) = transaction.body()? else { return None };
+            (*own == key).then(|| self.described(&reason.0, &txid))
+        });
+        let Some(hold) = self.get(id)?.or(pending.transpose()?) else { return Ok(()) };
+        let bucket = self.node.ledger.bucket(id).map_err(errors::ledger)?;
+        Err(hold.refusal(&bucket.map_or_else(|| id.to_string(), |bucket| bucket.record.name.to_string())))
+    }
+
+    /// A hold needs no copy of the bucket on this machine.
+    fn bucket(&self, name: &BucketName) -> Result<BucketId> {
+        match self.node.ledger.bucket_named(name.as_str()).map_err(errors::ledger)? {
+            Some(bucket) => Ok(bucket.id),
+            None => Versions::of(self.node).named(name),
+        }
+    }
+
+    /// # Errors
+    /// [`Kind::BucketUnknown`].
+    pub(crate) fn show(&self, name: &BucketName) -> Result<api::HoldReply> {
+        Cluster::of(self.node).try_for_newest();
+        let id = self.bucket(name)?;
+        let hold = self.get(&id)?;
+        let is_in_vain = hold.is_some() && Versions::of(self.node).mode(&id) == api::VersionsMode::Off;
+        let warning =
+            is_in_vain.then(|| format!("this machine keeps no versions of {name}: wizefs bucket versions {name} on"));
+        Ok(api::HoldReply { v: api::V, bucket: name.clone(), hold, warning })
+    }
+
+    /// Begin a hold, or end it without a `reason`. It is final when this returns.
+    ///
+    /// # Errors
+    /// [`Kind::Refused`] if there is a hold with another reason already, or none to end; [`Kind::NotFinal`].
+    pub(crate) fn set(&self, name: &BucketName, reason: Option<&str>) -> Result<api::HoldReply> {
+        if reason.is_some_and(|reason| reason.trim().is_empty() || reason.len() > MAX_REASON) {
+            return Err(
+                Error::new(Kind::Usage, format!("the reason of a hold has 1 to {MAX_REASON} bytes")).without_hint()
+            );
+        }
+        let id = self.bucket(name)?;
+        let repository = Versions::of(self.node).repository(&id)?;
+        // No sweep that has not seen the hold ends after this call.
+        let _turn = repository.turn();
+        match (self.show(name)?.hold, reason) {
+            (Some(hold), Some(reason)) if hold.reason == reason => return self.show(name),
+            (Some(hold), Some(_)) => {
+                let error = Error::new(Kind::Refused, format!("{name} is under a hold already: {}", hold.reason));
+                return Err(error.hint("a bucket has one hold at a time"));
+            }
+            (None, None) => return Err(Error::new(Kind::Refused, format!("{name} is under no hold"))),
+            _ => {}
+        }
+        let pairs =
+            Pair::setting(&Holds::key(&id), reason.map(str::as_bytes)).map_err(|why| Error::new(Kind::Usage, why))?;
+        let draft = |pair| Draft { time_us: now_us(), statement: Statement::KeyValue(pair) };
+        self.node.record_and_seal(pairs.into_iter().map(draft).collect())?;
+        self.show(name)
+    }
+}

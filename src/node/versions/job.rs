@@ -1,0 +1,201 @@
+//! Work on the versions of one bucket. One job runs at a time for each bucket, while its passes and readers go on.
+
+use super::Versions;
+use super::repository::Repository;
+use super::settings::Source;
+use crate::api::lines::Watch;
+use crate::api::{self, VersionsMode};
+use crate::error::{Error, Kind, Result};
+use crate::name::BucketName;
+use crate::node::{Node, errors};
+use parking_lot::MutexGuard;
+use std::cell::{Cell, OnceCell};
+use std::ops::{ControlFlow, Range};
+use wizefs_fs::sealed::KEY_FILE;
+use wizefs_ledger::{Bucket, BucketKind, Ledger, LedgerError, Past, Replaced, TreePath, TxId};
+
+/// The number of rows that are read or written at once.
+pub(super) const PAGE: usize = 1024;
+
+/// How much a job does beside what new changes need.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Effort {
+    /// Somebody waits who has asked for something else. The contents that a bucket had at its beginning can wait.
+    Changes,
+    /// The keeper after a block. Files that could not be read are not tried again, and the mode `present` erases nothing yet.
+    Background,
+    /// The keeper from time to time. Files that could not be read are not tried again.
+    Periodic,
+    All,
+}
+
+/// A content in the tree.
+pub(super) struct Present<'a> {
+    pub(super) path: &'a TreePath,
+    pub(super) put: TxId,
+    pub(super) size: u64,
+    pub(super) blake3: [u8; 32],
+}
+
+pub(super) struct Job<'a> {
+    pub(super) versions: Versions<'a>,
+    pub(super) node: &'a Node,
+    pub(super) ledger: &'a Ledger,
+    pub(super) repository: &'a Repository,
+    pub(super) bucket: Bucket,
+    pub(super) name: BucketName,
+    watch: Watch<'a>,
+    progress: Cell<(u64, u64)>,
+    /// Whether `watch` has stopped the job.
+    stopped: OnceCell<()>,
+    _turn: MutexGuard<'a, ()>,
+}
+
+/// Run a visit of the ledger whose steps can fail. `visit` passes the result of each step to its argument.
+pub(super) fn visiting(
+    visit: impl FnOnce(&mut dyn FnMut(Result<()>) -> ControlFlow<()>) -> Result<(), LedgerError>,
+) -> Result<()> {
+    let mut result = Ok(());
+    let visited = visit(&mut |step| {
+        result = step;
+        if result.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+    });
+    visited.map_err(errors::ledger).and(result)
+}
+
+fn stopped() -> Error {
+    Error::new(Kind::Stopping, "the work on the versions was stopped")
+}
+
+impl<'a> Job<'a> {
+    pub(super) fn begin(versions: Versions<'a>, repository: &'a Repository, watch: Watch<'a>) -> Result<Job<'a>> {
+        let turn = repository.turn();
+        let node = versions.node;
+        let bucket = node.ledger.bucket(&repository.id).map_err(errors::ledger)?;
+        let bucket = bucket.ok_or_else(|| Error::new(Kind::BucketUnknown, "the ledger does not know this bucket"))?;
+        let name = BucketName::new(bucket.record.name.as_str())?;
+        let (progress, stopped) = Default::default();
+        Ok(Job {
+            versions,
+            node,
+            ledger: &node.ledger,
+            repository,
+            bucket,
+            name,
+            watch,
+            progress,
+            stopped,
+            _turn: turn,
+        })
+    }
+
+    /// Do what is due: erase, count, make room, and store what is missing.
+    pub(super) fn tend(&self, effort: Effort) -> Result<()> {
+        let result = self.tend_in_order(effort);
+        if !self.is_stopped() {
+            *self.repository.failure.lock() = result.as_ref().err().map(|error| error.message.clone());
+        }
+        result
+    }
+
+    fn tend_in_order(&self, effort: Effort) -> Result<()> {
+        let settings = self.repository.settings();
+        if settings.mode == VersionsMode::Off {
+            if settings.source == Source::File && (self.repository.packs.bytes() > 0 || self.is_erasing()?) {
+                self.erase_all()?;
+            }
+            return self.expire();
+        }
+        self.count()?;
+        if settings.mode == VersionsMode::Present && effort != Effort::Background && self.has_droppable()? {
+            self.note_erasure()?;
+        }
+        self.finish_erasure()?;
+        if self.bucket.record.closed {
+            return self.expire();
+        }
+        self.make_room(0)?;
+        let wanted = self.fill(effort)?;
+        if wanted > 0 && self.make_room(wanted)? {
+            self.fill(effort)?;
+        }
+        Ok(())
+    }
+
+    /// Report more progress.
+    ///
+    /// # Errors
+    /// [`Kind::Stopping`] if the job must end.
+    pub(super) fn advance(&self, files: u64, bytes: u64) -> Result<()> {
+        let (files, bytes) = (self.progress.get().0 + files, self.progress.get().1 + bytes);
+        self.progress.set((files, bytes));
+        if (self.watch)(api::Progress { files, bytes }).is_break() || self.node.is_stopping() {
+            self.stopped.get_or_init(|| ());
+        }
+        if self.is_stopped() { Err(stopped()) } else { Ok(()) }
+    }
+
+    pub(super) fn is_stopped(&self) -> bool {
+        self.stopped.get().is_some()
+    }
+
+    /// The history of the bucket up to the last block.
+    pub(super) fn past(&self) -> Result<Past> {
+        let go_on =
+            &mut |_| if self.advance(0, 0).is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) };
+        self.ledger.past(&self.bucket.id, go_on).map_err(errors::ledger)?.ok_or_else(stopped)
+    }
+
+    pub(super) fn is_kept(&self, size: u64, blake3: &[u8; 32]) -> Result<bool> {
+        self.repository.packs.is_kept(size, blake3).map_err(errors::fs)
+    }
+
+    /// A replaced key file is never kept, because the old passphrase would still open it.
+    pub(super) fn is_key_file(&self, path: &TreePath) -> bool {
+        self.bucket.record.kind == BucketKind::Sealed && path.as_bytes() == KEY_FILE.as_bytes()
+    }
+
+    /// Visit the contents that the tree has at a position of the log.
+    pub(super) fn each_present(
+        &self,
+        past: &Past,
+        end: u64,
+        visit: &mut dyn FnMut(Present<'_>) -> Result<()>,
+    ) -> Result<()> {
+        visiting(|step| {
+            past.walk(self.ledger, end, &TreePath::root(), &mut |path, entry| {
+                let Some((size, Some(blake3))) = entry.leaf().and_then(|leaf| leaf.content.file()) else {
+                    return ControlFlow::Continue(());
+                };
+                step(self.advance(0, 0).and_then(|()| visit(Present { path, put: entry.content_txid(), size, blake3 })))
+            })
+        })
+    }
+
+    /// Visit the contents that these transactions took out of the tree, oldest first, without key files.
+    pub(super) fn each_replaced(
+        &self,
+        past: &Past,
+        indexes: Range<u64>,
+        visit: &mut dyn FnMut(Replaced) -> Result<()>,
+    ) -> Result<()> {
+        let mut from = indexes.start;
+        loop {
+            // `visit` may write rows, so it runs outside the scan.
+            let mut page: Vec<Replaced> = Vec::new();
+            let scanned = past.replaced(self.ledger, from, &mut |row| {
+                let is_full = page.len() >= PAGE && page.last().is_some_and(|last| last.index != row.index);
+                if is_full || row.index >= indexes.end {
+                    return ControlFlow::Break(());
+                }
+                page.push(row.clone());
+                ControlFlow::Continue(())
+            });
+            scanned.map_err(errors::ledger)?;
+            let Some(last) = page.last() else { return Ok(()) };
+            from = last.index + 1;
+            self.advance(0, 0)?;
+            page.into_iter().filter(|row| !self.is_key_file(&row.path)).try_for_each(&mut *visit)?;
+        }
+    }
+}

@@ -1,0 +1,174 @@
+//! Says what a bucket keeps, and what it does not.
+
+use super::job::{Effort, Job};
+use super::repository::Repository;
+use super::settings::Source;
+use super::tally::{Obstacle, Tally};
+use super::{Holds, Versions, unwatched};
+use crate::api::{self, VersionsMode};
+use crate::error::Result;
+use crate::name::BucketName;
+use crate::node::{Role, errors};
+use crate::terminal::{count, size};
+use wizefs_fs::BucketPath;
+use wizefs_fs::packs::Purpose;
+use wizefs_ledger::BucketId;
+
+/// Why contents are not kept, as the end of a sentence.
+fn reason(repository: &Repository, obstacle: Obstacle) -> String {
+    let space = size(repository.space());
+    match obstacle {
+        Obstacle::None => "they are not stored yet".to_owned(),
+        Obstacle::Unreadable => "their files cannot be read, or differ from the ledger".to_owned(),
+        Obstacle::Half => format!("the first files of a bucket may fill only half of its {space} for versions"),
+        Obstacle::Space => format!("they do not fit into the {space} for versions"),
+        Obstacle::Disk => "the disk is too full for versions".to_owned(),
+    }
+}
+
+/// What is wrong with the versions of a bucket, as one sentence. It lacks `missed` replaced contents.
+fn problem(repository: &Repository, tally: &Tally, missed: u64) -> Option<String> {
+    let settings = repository.settings();
+    let mut parts = Vec::new();
+    if settings.mode != VersionsMode::Off && tally.unkept > 0 {
+        let files = count(tally.unkept, "present file");
+        parts.push(format!("the contents of {files} are not kept, because {}", reason(repository, tally.obstacle)));
+    }
+    if settings.mode == VersionsMode::On && missed > 0 {
+        parts.push(format!("it lacks {}", count(missed, "earlier version")));
+    }
+    if let Source::Damaged(why) = settings.source {
+        parts.push(why);
+    }
+    parts.extend(repository.failure.lock().as_ref().map(|why| format!("some contents may not be kept: {why}")));
+    (!parts.is_empty()).then(|| parts.join("; "))
+}
+
+impl Job<'_> {
+    pub(super) fn reply(&self) -> Result<api::VersionsReply> {
+        let state = self.versions.state_of(self.repository)?;
+        let present_bytes = match state.bytes {
+            0 => 0,
+            _ => self.begin_sweep(Purpose::Room, &mut |_, _| ())?.0.marked_bytes(),
+        };
+        let since = state.complete_since.map(|height| self.ledger.block(height)).transpose().map_err(errors::ledger)?;
+        Ok(api::VersionsReply {
+            v: api::V,
+            bucket: self.name.clone(),
+            replaced_bytes: state.bytes.saturating_sub(present_bytes),
+            complete_since_time: since
+                .flatten()
+                .map(|block| api::time(i64::try_from(block.header.time_us).unwrap_or(i64::MAX))),
+            state,
+        })
+    }
+}
+
+impl Versions<'_> {
+    fn state_of(&self, repository: &Repository) -> Result<api::VersionsState> {
+        let (settings, tally) = (repository.settings(), repository.tally());
+        let has_losses = repository.packs.has_losses().map_err(errors::fs)?;
+        let is_on = settings.mode != VersionsMode::Off;
+        if has_losses && is_on {
+            self.changed(&repository.id);
+        }
+        let is_complete = settings.mode == VersionsMode::On && tally.unkept == 0 && !tally.needs_survey && !has_losses;
+        let since = match tally.gap {
+            _ if !is_complete || repository.failure.lock().is_some() => None,
+            Some(index) => self.node.ledger.transaction_at(index).map_err(errors::ledger)?,
+            None => self.node.logged(&repository.id)?,
+        };
+        let missed = if tally.missed_us >= settings.protected_since_us() { tally.missed } else { 0 };
+        Ok(api::VersionsState {
+            mode: settings.mode,
+            days: settings.days,
+            space: repository.space(),
+            bytes: repository.packs.bytes(),
+            complete_since: since.and_then(|logged| logged.block),
+            not_kept: if is_on { tally.unkept } else { 0 },
+            hold: Holds::of(self.node).get(&repository.id)?,
+            is_undecided: settings.source == Source::Nobody,
+            problem: problem(repository, &tally, missed),
+            mounts: Vec::new(),
+        })
+    }
+
+    /// What a bucket keeps, as far as that is counted. Without a keeper, it is counted first.
+    ///
+    /// # Errors
+    /// The packs or the ledger cannot be read.
+    pub(crate) fn state(&self, name: &BucketName) -> Result<api::VersionsState> {
+        let repository = self.repository(&self.named(name)?)?;
+        if self.node.role == Role::Command && repository.settings().mode != VersionsMode::Off {
+            let counted = Job::begin(*self, &repository, &unwatched).and_then(|job| job.count());
+            *repository.failure.lock() = counted.err().map(|error| error.message);
+        }
+        self.state_of(&repository)
+    }
+
+    /// As [`Versions::state`], up to the last block, and with the bytes of replaced contents.
+    ///
+    /// # Errors
+    /// The same errors.
+    pub(crate) fn show(&self, name: &BucketName) -> Result<api::VersionsReply> {
+        let repository = self.repository(&self.named(name)?)?;
+        let job = Job::begin(*self, &repository, &unwatched)?;
+        // A failure is part of the reply.
+        drop(job.tend(Effort::Changes));
+        job.reply()
+    }
+
+    /// Keep what has become final in one bucket or in all, and name the buckets where that is not possible.
+    ///
+    /// # Errors
+    /// [`crate::error::Kind::BucketUnknown`].
+    pub(crate) fn sync(&self, name: Option<&BucketName>) -> Result<Vec<api::NotKept>> {
+        let buckets = name.map_or_else(|| Ok(self.all()), |name| self.named(name).map(|id| vec![id]))?;
+        let mut found = Vec::new();
+        for id in buckets {
+            match self.sync_bucket(&id) {
+                Ok(not_kept) => found.extend(not_kept),
+                Err(error) => {
+                    // A folder of which the ledger knows nothing belongs to no bucket.
+                    let Some(known) = self.node.ledger.bucket(&id).map_err(errors::ledger)? else { continue };
+                    let bucket = BucketName::new(known.record.name.as_str())?;
+                    found.push(api::NotKept {
+                        bucket,
+                        files: 0,
+                        message: format!("its contents are not kept: {error}"),
+                    });
+                }
+            }
+        }
+        Ok(found)
+    }
+
+    fn sync_bucket(&self, id: &BucketId) -> Result<Option<api::NotKept>> {
+        let repository = self.repository(id)?;
+        let job = Job::begin(*self, &repository, &unwatched)?;
+        // A failure is part of the problem.
+        drop(job.tend(if self.node.role == Role::Command { Effort::All } else { Effort::Changes }));
+        let tally = repository.tally();
+        let message = problem(&repository, &tally, tally.unreported).filter(|_| !job.bucket.record.closed);
+        // If this fails, they are named again.
+        drop(repository.save_tally(job.ledger, &Tally { unreported: 0, ..tally }, Vec::new()));
+        Ok(message.map(|message| api::NotKept {
+            bucket: job.name.clone(),
+            files: tally.unkept + tally.unreported,
+            message,
+        }))
+    }
+
+    /// A sentence for whoever has just stored a file, if its content should be kept and is not.
+    pub(crate) fn warning(&self, name: &BucketName, path: &BucketPath) -> Option<String> {
+        let bucket = self.node.bucket(name).ok().filter(|bucket| self.mode(&bucket.id) != VersionsMode::Off)?;
+        let entry = self.node.ledger.entry(&bucket.id, &bucket.tree_path(path).ok()?).ok()??;
+        let (size, blake3) = entry.leaf()?.content.file()?;
+        let is_kept = || blake3.is_none_or(|blake3| self.is_kept(&bucket.id, size, &blake3).unwrap_or(false));
+        // Old versions may make room for it.
+        let is_kept = is_kept() || self.tend(&bucket.id, Effort::Changes).is_ok() && is_kept();
+        (!is_kept).then(|| {
+            format!("{name}/{path} is recorded, but its content is not kept: wizefs bucket versions {name} says why")
+        })
+    }
+}

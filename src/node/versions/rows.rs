@@ -1,0 +1,91 @@
+//! The private rows of the ledger that belong to versions. Their keys do not begin with a bucket's id, because those rows go with
+//! the bucket's folder.
+
+use crate::error::{Error, Kind, Result};
+use crate::node::errors;
+use crate::notary::trouble;
+use borsh::{BorshDeserialize, BorshSerialize};
+use std::ops::ControlFlow;
+use std::sync::Arc;
+use wizefs_fs::packs::PackRows;
+use wizefs_fs::{Row, RowVisitor, SinkError};
+use wizefs_ledger::{BucketId, Ledger};
+
+/// Begins the index of a bucket's packs.
+const INDEX: u8 = b'i';
+/// The row of [`super::tally::Tally`].
+pub(super) const TALLY: u8 = b't';
+/// Begins the rows of present contents that are not kept.
+pub(super) const UNKEPT: u8 = b'u';
+/// The row of a copy that has not learnt the mode of its home yet.
+pub(super) const UNASKED: u8 = b'a';
+/// Begins the row of a bucket whose packs may still have bytes that were erased. The bucket's id follows.
+const ERASURE: &[u8] = b"erasure";
+
+/// Begins all rows of a bucket, except that of an erasure.
+pub(super) fn prefix(bucket: &BucketId) -> Vec<u8> {
+    [b"vers", &bucket.0[..]].concat()
+}
+
+pub(super) fn key(bucket: &BucketId, tag: u8, rest: &[u8]) -> Vec<u8> {
+    [&prefix(bucket)[..], &[tag], rest].concat()
+}
+
+pub(super) fn erasure(bucket: &BucketId) -> Vec<u8> {
+    [ERASURE, &bucket.0].concat()
+}
+
+/// The buckets with an unfinished erasure.
+pub(super) fn erasures(ledger: &Ledger) -> Result<Vec<BucketId>> {
+    let mut buckets = Vec::new();
+    let scanned = ledger.local_scan(ERASURE, &mut |key, _| {
+        buckets.extend(key[ERASURE.len()..].try_into().ok().map(wizefs_ledger::Hash));
+        ControlFlow::Continue(())
+    });
+    scanned.map(|()| buckets).map_err(errors::ledger)
+}
+
+/// A row that cannot be decoded counts as missing.
+pub(super) fn get<T: BorshDeserialize>(ledger: &Ledger, key: &[u8]) -> Result<Option<T>> {
+    Ok(ledger.local(key).map_err(errors::ledger)?.and_then(|value| borsh::from_slice(&value).ok()))
+}
+
+pub(super) fn set(key: Vec<u8>, value: &impl BorshSerialize) -> Result<wizefs_ledger::Row> {
+    Ok((key, Some(borsh::to_vec(value).map_err(|e| Error::io(Kind::Internal, "cannot encode a row", &e))?)))
+}
+
+/// The index of one bucket's packs.
+pub(super) struct Index {
+    ledger: Arc<Ledger>,
+    prefix: Vec<u8>,
+}
+
+impl Index {
+    pub(super) fn new(ledger: &Arc<Ledger>, bucket: &BucketId) -> Index {
+        Index { ledger: Arc::clone(ledger), prefix: key(bucket, INDEX, &[]) }
+    }
+
+    fn key(&self, key: &[u8]) -> Vec<u8> {
+        [&self.prefix, key].concat()
+    }
+}
+
+impl PackRows for Index {
+    fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, SinkError> {
+        self.ledger.local(&self.key(key)).map_err(trouble)
+    }
+
+    fn scan(&self, from: &[u8], visit: RowVisitor<'_>) -> Result<(), SinkError> {
+        let visit = &mut |key: &[u8], value: &[u8]| visit(&key[self.prefix.len()..], value);
+        self.ledger.local_scan_from(&self.prefix, &self.key(from), visit).map_err(trouble)
+    }
+
+    fn write(&self, rows: Vec<Row>) -> Result<(), SinkError> {
+        let rows: Vec<_> = rows.into_iter().map(|row| (self.key(&row.key), row.value)).collect();
+        self.ledger.write_local(&rows).map_err(trouble)
+    }
+
+    fn sync(&self) -> Result<(), SinkError> {
+        self.ledger.sync().map_err(trouble)
+    }
+}

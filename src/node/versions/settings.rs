@@ -1,0 +1,152 @@
+//! The settings of one bucket on this machine: `ROOT/versions/BUCKET-ID/settings`. No other machine can change them.
+
+use super::job::{Effort, Job};
+use super::tally::Tally;
+use super::{Holds, Versions};
+use crate::api::lines::Watch;
+use crate::api::{self, VersionsMode, VersionsRequest};
+use crate::config::{self, unreadable};
+use crate::error::{Error, Kind, Result};
+use crate::name::{BucketKind, BucketName};
+use crate::node::buckets::conf::bucket_id;
+use crate::registry::BucketConf;
+use crate::text_file;
+use serde::{Deserialize, Serialize};
+use std::fs::{DirBuilder, File};
+use std::os::unix::fs::DirBuilderExt;
+use std::path::Path;
+
+const FILE: &str = "settings";
+const FORMAT: u32 = 1;
+const DEFAULT_DAYS: u32 = 30;
+const DAY_US: u64 = 86_400_000_000;
+
+/// Where settings come from.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(super) enum Source {
+    #[default]
+    File,
+    /// The bucket is older than versions, and nobody has chosen a mode.
+    Nobody,
+    /// The file cannot be used, for this reason. Nothing is dropped then.
+    Damaged(String),
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Settings {
+    pub(super) version: u32,
+    pub(super) mode: VersionsMode,
+    pub(super) days: u32,
+    /// `None` for a quarter of the disk.
+    #[serde(default)]
+    pub(super) space: Option<u64>,
+    /// Of a copy: when this machine learnt that the bucket was deleted, in microseconds since 1970.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) deleted_us: Option<u64>,
+    #[serde(skip)]
+    pub(super) source: Source,
+}
+
+impl Settings {
+    pub(super) fn new(mode: VersionsMode, source: Source) -> Settings {
+        Settings { version: FORMAT, mode, days: DEFAULT_DAYS, space: None, deleted_us: None, source }
+    }
+
+    /// Without a usable file, a bucket that has packs keeps them.
+    pub(super) fn load(folder: &Path, has_packs: bool) -> Settings {
+        let path = folder.join(FILE);
+        let error = match std::fs::read(&path).map(|bytes| text_file::json::<Settings>(&bytes)) {
+            Ok(Ok(settings)) if settings.version == FORMAT => return settings,
+            Ok(Ok(settings)) => unreadable(&path, &format!("this program does not know version {}", settings.version)),
+            Ok(Err(problem)) => unreadable(&path, &problem),
+            Err(e) if e.kind() == std::io::ErrorKind::NotFound && !has_packs => {
+                return Settings::new(VersionsMode::Off, Source::Nobody);
+            }
+            Err(e) => Error::io(Kind::ConfigOpen, format!("cannot read {}", path.display()), &e),
+        };
+        Settings::new(if has_packs { VersionsMode::On } else { VersionsMode::Off }, Source::Damaged(error.message))
+    }
+
+    pub(super) fn save(&self, folder: &Path) -> Result<()> {
+        let made = DirBuilder::new().recursive(true).mode(0o700).create(folder);
+        let synced =
+            made.and_then(|()| folder.ancestors().skip(1).take(2).try_for_each(|above| File::open(above)?.sync_all()));
+        synced.map_err(|e| Error::io(Kind::ConfigSave, format!("cannot make {}", folder.display()), &e))?;
+        let text = serde_json::to_string_pretty(self).map_err(|e| Error::new(Kind::Internal, e.to_string()))?;
+        config::save(&folder.join(FILE), format!("{text}\n").as_bytes(), 0o600)
+    }
+
+    /// What has left the tree at this time or later is protected.
+    pub(super) fn protected_since_us(&self) -> u64 {
+        now_us().saturating_sub(u64::from(self.days).saturating_mul(DAY_US))
+    }
+}
+
+pub(super) fn now_us() -> u64 {
+    jiff::Timestamp::now().as_microsecond().max(0).unsigned_abs()
+}
+
+/// Refuse to keep what wizefs promises to remove.
+fn refuse_for_letters(conf: &BucketConf, mode: VersionsMode) -> Result<()> {
+    if conf.role.is_none() || mode == VersionsMode::Off {
+        return Ok(());
+    }
+    let text =
+        format!("{} cannot keep versions, because wizefs tells senders that it has removed their files", conf.origin);
+    Err(Error::new(Kind::Unsupported, text))
+}
+
+impl Versions<'_> {
+    /// Give a new bucket its settings. Without a `mode`, it keeps versions unless it is read-only, a site, or for letters.
+    ///
+    /// # Errors
+    /// [`Kind::ConfigSave`].
+    pub(in crate::node) fn create(&self, conf: &BucketConf, mode: Option<VersionsMode>) -> Result<()> {
+        let is_off = conf.kind()? == BucketKind::Zip || conf.site.is_some() || conf.role.is_some();
+        let mode = mode.unwrap_or(if is_off { VersionsMode::Off } else { VersionsMode::On });
+        let repository = self.repository(&bucket_id(conf)?)?;
+        let _turn = repository.turn();
+        repository.reset_tally(&self.node.ledger, &Tally { is_initial: conf.importing, ..Tally::default() })?;
+        repository.save_settings(Settings::new(mode, Source::File))
+    }
+
+    /// Change the settings of a bucket, and store or erase its contents accordingly.
+    ///
+    /// # Errors
+    /// [`Kind::Refused`] under a hold; [`Kind::Unsupported`] for a bucket with letters; [`Kind::ConfigSave`].
+    pub(crate) fn configure(
+        &self,
+        name: &BucketName,
+        request: &VersionsRequest,
+        watch: Watch<'_>,
+    ) -> Result<api::VersionsReply> {
+        let repository = self.repository(&self.named(name)?)?;
+        let conf = self.node.conf(name).ok();
+        conf.zip(request.mode).map_or(Ok(()), |(conf, mode)| refuse_for_letters(&conf, mode))?;
+        self.node.seal_or_keep()?;
+        let job = Job::begin(*self, &repository, watch)?;
+        let old = repository.settings();
+        let mode = match (request.mode, &old.source) {
+            (Some(mode), _) => mode,
+            (None, Source::File) => old.mode,
+            (None, _) => {
+                let error = Error::new(Kind::Usage, format!("choose a mode for {name} too: on, present or off"));
+                return Err(error.hint(format!("wizefs bucket versions {name} on")));
+            }
+        };
+        if request.mode.is_some_and(|mode| mode != VersionsMode::On) {
+            Holds::of(self.node).refuse(&job.bucket.id)?;
+        }
+        if old.mode == VersionsMode::Off {
+            repository.reset_tally(&self.node.ledger, &Tally::beginning_at(self.node.ledger.size()))?;
+        }
+        let days = request.days.unwrap_or(old.days);
+        repository.save_settings(Settings { mode, days, space: request.space.or(old.space), ..old })?;
+        if mode == VersionsMode::Present && request.mode.is_some() {
+            job.note_erasure()?;
+        }
+        job.tend(Effort::All)?;
+        job.reply()
+    }
+}

@@ -1,0 +1,111 @@
+//! `/v1` routes about what this machine keeps of a bucket: its settings, its hold, and its packs.
+
+use crate::api::{self, Working, lines};
+use crate::error::Result;
+use crate::http::body::{QueryParams, Sent};
+use crate::http::openapi::{About, Changes, Routes, about};
+use crate::http::{answer, bucket_at, rest_of};
+use crate::name::bucket_path;
+use crate::node::Node;
+use crate::node::versions::{Holds, Versions};
+use axum::extract::State;
+use axum::http::Uri;
+use axum::response::Response;
+use serde::Deserialize;
+use std::sync::Arc;
+use utoipa::IntoParams;
+
+pub(super) fn routes() -> Routes {
+    let held = |summary| about(summary).reply::<api::HoldReply>();
+    Routes::new()
+        .get(
+            "/v1/buckets/{bucket}/versions",
+            show,
+            about("What this machine keeps of a bucket").reply::<api::VersionsReply>(),
+        )
+        .put(
+            "/v1/buckets/{bucket}/versions",
+            Changes::LocalBucket,
+            configure,
+            about("Choose what this machine keeps, and store or erase contents accordingly")
+                .body::<api::VersionsRequest>()
+                .lines::<Working<api::VersionsReply>>(),
+        )
+        .get("/v1/buckets/{bucket}/hold", hold, held("The legal hold of a bucket"))
+        .put(
+            "/v1/buckets/{bucket}/hold",
+            Changes::LocalBucket,
+            begin_hold,
+            held("Begin a legal hold").body::<api::HoldRequest>(),
+        )
+        .delete("/v1/buckets/{bucket}/hold", Changes::LocalBucket, end_hold, held("End a legal hold"))
+        .post(
+            "/v1/buckets/{bucket}/packs/verify",
+            Changes::LocalBucket,
+            check,
+            about("Read all kept contents, and heal damage from the present files")
+                .lines::<Working<api::PacksChecked>>(),
+        )
+        .post(
+            "/v1/buckets/{bucket}/packs/reindex",
+            Changes::LocalBucket,
+            reindex,
+            about("Read the packs, and add what their index lacks").reply::<api::Reindexed>(),
+        )
+        .post("/v1/buckets/{bucket}/packs/forget", Changes::LocalBucket, forget, about_forget())
+        .post("/v1/buckets/{bucket}/packs/forget/{*path}", Changes::LocalBucket, forget, about_forget())
+}
+
+fn about_forget() -> About {
+    about("Erase replaced contents on this machine")
+        .query::<ForgetContentsQuery>()
+        .lines::<Working<api::ContentsErased>>()
+}
+
+async fn show(State(node): State<Arc<Node>>, uri: Uri) -> Response {
+    answer(move || Versions::of(&node).show(&bucket_at(&uri, 2)?)).await
+}
+
+async fn configure(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response {
+    lines::working(move |watch| Versions::of(&node).configure(&bucket_at(&uri, 2)?, &sent.json()?, watch)).await
+}
+
+async fn hold(State(node): State<Arc<Node>>, uri: Uri) -> Response {
+    answer(move || Holds::of(&node).show(&bucket_at(&uri, 2)?)).await
+}
+
+/// Any machine may begin a hold, because the home may be the one that is in question.
+async fn begin_hold(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response {
+    answer(move || Holds::of(&node).set(&bucket_at(&uri, 2)?, Some(&sent.json::<api::HoldRequest>()?.reason))).await
+}
+
+async fn end_hold(State(node): State<Arc<Node>>, uri: Uri) -> Response {
+    answer(move || Holds::of(&node).set(&bucket_at(&uri, 2)?, None)).await
+}
+
+async fn check(State(node): State<Arc<Node>>, uri: Uri) -> Response {
+    lines::working(move |watch| Versions::of(&node).check(&bucket_at(&uri, 2)?, watch)).await
+}
+
+async fn reindex(State(node): State<Arc<Node>>, uri: Uri) -> Response {
+    answer(move || Versions::of(&node).reindex(&bucket_at(&uri, 2)?)).await
+}
+
+#[derive(Debug, Default, Deserialize, IntoParams)]
+#[serde(default, deny_unknown_fields)]
+struct ForgetContentsQuery {
+    /// Only count them.
+    dry_run: bool,
+}
+
+async fn forget(
+    State(node): State<Arc<Node>>,
+    uri: Uri,
+    QueryParams(query): QueryParams<ForgetContentsQuery>,
+) -> Response {
+    let work = move |watch: lines::Watch<'_>| -> Result<api::ContentsErased> {
+        let (name, path) = (bucket_at(&uri, 2)?, bucket_path(&rest_of(&uri, 5))?);
+        Versions::of(&node).forget_contents((&name, &path), query.dry_run, watch)
+    };
+    lines::working(work).await
+}
