@@ -90,8 +90,16 @@ impl Ledger {
     /// # Errors
     /// See [`LedgerError`].
     pub fn last_change(&self, bucket: &BucketId, path: &TreePath) -> Result<Option<Logged>> {
+        self.last_change_before(bucket, path, u64::MAX)
+    }
+
+    /// As [`Ledger::last_change`], among the transactions whose index is below `end`.
+    ///
+    /// # Errors
+    /// See [`LedgerError`].
+    pub fn last_change_before(&self, bucket: &BucketId, path: &TreePath, end: u64) -> Result<Option<Logged>> {
         let mut timeline = self.timeline();
-        let mut before = timeline.end();
+        let mut before = timeline.end().min(end);
         while let Some(at) = timeline.last_touching(bucket, path, before)? {
             let logged = timeline.read(at)?;
             let transaction = logged.as_ref().and_then(|logged| logged.transaction.as_ref());

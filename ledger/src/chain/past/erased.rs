@@ -85,12 +85,28 @@ impl Replay<'_> {
         self.apply(step, &transaction, None)
     }
 
-    /// Whether `found` stands for the entry that the transaction `named` set. The replay implies a directory that it lacks when
-    /// something is put below it. That stands for a directory which was there before.
+    /// Whether `found` stands for the entry that the transaction `named` set at its path.
     fn is_named(&self, found: &Found, named: Option<TxId>) -> StoreResult<bool> {
         let Some(named) = named else { return Ok(false) };
+        if self.status.stubs.iter().any(|stub| stub.is_move && stub.index > found.index) {
+            // The path may lead into another directory now, so only the transaction and the name can identify the entry.
+            return Ok(found.entry.txid == named && !self.has_namesake(found)?);
+        }
+        // The replay implies a directory that it lacks when something is put below it. The real one is older.
         let is_implied = matches!(found.entry.node, EntryNode::Directory { mode: None, .. });
         Ok(found.entry.txid == named || is_implied && self.index_of(&named)? < found.index)
+    }
+
+    /// Whether the transaction of an entry may have set another entry with the same name.
+    fn has_namesake(&self, found: &Found) -> StoreResult<bool> {
+        let bytes = self.rows.store.get(Column::Transactions, &found.index.to_be_bytes())?.unwrap_or_default();
+        let transaction = Transaction::from_bytes(&bytes).ok();
+        let paths = match transaction.as_ref().and_then(Transaction::file).map(|file| &file.op) {
+            Some(FileOp::Exchange { a, b }) => vec![a, b],
+            Some(op) => vec![op.paths().0],
+            None => return Ok(true),
+        };
+        Ok(paths.into_iter().flat_map(TreePath::components).filter(|name| *name == found.name).count() > 1)
     }
 
     fn index_of(&self, txid: &TxId) -> StoreResult<u64> {
@@ -226,7 +242,9 @@ impl Replay<'_> {
 
     /// Add a present entry. It has had this name in this directory since its transaction.
     fn add(&mut self, directory: &DirectoryId, name: &[u8], entry: Entry) -> StoreResult<()> {
-        let index = self.index_of(&entry.txid)?.min(self.status.end - 1);
+        // The rows before the first erased change are exact, so they stay.
+        let first = self.status.stubs.first().map_or(0, |first| first.index);
+        let index = self.index_of(&entry.txid)?.max(first).min(self.status.end - 1);
         if let Some(stub) = self.status.stubs.iter().find(|stub| stub.index == index) {
             self.rows.add_erased(index, stub.time_us);
         }

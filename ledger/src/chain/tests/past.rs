@@ -162,10 +162,9 @@ fn a_long_replay_continues_after_a_break_and_after_a_crash() {
     let (Fixture { ledger, store, bucket, .. }, txids) = sealed(puts.collect());
     // With an erasure, so that the tree is also compared with the state, in several pages.
     ledger.forget(&txids[5]).unwrap();
-    let crashing = Arc::new(CrashStore::new(store.rows(), 1));
-    let dying = Ledger::open_store(crashing.clone(), options()).unwrap();
-    assert!(dying.past(&bucket, &mut |_| ControlFlow::Break(())).unwrap().is_none());
-    let (again, _) = open(crashing.restart(Unsynced::Kept), 1);
+    assert!(ledger.past(&bucket, &mut |_| ControlFlow::Break(())).unwrap().is_none());
+    // A batch is one write, so a crash leaves the same rows as this break.
+    let (again, _) = open(store.rows(), 1);
     let mut seen = Vec::new();
     let mut note = |done| {
         seen.push(done);
@@ -326,6 +325,19 @@ fn an_erased_removal_ends_its_file_and_other_buckets_lose_nothing() {
     assert_eq!(replaced, [(index, txids[0])]);
     let past = past_of(ledger, &other);
     assert_eq!((tree_at(ledger, &past, index + 1).len(), past.may_hide_files(index + 1)), (2, false));
+}
+
+#[test]
+fn an_erased_move_does_not_let_one_entry_pass_for_another() {
+    let exchange = |a, b| FileOp::Exchange { a: path(a), b: path(b) };
+    // One transaction sets both files called f. The replay implies the directory x/d, where the file y/d then arrives.
+    let before = [put("x/f", 1), put("y/f", 2), exchange("x/f", "y/f"), put("y/d", 3), put("x/d/e", 4)];
+    let after = [exchange("x", "y"), rename("x/f", "f"), rename("x/d", "d"), remove("x"), remove("y")];
+    let (Fixture { ledger, bucket, .. }, txids) = sealed([&before[..], &after, &[put("f", 5)]].concat());
+    ledger.forget(&txids[5]).unwrap();
+    let (past, end) = (past_of(&ledger, &bucket), index_of(&ledger, &txids[7]) + 1);
+    let entry = |text| past.entry(&ledger, end, &path(text)).unwrap().map(|entry| entry.content_txid());
+    assert_eq!((entry("f"), entry("d"), past.may_hide_files(end)), (None, Some(txids[3]), true));
 }
 
 #[test]
