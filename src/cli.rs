@@ -17,6 +17,7 @@ const GROUPS: &str = "\
 Buckets:  create (c)   delete (d)   mount (m)   unmount (u)   list (ls)   check
           bucket       compact
 Files:    put (p)      get (g)      remove (r)  search
+Versions: versions     diff
 Ledger:   log          verify       accept      sync          integrity
           proof        witness      block       mine          forget
 People:   contact      share        open        chat          box
@@ -183,6 +184,10 @@ pub enum AnyCommand {
     /// One of the first commands.
     #[command(flatten)]
     First(Box<Command>),
+    /// List the versions of a file, through renames and after its removal
+    Versions(cmd::versions::Args),
+    /// List what was added, changed, removed and moved since a moment
+    Diff(cmd::diff::Args),
 }
 
 impl AnyCommand {
@@ -190,6 +195,7 @@ impl AnyCommand {
     pub fn first(&self) -> Option<&Command> {
         match self {
             AnyCommand::First(command) => Some(command),
+            _ => None,
         }
     }
 }

@@ -12,6 +12,7 @@ pub mod completions;
 pub mod contact;
 pub mod create;
 pub mod delete;
+pub mod diff;
 pub mod doctor;
 pub mod export;
 pub mod follow;
@@ -26,6 +27,7 @@ pub mod list;
 pub mod log;
 pub mod login;
 pub mod man;
+mod moment;
 pub mod mount;
 pub mod node;
 pub mod nodes;
@@ -47,6 +49,7 @@ pub mod token;
 pub mod ui;
 pub mod unmount;
 pub mod verify;
+pub mod versions;
 pub mod wallet;
 pub mod witness;
 
@@ -178,8 +181,14 @@ fn ended(context: &Context, signal: Option<u8>) -> Result<u8> {
 /// # Errors
 /// Any failure; its kind has the exit code.
 pub fn run_any(context: &Context, command: &AnyCommand) -> Result<u8> {
+    let in_root = |run: &dyn Fn() -> Result<()>| {
+        refuse_missing_root(context, Some(Kind::BucketUnknown))?;
+        restart_if_stopping(context, run().map(|()| 0))
+    };
     match command {
         AnyCommand::First(command) => run(context, command),
+        AnyCommand::Versions(args) => in_root(&|| versions::run(context, args)),
+        AnyCommand::Diff(args) => in_root(&|| diff::run(context, args)),
     }
 }
 

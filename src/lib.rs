@@ -39,6 +39,7 @@ pub mod text_file;
 pub mod trace;
 pub mod verify;
 pub mod wallets;
+mod when;
 
 #[doc(hidden)]
 pub use former_names::*;

@@ -12,6 +12,7 @@ pub(crate) mod errors;
 pub(crate) mod files;
 mod listeners;
 mod mounts;
+pub(crate) mod past;
 mod sessions;
 mod settings;
 pub(crate) mod versions;
@@ -35,6 +36,7 @@ pub use files::search::SearchQuery;
 pub(crate) use mounts::at_start::AtStart;
 pub use mounts::in_place::uncovered;
 pub use mounts::mountpoint::{ALLOW_OTHERS, may_allow_other, our_mounts};
+pub(crate) use mounts::past::PastMounts;
 pub use sessions::{Download, Sessions};
 
 use crate::api;
@@ -96,6 +98,7 @@ pub struct Node {
     detached: Mutex<Vec<(BucketName, wizefs_fs::Mount)>>,
     /// Folders that were covered by a mount that a killed node left.
     uncovered: Mutex<BTreeMap<BucketName, PathBuf>>,
+    past_mounts: mounts::past::State,
     sealer: sealer::Sealer,
     events: events::Events,
     cluster: cluster::State,
@@ -211,6 +214,7 @@ impl Node {
             conditional: Mutex::new(()),
             detached: Mutex::new(Vec::new()),
             uncovered: Mutex::default(),
+            past_mounts: mounts::past::State::default(),
             chosen: settings::Chosen::of(config),
             attempts: mounts::at_start::Attempts::new(role, &config.mount),
             checks: findings::Checks::default(),
@@ -227,6 +231,7 @@ impl Node {
         });
         node.uncover_folders();
         node.forget_gone_mounts()?;
+        PastMounts::of(&node).clear_dead();
         node.finish_rotations();
         node.sealer.start()?;
         Versions::of(&node).start()?;

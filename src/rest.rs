@@ -10,6 +10,7 @@ mod history;
 mod middleware;
 mod monitoring;
 mod nodes;
+mod past;
 mod proofs;
 mod sessions;
 mod v0;
@@ -53,6 +54,7 @@ fn routes() -> Routes {
         .merge(events::routes())
         .merge(files::routes())
         .merge(history::routes())
+        .merge(past::routes())
         .merge(versions::routes())
         .merge(wallets::routes())
         .merge(sessions::routes())

@@ -18,12 +18,13 @@ use crate::http::auth::Guard;
 use crate::http::connections::{PATIENCE, Protocol, accept, reached, send_at_once};
 use crate::name::BucketName;
 use crate::node::cluster::Cluster;
-use crate::node::{AtStart, Node, Role, Sessions, uncovered};
+use crate::node::{AtStart, Node, PastMounts, Role, Sessions, uncovered};
 use crate::port;
 use crate::rest;
 use crate::root::{Root, RootLock, locked, socket};
 use crate::trace;
 use crate::verify;
+use crate::when::When;
 use axum::serve::ListenerExt;
 use background::Reporter;
 use std::convert::Infallible;
@@ -58,16 +59,29 @@ pub struct FirstMount {
     pub request: api::MountRequest,
 }
 
+/// The first mount, and its moment if it is of the past.
+type First = (FirstMount, Option<When>);
+
 /// Run the node of a root until it is asked to stop, or until its last mount is gone. Returns the signal that ended it.
 ///
 /// # Errors
 /// [`Kind::RootLocked`], [`Kind::PortTaken`], and whatever prevents opening the root or mounting `first`. `reporter` has already
 /// reported it.
 pub fn run(config: &Config, first: Option<FirstMount>, reporter: &Reporter) -> Result<Option<u8>> {
+    run_at(config, first, None, reporter)
+}
+
+/// As [`run`]. With a WHEN, `first` is a mount of the past.
+pub(crate) fn run_at(
+    config: &Config,
+    first: Option<FirstMount>,
+    when: Option<When>,
+    reporter: &Reporter,
+) -> Result<Option<u8>> {
     // The kernel says which permissions new files in a mount get. The node's own files have explicit modes.
     rustix::process::umask(rustix::fs::Mode::empty());
     let result = prepare(config, first.as_ref(), reporter).and_then(|(runtime, node)| {
-        let served = runtime.block_on(serve(config, &node, first, reporter));
+        let served = runtime.block_on(serve(config, &node, first.map(|first| (first, when)), reporter));
         runtime.shutdown_timeout(PATIENCE);
         // Closing first hashes files that were written a moment ago, so it may need more time.
         let _patience = supervisor::more_time_while(|| HASHED_BYTES.load(Ordering::Relaxed));
@@ -158,12 +172,7 @@ fn listener(listen: Listen, hint: Option<&str>, note: impl FnOnce(SocketAddr)) -
     Ok(Some(listener))
 }
 
-async fn serve(
-    config: &Config,
-    node: &Arc<Node>,
-    first: Option<FirstMount>,
-    reporter: &Reporter,
-) -> Result<Option<u8>> {
+async fn serve(config: &Config, node: &Arc<Node>, first: Option<First>, reporter: &Reporter) -> Result<Option<u8>> {
     let mut signals = Signals::install()?;
     let tcp = listener(config.listen, None, |address| node.set_rest(address))?;
     let protection = Protection::of(config, node)?;
@@ -235,7 +244,7 @@ async fn finish(node: &Arc<Node>) {
 
 /// Mount `first`, if there is one, and then the buckets that are wanted at each start. Returns the reply for the command that
 /// started this node.
-async fn begin(node: &Arc<Node>, first: Option<FirstMount>, reporter: &Reporter) -> Result<serde_json::Value> {
+async fn begin(node: &Arc<Node>, first: Option<First>, reporter: &Reporter) -> Result<serde_json::Value> {
     let mounted = match first {
         Some(first) => Some(mount_first(Arc::clone(node), first, reporter).await?),
         None => None,
@@ -255,12 +264,20 @@ async fn begin(node: &Arc<Node>, first: Option<FirstMount>, reporter: &Reporter)
     }
 }
 
-async fn mount_first(node: Arc<Node>, first: FirstMount, reporter: &Reporter) -> Result<api::Mounted> {
-    let FirstMount { bucket, request } = first;
+async fn mount_first(node: Arc<Node>, first: First, reporter: &Reporter) -> Result<api::MountReply> {
+    let (FirstMount { bucket, request }, when) = first;
     reporter.phase(&format!("mounting {bucket}"));
-    let working = format!("recovering what an earlier node left in {bucket}");
+    let working = match when {
+        Some(_) => format!("reading the history of {bucket}"),
+        None => format!("recovering what an earlier node left in {bucket}"),
+    };
     let mut mounting = tokio::task::spawn_blocking(move || {
-        AtStart::of(&node).mount(&bucket, &request).inspect(|_| verify::look_for_changes(&node, &bucket))
+        if let Some(when) = when {
+            return PastMounts::of(&node).mount(&bucket, &when.to_string(), &request);
+        }
+        let mounted = AtStart::of(&node).mount(&bucket, &request)?;
+        verify::look_for_changes(&node, &bucket);
+        Ok(api::MountReply { mounted, moment: None })
     });
     loop {
         match tokio::time::timeout(STILL, &mut mounting).await {

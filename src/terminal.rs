@@ -74,6 +74,13 @@ impl Terminal {
         }
     }
 
+    /// Print what the data on stdout is about.
+    pub(crate) fn caption(&self, text: &str) {
+        if !self.quiet && !self.json {
+            talk(&escape(text));
+        }
+    }
+
     /// Print that something takes long, unless a program reads the output.
     pub fn note(&self, text: &str) {
         if !self.json {

@@ -78,7 +78,11 @@ fn forget_contents(context: &Context, args: &Args, typed: &OsStr) -> Result<()> 
     let out = &context.out;
     let Target { bucket, path, .. } = Target::parse(typed)?;
     let shown = typed.to_string_lossy();
-    let before = args.before.clone();
+    let before = args
+        .before
+        .as_deref()
+        .map(|when| context.with_node(|client| super::moment::choose(out, client, &bucket, when)));
+    let before = before.transpose()?.map(|moment| moment.at);
     if !args.yes && !args.dry_run {
         let until = before.as_ref().map_or_else(String::new, |at| format!(" --before {at}"));
         let again = format!("wizefs forget --yes --content {}{until}", pasted(typed));

@@ -1,11 +1,12 @@
 //! `wizefs get`.
 
-use super::{Context, complete, standing};
-use crate::api::Stored;
+use super::{Context, complete, moment, standing};
+use crate::api::{PastFile, Stored};
 use crate::client::{Client, segment, segments};
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, bucket_path};
 use crate::terminal::{Measure, Progress, Terminal, size};
+use crate::when::When;
 use clap_complete::engine::ArgValueCompleter;
 use rustix::fs::{CWD, RenameFlags, renameat_with};
 use std::ffi::{OsStr, OsString};
@@ -17,11 +18,14 @@ use std::path::{Path, PathBuf};
 
 /// Fetch a file, and compare it with the ledger.
 #[derive(Debug, clap::Args)]
-#[command(after_help = "\
+#[command(after_help = format!("\
+{}
+
 Examples:
   wizefs get report.pdf docs                   into the current folder
   wizefs get 2026/report.pdf docs /tmp/        into a folder
-  wizefs get notes.txt docs - | less           to standard output")]
+  wizefs get notes.txt docs - | less           to standard output
+  wizefs get report.pdf docs old.pdf --at 3d   as it was three days ago", moment::HELP))]
 pub struct Args {
     /// The file's path in the bucket
     #[arg(value_name = "FILE", add = ArgValueCompleter::new(complete::files))]
@@ -35,6 +39,20 @@ pub struct Args {
     /// Overwrite an existing file
     #[arg(long)]
     force: bool,
+    /// Fetch the file as it was at WHEN; exit code 14 if that content is not kept
+    #[arg(long, value_name = "WHEN")]
+    at: Option<String>,
+}
+
+/// A file that has arrived.
+#[derive(serde::Serialize)]
+struct Fetched {
+    #[serde(flatten)]
+    stored: Stored,
+    #[serde(flatten)]
+    past: Option<PastFile>,
+    #[serde(skip)]
+    mode: u32,
 }
 
 /// Download the file, compare it with the ledger, and only then give it its name.
@@ -48,19 +66,20 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         return Err(Error::new(Kind::Usage, "name the file to get"));
     };
     let (origin, file) = (segment(bucket.as_str().as_bytes()), segments(path.as_bytes()));
-    let uri = format!("/v1/buckets/{origin}/files/{file}?check_first=true");
+    let when = args.at.as_deref().map(When::parse).transpose()?;
     let to_stdout = args.dest.as_deref().is_some_and(|dest| dest.as_os_str() == "-");
     let mut talk = context.out;
     // A progress bar would be drawn between the lines of the file.
     talk.quiet |= to_stdout && std::io::stdout().is_terminal();
-    let progress = Progress::start(&talk, format!("fetching {bucket}/{path}"), Measure::Bytes, None);
+    let download = |client: &Client, write: &mut dyn FnMut(&[u8]) -> Result<()>| {
+        let moment = when.as_ref().map(|when| moment::find(&talk, client, &bucket, when)).transpose()?;
+        let at = moment.as_ref().map_or_else(String::new, |moment| format!("&at={}", moment::query(moment)));
+        let progress = Progress::start(&talk, format!("fetching {bucket}/{path}"), Measure::Bytes, None);
+        fetch(client, &format!("/v1/buckets/{origin}/files/{file}?check_first=true{at}"), &progress, write)
+    };
     if to_stdout {
-        let stored = context.with_node(|client| {
-            let (stored, _) = fetch(client, &uri, &progress, |chunk| context.out.raw(chunk))?;
-            Ok(stored)
-        })?;
-        drop(progress);
-        return print_result(context, &stored, "standard output", true);
+        let fetched = context.with_node(|client| download(client, &mut |chunk| context.out.raw(chunk)))?;
+        return print_result(context, &fetched, "standard output", true);
     }
     let dest = place(args.dest.as_deref(), name);
     match dest.symlink_metadata() {
@@ -72,14 +91,12 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         Ok(_) if !args.force => return Err(exists(&dest)),
         _ => {}
     }
-    let stored = context.with_node(|client| {
+    let fetched = context.with_node(|client| {
         let mut part = Part::new(&dest)?;
-        let (stored, mode) = fetch(client, &uri, &progress, |chunk| part.write(chunk))?;
-        part.keep(&dest, mode, args.force)?;
-        Ok(stored)
+        let fetched = download(client, &mut |chunk| part.write(chunk))?;
+        part.keep(&dest, fetched.mode, args.force).map(|()| fetched)
     })?;
-    drop(progress);
-    print_result(context, &stored, &dest.display().to_string(), false)
+    print_result(context, &fetched, &dest.display().to_string(), false)
 }
 
 fn fetch(
@@ -87,7 +104,7 @@ fn fetch(
     uri: &str,
     progress: &Progress,
     mut write: impl FnMut(&[u8]) -> Result<()>,
-) -> Result<(Stored, u32)> {
+) -> Result<Fetched> {
     let (mut hash, mut size) = (blake3::Hasher::new(), 0);
     let expect = |size: Option<u64>| progress.set_total(size.unwrap_or(0));
     let head = client.download(uri, expect, |chunk| {
@@ -106,7 +123,8 @@ fn fetch(
         return Err(Error::new(Kind::Damaged, text).hint("try again"));
     }
     let mode = head.get("wizefs-mode").and_then(|value| value.to_str().ok()).and_then(|text| text.parse().ok());
-    Ok((stored, mode.unwrap_or(0o644)))
+    let past = head.get("wizefs-past").and_then(|value| serde_json::from_slice(value.as_bytes()).ok());
+    Ok(Fetched { stored, past, mode: mode.unwrap_or(0o644) })
 }
 
 /// Fetch a file into a new one, or to standard output for `-`.
@@ -116,8 +134,8 @@ pub(super) fn save(out: &Terminal, client: &Client, uri: &str, dest: &Path) -> R
         return fetch(client, uri, &progress, |chunk| out.raw(chunk)).map(drop);
     }
     let mut part = Part::for_new(dest)?;
-    let (_, mode) = fetch(client, uri, &progress, |chunk| part.write(chunk))?;
-    part.keep(dest, mode, false)
+    let fetched = fetch(client, uri, &progress, |chunk| part.write(chunk))?;
+    part.keep(dest, fetched.mode, false)
 }
 
 /// Refuse a destination at which something is.
@@ -143,11 +161,21 @@ fn exists(dest: &Path) -> Error {
     Error::new(Kind::FileExists, format!("{} already exists", dest.display()))
 }
 
-fn print_result(context: &Context, stored: &Stored, dest: &str, stdout_used: bool) -> Result<()> {
-    if context.out.json && !stdout_used {
-        return context.out.document(stored);
+fn print_result(context: &Context, fetched: &Fetched, dest: &str, stdout_used: bool) -> Result<()> {
+    let Fetched { stored, past, .. } = fetched;
+    let mut what = format!("{}/{}", stored.bucket, stored.path.text());
+    if let Some(past) = past {
+        if past.was_open {
+            context.out.alert(&format!("{what} was being written then, so this is the content that it had before"));
+        }
+        if past.is_foreign {
+            context.out.alert(&format!("this version of {what} is foreign: it did not come through wizefs"));
+        }
+        what = format!("{what} as it was {}", moment::describe(&past.moment));
     }
-    let what = format!("{}/{}", stored.bucket, stored.path.text());
+    if context.out.json && !stdout_used {
+        return context.out.document(fetched);
+    }
     let place = standing(stored.block);
     context.out.done(&format!("{what} fetched to {dest}: {}, matches the ledger ({place})", size(stored.size)));
     Ok(())

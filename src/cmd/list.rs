@@ -1,26 +1,37 @@
 //! `wizefs list`.
 
 use super::status::bucket_table;
-use super::{Context, complete, missing_root};
-use crate::api::{self, Buckets, BucketsReply, Entries, Entry, EntryState};
+use super::{Context, complete, missing_root, moment};
+use crate::api::{self, Buckets, BucketsReply, Entries, Entry, EntryState, PastEntries, PastEntry};
 use crate::client::{segment, segments};
 use crate::error::Result;
-use crate::name::Target;
+use crate::name::{BucketName, Target};
 use crate::terminal::{Table, Terminal, short, size};
+use crate::when::When;
 use clap_complete::engine::ArgValueCompleter;
 use std::ffi::OsString;
 
 /// List the buckets, or the files of one.
 #[derive(Debug, clap::Args)]
-#[command(after_help = "\
+#[command(after_help = format!("\
+{}
+
 Examples:
   wizefs list                             the buckets
   wizefs list docs/2026                   a folder in one
-  wizefs list docs --json                 for programs")]
+  wizefs list docs --at yesterday         as it was then
+  wizefs list docs --deleted              what was deleted from it
+  wizefs list docs --json                 for programs", moment::HELP))]
 pub struct Args {
     /// A bucket, or a folder or file in it [default: list the buckets]
     #[arg(value_name = "ORIGIN[/PATH]", add = ArgValueCompleter::new(complete::targets))]
     target: Option<OsString>,
+    /// List the folder as it was at WHEN
+    #[arg(long, value_name = "WHEN", requires = "target")]
+    at: Option<String>,
+    /// List what was deleted from the folder
+    #[arg(long, requires = "target", conflicts_with = "at")]
+    deleted: bool,
 }
 
 impl Args {
@@ -61,20 +72,54 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     };
     let bucket = segment(target.bucket.as_str().as_bytes());
     let uri = format!("/v1/buckets/{bucket}/entries/{}", segments(target.path.as_bytes()));
+    if args.at.is_some() || args.deleted {
+        return list_past(context, args, &target.bucket, &uri);
+    }
     let found: Entries = context.with_node(|client| client.get(&uri))?;
-    if context.out.json { context.out.document(&found) } else { table(&context.out, &found.entries) }?;
+    if context.out.json {
+        context.out.document(&found)
+    } else {
+        table(&context.out, found.entries.iter().map(|entry| (entry, String::new())))
+    }?;
     let unread = found.entries.iter().filter(|entry| entry.kind == "unreadable");
     super::expect_complete(
         &unread.map(|entry| format!("{}/{} cannot be read", target.bucket, entry.path.text())).collect::<Vec<_>>(),
     )
 }
 
-fn table(out: &Terminal, entries: &[Entry]) -> Result<()> {
-    if entries.is_empty() {
+/// Print a folder as it was, or what was deleted from it.
+fn list_past(context: &Context, args: &Args, bucket: &BucketName, uri: &str) -> Result<()> {
+    let out = &context.out;
+    let when = args.at.as_deref().map_or(Ok(When::Now), When::parse)?;
+    let found: PastEntries = context.with_node(|client| {
+        let moment = moment::find(out, client, bucket, &when)?;
+        let query = if args.deleted { "deleted=true".to_owned() } else { format!("at={}", moment::query(&moment)) };
+        client.get(&format!("{uri}?{query}"))
+    })?;
+    moment::alert_if_erased(out, bucket, found.moment.may_hide_files);
+    if out.json {
+        return out.document(&found);
+    }
+    out.caption(&match args.deleted {
+        true if found.entries.is_empty() => "nothing was deleted from this folder".to_owned(),
+        true => format!("deleted from {bucket} until block {}", found.moment.block),
+        false => format!("{bucket} as it was {}", moment::describe(&found.moment)),
+    });
+    let notes = |one: &PastEntry| {
+        let deleted = one.deleted.as_ref().map(|time| format!(" (deleted {})", out.time(time))).unwrap_or_default();
+        let open = if one.was_open { " (was being written)" } else { "" };
+        format!("{deleted}{open}{}", if one.kept { "" } else { " (not kept)" })
+    };
+    table(out, found.entries.iter().map(|one| (&one.entry, notes(one))))
+}
+
+/// Each entry has the notes that follow its path.
+fn table<'a>(out: &Terminal, entries: impl ExactSizeIterator<Item = (&'a Entry, String)>) -> Result<()> {
+    if entries.len() == 0 {
         return Ok(());
     }
     let mut table = Table::new(&["MODE", "SIZE", "MODIFIED", "BLOCK", "CONTENT", "PATH"], &[false, true, false, true]);
-    for entry in entries {
+    for (entry, notes) in entries {
         let mut path = entry.path.text().to_owned();
         match (entry.kind.as_str(), &entry.target) {
             ("directory", _) => path.push('/'),
@@ -86,6 +131,7 @@ fn table(out: &Terminal, entries: &[Entry]) -> Result<()> {
             Some(EntryState::Foreign) => path.push_str(" (foreign)"),
             _ => {}
         }
+        path.push_str(&notes);
         let is_file = entry.kind == "file";
         table.row(
             out,

@@ -1,7 +1,9 @@
 //! `wizefs mount`: asks the running node, or becomes the node.
 
-use super::{Context, complete};
-use crate::api::{BucketStatus, Buckets, Checked, Durability, MountRequest, MountState, Mounted, Passphrase};
+use super::{Context, complete, moment};
+use crate::api::{
+    BucketStatus, Buckets, Checked, Durability, MountReply, MountRequest, MountState, Mounted, Passphrase,
+};
 use crate::client::{Client, segment};
 use crate::config::{Config, ListenArgs, autostart};
 use crate::error::{Error, Kind, Result};
@@ -12,6 +14,7 @@ use crate::root::{LOCK_PATIENCE, Root};
 use crate::server::background::{self, Reporter, exit_code};
 use crate::server::{self, FirstMount};
 use crate::terminal::count;
+use crate::when::When;
 use axum::http::Method;
 use clap::ArgAction;
 use clap::builder::FalseyValueParser;
@@ -22,13 +25,16 @@ use std::time::Instant;
 
 /// Mount a bucket as an ordinary folder.
 #[derive(Debug, clap::Args)]
-#[command(after_help = "\
+#[command(after_help = format!("\
+{}
+
 Examples:
   wizefs mount docs                       at ROOT/mnt/docs; returns when the folder is usable
   wizefs mount docs ~/docs --read-only    at another place, for reading only
   wizefs mount work --in-place            an adopted folder over itself: programs keep using its path
   wizefs mount work --at-start            now, and again whenever the node starts
-  wizefs mount docs --fg                  stay in the foreground; Ctrl-C unmounts")]
+  wizefs mount docs --fg                  stay in the foreground; Ctrl-C unmounts
+  wizefs mount docs --at 2026-03-31       as it was then, read-only, at ROOT/mnt/docs@BLOCK", moment::HELP))]
 pub struct Args {
     /// The bucket
     #[arg(value_name = "ORIGIN", add = ArgValueCompleter::new(complete::buckets))]
@@ -42,6 +48,9 @@ pub struct Args {
     /// Also mount it like this whenever the node starts; without MOUNTPOINT, an adopted folder over itself
     #[arg(long, conflicts_with = "fg")]
     at_start: bool,
+    /// Mount the bucket as it was at WHEN, read-only and beside the present
+    #[arg(long, value_name = "WHEN", conflicts_with_all = ["in_place", "at_start", "fg"])]
+    at: Option<String>,
     /// Stay in the foreground
     #[arg(short, long)]
     fg: bool,
@@ -86,6 +95,7 @@ impl Args {
 /// As `Node::mount` and `server::run`; [`Kind::Background`] if the node dies without a message.
 pub fn run(context: &Context, args: &Args) -> Result<u8> {
     let bucket = BucketName::new(&args.origin)?;
+    let when = args.at.as_deref().map(When::parse).transpose()?;
     let passphrase = passphrase(context, args, &bucket)?;
     let request = MountRequest {
         mountpoint: args.mountpoint.as_deref().map(super::absolute).transpose()?,
@@ -102,7 +112,25 @@ pub fn run(context: &Context, args: &Args) -> Result<u8> {
     if args.at_start {
         return mount_at_start(context, args, &bucket, &request).map(|()| 0);
     }
+    if let Some(when) = when {
+        return mount_past(context, args, FirstMount { bucket, request }, when).map(|()| 0);
+    }
     mount(context, &args.listen, &bucket, request, !args.fg, args.notifypid)
+}
+
+/// Mount the past through the running node, or become the node in the background.
+fn mount_past(context: &Context, args: &Args, first: FirstMount, when: When) -> Result<()> {
+    let config = context.serving_config(&args.listen)?;
+    let reply = match Client::running(&config)? {
+        Some(client) => {
+            args.listen.agree(|| client.get("/v1/status"))?;
+            let moment = moment::find(&context.out, &client, &first.bucket, &when)?;
+            let uri = format!("/v1/buckets/{}/mounts?at={}", first.bucket, moment::query(&moment));
+            client.call(Method::POST, &uri, Some(&first.request))?
+        }
+        None => become_node(context, &config, first, Some(when))?,
+    };
+    print_result(context, &reply, args.notifypid)
 }
 
 /// Mount through a node that stays, and let it remember the mount.
@@ -127,7 +155,8 @@ fn passphrase(context: &Context, args: &Args, bucket: &BucketName) -> Result<Opt
     let config = context.serving_config(&args.listen)?;
     let given = PassArgs { passfile: args.passfile.clone(), extpass: args.extpass.clone() };
     // The key file may be missing, or still on another machine. Then the node decides.
-    if key_file(&config.root, bucket).is_none() && args.extpass.is_none() {
+    let is_for_past = args.at.is_some() && args.passfile.is_some();
+    if key_file(&config.root, bucket).is_none() && args.extpass.is_none() && !is_for_past {
         return Ok(None);
     }
     if !given.is_given()
@@ -165,18 +194,25 @@ pub(super) fn mount(
             stayed => stayed.map(|()| 0),
         };
     }
-    let (first, since) = (FirstMount { bucket: bucket.clone(), request }, Instant::now());
-    context.warn_of_owner(&config);
+    let first = FirstMount { bucket: bucket.clone(), request };
     if !background {
+        let since = Instant::now();
+        context.warn_of_owner(&config);
         return stay(context, &config, first, notify).map_err(|e| quicker(e, since));
     }
+    print_result(context, &become_node(context, &config, first, None)?, notify).map(|()| 0)
+}
+
+/// Start the node in the background with its first mount, which is of the past if there is a WHEN.
+fn become_node(context: &Context, config: &Config, first: FirstMount, when: Option<When>) -> Result<MountReply> {
+    let since = Instant::now();
+    context.warn_of_owner(config);
     let slow = |text: &str| context.out.note(text);
     let ready = background::start(&Root::new(&config.root), &slow, |reporter| {
-        exit_code(server::run(&config, Some(first), &reporter))
+        exit_code(server::run_at(config, Some(first), when, &reporter))
     });
-    let mounted = serde_json::from_value(ready.map_err(|e| quicker(e, since))?)
-        .map_err(|e| Error::new(Kind::Internal, format!("the node's answer cannot be understood: {e}")))?;
-    print_result(context, &mounted, notify).map(|()| 0)
+    serde_json::from_value(ready.map_err(|e| quicker(e, since))?)
+        .map_err(|e| Error::new(Kind::Internal, format!("the node's answer cannot be understood: {e}")))
 }
 
 /// Another command became the node first, and may have stopped since. So this one starts again, and asks that node or becomes
@@ -251,10 +287,17 @@ fn stay(context: &Context, config: &Config, first: FirstMount, notify: Option<i3
     super::ended(context, server::run(config, Some(first), &reporter)?)
 }
 
-fn print_result(context: &Context, mounted: &Mounted, notify: Option<i32>) -> Result<()> {
+fn print_result(context: &Context, reply: &MountReply, notify: Option<i32>) -> Result<()> {
+    let MountReply { mounted, moment } = reply;
     let Mounted { bucket, mountpoint, pid, recovered, bypassing, .. } = mounted;
+    let (name, what) = match moment {
+        Some(moment) => {
+            (format!("{bucket}@{}", moment.block), format!("{bucket} as it was {}", moment::describe(moment)))
+        }
+        None => (bucket.to_string(), bucket.to_string()),
+    };
     if mounted.cleared_stale {
-        context.out.warn(&format!("cleared a dead mount of {bucket}, left by a node that was killed"));
+        context.out.warn(&format!("cleared a dead mount of {name}, left by a node that was killed"));
     }
     if *recovered > 0 {
         let names = count(*recovered, "name");
@@ -263,15 +306,16 @@ fn print_result(context: &Context, mounted: &Mounted, notify: Option<i32>) -> Re
             .warn(&format!("checked {names} after an unclean shutdown; wizefs log {bucket} shows what had changed"));
     }
     let how = if mounted.read_only { "read-only" } else { "read-write" };
-    context.out.done(&format!("{bucket} is mounted at {} ({how}, pid {pid})", mountpoint.display()));
+    context.out.done(&format!("{what} is mounted at {} ({how}, pid {pid})", mountpoint.display()));
+    moment::alert_if_erased(&context.out, bucket, moment.as_ref().is_some_and(|moment| moment.may_hide_files));
     if !bypassing.is_empty() {
         let text = format!("opened {} before and bypass the mount: {}", mountpoint.display(), bypassing.join(", "));
         context.out.alert(&format!("these programs {text}"));
         context.out.hint("enter the folder again, in a shell with: cd \"$PWD\"");
     }
-    context.out.hint(&format!("wizefs unmount {bucket}"));
+    context.out.hint(&format!("wizefs unmount {name}"));
     if context.out.json {
-        context.out.document(mounted)?;
+        context.out.document(reply)?;
     }
     match notify.and_then(Pid::from_raw) {
         None => Ok(()),

@@ -1,7 +1,7 @@
 //! `wizefs unmount`.
 
-use super::{Context, complete};
-use crate::api::{Settings, Unmounted};
+use super::{Context, complete, moment};
+use crate::api::{PastMount, PastMountList, Settings, Unmounted};
 use crate::client::{Client, segment};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
@@ -15,10 +15,11 @@ If programs use the folder, the command fails with exit code 13 and names them.
 
 Examples:
   wizefs unmount docs
+  wizefs unmount docs@815                 a mount of the past
   wizefs unmount docs --lazy              detach it now; it ends when its last program ends
   wizefs unmount docs --not-at-start      and do not mount it when the node starts")]
 pub struct Args {
-    /// The bucket
+    /// The bucket, or ORIGIN@BLOCK for a mount of its past
     #[arg(value_name = "ORIGIN", add = ArgValueCompleter::new(complete::buckets))]
     origin: String,
     /// Detach it even if programs use it; it ends when the last of them ends
@@ -34,11 +35,27 @@ pub struct Args {
 /// # Errors
 /// As `Node::unmount`.
 pub fn run(context: &Context, args: &Args) -> Result<()> {
+    if let Some((name, block)) = args.origin.split_once('@') {
+        return unmount_past(context, args, &BucketName::new(name)?, block);
+    }
     let name = BucketName::new(&args.origin)?;
-    let (settings, unmounted) = context.with_node(|client| {
+    let (settings, unmounted, past) = context.with_node(|client| {
         let settings: Settings = client.get("/v1/settings")?;
-        Ok((settings, unmount(client, &name, &format!("lazy={}&not_at_start={}", args.lazy, args.not_at_start))?))
+        // An older node has no mounts of the past.
+        let past =
+            client.get(&format!("/v1/buckets/{name}/mounts")).map_or(Vec::new(), |list: PastMountList| list.mounts);
+        let unmounted = unmount(client, &name, &format!("lazy={}&not_at_start={}", args.lazy, args.not_at_start));
+        let unmounted = unmounted.map_err(|error| match past.first() {
+            Some(mount) if error.kind == Kind::NotMounted => {
+                error.hint(format!("only its past is mounted: wizefs unmount {name}@{}", mount.block))
+            }
+            _ => error,
+        })?;
+        Ok((settings, unmounted, past))
     })?;
+    for PastMount { block, mountpoint } in past {
+        context.out.warn(&format!("{name}@{block} is still mounted at {mountpoint}"));
+    }
     if context.out.json {
         return context.out.document(&unmounted);
     }
@@ -63,13 +80,31 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     Ok(())
 }
 
+/// Unmount `ORIGIN@BLOCK`.
+fn unmount_past(context: &Context, args: &Args, bucket: &BucketName, block: &str) -> Result<()> {
+    let Ok(block) = block.parse::<u64>() else {
+        let error = Error::new(Kind::Usage, "a mount of the past is named ORIGIN@BLOCK, with the number of its block");
+        return Err(error.hint(format!("wizefs bucket versions {bucket} shows the mounts")));
+    };
+    let uri = format!("/v1/buckets/{bucket}/mounts/{block}?lazy={}", args.lazy);
+    let unmounted =
+        context.with_node(|client| request(client, Method::DELETE, &uri)).map_err(moment::explain_old_node)?;
+    let how = if unmounted.detached { "detached" } else { "unmounted" };
+    context.out.done(&format!("{bucket}@{block} is {how} from {}", unmounted.mountpoint.display()));
+    if context.out.json { context.out.document(&unmounted) } else { Ok(()) }
+}
+
 /// Send the request. If that was the last mount of the node, wait until the node has stopped.
 pub(super) fn unmount(client: &Client, name: &BucketName, query: &str) -> Result<Unmounted> {
     let uri = format!("/v1/buckets/{}/unmount?{query}", segment(name.as_str().as_bytes()));
-    let unmounted: Unmounted = client.call(Method::POST, &uri, None::<&()>)?;
+    request(client, Method::POST, &uri)
+}
+
+fn request(client: &Client, method: Method, uri: &str) -> Result<Unmounted> {
+    let unmounted: Unmounted = client.call(method, uri, None::<&()>)?;
     if unmounted.node_ends && !unmounted.detached {
         client.wait_for_end().map_err(|e| match e.kind {
-            Kind::Busy => Error::new(Kind::Busy, format!("{name} is unmounted, but {e}")),
+            Kind::Busy => Error::new(Kind::Busy, format!("{} is unmounted, but {e}", unmounted.bucket)),
             _ => e,
         })?;
     }

@@ -9,6 +9,7 @@ use crate::http::content_stream::rest;
 use crate::http::hot_files::{self, KnownReply};
 use crate::http::ranges::{Wanted, wanted};
 use crate::name::BucketName;
+use crate::node::past::PastTree;
 use crate::node::{Node, Recorded, errors};
 use axum::body::{Body, Bytes};
 use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
@@ -63,16 +64,39 @@ pub(crate) async fn reply(
     let said =
         same.unwrap_or_else(|| Arc::new(KnownReply { head: describe(&recorded), recorded: Arc::clone(&recorded) }));
     asked_for.served(Arc::clone(&said));
+    respond(&said.head, &recorded, opened)
+}
+
+/// As [`reply`], with the file as it was. This blocks.
+///
+/// # Errors
+/// As [`PastTree::existing`] and [`PastTree::open`].
+pub(crate) fn past_reply(
+    node: &Node,
+    tree: &PastTree,
+    path: &BucketPath,
+    headers: &HeaderMap,
+    check_first: bool,
+) -> Result<Response> {
+    let found = tree.existing(node, path)?;
+    let (recorded, about) = tree.recorded(node, path, &found)?;
+    let mut head = describe(&recorded);
+    set(&mut head, HeaderName::from_static("wizefs-past"), &serde_json::to_string(&about).unwrap_or_default());
+    let mut check = if check_first { Verified::check } else { Verified::check_beginning };
+    respond(&head, &recorded, opened(headers, &recorded, tree.open_checked(node, &found, &mut check)?)?)
+}
+
+fn respond(head: &HeaderMap, recorded: &Recorded, opened: Opened) -> Result<Response> {
     let size = recorded.stored.size;
     let (status, sent) = match opened {
         Opened::Nothing(status) => (status, Sent::Nothing),
         Opened::Whole(begun) => (StatusCode::OK, Sent::Whole(begun.body())),
         Opened::Part(first, last, begun) => (StatusCode::PARTIAL_CONTENT, Sent::Part(first, last, begun.body())),
         Opened::Several(content, parts) => {
-            (StatusCode::PARTIAL_CONTENT, several(content, parts, size, media(&recorded))?)
+            (StatusCode::PARTIAL_CONTENT, several(content, parts, size, media(recorded))?)
         }
     };
-    Ok(assemble(&said.head, size, status, sent))
+    Ok(assemble(head, size, status, sent))
 }
 
 fn asked(headers: &HeaderMap, recorded: &Recorded) -> Wanted {

@@ -22,7 +22,7 @@ use std::io::Read;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 use wizefs_fs::{AnyBucket, BucketPath, Found, FoundKind, FsError, PIECE_BYTES, Verified};
-use wizefs_ledger::{Hash, History, Logged, Order};
+use wizefs_ledger::{Hash, History, Leaf, Logged, Order};
 
 /// The ledger's record of an existing file.
 #[derive(Debug)]
@@ -42,6 +42,16 @@ pub struct Recorded {
 }
 
 impl Recorded {
+    /// The record of a leaf whose stored file has this size and BLAKE3.
+    pub(super) fn of(
+        stored: api::Stored,
+        leaf: &Leaf,
+        (recorded_size, blake3): (u64, [u8; 32]),
+        revision: u64,
+    ) -> Recorded {
+        Recorded { stored, mode: leaf.mode, mtime_ns: leaf.mtime_ns, recorded_size, blake3, revision }
+    }
+
     /// Its entity tag.
     pub fn tag(&self) -> String {
         format!("\"{}\"", self.stored.blake3)
@@ -213,7 +223,7 @@ impl Node {
             sha256: leaf.sha256().map(|sha256| api::hex(&sha256)).unwrap_or_default(),
             verified: Some(true),
         };
-        Ok(Recorded { stored, mode: leaf.mode, mtime_ns: leaf.mtime_ns, recorded_size, blake3, revision })
+        Ok(Recorded::of(stored, &leaf, (recorded_size, blake3), revision))
     }
 
     /// Open the content of a file that [`Node::recorded`] has returned. The content is compared with the ledger while it is read;

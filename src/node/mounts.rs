@@ -3,6 +3,7 @@
 pub(super) mod at_start;
 pub(super) mod in_place;
 pub(super) mod mountpoint;
+pub(super) mod past;
 
 use super::buckets::Promises;
 use super::buckets::conf::bucket_id;
@@ -13,6 +14,7 @@ use super::{Node, OpenBucket, Role, errors};
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
+use past::PastMounts;
 use std::cell::LazyCell;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -256,7 +258,10 @@ impl Node {
         let name = bucket.name.clone();
         let is_mounted_again = bucket.mount.lock().is_some();
         let recorded = recorded.and_then(|()| {
-            let is_closed = bucket.fs().is_ok_and(|fs| matches!(&*fs, AnyBucket::Lz(_) | AnyBucket::Sealed(_)));
+            let is_closed = bucket.fs().is_ok_and(|fs| match &*fs {
+                AnyBucket::Sealed(_) => !PastMounts::of(self).has(&bucket.id),
+                other => matches!(other, AnyBucket::Lz(_)),
+            });
             match is_closed {
                 _ if detached || is_mounted_again => Ok(()),
                 // An archive is complete now, so closing the bucket removes the stage beside it. An encrypted bucket gets locked.
@@ -309,7 +314,7 @@ impl Node {
             Err((mount, error)) => {
                 *bucket.mount.lock() = Some(Mounted { mount, path, ours, request });
                 return Err(match error {
-                    UnmountError::Busy { holders, mounts } => busy(name, &holders, &mounts),
+                    UnmountError::Busy { holders, mounts } => busy(name.as_str(), &holders, &mounts),
                     UnmountError::Failed(e) => Error::new(Kind::Fuse, format!("cannot unmount {name}: {e}")),
                 });
             }
@@ -324,6 +329,7 @@ impl Node {
     /// Unmount all buckets when the node stops. Mounts in use are detached.
     pub fn unmount_all(&self) {
         let _one_at_a_time = self.lifecycle.lock();
+        PastMounts::of(self).unmount_all();
         for bucket in self.open_buckets() {
             let Some(mounted) = bucket.mount.lock().take() else { continue };
             if let Err(e) = self.take_away(&bucket, mounted, true) {
@@ -387,7 +393,12 @@ impl Node {
         self.let_unused_go();
         let ended = {
             let Some(_one_at_a_time) = self.lifecycle.try_lock() else { return Ok(()) };
-            self.take_gone_away()?
+            let has_past_ended = PastMounts::of(self).remove_ended();
+            let ended = self.take_gone_away()?;
+            if has_past_ended && ended.is_empty() {
+                self.end_without_mounts();
+            }
+            ended
         };
         if ended.is_empty() {
             return Ok(());
@@ -446,7 +457,7 @@ impl Node {
         // The other nodes of its chain need it.
         let is_needed = self.stays.load(Ordering::Acquire) || Cluster::of(self).address().is_some();
         let stays = self.role != Role::Mounts || is_needed;
-        let ends = !stays && !mounted && self.detached.lock().is_empty();
+        let ends = !stays && !mounted && self.detached.lock().is_empty() && PastMounts::of(self).is_empty();
         if ends {
             self.request_stop();
         }
@@ -505,7 +516,7 @@ fn unless_used(ended: Result<()>) -> Result<()> {
     ended.or_else(|error| if error.kind == Kind::Busy { Ok(()) } else { Err(error) })
 }
 
-fn busy(name: &BucketName, holders: &[wizefs_fs::Holder], mounts: &[String]) -> Error {
+fn busy(name: &str, holders: &[wizefs_fs::Holder], mounts: &[String]) -> Error {
     let programs = holders.iter().map(|holder| format!("{} ({})", holder.command, holder.pid));
     let listed: Vec<String> = programs.chain(mounts.iter().map(|place| format!("the mount at {place}"))).collect();
     let who = if listed.is_empty() { "a program".to_owned() } else { listed.join(", ") };

@@ -1,11 +1,12 @@
 //! `/v1` routes about the files of a bucket. Contents stream in both directions.
 
+use super::past::tree_at;
 use crate::api;
-use crate::error::Result;
+use crate::error::{Error, Kind, Result};
 use crate::http::body::{QueryParams, Sent, Upload};
 use crate::http::openapi::{About, Changes, Routes, about};
 use crate::http::ranges::conditions;
-use crate::http::{answer, body, bucket_at, content, rest_of};
+use crate::http::{answer, blocking, body, bucket_at, content, rest_of};
 use crate::name::{BucketName, bucket_path};
 use crate::node::versions::Versions;
 use crate::node::{ListQuery, Node, Restore};
@@ -20,7 +21,8 @@ use utoipa::IntoParams;
 use wizefs_fs::BucketPath;
 
 pub(super) fn routes() -> Routes {
-    let listed = || about("List a folder, or one path").query::<ListQuery>().reply::<api::Entries>();
+    let listed =
+        || about("List a folder, or one path").query::<ListQuery>().query::<PastQuery>().reply::<api::Listing>();
     Routes::new()
         .get("/v1/buckets/{bucket}/entries", list, listed())
         .get("/v1/buckets/{bucket}/entries/", list, listed())
@@ -98,11 +100,31 @@ fn target(uri: &Uri) -> Result<(BucketName, BucketPath)> {
     Ok((bucket_at(uri, 2)?, bucket_path(&rest_of(uri, 4))?))
 }
 
-async fn list(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): QueryParams<ListQuery>) -> Response {
-    match target(&uri) {
-        Ok((name, path)) => answer(move || node.list_some(&name, &path, &query)).await,
-        Err(error) => error.into_response(),
-    }
+#[derive(Debug, Default, Deserialize, IntoParams)]
+#[serde(default)]
+struct PastQuery {
+    /// WHEN: list the folder as it was then.
+    at: Option<String>,
+    /// List only what was deleted from the folder, each name with its last entry. It excludes `at`.
+    deleted: bool,
+}
+
+async fn list(
+    State(node): State<Arc<Node>>,
+    uri: Uri,
+    QueryParams(query): QueryParams<ListQuery>,
+    QueryParams(past): QueryParams<PastQuery>,
+) -> Response {
+    answer(move || {
+        let (name, path) = target(&uri)?;
+        Ok(match (&past.at, past.deleted) {
+            (None, false) => api::Listing::Present(node.list_some(&name, &path, &query)?),
+            (None, true) => api::Listing::Past(tree_at(&node, &name, "now")?.list_deleted(&node, &path, &query)?),
+            (Some(when), false) => api::Listing::Past(tree_at(&node, &name, when)?.list(&node, &path, &query)?),
+            (Some(_), true) => return Err(Error::new(Kind::Usage, "deleted excludes at")),
+        })
+    })
+    .await
 }
 
 #[derive(Debug, Default, Deserialize, IntoParams)]
@@ -150,6 +172,8 @@ async fn store(
 struct FetchQuery {
     /// Read and compare the whole file before the reply begins, so that damage gives an error instead of a broken connection.
     check_first: bool,
+    /// WHEN: fetch the file as it was then; 410 if that content is not kept. The field `wizefs-past` of the reply has the moment.
+    at: Option<String>,
 }
 
 async fn fetch(
@@ -160,7 +184,15 @@ async fn fetch(
 ) -> Response {
     match target(&uri) {
         Ok((name, path)) => {
-            let reply = content::reply(node, name, path, &headers, query.check_first).await;
+            let reply = match query.at {
+                Some(when) => {
+                    blocking(move || {
+                        content::past_reply(&node, &tree_at(&node, &name, &when)?, &path, &headers, query.check_first)
+                    })
+                    .await
+                }
+                None => content::reply(node, name, path, &headers, query.check_first).await,
+            };
             reply.unwrap_or_else(IntoResponse::into_response)
         }
         Err(error) => error.into_response(),

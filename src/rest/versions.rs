@@ -94,6 +94,8 @@ async fn reindex(State(node): State<Arc<Node>>, uri: Uri) -> Response {
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(default, deny_unknown_fields)]
 struct ForgetContentsQuery {
+    /// WHEN. Only contents that were replaced until then are erased.
+    before: Option<String>,
     /// Only count them.
     dry_run: bool,
 }
@@ -105,7 +107,7 @@ async fn forget(
 ) -> Response {
     let work = move |watch: lines::Watch<'_>| -> Result<api::ContentsErased> {
         let (name, path) = (bucket_at(&uri, 2)?, bucket_path(&rest_of(&uri, 5))?);
-        Versions::of(&node).forget_contents((&name, &path), query.dry_run, watch)
+        Versions::of(&node).forget_contents((&name, &path), (query.before.as_deref(), query.dry_run), watch)
     };
     lines::working(work).await
 }

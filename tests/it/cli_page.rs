@@ -196,6 +196,8 @@ fn json_has_the_fields_that_the_page_promises() {
     check("get", "get b.txt docs c.txt");
     check("search", "search b.txt");
     check("log", "log docs");
+    check("versions", "versions docs/b.txt");
+    check("diff", "diff docs 1");
     check("verify", "verify docs --verbose");
     check("verify --proof", "verify a.bin --proof a.p");
     check("sync", "sync");

@@ -153,6 +153,15 @@ fn exit_13_is_busy() {
 }
 
 #[test]
+fn exit_14_is_a_content_that_is_not_kept() {
+    let root = TestRoot::new();
+    root.run("create docs --versions off").expect(0);
+    let then = crate::versions_past::put(&root, "a", "one")["block"].clone();
+    crate::versions_past::put(&root, "a", "two");
+    check(&root, &format!("get a docs - --at {then}"), 14, "not-kept");
+}
+
+#[test]
 fn exit_20_is_a_configuration_that_does_not_open() {
     let root = TestRoot::new();
     fs::create_dir_all(root.path("node.conf")).unwrap();

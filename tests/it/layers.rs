@@ -5,7 +5,7 @@ use crate::structure::{expect_none, sources};
 use std::collections::BTreeSet;
 
 /// The folders of the core.
-const CORE: [&str; 8] = ["buckets", "chain", "cluster", "copies", "files", "mounts", "versions", "wallets"];
+const CORE: [&str; 9] = ["buckets", "chain", "cluster", "copies", "files", "mounts", "past", "versions", "wallets"];
 
 /// The features that may use another one, with their reasons.
 const BETWEEN_FEATURES: [(&str, &str, &str); 2] = [

@@ -110,6 +110,8 @@ mod typed_checks;
 mod updates;
 mod uploads;
 mod verdicts;
+mod versions_mount;
+mod versions_past;
 mod wait;
 mod webdav;
 mod webdav_transfers;

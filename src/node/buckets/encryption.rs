@@ -58,6 +58,29 @@ fn failed(name: &BucketName, error: KeyError) -> Error {
     }
 }
 
+/// The key in the content of a key file, for a bucket that this machine does not have.
+pub(in crate::node) fn open_key(
+    name: &BucketName,
+    id: &BucketId,
+    file: &[u8],
+    passphrase: &api::Passphrase,
+) -> Result<BucketKey> {
+    let (key, bucket) =
+        BucketKey::open(file, Path::new(KEY_FILE), &passphrase.0).map_err(|e| failed(name, e).without_hint())?;
+    if bucket != *id {
+        return Err(Error::new(Kind::Damaged, format!("the key file of {name} is of another bucket")).without_hint());
+    }
+    forbid_core_dumps();
+    Ok(key)
+}
+
+/// A core dump would put the keys in the memory of the node on the disk.
+fn forbid_core_dumps() {
+    if let Err(errno) = set_dumpable_behavior(DumpableBehavior::NotDumpable) {
+        tracing::warn!(%errno, "a core dump of the node would contain the key");
+    }
+}
+
 /// Why a new bucket cannot be encrypted, if so.
 ///
 /// # Errors
@@ -230,10 +253,7 @@ impl Node {
             let Ok(file) = std::fs::read(&path) else { continue };
             match BucketKey::open(&file, &path, &passphrase.0) {
                 Ok((key, bucket)) if bucket == id => {
-                    // The memory of the node now holds what a core dump would put on the disk.
-                    if let Err(errno) = set_dumpable_behavior(DumpableBehavior::NotDumpable) {
-                        tracing::warn!(%errno, "a core dump of the node would contain the key");
-                    }
+                    forbid_core_dumps();
                     return Ok(Unlocked { key, file });
                 }
                 Ok(_) => problem = Some(Error::new(Kind::Damaged, format!("{} is of another bucket", path.display()))),

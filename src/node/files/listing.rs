@@ -30,7 +30,7 @@ pub struct ListQuery {
 }
 
 impl ListQuery {
-    fn wants(&self, name: &OsStr) -> bool {
+    pub(in crate::node) fn wants(&self, name: &OsStr) -> bool {
         self.name.is_empty() || name.to_string_lossy().to_lowercase().contains(&self.name.to_lowercase())
     }
 }

@@ -84,10 +84,20 @@ pub(in crate::node) fn real(path: &Path) -> PathBuf {
 /// # Errors
 /// [`Kind::Mountpoint`], [`Kind::MountpointNotEmpty`] or [`Kind::AlreadyMounted`] say why it cannot be used.
 pub(super) fn prepare(root: &Root, bucket: &BucketName, backing: &Path, wanted: Option<&Path>) -> Result<Place> {
+    prepare_with_default(root, bucket, backing, wanted, &root.mnt().join(bucket.as_str()))
+}
+
+/// As [`prepare`], with another default mountpoint.
+pub(super) fn prepare_with_default(
+    root: &Root,
+    bucket: &BucketName,
+    backing: &Path,
+    wanted: Option<&Path>,
+    default: &Path,
+) -> Result<Place> {
     let refused = |kind, text: String| Err(Error::new(kind, text));
-    let default = root.mnt().join(bucket.as_str());
     let ours = wanted.is_none_or(|path| path == default);
-    let path = wanted.unwrap_or(&default);
+    let path = wanted.unwrap_or(default);
     if ours
         && let Err(e) = DirBuilder::new().mode(0o755).create(path)
         && e.kind() != std::io::ErrorKind::AlreadyExists

@@ -11,7 +11,8 @@ use crate::api::lines::Watch;
 use crate::api::{self, VersionsMode};
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, bucket_path};
-use crate::node::errors;
+use crate::node::past::PastTree;
+use crate::node::{PastMounts, errors};
 use std::collections::HashMap;
 use std::io::ErrorKind;
 use wizefs_fs::BucketPath;
@@ -130,6 +131,7 @@ impl Versions<'_> {
         let repository = self.repository(id)?;
         let job = Job::begin(*self, &repository, &unwatched)?;
         Holds::of(self.node).refuse(&job.bucket.id)?;
+        PastMounts::of(self.node).end_all(id)?;
         if repository.settings().mode == VersionsMode::Off && repository.packs.bytes() == 0 {
             return forget().map(|()| None);
         }
@@ -161,16 +163,19 @@ impl Versions<'_> {
     pub(crate) fn forget_contents(
         &self,
         (name, path): (&BucketName, &BucketPath),
-        dry_run: bool,
+        (before, dry_run): (Option<&str>, bool),
         watch: Watch<'_>,
     ) -> Result<api::ContentsErased> {
+        let before = before
+            .map(|when| PastTree::stored_at(self.node, name, when, &mut |progress| watch(progress)))
+            .transpose()?;
         let id = self.named(name)?;
         let chosen = super::choice::Choice::of(self.node, (name, &id), path)?;
         let repository = self.repository(&id)?;
         let job = Job::begin(*self, &repository, watch)?;
         Holds::of(self.node).refuse(&job.bucket.id)?;
         let past = job.past()?;
-        let end = past.end();
+        let end = before.map_or(u64::MAX, |tree| tree.end).min(past.end());
         let goes = |row: &Replaced| row.index < end && chosen.has(row);
         let mut going: HashMap<[u8; 32], u64> = HashMap::new();
         job.each_replaced(&past, 0..end, &mut |row| {
@@ -195,6 +200,7 @@ impl Versions<'_> {
                 })
             })?;
         } else if bytes > 0 {
+            PastMounts::of(self.node).end_all(&id)?;
             job.note_erasure()?;
             job.erase(&mut |row| goes(row), &mut kept)?;
         }
@@ -235,6 +241,7 @@ impl Versions<'_> {
     /// # Errors
     /// The packs cannot be removed.
     pub(in crate::node) fn remove(&self, id: &BucketId) -> Result<()> {
+        PastMounts::of(self.node).end_all(id)?;
         if self.node.ledger.bucket(id).map_err(errors::ledger)?.is_none() {
             return Ok(());
         }

@@ -8,7 +8,7 @@ use super::{Holds, Versions, unwatched};
 use crate::api::{self, VersionsMode};
 use crate::error::Result;
 use crate::name::BucketName;
-use crate::node::{Role, errors};
+use crate::node::{PastMounts, Role, errors};
 use crate::terminal::{count, size};
 use wizefs_fs::BucketPath;
 use wizefs_fs::packs::Purpose;
@@ -89,7 +89,7 @@ impl Versions<'_> {
             hold: Holds::of(self.node).get(&repository.id)?,
             is_undecided: settings.source == Source::Nobody,
             problem: problem(repository, &tally, missed),
-            mounts: Vec::new(),
+            mounts: PastMounts::of(self.node).list(&repository.id),
         })
     }
 

@@ -1,0 +1,71 @@
+//! What all commands with a WHEN do: ask the node for its moment, and say which one that is.
+
+use crate::api::{Moment, Working};
+use crate::client::{Client, segment};
+use crate::error::{Error, Kind, Result};
+use crate::name::BucketName;
+use crate::terminal::{Measure, Progress, Terminal};
+use crate::when::When;
+use axum::http::Method;
+
+/// The help for WHEN.
+pub(super) const HELP: &str = "\
+WHEN is a block (812), a transaction from wizefs versions, a time (2026-03-31 14:05), a span back from now (90s, 15m, 2h, 3d, 1w), \
+now or yesterday. A month, date or minute means its end.";
+
+/// Find the moment, with progress while the node indexes the history. Further requests use [`query`] of it. This comes before each
+/// of them, because an older node would ignore the moment and answer with the present.
+pub(super) fn find(out: &Terminal, client: &Client, bucket: &BucketName, when: &When) -> Result<Moment> {
+    let uri = format!("/v1/buckets/{bucket}/moment?at={}", segment(when.to_string().as_bytes()));
+    let bar = Progress::start(out, format!("reading the history of {bucket}"), Measure::Transactions, None);
+    let mut found = None;
+    let asked = client.lines(Method::GET, &uri, None::<&()>, |line, _| {
+        match line {
+            Working::Progress { progress } => bar.set(progress.files, 0),
+            Working::Done(moment) => found = Some(moment),
+        }
+        Ok(())
+    });
+    asked.map_err(explain_old_node)?;
+    found.ok_or_else(|| Error::new(Kind::Internal, "the node did not say which moment that is"))
+}
+
+/// As [`find`] for a WHEN as it was typed, and say which moment that is.
+pub(super) fn choose(out: &Terminal, client: &Client, bucket: &BucketName, typed: &str) -> Result<Moment> {
+    find(out, client, bucket, &When::parse(typed)?)
+        .inspect(|moment| out.caption(&format!("{typed} is {}", describe(moment))))
+}
+
+/// The moment as the value of a query.
+pub(super) fn query(moment: &Moment) -> String {
+    segment(moment.at.as_bytes())
+}
+
+/// A node that was started before an update does not have the routes of versions.
+pub(super) fn explain_old_node(error: Error) -> Error {
+    if error.kind != Kind::NotFound || !error.message.starts_with("there is nothing at /v1/") {
+        return error;
+    }
+    Error::new(Kind::Unsupported, "the running node is older than this command, and does not know versions")
+        .hint("stop it, and try again: wizefs stop")
+}
+
+/// `after block 815 (2026-12-25 08:02:13 CET)`.
+pub(super) fn describe(moment: &Moment) -> String {
+    format!("{moment} ({})", local_time(moment))
+}
+
+/// The time of a moment in the zone of the user.
+pub(super) fn local_time(moment: &Moment) -> String {
+    let local = |time: jiff::Timestamp| {
+        time.to_zoned(jiff::tz::TimeZone::system()).strftime("%Y-%m-%d %H:%M:%S %Z").to_string()
+    };
+    moment.time.parse().map_or_else(|_| moment.time.clone(), local)
+}
+
+/// Say that a tree may be incomplete, if that is so.
+pub(super) fn alert_if_erased(out: &Terminal, bucket: &BucketName, may_hide_files: bool) {
+    if may_hide_files {
+        out.alert(&format!("changes of {bucket} were erased, so files that it had then may be missing"));
+    }
+}

@@ -1,0 +1,82 @@
+//! `wizefs versions`.
+
+use super::{Context, complete, moment};
+use crate::api::VersionLine;
+use crate::client::segments;
+use crate::error::{Error, Kind, Result};
+use crate::name::{Target, pasted};
+use crate::terminal::{Table, Terminal, short, size};
+use axum::http::Method;
+use clap_complete::engine::ArgValueCompleter;
+use std::ffi::OsString;
+
+/// List the versions of a file, through renames and after its removal.
+#[derive(Debug, clap::Args)]
+#[command(after_help = "\
+KEPT says whether this machine keeps the content. Give VERSION to --at to get that version, whatever name the file had then.
+
+Examples:
+  wizefs versions docs/report.txt                      newest first
+  wizefs get report.txt docs old.txt --at 7be1c09a44d2   fetch one of them")]
+pub struct Args {
+    /// A file in a bucket, which may be deleted
+    #[arg(value_name = "ORIGIN/PATH", add = ArgValueCompleter::new(complete::targets))]
+    target: OsString,
+    /// Print only the newest N
+    #[arg(short = 'n', value_name = "N")]
+    n: Option<usize>,
+}
+
+/// Print the versions as they arrive.
+pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
+    let target = Target::parse(&args.target)?;
+    let Target { bucket, path, .. } = &target;
+    if path.is_root() {
+        let error = Error::new(Kind::Usage, format!("{bucket} is a bucket: name a file in it"));
+        return Err(error.hint(format!("wizefs bucket versions {bucket} shows what it keeps")));
+    }
+    let most = args.n.map_or_else(String::new, |n| format!("?n={n}"));
+    let uri = format!("/v1/buckets/{bucket}/versions/{}{most}", segments(path.as_bytes()));
+    let out = context.out;
+    let mut table = Table::new(&["VERSION", "BLOCK", "WHEN", "SIZE", "KEPT", "NOTE"], &[false, true, false, true]);
+    let mut last_replaced = None;
+    let listed = context.with_node(|client| {
+        client.lines(Method::GET, &uri, None::<&()>, |line: VersionLine, raw| {
+            if line.kept && !line.present && last_replaced.is_none() {
+                last_replaced = Some(line.put.txid.clone());
+            }
+            if out.json { out.raw(&[raw, b"\n"].concat()) } else { table.row(&out, cells(&out, &target, &line)) }
+        })
+    });
+    listed.map_err(moment::explain_old_node)?;
+    if !out.json {
+        table.flush(&out)?;
+    }
+    if let Some(txid) = last_replaced {
+        out.hint(&format!(
+            "to bring one back: wizefs restore {} --at {}",
+            pasted(format!("{bucket}/{path}")),
+            short(&txid)
+        ));
+    }
+    Ok(())
+}
+
+fn cells(out: &Terminal, target: &Target, VersionLine { put, kept, present }: &VersionLine) -> Vec<String> {
+    let notes = [
+        present.then(|| "present".to_owned()),
+        (put.cause.as_deref() == Some("foreign")).then(|| "foreign".to_owned()),
+        (put.op == "accept").then(|| "accepted".to_owned()),
+        (put.size.is_some() && put.blake3.is_none()).then(|| "still being written".to_owned()),
+        put.target.as_ref().map(|target| format!("link to {target}")),
+        (put.path.bytes() != target.path.as_bytes()).then(|| format!("as {}", put.path.text())),
+    ];
+    vec![
+        short(&put.txid).to_owned(),
+        put.block.map_or_else(|| "pending".to_owned(), |block| block.to_string()),
+        out.time(&put.time),
+        put.size.map_or_else(|| out.dash().to_owned(), size),
+        if *kept { "yes" } else { "no" }.to_owned(),
+        notes.into_iter().flatten().collect::<Vec<_>>().join(", "),
+    ]
+}

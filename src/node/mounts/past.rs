@@ -1,0 +1,353 @@
+//! Mounts of the past: each shows a bucket at one moment, read-only and beside the present.
+//!
+//! An encrypted bucket is unlocked as long as it has any mount. `ROOT/past-mounts.json` lists the places while there are some, so
+//! that the next node can clear what a killed one left.
+
+use super::{busy, mountpoint, remove_folder, threads};
+use crate::api::{self, MountState};
+use crate::config;
+use crate::error::{Error, Kind, Result};
+use crate::name::BucketName;
+use crate::node::buckets::encryption::open_key;
+use crate::node::past::{PastFs, PastTree};
+use crate::node::versions::unwatched;
+use crate::node::{Node, errors};
+use crate::registry::text_of;
+use crate::text_file;
+use parking_lot::Mutex;
+use serde::{Deserialize, Serialize};
+use std::io::Read;
+use std::path::PathBuf;
+use std::sync::Arc;
+use wizefs_fs::cipher::BucketKeys;
+use wizefs_fs::fuse::mount_immutable;
+use wizefs_fs::sealed::KEY_FILE;
+use wizefs_fs::{BucketPath, Mount, MountOptions, UnmountError, clear_stale_mount};
+use wizefs_ledger::BucketId;
+
+/// The mounts of the past that a node has.
+#[derive(Default)]
+pub(in crate::node) struct State {
+    /// With those that are detached, and still used by programs.
+    mounts: Mutex<Vec<Arc<Mounted>>>,
+    /// The dead mounts that were cleared at the start, until a command has reported them.
+    cleared: Mutex<Vec<Noted>>,
+}
+
+struct Mounted {
+    noted: Noted,
+    fs: Arc<PastFs>,
+    /// `None` once it has ended.
+    mount: Mutex<Option<Mount<Arc<PastFs>>>>,
+}
+
+/// A mount in `past-mounts.json`.
+#[derive(Clone, Serialize, Deserialize)]
+struct Noted {
+    bucket: BucketName,
+    block: u64,
+    mountpoint: PathBuf,
+    /// wizefs created the folder, and removes it.
+    is_own_folder: bool,
+}
+
+impl Noted {
+    fn is(&self, name: &BucketName, block: u64) -> bool {
+        self.bucket == *name && self.block == block
+    }
+
+    /// `ORIGIN@BLOCK`.
+    fn name(&self) -> String {
+        format!("{}@{}", self.bucket, self.block)
+    }
+}
+
+impl Mounted {
+    /// Where programs find it. `None` if it is detached or has ended.
+    fn place(&self) -> Option<PathBuf> {
+        self.mount.lock().as_ref()?.present_mountpoint()
+    }
+
+    fn has_ended(&self) -> bool {
+        self.mount.lock().as_ref().is_none_or(Mount::is_gone)
+    }
+
+    /// Unmount. Returns whether it is only detached.
+    fn unmount(&self, lazy: bool) -> Result<bool> {
+        let name = self.noted.name();
+        let mut slot = self.mount.lock();
+        let Some(mount) = slot.take() else { return Ok(false) };
+        let was_visible = mount.present_mountpoint().is_some();
+        match mount.unmount().map_err(|failed| *failed) {
+            Ok(detached) => *slot = detached,
+            Err((mount, error)) => {
+                let mount = slot.insert(mount);
+                match error {
+                    UnmountError::Busy { .. } if lazy => mount.detach().map_err(|e| cannot("detach", &name, &e))?,
+                    UnmountError::Busy { holders, mounts } => return Err(busy(&name, &holders, &mounts)),
+                    UnmountError::Failed(e) => return Err(cannot("unmount", &name, &e)),
+                }
+            }
+        }
+        remove_folder(&self.noted.mountpoint, self.noted.is_own_folder && was_visible);
+        tracing::info!(mount = name, "unmounted");
+        Ok(slot.is_some())
+    }
+}
+
+fn cannot(what: &str, name: &str, error: &wizefs_fs::FsError) -> Error {
+    Error::new(Kind::Fuse, format!("cannot {what} {name}: {error}"))
+}
+
+/// Makes and ends the mounts of the past.
+pub(crate) struct PastMounts<'n> {
+    node: &'n Node,
+    state: &'n State,
+}
+
+impl<'n> PastMounts<'n> {
+    pub(crate) fn of(node: &'n Node) -> PastMounts<'n> {
+        PastMounts { node, state: &node.past_mounts }
+    }
+
+    /// Mount the bucket that had this name at WHEN, as it was then.
+    ///
+    /// # Errors
+    /// As [`PastTree::at`] and [`Node::mount`]; [`Kind::Usage`] for options that the past does not have.
+    pub(crate) fn mount(&self, name: &BucketName, when: &str, request: &api::MountRequest) -> Result<api::MountReply> {
+        if request.allow_other {
+            let text = "the past cannot be mounted for other users, because old permissions may be wider than today's";
+            return Err(Error::new(Kind::Usage, text).hint("omit --allow-other, and unset WIZEFS_ALLOW_OTHER"));
+        }
+        if request.in_place {
+            return Err(Error::new(Kind::Usage, "the past cannot be mounted in place").hint("omit --in-place"));
+        }
+        let tree = PastTree::stored_at(self.node, name, when, &mut unwatched)?;
+        let _one_at_a_time = self.node.lifecycle.lock();
+        if self.node.is_stopping() {
+            return Err(Error::new(Kind::Stopping, "the node is stopping"));
+        }
+        self.remove_ended();
+        if let Some((mounted, place)) = self.find(name, tree.moment.block) {
+            let name = mounted.noted.name();
+            let error = Error::new(Kind::AlreadyMounted, format!("{name} is already mounted at {}", place.display()));
+            return Err(error.hint(format!("wizefs unmount {name}")));
+        }
+        let was_unlocked = self.node.unlocked.lock().contains_key(name);
+        let mounted = self.keys(&tree, request).and_then(|keys| self.show(tree.with_keys(keys), request));
+        if mounted.is_err() && !was_unlocked {
+            self.node.lock_again(name);
+        }
+        mounted
+    }
+
+    /// Unlock an encrypted bucket, and return its keys.
+    fn keys(&self, tree: &PastTree, request: &api::MountRequest) -> Result<Option<Arc<BucketKeys>>> {
+        let (node, name) = (self.node, &tree.name);
+        let is_encrypted = node.is_encrypted(&tree.id)?;
+        let key = match &request.passphrase {
+            _ if !is_encrypted => return Ok(None),
+            _ if tree.is_here(node) => {
+                node.unlock_to_mount(node.conf(name)?, request)?;
+                node.keys_changed.send_replace(());
+                node.key(name)?
+            }
+            Some(passphrase) => open_key(name, &tree.id, &self.last_key_file(tree)?, passphrase)?,
+            None => {
+                let error = Error::new(Kind::Passphrase, format!("{name} was encrypted, and needs its passphrase"));
+                return Err(error.hint("give it with --passfile FILE or --extpass COMMAND"));
+            }
+        };
+        Ok(Some(Arc::new(BucketKeys::new(key.secret()))))
+    }
+
+    /// The key file of a bucket of which only the packs are here. Earlier ones are not kept, because of their old passphrases.
+    fn last_key_file(&self, tree: &PastTree) -> Result<Vec<u8>> {
+        let last = tree.latest(self.node)?;
+        let path = BucketPath::new(KEY_FILE).expect("invariant: the name of the key file is a path");
+        let mut bytes = Vec::new();
+        let read = last.open_stored(self.node, &last.existing(self.node, &path)?)?.reader().read_to_end(&mut bytes);
+        read.map(|_| bytes)
+            .map_err(|e| Error::io(Kind::Damaged, format!("cannot read the key file of {}", tree.name), &e))
+    }
+
+    fn show(&self, tree: PastTree, request: &api::MountRequest) -> Result<api::MountReply> {
+        let (node, bucket, moment) = (self.node, tree.name.clone(), tree.moment.clone());
+        let name = format!("{bucket}@{}", moment.block);
+        let fs = Arc::new(PastFs::new(node, tree)?);
+        let wanted = request.mountpoint.as_deref();
+        let default = node.root.mnt().join(&name);
+        let was_dead = clear_stale_mount(wanted.unwrap_or(&default)).map_err(errors::fs)?;
+        let backing = node.registry.lock().backing(&bucket).unwrap_or_else(|| node.root.buckets());
+        let place = mountpoint::prepare_with_default(&node.root, &bucket, &backing, wanted, &default)?;
+        let noted =
+            Noted { bucket: bucket.clone(), block: moment.block, mountpoint: place.path, is_own_folder: place.ours };
+        let options =
+            MountOptions { name, allow_other: false, read_only: true, noexec: request.noexec, threads: threads() };
+        let mount = text_of(&noted.mountpoint).and_then(|_| {
+            self.save_places(Some(&noted));
+            mount_immutable(Arc::clone(&fs), &noted.mountpoint, options).map_err(|e| cannot("mount", &noted.name(), &e))
+        });
+        let mount = mount.inspect_err(|_| {
+            remove_folder(&noted.mountpoint, noted.is_own_folder);
+            self.save_places(None);
+        })?;
+        tracing::info!(mount = noted.name(), mountpoint = %noted.mountpoint.display(), "mounted");
+        let mounted = api::Mounted {
+            v: api::V,
+            cleared_stale: self.take_cleared(&bucket, moment.block).is_some() || was_dead,
+            bucket,
+            mountpoint: noted.mountpoint.clone(),
+            read_only: true,
+            pid: std::process::id(),
+            recovered: 0,
+            rest: node.listeners().rest.map(|address| address.to_string()),
+            bypassing: Vec::new(),
+        };
+        self.state.mounts.lock().push(Arc::new(Mounted { noted, fs, mount: Mutex::new(Some(mount)) }));
+        Ok(api::MountReply { mounted, moment: Some(moment) })
+    }
+
+    /// Unmount `ORIGIN@BLOCK`.
+    ///
+    /// # Errors
+    /// [`Kind::NotMounted`]; unless `lazy`, [`Kind::Busy`] names the processes that use it.
+    pub(crate) fn unmount(&self, name: &BucketName, block: u64, lazy: bool) -> Result<api::Unmounted> {
+        let _one_at_a_time = self.node.lifecycle.lock();
+        let (mountpoint, detached) = match (self.find(name, block), self.take_cleared(name, block)) {
+            (Some((mounted, place)), _) => (place, mounted.unmount(lazy)?),
+            (None, Some(dead)) => (dead.mountpoint, false),
+            (None, None) => {
+                let error = Error::new(Kind::NotMounted, format!("{name}@{block} is not mounted"));
+                return Err(error.hint(format!("wizefs mount {name} --at {block}")));
+            }
+        };
+        self.remove_ended();
+        let node_ends = self.node.end_without_mounts();
+        Ok(api::Unmounted { v: api::V, bucket: name.clone(), mountpoint, detached, node_ends })
+    }
+
+    /// The mounts of a bucket's past, oldest moment first.
+    pub(crate) fn list(&self, id: &BucketId) -> Vec<api::PastMount> {
+        self.list_where(|mounted| mounted.fs.tree().id == *id)
+    }
+
+    /// As [`PastMounts::list`], of all buckets that had this name.
+    pub(crate) fn list_named(&self, name: &BucketName) -> Vec<api::PastMount> {
+        self.list_where(|mounted| mounted.noted.bucket == *name)
+    }
+
+    fn list_where(&self, is_wanted: impl Fn(&Mounted) -> bool) -> Vec<api::PastMount> {
+        let listed = |mounted: Arc<Mounted>| {
+            Some(api::PastMount { block: mounted.noted.block, mountpoint: mounted.place()?.display().to_string() })
+        };
+        let mut list: Vec<_> = self.all().into_iter().filter(|mounted| is_wanted(mounted)).filter_map(listed).collect();
+        list.sort_by_key(|mount| mount.block);
+        list
+    }
+
+    /// End the mounts of a bucket's past. Afterwards no program gets a byte from them, not even from a file that it has open. The
+    /// caller may hold the lock `lifecycle`, but not `opening`, for which a running read may wait.
+    ///
+    /// # Errors
+    /// The kernel refused to detach one. It gives no bytes either.
+    pub(crate) fn end_all(&self, id: &BucketId) -> Result<()> {
+        let end = |mounted: &Arc<Mounted>| {
+            let cached = mounted.fs.end();
+            let detached = mounted.unmount(true);
+            if let Some(mount) = &*mounted.mount.lock() {
+                cached.into_iter().for_each(|ino| mount.drop_cached(ino));
+            }
+            detached.map(drop)
+        };
+        self.all().iter().filter(|mounted| mounted.fs.tree().id == *id).map(end).fold(Ok(()), Result::and)
+    }
+
+    /// Unmount all when the node stops. Mounts in use are detached.
+    pub(super) fn unmount_all(&self) {
+        for mounted in self.all() {
+            if let Err(error) = mounted.unmount(true) {
+                tracing::error!("cannot unmount while the node stops: {error}");
+            }
+        }
+        self.save_places(None);
+    }
+
+    /// Forget the mounts that have ended, also through another program, and lock their buckets. Returns whether there was one. For a
+    /// caller that holds the lock `lifecycle`.
+    pub(super) fn remove_ended(&self) -> bool {
+        let ended: Vec<_> = self.all().into_iter().filter(|mounted| mounted.has_ended()).collect();
+        self.state.mounts.lock().retain(|mounted| !ended.iter().any(|other| Arc::ptr_eq(mounted, other)));
+        for mounted in &ended {
+            let (node, name) = (self.node, &mounted.noted.bucket);
+            if let Some(mut mount) = mounted.mount.lock().take() {
+                mount.wait();
+                remove_folder(&mounted.noted.mountpoint, mounted.noted.is_own_folder);
+            }
+            let is_mounted =
+                node.mount_state(name).0 == MountState::Mounted || node.refuse_while_detached(name).is_err();
+            if !is_mounted && !self.has(&mounted.fs.tree().id) && mounted.fs.tree().is_here(node) {
+                node.lock_again(name);
+            }
+        }
+        if !ended.is_empty() {
+            self.save_places(None);
+        }
+        !ended.is_empty()
+    }
+
+    /// Whether programs can still use a mount of this bucket's past.
+    pub(super) fn has(&self, id: &BucketId) -> bool {
+        self.state.mounts.lock().iter().any(|mounted| mounted.fs.tree().id == *id)
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.state.mounts.lock().is_empty()
+    }
+
+    /// At the start, detach the mounts that a killed node left.
+    pub(in crate::node) fn clear_dead(&self) {
+        let Ok(text) = std::fs::read(self.file()) else { return };
+        for noted in text_file::json::<Vec<Noted>>(&text).unwrap_or_default() {
+            let cleared = clear_stale_mount(&noted.mountpoint);
+            remove_folder(&noted.mountpoint, mountpoint::is_default(&self.node.root, &noted.mountpoint));
+            match cleared {
+                Ok(true) => self.state.cleared.lock().push(noted),
+                Ok(false) => {}
+                Err(error) => tracing::error!(mount = noted.name(), "a dead mount stays: {error}"),
+            }
+        }
+        self.save_places(None);
+    }
+
+    fn take_cleared(&self, name: &BucketName, block: u64) -> Option<Noted> {
+        self.state.cleared.lock().extract_if(.., |noted| noted.is(name, block)).last()
+    }
+
+    /// The visible mount with this name, and its place.
+    fn find(&self, name: &BucketName, block: u64) -> Option<(Arc<Mounted>, PathBuf)> {
+        let mut named = self.all().into_iter().filter(|mounted| mounted.noted.is(name, block));
+        named.find_map(|mounted| mounted.place().map(|place| (mounted, place)))
+    }
+
+    fn all(&self) -> Vec<Arc<Mounted>> {
+        self.state.mounts.lock().clone()
+    }
+
+    fn file(&self) -> PathBuf {
+        self.node.root.path().join("past-mounts.json")
+    }
+
+    /// Note the places of the visible mounts, and of one that is about to be made. A failure does not prevent a mount, because users
+    /// need old versions on a full disk too.
+    fn save_places(&self, new: Option<&Noted>) {
+        let visible = self.all().into_iter().filter(|mounted| mounted.place().is_some());
+        let places: Vec<Noted> = visible.map(|mounted| mounted.noted.clone()).chain(new.cloned()).collect();
+        if places.is_empty() {
+            // Usually there is no file.
+            drop(std::fs::remove_file(self.file()));
+        } else if let Err(error) = config::save(&self.file(), &serde_json::to_vec(&places).unwrap_or_default(), 0o600) {
+            tracing::warn!(%error, "if this node is killed, its mounts of the past must be unmounted by hand");
+        }
+    }
+}

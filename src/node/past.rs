@@ -1,0 +1,269 @@
+//! A bucket as it was at one moment: its entries come from the ledger, and its contents from the packs.
+
+mod children;
+mod content;
+mod diff;
+mod file_system;
+mod file_versions;
+mod listing;
+mod moment;
+
+pub(crate) use diff::Diff;
+pub(in crate::node) use file_system::PastFs;
+pub(crate) use file_versions::{Version, versions_of};
+
+use super::files::ledger_paths::tree_path;
+use super::{Node, errors};
+use crate::api;
+use crate::error::{Error, Kind, Result};
+use crate::name::{BucketName, pasted};
+use std::ops::ControlFlow;
+use std::sync::Arc;
+use wizefs_fs::BucketPath;
+use wizefs_fs::cipher::{BucketKeys, opened_size};
+use wizefs_ledger::state::EntryVersion;
+use wizefs_ledger::{BucketId, Cause, Content, Entry, EntryNode, FileOp, History, Logged, Order, Past, Put, TreePath};
+
+/// The mode of a folder that is only implied by its files.
+const FOLDER_MODE: u32 = 0o755;
+
+/// A bucket at one moment.
+#[derive(Clone)]
+pub(crate) struct PastTree {
+    pub(crate) name: BucketName,
+    pub(crate) id: BucketId,
+    pub(crate) past: Past,
+    /// The moment is after all transactions with a lower index.
+    pub(crate) end: u64,
+    pub(crate) moment: api::Moment,
+    /// Of an encrypted bucket.
+    pub(crate) keys: Option<Arc<BucketKeys>>,
+    /// If WHEN was a put in this bucket: its stored path.
+    put_path: Option<TreePath>,
+}
+
+/// What a path meant at a moment.
+#[derive(Debug, Clone)]
+pub(crate) struct PastFound {
+    /// Where the ledger had it then.
+    pub(crate) stored_path: TreePath,
+    pub(crate) entry: Entry,
+    /// The file was being written. Then `entry` is its last one with hashes, if it had one.
+    pub(crate) was_open: bool,
+}
+
+impl PastFound {
+    /// Whether its content did not come through wizefs.
+    pub(crate) fn is_foreign(&self) -> bool {
+        is_foreign(&self.entry)
+    }
+}
+
+impl PastTree {
+    /// The bucket that had this name at WHEN, as it was then. If that may be now, the last changes are recorded and sealed first.
+    /// `progress` gets the number of transactions while the history is indexed.
+    ///
+    /// # Errors
+    /// [`Kind::Usage`] for a WHEN that means no moment of the bucket; [`Kind::BucketUnknown`]; [`Kind::Passphrase`] if it is locked.
+    pub(crate) fn at(
+        node: &Node,
+        name: &BucketName,
+        when: &str,
+        progress: &mut dyn FnMut(api::Progress) -> ControlFlow<()>,
+    ) -> Result<PastTree> {
+        let tree = moment::locate(node, name, when, progress)?;
+        let keys = keys_of(node, name, &tree.id)?;
+        Ok(tree.with_keys(keys))
+    }
+
+    /// As [`PastTree::at`], but an encrypted bucket gets no keys, so its paths and contents are the stored ones.
+    ///
+    /// # Errors
+    /// As there, except that the bucket may be locked.
+    pub(crate) fn stored_at(
+        node: &Node,
+        name: &BucketName,
+        when: &str,
+        progress: &mut dyn FnMut(api::Progress) -> ControlFlow<()>,
+    ) -> Result<PastTree> {
+        moment::locate(node, name, when, progress)
+    }
+
+    pub(in crate::node) fn with_keys(self, keys: Option<Arc<BucketKeys>>) -> PastTree {
+        PastTree { keys, ..self }
+    }
+
+    /// The same bucket with its last files. It keeps the description of this moment.
+    pub(in crate::node) fn latest(&self, node: &Node) -> Result<PastTree> {
+        let lifetime = moment::lifetimes(node, &self.name)?.into_iter().find(|lifetime| lifetime.id == self.id);
+        let end = lifetime.and_then(|lifetime| lifetime.deleted).unwrap_or(self.past.end());
+        Ok(PastTree { end, put_path: None, ..self.clone() })
+    }
+
+    /// Whether this is the bucket that has this name on this machine now.
+    pub(crate) fn is_here(&self, node: &Node) -> bool {
+        moment::is_here(node, &self.name, &self.id)
+    }
+
+    /// Where the ledger has `path`.
+    ///
+    /// # Errors
+    /// [`Kind::BadPath`].
+    pub(crate) fn stored_path(&self, path: &BucketPath) -> Result<TreePath> {
+        stored_path(self.keys.as_deref(), path)
+    }
+
+    /// The path that the ledger has as `stored`.
+    pub(crate) fn opened_path(&self, stored: &TreePath) -> BucketPath {
+        let stored = BucketPath::new(stored.as_bytes()).unwrap_or_default();
+        self.keys.as_ref().map(|keys| keys.opened_path(&stored)).unwrap_or(stored)
+    }
+
+    /// What `path` means at this moment. If WHEN was a put in the history of `path`, it means that version, whatever its name was.
+    ///
+    /// # Errors
+    /// [`Kind::BadPath`]; the ledger cannot be read.
+    pub(crate) fn find(&self, node: &Node, path: &BucketPath) -> Result<Option<PastFound>> {
+        let mut stored_path = self.stored_path(path)?;
+        let mut entry = self.entry(node, &stored_path)?;
+        if let Some(put_path) = self.put_path.as_ref().filter(|put_path| **put_path != stored_path)
+            && !entry.as_ref().is_some_and(Entry::is_directory)
+            && self.is_version_of(node, &stored_path)?
+        {
+            stored_path = put_path.clone();
+            entry = self.entry(node, &stored_path)?;
+        }
+        entry.map(|entry| self.found(node, stored_path, entry)).transpose()
+    }
+
+    /// As [`PastTree::find`], where something must have been there.
+    ///
+    /// # Errors
+    /// As there; [`Kind::FileMissing`].
+    pub(crate) fn existing(&self, node: &Node, path: &BucketPath) -> Result<PastFound> {
+        self.find(node, path)?.ok_or_else(|| self.missing(path))
+    }
+
+    /// The entry that was at a stored path, as [`PastTree::find`] returns it.
+    ///
+    /// # Errors
+    /// The ledger cannot be read.
+    pub(crate) fn found(&self, node: &Node, stored_path: TreePath, entry: Entry) -> Result<PastFound> {
+        self.found_at(node, self.end, stored_path, entry)
+    }
+
+    fn found_at(&self, node: &Node, end: u64, stored_path: TreePath, entry: Entry) -> Result<PastFound> {
+        if !is_unhashed(&entry) {
+            return Ok(PastFound { stored_path, entry, was_open: false });
+        }
+        let hashed = self.past.last_hashed(&node.ledger, end, &stored_path).map_err(errors::ledger)?;
+        Ok(PastFound { stored_path, entry: hashed.unwrap_or(entry), was_open: true })
+    }
+
+    /// The entry at a stored path. The top folder gets one too.
+    fn entry(&self, node: &Node, stored: &TreePath) -> Result<Option<Entry>> {
+        if !stored.is_root() {
+            return self.past.entry(&node.ledger, self.end, stored).map_err(errors::ledger);
+        }
+        let mode = self.past.root_mode(&node.ledger, self.end).map_err(errors::ledger)?;
+        Ok(Some(Entry { version: EntryVersion::V1, txid: self.id, node: EntryNode::Directory { id: self.id, mode } }))
+    }
+
+    /// Whether the last transaction before this moment is in the history of the file at a stored path.
+    fn is_version_of(&self, node: &Node, stored: &TreePath) -> Result<bool> {
+        // The history of a folder has the puts of all files in it.
+        if node.ledger.entry(&self.id, stored).map_err(errors::ledger)?.is_some_and(|now| now.is_directory()) {
+            return Ok(false);
+        }
+        let history = History::Path(self.id, stored.clone());
+        let oldest =
+            node.ledger.history(&history, Order::OldestFirst, Some(self.end - 1), 1).map_err(errors::ledger)?;
+        Ok(oldest.first().is_some_and(|logged| logged.index == Some(self.end - 1)))
+    }
+
+    fn missing(&self, path: &BucketPath) -> Error {
+        let PastTree { name, moment, .. } = self;
+        let erased = if moment.may_hide_files { ", or its changes are erased" } else { "" };
+        let error = Error::new(Kind::FileMissing, format!("there was no {path} in {name} {moment}{erased}"));
+        error.hint(format!("wizefs versions {} shows its versions", pasted(format!("{name}/{path}"))))
+    }
+
+    /// The size of an entry as its owner knows it.
+    fn size_of(&self, entry: &Entry) -> u64 {
+        match entry.leaf().and_then(|leaf| leaf.content.file()) {
+            Some((size, _)) => self.keys.as_ref().and_then(|_| opened_size(size)).unwrap_or(size),
+            None => self.target_of(entry).map_or(0, |target| target.len() as u64),
+        }
+    }
+
+    /// Where a symbolic link points.
+    fn target_of(&self, entry: &Entry) -> Option<Vec<u8>> {
+        let Content::Symlink { target } = &entry.leaf()?.content else { return None };
+        Some(self.keys.as_ref().and_then(|keys| keys.opened_target(target)).unwrap_or_else(|| target.clone()))
+    }
+}
+
+/// The keys of an encrypted bucket, which must be unlocked.
+fn keys_of(node: &Node, name: &BucketName, id: &BucketId) -> Result<Option<Arc<BucketKeys>>> {
+    if !node.is_encrypted(id)? {
+        return Ok(None);
+    }
+    if !moment::is_here(node, name, id) {
+        let error =
+            Error::new(Kind::Passphrase, format!("{name} was encrypted, and this machine does not have it now"));
+        return Err(error.hint(format!("wizefs mount {name} --at WHEN --passfile FILE")));
+    }
+    Ok(Some(Arc::new(BucketKeys::new(node.key(name)?.secret()))))
+}
+
+fn stored_path(keys: Option<&BucketKeys>, path: &BucketPath) -> Result<TreePath> {
+    let Some(keys) = keys else { return tree_path(path) };
+    tree_path(&keys.stored_path(path).map_err(|e| Error::new(Kind::BadPath, e.to_string()))?)
+}
+
+/// `name` may be the two parts of a long encrypted name.
+fn join(folder: &TreePath, name: &[u8]) -> Result<TreePath> {
+    folder.join(name).ok_or_else(|| Error::new(Kind::BadPath, format!("a path below {folder} is too long")))
+}
+
+/// The put that a transaction states in this bucket.
+fn put_in<'a>(id: &BucketId, logged: &'a Logged) -> Option<&'a Put> {
+    match &logged.transaction.as_ref()?.file().filter(|file| file.bucket == *id)?.op {
+        FileOp::Put(put) | FileOp::Accept(put) => Some(put),
+        _ => None,
+    }
+}
+
+/// Whether it is a file of which only the size was recorded.
+fn is_unhashed(entry: &Entry) -> bool {
+    entry.leaf().is_some_and(|leaf| matches!(leaf.content.file(), Some((_, None))))
+}
+
+fn is_foreign(entry: &Entry) -> bool {
+    entry.leaf().is_some_and(|leaf| leaf.cause == Cause::Foreign)
+}
+
+/// The size and BLAKE3 of a file as it is stored.
+fn stored_content(entry: &Entry) -> Option<(u64, [u8; 32])> {
+    let (size, blake3) = entry.leaf()?.content.file()?;
+    Some((size, blake3?))
+}
+
+fn mode_of(entry: &Entry) -> u32 {
+    match &entry.node {
+        EntryNode::Leaf(leaf) => leaf.mode,
+        EntryNode::Directory { mode, .. } => mode.unwrap_or(FOLDER_MODE),
+    }
+}
+
+fn kind_name(entry: &Entry) -> &'static str {
+    match entry.leaf().map(|leaf| &leaf.content) {
+        Some(Content::File { .. }) => "file",
+        Some(Content::Symlink { .. }) => "symlink",
+        None => "directory",
+    }
+}
+
+fn time_of(time_us: u64) -> String {
+    api::time(i64::try_from(time_us).unwrap_or(i64::MAX))
+}

@@ -1,0 +1,188 @@
+//! The bytes of a version. They come from the packs, or from a present file that still has them, and are compared with the ledger.
+
+use super::{PastFound, PastTree, stored_content};
+use crate::api::{self, TxStatus, VersionsMode};
+use crate::error::{Error, Kind, Result};
+use crate::name::{bucket_path, pasted};
+use crate::node::versions::Versions;
+use crate::node::{Node, Recorded, errors};
+use std::ops::ControlFlow;
+use wizefs_fs::error::FsResult;
+use wizefs_fs::{BucketPath, Verified};
+use wizefs_ledger::{History, Logged, Order, TreePath};
+
+/// A file is followed through this many moves to its present path.
+const MOST_MOVES: usize = 16;
+/// This many of the last transactions at a path are searched for a move.
+const MOST_STEPS: usize = 64;
+
+impl PastTree {
+    /// Whether [`PastTree::open_stored`] would find the bytes of a file. Links and folders need none.
+    ///
+    /// # Errors
+    /// The ledger cannot be read.
+    pub(crate) fn has_content(&self, node: &Node, found: &PastFound) -> Result<bool> {
+        let Some((size, blake3)) = stored_content(&found.entry) else { return Ok(!found.was_open) };
+        Ok(Versions::of(node).is_kept(&self.id, size, &blake3)? || self.present_path(node, found)?.is_some())
+    }
+
+    /// The bytes of a file as they were stored.
+    ///
+    /// # Errors
+    /// [`Kind::NOT_KEPT`], [`Kind::Damaged`], [`Kind::NotAFile`].
+    pub(crate) fn open_stored(&self, node: &Node, found: &PastFound) -> Result<Verified> {
+        self.first_usable(node, found, &mut Ok)
+    }
+
+    /// The content of a file, decrypted.
+    ///
+    /// # Errors
+    /// As [`PastTree::open_stored`].
+    pub(crate) fn open(&self, node: &Node, found: &PastFound) -> Result<Verified> {
+        self.open_checked(node, found, &mut |_| Ok(()))
+    }
+
+    /// As [`PastTree::open`], from the first source whose content passes `check`.
+    ///
+    /// # Errors
+    /// As there.
+    pub(crate) fn open_checked(
+        &self,
+        node: &Node,
+        found: &PastFound,
+        check: &mut dyn FnMut(&Verified) -> FsResult<()>,
+    ) -> Result<Verified> {
+        self.first_usable(node, found, &mut |stored| {
+            let content = match &self.keys {
+                Some(keys) => stored.opened(keys)?,
+                None => stored,
+            };
+            check(&content).map(|()| content)
+        })
+    }
+
+    /// The ledger's record of a file that was found for `path`, and what else a reader should know.
+    ///
+    /// # Errors
+    /// [`Kind::NotAFile`]; [`Kind::NOT_KEPT`] if it had no hashes.
+    pub(crate) fn recorded(
+        &self,
+        node: &Node,
+        path: &BucketPath,
+        found: &PastFound,
+    ) -> Result<(Recorded, api::PastFile)> {
+        let (size, blake3) = self.expect_content(found)?;
+        let leaf = found.entry.leaf().expect("invariant: an entry with a content is a leaf");
+        let txid = found.entry.content_txid();
+        let stored = api::Stored {
+            v: api::V,
+            txid: Some(txid.to_string()),
+            status: TxStatus::Final,
+            block: node.logged(&txid)?.and_then(|logged| logged.block),
+            bucket: self.name.clone(),
+            path: path.into(),
+            size: self.size_of(&found.entry),
+            blake3: api::hex(&blake3),
+            sha256: leaf.sha256().map(|sha256| api::hex(&sha256)).unwrap_or_default(),
+            verified: Some(true),
+        };
+        let about =
+            api::PastFile { moment: self.moment.clone(), was_open: found.was_open, is_foreign: found.is_foreign() };
+        Ok((Recorded::of(stored, leaf, (size, blake3), node.ledger.revision()), about))
+    }
+
+    /// Try the packs, and then the present file.
+    fn first_usable(
+        &self,
+        node: &Node,
+        found: &PastFound,
+        prepare: &mut dyn FnMut(Verified) -> FsResult<Verified>,
+    ) -> Result<Verified> {
+        let (size, blake3) = self.expect_content(found)?;
+        let kept = Versions::of(node).open(&self.id, size, &blake3);
+        let packs_error = match kept.and_then(|content| prepare(content).map_err(errors::fs)) {
+            Ok(content) => return Ok(content),
+            Err(error) => error,
+        };
+        let present = self.present_path(node, found)?.map(|path| {
+            let path = bucket_path(path.as_bytes())?;
+            let content = node.stored_bucket(&self.name)?.fs()?.stored().open_for_parts(&path, size, &blake3);
+            content.and_then(&mut *prepare).map_err(errors::fs)
+        });
+        let error = match present {
+            Some(Ok(content)) => return Ok(content),
+            Some(Err(error)) if packs_error.kind == Kind::NOT_KEPT && error.kind != Kind::FileMissing => error,
+            _ if packs_error.kind == Kind::NOT_KEPT => return Err(self.not_kept(node, found)),
+            _ => packs_error,
+        };
+        let message = format!("cannot read {} as it was {}: {error}", self.shown(found), self.moment);
+        let hint = format!("wizefs verify {} --versions", self.name);
+        Err(Error { message, hint: if error.kind == Kind::Damaged { Some(hint) } else { error.hint }, ..error })
+    }
+
+    /// The stored size and hash of a file.
+    fn expect_content(&self, found: &PastFound) -> Result<(u64, [u8; 32])> {
+        stored_content(&found.entry).ok_or_else(|| {
+            let (path, moment) = (self.shown(found), &self.moment);
+            if !found.was_open {
+                return Error::new(Kind::NotAFile, format!("{path} was not a regular file {moment}"));
+            }
+            let error =
+                Error::new(Kind::NOT_KEPT, format!("{path} was being written {moment}, and had no content before"));
+            error.hint(format!("wizefs versions {} shows its versions", pasted(&path)))
+        })
+    }
+
+    fn not_kept(&self, node: &Node, found: &PastFound) -> Error {
+        let (name, path) = (&self.name, self.shown(found));
+        let error = Error::new(Kind::NOT_KEPT, format!("the content that {path} had {} is not kept", self.moment));
+        error.hint(match Versions::of(node).mode(&self.id) {
+            VersionsMode::On => format!("wizefs versions {} shows which versions are kept", pasted(&path)),
+            _ => format!("to keep versions from now on: wizefs bucket versions {name} on"),
+        })
+    }
+
+    fn shown(&self, found: &PastFound) -> String {
+        format!("{}/{}", self.name, self.opened_path(&found.stored_path))
+    }
+
+    /// The stored path at which the ledger has this content now, if the file has stayed or was only moved.
+    fn present_path(&self, node: &Node, found: &PastFound) -> Result<Option<TreePath>> {
+        if !self.is_here(node) {
+            return Ok(None);
+        }
+        let mut path = found.stored_path.clone();
+        let mut since = self.end;
+        for _ in 0..MOST_MOVES {
+            let present = node.ledger.entry(&self.id, &path).map_err(errors::ledger)?;
+            if present.as_ref().and_then(stored_content) == stored_content(&found.entry) {
+                return Ok(Some(path));
+            }
+            let Some(moved) = self.next_move(node, &path, since)? else { break };
+            (since, path) = moved;
+        }
+        Ok(None)
+    }
+
+    /// The first move away from a path since a position: the position after it, and the new path.
+    fn next_move(&self, node: &Node, path: &TreePath, since: u64) -> Result<Option<(u64, TreePath)>> {
+        let moved = |logged: &Logged| {
+            let index = logged.index.filter(|index| *index >= since)?;
+            let moves = logged.transaction.as_ref()?.file()?.op.moves();
+            let (to, rest) = moves.into_iter().find_map(|(to, from)| Some((to, path.below(from)?)))?;
+            Some((index + 1, if rest.is_empty() { to.clone() } else { to.join(rest)? }))
+        };
+        // The history of a file lacks the moves of folders above it.
+        let mut first = node.ledger.last_change(&self.id, path).map_err(errors::ledger)?.as_ref().and_then(moved);
+        let mut steps = 0;
+        let mut look = |logged: Option<Logged>| {
+            first = logged.as_ref().and_then(moved).or(first.take());
+            steps += 1;
+            let is_older = logged.is_some_and(|logged| logged.index.is_some_and(|index| index < since));
+            if is_older || steps == MOST_STEPS { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+        };
+        let history = History::Path(self.id, path.clone());
+        node.ledger.visit_history(&history, Order::NewestFirst, None, &mut look).map_err(errors::ledger)?;
+        Ok(first)
+    }
+}

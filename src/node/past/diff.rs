@@ -1,0 +1,255 @@
+//! Compares a bucket at two moments.
+//!
+//! A move keeps the id of a folder and the put of a file, so these are their *identities*. Two walks find the moves, and the third
+//! reports. Only the first enters folders without changes. The memory grows with the moves and the changed folders, not with the files.
+
+use super::children::{Children, folder_id};
+use super::{PastTree, is_foreign, is_unhashed, join, kind_name, mode_of, stored_content};
+use crate::api::{self, DiffChange};
+use crate::error::{Error, Kind, Result};
+use crate::node::Node;
+use crate::node::files::ledger_paths::tree_path;
+use std::cmp::Ordering;
+use std::collections::{HashMap, HashSet};
+use std::ops::ControlFlow;
+use wizefs_fs::BucketPath;
+use wizefs_ledger::state::DirectoryId;
+use wizefs_ledger::{Entry, EntryNode, Hash, TreePath};
+
+/// Gets each difference. It is also called without one, so that it can end a long search.
+type Report<'a> = dyn FnMut(Option<api::DiffLine>) -> ControlFlow<()> + 'a;
+
+/// The comparison of one path. All paths here are those that the owner knows.
+pub(crate) struct Diff {
+    old: PastTree,
+    new: PastTree,
+    top: Pair,
+}
+
+/// What has one name before and after.
+#[derive(Clone)]
+struct Pair {
+    old_path: TreePath,
+    new_path: TreePath,
+    old: Option<Entry>,
+    new: Option<Entry>,
+}
+
+/// Two folders whose entries are compared.
+struct Folders {
+    old_path: TreePath,
+    new_path: TreePath,
+    old: Option<DirectoryId>,
+    new: Option<DirectoryId>,
+}
+
+/// Gets a pair and the new folders above it, and adds the folders to enter.
+type Step<'a> = dyn FnMut(&Pair, &[Option<DirectoryId>], &mut Vec<Folders>) -> ControlFlow<()> + 'a;
+
+/// What the first two walks find.
+#[derive(Default)]
+struct Findings {
+    /// The folders with a difference somewhere below them.
+    changed: HashSet<DirectoryId>,
+    /// The identities that are new in their place, and may have come from another.
+    arrived: HashSet<Hash>,
+    /// Where those were before.
+    moves: HashMap<Hash, (TreePath, Entry)>,
+}
+
+impl Diff {
+    /// # Errors
+    /// [`Kind::Usage`] if the trees are of two buckets; [`Kind::FileMissing`] if neither has the path.
+    pub(crate) fn of(old: PastTree, new: PastTree, node: &Node, path: &BucketPath) -> Result<Diff> {
+        if old.id != new.id {
+            let text = format!("{} was deleted and created again between these moments", old.name);
+            return Err(Error::new(Kind::Usage, text).hint("choose two moments of the same bucket"));
+        }
+        let stored = old.stored_path(path)?;
+        let top = Pair {
+            old_path: tree_path(path)?,
+            new_path: tree_path(path)?,
+            old: old.entry(node, &stored)?,
+            new: new.entry(node, &stored)?,
+        };
+        if top.old.is_none() && top.new.is_none() {
+            return Err(old.missing(path));
+        }
+        Ok(Diff { old, new, top })
+    }
+
+    /// Report the differences, each folder before its entries, until `report` breaks.
+    ///
+    /// # Errors
+    /// The ledger cannot be read.
+    pub(crate) fn run(&self, node: &Node, report: &mut Report<'_>) -> Result<()> {
+        let mut findings = Findings::default();
+        let is_backwards = self.old.end > self.new.end;
+        let mut flow = self.walk(node, &mut |pair, above, enter| {
+            findings.note_arrival(pair, above, is_backwards);
+            enter.extend(pair.new.as_ref().and_then(folder_id).map(|id| pair.folders(Some(id), Some(id))));
+            report(None)
+        })?;
+        if flow.is_continue() && !findings.arrived.is_empty() {
+            flow = self.walk(node, &mut |pair, _, enter| {
+                enter.extend(findings.note_departure(pair));
+                report(None)
+            })?;
+        }
+        if flow.is_continue() {
+            let _reader_may_be_gone = self.walk(node, &mut |pair, _, enter| {
+                report(None)?;
+                self.compare(&findings, pair, enter).into_iter().try_for_each(|line| report(Some(line)))
+            })?;
+        }
+        Ok(())
+    }
+
+    /// The differences of one name.
+    fn compare(&self, findings: &Findings, pair: &Pair, enter: &mut Vec<Folders>) -> Vec<api::DiffLine> {
+        let source = |entry: &Entry| findings.moves.get(&identity(entry)).filter(|_| !pair.has_one_identity());
+        let moved = pair.new.as_ref().and_then(|new| Some((source(new)?, new)));
+        // What was moved away is reported where it has arrived.
+        let old = pair.old.as_ref().filter(|old| source(old).is_none());
+        let new = pair.new.as_ref().filter(|_| moved.is_none());
+        let mut lines = Vec::new();
+        match (old, new) {
+            (Some(old), Some(new)) if !differs(old, new) => {}
+            (Some(_), Some(_)) => lines.push(self.line(DiffChange::Changed, &pair.new_path, old, new)),
+            (Some(_), None) => lines.push(self.line(DiffChange::Removed, &pair.old_path, old, None)),
+            (None, Some(_)) => lines.push(self.line(DiffChange::Added, &pair.new_path, None, new)),
+            (None, None) => {}
+        }
+        enter.push(pair.folders(old.and_then(folder_id), new.and_then(folder_id)));
+        if let Some(((from, before), after)) = moved {
+            let (text, from_b64) = api::text_and_bytes(from.as_bytes());
+            let line = self.line(DiffChange::Moved, &pair.new_path, Some(before), Some(after));
+            lines.push(api::DiffLine { from: Some(text), from_b64, ..line });
+            enter.push(Folders { old_path: from.clone(), ..pair.folders(folder_id(before), folder_id(after)) });
+        }
+        enter.retain(|folders| {
+            folders.old != folders.new || folders.new.is_some_and(|id| findings.changed.contains(&id))
+        });
+        lines
+    }
+
+    fn line(&self, change: DiffChange, path: &TreePath, old: Option<&Entry>, new: Option<&Entry>) -> api::DiffLine {
+        let side = |entry: &Entry| api::DiffSide {
+            kind: kind_name(entry).to_owned(),
+            size: self.new.size_of(entry),
+            mode: mode_of(entry),
+            blake3: stored_content(entry).map(|(_, blake3)| api::hex(&blake3)),
+            target: self.new.target_of(entry).map(|target| api::text_and_bytes(&target).0),
+            txid: entry.content_txid().to_string(),
+            is_foreign: is_foreign(entry),
+        };
+        let path = api::path_of(path.as_bytes());
+        api::DiffLine {
+            v: api::V,
+            change,
+            path,
+            from: None,
+            from_b64: None,
+            before: old.map(side),
+            after: new.map(side),
+        }
+    }
+
+    /// Pass the top to `step`, and then the entries of each folder that it enters. There is no recursion, because trees can be deep.
+    fn walk(&self, node: &Node, step: &mut Step<'_>) -> Result<ControlFlow<()>> {
+        let mut open: Vec<(Folders, Children<'_>, Children<'_>)> = Vec::new();
+        let mut above = Vec::new();
+        let mut next = Some(self.top.clone());
+        loop {
+            let mut enter = Vec::new();
+            match next {
+                Some(pair) if step(&pair, &above, &mut enter).is_break() => return Ok(ControlFlow::Break(())),
+                Some(_) => {}
+                None => {
+                    open.pop();
+                    above.pop();
+                }
+            }
+            for folders in enter.into_iter().rev() {
+                let old = Children::of(node, &self.old, folders.old);
+                let new = Children::of(node, &self.new, folders.new);
+                above.push(folders.new);
+                open.push((folders, old, new));
+            }
+            let Some((folders, old, new)) = open.last_mut() else { return Ok(ControlFlow::Continue(())) };
+            next = next_pair(folders, old, new)?;
+        }
+    }
+}
+
+fn next_pair(folders: &Folders, old: &mut Children<'_>, new: &mut Children<'_>) -> Result<Option<Pair>> {
+    let order = match (old.next_name()?, new.next_name()?) {
+        (Some(old), Some(new)) => old.cmp(new),
+        (Some(_), None) => Ordering::Less,
+        (None, _) => Ordering::Greater,
+    };
+    let old = if order.is_le() { old.next()? } else { None };
+    let new = if order.is_ge() { new.next()? } else { None };
+    let Some(name) = old.as_ref().or(new.as_ref()).map(|child| &child.name) else { return Ok(None) };
+    Ok(Some(Pair {
+        old_path: join(&folders.old_path, name)?,
+        new_path: join(&folders.new_path, name)?,
+        old: old.map(|child| child.entry),
+        new: new.map(|child| child.entry),
+    }))
+}
+
+impl Pair {
+    fn has_one_identity(&self) -> bool {
+        self.old.as_ref().map(identity) == self.new.as_ref().map(identity)
+    }
+
+    fn folders(&self, old: Option<DirectoryId>, new: Option<DirectoryId>) -> Folders {
+        Folders { old_path: self.old_path.clone(), new_path: self.new_path.clone(), old, new }
+    }
+}
+
+impl Findings {
+    /// For the first walk, which compares each new folder with its own earlier state.
+    fn note_arrival(&mut self, pair: &Pair, above: &[Option<DirectoryId>], is_backwards: bool) {
+        if pair.old == pair.new {
+            return;
+        }
+        for folder in above.iter().rev().flatten() {
+            if !self.changed.insert(*folder) {
+                break;
+            }
+        }
+        // A file that was never moved is still named by its put.
+        let may_be_moved = |new: &&Entry| is_backwards || new.is_directory() || new.txid != new.content_txid();
+        self.arrived.extend(pair.new.as_ref().filter(|_| !pair.has_one_identity()).filter(may_be_moved).map(identity));
+    }
+
+    /// For the second walk, which compares each old folder with its own later state. Returns the folder to enter.
+    fn note_departure(&mut self, pair: &Pair) -> Option<Folders> {
+        let old = pair.old.as_ref()?;
+        let has_left = !pair.has_one_identity();
+        if has_left && self.arrived.remove(&identity(old)) {
+            self.moves.insert(identity(old), (pair.old_path.clone(), old.clone()));
+        }
+        folder_id(old).filter(|id| has_left || self.changed.contains(id)).map(|id| pair.folders(Some(id), Some(id)))
+    }
+}
+
+fn identity(entry: &Entry) -> Hash {
+    folder_id(entry).unwrap_or_else(|| entry.content_txid())
+}
+
+/// Whether the content, kind or mode differs. Times and owners do not count.
+fn differs(old: &Entry, new: &Entry) -> bool {
+    match (&old.node, &new.node) {
+        (EntryNode::Leaf(before), EntryNode::Leaf(after)) => {
+            let may_be_written = is_unhashed(new) && identity(old) != identity(new);
+            before.content != after.content || before.mode != after.mode || may_be_written
+        }
+        (EntryNode::Directory { mode: before, .. }, EntryNode::Directory { mode: after, .. }) => {
+            before.zip(*after).is_some_and(|(before, after)| before != after)
+        }
+        _ => true,
+    }
+}

@@ -1,0 +1,301 @@
+//! A bucket at one moment as a read-only file system. Nothing is read from the ledger before the kernel asks for it.
+
+use super::children::{Child, Children, folder_id};
+use super::{PastFound, PastTree, join, mode_of};
+use crate::error::{Error, Kind, Result};
+use crate::node::Node;
+use parking_lot::Mutex;
+use rustix::io::Errno;
+use std::collections::HashMap;
+use std::ffi::OsStr;
+use std::ops::ControlFlow;
+use std::os::unix::ffi::OsStrExt;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Weak};
+use wizefs_fs::error::{FsError, FsResult};
+use wizefs_fs::handle::HandleTable;
+use wizefs_fs::stat::{self, Fixed, Stat};
+use wizefs_fs::vfs::{Attr, AttrCaching, Caller, Dirent, Fh, Ino, Opened, ReadFs, StatFs};
+use wizefs_fs::{BucketPath, PIECE_BYTES, Verified};
+use wizefs_ledger::state::DirectoryId;
+use wizefs_ledger::{Content, Entry};
+
+/// The file system of a mount of the past.
+pub(in crate::node) struct PastFs {
+    node: Weak<Node>,
+    tree: PastTree,
+    /// Folders have the time of the moment, because theirs is not recorded.
+    folder_time_ns: i64,
+    /// The user and group of the node.
+    own_ids: (u32, u32),
+    /// What the kernel knows, and how often it has looked each up.
+    inodes: Mutex<HashMap<Ino, (Arc<Inode>, u64)>>,
+    files: HandleTable<OpenFile>,
+    folders: HandleTable<Vec<Listed>>,
+    has_ended: AtomicBool,
+}
+
+struct Inode {
+    parent: Ino,
+    found: PastFound,
+}
+
+struct OpenFile {
+    inode: Arc<Inode>,
+    /// Replaced if its source fails, and another one has the bytes.
+    content: Mutex<Verified>,
+}
+
+struct Listed {
+    name: Vec<u8>,
+    ino: Ino,
+    kind: stat::Kind,
+}
+
+impl PastFs {
+    pub(in crate::node) fn new(node: &Node, tree: PastTree) -> Result<PastFs> {
+        let root = Inode { parent: Ino::ROOT, found: tree.existing(node, &BucketPath::ROOT)? };
+        let time = tree.moment.time.parse::<jiff::Timestamp>().unwrap_or_default();
+        Ok(PastFs {
+            node: Weak::clone(&node.weak),
+            tree,
+            folder_time_ns: time.as_microsecond().saturating_mul(1000),
+            own_ids: (rustix::process::geteuid().as_raw(), rustix::process::getegid().as_raw()),
+            inodes: Mutex::new(HashMap::from([(Ino::ROOT, (Arc::new(root), 1))])),
+            files: HandleTable::default(),
+            folders: HandleTable::default(),
+            has_ended: AtomicBool::new(false),
+        })
+    }
+
+    pub(in crate::node) fn tree(&self) -> &PastTree {
+        &self.tree
+    }
+
+    /// Refuse all requests from now on. Returns the inodes of which the kernel may have cached something.
+    pub(in crate::node) fn end(&self) -> Vec<Ino> {
+        self.has_ended.store(true, Ordering::SeqCst);
+        self.inodes.lock().keys().copied().collect()
+    }
+
+    fn node(&self) -> FsResult<Arc<Node>> {
+        self.node.upgrade().filter(|_| !self.has_ended.load(Ordering::SeqCst)).ok_or_else(|| Errno::STALE.into())
+    }
+
+    fn inode(&self, ino: Ino) -> FsResult<Arc<Inode>> {
+        self.node()?;
+        self.inodes.lock().get(&ino).map(|(inode, _)| Arc::clone(inode)).ok_or_else(|| Errno::STALE.into())
+    }
+
+    /// Count a lookup of the kernel.
+    fn remember(&self, ino: Ino, inode: Arc<Inode>) -> FsResult<Attr> {
+        let mut inodes = self.inodes.lock();
+        let (known, lookups) = inodes.entry(ino).or_insert_with(|| (Arc::clone(&inode), 0));
+        if known.found.stored_path != inode.found.stored_path {
+            return Err(FsError::os("two files have the same inode number", Errno::IO));
+        }
+        *lookups += 1;
+        drop(inodes);
+        Ok(self.attr(ino, &inode.found.entry))
+    }
+
+    fn attr(&self, ino: Ino, entry: &Entry) -> Attr {
+        let size = self.tree.size_of(entry);
+        let mtime_ns = entry.leaf().map_or(self.folder_time_ns, |leaf| leaf.mtime_ns);
+        // An ordinary user could not read the files of another owner.
+        let recorded_owner = entry.leaf().filter(|_| self.own_ids.0 == 0).map(|leaf| (leaf.uid, leaf.gid));
+        let (uid, gid) = recorded_owner.unwrap_or(self.own_ids);
+        let stat = Stat {
+            dev: 0,
+            ino: ino.0,
+            kind: kind_of(entry),
+            mode: mode_of(entry),
+            // For a folder, 1 means that its subfolders are not counted.
+            nlink: 1,
+            uid,
+            gid,
+            rdev: 0,
+            size,
+            blocks: size.div_ceil(512),
+            blksize: PIECE_BYTES as u32,
+            atime_ns: mtime_ns,
+            mtime_ns,
+            ctime_ns: mtime_ns,
+            btime_ns: 0,
+            fixed: Fixed::No,
+        };
+        Attr { ino, stat, generation: 0, caching: AttrCaching::Normal }
+    }
+
+    /// The kernel gets only a number, so the reason is logged.
+    fn failed(&self, error: Error) -> FsError {
+        if error.kind == Kind::NOT_KEPT {
+            return FsError::os(error.message, Errno::NODATA);
+        }
+        tracing::warn!(bucket = %self.tree.name, block = self.tree.moment.block, "{error}");
+        FsError::os(error.message, Errno::IO)
+    }
+}
+
+/// The same version in the same folder has the same number in every mount, so that backup programs recognise it.
+fn ino_of(folder: &DirectoryId, child: &Child) -> Ino {
+    let identity = folder_id(&child.entry).unwrap_or_else(|| child.entry.content_txid());
+    let mut number = [0; 8];
+    blake3::Hasher::new()
+        .update(&folder.0)
+        .update(&identity.0)
+        .update(&child.stored_name)
+        .finalize_xof()
+        .fill(&mut number);
+    Ino(u64::from_le_bytes(number).max(Ino::ROOT.0 + 1))
+}
+
+fn kind_of(entry: &Entry) -> stat::Kind {
+    match entry.leaf().map(|leaf| &leaf.content) {
+        Some(Content::File { .. }) => stat::Kind::File,
+        Some(Content::Symlink { .. }) => stat::Kind::Symlink,
+        None => stat::Kind::Directory,
+    }
+}
+
+/// Fill `buffer` with the bytes from `offset` on, which the content has.
+fn fill(content: &Verified, offset: u64, buffer: &mut [u8]) -> FsResult<()> {
+    let mut pieces = content.pieces(offset, offset + buffer.len() as u64 - 1);
+    let mut filled = 0;
+    while filled < buffer.len() {
+        let piece = pieces.next_piece()?.ok_or(Errno::IO)?;
+        buffer.get_mut(filled..filled + piece.len()).ok_or(Errno::IO)?.copy_from_slice(&piece);
+        filled += piece.len();
+    }
+    Ok(())
+}
+
+impl ReadFs for PastFs {
+    fn lookup(&self, parent: Ino, name: &OsStr) -> FsResult<Attr> {
+        let (node, above) = (self.node()?, self.inode(parent)?);
+        let folder = folder_id(&above.found.entry).ok_or(Errno::NOTDIR)?;
+        let child = self.tree.child(&node, &folder, name.as_bytes()).map_err(|error| self.failed(error))?;
+        let child = child.ok_or(Errno::NOENT)?;
+        let ino = ino_of(&folder, &child);
+        let stored_path = join(&above.found.stored_path, &child.stored_name).map_err(|_| Errno::NAMETOOLONG)?;
+        let found = self.tree.found(&node, stored_path, child.entry).map_err(|error| self.failed(error))?;
+        self.remember(ino, Arc::new(Inode { parent, found }))
+    }
+
+    fn known(&self, ino: Ino, parent: bool) -> FsResult<Attr> {
+        let ino = if parent { self.inode(ino)?.parent } else { ino };
+        self.remember(ino, self.inode(ino)?)
+    }
+
+    fn forget(&self, ino: Ino, lookups: u64) {
+        let mut inodes = self.inodes.lock();
+        if let Some((_, left)) = inodes.get_mut(&ino).filter(|_| ino != Ino::ROOT) {
+            *left = left.saturating_sub(lookups);
+            if *left == 0 {
+                inodes.remove(&ino);
+            }
+        }
+    }
+
+    fn getattr(&self, ino: Ino) -> FsResult<Attr> {
+        Ok(self.attr(ino, &self.inode(ino)?.found.entry))
+    }
+
+    fn readlink(&self, ino: Ino) -> FsResult<Vec<u8>> {
+        Ok(self.tree.target_of(&self.inode(ino)?.found.entry).ok_or(Errno::INVAL)?)
+    }
+
+    fn open(&self, ino: Ino, flags: i32, _who: Caller) -> FsResult<Opened> {
+        if flags & libc::O_ACCMODE != libc::O_RDONLY || flags & libc::O_TRUNC != 0 {
+            return Err(Errno::ROFS.into());
+        }
+        let (node, inode) = (self.node()?, self.inode(ino)?);
+        if self.tree.keys.is_some() && inode.found.is_foreign() {
+            // The mount of the present does not open it either.
+            return Err(FsError::Damaged("an encrypted file did not come through wizefs".into()));
+        }
+        let content = self.tree.open(&node, &inode.found).map_err(|error| self.failed(error))?;
+        let fh = self.files.insert(OpenFile { inode, content: Mutex::new(content) });
+        Ok(Opened { fh, backing: None, is_unchanged: true })
+    }
+
+    fn read(&self, fh: Fh, offset: u64, buf: &mut [u8]) -> FsResult<usize> {
+        let (node, file) = (self.node()?, self.files.get(fh)?);
+        let content = file.content.lock().clone();
+        let count = content.size().saturating_sub(offset).min(buf.len() as u64) as usize;
+        let wanted = &mut buf[..count];
+        if count > 0 && fill(&content, offset, wanted).is_err() {
+            let other = self.tree.open_checked(&node, &file.inode.found, &mut |other| fill(other, offset, wanted));
+            *file.content.lock() = other.map_err(|error| self.failed(error))?;
+        }
+        Ok(count)
+    }
+
+    fn flush(&self, _fh: Fh) -> FsResult<()> {
+        Ok(())
+    }
+
+    fn release(&self, fh: Fh) {
+        self.files.remove(fh);
+    }
+
+    fn lseek(&self, fh: Fh, offset: i64, whence: i32) -> FsResult<i64> {
+        let size = i64::try_from(self.files.get(fh)?.content.lock().size()).unwrap_or(i64::MAX);
+        // Holes are not recorded, so a file is data up to its end.
+        match whence {
+            _ if !(0..size).contains(&offset) => Err(Errno::NXIO.into()),
+            libc::SEEK_DATA => Ok(offset),
+            libc::SEEK_HOLE => Ok(size),
+            _ => Err(Errno::INVAL.into()),
+        }
+    }
+
+    fn opendir(&self, ino: Ino) -> FsResult<Fh> {
+        let (node, inode) = (self.node()?, self.inode(ino)?);
+        let folder = folder_id(&inode.found.entry).ok_or(Errno::NOTDIR)?;
+        let dots = [(".", ino), ("..", inode.parent)];
+        let mut listing =
+            Vec::from(dots.map(|(name, ino)| Listed { name: name.into(), ino, kind: stat::Kind::Directory }));
+        let mut children = Children::of(&node, &self.tree, Some(folder));
+        while let Some(child) = children.next().map_err(|error| self.failed(error))? {
+            listing.push(Listed { ino: ino_of(&folder, &child), kind: kind_of(&child.entry), name: child.name });
+        }
+        Ok(self.folders.insert(listing))
+    }
+
+    fn readdir(&self, fh: Fh, from: u64, visit: &mut dyn FnMut(Dirent<'_>) -> ControlFlow<()>) -> FsResult<()> {
+        self.node()?;
+        let listing = self.folders.get(fh)?;
+        let rest = listing.get(usize::try_from(from).unwrap_or(usize::MAX)..).unwrap_or_default();
+        for (Listed { name, ino, kind }, position) in rest.iter().zip(from..) {
+            if visit(Dirent { ino: ino.0, next: position + 1, kind: Some(*kind), name: OsStr::from_bytes(name) })
+                .is_break()
+            {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    fn releasedir(&self, fh: Fh) {
+        self.folders.remove(fh);
+    }
+
+    fn statfs(&self, _ino: Ino) -> FsResult<StatFs> {
+        let mut space = rustix::fs::statvfs(self.node()?.root.path())?;
+        // Nothing can be added.
+        space.f_bfree = 0;
+        space.f_bavail = 0;
+        space.f_ffree = 0;
+        space.f_favail = 0;
+        Ok(space)
+    }
+
+    fn getxattr(&self, _ino: Ino, _name: &OsStr) -> FsResult<Vec<u8>> {
+        Err(Errno::NODATA.into())
+    }
+
+    fn listxattr(&self, _ino: Ino) -> FsResult<Vec<u8>> {
+        Ok(Vec::new())
+    }
+}

@@ -1,0 +1,72 @@
+//! The versions of a file: its puts, through renames and after its removal.
+
+use super::{keys_of, moment, put_in, stored_path};
+use crate::error::{Error, Kind, Result};
+use crate::name::{BucketName, pasted};
+use crate::node::versions::Versions;
+use crate::node::{Node, errors};
+use std::ops::ControlFlow;
+use wizefs_fs::BucketPath;
+use wizefs_ledger::{BucketId, Content, Entry, History, Logged, Order, Put, TxId};
+
+/// One put of a file or link.
+pub(crate) struct Version {
+    pub(crate) logged: Logged,
+    /// What it says, with the stored path and content.
+    pub(crate) put: Put,
+    /// Whether the packs have the content. A link needs none.
+    pub(crate) is_kept: bool,
+    /// Whether the path has this version now.
+    pub(crate) is_present: bool,
+}
+
+/// Pass the versions of the file at `path` to `visit`, newest first, until it breaks. A put with only a size is a version only
+/// while it is present. The name means the last bucket that had it.
+///
+/// # Errors
+/// [`Kind::BucketUnknown`], [`Kind::Passphrase`], [`Kind::NotAFile`] for a folder, [`Kind::FileMissing`] if there is no version;
+/// those of `visit`.
+pub(crate) fn versions_of(
+    node: &Node,
+    name: &BucketName,
+    path: &BucketPath,
+    visit: &mut dyn FnMut(Version) -> Result<ControlFlow<()>>,
+) -> Result<()> {
+    moment::record(node, name)?;
+    let id = moment::lifetimes(node, name)?.pop().expect("invariant: a name has at least one bucket").id;
+    let stored = stored_path(keys_of(node, name, &id)?.as_deref(), path)?;
+    let present = if path.is_root() { None } else { node.ledger.entry(&id, &stored).map_err(errors::ledger)? };
+    if path.is_root() || present.as_ref().is_some_and(Entry::is_directory) {
+        let folder = format!("{name}/{path}");
+        let error = Error::new(Kind::NotAFile, format!("{folder} is a folder, and only files have versions"));
+        return Err(error.hint(format!("wizefs diff {} 1d shows what has changed in the last day", pasted(&folder))));
+    }
+    let is_deleted = node.ledger.bucket(&id).map_err(errors::ledger)?.is_none_or(|bucket| bucket.record.closed);
+    let present = present.filter(|_| !is_deleted).map(|entry| entry.content_txid());
+    let from = if node.may_show_pending()? { None } else { node.ledger.size().checked_sub(1) };
+    let text = format!("no version of {name}/{path} is recorded");
+    let mut outcome = Err(Error::new(Kind::FileMissing, text).hint(format!("wizefs list {name} --deleted")));
+    let mut step = |logged: Option<Logged>| {
+        let Some(version) = logged.and_then(|logged| version_in(node, &id, logged, present).transpose()) else {
+            return ControlFlow::Continue(());
+        };
+        outcome = version.and_then(&mut *visit);
+        outcome.as_ref().map_or(ControlFlow::Break(()), |flow| *flow)
+    };
+    node.ledger
+        .visit_history(&History::Path(id, stored), Order::NewestFirst, from, &mut step)
+        .map_err(errors::ledger)?;
+    outcome.map(drop)
+}
+
+fn version_in(node: &Node, id: &BucketId, logged: Logged, present: Option<TxId>) -> Result<Option<Version>> {
+    let Some(put) = put_in(id, &logged).cloned() else { return Ok(None) };
+    let is_present = present == Some(logged.txid);
+    let is_kept = match &put.content {
+        Content::File { size, hashes: Some(hashes) } => Versions::of(node).is_kept(id, *size, &hashes.blake3)?,
+        Content::File { .. } if is_present => false,
+        Content::File { .. } => return Ok(None),
+        Content::Symlink { .. } => true,
+    };
+    Ok(Some(Version { logged, put, is_kept, is_present }))
+}

@@ -1,0 +1,141 @@
+//! Lists a folder as it was, and the entries that were deleted from it.
+
+use super::children::{Child, Children, folder_id};
+use super::{PastFound, PastTree, join, kind_name, mode_of, stored_content, time_of};
+use crate::api::{self, EntryState};
+use crate::error::{Error, Kind, Result};
+use crate::node::{ListQuery, Node, errors};
+use std::ffi::OsStr;
+use std::os::unix::ffi::OsStrExt;
+use wizefs_fs::BucketPath;
+use wizefs_fs::cipher::is_carrier;
+use wizefs_ledger::{FileOp, Logged, Removed};
+
+/// The folder of a long encrypted name is removed at most this many transactions after its file.
+const CARRIER_DISTANCE: usize = 64;
+
+impl PastTree {
+    /// List the folder that was at `path`. If that was not a folder, return its own entry.
+    ///
+    /// # Errors
+    /// [`Kind::FileMissing`].
+    pub(crate) fn list(&self, node: &Node, path: &BucketPath, query: &ListQuery) -> Result<api::PastEntries> {
+        let top = self.existing(node, path)?;
+        let mut page = Page::new(query);
+        let Some(folder) = folder_id(&top.entry) else {
+            page.add(path.components().last().unwrap_or_default().as_bytes(), || self.listed(node, &top))?;
+            return Ok(page.reply(self));
+        };
+        let mut children = Children::of(node, self, Some(folder));
+        while let Some(Child { name, stored_name, entry }) = children.next()? {
+            page.add(&name, || self.listed(node, &self.found(node, join(&top.stored_path, &stored_name)?, entry)?))?;
+        }
+        Ok(page.reply(self))
+    }
+
+    /// List what was deleted from the folder at `path`, each name with its last entry. The tree is that of now.
+    ///
+    /// # Errors
+    /// [`Kind::FileMissing`], [`Kind::NotAFile`].
+    pub(crate) fn list_deleted(&self, node: &Node, path: &BucketPath, query: &ListQuery) -> Result<api::PastEntries> {
+        let top = self.existing(node, path)?;
+        if !top.entry.is_directory() {
+            return Err(Error::new(Kind::NotAFile, format!("{}/{path} is not a folder", self.name)));
+        }
+        let mut deleted = Vec::new();
+        for removed in self.past.removed(&node.ledger, &top.stored_path).map_err(errors::ledger)? {
+            deleted.extend(self.deleted_child(node, removed)?);
+        }
+        deleted.sort_unstable_by(|(one, _), (other, _)| one.name.cmp(&other.name));
+        let mut page = Page::new(query);
+        for (Child { name, stored_name, entry }, index) in deleted {
+            page.add(&name, || {
+                let stored_path = join(&top.stored_path, &stored_name)?;
+                let removal = node.ledger.transaction_at(index).map_err(errors::ledger)?;
+                // A folder above it may have had another name then.
+                let path_then = removal.as_ref().and_then(removed_path).unwrap_or(&stored_path).clone();
+                let found = PastFound { stored_path, ..self.found_at(node, index, path_then, entry)? };
+                let deleted = removal.map(|logged| time_of(logged.time_us));
+                Ok(api::PastEntry { deleted, ..self.listed(node, &found)? })
+            })?;
+        }
+        Ok(page.reply(self))
+    }
+
+    /// A removed entry as its owner knows it, and the index of its removal.
+    fn deleted_child(&self, node: &Node, removed: Removed) -> Result<Option<(Child, u64)>> {
+        let Removed { name, entry, mut index, .. } = removed;
+        let Some(keys) = &self.keys else { return Ok(Some((Child { stored_name: name.clone(), name, entry }, index))) };
+        for _ in 0..if is_carrier(&name) { CARRIER_DISTANCE } else { 1 } {
+            if let Some(child) = self.opened_child(node, keys, index, (name.clone(), entry.clone()))? {
+                // The folder of a long name is also removed after a rename.
+                let logged = node.ledger.transaction_at(index).map_err(errors::ledger)?;
+                let was_moved = is_carrier(&name) && logged.as_ref().and_then(removed_path).is_none();
+                return Ok((!was_moved).then_some((child, index)));
+            }
+            let Some(earlier) = self.past.last_before(&node.ledger, index).map_err(errors::ledger)? else { break };
+            index = earlier;
+        }
+        Ok(None)
+    }
+
+    fn listed(&self, node: &Node, found: &PastFound) -> Result<api::PastEntry> {
+        let (entry, txid) = (&found.entry, found.entry.content_txid());
+        let logged = node.logged(&txid)?;
+        let recorded = logged.as_ref().map(|logged| time_of(logged.time_us));
+        let modified = entry.leaf().and_then(|leaf| jiff::Timestamp::from_nanosecond(leaf.mtime_ns.into()).ok());
+        let state = if found.is_foreign() { EntryState::Foreign } else { EntryState::Recorded };
+        let entry = api::Entry {
+            path: (&self.opened_path(&found.stored_path)).into(),
+            kind: kind_name(entry).to_owned(),
+            size: self.size_of(entry),
+            mode: mode_of(entry),
+            modified: modified
+                .map_or_else(|| recorded.as_ref().unwrap_or(&self.moment.time).clone(), |time| time.to_string()),
+            blake3: stored_content(entry).map(|(_, blake3)| api::hex(&blake3)),
+            sha256: entry.leaf().and_then(|leaf| leaf.sha256()).map(|sha256| api::hex(&sha256)),
+            block: logged.and_then(|logged| logged.block),
+            recorded,
+            state: entry.leaf().map(|_| state),
+            ranges: Vec::new(),
+            target: self.target_of(entry).map(|target| api::text_and_bytes(&target).0),
+        };
+        let kept = self.has_content(node, found)?;
+        Ok(api::PastEntry { entry, txid: txid.to_string(), kept, was_open: found.was_open, deleted: None })
+    }
+}
+
+fn removed_path(logged: &Logged) -> Option<&wizefs_ledger::TreePath> {
+    match &logged.transaction.as_ref()?.file()?.op {
+        FileOp::Remove { path } | FileOp::Rmdir { path } => Some(path),
+        _ => None,
+    }
+}
+
+/// The entries that a query wants.
+struct Page<'a> {
+    query: &'a ListQuery,
+    entries: Vec<api::PastEntry>,
+    total: usize,
+}
+
+impl Page<'_> {
+    fn new(query: &ListQuery) -> Page<'_> {
+        Page { query, entries: Vec::new(), total: 0 }
+    }
+
+    /// Count the next name. `describe` is called only if its entry is on the page.
+    fn add(&mut self, name: &[u8], describe: impl FnOnce() -> Result<api::PastEntry>) -> Result<()> {
+        if self.query.wants(OsStr::from_bytes(name)) {
+            if self.total >= self.query.skip && self.query.n.is_none_or(|most| self.entries.len() < most) {
+                self.entries.push(describe()?);
+            }
+            self.total += 1;
+        }
+        Ok(())
+    }
+
+    fn reply(self, tree: &PastTree) -> api::PastEntries {
+        api::PastEntries { v: api::V, entries: self.entries, total: self.total as u64, moment: tree.moment.clone() }
+    }
+}

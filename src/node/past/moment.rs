@@ -1,0 +1,209 @@
+//! Finds the bucket, and the position in its history, that a name and a WHEN mean.
+
+use super::{PastTree, put_in, time_of};
+use crate::api;
+use crate::error::{Error, Kind, Result};
+use crate::name::BucketName;
+use crate::node::buckets::conf::bucket_id;
+use crate::node::{Node, errors};
+use crate::when::When;
+use std::ops::ControlFlow;
+use wizefs_ledger::{Block, BucketId, Lifetime, Logged, Past};
+
+type Progress<'a> = dyn FnMut(api::Progress) -> ControlFlow<()> + 'a;
+
+/// The bucket that had this name at WHEN, without keys.
+pub(super) fn locate(node: &Node, name: &BucketName, when: &str, progress: &mut Progress<'_>) -> Result<PastTree> {
+    let mut search = Search { node, name, progress };
+    match When::parse(when)? {
+        When::Now => {
+            record(node, name)?;
+            search.now()
+        }
+        When::Block(height) => search.after_block(height),
+        When::Transaction(digits) => search.after_transaction(&digits),
+        When::Time(time) => {
+            let time_us = u64::try_from(time.as_microsecond()).unwrap_or(0);
+            let tree = search.at_time(time_us)?;
+            // Changes that are not final yet can only follow the last one.
+            let is_newest = search.last_before(&tree.past, tree.past.end())? < tree.end;
+            if is_newest && (node.open_bucket(&tree.id).is_some() || has_pending(node, &tree.id)) {
+                record(node, name)?;
+                return search.at_time(time_us);
+            }
+            Ok(tree)
+        }
+    }
+}
+
+/// Whether this is the bucket that has this name on this machine now.
+pub(super) fn is_here(node: &Node, name: &BucketName, id: &BucketId) -> bool {
+    node.conf(name).and_then(|conf| bucket_id(&conf)).is_ok_and(|present| present == *id)
+}
+
+/// Make the last changes of a bucket final. It may be locked or have lost its backing, because its past does not need that.
+pub(super) fn record(node: &Node, name: &BucketName) -> Result<()> {
+    if let Err(error) = node.bucket(name).and_then(|bucket| bucket.fs()?.record().map_err(errors::fs)) {
+        tracing::debug!(bucket = %name, %error, "nothing is recorded before its past is read");
+    }
+    match node.ledger.bucket_named(name.as_str()).map_err(errors::ledger)? {
+        Some(bucket) if has_pending(node, &bucket.id) => node.seal_or_keep(),
+        _ => Ok(()),
+    }
+}
+
+fn has_pending(node: &Node, id: &BucketId) -> bool {
+    node.ledger.pending_changes(u64::MAX).iter().any(|(bucket, _)| bucket == id)
+}
+
+/// Every bucket that had this name, oldest first. There is at least one.
+pub(super) fn lifetimes(node: &Node, name: &BucketName) -> Result<Vec<Lifetime>> {
+    let all = node.ledger.buckets_ever_named(name.as_str()).map_err(errors::ledger)?;
+    if all.is_empty() {
+        return Err(Error::new(Kind::BucketUnknown, format!("no bucket is called {name}")));
+    }
+    Ok(all)
+}
+
+struct Search<'a, 'p> {
+    node: &'a Node,
+    name: &'a BucketName,
+    progress: &'a mut Progress<'p>,
+}
+
+impl Search<'_, '_> {
+    fn now(&mut self) -> Result<PastTree> {
+        let past = self.bucket(|_| Ok(true))?;
+        let last = self.logged(self.last_before(&past, past.end())?)?;
+        self.tree_after(past, &last)
+    }
+
+    fn after_block(&mut self, height: u64) -> Result<PastTree> {
+        let Some(Block { header, .. }) = self.node.ledger.block(height).map_err(errors::ledger)? else {
+            let newest = self.node.ledger.tip().header.height;
+            let error = Error::new(Kind::Usage, format!("block {height} is in the future: the newest is {newest}"));
+            return Err(error.hint("a number is a block; write a date as 2026-03-31, and a span as 2h or 3d"));
+        };
+        let past = self.bucket(|index| Ok(index < header.log_size))?;
+        let moment = api::Moment {
+            block: height,
+            is_within_block: false,
+            time: time_of(header.time_us),
+            at: height.to_string(),
+            may_hide_files: past.may_hide_files(header.log_size),
+        };
+        Ok(self.tree(past, header.log_size, moment))
+    }
+
+    fn after_transaction(&mut self, digits: &str) -> Result<PastTree> {
+        let (index, logged) = self.final_transaction(digits)?;
+        let past = self.bucket(|other| Ok(other <= index))?;
+        let mut tree = self.tree_after(past, &logged)?;
+        tree.moment.at = logged.txid.to_string();
+        tree.put_path = put_in(&tree.id, &logged).map(|put| put.path.clone());
+        Ok(tree)
+    }
+
+    fn at_time(&mut self, time_us: u64) -> Result<PastTree> {
+        let ledger = &self.node.ledger;
+        let past = self.bucket(|index| {
+            Ok(ledger.transaction_at(index).map_err(errors::ledger)?.is_some_and(|logged| logged.time_us <= time_us))
+        })?;
+        let end = past.end_at_time(ledger, time_us).map_err(errors::ledger)?.ok_or_else(|| lacking(past.end()))?;
+        self.tree_after(past, &self.logged(end - 1)?)
+    }
+
+    /// The transaction that begins with these digits, and its index.
+    fn final_transaction(&self, digits: &str) -> Result<(u64, Logged)> {
+        let mut found = self.node.ledger.transactions_beginning(digits).map_err(errors::ledger)?;
+        if found.len() > 1 {
+            let error = Error::new(Kind::Usage, format!("{digits} is ambiguous: several transactions begin with it"));
+            return Err(error.hint("give more digits; --json prints all of them"));
+        }
+        if found.first().is_some_and(|logged| logged.index.is_none()) {
+            self.node.seal()?;
+            found = self.node.ledger.transactions_beginning(digits).map_err(errors::ledger)?;
+        }
+        let Some((index, logged)) = found.pop().and_then(|logged| Some((logged.index?, logged))) else {
+            let error = Error::new(Kind::NotFound, format!("there is no transaction {digits}"));
+            return Err(error.hint(format!("wizefs versions {}/PATH shows those of a file", self.name)));
+        };
+        if logged.transaction.is_none() {
+            return Err(Error::new(Kind::NOT_KEPT, format!("the transaction {digits} is erased")));
+        }
+        Ok((index, logged))
+    }
+
+    /// The past of the bucket that had the name. `is_done` says whether the transaction with an index is before the moment.
+    fn bucket(&mut self, is_done: impl Fn(u64) -> Result<bool>) -> Result<Past> {
+        let all = lifetimes(self.node, self.name)?;
+        for lifetime in all.iter().rev() {
+            if is_done(lifetime.created)? {
+                let past = self.index(&lifetime.id)?;
+                return match lifetime.deleted {
+                    Some(deleted) if is_done(deleted)? => Err(self.deleted(&past, deleted)?),
+                    _ => Ok(past),
+                };
+            }
+        }
+        Err(self.before(&self.logged(all.first().map_or(0, |first| first.created))?))
+    }
+
+    /// Bring the index of a bucket's past up to date.
+    fn index(&mut self, id: &BucketId) -> Result<Past> {
+        let Search { node, progress, .. } = self;
+        let mut report = |done| match node.is_stopping() {
+            true => ControlFlow::Break(()),
+            false => progress(api::Progress { files: done, bytes: 0 }),
+        };
+        let past = node.ledger.past(id, &mut report).map_err(errors::ledger)?;
+        past.ok_or_else(|| Error::new(Kind::Stopping, "reading the history was interrupted"))
+    }
+
+    fn before(&self, creation: &Logged) -> Error {
+        let (name, block, time) = (self.name, creation.block.unwrap_or_default(), time_of(creation.time_us));
+        let error = Error::new(Kind::Usage, format!("that is before {name} was created, in block {block} at {time}"));
+        error.hint(format!("wizefs log {name} shows its history"))
+    }
+
+    fn deleted(&self, past: &Past, deletion: u64) -> Result<Error> {
+        let (name, time) = (self.name, time_of(self.logged(deletion)?.time_us));
+        let last = self.tree_after(past.clone(), &self.logged(self.last_before(past, deletion)?)?)?.moment.at;
+        let error =
+            Error::new(Kind::BucketUnknown, format!("no bucket was called {name} then: it was deleted at {time}"));
+        Ok(error.hint(format!("its last state: wizefs list {name} --at {last}")))
+    }
+
+    /// The moment after a final transaction.
+    fn tree_after(&self, past: Past, logged: &Logged) -> Result<PastTree> {
+        let index = logged.index.unwrap_or_default();
+        let header = self.block_of(index)?.header;
+        let is_within_block = self.last_before(&past, header.log_size)? > index;
+        let time = time_of(logged.time_us);
+        // The id of a put would mean more than this moment: it also names a version of its file under any later name.
+        let at = if is_within_block { time.clone() } else { header.height.to_string() };
+        let may_hide_files = past.may_hide_files(index + 1);
+        Ok(self.tree(past, index + 1, api::Moment { block: header.height, is_within_block, time, at, may_hide_files }))
+    }
+
+    fn tree(&self, past: Past, end: u64, moment: api::Moment) -> PastTree {
+        PastTree { name: self.name.clone(), id: past.bucket(), past, end, moment, keys: None, put_path: None }
+    }
+
+    /// The index of the bucket's last transaction before a position that is after its creation.
+    fn last_before(&self, past: &Past, end: u64) -> Result<u64> {
+        past.last_before(&self.node.ledger, end).map_err(errors::ledger)?.ok_or_else(|| lacking(end))
+    }
+
+    fn logged(&self, index: u64) -> Result<Logged> {
+        self.node.ledger.transaction_at(index).map_err(errors::ledger)?.ok_or_else(|| lacking(index))
+    }
+
+    fn block_of(&self, index: u64) -> Result<Block> {
+        self.node.ledger.block_of(index).map_err(errors::ledger)?.ok_or_else(|| lacking(index))
+    }
+}
+
+fn lacking(index: u64) -> Error {
+    Error::new(Kind::LedgerDamaged, format!("the ledger lacks a transaction near index {index}"))
+}

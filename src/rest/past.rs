@@ -1,0 +1,172 @@
+//! `/v1` routes about the past of a bucket: moments, the versions of a file, differences and mounts. This machine answers them,
+//! wherever the home of the bucket is.
+
+use crate::api::{self, Working, lines};
+use crate::error::{Error, Kind, Result};
+use crate::http::body::{QueryParams, Sent};
+use crate::http::openapi::{About, Changes, Routes, about};
+use crate::http::{answer, blocking, bucket_at, rest_of, segment};
+use crate::name::{BucketName, bucket_path};
+use crate::node::chain::history::Names;
+use crate::node::past::{Diff, PastTree, Version, versions_of};
+use crate::node::versions::unwatched;
+use crate::node::{Node, PastMounts};
+use axum::extract::State;
+use axum::http::Uri;
+use axum::response::{IntoResponse, Response};
+use serde::Deserialize;
+use std::ops::ControlFlow;
+use std::sync::Arc;
+use utoipa::IntoParams;
+
+pub(super) fn routes() -> Routes {
+    Routes::new()
+        .get(
+            "/v1/buckets/{bucket}/moment",
+            moment,
+            about("The moment that a WHEN means; lines of progress come first while the history is indexed")
+                .query::<MomentQuery>()
+                .lines::<Working<api::Moment>>(),
+        )
+        .get(
+            "/v1/buckets/{bucket}/versions/{*path}",
+            versions,
+            about("The versions of a file, newest first").query::<VersionsQuery>().lines::<api::VersionLine>(),
+        )
+        .get("/v1/buckets/{bucket}/diff", diff, compared())
+        .get("/v1/buckets/{bucket}/diff/{*path}", diff, compared())
+        .get("/v1/buckets/{bucket}/mounts", mounts, about("The mounts of the past").reply::<api::PastMountList>())
+        .post(
+            "/v1/buckets/{bucket}/mounts",
+            Changes::LocalBucket,
+            mount,
+            about("Mount a bucket as it was, read-only")
+                .query::<MomentQuery>()
+                .body::<api::MountRequest>()
+                .reply::<api::MountReply>(),
+        )
+        .delete(
+            "/v1/buckets/{bucket}/mounts/{block}",
+            Changes::LocalBucket,
+            unmount,
+            about("Unmount a mount of the past").query::<UnmountQuery>().reply::<api::Unmounted>(),
+        )
+}
+
+fn compared() -> About {
+    about("What was added, changed, removed and moved between two moments")
+        .query::<DiffQuery>()
+        .lines::<api::DiffLine>()
+}
+
+/// The bucket at WHEN, for a reply that cannot show progress.
+pub(super) fn tree_at(node: &Node, name: &BucketName, when: &str) -> Result<PastTree> {
+    PastTree::at(node, name, when, &mut unwatched)
+}
+
+#[derive(Debug, Deserialize, IntoParams)]
+struct MomentQuery {
+    /// WHEN: a block, a transaction, a time, a span back from now, or `now`. A time without an offset is in the zone of the node.
+    at: String,
+}
+
+async fn moment(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): QueryParams<MomentQuery>) -> Response {
+    lines::working(move |watch| {
+        Ok(PastTree::stored_at(&node, &bucket_at(&uri, 2)?, &query.at, &mut |progress| watch(progress))?.moment)
+    })
+    .await
+}
+
+#[derive(Debug, Default, Deserialize, IntoParams)]
+#[serde(default)]
+struct VersionsQuery {
+    /// Return at most this many, the newest ones.
+    n: Option<usize>,
+}
+
+async fn versions(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): QueryParams<VersionsQuery>) -> Response {
+    let checker = Arc::clone(&node);
+    // A file without versions gets the status of its error.
+    let check = move || {
+        let (name, path) = (bucket_at(&uri, 2)?, bucket_path(&rest_of(&uri, 4))?);
+        versions_of(&checker, &name, &path, &mut |_| Ok(ControlFlow::Break(()))).map(|()| (name, path))
+    };
+    let (name, path) = match blocking(check).await {
+        Ok(target) => target,
+        Err(error) => return error.into_response(),
+    };
+    lines::lines(move |lines| {
+        let mut names = Names::default();
+        let mut left = query.n.unwrap_or(usize::MAX);
+        versions_of(&node, &name, &path, &mut |Version { logged, is_kept, is_present, .. }| {
+            let Some(fewer) = left.checked_sub(1) else { return Ok(ControlFlow::Break(())) };
+            left = fewer;
+            Ok(lines.line(&api::VersionLine { put: names.line(&node, &logged)?, kept: is_kept, present: is_present }))
+        })
+    })
+}
+
+#[derive(Debug, Deserialize, IntoParams)]
+struct DiffQuery {
+    /// WHEN the comparison begins.
+    from: String,
+    /// WHEN it ends. The default is `now`.
+    to: Option<String>,
+}
+
+async fn diff(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): QueryParams<DiffQuery>) -> Response {
+    let finder = Arc::clone(&node);
+    let find = move || {
+        let (name, path) = (bucket_at(&uri, 2)?, bucket_path(&rest_of(&uri, 4))?);
+        let old = tree_at(&finder, &name, &query.from)?;
+        let new = tree_at(&finder, &name, query.to.as_deref().unwrap_or("now"))?;
+        Diff::of(old, new, &finder, &path)
+    };
+    match blocking(find).await {
+        Ok(diff) => lines::lines(move |lines| {
+            diff.run(&node, &mut |line| match line {
+                Some(line) => lines.line(&line),
+                None => lines.are_read(),
+            })
+        }),
+        Err(error) => error.into_response(),
+    }
+}
+
+async fn mounts(State(node): State<Arc<Node>>, uri: Uri) -> Response {
+    answer(move || Ok(api::PastMountList { v: api::V, mounts: PastMounts::of(&node).list_named(&bucket_at(&uri, 2)?) }))
+        .await
+}
+
+async fn mount(
+    State(node): State<Arc<Node>>,
+    uri: Uri,
+    QueryParams(query): QueryParams<MomentQuery>,
+    sent: Sent,
+) -> Response {
+    answer(move || {
+        let request: api::MountRequest = sent.json()?;
+        if request.mountpoint.as_ref().is_some_and(|path| !path.is_absolute()) {
+            return Err(Error::new(Kind::Mountpoint, "the mountpoint must be an absolute path"));
+        }
+        PastMounts::of(&node).mount(&bucket_at(&uri, 2)?, &query.at, &request)
+    })
+    .await
+}
+
+#[derive(Debug, Default, Deserialize, IntoParams)]
+#[serde(default)]
+struct UnmountQuery {
+    /// Detach it if programs use it.
+    lazy: bool,
+}
+
+async fn unmount(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): QueryParams<UnmountQuery>) -> Response {
+    answer(move || {
+        let block = String::from_utf8_lossy(&segment(&uri, 4)).parse();
+        let block =
+            block.map_err(|_| Error::new(Kind::Usage, "a mount of the past is named by the number of its block"))?;
+        PastMounts::of(&node).unmount(&bucket_at(&uri, 2)?, block, query.lazy)
+    })
+    .await
+}

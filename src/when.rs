@@ -1,0 +1,241 @@
+//! WHEN: how people name a moment in the history of a bucket.
+
+use crate::error::{Error, Kind, Result};
+use jiff::civil::{DateTime, Time};
+use jiff::fmt::temporal::Pieces;
+use jiff::tz::{AmbiguousOffset, TimeZone};
+use jiff::{SignedDuration, Span, Timestamp, ToSpan, Zoned};
+use std::fmt;
+
+/// The fewest hex digits that name a transaction. A shorter number is a block.
+const TRANSACTION_DIGITS: usize = 12;
+
+/// The hint for a text that is not understood.
+const FORMS: &str = "WHEN is a block (812), a transaction, a time (2026-03-31 14:05), or a span back from now (2h, 3d)";
+
+/// A moment, which no longer depends on the time zone.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum When {
+    /// After all changes so far.
+    Now,
+    /// After the block with this height.
+    Block(u64),
+    /// After the transaction whose id begins with these digits.
+    Transaction(String),
+    /// After the last transaction until this time.
+    Time(Timestamp),
+}
+
+impl When {
+    /// Read a WHEN, by the clock and the time zone of this process.
+    ///
+    /// # Errors
+    /// [`Kind::Usage`] if it is not understood, is ambiguous, or is in the future.
+    pub(crate) fn parse(text: &str) -> Result<When> {
+        When::parse_at(text, &Zoned::now())
+    }
+
+    fn parse_at(text: &str, now: &Zoned) -> Result<When> {
+        let typed = text.trim();
+        let text = typed.to_lowercase();
+        let is_hex = text.bytes().all(|byte| byte.is_ascii_hexdigit());
+        let reader = Reader { typed, now };
+        match text.as_str() {
+            "now" | "today" => Ok(When::Now),
+            "yesterday" => reader.period(&now.date().saturating_sub(1.day()).to_string()),
+            _ if is_hex && (TRANSACTION_DIGITS..=64).contains(&text.len()) => Ok(When::Transaction(text)),
+            _ if has_form(&text, "0000-00") => reader.period(&text),
+            _ if has_form(&text, "00:00") => reader.period(&format!("{}t{text}", now.date())),
+            _ if has_form(&text, "0:00") => reader.period(&format!("{}t0{text}", now.date())),
+            _ => match text.parse() {
+                Ok(height) if is_hex => Ok(When::Block(height)),
+                _ => reader.span(&text),
+            },
+        }
+    }
+}
+
+/// The text that means the same in every time zone.
+impl fmt::Display for When {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            When::Now => f.write_str("now"),
+            When::Block(height) => height.fmt(f),
+            When::Transaction(digits) => digits.fmt(f),
+            When::Time(time) => time.fmt(f),
+        }
+    }
+}
+
+/// Whether `text` begins like `form`, in which `0` stands for any digit.
+fn has_form(text: &str, form: &str) -> bool {
+    let fits = |(byte, wanted): (u8, u8)| if wanted == b'0' { byte.is_ascii_digit() } else { byte == wanted };
+    text.len() >= form.len() && text.bytes().zip(form.bytes()).all(fits)
+}
+
+/// Reads times and spans.
+struct Reader<'a> {
+    /// The text for messages.
+    typed: &'a str,
+    now: &'a Zoned,
+}
+
+impl Reader<'_> {
+    fn refusal(&self, problem: &str) -> Error {
+        Error::new(Kind::Usage, format!("{:?} {problem}", self.typed)).hint(FORMS)
+    }
+
+    fn future(&self) -> Error {
+        self.refusal("is in the future").hint(format!("it is {} now", self.now.strftime("%Y-%m-%d %H:%M:%S %Z")))
+    }
+
+    /// A month, day, hour or minute means its end. A time with seconds means itself.
+    fn period(&self, text: &str) -> Result<When> {
+        let is_month = text.len() == "0000-00".len();
+        let text = if is_month { format!("{text}-01") } else { text.to_owned() };
+        // `date` and `ls` print a blank before the zone.
+        let text = text.replace(" +", "+").replace(" -", "-").replace(" utc", "z");
+        let invalid = |_| self.refusal("is not a valid date or time");
+        let pieces = Pieces::parse(&text).map_err(invalid)?;
+        let zone = match pieces.to_numeric_offset() {
+            Some(offset) => TimeZone::fixed(offset),
+            None => pieces.to_time_zone().map_err(invalid)?.unwrap_or_else(|| self.now.time_zone().clone()),
+        };
+        let civil = pieces.date().to_datetime(pieces.time().unwrap_or(Time::midnight()));
+        let start = civil.to_zoned(zone.clone()).map_err(invalid)?;
+        if pieces.time().is_some() {
+            self.expect_once(&zone, civil)?;
+        }
+        if start.timestamp() > self.now.timestamp() {
+            return Err(self.future());
+        }
+        let clock = text.bytes().skip("0000-00-00t".len()).take_while(|byte| byte.is_ascii_digit() || *byte == b':');
+        let next = match clock.filter(u8::is_ascii_digit).count() {
+            // A day may begin at 01:00, so its length is added to the date.
+            _ if is_month => civil.checked_add(1.month()).and_then(|next| next.to_zoned(zone)),
+            _ if pieces.time().is_none() => civil.checked_add(1.day()).and_then(|next| next.to_zoned(zone)),
+            2 => start.checked_add(1.hour()),
+            4 => start.checked_add(1.minute()),
+            _ => return Ok(When::Time(start.timestamp())),
+        };
+        let end =
+            next.and_then(|next| next.timestamp().checked_sub(SignedDuration::from_micros(1))).map_err(invalid)?;
+        Ok(if end >= self.now.timestamp() { When::Now } else { When::Time(end) })
+    }
+
+    /// Refuse a time that the clocks showed twice, or never.
+    fn expect_once(&self, zone: &TimeZone, civil: DateTime) -> Result<()> {
+        let (problem, before, after) = match zone.to_ambiguous_timestamp(civil).offset() {
+            AmbiguousOffset::Unambiguous { .. } => return Ok(()),
+            AmbiguousOffset::Fold { before, after } => {
+                ("is ambiguous, because the clocks were set back", before, after)
+            }
+            AmbiguousOffset::Gap { before, after } => {
+                ("did not exist, because the clocks were set forward", before, after)
+            }
+        };
+        Err(self.refusal(problem).hint(format!("add the offset from UTC: {civil}{before} or {civil}{after}")))
+    }
+
+    /// A span back from now.
+    fn span(&self, text: &str) -> Result<When> {
+        let Ok(span) = text.parse::<Span>() else { return Err(self.not_understood(text)) };
+        if self.typed.split(|c: char| !c.is_alphabetic()).any(|unit| unit == "M") && !text.starts_with('p') {
+            return Err(self.refusal("is ambiguous").hint("write m for minutes, or mo for months"));
+        }
+        if text.starts_with('+') {
+            return Err(self.future());
+        }
+        let time = self.now.checked_sub(span.abs()).map_err(|_| self.refusal("is before every bucket"))?;
+        Ok(When::Time(time.timestamp()))
+    }
+
+    fn not_understood(&self, text: &str) -> Error {
+        let parts: Vec<&str> = text.split(' ').next().unwrap_or_default().split(['/', '.', '-']).collect();
+        if parts.len() == 3 && parts.iter().all(|part| part.parse::<u16>().is_ok()) {
+            return self.refusal("is ambiguous as a date").hint("write it as YEAR-MONTH-DAY: 2026-03-31");
+        }
+        if text == "tomorrow" || text.starts_with("in ") {
+            return self.future();
+        }
+        if !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_hexdigit()) {
+            return self.refusal("is not a transaction, which has 12 to 64 hexadecimal digits");
+        }
+        self.refusal("is not a block, a transaction, a time or a span")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Noon of 26 December 2026 in Berlin.
+    fn read(text: &str) -> Result<When> {
+        let berlin = TimeZone::posix("CET-1CEST,M3.5.0,M10.5.0/3").unwrap();
+        When::parse_at(text, &"2026-12-26T11:00:30Z".parse::<Timestamp>().unwrap().to_zoned(berlin))
+    }
+
+    #[test]
+    fn each_form_has_a_text_that_means_the_same_everywhere() {
+        for (typed, expected) in [
+            ("812", "812"),
+            (" 0812\r\n", "812"),
+            ("7BE1C09A44D2", "7be1c09a44d2"),
+            ("123456789012", "123456789012"),
+            ("Now", "now"),
+            ("today", "now"),
+            ("yesterday", "2026-12-25T22:59:59.999999Z"),
+            ("2026-03", "2026-03-31T21:59:59.999999Z"),
+            ("2026-03-29", "2026-03-29T21:59:59.999999Z"),
+            ("2026-12", "now"),
+            ("2026-12-26", "now"),
+            ("2026-12-26 12:00", "now"),
+            ("2026-12-25 08", "2026-12-25T07:59:59.999999Z"),
+            ("2026-12-25 08:02", "2026-12-25T07:02:59.999999Z"),
+            ("2026-12-25T08:02Z", "2026-12-25T08:02:59.999999Z"),
+            ("2026-12-25T08:02:03", "2026-12-25T07:02:03Z"),
+            ("2026-12-25T08:02:03.25Z", "2026-12-25T08:02:03.25Z"),
+            ("2026-12-25 08:02:03 -0500", "2026-12-25T13:02:03Z"),
+            ("2026-12-25 08:02:03 UTC", "2026-12-25T08:02:03Z"),
+            ("2026-10-25T02:30:00+02", "2026-10-25T00:30:00Z"),
+            ("9:15", "2026-12-26T08:15:59.999999Z"),
+            ("02:30:00", "2026-12-26T01:30:00Z"),
+            ("90s", "2026-12-26T10:59:00Z"),
+            ("15m", "2026-12-26T10:45:30Z"),
+            ("1H30m", "2026-12-26T09:30:30Z"),
+            ("3d", "2026-12-23T11:00:30Z"),
+            ("1w", "2026-12-19T11:00:30Z"),
+            ("2 days ago", "2026-12-24T11:00:30Z"),
+            ("3mo", "2026-09-26T10:00:30Z"),
+        ] {
+            let when = read(typed).unwrap();
+            assert_eq!(when.to_string(), expected, "{typed}");
+            assert_eq!(read(expected), Ok(when), "{typed}");
+        }
+    }
+
+    #[test]
+    fn a_refusal_names_its_reason() {
+        for (typed, reason) in [
+            ("2026-10-25 02:30", "ambiguous"),
+            ("03/04/2026", "ambiguous"),
+            ("3.4.2026 10:00", "ambiguous"),
+            ("3M", "ambiguous"),
+            ("2026-03-29 02:30", "did not exist"),
+            ("2026-12-27", "in the future"),
+            ("2027-01", "in the future"),
+            ("12:01", "in the future"),
+            ("+2h", "in the future"),
+            ("tomorrow", "in the future"),
+            ("2026-02-30", "not a valid date"),
+            ("2026-12-2ü", "not a valid date"),
+            ("7be1c09a", "12 to 64"),
+            ("19000y", "before every bucket"),
+            ("", "not a block"),
+            ("soon", "not a block"),
+        ] {
+            let error = read(typed).unwrap_err();
+            assert!(error.kind == Kind::Usage && error.message.contains(reason), "{typed}: {error}");
+        }
+    }
+}
