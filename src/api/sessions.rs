@@ -51,6 +51,17 @@ pub struct DownloadRequest {
     pub path: WirePath,
 }
 
+/// A file to be fetched without a token, as it is or as it was.
+#[derive(Debug, Deserialize, utoipa::ToSchema)]
+pub(crate) struct DatedDownloadRequest {
+    /// The file.
+    #[serde(flatten)]
+    pub(crate) file: DownloadRequest,
+    /// WHEN: fetch it as it was then.
+    #[serde(default)]
+    pub(crate) at: Option<String>,
+}
+
 /// Where the file can be fetched once, within a minute.
 #[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct DownloadAddress {

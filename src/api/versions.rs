@@ -4,6 +4,9 @@ use super::{Entries, Entry, Forgotten, LogLine, Mounted, Progress, WirePath};
 use crate::error::{Error, Kind};
 use crate::name::BucketName;
 use serde::{Deserialize, Serialize};
+use std::borrow::Cow;
+use utoipa::openapi::{ObjectBuilder, OneOfBuilder, Ref, RefOr, Schema};
+use utoipa::{PartialSchema, ToSchema};
 
 /// Which contents of a bucket a machine keeps.
 #[derive(
@@ -83,7 +86,7 @@ pub(crate) struct VersionsRequest {
 }
 
 /// A line of the reply to long work: its progress, and last its result.
-#[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
+#[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(untagged)]
 pub(crate) enum Working<T> {
     /// How far it is.
@@ -93,6 +96,27 @@ pub(crate) enum Working<T> {
     },
     /// The result.
     Done(T),
+}
+
+impl<T: ToSchema> PartialSchema for Working<T> {
+    fn schema() -> RefOr<Schema> {
+        let progress =
+            ObjectBuilder::new().property("progress", Ref::from_schema_name(Progress::name())).required("progress");
+        let about = "A line of the reply to long work: its progress, and last its result.";
+        OneOfBuilder::new().item(progress).item(Ref::from_schema_name(T::name())).description(Some(about)).into()
+    }
+}
+
+/// A derived schema would have one name for all results, and would not list their types.
+impl<T: ToSchema> ToSchema for Working<T> {
+    fn name() -> Cow<'static, str> {
+        format!("Working{}", T::name()).into()
+    }
+
+    fn schemas(schemas: &mut Vec<(String, RefOr<Schema>)>) {
+        schemas.extend([(Progress::name().into(), Progress::schema()), (T::name().into(), T::schema())]);
+        T::schemas(schemas);
+    }
 }
 
 /// Begins the key of the value that is a hold. The bucket's id follows, in hex. No text begins with this byte.

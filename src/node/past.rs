@@ -13,7 +13,7 @@ pub(in crate::node) use file_system::PastFs;
 pub(crate) use file_versions::{Version, versions_of};
 
 use super::files::ledger_paths::tree_path;
-use super::{Node, errors};
+use super::{Node, PastMounts, errors};
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, pasted};
@@ -208,12 +208,13 @@ fn keys_of(node: &Node, name: &BucketName, id: &BucketId) -> Result<Option<Arc<B
     if !node.is_encrypted(id)? {
         return Ok(None);
     }
-    if !moment::is_here(node, name, id) {
-        let error =
-            Error::new(Kind::Passphrase, format!("{name} was encrypted, and this machine does not have it now"));
-        return Err(error.hint(format!("wizefs mount {name} --at WHEN --passfile FILE")));
+    if moment::is_here(node, name, id) {
+        return Ok(Some(Arc::new(BucketKeys::new(node.key(name)?.secret()))));
     }
-    Ok(Some(Arc::new(BucketKeys::new(node.key(name)?.secret()))))
+    PastMounts::of(node).keys_of(id).map(Some).ok_or_else(|| {
+        let error = Error::new(Kind::Passphrase, format!("{name} was encrypted, and is locked"));
+        error.hint(format!("a mount of its past unlocks it: wizefs mount {name} --at WHEN --passfile FILE"))
+    })
 }
 
 fn stored_path(keys: Option<&BucketKeys>, path: &BucketPath) -> Result<TreePath> {

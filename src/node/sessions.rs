@@ -38,7 +38,8 @@ struct Kept {
     tickets: Vec<(blake3::Hash, Instant, bool)>,
     /// With when it was last used.
     tokens: Vec<(blake3::Hash, Instant)>,
-    downloads: Vec<(blake3::Hash, Instant, Download)>,
+    /// With its WHEN, if it is of the past.
+    downloads: Vec<(blake3::Hash, Instant, (Download, Option<String>))>,
 }
 
 impl Kept {
@@ -137,15 +138,25 @@ impl Sessions {
     /// # Errors
     /// The kernel has no random numbers.
     pub fn download(&self, download: Download) -> Result<String> {
+        self.download_at(download, None)
+    }
+
+    /// As [`Sessions::download`], for the file as it was at WHEN.
+    pub(crate) fn download_at(&self, download: Download, when: Option<String>) -> Result<String> {
         let ((text, hash), now) = (secret()?, Instant::now());
         let mut kept = self.0.lock();
         kept.forget_old(now);
-        kept.downloads.push((hash, now, download));
+        kept.downloads.push((hash, now, (download, when)));
         Ok(text)
     }
 
     /// The file for such an id, which is used up.
     pub fn take_download(&self, id: &str) -> Option<Download> {
+        self.take_download_at(id).and_then(|(download, when)| when.is_none().then_some(download))
+    }
+
+    /// As [`Sessions::take_download`], also for a file of the past, with its WHEN.
+    pub(crate) fn take_download_at(&self, id: &str) -> Option<(Download, Option<String>)> {
         let hash = blake3::hash(id.as_bytes());
         let mut kept = self.0.lock();
         kept.forget_old(Instant::now());
@@ -155,7 +166,7 @@ impl Sessions {
 
     /// End the downloads from a bucket that is removed.
     pub(super) fn forget_downloads(&self, bucket: &BucketName) {
-        self.0.lock().downloads.retain(|(.., download)| download.bucket != *bucket);
+        self.0.lock().downloads.retain(|(.., (download, _))| download.bucket != *bucket);
     }
 }
 

@@ -169,11 +169,11 @@ async fn store(
 
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(default)]
-struct FetchQuery {
+pub(super) struct FetchQuery {
     /// Read and compare the whole file before the reply begins, so that damage gives an error instead of a broken connection.
-    check_first: bool,
+    pub(super) check_first: bool,
     /// WHEN: fetch the file as it was then; 410 if that content is not kept. The field `wizefs-past` of the reply has the moment.
-    at: Option<String>,
+    pub(super) at: Option<String>,
 }
 
 async fn fetch(
@@ -183,20 +183,26 @@ async fn fetch(
     headers: HeaderMap,
 ) -> Response {
     match target(&uri) {
-        Ok((name, path)) => {
-            let reply = match query.at {
-                Some(when) => {
-                    blocking(move || {
-                        content::past_reply(&node, &tree_at(&node, &name, &when)?, &path, &headers, query.check_first)
-                    })
-                    .await
-                }
-                None => content::reply(node, name, path, &headers, query.check_first).await,
-            };
-            reply.unwrap_or_else(IntoResponse::into_response)
-        }
+        Ok(target) => content_at(node, target, headers, query).await,
         Err(error) => error.into_response(),
     }
+}
+
+/// The content of a file, as it is or as it was.
+pub(super) async fn content_at(
+    node: Arc<Node>,
+    (name, path): (BucketName, BucketPath),
+    headers: HeaderMap,
+    FetchQuery { check_first, at }: FetchQuery,
+) -> Response {
+    let reply = match at {
+        Some(when) => {
+            blocking(move || content::past_reply(&node, &tree_at(&node, &name, &when)?, &path, &headers, check_first))
+                .await
+        }
+        None => content::reply(node, name, path, &headers, check_first).await,
+    };
+    reply.unwrap_or_else(IntoResponse::into_response)
 }
 
 #[derive(Debug, Default, Deserialize, IntoParams)]

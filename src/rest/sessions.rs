@@ -4,10 +4,10 @@ use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::http::body::Sent;
 use crate::http::openapi::{Changes, Routes, about};
-use crate::http::{content, json, segment};
+use crate::http::{json, segment};
 use crate::name::bucket_path;
 use crate::node::{Download, Node};
-use crate::rest::files;
+use crate::rest::files::{self, FetchQuery};
 use axum::extract::State;
 use axum::http::{HeaderMap, Uri};
 use axum::response::{IntoResponse, Response};
@@ -36,7 +36,7 @@ pub(super) fn routes() -> Routes {
             "/v1/downloads",
             Changes::NoBucket,
             offer,
-            download.body::<api::DownloadRequest>().reply::<api::DownloadAddress>(),
+            download.body::<api::DatedDownloadRequest>().reply::<api::DownloadAddress>(),
         )
         .get("/v1/downloads/{id}", fetch, files::about_content("Fetch a file from such an address"))
 }
@@ -65,22 +65,22 @@ async fn begin(State(node): State<Arc<Node>>, sent: Sent) -> Response {
 }
 
 async fn offer(State(node): State<Arc<Node>>, sent: Sent) -> Response {
-    reply(sent.json().and_then(|asked: api::DownloadRequest| {
+    reply(sent.json().and_then(|api::DatedDownloadRequest { file: asked, at }| {
         let bytes = match &asked.path.path_b64 {
             Some(text) => STANDARD.decode(text).map_err(|_| Error::new(Kind::BadPath, "the path is not base64"))?,
             None => asked.path.text().as_bytes().to_vec(),
         };
         let download = Download { bucket: asked.bucket, path: bucket_path(&bytes)? };
-        let id = node.sessions().download(download)?;
+        let id = node.sessions().download_at(download, at)?;
         Ok(api::DownloadAddress { v: api::V, url: format!("/v1/downloads/{id}") })
     }))
 }
 
 async fn fetch(State(node): State<Arc<Node>>, uri: Uri, headers: HeaderMap) -> Response {
     let id = String::from_utf8_lossy(&segment(&uri, 2)).into_owned();
-    let Some(Download { bucket, path }) = node.sessions().take_download(&id) else {
+    let Some((Download { bucket, path }, at)) = node.sessions().take_download_at(&id) else {
         let error = Error::new(Kind::NotFound, "this address works once, and only for a minute");
         return error.hint("start the download again").into_response();
     };
-    content::reply(node, bucket, path, &headers, false).await.unwrap_or_else(IntoResponse::into_response)
+    files::content_at(node, (bucket, path), headers, FetchQuery { at, check_first: false }).await
 }

@@ -1,5 +1,6 @@
 //! Mounts of the past.
 
+use crate::cluster::joined;
 use crate::root::TestRoot;
 use crate::versions_past::{KINDS, change, mounted, put};
 use std::fs::{self, File};
@@ -103,4 +104,25 @@ fn forget_leaves_no_byte_in_a_file_that_is_open() {
     drop(held);
     root.run("unmount docs").expect(0);
     root.expect_no_node();
+}
+
+#[test]
+fn a_copy_mounts_an_encrypted_bucket_that_its_home_has_deleted() {
+    let (Some(home), Some(copy)) = (TestRoot::with_fuse(), TestRoot::with_fuse()) else { return };
+    let roots = joined(vec![home, copy], &["office", "lab"]);
+    let [home, copy] = &roots[..] else { panic!("two machines") };
+    home.shell("echo correct horse > pass; wizefs create docs --encrypt --passfile pass --mount");
+    let then = change(home, "echo saved > a");
+    home.run_long("sync docs --copies 2").expect(0);
+    home.run_long("delete docs --unmount").expect(0);
+    copy.wait_for("the copy is removed", || copy.run("check docs").code == 6);
+    copy.shell("echo correct horse > pass; echo wrong horse > wrong");
+    for command in ["mount docs", "mount docs --passfile wrong", "get a docs -"] {
+        copy.run(&format!("{command} --at {then}")).expect(12);
+    }
+    let place = mount_at(copy, then, "--passfile pass");
+    assert_eq!(fs::read_to_string(place.join("a")).unwrap(), "saved\n");
+    assert_eq!(copy.run(&format!("get a docs - --at {then}")).expect(0).stdout, "saved\n");
+    copy.run(&format!("unmount docs@{then}")).expect(0);
+    copy.run(&format!("get a docs - --at {then}")).expect(12);
 }

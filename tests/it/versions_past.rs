@@ -243,6 +243,29 @@ fn erased_changes_and_locked_buckets_are_named() {
 }
 
 #[test]
+fn foreign_versions_and_files_without_hashes_are_marked() {
+    let Some(root) = mounted(KINDS[0]) else { return };
+    let before = change(&root, "echo old > grown; echo own > edited");
+    fs::write(root.path("buckets/docs/data/edited"), "from outside\n").unwrap();
+    // A file with so many holes gets no hashes, like one that is being written.
+    let then = change(&root, "chmod 600 edited; truncate -s 8T grown fresh");
+    change(&root, "rm grown fresh");
+    let fetched = root.run(&format!("get grown docs - --at {then} -q")).expect(0);
+    assert!(fetched.stdout == "old\n" && fetched.stderr.contains("being written"), "{fetched:?}");
+    root.run(&format!("get fresh docs - --at {then}")).expect(14);
+    assert_eq!(root.run(&format!("get edited docs --at {then} --json")).expect(0).json()["is_foreign"], true);
+    let listed = root.run(&format!("list docs --at {then}")).expect(0).stdout;
+    for line in ["edited (foreign)\n", "fresh (was being written) (not kept)\n", "grown (was being written)\n"] {
+        assert!(listed.contains(line), "{listed}");
+    }
+    assert!(root.run("versions docs/edited").expect(0).stdout.contains("present, foreign"));
+    assert_eq!(root.run("versions docs/grown --json").expect(0).json_lines().len(), 1);
+    let lines = diff(&root, &format!("docs {before} {then}"));
+    assert!(lines[0].ends_with("(foreign)") && lines[2].ends_with("(being written)"), "{lines:?}");
+    root.run("unmount docs").expect(0);
+}
+
+#[test]
 fn routes_give_ranges_tags_and_statuses_of_the_past() {
     let service = Service::start(TestRoot::new());
     let root = &service.root;
@@ -255,6 +278,9 @@ fn routes_give_ranges_tags_and_statuses_of_the_past() {
     let (status, head, _) = service.exchange("HEAD", &file, "", b"");
     assert!(status == 200 && head.contains("content-length: 10") && head.contains("wizefs-past: {"), "{head}");
     assert_eq!(service.ask("GET", "/v1/buckets/docs/files/d/a", "", "").1, "new");
+    let request = format!(r#"{{"bucket":"docs","path":"d/a","at":"{}"}}"#, first["block"]);
+    let address: Value = serde_json::from_str(&service.ask("POST", "/v1/downloads", "", &request).1).unwrap();
+    assert_eq!(service.ask("GET", text(&address, "url"), "", "").1, "0123456789");
     root.run("remove d/a docs").expect(0);
     let deleted: Value =
         serde_json::from_str(&service.ask("GET", "/v1/buckets/docs/entries/d?deleted=true", "", "").1).unwrap();

@@ -301,6 +301,11 @@ impl<'n> PastMounts<'n> {
         self.state.mounts.lock().iter().any(|mounted| mounted.fs.tree().id == *id)
     }
 
+    /// The keys that a mount of this bucket's past has.
+    pub(in crate::node) fn keys_of(&self, id: &BucketId) -> Option<Arc<BucketKeys>> {
+        self.all().iter().map(|mounted| mounted.fs.tree()).find(|tree| tree.id == *id)?.keys.clone()
+    }
+
     pub(super) fn is_empty(&self) -> bool {
         self.state.mounts.lock().is_empty()
     }

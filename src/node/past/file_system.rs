@@ -283,7 +283,9 @@ impl ReadFs for PastFs {
 
     fn statfs(&self, _ino: Ino) -> FsResult<StatFs> {
         let mut space = rustix::fs::statvfs(self.node()?.root.path())?;
-        // Nothing can be added.
+        // It has no space of its own. With a size, monitors would report a full disk.
+        space.f_blocks = 0;
+        space.f_files = 0;
         space.f_bfree = 0;
         space.f_bavail = 0;
         space.f_ffree = 0;

@@ -8,6 +8,7 @@ use crate::api::{self, VersionsMode, VersionsRequest};
 use crate::config::{self, unreadable};
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketKind, BucketName};
+use crate::node::PastMounts;
 use crate::node::buckets::conf::bucket_id;
 use crate::registry::BucketConf;
 use crate::text_file;
@@ -137,6 +138,7 @@ impl Versions<'_> {
         };
         if request.mode.is_some_and(|mode| mode != VersionsMode::On) {
             Holds::of(self.node).refuse(&job.bucket.id)?;
+            PastMounts::of(self.node).end_all(&job.bucket.id)?;
         }
         if old.mode == VersionsMode::Off {
             repository.reset_tally(&self.node.ledger, &Tally::beginning_at(self.node.ledger.size()))?;
