@@ -3,10 +3,10 @@
 pub(super) mod conditions;
 mod folders;
 pub(super) mod foreign;
+pub(super) mod from_copy;
 pub(crate) mod ledger_paths;
 pub(super) mod listing;
 pub(super) mod replaced;
-pub(super) mod restore;
 pub(super) mod search;
 pub(super) mod stored;
 

@@ -9,7 +9,7 @@ use crate::http::ranges::conditions;
 use crate::http::{answer, blocking, body, bucket_at, content, rest_of};
 use crate::name::{BucketName, bucket_path};
 use crate::node::versions::Versions;
-use crate::node::{ListQuery, Node, Restore};
+use crate::node::{ListQuery, Node, FromCopy};
 use crate::verify;
 use axum::body::Body;
 use axum::extract::State;
@@ -266,7 +266,7 @@ async fn restore(State(node): State<Arc<Node>>, uri: Uri, headers: HeaderMap, co
         return upload.refuse_as(why).await;
     }
     answer(move || {
-        let restored = target(&uri).and_then(|(name, path)| Restore::of(&node, &name)?.with_copy(&path, &mut upload));
+        let restored = target(&uri).and_then(|(name, path)| FromCopy::of(&node, &name)?.with_copy(&path, &mut upload));
         upload.settle(restored)
     })
     .await

@@ -5,42 +5,14 @@
 use crate::cluster::{expect_votes, joined};
 use crate::crash::{parameter, seed};
 use crate::load::Random;
+use crate::random_tree::{RandomWork, Thing, Tree, tree_of};
 use crate::root::TestRoot;
-use rustix::fs::{CWD, RenameFlags, renameat_with};
 use rustix::process::Signal;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
+use std::ffi::OsStr;
 use std::fs;
 use std::io;
-use std::os::unix::fs::{FileExt, MetadataExt, PermissionsExt, symlink};
-use std::path::{Path, PathBuf};
-
-/// What is at a path, with its permission bits.
-#[derive(Debug, Clone, PartialEq, Eq)]
-enum Thing {
-    Folder(u32),
-    File(u32, blake3::Hash),
-    Link(PathBuf),
-}
-
-type Tree = BTreeMap<PathBuf, Thing>;
-
-fn tree_of(top: &Path) -> io::Result<Tree> {
-    let (mut tree, mut folders) = (Tree::new(), vec![top.to_owned()]);
-    while let Some(folder) = folders.pop() {
-        for entry in fs::read_dir(folder)? {
-            let path = entry?.path();
-            let found = path.symlink_metadata()?;
-            let thing = match found.mode() & 0o7777 {
-                _ if found.is_symlink() => Thing::Link(fs::read_link(&path)?),
-                mode if found.is_dir() => Thing::Folder(mode),
-                mode => Thing::File(mode, blake3::hash(&fs::read(&path)?)),
-            };
-            folders.extend(found.is_dir().then(|| path.clone()));
-            tree.insert(path.strip_prefix(top).unwrap().to_owned(), thing);
-        }
-    }
-    Ok(tree)
-}
+use std::path::PathBuf;
 
 fn content_of(thing: &Thing) -> Option<[u8; 32]> {
     if let Thing::File(_, hash) = thing { Some(*hash.as_bytes()) } else { None }
@@ -59,63 +31,9 @@ struct Model {
 }
 
 impl Model {
-    /// A path with few possible names, so that changes meet.
-    fn new_path(&mut self, folders: &[&PathBuf]) -> PathBuf {
-        let folder = folders.get(self.random.below(folders.len() as u64 + 2) as usize);
-        let name = ["a", "b", "c", "a.txt", "d"][self.random.below(5) as usize];
-        folder.map_or_else(|| name.into(), |folder| folder.join(name))
-    }
-
-    fn bytes(&mut self) -> Vec<u8> {
-        let size = if self.random.below(8) == 0 { 300_000 + self.random.below(99_999) } else { self.random.below(99) };
-        let mut bytes = vec![0; size as usize];
-        blake3::Hasher::new().update(&self.random.next().to_le_bytes()).finalize_xof().fill(&mut bytes);
-        bytes
-    }
-
-    /// Make one change, which the file system may refuse.
-    fn step(&mut self) -> io::Result<()> {
-        let mount = self.roots[0].mnt("docs", "");
-        let tree = tree_of(&mount)?;
-        let folders: Vec<_> = tree.iter().filter(|(_, it)| matches!(it, Thing::Folder(_))).map(|it| it.0).collect();
-        let new = mount.join(self.new_path(&folders));
-        let pick = |random: &mut Random| {
-            tree.keys().nth(random.below(tree.len() as u64 + 1) as usize).map(|it| mount.join(it))
-        };
-        let (Some(old), other) = (pick(&mut self.random), pick(&mut self.random)) else { return fs::create_dir(new) };
-        let is_file = old.symlink_metadata()?.is_file();
-        match self.random.below(16) {
-            0..4 if !new.is_symlink() => fs::write(new, self.bytes()),
-            4..6 => fs::create_dir(new),
-            6..10 => fs::rename(old, new),
-            10 => Ok(renameat_with(CWD, &old, CWD, other.unwrap_or(new), RenameFlags::EXCHANGE)?),
-            11 => fs::remove_file(&old).or_else(|_| fs::remove_dir_all(&old)),
-            12 if is_file => {
-                let (at, bytes) = (self.random.below(old.metadata()?.len() + 1), self.random.next().to_le_bytes());
-                fs::File::options().write(true).open(old)?.write_all_at(&bytes, at)
-            }
-            13 if !old.is_symlink() => {
-                let modes = if is_file { [0o644, 0o600, 0o444] } else { [0o755, 0o700, 0o555] };
-                fs::set_permissions(old, fs::Permissions::from_mode(modes[self.random.below(3) as usize]))
-            }
-            14 if is_file && new.symlink_metadata().is_err() => {
-                if self.random.below(2) == 0 {
-                    fs::hard_link(old, new)?
-                } else {
-                    fs::write(new, fs::read(old)?)?
-                }
-                // The second name is on the chain before the first one can go.
-                self.roots[0].run_long("sync docs").expect(0);
-                Ok(())
-            }
-            _ => symlink("a", new),
-        }
-    }
-
     fn work(&mut self) {
-        for _ in 0..1 + self.random.below(25) {
-            drop(self.step());
-        }
+        let (root, names) = (&self.roots[0], &["a", "b", "c", "a.txt", "d"].map(OsStr::new));
+        RandomWork { root, mount: &root.mnt("docs", ""), names, random: &mut self.random }.run(25);
     }
 
     #[track_caller]

@@ -86,6 +86,7 @@ mod programs;
 mod proofs;
 mod put_and_get;
 mod raft_curl;
+mod random_tree;
 mod readme;
 mod removed_files;
 mod repair;

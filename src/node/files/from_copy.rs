@@ -17,8 +17,8 @@ use wizefs_fs::sealed::is_record_of;
 use wizefs_fs::{BucketPath, ignoring_write_protection};
 use wizefs_ledger::{Cause, Content, Hashes};
 
-/// Restores files of one bucket.
-pub(crate) struct Restore<'n> {
+/// Repairs files of one bucket from copies that the user has.
+pub(crate) struct FromCopy<'n> {
     node: &'n Node,
     bucket: Arc<OpenBucket>,
 }
@@ -79,12 +79,12 @@ fn peek<'a>(
     Ok((is_stored, io::repeat(0).take(zeros).chain(io::Cursor::new(page)).chain(copy)))
 }
 
-impl<'n> Restore<'n> {
+impl<'n> FromCopy<'n> {
     /// # Errors
     /// As [`Node::bucket`].
-    pub(crate) fn of(node: &'n Node, name: &BucketName) -> Result<Restore<'n>> {
+    pub(crate) fn of(node: &'n Node, name: &BucketName) -> Result<FromCopy<'n>> {
         Copies::of(node).wait_until_writable(name)?;
-        Ok(Restore { node, bucket: node.bucket(name)? })
+        Ok(FromCopy { node, bucket: node.bucket(name)? })
     }
 
     /// Store `copy` at `path`. It is compared with the ledger, and the present bytes are saved, before it gets its name. In an
