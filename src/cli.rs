@@ -17,7 +17,7 @@ const GROUPS: &str = "\
 Buckets:  create (c)   delete (d)   mount (m)   unmount (u)   list (ls)   check
           bucket       compact
 Files:    put (p)      get (g)      remove (r)  search
-Versions: versions     diff
+Versions: versions     diff         restore
 Ledger:   log          verify       accept      sync          integrity
           proof        witness      block       mine          forget
 People:   contact      share        open        chat          box
@@ -188,6 +188,8 @@ pub enum AnyCommand {
     Versions(cmd::versions::Args),
     /// List what was added, changed, removed and moved since a moment
     Diff(cmd::diff::Args),
+    /// Bring a file or folder back as it was
+    Restore(cmd::restore::Args),
 }
 
 impl AnyCommand {

@@ -38,6 +38,7 @@ pub mod put;
 pub mod recover;
 pub mod remove;
 pub mod repair;
+pub mod restore;
 pub mod search;
 pub mod send;
 mod sending;
@@ -189,6 +190,7 @@ pub fn run_any(context: &Context, command: &AnyCommand) -> Result<u8> {
         AnyCommand::First(command) => run(context, command),
         AnyCommand::Versions(args) => in_root(&|| versions::run(context, args)),
         AnyCommand::Diff(args) => in_root(&|| diff::run(context, args)),
+        AnyCommand::Restore(args) => in_root(&|| restore::run(context, args)),
     }
 }
 

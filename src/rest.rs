@@ -12,6 +12,7 @@ mod monitoring;
 mod nodes;
 mod past;
 mod proofs;
+mod restore;
 mod sessions;
 mod v0;
 mod v0_put;
@@ -54,6 +55,7 @@ fn routes() -> Routes {
         .merge(events::routes())
         .merge(files::routes())
         .merge(history::routes())
+        .merge(restore::routes())
         .merge(past::routes())
         .merge(versions::routes())
         .merge(wallets::routes())

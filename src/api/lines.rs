@@ -19,6 +19,9 @@ const BATCH_TIME: Duration = Duration::from_millis(50);
 
 /// The shortest time between two lines of progress.
 const PROGRESS_INTERVAL: Duration = Duration::from_millis(100);
+/// The media type of [`mixed`].
+pub(crate) const MIXED: &str = "application/octet-stream";
+
 /// The most streamed replies at once, because each needs a worker thread while its client reads.
 static STREAMS: Semaphore = Semaphore::const_new(128);
 
@@ -75,6 +78,15 @@ impl std::io::Write for Lines {
 
 /// Reply with the lines that `work` writes on a worker thread. A failure becomes the last line.
 pub(crate) fn lines(work: impl FnOnce(&mut Lines) -> Result<()> + Send + 'static) -> Response {
+    with_last_line("application/x-ndjson", work)
+}
+
+/// As [`lines`], but a line may announce bytes that follow it.
+pub(crate) fn mixed(work: impl FnOnce(&mut Lines) -> Result<()> + Send + 'static) -> Response {
+    with_last_line(MIXED, work)
+}
+
+fn with_last_line(kind: &'static str, work: impl FnOnce(&mut Lines) -> Result<()> + Send + 'static) -> Response {
     let work = move |lines: &mut Lines| {
         let flow = work(lines).map_or_else(|error| lines.line(&ErrorBody::from(&error)), ControlFlow::Continue);
         if flow.is_break() {
@@ -82,7 +94,7 @@ pub(crate) fn lines(work: impl FnOnce(&mut Lines) -> Result<()> + Send + 'static
         }
         Ok(())
     };
-    streamed("application/x-ndjson", work)
+    streamed(kind, work)
 }
 
 /// Gets the progress of long work, and may stop it.

@@ -7,6 +7,7 @@ mod file_system;
 mod file_versions;
 mod listing;
 mod moment;
+pub(crate) mod restore;
 
 pub(crate) use diff::Diff;
 pub(in crate::node) use file_system::PastFs;

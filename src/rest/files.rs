@@ -9,7 +9,7 @@ use crate::http::ranges::conditions;
 use crate::http::{answer, blocking, body, bucket_at, content, rest_of};
 use crate::name::{BucketName, bucket_path};
 use crate::node::versions::Versions;
-use crate::node::{ListQuery, Node, FromCopy};
+use crate::node::{FromCopy, ListQuery, Node};
 use crate::verify;
 use axum::body::Body;
 use axum::extract::State;

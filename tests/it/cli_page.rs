@@ -198,6 +198,7 @@ fn json_has_the_fields_that_the_page_promises() {
     check("log", "log docs");
     check("versions", "versions docs/b.txt");
     check("diff", "diff docs 1");
+    check("restore", "restore docs --at now");
     check("verify", "verify docs --verbose");
     check("verify --proof", "verify a.bin --proof a.p");
     check("sync", "sync");

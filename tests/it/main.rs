@@ -92,6 +92,8 @@ mod removed_files;
 mod repair;
 mod rest;
 mod restart;
+mod restore;
+mod restore_model;
 mod root;
 mod rotation;
 mod rules;

@@ -1,0 +1,181 @@
+//! Types for `restore`.
+
+use super::{Moment, Progress, WirePath};
+use crate::error::{Error, Kind};
+use crate::name::{BucketName, escape, pasted};
+use serde::{Deserialize, Serialize};
+use wizefs_fs::BucketPath;
+
+/// What to bring back.
+#[derive(Debug, Clone, Default, Deserialize, utoipa::IntoParams)]
+#[serde(default)]
+pub(crate) struct RestoreQuery {
+    /// WHEN. For a file, the default is its last content that is not the present one.
+    pub(crate) at: Option<String>,
+    /// Also remove what was not there then.
+    pub(crate) delete: bool,
+    /// Replace bytes that are not kept, and skip what cannot be brought back.
+    pub(crate) force: bool,
+    /// Only say what would happen.
+    pub(crate) dry_run: bool,
+}
+
+/// A path that `restore` has left as it is.
+#[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct Skipped {
+    /// The path.
+    #[serde(flatten)]
+    pub(crate) path: WirePath,
+    /// The name of the error kind, such as `not-kept` or `busy`.
+    pub(crate) kind: String,
+    /// Why, as a sentence.
+    pub(crate) problem: String,
+}
+
+impl Skipped {
+    pub(crate) fn new(path: &BucketPath, error: &Error) -> Skipped {
+        Skipped { path: path.into(), kind: error.kind.name().to_owned(), problem: error.message.clone() }
+    }
+
+    /// Of several problems, the one with the lowest rank gives the exit code.
+    pub(crate) fn rank(kind: Kind) -> usize {
+        let order = [Kind::Damaged, Kind::NOT_KEPT, Kind::Busy, Kind::FileExists];
+        order.iter().position(|first| *first == kind).unwrap_or(order.len())
+    }
+}
+
+/// `wizefs restore`.
+#[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct Restored {
+    /// [`super::V`].
+    pub(crate) v: u32,
+    /// The bucket.
+    pub(crate) bucket: BucketName,
+    /// The block of `moment`.
+    pub(crate) block: u64,
+    /// The moment that was brought back.
+    pub(crate) moment: Moment,
+    /// The number of files and links that were brought back.
+    pub(crate) restored: u64,
+    /// The number of those that were removed.
+    pub(crate) removed: u64,
+    /// The number of folders that were made, removed or given their mode.
+    pub(crate) folders: u64,
+    /// The number of newer files, links and folders that stay, because `delete` was not given.
+    pub(crate) newer: u64,
+    /// The number of files whose bytes were given up, because `force` was given. An undo does not bring them back.
+    pub(crate) lost: u64,
+    /// What is not as it was then. Unless this is empty, the restore has failed.
+    pub(crate) skipped: Vec<Skipped>,
+    /// Files that were being written then. They get the content that they had before.
+    pub(crate) were_open: Vec<WirePath>,
+    /// The block to restore, with `delete`, to undo this. Null if nothing was changed.
+    pub(crate) undo: Option<u64>,
+    /// The path to restore for that. It is a folder above the restored path, if that had to be made.
+    pub(crate) undo_path: WirePath,
+    /// The number of paths that an undo cannot leave as they were before, because they were foreign, damaged or not kept.
+    pub(crate) not_undone: u64,
+    /// Whether nothing was changed, because of `dry_run`.
+    pub(crate) dry_run: bool,
+}
+
+impl Restored {
+    /// The command that undoes the changes, as a hint.
+    pub(crate) fn undo_hint(&self) -> Option<String> {
+        let path = self.undo_path.bytes();
+        let mut target = [self.bucket.as_str().as_bytes(), &path].join(&b'/');
+        target.truncate(target.len() - usize::from(path.is_empty()));
+        let target = match String::from_utf8(target) {
+            Ok(text) if escape(&text) == text => pasted(text),
+            // A hint could show these bytes only in another form, which would name another path.
+            other => {
+                let bytes = other.map_or_else(|error| error.into_bytes(), String::into_bytes);
+                format!("$'{}'", bytes.escape_ascii())
+            }
+        };
+        let aim = if self.not_undone == 0 { "to undo this" } else { "to go back to what was recorded before" };
+        Some(format!("{aim}: wizefs restore {target} --at {} --delete", self.undo?))
+    }
+}
+
+/// What a restore is about to do.
+#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct RestorePlan {
+    /// The number of bytes to write.
+    pub(crate) bytes: u64,
+    /// The result if every step works. Its `undo` also holds if the restore is interrupted.
+    pub(crate) result: Restored,
+}
+
+/// A line of the reply to a restore.
+#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+#[serde(untagged)]
+pub(crate) enum RestoreLine {
+    /// How far it is.
+    Progress {
+        /// What was read so far. From the line with the plan on: what was written.
+        progress: Progress,
+        /// In one line, before the first change.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        plan: Option<Box<RestorePlan>>,
+    },
+    /// The result.
+    Done(Box<Restored>),
+}
+
+/// Which tree to send.
+#[derive(Debug, Default, Deserialize, utoipa::IntoParams)]
+#[serde(default)]
+pub(crate) struct TreeQuery {
+    /// WHEN. For a file, the default is its last content that is not the present one.
+    pub(crate) at: Option<String>,
+    /// Leave out files whose content is not kept, instead of refusing the tree.
+    pub(crate) force: bool,
+    /// Send the entries without their bytes.
+    pub(crate) dry_run: bool,
+}
+
+/// A line of the stream of a tree.
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(tag = "type", rename_all = "lowercase")]
+pub(crate) enum TreeLine {
+    /// The first line, with the size of all files.
+    Start { moment: Moment, bytes: u64 },
+    /// A folder comes before its entries.
+    Entry(TreeEntry),
+    /// The next bytes of the last file follow this line.
+    Data { size: u64 },
+    /// The rest of the last file cannot be read. The result says why.
+    Abandoned,
+    /// The last line.
+    Done(Box<Restored>),
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum TreeKind {
+    File,
+    Symlink,
+    Directory,
+}
+
+/// A file, link or folder in the stream of a tree.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct TreeEntry {
+    /// Its path below the wanted folder, which itself has the empty path. A wanted file has its name.
+    #[serde(flatten)]
+    pub(crate) path: WirePath,
+    pub(crate) kind: TreeKind,
+    /// The number of bytes of a file, or of the target of a link.
+    pub(crate) size: u64,
+    /// Where a link points.
+    pub(crate) target: Option<WirePath>,
+    /// Permission bits.
+    pub(crate) mode: u32,
+    /// Owner and group; null for a folder.
+    pub(crate) owner: Option<(u32, u32)>,
+    /// Modification time in nanoseconds since 1970; null for a folder.
+    pub(crate) mtime_ns: Option<i64>,
+    /// Whether its content did not come through wizefs.
+    pub(crate) is_foreign: bool,
+}

@@ -1,0 +1,224 @@
+//! `wizefs restore`.
+
+mod download;
+mod unpack;
+
+use super::{Context, complete, moment};
+use crate::api::{RestoreLine, Restored, Skipped};
+use crate::client::{Client, segment, segments};
+use crate::error::{Error, Kind, Result, listed};
+use crate::name::Target;
+use crate::terminal::{Measure, Progress, Terminal, count};
+use crate::when::When;
+use axum::http::Method;
+use clap_complete::engine::ArgValueCompleter;
+use std::ffi::OsString;
+use std::path::PathBuf;
+use std::time::{Duration, Instant};
+
+/// After this time of work, the user is told how to undo it, because the command may be killed.
+const LONG: Duration = Duration::from_secs(2);
+
+/// Bring a file or folder back as it was.
+#[derive(Debug, clap::Args)]
+#[command(after_help = format!("\
+A restore makes ordinary changes, so it can be repeated and undone. It changes nothing if a content is not kept (exit code 14), if a \
+file is being written (13), or if it would replace bytes that are not kept (11). On a terminal, it asks first.
+
+{}
+
+Examples:
+  wizefs restore docs/report.txt          the content before the present one
+  wizefs restore docs --at 1h --delete    undo the last hour
+  wizefs restore docs --at 3d --to old    write the files of three days ago into the folder old", moment::HELP))]
+pub struct Args {
+    /// A bucket, or a file or folder in it
+    #[arg(value_name = "ORIGIN[/PATH]", add = ArgValueCompleter::new(complete::targets))]
+    target: OsString,
+    /// A time, a span such as 2h, a block or a version [default for a file: its last other content]
+    #[arg(long, value_name = "WHEN")]
+    at: Option<String>,
+    /// Write into this folder, and leave the bucket as it is
+    #[arg(long, value_name = "DIR")]
+    to: Option<PathBuf>,
+    /// Also remove what was not there then
+    #[arg(long, conflicts_with = "to")]
+    delete: bool,
+    /// Replace bytes that are not kept, and skip what cannot be brought back
+    #[arg(long)]
+    force: bool,
+    /// Say what would happen, and change nothing
+    #[arg(long)]
+    dry_run: bool,
+    /// Do not ask
+    #[arg(long, short)]
+    yes: bool,
+}
+
+/// A request for a restore.
+struct Request<'a> {
+    args: &'a Args,
+    target: Target,
+    /// The moment, as the value of a query.
+    at: Option<String>,
+}
+
+impl Request<'_> {
+    fn uri(&self, route: &str, dry_run: bool) -> String {
+        let Target { bucket, path, .. } = &self.target;
+        let tail = if path.is_root() { String::new() } else { format!("/{}", segments(path.as_bytes())) };
+        let at = self.at.as_ref().map(|at| format!("&at={at}")).unwrap_or_default();
+        let delete = if self.args.delete { "&delete=true" } else { "" };
+        let (bucket, force) = (segment(bucket.as_str().as_bytes()), self.args.force);
+        format!("/v1/buckets/{bucket}/{route}{tail}?force={force}&dry_run={dry_run}{delete}{at}")
+    }
+
+    /// `ORIGIN[/PATH]`.
+    fn shown(&self) -> String {
+        let Target { bucket, path, .. } = &self.target;
+        if path.is_root() { bucket.to_string() } else { format!("{bucket}/{path}") }
+    }
+
+    /// Find the moment once, because a span would mean another one in each request.
+    fn find_moment(&mut self, out: &Terminal, client: &Client, when: Option<&When>) -> Result<()> {
+        if self.at.is_none() {
+            let found = moment::find(out, client, &self.target.bucket, when.unwrap_or(&When::Now))?;
+            self.at = when.map(|_| moment::query(&found));
+        }
+        Ok(())
+    }
+
+    /// Let the node restore in the bucket.
+    fn send(&self, out: &Terminal, client: &Client, dry_run: bool) -> Result<Restored> {
+        let mut progress = Progress::start(out, format!("comparing {}", self.shown()), Measure::Bytes, None);
+        let (mut result, mut undo, mut began) = (None, None, None::<Instant>);
+        let sent = client.lines(Method::POST, &self.uri("restore", dry_run), None::<&()>, |line: RestoreLine, _| {
+            match line {
+                RestoreLine::Progress { plan: Some(plan), .. } => {
+                    progress =
+                        Progress::start(out, format!("restoring {}", self.shown()), Measure::Bytes, Some(plan.bytes));
+                    (undo, began) = (plan.result.undo_hint(), Some(Instant::now()));
+                }
+                RestoreLine::Progress { progress: done, plan: None } => progress.set(done.bytes, done.files),
+                RestoreLine::Done(done) => result = Some(*done),
+            }
+            if let (Some(_), Some(undo)) = (began.take_if(|began| began.elapsed() > LONG), &undo) {
+                progress.above(|| out.hint(undo));
+            }
+            Ok(())
+        });
+        let incomplete = || Error::new(Kind::Unreachable, "the answer of the node is incomplete");
+        sent.and_then(|()| result.ok_or_else(incomplete)).map_err(|error| match undo {
+            // A command that is started again would have another moment, and another undo.
+            Some(undo) if error.kind == Kind::Stopping => Error::new(Kind::Failed, error.message).hint(undo),
+            Some(undo) => error.hint(undo),
+            None => error,
+        })
+    }
+}
+
+/// Ask, restore, and say how to undo it.
+///
+/// # Errors
+/// As `Restore::run`; the kind of what was skipped.
+pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
+    let (out, target) = (&context.out, Target::parse(&args.target)?);
+    let when = args.at.as_deref().map(When::parse).transpose()?;
+    let mut request = Request { args, target, at: None };
+    if args.to.is_none() && !args.yes && !args.dry_run && out.is_interactive() {
+        let planned = context.with_node(|client| {
+            request.find_moment(out, client, when.as_ref())?;
+            request.send(out, client, true)
+        })?;
+        confirm(out, &planned)?;
+    }
+    let result = context.with_node(|client| {
+        request.find_moment(out, client, when.as_ref())?;
+        match &args.to {
+            Some(folder) => download::into_folder(out, client, &request, folder),
+            None => request.send(out, client, args.dry_run),
+        }
+    })?;
+    if out.json {
+        out.document(&result)?;
+    } else {
+        print_result(out, &request, &result)?;
+    }
+    expect_none_skipped(&result)
+}
+
+fn changes(result: &Restored) -> u64 {
+    result.restored + result.removed + result.folders
+}
+
+/// `bring back 1 file and remove 2`.
+fn intention(planned: &Restored) -> String {
+    let mut parts = vec![format!("bring back {}", count(planned.restored, "file"))];
+    parts.extend((planned.removed > 0).then(|| format!("remove {}", planned.removed)));
+    parts.extend((planned.folders > 0).then(|| format!("change {}", count(planned.folders, "folder"))));
+    format!("{}, as {}", parts.join(" and "), moment::describe(&planned.moment))
+}
+
+fn confirm(out: &Terminal, planned: &Restored) -> Result<()> {
+    if changes(planned) == 0 {
+        return Ok(());
+    }
+    warn_of_limits(out, planned);
+    let question = intention(planned).replacen("bring", "Bring", 1) + "?";
+    if out.confirm(&question)? { Ok(()) } else { Err(Error::new(Kind::Failed, "nothing was restored")) }
+}
+
+/// Say what is not as it was, and what an undo cannot do.
+fn warn_of_limits(out: &Terminal, result: &Restored) {
+    moment::alert_if_erased(out, &result.bucket, result.moment.may_hide_files);
+    if !result.were_open.is_empty() {
+        let paths: Vec<_> = result.were_open.iter().map(|path| path.text().to_owned()).collect();
+        out.alert(&format!("being written at that moment, so the content may be an earlier one: {}", listed(&paths)));
+    }
+    if result.lost > 0 {
+        out.alert(&format!(
+            "the bytes of {} are given up for good, because they are not kept",
+            count(result.lost, "file")
+        ));
+    }
+    if result.not_undone > result.lost && changes(result) > 0 {
+        let paths = count(result.not_undone - result.lost, "path");
+        out.warn(&format!("an undo cannot leave {paths} as before, because of changes outside wizefs"));
+    }
+}
+
+fn print_result(out: &Terminal, request: &Request<'_>, result: &Restored) -> Result<()> {
+    warn_of_limits(out, result);
+    if result.newer > 0 {
+        out.warn(&format!("{} left, because --delete was not given", count(result.newer, "newer path")));
+    }
+    if result.dry_run {
+        return out.line(&format!("would {}", intention(result)));
+    }
+    let (what, moment) = (request.shown(), moment::describe(&result.moment));
+    let mut done = format!("{} restored", count(result.restored, "file"));
+    done.extend((result.removed > 0).then(|| format!(", {} removed", result.removed)));
+    let is_exact = result.newer == 0 && result.were_open.is_empty() && !result.moment.may_hide_files;
+    let text = match &request.args.to {
+        Some(folder) => format!("{what} {moment}: {done} to {}", folder.display()),
+        None if !is_exact || !result.skipped.is_empty() => format!("{what}: {done}, as {moment}"),
+        None if changes(result) == 0 => format!("{what} is as it was {moment}: nothing had to be changed"),
+        None => format!("{what} is as it was {moment}: {done}"),
+    };
+    if result.skipped.is_empty() {
+        out.done(&text);
+        result.undo_hint().inspect(|undo| out.hint(undo));
+    } else {
+        out.warn(&text);
+    }
+    Ok(())
+}
+
+fn expect_none_skipped(result: &Restored) -> Result<()> {
+    let kinds = result.skipped.iter().map(|skipped| Kind::named(&skipped.kind));
+    let Some(kind) = kinds.min_by_key(|kind| Skipped::rank(*kind)) else { return Ok(()) };
+    let named = |it: &Skipped| format!("{}/{}: {}", result.bucket, it.path.text(), it.problem);
+    let problems: Vec<_> = result.skipped.iter().map(named).collect();
+    let message = format!("{} skipped: {}", count(problems.len() as u64, "path"), listed(&problems));
+    Err(Error { kind, message, hint: result.undo_hint() })
+}

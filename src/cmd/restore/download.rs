@@ -1,0 +1,103 @@
+//! `restore --to`: fetches the stream of a tree, and refuses beforehand what is in its way.
+
+use super::Request;
+use super::unpack::Destination;
+use crate::api::{ErrorBody, Restored, TreeLine};
+use crate::client::Client;
+use crate::error::{Error, Kind, Result, listed};
+use crate::terminal::{Measure, Progress, Terminal};
+use std::path::Path;
+
+/// A part of the stream.
+enum Part<'a> {
+    Line(TreeLine),
+    Bytes(&'a [u8]),
+}
+
+/// Write what `request` names into `folder`.
+pub(super) fn into_folder(out: &Terminal, client: &Client, request: &Request<'_>, folder: &Path) -> Result<Restored> {
+    let mut destination = Destination::new(folder, request.args.force)?;
+    let progress = Progress::start(out, format!("restoring {}", request.shown()), Measure::Bytes, None);
+    if request.args.dry_run || destination.is_used() {
+        let planned = look_ahead(client, request, &destination)?;
+        if request.args.dry_run {
+            return Ok(planned);
+        }
+    }
+    let mut foreign = Vec::new();
+    let result = fetch(client, &request.uri("tree", false), |part| {
+        match part {
+            Part::Line(TreeLine::Start { bytes, .. }) => progress.set_total(bytes),
+            Part::Line(TreeLine::Entry(entry)) => {
+                destination.add(&entry)?;
+                foreign.extend(entry.is_foreign.then(|| entry.path.text().to_owned()));
+            }
+            Part::Line(TreeLine::Abandoned) => destination.abandon(),
+            Part::Line(TreeLine::Data { .. } | TreeLine::Done(_)) => {}
+            Part::Bytes(bytes) => {
+                destination.write(bytes)?;
+                progress.add(bytes.len() as u64);
+            }
+        }
+        Ok(())
+    })?;
+    destination.finish()?;
+    drop(progress);
+    if !foreign.is_empty() {
+        out.alert(&format!("foreign, so nobody vouches for the content: {}", listed(&foreign)));
+    }
+    Ok(result)
+}
+
+/// Fetch the entries without their bytes, and refuse the tree if something is in its way.
+fn look_ahead(client: &Client, request: &Request<'_>, destination: &Destination<'_>) -> Result<Restored> {
+    let mut obstacles = Vec::new();
+    let planned = fetch(client, &request.uri("tree", true), |part| {
+        if let Part::Line(TreeLine::Entry(entry)) = part {
+            obstacles.extend(destination.obstacle(&entry)?);
+        }
+        Ok(())
+    })?;
+    if obstacles.is_empty() {
+        return Ok(planned);
+    }
+    let error = Error::new(Kind::FileExists, format!("nothing was restored: {}", listed(&obstacles)));
+    Err(error.hint("choose an empty folder; --force replaces files and links, but no folders"))
+}
+
+/// Pass each part of the stream to `each`, and return its result.
+fn fetch(client: &Client, uri: &str, mut each: impl FnMut(Part<'_>) -> Result<()>) -> Result<Restored> {
+    let (mut line, mut bytes_left, mut result) = (Vec::new(), 0_u64, None);
+    let split = |mut chunk: &[u8]| {
+        while !chunk.is_empty() {
+            if bytes_left > 0 {
+                let bytes;
+                (bytes, chunk) = chunk.split_at(bytes_left.min(chunk.len() as u64) as usize);
+                bytes_left -= bytes.len() as u64;
+                each(Part::Bytes(bytes))?;
+                continue;
+            }
+            let text;
+            (text, chunk) =
+                chunk.split_at(chunk.iter().position(|byte| *byte == b'\n').map_or(chunk.len(), |at| at + 1));
+            line.extend_from_slice(text);
+            if line.ends_with(b"\n") {
+                match decode(&std::mem::take(&mut line))? {
+                    TreeLine::Data { size } => bytes_left = size,
+                    TreeLine::Done(done) => result = Some(*done),
+                    other => each(Part::Line(other))?,
+                }
+            }
+        }
+        Ok(())
+    };
+    client.download(uri, |_| (), split)?;
+    result.ok_or_else(|| Error::new(Kind::Unreachable, "the answer of the node is incomplete").hint("see node.log"))
+}
+
+fn decode(line: &[u8]) -> Result<TreeLine> {
+    serde_json::from_slice(line).map_err(|error| match serde_json::from_slice::<ErrorBody>(line) {
+        Ok(failure) => failure.into(),
+        Err(_) => Error::new(Kind::Internal, format!("the node's answer cannot be understood: {error}")),
+    })
+}

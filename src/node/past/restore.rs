@@ -1,0 +1,322 @@
+//! `restore`: brings a file or folder back as it was, by ordinary changes. So it can be repeated and undone.
+//!
+//! `compare` finds the differences, `plan` refuses what would fail or lose bytes, and `steps` makes the changes. All of them work
+//! with stored paths and contents. `export` sends a tree to a client instead.
+
+mod compare;
+mod export;
+mod plan;
+mod steps;
+mod workers;
+
+pub(crate) use export::Export;
+
+use super::{PastFound, PastTree, is_unhashed, versions_of};
+use crate::api::{self, RestoreLine};
+use crate::error::{Error, Kind, Result};
+use crate::name::{BucketName, pasted};
+use crate::node::copies::Copies;
+use crate::node::files::ledger_paths::tree_path;
+use crate::node::versions::Versions;
+use crate::node::{Node, errors};
+use compare::Place;
+use plan::Plan;
+use std::ops::ControlFlow;
+use std::os::unix::ffi::OsStrExt;
+use wizefs_fs::cipher::is_carrier;
+use wizefs_fs::sealed::KEY_FILE;
+use wizefs_fs::{AnyBucket, Attributes, BucketPath, FoundKind, Restoring};
+use wizefs_ledger::state::EntryVersion;
+use wizefs_ledger::{Content, Entry, EntryNode};
+use workers::Meter;
+
+/// Gets the lines of a restore. It breaks if nobody reads them any more.
+type Report<'a> = &'a mut dyn FnMut(RestoreLine) -> ControlFlow<()>;
+
+/// A request to bring something back.
+pub(crate) struct Restore<'a> {
+    pub(crate) node: &'a Node,
+    pub(crate) name: &'a BucketName,
+    pub(crate) path: &'a BucketPath,
+    pub(crate) query: &'a api::RestoreQuery,
+}
+
+/// A restore that has its moment and its open bucket.
+struct Job<'a> {
+    node: &'a Node,
+    query: &'a api::RestoreQuery,
+    then: PastTree,
+    /// The bucket before the first step, to which an undo goes back.
+    now: PastTree,
+    stored: AnyBucket,
+    files: Restoring,
+    is_adopted: bool,
+}
+
+impl Restore<'_> {
+    /// Bring the path back, and make the changes final.
+    ///
+    /// # Errors
+    /// Before anything is changed, unless it is forced: [`Kind::NOT_KEPT`], [`Kind::Busy`], and [`Kind::FileExists`] for bytes that
+    /// would be lost. The hint of a later failure says how to undo what was done.
+    pub(crate) fn run(&self, report: Report<'_>) -> Result<api::Restored> {
+        let (node, name) = (self.node, self.name);
+        Copies::of(node).wait_until_writable(name)?;
+        let bucket = node.bucket(name).map_err(|error| match error.kind {
+            Kind::BucketUnknown => error.hint("--to DIR brings back the files of a deleted bucket, if they are kept"),
+            _ => error,
+        })?;
+        let _protection = Versions::of(node).protect(&bucket.id);
+        node.sync(Some(name), false)?;
+        let mut progress = |progress| report(RestoreLine::Progress { progress, plan: None });
+        let then = self.tree(&mut progress)?;
+        if then.id != bucket.id {
+            let error =
+                Error::new(Kind::Refused, format!("at that time, {name} was another bucket, which was deleted"));
+            return Err(error.hint("--to DIR writes its files into a folder"));
+        }
+        let now = PastTree::at(node, name, "now", &mut progress)?;
+        let fs = bucket.fs()?;
+        let files = Restoring::of(&fs).map_err(|error| errors::cannot("restore", name, self.path, error))?;
+        let job = Job { node, query: self.query, then, now, stored: fs.stored(), files, is_adopted: bucket.adopted };
+        let (plan, top) = Meter::watch(node, &mut progress, |meter| job.plan_for(self.path, meter))?;
+
+        let mut result = job.result_before(&plan, &top);
+        let mut planned = result.clone();
+        plan.steps.all().for_each(|step| job.count(step, &mut planned));
+        if self.query.dry_run || plan.steps.all().next().is_none() {
+            return Ok(planned);
+        }
+        (planned.undo, result.undo) = (Some(job.now.moment.block), Some(job.now.moment.block));
+        let undo = planned.undo_hint().unwrap_or_default();
+        tracing::info!(bucket = %name, at = job.then.moment.at, undo = job.now.moment.block, "restoring");
+        let plan_line = api::RestorePlan { bytes: plan.steps.all().map(steps::Step::bytes).sum(), result: planned };
+        let progress = api::Progress { files: 0, bytes: 0 };
+        if report(RestoreLine::Progress { progress, plan: Some(Box::new(plan_line)) }).is_break() {
+            return Err(workers::stopped());
+        }
+        let mut progress = |progress| report(RestoreLine::Progress { progress, plan: None });
+        let taken = Meter::watch(node, &mut progress, |meter| job.take_all(&plan.steps, meter, &mut result));
+        drop(fs);
+        let synced = node.sync(Some(name), false);
+        taken.and(synced).map_err(|error| error.hint(undo))?;
+        node.forget_findings(name, &job.put_right(&plan, &result));
+        Ok(result)
+    }
+
+    /// The bucket at the moment of the request. The default for a file is its last content that is not the present one.
+    fn tree(&self, progress: &mut dyn FnMut(api::Progress) -> ControlFlow<()>) -> Result<PastTree> {
+        let when = match &self.query.at {
+            Some(when) => when.clone(),
+            None => self.last_other_version()?,
+        };
+        PastTree::at(self.node, self.name, &when, progress)
+    }
+
+    fn last_other_version(&self) -> Result<String> {
+        let (mut present, mut other) = (None, None);
+        let listed = versions_of(self.node, self.name, self.path, &mut |version| {
+            if version.is_present && self.is_on_disk(&version.put.content)? {
+                present = Some(version.put.content);
+            } else if present.as_ref() != Some(&version.put.content) {
+                other = Some(version.logged.txid.to_string());
+                return Ok(ControlFlow::Break(()));
+            }
+            Ok(ControlFlow::Continue(()))
+        });
+        let target = format!("{}/{}", self.name, self.path);
+        listed.map_err(|error| match error.kind {
+            Kind::NotAFile => Error::new(Kind::Usage, format!("{target} is a folder, so it needs a moment: --at WHEN"))
+                .hint(format!("wizefs diff {} 1h shows what has changed in the last hour", pasted(&target))),
+            _ => error,
+        })?;
+        let none = || Error::new(Kind::FileMissing, format!("{target} has had no other content than the present one"));
+        other.ok_or_else(|| none().hint(format!("wizefs versions {}", pasted(&target))))
+    }
+
+    /// Whether the file has its recorded content. If not, that is the one to bring back.
+    fn is_on_disk(&self, recorded: &Content) -> Result<bool> {
+        let bucket = self.node.bucket(self.name)?;
+        let fs = bucket.fs()?;
+        Ok(match recorded {
+            Content::File { hashes: None, .. } => true,
+            Content::File { size, hashes: Some(hashes) } => {
+                let read = fs.open_for_parts(self.path, *size, &hashes.blake3).and_then(|content| content.check());
+                read.is_ok()
+            }
+            Content::Symlink { target } => {
+                let found = fs.stored().inspect(&bucket.stored_path(self.path)?).map_err(errors::fs)?;
+                found.is_some_and(|found| found.target.as_ref() == Some(target))
+            }
+        })
+    }
+}
+
+impl Job<'_> {
+    /// Make the plan for `path`, or refuse. Also returns the highest path that the plan changes.
+    fn plan_for(&self, path: &BucketPath, meter: &Meter) -> Result<(Plan, BucketPath)> {
+        let stored = self.then.stored_path(path)?;
+        let place = self.place(stored.as_bytes(), self.then.find(self.node, path)?)?;
+        let mut missing = Vec::new();
+        let top = match (&place.wanted, place.path.split_last()) {
+            (None, _) if place.found.is_none() || !self.query.delete => {
+                let error = self.then.missing(path);
+                return Err(if place.found.is_some() { error.hint("--delete removes it") } else { error });
+            }
+            (None, Some((folder, _))) if is_long_name_folder(&self.then, &folder) => {
+                self.place(folder.as_bytes(), None)?
+            }
+            (None, _) => place,
+            (Some(_), _) => {
+                missing = self.missing_folders(&place.path)?;
+                place
+            }
+        };
+        // A part of a long name is no path for a user.
+        let is_named = |folder: &&Place| !is_long_name_folder(&self.then, &folder.path);
+        let highest = missing.iter().find(is_named).map_or_else(|| path.clone(), |folder| self.opened(&folder.path));
+        let mut differences: Vec<_> = missing.into_iter().map(Into::into).collect();
+        differences.extend(self.compare(top, meter)?);
+        let plan = self.plan(differences, meter)?;
+        self.refuse_unless_forced(&plan)?;
+        Ok((plan, highest))
+    }
+
+    /// The folders above a stored path that must be made for it, from the highest one on.
+    fn missing_folders(&self, path: &BucketPath) -> Result<Vec<Place>> {
+        let mut missing = Vec::new();
+        let folder_of = |path: &BucketPath| path.split_last().map(|(folder, _)| folder);
+        for folder in std::iter::successors(folder_of(path), folder_of) {
+            let stored_path = tree_path(&folder)?;
+            // A version may have been in other folders.
+            let node = EntryNode::Directory { id: self.then.id, mode: None };
+            let implied = Entry { version: EntryVersion::V1, txid: self.then.id, node };
+            let entry = self.then.entry(self.node, &stored_path)?.filter(Entry::is_directory).unwrap_or(implied);
+            let place = self.place(folder.as_bytes(), Some(PastFound { stored_path, entry, was_open: false }))?;
+            match &place.found {
+                None => missing.push(place),
+                Some(found) if found.kind == FoundKind::Directory => break,
+                Some(_) => {
+                    let error = Error::new(Kind::NotAFile, format!("{} is not a folder now", self.shown(&folder)));
+                    return Err(error.hint("restore that path with --delete, or use --to DIR"));
+                }
+            }
+        }
+        missing.reverse();
+        Ok(missing)
+    }
+
+    fn refuse_unless_forced(&self, plan: &Plan) -> Result<()> {
+        let problems = plan.skipped.iter().chain(&plan.lost).filter(|_| !self.query.force);
+        refuse(problems.map(|(path, error)| (self.shown(path), error.clone())).collect())
+    }
+
+    fn opened(&self, stored: &BucketPath) -> BucketPath {
+        self.then.keys.as_ref().map_or_else(|| stored.clone(), |keys| keys.opened_path(stored))
+    }
+
+    /// `ORIGIN/PATH` of a stored path.
+    fn shown(&self, stored: &BucketPath) -> String {
+        format!("{}/{}", self.then.name, self.opened(stored))
+    }
+
+    fn skipped(&self, stored: &BucketPath, error: &Error) -> api::Skipped {
+        api::Skipped::new(&self.opened(stored), error)
+    }
+
+    /// The result without any step. `top` is the highest path that the plan changes.
+    fn result_before(&self, plan: &Plan, top: &BucketPath) -> api::Restored {
+        api::Restored {
+            newer: plan.newer,
+            lost: plan.lost.len() as u64,
+            not_undone: plan.unrecorded.len() as u64,
+            skipped: plan.skipped.iter().map(|(path, error)| self.skipped(path, error)).collect(),
+            were_open: plan.were_open.iter().map(|path| (&self.opened(path)).into()).collect(),
+            undo_path: top.into(),
+            ..empty_result(&self.then, self.query)
+        }
+    }
+
+    /// The paths that differed from the ledger, and do not any more.
+    fn put_right(&self, plan: &Plan, result: &api::Restored) -> Vec<api::WirePath> {
+        let changed = plan.steps.all().map(steps::Step::path).filter(|path| plan.unrecorded.contains(path));
+        let skipped: std::collections::HashSet<_> = result.skipped.iter().map(|it| it.path.bytes()).collect();
+        let opened = changed.map(|path| self.opened(path));
+        opened.filter(|path| !skipped.contains(path.as_bytes())).map(|path| (&path).into()).collect()
+    }
+}
+
+fn empty_result(then: &PastTree, query: &api::RestoreQuery) -> api::Restored {
+    api::Restored {
+        v: api::V,
+        bucket: then.name.clone(),
+        block: then.moment.block,
+        moment: then.moment.clone(),
+        restored: 0,
+        removed: 0,
+        folders: 0,
+        newer: 0,
+        lost: 0,
+        skipped: Vec::new(),
+        were_open: Vec::new(),
+        undo: None,
+        undo_path: (&BucketPath::ROOT).into(),
+        not_undone: 0,
+        dry_run: query.dry_run,
+    }
+}
+
+/// Refuse a restore that has these problems, each with its `ORIGIN/PATH`.
+fn refuse(problems: Vec<(String, Error)>) -> Result<()> {
+    let Some((_, first)) = problems.iter().min_by_key(|(_, error)| api::Skipped::rank(error.kind)) else {
+        return Ok(());
+    };
+    let hint = match first.kind {
+        Kind::NOT_KEPT => Some("--force brings back the rest".to_owned()),
+        Kind::Busy => Some("close the programs that use them, or skip these files with --force".to_owned()),
+        Kind::FileExists => {
+            Some("--to DIR restores into another folder, and --force gives these bytes up for good".to_owned())
+        }
+        _ => first.hint.clone(),
+    };
+    // Bytes that --force would give up must not hide behind many other problems.
+    let lost = problems.iter().filter(|(_, error)| error.kind == Kind::FileExists).count();
+    let hint = match hint {
+        Some(hint) if lost > 0 && first.kind != Kind::FileExists => {
+            Some(format!("{hint}; --force also gives up bytes that are not kept, in {lost} of the paths"))
+        }
+        hint => hint,
+    };
+    let mut sorted: Vec<_> = problems.iter().collect();
+    sorted.sort_by_key(|(_, error)| api::Skipped::rank(error.kind));
+    let named: Vec<_> = sorted.iter().map(|(path, error)| format!("{path}: {error}")).collect();
+    Err(Error { kind: first.kind, message: format!("nothing was restored: {}", crate::error::listed(&named)), hint })
+}
+
+/// Why the content of a file cannot be read on this machine.
+fn unavailable(node: &Node, then: &PastTree, wanted: &PastFound) -> Result<Option<Error>> {
+    let why = match content_of(&wanted.entry) {
+        _ if is_unhashed(&wanted.entry) => "only its size was recorded then",
+        Some(Content::File { .. }) if !then.has_content(node, wanted)? => "its content of that moment is not kept",
+        _ => return Ok(None),
+    };
+    Ok(Some(Error::new(Kind::NOT_KEPT, why)))
+}
+
+fn content_of(entry: &Entry) -> Option<&Content> {
+    entry.leaf().map(|leaf| &leaf.content)
+}
+
+fn attributes_of(entry: &Entry) -> Option<Attributes> {
+    entry.leaf().map(|leaf| Attributes { mode: leaf.mode, uid: leaf.uid, gid: leaf.gid, mtime_ns: leaf.mtime_ns })
+}
+
+/// An old key file would bring back an old passphrase.
+fn is_key_file(tree: &PastTree, stored: &BucketPath) -> bool {
+    tree.keys.is_some() && stored.as_bytes() == KEY_FILE.as_bytes()
+}
+
+/// Whether a stored path is the folder that has the first part of a long encrypted name.
+fn is_long_name_folder(tree: &PastTree, stored: &BucketPath) -> bool {
+    tree.keys.is_some() && stored.components().last().is_some_and(|name| is_carrier(name.as_bytes()))
+}

@@ -1,0 +1,209 @@
+//! Compares three trees: the wanted one, the one that is recorded now, and the one on the disk.
+//!
+//! Files are read, because neither the ledger nor their attributes show damage or every edit behind the mount.
+
+use super::workers::{Meter, in_parallel};
+use super::{Job, content_of, is_key_file};
+use crate::error::{Error, Kind, Result};
+use crate::name::bucket_path;
+use crate::node::errors;
+use crate::node::files::ledger_paths::tree_path;
+use crate::node::past::{FOLDER_MODE, PastFound, PastTree, is_foreign, is_unhashed};
+use rustix::io::Errno;
+use std::collections::BTreeMap;
+use std::ffi::OsStr;
+use std::os::unix::ffi::OsStrExt;
+use wizefs_fs::{BucketPath, Found, FoundKind, FsError, Observed};
+use wizefs_ledger::{Content, Entry, EntryNode};
+
+/// The number of paths that the threads examine together.
+const BATCH: usize = 1024;
+
+/// A stored path in the three trees.
+#[derive(Default)]
+pub(super) struct Place {
+    pub(super) path: BucketPath,
+    pub(super) wanted: Option<PastFound>,
+    pub(super) recorded: Option<Entry>,
+    pub(super) found: Option<Found>,
+}
+
+/// A path at which the trees differ.
+pub(super) struct Difference {
+    pub(super) path: BucketPath,
+    pub(super) wanted: Option<PastFound>,
+    pub(super) recorded: Option<Entry>,
+    pub(super) present: Option<Observed>,
+    /// Whether the disk has the wanted content, target or folder.
+    pub(super) has_wanted: bool,
+    /// The same for what is recorded.
+    pub(super) has_recorded: bool,
+    /// Why the disk cannot be compared.
+    pub(super) problem: Option<Error>,
+}
+
+/// `None` for a folder that is only implied by its files.
+fn recorded_mode(entry: &Entry) -> Option<u32> {
+    match &entry.node {
+        EntryNode::Leaf(leaf) => Some(leaf.mode),
+        EntryNode::Directory { mode, .. } => *mode,
+    }
+}
+
+impl From<Place> for Difference {
+    /// The difference at a place where the disk has nothing.
+    fn from(Place { path, wanted, recorded, .. }: Place) -> Difference {
+        Difference { path, wanted, recorded, present: None, has_wanted: false, has_recorded: false, problem: None }
+    }
+}
+
+impl Difference {
+    pub(super) fn kind(&self) -> Option<FoundKind> {
+        self.present.as_ref().map(|present| present.found().kind)
+    }
+
+    /// Whether the content on the disk may stay. One that is recorded otherwise, or as foreign, must be put again.
+    pub(super) fn has_right_content(&self) -> bool {
+        let (Some(wanted), Some(recorded)) = (&self.wanted, &self.recorded) else { return false };
+        self.has_wanted && self.has_recorded && (is_foreign(&wanted.entry) || !is_foreign(recorded))
+    }
+}
+
+impl Job<'_> {
+    /// The differences at and below `top`, each folder before what is in it.
+    pub(super) fn compare(&self, top: Place, meter: &Meter) -> Result<Vec<Difference>> {
+        let (mut left, mut differences) = (vec![top], Vec::new());
+        while !left.is_empty() {
+            let mut batch = Vec::new();
+            while batch.len() < BATCH
+                && let Some(place) = left.pop()
+            {
+                let listed = self.list(&place);
+                if let Ok(listed) = &listed {
+                    left.extend(self.places_in(&place, listed)?.into_iter().rev());
+                }
+                batch.push((place, listed.err()));
+            }
+            let examine = |(place, problem)| meter.check().map(|()| self.examine(place, problem, meter));
+            for difference in in_parallel(batch, examine) {
+                differences.extend(difference?);
+            }
+        }
+        Ok(differences)
+    }
+
+    fn list(&self, place: &Place) -> Result<Vec<Found>> {
+        match &place.found {
+            Some(found) if found.kind == FoundKind::Directory => self.stored.list(&place.path).map_err(errors::fs),
+            Some(found) if found.kind == FoundKind::Unreadable => Err(Error::new(Kind::Failed, "it cannot be read")),
+            _ => Ok(Vec::new()),
+        }
+    }
+
+    /// The places in a folder, sorted by name.
+    fn places_in(&self, folder: &Place, listed: &[Found]) -> Result<Vec<Place>> {
+        let wanted = folder.wanted.as_ref().map(|wanted| &wanted.entry).filter(|entry| entry.is_directory());
+        if wanted.is_none() && listed.is_empty() {
+            return Ok(Vec::new());
+        }
+        let mut places = BTreeMap::<BucketPath, Place>::new();
+        for found in listed {
+            places.entry(found.path.clone()).or_default().found = Some(found.clone());
+        }
+        for (path, entry) in self.entries_in(&self.now, &folder.path, folder.recorded.as_ref())? {
+            places.entry(path).or_default().recorded = Some(entry);
+        }
+        for (path, entry) in self.entries_in(&self.then, &folder.path, wanted)? {
+            let stored_path = tree_path(&path)?;
+            let place = places.entry(path).or_default();
+            place.wanted = Some(match place.recorded.as_ref() == Some(&entry) {
+                // A file that has no hashes to this day must not give way to an earlier content.
+                true => PastFound { stored_path, was_open: is_unhashed(&entry), entry },
+                false => self.then.found(self.node, stored_path, entry)?,
+            });
+        }
+        places.retain(|path, _| !is_key_file(&self.then, path));
+        Ok(places.into_iter().map(|(path, place)| Place { path, ..place }).collect())
+    }
+
+    fn entries_in(
+        &self,
+        tree: &PastTree,
+        path: &BucketPath,
+        folder: Option<&Entry>,
+    ) -> Result<Vec<(BucketPath, Entry)>> {
+        let Some(EntryNode::Directory { id, .. }) = folder.map(|folder| &folder.node) else { return Ok(Vec::new()) };
+        let named = tree.past.children(&self.node.ledger, tree.end, id, b"", usize::MAX).map_err(errors::ledger)?;
+        let below = |name: &[u8]| path.join(OsStr::from_bytes(name)).map_err(|error| errors::fs(error.into()));
+        named.into_iter().map(|(name, entry)| Ok((below(&name)?, entry))).collect()
+    }
+
+    /// `None` if the trees agree.
+    fn examine(&self, mut place: Place, problem: Option<Error>, meter: &Meter) -> Option<Difference> {
+        let found = place.found.take();
+        let mut it = Difference { problem, ..place.into() };
+        if let (Some(found), None) = (found, &it.problem) {
+            let (is_file, size) = (found.kind == FoundKind::File, found.size);
+            match self.look_at(found, &mut it) {
+                Err(error) if error.errno() == Errno::NOENT => it.present = None,
+                looked => it.problem = looked.err().map(errors::fs),
+            }
+            meter.add(u64::from(is_file), if is_file { size } else { 0 });
+        }
+        let is_same = it.has_right_content()
+            && self.new_mode(&it).is_none()
+            && it.wanted.as_ref().is_some_and(|wanted| !wanted.was_open);
+        (!is_same).then_some(it)
+    }
+
+    fn look_at(&self, found: Found, it: &mut Difference) -> Result<(), FsError> {
+        let present = it.present.insert(self.files.observe(found)?);
+        let wanted = it.wanted.as_ref().map(|wanted| &wanted.entry);
+        let stays = wanted.is_none() && !self.query.delete;
+        if let Some(recorded) = &it.recorded {
+            it.has_recorded = self.has(present, recorded, stays)?;
+        }
+        it.has_wanted = match (wanted, &it.recorded) {
+            (Some(wanted), Some(recorded)) if content_of(wanted) == content_of(recorded) => it.has_recorded,
+            (Some(wanted), _) => !it.has_recorded && self.has(present, wanted, false)?,
+            (None, _) => false,
+        };
+        Ok(())
+    }
+
+    /// Whether the disk has the content of an entry. A file that `stays` in any case is not read.
+    fn has(&self, present: &mut Observed, entry: &Entry, stays: bool) -> Result<bool, FsError> {
+        Ok(match content_of(entry) {
+            None => present.found().kind == FoundKind::Directory,
+            Some(Content::Symlink { target }) => present.found().target.as_ref() == Some(target),
+            Some(Content::File { hashes: None, .. }) => false,
+            Some(Content::File { hashes: Some(hashes), .. }) if stays => {
+                present.reported_blake3() == Some(hashes.blake3)
+            }
+            Some(Content::File { size, hashes: Some(hashes) }) => {
+                match self.files.has_content(present, *size, &hashes.blake3) {
+                    // Nobody knows what such a file has.
+                    Err(error) if matches!(error.errno(), Errno::IO | Errno::ACCESS | Errno::BUSY) => false,
+                    has => has?,
+                }
+            }
+        })
+    }
+
+    /// The wanted permission bits, if what is on the disk has others.
+    pub(super) fn new_mode(&self, it: &Difference) -> Option<u32> {
+        let found = it.present.as_ref()?.found();
+        // In an adopted folder, another program may have made such a folder with any bits.
+        let was_implied =
+            !it.path.is_root() && !self.is_adopted && it.recorded.as_ref().and_then(recorded_mode).is_some();
+        let wanted = recorded_mode(&it.wanted.as_ref()?.entry).or(was_implied.then_some(FOLDER_MODE))?;
+        (found.kind != FoundKind::Symlink && found.mode != wanted).then_some(wanted)
+    }
+
+    /// The place of a stored path, at which `wanted` shall be.
+    pub(super) fn place(&self, path: &[u8], wanted: Option<PastFound>) -> Result<Place> {
+        let path = bucket_path(path)?;
+        let recorded = self.now.entry(self.node, &tree_path(&path)?)?;
+        Ok(Place { found: self.stored.inspect(&path).map_err(errors::fs)?, path, wanted, recorded })
+    }
+}

@@ -1,0 +1,140 @@
+//! Sends a tree of the past to a client, which writes it into a folder with its own rights.
+
+use super::workers::stopped;
+use super::{Restore, attributes_of, content_of, empty_result, is_key_file, is_long_name_folder};
+use super::{refuse, unavailable};
+use crate::api::lines::Lines;
+use crate::api::{self, TreeEntry, TreeLine};
+use crate::error::{Error, Result};
+use crate::name::bucket_path;
+use crate::node::errors;
+use crate::node::past::{PastFound, PastTree, mode_of};
+use crate::node::versions::Versions;
+use std::io::Write;
+use std::ops::ControlFlow;
+use wizefs_fs::BucketPath;
+use wizefs_ledger::Content;
+
+/// The stream of a tree.
+pub(crate) struct Export<'a> {
+    request: &'a Restore<'a>,
+    then: PastTree,
+    top: PastFound,
+}
+
+fn send(lines: &mut Lines, line: &TreeLine) -> Result<()> {
+    if lines.line(line).is_break() { Err(stopped()) } else { Ok(()) }
+}
+
+impl<'a> Export<'a> {
+    /// Send what `request` names. Each byte is compared with the ledger first.
+    ///
+    /// # Errors
+    /// Before the first entry, unless it is forced: [`crate::error::Kind::NOT_KEPT`].
+    pub(crate) fn send(request: &'a Restore<'a>, lines: &mut Lines) -> Result<()> {
+        let node = request.node;
+        let then = request.tree(&mut |_| lines.are_read())?;
+        let _protection = Versions::of(node).protect(&then.id);
+        let top = then.existing(node, request.path)?;
+        let export = Export { request, then, top };
+        let bytes = export.check(lines)?;
+        send(lines, &TreeLine::Start { bytes, moment: export.then.moment.clone() })?;
+        let mut result = empty_result(&export.then, request.query);
+        export.walk(&mut |path, found| {
+            match export.send_entry(path, found, lines)? {
+                Ok(()) if found.entry.is_directory() => result.folders += u64::from(path != request.path),
+                Ok(()) => {
+                    result.restored += 1;
+                    result.were_open.extend(found.was_open.then(|| path.into()));
+                }
+                Err(problem) => result.skipped.push(api::Skipped::new(path, &problem)),
+            }
+            Ok(())
+        })?;
+        send(lines, &TreeLine::Done(Box::new(result)))
+    }
+
+    /// Call `visit` with each entry and the path that a user knows. A folder comes before what is in it.
+    fn walk(&self, visit: &mut dyn FnMut(&BucketPath, &PastFound) -> Result<()>) -> Result<()> {
+        let (node, then) = (self.request.node, &self.then);
+        visit(self.request.path, &self.top)?;
+        if !self.top.entry.is_directory() {
+            return Ok(());
+        }
+        let mut visited = Ok(());
+        let walked = then.past.walk(&node.ledger, then.end, &self.top.stored_path, &mut |path, entry| {
+            visited = bucket_path(path.as_bytes()).and_then(|stored| {
+                if is_key_file(then, &stored) || is_long_name_folder(then, &stored) {
+                    return Ok(());
+                }
+                visit(&then.opened_path(path), &then.found(node, path.clone(), entry.clone())?)
+            });
+            if visited.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+        });
+        walked.map_err(errors::ledger).and(visited)
+    }
+
+    /// Refuse the tree if a content is not kept. Returns the number of its bytes.
+    fn check(&self, lines: &Lines) -> Result<u64> {
+        let (mut problems, mut bytes) = (Vec::new(), 0_u64);
+        self.walk(&mut |path, found| {
+            if !self.request.query.force {
+                let problem = unavailable(self.request.node, &self.then, found)?;
+                problems.extend(problem.map(|problem| (format!("{}/{path}", self.then.name), problem)));
+            }
+            bytes = bytes.saturating_add(self.then.size_of(&found.entry));
+            if lines.are_read().is_break() { Err(stopped()) } else { Ok(()) }
+        })?;
+        refuse(problems).map(|()| bytes)
+    }
+
+    /// The inner error says why this entry is left out.
+    fn send_entry(&self, path: &BucketPath, found: &PastFound, lines: &mut Lines) -> Result<Result<(), Error>> {
+        let (node, query) = (self.request.node, self.request.query);
+        if query.force
+            && let Some(problem) = unavailable(node, &self.then, found)?
+        {
+            return Ok(Err(problem));
+        }
+        let entry = self.describe(path, found);
+        let has_bytes = entry.kind == api::TreeKind::File && !query.dry_run;
+        send(lines, &TreeLine::Entry(entry))?;
+        if !has_bytes {
+            return Ok(Ok(()));
+        }
+        let content = self.then.open(node, found);
+        let mut pieces = content.map(|content| content.all());
+        loop {
+            match pieces.as_mut().map_err(|error| error.clone()).and_then(|it| it.next_piece().map_err(errors::fs)) {
+                Ok(Some(piece)) => {
+                    send(lines, &TreeLine::Data { size: piece.len() as u64 })?;
+                    lines.write_all(&piece).map_err(|_| stopped())?;
+                }
+                Ok(None) => return Ok(Ok(())),
+                Err(problem) => return send(lines, &TreeLine::Abandoned).map(|()| Err(problem)),
+            }
+        }
+    }
+
+    fn describe(&self, path: &BucketPath, found: &PastFound) -> TreeEntry {
+        let top = self.request.path;
+        let depth = top.components().count() - usize::from(!self.top.entry.is_directory());
+        let below: Vec<_> = path.components().skip(depth).map(|name| name.as_encoded_bytes()).collect();
+        let kind = match content_of(&found.entry) {
+            None => api::TreeKind::Directory,
+            Some(Content::File { .. }) => api::TreeKind::File,
+            Some(Content::Symlink { .. }) => api::TreeKind::Symlink,
+        };
+        let attributes = attributes_of(&found.entry);
+        TreeEntry {
+            path: api::path_of(&below.join(&b'/')),
+            kind,
+            size: self.then.size_of(&found.entry),
+            target: self.then.target_of(&found.entry).map(|target| api::path_of(&target)),
+            mode: mode_of(&found.entry),
+            owner: attributes.map(|it| (it.uid, it.gid)),
+            mtime_ns: attributes.map(|it| it.mtime_ns),
+            is_foreign: found.is_foreign(),
+        }
+    }
+}

@@ -1,0 +1,311 @@
+//! Decides what to do about each difference, and finds out beforehand what would fail or be lost.
+
+use super::compare::Difference;
+use super::steps::{Step, Steps};
+use super::workers::{Meter, in_parallel};
+use super::{Job, attributes_of, content_of, is_long_name_folder, unavailable};
+use crate::api;
+use crate::error::{Error, Kind, Result};
+use crate::node::errors;
+use crate::node::files::ledger_paths::tree_path;
+use crate::node::past::{FOLDER_MODE, PastFound, is_foreign, is_unhashed, mode_of, stored_content};
+use crate::node::versions::Versions;
+use std::collections::{BTreeMap, BTreeSet};
+use wizefs_fs::{BucketPath, FoundKind, Observed};
+use wizefs_ledger::Entry;
+
+/// The size and the BLAKE3 of a stored content.
+type Stored = (u64, [u8; 32]);
+/// What a file keeps when it is moved: its content, its mode, its time, and whether it is foreign.
+type Identity = (Stored, u32, i64, bool);
+
+/// What a restore will do.
+#[derive(Default)]
+pub(super) struct Plan {
+    pub(super) steps: Steps,
+    /// The paths that stay as they are, with all below them, and why.
+    pub(super) skipped: Vec<(BucketPath, Error)>,
+    /// The paths whose bytes would be gone for good, and why.
+    pub(super) lost: Vec<(BucketPath, Error)>,
+    /// The paths that are not on the disk as they are recorded, or are foreign. No undo puts them back.
+    pub(super) unrecorded: BTreeSet<BucketPath>,
+    pub(super) were_open: Vec<BucketPath>,
+    pub(super) newer: u64,
+}
+
+struct Planner<'a> {
+    job: &'a Job<'a>,
+    plan: Plan,
+    /// Files that would be removed, by the path to which they go back instead.
+    moves: BTreeMap<BucketPath, Difference>,
+    /// The recorded contents that the steps replace or remove.
+    replaced: BTreeMap<Stored, Vec<BucketPath>>,
+    /// The last folder that is removed with all in it.
+    removed_folder: Option<BucketPath>,
+}
+
+fn identity(entry: &Entry) -> Option<Identity> {
+    let leaf = entry.leaf()?;
+    Some((stored_content(entry)?, leaf.mode, leaf.mtime_ns, is_foreign(entry)))
+}
+
+fn is_below(path: &BucketPath, folder: &BucketPath) -> bool {
+    folder.is_root() || path.as_bytes().strip_prefix(folder.as_bytes()).is_some_and(|rest| rest.starts_with(b"/"))
+}
+
+fn not_kept(why: &str) -> Error {
+    Error::new(Kind::FileExists, why)
+}
+
+/// Take the files out of `differences` that were only moved. No name of such a move waits for another step.
+fn take_moves(differences: Vec<Difference>) -> (Vec<Difference>, BTreeMap<BucketPath, Difference>) {
+    let mut free = BTreeMap::<Identity, Vec<BucketPath>>::new();
+    for it in differences.iter().rev().filter(|it| it.present.is_none() && it.problem.is_none()) {
+        if let Some(identity) = it.wanted.as_ref().and_then(|wanted| identity(&wanted.entry)) {
+            free.entry(identity).or_default().push(it.path.clone());
+        }
+    }
+    let (mut rest, mut moves) = (Vec::new(), BTreeMap::new());
+    for it in differences {
+        let is_as_recorded = |identity: &Identity| {
+            let is_at_rest = |file: &Observed| !file.is_written() && file.reported_blake3().is_some();
+            it.has_recorded
+                && it.present.as_ref().is_some_and(|file| is_at_rest(file) && file.found().mode == identity.1)
+        };
+        let identity = it.recorded.as_ref().filter(|_| it.wanted.is_none()).and_then(identity).filter(is_as_recorded);
+        match identity.and_then(|identity| free.get_mut(&identity)?.pop()) {
+            Some(to) => drop(moves.insert(to, it)),
+            None => rest.push(it),
+        }
+    }
+    (rest, moves)
+}
+
+impl Job<'_> {
+    /// Make the plan for `differences`, in which each folder comes before what is in it.
+    pub(super) fn plan(&self, differences: Vec<Difference>, meter: &Meter) -> Result<Plan> {
+        // What programs have changed during the comparison must be in the ledger, so that it is noticed.
+        self.stored.drain().map_err(errors::fs)?;
+        let (differences, moves) =
+            if self.query.delete { take_moves(differences) } else { (differences, BTreeMap::new()) };
+        let mut planner =
+            Planner { job: self, plan: Plan::default(), moves, replaced: BTreeMap::new(), removed_folder: None };
+        for it in differences {
+            meter.check()?;
+            if planner.plan.skipped.last().is_some_and(|(skipped, _)| is_below(&it.path, skipped)) {
+                continue;
+            }
+            let path = it.path.clone();
+            if let Err(problem) = planner.add(it) {
+                planner.plan.skipped.push((path, problem));
+            }
+        }
+        for (to, it) in std::mem::take(&mut planner.moves) {
+            let why = format!("it cannot go back to {}", self.shown(&to));
+            planner.plan.skipped.push((it.path, Error::new(Kind::Failed, why)));
+        }
+        planner.check_replaced(meter)?;
+        Ok(planner.plan)
+    }
+}
+
+impl Planner<'_> {
+    /// Plan the steps for one path. The error says why it must stay as it is.
+    fn add(&mut self, mut it: Difference) -> Result<()> {
+        if let Some(problem) = it.problem.take() {
+            return Err(problem);
+        }
+        let is_in_removed = self.removed_folder.as_ref().is_some_and(|folder| is_below(&it.path, folder));
+        if it.kind() == Some(FoundKind::Special) && it.wanted.is_none() && !is_in_removed {
+            // The ledger does not say since when a pipe or socket is there.
+            it.present = None;
+        }
+        let is_written = it.present.as_ref().is_some_and(Observed::is_written);
+        if !it.has_recorded && !is_written && (it.present.is_some() || it.recorded.is_some()) {
+            self.plan.unrecorded.insert(it.path.clone());
+        }
+        let is_folder = |entry: &Entry| entry.is_directory();
+        let wants_folder = it.wanted.as_ref().map(|wanted| is_folder(&wanted.entry));
+        let is_gone =
+            it.present.is_none() && it.recorded.is_some() && it.recorded.as_ref().map(is_folder) != wants_folder;
+        let gone = (is_gone && (self.job.query.delete || it.wanted.is_some())).then(|| it.path.clone());
+        match it.wanted.take() {
+            None if self.job.query.delete => self.remove(it)?,
+            None => {
+                self.plan.newer += u64::from(it.present.is_some() && !is_long_name_folder(&self.job.then, &it.path))
+            }
+            Some(wanted) if wanted.entry.is_directory() => {
+                self.add_folder(Difference { wanted: Some(wanted), ..it })?
+            }
+            Some(wanted) => self.add_file(Difference { wanted: Some(wanted.clone()), ..it }, wanted)?,
+        }
+        self.plan.steps.clear_way.extend(gone.map(Step::RecordRemoval));
+        Ok(())
+    }
+
+    fn remove(&mut self, it: Difference) -> Result<()> {
+        self.give_up(&it)?;
+        let Some(present) = it.present else { return Ok(()) };
+        if present.found().kind != FoundKind::Directory {
+            self.plan.steps.remove_files.push(Step::Remove(present));
+            return Ok(());
+        }
+        if self.removed_folder.as_ref().is_none_or(|folder| !is_below(&it.path, folder)) {
+            self.removed_folder = Some(it.path);
+        }
+        self.plan.steps.remove_folders.push(Step::Remove(present));
+        Ok(())
+    }
+
+    fn add_folder(&mut self, it: Difference) -> Result<()> {
+        if it.kind() == Some(FoundKind::Directory) {
+            let new_mode = self.job.new_mode(&it);
+            self.plan.steps.make_folders.extend(new_mode.map(|mode| Step::SetFolderMode(it.path, mode)));
+            return Ok(());
+        }
+        if it.present.is_some() {
+            self.expect_delete("it was a folder then, and a newer file is in its place")?;
+        }
+        self.give_up(&it)?;
+        let mode = it.wanted.map_or(FOLDER_MODE, |wanted| mode_of(&wanted.entry));
+        self.plan.steps.clear_way.extend(it.present.map(Step::Remove));
+        self.plan.steps.make_folders.push(Step::MakeFolder(it.path, mode));
+        Ok(())
+    }
+
+    fn add_file(&mut self, it: Difference, wanted: PastFound) -> Result<()> {
+        let (path, was_open) = (it.path.clone(), wanted.was_open);
+        // Such as a file with too many holes to be hashed.
+        let is_still_unhashed = is_unhashed(&wanted.entry)
+            && it.recorded.as_ref() == Some(&wanted.entry)
+            && it.present.as_ref().is_some_and(|file| {
+                content_of(&wanted.entry).and_then(|content| content.file()) == Some((file.found().size, None))
+            });
+        if is_still_unhashed || (it.has_right_content() && self.job.new_mode(&it).is_none()) {
+            self.plan.unrecorded.remove(&path);
+        } else if let Some(Difference { present: Some(file), path: from, recorded, .. }) = self.moves.remove(&path) {
+            self.expect_unchanged(&from, recorded.as_ref(), &file)?;
+            self.plan.steps.remove_files.push(Step::Move(file, path.clone()));
+        } else {
+            self.add_content(it, wanted)?;
+        }
+        self.plan.were_open.extend(was_open.then_some(path));
+        Ok(())
+    }
+
+    fn add_content(&mut self, it: Difference, wanted: PastFound) -> Result<()> {
+        // The other names of a file would get its new mode, too.
+        let is_alone = |file: &&Observed| !file.has_other_names() && file.reported_blake3().is_some();
+        if let Some(file) = it.present.as_ref().filter(is_alone).filter(|_| it.has_right_content()) {
+            self.expect_unchanged(&it.path, it.recorded.as_ref(), file)?;
+            self.plan.steps.put.extend(attributes_of(&wanted.entry).map(|new| Step::SetAttributes(file.clone(), new)));
+            return Ok(());
+        }
+        if let Some(problem) = unavailable(self.job.node, &self.job.then, &wanted)? {
+            return Err(problem);
+        }
+        if is_foreign(&wanted.entry) {
+            let error =
+                Error::new(Kind::Refused, "this version did not come through wizefs, and a put would vouch for it");
+            return Err(error.hint("--to DIR writes it into another folder, and --force skips it"));
+        }
+        let path = it.path.clone();
+        let replaced = if it.kind() == Some(FoundKind::Directory) {
+            self.expect_delete("it was a file then, and a newer folder is in its place")?;
+            self.remove(it).map(|()| None)?
+        } else {
+            self.give_up(&it).map(|()| it.present)?
+        };
+        self.plan.steps.put.push(Step::Put(path, Box::new(wanted), replaced));
+        Ok(())
+    }
+
+    fn expect_delete(&self, why: &str) -> Result<()> {
+        let error =
+            || Error::new(Kind::NotAFile, why).hint("--delete removes what is newer, and --force skips this path");
+        self.job.query.delete.then_some(()).ok_or_else(error)
+    }
+
+    /// Refuse a file that the block of the undo does not have as it is.
+    fn expect_unchanged(&self, path: &BucketPath, recorded: Option<&Entry>, file: &Observed) -> Result<()> {
+        if file.is_written() {
+            return Err(Error::new(Kind::Busy, "it is being written"));
+        }
+        let newest = self.job.node.ledger.entry(&self.job.now.id, &tree_path(path)?).map_err(errors::ledger)?;
+        if newest.map(|entry| entry.txid) != recorded.map(|entry| entry.txid) {
+            return Err(Error::new(Kind::Busy, "another program has just changed it"));
+        }
+        Ok(())
+    }
+
+    /// Note what happens to the bytes at a path that is replaced or removed.
+    fn give_up(&mut self, it: &Difference) -> Result<()> {
+        let Some(present) = it.present.as_ref().filter(|it| it.found().kind != FoundKind::Directory) else {
+            return Ok(());
+        };
+        self.expect_unchanged(&it.path, it.recorded.as_ref(), present)?;
+        if it.recorded.as_ref().is_some_and(is_foreign) {
+            self.plan.unrecorded.insert(it.path.clone());
+        }
+        let why = match &it.recorded {
+            _ if it.has_wanted => return Ok(()),
+            Some(recorded) if it.has_recorded => {
+                // The ledger itself has the target of a link.
+                if let Some(stored) = stored_content(recorded).filter(|(size, _)| *size > 0) {
+                    self.replaced.entry(stored).or_default().push(it.path.clone());
+                }
+                return Ok(());
+            }
+            _ if present.found().kind == FoundKind::Special => "it is a special file, which is never kept",
+            Some(recorded) if is_unhashed(recorded) => "only its size is recorded, so its present bytes are not kept",
+            Some(_) => "it is damaged or was changed outside wizefs, so its present bytes are not kept",
+            None => "it did not come through wizefs, so its bytes are not kept",
+        };
+        self.plan.lost.push((it.path.clone(), not_kept(why)));
+        Ok(())
+    }
+
+    /// Read the replaced contents from the packs, because their index may point to damage.
+    fn check_replaced(&mut self, meter: &Meter) -> Result<()> {
+        let (versions, id) = (Versions::of(self.job.node), &self.job.now.id);
+        let is_lacking = |content: Stored| {
+            let read = || versions.open(id, content.0, &content.1)?.check().map_err(errors::fs);
+            let read = meter.check().and_then(|()| read());
+            meter.add(0, content.0);
+            read.is_err().then_some(content)
+        };
+        let lacking_of = |contents| in_parallel(contents, is_lacking).into_iter().flatten().collect::<Vec<_>>();
+        let mut lacking: Vec<_> = self.replaced.keys().copied().collect();
+        let mut why = "its present bytes would be gone, because this bucket keeps no replaced contents";
+        if versions.mode(id) == api::VersionsMode::On {
+            lacking = lacking_of(lacking);
+            if !lacking.is_empty() {
+                meter.check()?;
+                versions.keep_present(id)?;
+                versions.persist(id);
+                lacking = lacking_of(lacking);
+            }
+            why = "its present bytes are not kept, because the packs have no room for them or are damaged";
+        }
+        for path in lacking.iter().flat_map(|content| &self.replaced[content]) {
+            self.plan.unrecorded.insert(path.clone());
+            self.plan.lost.push((path.clone(), not_kept(why)));
+        }
+        meter.check()?;
+        if self.job.query.force { self.open_sources(&lacking) } else { Ok(()) }
+    }
+
+    /// Open the wanted contents that are among `lacking`, because their files may be replaced before they are read.
+    fn open_sources(&mut self, lacking: &[Stored]) -> Result<()> {
+        let Steps { put, sources, .. } = &mut self.plan.steps;
+        for step in put {
+            if let Step::Put(_, wanted, _) = step
+                && let Some(content) = stored_content(&wanted.entry)
+                && lacking.binary_search(&content).is_ok()
+            {
+                sources.insert(content.1, self.job.then.open_stored(self.job.node, wanted)?);
+            }
+        }
+        Ok(())
+    }
+}

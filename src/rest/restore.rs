@@ -1,0 +1,63 @@
+//! `/v1` routes that bring back a file or folder as it was: in its bucket, or as a stream for another folder.
+
+use crate::api::{self, RestoreLine, RestoreQuery, lines};
+use crate::error::Result;
+use crate::http::body::QueryParams;
+use crate::http::openapi::{About, Changes, Routes, about};
+use crate::http::{bucket_at, rest_of};
+use crate::name::{BucketName, bucket_path};
+use crate::node::Node;
+use crate::node::past::restore::{Export, Restore};
+use axum::extract::State;
+use axum::http::Uri;
+use axum::response::{IntoResponse, Response};
+use std::sync::Arc;
+use wizefs_fs::BucketPath;
+
+pub(super) fn routes() -> Routes {
+    Routes::new()
+        .post("/v1/buckets/{bucket}/restore", Changes::Bucket, restore, about_restore())
+        .post("/v1/buckets/{bucket}/restore/{*path}", Changes::Bucket, restore, about_restore())
+        .get("/v1/buckets/{bucket}/tree", tree, about_tree())
+        .get("/v1/buckets/{bucket}/tree/{*path}", tree, about_tree())
+}
+
+fn about_restore() -> About {
+    let about = about("Bring a file or folder back as it was; lines of progress come before the result");
+    about.query::<RestoreQuery>().lines::<RestoreLine>()
+}
+
+fn about_tree() -> About {
+    let about = about("A file or folder as it was, as JSON lines; each line of the type data is followed by its bytes");
+    about.query::<api::TreeQuery>().media(lines::MIXED)
+}
+
+fn target(uri: &Uri) -> Result<(BucketName, BucketPath)> {
+    Ok((bucket_at(uri, 2)?, bucket_path(&rest_of(uri, 4))?))
+}
+
+/// If the client disconnects, the restore stops.
+async fn restore(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): QueryParams<RestoreQuery>) -> Response {
+    match target(&uri) {
+        Ok((name, path)) => lines::lines(move |lines| {
+            let result = Restore { node: &node, name: &name, path: &path, query: &query }.run(&mut |line| {
+                lines.line(&line)?;
+                lines.flush()
+            })?;
+            // The changes are made, even if nobody reads the last line.
+            let _gone = lines.line(&RestoreLine::Done(Box::new(result)));
+            Ok(())
+        }),
+        Err(error) => error.into_response(),
+    }
+}
+
+async fn tree(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): QueryParams<api::TreeQuery>) -> Response {
+    let query = RestoreQuery { at: query.at, delete: false, force: query.force, dry_run: query.dry_run };
+    match target(&uri) {
+        Ok((name, path)) => lines::mixed(move |lines| {
+            Export::send(&Restore { node: &node, name: &name, path: &path, query: &query }, lines)
+        }),
+        Err(error) => error.into_response(),
+    }
+}
