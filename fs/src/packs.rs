@@ -45,7 +45,7 @@ pub struct Packs {
     index: Index,
     /// Held while rows are written, before `state`.
     indexing: Mutex<()>,
-    /// Held by a sweep or a check, before `indexing`.
+    /// Held by a sweep, and while a check changes rows; before `indexing`.
     sweeping: Mutex<()>,
     /// Shared while a content is marked, and exclusive while a sweep removes rows; between `sweeping` and `indexing`.
     marking: RwLock<()>,
@@ -89,6 +89,10 @@ impl Pack {
         self.length >= PACK_BYTES || self.records >= PACK_RECORDS
     }
 
+    fn indexed(&self) -> Indexed {
+        Indexed { length: self.length, records: self.records }
+    }
+
     fn number(&self) -> u64 {
         parse_name(&self.name).map_or(0, |(number, _)| number)
     }
@@ -124,27 +128,37 @@ impl Packs {
             marking: RwLock::default(),
             state: Mutex::default(),
         };
-        let mut indexed = packs.index.packs()?;
-        let mut tails = Vec::new();
+        packs.state.lock().has_losses = packs.index.has_losses()?;
+        packs.find_packs()?;
         let mut state = packs.state.lock();
-        state.has_losses = packs.index.has_losses()?;
-        for (key, name) in packs.names()? {
-            let length = std::fs::metadata(packs.folder.join(&name))?.len();
+        let newest = state.packs.iter().max_by_key(|(_, pack)| pack.number());
+        state.active = newest.filter(|(_, pack)| !pack.is_full()).map(|(key, _)| *key);
+        drop(state);
+        Ok(Arc::new(packs))
+    }
+
+    /// Add the packs in the folder that are not known yet, and read what their rows lack. Somebody may have put one back from a backup.
+    /// Returns the number of new records.
+    fn find_packs(&self) -> FsResult<u64> {
+        let mut tails = Vec::new();
+        let mut state = self.state.lock();
+        let mut indexed = self.index.packs()?;
+        for (key, name) in self.names()? {
             let known = indexed.remove(&key).unwrap_or_default();
-            let pack = Pack { name, length, records: known.records, file: None, is_listed: known.length > 0 };
+            if state.packs.contains_key(&key) {
+                continue;
+            }
+            let length = std::fs::metadata(self.folder.join(&name))?.len();
+            // Rows point behind the end of a pack that was cut short. It counts as full, so that nothing else comes there.
+            let records = if length < known.length { known.records.max(PACK_RECORDS) } else { known.records };
             state.has_losses |= length < known.length;
-            // Rows point behind the end of a pack that was cut short, so nothing else may come there.
-            state.active = Some(key).filter(|_| !pack.is_full() && length >= known.length);
             state.bytes += length;
-            state.packs.insert(key, pack);
+            state.packs.insert(key, Pack { name, length, records, file: None, is_listed: known.length > 0 });
             tails.extend((length > known.length).then_some((key, known.length)));
         }
         state.has_losses |= !indexed.is_empty();
         drop(state);
-        for (key, start) in tails {
-            packs.scan(key, start)?;
-        }
-        Ok(Arc::new(packs))
+        tails.into_iter().map(|(key, start)| self.scan(key, start)).sum()
     }
 
     /// The packs in the folder, oldest first.
@@ -216,8 +230,11 @@ impl Packs {
     pub fn clear_losses(&self) -> FsResult<()> {
         let _indexing = self.indexing.lock();
         let mut state = self.state.lock();
-        let gone = self.index.packs()?.into_keys().filter(|key| !state.packs.contains_key(key));
-        self.index.clear_losses(gone)?;
+        let shrunk = self.index.packs()?.into_iter().filter_map(|(key, known)| {
+            let now = state.packs.get(&key).map(Pack::indexed);
+            now.is_none_or(|now| now.length < known.length).then_some((key, now))
+        });
+        self.index.clear_losses(shrunk)?;
         state.has_losses = false;
         Ok(())
     }
@@ -297,7 +314,7 @@ impl Packs {
         let open = state.packs.iter().filter_map(|(key, pack)| Some((*key, pack, pack.file.clone()?)));
         let is_listed = open.clone().all(|(_, pack, _)| pack.is_listed);
         let (files, packs): (Vec<Arc<File>>, Vec<(PackKey, Indexed)>) =
-            open.map(|(key, pack, file)| (file, (key, Indexed { length: pack.length, records: pack.records }))).unzip();
+            open.map(|(key, pack, file)| (file, (key, pack.indexed()))).unzip();
         let records = state.unsynced.clone();
         drop(state);
         if files.is_empty() {

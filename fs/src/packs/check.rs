@@ -48,6 +48,19 @@ fn read_lossy(file: &File, start: u64, length: usize) -> FsResult<Vec<u8>> {
     Ok(bytes)
 }
 
+/// The records that match their ids, each with its position and its number of content bytes.
+fn intact_records(bytes: &[u8]) -> Vec<(usize, Record<'_>, u64)> {
+    let mut records = Vec::new();
+    let mut at = 0;
+    while at < bytes.len() {
+        let found = Record::parse(&bytes[at..]).and_then(|record| Some((record.checked_size()?, record)));
+        let step = found.as_ref().map_or(1, |(_, record)| HEADER_BYTES + record.body.len());
+        records.extend(found.map(|(size, record)| (at, record, size)));
+        at += step;
+    }
+    records
+}
+
 /// A record as it should be, and whether its pack has it so. `None` if its content is lost.
 fn read_record(file: &File, id: &Id, location: &Location) -> FsResult<Option<(Record<'static>, bool)>> {
     let stored = read_lossy(file, location.offset.into(), location.length as usize)?;
@@ -74,14 +87,16 @@ impl Packs {
         let Some(file) = self.open_pack(key)?.map(Arc::new) else { return Ok(0) };
         let bytes =
             read_lossy(&file, start, file.metadata()?.len().min(MAX_PACK_BYTES).saturating_sub(start) as usize)?;
-        let mut at = 0;
+        let records = intact_records(&bytes);
+        // Rows may have outlasted that of their pack. Two records with one number would share their mark in a sweep.
+        for (_, record, _) in &records {
+            let known = self.index.location(&record.id)?.filter(|known| known.pack == key);
+            if let Some((known, pack)) = known.zip(self.state.lock().packs.get_mut(&key)) {
+                pack.records = pack.records.max(known.number + 1);
+            }
+        }
         let mut added = 0;
-        while at < bytes.len() {
-            let found = Record::parse(&bytes[at..]).and_then(|record| Some((record.checked_size()?, record)));
-            let Some((size, record)) = found else {
-                at += 1;
-                continue;
-            };
+        for (at, record, size) in records {
             let mut state = self.state.lock();
             if self.is_better(&state, &record)?
                 && let Some(pack) = state.packs.get_mut(&key)
@@ -92,7 +107,6 @@ impl Packs {
                 state.unsynced.insert(record.id, location);
                 added += 1;
             }
-            at += HEADER_BYTES + record.body.len();
         }
         if let Some(pack) = self.state.lock().packs.get_mut(&key) {
             pack.file = self.writable(pack).ok().or(Some(file));
@@ -124,7 +138,8 @@ impl Packs {
     /// The packs or the index cannot be read.
     pub fn reindex(&self) -> FsResult<u64> {
         let _sweeping = self.sweeping.lock();
-        self.names()?.into_iter().map(|(key, _)| self.scan(key, 0)).sum()
+        let in_new_packs = Ok(self.find_packs()?);
+        self.names()?.into_iter().map(|(key, _)| self.scan(key, 0)).chain([in_new_packs]).sum()
     }
 
     /// Call `visit` with each of these packs and its records, in their order.
@@ -210,12 +225,12 @@ impl Packs {
     }
 
     /// Compare each record with its id. A damaged one is not kept from then on, unless the index has enough to write it again.
-    /// `progress` is called after each pack.
+    /// `progress` is called after each pack. Sweeps can run meanwhile, because this may take hours.
     ///
     /// # Errors
     /// [`FsError::Interrupted`] if `progress` breaks; the packs or the index cannot be read.
     pub fn check(&self, progress: &mut dyn FnMut(&Checked) -> ControlFlow<()>) -> FsResult<Checked> {
-        let _sweeping = self.sweeping.lock();
+        let sweeping = self.sweeping.lock();
         self.has_losses().and_then(|_| self.sync())?;
         let mut checked = Checked::default();
         self.index.records(|rows| {
@@ -227,14 +242,20 @@ impl Packs {
             }
             Ok(())
         })?;
+        drop(sweeping);
         let keys: Vec<PackKey> = self.names()?.into_iter().map(|(key, _)| key).collect();
         self.each_pack(&keys, &mut |key, records| {
             let Some(file) = self.open_pack(key)? else { return Ok(()) };
             for (id, location) in records {
                 checked.bytes += u64::from(location.length);
-                match read_record(&file, &id, &location)? {
-                    Some((_, true)) => continue,
-                    Some((record, false)) => self.move_record(&record, &location)?,
+                let read = read_record(&file, &id, &location)?;
+                if matches!(read, Some((_, true))) {
+                    continue;
+                }
+                // A sweep would keep a record that is moved, even if it is to be erased.
+                let _sweeping = self.sweeping.lock();
+                match read {
+                    Some((record, _)) => self.move_record(&record, &location)?,
                     None => self.drop_record(&id, &location)?,
                 }
                 checked.damaged += 1;

@@ -157,9 +157,13 @@ impl Index {
         Ok(self.0.get(LOSSES)?.is_some())
     }
 
-    /// Remove the note of losses, and the rows of packs that are `gone`.
-    pub(super) fn clear_losses(&self, gone: impl Iterator<Item = PackKey>) -> FsResult<()> {
-        Ok(self.0.write(gone.map(pack_key).chain([LOSSES.to_vec()]).map(table::delete).collect())?)
+    /// Remove the note of losses, and correct the rows of packs that are shorter now, or gone.
+    pub(super) fn clear_losses(&self, shrunk: impl Iterator<Item = (PackKey, Option<Indexed>)>) -> FsResult<()> {
+        let packs = shrunk.map(|(key, now)| match now {
+            Some(now) => table::set(pack_key(key), &now),
+            None => Ok(table::delete(pack_key(key))),
+        });
+        Ok(self.0.write(packs.chain([Ok(table::delete(LOSSES.to_vec()))]).collect::<Result<_, _>>()?)?)
     }
 
     pub(super) fn clear(&self) -> FsResult<()> {

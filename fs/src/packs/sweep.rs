@@ -80,6 +80,9 @@ impl Packs {
     /// The index cannot be read.
     pub fn sweep(&self, purpose: Purpose) -> FsResult<Sweep<'_>> {
         let sweep = Sweep { packs: self, _sweeping: self.sweeping.lock() };
+        if purpose == Purpose::Erasure {
+            self.find_packs()?;
+        }
         let mut state = self.state.lock();
         state.marks = Some(Marks { purpose, packs: HashMap::new(), bytes: 0 });
         let pins = state.pins.values().filter(|pinned| purpose == Purpose::Room || !pinned.is_of_reader);
