@@ -30,7 +30,7 @@ use job::Effort;
 use parking_lot::Mutex;
 use repository::Repository;
 use rustix::io::Errno;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -88,10 +88,12 @@ impl<'n> Versions<'n> {
         Ok(Arc::clone(slot.insert(Arc::new(opened))))
     }
 
-    /// The buckets that have settings or packs here.
-    fn all(&self) -> Vec<BucketId> {
+    /// The buckets that have settings or packs here, and those whose folder somebody may have removed.
+    fn all(&self) -> BTreeSet<BucketId> {
         let entries = std::fs::read_dir(self.folder()).into_iter().flatten().flatten();
-        entries.filter_map(|entry| entry.file_name().to_str()?.parse().ok()).collect()
+        let with_folder = entries.filter_map(|entry| entry.file_name().to_str()?.parse().ok());
+        let id_of = |name: BucketName| bucket_id(&self.node.conf(&name).ok()?).ok();
+        with_folder.chain(self.node.bucket_names().into_iter().filter_map(id_of)).collect()
     }
 
     /// The bucket with this name, or else the last deleted one whose versions are still here.

@@ -9,6 +9,7 @@ use crate::features::mail::format::card::Card;
 use crate::features::mail::format::signed::Signed;
 use crate::name::BucketName;
 use crate::node::cluster::Cluster;
+use crate::node::versions::{Versions, unwatched};
 use std::ops::ControlFlow;
 
 const MESSAGES: &str = "messages";
@@ -63,6 +64,9 @@ impl Mail<'_> {
 
     fn adopt_for_messages(&self, name: &BucketName) -> Result<()> {
         if self.is_meant_for_messages(name)? {
+            // A sender is told that a file is removed, so no version of it may stay.
+            let off = api::VersionsRequest { mode: Some(api::VersionsMode::Off), days: None, space: None };
+            Versions::of(self.node).configure(name, &off, &unwatched)?;
             self.node.update_conf(name, |conf| {
                 conf.role = Some(BucketRole::Messages);
                 Ok(())

@@ -197,7 +197,7 @@ impl Node {
             Ok(())
         })?;
         self.seal_or_keep()?;
-        Versions::of(self).changed(&bucket.id);
+        Versions::of(self).imported(&bucket.id, conf.kind()?);
         let unread = unread.into_iter().map(|one| api::Unread { path: (&one.path).into(), problem: one.problem });
         Ok((Some(api::Progress { files: report.files, bytes: report.bytes }), unread.collect()))
     }

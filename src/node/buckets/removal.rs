@@ -41,7 +41,7 @@ impl Node {
         };
         self.refuse_while_detached(name)?;
         self.complete_archive(&conf)?;
-        let txid = self.remove_bucket(name, &id, || {
+        let record = || {
             let txid = match self.ledger.bucket(&id).map_err(errors::ledger)? {
                 Some(bucket) if !bucket.record.closed => {
                     self.state_on_ledger(Statement::DeleteBucket { bucket: id })?
@@ -49,7 +49,8 @@ impl Node {
                 _ => id,
             };
             self.seal_or_keep().map(|()| txid)
-        })?;
+        };
+        let txid = Versions::of(self).deleting(&id, || self.remove_bucket(name, &id, record))?;
         Versions::of(self).remove(&id).map_err(|error| {
             let message = format!("{name} is deleted, but its versions are not erased yet: {error}");
             Error { message, ..error }.hint("wizefs sync tries it again")

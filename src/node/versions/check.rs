@@ -1,52 +1,70 @@
 //! Reads all packs of a bucket, and heals damaged records from the present files.
 
 use super::Versions;
-use super::job::{Effort, Job};
+use super::job::{Effort, Job, stopped};
 use super::tally::Tally;
-use crate::api;
 use crate::api::lines::Watch;
+use crate::api::{self, VersionsMode};
 use crate::error::Result;
 use crate::name::BucketName;
 use crate::node::errors;
 use std::ops::ControlFlow;
-use wizefs_ledger::Past;
+use wizefs_fs::FsError;
+use wizefs_fs::packs::Checked;
 
 impl Job<'_> {
-    /// The number of versions that are not kept.
-    fn unkept_versions(&self, past: &Past) -> Result<u64> {
+    /// The number of versions that are not kept, without those that were erased or dropped.
+    fn unkept_versions(&self) -> Result<u64> {
+        let past = self.past()?;
         let mut count = 0;
         let mut add =
             |size: u64, blake3: &[u8; 32]| self.is_kept(size, blake3).map(|is_kept| count += u64::from(!is_kept));
-        self.each_present(past, past.end(), &mut |present| add(present.size, &present.blake3))?;
-        self.each_replaced(past, 0..past.end(), &mut |row| add(row.size, &row.blake3))?;
+        self.each_present(&past, past.end(), &mut |present| add(present.size, &present.blake3))?;
+        if self.repository.settings().mode == VersionsMode::On {
+            self.each_replaced(&past, self.repository.tally().dropped..past.end(), &mut |row| {
+                if self.is_forgotten(&row)? { Ok(()) } else { add(row.size, &row.blake3) }
+            })?;
+        }
         Ok(count)
+    }
+
+    /// Count all of the history again, because records may have come back. That misses no more versions than before.
+    fn recount(&self) -> Result<()> {
+        self.count()?;
+        let before = self.repository.tally();
+        let anew = Tally { needs_survey: true, gap: None, missed: 0, dropped: 0, ..before };
+        self.repository.save_tally(self.ledger, &anew, Vec::new())?;
+        let counted = self.count();
+        let now = self.repository.tally();
+        let missed = if now.needs_survey { before.missed } else { now.missed.min(before.missed) };
+        let tally = Tally { missed, missed_us: before.missed_us, unreported: before.unreported.min(missed), ..now };
+        self.repository.save_tally(self.ledger, &tally, Vec::new()).and(counted)
     }
 }
 
 impl Versions<'_> {
-    /// Compare each record with its id.
+    /// Compare each record with its id. Other jobs go on meanwhile, because this may take hours.
     ///
     /// # Errors
     /// The packs cannot be read.
     pub(crate) fn check(&self, name: &BucketName, watch: Watch<'_>) -> Result<api::PacksChecked> {
         let repository = self.repository(&self.named(name)?)?;
-        let job = Job::begin(*self, &repository, watch)?;
         repository.close_contents();
-        let mut read = 0;
-        let checked = repository.packs.check(&mut |so_far| match job
-            .advance(0, so_far.bytes - std::mem::replace(&mut read, so_far.bytes))
-        {
-            Ok(()) => ControlFlow::Continue(()),
-            Err(_) => ControlFlow::Break(()),
+        let checked = repository.packs.check(&mut |so_far| match self.node.is_stopping() {
+            true => ControlFlow::Break(()),
+            false => watch(api::Progress { files: 0, bytes: so_far.bytes }),
         });
-        job.advance(0, 0)?;
-        let checked = checked.map_err(errors::fs)?;
+        let Checked { bytes, damaged, .. } = checked.map_err(|error| match error {
+            FsError::Interrupted => stopped(),
+            error => errors::fs(error),
+        })?;
         let mut not_kept = 0;
-        if checked.damaged > 0 {
+        if damaged > 0 {
+            let watch = |more: api::Progress| watch(api::Progress { bytes: bytes + more.bytes, ..more });
+            let job = Job::begin(*self, &repository, &watch)?;
             job.tend(Effort::All)?;
-            not_kept = job.unkept_versions(&job.past()?)?;
+            not_kept = job.unkept_versions()?;
         }
-        let (bytes, damaged) = (checked.bytes, checked.damaged);
         Ok(api::PacksChecked {
             v: api::V,
             r#type: "versions".to_owned(),
@@ -67,10 +85,8 @@ impl Versions<'_> {
         // The bytes of an unfinished erasure must not come back.
         job.finish_erasure()?;
         let records = repository.packs.reindex().map_err(errors::fs)?;
-        if records > 0 {
-            let tally = Tally { needs_survey: true, is_initial: true, gap: None, dropped: 0, ..repository.tally() };
-            repository.save_tally(job.ledger, &tally, Vec::new())?;
-            job.tend(Effort::Changes)?;
+        if repository.settings().mode != VersionsMode::Off {
+            job.recount()?;
         }
         Ok(api::Reindexed { v: api::V, records })
     }

@@ -2,6 +2,7 @@
 
 use super::fill::Watched;
 use super::job::Job;
+use super::repository::Repository;
 use super::settings::{Settings, Source};
 use super::tally::Tally;
 use super::{Versions, rows, unwatched};
@@ -12,8 +13,9 @@ use crate::node::copies::Copies;
 use crate::node::errors;
 use crate::peer::Wanted;
 use crate::peer::copying::Keeping;
+use std::ops::ControlFlow;
 use std::sync::atomic::Ordering;
-use wizefs_ledger::{BucketId, Replaced};
+use wizefs_ledger::{BucketId, History, Order, Replaced};
 
 impl Versions<'_> {
     /// The row of a new copy, which says that it must still learn the mode of its home.
@@ -70,6 +72,21 @@ impl Versions<'_> {
         repository.reset_tally(ledger, &Tally::beginning_at(followed))
     }
 
+    /// Whether this is a copy whose home has recorded changes that are not counted yet. Their contents may not have arrived.
+    pub(super) fn is_behind(&self, repository: &Repository, tally: &Tally) -> Result<bool> {
+        let mut is_behind = false;
+        if Copies::of(self.node).is_copy(&repository.id)? {
+            let history = History::Bucket(repository.id);
+            let visited =
+                self.node.ledger.visit_history(&history, Order::OldestFirst, Some(tally.followed), &mut |logged| {
+                    is_behind = logged.is_some();
+                    if is_behind { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+                });
+            visited.map_err(errors::ledger)?;
+        }
+        Ok(is_behind)
+    }
+
     /// A copy has tried all paths that changed before the log had this size.
     pub(in crate::node) fn copied(&self, id: &BucketId, size: u64) {
         if let Ok(repository) = self.repository(id) {
@@ -87,7 +104,8 @@ impl Job<'_> {
             return Ok(Some(self.ledger.size()));
         }
         let tried = Some(self.repository.copied.load(Ordering::Acquire)).filter(|size| *size > 0);
-        Ok(tried.or(copies.copied(&self.bucket.id)?))
+        // A pass also takes what becomes final while it runs, and then no other follows.
+        Ok(tried.max(copies.copied(&self.bucket.id)?))
     }
 
     fn wants_to_fetch(&self) -> Result<bool> {

@@ -2,7 +2,7 @@
 //!
 //! A row notes each erasure before it begins. So the next job finishes one that was interrupted.
 
-use super::job::{Effort, Job};
+use super::job::{Effort, Job, PAGE};
 use super::settings::{Settings, Source, now_us};
 use super::sweep::Kept;
 use super::tally::content_put;
@@ -17,7 +17,7 @@ use std::collections::HashMap;
 use std::io::ErrorKind;
 use wizefs_fs::BucketPath;
 use wizefs_fs::packs::Purpose;
-use wizefs_ledger::{BucketId, Replaced, TreePath, TxId};
+use wizefs_ledger::{BucketId, Past, Replaced, TreePath, TxId};
 
 /// What an erasure is for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, borsh::BorshSerialize, borsh::BorshDeserialize)]
@@ -46,16 +46,37 @@ impl Job<'_> {
     }
 
     pub(super) fn finish_erasure(&self) -> Result<()> {
-        if self.is_erasing()? { self.erase(&mut |_| false, &mut |_, _| ()) } else { Ok(()) }
+        if self.is_erasing()? { self.erase(&mut |_, _| ()) } else { Ok(()) }
     }
 
-    /// Erase each record that no version needs, and the replaced contents that `goes` chooses.
-    fn erase(&self, goes: &mut dyn FnMut(&Replaced) -> bool, kept: Kept<'_>) -> Result<()> {
+    /// Whether the user has erased the content of this version. It may still be kept for another one.
+    pub(super) fn is_forgotten(&self, replaced: &Replaced) -> Result<bool> {
+        Ok(self.ledger.local(&self.forgotten_key(replaced)).map_err(errors::ledger)?.is_some())
+    }
+
+    fn forgotten_key(&self, replaced: &Replaced) -> Vec<u8> {
+        rows::key(&self.bucket.id, rows::FORGOTTEN, &replaced.put.0)
+    }
+
+    /// Note the versions that `goes` chooses. The notes stay, so that a content goes with the last version that has it.
+    fn note_forgotten(&self, past: &Past, goes: &dyn Fn(&Replaced) -> bool) -> Result<()> {
+        let write = |page: &mut Vec<_>| self.ledger.write_local(&std::mem::take(page)).map_err(errors::ledger);
+        let mut page = Vec::new();
+        self.each_replaced(past, 0..past.end(), &mut |row| {
+            page.extend(goes(&row).then(|| (self.forgotten_key(&row), Some(Vec::new()))));
+            if page.len() < PAGE { Ok(()) } else { write(&mut page) }
+        })?;
+        write(&mut page)
+    }
+
+    /// Erase each record that no version needs.
+    fn erase(&self, kept: Kept<'_>) -> Result<()> {
         let (sweep, past) = self.begin_sweep(Purpose::Erasure, kept)?;
         let keeps_none = self.repository.settings().mode != VersionsMode::On && !self.is_frozen()?;
+        let is_held = Holds::of(self.node).get(&self.bucket.id)?.is_some();
         let mut oldest = past.end();
-        self.each_replaced(&past, 0..past.end(), &mut |row| {
-            if goes(&row) || keeps_none {
+        self.each_replaced(&past, if keeps_none { 0..0 } else { 0..past.end() }, &mut |row| {
+            if !is_held && self.is_forgotten(&row)? {
                 return Ok(());
             }
             oldest = oldest.min(row.index);
@@ -142,7 +163,7 @@ impl Versions<'_> {
         job.note(Erasure::Transaction)?;
         forget()?;
         let mut other = None;
-        let erased = job.erase(&mut |_| false, &mut |blake3, path| {
+        let erased = job.erase(&mut |blake3, path| {
             if other.is_none() && content.is_some_and(|(size, own)| size > 0 && own == *blake3) {
                 other = Some(path.clone());
             }
@@ -193,16 +214,21 @@ impl Versions<'_> {
         };
         let bytes = repository.packs.bytes();
         if dry_run {
-            job.each_present(&past, past.end(), &mut |present| Ok(kept(&present.blake3, present.path)))?;
+            job.each_present(&past, past.end(), &mut |present| {
+                kept(&present.blake3, present.path);
+                Ok(())
+            })?;
             job.each_replaced(&past, 0..past.end(), &mut |row| {
-                Ok(if !goes(&row) {
-                    kept(&row.blake3, &row.path)
-                })
+                if !goes(&row) && !job.is_forgotten(&row)? {
+                    kept(&row.blake3, &row.path);
+                }
+                Ok(())
             })?;
         } else if bytes > 0 {
             PastMounts::of(self.node).end_all(&id)?;
+            job.note_forgotten(&past, &goes)?;
             job.note_erasure()?;
-            job.erase(&mut |row| goes(row), &mut kept)?;
+            job.erase(&mut kept)?;
         }
         Ok(api::ContentsErased {
             v: api::V,
@@ -234,6 +260,18 @@ impl Versions<'_> {
                 format!("the passphrase is changed, but the old key file is still among the versions: {error}");
             Error { message, ..error }.hint("wizefs sync tries again to erase it")
         })
+    }
+
+    /// Run `delete`, which deletes a bucket, while no job uses its files. If the node is killed afterwards, the next command erases the
+    /// versions.
+    pub(in crate::node) fn deleting<T>(&self, id: &BucketId, delete: impl FnOnce() -> T) -> T {
+        // A bucket can be deleted even if its packs cannot be read, or the disk is full.
+        let repository = self.repository(id).ok();
+        let job = repository.as_ref().and_then(|repository| Job::begin(*self, repository, &unwatched).ok());
+        if let Some(Err(error)) = job.as_ref().map(Job::note_erasure) {
+            tracing::debug!(%error, "the erasure is not noted");
+        }
+        delete()
     }
 
     /// Erase the versions of a bucket that was just deleted on this machine.

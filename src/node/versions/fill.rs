@@ -1,6 +1,7 @@
 //! Stores present contents that are not kept: those of an older bucket, those from a time without room, and damaged ones.
 
 use super::job::{Effort, Job};
+use super::sweep::Needed;
 use super::tally::{Obstacle, Unkept, Update};
 use crate::error::{Kind, Result};
 use crate::node::errors;
@@ -8,10 +9,13 @@ use crate::node::files::stored::StoredFiles;
 use crate::peer::Wanted;
 use std::collections::HashMap;
 use std::io::{self, Read};
+use std::time::Duration;
 use wizefs_fs::Verified;
 
 /// With less room than this, no content is tried.
 const LEAST_ROOM: u64 = 4096;
+/// The keeper asks for room again this long after a sweep could not make it.
+const RETRY: Duration = Duration::from_secs(3600);
 /// The tree is searched once for this many contents that were moved.
 const MOVED_AT_ONCE: usize = 50_000;
 
@@ -31,25 +35,35 @@ impl<R: Read> Read for Watched<'_, R> {
 struct Fill<'a> {
     job: &'a Job<'a>,
     effort: Effort,
+    /// Why contents were not kept before.
+    obstacle: Obstacle,
     update: Update<'a>,
     /// Contents that are not at the paths of their rows any more.
     moved: HashMap<[u8; 32], Vec<Unkept>>,
-    /// The room that changes need, if it was found out only now.
-    wanted: u64,
+    /// The room that changes need.
+    needed: Needed,
 }
 
 impl Job<'_> {
-    /// Returns the number of bytes that would make room for more of them.
-    pub(super) fn fill(&self, effort: Effort) -> Result<u64> {
-        let mut fill = Fill { job: self, effort, update: Update::new(self), moved: HashMap::new(), wanted: 0 };
+    /// Returns the room that more of them need.
+    pub(super) fn fill(&self, effort: Effort) -> Result<Needed> {
+        let update = Update::new(self);
+        let mut fill = Fill {
+            job: self,
+            effort,
+            obstacle: update.tally.obstacle,
+            update,
+            moved: HashMap::new(),
+            needed: Needed::default(),
+        };
         if fill.update.tally.unkept == 0 {
-            return Ok(0);
+            return Ok(fill.needed);
         }
         if matches!(effort, Effort::Changes | Effort::All) {
             self.repository.unreadable.lock().clear();
         }
         let filled = fill.class(true).and_then(|()| fill.class(false));
-        fill.update.write().and(filled).map(|()| fill.wanted)
+        fill.update.write().and(filled).map(|()| fill.needed)
     }
 
     /// The bytes by which the packs may still grow.
@@ -70,8 +84,11 @@ impl Fill<'_> {
                 self.note_no_room(is_initial)?;
                 return self.find_moved();
             }
-            if is_initial && self.effort == Effort::Changes {
-                return Ok(());
+            // Those that were tried before may be many, so they are not looked at after each block.
+            let is_tried = self.effort == Effort::Background && self.obstacle != Obstacle::None;
+            if is_initial && (self.effort == Effort::Changes || is_tried) {
+                let room = self.job.room(true)?;
+                return if page.iter().any(|row| row.size > room) { self.note_no_room(true) } else { Ok(()) };
             }
             page.into_iter().try_for_each(|row| self.one(row))?;
             if self.moved.len() >= MOVED_AT_ONCE {
@@ -90,6 +107,13 @@ impl Fill<'_> {
         Ok(())
     }
 
+    fn ask_for_room(&mut self, row: &Unkept) -> Result<()> {
+        if !row.is_initial && row.growth <= self.job.repository.capacity(false)? {
+            self.needed.add(row.growth);
+        }
+        Ok(())
+    }
+
     fn one(&mut self, row: Unkept) -> Result<()> {
         let job = self.job;
         job.advance(0, 0)?;
@@ -97,6 +121,11 @@ impl Fill<'_> {
             return self.update.remove(row.index).map(drop);
         }
         if row.growth > job.room(row.is_initial)? {
+            // Old versions may have lost their protection since.
+            let is_due = job.repository.swept_in_vain.lock().is_none_or(|time| time.elapsed() > RETRY);
+            if is_due && self.effort == Effort::Periodic || self.effort == Effort::All {
+                self.ask_for_room(&row)?;
+            }
             return self.note_no_room(row.is_initial);
         }
         if job.repository.unreadable.lock().contains(&row.index) {
@@ -138,9 +167,10 @@ impl Fill<'_> {
         match stored {
             Ok(None) => self.update.remove(row.index).map(drop),
             Ok(Some(growth)) => {
-                self.wanted += if row.is_initial || growth > job.repository.capacity(false)? { 0 } else { growth };
+                let row = Unkept { growth, ..row };
+                self.ask_for_room(&row)?;
                 self.note_no_room(row.is_initial)?;
-                self.update.set(Unkept { growth, ..row })
+                self.update.set(row)
             }
             Err(error) if error.kind == Kind::NoSpace => self.note_no_room(row.is_initial),
             Err(error) => {

@@ -3,6 +3,7 @@
 use super::Versions;
 use super::repository::Repository;
 use super::settings::Source;
+use super::sweep::Needed;
 use crate::api::lines::Watch;
 use crate::api::{self, VersionsMode};
 use crate::error::{Error, Kind, Result};
@@ -63,7 +64,7 @@ pub(super) fn visiting(
     visited.map_err(errors::ledger).and(result)
 }
 
-fn stopped() -> Error {
+pub(super) fn stopped() -> Error {
     Error::new(Kind::Stopping, "the work on the versions was stopped")
 }
 
@@ -99,12 +100,11 @@ impl<'a> Job<'a> {
     }
 
     fn tend_in_order(&self, effort: Effort) -> Result<()> {
+        self.expire()?;
         let settings = self.repository.settings();
         if settings.mode == VersionsMode::Off {
-            if settings.source == Source::File && (self.repository.packs.bytes() > 0 || self.is_erasing()?) {
-                self.erase_all()?;
-            }
-            return self.expire();
+            let is_left = settings.source == Source::File && self.repository.packs.bytes() > 0;
+            return if is_left || self.is_erasing()? { self.erase_all() } else { Ok(()) };
         }
         self.count()?;
         if settings.mode == VersionsMode::Present && effort != Effort::Background && self.has_droppable()? {
@@ -112,11 +112,11 @@ impl<'a> Job<'a> {
         }
         self.finish_erasure()?;
         if self.bucket.record.closed {
-            return self.expire();
+            return Ok(());
         }
-        self.make_room(0)?;
-        let wanted = self.fill(effort)?;
-        if wanted > 0 && self.make_room(wanted)? {
+        self.make_room(Needed::default())?;
+        let needed = self.fill(effort)?;
+        if needed.total > 0 && self.make_room(needed)? {
             self.fill(effort)?;
         }
         Ok(())

@@ -5,6 +5,7 @@ use super::job::{Effort, Job};
 use super::{Versions, unwatched};
 use crate::api::VersionsMode;
 use crate::error::{Error, Kind, Result};
+use crate::name::BucketKind;
 use crate::node::{Node, Role};
 use parking_lot::{Condvar, Mutex};
 use std::collections::BTreeSet;
@@ -119,6 +120,17 @@ impl Versions<'_> {
         let shared = &self.node.versions.keeper.shared;
         if shared.wanted.lock().changed.insert(*id) {
             shared.signal.notify_all();
+        }
+    }
+
+    /// All first files of a bucket are recorded. A read-only archive is hashed without the packs, so its members are stored now. A
+    /// failure shows in the status.
+    pub(in crate::node) fn imported(&self, id: &BucketId, kind: BucketKind) {
+        self.changed(id);
+        if kind == BucketKind::Zip
+            && let Err(error) = self.tend(id, Effort::All)
+        {
+            tracing::debug!(bucket = %id, %error, "the versions are not up to date");
         }
     }
 

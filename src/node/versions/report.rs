@@ -74,7 +74,7 @@ impl Versions<'_> {
         }
         let is_complete = settings.mode == VersionsMode::On && tally.unkept == 0 && !tally.needs_survey && !has_losses;
         let since = match tally.gap {
-            _ if !is_complete || repository.failure.lock().is_some() => None,
+            _ if !is_complete || repository.failure.lock().is_some() || self.is_behind(repository, &tally)? => None,
             Some(index) => self.node.ledger.transaction_at(index).map_err(errors::ledger)?,
             None => self.node.logged(&repository.id)?,
         };
@@ -123,7 +123,7 @@ impl Versions<'_> {
     /// # Errors
     /// [`crate::error::Kind::BucketUnknown`].
     pub(crate) fn sync(&self, name: Option<&BucketName>) -> Result<Vec<api::NotKept>> {
-        let buckets = name.map_or_else(|| Ok(self.all()), |name| self.named(name).map(|id| vec![id]))?;
+        let buckets = name.map_or_else(|| Ok(self.all()), |name| self.named(name).map(|id| [id].into()))?;
         let mut found = Vec::new();
         for id in buckets {
             match self.sync_bucket(&id) {

@@ -11,6 +11,7 @@ use std::collections::{BTreeSet, VecDeque};
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
+use std::time::Instant;
 use wizefs_fs::packs::Packs;
 use wizefs_fs::{FsError, PIECE_BYTES, Verified};
 use wizefs_ledger::{BucketId, Ledger};
@@ -36,6 +37,8 @@ pub(super) struct Repository {
     pub(super) copied: AtomicU64,
     /// The puts whose files the keeper could not read, by their places in the log.
     pub(super) unreadable: Mutex<BTreeSet<u64>>,
+    /// When a sweep last found that a content would not fit, even without all old versions.
+    pub(super) swept_in_vain: Mutex<Option<Instant>>,
     /// Why the last job failed.
     pub(super) failure: Mutex<Option<String>>,
     open: Mutex<VecDeque<([u8; 32], Verified)>>,
@@ -45,9 +48,10 @@ impl Repository {
     pub(super) fn open(ledger: &Arc<Ledger>, id: BucketId, folder: PathBuf) -> Result<Repository> {
         let packs = Packs::open(folder.clone(), Box::new(Index::new(ledger, &id))).map_err(errors::fs)?;
         let tally = rows::get(ledger, &rows::key(&id, rows::TALLY, &[]))?;
+        let had_packs = packs.bytes() > 0 || packs.has_losses().map_err(errors::fs)?;
         let repository = Repository {
             id,
-            settings: Mutex::new(Settings::load(&folder, packs.bytes() > 0)),
+            settings: Mutex::new(Settings::load(&folder, had_packs)),
             tally: Mutex::new(tally.unwrap_or_else(|| Tally::beginning_at(ledger.size()))),
             folder,
             packs,
@@ -56,6 +60,7 @@ impl Repository {
             protections: AtomicU32::default(),
             copied: AtomicU64::default(),
             unreadable: Mutex::default(),
+            swept_in_vain: Mutex::default(),
             failure: Mutex::default(),
             open: Mutex::default(),
         };

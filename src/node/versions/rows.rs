@@ -17,6 +17,8 @@ const INDEX: u8 = b'i';
 pub(super) const TALLY: u8 = b't';
 /// Begins the rows of present contents that are not kept.
 pub(super) const UNKEPT: u8 = b'u';
+/// Begins the rows of versions whose content the user has erased. The id of the put follows.
+pub(super) const FORGOTTEN: u8 = b'f';
 /// The row of a copy that has not learnt the mode of its home yet.
 pub(super) const UNASKED: u8 = b'a';
 /// Begins the row of a bucket whose packs may still have bytes that were erased. The bucket's id follows.

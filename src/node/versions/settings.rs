@@ -54,7 +54,7 @@ impl Settings {
         Settings { version: FORMAT, mode, days: DEFAULT_DAYS, space: None, deleted_us: None, source }
     }
 
-    /// Without a usable file, a bucket that has packs keeps them.
+    /// Without a usable file, a bucket that has had packs goes on keeping versions.
     pub(super) fn load(folder: &Path, has_packs: bool) -> Settings {
         let path = folder.join(FILE);
         let error = match std::fs::read(&path).map(|bytes| text_file::json::<Settings>(&bytes)) {
@@ -105,7 +105,8 @@ impl Versions<'_> {
     /// [`Kind::ConfigSave`].
     pub(in crate::node) fn create(&self, conf: &BucketConf, mode: Option<VersionsMode>) -> Result<()> {
         let is_off = conf.kind()? == BucketKind::Zip || conf.site.is_some() || conf.role.is_some();
-        let mode = mode.unwrap_or(if is_off { VersionsMode::Off } else { VersionsMode::On });
+        let default = if is_off { VersionsMode::Off } else { VersionsMode::On };
+        let mode = mode.filter(|_| conf.role.is_none()).unwrap_or(default);
         let repository = self.repository(&bucket_id(conf)?)?;
         let _turn = repository.turn();
         repository.reset_tally(&self.node.ledger, &Tally { is_initial: conf.importing, ..Tally::default() })?;
@@ -139,15 +140,13 @@ impl Versions<'_> {
         if request.mode.is_some_and(|mode| mode != VersionsMode::On) {
             Holds::of(self.node).refuse(&job.bucket.id)?;
             PastMounts::of(self.node).end_all(&job.bucket.id)?;
+            job.note_erasure()?;
         }
         if old.mode == VersionsMode::Off {
             repository.reset_tally(&self.node.ledger, &Tally::beginning_at(self.node.ledger.size()))?;
         }
         let days = request.days.unwrap_or(old.days);
         repository.save_settings(Settings { mode, days, space: request.space.or(old.space), ..old })?;
-        if mode == VersionsMode::Present && request.mode.is_some() {
-            job.note_erasure()?;
-        }
         job.tend(Effort::All)?;
         job.reply()
     }

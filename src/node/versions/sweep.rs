@@ -10,6 +10,7 @@ use crate::error::Result;
 use crate::node::errors;
 use std::ops::ControlFlow;
 use std::sync::atomic::Ordering;
+use std::time::Instant;
 use wizefs_fs::packs::{Purpose, Sweep};
 use wizefs_ledger::{Past, TreePath};
 
@@ -19,6 +20,21 @@ const FULL_TENTHS: u64 = 9;
 const SWEPT_TENTHS: u64 = 8;
 /// Replaced contents are read for this many transactions at once, from the newest.
 const WINDOW: u64 = 65_536;
+
+/// The room that present contents need.
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct Needed {
+    /// For the smallest one.
+    least: u64,
+    pub(super) total: u64,
+}
+
+impl Needed {
+    pub(super) fn add(&mut self, bytes: u64) {
+        self.least = if self.total == 0 { bytes } else { self.least.min(bytes) };
+        self.total = self.total.saturating_add(bytes);
+    }
+}
 
 /// Called with each content that a sweep keeps, and its path.
 pub(super) type Kept<'a> = &'a mut dyn FnMut(&[u8; 32], &TreePath);
@@ -79,14 +95,17 @@ impl Job<'_> {
         Ok((sweep, past))
     }
 
-    /// If the packs are nearly full, or `wanted` more bytes do not fit, drop the contents that were replaced longest ago, and the
+    /// If the packs are nearly full, or the `needed` bytes do not fit, drop the contents that were replaced longest ago, and the
     /// pieces of passes that were given up. Returns whether there was a sweep.
-    pub(super) fn make_room(&self, wanted: u64) -> Result<bool> {
+    pub(super) fn make_room(&self, needed: Needed) -> Result<bool> {
         let capacity = self.repository.capacity(false)?;
         let bytes = self.repository.packs.bytes();
         let tally = self.repository.tally();
         let has_grown = bytes > tally.swept_bytes + capacity / 10;
-        if bytes == 0 || bytes + wanted <= capacity / 10 * FULL_TENTHS || !(has_grown || self.has_droppable()?) {
+        let is_full = bytes.saturating_add(needed.total) > capacity / 10 * FULL_TENTHS;
+        // The beginning of a first file that did not fit must not take the room of the others.
+        let is_half_full = tally.unkept > 0 && bytes > self.repository.limit(true) / 10 * FULL_TENTHS;
+        if bytes == 0 || !((is_full || is_half_full) && has_grown || is_full && self.has_droppable()?) {
             return Ok(false);
         }
         let (sweep, past) = self.begin_sweep(Purpose::Room, &mut |_, _| ())?;
@@ -100,8 +119,12 @@ impl Job<'_> {
             sweep.mark(row.size, &row.blake3).map_err(errors::fs)
         })?;
         // Old versions do not go for a content that would not fit even then.
-        let wanted = if sweep.marked_bytes() + wanted <= capacity { wanted } else { 0 };
-        let target = (capacity / 10 * SWEPT_TENTHS).saturating_sub(wanted);
+        let is_in_vain = sweep.marked_bytes() + needed.least > capacity;
+        if is_in_vain {
+            *self.repository.swept_in_vain.lock() = Some(Instant::now());
+        }
+        let tenths = if is_full { SWEPT_TENTHS } else { FULL_TENTHS };
+        let target = (capacity / 10 * tenths).saturating_sub(if is_in_vain { 0 } else { needed.total });
         oldest = oldest.min(self.mark_newest(&sweep, &past, (tally.dropped, protected_since_us), target)?);
         // Another machine may have begun a hold meanwhile.
         if protected_since_us > 0 && Holds::of(self.node).get(&self.bucket.id)?.is_some() {

@@ -207,7 +207,7 @@ impl Job<'_> {
         let protected_since_us = if is_expected { u64::MAX } else { self.repository.settings().protected_since_us() };
         self.each_replaced(&past, update.tally.gap.map_or(0, |gap| gap + 1)..end, &mut |row| {
             if !self.is_kept(row.size, &row.blake3)? && self.repeated_by(&row)?.is_none() {
-                update.tally.note_gap(&row, row.time_us >= protected_since_us);
+                update.tally.note_gap(&row, row.time_us >= protected_since_us && !self.is_forgotten(&row)?);
             }
             Ok(())
         })?;
@@ -269,7 +269,7 @@ impl Job<'_> {
         if let Some(index) = self.repeated_by(replaced)? {
             return update.set(Unkept { index, path: replaced.path.clone(), ..row });
         }
-        let is_wanted = self.repository.settings().mode == VersionsMode::On;
+        let is_wanted = self.repository.settings().mode == VersionsMode::On && !self.is_forgotten(replaced)?;
         if is_wanted && self.fetch(replaced, row.is_initial)? {
             return Ok(());
         }
