@@ -11,8 +11,8 @@ use super::*;
 use crate::block::{CertificateKind, Header};
 use crate::parallel::in_parallel;
 use crate::state::apply::apply_or_void;
-use crate::state::{Look, Overlay, cover};
-use crate::store::{Read, SyncMode};
+use crate::state::{Look, Memo, Overlay, cover};
+use crate::store::SyncMode;
 use crate::transaction::Body;
 use crate::wallet::PublicKey;
 
@@ -47,15 +47,15 @@ pub(super) struct Applied {
 }
 
 impl Applied {
-    /// Add a transaction if it applies.
+    /// Add a transaction if it applies. `sealed` is the state after the last block.
     pub(super) fn add(
         &mut self,
-        read: &dyn Read,
+        sealed: &dyn View,
         txid: TxId,
         transaction: &Transaction,
         bytes: &[u8],
     ) -> std::result::Result<(), ApplyError> {
-        let effects = apply_or_void(&Layered { over: &self.over, base: &Sealed(read) }, txid, transaction)?;
+        let effects = apply_or_void(&Layered { over: &self.over, base: sealed }, txid, transaction)?;
         cover(&mut self.over, &effects);
         self.taken.push(Waiting::new(txid, transaction, bytes.to_vec(), effects));
         self.reach = self.reach.max(match transaction.body() {
@@ -197,9 +197,11 @@ impl Ledger {
         if let Some(broken) = self.header_rules(header.certificate).broken_by(header).next() {
             return Err(refused(broken));
         }
+        let sealed = Sealed(&*self.store);
+        let sealed = Memo::new(&sealed);
         let mut applied = Applied::default();
         for (txid, transaction, bytes) in signed.map_err(refused)? {
-            applied.add(&*self.store, txid, &transaction, bytes).map_err(|error| match error {
+            applied.add(&sealed, txid, &transaction, bytes).map_err(|error| match error {
                 ApplyError::Store(error) => self.unread(error),
                 why => refused(&format!("a transaction does not apply: {why}")),
             })?;

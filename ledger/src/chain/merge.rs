@@ -7,7 +7,7 @@ use super::*;
 use crate::block::{CertificateKind, Header};
 use crate::mempool::{Draft, Statement};
 use crate::mine::stamp_soon;
-use crate::state::Look;
+use crate::state::{Look, Memo};
 use crate::transaction::{Envelope, Role};
 
 /// Maximum number of transactions in a merged block, without the coinbase.
@@ -118,6 +118,8 @@ impl Ledger {
         self.revive()?;
         let _sealer = self.sealer.lock();
         self.check_health()?;
+        let sealed = Sealed(&*self.store);
+        let sealed = Memo::new(&sealed);
         let mut applied = Applied::default();
         let mut room = MOST_BYTES;
         let mut wants_stamp = is_always;
@@ -126,7 +128,7 @@ impl Ledger {
                 if applied.taken.len() == MOST_MERGED || bytes.len() > room {
                     break;
                 }
-                match applied.add(&*self.store, txid, &transaction, bytes) {
+                match applied.add(&sealed, txid, &transaction, bytes) {
                     Ok(()) => {}
                     Err(ApplyError::Store(error)) => return Err(self.unread(error)),
                     // Its wallet was faster through another node. The node that accepted it sees that, and drops it.

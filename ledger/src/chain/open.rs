@@ -185,7 +185,7 @@ fn open_dir(dir: &Path, is_made: bool) -> std::result::Result<RocksStore, StoreE
     if !is_made {
         return RocksStore::open(dir);
     }
-    match tip::check_dir(dir)? {
+    match tip::check_blocks(dir)? {
         Some(Problem { problem, .. }) => Err(StoreError::Corrupt(problem)),
         None => RocksStore::open_existing(dir),
     }

@@ -44,7 +44,8 @@ pub(super) fn note(dir: &Path, block: &Block) -> io::Result<()> {
     let line = line(block.header.height, &block.hash());
     let file = OpenOptions::new().write(true).open(dir.join(FILE))?;
     file.write_all_at(line.as_bytes(), 0)?;
-    file.set_len(line.len() as u64)
+    // Even a truncation to the same length makes ext4 write the file with the next sync of the store.
+    if file.metadata()?.len() == line.len() as u64 { Ok(()) } else { file.set_len(line.len() as u64) }
 }
 
 /// Create or replace the file, unless it already names `block`. It is durable when this returns.
@@ -68,7 +69,20 @@ pub(crate) fn make(dir: &Path, block: &Block) -> io::Result<()> {
 /// # Errors
 /// The store does not open.
 pub(crate) fn check_dir(dir: &Path) -> Result<Option<Problem>, StoreError> {
-    let problem = check(dir, &RocksStore::open_existing_read_only(dir)?)?;
+    check_columns(dir, &Column::ALL)
+}
+
+/// As [`check_dir`], for a caller that opens the whole store next. It is faster, because the rows of other columns in the
+/// write-ahead log are skipped.
+///
+/// # Errors
+/// The columns with the blocks do not open.
+pub(super) fn check_blocks(dir: &Path) -> Result<Option<Problem>, StoreError> {
+    check_columns(dir, &[Column::Meta, Column::Blocks])
+}
+
+fn check_columns(dir: &Path, columns: &[Column]) -> Result<Option<Problem>, StoreError> {
+    let problem = check(dir, &RocksStore::open_existing_read_only(dir, columns)?)?;
     let Some(mut problem) = problem else { return Ok(None) };
     // Both files that can show a lost end are damaged.
     if problem.derived && !RocksStore::is_log_whole(dir)? {

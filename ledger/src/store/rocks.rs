@@ -18,6 +18,8 @@ use super::{Batch, Column, Direction, Read, Store, StoreError, SyncMode, Visitor
 
 mod gather;
 mod options;
+#[cfg(test)]
+mod tests;
 
 use options::{LEDGER, Opening, SCRATCH, Tables, options};
 
@@ -88,15 +90,15 @@ impl RocksStore {
     /// # Errors
     /// See [`StoreError`].
     pub fn open_read_only(dir: &Path) -> Result<impl Read + use<>, StoreError> {
-        read_only(dir, &options(Opening::Damaged, LEDGER))
+        read_only(dir, &options(Opening::Damaged, LEDGER), &Column::ALL)
     }
 
-    /// Open the store in `dir` read-only. It shows the same as [`RocksStore::open_existing`], but changes nothing.
+    /// Open these columns in `dir` read-only. They show the same as with [`RocksStore::open_existing`], but nothing is changed.
     ///
     /// # Errors
     /// See [`StoreError`].
-    pub(crate) fn open_existing_read_only(dir: &Path) -> Result<impl Read + use<>, StoreError> {
-        read_only(dir, &options(Opening::Existing, LEDGER))
+    pub(crate) fn open_existing_read_only(dir: &Path, columns: &[Column]) -> Result<impl Read + use<>, StoreError> {
+        read_only(dir, &options(Opening::Existing, LEDGER), columns)
     }
 
     /// Whether every byte of the write-ahead log in `dir` can be read. If one cannot, opening takes it and everything after it
@@ -107,7 +109,7 @@ impl RocksStore {
     pub(crate) fn is_log_whole(dir: &Path) -> Result<bool, StoreError> {
         let mut options = options(Opening::Existing, LEDGER);
         options.set_wal_recovery_mode(DBRecoveryMode::AbsoluteConsistency);
-        match read_only(dir, &options) {
+        match read_only(dir, &options, &Column::ALL) {
             Ok(_) => Ok(true),
             Err(StoreError::Corrupt(_)) => Ok(false),
             Err(error) => Err(error),
@@ -182,8 +184,9 @@ fn missing_columns(dir: &Path, options: &Options) -> Result<Vec<Column>, StoreEr
     Ok(Column::ALL.into_iter().filter(|column| !known.iter().any(|name| name == column.name())).collect())
 }
 
-fn read_only(dir: &Path, options: &Options) -> Result<ReadOnly, StoreError> {
-    let missing = missing_columns(dir, options)?;
+fn read_only(dir: &Path, options: &Options, wanted: &[Column]) -> Result<ReadOnly, StoreError> {
+    let mut missing = missing_columns(dir, options)?;
+    missing.extend(Column::ALL.into_iter().filter(|column| !wanted.contains(column)));
     // Reading a missing column fails, with an error that names it.
     let tables = Tables::new(LEDGER);
     let columns = tables.columns().filter(|column| missing.iter().all(|missing| missing.name() != column.name()));
@@ -429,7 +432,9 @@ impl Store for RocksStore {
         let mut slot = slot.ok_or_else(|| StoreError::Io("the ledger is still being read".into()))?;
         drop(slot.take());
         let db = open_db(&self.dir, self.opening, &self.tables).inspect_err(|_| {
-            *slot = read_only(&self.dir, &options(self.opening, self.tables.budget)).ok().map(|ReadOnly(db)| db);
+            *slot = read_only(&self.dir, &options(self.opening, self.tables.budget), &Column::ALL)
+                .ok()
+                .map(|ReadOnly(db)| db);
         })?;
         let db = slot.insert(db);
         let Some(unsynced) = &self.unsynced else { return Ok(()) };

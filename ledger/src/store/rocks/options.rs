@@ -51,6 +51,8 @@ pub(super) fn options(opening: Opening, budget: Budget) -> Options {
     options.set_db_write_buffer_size(budget.all_buffers);
     options.set_max_total_wal_size(WAL);
     options.set_max_open_files(OPEN_FILES);
+    // By default, each opening starts 15 threads for every column.
+    options.set_max_file_opening_threads(1);
     options.set_max_background_jobs(2);
     options.set_keep_log_file_num(2);
     options.set_max_log_file_size(1 << 20);

@@ -1,0 +1,32 @@
+//! A read-only opening of only some columns.
+
+use super::*;
+
+/// The check before an opening reads only two columns. It must also notice damage in an older write-ahead log that these do not
+/// need, because RocksDB drops everything after damage.
+#[test]
+fn damage_in_a_log_that_only_other_columns_need_is_noticed() {
+    let dir = tempfile::tempdir().unwrap();
+    let store = RocksStore::open(dir.path()).unwrap();
+    let write = |value: &str| {
+        let mut batch = Batch::default();
+        batch.put(Column::Meta, "tip", value);
+        batch.put(Column::State, value, vec![7; 1000]);
+        store.write(batch, SyncMode::Synced).unwrap();
+    };
+    write("old");
+    let db = store.db().unwrap();
+    db.flush_cf(handle(&db, Column::Meta).unwrap()).unwrap();
+    drop(db);
+    write("new");
+    drop(store);
+    let paths = std::fs::read_dir(dir.path()).unwrap().map(|entry| entry.unwrap().path());
+    let mut logs: Vec<_> = paths.filter(|path| path.extension().is_some_and(|ending| ending == "log")).collect();
+    logs.sort();
+    assert_eq!(logs.len(), 2);
+    let mut older = std::fs::read(&logs[0]).unwrap();
+    older[500] ^= 1;
+    std::fs::write(&logs[0], older).unwrap();
+    let part = RocksStore::open_existing_read_only(dir.path(), &[Column::Meta]);
+    assert!(matches!(part, Err(StoreError::Corrupt(_))));
+}
