@@ -127,9 +127,11 @@ impl Cluster {
             peers: Arc::clone(&peers),
             blocks: Arc::clone(&blocks),
             contacts: Arc::clone(&contacts),
+            unsynced: Arc::clone(&chain.unsynced),
             heartbeat: timing.heartbeat,
         };
-        let raft = Raft::new(me, Arc::new(config), network, Log(Arc::clone(&disk)), chain.clone()).await;
+        let log = Log::new(me, &disk, &chain.unsynced);
+        let raft = Raft::new(me, Arc::new(config), network, log, chain.clone()).await;
         let raft = raft.map_err(|error| failed(&error))?;
         if is_first {
             let alone = BTreeMap::from([(me, openraft::EmptyNode::new())]);
@@ -240,6 +242,11 @@ impl Cluster {
     /// Get the numbers of the nodes that have a vote.
     pub fn voters(&self) -> Vec<u64> {
         self.raft.metrics().borrow().membership_config.voter_ids().collect()
+    }
+
+    /// Note that a node has greeted this one. If it was away, the master calls it at once.
+    pub fn note_greeting(&self, from: u64) {
+        self.contacts.note_greeting(from);
     }
 
     /// Answer a message from the node with number `from`.

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use parking_lot::Mutex;
+use tokio::sync::watch;
 use tokio::time::Instant;
 
 /// A slower answer counts as this long, because it comes from a node that was stuck, not from one that is far away.
@@ -14,6 +15,8 @@ pub(crate) struct Contacts(Mutex<State>);
 
 struct State {
     others: BTreeMap<u64, Contact>,
+    /// Signalled when a node greets this one.
+    greetings: BTreeMap<u64, watch::Sender<()>>,
     /// The round trip between this node and the master, or the voters while there is no master.
     round_trip: Duration,
     /// When a master last sent entries or a heartbeat.
@@ -38,11 +41,22 @@ impl Contacts {
     pub(crate) fn new() -> Contacts {
         Contacts(Mutex::new(State {
             others: BTreeMap::new(),
+            greetings: BTreeMap::new(),
             round_trip: Duration::ZERO,
             heard: None,
             majority: Instant::now(),
             is_withdrawn: false,
         }))
+    }
+
+    /// Note that a node has greeted this one.
+    pub(crate) fn note_greeting(&self, node: u64) {
+        self.0.lock().greetings.entry(node).or_default().send_replace(());
+    }
+
+    /// Watch for the greetings of a node.
+    pub(crate) fn greetings(&self, node: u64) -> watch::Receiver<()> {
+        self.0.lock().greetings.entry(node).or_default().subscribe()
     }
 
     /// Note how long a node took to answer a heartbeat.

@@ -22,6 +22,7 @@ mod runtime;
 #[cfg(test)]
 mod tests;
 mod to_master;
+mod unsynced;
 
 pub use cluster::{Cluster, Listener, Timing, blocks_after};
 pub use message::{Message, PeerError, Peers, Reply, pack_lane, unpack_blocks, unpack_lane};

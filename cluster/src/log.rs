@@ -1,17 +1,20 @@
 //! Raft's log and vote, in private rows of the ledger.
 
+use std::collections::VecDeque;
 use std::fmt::Debug;
 use std::ops::{Bound, ControlFlow, RangeBounds};
 use std::sync::Arc;
 
 use openraft::storage::{LogFlushed, LogState, RaftLogStorage};
 use openraft::{EntryPayload, OptionalSend, RaftLogReader, StorageIOError, Vote};
+use parking_lot::Mutex;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use wizefs_ledger::{Ledger, LedgerError, Row};
 
 use crate::disk::Disk;
 use crate::runtime::{Entry, LogId, Ordered, StorageError, Types};
+use crate::unsynced::Unsynced;
 
 /// Prefix of all rows of raft.
 pub(crate) const ROWS: &[u8] = b"raft/";
@@ -20,6 +23,8 @@ pub(crate) const VOTE: &[u8] = b"raft/vote";
 const PURGED: &[u8] = b"raft/purged";
 /// The number of the node for which the other rows were written.
 const NUMBER: &[u8] = b"raft/number";
+/// This many of the last entries are also kept in memory, because openraft reads each one again for every follower, and to apply it.
+const RECENT: usize = 16;
 
 /// Encode a value as bytes. The functions of postcard that return a `Vec` need a feature of serde, for which half of
 /// all packages would be compiled a second time.
@@ -96,19 +101,65 @@ pub(crate) fn ordered(ledger: &Ledger) -> Result<Vec<Ordered>, LedgerError> {
 }
 
 #[derive(Clone)]
-pub(crate) struct Log(pub(crate) Arc<Disk>);
+pub(crate) struct Log {
+    me: u64,
+    disk: Arc<Disk>,
+    unsynced: Arc<Unsynced>,
+    /// The last entries, oldest first.
+    recent: Arc<Mutex<VecDeque<Entry>>>,
+    /// The term that this node, as its master, would not continue after a restart.
+    given_up: Option<u64>,
+}
 
 impl Log {
+    pub(crate) fn new(me: u64, disk: &Arc<Disk>, unsynced: &Arc<Unsynced>) -> Log {
+        Log { me, disk: Arc::clone(disk), unsynced: Arc::clone(unsynced), recent: Arc::default(), given_up: None }
+    }
+
+    /// Write entries. The master's own blocks are synced while they are sent, as [`Unsynced`] explains.
+    async fn write_entries(&mut self, entries: &[Entry]) -> Result<(), StorageError> {
+        let mut rows: Vec<Row> = entries.iter().map(|entry| (key(entry.log_id.index), Some(pack(entry)))).collect();
+        let Some(id) = self.own_block(entries).filter(|_| self.unsynced.is_useful()) else {
+            return self.write(rows).await;
+        };
+        let term = id.leader_id.term;
+        if self.given_up == Some(term) {
+            let failed = |error| StorageError::from(StorageIOError::write_logs(&error));
+            self.disk.retry(|ledger| ledger.write_local(&rows)).await.map_err(failed)?;
+            return self.unsynced.begin_sync(id.index).await.map_err(failed);
+        }
+        // A former master may get its own entries back from the next one.
+        let is_master = self.read_vote().await? == Some(Vote::new_committed(term, self.me));
+        rows.extend(is_master.then(|| (VOTE.to_vec(), Some(pack(&Vote::new(term, self.me))))));
+        self.write(rows).await?;
+        self.given_up = is_master.then_some(term);
+        Ok(())
+    }
+
+    /// Get the id of the only entry, if this node has ordered a block with it.
+    fn own_block(&self, entries: &[Entry]) -> Option<LogId> {
+        let [Entry { log_id, payload: EntryPayload::Normal(_) }] = entries else { return None };
+        (log_id.leader_id.node_id == self.me).then_some(*log_id)
+    }
+
+    /// Get the entries from the index `first` to the end of a range, if all of them are in memory.
+    fn recent_from(&self, first: u64, range: &impl RangeBounds<u64>) -> Option<Vec<Entry>> {
+        let recent = self.recent.lock();
+        let wanted = (first..).take_while(|index| range.contains(index));
+        wanted.map(|index| recent.iter().find(|entry| entry.log_id.index == index).cloned()).collect()
+    }
+
     async fn write(&self, rows: Vec<Row>) -> Result<(), StorageError> {
-        let written = self.0.retry(|ledger| ledger.write_local(&rows).and_then(|()| ledger.sync())).await;
+        let written = self.disk.retry(|ledger| ledger.write_local(&rows).and_then(|()| ledger.sync())).await;
         written.map_err(|error| StorageIOError::write_logs(&error).into())
     }
 
     async fn read<T>(&self, work: impl FnMut(&Ledger) -> Result<T, LedgerError>) -> Result<T, StorageError> {
-        self.0.retry(work).await.map_err(|error| StorageIOError::read_logs(&error).into())
+        self.disk.retry(work).await.map_err(|error| StorageIOError::read_logs(&error).into())
     }
 
     async fn remove(&self, range: impl RangeBounds<u64>, mut rows: Vec<Row>) -> Result<(), StorageError> {
+        self.recent.lock().retain(|entry| !range.contains(&entry.log_id.index));
         let removed = self.read(move |ledger| indexes(ledger, &range)).await?;
         rows.extend(removed.into_iter().map(|index| (key(index), None)));
         self.write(rows).await
@@ -125,6 +176,9 @@ impl RaftLogReader<Types> for Log {
             Bound::Excluded(before) => before + 1,
             Bound::Unbounded => 0,
         };
+        if let Some(entries) = self.recent_from(first, &range) {
+            return Ok(entries);
+        }
         // openraft usually asks for a few entries at the end, so look up the first one instead of scanning all entries.
         self.read(move |ledger| match entries_from(ledger, first, &range)? {
             found if found.is_empty() => match indexes(ledger, &range)?.first() {
@@ -149,6 +203,7 @@ impl RaftLogStorage<Types> for Log {
     }
 
     async fn save_vote(&mut self, vote: &Vote<u64>) -> Result<(), StorageError> {
+        self.given_up = None;
         self.write(vec![(VOTE.to_vec(), Some(pack(vote)))]).await
     }
 
@@ -161,8 +216,16 @@ impl RaftLogStorage<Types> for Log {
         I: IntoIterator<Item = Entry> + OptionalSend,
         I::IntoIter: OptionalSend,
     {
-        let rows = entries.into_iter().map(|entry| (key(entry.log_id.index), Some(pack(&entry)))).collect();
-        self.write(rows).await?;
+        let entries: Vec<Entry> = entries.into_iter().collect();
+        self.write_entries(&entries).await?;
+        let mut recent = self.recent.lock();
+        for entry in entries {
+            recent.retain(|other| other.log_id.index != entry.log_id.index);
+            if recent.len() == RECENT {
+                recent.pop_front();
+            }
+            recent.push_back(entry);
+        }
         callback.log_io_completed(Ok(()));
         Ok(())
     }

@@ -14,6 +14,7 @@ use crate::disk::Disk;
 use crate::log::{pack, stored};
 use crate::message::{Message, Peers, unpack_blocks};
 use crate::runtime::{Entry, LogId, Ordered, Outcome, StorageError, StoredMembership, Types, UpTo, blocking};
+use crate::unsynced::Unsynced;
 
 const APPLIED: &[u8] = b"raft/applied";
 /// How often a node is asked for blocks before a fetch fails.
@@ -41,6 +42,9 @@ pub(crate) struct Chain {
     pub(crate) listener: Arc<dyn Listener>,
     /// Height of the last block.
     pub(crate) grown: watch::Sender<u64>,
+    pub(crate) unsynced: Arc<Unsynced>,
+    /// The row that this value last wrote, so that the next entry need not read it.
+    written: Option<Applied>,
 }
 
 impl Chain {
@@ -57,6 +61,8 @@ impl Chain {
             peers: Arc::clone(peers),
             listener,
             grown: watch::Sender::new(disk.ledger.tip().header.height),
+            unsynced: Unsynced::new(disk),
+            written: None,
         }
     }
 
@@ -68,6 +74,7 @@ impl Chain {
     /// Apply an entry of raft's log. Returns whether its block is part of the chain now, and true for an entry without
     /// a block.
     async fn apply_one(&self, entry: Entry, applied: &mut Applied) -> Result<bool, LedgerError> {
+        self.unsynced.sync_through(entry.log_id.index).await?;
         applied.last = Some(entry.log_id);
         if let EntryPayload::Membership(members) = &entry.payload {
             applied.members = StoredMembership::new(Some(entry.log_id), members.clone());
@@ -183,13 +190,17 @@ impl RaftStateMachine<Types> for Chain {
         I: IntoIterator<Item = Entry> + OptionalSend,
         I::IntoIter: OptionalSend,
     {
-        let mut applied = self.applied().await?;
+        let mut applied = match self.written.take() {
+            Some(applied) => applied,
+            None => self.applied().await?,
+        };
         let mut outcomes = Vec::new();
         for entry in entries {
             let log_id = entry.log_id;
             let outcome = self.apply_one(entry, &mut applied).await;
             outcomes.push(Outcome(outcome.map_err(|error| StorageIOError::apply(log_id, &error))?));
         }
+        self.written = Some(applied);
         Ok(outcomes)
     }
 
@@ -207,6 +218,7 @@ impl RaftStateMachine<Types> for Chain {
         meta: &SnapshotMeta<u64, openraft::EmptyNode>,
         _: Box<UpTo>,
     ) -> Result<(), StorageError> {
+        self.written = None;
         let applied = Applied { last: meta.last_log_id, members: meta.last_membership.clone() };
         let row = [(APPLIED.to_vec(), Some(pack(&applied)))];
         let written = self.disk.retry(|ledger| ledger.write_local(&row).and_then(|()| ledger.sync())).await;

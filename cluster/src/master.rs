@@ -65,6 +65,7 @@ impl Cluster {
             bytes => self.send_ahead(&bytes).await,
         }
         let ordered = Ordered { height: block.block.header.height, hash: hash.0 };
+        self.chain.unsynced.set_useful(self.voters().len() > 1);
         let mut server = self.raft.server_metrics();
         tokio::select! {
             biased;

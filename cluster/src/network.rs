@@ -12,8 +12,9 @@ use openraft::storage::Snapshot;
 use openraft::{EmptyNode, EntryPayload, OptionalSend, SnapshotMeta, Vote};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
+use tokio::sync::watch;
 use tokio::task::JoinSet;
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, timeout};
 use wizefs_ledger::Hash;
 
 use crate::blocks::Blocks;
@@ -22,6 +23,7 @@ use crate::fetch::FETCHED_SINGLY;
 use crate::log::{pack, unpack};
 use crate::message::{Message, PeerError, Peers, refused};
 use crate::runtime::{Entry, Ordered, Types, UpTo};
+use crate::unsynced::Unsynced;
 
 /// Maximum size of the blocks that are sent together with entries of raft's log, in bytes.
 pub(crate) const ATTACHED_BYTES: usize = 256 << 10;
@@ -73,6 +75,7 @@ pub(crate) struct Network {
     pub(crate) peers: Arc<dyn Peers>,
     pub(crate) blocks: Arc<Blocks>,
     pub(crate) contacts: Arc<Contacts>,
+    pub(crate) unsynced: Arc<Unsynced>,
     pub(crate) heartbeat: Duration,
 }
 
@@ -83,18 +86,33 @@ pub(crate) struct Way {
     network: Network,
     /// Whether the node did not answer the last entries or heartbeat. Then it gets no blocks, because it may lack the space.
     has_failed: bool,
+    /// The pause before the next call, if the last one has failed.
+    pause: Option<Duration>,
+    greetings: watch::Receiver<()>,
 }
 
 impl RaftNetworkFactory<Types> for Network {
     type Network = Way;
 
     async fn new_client(&mut self, to: u64, _: &EmptyNode) -> Way {
-        Way { to, network: self.clone(), has_failed: false }
+        Way { to, network: self.clone(), has_failed: false, pause: None, greetings: self.contacts.greetings(to) }
     }
 }
 
 impl Way {
-    /// Every failure is [`Unreachable`], because openraft repeats a call without a pause after any other error.
+    /// Pause after a failed call, but only until the node greets. openraft's own pause cannot be ended early.
+    async fn back_off(&mut self) {
+        if let Some(pause) = self.pause {
+            drop(timeout(pause, self.greetings.changed()).await);
+        }
+        self.greetings.mark_unchanged();
+    }
+
+    fn note_result<T>(&mut self, result: &Result<T, Unreachable>) {
+        let longer = self.pause.map_or(BACKOFF.0, |pause| BACKOFF.1.min(pause * 2));
+        self.pause = result.is_err().then_some(longer);
+    }
+
     async fn call<T: DeserializeOwned>(&self, message: Message) -> Result<T, Unreachable> {
         if self.network.contacts.is_withdrawn() {
             return Err(Unreachable::new(&refused("this node has withdrawn")));
@@ -145,6 +163,14 @@ impl RaftNetwork<Types> for Way {
         rpc: Append,
         _: RPCOption,
     ) -> Result<AppendEntriesResponse<u64>, RPCError<u64, EmptyNode, RaftError<u64>>> {
+        self.back_off().await;
+        if let Some(committed) = rpc.leader_commit
+            && let Err(error) = self.network.unsynced.sync_through(committed.index).await
+        {
+            let failed = Err(Unreachable::new(&error));
+            self.note_result(&failed);
+            return failed.map_err(RPCError::Unreachable);
+        }
         let vote = rpc.vote;
         let mut answer = std::pin::pin!(self.clone().append(rpc));
         let mut heartbeats = JoinSet::new();
@@ -154,6 +180,7 @@ impl RaftNetwork<Types> for Way {
                 biased;
                 reply = &mut answer => {
                     self.has_failed = reply.is_err();
+                    self.note_result(&reply);
                     // The heartbeats that are on their way end by themselves, unless the node does not answer.
                     if reply.is_ok() {
                         heartbeats.detach_all();
@@ -178,12 +205,12 @@ impl RaftNetwork<Types> for Way {
         let catch_up = CatchUp { vote, meta: snapshot.meta, up_to: *snapshot.snapshot };
         let reply = tokio::select! {
             closed = cancel => return Err(StreamingError::Closed(closed)),
-            reply = self.call(Message::CatchUp(pack(&catch_up))) => reply,
+            reply = async {
+                self.back_off().await;
+                self.call(Message::CatchUp(pack(&catch_up))).await
+            } => reply,
         };
-        if reply.is_err() {
-            // openraft begins each snapshot with the shortest pause again.
-            sleep(BACKOFF.1).await;
-        }
+        self.note_result(&reply);
         reply.map_err(StreamingError::Unreachable)
     }
 
@@ -201,7 +228,8 @@ impl RaftNetwork<Types> for Way {
         Ok(reply)
     }
 
+    /// See [`Way::back_off`].
     fn backoff(&self) -> Backoff {
-        Backoff::new(std::iter::successors(Some(BACKOFF.0), |pause| Some(BACKOFF.1.min(*pause * 2))))
+        Backoff::new(std::iter::repeat(Duration::ZERO))
     }
 }

@@ -510,7 +510,7 @@ impl openraft::testing::StoreBuilder<Types, crate::log::Log, crate::machine::Cha
         let blocks = Arc::new(Blocks::load(&ledger).unwrap());
         let disk = Disk::new(ledger);
         let chain = crate::machine::Chain::new(&disk, &blocks, &peers, Arc::new(Silent));
-        Ok(((), crate::log::Log(disk), chain))
+        Ok(((), crate::log::Log::new(1, &disk, &chain.unsynced), chain))
     }
 }
 

@@ -112,6 +112,7 @@ async fn version(State(node): Shared, Extension(caller): Extension<Caller>, Json
         // The node listens on this port, at the address from which it connects.
         let address = (theirs.port != 0).then(|| SocketAddr::new(caller.from.ip(), theirs.port));
         links.meet(number, address, &theirs)?;
+        Cluster::of(&node).running_consensus().inspect(|consensus| consensus.note_greeting(number));
         Ok(Json(links.version(number)))
     });
     met.into_response()

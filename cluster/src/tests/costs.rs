@@ -112,3 +112,58 @@ fn a_statement_that_came_too_late_is_skipped_without_a_timeout() {
         trial.settle(&[]).await;
     });
 }
+
+#[test]
+fn a_write_reads_no_entry_back_from_the_disk() {
+    simulate(24, || async {
+        let mut trial = Trial::new(24, 3, 0).await;
+        trial.create_finally(2).await;
+        sleep(Duration::from_secs(2)).await;
+        let reads = |trial: &Trial| [1, 2, 3].map(|number| trial.faults(number).log_reads.swap(0, Ordering::Relaxed));
+        reads(&trial);
+        let stated = [trial.create_finally(2).await];
+        sleep(Duration::from_secs(2)).await;
+        assert_eq!(reads(&trial), [0, 0, 0]);
+        trial.settle(&stated).await;
+    });
+}
+
+#[test]
+fn a_master_calls_a_node_that_was_away_as_soon_as_it_greets() {
+    // After 520 blocks, the log is too short for the node.
+    for blocks in [3, 520] {
+        simulate(25, || async move {
+            let mut trial = Trial::new(25, 3, 0).await;
+            trial.kill(3).await;
+            trial.mine(blocks).await;
+            sleep(Duration::from_secs(2)).await;
+            trial.world.sent.lock().clear();
+            for _ in 0..500 {
+                trial.node(1).note_greeting(3);
+                sleep(Duration::from_millis(20)).await;
+            }
+            let calls = trial.count(|to, _| to == 3);
+            assert!(calls > 200, "{calls} calls in 10 s, and about 40 without greetings");
+            trial.settle(&[]).await;
+        });
+    }
+}
+
+#[test]
+fn a_block_reads_the_rows_of_its_author_once() {
+    simulate(26, || async {
+        let mut trial = Trial::new(26, 3, 0).await;
+        let author = trial.node(2);
+        for key in 0..200_u8 {
+            let pair = Pair::setting(&[key], Some(b"value")).unwrap().remove(0);
+            trial.state(&author.ledger, 2, Statement::KeyValue(pair)).unwrap();
+        }
+        let reads = |trial: &Trial| [1, 3].map(|number| trial.faults(number).state_reads.swap(0, Ordering::Relaxed));
+        reads(&trial);
+        let stated = [trial.create_finally(2).await];
+        sleep(Duration::from_secs(2)).await;
+        let reads = reads(&trial);
+        assert!(reads.iter().all(|reads| *reads < 250), "{reads:?} for 200 keys");
+        trial.settle(&stated).await;
+    });
+}

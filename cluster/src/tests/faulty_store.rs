@@ -14,6 +14,12 @@ pub(super) struct Faults {
     pub(super) lasting: Mutex<Option<StoreError>>,
     /// After this many more writes and syncs, one takes effect, but reports an error.
     pub(super) once_after: Mutex<Option<usize>>,
+    /// Whether syncs fail, while other writes work.
+    pub(super) cannot_sync: AtomicBool,
+    /// Number of reads of raft's entries, and of the row that says how far they are applied.
+    pub(super) log_reads: AtomicUsize,
+    /// Number of reads of rows of the state.
+    pub(super) state_reads: AtomicUsize,
     /// Whether reads fail.
     pub(super) is_unreadable: AtomicBool,
     pub(super) syncs: AtomicUsize,
@@ -31,6 +37,9 @@ pub(super) struct FaultyStore {
 impl FaultyStore {
     fn attempt(&self, mode: SyncMode, work: impl FnOnce() -> Result<(), StoreError>) -> Result<(), StoreError> {
         self.recover()?;
+        if mode == SyncMode::Synced && self.faults.cannot_sync.load(Ordering::Relaxed) {
+            return Err(StoreError::Io("no sync".into()));
+        }
         work()?;
         self.faults.syncs.fetch_add(usize::from(mode == SyncMode::Synced), Ordering::Relaxed);
         if let (SyncMode::Synced, Some(synced)) = (mode, &mut *self.faults.synced.lock()) {
@@ -45,6 +54,9 @@ impl FaultyStore {
 
 impl Read for FaultyStore {
     fn get(&self, column: Column, key: &[u8]) -> Result<Option<Vec<u8>>, StoreError> {
+        let is_log = key.starts_with(b"raft/log/") || key == b"raft/applied";
+        self.faults.log_reads.fetch_add(usize::from(is_log), Ordering::Relaxed);
+        self.faults.state_reads.fetch_add(usize::from(column == Column::State), Ordering::Relaxed);
         match self.faults.is_unreadable.load(Ordering::Relaxed) {
             true => Err(StoreError::Io("unreadable".into())),
             false => self.rows.get(column, key),

@@ -92,3 +92,62 @@ fn a_value_costs_one_sync_of_its_author_and_one_of_each_node() {
         trial.settle(&stated).await;
     });
 }
+
+/// Have the master, node 1, send a block that it cannot sync. Returns the height before that block.
+async fn order_without_sync(trial: &mut Trial) -> u64 {
+    trial.watch_disks(&[1, 2, 3]);
+    trial.set_finally(2).await;
+    sleep(Duration::from_secs(2)).await;
+    let master = trial.node(1);
+    let height = master.ledger.tip().header.height;
+    let last_index = |node: &Cluster| node.raft.metrics().borrow().last_log_index;
+    let before = last_index(&master);
+    trial.faults(1).cannot_sync.store(true, Ordering::Relaxed);
+    master.answer(1, Message::Mine).await.unwrap();
+    trial.until("a follower has the entry", || last_index(&trial.node(2)) > before).await;
+    height
+}
+
+#[test]
+fn a_block_is_sent_during_the_sync_of_the_master_and_is_final_only_after_it() {
+    simulate(38, || async {
+        let mut trial = Trial::new(38, 3, 0).await;
+        let height = order_without_sync(&mut trial).await;
+        sleep(Duration::from_secs(1)).await;
+        assert_eq!([1, 2].map(|number| trial.node(number).ledger.tip().header.height), [height; 2]);
+        trial.faults(1).cannot_sync.store(false, Ordering::Relaxed);
+        trial.until("it is final", || trial.node(2).ledger.tip().header.height > height).await;
+        trial.settle(&[]).await;
+    });
+}
+
+#[test]
+fn a_master_that_has_lost_an_entry_which_it_sent_does_not_continue_its_term() {
+    for seed in 39..45 {
+        simulate(seed, || async move {
+            let mut trial = Trial::new(seed, 3, 0).await;
+            order_without_sync(&mut trial).await;
+            let term = |trial: &Trial| trial.node(1).raft.metrics().borrow().current_term;
+            let before = term(&trial);
+            trial.cut_power(&[1]).await;
+            let stated = [trial.set_finally(1).await];
+            assert!(term(&trial) > before);
+            trial.settle(&stated).await;
+        });
+    }
+}
+
+#[test]
+fn the_only_voter_continues_its_term_after_a_power_cut() {
+    simulate(45, || async {
+        let mut trial = Trial::new(45, 2, 0).await;
+        trial.watch_disks(&[1, 2]);
+        let mut stated = vec![trial.set_finally(2).await, trial.set_finally(2).await];
+        let term = |trial: &Trial| trial.node(1).raft.metrics().borrow().current_term;
+        let before = term(&trial);
+        trial.cut_power(&[1]).await;
+        stated.push(trial.set_finally(1).await);
+        assert_eq!(term(&trial), before);
+        trial.settle(&stated).await;
+    });
+}
