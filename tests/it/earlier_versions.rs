@@ -37,7 +37,7 @@ fn unpack(root: &TestRoot, archive: &str, written_in: &str, name: &str) {
 }
 
 /// The root that this commit left after a crash.
-fn crashed(commit: &str) -> Option<TestRoot> {
+pub(crate) fn crashed(commit: &str) -> Option<TestRoot> {
     let root = TestRoot::with_fuse()?;
     unpack(&root, &format!("root-{commit}"), "/var/tmp/wizefs-compat", "root");
     Some(root)

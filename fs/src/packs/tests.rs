@@ -1,3 +1,5 @@
+//! Tests of the packs, with their rows in memory.
+
 use super::writer::first_piece;
 use super::*;
 use crate::change::{Row, RowVisitor, SinkError};

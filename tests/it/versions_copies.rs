@@ -1,0 +1,152 @@
+//! The versions of copies: they begin as those of their home, and no other machine can take them away.
+
+use crate::agreement::eventually;
+use crate::boxes::later;
+use crate::cluster::{expect_one_history, joined, machines};
+use crate::root::TestRoot;
+use crate::versions_kept::{Version, files_with, packs, random, state, with_docs};
+use serde_json::{Value, json};
+use std::fs;
+use std::io::{BufRead, BufReader};
+use std::process::{Command, Stdio};
+
+/// Wait until a copy has all that it can get. Returns the block since which it is complete.
+#[track_caller]
+fn complete_since(home: &TestRoot, copy: &TestRoot, bucket: &str) -> u64 {
+    home.run_long(&format!("sync {bucket} --copies 2")).expect(0);
+    let mut since = None;
+    eventually("the versions of the copy", || {
+        since = state(copy, bucket)["complete_since"].as_u64();
+        since.is_some()
+    });
+    since.unwrap()
+}
+
+// docs: VERSIONS#copies
+#[test]
+fn a_copy_begins_with_the_mode_of_its_home_and_then_has_its_own_settings() {
+    let roots = machines(&["office", "lab"]);
+    let (office, lab) = (&roots[0], &roots[1]);
+    let versions = ["on", "present", "off"].map(|mode| {
+        office.run(&format!("create {mode} --versions {mode}")).expect(0);
+        let version = Version::put(office, &format!("{mode}/a"), 1, 3000);
+        office.run_long(&format!("sync {mode} --copies 2")).expect(0);
+        assert_eq!((&state(lab, mode)["mode"], version.is_kept(lab)), (&json!(mode), mode != "off"));
+        version
+    });
+    lab.run("bucket versions off on --days 7").expect(0);
+    office.run("bucket versions on off -y").expect(0);
+    for bucket in ["on", "present", "off"] {
+        Version::put(office, &format!("{bucket}/a"), 2, 3000);
+        office.run_long(&format!("sync {bucket} --copies 2")).expect(0);
+        state(lab, bucket);
+    }
+    assert_eq!(versions.each_ref().map(|version| version.get(lab)), [0, 14, 0]);
+    assert_eq!((&state(office, "off")["mode"], &state(lab, "on")["mode"]), (&json!("off"), &json!("on")));
+}
+
+// docs: VERSIONS#copies
+#[test]
+fn a_copy_fetches_the_versions_that_it_has_missed() {
+    let office = with_docs("");
+    let before_joining = [(1, 3000), (2, 3_000_000)].map(|(seed, size)| Version::put(&office, "docs/a", seed, size));
+    office.run("remove a docs").expect(0);
+    let roots = joined(vec![office, TestRoot::new()], &["office", "lab"]);
+    let (office, lab) = (&roots[0], &roots[1]);
+    assert_eq!(complete_since(office, lab, "docs"), 1);
+    lab.run_long("stop").expect(0);
+    let while_stopped =
+        [(3, 3_000_000), (4, 3000), (5, 3000)].map(|(seed, size)| Version::put(office, "docs/a", seed, size));
+    lab.run("node").expect(0);
+    assert_eq!(complete_since(office, lab, "docs"), 1);
+    assert!(before_joining.iter().chain(&while_stopped).all(|version| version.get(lab) == 0));
+
+    // What is erased on the copy is not fetched again, and what the home has erased is reported.
+    lab.run("forget --content docs -y").expect(0);
+    assert_eq!(state(lab, "docs")["problem"], Value::Null);
+    lab.run_long("stop").expect(0);
+    let [erased, _] = [6, 7].map(|seed| Version::put(office, "docs/b", seed, 3000));
+    office.run("forget --content docs/b -y").expect(0);
+    lab.run("node").expect(0);
+    assert!(complete_since(office, lab, "docs") > 1);
+    assert!(lab.run("status").expect(0).stderr.contains("it lacks 1 earlier version"));
+    assert_eq!((erased.get(lab), while_stopped[0].get(lab), while_stopped[0].get(office)), (14, 14, 0));
+}
+
+// docs: VERSIONS#holds
+#[test]
+fn a_hold_from_another_machine_binds_the_home() {
+    let roots = joined(vec![with_docs(""), TestRoot::new()], &["office", "lab"]);
+    let (office, lab) = (&roots[0], &roots[1]);
+    let [old, _] = [1, 2].map(|seed| Version::put(office, "docs/a", seed, 3000));
+    complete_since(office, lab, "docs");
+    lab.run("bucket hold docs audit").expect(0);
+    assert!(office.run("delete docs -y").expect(1).stderr.contains("audit"));
+    for root in &roots {
+        for line in ["forget --content docs -y", "bucket versions docs off -y"] {
+            assert!(root.run(line).expect(1).stderr.contains("audit"), "{line}");
+        }
+        assert_eq!(old.get(root), 0);
+    }
+    office.run("bucket hold docs --end").expect(0);
+    lab.run("forget --content docs -y").expect(0);
+    assert_eq!((old.get(lab), old.get(office)), (14, 0));
+}
+
+// docs: VERSIONS#copies
+#[test]
+fn a_copy_keeps_its_versions_for_its_days_after_the_home_has_deleted_the_bucket() {
+    let roots = machines(&["office", "lab"]);
+    let (office, lab) = (&roots[0], &roots[1]);
+    let versions = [("docs", 1), ("early", 3)].map(|(bucket, seed)| {
+        office.run(&format!("create {bucket}")).expect(0);
+        let versions = [seed, seed + 1].map(|seed| Version::put(office, &format!("{bucket}/a"), seed, 3000));
+        complete_since(office, lab, bucket);
+        office.run(&format!("delete {bucket} -y")).expect(0);
+        eventually("the copy to go", || !lab.path("buckets").join(bucket).exists());
+        versions
+    });
+    assert!(packs(office).is_empty() && versions.iter().flatten().all(|version| version.get(lab) == 0));
+    lab.run("bucket versions early off -y").expect(0);
+    assert_eq!(files_with(lab, "", &versions[1][0].content), "");
+    state(lab, "docs");
+    expect_one_history(&[office, lab]);
+    lab.run_long("stop").expect(0);
+    later(lab, 29, "bucket versions docs").expect(0);
+    assert_eq!(versions[0][0].get(lab), 0);
+    lab.run_long("stop").expect(0);
+    later(lab, 31, "bucket versions docs").expect(0);
+    assert_eq!(fs::read_dir(lab.path("versions")).unwrap().count(), 0);
+}
+
+// docs: VERSIONS#copies
+#[test]
+fn after_overwriting_and_deleting_at_the_home_a_copy_gives_everything_back_also_an_open_database() {
+    let Some(office) = TestRoot::with_fuse().map(|_| with_docs("--mount")) else { return };
+    let roots = joined(vec![office, TestRoot::new()], &["office", "lab"]);
+    let (office, lab) = (&roots[0], &roots[1]);
+    let script = "import sqlite3, sys
+db = sqlite3.connect('rows.db', isolation_level=None)
+db.execute('pragma journal_mode=wal'); db.execute('create table rows (text)')
+db.execute('begin'); db.executemany('insert into rows values (?)', [[str(n)] for n in range(5000)]); db.execute('commit')
+print(flush=True); sys.stdin.read()";
+    let mut python = Command::new("python3");
+    python.args(["-c", script]).current_dir(office.mnt("docs", "")).stdin(Stdio::piped()).stdout(Stdio::piped());
+    let mut database = python.spawn().unwrap();
+    BufReader::new(database.stdout.as_mut().unwrap()).read_line(&mut String::new()).unwrap();
+    fs::write(office.outside().join("large"), random(1, 3_000_000)).unwrap();
+    office.shell(
+        "mkdir -p files/empty; mv large files; seq 9 > files/text; ln -s text files/link; cp -r files root/mnt/docs",
+    );
+    let block = office.run_long("sync docs --copies 2 --json").expect(0).json()["height"].clone();
+    database.kill().unwrap();
+    database.wait().unwrap();
+    office.shell("find root/mnt/docs -type f -exec shred -n 1 {} +");
+    complete_since(office, lab, "docs");
+    office.run_long("delete docs --unmount -y").expect(0);
+    eventually("the copy to go", || !lab.path("buckets/docs").exists());
+    lab.run_long(&format!("restore docs --at {block} --to back")).expect(0);
+    lab.shell(&format!("diff -r --no-dereference {}/files back/files", office.outside().display()));
+    let rows = lab.shell("sqlite3 back/rows.db 'select count(*) from rows; pragma integrity_check'");
+    assert_eq!(rows.stdout, "5000\nok\n");
+}
