@@ -16,6 +16,8 @@ pub(crate) struct RestoreQuery {
     pub(crate) delete: bool,
     /// Replace bytes that are not kept, and skip what cannot be brought back.
     pub(crate) force: bool,
+    /// With `force`: still refuse if the bytes of more files than this would be given up.
+    pub(crate) most_lost: Option<usize>,
     /// Only say what would happen.
     pub(crate) dry_run: bool,
 }
@@ -65,6 +67,9 @@ pub(crate) struct Restored {
     pub(crate) newer: u64,
     /// The number of files whose bytes were given up, because `force` was given. An undo does not bring them back.
     pub(crate) lost: u64,
+    /// Those files. Absent if there is none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) lost_paths: Vec<WirePath>,
     /// What is not as it was then. Unless this is empty, the restore has failed.
     pub(crate) skipped: Vec<Skipped>,
     /// Files that were being written then. They get the content that they had before.

@@ -207,7 +207,8 @@ impl Job<'_> {
     }
 
     fn refuse_unless_forced(&self, plan: &Plan) -> Result<()> {
-        let problems = plan.skipped.iter().chain(&plan.lost).filter(|_| !self.query.force);
+        let is_forced = self.query.force && self.query.most_lost.is_none_or(|most| plan.lost.len() <= most);
+        let problems = plan.skipped.iter().chain(&plan.lost).filter(|_| !is_forced);
         refuse(problems.map(|(path, error)| (self.shown(path), error.clone())).collect())
     }
 
@@ -229,6 +230,7 @@ impl Job<'_> {
         api::Restored {
             newer: plan.newer,
             lost: plan.lost.len() as u64,
+            lost_paths: plan.lost.iter().map(|(path, _)| (&self.opened(path)).into()).collect(),
             not_undone: plan.unrecorded.len() as u64,
             skipped: plan.skipped.iter().map(|(path, error)| self.skipped(path, error)).collect(),
             were_open: plan.were_open.iter().map(|path| (&self.opened(path)).into()).collect(),
@@ -257,6 +259,7 @@ fn empty_result(then: &PastTree, query: &api::RestoreQuery) -> api::Restored {
         folders: 0,
         newer: 0,
         lost: 0,
+        lost_paths: Vec::new(),
         skipped: Vec::new(),
         were_open: Vec::new(),
         undo: None,
