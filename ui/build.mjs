@@ -5,14 +5,18 @@
 import { build } from 'esbuild';
 import { createHash } from 'node:crypto';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
 
 const here = dirname(fileURLToPath(import.meta.url));
 const source = (name) => join(here, 'src', name);
 /** The most bytes, compressed: what a browser loads first, and the page that checks proofs. */
-const MOST = { 'app.js + app.css + en.js': 80 * 1024, 'app.js + app.css + de.js': 80 * 1024, 'check.html': 60 * 1024 };
+const MOST = {
+  'app.js + shared.js + app.css + en.js': 80 * 1024,
+  'app.js + shared.js + app.css + de.js': 80 * 1024,
+  'check.html': 60 * 1024,
+};
 const PACKAGES = [
   'preact',
   '@preact/signals',
@@ -28,20 +32,26 @@ const PACKAGES = [
 /** Most visits do not need the checker, so it is a file of its own. */
 const CHECKER = './proof.js';
 
-const bundle = async (entry, format = 'esm') => {
-  const made = await build({
-    absWorkingDir: here,
-    entryPoints: [entry],
-    bundle: true,
-    external: [CHECKER],
-    format,
-    target: 'es2022',
-    charset: 'utf8',
-    legalComments: 'none',
-    write: false,
-    logLevel: 'warning',
-  });
-  return made.outputFiles[0].text;
+const OPTIONS = {
+  absWorkingDir: here,
+  bundle: true,
+  external: [CHECKER],
+  target: 'es2022',
+  charset: 'utf8',
+  legalComments: 'none',
+  write: false,
+  logLevel: 'warning',
+};
+
+const bundle = async (entry, format = 'esm') =>
+  (await build({ ...OPTIONS, entryPoints: [entry], format })).outputFiles[0].text;
+
+/** app.js, later.js with the screens that it loads when they are wanted, and shared.js with what both need. */
+const scripts = async () => {
+  const entryPoints = { app: 'src/main.tsx', later: 'src/later.ts' };
+  const options = { entryPoints, format: 'esm', splitting: true, chunkNames: 'shared', outdir: 'dist' };
+  const made = await build({ ...OPTIONS, ...options });
+  return Object.fromEntries(made.outputFiles.map(({ path, text }) => [basename(path), text]));
 };
 
 const hash = (text) => `'sha256-${createHash('sha256').update(text).digest('base64')}'`;
@@ -104,7 +114,7 @@ const files = {
   'icon.svg': readFileSync(source('icon.svg'), 'utf8'),
   'manifest.json': readFileSync(source('manifest.json'), 'utf8'),
   'app.css': readFileSync(source('app.css'), 'utf8'),
-  'app.js': await bundle('src/main.tsx'),
+  ...(await scripts()),
   'en.js': await bundle('src/texts/en.ts'),
   'de.js': await bundle('src/texts/de.ts'),
   'proof.js': await bundle('src/proof/all.ts'),

@@ -3,26 +3,21 @@ import type { JSX } from 'preact';
 import { useRef, useState } from 'preact/hooks';
 import { awaited, goneSince } from './api.ts';
 import { digest } from './hash.ts';
+import { useData } from './live.ts';
 import { Command, Mark, Time, Title, Trouble, useWork } from './parts.tsx';
+import { decode } from './path.ts';
 import { go, link, route } from './route.ts';
 import { AddFolder } from './screens/add-folder.tsx';
 import { Begun } from './screens/begun.tsx';
 import { Check } from './screens/check.tsx';
-import { Computers } from './screens/computers.tsx';
-import { Conversation } from './screens/conversation.tsx';
 import { Files } from './screens/files.tsx';
 import { Findings } from './screens/findings.tsx';
 import { Folders } from './screens/folders.tsx';
-import { Ledger } from './screens/ledger.tsx';
-import { Messages } from './screens/messages.tsx';
 import { Recovery } from './screens/recovery.tsx';
-import { Search } from './screens/search.tsx';
+import { Restore } from './screens/restore.tsx';
 import { Settings } from './screens/settings.tsx';
-import { Sites } from './screens/sites.tsx';
 import { Status } from './screens/status.tsx';
-import { OneToken } from './screens/token.tsx';
 import { Tokens } from './screens/tokens.tsx';
-import { Wallet } from './screens/wallet.tsx';
 import { access, endAll, goOn } from './session.ts';
 import { t } from './texts.ts';
 import { UploadBar } from './upload-bar.tsx';
@@ -40,6 +35,41 @@ const MENU = [
   'settings',
 ] as const;
 
+/** The screens of later.js, each with the parts of its address. */
+const LATER = new Map<string, (later: typeof import('./later.ts'), first: string, rest: string[]) => JSX.Element>([
+  ['computers', ({ Computers }) => <Computers />],
+  ['deleted', ({ Deleted }, bucket, path) => <Deleted bucket={bucket} path={path.join('/')} isFile={false} />],
+  ['deleted-file', ({ Deleted }, bucket, path) => <Deleted bucket={bucket} path={path.join('/')} isFile />],
+  ['deleted-folder', ({ DeletedFolder }, bucket, path) => <DeletedFolder bucket={bucket} path={path.join('/')} />],
+  ['ledger', ({ Ledger }, kind, [id = '']) => <Ledger kind={kind} id={id} />],
+  ['messages', ({ Conversation, Messages }, who) => (who ? <Conversation key={who} who={who} /> : <Messages />)],
+  [
+    'past',
+    ({ Past }, bucket, [at = '', ...path]) => (
+      <Past bucket={bucket} at={decode(at)} path={path.join('/')} isFile={false} />
+    ),
+  ],
+  [
+    'past-file',
+    ({ Past }, bucket, [at = '', ...path]) => <Past bucket={bucket} at={decode(at)} path={path.join('/')} isFile />,
+  ],
+  ['search', ({ Search }, text, [file = '']) => <Search key={text} text={decode(text)} file={decode(file)} />],
+  ['sites', ({ Sites }) => <Sites />],
+  ['token', ({ OneToken }, id) => <OneToken key={id} id={id} />],
+  ['versions', ({ Versions }, bucket) => <Versions key={bucket} bucket={bucket} />],
+  ['wallet', ({ Wallet }, name) => <Wallet name={name} />],
+]);
+
+const LaterScreen = (): JSX.Element => {
+  const { data, failure } = useData(() => import('./later.ts'), [], false);
+  const { screen, rest } = route.value;
+  const [first = '', ...others] = rest;
+  // A browser does not ask again for a script that it could not load.
+  return (
+    (data && LATER.get(screen)?.(data, first, others)) ?? <Trouble failure={failure} again={() => location.reload()} />
+  );
+};
+
 const Screen = (): JSX.Element => {
   const { screen, rest } = route.value;
   const [bucket = '', ...path] = rest;
@@ -56,27 +86,14 @@ const Screen = (): JSX.Element => {
       return <Findings key={bucket} bucket={bucket} />;
     case 'check':
       return <Check />;
-    case 'ledger':
-      return <Ledger kind={rest[0] ?? ''} id={rest[1] ?? ''} />;
-    case 'wallet':
-      return <Wallet name={bucket} />;
-    case 'messages':
-      return bucket ? <Conversation key={bucket} who={bucket} /> : <Messages />;
-    case 'sites':
-      return <Sites />;
     case 'tokens':
       return <Tokens after={bucket} />;
-    case 'token':
-      return <OneToken key={bucket} id={bucket} />;
     case 'status':
       return <Status />;
-    case 'computers':
-      return <Computers />;
     case 'settings':
       return <Settings />;
-    case 'search':
-      return <Search key={bucket} text={decodeURIComponent(bucket)} file={decodeURIComponent(path[0] ?? '')} />;
     default:
+      if (LATER.has(screen)) return <LaterScreen />;
       return bucket ? <Files key={bucket} bucket={bucket} path={path.join('/')} isFile={false} /> : <Folders />;
   }
 };
@@ -207,6 +224,7 @@ export const App = (): JSX.Element => {
         <Gone />
         <Screen />
         <UploadBar />
+        <Restore />
       </main>
     </>
   );

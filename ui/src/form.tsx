@@ -44,6 +44,13 @@ export const Ask = ({ title, action, isFinal, send, close, children }: AskProps)
   );
 };
 
+export const Tick = ({ label, is, set }: { label: string; is: boolean; set: (is: boolean) => void }): JSX.Element => (
+  <label class="tick">
+    <input type="checkbox" checked={is} onChange={(event) => set(event.currentTarget.checked)} />
+    {label}
+  </label>
+);
+
 /** A day that is not over yet. Its field is called `until`. */
 export const Until = ({ label, required }: { label: string; required: boolean }): JSX.Element => (
   // Swedish dates have the form that the field wants.

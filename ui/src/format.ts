@@ -11,6 +11,7 @@ const numbers = later(() => new Intl.NumberFormat(region));
 const tenths = later(() => new Intl.NumberFormat(region, { maximumFractionDigits: 1 }));
 const relative = later(() => new Intl.RelativeTimeFormat(region, { numeric: 'auto' }));
 const dates = later(() => new Intl.DateTimeFormat(region, { dateStyle: 'medium', timeStyle: 'medium' }));
+const minutes = later(() => new Intl.DateTimeFormat(region, { dateStyle: 'long', timeStyle: 'short' }));
 
 export const number = (value: number): string =>
   Number.isInteger(value) && value >= 0 && value < 1000 ? String(value) : numbers().format(value);
@@ -50,6 +51,9 @@ export const ago = (time: string, now: number): string => {
 
 /** The local time, as somebody would write it down. */
 export const local = (time: string | number): string => dates().format(new Date(time));
+
+/** The same to the minute. */
+export const minute = (time: string): string => minutes().format(new Date(time));
 
 /** The local time and UTC, for proofs, print and tooltips. */
 export const exact = (time: string): string => {

@@ -18,10 +18,11 @@ type PageProps<T> = {
   row: (item: T) => ComponentChildren;
   /** What it needs until its rows are there. */
   height: number;
+  isLive: boolean;
 };
 
-const Page = <T,>({ page, load, needs, row, columns, height }: PageProps<T>): JSX.Element => {
-  const { data } = useData(load, needs);
+const Page = <T,>({ page, load, needs, row, columns, height, isLive }: PageProps<T>): JSX.Element => {
+  const { data } = useData(load, needs, isLive);
   return <tbody data-page={page}>{data ? data.map(row) : <Space columns={columns} height={height} />}</tbody>;
 };
 
@@ -54,6 +55,8 @@ type Props<T> = {
   row: (item: T) => ComponentChildren;
   /** The rows of the first page, if they came with the total. */
   first?: T[];
+  /** False if the rows are not loaded again when something happens. */
+  isLive?: boolean;
 };
 
 /** The first and the last page that are in view, or near it. */
@@ -74,7 +77,7 @@ const nearView = (top: number, pages: number, heightOf: (page: number) => number
   return { first, last };
 };
 
-export const Rows = <T,>({ total, load, needs, columns, row, first }: Props<T>): JSX.Element => {
+export const Rows = <T,>({ total, load, needs, columns, row, first, isLive = true }: Props<T>): JSX.Element => {
   const pages = Math.ceil(total / PAGE);
   const start = useRef<HTMLTableSectionElement>(null);
   /** Of the pages that were drawn. Rows differ in height when their text needs several lines. */
@@ -128,6 +131,7 @@ export const Rows = <T,>({ total, load, needs, columns, row, first }: Props<T>):
             columns={columns}
             row={row}
             height={heightOf(page)}
+            isLive={isLive}
           />
         );
       })}

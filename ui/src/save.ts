@@ -17,6 +17,6 @@ export const saveAs = (name: string, content: BlobPart, media = 'application/oct
   setTimeout(() => URL.revokeObjectURL(url), 60_000);
 };
 
-/** A file of a bucket. The browser cannot send a token with a download, so the node makes an address that works once. */
-export const download = async (bucket: string, path: string): Promise<void> =>
-  save((await post<DownloadAddress>('/v1/downloads', { bucket, ...named(path) })).url, '');
+/** A file, now or `at` a WHEN. The browser cannot send a token with a download, so the node makes an address that works once. */
+export const download = async (bucket: string, path: string, at?: string): Promise<void> =>
+  save((await post<DownloadAddress>('/v1/downloads', { bucket, at, ...named(path) })).url, '');

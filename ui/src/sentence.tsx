@@ -24,6 +24,7 @@ export const What = ({ line }: { line: LogLine }): JSX.Element => (
   <>
     <b>{line.token && line.sha256 ? <a href={link('token', line.sha256)}>{verb(line)}</a> : verb(line)}</b>
     {line.from && <> {t.from(safe(line.from))}</>}
+    {line.op === 'hold' && <>: {safe(line.target ?? '')}</>}
     {typeof line.size === 'number' && <>, {size(line.size)}</>}
     {(line.cause === 'foreign' || line.op === 'accept') && <> ({t.causeForeign})</>}
   </>

@@ -71,7 +71,7 @@ test('a proof is checked from a disk, without the node', async (t) => {
   const page = await open(browser, node.link());
   await page.getByRole('link', { name: 'case' }).click();
   await page.getByRole('link', { name: 'report.txt' }).click();
-  await page.getByRole('button', { name: 'Make a proof' }).click();
+  await page.getByRole('button', { name: 'Make a proof', exact: true }).click();
   assert.deepEqual(await look(page, 'proof'), []);
   const coming = page.waitForEvent('download');
   await page.getByRole('button', { name: 'Save as one page' }).click();

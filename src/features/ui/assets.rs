@@ -13,9 +13,11 @@ use std::sync::OnceLock;
 /// A file of the interface: its name, its media type and its content.
 type File = (&'static str, &'static str, &'static [u8]);
 
-const FILES: [File; 11] = [
+const FILES: [File; 13] = [
     ("", "text/html; charset=utf-8", include_bytes!("../../../ui/dist/index.html")),
     ("app.js", "text/javascript; charset=utf-8", include_bytes!("../../../ui/dist/app.js")),
+    ("shared.js", "text/javascript; charset=utf-8", include_bytes!("../../../ui/dist/shared.js")),
+    ("later.js", "text/javascript; charset=utf-8", include_bytes!("../../../ui/dist/later.js")),
     ("en.js", "text/javascript; charset=utf-8", include_bytes!("../../../ui/dist/en.js")),
     ("de.js", "text/javascript; charset=utf-8", include_bytes!("../../../ui/dist/de.js")),
     ("proof.js", "text/javascript; charset=utf-8", include_bytes!("../../../ui/dist/proof.js")),

@@ -64,6 +64,7 @@ export const AddFolder = (): JSX.Element => {
     <>
       <Title>{t.whichFolder}</Title>
       <p>{t.whichFolderWhy}</p>
+      <p>{t.keeping.takesSpace}</p>
       <div class="tabs" role="group" aria-label={t.whichFolder}>
         <button type="button" aria-pressed={!isNew} onClick={() => setIsNew(false)}>
           {t.oneOfMine}

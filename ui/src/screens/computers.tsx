@@ -1,7 +1,7 @@
 // The computers that keep one history together: which there are, whether they can be reached, and how one is added.
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import type { Invited, NodeLine, NodeList, Status } from '../api-types.ts';
+import type { Invited, NodeLine, NodeList, StatusReply } from '../api-types.ts';
 import { ask, post } from '../api.ts';
 import { number } from '../format.ts';
 import { useData, useProgress } from '../live.ts';
@@ -12,7 +12,7 @@ import { Join } from './join.tsx';
 
 export const Computers = (): JSX.Element => {
   const { data, failure, reload } = useData(() => ask<NodeList>('/v1/nodes'), []);
-  const { data: status } = useData(() => ask<Status>('/v1/status'), []);
+  const { data: status } = useData(() => ask<StatusReply>('/v1/status'), []);
   const [invites, setInvites] = useState(false);
   // Nothing tells the page that a computer was switched off.
   useProgress(true, reload);

@@ -54,6 +54,19 @@ const restoreWith = async (bucket: string, path: string, copy: File): Promise<st
   }
 };
 
+/** Put the recorded content back, from the versions or from another computer. Returns where the present bytes are saved. */
+export const repair = async (bucket: string, path: string): Promise<string | null> =>
+  (await post<RepairReply>(`/v1/buckets/${bucket}/repair/${path}`)).saved ?? null;
+
+export const Saved = ({ place }: { place: string | null }): JSX.Element =>
+  place ? (
+    <>
+      {t.replacedSaved} <code>{safe(place)}</code>
+    </>
+  ) : (
+    <>{t.restore.repaired}</>
+  );
+
 export const Damage = ({ bucket, path, entry }: { bucket: string; path: string; entry: Entry }): JSX.Element | null => {
   const { busy, failure, run } = useWork();
   const input = useRef<HTMLInputElement>(null);
@@ -66,27 +79,25 @@ export const Damage = ({ bucket, path, entry }: { bucket: string; path: string; 
       setOutcome(warning ? <Mark state="warn">{safe(warning)}</Mark> : null);
       await checkAgain();
     });
-  const restore = (file: File | undefined): void => {
-    if (!file) return;
+  const replace = (work: () => Promise<string | null>): void =>
     run(async () => {
-      const saved = await restoreWith(bucket, path, file);
-      setOutcome(
-        saved ? (
-          <>
-            {t.replacedSaved} <code>{safe(saved)}</code>
-          </>
-        ) : null,
-      );
+      setOutcome(<Saved place={await work()} />);
       await checkAgain();
     });
-  };
+  const restore = (file: File | undefined): void => file && replace(() => restoreWith(bucket, path, file));
+  const isDamaged = entry.state === 'damaged';
   return (
     <section class="damage" aria-label={t.state}>
       <Difference entry={entry} />
       <Trouble failure={failure} />
       <div class="row">
+        {isDamaged && (
+          <button type="button" class="main" disabled={busy} onClick={() => replace(() => repair(bucket, path))}>
+            {t.restore.repair}
+          </button>
+        )}
         {entry.blake3 && (
-          <button type="button" class="main" disabled={busy} onClick={() => input.current?.click()}>
+          <button type="button" class={isDamaged ? '' : 'main'} disabled={busy} onClick={() => input.current?.click()}>
             {t.haveRightCopy}
           </button>
         )}

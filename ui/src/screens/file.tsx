@@ -1,13 +1,14 @@
 // One file: what is in it, its state, and its history through renames.
-import type { JSX } from 'preact';
+import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import type { Entries, Entry, Findings, LogLine, Match } from '../api-types.ts';
+import type { Entries, Entry, Findings, LogLine, Match, VersionLine } from '../api-types.ts';
 import { all, ask, fileUrl, post, request } from '../api.ts';
 import * as dav from '../dav.ts';
 import { safe, size } from '../format.ts';
 import { digest } from '../hash.ts';
 import { useData } from '../live.ts';
 import { Dialog, Mark, Moment, More, Trouble, useWork } from '../parts.tsx';
+import { canRestore, routeOf, useFolder } from '../past.ts';
 import { decode, last, parent, pathOf } from '../path.ts';
 import { go, link } from '../route.ts';
 import { download } from '../save.ts';
@@ -19,16 +20,24 @@ import { Give } from './give.tsx';
 import { MakeProof } from './make-proof.tsx';
 import { Preview } from './preview.tsx';
 import { Mint, TokenLink } from './tokens.tsx';
+import { VersionActions } from './version.tsx';
 
-export const OneFile = ({ bucket, path }: { bucket: string; path: string }): JSX.Element => {
-  const { data, failure } = useData(() => ask<Entries>(`/v1/buckets/${bucket}/entries/${path}`), [bucket, path]);
-  const entry = data?.entries[0];
+/** The place of one file beside the list. `back` is where closing it leads. */
+export const Panel = ({
+  path,
+  back,
+  children,
+}: {
+  path: string;
+  back: string;
+  children: ComponentChildren;
+}): JSX.Element => {
   const name = safe(decode(last(path)));
   const title = useRef<HTMLHeadingElement>(null);
   useEffect(() => title.current?.focus({ preventScroll: true }), []);
   const key = (event: KeyboardEvent): void => {
     const isElsewhere = event.target instanceof HTMLElement && event.target.closest('dialog, textarea');
-    if (event.key === 'Escape' && !isElsewhere) go('folders', bucket, parent(path));
+    if (event.key === 'Escape' && !isElsewhere) location.hash = back;
   };
   return (
     <aside aria-label={name} class="file" onKeyDown={key}>
@@ -36,10 +45,20 @@ export const OneFile = ({ bucket, path }: { bucket: string; path: string }): JSX
         <h2 ref={title} tabIndex={-1}>
           {name}
         </h2>
-        <a class="button" href={link('folders', bucket, parent(path))}>
+        <a class="button" href={back}>
           {t.close}
         </a>
       </header>
+      {children}
+    </aside>
+  );
+};
+
+export const OneFile = ({ bucket, path }: { bucket: string; path: string }): JSX.Element => {
+  const { data, failure } = useData(() => ask<Entries>(`/v1/buckets/${bucket}/entries/${path}`), [bucket, path]);
+  const entry = failure?.kind === 'file-missing' ? undefined : data?.entries[0];
+  return (
+    <Panel path={path} back={link('folders', bucket, parent(path))}>
       <Trouble failure={failure} />
       {entry && (
         <>
@@ -56,7 +75,7 @@ export const OneFile = ({ bucket, path }: { bucket: string; path: string }): JSX
         </>
       )}
       <History bucket={bucket} path={path} />
-    </aside>
+    </Panel>
   );
 };
 
@@ -155,6 +174,14 @@ const Rename = ({ bucket, path, close }: AskProps): JSX.Element => {
 const Remove = ({ bucket, path, close }: AskProps): JSX.Element => {
   const { busy, failure, run } = useWork();
   const name = safe(decode(last(path)));
+  const { folder } = useFolder(bucket);
+  const { data, failure: unknown } = useData(
+    () => all<VersionLine>(`${routeOf(bucket, 'versions', path)}?n=1`),
+    [bucket, path],
+    false,
+  );
+  const kept = folder?.versions;
+  const stays = kept?.mode === 'on' && data?.[0]?.present && data[0].kept;
   const remove = (): void =>
     run(async () => {
       await request(fileUrl(bucket, path), { method: 'DELETE' });
@@ -163,7 +190,7 @@ const Remove = ({ bucket, path, close }: AskProps): JSX.Element => {
     });
   return (
     <Dialog title={t.deleteFileTitle(name)} close={close}>
-      <p>{t.deleteFileText}</p>
+      <p>{!folder || !(data ?? unknown) ? t.loading : stays ? t.keeping.fileStays(kept.days) : t.keeping.fileIsLost}</p>
       <Trouble failure={failure} />
       <div class="row">
         <button type="button" class="danger" disabled={busy} onClick={remove}>
@@ -188,9 +215,32 @@ const versionsOf = async (bucket: string, history: LogLine[], copy: File): Promi
   return history.filter(isSame).map((line) => line.txid);
 };
 
-/** Facts, not bytes: old versions are not kept. An old copy can be compared with them. */
-const History = ({ bucket, path }: { bucket: string; path: string }): JSX.Element => {
-  const { data, failure } = useData(() => all<LogLine>(`/v1/buckets/${bucket}/log/${path}?n=200`), [bucket, path]);
+/** How many rows a history shows at first, and how many more each time. */
+const ROWS = 200;
+
+/**
+ * The versions among the rows of a history. Asking for them records a file that is being written, which adds a row.
+ * So they are asked for again only if a row needs it.
+ */
+const useVersions = (bucket: string, path: string, history: LogLine[], most: number): VersionLine[] => {
+  const url = `${routeOf(bucket, 'versions', path)}?n=${most}`;
+  const { data, failure, reload } = useData(() => all<VersionLine>(url), [url], false);
+  const isKnown = (line: LogLine): boolean => !!data?.some(({ txid }) => txid === line.txid);
+  const newest = history.find((line) => line.op !== 'put' || !!line.blake3 || !!line.target);
+  const unknown = (data ?? failure) && newest && !isKnown(newest) ? newest.txid : null;
+  useEffect(() => {
+    if (unknown) reload();
+  }, [unknown]);
+  return data ?? [];
+};
+
+/** What happened to a file, with its versions. An old copy can be compared with them. */
+export const History = ({ bucket, path }: { bucket: string; path: string }): JSX.Element => {
+  const [most, setMost] = useState(ROWS);
+  const url = `${routeOf(bucket, 'log', path)}?n=${most}`;
+  const { data, failure } = useData(() => all<LogLine>(url), [url]);
+  const versions = useVersions(bucket, path, data ?? [], most);
+  const mayRestore = canRestore(useFolder(bucket).folder);
   const [old, setOld] = useState<{ name: string; versions: string[] } | null>(null);
   const { busy, failure: unread, run } = useWork();
   const input = useRef<HTMLInputElement>(null);
@@ -214,6 +264,13 @@ const History = ({ bucket, path }: { bucket: string; path: string }): JSX.Elemen
             <What line={line} />
             <br />
             <Standing line={line} />
+            <VersionActions
+              bucket={bucket}
+              path={path}
+              line={line}
+              version={versions.find(({ txid }) => txid === line.txid)}
+              mayRestore={mayRestore}
+            />
             {old?.versions.includes(line.txid) && (
               <p>
                 <Mark state="ok">{t.isThisVersion(safe(old.name))}</Mark>
@@ -222,6 +279,11 @@ const History = ({ bucket, path }: { bucket: string; path: string }): JSX.Elemen
           </li>
         ))}
       </ol>
+      {data?.length === most && (
+        <button type="button" onClick={() => setMost(most + ROWS)}>
+          {t.past.older}
+        </button>
+      )}
       <p role="status">{old?.versions.length === 0 && <Mark state="warn">{t.isNoVersion(safe(old.name))}</Mark>}</p>
       <p>
         <small>{t.oldCopy}</small>

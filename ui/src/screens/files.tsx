@@ -2,22 +2,25 @@
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { Entries, Entry } from '../api-types.ts';
-import { ask } from '../api.ts';
+import { type Failure, ask } from '../api.ts';
 import * as dav from '../dav.ts';
 import { Choose } from '../form.tsx';
 import { number, safe, size } from '../format.ts';
 import { useData } from '../live.ts';
 import { Dialog, Mark, Time, Title, Trouble, useWork } from '../parts.tsx';
+import { useFolder } from '../past.ts';
 import { decode, last, parent, pathOf } from '../path.ts';
 import { link } from '../route.ts';
 import { PAGE, Rows, arrows } from '../rows.tsx';
 import { StateOf } from '../state.tsx';
 import { t } from '../texts.ts';
 import { chosen, dropped, start } from '../upload.ts';
+import { AsItWas } from './as-it-was.tsx';
 import { OneFile } from './file.tsx';
+import { Keeping } from './keeping.tsx';
 import { Unlock } from './passphrase.tsx';
 
-const entriesUrl = (bucket: string, folder: string, name: string, from: number, count: number): string =>
+export const entriesUrl = (bucket: string, folder: string, name: string, from: number, count: number): string =>
   `/v1/buckets/${bucket}/entries/${folder}?skip=${from}&n=${count}&name=${encodeURIComponent(name)}`;
 
 /** `path` is a folder, or a file in it if `isFile`. */
@@ -27,7 +30,6 @@ export const Files = ({ bucket, path, isFile }: { bucket: string; path: string; 
   const load = (from: number, count: number): Promise<Entries> =>
     ask<Entries>(entriesUrl(bucket, folder, filter, from, count));
   const { data, failure, reload } = useData(() => load(0, PAGE), [bucket, folder, filter]);
-  const isLocked = failure?.kind === 'passphrase';
   const total = data?.total ?? 0;
   const list = useRef<HTMLTableElement>(null);
   const opened = useRef('');
@@ -40,27 +42,14 @@ export const Files = ({ bucket, path, isFile }: { bucket: string; path: string; 
   return (
     <>
       <Head bucket={bucket} folder={folder} done={reload} />
+      <AboutVersions bucket={bucket} folder={folder} />
       <div class={isFile ? 'split picked' : 'split'}>
         <Drop bucket={bucket} folder={folder}>
-          {(total > 0 || filter) && (
-            <label class="filter">
-              {t.filter}
-              <input type="search" value={filter} onInput={(event) => setFilter(event.currentTarget.value)} />
-            </label>
-          )}
-          {isLocked ? (
-            <div class="empty">
-              <p>
-                <Mark state="none">{t.isLocked}</Mark>
-              </p>
-              <Unlock bucket={bucket} done={reload} />
-            </div>
-          ) : (
-            <Trouble failure={failure} again={reload} />
-          )}
+          {(total > 0 || filter) && <Filter text={filter} change={setFilter} />}
+          <Unlisted bucket={bucket} failure={failure} again={reload} />
           {total > 0 && (
             <table ref={list} onKeyDown={arrows}>
-              <Columns />
+              <Columns time={t.changed} />
               <Rows
                 total={total}
                 first={data?.entries ?? []}
@@ -86,7 +75,70 @@ export const Files = ({ bucket, path, isFile }: { bucket: string; path: string; 
   );
 };
 
-const Columns = (): JSX.Element => (
+/** The ways into the past, and what the folder says about its versions. */
+const AboutVersions = ({ bucket, folder }: { bucket: string; folder: string }): JSX.Element => {
+  const { folder: kept, reload } = useFolder(bucket);
+  return (
+    <div class="ways">
+      <div class="row">
+        <AsItWas bucket={bucket} folder={folder} label={t.past.asItWas} />
+        <a class="button" href={link('deleted', bucket, folder)}>
+          {t.past.deletedFiles}
+        </a>
+        <a class="button" href={link('versions', bucket)}>
+          {t.keeping.title}
+        </a>
+      </div>
+      {kept && <Keeping folder={kept} done={reload} />}
+    </div>
+  );
+};
+
+export const Filter = ({ text, change }: { text: string; change: (text: string) => void }): JSX.Element => (
+  <label class="filter">
+    {t.filter}
+    <input type="search" value={text} onInput={(event) => change(event.currentTarget.value)} />
+  </label>
+);
+
+type UnlistedProps = { bucket: string; failure: Failure | null; again: () => void };
+
+/** Why there is no list. */
+export const Unlisted = ({ bucket, failure, again }: UnlistedProps): JSX.Element =>
+  failure?.kind === 'passphrase' ? (
+    <div class="empty">
+      <p>
+        <Mark state="none">{t.isLocked}</Mark>
+      </p>
+      <Unlock bucket={bucket} done={again} />
+    </div>
+  ) : (
+    <Trouble failure={failure} again={again} />
+  );
+
+type CrumbsProps = { bucket: string; folder: string; title?: string; linkTo?: (folder: string) => string };
+
+/** The way to a folder. Its name is the title, unless the screen has another one. */
+export const Crumbs = ({ bucket, folder, title, linkTo }: CrumbsProps): JSX.Element => {
+  const steps = folder ? folder.split('/') : [];
+  const names = [bucket, ...steps].map((step) => safe(decode(step)));
+  return (
+    <nav aria-label={t.path} class="crumbs">
+      <a href={link('folders')}>{t.folders}</a>
+      {(title ? names : names.slice(0, -1)).map((name, at) => {
+        const above = steps.slice(0, at).join('/');
+        return (
+          <a key={above} href={linkTo?.(above) ?? link('folders', bucket, above)}>
+            {name}
+          </a>
+        );
+      })}
+      <Title key={folder}>{title ?? names.at(-1)}</Title>
+    </nav>
+  );
+};
+
+export const Columns = ({ time }: { time: string }): JSX.Element => (
   <thead>
     <tr>
       <th scope="col">{t.name}</th>
@@ -94,7 +146,7 @@ const Columns = (): JSX.Element => (
         {t.size}
       </th>
       <th scope="col" class="wide">
-        {t.changed}
+        {time}
       </th>
       <th scope="col">{t.state}</th>
     </tr>
@@ -122,7 +174,6 @@ const Row = ({ bucket, entry, picked }: { bucket: string; entry: Entry; picked: 
 };
 
 const Head = ({ bucket, folder, done }: { bucket: string; folder: string; done: () => void }): JSX.Element => {
-  const steps = folder ? folder.split('/') : [];
   const { failure, run } = useWork();
   const [names, setNames] = useState(false);
   const add = (files: File[]): void =>
@@ -130,19 +181,9 @@ const Head = ({ bucket, folder, done }: { bucket: string; folder: string; done: 
       await start(bucket, folder, chosen(files));
       done();
     });
-  const title = decode(steps.at(-1) ?? bucket);
   return (
     <header class="head">
-      <nav aria-label={t.path} class="crumbs">
-        <a href={link('folders')}>{t.folders}</a>
-        {steps.length > 0 && <a href={link('folders', bucket)}>{bucket}</a>}
-        {steps.slice(0, -1).map((step, at) => (
-          <a key={steps.slice(0, at + 1).join('/')} href={link('folders', bucket, ...steps.slice(0, at + 1))}>
-            {safe(decode(step))}
-          </a>
-        ))}
-        <Title key={folder}>{safe(title)}</Title>
-      </nav>
+      <Crumbs bucket={bucket} folder={folder} />
       <div class="row">
         <button type="button" onClick={() => setNames(true)}>
           {t.newSubfolder}

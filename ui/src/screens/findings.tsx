@@ -5,10 +5,12 @@ import type { Accepted, ChangeKind, Findings as Found, ForeignChange, Review } f
 import { Failure, ask, post } from '../api.ts';
 import { number, safe } from '../format.ts';
 import { useData, useProgress } from '../live.ts';
-import { Dialog, Mark, type State, Time, Title, Trouble, useWork } from '../parts.tsx';
+import { Dialog, Mark, type State, Time, Trouble, useWork } from '../parts.tsx';
 import { pathOf } from '../path.ts';
 import { link } from '../route.ts';
 import { t } from '../texts.ts';
+import { Saved, repair } from './damage.tsx';
+import { Crumbs } from './files.tsx';
 
 const STATES: Record<ChangeKind, [State, string]> = {
   damaged: ['bad', t.isDamaged],
@@ -48,6 +50,20 @@ export const Findings = ({ bucket }: { bucket: string }): JSX.Element => {
   const { busy, failure: undone, run } = useWork();
   useProgress(!!data?.checking, reload);
   const act = (work: () => Promise<unknown>): void => run(() => work().finally(reload));
+  const [saved, setSaved] = useState<(string | null)[]>([]);
+  // One file that cannot be repaired does not hold up the others.
+  const repairAll = (some: ForeignChange[]): void =>
+    act(async () => {
+      const failures: unknown[] = [];
+      setSaved([]);
+      for (const one of some) {
+        await repair(bucket, pathOf(one)).then(
+          (place) => setSaved((old) => [...new Set([...old, place])]),
+          (error: unknown) => failures.push(error),
+        );
+      }
+      if (failures.length > 0) throw failures[0];
+    });
   const changes = data?.changes ?? [];
   const damaged = changes.filter((one) => one.change === 'damaged');
   const edits = changes.filter((one) => one.change !== 'damaged');
@@ -56,11 +72,7 @@ export const Findings = ({ bucket }: { bucket: string }): JSX.Element => {
   return (
     <>
       <header class="head">
-        <nav aria-label={t.path} class="crumbs">
-          <a href={link('folders')}>{t.folders}</a>
-          <a href={link('folders', bucket)}>{bucket}</a>
-          <Title>{t.findings}</Title>
-        </nav>
+        <Crumbs bucket={bucket} folder="" title={t.findings} />
         <button
           type="button"
           disabled={busy || !!data?.checking}
@@ -77,9 +89,19 @@ export const Findings = ({ bucket }: { bucket: string }): JSX.Element => {
         </p>
       )}
       {damaged.length > 0 && <p>{t.whatToDo}</p>}
-      <List bucket={bucket} changes={damaged} busy={busy} act={act} />
+      {damaged.length > 1 && (
+        <button type="button" class="main" disabled={busy} onClick={() => repairAll(damaged)}>
+          {t.restore.repairAll}
+        </button>
+      )}
+      {saved.map((place) => (
+        <p key={place} role="status">
+          <Saved place={place} />
+        </p>
+      ))}
+      <List bucket={bucket} changes={damaged} busy={busy} act={act} repairAll={repairAll} />
       {edits.length > 0 && <AcceptAll edits={edits} busy={busy} agree={(seen) => act(() => accept(bucket, seen))} />}
-      <List bucket={bucket} changes={edits} busy={busy} act={act} />
+      <List bucket={bucket} changes={edits} busy={busy} act={act} repairAll={repairAll} />
     </>
   );
 };
@@ -143,9 +165,10 @@ type ListProps = {
   changes: ForeignChange[];
   busy: boolean;
   act: (work: () => Promise<unknown>) => void;
+  repairAll: (some: ForeignChange[]) => void;
 };
 
-const List = ({ bucket, changes, busy, act }: ListProps): JSX.Element => (
+const List = ({ bucket, changes, busy, act, repairAll }: ListProps): JSX.Element => (
   <ul class="results">
     {changes.slice(0, MOST).map((one) => {
       const [state, text] = STATES[one.change];
@@ -157,6 +180,11 @@ const List = ({ bucket, changes, busy, act }: ListProps): JSX.Element => (
             <Mark state={state}>{text}</Mark>{' '}
             {isRemoved ? safe(one.path ?? '') : <a href={link('file', bucket, path)}>{safe(one.path ?? '')}</a>}
           </span>
+          {(isRemoved || one.change === 'damaged') && (
+            <button type="button" class="plain" disabled={busy} onClick={() => repairAll([one])}>
+              {t.restore.repair}
+            </button>
+          )}
           <button type="button" class="plain" disabled={busy} onClick={() => act(() => accept(bucket, [one]))}>
             {isRemoved ? t.signGone : t.signIt}
           </button>

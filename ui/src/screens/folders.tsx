@@ -2,6 +2,7 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type {
+  BucketReply,
   BucketStatus,
   BucketsReply,
   CheckSummary,
@@ -9,6 +10,8 @@ import type {
   NotImported,
   NotRecording,
   Review,
+  StatusReply,
+  VersionsState,
 } from '../api-types.ts';
 import { ask, post } from '../api.ts';
 import { number, safe, size } from '../format.ts';
@@ -17,11 +20,13 @@ import { Dialog, Mark, More, Time, Title, Trouble, useWork } from '../parts.tsx'
 import { link } from '../route.ts';
 import { t } from '../texts.ts';
 import { AddFolder } from './add-folder.tsx';
+import { Keeping } from './keeping.tsx';
 import { ChangePassphrase, Unlock, inBase64 } from './passphrase.tsx';
 import { LeftOut, LoginQuestion, Stopped, connect } from './recording.tsx';
 
 export const Folders = (): JSX.Element => {
   const { data, failure, reload } = useData(() => ask<BucketsReply>('/v1/buckets'), []);
+  const status = useData(() => ask<StatusReply>('/v1/status'), []);
   useProgress(!!data?.buckets.some((bucket) => bucket.checking || bucket.importing?.progress), reload);
   if (data?.buckets.length === 0) return <AddFolder />;
   return (
@@ -42,7 +47,11 @@ export const Folders = (): JSX.Element => {
             stopped={data.not_recording?.find((one) => one.bucket === bucket.origin)}
             left={data.not_imported?.find((one) => one.bucket === bucket.origin)}
             bypass={data.mounted_elsewhere?.find((one) => one.bucket === bucket.origin)?.folder}
-            reload={reload}
+            kept={status.data?.buckets.find((one) => one.origin === bucket.origin)}
+            reload={() => {
+              reload();
+              status.reload();
+            }}
           />
         ))}
       </ul>
@@ -107,40 +116,25 @@ const FolderState = ({ bucket, isRecording }: { bucket: BucketStatus; isRecordin
   );
 };
 
-const Card = ({ bucket, stopped, left, bypass, reload }: Facts & { reload: () => void }): JSX.Element => {
+type CardProps = Facts & { kept: BucketReply | undefined; reload: () => void };
+
+const Card = ({ bucket, stopped, left, bypass, kept, reload }: CardProps): JSX.Element => {
   const { busy, failure, run } = useWork();
   const [deletes, setDeletes] = useState(false);
   const [changes, setChanges] = useState(false);
-  const { origin, kind, state, importing } = bucket;
+  const { origin, kind, state } = bucket;
   const act = (work: () => Promise<unknown>) => (): void => run(() => work().then(reload));
   const request = (what: string, json?: unknown) => act(() => post(`/v1/buckets/${origin}/${what}`, json));
   const isConnected = state === 'mounted';
   const isEncrypted = typeof bucket.locked === 'boolean';
-  const goOn = (key = {}): Promise<unknown> =>
-    post('/v1/buckets?detached=true&mount=true', { origin, from: importing?.from, ...key });
-  const open = importing ? { open: (passphrase: string) => goOn({ passphrase: inBase64(passphrase) }) } : {};
   return (
     <li class="card">
       <Description bucket={bucket} stopped={stopped} left={left} bypass={bypass} />
+      {kept && <Keeping folder={kept} done={reload} />}
       <Trouble failure={failure} />
       <div class="row">
         <FindingsLink bucket={bucket} />
-        {importing && !importing.progress && !bucket.locked && (
-          <button type="button" disabled={busy} onClick={act(() => goOn())}>
-            {t.tryAgain}
-          </button>
-        )}
-        {!importing && !bucket.locked && (
-          <button type="button" disabled={busy || !!bucket.checking} onClick={request('verify')}>
-            {t.checkNow}
-          </button>
-        )}
-        {bucket.locked && <Unlock bucket={origin} done={reload} {...open} />}
-        {!importing && !isConnected && !bucket.locked && (
-          <button type="button" class={stopped ? 'main' : ''} disabled={busy} onClick={act(() => connect(origin))}>
-            {t.connect}
-          </button>
-        )}
+        <MainAction bucket={bucket} isStopped={!!stopped} busy={busy} act={act} reload={reload} />
         <More label={t.moreOf(origin)}>
           {isConnected && (
             <button type="button" disabled={busy} onClick={request('unmount?not_at_start=true')}>
@@ -157,6 +151,9 @@ const Card = ({ bucket, stopped, left, bypass, reload }: Facts & { reload: () =>
               {t.saveRecovery}
             </a>
           )}
+          <a class="button" href={link('versions', origin)}>
+            {t.keeping.title}
+          </a>
           {kind === 'lz' && (
             <button type="button" disabled={busy} onClick={request('compact')}>
               {t.compact}
@@ -170,8 +167,47 @@ const Card = ({ bucket, stopped, left, bypass, reload }: Facts & { reload: () =>
         </More>
       </div>
       {changes && <ChangePassphrase bucket={origin} close={() => setChanges(false)} />}
-      {deletes && <Delete bucket={bucket} close={() => setDeletes(false)} done={reload} />}
+      {deletes && <Delete bucket={bucket} versions={kept?.versions} close={() => setDeletes(false)} done={reload} />}
     </li>
+  );
+};
+
+type MainProps = {
+  bucket: BucketStatus;
+  isStopped: boolean;
+  busy: boolean;
+  act: (work: () => Promise<unknown>) => () => void;
+  reload: () => void;
+};
+
+/** What the state of a folder calls for. */
+const MainAction = ({ bucket, isStopped, busy, act, reload }: MainProps): JSX.Element | null => {
+  const { origin, importing } = bucket;
+  const goOn = (key = {}): Promise<unknown> =>
+    post('/v1/buckets?detached=true&mount=true', { origin, from: importing?.from, ...key });
+  const open = importing ? { open: (passphrase: string) => goOn({ passphrase: inBase64(passphrase) }) } : {};
+  if (bucket.locked) return <Unlock bucket={origin} done={reload} {...open} />;
+  if (importing)
+    return importing.progress ? null : (
+      <button type="button" disabled={busy} onClick={act(() => goOn())}>
+        {t.tryAgain}
+      </button>
+    );
+  return (
+    <>
+      <button
+        type="button"
+        disabled={busy || !!bucket.checking}
+        onClick={act(() => post(`/v1/buckets/${origin}/verify`))}
+      >
+        {t.checkNow}
+      </button>
+      {bucket.state !== 'mounted' && (
+        <button type="button" class={isStopped ? 'main' : ''} disabled={busy} onClick={act(() => connect(origin))}>
+          {t.connect}
+        </button>
+      )}
+    </>
   );
 };
 
@@ -223,10 +259,15 @@ const FindingsLink = ({ bucket: { origin, checked } }: { bucket: BucketStatus })
     </a>
   ) : null;
 
-type DeleteProps = { bucket: BucketStatus; close: () => void; done: () => void };
+type DeleteProps = {
+  bucket: BucketStatus;
+  versions: VersionsState | null | undefined;
+  close: () => void;
+  done: () => void;
+};
 
 /** Deleting wants the name typed, and says what goes. */
-const Delete = ({ bucket, close, done }: DeleteProps): JSX.Element => {
+const Delete = ({ bucket, versions, close, done }: DeleteProps): JSX.Element => {
   const { busy, failure, run } = useWork();
   const [typed, setTyped] = useState('');
   const { data } = useData(() => ask<Checked>(`/v1/buckets/${bucket.origin}/check`), []);
@@ -243,6 +284,12 @@ const Delete = ({ bucket, close, done }: DeleteProps): JSX.Element => {
     <Dialog title={t.deleteTitle(bucket.origin)} close={close}>
       <form onSubmit={send}>
         <p>{data?.adopted ? t.deleteKeeps(data.backing) : t.deleteErases(files)}</p>
+        {!!versions?.bytes && <p>{t.keeping.goToo(size(versions.bytes))}</p>}
+        {versions?.hold && (
+          <p>
+            <Mark state="warn">{t.keeping.heldStays}</Mark>
+          </p>
+        )}
         <label>
           {t.typeName(bucket.origin)}
           <input
@@ -254,7 +301,7 @@ const Delete = ({ bucket, close, done }: DeleteProps): JSX.Element => {
         </label>
         <Trouble failure={failure} />
         <div class="row">
-          <button type="submit" class="danger" disabled={busy || typed !== bucket.origin}>
+          <button type="submit" class="danger" disabled={busy || typed !== bucket.origin || !!versions?.hold}>
             {data?.adopted ? t.release : t.deleteFiles(files)}
           </button>
           <button type="button" onClick={close}>

@@ -8,7 +8,7 @@ import type {
   Integrity,
   LogLine,
   Replayed,
-  Status,
+  StatusReply,
   TransactionDetails,
 } from '../api-types.ts';
 import { all, ask, lines, post } from '../api.ts';
@@ -28,13 +28,13 @@ export const Ledger = ({ kind, id }: { kind: string; id: string }): JSX.Element 
 
 /** Transactions counted from the newest one, which may be another by now. */
 const newest = async (from: number, count: number): Promise<LogLine[]> => {
-  const { ledger } = await ask<Status>('/v1/status');
+  const { ledger } = await ask<StatusReply>('/v1/status');
   return all<LogLine>(`/v1/log?before=${ledger.transactions - from}&n=${count}`);
 };
 
 const Newest = (): JSX.Element => {
   const { data, failure, reload } = useData(() => ask<Heads>('/v1/heads?n=12'), []);
-  const { data: status } = useData(() => ask<Status>('/v1/status'), []);
+  const { data: status } = useData(() => ask<StatusReply>('/v1/status'), []);
   const total = status?.ledger.transactions ?? 0;
   return (
     <>

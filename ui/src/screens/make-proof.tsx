@@ -1,11 +1,13 @@
 // "Make a proof": files for anybody who has wizefs or the page that checks proofs, or one page that holds everything.
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import type { DatedProof, Proof, Status } from '../api-types.ts';
-import { ask, request } from '../api.ts';
+import type { DatedProof, Proof, StatusReply } from '../api-types.ts';
+import { Failure, ask, request } from '../api.ts';
+import { Tick } from '../form.tsx';
 import { exact, local, safe } from '../format.ts';
 import { useData } from '../live.ts';
 import { Command, Dialog, Trouble, useWork } from '../parts.tsx';
+import { atQuery } from '../past.ts';
 import { decode, last } from '../path.ts';
 import { saveAs } from '../save.ts';
 import { t } from '../texts.ts';
@@ -25,11 +27,21 @@ const onePage = async (name: string, proof: Proof, vkey: string): Promise<string
 
 type Made = { vkey: string; newest: DatedProof; first: DatedProof | null };
 
-/** The proof of the current version, and that of an older date if there is one. In an encrypted folder, each has its opening. */
-const make = async (bucket: string, path: string): Promise<Made> => {
-  const { ledger, buckets } = await ask<Status>('/v1/status');
+/** An earlier version: its WHEN, the put that the person sees, and whether the ledger can show that it was current then. */
+type Past = { at: string; txid: string; hasState: boolean };
+
+const ofPast = async (url: string, { at, txid, hasState }: Past): Promise<DatedProof> => {
+  const proof = await ask<DatedProof>(`${url}&${atQuery(at)}&state=${hasState}`);
+  if (proof.txid !== txid) throw new Failure('internal', `the proof is about ${proof.txid}, and not about ${txid}`);
+  return proof;
+};
+
+/** The proof of the current or an earlier version, and that of an older date if there is one. In an encrypted folder, each has its opening. */
+const make = async (bucket: string, path: string, past: Past | undefined): Promise<Made> => {
+  const { ledger, buckets } = await ask<StatusReply>('/v1/status');
   const isEncrypted = buckets.some(({ origin, locked }) => origin === bucket && typeof locked === 'boolean');
   const url = `/v1/buckets/${bucket}/proof/${path}?open=${isEncrypted}`;
+  if (past) return { vkey: ledger.vkey, newest: await ofPast(url, past), first: null };
   const newest = await ask<DatedProof>(`${url}&state=true`);
   return {
     vkey: ledger.vkey,
@@ -38,16 +50,12 @@ const make = async (bucket: string, path: string): Promise<Made> => {
   };
 };
 
-export const MakeProof = ({
-  bucket,
-  path,
-  close,
-}: {
-  bucket: string;
-  path: string;
-  close: () => void;
-}): JSX.Element => {
-  const { data: made, failure } = useData(() => make(bucket, path), [bucket, path]);
+type Props = { bucket: string; path: string; past?: Past; close: () => void };
+
+export const MakeProof = ({ bucket, path, past, close }: Props): JSX.Element => {
+  const [hasState, setHasState] = useState(false);
+  const load = (): Promise<Made> => make(bucket, path, past && { ...past, hasState });
+  const { data: made, failure } = useData(load, [bucket, path, past, hasState], !past);
   const [wantsFirst, setWantsFirst] = useState(false);
   const data = (wantsFirst && made?.first) || made?.newest;
   const { busy, failure: unsaved, run } = useWork();
@@ -68,16 +76,9 @@ export const MakeProof = ({
   return (
     <Dialog title={t.makeProof} close={close}>
       <p>{t.proofShows(name)}</p>
-      {made?.first?.time && (
-        <label class="tick">
-          <input
-            type="checkbox"
-            checked={wantsFirst}
-            onChange={(event) => setWantsFirst(event.currentTarget.checked)}
-          />
-          {t.proofFirst(local(made.first.time))}
-        </label>
-      )}
+      {made?.first?.time && <Tick label={t.proofFirst(local(made.first.time))} is={wantsFirst} set={setWantsFirst} />}
+      {past && !hasState && <p>{t.past.proofOfVersion}</p>}
+      {past?.hasState && <Tick label={t.past.proveState} is={hasState} set={setHasState} />}
       {data?.time && <p>{t.proofDate(local(data.time))}</p>}
       {data?.open && <p>{t.proofOpens}</p>}
       <Trouble failure={failure ?? unsaved} />

@@ -4,6 +4,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { Failure, fileUrl, request } from '../api.ts';
 import { safe, safeText, size } from '../format.ts';
 import { Trouble, useWork } from '../parts.tsx';
+import { atQuery } from '../past.ts';
 import { decode, last } from '../path.ts';
 import { notice } from '../session.ts';
 import { t } from '../texts.ts';
@@ -41,10 +42,10 @@ const contentOf = (reply: Response): Promise<ArrayBuffer> =>
     throw new Failure('broken-off', String(error));
   });
 
-const load = async (bucket: string, path: string, bytes: number): Promise<Shown | null> => {
+const load = async (bucket: string, path: string, bytes: number, at?: string): Promise<Shown | null> => {
   const name = last(path).toLowerCase();
   const [kind, media] = TYPES[name.split('.').at(-1) ?? ''] ?? ['text', 'text/plain'];
-  const url = fileUrl(bucket, path);
+  const url = fileUrl(bucket, path) + (at ? `?${atQuery(at)}` : '');
   if (kind !== 'text') {
     if (bytes > MOST || (kind === 'pdf' && !navigator.pdfViewerEnabled)) return null;
     const content = await contentOf(await request(url));
@@ -57,21 +58,22 @@ const load = async (bucket: string, path: string, bytes: number): Promise<Shown 
   try {
     // The last character of a part may be cut in two.
     const text = new TextDecoder('utf-8', { fatal: true }).decode(content, { stream: !isWhole });
-    return { kind, url: '', text, tag: isWhole ? reply.headers.get('etag') : null };
+    return { kind, url: '', text, tag: isWhole && !at ? reply.headers.get('etag') : null };
   } catch {
     return null;
   }
 };
 
-type Props = { bucket: string; path: string; bytes: number; blake3: string | null };
+/** With `at`, it shows the file at that WHEN, and nothing can be changed. */
+type Props = { bucket: string; path: string; bytes: number; blake3: string | null; at?: string };
 
-export const Preview = ({ bucket, path, bytes, blake3 }: Props): JSX.Element | null => {
+export const Preview = ({ bucket, path, bytes, blake3, at }: Props): JSX.Element | null => {
   const [shown, setShown] = useState<Shown | null>(null);
   const [failure, setFailure] = useState<Failure | null>(null);
   useEffect(() => {
     let [isWanted, url] = [true, ''];
     setFailure(null);
-    load(bucket, path, bytes).then(
+    load(bucket, path, bytes, at).then(
       (found) => {
         url = found?.url ?? '';
         if (isWanted) setShown(found);
@@ -83,7 +85,7 @@ export const Preview = ({ bucket, path, bytes, blake3 }: Props): JSX.Element | n
       isWanted = false;
       URL.revokeObjectURL(url);
     };
-  }, [bucket, path, blake3]);
+  }, [bucket, path, blake3, at]);
   if (failure) return <Trouble failure={failure} />;
   if (!shown)
     return (

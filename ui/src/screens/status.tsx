@@ -1,6 +1,6 @@
 // Can the node work? What was kept outside, how the day went, and what wizefs doctor finds.
 import type { JSX } from 'preact';
-import type { Doctor, DoctorCheck, Sample, Samples, Status as NodeStatus, StatusReply } from '../api-types.ts';
+import type { Doctor, DoctorCheck, Sample, Samples, StatusReply } from '../api-types.ts';
 import { ask, post, request } from '../api.ts';
 import { number, safe, size } from '../format.ts';
 import { useData } from '../live.ts';
@@ -9,6 +9,7 @@ import { link } from '../route.ts';
 import { saveAs } from '../save.ts';
 import { t } from '../texts.ts';
 import { Chart } from '../chart.tsx';
+import { NotKept } from './keeping.tsx';
 import { Stopped } from './recording.tsx';
 
 export const Status = (): JSX.Element => {
@@ -16,6 +17,7 @@ export const Status = (): JSX.Element => {
   const node = data?.node;
   const ledger = data?.ledger;
   const stopped = data?.not_recording ?? [];
+  const lacking = data?.buckets.filter(({ versions, importing }) => versions?.problem && !importing) ?? [];
   return (
     <>
       <Title>{t.screens.status}</Title>
@@ -26,6 +28,8 @@ export const Status = (): JSX.Element => {
             <Mark state="bad">{safe(node.problem)}</Mark>
           ) : stopped.length > 0 ? (
             <Mark state="warn">{t.foldersNotRecording(stopped.length)}</Mark>
+          ) : lacking.length > 0 ? (
+            <Mark state="warn">{t.keeping.problem}</Mark>
           ) : (
             <Mark state="ok">{t.nodeWorks}</Mark>
           )}
@@ -34,6 +38,11 @@ export const Status = (): JSX.Element => {
       {stopped.map((why) => (
         <p key={why.bucket}>
           <a href={link('folders')}>{why.bucket}</a>: <Stopped why={why} />
+        </p>
+      ))}
+      {lacking.map(({ origin, versions }) => (
+        <p key={origin}>
+          {origin}: <NotKept bucket={origin} problem={versions?.problem ?? ''} />
         </p>
       ))}
       {node && ledger && (
@@ -64,7 +73,7 @@ export const Status = (): JSX.Element => {
 };
 
 /** A node can rewrite its own history, unless somebody else has a checkpoint of it. */
-export const Checkpoint = ({ status, done }: { status: NodeStatus; done: () => void }): JSX.Element => {
+export const Checkpoint = ({ status, done }: { status: StatusReply; done: () => void }): JSX.Element => {
   const { busy, failure, run } = useWork();
   const { witnessed, witnessed_time: time } = status.ledger;
   const keep = (): void =>

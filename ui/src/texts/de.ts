@@ -1,5 +1,6 @@
 // Alle Texte auf Deutsch.
 import { mail, sites, tokens } from './de-sharing.ts';
+import { keeping, past, restore } from './de-versions.ts';
 import type { ProofTexts, Texts } from './en.ts';
 
 const one = (count: number, single: string, several: string): string => (count === 1 ? single : several);
@@ -100,6 +101,9 @@ export const checker: ProofTexts = {
 
 export const de: Texts = {
   checker,
+  keeping,
+  past,
+  restore,
   mail,
   sites,
   tokens,
@@ -202,7 +206,7 @@ export const de: Texts = {
   foreignFiles: (count, shown) => `${shown} ${one(count, 'Datei wurde', 'Dateien wurden')} von außen geändert`,
   findings: 'Was gefunden wurde',
   whatToDo:
-    'Wenn Sie die richtige Kopie einer Datei haben, öffnen Sie die Datei und legen Sie die Kopie zurück. Wenn der jetzige Inhalt stimmt, behalten Sie ihn: Auch das wird unterschrieben und aufgezeichnet.',
+    'Reparieren holt den aufgezeichneten Inhalt zurück, aus den Fassungen oder von einem anderen Computer. Fehlt er dort, öffnen Sie die Datei und legen Sie Ihre eigene Kopie zurück. Wenn der jetzige Inhalt stimmt, behalten Sie ihn: Auch das wird unterschrieben und aufgezeichnet.',
   checkedEntries: (entries) => `${entries} geprüft`,
   nothingOpen: 'Es ist nichts mehr zu entscheiden.',
   unnamedFindings: (shown) => `Unterschiede, die hier fehlen: ${shown}. Jetzt prüfen nennt sie`,
@@ -251,7 +255,7 @@ export const de: Texts = {
   recordFolder: (name) => `${name} aufzeichnen`,
   record: 'Aufzeichnen',
   staysThere:
-    'Ihre Dateien bleiben, wo sie sind. wizefs merkt sich, woran man sie erkennt, nicht was darin steht: Machen Sie weiter Sicherungskopien.',
+    'Ihre Dateien bleiben, wo sie sind. Fassungen auf derselben Festplatte sind keine Sicherung: Machen Sie weiter Sicherungskopien.',
   alreadyHere: 'Wird schon aufgezeichnet',
   imported: (files, bytes) => `${files} aufgezeichnet, ${bytes}`,
   mayClose: 'Sie können diese Seite schließen. wizefs macht weiter.',
@@ -286,7 +290,7 @@ export const de: Texts = {
     `${files} gespeichert${skipped ? `, ${skipped} übersprungen` : ''}${failed ? `, ${failed} fehlgeschlagen` : ''}`,
   nameTaken: 'Der Name ist vergeben',
   nameTakenText: (path) =>
-    `${path} gibt es schon. Was soll damit und mit anderen solchen Dateien geschehen? Eine ersetzte Datei behält ihre Geschichte, aber nicht den alten Inhalt.`,
+    `${path} gibt es schon. Was soll damit und mit anderen solchen Dateien geschehen? Eine ersetzte Datei behält ihre Geschichte. Wenn der Ordner Fassungen aufbewahrt, können Sie sie dort zurückholen.`,
   replaceAll: 'Ersetzen',
   keepBoth: 'Beide behalten',
   skipAll: 'Überspringen',
@@ -297,21 +301,19 @@ export const de: Texts = {
   moveHint: 'Beginnen Sie mit /, um sie zu verschieben: /Briefe/2026/Bericht.txt',
   deleteFile: 'Löschen',
   deleteFileTitle: (name) => `${name} löschen`,
-  deleteFileText:
-    'wizefs behält die Geschichte der Datei, nicht ihren Inhalt. Ohne eine andere Kopie ist der Inhalt verloren.',
   noPreview: 'Für diese Datei gibt es keine Vorschau.',
   previewOf: (name) => `Inhalt von ${name}`,
   beginning: (size) => `Die ersten ${size}`,
   edit: 'Text ändern',
   history: 'Geschichte',
   oldCopy:
-    'wizefs behält Tatsachen, keine alten Fassungen. Haben Sie eine alte Kopie, zum Beispiel in einer Sicherung? Vergleichen Sie sie, dann wird der Eintrag markiert, zu dem sie gehört.',
+    'Haben Sie eine alte Kopie, zum Beispiel in einer Sicherung? Vergleichen Sie sie, dann wird der Eintrag markiert, zu dem sie gehört.',
   compareCopy: 'Kopie vergleichen',
   isThisVersion: (name) => `${name} ist diese Fassung`,
   isNoVersion: (name) => `${name} ist keine dieser Fassungen`,
   foreignText: 'Dieser Inhalt kam nicht über wizefs, deshalb steht noch niemand dafür ein.',
   damagedText:
-    'Etwas hat die Datei ohne wizefs geändert: ein Mensch, ein Programm oder die Festplatte. Haben Sie die richtige Kopie, zum Beispiel in einer Sicherung? Sie wird mit der Aufzeichnung verglichen, bevor sie gespeichert wird.',
+    'Etwas hat die Datei ohne wizefs geändert: ein Mensch, ein Programm oder die Festplatte. Eine Reparatur holt den aufgezeichneten Inhalt zurück und sichert die jetzigen Bytes. Eine eigene Kopie wird mit der Aufzeichnung verglichen, bevor sie gespeichert wird.',
   allDiffers: 'Die Datei ist nicht das, was aufgezeichnet wurde',
   bytesDiffer: (first, end, block) =>
     `Die Bytes ${first} bis ${end} sind nicht das, was in Block ${block} aufgezeichnet wurde`,
@@ -380,6 +382,8 @@ export const de: Texts = {
     give: 'übertrug ein Token',
     lend: 'änderte eine Leihe',
     burn: 'vernichtete ein Token',
+    hold: 'begann eine Löschsperre',
+    'hold-end': 'beendete eine Löschsperre',
   },
   nobody: 'niemand',
   thisNodeSigned: 'dieser Computer',
@@ -407,7 +411,7 @@ export const de: Texts = {
   ledgerDamaged: (count) => `Das Protokoll hat ${count} ${one(count, 'Fehler', 'Fehler')}`,
   erase: 'Inhalt des Eintrags löschen',
   eraseText:
-    'Das löscht Pfad, Größe und Prüfsummen dieses Eintrags für immer. Dass hier etwas aufgezeichnet wurde, bleibt sichtbar.',
+    'Das löscht Pfad, Größe und Prüfsummen dieses Eintrags für immer, und seinen aufbewahrten Inhalt, wenn keine andere Fassung ihn auch hat. Dass hier etwas aufgezeichnet wurde, bleibt sichtbar.',
   eraseNow: 'Für immer löschen',
 
   whereRecorded: (name) => `Wo ${name} aufgezeichnet wurde`,
@@ -476,6 +480,7 @@ export const de: Texts = {
     ledger: 'Protokoll',
     mounts: 'Verbundene Ordner',
     node: 'wizefs',
+    versions: 'Fassungen',
     ports: 'Adressen',
     users: 'Andere Benutzer dieses Computers',
   },
@@ -580,7 +585,7 @@ export const de: Texts = {
     mount: 'Einen Ordner anderswo verbinden, nur zum Lesen',
     part: 'Einen Teil einer Datei nachweisen',
     copies: 'Wählen, wie viele Computer einen Ordner haben',
-    repair: 'Dateien von einem anderen Computer reparieren',
+    repair: 'Alle Dateien eines Ordners reparieren',
     rebuild: 'Den Index des Protokolls neu aufbauen',
     exportKey: 'Den Schlüssel einer Geldbörse sichern',
     sharePart: 'Jemandem einen Teil einer Datei geben',
@@ -597,6 +602,11 @@ export const de: Texts = {
     failed: 'Das hat nicht geklappt. Die Einzelheiten sagen, warum',
     page: 'Das hat nicht geklappt. Laden Sie die Seite neu',
     'broken-off': 'Die Übertragung ist abgebrochen. Die Datei kann beschädigt sein: Prüfen Sie ihren Ordner',
+    'in-future': 'Diese Zeit liegt in der Zukunft',
+    'before-folder': 'Zu dieser Zeit hat wizefs den Ordner noch nicht aufgezeichnet',
+    'other-plan': 'Seit dem Vergleich hat sich etwas geändert, darum wurde nichts zurückgeholt',
+    'not-there': 'Diesen Ordner gab es zu dieser Zeit nicht',
+    'not-kept': 'Dieser Inhalt ist auf diesem Computer nicht aufbewahrt',
     'no-files': 'In diesem Ordner sind keine Dateien',
     'not-accepted': 'Nicht alle Änderungen ließen sich unterschreiben',
     'other-copy': 'Auch diese Kopie ist nicht das, was aufgezeichnet wurde. Deshalb wurde sie nicht gespeichert',

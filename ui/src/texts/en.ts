@@ -1,5 +1,6 @@
 // All texts in English. Another language has the same fields; one that is missing does not compile.
 import { mail, sites, tokens } from './en-sharing.ts';
+import { keeping, past, restore } from './en-versions.ts';
 
 const one = (count: number, single: string, several: string): string => (count === 1 ? single : several);
 
@@ -99,6 +100,9 @@ export type ProofTexts = typeof checker;
 
 export const en = {
   checker,
+  keeping,
+  past,
+  restore,
   mail,
   sites,
   tokens,
@@ -200,7 +204,7 @@ export const en = {
     `${shown} ${one(count, 'file was', 'files were')} changed from outside`,
   findings: 'What was found',
   whatToDo:
-    'If you have the right copy of a file, open the file and put the copy back. If the present content is right, keep it: that is signed and recorded, too.',
+    'Repair it puts the recorded content back, from the versions or from another computer. If neither has it, open the file and put your own copy back. If the present content is right, keep it: that is signed and recorded, too.',
   checkedEntries: (entries: string) => `${entries} checked`,
   nothingOpen: 'Nothing is left to decide.',
   unnamedFindings: (shown: string) => `Differences that are not listed: ${shown}. Check now names them`,
@@ -247,8 +251,7 @@ export const en = {
   noPlaces: 'There are no folders and no zip archives in here. Go up one folder, or make a new one.',
   recordFolder: (name: string) => `Record ${name}`,
   record: 'Record it',
-  staysThere:
-    'Your files stay where they are. wizefs remembers what identifies them, and not what is in them: go on making backups.',
+  staysThere: 'Your files stay where they are. Versions on the same disk are no backup, so go on making backups.',
   alreadyHere: 'Already recorded',
   imported: (files: string, bytes: string) => `${files} recorded, ${bytes}`,
   mayClose: 'You may close this page. wizefs goes on.',
@@ -283,7 +286,7 @@ export const en = {
     `${files} stored${skipped ? `, ${skipped} skipped` : ''}${failed ? `, ${failed} failed` : ''}`,
   nameTaken: 'The name is taken',
   nameTakenText: (path: string) =>
-    `${path} is there already. What shall happen with it, and with others like it? A replaced file keeps its history, and not its old content.`,
+    `${path} is there already. What shall happen with it, and with others like it? A replaced file keeps its history. If the folder keeps versions, you can bring it back from there.`,
   replaceAll: 'Replace',
   keepBoth: 'Keep both',
   skipAll: 'Skip',
@@ -294,21 +297,18 @@ export const en = {
   moveHint: 'Begin with / to move it: /letters/2026/report.txt',
   deleteFile: 'Delete',
   deleteFileTitle: (name: string) => `Delete ${name}`,
-  deleteFileText:
-    'wizefs keeps the history of the file, and not its content. Without another copy, the content is lost.',
   noPreview: 'There is no preview of this file.',
   previewOf: (name: string) => `Content of ${name}`,
   beginning: (size: string) => `The first ${size}`,
   edit: 'Change the text',
   history: 'History',
-  oldCopy:
-    'wizefs keeps facts, not old versions. Do you have an old copy, for example in a backup? Compare it, and the entry that it belongs to is marked.',
+  oldCopy: 'Do you have an old copy, for example in a backup? Compare it, and the entry that it belongs to is marked.',
   compareCopy: 'Compare a copy',
   isThisVersion: (name: string) => `${name} is this version`,
   isNoVersion: (name: string) => `${name} is none of these versions`,
   foreignText: 'This content did not come through wizefs, so nobody vouches for it yet.',
   damagedText:
-    'Something changed the file without wizefs: a person, a program, or the disk. Do you have the right copy, for example in a backup? It is compared with the record before it is stored.',
+    'Something changed the file without wizefs: a person, a program, or the disk. A repair puts the recorded content back, and saves the present bytes. A copy of your own is compared with the record before it is stored.',
   allDiffers: 'The file is not what was recorded',
   bytesDiffer: (first: string, end: string, block: number) =>
     `Bytes ${first} to ${end} are not what was recorded in block ${block}`,
@@ -371,6 +371,8 @@ export const en = {
     give: 'gave a token away',
     lend: 'changed a loan',
     burn: 'destroyed a token',
+    hold: 'began a legal hold',
+    'hold-end': 'ended a legal hold',
   },
   nobody: 'nobody',
   thisNodeSigned: 'this computer',
@@ -398,7 +400,7 @@ export const en = {
   ledgerDamaged: (count: number) => `The ledger has ${count} ${one(count, 'problem', 'problems')}`,
   erase: 'Erase what it says',
   eraseText:
-    'This erases path, size and hashes of this entry for good. That something was recorded here remains to be seen.',
+    'This erases path, size and hashes of this entry for good, and its kept content unless another version has it too. That something was recorded here remains to be seen.',
   eraseNow: 'Erase it for good',
 
   whereRecorded: (name: string) => `Where ${name} was recorded`,
@@ -469,6 +471,7 @@ export const en = {
     node: 'wizefs',
     ports: 'Addresses',
     users: 'Other users of this computer',
+    versions: 'Versions',
   },
 
   addComputer: 'Add a computer',
@@ -569,7 +572,7 @@ export const en = {
     mount: 'Connect a folder elsewhere, read-only',
     part: 'Prove a part of a file',
     copies: 'Choose how many computers keep a folder',
-    repair: 'Repair files from another computer',
+    repair: 'Repair all files of a folder',
     rebuild: 'Rebuild the index of the ledger',
     sharePart: 'Give somebody a part of a file',
     shareFolder: 'Give somebody a whole folder',
@@ -587,6 +590,11 @@ export const en = {
     failed: 'That did not work. The details say why',
     page: 'That did not work. Load the page again',
     'broken-off': 'The transfer broke off. The file may be damaged: check its folder',
+    'in-future': 'That time is in the future',
+    'before-folder': 'That time is before wizefs began to record this folder',
+    'other-plan': 'Something has changed since the comparison, so nothing was brought back',
+    'not-there': 'This folder was not there at that time',
+    'not-kept': 'This content is not kept on this computer',
     'no-files': 'There are no files in this folder',
     'not-accepted': 'Not all changes could be signed',
     'other-copy': 'This copy is not what was recorded either, so it was not stored',

@@ -1,0 +1,1672 @@
+import {
+  $,
+  A,
+  ANYBODY,
+  AsItWas,
+  Ask,
+  Choose,
+  Columns,
+  Command,
+  Crumbs,
+  Delivery,
+  Dialog,
+  DownloadVersion,
+  Failure,
+  Filter,
+  History,
+  Letter,
+  MakeProof,
+  Mark,
+  Moment,
+  More,
+  OWN,
+  PAGE,
+  Panel,
+  Preview,
+  Rows,
+  SEEN,
+  Said,
+  Sentence,
+  Standing,
+  Time,
+  Title,
+  TokenLink,
+  Trouble,
+  Unlisted,
+  Until,
+  Weakness,
+  _,
+  a,
+  all,
+  arrows,
+  ask,
+  atQuery,
+  awaited,
+  bringBack,
+  canRestore,
+  chosen,
+  decode,
+  dropped,
+  encode,
+  entriesUrl,
+  failureOf,
+  fileUrl,
+  go,
+  last,
+  lines,
+  link,
+  local,
+  minute,
+  momentOf,
+  nameOf,
+  number,
+  ownerOf,
+  parent,
+  pastLink,
+  pathOf,
+  post,
+  request,
+  routeOf,
+  s,
+  safe,
+  saveAs,
+  sha256,
+  short,
+  size,
+  t,
+  titleOf,
+  untilOf,
+  upload,
+  useChange,
+  useData,
+  useFolder,
+  useProgress,
+  useWork,
+  wanted,
+  y
+} from "./shared.js";
+
+// src/screens/copies.tsx
+var Copies = ({ nodes }) => {
+  const { data, failure, reload } = useData(
+    () => ask("/v1/nodes/copies"),
+    [nodes.map((node) => [node.name, node.reachable])]
+  );
+  const buckets = data?.buckets ?? [];
+  useProgress(
+    buckets.some(({ copies }) => copies.some(({ state }) => state === "copying")),
+    reload
+  );
+  return /* @__PURE__ */ a("section", { "aria-label": t.whichWhere, children: [
+    /* @__PURE__ */ a("h2", { children: t.whichWhere }),
+    /* @__PURE__ */ a(Trouble, { failure, again: reload }),
+    data && buckets.length === 0 && /* @__PURE__ */ a("p", { children: t.noSharedFolder }),
+    buckets.length > 0 && /* @__PURE__ */ a("table", { class: "boxed", children: [
+      /* @__PURE__ */ a("thead", { children: /* @__PURE__ */ a("tr", { children: [
+        /* @__PURE__ */ a("th", { scope: "col", children: t.folder }),
+        /* @__PURE__ */ a("th", { scope: "col", children: t.changedOn }),
+        /* @__PURE__ */ a("th", { scope: "col", children: t.copiesOn }),
+        /* @__PURE__ */ a("th", { scope: "col", children: /* @__PURE__ */ a("span", { class: "unseen", children: t.more }) })
+      ] }) }),
+      /* @__PURE__ */ a("tbody", { children: buckets.map((bucket) => /* @__PURE__ */ a(Row, { bucket, nodes, done: reload }, bucket.bucket)) })
+    ] })
+  ] });
+};
+var CopyState = ({ copy }) => {
+  switch (copy.state) {
+    case "complete":
+      return /* @__PURE__ */ a(Mark, { state: "ok", children: copy.node });
+    case "copying":
+      return /* @__PURE__ */ a(Mark, { state: "busy", children: t.beingCopied(copy.node) });
+    default:
+      return /* @__PURE__ */ a(Mark, { state: "none", children: t.notAsked(copy.node) });
+  }
+};
+var Row = ({ bucket, nodes, done }) => {
+  const [hands, setHands] = s(false);
+  const [taken, setTaken] = s(null);
+  const home = nodes.find((node) => node.name === bucket.home);
+  const others = nodes.filter((node) => node !== home && node.reachable);
+  return /* @__PURE__ */ a("tr", { children: [
+    /* @__PURE__ */ a("th", { scope: "row", children: bucket.bucket }),
+    /* @__PURE__ */ a("td", { children: [
+      home ? home.name : t.hasLeft,
+      home?.own && /* @__PURE__ */ a("small", { children: [
+        " ",
+        t.thatIsHere
+      ] })
+    ] }),
+    /* @__PURE__ */ a("td", { children: bucket.copies.length === 0 ? t.noCopy : bucket.copies.map((copy) => /* @__PURE__ */ a("div", { children: /* @__PURE__ */ a(CopyState, { copy }) }, copy.node)) }),
+    /* @__PURE__ */ a("td", { class: "num", children: [
+      home?.own && others.length > 0 && /* @__PURE__ */ a("button", { type: "button", onClick: () => setHands(true), children: t.handOver }),
+      !home?.reachable && /* @__PURE__ */ a("button", { type: "button", onClick: () => setHands(true), children: t.takeOver }),
+      hands && home?.own && /* @__PURE__ */ a(HandOver, { bucket, others, close: () => setHands(false), done }),
+      hands && !home?.own && /* @__PURE__ */ a(
+        TakeOver,
+        {
+          bucket,
+          own: nodes.find((node) => node.own)?.name ?? "",
+          close: () => setHands(false),
+          done: (reply) => {
+            setTaken(reply);
+            done();
+          }
+        }
+      ),
+      taken && taken.missing > 0 && /* @__PURE__ */ a(Missing, { taken, close: () => setTaken(null) })
+    ] })
+  ] });
+};
+var hand = async (name, node) => {
+  const { buckets } = await ask("/v1/buckets");
+  const isConnected = buckets.some((bucket) => bucket.origin === name && bucket.state === "mounted");
+  if (isConnected) await post(`/v1/buckets/${name}/unmount`);
+  try {
+    await ask(`/v1/buckets/${name}/home`, { method: "PUT", json: { node } });
+  } finally {
+    if (isConnected) await post(`/v1/buckets/${name}/mount`, {});
+  }
+};
+var HandOver = ({ bucket, others, close, done }) => {
+  const { busy, failure, run } = useWork();
+  const [chosen2, setChosen] = s(others[0]?.name ?? "");
+  const send = (event) => {
+    event.preventDefault();
+    run(async () => {
+      await hand(bucket.bucket, chosen2);
+      close();
+      done();
+    });
+  };
+  return /* @__PURE__ */ a(Dialog, { title: t.handOverTitle(bucket.bucket), close, children: /* @__PURE__ */ a("form", { onSubmit: send, children: [
+    /* @__PURE__ */ a("label", { children: [
+      t.handTo,
+      /* @__PURE__ */ a("select", { value: chosen2, onChange: (event) => setChosen(event.currentTarget.value), children: others.map((node) => /* @__PURE__ */ a("option", { value: node.name, children: node.name }, node.name)) })
+    ] }),
+    /* @__PURE__ */ a("p", { children: t.handOverText(chosen2) }),
+    /* @__PURE__ */ a(Trouble, { failure }),
+    /* @__PURE__ */ a("div", { class: "row", children: [
+      /* @__PURE__ */ a("button", { type: "submit", class: "main", disabled: busy, children: busy ? t.handingOver : t.handOver }),
+      /* @__PURE__ */ a("button", { type: "button", onClick: close, children: t.cancel })
+    ] })
+  ] }) });
+};
+var TakeOver = ({ bucket, own, close, done }) => {
+  const { busy, failure, run } = useWork();
+  const take = () => run(async () => {
+    const json = { node: own, force: true };
+    const reply = await ask(`/v1/buckets/${bucket.bucket}/home`, { method: "PUT", json });
+    close();
+    done(reply);
+  });
+  return /* @__PURE__ */ a(Dialog, { title: t.takeOverTitle(bucket.bucket), close, children: [
+    /* @__PURE__ */ a("p", { children: t.takeOverText(bucket.home ?? t.hasLeft) }),
+    /* @__PURE__ */ a(Trouble, { failure }),
+    /* @__PURE__ */ a("div", { class: "row", children: [
+      /* @__PURE__ */ a("button", { type: "button", class: "danger", disabled: busy, onClick: take, children: t.takeOver }),
+      /* @__PURE__ */ a("button", { type: "button", onClick: close, children: t.cancel })
+    ] })
+  ] });
+};
+var Missing = ({ taken, close }) => /* @__PURE__ */ a(Dialog, { title: t.takenWithout(taken.bucket, taken.missing), close, children: /* @__PURE__ */ a("ul", { children: taken.lacking?.map(({ path }) => /* @__PURE__ */ a("li", { children: safe(path) }, path)) }) });
+
+// src/screens/join.tsx
+var LINE = /^(?:wizefs join )?((?:[\w.-]+|\[[\da-f:.]+\]):\d{1,5}\/[1-9A-HJ-NP-Za-km-z]{40,60})$/i;
+var invitationIn = (text) => LINE.exec(text.trim().replace(/\s+/g, " "))?.[1] ?? null;
+var Join = () => {
+  const { data: status } = useData(() => ask("/v1/status"), []);
+  const { data } = useData(() => ask("/v1/buckets"), []);
+  const [begun, setBegun] = s(null);
+  const pid = status?.node.pid ?? null;
+  const hasFailed = begun !== null && pid !== begun.pid;
+  return /* @__PURE__ */ a("section", { class: "card", "aria-label": t.joinOthers, children: [
+    /* @__PURE__ */ a("h2", { children: t.joinOthers }),
+    begun && !hasFailed && /* @__PURE__ */ a("p", { role: "status", children: /* @__PURE__ */ a(Mark, { state: "busy", children: t.isJoining(begun.host) }) }),
+    hasFailed && /* @__PURE__ */ a("p", { role: "alert", children: /* @__PURE__ */ a(Mark, { state: "bad", children: t.joinFailed(begun.host) }) }),
+    data && data.buckets.length > 0 && /* @__PURE__ */ a("p", { children: [
+      t.joinNeedsNone,
+      " ",
+      /* @__PURE__ */ a("a", { href: link("folders"), children: t.folders })
+    ] }),
+    data?.buckets.length === 0 && (!begun || hasFailed) && /* @__PURE__ */ a(Line, { begun: (host) => setBegun({ host, pid }) })
+  ] });
+};
+var Line = ({ begun }) => {
+  const { busy, failure, run } = useWork();
+  const [text, setText] = s("");
+  const [name, setName] = s("");
+  const invitation = invitationIn(text);
+  const send = (event) => {
+    event.preventDefault();
+    run(async () => {
+      const { host } = await post("/v1/nodes/join", {
+        invitation,
+        ...name.trim() ? { name: name.trim() } : {}
+      });
+      awaited.value = t.isJoining(host);
+      begun(host);
+    });
+  };
+  const isByHand = failure?.kind === "unsupported" && invitation;
+  return /* @__PURE__ */ a("form", { class: "narrow", onSubmit: send, children: [
+    /* @__PURE__ */ a("p", { children: t.joinText }),
+    /* @__PURE__ */ a("label", { children: [
+      t.joinLine,
+      /* @__PURE__ */ a(
+        "input",
+        {
+          value: text,
+          required: true,
+          autocomplete: "off",
+          spellcheck: false,
+          onInput: (event) => setText(event.currentTarget.value)
+        }
+      )
+    ] }),
+    /* @__PURE__ */ a("p", { role: "status", children: text.trim() && !invitation && /* @__PURE__ */ a(Mark, { state: "bad", children: t.noInvitation }) }),
+    /* @__PURE__ */ a("label", { children: [
+      t.nameOfComputer,
+      /* @__PURE__ */ a(
+        "input",
+        {
+          value: name,
+          autocomplete: "off",
+          pattern: "[A-Za-z0-9][A-Za-z0-9._\\-]*",
+          onInput: (event) => setName(event.currentTarget.value)
+        }
+      )
+    ] }),
+    isByHand ? /* @__PURE__ */ a($, { children: [
+      /* @__PURE__ */ a("p", { children: t.joinByHand }),
+      /* @__PURE__ */ a(Command, { text: `wizefs join ${invitation}` })
+    ] }) : /* @__PURE__ */ a(Trouble, { failure }),
+    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: t.joinMeans }) }),
+    /* @__PURE__ */ a("button", { type: "submit", class: "main", disabled: busy || !invitation, children: t.join })
+  ] });
+};
+
+// src/screens/computers.tsx
+var Computers = () => {
+  const { data, failure, reload } = useData(() => ask("/v1/nodes"), []);
+  const { data: status } = useData(() => ask("/v1/status"), []);
+  const [invites, setInvites] = s(false);
+  useProgress(true, reload);
+  const nodes = data?.nodes ?? [];
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a("header", { class: "head", children: [
+      /* @__PURE__ */ a(Title, { children: t.screens.computers }),
+      /* @__PURE__ */ a("button", { type: "button", class: "main", onClick: () => setInvites(true), children: t.addComputer })
+    ] }),
+    /* @__PURE__ */ a(Trouble, { failure, again: reload }),
+    data && nodes.length < 2 && /* @__PURE__ */ a($, { children: [
+      /* @__PURE__ */ a("p", { class: "empty", children: t.onlyThisComputer }),
+      /* @__PURE__ */ a(Join, {})
+    ] }),
+    nodes.length > 1 && /* @__PURE__ */ a($, { children: [
+      /* @__PURE__ */ a("p", { class: "big", children: /* @__PURE__ */ a(Agreement, { nodes, pending: status?.ledger.pending ?? 0 }) }),
+      /* @__PURE__ */ a("ul", { class: "cards", children: nodes.map((node) => /* @__PURE__ */ a(Card, { node, done: reload }, node.number)) }),
+      /* @__PURE__ */ a(Copies, { nodes }),
+      !hasMajority(nodes) && /* @__PURE__ */ a(GoOnAlone, { done: reload })
+    ] }),
+    invites && /* @__PURE__ */ a(Invite, { close: () => setInvites(false) })
+  ] });
+};
+var hasMajority = (nodes) => {
+  const voters = nodes.filter((node) => node.role !== "follower" && node.role !== "wallet");
+  return voters.filter((node) => node.reachable).length * 2 > voters.length;
+};
+var Agreement = ({ nodes, pending }) => {
+  if (!hasMajority(nodes)) return /* @__PURE__ */ a(Mark, { state: "warn", children: t.tooFewComputers });
+  if (pending > 0) return /* @__PURE__ */ a(Mark, { state: "busy", children: t.notFinalYet(pending, number(pending)) });
+  return /* @__PURE__ */ a(Mark, { state: "ok", children: t.allFinal });
+};
+var StateOf = ({ node }) => {
+  if (node.own) return /* @__PURE__ */ a(Mark, { state: "ok", children: t.thisComputer });
+  if (!node.reachable) return /* @__PURE__ */ a(Mark, { state: "bad", children: t.isAway });
+  if (node.behind) return /* @__PURE__ */ a(Mark, { state: "busy", children: t.isBehind(node.behind, number(node.behind)) });
+  return /* @__PURE__ */ a(Mark, { state: "ok", children: t.hasHistory });
+};
+var Card = ({ node, done }) => {
+  const [leaves, setLeaves] = s(false);
+  return /* @__PURE__ */ a("li", { class: "card", children: [
+    /* @__PURE__ */ a("h2", { children: node.name }),
+    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(StateOf, { node }) }),
+    /* @__PURE__ */ a("p", { class: "where", children: node.address ? /* @__PURE__ */ a("code", { children: node.address }) : t.noAddressYet }),
+    /* @__PURE__ */ a("div", { class: "row", children: /* @__PURE__ */ a(More, { label: t.moreOf(node.name), children: /* @__PURE__ */ a("button", { type: "button", onClick: () => setLeaves(true), children: t.takeAway }) }) }),
+    leaves && /* @__PURE__ */ a(TakeAway, { node, close: () => setLeaves(false), done })
+  ] });
+};
+var TakeAway = ({ node, close, done }) => {
+  const { busy, failure, run } = useWork();
+  const leave = () => run(async () => {
+    await ask(`/v1/nodes/${encodeURIComponent(node.name)}`, { method: "DELETE" });
+    close();
+    done();
+  });
+  return /* @__PURE__ */ a(Dialog, { title: t.takeAwayTitle(node.name), close, children: [
+    /* @__PURE__ */ a("p", { children: t.takeAwayText(node.name) }),
+    /* @__PURE__ */ a(Trouble, { failure }),
+    /* @__PURE__ */ a("div", { class: "row", children: [
+      /* @__PURE__ */ a("button", { type: "button", class: "danger", disabled: busy, onClick: leave, children: t.takeAwayTitle(node.name) }),
+      /* @__PURE__ */ a("button", { type: "button", onClick: close, children: t.cancel })
+    ] })
+  ] });
+};
+var Invite = ({ close }) => {
+  const { busy, failure, run } = useWork();
+  const [at, setAt] = s("");
+  const [made, setMade] = s(null);
+  const invite = (event) => {
+    event.preventDefault();
+    run(async () => setMade(await post("/v1/nodes/invite", at.trim() ? { at: at.trim() } : {})));
+  };
+  return /* @__PURE__ */ a(Dialog, { title: t.addComputer, close, children: made ? /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a("p", { children: t.inviteLine }),
+    /* @__PURE__ */ a(Command, { text: `wizefs join ${made.invitation}` }),
+    /* @__PURE__ */ a("p", { children: [
+      t.inviteOnce,
+      " ",
+      /* @__PURE__ */ a(Time, { of: made.until }),
+      "."
+    ] }),
+    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: t.inviteSees }) })
+  ] }) : /* @__PURE__ */ a("form", { onSubmit: invite, children: [
+    /* @__PURE__ */ a("p", { children: t.inviteText }),
+    /* @__PURE__ */ a("details", { children: [
+      /* @__PURE__ */ a("summary", { children: t.inviteAddress }),
+      /* @__PURE__ */ a("label", { children: [
+        t.inviteAt,
+        /* @__PURE__ */ a(
+          "input",
+          {
+            value: at,
+            placeholder: "office.example",
+            autocomplete: "off",
+            spellcheck: false,
+            onInput: (event) => setAt(event.currentTarget.value)
+          }
+        )
+      ] })
+    ] }),
+    /* @__PURE__ */ a(Trouble, { failure }),
+    /* @__PURE__ */ a("div", { class: "row", children: /* @__PURE__ */ a("button", { type: "submit", class: "main", disabled: busy, children: t.makeInvitation }) })
+  ] }) });
+};
+var GoOnAlone = ({ done }) => {
+  const { busy, failure, run } = useWork();
+  const [asks, setAsks] = s(false);
+  const recover = () => run(async () => {
+    await post("/v1/nodes/recover");
+    setAsks(false);
+    done();
+  });
+  return /* @__PURE__ */ a("section", { class: "card", children: [
+    /* @__PURE__ */ a("h2", { children: t.lostForGood }),
+    /* @__PURE__ */ a("p", { children: t.lostForGoodText }),
+    /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks(true), children: t.goOnAlone }),
+    asks && /* @__PURE__ */ a(Dialog, { title: t.goOnAlone, close: () => setAsks(false), children: [
+      /* @__PURE__ */ a("p", { children: t.goOnAloneText }),
+      /* @__PURE__ */ a(Trouble, { failure }),
+      /* @__PURE__ */ a("div", { class: "row", children: [
+        /* @__PURE__ */ a("button", { type: "button", class: "danger", disabled: busy, onClick: recover, children: t.goOnAlone }),
+        /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks(false), children: t.cancel })
+      ] })
+    ] })
+  ] });
+};
+
+// src/screens/attach.tsx
+var MOST = 100;
+var namesIn = async ([bucket, ...folder], filter) => {
+  if (!bucket)
+    return (await ask("/v1/buckets")).buckets.map(({ origin }) => `${origin}/`).filter((name) => name.includes(filter));
+  const { entries } = await ask(
+    `/v1/buckets/${bucket}/entries/${encode(folder.join("/"))}?n=${MOST}&name=${encodeURIComponent(filter)}`
+  );
+  return entries.map(({ path, kind }) => last(path ?? "") + (kind === "directory" ? "/" : ""));
+};
+var Attach = ({ take, close }) => {
+  const [place, setPlace] = s([]);
+  const [filter, setFilter] = s("");
+  const field = _(null);
+  const { data, failure } = useData(() => namesIn(place, filter), [place, filter], false);
+  const { busy, failure: unstored, run } = useWork();
+  const [bucket = "", ...folder] = place;
+  const enter = (next) => {
+    setPlace(next);
+    setFilter("");
+    field.current?.focus();
+  };
+  const choose = (name) => {
+    take({ bucket, path: [...folder, name].join("/") });
+    close();
+  };
+  const store = async (file) => {
+    await upload(fileUrl(bucket, encode([...folder, file.name].join("/"))), file, {
+      headers: { "if-none-match": "*" }
+    }).catch((error) => {
+      throw failureOf(error).kind === "precondition" ? new Failure("file-exists", file.name) : error;
+    });
+    choose(file.name);
+  };
+  return /* @__PURE__ */ a(Dialog, { title: safe(place.join("/")) || t.chooseInFolders, close, children: [
+    /* @__PURE__ */ a("label", { children: [
+      t.filter,
+      /* @__PURE__ */ a("input", { ref: field, type: "search", value: filter, onInput: (event) => setFilter(event.currentTarget.value) })
+    ] }),
+    bucket && /* @__PURE__ */ a("div", { class: "row", children: [
+      /* @__PURE__ */ a("button", { type: "button", onClick: () => enter(place.slice(0, -1)), children: t.folderAbove }),
+      /* @__PURE__ */ a(Choose, { label: t.mail.storeHere, take: ([file]) => run(() => store(file)) })
+    ] }),
+    busy && /* @__PURE__ */ a("progress", { "aria-label": t.upload }),
+    /* @__PURE__ */ a(Trouble, { failure: failure ?? unstored }),
+    /* @__PURE__ */ a("ul", { class: "places", children: data?.map((name) => /* @__PURE__ */ a("li", { children: /* @__PURE__ */ a(
+      "button",
+      {
+        type: "button",
+        class: "plain",
+        onClick: () => name.endsWith("/") ? enter([...place, name.slice(0, -1)]) : choose(name),
+        children: safe(name)
+      }
+    ) }, name)) }),
+    data?.length === MOST && /* @__PURE__ */ a("p", { children: t.mail.moreNames })
+  ] });
+};
+
+// src/screens/messages.tsx
+var openSealed = async (file) => {
+  const { messages } = JSON.parse(await upload("/v1/letters", file));
+  go("messages", encodeURIComponent(messages[0]?.who ?? ""));
+};
+var Messages = () => {
+  const { data, failure, reload } = useData(() => ask("/v1/contacts"), []);
+  const { busy, failure: unopened, run } = useWork();
+  const [asks, setAsks] = s(null);
+  const close = () => setAsks(null);
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a("header", { class: "head", children: [
+      /* @__PURE__ */ a(Title, { children: t.screens.messages }),
+      /* @__PURE__ */ a("div", { class: "row", children: [
+        /* @__PURE__ */ a(Choose, { label: t.mail.openSealed, take: ([file]) => run(() => openSealed(file)) }),
+        /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks("card"), children: t.mail.myCard }),
+        /* @__PURE__ */ a("button", { type: "button", class: "main", onClick: () => setAsks("contact"), children: t.mail.addContact })
+      ] })
+    ] }),
+    /* @__PURE__ */ a("p", { children: t.mail.explained }),
+    busy && /* @__PURE__ */ a(Mark, { state: "busy", children: t.hashing }),
+    failure?.kind === "passphrase" ? /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("a", { href: link("folders"), children: t.mail.locked }) }) : /* @__PURE__ */ a(Trouble, { failure, again: reload }),
+    /* @__PURE__ */ a(Trouble, { failure: unopened, isOpen: true }),
+    data?.problems?.map((problem) => /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: safe(problem) }) }, problem)),
+    data?.contacts.length === 0 && /* @__PURE__ */ a("p", { class: "empty", children: t.mail.nobodyYet }),
+    /* @__PURE__ */ a("ul", { class: "cards", children: data?.contacts.map((contact) => /* @__PURE__ */ a(Person, { contact }, contact.name)) }),
+    /* @__PURE__ */ a(Shares, {}),
+    /* @__PURE__ */ a(Box, {}),
+    asks === "card" && /* @__PURE__ */ a(MyCard, { close }),
+    asks === "contact" && /* @__PURE__ */ a(AddContact, { close })
+  ] });
+};
+var Person = ({ contact: { name, request: request2, card_name: claimed, last: last2 } }) => /* @__PURE__ */ a("li", { class: "card", children: [
+  /* @__PURE__ */ a("h2", { children: /* @__PURE__ */ a("a", { href: link("messages", encodeURIComponent(name)), children: request2 ? t.mail.stranger(safe(claimed ?? name)) : safe(name) }) }),
+  /* @__PURE__ */ a("p", { children: last2 ? safe((last2.text || last2.files[0]?.name || "").slice(0, 100).replace(/\s+/g, " ")) : t.nothingYet }),
+  last2 && /* @__PURE__ */ a("p", { class: "where", children: [
+    !last2.mine && localStorage.getItem(SEEN + last2.from) !== last2.id && /* @__PURE__ */ a(Mark, { state: "warn", children: t.mail.isNew }),
+    " ",
+    /* @__PURE__ */ a(Time, { of: last2.time })
+  ] })
+] });
+var saveCard = async (field) => {
+  const { name, card } = await post("/v1/card", { name: field("name").trim() || null });
+  saveAs(`${name}.card`, card);
+};
+var MyCard = ({ close }) => /* @__PURE__ */ a(Ask, { title: t.mail.myCard, action: t.mail.saveCard, send: saveCard, close, children: [
+  /* @__PURE__ */ a("p", { children: t.mail.cardText }),
+  /* @__PURE__ */ a("label", { children: [
+    t.mail.nameOnCard,
+    /* @__PURE__ */ a("input", { name: "name" })
+  ] })
+] });
+var LARGEST_CARD = 1 << 20;
+var AddContact = ({ stranger, close }) => {
+  const [file, setFile] = s(void 0);
+  const send = async (field) => {
+    if (file && file.size > LARGEST_CARD) throw new Failure("too-large", "this file is too large for a card");
+    const who = encodeURIComponent(field("name").trim());
+    await ask(`/v1/contacts/${who}`, { method: "PUT", json: { card: file ? await textOf(file) : stranger } });
+    go("messages", who);
+  };
+  return /* @__PURE__ */ a(Ask, { title: t.mail.addContact, action: t.mail.add, send, close, children: [
+    !stranger && /* @__PURE__ */ a("label", { children: [
+      t.mail.theirCard,
+      /* @__PURE__ */ a("input", { type: "file", required: true, onChange: (event) => setFile(event.currentTarget.files?.[0]) })
+    ] }),
+    /* @__PURE__ */ a("label", { children: [
+      t.mail.theirName,
+      /* @__PURE__ */ a("input", { name: "name", required: true })
+    ] })
+  ] });
+};
+var textOf = (file) => new Promise((resolve, reject) => {
+  const reader = new FileReader();
+  reader.addEventListener("loadend", () => reader.error ? reject(reader.error) : resolve(String(reader.result)));
+  reader.readAsText(file);
+});
+var Shares = () => {
+  const { data } = useData(() => ask("/v1/shares"), []);
+  if (!data?.messages.length) return null;
+  return /* @__PURE__ */ a("section", { class: "card", children: [
+    /* @__PURE__ */ a("h2", { children: t.mail.given }),
+    /* @__PURE__ */ a("ul", { class: "results", children: data.messages.toReversed().map((message) => /* @__PURE__ */ a("li", { children: [
+      /* @__PURE__ */ a("a", { href: link("messages", encodeURIComponent(message.who)), children: [
+        nameOf(message.who),
+        ": ",
+        t.mail.andMore(safe(message.files[0]?.name ?? ""), message.files.length - 1)
+      ] }),
+      /* @__PURE__ */ a("br", {}),
+      /* @__PURE__ */ a("small", { children: /* @__PURE__ */ a(Delivery, { message }) })
+    ] }, message.id)) })
+  ] });
+};
+var Box = () => {
+  const { data, reload } = useData(() => ask("/v1/boxes"), []);
+  const [asks, setAsks] = s(false);
+  const send = (field) => post("/v1/boxes", {
+    line: field("line").replace(/wizefs box use|'/g, "").trim()
+  }).then(reload);
+  return data && /* @__PURE__ */ a("section", { class: "card", children: [
+    /* @__PURE__ */ a("h2", { children: t.mail.box }),
+    data.used.length === 0 && /* @__PURE__ */ a("p", { children: t.mail.noBox }),
+    data.used.map(({ id, at, problem }) => /* @__PURE__ */ a("p", { children: [
+      /* @__PURE__ */ a(Mark, { state: problem ? "warn" : "ok", children: t.mail.waitsAt(safe(at)) }),
+      " ",
+      problem && safe(problem)
+    ] }, id)),
+    /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks(true), children: t.mail.chooseBox }),
+    asks && /* @__PURE__ */ a(Ask, { title: t.mail.chooseBox, action: t.save, send, close: () => setAsks(false), children: [
+      /* @__PURE__ */ a("p", { children: t.mail.boxText }),
+      /* @__PURE__ */ a(Command, { text: "wizefs box add NAME" }),
+      /* @__PURE__ */ a("label", { children: [
+        t.mail.boxLine,
+        /* @__PURE__ */ a("input", { name: "line", required: true, spellcheck: false })
+      ] })
+    ] })
+  ] });
+};
+
+// src/screens/conversation.tsx
+var PAGE2 = 50;
+var Conversation = ({ who }) => {
+  const [count, setCount] = s(PAGE2);
+  const { data, failure, reload } = useData(() => ask(`/v1/messages/${who}?n=${count}`), [who, count]);
+  const contact = useData(() => ask("/v1/contacts"), []).data?.contacts.find(
+    ({ name }) => name === decode(who)
+  );
+  const newest2 = data?.messages.at(-1);
+  y(() => {
+    if (newest2 && !newest2.mine) localStorage.setItem(SEEN + newest2.from, newest2.id);
+    if (count === PAGE2) scrollTo(0, document.body.scrollHeight);
+  }, [newest2?.id, contact?.name]);
+  return /* @__PURE__ */ a("div", { class: "talk", children: [
+    /* @__PURE__ */ a("header", { class: "head", children: /* @__PURE__ */ a("nav", { "aria-label": t.path, class: "crumbs", children: [
+      /* @__PURE__ */ a("a", { href: link("messages"), children: t.screens.messages }),
+      /* @__PURE__ */ a(Title, { children: nameOf(decode(who)) })
+    ] }) }),
+    who === ANYBODY && /* @__PURE__ */ a("p", { children: t.mail.anybodyText }),
+    contact && /* @__PURE__ */ a(About, { who, contact }),
+    /* @__PURE__ */ a(Trouble, { failure, again: reload }),
+    data?.problems.map((problem) => /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: safe(problem) }) }, problem)),
+    data?.messages.length === count && /* @__PURE__ */ a("button", { type: "button", onClick: () => setCount(count * 2), children: t.mail.older }),
+    data && /* @__PURE__ */ a("ol", { "aria-live": "polite", "aria-relevant": "additions", children: data.messages.map((message) => /* @__PURE__ */ a(Letter, { message, reload }, message.id)) }),
+    contact && !contact.request && /* @__PURE__ */ a(Write, { who, done: reload })
+  ] });
+};
+var About = ({ who, contact }) => {
+  const [asks, setAsks] = s(null);
+  const close = () => setAsks(null);
+  const remove = () => ask(`/v1/contacts/${who}`, { method: "DELETE" }).then(() => go("messages"));
+  const { title, text } = contact.request ? t.mail.refuse : t.mail.remove;
+  return /* @__PURE__ */ a("details", { open: contact.request, children: [
+    /* @__PURE__ */ a("summary", { children: t.mail.whoIsIt }),
+    contact.request && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: t.mail.stranger(safe(contact.card_name ?? "")) }) }),
+    contact.code && /* @__PURE__ */ a("p", { children: [
+      t.mail.codeText,
+      /* @__PURE__ */ a("br", {}),
+      /* @__PURE__ */ a("code", { children: contact.code })
+    ] }),
+    /* @__PURE__ */ a("div", { class: "row", children: [
+      contact.request && /* @__PURE__ */ a("button", { type: "button", class: "main", onClick: () => setAsks("add"), children: t.mail.accept }),
+      /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks("remove"), children: title })
+    ] }),
+    asks === "add" && /* @__PURE__ */ a(AddContact, { stranger: contact.name, close }),
+    asks === "remove" && /* @__PURE__ */ a(Ask, { title, action: title, isFinal: true, send: remove, close, children: /* @__PURE__ */ a("p", { children: text }) })
+  ] });
+};
+var placeOf = (file) => safe(`${file.bucket}/${file.path}`);
+var Write = ({ who, done }) => {
+  const [text, setText] = s("");
+  const [files, setFiles] = s([]);
+  const [attaches, setAttaches] = s(false);
+  const { busy, failure, run } = useWork();
+  const isReady = !busy && (text.trim() !== "" || files.length > 0);
+  const without = (file) => files.filter((other) => placeOf(other) !== placeOf(file));
+  const send = () => run(async () => {
+    await post(`/v1/messages/${who}`, { text, files });
+    setText("");
+    setFiles([]);
+    done();
+  });
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a("label", { children: [
+      t.mail.write(nameOf(decode(who))),
+      /* @__PURE__ */ a(
+        "textarea",
+        {
+          rows: 3,
+          value: text,
+          readOnly: busy,
+          onInput: (event) => setText(event.currentTarget.value),
+          onKeyDown: (event) => event.key === "Enter" && event.ctrlKey && isReady && send()
+        }
+      )
+    ] }),
+    files.map((file) => /* @__PURE__ */ a("p", { class: "attached", children: [
+      placeOf(file),
+      " ",
+      /* @__PURE__ */ a("button", { type: "button", class: "plain", onClick: () => setFiles(without(file)), children: t.mail.detach })
+    ] }, placeOf(file))),
+    /* @__PURE__ */ a(Trouble, { failure, isOpen: true }),
+    /* @__PURE__ */ a("div", { class: "row", children: [
+      /* @__PURE__ */ a("button", { type: "button", class: "main", disabled: !isReady, onClick: send, children: t.send }),
+      /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: () => setAttaches(true), children: t.mail.attach })
+    ] }),
+    attaches && /* @__PURE__ */ a(Attach, { take: (file) => setFiles([...without(file), file]), close: () => setAttaches(false) })
+  ] });
+};
+
+// src/screens/past-list.tsx
+var DELETED = "deleted=true";
+var PastState = ({ entry }) => {
+  if (entry.kind === "directory") return null;
+  if (!entry.kept) return /* @__PURE__ */ a(Mark, { state: "warn", children: t.past.isNotKept });
+  if (entry.state === "foreign") return /* @__PURE__ */ a(Mark, { state: "warn", children: t.isForeign });
+  return entry.was_open ? /* @__PURE__ */ a(Mark, { state: "warn", children: t.past.wasOpen }) : /* @__PURE__ */ a(Mark, { state: "none", children: t.past.isKept });
+};
+var PastList = ({ bucket, folder, query, picked, linkTo }) => {
+  const [filter, setFilter] = s("");
+  const load = (from, count) => ask(`${entriesUrl(bucket, folder, filter, from, count)}&${query}`);
+  const needs = [bucket, folder, query, filter];
+  const { data, failure, reload } = useData(() => load(0, PAGE), needs, false);
+  const isDeleted = query === DELETED;
+  const isAbsent = failure?.kind === "file-missing" && !isDeleted;
+  const total = data?.total ?? 0;
+  const row = (entry) => {
+    const path = pathOf(entry);
+    const isFolder = entry.kind === "directory";
+    return /* @__PURE__ */ a("tr", { "aria-current": path === picked ? "true" : void 0, children: [
+      /* @__PURE__ */ a("th", { scope: "row", children: /* @__PURE__ */ a("a", { href: linkTo(entry), children: safe(decode(last(path))) + (isFolder ? "/" : "") }) }),
+      /* @__PURE__ */ a("td", { class: "num", children: isFolder ? "" : size(entry.size) }),
+      /* @__PURE__ */ a("td", { class: "wide", children: /* @__PURE__ */ a(Time, { of: entry.deleted ?? entry.modified }) }),
+      /* @__PURE__ */ a("td", { children: /* @__PURE__ */ a(PastState, { entry }) })
+    ] }, path);
+  };
+  const none = isDeleted ? t.past.noneDeleted : t.past.wasEmpty;
+  return /* @__PURE__ */ a("section", { class: "drop", "aria-label": t.files0, children: [
+    (total > 0 || filter) && /* @__PURE__ */ a(Filter, { text: filter, change: setFilter }),
+    /* @__PURE__ */ a(
+      Unlisted,
+      {
+        bucket,
+        failure: isAbsent ? new Failure("not-there", failure.message) : failure,
+        again: reload
+      }
+    ),
+    total > 0 && /* @__PURE__ */ a("table", { onKeyDown: arrows, children: [
+      /* @__PURE__ */ a(Columns, { time: isDeleted ? t.past.deleted : t.changed }),
+      /* @__PURE__ */ a(
+        Rows,
+        {
+          total,
+          first: data?.entries ?? [],
+          needs,
+          isLive: false,
+          load: async (from, count) => (await load(from, count)).entries,
+          columns: 4,
+          row
+        }
+      )
+    ] }),
+    data && total === 0 && /* @__PURE__ */ a("p", { class: "empty", children: filter ? t.noMatch : none }),
+    total > 0 && /* @__PURE__ */ a("p", { class: "sum", children: /* @__PURE__ */ a("small", { children: t.entries(total, number(total)) }) })
+  ] });
+};
+
+// src/screens/deleted.tsx
+var Deleted = ({ bucket, path, isFile }) => {
+  const folder = isFile ? parent(path) : path;
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a("header", { class: "head", children: /* @__PURE__ */ a(Crumbs, { bucket, folder, title: t.past.deletedFiles }) }),
+    /* @__PURE__ */ a("p", { children: t.past.deletedText }),
+    /* @__PURE__ */ a("div", { class: isFile ? "split picked" : "split", children: [
+      /* @__PURE__ */ a(
+        PastList,
+        {
+          bucket,
+          folder,
+          query: DELETED,
+          picked: isFile ? path : null,
+          linkTo: (entry) => link(entry.kind === "directory" ? "deleted-folder" : "deleted-file", bucket, pathOf(entry))
+        }
+      ),
+      isFile && /* @__PURE__ */ a(Panel, { path, back: link("deleted", bucket, folder), children: /* @__PURE__ */ a(History, { bucket, path }) }, path)
+    ] })
+  ] });
+};
+var justBefore = (time) => {
+  const micro = Number((/\.(\d+)/.exec(time)?.[1] ?? "").padEnd(6, "0").slice(3, 6));
+  const start = new Date(Date.parse(time) - (micro === 0 ? 1 : 0)).toISOString();
+  return start.replace("Z", `${String((micro + 999) % 1e3).padStart(3, "0")}Z`);
+};
+var MOST_OTHERS = 5e3;
+var isWithin = (path, folder) => `${decode(path)}/`.startsWith(`${decode(folder)}/`);
+var beforeEmptied = async (bucket, path) => {
+  const [removal] = await all(`${routeOf(bucket, "log", path)}?n=1`);
+  if (typeof removal?.index !== "number") throw new Failure("not-found", "the removal of this folder is not final");
+  const folder = pathOf(removal);
+  const reading = new AbortController();
+  let [time, others] = [removal.time, 0];
+  const url = `${routeOf(bucket, "log", "")}?before=${removal.index}`;
+  for await (const line of lines(url, { signal: reading.signal })) {
+    const isInside = isWithin(pathOf(line), folder);
+    others += isInside ? 0 : 1;
+    if (isInside && ["remove", "rmdir"].includes(line.op)) time = line.time;
+    else if (isInside || isWithin(folder, pathOf(line)) || others === MOST_OTHERS) break;
+  }
+  reading.abort();
+  return pastLink(bucket, justBefore(time), folder);
+};
+var DeletedFolder = ({ bucket, path }) => {
+  const { data, failure, reload } = useData(() => beforeEmptied(bucket, path), [bucket, path], false);
+  y(() => {
+    if (data) location.replace(data);
+  }, [data]);
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a("header", { class: "head", children: /* @__PURE__ */ a(Crumbs, { bucket, folder: parent(path), title: t.past.deletedFiles }) }),
+    failure ? /* @__PURE__ */ a(Trouble, { failure, again: reload }) : /* @__PURE__ */ a(Mark, { state: "busy", children: t.loading })
+  ] });
+};
+
+// src/screens/ledger.tsx
+var Ledger = ({ kind, id }) => {
+  if (kind === "block") return /* @__PURE__ */ a(OneBlock, { id }, id);
+  if (kind === "transaction") return /* @__PURE__ */ a(OneTransaction, { id }, id);
+  return /* @__PURE__ */ a(Newest, {});
+};
+var newest = async (from, count) => {
+  const { ledger } = await ask("/v1/status");
+  return all(`/v1/log?before=${ledger.transactions - from}&n=${count}`);
+};
+var Newest = () => {
+  const { data, failure, reload } = useData(() => ask("/v1/heads?n=12"), []);
+  const { data: status } = useData(() => ask("/v1/status"), []);
+  const total = status?.ledger.transactions ?? 0;
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a("header", { class: "head", children: [
+      /* @__PURE__ */ a(Title, { children: t.screens.ledger }),
+      /* @__PURE__ */ a(CheckAll, {})
+    ] }),
+    /* @__PURE__ */ a("p", { children: t.ledgerExplained }),
+    /* @__PURE__ */ a(Trouble, { failure, again: reload }),
+    /* @__PURE__ */ a("ol", { class: "blocks", "aria-label": t.newestBlocks, children: data?.blocks.map((block) => /* @__PURE__ */ a("li", { children: /* @__PURE__ */ a("a", { href: link("ledger", "block", String(block.height)), children: [
+      /* @__PURE__ */ a("b", { children: t.block(number(block.height)) }),
+      /* @__PURE__ */ a("span", { children: t.entries(block.count, number(block.count)) }),
+      /* @__PURE__ */ a(Time, { of: block.time })
+    ] }) }, block.height)) }),
+    /* @__PURE__ */ a("p", { children: [
+      t.inAll(number(total)),
+      " ",
+      status && status.ledger.pending > 0 && t.waiting(number(status.ledger.pending))
+    ] }),
+    /* @__PURE__ */ a("table", { class: "log", onKeyDown: arrows, children: [
+      /* @__PURE__ */ a("thead", { children: /* @__PURE__ */ a("tr", { children: [
+        /* @__PURE__ */ a("th", { scope: "col", children: t.what }),
+        /* @__PURE__ */ a("th", { scope: "col", class: "wide", children: t.when })
+      ] }) }),
+      /* @__PURE__ */ a(
+        Rows,
+        {
+          total,
+          needs: [],
+          columns: 2,
+          load: newest,
+          row: (line) => /* @__PURE__ */ a(LogRow, { line }, line.txid)
+        }
+      )
+    ] })
+  ] });
+};
+var LogRow = ({ line }) => /* @__PURE__ */ a("tr", { children: [
+  /* @__PURE__ */ a("td", { children: /* @__PURE__ */ a(Sentence, { line }) }),
+  /* @__PURE__ */ a("td", { class: "wide", children: /* @__PURE__ */ a("a", { href: link("ledger", "transaction", line.txid), children: /* @__PURE__ */ a(Time, { of: line.time }) }) })
+] });
+var CheckAll = () => {
+  const [at, setAt] = s(null);
+  const [result, setResult] = s(null);
+  const { busy, failure, run } = useWork();
+  const check = () => run(async () => {
+    setResult(null);
+    for await (const line of lines("/v1/integrity?progress=true")) {
+      if (line.progress) setAt(line.progress);
+      else setResult(line);
+    }
+    setAt(null);
+  });
+  const text = at ? t.checkedSoFar(number(at.done), number(at.total)) : "";
+  return /* @__PURE__ */ a("div", { class: "check", children: [
+    /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: check, children: t.checkLedger }),
+    /* @__PURE__ */ a(Said, { text, done: !busy }),
+    at && /* @__PURE__ */ a("progress", { max: at.total || 1, value: at.done, "aria-label": t.checkLedger }),
+    /* @__PURE__ */ a("p", { role: "status", children: [
+      result?.ok && /* @__PURE__ */ a(Mark, { state: "ok", children: t.ledgerFine(number(result.transactions)) }),
+      result && !result.ok && /* @__PURE__ */ a(Mark, { state: "bad", children: t.ledgerDamaged(result.problems.length) })
+    ] }),
+    result?.problems.slice(0, 20).map((problem) => /* @__PURE__ */ a("p", { children: safe(problem.problem) }, problem.problem)),
+    /* @__PURE__ */ a(Trouble, { failure })
+  ] });
+};
+var OneBlock = ({ id }) => {
+  const { data, failure } = useData(() => ask(`/v1/blocks/${id}`), [id]);
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a("header", { class: "head", children: /* @__PURE__ */ a("nav", { "aria-label": t.path, class: "crumbs", children: [
+      /* @__PURE__ */ a("a", { href: link("ledger"), children: t.screens.ledger }),
+      /* @__PURE__ */ a(Title, { children: t.block(id) })
+    ] }) }),
+    /* @__PURE__ */ a(Trouble, { failure }),
+    data && /* @__PURE__ */ a($, { children: [
+      /* @__PURE__ */ a("p", { children: [
+        /* @__PURE__ */ a(Moment, { of: data.time }),
+        ", ",
+        t.signedBy(data.sealer)
+      ] }),
+      /* @__PURE__ */ a("ol", { class: "line", children: data.transactions.map((line) => /* @__PURE__ */ a("li", { children: [
+        /* @__PURE__ */ a(Sentence, { line }),
+        " ",
+        /* @__PURE__ */ a("a", { href: link("ledger", "transaction", line.txid), children: t.details })
+      ] }, line.txid)) }),
+      /* @__PURE__ */ a("details", { children: [
+        /* @__PURE__ */ a("summary", { children: t.fields }),
+        /* @__PURE__ */ a("dl", { children: Object.entries(data).filter(([, value]) => typeof value !== "object").map(([name, value]) => /* @__PURE__ */ a("div", { children: [
+          /* @__PURE__ */ a("dt", { children: name }),
+          /* @__PURE__ */ a("dd", { children: /* @__PURE__ */ a("code", { children: safe(String(value)) }) })
+        ] }, name)) })
+      ] })
+    ] })
+  ] });
+};
+var OneTransaction = ({ id }) => {
+  const { data, failure } = useData(() => ask(`/v1/transactions/${id}`), [id]);
+  const line = data?.line;
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a("header", { class: "head", children: /* @__PURE__ */ a("nav", { "aria-label": t.path, class: "crumbs", children: [
+      /* @__PURE__ */ a("a", { href: link("ledger"), children: t.screens.ledger }),
+      /* @__PURE__ */ a(Title, { children: t.transaction(short(id)) })
+    ] }) }),
+    /* @__PURE__ */ a(Trouble, { failure }),
+    line && /* @__PURE__ */ a($, { children: [
+      /* @__PURE__ */ a("p", { class: "sentence", children: /* @__PURE__ */ a(Sentence, { line }) }),
+      /* @__PURE__ */ a("p", { children: [
+        /* @__PURE__ */ a(Moment, { of: line.time }),
+        ", ",
+        /* @__PURE__ */ a(Standing, { line })
+      ] }),
+      /* @__PURE__ */ a("details", { children: [
+        /* @__PURE__ */ a("summary", { children: t.fields }),
+        /* @__PURE__ */ a("dl", { children: Object.entries(line).filter(([, value]) => value !== null && typeof value !== "object").map(([name, value]) => /* @__PURE__ */ a("div", { children: [
+          /* @__PURE__ */ a("dt", { children: name }),
+          /* @__PURE__ */ a("dd", { children: /* @__PURE__ */ a("code", { children: safe(String(value)) }) })
+        ] }, name)) })
+      ] }),
+      /* @__PURE__ */ a("details", { children: [
+        /* @__PURE__ */ a("summary", { children: t.rawBytes }),
+        /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("code", { children: data.bytes }) })
+      ] }),
+      line.path && line.block !== null && /* @__PURE__ */ a(Forget, { txid: line.txid })
+    ] })
+  ] });
+};
+var Forget = ({ txid }) => {
+  const [isAsked, setIsAsked] = s(false);
+  const { busy, failure, run } = useWork();
+  const url = `/v1/transactions/${txid}/forget`;
+  const look = () => run(async () => {
+    await post(`${url}?dry_run=true`);
+    setIsAsked(true);
+  });
+  const erase = () => run(async () => {
+    await post(url);
+    setIsAsked(false);
+  });
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: look, children: t.erase }),
+    !isAsked && /* @__PURE__ */ a(Trouble, { failure }),
+    isAsked && /* @__PURE__ */ a(Dialog, { title: t.erase, close: () => setIsAsked(false), children: [
+      /* @__PURE__ */ a("p", { children: t.eraseText }),
+      /* @__PURE__ */ a(Trouble, { failure }),
+      /* @__PURE__ */ a("div", { class: "row", children: [
+        /* @__PURE__ */ a("button", { type: "button", class: "danger", disabled: busy, onClick: erase, children: t.eraseNow }),
+        /* @__PURE__ */ a("button", { type: "button", onClick: () => setIsAsked(false), children: t.cancel })
+      ] })
+    ] })
+  ] });
+};
+
+// src/screens/past.tsx
+var Past = ({ bucket, at, path, isFile }) => {
+  const folder = isFile ? parent(path) : path;
+  const [read, setRead] = s(0);
+  const { data: moment, failure, reload } = useData(() => momentOf(bucket, at, setRead), [bucket, at], false);
+  const mayRestore = canRestore(useFolder(bucket).folder);
+  const asked = /^\d{4}-\d\d-\d\dT/.test(at) && !Number.isNaN(Date.parse(at)) ? at : void 0;
+  const time = asked ?? moment?.time;
+  const now = link("folders", bucket, folder);
+  const bringAllBack = () => {
+    if (moment) wanted.value = { bucket, path: folder, at: moment.at, time: moment.time, isFolder: true, next: now };
+  };
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a("header", { class: "head", children: /* @__PURE__ */ a(Crumbs, { bucket, folder, linkTo: (above) => pastLink(bucket, at, above) }) }),
+    /* @__PURE__ */ a("section", { class: "banner", "aria-label": t.past.asItWas, children: [
+      moment && /* @__PURE__ */ a(YouSee, { time: time ?? moment.time, moment }),
+      !moment && !failure && /* @__PURE__ */ a(Mark, { state: "busy", children: read > 0 ? t.past.reading(number(read)) : t.loading }),
+      /* @__PURE__ */ a("div", { class: "row", children: [
+        moment && mayRestore && /* @__PURE__ */ a("button", { type: "button", class: "main", onClick: bringAllBack, children: t.past.bringAllBack }),
+        /* @__PURE__ */ a("a", { class: "button", href: now, children: t.past.backToNow }),
+        /* @__PURE__ */ a(AsItWas, { bucket, folder, label: t.past.otherTime, ...time ? { time } : {} })
+      ] })
+    ] }),
+    /* @__PURE__ */ a(Trouble, { failure, again: reload, isOpen: failure?.kind === "before-folder" }),
+    moment && /* @__PURE__ */ a("div", { class: isFile ? "split picked" : "split", children: [
+      /* @__PURE__ */ a(
+        PastList,
+        {
+          bucket,
+          folder,
+          query: atQuery(moment.at),
+          picked: isFile ? path : null,
+          linkTo: (entry) => pastLink(bucket, at, pathOf(entry), entry.kind !== "directory")
+        }
+      ),
+      isFile && /* @__PURE__ */ a(Panel, { path, back: pastLink(bucket, at, folder), children: /* @__PURE__ */ a(PastFile, { bucket, path, moment, mayRestore }) }, path)
+    ] })
+  ] });
+};
+var YouSee = ({ time, moment }) => /* @__PURE__ */ a("p", { children: [
+  /* @__PURE__ */ a("b", { children: t.past.youSee(minute(time)) }),
+  " ",
+  /* @__PURE__ */ a("small", { children: t.past.lastChange(local(moment.time)) }),
+  " ",
+  moment.may_hide_files && /* @__PURE__ */ a(Mark, { state: "warn", children: t.past.mayHide })
+] });
+var remarkOn = (entry) => {
+  if (entry.target) return t.past.linkTo(safe(entry.target));
+  if (!entry.blake3) return t.past.sizeOnly;
+  if (!entry.kept) return t.past.notKeptText;
+  return entry.state === "foreign" ? t.past.foreignText : null;
+};
+var PastFile = ({ bucket, path, moment, mayRestore }) => {
+  const { at } = moment;
+  const url = `${routeOf(bucket, "entries", path)}?n=1&${atQuery(at)}`;
+  const { data, failure } = useData(() => ask(url), [url], false);
+  const [proves, setProves] = s(false);
+  const entry = data?.entries[0];
+  if (!entry) return /* @__PURE__ */ a(Trouble, { failure });
+  const hasContent = !!entry.blake3 && entry.kept;
+  const remark = remarkOn(entry);
+  const past = { at, txid: entry.txid, hasState: !moment.is_within_block && !entry.was_open };
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a("p", { children: [
+      size(entry.size),
+      ", ",
+      /* @__PURE__ */ a(PastState, { entry })
+    ] }),
+    entry.was_open && entry.blake3 && /* @__PURE__ */ a("p", { children: t.past.wasOpenText }),
+    remark && /* @__PURE__ */ a("p", { children: remark }),
+    /* @__PURE__ */ a("div", { class: "row", children: [
+      entry.blake3 && /* @__PURE__ */ a("button", { type: "button", onClick: () => setProves(true), children: t.makeProof }),
+      hasContent && /* @__PURE__ */ a(DownloadVersion, { bucket, path, at }),
+      mayRestore && entry.kept && entry.state !== "foreign" && /* @__PURE__ */ a("button", { type: "button", onClick: () => bringBack({ bucket, path }, at, moment.time), children: t.past.bringBack })
+    ] }),
+    hasContent && /* @__PURE__ */ a(Preview, { bucket, path, bytes: entry.size, blake3: entry.blake3 ?? null, at }),
+    proves && /* @__PURE__ */ a(MakeProof, { bucket, path, past, close: () => setProves(false) })
+  ] });
+};
+
+// src/screens/search.tsx
+var MOST2 = 500;
+var isHash = (text) => /^[0-9a-f]{64}$/i.test(text);
+var blockOf = async (text) => {
+  if (!/^\d{1,15}$/.test(text) && !isHash(text)) return null;
+  try {
+    return (await ask(`/v1/blocks/${text}`)).height;
+  } catch {
+    return null;
+  }
+};
+var find = async (text) => {
+  const matches = [];
+  try {
+    for await (const found of lines(`/v1/search?pattern=${encodeURIComponent(text)}`)) matches.push(found);
+  } catch (error) {
+    if (failureOf(error).kind !== "passphrase") throw error;
+    return { matches, hasLocked: true };
+  }
+  return { matches, hasLocked: false };
+};
+var Search = ({ text, file }) => {
+  const { data, failure, reload } = useData(() => find(text), [text], false);
+  const { data: block } = useData(() => blockOf(text), [text], false);
+  const isAddress2 = /^1[1-9A-HJ-NP-Za-km-z]{25,40}$/.test(text);
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a(Title, { children: file ? t.whereRecorded(safe(file)) : t.resultsFor(isHash(text) ? short(text) : safe(text)) }, file),
+    /* @__PURE__ */ a(Trouble, { failure, again: reload }),
+    typeof block === "number" && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("a", { href: link("ledger", "block", String(block)), children: t.block(block) }) }),
+    isHash(text) && /* @__PURE__ */ a(TokenLink, { sha256: text.toLowerCase() }),
+    isAddress2 && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("a", { href: link("wallet", text), children: t.addressOf(text) }) }),
+    data?.hasLocked && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: t.lockedNotSearched }) }),
+    data?.matches.length === 0 && !data.hasLocked && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "none", children: isHash(text) ? t.contentUnknown : t.noMatch }) }),
+    /* @__PURE__ */ a("ul", { class: "results", children: [
+      data?.matches.slice(0, MOST2).map((found) => /* @__PURE__ */ a(Result, { found }, found.txid + pathOf(found))),
+      data && data.matches.length > MOST2 && /* @__PURE__ */ a("li", { children: t.andMore(number(data.matches.length - MOST2)) })
+    ] })
+  ] });
+};
+var Result = ({ found }) => {
+  const name = safe(found.path ?? "");
+  return /* @__PURE__ */ a("li", { children: [
+    found.current && found.bucket ? /* @__PURE__ */ a("a", { href: link(found.kind === "directory" ? "folders" : "file", found.bucket, pathOf(found)), children: name }) : /* @__PURE__ */ a("span", { children: name }),
+    " ",
+    /* @__PURE__ */ a("small", { children: [
+      found.bucket && /* @__PURE__ */ a($, { children: [
+        t.inFolder,
+        " ",
+        found.bucket,
+        ",",
+        " "
+      ] }),
+      typeof found.size === "number" && /* @__PURE__ */ a($, { children: [
+        size(found.size),
+        ", "
+      ] }),
+      found.time && /* @__PURE__ */ a(Time, { of: found.time }),
+      found.block !== null && found.block !== void 0 && /* @__PURE__ */ a($, { children: [
+        ", ",
+        /* @__PURE__ */ a("a", { href: link("ledger", "transaction", found.txid), children: t.block(found.block) })
+      ] })
+    ] }),
+    " ",
+    /* @__PURE__ */ a(Mark, { state: "none", children: found.current ? t.isThereNow : t.wasThere })
+  ] });
+};
+
+// src/screens/sites.tsx
+var MOST_FILES = 1e5;
+var isHidden = (path) => path.split("/").some((part) => part.startsWith(".") && part !== ".well-known");
+var draftOf = (given) => {
+  const first = `${given[0]?.path.split("/")[0]}/`;
+  const top = given.every(({ path }) => path.startsWith(first)) ? first : "";
+  const items = given.map(({ file, path }) => ({ file, path: path.slice(top.length) })).filter(({ path }) => !isHidden(path));
+  if (items.length === 0) throw new Failure("no-files", "there is no file to publish");
+  if (items.length > MOST_FILES) throw new Failure("too-large", "a site has at most 100,000 files");
+  const words = top.toLowerCase().normalize("NFD").replace(/\p{M}/gu, "").match(/[a-z0-9]+/g) ?? [];
+  return { name: words.join("-"), items, hidden: given.length - items.length, base: null };
+};
+var Sites = () => {
+  const { data, failure, reload } = useData(() => ask("/v1/sites"), []);
+  const { failure: unread, run } = useWork();
+  const [draft, setDraft] = s(null);
+  const [last2, setLast] = s(null);
+  const take = (items) => run(async () => setDraft(draftOf(await items)));
+  const drop = (event) => {
+    event.preventDefault();
+    if (event.dataTransfer) take(dropped(event.dataTransfer));
+  };
+  const done = (published) => {
+    setLast(published);
+    reload();
+  };
+  return /* @__PURE__ */ a("div", { onDragOver: (event) => event.preventDefault(), onDrop: drop, children: [
+    /* @__PURE__ */ a("header", { class: "head", children: /* @__PURE__ */ a(Title, { children: t.screens.sites }) }),
+    /* @__PURE__ */ a("p", { children: t.sites.explained }),
+    /* @__PURE__ */ a("div", { class: "zone", children: [
+      /* @__PURE__ */ a("p", { children: t.sites.drop }),
+      /* @__PURE__ */ a(Choose, { label: t.sites.choose, isFolder: true, take: (files) => take(chosen(files)) })
+    ] }),
+    /* @__PURE__ */ a(Trouble, { failure: failure ?? unread }),
+    /* @__PURE__ */ a("div", { role: "status", children: [
+      last2 && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "ok", children: t.sites.published(last2.name) }) }),
+      !!last2?.hidden && /* @__PURE__ */ a("p", { children: t.sites.hiddenLeftOut(last2.hidden) }),
+      last2?.base && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: t.sites.linksLeave(safe(last2.base)) }) })
+    ] }),
+    last2?.base && /* @__PURE__ */ a("button", { type: "button", onClick: () => setDraft(last2), children: t.sites.keepLinks }),
+    /* @__PURE__ */ a("ul", { class: "cards", children: data?.sites.map((site) => /* @__PURE__ */ a(Card2, { site, reload }, site.name)) }),
+    /* @__PURE__ */ a("details", { children: [
+      /* @__PURE__ */ a("summary", { children: t.sites.forOthers }),
+      /* @__PURE__ */ a("p", { children: t.sites.forOthersText }),
+      /* @__PURE__ */ a(Command, { text: "wizefs stop; wizefs node --site-listen 127.0.0.1:8080 --name example.org" }),
+      /* @__PURE__ */ a("p", { children: t.sites.followText }),
+      /* @__PURE__ */ a(Command, { text: "wizefs follow https://blog.example.org/" })
+    ] }),
+    draft && data && /* @__PURE__ */ a(Publish, { draft, sites: data.sites, close: () => setDraft(null), done })
+  ] });
+};
+var Card2 = ({ site, reload }) => {
+  const { failure, run } = useWork();
+  const change = site.served ? { method: "DELETE" } : { method: "PUT", json: { serve: true } };
+  return /* @__PURE__ */ a("li", { class: "card", children: [
+    /* @__PURE__ */ a("h2", { children: site.name }),
+    /* @__PURE__ */ a("p", { children: site.served && site.url ? /* @__PURE__ */ a("a", { href: site.url, target: "_blank", rel: "noreferrer", children: site.url }) : /* @__PURE__ */ a(Mark, { state: "none", children: t.sites.stopped }) }),
+    site.from && /* @__PURE__ */ a("p", { class: "where", children: t.sites.copyOf(safe(site.from)) }),
+    /* @__PURE__ */ a(Trouble, { failure }),
+    /* @__PURE__ */ a("div", { class: "row", children: [
+      /* @__PURE__ */ a("a", { class: "button", href: link("folders", site.name), children: t.sites.files }),
+      /* @__PURE__ */ a("button", { type: "button", onClick: () => run(() => ask(`/v1/buckets/${site.name}/site`, change).then(reload)), children: site.served ? t.sites.stop : t.sites.start })
+    ] })
+  ] });
+};
+var Publish = ({
+  draft: { items, hidden, base, name: suggested },
+  sites,
+  close,
+  done
+}) => {
+  const [name, setName] = s(suggested);
+  const [sent, setSent] = s(0);
+  const stop = A(() => new AbortController(), []);
+  y(() => () => stop.abort(), []);
+  const bytes = items.reduce((sum, { file }) => sum + file.size, 0);
+  const replaces = sites.some((site) => site.name === name && site.filled && !site.from);
+  const send = async () => {
+    const form = new FormData();
+    for (const { file, path } of items) form.append("filename", file, encode(path));
+    const url = `/v1/sites/${name}${base ? `?base=${encodeURIComponent(base)}` : ""}`;
+    const reply = await upload(url, form, { sent: setSent, signal: stop.signal }).finally(() => setSent(0));
+    done({ name, items, hidden, base: JSON.parse(reply).links_to ?? null });
+  };
+  const title = t.sites.publishTitle(t.files(items.length, number(items.length)), size(bytes));
+  return /* @__PURE__ */ a(Ask, { title, action: replaces ? t.sites.replace(name) : t.sites.publish, send, close, children: [
+    /* @__PURE__ */ a("label", { children: [
+      t.sites.name,
+      /* @__PURE__ */ a(
+        "input",
+        {
+          value: name,
+          required: true,
+          pattern: "[a-z0-9]([a-z0-9\\-]{0,61}[a-z0-9])?",
+          onInput: (event) => setName(event.currentTarget.value)
+        }
+      )
+    ] }),
+    /* @__PURE__ */ a("p", { role: "status", children: replaces && /* @__PURE__ */ a(Mark, { state: "warn", children: t.sites.replaces(name) }) }),
+    !items.some(({ path }) => path === "index.html") && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: t.sites.noIndex }) }),
+    sent > 0 && /* @__PURE__ */ a("progress", { max: bytes, value: sent, "aria-label": t.upload })
+  ] });
+};
+
+// src/screens/token.tsx
+var loadPeople = async () => {
+  const { wallets } = await ask("/v1/wallets");
+  const { contacts } = await ask("/v1/contacts").catch(() => ({ contacts: [] }));
+  return [...wallets, ...contacts.flatMap(({ name, address }) => address ? [{ name, address }] : [])];
+};
+var OneToken = ({ id }) => {
+  const { data, failure, reload } = useData(() => ask(`/v1/tokens/${id}`), [id]);
+  const people = useData(loadPeople, [], false).data ?? [];
+  const [step, setStep] = s(null);
+  const isMissing = failure?.kind === "not-found";
+  const token = isMissing ? null : data;
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a("header", { class: "head", children: /* @__PURE__ */ a("nav", { "aria-label": t.path, class: "crumbs", children: [
+      /* @__PURE__ */ a("a", { href: link("tokens"), children: t.screens.tokens }),
+      token ? /* @__PURE__ */ a(Title, { children: titleOf(token) }) : /* @__PURE__ */ a(Title, { children: isMissing ? t.tokens.none : t.loading })
+    ] }) }),
+    isMissing ? /* @__PURE__ */ a("p", { children: [
+      t.tokens.noneText,
+      " ",
+      t.tokens.howTo
+    ] }) : /* @__PURE__ */ a(Trouble, { failure, again: reload }),
+    token && /* @__PURE__ */ a($, { children: [
+      /* @__PURE__ */ a(Facts, { token, begin: setStep }),
+      /* @__PURE__ */ a(Users, { token, begin: setStep })
+    ] }),
+    /* @__PURE__ */ a(History2, { id, people }),
+    token && step && /* @__PURE__ */ a(Change, { token, step, people, close: () => setStep(null), done: reload })
+  ] });
+};
+var Facts = ({ token, begin }) => {
+  const { failure, run } = useWork();
+  const prove = async () => saveAs(`${titleOf(token)}.token`, await (await request(`/v1/tokens/${token.sha256}/proof`)).text());
+  return /* @__PURE__ */ a("section", { class: "card", children: [
+    /* @__PURE__ */ a("h2", { children: ownerOf(token) }),
+    token.status === "pending" && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "busy", children: t.notFinal }) }),
+    /* @__PURE__ */ a("dl", { children: [
+      /* @__PURE__ */ a("div", { children: [
+        /* @__PURE__ */ a("dt", { children: t.tokens.minted }),
+        /* @__PURE__ */ a("dd", { children: token.minted && /* @__PURE__ */ a(Moment, { of: token.minted }) })
+      ] }),
+      token.bucket && token.path && /* @__PURE__ */ a("div", { children: [
+        /* @__PURE__ */ a("dt", { children: t.tokens.mintedFrom }),
+        /* @__PURE__ */ a("dd", { children: [
+          /* @__PURE__ */ a("a", { href: link("file", token.bucket, pathOf(token)), children: [
+            token.bucket,
+            "/",
+            safe(token.path)
+          ] }),
+          ", ",
+          size(token.size)
+        ] })
+      ] }),
+      /* @__PURE__ */ a("div", { children: [
+        /* @__PURE__ */ a("dt", { children: t.tokens.address }),
+        /* @__PURE__ */ a("dd", { children: /* @__PURE__ */ a("code", { children: token.owner }) })
+      ] }),
+      /* @__PURE__ */ a("div", { children: [
+        /* @__PURE__ */ a("dt", { children: t.tokens.hash }),
+        /* @__PURE__ */ a("dd", { children: /* @__PURE__ */ a("code", { children: token.sha256 }) })
+      ] })
+    ] }),
+    /* @__PURE__ */ a(Trouble, { failure }),
+    /* @__PURE__ */ a("div", { class: "row", children: [
+      /* @__PURE__ */ a("button", { type: "button", class: "main", onClick: () => run(prove), children: t.tokens.prove }),
+      token.wallet && /* @__PURE__ */ a("button", { type: "button", onClick: () => begin({ op: "give" }), children: t.tokens.give.title }),
+      token.wallet && /* @__PURE__ */ a("button", { type: "button", onClick: () => begin({ op: "burn" }), children: t.tokens.burn.title })
+    ] }),
+    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: t.tokens.proofText }) })
+  ] });
+};
+var Users = ({ token, begin }) => /* @__PURE__ */ a("section", { class: "card", children: [
+  /* @__PURE__ */ a("h2", { children: t.tokens.users }),
+  /* @__PURE__ */ a("p", { children: t.tokens.seatsTaken(token.users.length, token.seats) }),
+  token.users.map(({ address, name, until, expired }) => /* @__PURE__ */ a("p", { class: "command", children: [
+    /* @__PURE__ */ a(Mark, { state: expired ? "warn" : "ok", children: (expired ? t.tokens.expired : t.tokens.mayUse)(safe(name ?? address), local(until)) }),
+    token.wallet && /* @__PURE__ */ a("button", { type: "button", onClick: () => begin({ op: "end", to: address }), children: t.tokens.end.title })
+  ] }, address)),
+  token.wallet && token.seats > 0 && /* @__PURE__ */ a("button", { type: "button", onClick: () => begin({ op: "lend" }), children: t.tokens.lend.title })
+] });
+var Change = ({ token, step: { op, to }, people, close, done }) => {
+  const send = async (field) => {
+    const typed = field("to").trim();
+    const wanted2 = {
+      give: { to: typed },
+      lend: { to: typed, until: untilOf(field) },
+      end: { to, end: true },
+      burn: {}
+    }[op];
+    await post(`/v1/tokens/${token.sha256}/${op === "end" ? "lend" : op}`, {
+      ...wanted2,
+      passphrase: field("passphrase") || null
+    });
+    done();
+  };
+  const { title, text } = t.tokens[op];
+  return /* @__PURE__ */ a(Ask, { title: titleOf(token), action: title, isFinal: op === "give" || op === "burn", send, close, children: [
+    /* @__PURE__ */ a("p", { children: text }),
+    (op === "give" || op === "lend") && /* @__PURE__ */ a("label", { children: [
+      t.tokens.toWhom,
+      /* @__PURE__ */ a("input", { name: "to", required: true, list: "people", spellcheck: false })
+    ] }),
+    /* @__PURE__ */ a("datalist", { id: "people", children: people.filter(({ address }) => address !== token.owner).map(({ name }) => /* @__PURE__ */ a("option", { value: name }, name)) }),
+    op === "lend" && /* @__PURE__ */ a(Until, { label: t.tokens.lastDay, required: true }),
+    people.some(({ name, sealed }) => sealed && name === token.wallet) && /* @__PURE__ */ a("label", { children: [
+      t.passphrase,
+      /* @__PURE__ */ a("input", { name: "passphrase", type: "password", required: true })
+    ] })
+  ] });
+};
+var sentence = (happened, people) => {
+  const who = (address) => {
+    const name = people.find((person) => person.address === address)?.name;
+    return name === OWN ? t.mail.you : name ?? address;
+  };
+  if (happened.event === "UpdateUser") {
+    const { user, expires } = happened.args;
+    return expires ? t.tokens.wasLent(who(user), local(expires * 1e3)) : t.tokens.wasEnded(who(user));
+  }
+  const { from, to } = happened.args;
+  if (!to) return t.tokens.wasBurnt;
+  return from ? t.tokens.wasGiven(who(to)) : t.tokens.wasMinted(who(to));
+};
+var History2 = ({ id, people }) => {
+  const { data } = useData(() => ask(`/v1/tokens/${id}/events`), [id]);
+  if (!data?.events.length) return null;
+  return /* @__PURE__ */ a("section", { children: [
+    /* @__PURE__ */ a("h2", { children: t.history }),
+    /* @__PURE__ */ a("ol", { class: "line", children: data.events.map((event) => /* @__PURE__ */ a("li", { children: [
+      /* @__PURE__ */ a(Moment, { of: event.time }),
+      /* @__PURE__ */ a("br", {}),
+      /* @__PURE__ */ a("a", { href: link("ledger", "transaction", event.txid), children: sentence(event, people) })
+    ] }, event.txid)) })
+  ] });
+};
+
+// src/screens/versions.tsx
+var GIB = 1024 ** 3;
+var Versions = ({ bucket }) => {
+  const { data, failure, reload } = useData(() => ask(`/v1/buckets/${bucket}/versions`), [bucket]);
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a("header", { class: "head", children: /* @__PURE__ */ a(Crumbs, { bucket, folder: "", title: t.keeping.title }) }),
+    /* @__PURE__ */ a("p", { children: t.keeping.explained }),
+    /* @__PURE__ */ a(Trouble, { failure, again: reload }),
+    data && /* @__PURE__ */ a("div", { class: "narrow", children: [
+      /* @__PURE__ */ a(Summary, { kept: data }),
+      /* @__PURE__ */ a(Limits, { kept: data, reload }),
+      /* @__PURE__ */ a(Hold, { kept: data, reload })
+    ] })
+  ] });
+};
+var Summary = ({ kept }) => {
+  const promise = { on: t.keeping.promise(kept.days), present: t.keeping.onlyPresent, off: t.keeping.none }[kept.mode];
+  return /* @__PURE__ */ a("div", { class: "card", children: [
+    /* @__PURE__ */ a("p", { children: kept.problem ? /* @__PURE__ */ a(Mark, { state: "warn", children: t.keeping.problem }) : /* @__PURE__ */ a(Mark, { state: kept.mode === "on" ? "ok" : "none", children: promise }) }),
+    kept.problem && /* @__PURE__ */ a("p", { children: [
+      t.keeping.problemText,
+      /* @__PURE__ */ a("br", {}),
+      /* @__PURE__ */ a("small", { children: [
+        "(",
+        safe(kept.problem),
+        ")"
+      ] })
+    ] }),
+    kept.mode !== "off" && /* @__PURE__ */ a($, { children: [
+      /* @__PURE__ */ a("progress", { max: Math.max(kept.space, 1), value: kept.bytes, "aria-label": t.keeping.spaceUsed }),
+      /* @__PURE__ */ a("p", { children: t.keeping.used(size(kept.bytes), size(kept.space), size(kept.replaced_bytes)) })
+    ] }),
+    kept.complete_since_time && /* @__PURE__ */ a("p", { children: t.keeping.complete(local(kept.complete_since_time)) })
+  ] });
+};
+var erasure = (kept, { mode, days, space }) => {
+  if (kept.mode === "off") return null;
+  if (mode && mode !== "on") return mode;
+  return kept.mode === "on" && ((days ?? Infinity) < kept.days || (space ?? Infinity) < kept.space) ? "on" : null;
+};
+var Limits = ({ kept, reload }) => {
+  const [draft, setDraft] = s({});
+  const [asks, setAsks] = s(null);
+  const { busy, state, change } = useChange(kept.bucket, () => {
+    setDraft({});
+    reload();
+  });
+  const mode = draft.mode ?? kept.mode;
+  const request2 = {
+    mode: mode === kept.mode ? null : mode,
+    days: draft.days && mode === "on" ? Number(draft.days) : null,
+    space: draft.space && mode !== "off" ? Math.round(Number(draft.space) * GIB) : null
+  };
+  const submit = (event) => {
+    event.preventDefault();
+    const warning = erasure(kept, request2);
+    if (warning) setAsks(warning);
+    else change(request2);
+  };
+  const field = (name, value) => /* @__PURE__ */ a("label", { children: [
+    t.keeping[name],
+    /* @__PURE__ */ a(
+      "input",
+      {
+        type: "number",
+        required: true,
+        min: 0,
+        step: name === "days" ? 1 : "any",
+        value: draft[name] ?? value,
+        onInput: (event) => setDraft({ ...draft, [name]: event.currentTarget.value })
+      }
+    )
+  ] });
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a("form", { onSubmit: submit, children: [
+      /* @__PURE__ */ a(Mode, { kept, mode, choose: (chosen2) => setDraft({ ...draft, mode: chosen2 }) }),
+      mode === "on" && field("days", kept.days),
+      mode !== "off" && field("space", Number((kept.space / GIB).toPrecision(3))),
+      state,
+      /* @__PURE__ */ a("button", { type: "submit", class: "main", disabled: busy || Object.values(request2).every((value) => value === null), children: t.save })
+    ] }),
+    asks && /* @__PURE__ */ a(Warning, { about: asks, agree: () => change(request2), close: () => setAsks(null) })
+  ] });
+};
+var Mode = ({ kept, mode, choose }) => /* @__PURE__ */ a("label", { children: [
+  t.keeping.mode,
+  /* @__PURE__ */ a("select", { value: mode, onChange: (event) => choose(event.currentTarget.value), children: Object.entries(t.keeping.modes).map(([id, text]) => /* @__PURE__ */ a("option", { value: id, disabled: !!kept.hold && id !== "on" && id !== kept.mode, children: text }, id)) })
+] });
+var Warning = ({ about, agree, close }) => {
+  const title = about === "on" ? t.keeping.lower : t.keeping.eraseTitle;
+  return /* @__PURE__ */ a(Ask, { title, action: title, isFinal: true, send: async () => agree(), close, children: [
+    /* @__PURE__ */ a("p", { children: t.keeping.erases[about] }),
+    /* @__PURE__ */ a("p", { children: t.keeping.eraseText })
+  ] });
+};
+var Hold = ({ kept: { bucket, hold, mode }, reload }) => {
+  const [asks, setAsks] = s(null);
+  const close = () => setAsks(null);
+  const url = `/v1/buckets/${bucket}/hold`;
+  const begin = (reason) => ask(url, { method: "PUT", json: { reason } }).then(reload);
+  const end = () => ask(url, { method: "DELETE" }).then(reload);
+  const { beginHold, endHold } = t.keeping;
+  return /* @__PURE__ */ a("section", { "aria-label": t.keeping.hold, children: [
+    /* @__PURE__ */ a("h2", { children: t.keeping.hold }),
+    hold && /* @__PURE__ */ a("p", { children: [
+      /* @__PURE__ */ a("b", { children: t.keeping.isHeld(safe(hold.reason)) }),
+      " ",
+      /* @__PURE__ */ a("small", { children: t.keeping.heldSince(local(hold.time)) })
+    ] }),
+    /* @__PURE__ */ a("p", { children: t.keeping.holdText }),
+    mode !== "on" && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: hold ? "warn" : "none", children: t.keeping.holdInVain }) }),
+    /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks(hold ? "end" : "begin"), children: hold ? endHold : beginHold }),
+    asks === "begin" && /* @__PURE__ */ a(Ask, { title: beginHold, action: beginHold, send: (field) => begin(field("reason")), close, children: [
+      /* @__PURE__ */ a("label", { children: [
+        t.keeping.reason,
+        /* @__PURE__ */ a("input", { name: "reason", required: true })
+      ] }),
+      /* @__PURE__ */ a("p", { children: t.keeping.reasonText })
+    ] }),
+    asks === "end" && /* @__PURE__ */ a(Ask, { title: endHold, action: endHold, isFinal: true, send: end, close, children: /* @__PURE__ */ a("p", { children: t.keeping.endHoldText }) })
+  ] });
+};
+
+// src/address.ts
+var ALPHABET = "123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz";
+var LENGTH = 25;
+var isAddress = (text) => {
+  if (!text.startsWith("1") || text.length > 40) return false;
+  let value = 0n;
+  for (const char of text) {
+    const digit = ALPHABET.indexOf(char);
+    if (digit < 0) return false;
+    value = value * 58n + BigInt(digit);
+  }
+  const bytes = new Uint8Array(LENGTH);
+  for (let at = LENGTH - 1; at >= 0; at -= 1) {
+    bytes[at] = Number(value % 256n);
+    value /= 256n;
+  }
+  const sum = sha256(sha256(bytes.subarray(0, 21)));
+  return value === 0n && bytes[0] === 0 && bytes.subarray(21).every((byte, at) => byte === sum[at]);
+};
+
+// src/screens/wallet.tsx
+var Wallet = ({ name }) => {
+  const { data, failure, reload } = useData(() => ask("/v1/wallets"), []);
+  const [makes, setMakes] = s(false);
+  const { busy, failure: unsealed, run } = useWork();
+  const shown = name || data?.wallets[0]?.name;
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a("header", { class: "head", children: [
+      /* @__PURE__ */ a(Title, { children: t.screens.wallet }),
+      /* @__PURE__ */ a("div", { class: "row", children: [
+        /* @__PURE__ */ a("button", { type: "button", onClick: () => setMakes(true), children: t.newWallet }),
+        /* @__PURE__ */ a(More, { label: t.moreOf(t.screens.wallet), children: /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: () => run(() => post("/v1/mine")), children: t.sealNow }) })
+      ] })
+    ] }),
+    /* @__PURE__ */ a("p", { children: t.coinsExplained }),
+    /* @__PURE__ */ a(Trouble, { failure: failure ?? unsealed, again: reload }),
+    /* @__PURE__ */ a("ul", { class: "cards", children: data?.wallets.map((wallet) => /* @__PURE__ */ a(Card3, { wallet, done: reload }, wallet.name)) }),
+    shown && /* @__PURE__ */ a(Came, { name: shown, coins: data?.wallets.map((wallet) => wallet.balance) ?? [] }, shown),
+    makes && /* @__PURE__ */ a(NewWallet, { close: () => setMakes(false), done: reload })
+  ] });
+};
+var Card3 = ({ wallet, done }) => {
+  const [sends, setSends] = s(false);
+  const [rotates, setRotates] = s(false);
+  const [isRotated, setRotated] = s(false);
+  const rotate = (field) => post(`/v1/wallets/${wallet.name}/rotate`, { passphrase: field("passphrase") || null }).then(() => setRotated(true));
+  return /* @__PURE__ */ a("li", { class: "card", children: [
+    /* @__PURE__ */ a("h2", { children: /* @__PURE__ */ a("a", { href: link("wallet", wallet.name), children: wallet.name }) }),
+    /* @__PURE__ */ a("p", { class: "big", children: t.coins(wallet.balance) }),
+    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("code", { children: wallet.address }) }),
+    wallet.sealed && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: t.hasPassphrase }) }),
+    /* @__PURE__ */ a("div", { class: "row", children: [
+      /* @__PURE__ */ a("button", { type: "button", disabled: wallet.balance === 0, onClick: () => setSends(true), children: t.send }),
+      /* @__PURE__ */ a("button", { type: "button", onClick: () => void navigator.clipboard.writeText(wallet.address), children: t.copyAddress }),
+      /* @__PURE__ */ a("button", { type: "button", onClick: () => setRotates(true), children: t.rotate })
+    ] }),
+    /* @__PURE__ */ a("p", { role: "status", children: isRotated && /* @__PURE__ */ a(Mark, { state: "ok", children: t.rotated }) }),
+    isRotated && /* @__PURE__ */ a(Command, { text: `wizefs wallet export ${wallet.name} -o new.key` }),
+    rotates && /* @__PURE__ */ a(Ask, { title: t.rotate, action: t.rotate, isFinal: true, send: rotate, close: () => setRotates(false), children: [
+      /* @__PURE__ */ a("p", { children: t.rotateText }),
+      wallet.sealed && /* @__PURE__ */ a("label", { children: [
+        t.passphrase,
+        /* @__PURE__ */ a("input", { name: "passphrase", type: "password", required: true })
+      ] })
+    ] }),
+    sends && /* @__PURE__ */ a(Send, { wallet, close: () => setSends(false), done })
+  ] });
+};
+var Send = ({ wallet, close, done }) => {
+  const [to, setTo] = s("");
+  const [amount, setAmount] = s("");
+  const [passphrase, setPassphrase] = s("");
+  const { busy, failure, run } = useWork();
+  const coins = /^[1-9]\d{0,14}$/.test(amount) ? Number(amount) : 0;
+  const rest = wallet.balance - coins;
+  const isValid = isAddress(to) && coins > 0 && rest >= 0;
+  const send = (event) => {
+    event.preventDefault();
+    run(async () => {
+      const given = wallet.sealed ? { passphrase } : {};
+      await post(`/v1/wallets/${wallet.name}/send`, { to, amount: coins, ...given });
+      close();
+      done();
+    });
+  };
+  return /* @__PURE__ */ a(Dialog, { title: t.sendFrom(wallet.name), close, children: /* @__PURE__ */ a("form", { onSubmit: send, children: [
+    /* @__PURE__ */ a(Receiver, { to, setTo }),
+    /* @__PURE__ */ a("label", { children: [
+      t.amount,
+      /* @__PURE__ */ a(
+        "input",
+        {
+          value: amount,
+          required: true,
+          inputmode: "numeric",
+          onInput: (event) => setAmount(event.currentTarget.value)
+        }
+      )
+    ] }),
+    wallet.sealed && /* @__PURE__ */ a("label", { children: [
+      t.passphrase,
+      /* @__PURE__ */ a(
+        "input",
+        {
+          type: "password",
+          value: passphrase,
+          required: true,
+          onInput: (event) => setPassphrase(event.currentTarget.value)
+        }
+      )
+    ] }),
+    /* @__PURE__ */ a("p", { role: "status", children: coins > 0 && (rest < 0 ? /* @__PURE__ */ a(Mark, { state: "bad", children: t.tooMuch(number(wallet.balance)) }) : t.remains(number(coins), number(rest))) }),
+    /* @__PURE__ */ a(Trouble, { failure }),
+    /* @__PURE__ */ a("div", { class: "row", children: [
+      /* @__PURE__ */ a("button", { type: "submit", class: "main", disabled: busy || !isValid, children: t.sendCoins(number(coins)) }),
+      /* @__PURE__ */ a("button", { type: "button", onClick: close, children: t.cancel })
+    ] })
+  ] }) });
+};
+var Receiver = ({ to, setTo }) => /* @__PURE__ */ a($, { children: [
+  /* @__PURE__ */ a("label", { children: [
+    t.receiver,
+    /* @__PURE__ */ a(
+      "input",
+      {
+        value: to,
+        required: true,
+        autocomplete: "off",
+        spellcheck: false,
+        onInput: (event) => setTo(event.currentTarget.value.trim())
+      }
+    )
+  ] }),
+  to && !isAddress(to) && /* @__PURE__ */ a("p", { role: "status", children: /* @__PURE__ */ a(Mark, { state: "bad", children: t.noAddress }) })
+] });
+var NewWallet = ({ close, done }) => {
+  const [name, setName] = s("");
+  const [passphrase, setPassphrase] = s("");
+  const { busy, failure, run } = useWork();
+  const make = (event) => {
+    event.preventDefault();
+    run(async () => {
+      await post("/v1/wallets", { name, ...passphrase ? { passphrase } : {} });
+      close();
+      done();
+    });
+  };
+  return /* @__PURE__ */ a(Dialog, { title: t.newWallet, close, children: /* @__PURE__ */ a("form", { onSubmit: make, children: [
+    /* @__PURE__ */ a("label", { children: [
+      t.name,
+      /* @__PURE__ */ a("input", { value: name, required: true, autocomplete: "off", onInput: (event) => setName(event.currentTarget.value) })
+    ] }),
+    /* @__PURE__ */ a("label", { children: [
+      t.passphraseIfWanted,
+      /* @__PURE__ */ a(
+        "input",
+        {
+          type: "password",
+          value: passphrase,
+          autocomplete: "new-password",
+          onInput: (event) => setPassphrase(event.currentTarget.value)
+        }
+      )
+    ] }),
+    /* @__PURE__ */ a(Weakness, { passphrase }),
+    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: t.passphraseLost }) }),
+    /* @__PURE__ */ a(Trouble, { failure }),
+    /* @__PURE__ */ a("button", { type: "submit", class: "main", disabled: busy, children: t.newWallet })
+  ] }) });
+};
+var Came = ({ name, coins }) => {
+  const { data, failure } = useData(() => all(`/v1/wallets/${name}/log?n=100`), [name, coins], false);
+  return /* @__PURE__ */ a("section", { "aria-label": t.cameAndWent, children: [
+    /* @__PURE__ */ a("h2", { children: t.cameAndWentOf(name) }),
+    /* @__PURE__ */ a(Trouble, { failure }),
+    data?.length === 0 && /* @__PURE__ */ a("p", { children: t.nothingYet }),
+    /* @__PURE__ */ a("ol", { class: "line", children: data?.map((line) => /* @__PURE__ */ a("li", { children: [
+      /* @__PURE__ */ a(Time, { of: line.time }),
+      ": ",
+      /* @__PURE__ */ a(Sentence, { line }),
+      line.to?.map((receiver) => /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: [
+        t.coins(receiver.amount),
+        " → ",
+        /* @__PURE__ */ a("code", { children: receiver.address })
+      ] }) }, receiver.address))
+    ] }, line.txid)) })
+  ] });
+};
+export {
+  Computers,
+  Conversation,
+  Deleted,
+  DeletedFolder,
+  Ledger,
+  Messages,
+  OneToken,
+  Past,
+  Search,
+  Sites,
+  Versions,
+  Wallet
+};

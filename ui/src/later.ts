@@ -1,0 +1,12 @@
+// The screens that the first load does without: later.js.
+export { Computers } from './screens/computers.tsx';
+export { Conversation } from './screens/conversation.tsx';
+export { Deleted, DeletedFolder } from './screens/deleted.tsx';
+export { Ledger } from './screens/ledger.tsx';
+export { Messages } from './screens/messages.tsx';
+export { Past } from './screens/past.tsx';
+export { Search } from './screens/search.tsx';
+export { Sites } from './screens/sites.tsx';
+export { OneToken } from './screens/token.tsx';
+export { Versions } from './screens/versions.tsx';
+export { Wallet } from './screens/wallet.tsx';

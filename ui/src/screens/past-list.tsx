@@ -1,0 +1,92 @@
+// A table of entries that are not there like this any more: those of a moment, or the deleted ones.
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+import type { PastEntries, PastEntry } from '../api-types.ts';
+import { Failure, ask } from '../api.ts';
+import { number, safe, size } from '../format.ts';
+import { useData } from '../live.ts';
+import { Mark, Time } from '../parts.tsx';
+import { decode, last, pathOf } from '../path.ts';
+import { PAGE, Rows, arrows } from '../rows.tsx';
+import { t } from '../texts.ts';
+import { Columns, Filter, Unlisted, entriesUrl } from './files.tsx';
+
+/** The query for the deleted entries of a folder. */
+export const DELETED = 'deleted=true';
+
+export const PastState = ({ entry }: { entry: PastEntry }): JSX.Element | null => {
+  if (entry.kind === 'directory') return null;
+  if (!entry.kept) return <Mark state="warn">{t.past.isNotKept}</Mark>;
+  if (entry.state === 'foreign') return <Mark state="warn">{t.isForeign}</Mark>;
+  return entry.was_open ? <Mark state="warn">{t.past.wasOpen}</Mark> : <Mark state="none">{t.past.isKept}</Mark>;
+};
+
+type Props = {
+  bucket: string;
+  folder: string;
+  /** A moment, or `DELETED`. */
+  query: string;
+  picked: string | null;
+  linkTo: (entry: PastEntry) => string;
+};
+
+export const PastList = ({ bucket, folder, query, picked, linkTo }: Props): JSX.Element => {
+  const [filter, setFilter] = useState('');
+  const load = (from: number, count: number): Promise<PastEntries> =>
+    ask<PastEntries>(`${entriesUrl(bucket, folder, filter, from, count)}&${query}`);
+  const needs = [bucket, folder, query, filter];
+  // The past does not change, and a list of deleted entries makes the node record what is being written.
+  const { data, failure, reload } = useData(() => load(0, PAGE), needs, false);
+  const isDeleted = query === DELETED;
+  const isAbsent = failure?.kind === 'file-missing' && !isDeleted;
+  const total = data?.total ?? 0;
+  const row = (entry: PastEntry): JSX.Element => {
+    const path = pathOf(entry);
+    const isFolder = entry.kind === 'directory';
+    return (
+      <tr key={path} aria-current={path === picked ? 'true' : undefined}>
+        <th scope="row">
+          <a href={linkTo(entry)}>{safe(decode(last(path))) + (isFolder ? '/' : '')}</a>
+        </th>
+        <td class="num">{isFolder ? '' : size(entry.size)}</td>
+        <td class="wide">
+          <Time of={entry.deleted ?? entry.modified} />
+        </td>
+        <td>
+          <PastState entry={entry} />
+        </td>
+      </tr>
+    );
+  };
+  const none = isDeleted ? t.past.noneDeleted : t.past.wasEmpty;
+  return (
+    <section class="drop" aria-label={t.files0}>
+      {(total > 0 || filter) && <Filter text={filter} change={setFilter} />}
+      <Unlisted
+        bucket={bucket}
+        failure={isAbsent ? new Failure('not-there', failure.message) : failure}
+        again={reload}
+      />
+      {total > 0 && (
+        <table onKeyDown={arrows}>
+          <Columns time={isDeleted ? t.past.deleted : t.changed} />
+          <Rows
+            total={total}
+            first={data?.entries ?? []}
+            needs={needs}
+            isLive={false}
+            load={async (from, count) => (await load(from, count)).entries}
+            columns={4}
+            row={row}
+          />
+        </table>
+      )}
+      {data && total === 0 && <p class="empty">{filter ? t.noMatch : none}</p>}
+      {total > 0 && (
+        <p class="sum">
+          <small>{t.entries(total, number(total))}</small>
+        </p>
+      )}
+    </section>
+  );
+};

@@ -1,0 +1,152 @@
+// The German texts about versions. They are a part of de.ts.
+import type * as en from './en-versions.ts';
+
+const one = (count: number, single: string, several: string): string => (count === 1 ? single : several);
+const files = (count: number): string => `${count.toLocaleString('de')} ${one(count, 'Datei', 'Dateien')}`;
+const entries = (count: number): string => `${count.toLocaleString('de')} ${one(count, 'Eintrag', 'Einträge')}`;
+
+export const past: typeof en.past = {
+  open: 'Öffnen',
+  bringBack: 'Zurückholen',
+  folderThen: 'Der Ordner damals',
+  ofVersion: (action, time) => `${action}: ${time}`,
+  versionOf: (name, time) => `${name} vom ${time}`,
+  older: 'Ältere Einträge zeigen',
+  isPresent: 'die jetzige Fassung',
+  isNotKept: 'Inhalt nicht aufbewahrt',
+  isKept: 'aufbewahrt',
+  notKeptText:
+    'Dieser Inhalt ist auf diesem Computer nicht aufbewahrt. Mit einer Kopie können Sie ihn trotzdem nachweisen.',
+  sizeOnly: 'Nur die Größe wurde aufgezeichnet, weil die Datei gerade geschrieben wurde.',
+  foreignText:
+    'Für diese Fassung steht niemand ein, darum lässt sie sich nicht zurückholen. Sie können sie herunterladen und selbst hinzufügen.',
+  wasOpen: 'wurde gerade geschrieben',
+  wasOpenText: 'Die Datei wurde damals gerade geschrieben. Dies ist der Inhalt, den sie davor hatte.',
+  linkTo: (target) => `Eine Verknüpfung zu ${target}`,
+  asItWas: 'Wie es war am…',
+  dateAndTime: 'Datum und Uhrzeit',
+  asItWasText: 'Sie sehen den Ordner nur an, wie er war. Nichts wird geändert.',
+  show: 'Anzeigen',
+  youSee: (time) => `Sie sehen den Stand vom ${time}.`,
+  lastChange: (time) => `Die letzte Änderung bis dahin war am ${time}.`,
+  mayHide: 'Einträge der Geschichte wurden gelöscht, darum können hier Dateien fehlen.',
+  bringAllBack: 'Das alles zurückholen',
+  backToNow: 'Zurück zu jetzt',
+  otherTime: 'Andere Zeit',
+  reading: (count) => `Die Geschichte wird gelesen: bisher ${count} Einträge`,
+  wasEmpty: 'Dieser Ordner war leer.',
+  begins: (time) => `Seine Geschichte beginnt am ${time}.`,
+  deletedFiles: 'Gelöschte Dateien',
+  deleted: 'Gelöscht',
+  noneDeleted: 'Aus diesem Ordner wurde nichts gelöscht.',
+  deletedText:
+    'Öffnen Sie eine Datei, um ihre Fassungen zu sehen und eine zurückzuholen. Ein Ordner öffnet sich so, wie er war, bevor er geleert wurde.',
+  proveState: 'Auch nachweisen, dass es damals noch die aktuelle Fassung war. Das kann eine Weile dauern.',
+  proofOfVersion: 'Der Nachweis gilt dieser Fassung. Er zeigt nicht, wie lange die Datei so blieb.',
+};
+
+export const restore: typeof en.restore = {
+  title: (name) => `${name} zurückholen`,
+  undoTitle: (name) => `Rückgängig machen: ${name}`,
+  aim: (name, time) => `${name} wird wieder wie am ${time}.`,
+  undoAim: (name) => `${name} wird wieder wie vor dem Zurückholen.`,
+  comparing: (count) => `Wird verglichen: bisher ${files(count)}. Noch ist nichts geändert`,
+  writing: (done, all) => `Wird zurückgeholt: ${done} von ${all}`,
+  replaces: (size, time) => `Das ersetzt die jetzige Datei. Sie hat ${size} und ist vom ${time}.`,
+  replacesNothing: 'Nichts hat jetzt diesen Namen, also wird nichts ersetzt.',
+  returning: (count) => `${files(count)} ${one(count, 'kommt', 'kommen')} zurück.`,
+  removing: (count) => `${files(count)} ${one(count, 'wird', 'werden')} entfernt.`,
+  folders: (count) => `${count} Ordner ${one(count, 'wird', 'werden')} angelegt, entfernt oder geändert.`,
+  newer: (count) => `${entries(count)} ${one(count, 'ist neuer und bleibt', 'sind neuer und bleiben')}.`,
+  removeNewer: 'Auch entfernen, was neuer ist',
+  whatReturns: 'Was seitdem geändert, verschoben oder gelöscht wurde',
+  whatIsNewer: 'Was neuer ist',
+  andOthers: 'und weitere',
+  nothingToDo: 'Nichts muss zurückkommen.',
+  canUndo: 'Was ersetzt oder entfernt wird, bleibt als Fassung. Sie können das also rückgängig machen.',
+  notUndone: (count) =>
+    `Für ${entries(count)} lässt sich das nicht rückgängig machen: Der Inhalt wich von der Aufzeichnung ab oder hatte keine Fassung.`,
+  cannot: (count) => `${entries(count)} ${one(count, 'lässt', 'lassen')} sich nicht zurückholen`,
+  why: {
+    'not-kept':
+      'Der damalige Inhalt ist nicht aufbewahrt. Wählen Sie eine andere Zeit, oder suchen Sie in einer Sicherung.',
+    busy: 'Ein Programm schreibt gerade hinein. Schließen Sie es, und versuchen Sie es noch einmal.',
+    refused:
+      'Diese Fassung kam von außen, darum steht niemand für sie ein. Laden Sie sie herunter, und fügen Sie sie selbst hinzu.',
+    'not-a-file': 'Etwas Neueres hat diesen Namen. Benennen Sie es um, oder entfernen Sie auch, was neuer ist.',
+    damaged: 'Der aufbewahrte Inhalt ist beschädigt. Wählen Sie eine andere Zeit, oder suchen Sie in einer Sicherung.',
+    other: 'Das lässt sich aus diesem Grund nicht ändern:',
+  },
+  lost: (count) => `Der jetzige Inhalt von ${files(count)} ist nicht aufbewahrt und wäre für immer weg`,
+  lostText:
+    'Laden Sie diese Dateien vorher herunter. Wurden sie von außen geändert, können Sie stattdessen den Ordner prüfen und die Änderungen behalten. Bewahrt der Ordner keine Fassungen auf oder fehlt der Platz, ändern Sie das unter Fassungen.',
+  giveUp: 'Diese Inhalte für immer aufgeben',
+  wereOpen: (count) =>
+    `${files(count)} ${one(count, 'wurde', 'wurden')} damals gerade geschrieben und ${one(count, 'bekommt', 'bekommen')} den Inhalt von davor.`,
+  goOn: 'Jetzt zurückholen',
+  goOnWithRest: 'Den Rest zurückholen',
+  stop: 'Anhalten',
+  finish: 'Fertig',
+  done: (name) => `${name} ist wieder wie damals`,
+  doneNearly: 'Die Dateien sind zurück',
+  undone: 'Das ist rückgängig gemacht',
+  notAll: 'Nicht alles ist zurück',
+  counts: (restored, removed) => `${files(restored)} zurückgeholt${removed ? `, ${files(removed)} entfernt` : ''}.`,
+  interrupted:
+    'Es hat vor dem Ende aufgehört. Manche Dateien können zurück sein, andere nicht. Versuchen Sie es noch einmal, oder machen Sie es rückgängig.',
+  undo: 'Rückgängig machen',
+  repair: 'Reparieren',
+  repairAll: 'Alle beschädigten Dateien reparieren',
+  repaired: 'Der aufgezeichnete Inhalt ist zurück.',
+};
+
+export const keeping: typeof en.keeping = {
+  title: 'Fassungen',
+  explained:
+    'Eine Fassung ist ein Inhalt, den eine Datei hatte. Was aufbewahrt ist, lässt sich öffnen und zurückholen.',
+  takesSpace:
+    'wizefs bewahrt auch jede Fassung jeder Datei auf, damit Sie sie zurückholen können. Das braucht etwa so viel Platz wie die Dateien, und mit jeder Änderung mehr. Unter Fassungen können Sie das ändern.',
+  mode: 'Was dieser Computer aufbewahrt',
+  modes: { on: 'Jetzige und frühere Inhalte', present: 'Nur jetzige Inhalte, zum Reparieren', off: 'Nichts' },
+  days: 'Einen früheren Inhalt mindestens so viele Tage aufbewahren',
+  space: 'Höchstens so viele GiB belegen',
+  promise: (days) => `Fassungen bleiben mindestens ${days} ${one(days, 'Tag', 'Tage')}, danach solange Platz ist`,
+  onlyPresent: 'Frühere Inhalte werden nicht aufbewahrt',
+  none: 'Es werden keine Fassungen aufbewahrt',
+  used: (bytes, space, replaced) => `${bytes} von ${space} sind belegt, davon ${replaced} mit früheren Inhalten.`,
+  spaceUsed: 'Platz, den Fassungen belegen',
+  complete: (time) => `Jeder Inhalt seit dem ${time} ist aufbewahrt.`,
+  problem: 'Nicht alle Inhalte sind aufbewahrt',
+  problemText:
+    'Änderungen werden weiter aufgezeichnet. Wenn Platz fehlt, erlauben Sie hier mehr, oder schaffen Sie Platz auf der Festplatte.',
+  invitation:
+    'Dieser Ordner bewahrt noch keine Fassungen auf. Eine überschriebene oder gelöschte Datei lässt sich darum nicht zurückholen.',
+  switchOn: 'Fassungen aufbewahren',
+  switchOnTakes: (size) => `Fassungen bräuchten jetzt etwa ${size}, und mit jeder Änderung mehr.`,
+  storing: (count, size) => `In Arbeit: bisher ${files(count)}, ${size}`,
+  eraseTitle: 'Fassungen löschen',
+  erases: {
+    on: 'Mit niedrigeren Grenzen darf wizefs frühere Inhalte löschen, die es jetzt aufbewahrt, sobald es ihren Platz braucht.',
+    present: 'Das löscht alle früheren Inhalte des Ordners auf diesem Computer, auch die von gelöschten Dateien.',
+    off: 'Das löscht alle Fassungen des Ordners auf diesem Computer. Beschädigte Dateien lassen sich dann nicht mehr daraus reparieren.',
+  },
+  eraseText: 'Das lässt sich nicht rückgängig machen. Ihre jetzigen Dateien und die Geschichte bleiben.',
+  lower: 'Die Grenzen senken',
+  hold: 'Löschsperre',
+  holdText:
+    'Unter einer Löschsperre wird keine Fassung verworfen oder gelöscht, und der Ordner lässt sich nicht entfernen. Ihr Beginn und ihr Ende werden unterschrieben und aufgezeichnet.',
+  isHeld: (reason) => `Unter Löschsperre: ${reason}`,
+  heldSince: (time) => `Sie begann am ${time}.`,
+  holdInVain: 'Eine Löschsperre schützt nur, was aufbewahrt ist, und dieser Ordner bewahrt keine früheren Inhalte auf.',
+  beginHold: 'Löschsperre beginnen',
+  reason: 'Grund',
+  reasonText: 'Wer das Protokoll sehen kann, kann den Grund lesen, und er lässt sich nicht löschen.',
+  endHold: 'Löschsperre beenden',
+  endHoldText: 'Von da an können Fassungen wieder verworfen und gelöscht werden.',
+  heldStays: 'Der Ordner lässt sich erst entfernen, wenn seine Löschsperre unter Fassungen beendet ist.',
+  goToo: (size) => `Auch seine Fassungen (${size}) werden gelöscht. Aus ihnen lässt sich dann nichts mehr zurückholen.`,
+  fileStays: (days) =>
+    `Unter Gelöschte Dateien können Sie sie mindestens ${days} ${one(days, 'Tag', 'Tage')} lang zurückholen.`,
+  fileIsLost:
+    'wizefs behält die Geschichte der Datei, wird diesen Inhalt aber nicht aufbewahren. Ohne eine andere Kopie ist er verloren.',
+};

@@ -1,0 +1,149 @@
+// The English texts about versions. They are a part of en.ts.
+
+const one = (count: number, single: string, several: string): string => (count === 1 ? single : several);
+const files = (count: number): string => `${count.toLocaleString('en')} ${one(count, 'file', 'files')}`;
+const entries = (count: number): string => `${count.toLocaleString('en')} ${one(count, 'entry', 'entries')}`;
+
+/** Looking at what was there. */
+export const past = {
+  open: 'Open',
+  bringBack: 'Bring back',
+  folderThen: 'The folder then',
+  ofVersion: (action: string, time: string) => `${action}: ${time}`,
+  versionOf: (name: string, time: string) => `${name} of ${time}`,
+  older: 'Show older entries',
+  isPresent: 'the present version',
+  isNotKept: 'content not kept',
+  isKept: 'kept',
+  notKeptText: 'This content is not kept on this computer. You can still prove it, if you have a copy.',
+  sizeOnly: 'Only the size was recorded, because the file was being written.',
+  foreignText:
+    'Nobody vouches for this version, so it cannot be brought back. You can download it, and add it yourself.',
+  wasOpen: 'being written then',
+  wasOpenText: 'The file was being written then. This is the content that it had before.',
+  linkTo: (target: string) => `A link to ${target}`,
+  asItWas: 'As it was on…',
+  dateAndTime: 'Date and time',
+  asItWasText: 'You only look at the folder as it was. Nothing is changed.',
+  show: 'Show it',
+  youSee: (time: string) => `You see ${time}.`,
+  lastChange: (time: string) => `The last change until then was on ${time}.`,
+  mayHide: 'Entries of the history were erased, so files may be missing here.',
+  bringAllBack: 'Bring all of this back',
+  backToNow: 'Back to now',
+  otherTime: 'Another time',
+  reading: (count: string) => `Reading the history: ${count} entries so far`,
+  wasEmpty: 'This folder was empty.',
+  begins: (time: string) => `Its history begins on ${time}.`,
+  deletedFiles: 'Deleted files',
+  deleted: 'Deleted',
+  noneDeleted: 'Nothing was deleted from this folder.',
+  deletedText:
+    'Open a file to see its versions, and to bring one back. A folder opens as it was before it was emptied.',
+  proveState: 'Also prove that it was still the current version then. This can take a while.',
+  proofOfVersion: 'The proof is about this version. It does not show how long the file stayed like that.',
+};
+
+/** Bringing it back. */
+export const restore = {
+  title: (name: string) => `Bring back ${name}`,
+  undoTitle: (name: string) => `Undo: ${name}`,
+  aim: (name: string, time: string) => `${name} becomes as it was on ${time}.`,
+  undoAim: (name: string) => `${name} becomes as it was before you brought it back.`,
+  comparing: (count: number) => `Comparing: ${files(count)} so far. Nothing is changed yet`,
+  writing: (done: string, all: string) => `Bringing back: ${done} of ${all}`,
+  replaces: (size: string, time: string) => `This replaces the present file, which has ${size} and is of ${time}.`,
+  replacesNothing: 'Nothing has this name now, so nothing is replaced.',
+  returning: (count: number) => `${files(count)} ${one(count, 'comes', 'come')} back.`,
+  removing: (count: number) => `${files(count)} ${one(count, 'is', 'are')} removed.`,
+  folders: (count: number) => `${count} ${one(count, 'folder is', 'folders are')} made, removed or changed.`,
+  newer: (count: number) => `${entries(count)} ${one(count, 'is newer, and stays', 'are newer, and stay')}.`,
+  removeNewer: 'Also remove what is newer',
+  whatReturns: 'What was changed, moved or deleted since',
+  whatIsNewer: 'What is newer',
+  andOthers: 'and others',
+  nothingToDo: 'Nothing needs to come back.',
+  canUndo: 'What is replaced or removed stays as a version, so you can undo this.',
+  notUndone: (count: number) =>
+    `Undo cannot put back ${entries(count)}, which differed from the record or had no version.`,
+  cannot: (count: number) => `${entries(count)} cannot be brought back`,
+  why: {
+    'not-kept': 'The content of that time is not kept. Choose another time, or look in a backup.',
+    busy: 'A program is writing to it. Close that program, and try again.',
+    refused: 'This version came from outside wizefs, so nobody vouches for it. Download it, and add it yourself.',
+    'not-a-file': 'Something newer has its name. Rename that, or also remove what is newer.',
+    damaged: 'The kept content is damaged. Choose another time, or look in a backup.',
+    other: 'It cannot be changed, for this reason:',
+  },
+  lost: (count: number) => `The present content of ${files(count)} is not kept, and would be gone for good`,
+  lostText:
+    'Download these files first. If they were changed from outside, you can instead check the folder and keep the changes. If the folder keeps no versions or has no room for them, change that under Versions.',
+  giveUp: 'Give up these contents for good',
+  wereOpen: (count: number) =>
+    `${files(count)} ${one(count, 'was', 'were')} being written then, and ${one(count, 'gets', 'get')} the content from before.`,
+  goOn: 'Bring it back',
+  goOnWithRest: 'Bring back the rest',
+  stop: 'Stop',
+  finish: 'Done',
+  done: (name: string) => `${name} is back as it was`,
+  doneNearly: 'The files are back',
+  undone: 'That is undone',
+  notAll: 'Not everything is back',
+  counts: (restored: number, removed: number) =>
+    `${files(restored)} brought back${removed ? `, ${files(removed)} removed` : ''}.`,
+  interrupted: 'It has stopped before the end. Some files may be back, and others not. Try again, or undo it.',
+  undo: 'Undo',
+  repair: 'Repair it',
+  repairAll: 'Repair all damaged files',
+  repaired: 'The recorded content is back.',
+};
+
+/** What a folder keeps. */
+export const keeping = {
+  title: 'Versions',
+  explained: 'A version is a content that a file has had. What is kept can be opened and brought back.',
+  takesSpace:
+    'wizefs also keeps each version of each file, so that you can bring it back. That takes about as much space as the files, and more with each change. You can change this under Versions.',
+  mode: 'What this computer keeps',
+  modes: { on: 'Present and earlier contents', present: 'Only present contents, for repairs', off: 'Nothing' },
+  days: 'Keep an earlier content for at least this many days',
+  space: 'Use at most this many GiB',
+  promise: (days: number) =>
+    `Versions are kept for at least ${days} ${one(days, 'day', 'days')}, then while there is room`,
+  onlyPresent: 'Earlier contents are not kept',
+  none: 'No versions are kept',
+  used: (bytes: string, space: string, replaced: string) =>
+    `${bytes} of ${space} are used, ${replaced} of that for earlier contents.`,
+  spaceUsed: 'Space that versions use',
+  complete: (time: string) => `Every content since ${time} is kept.`,
+  problem: 'Not all contents are kept',
+  problemText: 'Changes are still recorded. If space is lacking, allow more of it here, or make room on the disk.',
+  invitation: 'This folder keeps no versions yet, so an overwritten or deleted file cannot be brought back.',
+  switchOn: 'Keep versions',
+  switchOnTakes: (size: string) => `Versions would take about ${size} now, and more with each change.`,
+  storing: (count: number, size: string) => `Working: ${files(count)}, ${size} so far`,
+  eraseTitle: 'Erase versions',
+  erases: {
+    on: 'With lower limits, wizefs may erase earlier contents that it keeps now, as soon as it needs their room.',
+    present: 'This erases all earlier contents of the folder on this computer, also those of deleted files.',
+    off: 'This erases all versions of the folder on this computer. Damaged files can then not be repaired from them.',
+  },
+  eraseText: 'That cannot be undone. Your present files and the history stay.',
+  lower: 'Lower the limits',
+  hold: 'Legal hold',
+  holdText:
+    'Under a hold, no version is dropped or erased, and the folder cannot be removed. Its beginning and its end are signed and recorded.',
+  isHeld: (reason: string) => `Under a hold: ${reason}`,
+  heldSince: (time: string) => `It began on ${time}.`,
+  holdInVain: 'A hold protects only what is kept, and this folder keeps no earlier contents.',
+  beginHold: 'Begin a hold',
+  reason: 'Reason',
+  reasonText: 'Everybody who can see the ledger can read the reason, and it cannot be erased.',
+  endHold: 'End the hold',
+  endHoldText: 'From then on, versions can be dropped and erased again.',
+  heldStays: 'The folder cannot be removed until its hold is ended under Versions.',
+  goToo: (size: string) => `Its versions (${size}) are erased, too. Nothing can be brought back from them.`,
+  fileStays: (days: number) =>
+    `You can bring it back under Deleted files, for at least ${days} ${one(days, 'day', 'days')}.`,
+  fileIsLost: 'wizefs keeps the history of the file, but will not keep this content. Without another copy, it is lost.',
+};

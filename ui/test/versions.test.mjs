@@ -1,0 +1,360 @@
+// Earlier versions are opened, proven and brought back, and a folder says what it keeps.
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import {
+  chmodSync,
+  closeSync,
+  existsSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+  writeSync,
+} from 'node:fs';
+import { join } from 'node:path';
+import { after, before } from 'node:test';
+import { Node, hold, launch, look, open, press, saved, test, until } from './node.mjs';
+
+let browser;
+before(async () => {
+  browser = await launch();
+});
+after(() => browser.close());
+
+const PASSPHRASE = 'several long words in a row';
+
+/** A node with the connected folder `case`. */
+const withCase = (t, ...options) => {
+  const node = new Node();
+  t.after(() => node.end());
+  node.file('pass', PASSPHRASE);
+  mkdirSync(join(node.home, 'own'));
+  node.run('create', 'case', '--mount', ...options);
+  return node;
+};
+
+const place = (node, path) => join(node.json('list').buckets[0].mountpoint, path);
+const read = (node, path) => readFileSync(place(node, path), 'utf8');
+
+/** Write files as a program does. Returns the block after which they are there. */
+const write = (node, files) => {
+  for (const [path, content] of Object.entries(files)) {
+    const file = place(node, path);
+    mkdirSync(join(file, '..'), { recursive: true });
+    writeFileSync(file, content);
+  }
+  return node.json('sync').height;
+};
+
+const visit = async (node, hash, options) => {
+  const page = await open(browser, node.link(), options);
+  await page.locator('h1').waitFor();
+  await go(page, hash);
+  return page;
+};
+
+const go = (page, hash) =>
+  page.evaluate((wanted) => {
+    location.hash = wanted;
+  }, `#/${hash}`);
+
+const button = (within, name) => within.getByRole('button', { name, exact: typeof name === 'string' });
+const says = (within, text) => within.getByText(text).first().waitFor();
+/** The row of a history that has put this many bytes. */
+const rowOf = (page, bytes) => page.locator('aside ol > li', { hasText: `content recorded, ${bytes} B` }).last();
+
+const KINDS = {
+  plain: [],
+  encrypted: ['--encrypt', '--passfile', 'pass'],
+  adopted: ['--from', 'own'],
+  lz: ['--kind', 'lz'],
+};
+
+for (const [kind, options] of Object.entries(KINDS))
+  test(`a version of a renamed file is opened, proven, brought back and undone: ${kind}`, async (t) => {
+    const node = withCase(t, ...options);
+    write(node, { 'draft.txt': 'first' });
+    renameSync(place(node, 'draft.txt'), place(node, 'ä #1.txt'));
+    write(node, { 'ä #1.txt': 'the second' });
+    const page = await visit(node, `file/case/${encodeURIComponent('ä #1.txt')}`);
+    const dialog = page.getByRole('dialog');
+    const check = async (name) => kind === 'plain' && assert.deepEqual(await look(page, name), []);
+    await says(rowOf(page, 10), 'the present version');
+    assert.equal(await button(rowOf(page, 10), /^Bring back/).count(), 0);
+    await check('history');
+
+    await button(rowOf(page, 5), /^Open/).click();
+    await dialog.locator('pre', { hasText: 'first' }).waitFor();
+    assert.equal(await button(dialog, 'Change the text').count(), 0);
+    await check('version');
+    const copy = await saved(page, node, 'Download');
+    assert.equal(readFileSync(copy, 'utf8'), 'first');
+    await press(page, 'Close');
+
+    await button(rowOf(page, 5), /^Make a proof/).click();
+    const proof = await saved(page, node, 'Save as one page');
+    assert.equal(node.code('verify', copy, '--proof', proof), 0);
+    assert.notEqual(node.code('verify', node.file('second', 'the second'), '--proof', proof), 0);
+    await press(page, 'Close');
+
+    await button(rowOf(page, 5), /^Bring back/).click();
+    await says(dialog, 'This replaces the present file, which has 10 B');
+    await says(dialog, 'so you can undo this');
+    await check('bring-back');
+    await press(page, 'Bring it back');
+    await says(dialog, 'ä #1.txt is back as it was');
+    assert.equal(read(node, 'ä #1.txt'), 'first');
+    await press(page, 'Undo');
+    await says(dialog, 'as it was before you brought it back');
+    await press(page, 'Undo');
+    await says(dialog, 'That is undone');
+    assert.equal(read(node, 'ä #1.txt'), 'the second');
+    assert.deepEqual(page.problems, []);
+  });
+
+test('a folder is seen as it was, and all of it comes back', async (t) => {
+  const node = withCase(t);
+  write(node, { 'a.txt': 'good', 'letters/b.txt': 'dear' });
+  write(node, { 'c.txt': 'the last good one' });
+  write(node, { 'a.txt': 'locked up', 'PAY.txt': 'pay' });
+  rmSync(place(node, 'letters'), { recursive: true });
+  const page = await visit(node, 'file/case/c.txt');
+  const dialog = page.getByRole('dialog');
+  await rowOf(page, 17).getByRole('link', { name: 'The folder then' }).click();
+  await page.getByRole('link', { name: 'letters/' }).click();
+  await page.getByRole('link', { name: 'b.txt' }).click();
+  await page.reload();
+  await page.locator('pre', { hasText: 'dear' }).waitFor();
+  await says(page, /^You see \d+ \w+ \d{4}/);
+  assert.equal(await button(page, /Add files|Change the text|New subfolder/).count(), 0);
+  assert.deepEqual(await look(page, 'past'), []);
+  await press(page, 'Make a proof');
+  await dialog.getByLabel('Also prove that it was still').check();
+  const proof = await saved(page, node, 'Save as one page');
+  assert.match(readFileSync(proof, 'utf8'), /data-state="[^"]/);
+  assert.equal(node.code('verify', node.file('b.txt', 'dear'), '--proof', proof), 0);
+  await page.goBack();
+  await page.goBack();
+
+  await page.getByRole('link', { name: 'a.txt' }).waitFor();
+  await press(page, 'Bring all of this back');
+  await says(dialog, '2 files come back');
+  await says(dialog, '1 entry is newer, and stays');
+  await says(dialog, 'PAY.txt');
+  assert.deepEqual(await look(page, 'plan'), []);
+  await dialog.getByLabel('Also remove what is newer').check();
+  await says(dialog, '1 file is removed');
+  assert.equal(read(node, 'a.txt'), 'locked up');
+  await hold(page, 'POST', async () => {
+    await press(page, 'Bring it back');
+    await dialog.getByRole('progressbar').waitFor();
+  });
+  await says(dialog, 'case is back as it was');
+  assert.deepEqual(await look(page, 'brought-back'), []);
+  assert.deepEqual([read(node, 'a.txt'), read(node, 'letters/b.txt')], ['good', 'dear']);
+  assert.ok(!existsSync(place(node, 'PAY.txt')));
+  await press(page, 'Undo');
+  await says(dialog, 'as it was before you brought it back');
+  await press(page, 'Undo');
+  await says(dialog, 'That is undone');
+  await press(page, 'Done');
+  await page.getByRole('link', { name: 'PAY.txt' }).waitFor();
+
+  await press(page, 'As it was on…');
+  for (const [time, sentence] of [
+    ['2999-01-01T08:02', 'That time is in the future'],
+    ['2001-01-01T08:02', 'That time is before wizefs began to record this folder'],
+  ]) {
+    await dialog.getByLabel('Date and time').fill(time);
+    await press(page, 'Show it');
+    await says(dialog, sentence);
+  }
+  assert.deepEqual(await look(page, 'as-it-was'), []);
+  await press(page, 'Cancel');
+  await press(page, 'As it was on…');
+  await press(page, 'Show it');
+  await says(page, /^You see/);
+  assert.match(page.url(), /#\/past\/case\/\d{4}-\d\d-\d\dT\d\d:\d\dZ$/);
+  await go(page, 'past/case/2999-01-01T08:02Z');
+  await says(page, 'That time is in the future');
+  assert.equal(await button(page, 'Bring all of this back').count(), 0);
+});
+
+test('what cannot come back is explained, and no bytes are given up unasked', async (t) => {
+  const node = withCase(t);
+  const good = write(node, { 'erased.txt': 'one', 'open.txt': 'two', 'edited.txt': 'three', 'fine.txt': 'four' });
+  write(node, { 'erased.txt': 'one more', 'open.txt': 'two more', 'fine.txt': 'four more' });
+  node.run('forget', '--content', 'case/erased.txt', '-y');
+  const page = await visit(node, 'file/case/erased.txt');
+  const dialog = page.getByRole('dialog');
+  await says(rowOf(page, 3), 'content not kept');
+  assert.deepEqual(await rowOf(page, 3).getByRole('button').allTextContents(), ['Make a proof']);
+
+  const file = openSync(place(node, 'open.txt'), 'a');
+  try {
+    writeSync(file, 'and more');
+    await go(page, `past/case/${good}`);
+    await press(page, 'Bring all of this back');
+    await says(dialog, 'The content of that time is not kept');
+    await says(dialog, 'A program is writing to it');
+    // This edit comes after the person has seen the plan.
+    const edited = join(node.root, 'buckets/case/data/edited.txt');
+    writeFileSync(edited, 'only here');
+    await press(page, 'Bring back the rest');
+    await says(dialog, 'Something has changed since');
+    assert.deepEqual([readFileSync(edited, 'utf8'), read(node, 'fine.txt')], ['only here', 'four more']);
+
+    await press(page, 'Try again');
+    await says(dialog, 'would be gone for good');
+    assert.ok(await button(dialog, 'Bring back the rest').isDisabled());
+    assert.deepEqual(await look(page, 'refusals'), []);
+    await dialog.getByLabel('Give up these contents').check();
+    await press(page, 'Bring back the rest');
+    await says(dialog, 'Not everything is back');
+    assert.equal(await dialog.locator('.mark.ok').count(), 0);
+    assert.deepEqual([read(node, 'edited.txt'), read(node, 'fine.txt')], ['three', 'four']);
+  } finally {
+    closeSync(file);
+  }
+});
+
+test('a version that came from outside can be opened, and is not brought back', async (t) => {
+  const node = withCase(t);
+  writeFileSync(join(node.root, 'buckets/case/data/a.txt'), 'outside');
+  chmodSync(place(node, 'a.txt'), 0o600);
+  node.run('sync');
+  node.run('put', node.file('a.txt', 'mine'), 'case');
+  const page = await visit(node, 'file/case/a.txt');
+  await says(rowOf(page, 7), 'Nobody vouches for this version');
+  assert.deepEqual(await rowOf(page, 7).getByRole('button').allTextContents(), ['Open', 'Make a proof']);
+});
+
+test('deleted files and folders are found and brought back', async (t) => {
+  const node = withCase(t, ...KINDS.encrypted);
+  write(node, { 'old/a.txt': 'first', 'old/inner/b.txt': 'inside' });
+  const page = await visit(node, 'file/case/old/a.txt');
+  const dialog = page.getByRole('dialog');
+  await page.locator('aside summary', { hasText: 'More' }).click();
+  await button(page, 'Delete').click();
+  await says(dialog, 'You can bring it back under Deleted files, for at least 30 days');
+  await press(page, 'Delete a.txt');
+  await page.locator('aside').waitFor({ state: 'detached' });
+  renameSync(place(node, 'old'), place(node, 'new'));
+  rmSync(place(node, 'new/inner'), { recursive: true });
+
+  await go(page, 'folders/case/new');
+  await page.getByRole('link', { name: 'Deleted files' }).click();
+  await page.getByRole('link', { name: 'a.txt' }).click();
+  await button(rowOf(page, 5), /^Bring back/).waitFor();
+  assert.deepEqual(await look(page, 'deleted'), []);
+  await button(rowOf(page, 5), /^Bring back/).click();
+  await says(dialog, 'nothing is replaced');
+  await press(page, 'Bring it back');
+  await press(page, 'Done');
+  await page.locator('pre', { hasText: 'first' }).waitFor();
+
+  await go(page, 'deleted/case/new');
+  await page.getByRole('link', { name: 'inner/' }).click();
+  await page.getByRole('link', { name: 'b.txt' }).waitFor();
+  await press(page, 'Bring all of this back');
+  await press(page, 'Bring it back');
+  await says(dialog, 'inner is back as it was');
+  assert.equal(read(node, 'new/inner/b.txt'), 'inside');
+});
+
+test('a machine that is alone repairs a damaged and a missing file', async (t) => {
+  const node = withCase(t);
+  write(node, { 'a.txt': 'right', 'b.txt': 'there' });
+  const data = join(node.root, 'buckets/case/data');
+  writeFileSync(join(data, 'a.txt'), 'wrong');
+  rmSync(join(data, 'b.txt'));
+  const page = await visit(node, 'findings/case');
+  await press(page, 'Check now');
+  await button(page.locator('li', { hasText: 'b.txt' }), 'Repair it').click();
+  await page.locator('li', { hasText: 'b.txt' }).waitFor({ state: 'detached' });
+  await page.getByRole('link', { name: 'a.txt' }).click();
+  await button(page.locator('aside'), 'Repair it').click();
+  await says(page, 'The bytes that were there before are saved');
+  await page.locator('pre', { hasText: 'right' }).waitFor();
+  assert.equal(node.code('verify', 'case'), 0);
+});
+
+test('an older folder is invited to keep versions, and its settings and hold are changed', async (t) => {
+  const node = withCase(t, '--versions', 'off');
+  write(node, { 'a.txt': 'first' });
+  node.run('stop');
+  rmSync(join(node.root, 'versions'), { recursive: true });
+  const kept = () => node.json('bucket', 'versions', 'case');
+  const page = await visit(node, 'folders');
+  const dialog = page.getByRole('dialog');
+  await says(page, 'This folder keeps no versions yet');
+  assert.deepEqual(await look(page, 'invitation'), []);
+  await hold(page, 'PUT', async () => {
+    await press(page, 'Keep versions');
+    await says(page, 'Working:');
+  });
+  await until('versions are on', () => kept().mode === 'on' && kept().bytes > 0);
+
+  await go(page, 'versions/case');
+  await page.getByLabel('Use at most').fill('0.001');
+  await press(page, 'Save');
+  await press(page, 'Lower the limits');
+  await says(page, 'of 1 MiB are used');
+  node.run('put', node.file('large.bin', randomBytes(3 << 20)), 'case');
+  await says(page, 'Not all contents are kept');
+  await press(page, 'Begin a hold');
+  await dialog.getByLabel('Reason').fill('Case 17');
+  await press(page, 'Begin a hold');
+  await says(page, 'Under a hold: Case 17');
+  assert.deepEqual(await look(page, 'versions'), []);
+  for (const screen of ['folders/case', 'status', 'folders']) {
+    await go(page, screen);
+    await page.getByRole('heading', { level: 1, name: screen.split('/').at(-1) }).waitFor();
+    await says(page, 'Not all contents are kept');
+  }
+  assert.deepEqual(await look(page, 'not-kept'), []);
+  await page.locator('summary', { hasText: 'More' }).click();
+  await button(page, 'Remove from wizefs').click();
+  await says(dialog, /Its versions .* are erased, too/);
+  await says(dialog, 'until its hold is ended');
+
+  await go(page, 'versions/case');
+  await press(page, 'End the hold');
+  await press(page, 'End the hold');
+  await button(page, 'Begin a hold').waitFor();
+  await page.getByLabel('What this computer keeps').selectOption('off');
+  await press(page, 'Save');
+  await says(dialog, 'This erases all versions');
+  assert.equal(kept().mode, 'on');
+  await press(page, 'Erase versions');
+  await says(page, 'No versions are kept');
+  await go(page, 'ledger');
+  await says(page, 'began a legal hold: Case 17');
+  await says(page, 'ended a legal hold');
+  await go(page, 'file/case/a.txt');
+  await page.locator('aside summary', { hasText: 'More' }).click();
+  await button(page, 'Delete').click();
+  await says(dialog, 'Without another copy, it is lost');
+});
+
+test('on a copy, and in German, the past is seen and brought back', async (t) => {
+  const lab = new Node();
+  t.after(() => lab.end());
+  const office = withCase(t);
+  const good = write(office, { 'a.txt': 'first' });
+  const [, ...words] = office.run('invite', '--at', '127.0.0.1:0').trim().split(/\s+/);
+  lab.run(...words, '--as', 'lab');
+  const isCopied = (text) =>
+    lab.code('get', 'a.txt', 'case', text) === 0 && readFileSync(join(lab.home, text), 'utf8') === text;
+  await until('the copy has the file', () => isCopied('first'));
+  write(office, { 'a.txt': 'second' });
+  const page = await visit(lab, `past-file/case/${good}/a.txt`, { locale: 'de-DE' });
+  await page.locator('pre', { hasText: 'first' }).waitFor();
+  assert.deepEqual(await look(page, 'past-de'), []);
+  await press(page, 'Das alles zurückholen');
+  await press(page, 'Jetzt zurückholen');
+  await says(page, 'case ist wieder wie damals');
+  assert.equal(read(office, 'a.txt'), 'first');
+});
