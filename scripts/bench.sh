@@ -11,6 +11,12 @@ load_quickly() {
     WIZEFS_LOAD_SECONDS=1 WIZEFS_LOAD_ROUNDS=1 WIZEFS_LOAD_MIB=64 benches/rest/run.sh "$wizefs"
 }
 
+compare_versions() {
+    { has restic && has borg; } || tool_is_missing "restic and borg are missing (apt-get install restic borgbackup)"
+    build
+    WIZEFS_FILES=200 WIZEFS_LOAD_MIB=16 WIZEFS_TRANSACTIONS=2000 WIZEFS_LOAD_ROUNDS=1 benches/versions/run.py "$wizefs"
+}
+
 prepare test
 step "benchmark, a quick round" cargo bench --locked --bench against_native -- --quick
 step "benchmark of recording, a quick round" cargo bench --locked --bench recording -- --files 2000
@@ -20,4 +26,5 @@ step "benchmark of archives, a quick round" env WIZEFS_BENCH_MEMBERS=1000 WIZEFS
     WIZEFS_BENCH_FILES=300 WIZEFS_BENCH_ADD_MIB=16 \
     cargo bench --locked -p wizefs-fs --bench archives
 step "REST beside nginx, a quick round" load_quickly
+step "versions beside restic and borg, a quick round" compare_versions
 report

@@ -26,6 +26,20 @@ pub(crate) fn write_blocks(job: &Job<'_>) -> Result<u64> {
     Ok(job.load.large_mib as u64)
 }
 
+/// Write files that neither compress nor repeat.
+pub(crate) fn write_synced(job: &Job<'_>) -> Result<u64> {
+    let mut random = blake3::Hasher::new().update(job.dir.as_os_str().as_encoded_bytes()).finalize_xof();
+    let mut content = vec![0; 8 * MIB];
+    let files = job.load.large_mib / 16;
+    for number in 0..files {
+        random.fill(&mut content);
+        let mut file = File::create(job.dir.join(number.to_string()))?;
+        file.write_all(&content)?;
+        file.sync_all()?;
+    }
+    Ok(files as u64)
+}
+
 /// Create a large file that is completely in the kernel's cache.
 pub(crate) fn make_large(job: &Job<'_>) -> Result<()> {
     write_blocks(job)?;

@@ -10,6 +10,7 @@
 //! - `--rounds N`, `--only WORD` (workloads and lines with this word), `--quick` (small loads, one round, for CI).
 //! - `--million`, or `--million N`: also measure the memory of a node after a walk over N files, and after the kernel has
 //!   forgotten them.
+//! - `--versions`: only compare a bucket that keeps versions with one that does not.
 //! - `WIZEFS_BENCH_PASSTHROUGH_HP` names a built `passthrough_hp` of libfuse 3.17 or newer.
 //!
 //! File systems that are not installed are named and left out. If this runs as root, the kernel's caches are dropped before each
@@ -23,6 +24,7 @@ mod node;
 mod places;
 mod programs;
 mod report;
+mod versions;
 mod work;
 
 use node::Node;
@@ -43,11 +45,19 @@ struct Options {
     tree: Option<PathBuf>,
     only: String,
     million: Option<u64>,
+    versions: bool,
 }
 
 fn options() -> Result<Options> {
-    let mut options =
-        Options { rounds: 3, load: Load::FULL, dirs: Vec::new(), tree: None, only: String::new(), million: None };
+    let mut options = Options {
+        rounds: 3,
+        load: Load::FULL,
+        dirs: Vec::new(),
+        tree: None,
+        only: String::new(),
+        million: None,
+        versions: false,
+    };
     let mut args = std::env::args().skip(1).peekable();
     while let Some(arg) = args.next() {
         if arg == "--million" {
@@ -59,6 +69,7 @@ fn options() -> Result<Options> {
         match arg.as_str() {
             "--rounds" => options.rounds = value()?.parse::<usize>()?.max(1),
             "--quick" => (options.rounds, options.load) = (1, Load::QUICK),
+            "--versions" => options.versions = true,
             "--dir" => options.dirs.push(value()?.into()),
             "--tree" => options.tree = Some(value()?.into()),
             "--only" => options.only = value()?,
@@ -87,6 +98,9 @@ fn main() -> Result<()> {
 fn bench(options: &Options, dir: &std::path::Path) -> Result<()> {
     let base = tempfile::Builder::new().prefix("wizefs-bench-").tempdir_in(dir)?;
     let material = Material::make(options.tree.as_deref(), &base.path().join("material"), &options.load)?;
+    if options.versions {
+        return versions::compare(options, base.path(), &material);
+    }
     let node = Node::start(&base.path().join("root"))?;
     let encrypted = Node::start_encrypted(&base.path().join("encrypted"))?;
     let indirect = Node::start_indirect(&base.path().join("indirect"))?;

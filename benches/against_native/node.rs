@@ -19,6 +19,7 @@ enum Kind {
     Plain,
     Indirect,
     Encrypted,
+    WithoutVersions,
 }
 
 pub(crate) struct Node {
@@ -43,6 +44,10 @@ impl Node {
         Node::start_with(root, Kind::Indirect, |_| Ok(()))
     }
 
+    pub(crate) fn start_without_versions(root: &Path) -> Result<Node> {
+        Node::start_with(root, Kind::WithoutVersions, |_| Ok(()))
+    }
+
     /// Start a node whose bucket has the files that `fill` creates in its backing directory.
     pub(crate) fn start_over(root: &Path, fill: impl FnOnce(&Path) -> Result<()>) -> Result<Node> {
         Node::start_with(root, Kind::Plain, fill)
@@ -51,8 +56,12 @@ impl Node {
     fn start_with(root: &Path, kind: Kind, fill: impl FnOnce(&Path) -> Result<()>) -> Result<Node> {
         let mut node = Node { root: root.to_owned(), kind, pid: 0, stopped: true };
         let passphrase: &[&str] = if kind == Kind::Encrypted { &["--extpass", "echo bench"] } else { &[] };
-        let encrypt: &[&str] = if passphrase.is_empty() { &[] } else { &["--encrypt"] };
-        node.wizefs(&[&["create", BUCKET], encrypt, passphrase].concat())?;
+        let flags: &[&str] = match kind {
+            Kind::Plain | Kind::Indirect => &[],
+            Kind::Encrypted => &["--encrypt"],
+            Kind::WithoutVersions => &["--versions", "off"],
+        };
+        node.wizefs(&[&["create", BUCKET], flags, passphrase].concat())?;
         fill(&node.backing())?;
         std::fs::create_dir_all(node.mounted())?;
         let at = node.mounted().to_string_lossy().into_owned();
@@ -93,6 +102,12 @@ impl Node {
         let start = Instant::now();
         self.wizefs(&["sync", BUCKET])?;
         Ok(start.elapsed())
+    }
+
+    /// Erase the replaced contents, so that the same ones are new again.
+    pub(crate) fn erase_versions(&self) -> Result<()> {
+        self.sync()?;
+        self.wizefs(&["forget", "--content", BUCKET, "--yes"]).map(drop)
     }
 
     /// Number of files below `dir` that have a final put with hashes.

@@ -63,7 +63,7 @@ pub(crate) fn all<'a>(base: &Path, nodes: &[(&'static str, &'a Node)]) -> Result
 
 /// Make ext4 put each new directory in `dir`, with its contents, into a different part of the disk. For minutes, ext4 is slow to
 /// allocate inodes where others were freed, so removing files in one place would slow down the next.
-fn spread(dir: &Path) -> Result<()> {
+pub(crate) fn spread(dir: &Path) -> Result<()> {
     let dir = fs::File::open(dir)?;
     match rustix::fs::ioctl_getflags(&dir).and_then(|flags| rustix::fs::ioctl_setflags(&dir, flags | IFlags::TOPDIR)) {
         // Other file systems do not have this flag.

@@ -65,6 +65,10 @@ fn nothing(_: &Job<'_>) -> Result<()> {
     Ok(())
 }
 
+/// The work that flatters versions least, because each of its bytes is written twice while it goes on.
+pub(crate) const SYNCED_WRITES: Workload =
+    warm("random files of 8 MiB, each with fsync", 0.0, nothing, files::write_synced);
+
 pub(crate) const WORKLOADS: [Workload; 19] = [
     warm("write 1 MiB blocks, fsync", 0.90, nothing, files::write_blocks),
     warm("read 1 MiB blocks", 0.90, files::make_large, files::read_blocks),
