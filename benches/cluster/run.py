@@ -19,11 +19,11 @@ import time
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 
-SECONDS = int(os.environ.get("WIZEFS_LOAD_SECONDS", 10))
-KILLS = int(os.environ.get("WIZEFS_KILLS", 100))
-WRITES = int(os.environ.get("WIZEFS_WRITES", 10_000))
-FILES = int(os.environ.get("WIZEFS_FILES", 5000))
-MIB = int(os.environ.get("WIZEFS_LOAD_MIB", 512))
+SECONDS = int(os.environ.get("WIZEFS_LOAD_SECONDS", "10"))
+KILLS = int(os.environ.get("WIZEFS_KILLS", "100"))
+WRITES = int(os.environ.get("WIZEFS_WRITES", "10000"))
+FILES = int(os.environ.get("WIZEFS_FILES", "5000"))
+MIB = int(os.environ.get("WIZEFS_LOAD_MIB", "512"))
 NAMES = ["office", "lab", "vault"]
 # Each request has a key of its own. As base64, which etcd expects, every text of 12 digits is valid.
 LOAD = """
@@ -288,8 +288,7 @@ def files(cluster):
     print("wizefs: the command put with 1 KiB on a follower:",
           latency(lambda n: json.loads(cluster.run(1, "put", small, f"docs/{n}", "--json"))["status"] == "final"))
     with open(large, "wb") as file:
-        for _ in range(MIB):
-            file.write(os.urandom(1 << 20))
+        file.writelines(os.urandom(1 << 20) for _ in range(MIB))
     cluster.run(1, "put", large, "docs")
     os.remove(large)
     begun = time.monotonic()

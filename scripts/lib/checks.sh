@@ -11,9 +11,17 @@ check_shell() {
         xargs -d '\n' shellcheck --external-sources
 }
 
+# Lint every Python file, and check the types of those that have annotations.
+check_python() {
+    install_python lint ruff==0.17.8 mypy==2.5.0 || return
+    "$tools/lint/bin/ruff" check --quiet --no-cache . &&
+        "$tools/lint/bin/mypy" --strict --no-error-summary --cache-dir /dev/null benches/versions/run.py
+}
+
 lint() {
     step "format" cargo fmt --all --check
     step "shellcheck" check_shell
+    step "ruff and mypy" check_python
     step "clippy" cargo clippy "${cargo_options[@]}" --workspace --all-targets -- -D warnings
 }
 

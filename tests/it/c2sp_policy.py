@@ -3,10 +3,9 @@ import hashlib
 import re
 from typing import NamedTuple
 
+from c2sp_log import Checkpoint, b64, need, number
 from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PublicKey
-
-from c2sp_log import Checkpoint, b64, need, number
 
 LOG, COSIGNER, ML_DSA = 1, 4, 6
 LENGTHS = {LOG: 32, COSIGNER: 32, ML_DSA: 1312}

@@ -1,12 +1,11 @@
 """Reads transactions and state proofs with only docs/FORMAT.md. proof_checker.py compares files with them."""
 import hashlib
 
+from c2sp_log import Checkpoint, Refused, b64, included, leaf_hash, need, number
 from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.asymmetric.utils import encode_dss_signature
-
-from c2sp_log import Checkpoint, Refused, b64, included, leaf_hash, need, number
 
 ORDER = 0xFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFEBAAEDCE6AF48A03BBFD25E8CD0364141
 EMPTY = b"SPARSE_MERKLE_PLACEHOLDER_HASH__"

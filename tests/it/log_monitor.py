@@ -11,6 +11,7 @@ import os
 import sys
 import urllib.error
 import urllib.request
+from pathlib import Path
 
 from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PublicKey
@@ -124,7 +125,7 @@ def read_log(url, size):
 
 
 def main():
-    url, vkey, kept = sys.argv[1], open(sys.argv[2], encoding="utf-8").read().strip(), sys.argv[3]
+    url, vkey, kept = sys.argv[1], Path(sys.argv[2]).read_text(encoding="utf-8").strip(), sys.argv[3]
     try:
         status, note = fetch(f"{url}/checkpoint")
         need(status == 200, "no checkpoint")
@@ -132,7 +133,7 @@ def main():
         leaves, erased = read_log(url, size)
         need(tree(leaves) == root, "the root does not follow from the tiles")
         if os.path.exists(kept):
-            old_size, old_root = opened(open(kept, encoding="utf-8", newline="").read(), vkey)
+            old_size, old_root = opened(Path(kept).read_bytes().decode(), vkey)
             need(old_size <= size, f"the log shrank from {old_size} to {size} entries")
             need(tree(leaves[:old_size]) == old_root, "the history was rewritten")
         with open(kept, "w", encoding="utf-8", newline="") as file:

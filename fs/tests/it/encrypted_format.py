@@ -9,7 +9,12 @@ encrypted_format.py extract RECOVERY FOLDER TARGET
 
 SECRET is in hex.
 """
-import base64, hashlib, hmac, json, os, sys
+import base64
+import hashlib
+import hmac
+import json
+import os
+import sys
 from pathlib import Path
 
 from cryptography.exceptions import InvalidTag
