@@ -4,6 +4,7 @@ set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 source scripts/lib/build.sh
 source scripts/lib/steps.sh
+source scripts/lib/tools.sh
 source scripts/lib/checks.sh
 
 prepare test

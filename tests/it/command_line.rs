@@ -160,7 +160,7 @@ fn a_closed_standard_input_is_no_empty_file() {
 #[test]
 fn results_and_errors_are_one_line_and_a_hint() {
     let root = TestRoot::new();
-    let created = root.run("create docs").expect(0);
+    let created = root.run("create docs --versions off").expect(0);
     assert_eq!(created.stdout, "");
     assert_eq!(created.stderr, "✓ bucket docs created (loopback), block 1\nhint: wizefs mount docs\n");
     let again = root.run("create docs").expect(6);

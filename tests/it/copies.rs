@@ -75,7 +75,7 @@ fn damaged_files_get_their_recorded_content_from_another_machine() {
     let roots = machines(&["office", "lab"]);
     let large: Vec<u8> = (0..3_000_000u32).map(|at| (at % 251) as u8).collect();
     fs::write(roots[0].outside().join("large"), &large).unwrap();
-    roots[0].run("create docs").expect(0);
+    roots[0].run("create docs --versions off").expect(0);
     roots[0].run_long("put large docs").expect(0);
     put(&roots[0], "docs", "small").expect(0);
     roots[0].run_long("sync docs --copies 2").expect(0);
@@ -95,9 +95,9 @@ fn damaged_files_get_their_recorded_content_from_another_machine() {
     assert_eq!(roots[0].run("get small docs -").expect(0).stdout, "small");
     roots[0].run_long("verify docs").expect(0);
     assert_eq!(roots[0].run_long("repair docs/large --json").expect(0).json()["repaired"], serde_json::json!([]));
-    // A machine that is alone has nothing to fetch from.
+    // A machine that is alone and keeps no versions has nothing to fetch from.
     let alone = TestRoot::new();
-    alone.run("create docs").expect(0);
+    alone.run("create docs --versions off").expect(0);
     put(&alone, "docs", "a").expect(0);
     flip(&alone, "docs/data/a", 0);
     assert_eq!(alone.run("repair docs/a --json").expect(9).error().1, "unsupported");

@@ -85,7 +85,7 @@ fn a_log_that_has_grown_is_copied_up_to_its_recorded_length() {
 #[test]
 fn a_file_that_no_machine_has_is_named_and_not_waited_for() {
     let roots = crate::cluster::machines(&["office", "lab"]);
-    roots[0].run("create docs --copies 1").expect(0);
+    roots[0].run("create docs --copies 1 --versions off").expect(0);
     ["lost", "kept"].into_iter().for_each(|name| drop(put(&roots[0], "docs", name).expect(0)));
     fs::remove_file(roots[0].path("buckets/docs/data/lost")).unwrap();
     roots[0].run("bucket copies docs 2").expect(0);

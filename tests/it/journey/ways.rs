@@ -66,6 +66,16 @@ pub(super) trait Way {
         typed(office, &["remove", path, office.name()])
     }
 
+    /// Fetch the version that a transaction has put.
+    fn fetch_version(&self, office: &Office, path: &str, txid: &str, file: &Path) -> Answer {
+        typed(office, &["get", path, office.name(), text(file), "--at", txid])
+    }
+
+    /// Make the whole bucket what it was after a block.
+    fn restore(&self, office: &Office, block: &str) -> Answer {
+        answer(office.desk().run_long(&format!("restore {} --at {block} --delete --yes", office.name())))
+    }
+
     /// Write a proof. For an encrypted file, what opens it is in the proof, or beside it with `.open`.
     fn prove(&self, office: &Office, path: &str, proof: &Path) -> Answer {
         let target = format!("{}/{path}", office.name());
@@ -186,6 +196,14 @@ impl Way for Rest {
 
     fn remove(&self, office: &Office, path: &str) -> Answer {
         send(office.desk(), "DELETE", &Rest::url(office, "files", path), &[])
+    }
+
+    fn fetch_version(&self, office: &Office, path: &str, txid: &str, file: &Path) -> Answer {
+        curl(office.desk(), "GET", &format!("{}?at={txid}", Rest::url(office, "files", path)), &[], file)
+    }
+
+    fn restore(&self, office: &Office, block: &str) -> Answer {
+        send(office.desk(), "POST", &format!("/v1/buckets/{}/restore?at={block}&delete=true", office.name()), &[])
     }
 
     fn prove(&self, office: &Office, path: &str, proof: &Path) -> Answer {

@@ -16,7 +16,7 @@ const LETTER: &str = "Post 2026/Prüfung 100% #1.txt";
 
 pub(super) fn live(office: &Office, way: &dyn Way) {
     let week = Week { office, way };
-    let days = [Week::begin, Week::work, Week::restart, Week::find_damage, Week::prove, Week::restore];
+    let days = [Week::begin, Week::work, Week::restart, Week::find_damage, Week::prove, Week::restore, Week::undo];
     for (number, day) in days.iter().enumerate() {
         eprintln!("day {}", number + 1);
         day(&week);
@@ -204,12 +204,9 @@ impl Week<'_> {
             (2, Some("damaged"), Some(SCAN))
         );
         if office.place == Place::Alone {
-            desk.run_long(&format!("repair {scan}")).expect(9);
             desk.run_long(&format!("repair {scan} --from model/drafts/table.csv")).expect(1);
-            desk.run_long(&format!("repair {scan} --from model/{SCAN}")).expect(0);
-        } else {
-            desk.run_long(&format!("repair {}", office.name())).expect(0);
         }
+        desk.run_long(&format!("repair {}", office.name())).expect(0);
         office.sync();
         self.expect_fetched(SCAN);
     }
@@ -252,12 +249,44 @@ impl Week<'_> {
         self.store(LETTER, "after the restore");
     }
 
-    /// The bucket is deleted on all machines. The person's own folder stays.
+    /// A program ruins the folder. The person looks at it as it was, gets old versions back, and undoes it all.
+    fn undo(&self) {
+        let office = self.office;
+        let (desk, name) = (office.desk(), office.name());
+        let good = status(office.home())["ledger"]["height"].to_string();
+        office.home().shell(&format!(
+            "cd '{}'; chmod -R u+w archive; mv archive locked; rm latest; echo pay >READ_ME
+            find drafts locked Post* -type f -exec sh -c 'echo ruined >\"$1\"; mv \"$1\" \"$1.x\"' - {{}} \\;",
+            office.mountpoint(office.home()).display()
+        ));
+        office.sync();
+        let changes = desk.run_long(&format!("diff {name} {good} --json")).expect(0).json_lines();
+        assert!(changes.iter().any(|line| line["change"] == "added" && line["path"] == "READ_ME"), "{changes:#?}");
+        let versions = desk.run_args(&["versions", &format!("{name}/{LETTER}.x"), "--json"]).expect(0).json_lines();
+        assert!(versions.iter().all(|line| line["kept"] == true), "{versions:#?}");
+        let first = versions.last().unwrap()["txid"].as_str().unwrap();
+        self.way.fetch_version(office, &format!("{LETTER}.x"), first, &self.file("draft")).unwrap();
+        assert_eq!(fs::read_to_string(self.file("draft")).unwrap(), "the first draft\r\n");
+        let past = desk.run_long(&format!("mount {name} --at {good} --json")).expect(0).json();
+        office.expect_as_model(Path::new(past["mountpoint"].as_str().unwrap()));
+        desk.run_long(&format!("unmount {name}@{good}")).expect(0);
+        self.way.restore(office, &good).unwrap();
+        for machine in &office.machines {
+            office.sync();
+            machine.run_long(&format!("verify {name} --versions")).expect(0);
+        }
+    }
+
+    /// The bucket is deleted on all machines, once its hold has ended. The person's own folder stays, and copies keep their versions.
     fn delete(&self) {
         let office = self.office;
         if office.place == Place::OtherNode {
             expect_refused(self.way.delete(office, office.desk()), &["its home is", "A copy to read"]);
         }
+        office.desk().run_args(&["bucket", "hold", office.name(), "Case 17"]).expect(0);
+        expect_refused(self.way.delete(office, office.home()), &["Case 17"]);
+        office.desk().run_long(&format!("bucket hold {} --end", office.name())).expect(0);
+        let last = status(office.desk())["ledger"]["height"].to_string();
         self.way.delete(office, office.home()).unwrap();
         for machine in &office.machines {
             machine.wait_for("the end of the bucket", || fs::read_dir(machine.path("buckets")).unwrap().count() == 0);
@@ -267,6 +296,13 @@ impl Week<'_> {
         }
         if office.bucket == Bucket::InPlace {
             office.expect_as_model(&office.papers());
+        }
+        assert_eq!(fs::read_dir(office.home().path("versions")).unwrap().count(), 0);
+        for copy in &office.machines[1..] {
+            copy.run_long(&format!("mount {} --at {last} {}", office.name(), office.pass())).expect(0);
+            copy.run_long(&format!("restore {} --at {last} --to rescued", office.name())).expect(0);
+            office.expect_as_model(&copy.outside().join("rescued"));
+            stop(copy);
         }
         office.home().run_long("integrity").expect(0);
     }
