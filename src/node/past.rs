@@ -23,10 +23,15 @@ use std::sync::Arc;
 use wizefs_fs::BucketPath;
 use wizefs_fs::cipher::{BucketKeys, opened_size};
 use wizefs_ledger::state::EntryVersion;
-use wizefs_ledger::{BucketId, Cause, Content, Entry, EntryNode, FileOp, History, Logged, Order, Past, Put, TreePath};
+use wizefs_ledger::{
+    BucketId, Cause, Content, Entry, EntryNode, FileOp, History, Logged, Order, Past, Put, Transaction, TreePath,
+};
 
 /// The mode of a folder that is only implied by its files.
 const FOLDER_MODE: u32 = 0o755;
+
+/// How many transactions from a put on are searched for its rename.
+const NEAR_TRANSACTIONS: usize = 16;
 
 /// A bucket at one moment.
 #[derive(Clone)]
@@ -175,6 +180,18 @@ impl PastTree {
         // The history of a folder has the puts of all files in it.
         if node.ledger.entry(&self.id, stored).map_err(errors::ledger)?.is_some_and(|now| now.is_directory()) {
             return Ok(false);
+        }
+        // Editors rename a new file at once. That is found without reading all later versions.
+        let next =
+            node.ledger.history(&History::Bucket(self.id), Order::OldestFirst, Some(self.end - 1), NEAR_TRANSACTIONS);
+        let next = next.map_err(errors::ledger)?;
+        let is_its_rename = |logged: &Logged| {
+            let change = logged.transaction.as_ref().and_then(Transaction::file);
+            let of_put = change.filter(|change| change.source == next.first().map(|put| put.txid));
+            of_put.is_some_and(|change| matches!(&change.op, FileOp::Rename { to, .. } if to == stored))
+        };
+        if next.iter().any(is_its_rename) {
+            return Ok(true);
         }
         let history = History::Path(self.id, stored.clone());
         let oldest =
