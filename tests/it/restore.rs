@@ -145,6 +145,29 @@ fn without_kept_contents_nothing_is_replaced_but_moves_and_modes_go_back() {
 }
 
 #[test]
+fn a_file_for_which_the_packs_have_no_room_is_not_replaced() {
+    let Some(root) = mounted("") else { return };
+    script(
+        &root,
+        r#"echo one > m/a; B=$(block); wizefs bucket versions docs --space 2M; head -c 3M /dev/urandom > m/a
+        refuses 11 restore docs --at $B; says 'no room'
+        wizefs bucket versions docs --space 1G; was=$(state m); ends 0 restore docs --at $B; has m/a one
+        undo; [ "$(state m)" = "$was" ]"#,
+    );
+}
+
+#[test]
+fn a_file_of_which_only_the_size_is_recorded_is_neither_replaced_nor_called_as_it_was() {
+    let Some(root) = mounted("") else { return };
+    script(
+        &root,
+        r#"echo one > m/huge; A=$(block); truncate -s 2T m/huge; B=$(block)
+        ends 0 restore docs --at $B --delete; says_not 'is as it was'; ends 11 restore docs --at $A
+        ends 0 restore docs/huge --at $B; says_not 'is as it was'; [ $(stat -c %s m/huge) = $((1 << 41)) ]"#,
+    );
+}
+
+#[test]
 fn force_does_not_give_up_the_only_copy_of_a_wanted_content() {
     let Some(root) = mounted("--versions off") else { return };
     script(

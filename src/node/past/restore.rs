@@ -67,7 +67,6 @@ impl Restore<'_> {
             _ => error,
         })?;
         let _protection = Versions::of(node).protect(&bucket.id);
-        node.sync(Some(name), false)?;
         let mut progress = |progress| report(RestoreLine::Progress { progress, plan: None });
         let then = self.tree(&mut progress)?;
         if then.id != bucket.id {
@@ -76,6 +75,8 @@ impl Restore<'_> {
             return Err(error.hint("--to DIR writes its files into a folder"));
         }
         let now = PastTree::at(node, name, "now", &mut progress)?;
+        // If the last changes cannot become final, no block has the state to which an undo goes back.
+        node.seal()?;
         let fs = bucket.fs()?;
         let files = Restoring::of(&fs).map_err(|error| errors::cannot("restore", name, self.path, error))?;
         let job = Job { node, query: self.query, then, now, stored: fs.stored(), files, is_adopted: bucket.adopted };
@@ -280,6 +281,7 @@ fn refuse(problems: Vec<(String, Error)>) -> Result<()> {
         Kind::FileExists => {
             Some("--to DIR restores into another folder, and --force gives these bytes up for good".to_owned())
         }
+        Kind::Failed => Some("--force skips these paths".to_owned()),
         _ => first.hint.clone(),
     };
     // Bytes that --force would give up must not hide behind many other problems.

@@ -8,7 +8,7 @@ use crate::error::{Error, Kind, Result};
 use crate::name::bucket_path;
 use crate::node::errors;
 use crate::node::files::ledger_paths::tree_path;
-use crate::node::past::{FOLDER_MODE, PastFound, PastTree, is_foreign, is_unhashed};
+use crate::node::past::{FOLDER_MODE, PastFound, PastTree, is_foreign};
 use rustix::io::Errno;
 use std::collections::BTreeMap;
 use std::ffi::OsStr;
@@ -114,13 +114,8 @@ impl Job<'_> {
             places.entry(path).or_default().recorded = Some(entry);
         }
         for (path, entry) in self.entries_in(&self.then, &folder.path, wanted)? {
-            let stored_path = tree_path(&path)?;
-            let place = places.entry(path).or_default();
-            place.wanted = Some(match place.recorded.as_ref() == Some(&entry) {
-                // A file that has no hashes to this day must not give way to an earlier content.
-                true => PastFound { stored_path, was_open: is_unhashed(&entry), entry },
-                false => self.then.found(self.node, stored_path, entry)?,
-            });
+            let wanted = self.then.found(self.node, tree_path(&path)?, entry)?;
+            places.entry(path).or_default().wanted = Some(wanted);
         }
         places.retain(|path, _| !is_key_file(&self.then, path));
         Ok(places.into_iter().map(|(path, place)| Place { path, ..place }).collect())

@@ -113,7 +113,10 @@ impl Planner<'_> {
     /// Plan the steps for one path. The error says why it must stay as it is.
     fn add(&mut self, mut it: Difference) -> Result<()> {
         if let Some(problem) = it.problem.take() {
-            return Err(problem);
+            let stays = it.wanted.is_none() && !self.job.query.delete;
+            self.plan.newer += u64::from(stays);
+            self.plan.unrecorded.insert(it.path);
+            return if stays { Ok(()) } else { Err(problem) };
         }
         let is_in_removed = self.removed_folder.as_ref().is_some_and(|folder| is_below(&it.path, folder));
         if it.kind() == Some(FoundKind::Special) && it.wanted.is_none() && !is_in_removed {
@@ -175,13 +178,7 @@ impl Planner<'_> {
 
     fn add_file(&mut self, it: Difference, wanted: PastFound) -> Result<()> {
         let (path, was_open) = (it.path.clone(), wanted.was_open);
-        // Such as a file with too many holes to be hashed.
-        let is_still_unhashed = is_unhashed(&wanted.entry)
-            && it.recorded.as_ref() == Some(&wanted.entry)
-            && it.present.as_ref().is_some_and(|file| {
-                content_of(&wanted.entry).and_then(|content| content.file()) == Some((file.found().size, None))
-            });
-        if is_still_unhashed || (it.has_right_content() && self.job.new_mode(&it).is_none()) {
+        if (was_open && self.is_still_unhashed(&it)?) || (it.has_right_content() && self.job.new_mode(&it).is_none()) {
             self.plan.unrecorded.remove(&path);
         } else if let Some(Difference { present: Some(file), path: from, recorded, .. }) = self.moves.remove(&path) {
             self.expect_unchanged(&from, recorded.as_ref(), &file)?;
@@ -191,6 +188,13 @@ impl Planner<'_> {
         }
         self.plan.were_open.extend(was_open.then_some(path));
         Ok(())
+    }
+
+    /// Whether a file has had no hashes from then until now, as one with too many holes. It must not give way to an earlier content.
+    fn is_still_unhashed(&self, it: &Difference) -> Result<bool> {
+        let (Some(recorded), Some(file)) = (&it.recorded, &it.present) else { return Ok(false) };
+        let has_its_size = content_of(recorded).and_then(|content| content.file()) == Some((file.found().size, None));
+        Ok(has_its_size && self.job.then.entry(self.job.node, &tree_path(&it.path)?)?.as_ref() == Some(recorded))
     }
 
     fn add_content(&mut self, it: Difference, wanted: PastFound) -> Result<()> {
