@@ -47,6 +47,18 @@ pub(crate) struct DatedProof {
     /// How the path on the disk is known to differ from what wizefs vouches for. No content was read for this.
     #[serde(default)]
     pub(crate) on_disk: Option<super::Difference>,
+    /// Only for a proof of the past.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) past: Option<ProvenPast>,
+}
+
+/// What a proof of the past is about.
+#[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct ProvenPast {
+    /// The moment.
+    pub(crate) moment: super::Moment,
+    /// Whether the file was being written. Then the proof is about the content that it had before.
+    pub(crate) was_open: bool,
 }
 
 /// `wizefs proof --since`.

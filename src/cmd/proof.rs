@@ -1,7 +1,7 @@
 //! `wizefs proof`.
 
-use super::{Context, complete};
-use crate::api::{Consistency, DatedProof, Difference, NodePolicy, Proof};
+use super::{Context, complete, moment};
+use crate::api::{Consistency, DatedProof, Difference, NodePolicy, Proof, ProvenPast};
 use crate::atomic_file::Replacement;
 use crate::client::{Client, segment, segments};
 use crate::error::{Error, Kind, Result};
@@ -9,6 +9,7 @@ use crate::name::{Target, pasted};
 use crate::proof_check::OPENING;
 use crate::terminal::Terminal;
 use crate::text_file;
+use crate::when::When;
 use clap_complete::engine::ArgValueCompleter;
 use std::ffi::OsString;
 use std::io::Read;
@@ -17,16 +18,19 @@ use wizefs_ledger::{Policy, ProofFile, StateProof, Transaction, Trust};
 
 /// Write a proof of what a file contains, and since when.
 #[derive(Debug, clap::Args)]
-#[command(after_help = "\
+#[command(after_help = format!("\
 A proof is a C2SP tlog-proof: the signed transaction, its place in the log, and a signed checkpoint. To check it, somebody needs the \
 file, the proof and the verifier key of the log (wizefs status --json): wizefs verify FILE --proof PROOF --policy KEYS
+
+{}
 
 Examples:
   wizefs proof docs/a.txt -o a.tlog-proof             this content was recorded
   wizefs proof docs/a.txt -o a.tlog-proof --state     and is the current version, or nothing is there
   wizefs proof docs/a.txt -o a.tlog-proof --first     the date since which it is unchanged
+  wizefs proof docs/a.txt -o a.tlog-proof --at 3d     the content that it had three days ago
   wizefs proof docs/film -o f.tlog-proof --range 0-999   only the first 1000 bytes
-  wizefs proof --since 120                            the log has only grown since it had 120 entries")]
+  wizefs proof --since 120                            the log has only grown since it had 120 entries", moment::HELP))]
 pub struct Args {
     /// A path in a bucket; for a removed file, the proof shows the removal
     #[arg(value_name = "ORIGIN/PATH", required_unless_present = "since", add = ArgValueCompleter::new(complete::targets))]
@@ -46,6 +50,9 @@ pub struct Args {
     /// Also write FILE.open, with which others can compare the content of an encrypted file with the proof
     #[arg(long, requires = "output", conflicts_with_all = ["since", "range"])]
     open: bool,
+    /// Prove the record of the content that was there at WHEN; only --state shows that it was still there
+    #[arg(long, value_name = "WHEN", conflicts_with = "since")]
+    at: Option<String>,
     /// Prove that the log has only grown since it had SIZE entries
     #[arg(long, value_name = "SIZE", conflicts_with = "target")]
     since: Option<u64>,
@@ -95,17 +102,20 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     }
     let target = args.target.as_deref().ok_or_else(|| Error::new(Kind::Usage, "name a file in a bucket"))?;
     let target = Target::parse(target)?;
-    context.with_node(|client| prove(context, args, &target, client))
+    let when = args.at.as_deref().map(When::parse).transpose()?;
+    context.with_node(|client| prove(context, args, &target, when.as_ref(), client))
 }
 
-fn prove(context: &Context, args: &Args, target: &Target, client: &Client) -> Result<()> {
+fn prove(context: &Context, args: &Args, target: &Target, when: Option<&When>, client: &Client) -> Result<()> {
     if target.path.is_root() {
         let error = Error::new(Kind::Usage, format!("{} is a bucket: name a path in it", target.bucket));
         return Err(error.hint(format!("wizefs list {} shows the files", target.bucket)));
     }
     let bucket = segment(target.bucket.as_str().as_bytes());
     let path = segments(target.path.as_bytes());
-    let query = format!("state={}&open={}&first={}", args.state, args.open, args.first);
+    let moment = when.map(|when| moment::find(&context.out, client, &target.bucket, when)).transpose()?;
+    let at = moment.map_or_else(String::new, |moment| format!("&at={}", moment::query(&moment)));
+    let query = format!("state={}&open={}&first={}{at}", args.state, args.open, args.first);
     let mut dated: DatedProof = client.get(&format!("/v1/buckets/{bucket}/proof/{path}?{query}"))?;
     // A node that was started before an update ignores `first`.
     if args.first && dated.time.is_none() {
@@ -113,18 +123,24 @@ fn prove(context: &Context, args: &Args, target: &Target, client: &Client) -> Re
         return Err(error.hint("stop it, and try again: wizefs stop"));
     }
     if let Some(output) = &args.output {
-        let slice = args.range.map(|range| slice(client, &bucket, &path, range)).transpose()?;
+        let slice =
+            args.range.map(|(first, last)| format!("/v1/buckets/{bucket}/slice/{path}?first={first}&last={last}{at}"));
+        let slice = slice.map(|uri| download(client, &uri)).transpose()?;
         dated.made.files = write(output, &dated.made, slice)?;
     }
     if let Some(difference) = dated.on_disk {
         warn(&context.out, target, difference);
+    }
+    if dated.past.as_ref().is_some_and(|past| past.was_open) {
+        let path = format!("{}/{}", target.bucket, target.path);
+        context.out.alert(&format!("{path} was being written then, so this proves the content that it had before"));
     }
     if let Some(text) = dated.made.proof.as_ref().or(dated.made.state.as_ref()) {
         warn_of_few_signatures(&context.out, client, text);
     }
     match &args.output {
         _ if context.out.json => return context.out.document(&dated),
-        Some(_) => context.out.done(&result(&dated.made)),
+        Some(_) => context.out.done(&result(&dated)),
         None => context.out.raw(dated.made.proof.as_deref().unwrap_or_default().as_bytes())?,
     }
     advise(&context.out, &dated);
@@ -167,7 +183,7 @@ fn write(output: &Path, proof: &Proof, slice: Option<Vec<u8>>) -> Result<Vec<Str
     Ok(files.iter().map(|file| file.display().to_string()).collect())
 }
 
-fn result(proof: &Proof) -> String {
+fn result(DatedProof { made: proof, past, .. }: &DatedProof) -> String {
     let subject = format!("{}/{}", proof.bucket, proof.path.text());
     let written = proof.files.join(", ");
     let is_there = || {
@@ -175,8 +191,9 @@ fn result(proof: &Proof) -> String {
         state.is_some_and(|state| state.entry.is_some())
     };
     let block = proof.state_block.unwrap_or_default();
+    let then = past.as_ref().map_or_else(String::new, |past| format!(" as it was {}", moment::describe(&past.moment)));
     match proof.index {
-        Some(index) => format!("{subject} is entry {index} of {}: {written}", proof.log_size),
+        Some(index) => format!("{subject}{then} is entry {index} of {}: {written}", proof.log_size),
         None if is_there() => format!("{subject} is there at block {block}: {written}"),
         None => format!("nothing is at {subject} at block {block}: {written}"),
     }
@@ -207,9 +224,22 @@ pub(super) fn warn_of_few_signatures(out: &Terminal, client: &Client, text: &str
 }
 
 /// Say what the person who checks the proof will miss, and how to get a better one.
-fn advise(out: &Terminal, DatedProof { made, unchanged_since, .. }: &DatedProof) {
+fn advise(out: &Terminal, DatedProof { made, unchanged_since, past, .. }: &DatedProof) {
+    if let Some(ProvenPast { moment, .. }) = past {
+        let then = moment::describe(moment);
+        match made.state_block {
+            None => {
+                out.hint(&format!("this proves the record that applied {then}; only --state shows that it still did"))
+            }
+            Some(block) if moment.is_within_block => {
+                out.hint(&format!("only blocks have a state, so this proves the one after block {block}"));
+            }
+            Some(_) => {}
+        }
+    }
     if let Some(since) = unchanged_since {
-        out.hint(&format!("the content is unchanged since {since}; --first proves that earlier date"));
+        let is = if past.is_some() { "was" } else { "is" };
+        out.hint(&format!("the content {is} unchanged since {since}; --first proves that earlier date"));
     }
     let proof = made.proof.as_deref().and_then(|text| ProofFile::parse(text).ok());
     let transaction = proof.and_then(|proof| Transaction::from_bytes(&proof.bytes).ok());
@@ -222,14 +252,13 @@ fn advise(out: &Terminal, DatedProof { made, unchanged_since, .. }: &DatedProof)
     }
 }
 
-fn slice(client: &Client, bucket: &str, path: &str, (first, last): (u64, u64)) -> Result<Vec<u8>> {
+fn download(client: &Client, uri: &str) -> Result<Vec<u8>> {
     let mut slice = Vec::new();
-    let uri = format!("/v1/buckets/{bucket}/slice/{path}?first={first}&last={last}");
     let each = |chunk: &[u8]| {
         slice.extend_from_slice(chunk);
         Ok(())
     };
-    client.download(&uri, |_| (), each)?;
+    client.download(uri, |_| (), each)?;
     Ok(slice)
 }
 

@@ -7,11 +7,13 @@ mod file_system;
 mod file_versions;
 mod listing;
 mod moment;
+mod proofs;
 pub(crate) mod restore;
 
 pub(crate) use diff::Diff;
 pub(in crate::node) use file_system::PastFs;
 pub(crate) use file_versions::{Version, versions_of};
+pub(crate) use proofs::PastProof;
 
 use super::files::ledger_paths::tree_path;
 use super::{Node, PastMounts, errors};

@@ -1,5 +1,6 @@
 //! Routes for proofs, and the log as C2SP `tlog-tiles`: `/log/checkpoint`, `/log/tile/L/N[.p/W]`, `/log/tile/entries/N`.
 
+use super::past::tree_at;
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::http::body::{QueryParams, Sent};
@@ -7,6 +8,7 @@ use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{answer, blocking, bucket_at, rest_of, segment};
 use crate::name::bucket_path;
 use crate::node::chain::proofs::ProofRequest;
+use crate::node::past::PastProof;
 use crate::node::{Node, errors};
 use crate::text_file;
 use axum::extract::{Path, State};
@@ -27,7 +29,9 @@ pub(super) fn routes() -> Routes {
         .get(
             "/v1/buckets/{bucket}/proof/{*path}",
             prove,
-            about("A C2SP tlog-proof of the present content").query::<ProofQuery>().reply::<api::DatedProof>(),
+            about("A C2SP tlog-proof of the present content, or of an earlier one")
+                .query::<ProofQuery>()
+                .reply::<api::DatedProof>(),
         )
         .get(
             "/v1/buckets/{bucket}/slice/{*path}",
@@ -58,15 +62,21 @@ struct ProofQuery {
     open: bool,
     /// Prove the oldest put since which the content is unchanged. It excludes `state`.
     first: bool,
+    /// WHEN: prove what was there then. `state` is then the state after the block of that moment.
+    at: Option<String>,
 }
 
 async fn prove(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): QueryParams<ProofQuery>) -> Response {
-    let ProofQuery { state, open, first } = query;
-    let target = bucket_at(&uri, 2).and_then(|name| Ok((name, bucket_path(&rest_of(&uri, 4))?)));
-    match target {
-        Ok((name, path)) => answer(move || ProofRequest { state, open, first }.answer(&node, &name, &path)).await,
-        Err(error) => error.into_response(),
-    }
+    let ProofQuery { state, open, first, at } = query;
+    let request = ProofRequest { state, open, first };
+    answer(move || {
+        let (name, path) = (bucket_at(&uri, 2)?, bucket_path(&rest_of(&uri, 4))?);
+        match at {
+            Some(when) => PastProof::of(&node, &tree_at(&node, &name, &when)?, &path).answer(request),
+            None => request.answer(&node, &name, &path),
+        }
+    })
+    .await
 }
 
 #[derive(Debug, Deserialize, IntoParams)]
@@ -75,14 +85,19 @@ struct Range {
     first: u64,
     /// The last byte.
     last: u64,
+    /// WHEN: bytes of the content that the file had then; 410 if that is not kept.
+    at: Option<String>,
 }
 
 async fn slice(State(node): State<Arc<Node>>, uri: Uri, QueryParams(range): QueryParams<Range>) -> Response {
-    let made = match bucket_at(&uri, 2).and_then(|name| Ok((name, bucket_path(&rest_of(&uri, 4))?))) {
-        Ok((name, path)) => blocking(move || node.slice(&name, &path, range.first, range.last)).await,
-        Err(error) => Err(error),
-    };
-    match made {
+    let made = blocking(move || {
+        let (name, path) = (bucket_at(&uri, 2)?, bucket_path(&rest_of(&uri, 4))?);
+        match range.at {
+            Some(when) => PastProof::of(&node, &tree_at(&node, &name, &when)?, &path).slice(range.first, range.last),
+            None => node.slice(&name, &path, range.first, range.last),
+        }
+    });
+    match made.await {
         Ok(bytes) => ([(header::CONTENT_TYPE, "application/octet-stream")], bytes).into_response(),
         Err(error) => error.into_response(),
     }

@@ -121,6 +121,7 @@ mod versions_kills;
 mod versions_mount;
 mod versions_past;
 mod versions_space;
+mod versions_proofs;
 mod wait;
 mod webdav;
 mod webdav_transfers;

@@ -233,6 +233,61 @@ fn a_pack_that_is_removed_or_cut_short_is_a_loss() {
 }
 
 #[test]
+fn a_pack_that_was_cut_short_is_a_loss_once_and_gets_no_more_records() {
+    let disk = Disk::new();
+    let [lost, later] = [1, 2].map(|seed| random(seed, 5000));
+    let packs = disk.open();
+    store(&packs, &lost);
+    packs.sync().unwrap();
+    File::options().write(true).open(&disk.files()[0]).unwrap().set_len(100).unwrap();
+    let packs = disk.open();
+    assert!(packs.has_losses().unwrap());
+    packs.clear_losses().unwrap();
+    packs.reindex().unwrap();
+    let packs = disk.open();
+    assert!(!packs.has_losses().unwrap());
+    store(&packs, &later);
+    assert!(!is_kept(&packs, &lost) && read(&packs, &later).unwrap());
+}
+
+#[test]
+fn a_pack_that_is_put_back_is_used_and_erased() {
+    for is_reopened in [true, false] {
+        let disk = Disk::new();
+        let [erased, kept, later] = [1, 2, 3].map(|seed| random(seed, 5000));
+        let mut packs = disk.open();
+        [&erased, &kept].into_iter().for_each(|content| store(&packs, content));
+        packs.sync().unwrap();
+        let path = disk.files().remove(0);
+        let backup = std::fs::read(&path).unwrap();
+        std::fs::remove_file(&path).unwrap();
+        assert!(packs.has_losses().unwrap());
+        packs.clear_losses().unwrap();
+        std::fs::write(&path, backup).unwrap();
+        if is_reopened {
+            packs = disk.open();
+        }
+        store(&packs, &later);
+        sweep(&packs, Purpose::Erasure, &[&kept, &later]);
+        assert!(!disk.has(&erased) && read(&packs, &kept).unwrap() && read(&packs, &later).unwrap());
+    }
+}
+
+#[test]
+fn a_sweep_does_not_wait_for_a_check() {
+    let disk = Disk::new();
+    let [erased, kept] = [1, 2].map(|seed| random(seed, 5000));
+    let packs = disk.open();
+    [&erased, &kept].into_iter().for_each(|content| store(&packs, content));
+    let checked = packs.check(&mut |_| {
+        sweep(&packs, Purpose::Erasure, &[&kept]);
+        ControlFlow::Continue(())
+    });
+    assert_eq!(checked.unwrap().damaged, 0);
+    assert!(!disk.has(&erased) && read(&packs, &kept).unwrap());
+}
+
+#[test]
 fn an_erasure_leaves_no_byte_also_of_a_pass_that_was_given_up() {
     let disk = Disk::new();
     let packs = disk.open();

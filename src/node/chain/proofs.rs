@@ -10,7 +10,9 @@ use crate::proof_check;
 use crate::proof_check::slice;
 use sha2::{Digest, Sha256};
 use std::cell::{Cell, LazyCell};
-use wizefs_fs::{BucketPath, cipher};
+use std::sync::Arc;
+use wizefs_fs::cipher::{self, BucketKeys};
+use wizefs_fs::{BucketPath, Verified};
 use wizefs_ledger::{
     BucketId, Checkpoint, Content, Entry, FileOp, Hash, History, LedgerError, Logged, Order, ProofFile, StateProof,
     Transaction, TreePath, TxId,
@@ -48,7 +50,7 @@ impl Node {
 }
 
 /// The error if no transaction states what is at a path.
-fn unproven(name: &BucketName, path: &BucketPath, is_there: bool) -> Error {
+pub(in crate::node) fn unproven(name: &BucketName, path: &BucketPath, is_there: bool) -> Error {
     if is_there {
         let text =
             format!("{name}/{path} is a folder without a transaction of its own: it was created with the files in it");
@@ -77,11 +79,15 @@ pub(crate) struct ProofRequest {
 }
 
 /// A transaction that is to be proven, and the state proof that goes with it. One of them is there.
-struct Subject {
-    txid: Option<TxId>,
-    state: Option<StateProof>,
+pub(in crate::node) struct Subject {
+    pub(in crate::node) txid: Option<TxId>,
+    pub(in crate::node) state: Option<StateProof>,
     /// What is at the path.
-    entry: Option<Entry>,
+    pub(in crate::node) entry: Option<Entry>,
+    /// Where the ledger has the path.
+    pub(in crate::node) stored_path: TreePath,
+    /// Of an encrypted bucket.
+    pub(in crate::node) keys: Option<Arc<BucketKeys>>,
 }
 
 impl ProofRequest {
@@ -91,11 +97,37 @@ impl ProofRequest {
     /// As [`Node::prove_opened`]. With `first`, [`Kind::Usage`] if `state` is asked for too, and [`Kind::NotAFile`] if no file or
     /// link is at the path.
     pub(crate) fn answer(self, node: &Node, name: &BucketName, path: &BucketPath) -> Result<api::DatedProof> {
+        let subject = self.subject(node, name, path)?;
+        let content = |entry: &Entry| present_content(node, name, path, entry);
+        let dated = self.dated(node, name, path, subject, &content)?;
+        Ok(api::DatedProof { on_disk: Foreign::of(node, name)?.difference(path), ..dated })
+    }
+
+    /// Refuse what cannot be proven of any path in this kind of bucket.
+    pub(in crate::node) fn check(self, name: &BucketName, path: &BucketPath, is_encrypted: bool) -> Result<()> {
         if self.first && self.state {
             return Err(Error::new(Kind::Usage, "first excludes state, because the state names only the newest put"));
         }
-        let mut subject = self.subject(node, name, path)?;
-        let first = subject.entry.as_ref().map(|entry| unchanged_since(node, name, path, entry)).transpose()?.flatten();
+        if self.open && !is_encrypted {
+            let text = format!("{name} is not encrypted: a proof of {name}/{path} is already about its content");
+            return Err(Error::new(Kind::Unsupported, text));
+        }
+        if path.is_root() {
+            return Err(Error::new(Kind::NotAFile, format!("{name} is a bucket: name a file in it")));
+        }
+        Ok(())
+    }
+
+    /// Prove the subject, or with `first` its oldest put. `content` opens the file of its entry.
+    pub(in crate::node) fn dated(
+        self,
+        node: &Node,
+        name: &BucketName,
+        path: &BucketPath,
+        mut subject: Subject,
+        content: &dyn Fn(&Entry) -> Option<Verified>,
+    ) -> Result<api::DatedProof> {
+        let first = unchanged_since(node, &subject, content)?;
         if self.first {
             let none = || Error::new(Kind::NotAFile, format!("no file is at {name}/{path}, so it has no first put"));
             subject.txid = Some(first.as_ref().ok_or_else(|| none().hint("omit --first"))?.txid);
@@ -104,23 +136,16 @@ impl ProofRequest {
         let proven = subject.txid.map(|txid| node.logged(&txid)).transpose()?.flatten();
         let unchanged_since = first.filter(|first| Some(first.txid) != subject.txid).and_then(time);
         let made = self.prove(node, name, path, subject)?;
-        let on_disk = Foreign::of(node, name)?.difference(path);
-        Ok(api::DatedProof { made, time: proven.and_then(time), unchanged_since, on_disk })
+        Ok(api::DatedProof { made, time: proven.and_then(time), unchanged_since, on_disk: None, past: None })
     }
 
     fn subject(self, node: &Node, name: &BucketName, path: &BucketPath) -> Result<Subject> {
         let bucket = node.bucket(name)?;
-        if self.open && bucket.keys.is_none() {
-            let text = format!("{name} is not encrypted: a proof of {name}/{path} is already about its content");
-            return Err(Error::new(Kind::Unsupported, text));
-        }
+        self.check(name, path, bucket.keys.is_some())?;
         if node.sync(Some(name), false)?.open_writers.contains(&format!("{name}/{path}")) {
             return Err(unhashed(name, path));
         }
         let (id, path_there) = (bucket.id, bucket.tree_path(path)?);
-        if path.is_root() {
-            return Err(Error::new(Kind::NotAFile, format!("{name} is a bucket: name a file in it")));
-        }
         let prove_state = || node.with_next_block(|wait| node.ledger.prove_state_waiting(&id, &path_there, wait));
         let state = self.state.then(prove_state).transpose()?;
         let entry = match &state {
@@ -137,12 +162,12 @@ impl ProofRequest {
         if txid.is_none() && state.is_none() {
             return Err(unproven(name, path, entry.is_some()));
         }
-        Ok(Subject { txid, state, entry })
+        Ok(Subject { txid, state, entry, stored_path: path_there, keys: bucket.keys.clone() })
     }
 
     fn prove(self, node: &Node, name: &BucketName, path: &BucketPath, subject: Subject) -> Result<api::Proof> {
-        let Subject { txid, state, .. } = subject;
-        let open = self.open.then(|| opening(node, name, path, txid)).transpose()?;
+        let Subject { txid, state, keys, .. } = subject;
+        let open = self.open.then(|| opening(node, name, path, txid, keys.as_deref())).transpose()?;
         let made = txid.map(|txid| match &state {
             Some(state) => node.ledger.prove_beside(&txid, state),
             None => node.ledger.prove(&txid),
@@ -177,24 +202,34 @@ impl ProofRequest {
 }
 
 /// The text that opens the commitment in a transaction.
-fn opening(node: &Node, name: &BucketName, path: &BucketPath, txid: Option<TxId>) -> Result<String> {
+fn opening(
+    node: &Node,
+    name: &BucketName,
+    path: &BucketPath,
+    txid: Option<TxId>,
+    keys: Option<&BucketKeys>,
+) -> Result<String> {
     let logged = txid.map(|txid| node.logged(&txid)).transpose()?.flatten();
     let op = logged.as_ref().and_then(|logged| logged.transaction.as_ref()?.file()).map(|file| &file.op);
     let blake3 = match op {
         Some(FileOp::Put(put) | FileOp::Accept(put)) => put.content.file().and_then(|(_, blake3)| blake3),
         _ => None,
     };
-    let salt = node.bucket(name)?.keys.as_ref().zip(blake3).map(|(keys, blake3)| keys.salt(&blake3));
+    let salt = keys.zip(blake3).map(|(keys, blake3)| keys.salt(&blake3));
     let none = || Error::new(Kind::NotAFile, format!("{name}/{path} has no content that could be opened"));
     salt.map(|salt| proof_check::opening_text(&salt)).ok_or_else(none)
 }
 
-/// The put since which the file or link in this entry is unchanged.
-fn unchanged_since(node: &Node, name: &BucketName, path: &BucketPath, entry: &Entry) -> Result<Option<Logged>> {
+/// The put since which the file or link of a subject is unchanged.
+fn unchanged_since(
+    node: &Node,
+    subject: &Subject,
+    content: &dyn Fn(&Entry) -> Option<Verified>,
+) -> Result<Option<Logged>> {
+    let Some(entry) = &subject.entry else { return Ok(None) };
     let Some(leaf) = entry.leaf() else { return Ok(None) };
-    let bucket = node.bucket(name)?;
-    let sha256 = LazyCell::new(|| content_sha256(node, name, path, entry));
-    let is_same = |old: &Content| match (old, &leaf.content, &bucket.keys) {
+    let sha256 = LazyCell::new(|| sha256_of(&content(entry)?));
+    let is_same = |old: &Content| match (old, &leaf.content, &subject.keys) {
         _ if *old == leaf.content => true,
         // The same bytes are encrypted differently each time that they are saved.
         (Content::File { size, hashes: Some(old) }, Content::File { size: now, .. }, Some(keys)) if size == now => {
@@ -202,17 +237,45 @@ fn unchanged_since(node: &Node, name: &BucketName, path: &BucketPath, entry: &En
         }
         _ => false,
     };
-    first_put(&node.ledger, (entry.txid, bucket.tree_path(path)?), is_same)
+    first_put(&node.ledger, (entry.txid, subject.stored_path.clone()), is_same)
 }
 
-/// The SHA-256 of the content of this entry; `None` if the file cannot be read, or has changed since.
-fn content_sha256(node: &Node, name: &BucketName, path: &BucketPath, entry: &Entry) -> Option<[u8; 32]> {
+/// The content of this present entry; `None` if the file cannot be read, or has changed since.
+fn present_content(node: &Node, name: &BucketName, path: &BucketPath, entry: &Entry) -> Option<Verified> {
     let (recorded, content) = node.open_recorded(name, path, node.recorded(name, path).ok()?, false).ok()?;
+    (recorded.stored.txid == Some(entry.content_txid().to_string())).then_some(content)
+}
+
+/// `None` if the content cannot be read.
+fn sha256_of(content: &Verified) -> Option<[u8; 32]> {
     let (mut pieces, mut hash) = (content.all(), Sha256::new());
     while let Some(piece) = pieces.next_piece().ok()? {
         hash.update(&*piece);
     }
-    (recorded.stored.txid == Some(entry.content_txid().to_string())).then(|| hash.finalize().into())
+    Some(hash.finalize().into())
+}
+
+/// Refuse a range of a file with `size` bytes that cannot be proven.
+pub(in crate::node) fn check_range(
+    name: &BucketName,
+    path: &BucketPath,
+    size: u64,
+    (first, last): (u64, u64),
+    is_encrypted: bool,
+) -> Result<()> {
+    if first > last || last >= size {
+        let text = format!("{name}/{path} has only {size} bytes, so the range {first}-{last} does not exist");
+        return Err(Error::new(Kind::Usage, text));
+    }
+    if last - first >= slice::MOST {
+        let text = format!("a proof of a range has at most {} bytes", slice::MOST);
+        return Err(Error::new(Kind::Usage, text).hint("prove the whole file, or several ranges"));
+    }
+    if is_encrypted {
+        let text = format!("{name}/{path} is encrypted: a part of it cannot be proven");
+        return Err(Error::new(Kind::Unsupported, text).hint("prove all of its content: wizefs proof --open"));
+    }
+    Ok(())
 }
 
 impl Node {
@@ -254,7 +317,7 @@ impl Node {
     }
 
     /// Find the transaction that states what is at a path. Returns `None` for a folder without its own transaction.
-    fn stated_by(&self, entry: &Entry, path: &TreePath) -> Result<Option<TxId>> {
+    pub(in crate::node) fn stated_by(&self, entry: &Entry, path: &TreePath) -> Result<Option<TxId>> {
         let logged = self.ledger.transaction(&entry.content_txid()).map_err(errors::ledger)?;
         let is_said = |logged: &Logged| {
             let file = logged.transaction.as_ref().and_then(Transaction::file);
@@ -284,21 +347,7 @@ impl Node {
     /// As [`Node::get`]; [`Kind::Usage`] for a range that the file does not have or that is too long.
     pub fn slice(&self, name: &BucketName, path: &BucketPath, first: u64, last: u64) -> Result<Vec<u8>> {
         let (recorded, content) = self.get(name, path)?;
-        let size = recorded.stored.size;
-        if first > last || last >= size {
-            return Err(Error::new(
-                Kind::Usage,
-                format!("{name}/{path} has only {size} bytes, so the range {first}-{last} does not exist"),
-            ));
-        }
-        if last - first >= slice::MOST {
-            let text = format!("a proof of a range has at most {} bytes", slice::MOST);
-            return Err(Error::new(Kind::Usage, text).hint("prove the whole file, or several ranges"));
-        }
-        if self.bucket(name)?.keys.is_some() {
-            let text = format!("{name}/{path} is encrypted: a part of it cannot be proven");
-            return Err(Error::new(Kind::Unsupported, text).hint("prove all of its content: wizefs proof --open"));
-        }
+        check_range(name, path, recorded.stored.size, (first, last), self.bucket(name)?.keys.is_some())?;
         content.slice(first, last).map_err(errors::fs)
     }
 

@@ -121,7 +121,7 @@ impl PastTree {
     }
 
     /// The stored size and hash of a file.
-    fn expect_content(&self, found: &PastFound) -> Result<(u64, [u8; 32])> {
+    pub(super) fn expect_content(&self, found: &PastFound) -> Result<(u64, [u8; 32])> {
         stored_content(&found.entry).ok_or_else(|| {
             let (path, moment) = (self.shown(found), &self.moment);
             if !found.was_open {
