@@ -122,6 +122,7 @@ mod versions_mount;
 mod versions_past;
 mod versions_space;
 mod versions_proofs;
+mod versions_space;
 mod wait;
 mod webdav;
 mod webdav_transfers;
