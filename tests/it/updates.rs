@@ -118,7 +118,9 @@ fn hand_does_not_vouch_for_a_stuck_node_of_the_released_program() {
     let Some((old, new)) = programs() else { return };
     let [office, lab] = [TestRoot::new(), TestRoot::new()];
     join((&new, &office), (&old, &lab), "lab").expect(0);
-    office.shell("echo a > a; wizefs create docs --copies 1 --versions off; wizefs put a docs; rm root/buckets/docs/data/a");
+    office.shell(
+        "echo a > a; wizefs create docs --copies 1 --versions off; wizefs put a docs; rm root/buckets/docs/data/a",
+    );
     let handed = office.run_long("hand docs lab --force").expect(26);
     assert!(handed.stderr.contains("too old to name the files"), "{handed:?}");
 }

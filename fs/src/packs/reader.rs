@@ -22,6 +22,9 @@ const MAX_DEPTH: usize = 32;
 /// The inner hashes of a smaller content stay in memory.
 const SMALL_BYTES: u64 = 256 << 20;
 
+/// Whether a walk goes on to the entries of a list, or ends.
+type Descend = ControlFlow<(), bool>;
+
 fn not_kept() -> FsError {
     FsError::os("the content is not kept", Errno::NODATA)
 }
@@ -36,7 +39,7 @@ impl Packs {
     pub(super) fn walk(
         &self,
         top: Entry,
-        visit: &mut dyn FnMut(&Entry, &Location) -> FsResult<ControlFlow<(), bool>>,
+        visit: &mut dyn FnMut(&Entry, &Location) -> FsResult<Descend>,
     ) -> FsResult<bool> {
         let mut is_whole = true;
         let mut stack = Vec::from_iter((top.size > 0).then_some((top, 0)));
