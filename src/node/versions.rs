@@ -39,10 +39,13 @@ use wizefs_fs::packs::Packs;
 use wizefs_fs::{FsError, Verified};
 use wizefs_ledger::BucketId;
 
+/// The repository of one bucket. It has its own lock, so that opening it delays no other bucket.
+type Slot = Arc<Mutex<Option<Arc<Repository>>>>;
+
 /// The repositories that are open, and the keeper.
 #[derive(Default)]
 pub(super) struct State {
-    repositories: Mutex<BTreeMap<BucketId, Arc<Mutex<Option<Arc<Repository>>>>>>,
+    repositories: Mutex<BTreeMap<BucketId, Slot>>,
     keeper: keeper::Keeper,
 }
 

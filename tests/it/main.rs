@@ -122,7 +122,6 @@ mod versions_mount;
 mod versions_past;
 mod versions_proofs;
 mod versions_space;
-mod versions_space;
 mod wait;
 mod webdav;
 mod webdav_transfers;

@@ -116,7 +116,10 @@ impl Job<'_> {
             meter.check()?;
             let taken = self.take(step, steps, meter);
             meter.add(u64::from(matches!(step, Step::Put(..) | Step::Move(..) | Step::SetAttributes(..))), 0);
-            taken.inspect_err(|error| is_fatal(error).then(|| meter.stop()).unwrap_or_default())
+            if taken.as_ref().is_err_and(is_fatal) {
+                meter.stop();
+            }
+            taken
         };
         let mut outcomes: Vec<Result<()>> = steps.of_names().map(take).collect();
         outcomes.extend(in_parallel(steps.put.iter().collect(), take));
