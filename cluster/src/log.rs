@@ -120,6 +120,10 @@ impl Log {
     async fn write_entries(&mut self, entries: &[Entry]) -> Result<(), StorageError> {
         let mut rows: Vec<Row> = entries.iter().map(|entry| (key(entry.log_id.index), Some(pack(entry)))).collect();
         let Some(id) = self.own_block(entries).filter(|_| self.unsynced.is_useful()) else {
+            // A master that gives up its vote could never be elected again to deliver this entry. The sync covers all earlier ones.
+            let changes_members = entries.iter().any(|entry| matches!(entry.payload, EntryPayload::Membership(_)));
+            let regained = self.given_up.take_if(|_| changes_members);
+            rows.extend(regained.map(|term| (VOTE.to_vec(), Some(pack(&Vote::new_committed(term, self.me))))));
             return self.write(rows).await;
         };
         let term = id.leader_id.term;
