@@ -7,7 +7,7 @@ use super::{Context, complete, moment};
 use crate::api::{RestoreLine, Restored, Skipped};
 use crate::client::{Client, segment, segments};
 use crate::error::{Error, Kind, Result, listed};
-use crate::name::Target;
+use crate::name::{Target, pasted};
 use crate::terminal::{Measure, Progress, Terminal, count};
 use crate::when::When;
 use axum::http::Method;
@@ -61,16 +61,23 @@ struct Request<'a> {
     target: Target,
     /// The moment, as the value of a query.
     at: Option<String>,
+    /// The number of files whose bytes the user has agreed to give up.
+    most_lost: Option<u64>,
 }
 
 impl Request<'_> {
     fn uri(&self, route: &str, dry_run: bool) -> String {
+        self.uri_with(route, dry_run, self.args.force)
+    }
+
+    fn uri_with(&self, route: &str, dry_run: bool, force: bool) -> String {
         let Target { bucket, path, .. } = &self.target;
         let tail = if path.is_root() { String::new() } else { format!("/{}", segments(path.as_bytes())) };
         let at = self.at.as_ref().map(|at| format!("&at={at}")).unwrap_or_default();
         let delete = if self.args.delete { "&delete=true" } else { "" };
-        let (bucket, force) = (segment(bucket.as_str().as_bytes()), self.args.force);
-        format!("/v1/buckets/{bucket}/{route}{tail}?force={force}&dry_run={dry_run}{delete}{at}")
+        let most_lost = self.most_lost.map(|most| format!("&most_lost={most}")).unwrap_or_default();
+        let bucket = segment(bucket.as_str().as_bytes());
+        format!("/v1/buckets/{bucket}/{route}{tail}?force={force}&dry_run={dry_run}{delete}{at}{most_lost}")
     }
 
     /// `ORIGIN[/PATH]`.
@@ -90,6 +97,7 @@ impl Request<'_> {
 
     /// Let the node restore in the bucket.
     fn send(&self, out: &Terminal, client: &Client, dry_run: bool) -> Result<Restored> {
+        let before = (!dry_run).then(|| moment::find(out, client, &self.target.bucket, &When::Now)).transpose()?;
         let mut progress = Progress::start(out, format!("comparing {}", self.shown()), Measure::Bytes, None);
         let (mut result, mut undo, mut began) = (None, None, None::<Instant>);
         let sent = client.lines(Method::POST, &self.uri("restore", dry_run), None::<&()>, |line: RestoreLine, _| {
@@ -108,7 +116,15 @@ impl Request<'_> {
             Ok(())
         });
         let incomplete = || Error::new(Kind::Unreachable, "the answer of the node is incomplete");
-        sent.and_then(|()| result.ok_or_else(incomplete)).map_err(|error| match undo {
+        // A node that is killed may have begun before its plan has left it.
+        let if_begun = |error: &Error| {
+            let block = before.filter(|_| matches!(error.kind, Kind::Unreachable | Kind::Stopping))?.block;
+            Some(format!(
+                "if it had begun, this undoes it: wizefs restore {} --at {block} --delete",
+                pasted(self.shown())
+            ))
+        };
+        sent.and_then(|()| result.ok_or_else(incomplete)).map_err(|error| match undo.or_else(|| if_begun(&error)) {
             // A command that is started again would have another moment, and another undo.
             Some(undo) if error.kind == Kind::Stopping => Error::new(Kind::Failed, error.message).hint(undo),
             Some(undo) => error.hint(undo),
@@ -124,13 +140,16 @@ impl Request<'_> {
 pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     let (out, target) = (&context.out, Target::parse(&args.target)?);
     let when = args.at.as_deref().map(When::parse).transpose()?;
-    let mut request = Request { args, target, at: None };
+    let mut request = Request { args, target, at: None, most_lost: None };
     if args.to.is_none() && !args.yes && !args.dry_run && out.is_interactive() {
         let planned = context.with_node(|client| {
             request.find_moment(out, client, when.as_ref())?;
             request.send(out, client, true)
         })?;
         confirm(out, &planned)?;
+        // The files may have changed while the user was reading.
+        request.at = Some(moment::query(&planned.moment));
+        request.most_lost = Some(planned.lost);
     }
     let result = context.with_node(|client| {
         request.find_moment(out, client, when.as_ref())?;

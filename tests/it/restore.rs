@@ -174,7 +174,44 @@ fn force_does_not_give_up_the_only_copy_of_a_wanted_content() {
         &root,
         r#"for f in a b c; do head -c 200000 /dev/urandom > m/$f; done; first=$(state m); B=$(block)
         mv m/a m/x; mv m/b m/a; mv m/x m/b; mv m/c m/d; chmod 600 m/d
-        wizefs restore docs --at $B --delete --force; [ "$(state m)" = "$first" ]"#,
+        wizefs restore docs --at $B --delete --force; [ "$(state m)" = "$first" ]
+        [ -z "$(find root/replaced -type f)" ]
+        # Without a place to save that copy, nothing begins.
+        mv m/c m/d; chmod 600 m/d; rm -r root/replaced; touch root/replaced; second=$(state m)
+        ends 1 restore docs --at $B --delete --force; says 'cannot save'; [ "$(state m)" = "$second" ]"#,
+    );
+}
+
+#[test]
+fn files_of_the_user_are_named_before_a_content_that_is_not_kept() {
+    script(
+        &TestRoot::new(),
+        r#"wizefs create docs --versions off; echo one | tee a > b; wizefs put a docs; echo first > b; wizefs put b docs
+        B=$(block); echo two > b; wizefs put b docs; mkdir old; echo mine > old/a
+        ends 11 restore docs --at $B --to old; says 'old/a already exists'
+        ends 14 restore docs --at $B --to old --force --dry-run; says '1 file are given up'; has old/a mine"#,
+    );
+}
+
+#[test]
+fn a_file_stays_open_for_writing_after_one_of_its_descriptors_is_closed() {
+    let Some(root) = TestRoot::with_fuse() else { return };
+    script(
+        &root,
+        r#"mkdir m; wizefs create docs; wizefs mount docs m --durability close; echo one > m/log; B=$(block)
+        exec 7>> m/log; echo two >&7; ends 13 restore docs/log --at $B; echo three >&7; exec 7>&-
+        has m/log $'one\ntwo\nthree'"#,
+    );
+}
+
+#[test]
+fn what_a_program_changes_during_a_restore_is_named() {
+    let Some(root) = mounted("") else { return };
+    script(
+        &root,
+        r#"echo one > m/calm; set +x; for n in {1..2000}; do echo $n > m/$n; done; B=$(block); rm m/[0-9]*; wizefs sync
+        (until [ -e root/buckets/docs/data/1 ]; do :; done; echo two > m/calm; touch m/new) &
+        ends 13 restore docs --at $B --delete; says docs/calm; says_not 'is as it was'; wait"#,
     );
 }
 

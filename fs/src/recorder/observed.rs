@@ -51,7 +51,8 @@ impl Observation {
 impl Recorder {
     /// Look at `inode`, whose state `writing` is locked.
     pub(crate) fn observe(&self, inode: &Inode, writing: &Writing) -> FsResult<Observation> {
-        let is_written = writing.dirty.is_some() || writing.writers > writing.flushed;
+        // A flushed handle counts too, because the program may have closed only one of its descriptors.
+        let is_written = writing.dirty.is_some() || writing.writers > 0;
         let is_written = is_written || (writing.writers == 0 && self.has_unknown_writer(inode));
         let stat = inode.stat()?;
         let row = self.inode_row(inode.id)?.filter(|row| row.matches(&stat));

@@ -1,7 +1,7 @@
 //! `restore --to`: fetches the stream of a tree, and refuses beforehand what is in its way.
 
 use super::Request;
-use super::unpack::Destination;
+use super::unpack::{Destination, Obstacle};
 use crate::api::{ErrorBody, Restored, TreeLine};
 use crate::client::Client;
 use crate::error::{Error, Kind, Result, listed};
@@ -18,11 +18,9 @@ enum Part<'a> {
 pub(super) fn into_folder(out: &Terminal, client: &Client, request: &Request<'_>, folder: &Path) -> Result<Restored> {
     let mut destination = Destination::new(folder, request.args.force)?;
     let progress = Progress::start(out, format!("restoring {}", request.shown()), Measure::Bytes, None);
-    if request.args.dry_run || destination.is_used() {
-        let planned = look_ahead(client, request, &destination)?;
-        if request.args.dry_run {
-            return Ok(planned);
-        }
+    let lost = if destination.is_used() { look_ahead(client, request, &destination)? } else { 0 };
+    if request.args.dry_run {
+        return Ok(Restored { lost, ..fetch(client, &request.uri("tree", true), |_| Ok(()))? });
     }
     let mut foreign = Vec::new();
     let result = fetch(client, &request.uri("tree", false), |part| {
@@ -46,20 +44,26 @@ pub(super) fn into_folder(out: &Terminal, client: &Client, request: &Request<'_>
     if !foreign.is_empty() {
         out.alert(&format!("foreign, so nobody vouches for the content: {}", listed(&foreign)));
     }
-    Ok(result)
+    Ok(Restored { lost, ..result })
 }
 
-/// Fetch the entries without their bytes, and refuse the tree if something is in its way.
-fn look_ahead(client: &Client, request: &Request<'_>, destination: &Destination<'_>) -> Result<Restored> {
+/// Fetch the entries without their bytes, and refuse the tree if something is in its way. Returns how many files would be replaced.
+fn look_ahead(client: &Client, request: &Request<'_>, destination: &Destination<'_>) -> Result<u64> {
     let mut obstacles = Vec::new();
-    let planned = fetch(client, &request.uri("tree", true), |part| {
+    let mut replaced = 0;
+    // Otherwise a content that is not kept would hide the obstacles, and its hint would lead to `--force`.
+    fetch(client, &request.uri_with("tree", true, true), |part| {
         if let Part::Line(TreeLine::Entry(entry)) = part {
-            obstacles.extend(destination.obstacle(&entry)?);
+            match destination.obstacle(&entry)? {
+                Some(Obstacle::Stays(why)) => obstacles.push(why),
+                Some(Obstacle::IsReplaced) => replaced += 1,
+                None => {}
+            }
         }
         Ok(())
     })?;
     if obstacles.is_empty() {
-        return Ok(planned);
+        return Ok(replaced);
     }
     let error = Error::new(Kind::FileExists, format!("nothing was restored: {}", listed(&obstacles)));
     Err(error.hint("choose an empty folder; --force replaces files and links, but no folders"))

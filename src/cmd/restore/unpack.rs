@@ -42,6 +42,13 @@ struct Arriving {
     attributes: Attributes,
 }
 
+/// Something that has the name of an entry.
+pub(super) enum Obstacle {
+    /// It must not be replaced, for this reason.
+    Stays(String),
+    IsReplaced,
+}
+
 fn malformed() -> Error {
     Error::new(Kind::Internal, "the node has sent a tree that cannot be understood")
 }
@@ -72,8 +79,8 @@ impl<'a> Destination<'a> {
         if path.is_root() { self.top.to_owned() } else { self.top.join(OsStr::from_bytes(path.as_bytes())) }
     }
 
-    /// What is in the way of an entry, and must not be replaced. Nothing is written.
-    pub(super) fn obstacle(&self, entry: &TreeEntry) -> Result<Option<String>> {
+    /// What is in the way of an entry. Nothing is written.
+    pub(super) fn obstacle(&self, entry: &TreeEntry) -> Result<Option<Obstacle>> {
         let path = bucket_path(&entry.path.bytes())?;
         let place = self.place_of(&path);
         // What is behind a link is not in the way, because the link is not followed.
@@ -84,10 +91,10 @@ impl<'a> Destination<'a> {
             _ if above.any(Path::is_symlink) => return Ok(None),
             (Some(true), false) => "is a folder",
             (Some(false), _) if path.is_root() => "is not a folder",
-            (Some(false), _) if self.force => return Ok(None),
+            (Some(false), _) if self.force => return Ok(Some(Obstacle::IsReplaced)),
             (Some(false), _) => "already exists",
         };
-        Ok(Some(format!("{} {why}", place.display())))
+        Ok(Some(Obstacle::Stays(format!("{} {why}", place.display()))))
     }
 
     fn failed(&self, path: &BucketPath, error: &io::Error) -> Error {
@@ -196,6 +203,10 @@ impl<'a> Destination<'a> {
         let finish = || {
             file.set_len(size)?;
             attributes.give_to(&file).map_err(|error| error.errno())?;
+            if self.force {
+                // A power cut must not leave an empty file in the place of the old one.
+                file.sync_data()?;
+            }
             self.give_name(name)
         };
         finish().map_err(|error| self.failed(&path, &error))
@@ -222,9 +233,12 @@ impl<'a> Destination<'a> {
         }
     }
 
-    /// The last entry is complete.
+    /// The last entry is complete. Bring all of them to the disk.
     pub(super) fn finish(&mut self) -> Result<()> {
         self.finish_file()?;
+        self.close_folders(1)?;
+        let synced = self.folders.first().map_or(Ok(()), |top| rustix::fs::syncfs(&top.fd));
+        synced.map_err(|errno| self.failed(&BucketPath::ROOT, &errno.into()))?;
         self.close_folders(0)
     }
 }

@@ -41,6 +41,11 @@ impl Replaced {
         self.folder.exists().then(|| self.folder.display().to_string())
     }
 
+    /// Remove what was saved, because the bucket has it.
+    pub(crate) fn discard(&self) {
+        let _may_be_absent = std::fs::remove_dir_all(&self.folder);
+    }
+
     /// Bring what is at a stored path to the disk, if it is a file or a link.
     ///
     /// # Errors

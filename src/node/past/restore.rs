@@ -1,11 +1,12 @@
 //! `restore`: brings a file or folder back as it was, by ordinary changes. So it can be repeated and undone.
 //!
 //! `compare` finds the differences, `plan` refuses what would fail or lose bytes, and `steps` makes the changes. All of them work
-//! with stored paths and contents. `export` sends a tree to a client instead.
+//! with stored paths and contents. `recheck` finds what others have changed meanwhile. `export` sends a tree to a client instead.
 
 mod compare;
 mod export;
 mod plan;
+mod recheck;
 mod steps;
 mod workers;
 
@@ -17,6 +18,7 @@ use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, pasted};
 use crate::node::copies::Copies;
 use crate::node::files::ledger_paths::tree_path;
+use crate::node::files::replaced::Replaced;
 use crate::node::versions::Versions;
 use crate::node::{Node, errors};
 use compare::Place;
@@ -85,24 +87,52 @@ impl Restore<'_> {
         let mut result = job.result_before(&plan, &top);
         let mut planned = result.clone();
         plan.steps.all().for_each(|step| job.count(step, &mut planned));
-        if self.query.dry_run || plan.steps.all().next().is_none() {
+        if self.query.dry_run {
             return Ok(planned);
         }
+        if plan.steps.all().next().is_none() {
+            drop(fs);
+            return self.finish(&job, &mut planned, &mut progress).map(|()| planned);
+        }
+        let saved = Replaced::new(node, name)?;
+        let only_copies = &plan.steps.only_copies;
+        only_copies.iter().try_for_each(|path| saved.save(&job.stored, path)).inspect_err(|_| saved.discard())?;
         (planned.undo, result.undo) = (Some(job.now.moment.block), Some(job.now.moment.block));
         let undo = planned.undo_hint().unwrap_or_default();
         tracing::info!(bucket = %name, at = job.then.moment.at, undo = job.now.moment.block, "restoring");
         let plan_line = api::RestorePlan { bytes: plan.steps.all().map(steps::Step::bytes).sum(), result: planned };
         let progress = api::Progress { files: 0, bytes: 0 };
         if report(RestoreLine::Progress { progress, plan: Some(Box::new(plan_line)) }).is_break() {
+            saved.discard();
             return Err(workers::stopped());
         }
         let mut progress = |progress| report(RestoreLine::Progress { progress, plan: None });
         let taken = Meter::watch(node, &mut progress, |meter| job.take_all(&plan.steps, meter, &mut result));
         drop(fs);
-        let synced = node.sync(Some(name), false);
-        taken.and(synced).map_err(|error| error.hint(undo))?;
+        let is_whole = taken.is_ok() && result.skipped.len() == plan.skipped.len();
+        let finished = self.finish(&job, &mut result, &mut progress);
+        if is_whole && finished.is_ok() {
+            saved.discard();
+        }
+        let saved = saved.folder().map(|folder| format!("; the contents that only replaced files had are in {folder}"));
+        let with_saved = |problem: String| problem + saved.as_deref().unwrap_or_default();
+        taken.and(finished).map_err(|error| Error { message: with_saved(error.message), ..error }.hint(undo))?;
+        if let Some(first) = result.skipped.first_mut() {
+            first.problem = with_saved(std::mem::take(&mut first.problem));
+        }
         node.forget_findings(name, &job.put_right(&plan, &result));
         Ok(result)
+    }
+
+    /// Make the changes final, and add those of other programs to `result`.
+    fn finish(
+        &self,
+        job: &Job<'_>,
+        result: &mut api::Restored,
+        progress: &mut dyn FnMut(api::Progress) -> ControlFlow<()>,
+    ) -> Result<()> {
+        self.node.sync(Some(self.name), false)?;
+        job.recheck(self.path, &PastTree::at(self.node, self.name, "now", progress)?, result)
     }
 
     /// The bucket at the moment of the request. The default for a file is its last content that is not the present one.

@@ -49,7 +49,7 @@ fn identity(entry: &Entry) -> Option<Identity> {
     Some((stored_content(entry)?, leaf.mode, leaf.mtime_ns, is_foreign(entry)))
 }
 
-fn is_below(path: &BucketPath, folder: &BucketPath) -> bool {
+pub(super) fn is_below(path: &BucketPath, folder: &BucketPath) -> bool {
     folder.is_root() || path.as_bytes().strip_prefix(folder.as_bytes()).is_some_and(|rest| rest.starts_with(b"/"))
 }
 
@@ -301,13 +301,14 @@ impl Planner<'_> {
 
     /// Open the wanted contents that are among `lacking`, because their files may be replaced before they are read.
     fn open_sources(&mut self, lacking: &[Stored]) -> Result<()> {
-        let Steps { put, sources, .. } = &mut self.plan.steps;
+        let Steps { put, sources, only_copies, .. } = &mut self.plan.steps;
         for step in put {
             if let Step::Put(_, wanted, _) = step
                 && let Some(content) = stored_content(&wanted.entry)
                 && lacking.binary_search(&content).is_ok()
             {
                 sources.insert(content.1, self.job.then.open_stored(self.job.node, wanted)?);
+                only_copies.extend(self.replaced[&content].first().cloned());
             }
         }
         Ok(())

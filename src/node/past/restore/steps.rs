@@ -36,6 +36,8 @@ pub(super) struct Steps {
     pub(super) put: Vec<Step>,
     /// Wanted contents that only a replaced file has, by their BLAKE3. They are opened before the first step.
     pub(super) sources: HashMap<[u8; 32], Verified>,
+    /// Those files. They are saved until the last step, because an open file does not outlast a kill.
+    pub(super) only_copies: Vec<BucketPath>,
 }
 
 impl Steps {

@@ -1,0 +1,49 @@
+//! Finds what other programs have changed during a restore. The steps notice that only for their own paths, and only once.
+
+use super::{Job, content_of, plan::is_below};
+use crate::api::{self, DiffChange};
+use crate::error::{Error, Kind, Result};
+use crate::name::bucket_path;
+use crate::node::past::{Diff, PastFound, PastTree};
+use std::ops::ControlFlow;
+use wizefs_fs::BucketPath;
+
+impl Job<'_> {
+    /// Add to `result` each path below `top` that was changed since the restore began, and is not as it should be in `after`.
+    pub(super) fn recheck(&self, top: &BucketPath, after: &PastTree, result: &mut api::Restored) -> Result<()> {
+        let diff = match Diff::of(self.now.clone(), after.clone(), self.node, top) {
+            Err(error) if error.kind == Kind::FileMissing => return Ok(()),
+            diff => diff?,
+        };
+        let mut changed = Vec::new();
+        diff.run(self.node, &mut |line| {
+            if let Some(line) = line {
+                let from = api::WirePath { path: line.from, path_b64: line.from_b64 };
+                changed.extend(from.path.is_some().then_some((from, false)));
+                changed.push((line.path, matches!(line.change, DiffChange::Added | DiffChange::Moved)));
+            }
+            ControlFlow::Continue(())
+        })?;
+        let named: Vec<_> = result.skipped.iter().map(|it| bucket_path(&it.path.bytes())).collect::<Result<_>>()?;
+        for (path, is_new) in changed {
+            let path = bucket_path(&path.bytes())?;
+            let wanted = self.then.find(self.node, &path)?;
+            let found = after.find(self.node, &path)?;
+            if content(&wanted) == content(&found) || named.iter().any(|it| *it == path || is_below(&path, it)) {
+                continue;
+            }
+            if wanted.is_none() && !self.query.delete {
+                result.newer += u64::from(is_new);
+            } else {
+                let error = Error::new(Kind::Busy, "another program has just changed it");
+                result.skipped.push(api::Skipped::new(&path, &error));
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Nothing, a folder, or the content of a file or link.
+fn content(found: &Option<PastFound>) -> Option<Option<&wizefs_ledger::Content>> {
+    found.as_ref().map(|found| content_of(&found.entry))
+}
