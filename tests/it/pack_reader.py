@@ -8,8 +8,8 @@ import struct
 import subprocess
 import sys
 from collections import defaultdict
+from collections.abc import Iterator
 from pathlib import Path
-from typing import Iterator
 
 from blake3_hash import blake3
 
@@ -36,9 +36,9 @@ class Packs:
             if re.fullmatch("[0-9]+-[0-9a-f]{16}", path.name):
                 for record_id, kind, body in records(path.read_bytes()):
                     self.records[record_id].append((kind, body))
+        self.content = functools.cache(self.read)
 
-    @functools.cache
-    def content(self, record_id: bytes) -> bytes | None:
+    def read(self, record_id: bytes) -> bytes | None:
         if record_id == blake3(b""):
             return b""
         found = (self.unpacked(record_id, kind, body) for kind, body in self.records[record_id])
@@ -50,7 +50,7 @@ class Packs:
             whole = [part for part, size in parts if part is not None and len(part) == size]
             return b"".join(whole) if len(whole) == len(parts) else None
         if kind == ZSTD:
-            body = subprocess.run(["zstd", "-dcq"], input=body, capture_output=True).stdout
+            body = subprocess.run(["zstd", "-dcq"], input=body, capture_output=True, check=False).stdout
         return body if blake3(body) == record_id else None
 
 
