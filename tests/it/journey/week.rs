@@ -254,6 +254,12 @@ impl Week<'_> {
         let office = self.office;
         let (desk, name) = (office.desk(), office.name());
         let good = status(office.home())["ledger"]["height"].to_string();
+        let versions_of = |path: &str| {
+            let lines = desk.run_args(&["versions", &format!("{name}/{path}"), "--json"]).expect(0).json_lines();
+            assert!(lines.iter().all(|line| line["kept"] == true), "{lines:#?}");
+            lines.iter().map(|line| line["txid"].as_str().unwrap().to_owned()).collect::<Vec<_>>()
+        };
+        let earlier = versions_of(LETTER);
         office.home().shell(&format!(
             "cd '{}'; chmod -R u+w archive; mv archive locked; rm latest; echo pay >READ_ME
             find drafts locked Post* -type f -exec sh -c 'echo ruined >\"$1\"; mv \"$1\" \"$1.x\"' - {{}} \\;",
@@ -262,11 +268,14 @@ impl Week<'_> {
         office.sync();
         let changes = desk.run_long(&format!("diff {name} {good} --json")).expect(0).json_lines();
         assert!(changes.iter().any(|line| line["change"] == "added" && line["path"] == "READ_ME"), "{changes:#?}");
-        let versions = desk.run_args(&["versions", &format!("{name}/{LETTER}.x"), "--json"]).expect(0).json_lines();
-        assert!(versions.iter().all(|line| line["kept"] == true), "{versions:#?}");
-        let first = versions.last().unwrap()["txid"].as_str().unwrap();
-        self.way.fetch_version(office, &format!("{LETTER}.x"), first, &self.file("draft")).unwrap();
-        assert_eq!(fs::read_to_string(self.file("draft")).unwrap(), "the first draft\r\n");
+        let renamed = format!("{LETTER}.x");
+        assert!(versions_of(&renamed).contains(&earlier[0]));
+        for (path, txid, content) in
+            [(&*renamed, &earlier[0], "after the restore"), (LETTER, earlier.last().unwrap(), "the first draft\r\n")]
+        {
+            self.way.fetch_version(office, path, txid, &self.file(txid)).unwrap();
+            assert_eq!(fs::read_to_string(self.file(txid)).unwrap(), content);
+        }
         let past = desk.run_long(&format!("mount {name} --at {good} --json")).expect(0).json();
         office.expect_as_model(Path::new(past["mountpoint"].as_str().unwrap()));
         desk.run_long(&format!("unmount {name}@{good}")).expect(0);
@@ -284,7 +293,7 @@ impl Week<'_> {
             expect_refused(self.way.delete(office, office.desk()), &["its home is", "A copy to read"]);
         }
         office.desk().run_args(&["bucket", "hold", office.name(), "Case 17"]).expect(0);
-        expect_refused(self.way.delete(office, office.home()), &["Case 17"]);
+        expect_refused(Typed.delete(office, office.home()), &["Case 17"]);
         office.desk().run_long(&format!("bucket hold {} --end", office.name())).expect(0);
         let last = status(office.desk())["ledger"]["height"].to_string();
         self.way.delete(office, office.home()).unwrap();
