@@ -27,6 +27,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU8, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
+/// Number of open descriptors of all inodes of the process.
+static OPEN_DESCRIPTORS: AtomicUsize = AtomicUsize::new(0);
+
 /// One inode of the backing.
 #[derive(Debug)]
 pub struct Inode {
@@ -56,14 +59,12 @@ pub struct Inode {
     pub(crate) is_implied: AtomicBool,
     /// Whether the file is known to have no capabilities. The kernel asks for them before the first write.
     pub(crate) capabilities: Capabilities,
-    /// Number of open descriptors of all inodes.
-    descriptors: Arc<AtomicUsize>,
 }
 
 impl Drop for Inode {
     fn drop(&mut self) {
         if self.fd.get_mut().is_some() {
-            self.descriptors.fetch_sub(1, Ordering::Relaxed);
+            OPEN_DESCRIPTORS.fetch_sub(1, Ordering::Relaxed);
         }
     }
 }
@@ -181,9 +182,9 @@ impl Inode {
         writing
     }
 
-    fn new(ino: Ino, stat: &Stat, fd: Option<OwnedFd>, descriptors: &Arc<AtomicUsize>) -> Self {
-        descriptors.fetch_add(usize::from(fd.is_some()), Ordering::Relaxed);
-        Self::with((ino, stat.kind), (stat.dev, stat.ino), stat.btime_ns, (fd, Vec::new()), descriptors)
+    fn new(ino: Ino, stat: &Stat, fd: Option<OwnedFd>) -> Self {
+        OPEN_DESCRIPTORS.fetch_add(usize::from(fd.is_some()), Ordering::Relaxed);
+        Self::with((ino, stat.kind), (stat.dev, stat.ino), stat.btime_ns, (fd, Vec::new()))
     }
 
     fn with(
@@ -191,10 +192,8 @@ impl Inode {
         backing: (u64, u64),
         btime_ns: i64,
         (fd, names): (Option<OwnedFd>, Vec<Name>),
-        descriptors: &Arc<AtomicUsize>,
     ) -> Self {
         Self {
-            descriptors: descriptors.clone(),
             ino,
             id: if ino == Ino::ROOT { Id::ROOT } else { Id::of(ino.0, btime_ns) },
             backing,
@@ -229,6 +228,7 @@ impl Inode {
         if let Some(fd) = &*self.fd.lock() {
             return Ok(fd.clone());
         }
+        table::make_room();
         let fd = self.open_by_name()?;
         Ok(self.keep(fd))
     }
@@ -297,7 +297,7 @@ impl Inode {
     fn keep(&self, fd: OwnedFd) -> Arc<OwnedFd> {
         let mut held = self.fd.lock();
         if held.is_none() {
-            self.descriptors.fetch_add(1, Ordering::Relaxed);
+            OPEN_DESCRIPTORS.fetch_add(1, Ordering::Relaxed);
         }
         held.get_or_insert_with(|| Arc::new(fd)).clone()
     }
@@ -385,19 +385,19 @@ impl Inode {
     }
 
     fn is_idle(&self) -> bool {
-        self.writing.lock().dirty.is_none() && self.can_be_opened_again()
+        self.writing.try_lock().is_some_and(|writing| writing.dirty.is_none()) && self.can_be_opened_again()
     }
 
-    /// Whether no program writes it, and it has a name.
+    /// Whether no program writes it, and it has a name. This waits for no lock, because the caller or a hanging disk may hold it.
     fn can_be_opened_again(&self) -> bool {
-        self.writing.lock().writers == 0 && !self.names.lock().is_empty()
+        self.writing.try_lock().is_some_and(|writing| writing.writers == 0) && !self.names.lock().is_empty()
     }
 
     fn close_if_unused(&self) {
         let mut fd = self.fd.lock();
         if fd.as_ref().is_some_and(|held| Arc::strong_count(held) == 1) {
             *fd = None;
-            self.descriptors.fetch_sub(1, Ordering::Relaxed);
+            OPEN_DESCRIPTORS.fetch_sub(1, Ordering::Relaxed);
         }
     }
 }

@@ -134,7 +134,13 @@ impl Recorder {
     }
 
     fn settle_claimed(&self, inode: &Arc<Inode>, flag: &AtomicBool, in_close: bool) -> FsResult<Outcome> {
-        let Some(mut before) = inode.stat_named()? else {
+        let mut named = inode.stat_named()?;
+        if named.is_none() && !inode.is_open() {
+            // A closed descriptor is opened by the file's name, which a rename may be changing at this moment.
+            let _names = self.lock_names();
+            named = inode.stat_named()?;
+        }
+        let Some(mut before) = named else {
             self.drop_content(inode, &mut inode.writing.lock());
             return Ok(Outcome::Done(None));
         };

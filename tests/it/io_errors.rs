@@ -191,17 +191,47 @@ fn first_block(path: &Path) -> u64 {
     physical.parse().unwrap()
 }
 
+/// Start a node that may open `files` files.
+fn mount_with_limit(root: &TestRoot, bucket: &str, files: u32) {
+    let node = root.command(&["mount", bucket]);
+    let mut limited = Command::new("prlimit");
+    limited.arg(format!("--nofile={files}:{files}")).arg(node.get_program()).args(node.get_args());
+    limited.envs(node.get_envs().filter_map(|(name, value)| Some((name, value?)))).current_dir(root.outside());
+    Ran::from(limited.output().unwrap()).expect(0);
+}
+
+// docs: SEMANTICS#failing-disk
+#[test]
+fn closed_files_of_several_buckets_never_use_up_the_descriptors() {
+    let Some(root) = TestRoot::with_fuse() else { return };
+    let buckets = ["a", "b", "c"];
+    for bucket in buckets {
+        root.run(&format!("create {bucket}")).expect(0);
+    }
+    mount_with_limit(&root, "a", 512);
+    root.run("mount b").expect(0);
+    root.run("mount c").expect(0);
+    for round in 0..2 {
+        for bucket in buckets {
+            for number in 0..700 {
+                fs::write(root.mnt(bucket, &number.to_string()), format!("{round} {number}")).unwrap();
+            }
+        }
+        root.run("sync --strict").expect(0);
+    }
+    let log = fs::read_to_string(root.path("node.log")).unwrap();
+    assert!(!log.to_lowercase().contains("too many open files"), "{log}");
+    for bucket in buckets {
+        root.expect_log_is_backing(bucket);
+    }
+}
+
 // docs: SEMANTICS#failing-disk
 #[test]
 fn a_node_that_may_not_open_more_says_so_and_continues() {
     let Some(root) = TestRoot::with_fuse() else { return };
     root.run("create docs").expect(0);
-    let node = root.command(&["mount", "docs"]);
-    let mut limited = Command::new("prlimit");
-    limited.arg("--nofile=128:128").arg(node.get_program()).args(node.get_args());
-    limited.envs(node.get_envs().filter_map(|(name, value)| Some((name, value?)))).current_dir(root.outside());
-    let ran: Ran = limited.output().unwrap().into();
-    ran.expect(0);
+    mount_with_limit(&root, "docs", 128);
     let mounted = root.mnt("docs", "");
     fs::create_dir(mounted.join("dir")).unwrap();
     let mut held = Vec::new();

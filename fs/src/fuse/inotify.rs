@@ -208,13 +208,14 @@ impl Target {
 }
 
 /// Whether a program watches something on this device. Root sees the watches of all programs, other users only those of their own
-/// programs.
+/// programs. The node itself is left out, because it has thousands of descriptors and watches only backings.
 fn is_watched(device: u64) -> bool {
     let (major, minor) = (rustix::fs::major(device), rustix::fs::minor(device));
     let mark = format!(" sdev:{:x} ", (major << 20) | minor);
     let Ok(processes) = std::fs::read_dir("/proc") else { return false };
-    let is_process = |name: &OsStr| name.as_bytes().first().is_some_and(u8::is_ascii_digit);
-    processes.flatten().any(|process| is_process(&process.file_name()) && has_watch(&process.path(), &mark))
+    let own = std::fs::read_link("/proc/self").unwrap_or_default();
+    let is_other = |name: &OsStr| name.as_bytes().first().is_some_and(u8::is_ascii_digit) && name != own.as_os_str();
+    processes.flatten().any(|process| is_other(&process.file_name()) && has_watch(&process.path(), &mark))
 }
 
 /// Whether a process has an inotify or fanotify descriptor whose watches contain `mark`.
@@ -243,6 +244,10 @@ mod tests {
         let watches = init(CreateFlags::CLOEXEC).unwrap();
         assert!(!has_watch(process, " sdev:fffff "));
         add_watch(&watches, dir.path(), WatchFlags::CREATE).unwrap();
-        assert!(has_watch(process, &mark) && is_watched(device));
+        assert!(has_watch(process, &mark));
+        let mut other = std::process::Command::new("sleep").arg("600").stdin(watches).spawn().unwrap();
+        let is_found = is_watched(device);
+        other.kill().and_then(|()| other.wait()).unwrap();
+        assert!(is_found);
     }
 }

@@ -116,11 +116,10 @@ mod tests {
     use super::*;
     use crate::inode::{InodeTable, Name};
     use std::ffi::OsStr;
-    use std::sync::Arc;
 
     fn inode(table: &InodeTable, ino: u64, name: &str) -> Inode {
         let names = vec![Name { parent: table.root().clone(), name: name.into() }];
-        Inode::with((Ino(ino), Kind::File), (7, ino), -5, (None, names), &Arc::default())
+        Inode::with((Ino(ino), Kind::File), (7, ino), -5, (None, names))
     }
 
     #[test]

@@ -1,5 +1,6 @@
 //! The table of the inodes in use.
 
+mod budget;
 mod limits;
 
 use super::devices::Devices;
@@ -10,6 +11,8 @@ use crate::owner_access::granted;
 use crate::path::BucketPath;
 use crate::stat::{Id, Kind, Stat, know_births};
 use crate::vfs::Ino;
+use budget::BUDGET;
+pub(super) use budget::make_room;
 use parking_lot::{Mutex, RwLock};
 use rustix::fs::{Mode, OFlags};
 use rustix::io::Errno;
@@ -56,14 +59,9 @@ struct Slots {
 /// Maps inode numbers to [`Inode`]s. Most files that only the kernel refers to are stored in a compact form.
 #[derive(Debug)]
 pub struct InodeTable {
-    slots: RwLock<Slots>,
+    slots: Arc<RwLock<Slots>>,
     root: Arc<Inode>,
     devices: RwLock<Devices>,
-    descriptors: Arc<AtomicUsize>,
-    /// Largest number of descriptors that may stay open. It is lowered when the process cannot open more files.
-    most: AtomicUsize,
-    /// Number of open descriptors at which those of idle inodes are closed.
-    close_at: AtomicUsize,
     /// Number of slots at which those of dropped inodes are removed.
     sweep_at: AtomicUsize,
     /// Number of inodes forgotten since memory was last released.
@@ -77,13 +75,7 @@ pub struct InodeTable {
 
 impl Slots {
     /// Restore the inode of a resting file. `None` if the file or its directory is not known.
-    fn wake(
-        &mut self,
-        ino: Ino,
-        root: &Arc<Inode>,
-        devices: &[u64],
-        descriptors: &Arc<AtomicUsize>,
-    ) -> Option<Arc<Inode>> {
+    fn wake(&mut self, ino: Ino, root: &Arc<Inode>, devices: &[u64]) -> Option<Arc<Inode>> {
         // Another thread may have restored it.
         if let Some(slot) = self.live.get(&ino) {
             return slot.inode.upgrade();
@@ -92,7 +84,7 @@ impl Slots {
         let parent =
             if rest.parent == Ino::ROOT { Some(root.clone()) } else { self.live.get(&rest.parent)?.inode.upgrade() };
         let names = vec![Name { parent: parent?, name: rest.name }];
-        let inode = Arc::new(Inode::with((ino, rest.kind), rest.backing, rest.btime_ns, (None, names), descriptors));
+        let inode = Arc::new(Inode::with((ino, rest.kind), rest.backing, rest.btime_ns, (None, names)));
         self.resting.forget(ino, u64::MAX);
         let slot = Slot { inode: Arc::downgrade(&inode), held: Some(inode.clone()), lookups: rest.lookups };
         self.live.insert(ino, slot);
@@ -108,15 +100,13 @@ impl InodeTable {
     pub fn new(root: OwnedFd) -> FsResult<Self> {
         know_births(&root)?;
         let stat = Stat::of_fd(&root)?;
-        let descriptors = Arc::default();
-        let inode = Arc::new(Inode::new(Ino::ROOT, &stat, Some(root), &descriptors));
+        let inode = Arc::new(Inode::new(Ino::ROOT, &stat, Some(root)));
+        let slots = Arc::default();
+        BUDGET.add(&slots);
         Ok(Self {
-            slots: RwLock::default(),
+            slots,
             root: inode,
             devices: RwLock::new(Devices::new(stat.dev)),
-            descriptors,
-            most: AtomicUsize::new(limits::descriptors_max()),
-            close_at: AtomicUsize::new(limits::descriptors_max()),
             sweep_at: AtomicUsize::new(1024),
             forgotten: AtomicUsize::new(0),
             lost: Mutex::default(),
@@ -169,7 +159,7 @@ impl InodeTable {
     /// Open a file that is in use on this device, wherever the device is mounted now.
     fn open_on(&self, dev: u64) -> Option<File> {
         let opens = |inode: &&Arc<Inode>| inode.is_open() && matches!(inode.kind, Kind::File | Kind::Directory);
-        let inodes = self.live_inodes();
+        let inodes = self.slots.read().live_inodes();
         let mut there = inodes.iter().filter(|inode| inode.backing.0 == dev).filter(opens);
         there.find_map(|inode| inode.open(OFlags::RDONLY | OFlags::NONBLOCK).ok())
     }
@@ -261,7 +251,7 @@ impl InodeTable {
                 None => {}
             }
         }
-        self.slots.write().wake(ino, &self.root, self.devices.read().numbers(), &self.descriptors)
+        self.slots.write().wake(ino, &self.root, self.devices.read().numbers())
     }
 
     /// Whether this number is in use.
@@ -356,7 +346,7 @@ impl InodeTable {
         if known.is_some_and(|inode| old.is_none_or(|old| !Arc::ptr_eq(old, &inode))) {
             return Err(fd);
         }
-        let inode = Arc::new(Inode::new(ino, stat, fd, &self.descriptors));
+        let inode = Arc::new(Inode::new(ino, stat, fd));
         let slot = Slot { inode: Arc::downgrade(&inode), held: None, lookups: 0 };
         slots.resting.forget(ino, u64::MAX);
         slots.live.insert(ino, slot);
