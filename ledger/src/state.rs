@@ -95,6 +95,20 @@ impl Entry {
         }
     }
 
+    /// The size and the BLAKE3 of a file as it is stored, unless only its size is recorded.
+    pub fn hashed(&self) -> Option<(u64, [u8; 32])> {
+        let (size, blake3) = self.leaf()?.content.file()?;
+        Some((size, blake3?))
+    }
+
+    /// The id, if this is a directory.
+    pub fn directory_id(&self) -> Option<DirectoryId> {
+        match self.node {
+            EntryNode::Directory { id, .. } => Some(id),
+            EntryNode::Leaf(_) => None,
+        }
+    }
+
     /// Whether this is a directory.
     pub fn is_directory(&self) -> bool {
         self.leaf().is_none()

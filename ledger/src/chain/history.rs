@@ -4,11 +4,14 @@
 //! rename to its path, or to a directory above it, it continues at the old path. Trails that arrive at the same path are joined.
 //! Positions are indexes in the log; pending transactions have the indexes that would follow.
 
+mod saves;
+
 use std::collections::BTreeMap;
 
 use super::index::{bucket_of, bucket_prefix, index_in, path_prefix};
 use super::*;
 use crate::transaction::FileOp;
+use saves::Replaced;
 
 /// How many index rows to read at once.
 const PAGE: usize = 256;
@@ -63,12 +66,13 @@ impl Ledger {
         match (which, order) {
             (History::All, _) => timeline.all(order, from, &mut |_, logged| visit(logged)),
             (History::Bucket(bucket), _) => timeline.of_bucket(bucket, order, from, &mut |_, logged| visit(logged)),
-            (History::Path(bucket, path), Order::NewestFirst) => timeline
-                .of_path(bucket, path, &mut |at, logged| visit(logged.filter(|_| from.is_none_or(|from| at <= from)))),
+            (History::Path(bucket, path), Order::NewestFirst) => {
+                timeline.newest_of_path(bucket, path, Replaced::Ends, from, visit)
+            }
             (History::Path(bucket, path), Order::OldestFirst) => {
                 // All transactions must be found before the first can be returned.
                 let (mut found, mut flow) = (Vec::new(), ControlFlow::Continue(()));
-                timeline.of_path(bucket, path, &mut |at, logged| {
+                timeline.of_path(bucket, path, Replaced::Ends, &mut |at, logged| {
                     if from.is_some_and(|from| at < from) {
                         return ControlFlow::Break(());
                     }
@@ -226,14 +230,8 @@ impl Timeline<'_> {
     /// The last position before `before` of a transaction that names `path`.
     fn last_naming(&self, bucket: &BucketId, path: &TreePath, before: u64) -> Result<Option<u64>> {
         let above = before.saturating_sub(self.size) as usize;
-        let names = |(_, transaction): &(Arc<Waiting>, Transaction)| {
-            transaction.file().is_some_and(|file| {
-                let (end, other) = file.op.paths();
-                file.bucket == *bucket && (end == path || other == Some(path))
-            })
-        };
         let pending = &self.pending[..above.min(self.pending.len())];
-        if let Some(at) = pending.iter().rposition(names) {
+        if let Some(at) = pending.iter().rposition(|(_, transaction)| names(transaction, bucket, path)) {
             return Ok(Some(self.size + at as u64));
         }
         let Some(start) = before.min(self.size).checked_sub(1) else { return Ok(None) };
@@ -256,8 +254,20 @@ impl Timeline<'_> {
         Ok(last)
     }
 
+    fn newest_of_path(
+        &mut self,
+        bucket: &BucketId,
+        path: &TreePath,
+        replaced: Replaced,
+        from: Option<u64>,
+        visit: &mut dyn FnMut(Option<Logged>) -> ControlFlow<()>,
+    ) -> Result<()> {
+        let step = &mut |at, logged: Option<Logged>| visit(logged.filter(|_| from.is_none_or(|from| at <= from)));
+        self.of_path(bucket, path, replaced, step)
+    }
+
     /// The history of the present or former file at a path, newest first.
-    fn of_path(&mut self, bucket: &BucketId, path: &TreePath, step: &mut Step<'_>) -> Result<()> {
+    fn of_path(&mut self, bucket: &BucketId, path: &TreePath, replaced: Replaced, step: &mut Step<'_>) -> Result<()> {
         let entry = if path.is_root() { None } else { self.ledger.entry(bucket, path)? };
         if path.is_root() || entry.is_some_and(|entry| entry.is_directory()) {
             return self.of_directory(bucket, path, step);
@@ -279,6 +289,9 @@ impl Timeline<'_> {
             match transaction.and_then(Transaction::file).filter(|file| file.bucket == *bucket) {
                 Some(file) => {
                     for (path, whole) in here {
+                        if replaced == Replaced::Continues && !whole {
+                            self.follow_save(at, file, &path, &mut trails)?;
+                        }
                         ours |= walk_back(path, whole, &file.op, file.prior.is_none(), &mut moved);
                     }
                 }
@@ -315,6 +328,13 @@ impl Timeline<'_> {
             step(at, logged.filter(|_| ours))
         })
     }
+}
+
+fn names(transaction: &Transaction, bucket: &BucketId, path: &TreePath) -> bool {
+    transaction.file().is_some_and(|file| {
+        let (end, other) = file.op.paths();
+        file.bucket == *bucket && (end == path || other == Some(path))
+    })
 }
 
 /// Add a trail. If there is one with the same path, the two become one, which is in full if either is.

@@ -10,7 +10,7 @@ use std::ops::Range;
 use super::index::{bucket_prefix, index_in};
 use super::query::walk_tree;
 use super::*;
-use crate::state::{DirectoryId, Entry, EntryNode, Overlay};
+use crate::state::{DirectoryId, Entry, Overlay};
 use rows::{Found, PAGE, Rows};
 
 mod catch_up;
@@ -205,7 +205,7 @@ impl Past {
         if path.is_root() {
             return Ok(Some(self.bucket));
         }
-        Ok(self.entry(ledger, end, path)?.as_ref().and_then(directory_id))
+        Ok(self.entry(ledger, end, path)?.as_ref().and_then(Entry::directory_id))
     }
 
     /// Read rows. The index is marked as dropped before its first row is removed, so the mark is checked afterwards.
@@ -215,13 +215,5 @@ impl Past {
             return Err(LedgerError::Refused("the history of the bucket changed while it was read: try again".into()));
         }
         ledger.read(result)
-    }
-}
-
-/// The id of an entry that is a directory.
-fn directory_id(entry: &Entry) -> Option<DirectoryId> {
-    match entry.node {
-        EntryNode::Directory { id, .. } => Some(id),
-        EntryNode::Leaf(_) => None,
     }
 }

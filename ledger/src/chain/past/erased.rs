@@ -7,10 +7,10 @@
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
+use super::StoreResult;
 use super::replay::{BATCH, Replay, Step};
 use super::rows::{Found, PAGE, Value};
 use super::search::{Stub, block_of};
-use super::{StoreResult, directory_id};
 use crate::chain::index::txid_key;
 use crate::codec::TreePath;
 use crate::hash::{Hash, TxId};
@@ -209,7 +209,7 @@ impl Replay<'_> {
             if let EntryNode::Directory { id, .. } = &mut entry.node {
                 // Its real id may still have rows from before it was cut.
                 let unused = || Hash::of(&[&id.0, &self.status.end.to_be_bytes()]);
-                let replayed = found.as_ref().and_then(|found| directory_id(&found.entry)).unwrap_or_else(unused);
+                let replayed = found.as_ref().and_then(|found| found.entry.directory_id()).unwrap_or_else(unused);
                 left.push(Directory { path, present: *id, replayed });
                 *id = replayed;
             }

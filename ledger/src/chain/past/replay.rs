@@ -8,9 +8,9 @@ use std::sync::atomic::Ordering;
 
 use borsh::{BorshDeserialize, BorshSerialize};
 
+use super::StoreResult;
 use super::rows::{Found, Rows, Value, trail};
 use super::search::{Stub, block_of, effects};
-use super::{StoreResult, directory_id};
 use crate::block::Block;
 use crate::chain::index::{bucket_of, bucket_prefix, index_in};
 use crate::chain::{Ledger, Space};
@@ -229,8 +229,8 @@ impl<'a> Replay<'a> {
         let is_at = |found: &Found, (directory, name): &Name| found.directory == *directory && found.name == *name;
         for (path, found) in before.iter().filter(|(path, _)| !is_moved(path)) {
             let Some((_, new)) = entries.iter().find(|(name, _)| is_at(found, name)) else { continue };
-            let id = directory_id(&found.entry);
-            if id.is_none() || id != new.as_ref().and_then(directory_id) {
+            let id = found.entry.directory_id();
+            if id.is_none() || id != new.as_ref().and_then(Entry::directory_id) {
                 self.leave(step, path, found, path == target)?;
             }
         }
@@ -265,7 +265,7 @@ impl<'a> Replay<'a> {
         let mut next = 0;
         while let Some((path, found)) = subtree.get(next) {
             next += 1;
-            let Some(id) = directory_id(&found.entry) else { continue };
+            let Some(id) = found.entry.directory_id() else { continue };
             let path = path.clone();
             for child in self.rows.children(u64::MAX, &id, b"", usize::MAX)? {
                 subtree.push((path.join(&child.name).unwrap_or_else(|| path.clone()), child));

@@ -16,7 +16,7 @@ use std::sync::Arc;
 
 use borsh::{BorshDeserialize, BorshSerialize};
 
-use super::{Removed, Replaced, StoreResult, directory_id};
+use super::{Removed, Replaced, StoreResult};
 use crate::codec::{TreePath, encode};
 use crate::hash::BucketId;
 use crate::state::{DirectoryId, Entry, Layered, Overlay, View, stored};
@@ -83,7 +83,7 @@ pub(super) fn trail(
     let mut trail: Vec<(TreePath, Found)> = Vec::new();
     for name in path.components() {
         let (directory, reached) = match trail.last() {
-            Some((above, found)) => (directory_id(&found.entry), above.join(name)),
+            Some((above, found)) => (found.entry.directory_id(), above.join(name)),
             None => (Some(*root), TreePath::root().join(name)),
         };
         let Some((directory, reached)) = directory.zip(reached) else { break };

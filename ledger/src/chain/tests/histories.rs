@@ -43,6 +43,28 @@ fn a_file_is_followed_through_its_renames() {
 }
 
 #[test]
+fn saves_that_replace_a_file_are_followed_under_its_earlier_name() {
+    let check = |save: Vec<FileOp>, expected: &[usize]| {
+        let ops = [vec![put("doc", 1)], save, vec![rename("doc", "final")]].concat();
+        at_every_cut(ops, |fixture, txids| {
+            let mut found = Vec::new();
+            let visit = &mut |logged: Option<Logged>| {
+                found.extend(logged.map(|logged| logged.txid));
+                ControlFlow::Continue(())
+            };
+            fixture.ledger.visit_saves(&fixture.bucket, &path("final"), None, visit).unwrap();
+            assert_eq!(found, pick(txids, expected));
+        });
+    };
+    check(vec![put("new", 2), rename("new", "doc")], &[3, 2, 1, 0]);
+    check(vec![rename("doc", "old"), remove("old"), put("doc", 2)], &[4, 3, 1, 0]);
+    check(vec![put("new", 2), rename("doc", "old"), rename("new", "doc"), remove("old")], &[5, 3, 2, 1, 0]);
+    // A name that downloads use in turn.
+    check(vec![rename("doc", "other"), put("doc", 2)], &[3, 2]);
+    check(vec![remove("doc"), put("doc", 2)], &[3, 2]);
+}
+
+#[test]
 fn a_file_is_followed_through_renames_of_directories_above() {
     let ops =
         vec![put("d/e/f", 1), rename("d/e", "g"), put("g/f", 2), put("d/e/f", 7), rename("g", "d/h"), put("d/h/f", 3)];
