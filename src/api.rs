@@ -172,6 +172,16 @@ pub fn time(micros: i64) -> String {
     jiff::Timestamp::from_microsecond(micros).unwrap_or(nearest).to_string()
 }
 
+/// As [`time`], for a time of the ledger.
+pub(crate) fn time_of(time_us: u64) -> String {
+    time(i64::try_from(time_us).unwrap_or(i64::MAX))
+}
+
+/// The present time as the ledger has times: microseconds since 1970.
+pub(crate) fn now_us() -> u64 {
+    jiff::Timestamp::now().as_microsecond().max(0).unsigned_abs()
+}
+
 /// Whether a bucket is mounted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "lowercase")]

@@ -7,6 +7,7 @@ mod waiting;
 
 pub use waiting::say_on;
 
+pub(crate) use crate::api::url::route;
 pub use crate::api::url::{segment, segments};
 use crate::api::{ErrorBody, Working};
 use crate::config::Config;
@@ -334,7 +335,7 @@ impl Client {
         let status = reply.status();
         let bytes = reply.into_body().collect().await.map_err(broken)?.to_bytes();
         match serde_json::from_slice::<ErrorBody>(&bytes) {
-            Ok(body) => Err(body.into()),
+            Ok(body) => Err(explain_old_node(body.into())),
             Err(_) => Err(Error::new(Kind::Internal, format!("the node answered {status}"))),
         }
     }
@@ -415,11 +416,20 @@ fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T> {
         .map_err(|e| Error::new(Kind::Internal, format!("the node's answer cannot be understood: {e}")))
 }
 
-fn decode_line<T: DeserializeOwned>(line: &[u8]) -> Result<T> {
+pub(crate) fn decode_line<T: DeserializeOwned>(line: &[u8]) -> Result<T> {
     match serde_json::from_slice::<ErrorBody>(line) {
         Ok(body) => Err(body.into()),
         Err(_) => decode(line),
     }
+}
+
+/// A node that was started before an update does not have the newer routes.
+fn explain_old_node(error: Error) -> Error {
+    if error.kind != Kind::NotFound || !error.message.starts_with("there is nothing at /v1/buckets/") {
+        return error;
+    }
+    Error::new(Kind::Unsupported, "the running node is older than this command, and does not know it")
+        .hint("stop the node, and try again: wizefs stop")
 }
 
 fn broken(error: impl std::fmt::Display) -> Error {
@@ -450,7 +460,7 @@ fn ended_before_answer(error: &hyper::Error) -> Error {
     Error::new(Kind::Stopping, format!("the node ended without an answer: {error}"))
 }
 
-fn ended_early() -> Error {
+pub(crate) fn ended_early() -> Error {
     broken("the answer is incomplete")
 }
 

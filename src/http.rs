@@ -109,6 +109,11 @@ pub(crate) fn bucket_at(uri: &Uri, number: usize) -> Result<crate::name::BucketN
     crate::name::BucketName::new(&String::from_utf8_lossy(&segment(uri, number)))
 }
 
+/// The bucket and the path of `/v1/buckets/BUCKET/WHAT/PATH`.
+pub(crate) fn target(uri: &Uri) -> Result<(crate::name::BucketName, wizefs_fs::BucketPath)> {
+    Ok((bucket_at(uri, 2)?, crate::name::bucket_path(&rest_of(uri, 4))?))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -65,7 +65,7 @@ fn nothing(_: &Job<'_>) -> Result<()> {
     Ok(())
 }
 
-/// The work that flatters versions least, because each of its bytes is written twice while it goes on.
+/// The work that flatters versions least, because each of its bytes is written twice while it runs.
 pub(crate) const SYNCED_WRITES: Workload =
     warm("random files of 8 MiB, each with fsync", 0.0, nothing, files::write_synced);
 

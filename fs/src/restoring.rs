@@ -1,6 +1,6 @@
 //! The changes that bring back a recorded tree, in a bucket of any kind.
 //!
-//! Paths, targets and contents are the stored ones, so nothing is encrypted anew. A file is replaced or removed only if it is still
+//! Paths, targets and contents are the stored ones, so nothing is encrypted again. A file is replaced or removed only if it is still
 //! as the caller has observed it. Write protection is ignored. The changes do not wait for the ledger or for an archive, so the
 //! caller syncs the bucket after the last one.
 

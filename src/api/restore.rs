@@ -8,7 +8,7 @@ use wizefs_fs::BucketPath;
 
 /// What to bring back.
 #[derive(Debug, Clone, Default, Deserialize, utoipa::IntoParams)]
-#[serde(default)]
+#[serde(default, deny_unknown_fields)]
 pub(crate) struct RestoreQuery {
     /// WHEN. For a file, the default is its last content that is not the present one.
     pub(crate) at: Option<String>,
@@ -16,8 +16,8 @@ pub(crate) struct RestoreQuery {
     pub(crate) delete: bool,
     /// Replace bytes that are not kept, and skip what cannot be brought back.
     pub(crate) force: bool,
-    /// With `force`: still refuse if the bytes of more files than this would be given up.
-    pub(crate) most_lost: Option<usize>,
+    /// The `plan_id` of a dry run. The restore refuses if it would change other paths, or give up other files.
+    pub(crate) plan_id: Option<String>,
     /// Only say what would happen.
     pub(crate) dry_run: bool,
 }
@@ -82,25 +82,32 @@ pub(crate) struct Restored {
     pub(crate) not_undone: u64,
     /// Whether nothing was changed, because of `dry_run`.
     pub(crate) dry_run: bool,
+    /// Of a dry run: a hash of the paths that would be changed or given up.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) plan_id: Option<String>,
 }
 
 impl Restored {
     /// The command that undoes the changes, as a hint.
     pub(crate) fn undo_hint(&self) -> Option<String> {
-        let path = self.undo_path.bytes();
-        let mut target = [self.bucket.as_str().as_bytes(), &path].join(&b'/');
-        target.truncate(target.len() - usize::from(path.is_empty()));
-        let target = match String::from_utf8(target) {
-            Ok(text) if escape(&text) == text => pasted(text),
-            // A hint could show these bytes only in another form, which would name another path.
-            other => {
-                let bytes = other.map_or_else(|error| error.into_bytes(), String::into_bytes);
-                format!("$'{}'", bytes.escape_ascii())
-            }
-        };
         let aim = if self.not_undone == 0 { "to undo this" } else { "to go back to what was recorded before" };
-        Some(format!("{aim}: wizefs restore {target} --at {} --delete", self.undo?))
+        Some(format!("{aim}: {}", undo_command(&self.bucket, &self.undo_path.bytes(), self.undo?)))
     }
+}
+
+/// The command that makes a path what it was after a block, as a shell takes it.
+pub(crate) fn undo_command(bucket: &BucketName, path: &[u8], block: u64) -> String {
+    let mut target = [bucket.as_str().as_bytes(), path].join(&b'/');
+    target.truncate(target.len() - usize::from(path.is_empty()));
+    let target = match String::from_utf8(target) {
+        Ok(text) if escape(&text) == text => pasted(text),
+        // A hint could show these bytes only in another form, which would name another path.
+        other => {
+            let bytes = other.map_or_else(|error| error.into_bytes(), String::into_bytes);
+            format!("$'{}'", bytes.escape_ascii())
+        }
+    };
+    format!("wizefs restore {target} --at {block} --delete")
 }
 
 /// What a restore is about to do.

@@ -376,6 +376,9 @@ pub(crate) struct PacksChecked {
     pub(crate) damaged: u64,
     /// If any are: the number of versions that are not kept, after all were healed that present files can heal.
     pub(crate) not_kept: u64,
+    /// What the bucket lacks, also from damage that was found earlier. As in `bucket versions`.
+    #[serde(default)]
+    pub(crate) problem: Option<String>,
 }
 
 /// The reply to a rebuild of the index of packs.

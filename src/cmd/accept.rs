@@ -2,7 +2,7 @@
 
 use super::{Context, complete, standing};
 use crate::api::{self, AcceptRequest, Accepted, ChangeKind, Changed, ForeignChange, Review, ReviewedPath, Unread};
-use crate::client::{segment, segments};
+use crate::client::{route, segment, segments};
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, Target, escape};
 use crate::terminal::count;
@@ -74,8 +74,8 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
 fn accept_all(context: &Context, args: &Args, bucket: &BucketName, path: &BucketPath) -> Result<()> {
     let out = &context.out;
     let uri = format!("/v1/buckets/{}", segment(bucket.as_str().as_bytes()));
-    let tail = if path.is_root() { String::new() } else { format!("/{}", segments(path.as_bytes())) };
-    let Review { changes, .. } = context.with_node(|client| client.get(&format!("{uri}/changes{tail}?check=true")))?;
+    let Review { changes, .. } =
+        context.with_node(|client| client.get(&format!("{}?check=true", route(bucket, "changes", path))))?;
     let asks = !args.yes && !args.dry_run && out.is_interactive();
     if !out.json && (!out.quiet || args.dry_run || asks) {
         changes.iter().try_for_each(|one| out.line(&line(bucket, one)))?;

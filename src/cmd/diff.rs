@@ -2,7 +2,7 @@
 
 use super::{Context, complete, moment};
 use crate::api::{DiffChange, DiffLine, DiffSide};
-use crate::client::segments;
+use crate::client::route;
 use crate::error::Result;
 use crate::name::Target;
 use crate::terminal::{Measure, Progress, size};
@@ -47,8 +47,7 @@ pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
             [&from, &to].map(|moment| format!("block {} ({})", moment.block, moment::local_time(moment)));
         out.caption(&format!("from {first} to {last}"));
         moment::alert_if_erased(&out, &bucket, from.may_hide_files || to.may_hide_files);
-        let tail = if path.is_root() { String::new() } else { format!("/{}", segments(path.as_bytes())) };
-        let uri = format!("/v1/buckets/{bucket}/diff{tail}?from={}&to={}", moment::query(&from), moment::query(&to));
+        let uri = format!("{}?from={}&to={}", route(&bucket, "diff", &path), moment::query(&from), moment::query(&to));
         let bar = Progress::start(&out, format!("comparing {bucket}"), Measure::Bytes, None);
         client.lines(Method::GET, &uri, None::<&()>, |line: DiffLine, raw| {
             count += 1;

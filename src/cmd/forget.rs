@@ -2,7 +2,7 @@
 
 use super::{Context, complete, confirm_erasure};
 use crate::api::{ContentsErased, ForgetReply};
-use crate::client::{segment, segments};
+use crate::client::{route, segment};
 use crate::error::Result;
 use crate::name::{Target, pasted};
 use crate::terminal::{Measure, Progress, count, size};
@@ -24,7 +24,7 @@ Examples:
   wizefs forget TXID --dry-run            check whether it can be erased
   wizefs forget TXID --yes                without a terminal, --yes is required
   wizefs forget --content docs/a.txt      all earlier contents of a file
-  wizefs forget --content docs --before 2025   all that were replaced until the end of 2025")]
+  wizefs forget --content docs --before 2025-12   all that were replaced until the end of 2025")]
 pub struct Args {
     /// The id of the transaction, from wizefs log --json
     #[arg(value_name = "TXID", required_unless_present = "content")]
@@ -82,19 +82,16 @@ fn forget_contents(context: &Context, args: &Args, typed: &OsStr) -> Result<()> 
         .before
         .as_deref()
         .map(|when| context.with_node(|client| super::moment::choose(out, client, &bucket, when)));
-    let before = before.transpose()?.map(|moment| moment.at);
+    let before = before.transpose()?;
     if !args.yes && !args.dry_run {
-        let until = before.as_ref().map_or_else(String::new, |at| format!(" --before {at}"));
+        let until = before.as_ref().map_or_else(String::new, |moment| format!(" --before {}", moment.at));
+        let limit = |moment| format!(" that were gone {}", super::moment::describe(moment));
+        let limit = before.as_ref().map(limit).unwrap_or_default();
         let again = format!("wizefs forget --yes --content {}{until}", pasted(typed));
-        confirm_erasure(context, &format!("the replaced contents of {shown} on this machine"), &again)?;
+        confirm_erasure(context, &format!("the replaced contents of {shown} on this machine{limit}"), &again)?;
     }
-    let tail = if path.is_root() { String::new() } else { format!("/{}", segments(path.as_bytes())) };
-    let until = before.map_or_else(String::new, |at| format!("&before={}", segment(at.as_bytes())));
-    let uri = format!(
-        "/v1/buckets/{}/packs/forget{tail}?dry_run={}{until}",
-        segment(bucket.as_str().as_bytes()),
-        args.dry_run
-    );
+    let until = before.map_or_else(String::new, |moment| format!("&before={}", super::moment::query(&moment)));
+    let uri = format!("{}?dry_run={}{until}", route(&bucket, "packs/forget", &path), args.dry_run);
     let progress = Progress::start(out, format!("erasing contents of {shown}"), Measure::Bytes, None);
     let reply: ContentsErased = context.with_node(|client| client.work(Method::POST, &uri, None::<&()>, &progress))?;
     drop(progress);

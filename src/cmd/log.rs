@@ -2,7 +2,7 @@
 
 use super::{Context, complete};
 use crate::api::{LogLine, Status, TokenEventKind};
-use crate::client::{segment, segments};
+use crate::client::route;
 use crate::error::{Kind, Result};
 use crate::name::Target;
 use crate::root::{Root, wait_for_user};
@@ -39,10 +39,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     let target = args.target.as_deref().map(Target::parse).transpose()?;
     let scope = match &target {
         None => "/v1/log".to_owned(),
-        Some(Target { bucket, path, .. }) => {
-            let tail = if path.is_root() { String::new() } else { format!("/{}", segments(path.as_bytes())) };
-            format!("/v1/buckets/{}/log{tail}", segment(bucket.as_str().as_bytes()))
-        }
+        Some(Target { bucket, path, .. }) => route(bucket, "log", path),
     };
     let out = context.out;
     let whole_chain = target.is_none();

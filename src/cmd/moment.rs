@@ -1,8 +1,8 @@
 //! What all commands with a WHEN do: ask the node for its moment, and say which one that is.
 
 use crate::api::{Moment, Working};
-use crate::client::{Client, segment};
-use crate::error::{Error, Kind, Result};
+use crate::client::{Client, ended_early, segment};
+use crate::error::Result;
 use crate::name::BucketName;
 use crate::terminal::{Measure, Progress, Terminal};
 use crate::when::When;
@@ -19,15 +19,14 @@ pub(super) fn find(out: &Terminal, client: &Client, bucket: &BucketName, when: &
     let uri = format!("/v1/buckets/{bucket}/moment?at={}", segment(when.to_string().as_bytes()));
     let bar = Progress::start(out, format!("reading the history of {bucket}"), Measure::Transactions, None);
     let mut found = None;
-    let asked = client.lines(Method::GET, &uri, None::<&()>, |line, _| {
+    client.lines(Method::GET, &uri, None::<&()>, |line, _| {
         match line {
             Working::Progress { progress } => bar.set(progress.files, 0),
             Working::Done(moment) => found = Some(moment),
         }
         Ok(())
-    });
-    asked.map_err(explain_old_node)?;
-    found.ok_or_else(|| Error::new(Kind::Internal, "the node did not say which moment that is"))
+    })?;
+    found.ok_or_else(ended_early)
 }
 
 /// As [`find`] for a WHEN as it was typed, and say which moment that is.
@@ -39,15 +38,6 @@ pub(super) fn choose(out: &Terminal, client: &Client, bucket: &BucketName, typed
 /// The moment as the value of a query.
 pub(super) fn query(moment: &Moment) -> String {
     segment(moment.at.as_bytes())
-}
-
-/// A node that was started before an update does not have the routes of versions.
-pub(super) fn explain_old_node(error: Error) -> Error {
-    if error.kind != Kind::NotFound || !error.message.starts_with("there is nothing at /v1/") {
-        return error;
-    }
-    Error::new(Kind::Unsupported, "the running node is older than this command, and does not know versions")
-        .hint("stop it, and try again: wizefs stop")
 }
 
 /// `after block 815 (2026-12-25 08:02:13 CET)`.

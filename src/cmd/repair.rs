@@ -3,7 +3,7 @@
 use super::verify::versions::damage;
 use super::{Context, complete};
 use crate::api::RepairReply;
-use crate::client::{segment, segments};
+use crate::client::route;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, Target};
 use crate::terminal::count;
@@ -38,15 +38,13 @@ pub struct Args {
 /// As `verify::repair`.
 pub fn run(context: &Context, args: &Args) -> Result<()> {
     let Target { bucket, path, .. } = Target::parse(&args.target)?;
-    let tail = if path.is_root() { String::new() } else { format!("/{}", segments(path.as_bytes())) };
-    let uri = format!("/v1/buckets/{}", segment(bucket.as_str().as_bytes()));
     let reply: RepairReply = match &args.from {
-        None => context.with_node(|client| client.call(Method::POST, &format!("{uri}/repair{tail}"), None::<&()>))?,
+        None => context.with_node(|client| client.call(Method::POST, &route(&bucket, "repair", &path), None::<&()>))?,
         Some(_) if path.is_root() => return Err(Error::new(Kind::Usage, "name the file that the copy replaces")),
         Some(copy) => {
             let unread = |e| Error::io(Kind::FileMissing, format!("cannot read {}", copy.display()), &e).without_hint();
             let file = std::fs::File::open(copy).map_err(unread)?;
-            context.with_node(|client| client.upload(&format!("{uri}/restore{tail}"), file, |_| ()))?
+            context.with_node(|client| client.upload(&route(&bucket, "restore", &path), file, |_| ()))?
         }
     };
     if context.out.json {
@@ -74,11 +72,11 @@ fn print_result(context: &Context, bucket: &BucketName, reply: &RepairReply) {
     } else if reply.foreign.is_empty() && reply.versions.is_none() {
         context.out.done("nothing was damaged");
     }
-    reply
-        .versions
-        .iter()
-        .filter(|checked| checked.not_kept == 0)
-        .for_each(|checked| context.out.done(&damage(checked)));
+    match &reply.versions {
+        Some(checked) if checked.damaged == 0 => context.out.alert(&damage(checked)),
+        Some(checked) if checked.not_kept == 0 => context.out.done(&damage(checked)),
+        _ => {}
+    }
     if let Some(folder) = &reply.saved {
         context.out.alert(&format!("the replaced bytes are saved in {folder}"));
     }

@@ -4,10 +4,10 @@ mod download;
 mod unpack;
 
 use super::{Context, complete, moment};
-use crate::api::{RestoreLine, Restored, Skipped};
-use crate::client::{Client, segment, segments};
+use crate::api::{RestoreLine, Restored, Skipped, undo_command};
+use crate::client::{Client, ended_early, route};
 use crate::error::{Error, Kind, Result, listed};
-use crate::name::{Target, pasted};
+use crate::name::Target;
 use crate::terminal::{Measure, Progress, Terminal, count};
 use crate::when::When;
 use axum::http::Method;
@@ -61,23 +61,21 @@ struct Request<'a> {
     target: Target,
     /// The moment, as the value of a query.
     at: Option<String>,
-    /// The number of files whose bytes the user has agreed to give up.
-    most_lost: Option<u64>,
+    /// The id of the plan to which the user has agreed.
+    plan_id: Option<String>,
 }
 
 impl Request<'_> {
-    fn uri(&self, route: &str, dry_run: bool) -> String {
-        self.uri_with(route, dry_run, self.args.force)
+    fn uri(&self, name: &str, dry_run: bool) -> String {
+        self.uri_with(name, dry_run, self.args.force)
     }
 
-    fn uri_with(&self, route: &str, dry_run: bool, force: bool) -> String {
+    fn uri_with(&self, name: &str, dry_run: bool, force: bool) -> String {
         let Target { bucket, path, .. } = &self.target;
-        let tail = if path.is_root() { String::new() } else { format!("/{}", segments(path.as_bytes())) };
         let at = self.at.as_ref().map(|at| format!("&at={at}")).unwrap_or_default();
         let delete = if self.args.delete { "&delete=true" } else { "" };
-        let most_lost = self.most_lost.map(|most| format!("&most_lost={most}")).unwrap_or_default();
-        let bucket = segment(bucket.as_str().as_bytes());
-        format!("/v1/buckets/{bucket}/{route}{tail}?force={force}&dry_run={dry_run}{delete}{at}{most_lost}")
+        let plan_id = self.plan_id.as_ref().map(|id| format!("&plan_id={id}")).unwrap_or_default();
+        format!("{}?force={force}&dry_run={dry_run}{delete}{at}{plan_id}", route(bucket, name, path))
     }
 
     /// `ORIGIN[/PATH]`.
@@ -115,16 +113,13 @@ impl Request<'_> {
             }
             Ok(())
         });
-        let incomplete = || Error::new(Kind::Unreachable, "the answer of the node is incomplete");
+        let Target { bucket, path, .. } = &self.target;
         // A node that is killed may have begun before its plan has left it.
         let if_begun = |error: &Error| {
             let block = before.filter(|_| matches!(error.kind, Kind::Unreachable | Kind::Stopping))?.block;
-            Some(format!(
-                "if it had begun, this undoes it: wizefs restore {} --at {block} --delete",
-                pasted(self.shown())
-            ))
+            Some(format!("if it had begun, this undoes it: {}", undo_command(bucket, path.as_bytes(), block)))
         };
-        sent.and_then(|()| result.ok_or_else(incomplete)).map_err(|error| match undo.or_else(|| if_begun(&error)) {
+        sent.and_then(|()| result.ok_or_else(ended_early)).map_err(|error| match undo.or_else(|| if_begun(&error)) {
             // A command that is started again would have another moment, and another undo.
             Some(undo) if error.kind == Kind::Stopping => Error::new(Kind::Failed, error.message).hint(undo),
             Some(undo) => error.hint(undo),
@@ -140,7 +135,7 @@ impl Request<'_> {
 pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     let (out, target) = (&context.out, Target::parse(&args.target)?);
     let when = args.at.as_deref().map(When::parse).transpose()?;
-    let mut request = Request { args, target, at: None, most_lost: None };
+    let mut request = Request { args, target, at: None, plan_id: None };
     if args.to.is_none() && !args.yes && !args.dry_run && out.is_interactive() {
         let planned = context.with_node(|client| {
             request.find_moment(out, client, when.as_ref())?;
@@ -149,7 +144,7 @@ pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
         confirm(out, &planned)?;
         // The files may have changed while the user was reading.
         request.at = Some(moment::query(&planned.moment));
-        request.most_lost = Some(planned.lost);
+        request.plan_id = planned.plan_id;
     }
     let result = context.with_node(|client| {
         request.find_moment(out, client, when.as_ref())?;
@@ -195,9 +190,11 @@ fn warn_of_limits(out: &Terminal, result: &Restored) {
         out.alert(&format!("being written at that moment, so the content may be an earlier one: {}", listed(&paths)));
     }
     if result.lost > 0 {
+        let files = count(result.lost, "file");
+        let paths: Vec<_> = result.lost_paths.iter().map(|path| path.text().to_owned()).collect();
         out.alert(&format!(
-            "the bytes of {} are given up for good, because they are not kept",
-            count(result.lost, "file")
+            "the bytes of {files} are given up for good, because they are not kept: {}",
+            listed(&paths)
         ));
     }
     if result.not_undone > result.lost && changes(result) > 0 {

@@ -1,6 +1,6 @@
 //! `wizefs unmount`.
 
-use super::{Context, complete, moment};
+use super::{Context, complete};
 use crate::api::{PastMount, PastMountList, Settings, Unmounted};
 use crate::client::{Client, segment};
 use crate::error::{Error, Kind, Result};
@@ -87,8 +87,7 @@ fn unmount_past(context: &Context, args: &Args, bucket: &BucketName, block: &str
         return Err(error.hint(format!("wizefs bucket versions {bucket} shows the mounts")));
     };
     let uri = format!("/v1/buckets/{bucket}/mounts/{block}?lazy={}", args.lazy);
-    let unmounted =
-        context.with_node(|client| request(client, Method::DELETE, &uri)).map_err(moment::explain_old_node)?;
+    let unmounted = context.with_node(|client| request(client, Method::DELETE, &uri))?;
     let how = if unmounted.detached { "detached" } else { "unmounted" };
     context.out.done(&format!("{bucket}@{block} is {how} from {}", unmounted.mountpoint.display()));
     if context.out.json { context.out.document(&unmounted) } else { Ok(()) }

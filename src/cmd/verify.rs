@@ -5,7 +5,7 @@ pub(super) mod versions;
 
 use super::{Context, complete};
 use crate::api::{Buckets, VerifyLine, VerifyPath, VerifySummary};
-use crate::client::{Client, segment, segments};
+use crate::client::{Client, route};
 use crate::error::{Error, Kind, Result};
 use crate::name::{Target, escape, pasted};
 use crate::terminal::{Measure, Progress, Terminal, count, short, size};
@@ -71,10 +71,7 @@ pub fn run(context: &Context, args: &Args) -> Result<u8> {
     let target = args.target.as_deref().map(Target::parse).transpose()?;
     let scope = match &target {
         None => "/v1/verify".to_owned(),
-        Some(Target { bucket, path, .. }) => {
-            let tail = if path.is_root() { String::new() } else { format!("/{}", segments(path.as_bytes())) };
-            format!("/v1/buckets/{}/verify{tail}", segment(bucket.as_str().as_bytes()))
-        }
+        Some(Target { bucket, path, .. }) => route(bucket, "verify", path),
     };
     let subject = target.as_ref().map_or_else(
         || "all buckets".to_owned(),
@@ -85,7 +82,7 @@ pub fn run(context: &Context, args: &Args) -> Result<u8> {
     );
     let out = context.out;
     let check_packs = |client: &Client| versions::check(&out, client, target.as_ref().map(|target| &target.bucket));
-    let has_damaged_packs = args.versions && context.with_node(check_packs)?;
+    let of_packs = if args.versions { context.with_node(check_packs)? } else { None };
     let progress = Progress::start(&out, format!("verifying {subject}"), Measure::Bytes, None);
     let mut exit = None;
     context.with_node(|client| {
@@ -93,14 +90,13 @@ pub fn run(context: &Context, args: &Args) -> Result<u8> {
         let uri = format!("{scope}?verbose={}&progress=true", args.verbose);
         client.lines(Method::GET, &uri, None::<&()>, |line: VerifyLine, raw| {
             match &line {
-                VerifyLine::Summary(summary) if has_damaged_packs => {
-                    exit = Some(Kind::Damaged.exit());
-                    if out.json {
-                        let summary = VerifySummary { exit: Kind::Damaged.exit(), ..summary.clone() };
-                        return out.document(&VerifyLine::Summary(summary));
+                VerifyLine::Summary(summary) => {
+                    let worse = of_packs.filter(|kind| *kind == Kind::Damaged || summary.exit == 0).map(Kind::exit);
+                    exit = worse.or(Some(summary.exit));
+                    if let (Some(exit), true) = (worse, out.json) {
+                        return out.document(&VerifyLine::Summary(VerifySummary { exit, ..summary.clone() }));
                     }
                 }
-                VerifyLine::Summary(summary) => exit = Some(summary.exit),
                 VerifyLine::Progress(so_far) => {
                     progress.set(so_far.bytes, so_far.files);
                     return Ok(());

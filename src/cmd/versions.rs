@@ -1,6 +1,6 @@
 //! `wizefs versions`.
 
-use super::{Context, complete, moment};
+use super::{Context, complete};
 use crate::api::VersionLine;
 use crate::client::segments;
 use crate::error::{Error, Kind, Result};
@@ -48,7 +48,7 @@ pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
             if out.json { out.raw(&[raw, b"\n"].concat()) } else { table.row(&out, cells(&out, &target, &line)) }
         })
     });
-    listed.map_err(moment::explain_old_node)?;
+    listed?;
     if !out.json {
         table.flush(&out)?;
     }

@@ -94,7 +94,7 @@ impl<'a> Tokens<'a> {
             return self.token_changed(&self.node.state_on_ledger(statement)?);
         }
         let (wallet, _) = crate::node::wallets::unlock(&kept, &request.pass)?;
-        let draft = Draft { time_us: jiff::Timestamp::now().as_microsecond().unsigned_abs(), statement };
+        let draft = Draft { time_us: api::now_us(), statement };
         self.token_changed(&self.node.ledger().submit(&wallet, vec![draft], &[]).map_err(errors::ledger)?[0])
     }
 

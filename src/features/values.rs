@@ -56,7 +56,11 @@ impl<'a> Values<'a> {
     pub(crate) async fn set_values(&self, pairs: &[(&[u8], Option<&[u8]>)]) -> Result<()> {
         let mut drafts = Vec::new();
         for (key, value) in pairs {
-            let time_us = jiff::Timestamp::now().as_microsecond().unsigned_abs();
+            // The keys of clients are text, so none of them begins with this byte.
+            if key.first() == Some(&0xFF) {
+                return Err(Error::new(Kind::Refused, "keys that begin with the byte FF belong to wizefs"));
+            }
+            let time_us = crate::api::now_us();
             let parts = Pair::setting(key, *value).map_err(|what| Error::new(Kind::Usage, what))?;
             drafts.extend(parts.into_iter().map(|pair| Draft { time_us, statement: Statement::KeyValue(pair) }));
         }

@@ -14,7 +14,7 @@ use wizefs_ledger::{BucketId, Draft, Statement};
 
 impl Node {
     pub(crate) fn state_on_ledger(&self, statement: Statement) -> Result<BucketId> {
-        let draft = Draft { time_us: jiff::Timestamp::now().as_microsecond().unsigned_abs(), statement };
+        let draft = Draft { time_us: crate::api::now_us(), statement };
         let txids = self.ledger.submit_own(vec![draft], &[]).map_err(errors::ledger)?;
         txids.first().copied().ok_or_else(|| Error::new(Kind::Internal, "the ledger gave no transaction id"))
     }

@@ -13,6 +13,7 @@ pub(crate) mod restore;
 pub(crate) use diff::Diff;
 pub(in crate::node) use file_system::PastFs;
 pub(crate) use file_versions::{Version, versions_of};
+pub(in crate::node) use moment::{has_pending, record};
 pub(crate) use proofs::PastProof;
 
 use super::files::ledger_paths::tree_path;
@@ -195,10 +196,12 @@ impl PastTree {
         if next.iter().any(is_its_rename) {
             return Ok(true);
         }
-        let history = History::Path(self.id, stored.clone());
-        let oldest =
-            node.ledger.history(&history, Order::OldestFirst, Some(self.end - 1), 1).map_err(errors::ledger)?;
-        Ok(oldest.first().is_some_and(|logged| logged.index == Some(self.end - 1)))
+        let mut newest = None;
+        let visited = node.ledger.visit_saves(&self.id, stored, Some(self.end - 1), &mut |logged| {
+            newest = logged.and_then(|logged| logged.index);
+            if newest.is_some() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+        });
+        visited.map(|()| newest == Some(self.end - 1)).map_err(errors::ledger)
     }
 
     fn missing(&self, path: &BucketPath) -> Error {
@@ -264,12 +267,6 @@ fn is_foreign(entry: &Entry) -> bool {
     entry.leaf().is_some_and(|leaf| leaf.cause == Cause::Foreign)
 }
 
-/// The size and BLAKE3 of a file as it is stored.
-fn stored_content(entry: &Entry) -> Option<(u64, [u8; 32])> {
-    let (size, blake3) = entry.leaf()?.content.file()?;
-    Some((size, blake3?))
-}
-
 fn mode_of(entry: &Entry) -> u32 {
     match &entry.node {
         EntryNode::Leaf(leaf) => leaf.mode,
@@ -283,8 +280,4 @@ fn kind_name(entry: &Entry) -> &'static str {
         Some(Content::Symlink { .. }) => "symlink",
         None => "directory",
     }
-}
-
-fn time_of(time_us: u64) -> String {
-    api::time(i64::try_from(time_us).unwrap_or(i64::MAX))
 }

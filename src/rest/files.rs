@@ -6,8 +6,8 @@ use crate::error::{Error, Kind, Result};
 use crate::http::body::{QueryParams, Sent, Upload};
 use crate::http::openapi::{About, Changes, Routes, about};
 use crate::http::ranges::conditions;
-use crate::http::{answer, blocking, body, bucket_at, content, rest_of};
-use crate::name::{BucketName, bucket_path};
+use crate::http::{answer, blocking, body, bucket_at, content, target};
+use crate::name::BucketName;
 use crate::node::versions::Versions;
 use crate::node::{FromCopy, ListQuery, Node};
 use crate::verify;
@@ -95,11 +95,6 @@ pub(super) fn about_content(summary: &str) -> About {
         .content()
 }
 
-/// The bucket and the path of `/v1/buckets/BUCKET/WHAT/PATH`.
-fn target(uri: &Uri) -> Result<(BucketName, BucketPath)> {
-    Ok((bucket_at(uri, 2)?, bucket_path(&rest_of(uri, 4))?))
-}
-
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(default)]
 struct PastQuery {
@@ -127,6 +122,14 @@ async fn list(
     .await
 }
 
+/// The target of a change. A request that names a moment means something else than the present file.
+fn present_target(uri: &Uri) -> Result<(BucketName, BucketPath)> {
+    if uri.query().is_some_and(|query| query.split('&').any(|pair| pair.starts_with("at="))) {
+        return Err(Error::new(Kind::Usage, "the past cannot be changed, so this request takes no at"));
+    }
+    target(uri)
+}
+
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(default)]
 struct StoreQuery {
@@ -151,7 +154,7 @@ async fn store(
     if let Some(why) = body::unfit(&headers) {
         return upload.refuse_as(why).await;
     }
-    let (name, path) = match target(&uri) {
+    let (name, path) = match present_target(&uri) {
         Ok(target) => target,
         Err(error) => return answer(move || upload.settle(Err::<(), _>(error))).await,
     };
@@ -219,7 +222,7 @@ async fn remove(
     QueryParams(query): QueryParams<RemoveQuery>,
     headers: HeaderMap,
 ) -> Response {
-    match target(&uri) {
+    match present_target(&uri) {
         Ok((name, path)) if query.pending => {
             answer(move || {
                 node.remove_pending(&conditions(&headers), &name, &path)?;

@@ -5,8 +5,8 @@ use crate::api::{self, Working, lines};
 use crate::error::{Error, Kind, Result};
 use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{About, Changes, Routes, about};
-use crate::http::{answer, blocking, bucket_at, rest_of, segment};
-use crate::name::{BucketName, bucket_path};
+use crate::http::{answer, blocking, bucket_at, segment, target};
+use crate::name::BucketName;
 use crate::node::chain::history::Names;
 use crate::node::past::{Diff, PastTree, Version, versions_of};
 use crate::node::versions::unwatched;
@@ -88,7 +88,7 @@ async fn versions(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): Q
     let checker = Arc::clone(&node);
     // A file without versions gets the status of its error.
     let check = move || {
-        let (name, path) = (bucket_at(&uri, 2)?, bucket_path(&rest_of(&uri, 4))?);
+        let (name, path) = target(&uri)?;
         versions_of(&checker, &name, &path, &mut |_| Ok(ControlFlow::Break(()))).map(|()| (name, path))
     };
     let (name, path) = match blocking(check).await {
@@ -117,7 +117,7 @@ struct DiffQuery {
 async fn diff(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): QueryParams<DiffQuery>) -> Response {
     let finder = Arc::clone(&node);
     let find = move || {
-        let (name, path) = (bucket_at(&uri, 2)?, bucket_path(&rest_of(&uri, 4))?);
+        let (name, path) = target(&uri)?;
         let old = tree_at(&finder, &name, &query.from)?;
         let new = tree_at(&finder, &name, query.to.as_deref().unwrap_or("now"))?;
         Diff::of(old, new, &finder, &path)

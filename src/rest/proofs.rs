@@ -5,8 +5,7 @@ use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{Changes, Routes, about};
-use crate::http::{answer, blocking, bucket_at, rest_of, segment};
-use crate::name::bucket_path;
+use crate::http::{answer, blocking, segment, target};
 use crate::node::chain::proofs::ProofRequest;
 use crate::node::past::PastProof;
 use crate::node::{Node, errors};
@@ -70,7 +69,7 @@ async fn prove(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): Quer
     let ProofQuery { state, open, first, at } = query;
     let request = ProofRequest { state, open, first };
     answer(move || {
-        let (name, path) = (bucket_at(&uri, 2)?, bucket_path(&rest_of(&uri, 4))?);
+        let (name, path) = target(&uri)?;
         match at {
             Some(when) => PastProof::of(&node, &tree_at(&node, &name, &when)?, &path).answer(request),
             None => request.answer(&node, &name, &path),
@@ -91,7 +90,7 @@ struct Range {
 
 async fn slice(State(node): State<Arc<Node>>, uri: Uri, QueryParams(range): QueryParams<Range>) -> Response {
     let made = blocking(move || {
-        let (name, path) = (bucket_at(&uri, 2)?, bucket_path(&rest_of(&uri, 4))?);
+        let (name, path) = target(&uri)?;
         match range.at {
             Some(when) => PastProof::of(&node, &tree_at(&node, &name, &when)?, &path).slice(range.first, range.last),
             None => node.slice(&name, &path, range.first, range.last),

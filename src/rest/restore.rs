@@ -1,18 +1,15 @@
 //! `/v1` routes that bring back a file or folder as it was: in its bucket, or as a stream for another folder.
 
 use crate::api::{self, RestoreLine, RestoreQuery, lines};
-use crate::error::Result;
 use crate::http::body::QueryParams;
 use crate::http::openapi::{About, Changes, Routes, about};
-use crate::http::{bucket_at, rest_of};
-use crate::name::{BucketName, bucket_path};
+use crate::http::target;
 use crate::node::Node;
 use crate::node::past::restore::{Export, Restore};
 use axum::extract::State;
 use axum::http::Uri;
 use axum::response::{IntoResponse, Response};
 use std::sync::Arc;
-use wizefs_fs::BucketPath;
 
 pub(super) fn routes() -> Routes {
     Routes::new()
@@ -30,10 +27,6 @@ fn about_restore() -> About {
 fn about_tree() -> About {
     let about = about("A file or folder as it was, as JSON lines; each line of the type data is followed by its bytes");
     about.query::<api::TreeQuery>().media(lines::MIXED)
-}
-
-fn target(uri: &Uri) -> Result<(BucketName, BucketPath)> {
-    Ok((bucket_at(uri, 2)?, bucket_path(&rest_of(uri, 4))?))
 }
 
 /// If the client disconnects, the restore stops.

@@ -47,7 +47,10 @@ pub(crate) fn repair_all(node: &Node, name: &BucketName, path: &BucketPath) -> R
     failures.extend(node.seal_or_keep().err());
     // The files are right now, so they can heal the packs.
     let checked = path.is_root().then(|| Versions::of(node).check(name, &unwatched)).transpose();
-    let versions = checked.map_err(|error| failures.push(error)).unwrap_or_default().filter(|it| it.damaged > 0);
+    let versions = checked
+        .map_err(|error| failures.push(error))
+        .unwrap_or_default()
+        .filter(|it| it.damaged > 0 || it.problem.is_some());
     let mut repaired = Vec::new();
     for path in &fetched {
         let own = api::WirePath::from(path);

@@ -205,12 +205,53 @@ fn a_file_stays_open_for_writing_after_one_of_its_descriptors_is_closed() {
 }
 
 #[test]
+fn the_answer_to_the_question_holds_only_for_the_plan_that_was_shown() {
+    let Some(root) = mounted("") else { return };
+    script(
+        &root,
+        r#"echo one > m/f; B=$(block); echo two > m/f
+        # Runs the arguments while the question is open, and then says yes.
+        answer() { (for _ in {1..600}; do grep -aqs y/N out && break; sleep 0.1; done; "$@" >&2; echo y) |
+            script -qec "$0 restore docs --at $B --delete" /dev/null > out; }
+        code=0; answer touch m/new || code=$?; [ $code = 13 ]; grep -aq 'since the plan' out; has m/f two; [ -e m/new ]
+        rm out; answer true; has m/f one; [ ! -e m/new ]"#,
+    );
+}
+
+#[test]
+fn a_request_that_means_something_else_changes_nothing() {
+    let Some(root) = mounted("") else { return };
+    script(
+        &root,
+        r#"echo one > m/f; B=$(block); echo two > m/f; wizefs sync
+        status() { curl -s -o out -w '%{http_code}' --unix-socket root/node.sock -X "$1" "localhost/v1/buckets/docs/$2"; }
+        for request in "DELETE files/f?at=$B" "PUT files/f?at=$B" "POST restore/f?at=$B&dry-run=true"; do
+            [ "$(status $request)" = 400 ]; has m/f two
+        done"#,
+    );
+}
+
+#[test]
+fn a_file_that_editors_have_saved_keeps_its_versions_under_a_new_name() {
+    let Some(root) = mounted("") else { return };
+    script(
+        &root,
+        r#"echo one > m/doc; wizefs sync
+        echo two > m/new; wizefs sync; mv m/new m/doc
+        mv m/doc m/doc~; echo three > m/doc; rm m/doc~; wizefs sync; mv m/doc m/final
+        [ "$(wizefs versions docs/final --json | wc -l)" = 3 ]
+        wizefs restore docs/final; has m/final two
+        wizefs forget --content docs/final --yes; ends 14 get doc docs - --at 2"#,
+    );
+}
+
+#[test]
 fn what_a_program_changes_during_a_restore_is_named() {
     let Some(root) = mounted("") else { return };
     script(
         &root,
         r#"echo one > m/calm; set +x; for n in {1..2000}; do echo $n > m/$n; done; B=$(block); rm m/[0-9]*; wizefs sync
-        (until [ -e root/buckets/docs/data/1 ]; do :; done; echo two > m/calm; touch m/new) &
+        (until [ -e root/buckets/docs/data/1 ]; do kill -0 $$ || exit; done; echo two > m/calm; touch m/new) &
         ends 13 restore docs --at $B --delete; says docs/calm; says_not 'is as it was'; wait"#,
     );
 }

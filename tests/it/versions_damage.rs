@@ -22,7 +22,8 @@ fn flip(path: &Path, at: u64) {
 fn verify(root: &TestRoot) -> (u64, u64) {
     let ran = root.run("verify docs --versions --json");
     let line = ran.json_lines().remove(0);
-    assert_eq!(ran.code, if line["damaged"] == 0 { 0 } else { 26 }, "{ran:?}");
+    let lacking = if line["problem"].is_null() { 0 } else { 14 };
+    assert_eq!(ran.code, if line["damaged"] == 0 { lacking } else { 26 }, "{ran:?}");
     (line["damaged"].as_u64().unwrap(), line["not_kept"].as_u64().unwrap())
 }
 
@@ -66,6 +67,23 @@ fn a_missing_file_comes_back_and_a_check_stores_no_damaged_byte() {
     assert_eq!(files_with(&root, "versions", &damage), "");
     for (path, version) in ["a", "d/b"].into_iter().zip(versions) {
         assert!(fs::read(root.path("buckets/docs/data").join(path)).unwrap() == version.content);
+    }
+}
+
+// docs: VERSIONS#damage
+#[test]
+fn damage_that_a_reader_has_found_gets_no_tick_afterwards() {
+    for root in roots() {
+        let old = Version::put(&root, "docs/a", 1, 400_000);
+        Version::put(&root, "docs/a", 2, 10);
+        flip(&packs(&root)[0], 200_000);
+        assert_eq!(old.get(&root), 26);
+        for _ in 0..2 {
+            assert!(root.run("verify docs --versions").expect(14).stdout.contains("it lacks 1 earlier version"));
+        }
+        let said = root.run("repair docs").expect(0).stderr;
+        assert!(said.contains("it lacks 1 earlier version") && !said.contains("nothing was damaged"), "{said}");
+        assert!(!root.run("doctor").stdout.contains("frees some"));
     }
 }
 

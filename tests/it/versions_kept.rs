@@ -98,7 +98,10 @@ pub(crate) fn files_with(root: &TestRoot, folder: &str, content: &[u8]) -> Strin
     fs::write(root.outside().join("parts"), sample.join(&b'\n')).unwrap();
     // The reserve of the ledger is 64 MiB of zeros.
     let grep = "LC_ALL=C grep -rlaF --exclude-dir=mnt --exclude=reserve -f parts";
-    root.shell(&format!("{grep} root/{folder} || [ $? = 1 ]")).stdout
+    // A running node may remove a file during the search.
+    let search =
+        format!("for _ in {{1..9}}; do {grep} root/{folder} > found && break; [ $? = 1 ] && break; rm found; done");
+    root.shell(&format!("{search}; cat found")).stdout
 }
 
 // docs: FORMAT#12-packs

@@ -166,7 +166,9 @@ fn campaign(create: &str, mountpoint: &str, mount: &str) {
         let content = campaign.get(path, &block.to_string());
         assert_eq!(content.map(|content| blake3::hash(&content)), Some(*hash), "{path} after block {block}");
     }
-    campaign.root.run_long("verify docs --versions").expect(0);
+    // A power cut may take a content that was pending and already overwritten.
+    let verified = campaign.root.run_long("verify docs --versions");
+    assert!(verified.code == 0 || (verified.code == 14 && verified.stdout.contains("but it lacks")), "{verified:?}");
 }
 
 // docs: VERSIONS#what-is-kept

@@ -1135,7 +1135,7 @@ var Plan = ({ what, plan, agree, again, close }) => {
           type: "button",
           class: lost > 0 ? "danger" : "main",
           disabled: lost > 0 && !givesUp,
-          onClick: () => agree(lost),
+          onClick: () => agree(plan.plan_id ?? ""),
           children: skipped.length > 0 ? t.restore.goOnWithRest : label
         }
       ),
@@ -1156,7 +1156,7 @@ var useRun = ({ bucket, path: path2, at }) => {
   const current = _(null);
   const stop = () => current.current?.abort();
   y(() => stop, []);
-  const start2 = (isDry, removes, mostLost = 0) => {
+  const start2 = (isDry, removes, planId = "") => {
     stop();
     const own = new AbortController();
     current.current = own;
@@ -1164,7 +1164,7 @@ var useRun = ({ bucket, path: path2, at }) => {
       if (current.current === own) setRun((old) => ({ ...old, ...news }));
     };
     setRun({ isDry });
-    const query = `${atQuery(at)}&delete=${removes}&force=true&${isDry ? "dry_run=true" : `most_lost=${mostLost}`}`;
+    const query = `${atQuery(at)}&delete=${removes}&force=true&${isDry ? "dry_run=true" : `plan_id=${planId}`}`;
     work(
       `${routeOf(bucket, "restore", path2)}?${query}`,
       { method: "POST", signal: own.signal },
@@ -1199,7 +1199,7 @@ var Question = ({ what }) => {
     !isOver && /* @__PURE__ */ a(Working, { run }),
     run.failure && run.plan && /* @__PURE__ */ a("p", { role: "alert", children: t.restore.interrupted }),
     /* @__PURE__ */ a(Trouble, { failure: run.failure ?? null, again, isOpen: run.failure?.kind !== "interrupted" }),
-    run.isDry && run.result ? /* @__PURE__ */ a(Plan, { what, plan: run.result, agree: (lost) => start2(false, removes, lost), again, close }) : /* @__PURE__ */ a($, { children: [
+    run.isDry && run.result ? /* @__PURE__ */ a(Plan, { what, plan: run.result, agree: (id) => start2(false, removes, id), again, close }) : /* @__PURE__ */ a($, { children: [
       run.result && /* @__PURE__ */ a(Outcome, { result: run.result, name, isUndo }),
       /* @__PURE__ */ a("div", { class: "row", children: [
         isOver && !isUndo && /* @__PURE__ */ a(Undo, { what, done: run.result ?? run.plan?.result }),

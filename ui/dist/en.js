@@ -494,7 +494,7 @@ var en = {
   noPlaces: "There are no folders and no zip archives in here. Go up one folder, or make a new one.",
   recordFolder: (name) => `Record ${name}`,
   record: "Record it",
-  staysThere: "Your files stay where they are. Versions on the same disk are no backup, so go on making backups.",
+  staysThere: "Your files stay where they are. Versions on the same disk are no backup, so keep making backups.",
   alreadyHere: "Already recorded",
   imported: (files2, bytes) => `${files2} recorded, ${bytes}`,
   mayClose: "You may close this page. wizefs goes on.",

@@ -190,7 +190,10 @@ impl Packs {
         if self.find(&state, id)?.is_some_and(|now| now != *location) {
             return Ok(());
         }
-        tracing::warn!(folder = %self.folder.display(), offset = location.offset, "a record of a pack is damaged");
+        // One warning stands for all records until they are counted, because a missing pack has hundreds.
+        if !state.has_losses {
+            tracing::warn!(folder = %self.folder.display(), offset = location.offset, "a record of a pack is damaged");
+        }
         state.unsynced.remove(id);
         state.has_losses = true;
         self.index.remove(&[*id])
@@ -225,7 +228,7 @@ impl Packs {
     }
 
     /// Compare each record with its id. A damaged one is not kept from then on, unless the index has enough to write it again.
-    /// `progress` is called after each pack. Sweeps can run meanwhile, because this may take hours.
+    /// `progress` is called after each pack. Sweeps do not wait for it, because this may take hours.
     ///
     /// # Errors
     /// [`FsError::Interrupted`] if `progress` breaks; the packs or the index cannot be read.

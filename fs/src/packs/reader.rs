@@ -22,7 +22,7 @@ const MAX_DEPTH: usize = 32;
 /// The inner hashes of a smaller content stay in memory.
 const SMALL_BYTES: u64 = 256 << 20;
 
-/// Whether a walk goes on to the entries of a list, or ends.
+/// Whether a walk continues with the entries of a list, or ends.
 type Descend = ControlFlow<(), bool>;
 
 fn not_kept() -> FsError {

@@ -1,6 +1,6 @@
 //! A sweep: marks the records that are wanted, removes the rows of all others, and frees their space.
 //!
-//! Passes go on meanwhile. Each record that they write or find is marked, under the lock under which rows are removed.
+//! Passes do not wait for it. Each record that they write or find is marked, under the lock under which rows are removed.
 
 use super::index::{Location, PackKey};
 use super::record::{Entry, Kind};

@@ -14,8 +14,12 @@ pub(super) fn check(client: &Client) -> Result<Vec<Finding>> {
     let mut found: Vec<Finding> = states
         .clone()
         .filter_map(|(name, state)| {
-            let hint =
-                format!("wizefs bucket versions {name} shows the space, and wizefs forget --content {name} frees some");
+            let hint = match state.not_kept {
+                0 => format!("wizefs versions {name}/PATH shows which versions of a file are kept"),
+                _ => format!(
+                    "wizefs bucket versions {name} shows the space, and wizefs forget --content {name} frees some"
+                ),
+            };
             Some(Finding::warning("versions", format!("{name}: {}", state.problem.as_ref()?), hint))
         })
         .collect();

@@ -2,8 +2,8 @@
 
 use super::Request;
 use super::unpack::{Destination, Obstacle};
-use crate::api::{ErrorBody, Restored, TreeLine};
-use crate::client::Client;
+use crate::api::{Restored, TreeLine};
+use crate::client::{Client, decode_line, ended_early};
 use crate::error::{Error, Kind, Result, listed};
 use crate::terminal::{Measure, Progress, Terminal};
 use std::path::Path;
@@ -86,7 +86,7 @@ fn fetch(client: &Client, uri: &str, mut each: impl FnMut(Part<'_>) -> Result<()
                 chunk.split_at(chunk.iter().position(|byte| *byte == b'\n').map_or(chunk.len(), |at| at + 1));
             line.extend_from_slice(text);
             if line.ends_with(b"\n") {
-                match decode(&std::mem::take(&mut line))? {
+                match decode_line(&std::mem::take(&mut line))? {
                     TreeLine::Data { size } => bytes_left = size,
                     TreeLine::Done(done) => result = Some(*done),
                     other => each(Part::Line(other))?,
@@ -96,12 +96,5 @@ fn fetch(client: &Client, uri: &str, mut each: impl FnMut(Part<'_>) -> Result<()
         Ok(())
     };
     client.download(uri, |_| (), split)?;
-    result.ok_or_else(|| Error::new(Kind::Unreachable, "the answer of the node is incomplete").hint("see node.log"))
-}
-
-fn decode(line: &[u8]) -> Result<TreeLine> {
-    serde_json::from_slice(line).map_err(|error| match serde_json::from_slice::<ErrorBody>(line) {
-        Ok(failure) => failure.into(),
-        Err(_) => Error::new(Kind::Internal, format!("the node's answer cannot be understood: {error}")),
-    })
+    result.ok_or_else(ended_early)
 }

@@ -216,10 +216,13 @@ impl<'a> Destination<'a> {
         let folder = self.folder()?;
         let flags = if self.force { RenameFlags::empty() } else { RenameFlags::NOREPLACE };
         Ok(match rustix::fs::renameat_with(folder, &self.temporary, folder, name, flags) {
-            // Not every file system has this flag.
-            Err(Errno::INVAL) => match rustix::fs::statat(folder, name, AtFlags::SYMLINK_NOFOLLOW) {
-                Err(Errno::NOENT) => rustix::fs::renameat(folder, &self.temporary, folder, name),
-                found => found.and(Err(Errno::EXIST)),
+            // Not every file system has this flag. A hard link does not replace a file either, but not every one has those.
+            Err(Errno::INVAL) => match rustix::fs::linkat(folder, &self.temporary, folder, name, AtFlags::empty()) {
+                Ok(()) => rustix::fs::unlinkat(folder, &self.temporary, AtFlags::empty()),
+                Err(_) => match rustix::fs::statat(folder, name, AtFlags::SYMLINK_NOFOLLOW) {
+                    Err(Errno::NOENT) => rustix::fs::renameat(folder, &self.temporary, folder, name),
+                    found => found.and(Err(Errno::EXIST)),
+                },
             },
             renamed => renamed,
         }?)

@@ -2,26 +2,28 @@
 
 use crate::api::{Buckets, PacksChecked};
 use crate::client::{Client, segment};
-use crate::error::Result;
+use crate::error::{Kind, Result};
 use crate::name::BucketName;
 use crate::terminal::{Measure, Progress, Terminal, count, size};
 use axum::http::Method;
 
-/// Check the packs of one bucket or of all, and print the results. Returns whether any was damaged.
-pub(super) fn check(out: &Terminal, client: &Client, bucket: Option<&BucketName>) -> Result<bool> {
+/// Check the packs of one bucket or of all, and print the results. Returns the kind of the worst finding.
+pub(super) fn check(out: &Terminal, client: &Client, bucket: Option<&BucketName>) -> Result<Option<Kind>> {
     let names = match bucket {
         Some(name) => vec![name.clone()],
         None => client.get::<Buckets>("/v1/buckets")?.buckets.into_iter().map(|bucket| bucket.origin).collect(),
     };
-    let mut is_damaged = false;
+    let mut worst = None;
     for name in names {
         let uri = format!("/v1/buckets/{}/packs/verify", segment(name.as_str().as_bytes()));
         let progress = Progress::start(out, format!("verifying the versions of {name}"), Measure::Bytes, None);
         let checked: PacksChecked = client.work(Method::POST, &uri, None::<&()>, &progress)?;
         drop(progress);
-        is_damaged |= checked.damaged > 0;
+        let lacking = checked.problem.as_ref().map(|_| Kind::NOT_KEPT);
+        worst = (checked.damaged > 0).then_some(Kind::Damaged).or(worst).or(lacking);
         match checked.damaged {
             _ if out.json => out.document(&checked)?,
+            0 if lacking.is_some() => out.line(&format!("{} {}", out.mark(false), damage(&checked)))?,
             0 if out.quiet => {}
             0 if checked.bytes == 0 => out.line(&format!("{} {name}: no contents are kept", out.dash()))?,
             0 => {
@@ -30,11 +32,14 @@ pub(super) fn check(out: &Terminal, client: &Client, bucket: Option<&BucketName>
             _ => out.line(&format!("{} {}", out.mark(false), damage(&checked)))?,
         }
     }
-    Ok(is_damaged)
+    Ok(worst)
 }
 
-/// What a check of damaged packs has found and healed.
+/// What a check of packs has found and healed.
 pub(in crate::cmd) fn damage(checked: &PacksChecked) -> String {
+    if let (0, Some(problem)) = (checked.damaged, &checked.problem) {
+        return format!("{}: what is still kept has no damage, but {problem}", checked.bucket);
+    }
     let rest = match checked.not_kept {
         0 => "all are healed from the present files".to_owned(),
         left => format!("after healing from the present files, it lacks {}", count(left, "version")),

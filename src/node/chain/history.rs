@@ -220,7 +220,7 @@ impl Node {
             height: header.height,
             hash: block.hash().to_string(),
             previous: header.previous.to_string(),
-            time: api::time(i64::try_from(header.time_us).unwrap_or(i64::MAX)),
+            time: api::time_of(header.time_us),
             node: names.node_of(self, &sealer),
             sealer,
             first_index: header.first_index,
@@ -278,7 +278,7 @@ impl Node {
                 TokenEventKind::UpdateUser { user: shown(to)?, expires: until_us.div_ceil(1_000_000), token_id }
             }
         };
-        let time = api::time(i64::try_from(logged.time_us).unwrap_or(i64::MAX));
+        let time = api::time_of(logged.time_us);
         Ok(Some(api::TokenEvent { what, txid: logged.txid.to_string(), block: logged.block, time }))
     }
 

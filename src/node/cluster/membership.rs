@@ -233,7 +233,7 @@ impl Cluster<'_> {
             if !change(&mut nodes)? {
                 return Ok(nodes);
             }
-            let time_us = jiff::Timestamp::now().as_microsecond().unsigned_abs();
+            let time_us = api::now_us();
             let draft = Draft { time_us, statement: Statement::Nodes(nodes.clone()) };
             self.node.ledger.submit_own(vec![draft], &[]).map_err(errors::ledger)?;
             self.node.seal()?;

@@ -29,7 +29,7 @@ impl Cluster<'_> {
         let recovered = beside(move || {
             Consensus::adopt_ordered(&node.ledger).map_err(errors::ledger)?;
             Consensus::clear(&node.ledger).map_err(errors::ledger)?;
-            let time_us = jiff::Timestamp::now().as_microsecond().unsigned_abs();
+            let time_us = api::now_us();
             Cluster::of(&node).end_set_back()?;
             node.ledger.restate().map_err(errors::ledger)?;
             let block = node.ledger.recover(time_us).map_err(errors::ledger)?;

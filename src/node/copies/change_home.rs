@@ -61,7 +61,7 @@ impl Copies<'_> {
             self.node.close_bucket(name)?;
             self.node.seal()?;
         }
-        let time_us = jiff::Timestamp::now().as_microsecond().unsigned_abs();
+        let time_us = api::now_us();
         let statement = Statement::Hand { bucket: bucket.id, owner: new.wallet };
         self.node.ledger.submit_own(vec![Draft { time_us, statement }], &[]).map_err(errors::ledger)?;
         self.node.seal()?;

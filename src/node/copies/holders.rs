@@ -124,7 +124,7 @@ impl Copies<'_> {
 
     /// State the number of copies. For a new bucket, this comes before the next block, so that no other node begins to copy.
     pub(in crate::node) fn state_copies(&self, bucket: BucketId, copies: u8) -> Result<()> {
-        let time_us = jiff::Timestamp::now().as_microsecond().unsigned_abs();
+        let time_us = api::now_us();
         let statement = Statement::Copies { bucket, copies };
         self.node.ledger.submit_own(vec![Draft { time_us, statement }], &[]).map(drop).map_err(errors::ledger)
     }

@@ -106,7 +106,7 @@ impl Node {
             blake3: blake3.map(|blake3| api::hex(&blake3)),
             sha256: sha256.map(|sha256| api::hex(&sha256)),
             block: logged.as_ref().and_then(|logged| logged.block),
-            recorded: logged.map(|logged| api::time(i64::try_from(logged.time_us).unwrap_or(i64::MAX))),
+            recorded: logged.map(|logged| api::time_of(logged.time_us)),
             state: None,
             ranges: Vec::new(),
             target: found.target.as_deref().map(|target| api::text_and_bytes(target).0),

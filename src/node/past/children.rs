@@ -4,9 +4,9 @@ use super::PastTree;
 use crate::error::Result;
 use crate::node::{Node, errors};
 use wizefs_fs::cipher::{BucketKeys, SealedName, is_carrier};
+use wizefs_ledger::Entry;
 use wizefs_ledger::chain::Named;
 use wizefs_ledger::state::DirectoryId;
-use wizefs_ledger::{Entry, EntryNode};
 
 /// How many entries are read at once.
 const PAGE: usize = 1024;
@@ -85,7 +85,7 @@ impl PastTree {
             None => (stored(*folder, name)?, name.to_vec()),
             Some(SealedName::Short(short)) => (stored(*folder, short.as_bytes())?, short.into_bytes()),
             Some(SealedName::Long { carrier, rest }) => {
-                let Some(inner) = stored(*folder, carrier.as_bytes())?.as_ref().and_then(folder_id) else {
+                let Some(inner) = stored(*folder, carrier.as_bytes())?.as_ref().and_then(Entry::directory_id) else {
                     return Ok(None);
                 };
                 (stored(inner, rest.as_bytes())?, format!("{carrier}/{rest}").into_bytes())
@@ -103,7 +103,7 @@ impl PastTree {
         stored: Named,
     ) -> Result<Option<Child>> {
         let (stored_name, entry) = stored;
-        let Some(carrier) = folder_id(&entry).filter(|_| is_carrier(&stored_name)) else {
+        let Some(carrier) = entry.directory_id().filter(|_| is_carrier(&stored_name)) else {
             return Ok(keys.open_name(&stored_name).ok().map(|name| Child { name, stored_name, entry }));
         };
         let inside = self.past.children(&node.ledger, end, &carrier, b"", PAGE).map_err(errors::ledger)?;
@@ -111,13 +111,5 @@ impl PastTree {
             let name = keys.open_long_name(&stored_name, &rest).ok()?;
             Some(Child { name, stored_name: [&stored_name[..], b"/", &rest].concat(), entry })
         }))
-    }
-}
-
-/// The id of an entry that is a folder.
-pub(super) fn folder_id(entry: &Entry) -> Option<DirectoryId> {
-    match entry.node {
-        EntryNode::Directory { id, .. } => Some(id),
-        EntryNode::Leaf(_) => None,
     }
 }

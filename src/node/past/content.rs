@@ -1,6 +1,6 @@
 //! The bytes of a version. They come from the packs, or from a present file that still has them, and are compared with the ledger.
 
-use super::{PastFound, PastTree, stored_content};
+use super::{PastFound, PastTree};
 use crate::api::{self, TxStatus, VersionsMode};
 use crate::error::{Error, Kind, Result};
 use crate::name::{bucket_path, pasted};
@@ -9,7 +9,7 @@ use crate::node::{Node, Recorded, errors};
 use std::ops::ControlFlow;
 use wizefs_fs::error::FsResult;
 use wizefs_fs::{BucketPath, Verified};
-use wizefs_ledger::{History, Logged, Order, TreePath};
+use wizefs_ledger::{Entry, History, Logged, Order, TreePath};
 
 /// A file is followed through this many moves to its present path.
 const MOST_MOVES: usize = 16;
@@ -22,7 +22,7 @@ impl PastTree {
     /// # Errors
     /// The ledger cannot be read.
     pub(crate) fn has_content(&self, node: &Node, found: &PastFound) -> Result<bool> {
-        let Some((size, blake3)) = stored_content(&found.entry) else { return Ok(!found.was_open) };
+        let Some((size, blake3)) = found.entry.hashed() else { return Ok(!found.was_open) };
         Ok(Versions::of(node).is_kept(&self.id, size, &blake3)? || self.present_path(node, found)?.is_some())
     }
 
@@ -122,7 +122,7 @@ impl PastTree {
 
     /// The stored size and hash of a file.
     pub(super) fn expect_content(&self, found: &PastFound) -> Result<(u64, [u8; 32])> {
-        stored_content(&found.entry).ok_or_else(|| {
+        found.entry.hashed().ok_or_else(|| {
             let (path, moment) = (self.shown(found), &self.moment);
             if !found.was_open {
                 return Error::new(Kind::NotAFile, format!("{path} was not a regular file {moment}"));
@@ -155,7 +155,7 @@ impl PastTree {
         let mut since = self.end;
         for _ in 0..MOST_MOVES {
             let present = node.ledger.entry(&self.id, &path).map_err(errors::ledger)?;
-            if present.as_ref().and_then(stored_content) == stored_content(&found.entry) {
+            if present.as_ref().and_then(Entry::hashed) == found.entry.hashed() {
                 return Ok(Some(path));
             }
             let Some(moved) = self.next_move(node, &path, since)? else { break };

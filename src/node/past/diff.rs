@@ -3,8 +3,8 @@
 //! A move keeps the id of a folder and the put of a file, so these are their *identities*. Two walks find the moves, and the third
 //! reports. Only the first enters folders without changes. The memory grows with the moves and the changed folders, not with the files.
 
-use super::children::{Children, folder_id};
-use super::{PastTree, is_foreign, is_unhashed, join, kind_name, mode_of, stored_content};
+use super::children::Children;
+use super::{PastTree, is_foreign, is_unhashed, join, kind_name, mode_of};
 use crate::api::{self, DiffChange};
 use crate::error::{Error, Kind, Result};
 use crate::node::Node;
@@ -87,7 +87,7 @@ impl Diff {
         let is_backwards = self.old.end > self.new.end;
         let mut flow = self.walk(node, &mut |pair, above, enter| {
             findings.note_arrival(pair, above, is_backwards);
-            enter.extend(pair.new.as_ref().and_then(folder_id).map(|id| pair.folders(Some(id), Some(id))));
+            enter.extend(pair.new.as_ref().and_then(Entry::directory_id).map(|id| pair.folders(Some(id), Some(id))));
             report(None)
         })?;
         if flow.is_continue() && !findings.arrived.is_empty() {
@@ -120,12 +120,12 @@ impl Diff {
             (None, Some(_)) => lines.push(self.line(DiffChange::Added, &pair.new_path, None, new)),
             (None, None) => {}
         }
-        enter.push(pair.folders(old.and_then(folder_id), new.and_then(folder_id)));
+        enter.push(pair.folders(old.and_then(Entry::directory_id), new.and_then(Entry::directory_id)));
         if let Some(((from, before), after)) = moved {
             let (text, from_b64) = api::text_and_bytes(from.as_bytes());
             let line = self.line(DiffChange::Moved, &pair.new_path, Some(before), Some(after));
             lines.push(api::DiffLine { from: Some(text), from_b64, ..line });
-            enter.push(Folders { old_path: from.clone(), ..pair.folders(folder_id(before), folder_id(after)) });
+            enter.push(Folders { old_path: from.clone(), ..pair.folders(before.directory_id(), after.directory_id()) });
         }
         enter.retain(|folders| {
             folders.old != folders.new || folders.new.is_some_and(|id| findings.changed.contains(&id))
@@ -138,7 +138,7 @@ impl Diff {
             kind: kind_name(entry).to_owned(),
             size: self.new.size_of(entry),
             mode: mode_of(entry),
-            blake3: stored_content(entry).map(|(_, blake3)| api::hex(&blake3)),
+            blake3: entry.hashed().map(|(_, blake3)| api::hex(&blake3)),
             target: self.new.target_of(entry).map(|target| api::text_and_bytes(&target).0),
             txid: entry.content_txid().to_string(),
             is_foreign: is_foreign(entry),
@@ -232,12 +232,12 @@ impl Findings {
         if has_left && self.arrived.remove(&identity(old)) {
             self.moves.insert(identity(old), (pair.old_path.clone(), old.clone()));
         }
-        folder_id(old).filter(|id| has_left || self.changed.contains(id)).map(|id| pair.folders(Some(id), Some(id)))
+        old.directory_id().filter(|id| has_left || self.changed.contains(id)).map(|id| pair.folders(Some(id), Some(id)))
     }
 }
 
 fn identity(entry: &Entry) -> Hash {
-    folder_id(entry).unwrap_or_else(|| entry.content_txid())
+    entry.directory_id().unwrap_or_else(|| entry.content_txid())
 }
 
 /// Whether the content, kind or mode differs. Times and owners do not count.

@@ -1,6 +1,6 @@
 //! A bucket at one moment as a read-only file system. Nothing is read from the ledger before the kernel asks for it.
 
-use super::children::{Child, Children, folder_id};
+use super::children::{Child, Children};
 use super::{PastFound, PastTree, join, mode_of};
 use crate::error::{Error, Kind, Result};
 use crate::node::Node;
@@ -139,7 +139,7 @@ impl PastFs {
 
 /// The same version in the same folder has the same number in every mount, so that backup programs recognise it.
 fn ino_of(folder: &DirectoryId, child: &Child) -> Ino {
-    let identity = folder_id(&child.entry).unwrap_or_else(|| child.entry.content_txid());
+    let identity = child.entry.directory_id().unwrap_or_else(|| child.entry.content_txid());
     let mut number = [0; 8];
     blake3::Hasher::new()
         .update(&folder.0)
@@ -173,7 +173,7 @@ fn fill(content: &Verified, offset: u64, buffer: &mut [u8]) -> FsResult<()> {
 impl ReadFs for PastFs {
     fn lookup(&self, parent: Ino, name: &OsStr) -> FsResult<Attr> {
         let (node, above) = (self.node()?, self.inode(parent)?);
-        let folder = folder_id(&above.found.entry).ok_or(Errno::NOTDIR)?;
+        let folder = above.found.entry.directory_id().ok_or(Errno::NOTDIR)?;
         let child = self.tree.child(&node, &folder, name.as_bytes()).map_err(|error| self.failed(error))?;
         let child = child.ok_or(Errno::NOENT)?;
         let ino = ino_of(&folder, &child);
@@ -252,7 +252,7 @@ impl ReadFs for PastFs {
 
     fn opendir(&self, ino: Ino) -> FsResult<Fh> {
         let (node, inode) = (self.node()?, self.inode(ino)?);
-        let folder = folder_id(&inode.found.entry).ok_or(Errno::NOTDIR)?;
+        let folder = inode.found.entry.directory_id().ok_or(Errno::NOTDIR)?;
         let dots = [(".", ino), ("..", inode.parent)];
         let mut listing =
             Vec::from(dots.map(|(name, ino)| Listed { name: name.into(), ino, kind: stat::Kind::Directory }));

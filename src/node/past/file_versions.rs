@@ -7,7 +7,7 @@ use crate::node::versions::Versions;
 use crate::node::{Node, errors};
 use std::ops::ControlFlow;
 use wizefs_fs::BucketPath;
-use wizefs_ledger::{BucketId, Content, Entry, History, Logged, Order, Put, TxId};
+use wizefs_ledger::{BucketId, Content, Entry, Logged, Put, TxId};
 
 /// One put of a file or link.
 pub(crate) struct Version {
@@ -53,9 +53,7 @@ pub(crate) fn versions_of(
         outcome = version.and_then(&mut *visit);
         outcome.as_ref().map_or(ControlFlow::Break(()), |flow| *flow)
     };
-    node.ledger
-        .visit_history(&History::Path(id, stored), Order::NewestFirst, from, &mut step)
-        .map_err(errors::ledger)?;
+    node.ledger.visit_saves(&id, &stored, from, &mut step).map_err(errors::ledger)?;
     outcome.map(drop)
 }
 

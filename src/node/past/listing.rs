@@ -1,7 +1,8 @@
 //! Lists a folder as it was, and the entries that were deleted from it.
 
-use super::children::{Child, Children, folder_id};
-use super::{PastFound, PastTree, join, kind_name, mode_of, stored_content, time_of};
+use super::children::{Child, Children};
+use super::{PastFound, PastTree, join, kind_name, mode_of};
+use crate::api::time_of;
 use crate::api::{self, EntryState};
 use crate::error::{Error, Kind, Result};
 use crate::node::{ListQuery, Node, errors};
@@ -22,7 +23,7 @@ impl PastTree {
     pub(crate) fn list(&self, node: &Node, path: &BucketPath, query: &ListQuery) -> Result<api::PastEntries> {
         let top = self.existing(node, path)?;
         let mut page = Page::new(query);
-        let Some(folder) = folder_id(&top.entry) else {
+        let Some(folder) = top.entry.directory_id() else {
             page.add(path.components().last().unwrap_or_default().as_bytes(), || self.listed(node, &top))?;
             return Ok(page.reply(self));
         };
@@ -92,7 +93,7 @@ impl PastTree {
             mode: mode_of(entry),
             modified: modified
                 .map_or_else(|| recorded.as_ref().unwrap_or(&self.moment.time).clone(), |time| time.to_string()),
-            blake3: stored_content(entry).map(|(_, blake3)| api::hex(&blake3)),
+            blake3: entry.hashed().map(|(_, blake3)| api::hex(&blake3)),
             sha256: entry.leaf().and_then(|leaf| leaf.sha256()).map(|sha256| api::hex(&sha256)),
             block: logged.and_then(|logged| logged.block),
             recorded,

@@ -1,7 +1,8 @@
 //! Finds the bucket, and the position in its history, that a name and a WHEN mean.
 
-use super::{PastTree, put_in, time_of};
+use super::{PastTree, put_in};
 use crate::api;
+use crate::api::time_of;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::buckets::conf::bucket_id;
@@ -42,7 +43,7 @@ pub(super) fn is_here(node: &Node, name: &BucketName, id: &BucketId) -> bool {
 }
 
 /// Make the last changes of a bucket final. It may be locked or have lost its backing, because its past does not need that.
-pub(super) fn record(node: &Node, name: &BucketName) -> Result<()> {
+pub(in crate::node) fn record(node: &Node, name: &BucketName) -> Result<()> {
     if let Err(error) = node.bucket(name).and_then(|bucket| bucket.fs()?.record().map_err(errors::fs)) {
         tracing::debug!(bucket = %name, %error, "nothing is recorded before its past is read");
     }
@@ -52,7 +53,7 @@ pub(super) fn record(node: &Node, name: &BucketName) -> Result<()> {
     }
 }
 
-fn has_pending(node: &Node, id: &BucketId) -> bool {
+pub(in crate::node) fn has_pending(node: &Node, id: &BucketId) -> bool {
     node.ledger.pending_changes(u64::MAX).iter().any(|(bucket, _)| bucket == id)
 }
 

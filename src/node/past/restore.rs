@@ -88,7 +88,7 @@ impl Restore<'_> {
         let mut planned = result.clone();
         plan.steps.all().for_each(|step| job.count(step, &mut planned));
         if self.query.dry_run {
-            return Ok(planned);
+            return Ok(api::Restored { plan_id: Some(plan.id()), ..planned });
         }
         if plan.steps.all().next().is_none() {
             drop(fs);
@@ -109,9 +109,8 @@ impl Restore<'_> {
         let mut progress = |progress| report(RestoreLine::Progress { progress, plan: None });
         let taken = Meter::watch(node, &mut progress, |meter| job.take_all(&plan.steps, meter, &mut result));
         drop(fs);
-        let is_whole = taken.is_ok() && result.skipped.len() == plan.skipped.len();
         let finished = self.finish(&job, &mut result, &mut progress);
-        if is_whole && finished.is_ok() {
+        if taken.is_ok() && finished.is_ok() && result.skipped.len() == plan.skipped.len() {
             saved.discard();
         }
         let saved = saved.folder().map(|folder| format!("; the contents that only replaced files had are in {folder}"));
@@ -173,7 +172,9 @@ impl Restore<'_> {
             Content::File { hashes: None, .. } => true,
             Content::File { size, hashes: Some(hashes) } => {
                 let read = fs.open_for_parts(self.path, *size, &hashes.blake3).and_then(|content| content.check());
-                read.is_ok()
+                // The inner hashes may be what is damaged.
+                let hash = || fs.stored().check_content(&bucket.stored_path(self.path).ok()?, &hashes.blake3).ok();
+                read.is_ok() || hash().is_some_and(|found| found.hashes.blake3 == hashes.blake3)
             }
             Content::Symlink { target } => {
                 let found = fs.stored().inspect(&bucket.stored_path(self.path)?).map_err(errors::fs)?;
@@ -238,8 +239,11 @@ impl Job<'_> {
     }
 
     fn refuse_unless_forced(&self, plan: &Plan) -> Result<()> {
-        let is_forced = self.query.force && self.query.most_lost.is_none_or(|most| plan.lost.len() <= most);
-        let problems = plan.skipped.iter().chain(&plan.lost).filter(|_| !is_forced);
+        if self.query.plan_id.as_ref().is_some_and(|id| *id != plan.id()) {
+            let error = Error::new(Kind::Busy, "nothing was restored, because other files have changed since the plan");
+            return Err(error.hint("try again, to see the new plan"));
+        }
+        let problems = plan.skipped.iter().chain(&plan.lost).filter(|_| !self.query.force);
         refuse(problems.map(|(path, error)| (self.shown(path), error.clone())).collect())
     }
 
@@ -297,6 +301,7 @@ fn empty_result(then: &PastTree, query: &api::RestoreQuery) -> api::Restored {
         undo_path: (&BucketPath::ROOT).into(),
         not_undone: 0,
         dry_run: query.dry_run,
+        plan_id: None,
     }
 }
 

@@ -32,8 +32,8 @@ impl Job<'_> {
     fn recount(&self) -> Result<()> {
         self.count()?;
         let before = self.repository.tally();
-        let anew = Tally { needs_survey: true, gap: None, missed: 0, dropped: 0, ..before };
-        self.repository.save_tally(self.ledger, &anew, Vec::new())?;
+        let reset = Tally { needs_survey: true, gap: None, missed: 0, dropped: 0, ..before };
+        self.repository.save_tally(self.ledger, &reset, Vec::new())?;
         let counted = self.count();
         let now = self.repository.tally();
         let missed = if now.needs_survey { before.missed } else { now.missed.min(before.missed) };
@@ -43,7 +43,7 @@ impl Job<'_> {
 }
 
 impl Versions<'_> {
-    /// Compare each record with its id. Other jobs go on meanwhile, because this may take hours.
+    /// Compare each record with its id. Other jobs do not wait for the reading, because this may take hours.
     ///
     /// # Errors
     /// The packs cannot be read.
@@ -58,13 +58,12 @@ impl Versions<'_> {
             FsError::Interrupted => stopped(),
             error => errors::fs(error),
         })?;
-        let mut not_kept = 0;
-        if damaged > 0 {
-            let watch = |more: api::Progress| watch(api::Progress { bytes: bytes + more.bytes, ..more });
-            let job = Job::begin(*self, &repository, &watch)?;
-            job.tend(Effort::All)?;
-            not_kept = job.unkept_versions()?;
-        }
+        let watch = |more: api::Progress| watch(api::Progress { bytes: bytes + more.bytes, ..more });
+        let job = Job::begin(*self, &repository, &watch)?;
+        // A reader may have found damage before, and has dropped its records.
+        let tended = job.tend(Effort::All);
+        // Without damage, a failure is only part of the problem.
+        let not_kept = if damaged > 0 { tended.and_then(|()| job.unkept_versions())? } else { 0 };
         Ok(api::PacksChecked {
             v: api::V,
             r#type: "versions".to_owned(),
@@ -72,6 +71,7 @@ impl Versions<'_> {
             bytes,
             damaged,
             not_kept,
+            problem: self.state_of(&repository)?.problem,
         })
     }
 

@@ -3,7 +3,7 @@
 //! A row notes each erasure before it begins. So the next job finishes one that was interrupted.
 
 use super::job::{Effort, Job, PAGE};
-use super::settings::{Settings, Source, now_us};
+use super::settings::{Settings, Source};
 use super::sweep::Kept;
 use super::tally::content_put;
 use super::{Holds, Versions, rows, unwatched};
@@ -114,7 +114,7 @@ impl Job<'_> {
         if !is_home && settings.mode != VersionsMode::Off {
             match settings.deleted_us {
                 _ if self.is_frozen()? => return Ok(()),
-                None => return self.repository.save_settings(Settings { deleted_us: Some(now_us()), ..settings }),
+                None => return self.repository.save_settings(Settings { deleted_us: Some(api::now_us()), ..settings }),
                 Some(deleted_us) if deleted_us >= settings.protected_since_us() => return Ok(()),
                 Some(_) => {}
             }

@@ -132,7 +132,7 @@ impl Fill<'_> {
             return Ok(());
         }
         let entry = job.ledger.entry(&job.bucket.id, &row.path).map_err(errors::ledger)?;
-        if entry.and_then(|entry| entry.leaf()?.content.file()?.1) == Some(row.blake3) {
+        if entry.and_then(|entry| entry.hashed()) == Some((row.size, row.blake3)) {
             return self.store(row);
         }
         self.moved.entry(row.blake3).or_default().push(row);

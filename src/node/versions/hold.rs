@@ -1,7 +1,6 @@
 //! Legal holds. A hold is a value on the chain, so it is signed, dated, and known to all machines.
 
 use super::Versions;
-use super::settings::now_us;
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
@@ -36,7 +35,7 @@ impl<'n> Holds<'n> {
             reason: String::from_utf8_lossy(reason).into_owned(),
             txid: txid.to_string(),
             block: logged.as_ref().and_then(|logged| logged.block),
-            time: api::time(logged.map_or(0, |logged| i64::try_from(logged.time_us).unwrap_or(i64::MAX))),
+            time: api::time_of(logged.map_or(0, |logged| logged.time_us)),
         })
     }
 
@@ -101,7 +100,7 @@ impl<'n> Holds<'n> {
         }
         let pairs =
             Pair::setting(&Holds::key(&id), reason.map(str::as_bytes)).map_err(|why| Error::new(Kind::Usage, why))?;
-        let draft = |pair| Draft { time_us: now_us(), statement: Statement::KeyValue(pair) };
+        let draft = |pair| Draft { time_us: api::now_us(), statement: Statement::KeyValue(pair) };
         self.node.record_and_seal(pairs.into_iter().map(draft).collect())?;
         self.show(name)
     }

@@ -1,4 +1,4 @@
-//! Work on the versions of one bucket. One job runs at a time for each bucket, while its passes and readers go on.
+//! Work on the versions of one bucket. One job runs at a time for each bucket, and its passes and readers do not wait for it.
 
 use super::Versions;
 use super::repository::Repository;
@@ -164,7 +164,7 @@ impl<'a> Job<'a> {
     ) -> Result<()> {
         visiting(|step| {
             past.walk(self.ledger, end, &TreePath::root(), &mut |path, entry| {
-                let Some((size, Some(blake3))) = entry.leaf().and_then(|leaf| leaf.content.file()) else {
+                let Some((size, blake3)) = entry.hashed() else {
                     return ControlFlow::Continue(());
                 };
                 step(self.advance(0, 0).and_then(|()| visit(Present { path, put: entry.content_txid(), size, blake3 })))

@@ -56,16 +56,14 @@ impl Job<'_> {
             v: api::V,
             bucket: self.name.clone(),
             replaced_bytes: state.bytes.saturating_sub(present_bytes),
-            complete_since_time: since
-                .flatten()
-                .map(|block| api::time(i64::try_from(block.header.time_us).unwrap_or(i64::MAX))),
+            complete_since_time: since.flatten().map(|block| api::time_of(block.header.time_us)),
             state,
         })
     }
 }
 
 impl Versions<'_> {
-    fn state_of(&self, repository: &Repository) -> Result<api::VersionsState> {
+    pub(super) fn state_of(&self, repository: &Repository) -> Result<api::VersionsState> {
         let (settings, tally) = (repository.settings(), repository.tally());
         let has_losses = repository.packs.has_losses().map_err(errors::fs)?;
         let is_on = settings.mode != VersionsMode::Off;

@@ -4,12 +4,12 @@ use super::job::{Effort, Job};
 use super::tally::Tally;
 use super::{Holds, Versions};
 use crate::api::lines::Watch;
-use crate::api::{self, VersionsMode, VersionsRequest};
+use crate::api::{self, VersionsMode, VersionsRequest, now_us};
 use crate::config::{self, unreadable};
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketKind, BucketName};
-use crate::node::PastMounts;
 use crate::node::buckets::conf::bucket_id;
+use crate::node::{PastMounts, past};
 use crate::registry::BucketConf;
 use crate::text_file;
 use serde::{Deserialize, Serialize};
@@ -54,7 +54,7 @@ impl Settings {
         Settings { version: FORMAT, mode, days: DEFAULT_DAYS, space: None, deleted_us: None, source }
     }
 
-    /// Without a usable file, a bucket that has had packs goes on keeping versions.
+    /// Without a usable file, a bucket that has had packs still keeps versions.
     pub(super) fn load(folder: &Path, has_packs: bool) -> Settings {
         let path = folder.join(FILE);
         let error = match std::fs::read(&path).map(|bytes| text_file::json::<Settings>(&bytes)) {
@@ -82,10 +82,6 @@ impl Settings {
     pub(super) fn protected_since_us(&self) -> u64 {
         now_us().saturating_sub(u64::from(self.days).saturating_mul(DAY_US))
     }
-}
-
-pub(super) fn now_us() -> u64 {
-    jiff::Timestamp::now().as_microsecond().max(0).unsigned_abs()
 }
 
 /// Refuse to keep what wizefs promises to remove.
@@ -126,6 +122,7 @@ impl Versions<'_> {
         let repository = self.repository(&self.named(name)?)?;
         let conf = self.node.conf(name).ok();
         conf.zip(request.mode).map_or(Ok(()), |(conf, mode)| refuse_for_letters(&conf, mode))?;
+        past::record(self.node, name)?;
         self.node.seal_or_keep()?;
         let job = Job::begin(*self, &repository, watch)?;
         let old = repository.settings();

@@ -113,7 +113,13 @@ export const Remarks = ({ of }: { of: Restored }): JSX.Element => (
   </>
 );
 
-type PlanProps = { what: Wanted; plan: Restored; agree: (lost: number) => void; again: () => void; close: () => void };
+type PlanProps = {
+  what: Wanted;
+  plan: Restored;
+  agree: (planId: string) => void;
+  again: () => void;
+  close: () => void;
+};
 
 export const Plan = ({ what, plan, agree, again, close }: PlanProps): JSX.Element => {
   const [givesUp, setGivesUp] = useState(false);
@@ -150,7 +156,7 @@ export const Plan = ({ what, plan, agree, again, close }: PlanProps): JSX.Elemen
             type="button"
             class={lost > 0 ? 'danger' : 'main'}
             disabled={lost > 0 && !givesUp}
-            onClick={() => agree(lost)}
+            onClick={() => agree(plan.plan_id ?? '')}
           >
             {skipped.length > 0 ? t.restore.goOnWithRest : label}
           </button>

@@ -17,12 +17,12 @@ type Line = { progress: Progress; plan?: RestorePlan | null };
 /** One request: a dry run, or the work itself. `plan` comes before the first change. */
 type Run = { isDry: boolean; progress?: Progress; plan?: RestorePlan; result?: Restored; failure?: Failure };
 
-type Runner = { run: Run; start: (isDry: boolean, removes: boolean, mostLost?: number) => void; stop: () => void };
+type Runner = { run: Run; start: (isDry: boolean, removes: boolean, planId?: string) => void; stop: () => void };
 
 const explained = (error: unknown, request: AbortSignal): Failure => {
   if (request.aborted) return new Failure('interrupted', 'it was stopped');
   const failure = notice(error);
-  // A forced restore is refused only if more would be lost than was agreed.
+  // A forced restore is refused only if its plan is not the agreed one.
   return failure.message.startsWith('nothing was restored') ? new Failure('other-plan', failure.message) : failure;
 };
 
@@ -31,7 +31,7 @@ const useRun = ({ bucket, path, at }: Wanted): Runner => {
   const current = useRef<AbortController | null>(null);
   const stop = (): void => current.current?.abort();
   useEffect(() => stop, []);
-  const start = (isDry: boolean, removes: boolean, mostLost = 0): void => {
+  const start = (isDry: boolean, removes: boolean, planId = ''): void => {
     stop();
     const own = new AbortController();
     current.current = own;
@@ -39,8 +39,8 @@ const useRun = ({ bucket, path, at }: Wanted): Runner => {
       if (current.current === own) setRun((old) => ({ ...old, ...news }));
     };
     setRun({ isDry });
-    // With force, the node lists what it skips. It gives up no more contents than the person has agreed to.
-    const query = `${atQuery(at)}&delete=${removes}&force=true&${isDry ? 'dry_run=true' : `most_lost=${mostLost}`}`;
+    // With force, the node lists what it skips. It follows only the plan that the person has agreed to.
+    const query = `${atQuery(at)}&delete=${removes}&force=true&${isDry ? 'dry_run=true' : `plan_id=${planId}`}`;
     work<Restored, Line>(
       `${routeOf(bucket, 'restore', path)}?${query}`,
       { method: 'POST', signal: own.signal },
@@ -81,7 +81,7 @@ const Question = ({ what }: { what: Wanted }): JSX.Element => {
       {run.failure && run.plan && <p role="alert">{t.restore.interrupted}</p>}
       <Trouble failure={run.failure ?? null} again={again} isOpen={run.failure?.kind !== 'interrupted'} />
       {run.isDry && run.result ? (
-        <Plan what={what} plan={run.result} agree={(lost) => start(false, removes, lost)} again={again} close={close} />
+        <Plan what={what} plan={run.result} agree={(id) => start(false, removes, id)} again={again} close={close} />
       ) : (
         <>
           {run.result && <Outcome result={run.result} name={name} isUndo={isUndo} />}

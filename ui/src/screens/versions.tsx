@@ -72,7 +72,7 @@ const erasure = (kept: VersionsReply, { mode, days, space }: VersionsRequest): V
 };
 
 const Limits = ({ kept, reload }: Props): JSX.Element => {
-  // Only what somebody has changed is sent, so the space can go on following the size of the disk.
+  // Only what somebody has changed is sent, so the space can still follow the size of the disk.
   const [draft, setDraft] = useState<{ mode?: VersionsMode; days?: string; space?: string }>({});
   const [asks, setAsks] = useState<VersionsMode | null>(null);
   const { busy, state, change } = useChange(kept.bucket, () => {

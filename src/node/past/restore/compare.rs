@@ -127,7 +127,7 @@ impl Job<'_> {
         path: &BucketPath,
         folder: Option<&Entry>,
     ) -> Result<Vec<(BucketPath, Entry)>> {
-        let Some(EntryNode::Directory { id, .. }) = folder.map(|folder| &folder.node) else { return Ok(Vec::new()) };
+        let Some(id) = &folder.and_then(Entry::directory_id) else { return Ok(Vec::new()) };
         let named = tree.past.children(&self.node.ledger, tree.end, id, b"", usize::MAX).map_err(errors::ledger)?;
         let below = |name: &[u8]| path.join(OsStr::from_bytes(name)).map_err(|error| errors::fs(error.into()));
         named.into_iter().map(|(name, entry)| Ok((below(&name)?, entry))).collect()

@@ -8,7 +8,7 @@ use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::node::errors;
 use crate::node::files::ledger_paths::tree_path;
-use crate::node::past::{FOLDER_MODE, PastFound, is_foreign, is_unhashed, mode_of, stored_content};
+use crate::node::past::{FOLDER_MODE, PastFound, is_foreign, is_unhashed, mode_of};
 use crate::node::versions::Versions;
 use std::collections::{BTreeMap, BTreeSet};
 use wizefs_fs::{BucketPath, FoundKind, Observed};
@@ -33,6 +33,21 @@ pub(super) struct Plan {
     pub(super) newer: u64,
 }
 
+impl Plan {
+    /// A hash of the paths that are changed, and of those whose bytes are given up.
+    pub(super) fn id(&self) -> String {
+        let changed: BTreeSet<&BucketPath> = self.steps.all().map(Step::path).collect();
+        let lost: BTreeSet<&BucketPath> = self.lost.iter().map(|(path, _)| path).collect();
+        let mut hasher = blake3::Hasher::new();
+        for (class, paths) in [(b'c', changed), (b'l', lost)] {
+            for path in paths {
+                hasher.update(&[class]).update(path.as_bytes()).update(&[0]);
+            }
+        }
+        api::hex(&hasher.finalize().as_bytes()[..16])
+    }
+}
+
 struct Planner<'a> {
     job: &'a Job<'a>,
     plan: Plan,
@@ -46,7 +61,7 @@ struct Planner<'a> {
 
 fn identity(entry: &Entry) -> Option<Identity> {
     let leaf = entry.leaf()?;
-    Some((stored_content(entry)?, leaf.mode, leaf.mtime_ns, is_foreign(entry)))
+    Some((entry.hashed()?, leaf.mode, leaf.mtime_ns, is_foreign(entry)))
 }
 
 pub(super) fn is_below(path: &BucketPath, folder: &BucketPath) -> bool {
@@ -255,7 +270,7 @@ impl Planner<'_> {
             _ if it.has_wanted => return Ok(()),
             Some(recorded) if it.has_recorded => {
                 // The ledger itself has the target of a link.
-                if let Some(stored) = stored_content(recorded).filter(|(size, _)| *size > 0) {
+                if let Some(stored) = recorded.hashed().filter(|(size, _)| *size > 0) {
                     self.replaced.entry(stored).or_default().push(it.path.clone());
                 }
                 return Ok(());
@@ -304,7 +319,7 @@ impl Planner<'_> {
         let Steps { put, sources, only_copies, .. } = &mut self.plan.steps;
         for step in put {
             if let Step::Put(_, wanted, _) = step
-                && let Some(content) = stored_content(&wanted.entry)
+                && let Some(content) = wanted.entry.hashed()
                 && lacking.binary_search(&content).is_ok()
             {
                 sources.insert(content.1, self.job.then.open_stored(self.job.node, wanted)?);

@@ -5,7 +5,7 @@ use super::{Job, attributes_of, content_of, is_long_name_folder};
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::node::errors;
-use crate::node::past::{PastFound, stored_content};
+use crate::node::past::PastFound;
 use std::collections::HashMap;
 use std::io::{self, Read};
 use wizefs_fs::{Attributes, BucketPath, FoundKind, FsError, Observed, Verified};
@@ -149,7 +149,7 @@ impl Job<'_> {
             Step::Move(file, to) => self.files.rename(file, to),
             Step::SetAttributes(file, attributes) => self.files.set_attributes(file, *attributes),
             Step::Put(path, wanted, replaced) => {
-                let source = stored_content(&wanted.entry).and_then(|(_, blake3)| steps.sources.get(&blake3));
+                let source = wanted.entry.hashed().and_then(|(_, blake3)| steps.sources.get(&blake3));
                 return self.put(path, (wanted, source), replaced.as_ref(), meter);
             }
         };
