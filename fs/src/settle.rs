@@ -135,7 +135,7 @@ impl Recorder {
 
     fn settle_claimed(&self, inode: &Arc<Inode>, flag: &AtomicBool, in_close: bool) -> FsResult<Outcome> {
         let mut named = inode.stat_named()?;
-        if named.is_none() && !inode.is_open() {
+        if named.is_none() {
             // A closed descriptor is opened by the file's name, which a rename may be changing at this moment.
             let _names = self.lock_names();
             named = inode.stat_named()?;

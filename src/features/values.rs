@@ -56,10 +56,6 @@ impl<'a> Values<'a> {
     pub(crate) async fn set_values(&self, pairs: &[(&[u8], Option<&[u8]>)]) -> Result<()> {
         let mut drafts = Vec::new();
         for (key, value) in pairs {
-            // The keys of clients are text, so none of them begins with this byte.
-            if key.first() == Some(&0xFF) {
-                return Err(Error::new(Kind::Refused, "keys that begin with the byte FF belong to wizefs"));
-            }
             let time_us = crate::api::now_us();
             let parts = Pair::setting(key, *value).map_err(|what| Error::new(Kind::Usage, what))?;
             drafts.extend(parts.into_iter().map(|pair| Draft { time_us, statement: Statement::KeyValue(pair) }));

@@ -241,7 +241,10 @@ fn a_file_that_editors_have_saved_keeps_its_versions_under_a_new_name() {
         mv m/doc m/doc~; echo three > m/doc; rm m/doc~; wizefs sync; mv m/doc m/final
         [ "$(wizefs versions docs/final --json | wc -l)" = 3 ]
         wizefs restore docs/final; has m/final two
-        wizefs forget --content docs/final --yes; ends 14 get doc docs - --at 2"#,
+        wizefs forget --content docs/final --yes; ends 14 get doc docs - --at 2
+        # Downloads use one name in turn.
+        echo a > m/part; wizefs sync; mv m/part m/a; rm m/a; wizefs sync; sleep 0.05
+        echo b > m/part; wizefs sync; mv m/part m/b; [ "$(wizefs versions docs/b --json | wc -l)" = 1 ]"#,
     );
 }
 

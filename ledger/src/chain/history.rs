@@ -285,12 +285,13 @@ impl Timeline<'_> {
             (before, moved) = (at, Trails::new());
             let logged = self.read(at)?;
             let transaction = logged.as_ref().and_then(|logged| logged.transaction.as_ref());
+            let time_us = logged.as_ref().map_or(0, |logged| logged.time_us);
             let mut ours = false;
             match transaction.and_then(Transaction::file).filter(|file| file.bucket == *bucket) {
                 Some(file) => {
                     for (path, whole) in here {
                         if replaced == Replaced::Continues && !whole {
-                            self.follow_save(at, file, &path, &mut trails)?;
+                            self.follow_save((at, time_us), file, &path, &mut trails)?;
                         }
                         ours |= walk_back(path, whole, &file.op, file.prior.is_none(), &mut moved);
                     }

@@ -101,6 +101,10 @@ async fn store(State(node): State<Arc<Node>>, sent: Sent) -> Response {
 
 async fn remove(State(node): State<Arc<Node>>, uri: Uri) -> Response {
     let key = key_in(&uri);
+    // No client can have given such a key a value, because those keys are text.
+    if key.first() == Some(&0xFF) {
+        return Error::new(Kind::Refused, "keys that begin with the byte FF belong to wizefs").into_response();
+    }
     empty(Values::of(&node).set_values(&[(&key, None)]).await)
 }
 

@@ -12,14 +12,23 @@ use crate::chain::{Ledger, Logged, Order, Result};
 use crate::transaction::{FileBody, FileOp, Transaction};
 use crate::{BucketId, TreePath};
 
-/// A backup belongs to a save if it is removed within this many microseconds. A file that stays is another document.
-const BACKUP_MAX_US: u64 = 60_000_000;
+/// The most microseconds from the rename to a backup until the save has ended. A file that stays longer is another document.
+const SAVE_MAX_US: u64 = 60_000_000;
 
 /// What a history does where its file has replaced another one, under an earlier name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Replaced {
     Ends,
     Continues,
+}
+
+/// When a new file came to a path.
+#[derive(Clone, Copy)]
+struct Arrival {
+    at: u64,
+    recorded_us: u64,
+    /// A put is recorded only when its file has rested, so a removal that followed it may come first in the log.
+    written_us: u64,
 }
 
 impl Ledger {
@@ -43,20 +52,24 @@ fn op_of(logged: &Logged) -> Option<&FileOp> {
 }
 
 impl Timeline<'_> {
-    /// If `file`, at the position `at`, brings a new file to `path` in a save, add the trail of the old one.
+    /// If `file`, at this position and time, brings a new file to `path` in a save, add the trail of the old one.
     pub(super) fn follow_save(
         &mut self,
-        at: u64,
+        (at, time_us): (u64, u64),
         file: &FileBody,
         path: &TreePath,
         trails: &mut BTreeMap<u64, Trails>,
     ) -> Result<()> {
+        let arrival = Arrival { at, recorded_us: time_us, written_us: time_us };
         let earlier = match (&file.op, file.prior) {
             (FileOp::Rename { to, .. }, Some(_)) if to == path => {
                 self.last_touching(&file.bucket, path, at)?.map(|at| (at, path.clone()))
             }
-            (FileOp::Rename { to, .. }, None) if to == path => self.backup_of(&file.bucket, path, at)?,
-            (FileOp::Put(put), None) if put.path == *path => self.backup_of(&file.bucket, path, at)?,
+            (FileOp::Rename { to, .. }, None) if to == path => self.backup_of(&file.bucket, path, arrival)?,
+            (FileOp::Put(put), None) if put.path == *path => {
+                let written_us = u64::try_from(put.mtime_ns / 1000).unwrap_or(0).min(time_us);
+                self.backup_of(&file.bucket, path, Arrival { written_us, ..arrival })?
+            }
             _ => None,
         };
         if let Some((at, path)) = earlier {
@@ -65,20 +78,21 @@ impl Timeline<'_> {
         Ok(())
     }
 
-    /// The position and the name of the backup, if the last file at `path` before a position became one.
-    fn backup_of(&mut self, bucket: &BucketId, path: &TreePath, before: u64) -> Result<Option<(u64, TreePath)>> {
-        let Some(at) = self.last_naming(bucket, path, before)? else { return Ok(None) };
+    /// The position and the name of the backup, if the last file at `path` became one, and was removed when the new one was there.
+    fn backup_of(&mut self, bucket: &BucketId, path: &TreePath, new: Arrival) -> Result<Option<(u64, TreePath)>> {
+        let Some(at) = self.last_touching(bucket, path, new.at)? else { return Ok(None) };
         let Some(moved) = self.read(at)? else { return Ok(None) };
         let backup = match op_of(&moved) {
             Some(FileOp::Rename { from, to }) if from == path => to.clone(),
             _ => return Ok(None),
         };
         let Some(next) = self.next_naming(bucket, &backup, at)? else { return Ok(None) };
-        let is_removed = self.read(next)?.is_some_and(|next| {
-            matches!(op_of(&next), Some(FileOp::Remove { .. }))
-                && next.time_us.saturating_sub(moved.time_us) <= BACKUP_MAX_US
+        let is_save = self.read(next)?.is_some_and(|removal| {
+            matches!(op_of(&removal), Some(FileOp::Remove { .. }))
+                && new.written_us <= removal.time_us
+                && removal.time_us.max(new.recorded_us).saturating_sub(moved.time_us) <= SAVE_MAX_US
         });
-        Ok(is_removed.then_some((at, backup)))
+        Ok(is_save.then_some((at, backup)))
     }
 
     /// The first position after `after` of a transaction that names `path`.
