@@ -1,6 +1,6 @@
 //! Installing and starting wizefs: the helper of mount(8), systemd units, the Debian package, and the needs of a container.
 
-use crate::root::{Ran, TestRoot, finish};
+use crate::root::{PATIENCE, Ran, TestRoot, finish_within};
 use std::fs;
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
@@ -16,7 +16,9 @@ fn other(root: &TestRoot, program: &Path, args: &[&str]) -> Ran {
     command.args(args).current_dir(root.outside()).env_clear().env("PATH", std::env::var_os("PATH").unwrap());
     // This variable marks the node of this root as ours.
     command.env("WIZEFS_ROOT", root.path("")).env("LC_ALL", "C.UTF-8");
-    finish(command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap())
+    let child = command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
+    // Compressing the package can take more than a minute beside other tests.
+    finish_within(PATIENCE * 15, child)
 }
 
 /// A link to the program with the name of the helper.
