@@ -27,7 +27,7 @@ use crate::descriptors::open_dir;
 use crate::error::{FsError, FsResult};
 use crate::inode::{Inode, InodeTable, Writing};
 use crate::intent::Intents;
-use crate::lease::{BRIEF_WRITER, Leases, ignore_lease_signal};
+use crate::lease::{Leases, ignore_lease_signal};
 use crate::loopback::LoopbackFs;
 use crate::noatime;
 use crate::path::BucketPath;
@@ -223,11 +223,12 @@ impl LoopbackBucket {
         for inode in self.recorder.dirty_inodes() {
             let mut writing = inode.writing.lock();
             // Forget an earlier refusal, because the file may be readable now.
-            let was_refused = std::mem::take(&mut writing.refused);
+            writing.refused = false;
             let reports = writing.reports;
             drop(writing);
             self.recorder.queue.push(&inode, true);
-            waiting.push((inode, reports, if was_refused { Duration::ZERO } else { BRIEF_WRITER }));
+            let patience = inode.brief_writer_left();
+            waiting.push((inode, reports, patience));
         }
         let mut report = SyncReport::default();
         let mut unhashed = Vec::new();

@@ -13,6 +13,7 @@ pub use self::Inode as Node;
 
 use crate::descriptors::{reopen, reopen_noatime, with_reserve};
 use crate::error::{FsError, FsResult};
+use crate::lease::BRIEF_WRITER;
 use crate::owner_access::while_granted;
 use crate::stat::{Id, Kind, Stat};
 use crate::sync_errors::SyncErrors;
@@ -59,6 +60,8 @@ pub struct Inode {
     pub(crate) is_implied: AtomicBool,
     /// Whether the file is known to have no capabilities. The kernel asks for them before the first write.
     pub(crate) capabilities: Capabilities,
+    /// When the first of the latest refusals of a lease came, if none was granted since.
+    refused_since: Mutex<Option<Instant>>,
 }
 
 impl Drop for Inode {
@@ -207,7 +210,19 @@ impl Inode {
             recorded: AtomicBool::new(false),
             is_implied: AtomicBool::new(false),
             capabilities: Capabilities::default(),
+            refused_since: Mutex::default(),
         }
+    }
+
+    /// Note whether the last attempt to settle the file was refused.
+    pub(crate) fn note_refusal(&self, is_refused: bool) {
+        let mut since = self.refused_since.lock();
+        *since = is_refused.then(|| since.unwrap_or_else(Instant::now));
+    }
+
+    /// How much longer an unknown writer may be a brief one. A worker may have met it just before the caller.
+    pub(crate) fn brief_writer_left(&self) -> Duration {
+        BRIEF_WRITER.saturating_sub(self.refused_since.lock().map_or(Duration::ZERO, |since| since.elapsed()))
     }
 
     /// Whether `stat` belongs to this inode, and not to a newer one with the same number.

@@ -123,6 +123,7 @@ impl Recorder {
         let mut writing = inode.writing.lock();
         writing.hashing = None;
         writing.refused = matches!(outcome, Ok(Outcome::Refused) | Err(_));
+        inode.note_refusal(writing.refused);
         let is_final = matches!(outcome, Ok(Outcome::Done(_))) && writing.dirty.is_none();
         let was_unseen = is_final && std::mem::take(&mut writing.moves_unseen);
         drop(writing);
@@ -133,14 +134,17 @@ impl Recorder {
         outcome
     }
 
-    fn settle_claimed(&self, inode: &Arc<Inode>, flag: &AtomicBool, in_close: bool) -> FsResult<Outcome> {
-        let mut named = inode.stat_named()?;
-        if named.is_none() {
-            // A closed descriptor is opened by the file's name, which a rename may be changing at this moment.
-            let _names = self.lock_names();
-            named = inode.stat_named()?;
+    /// A closed descriptor is opened by the file's name, which a rename may be changing. So only a look under the lock proves a loss.
+    fn stat_unless_gone(&self, inode: &Inode) -> FsResult<Option<Stat>> {
+        if let Some(stat) = inode.stat_named()? {
+            return Ok(Some(stat));
         }
-        let Some(mut before) = named else {
+        let _names = self.lock_names();
+        inode.stat_named()
+    }
+
+    fn settle_claimed(&self, inode: &Arc<Inode>, flag: &AtomicBool, in_close: bool) -> FsResult<Outcome> {
+        let Some(mut before) = self.stat_unless_gone(inode)? else {
             self.drop_content(inode, &mut inode.writing.lock());
             return Ok(Outcome::Done(None));
         };

@@ -4,7 +4,7 @@ use super::{LoopbackBucket, RELEASE_WAIT, Stored, is_held};
 use crate::change::{Cause, Hashes};
 use crate::error::{FsError, FsResult};
 use crate::inode::Inode;
-use crate::lease::{BRIEF_WRITER, reopen};
+use crate::lease::reopen;
 use crate::listing::{self, Part};
 use crate::owner_access::granted;
 use crate::path::BucketPath;
@@ -91,7 +91,7 @@ impl LoopbackBucket {
     pub(crate) fn settled(&self, inode: &Arc<Inode>) -> FsResult<Stored> {
         let busy = || FsError::Busy("the file is open for writing by another program".into());
         let release_by = Instant::now() + RELEASE_WAIT;
-        let gone_by = (!inode.writing.lock().refused).then(|| Instant::now() + BRIEF_WRITER);
+        let gone_by = Instant::now() + inode.brief_writer_left();
         let number = loop {
             let seen = self.recorder.queue.jobs_ended();
             match self.recorder.settle(inode, false)? {
@@ -104,7 +104,7 @@ impl LoopbackBucket {
                     }
                     self.recorder.queue.wait_for_job(seen, Duration::from_millis(5));
                 }
-                Outcome::Refused if gone_by.is_some_and(|gone_by| Instant::now() < gone_by) => {
+                Outcome::Refused if Instant::now() < gone_by => {
                     self.recorder.queue.wait_for_job(seen, Duration::from_millis(5));
                 }
                 Outcome::Refused => return Err(busy()),
