@@ -13,7 +13,6 @@ pub use self::Inode as Node;
 
 use crate::descriptors::{reopen, reopen_noatime, with_reserve};
 use crate::error::{FsError, FsResult};
-use crate::lease::BRIEF_WRITER;
 use crate::owner_access::while_granted;
 use crate::stat::{Id, Kind, Stat};
 use crate::sync_errors::SyncErrors;
@@ -60,7 +59,8 @@ pub struct Inode {
     pub(crate) is_implied: AtomicBool,
     /// Whether the file is known to have no capabilities. The kernel asks for them before the first write.
     pub(crate) capabilities: Capabilities,
-    /// When the first of the latest refusals of a lease came, if none was granted since.
+    /// When the first of the latest refusals of a lease came, if none was granted since. [`Writing`] is released, and
+    /// cannot get this field.
     refused_since: Mutex<Option<Instant>>,
 }
 
@@ -106,6 +106,10 @@ pub struct Name {
     /// The name.
     pub name: OsString,
 }
+
+/// How long to wait for a writer that wizefs does not know of. A program that this process starts is such a writer for a moment,
+/// because it holds a copy of our descriptors.
+pub(crate) const BRIEF_WRITER: Duration = Duration::from_secs(1);
 
 /// Everything about writes to a regular file.
 #[derive(Debug, Default)]

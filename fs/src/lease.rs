@@ -6,7 +6,7 @@ pub use self::LeaseAnswer as Asked;
 
 pub use crate::descriptors::{reopen, reopen_noatime};
 use crate::error::{FsError, FsResult};
-use crate::inode::Inode;
+use crate::inode::{BRIEF_WRITER, Inode};
 use crate::owner_access::granted;
 pub use crate::procfs::through_procfs;
 use crate::stat::{Kind, Stat};
@@ -16,10 +16,6 @@ use rustix::io::Errno;
 use std::fs::File;
 use std::os::fd::{AsFd, AsRawFd};
 use std::time::{Duration, Instant};
-
-/// How long to wait for a writer that wizefs does not know of. A program that this process starts is such a writer for a moment,
-/// because it holds a copy of our descriptors.
-pub(crate) const BRIEF_WRITER: Duration = Duration::from_secs(1);
 
 /// Keep a broken lease from ending the process: the kernel sends SIGIO, which is fatal by default.
 pub fn ignore_lease_signal() {
