@@ -65,6 +65,9 @@ pub(crate) struct Restored {
     pub(crate) folders: u64,
     /// The number of newer files, links and folders that stay, because `delete` was not given.
     pub(crate) newer: u64,
+    /// The number of pipes, sockets and devices that stay. The ledger does not say whether they were there then.
+    #[serde(default)]
+    pub(crate) special: u64,
     /// The number of files whose bytes were given up, because `force` was given. An undo does not bring them back.
     pub(crate) lost: u64,
     /// Those files. Absent if there is none.

@@ -208,13 +208,17 @@ fn print_result(out: &Terminal, request: &Request<'_>, result: &Restored) -> Res
     if result.newer > 0 {
         out.warn(&format!("{} left, because --delete was not given", count(result.newer, "newer path")));
     }
+    if result.special > 0 {
+        let files = count(result.special, "special file");
+        out.warn(&format!("{files} left, because pipes, sockets and devices are not recorded"));
+    }
     if result.dry_run {
         return out.line(&format!("would {}", intention(result)));
     }
     let (what, moment) = (request.shown(), moment::describe(&result.moment));
     let mut done = format!("{} restored", count(result.restored, "file"));
     done.extend((result.removed > 0).then(|| format!(", {} removed", result.removed)));
-    let is_exact = result.newer == 0 && result.were_open.is_empty() && !result.moment.may_hide_files;
+    let is_exact = result.newer + result.special == 0 && result.were_open.is_empty() && !result.moment.may_hide_files;
     let text = match &request.args.to {
         Some(folder) => format!("{what} {moment}: {done} to {}", folder.display()),
         None if !is_exact || !result.skipped.is_empty() => format!("{what}: {done}, as {moment}"),

@@ -73,6 +73,20 @@ fn the_hint_undoes_a_restore_that_has_made_folders_whatever_their_names_are() {
 }
 
 #[test]
+fn a_folder_in_which_a_pipe_stays_is_not_called_as_it_was() {
+    for flags in ["", "--from tree"] {
+        let Some(root) = mounted(flags) else { return };
+        script(
+            &root,
+            r#"mkdir m/dir; echo one > m/a; B=$(block); echo two > m/a; mkfifo m/pipe m/dir/pipe
+            ends 0 restore docs --at $B --delete; says '2 special files left'; says_not 'is as it was'
+            has m/a one; [ -p m/pipe ]
+            rm m/pipe m/dir/pipe; ends 0 restore docs --at $B --delete; says 'is as it was'"#,
+        );
+    }
+}
+
+#[test]
 fn a_version_comes_back_under_the_present_name() {
     let Some(root) = mounted("") else { return };
     script(

@@ -264,6 +264,7 @@ impl Job<'_> {
     fn result_before(&self, plan: &Plan, top: &BucketPath) -> api::Restored {
         api::Restored {
             newer: plan.newer,
+            special: plan.special,
             lost: plan.lost.len() as u64,
             lost_paths: plan.lost.iter().map(|(path, _)| (&self.opened(path)).into()).collect(),
             not_undone: plan.unrecorded.len() as u64,
@@ -293,6 +294,7 @@ fn empty_result(then: &PastTree, query: &api::RestoreQuery) -> api::Restored {
         removed: 0,
         folders: 0,
         newer: 0,
+        special: 0,
         lost: 0,
         lost_paths: Vec::new(),
         skipped: Vec::new(),

@@ -58,6 +58,8 @@ export const restore: typeof en.restore = {
   removing: (count) => `${files(count)} ${one(count, 'wird', 'werden')} entfernt.`,
   folders: (count) => `${count} Ordner ${one(count, 'wird', 'werden')} angelegt, entfernt oder geändert.`,
   newer: (count) => `${entries(count)} ${one(count, 'ist neuer und bleibt', 'sind neuer und bleiben')}.`,
+  special: (count) =>
+    `${entries(count)} ${one(count, 'bleibt', 'bleiben')}, weil Pipes, Sockets und Geräte nicht aufgezeichnet werden.`,
   removeNewer: 'Auch entfernen, was neuer ist',
   whatReturns: 'Was seitdem geändert, verschoben oder gelöscht wurde',
   whatIsNewer: 'Was neuer ist',

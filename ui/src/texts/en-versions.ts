@@ -58,6 +58,8 @@ export const restore = {
   removing: (count: number) => `${files(count)} ${one(count, 'is', 'are')} removed.`,
   folders: (count: number) => `${count} ${one(count, 'folder is', 'folders are')} made, removed or changed.`,
   newer: (count: number) => `${entries(count)} ${one(count, 'is newer, and stays', 'are newer, and stay')}.`,
+  special: (count: number) =>
+    `${entries(count)} ${one(count, 'stays', 'stay')}, because pipes, sockets and devices are not recorded.`,
   removeNewer: 'Also remove what is newer',
   whatReturns: 'What was changed, moved or deleted since',
   whatIsNewer: 'What is newer',

@@ -31,6 +31,8 @@ pub(super) struct Plan {
     pub(super) unrecorded: BTreeSet<BucketPath>,
     pub(super) were_open: Vec<BucketPath>,
     pub(super) newer: u64,
+    /// The number of pipes, sockets and devices that stay.
+    pub(super) special: u64,
 }
 
 impl Plan {
@@ -137,6 +139,7 @@ impl Planner<'_> {
         if it.kind() == Some(FoundKind::Special) && it.wanted.is_none() && !is_in_removed {
             // The ledger does not say since when a pipe or socket is there.
             it.present = None;
+            self.plan.special += 1;
         }
         let is_written = it.present.as_ref().is_some_and(Observed::is_written);
         if !it.has_recorded && !is_written && (it.present.is_some() || it.recorded.is_some()) {
