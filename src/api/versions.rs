@@ -71,6 +71,9 @@ pub(crate) struct VersionsReply {
     pub(crate) replaced_bytes: u64,
     /// The time of the block `complete_since`.
     pub(crate) complete_since_time: Option<String>,
+    /// The bytes that this machine keeps of other buckets of this name, which were deleted.
+    #[serde(default)]
+    pub(crate) deleted_bytes: u64,
 }
 
 /// New settings. What is absent stays as it is.
@@ -83,6 +86,9 @@ pub(crate) struct VersionsRequest {
     pub(crate) days: Option<u32>,
     /// The most bytes that the packs may have.
     pub(crate) space: Option<u64>,
+    /// Change the settings of the deleted buckets of this name, and not those of the present one.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) deleted: bool,
 }
 
 /// A line of the reply to long work: its progress, and last its result.

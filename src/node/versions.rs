@@ -110,6 +110,13 @@ impl<'n> Versions<'n> {
         ever.iter().map(|bucket| bucket.id).rfind(|id| here.contains(id)).ok_or(unknown)
     }
 
+    /// The deleted buckets of this name whose versions are still here, oldest first.
+    fn deleted(&self, name: &BucketName) -> Result<Vec<BucketId>> {
+        let ever = self.node.ledger.buckets_ever_named(name.as_str()).map_err(errors::ledger)?;
+        let deleted = ever.iter().filter(|bucket| bucket.deleted.is_some()).map(|bucket| bucket.id);
+        Ok(deleted.filter(|id| self.folder().join(id.to_string()).exists()).collect())
+    }
+
     /// The packs into which a bucket's passes write. If they cannot be opened, the bucket works without them.
     pub(super) fn packs(&self, id: &BucketId) -> Option<Arc<Packs>> {
         let opened = self.repository(id).inspect_err(|error| tracing::warn!(%error, "contents are not kept"));

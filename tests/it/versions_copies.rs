@@ -119,6 +119,30 @@ fn a_copy_keeps_its_versions_for_its_days_after_the_home_has_deleted_the_bucket(
     assert_eq!(fs::read_dir(lab.path("versions")).unwrap().count(), 0);
 }
 
+#[test]
+fn versions_of_deleted_buckets_are_named_beside_a_new_one_and_erased_only_on_request() {
+    let roots = machines(&["office", "lab"]);
+    let (office, lab) = (&roots[0], &roots[1]);
+    let [first, second, present] = [1, 2, 3].map(|seed| {
+        office.run("create docs").expect(0);
+        let version = Version::put(office, "docs/a", seed, 3000);
+        complete_since(office, lab, "docs");
+        if seed < 3 {
+            office.run("delete docs -y").expect(0);
+            eventually("the copy to go", || !lab.path("buckets/docs").exists());
+        }
+        version
+    });
+    assert!(lab.run("bucket versions docs off -y").expect(0).stdout.contains("are still kept of an earlier docs"));
+    assert!(first.get(lab) == 0 && second.get(lab) == 0);
+    lab.run("bucket versions docs on").expect(0);
+    lab.run("bucket versions docs --deleted").expect(2);
+    lab.run("bucket versions docs off --deleted -y").expect(0);
+    assert_eq!(files_with(lab, "", &first.content) + &files_with(lab, "", &second.content), "");
+    assert!(state(lab, "docs")["deleted_bytes"] == 0 && present.is_kept(lab));
+    lab.run("bucket versions docs off --deleted -y").expect(6);
+}
+
 // docs: VERSIONS#copies
 #[test]
 fn after_overwriting_and_deleting_at_the_home_a_copy_gives_everything_back_also_an_open_database() {

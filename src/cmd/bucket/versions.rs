@@ -19,6 +19,7 @@ Examples:
   wizefs bucket versions docs on                    keep versions, and store the present files now
   wizefs bucket versions docs --days 365 --space 200G
   wizefs bucket versions docs off --yes             erase all kept contents")]
+#[command(group = clap::ArgGroup::new("change").args(["mode", "days", "space"]).multiple(true))]
 pub(super) struct VersionsArgs {
     /// The bucket
     #[arg(value_name = "ORIGIN", add = ArgValueCompleter::new(complete::buckets))]
@@ -32,6 +33,9 @@ pub(super) struct VersionsArgs {
     /// The most space for the kept contents, such as 50G [default: a quarter of the disk]
     #[arg(long, value_name = "SIZE", value_parser = parse_size)]
     space: Option<u64>,
+    /// Change the deleted buckets of this name, whose versions a copy still keeps
+    #[arg(long, requires = "change")]
+    deleted: bool,
     /// Do not ask before contents are erased
     #[arg(long, short)]
     yes: bool,
@@ -66,7 +70,7 @@ fn uri(name: &BucketName, what: &str) -> String {
 pub(super) fn versions(context: &Context, args: &VersionsArgs) -> Result<()> {
     let name = BucketName::new(&args.origin)?;
     let (uri, out) = (uri(&name, "versions"), &context.out);
-    let request = VersionsRequest { mode: args.mode, days: args.days, space: args.space };
+    let request = VersionsRequest { mode: args.mode, days: args.days, space: args.space, deleted: args.deleted };
     let is_change = args.mode.is_some() || args.days.is_some() || args.space.is_some();
     if !args.yes && args.mode.is_some_and(|mode| mode != VersionsMode::On) {
         let now: VersionsReply = context.with_node(|client| client.get(&uri))?;
@@ -74,7 +78,10 @@ pub(super) fn versions(context: &Context, args: &VersionsArgs) -> Result<()> {
             Some(VersionsMode::Off) => ("off", "all kept contents"),
             _ => ("present", "the replaced contents"),
         };
-        if now.state.bytes > 0 {
+        if args.deleted {
+            let again = format!("wizefs bucket versions {name} {word} --deleted --yes");
+            confirm_erasure(context, &format!("{what} of each deleted {name} on this machine"), &again)?;
+        } else if now.state.bytes > 0 {
             let again = format!("wizefs bucket versions {name} {word} --yes");
             confirm_erasure(context, &format!("{what} of {name} on this machine"), &again)?;
         }
@@ -85,7 +92,11 @@ pub(super) fn versions(context: &Context, args: &VersionsArgs) -> Result<()> {
         false => client.get(&uri),
     })?;
     drop(progress);
-    if out.json { out.document(&reply) } else { show(out, &reply) }?;
+    match args.deleted {
+        _ if out.json => out.document(&reply)?,
+        true => out.done(&format!("versions of each deleted {name} are {}", promise(&reply.state))),
+        false => show(out, &reply)?,
+    }
     match reply.state.problem {
         Some(problem) if is_change && reply.state.not_kept > 0 => {
             let error = Error::new(Kind::NOT_KEPT, format!("the settings of {name} are changed, but {problem}"));
@@ -118,6 +129,10 @@ fn show(out: &Terminal, reply: &VersionsReply) -> Result<()> {
         (Some(block), Some(time)) => out.line(&format!("complete  since block {block} ({})", out.time(time)))?,
         _ if state.mode == VersionsMode::On => out.line("complete  no")?,
         _ => {}
+    }
+    if reply.deleted_bytes > 0 {
+        out.line(&format!("deleted   {} are still kept of an earlier {}", size(reply.deleted_bytes), reply.bucket))?;
+        out.hint(&format!("wizefs bucket versions {} off --deleted erases them", reply.bucket));
     }
     if let Some(hold) = &state.hold {
         out.line(&format!("hold      {} ({})", hold.reason, out.time(&hold.time)))?;

@@ -52,11 +52,14 @@ impl Job<'_> {
             _ => self.begin_sweep(Purpose::Room, &mut |_, _| ())?.0.marked_bytes(),
         };
         let since = state.complete_since.map(|height| self.ledger.block(height)).transpose().map_err(errors::ledger)?;
+        let others = self.versions.deleted(&self.name)?.into_iter().filter(|id| *id != self.bucket.id);
+        let deleted_bytes = others.map(|id| Ok(self.versions.repository(&id)?.packs.bytes())).sum::<Result<_>>()?;
         Ok(api::VersionsReply {
             v: api::V,
             bucket: self.name.clone(),
             replaced_bytes: state.bytes.saturating_sub(present_bytes),
             complete_since_time: since.flatten().map(|block| api::time_of(block.header.time_us)),
+            deleted_bytes,
             state,
         })
     }

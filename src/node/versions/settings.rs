@@ -16,6 +16,7 @@ use serde::{Deserialize, Serialize};
 use std::fs::{DirBuilder, File};
 use std::os::unix::fs::DirBuilderExt;
 use std::path::Path;
+use wizefs_ledger::BucketId;
 
 const FILE: &str = "settings";
 const FORMAT: u32 = 1;
@@ -119,12 +120,25 @@ impl Versions<'_> {
         request: &VersionsRequest,
         watch: Watch<'_>,
     ) -> Result<api::VersionsReply> {
-        let repository = self.repository(&self.named(name)?)?;
-        let conf = self.node.conf(name).ok();
-        conf.zip(request.mode).map_or(Ok(()), |(conf, mode)| refuse_for_letters(&conf, mode))?;
-        past::record(self.node, name)?;
-        self.node.seal_or_keep()?;
+        if !request.deleted {
+            let id = self.named(name)?;
+            let conf = self.node.conf(name).ok();
+            conf.zip(request.mode).map_or(Ok(()), |(conf, mode)| refuse_for_letters(&conf, mode))?;
+            past::record(self.node, name)?;
+            self.node.seal_or_keep()?;
+            return self.configure_one(&id, request, watch);
+        }
+        let mut last = None;
+        for id in self.deleted(name)? {
+            last = Some(self.configure_one(&id, request, watch)?);
+        }
+        last.ok_or_else(|| Error::new(Kind::BucketUnknown, format!("this machine keeps nothing of a deleted {name}")))
+    }
+
+    fn configure_one(&self, id: &BucketId, request: &VersionsRequest, watch: Watch<'_>) -> Result<api::VersionsReply> {
+        let repository = self.repository(id)?;
         let job = Job::begin(*self, &repository, watch)?;
+        let name = &job.name;
         let old = repository.settings();
         let mode = match (request.mode, &old.source) {
             (Some(mode), _) => mode,
