@@ -1,24 +1,26 @@
 //! Installing and starting wizefs: the helper of mount(8), systemd units, the Debian package, and the needs of a container.
 
-use crate::root::{PATIENCE, Ran, TestRoot, finish_within};
+use crate::root::{PATIENCE, Ran, TestRoot, finish, finish_within};
 use std::fs;
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::{Child, Command, Stdio};
 
 fn top() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
 }
 
 /// Run another program in the environment of the root.
-fn other(root: &TestRoot, program: &Path, args: &[&str]) -> Ran {
+fn start_other(root: &TestRoot, program: &Path, args: &[&str]) -> Child {
     let mut command = Command::new(program);
     command.args(args).current_dir(root.outside()).env_clear().env("PATH", std::env::var_os("PATH").unwrap());
     // This variable marks the node of this root as ours.
     command.env("WIZEFS_ROOT", root.path("")).env("LC_ALL", "C.UTF-8");
-    let child = command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
-    // Compressing the package can take more than a minute beside other tests.
-    finish_within(PATIENCE * 15, child)
+    command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap()
+}
+
+fn other(root: &TestRoot, program: &Path, args: &[&str]) -> Ran {
+    finish(start_other(root, program, args))
 }
 
 /// A link to the program with the name of the helper.
@@ -149,7 +151,9 @@ fn the_package_holds_a_program_that_works() {
     let Some(root) = TestRoot::with_fuse() else { return };
     let out = root.outside().join("out");
     fs::create_dir(&out).unwrap();
-    let built = other(&root, &top().join("packaging/deb.sh"), &[env!("CARGO_BIN_EXE_wizefs"), out.to_str().unwrap()]);
+    let args = [env!("CARGO_BIN_EXE_wizefs"), out.to_str().unwrap()];
+    // Compressing the package can take more than a minute beside other tests.
+    let built = finish_within(PATIENCE * 15, start_other(&root, &top().join("packaging/deb.sh"), &args));
     let package = built.expect(0).stdout.trim().to_owned();
     let field = |name: &str| other(&root, Path::new("dpkg-deb"), &["--field", &package, name]).expect(0).stdout;
     assert_eq!(field("Version").trim(), env!("CARGO_PKG_VERSION"));

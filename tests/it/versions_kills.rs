@@ -123,13 +123,13 @@ impl Campaign {
         let is_wanted = |line: &&Value| line["blake3"].is_string() && line["block"].as_u64() > Some(from);
         for put in log.iter().filter(is_wanted) {
             let (path, txid) = (put["path"].as_str().unwrap(), put["txid"].as_str().unwrap());
-            match path.starts_with("keep/").then(|| self.get(path, txid)) {
-                None => {}
-                Some(Some(content)) => assert_eq!(put["size"], content.len(), "{put}"),
-                Some(None) if cut_after.is_some_and(|cut| put["block"].as_u64() > Some(cut)) => {
+            match self.get(path, txid) {
+                Some(content) => assert_eq!(put["size"], content.len(), "{put}"),
+                None if cut_after.is_some_and(|cut| put["block"].as_u64() > Some(cut)) => {
                     self.lost.insert(txid.to_owned());
                 }
-                Some(None) => assert!(self.lost.contains(txid), "not kept: {put}"),
+                // The contents of `junk` are erased.
+                None => assert!(self.lost.contains(txid) || path == "junk", "not kept: {put}"),
             }
         }
     }
@@ -168,7 +168,9 @@ fn campaign(create: &str, mountpoint: &str, mount: &str) {
     }
     // A power cut may take a content that was pending and already overwritten.
     let verified = campaign.root.run_long("verify docs --versions");
-    assert!(verified.code == 0 || (verified.code == 14 && verified.stdout.contains("but it lacks")), "{verified:?}");
+    let is_named = |count| verified.stdout.contains(&format!("but it lacks {count} earlier version"));
+    let is_explained = verified.code == 14 && (1..=campaign.lost.len()).any(is_named);
+    assert!(verified.code == 0 || is_explained, "{verified:?}, and the power cuts took {:?}", campaign.lost);
 }
 
 // docs: VERSIONS#what-is-kept
