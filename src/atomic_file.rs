@@ -1,7 +1,10 @@
 //! Replaces a file in one step, so that a crash leaves the old content or the new one.
 
+use rustix::fs::{AtFlags, RenameFlags};
+use rustix::io::Errno;
 use std::fs::{self, File};
 use std::io::{self, ErrorKind, Write};
+use std::os::fd::BorrowedFd;
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 
@@ -10,6 +13,22 @@ use std::path::{Path, PathBuf};
 /// The mode is required, because a node runs without a umask.
 pub(crate) fn replace_file(path: &Path, bytes: &[u8], mode: u32) -> io::Result<()> {
     Replacement::write(&path.with_added_extension("tmp"), bytes, mode)?.commit(path)
+}
+
+/// Give a complete file its name in `folder`. A file of that name is replaced only with `force`.
+pub(crate) fn rename(folder: BorrowedFd<'_>, temporary: &Path, name: &Path, force: bool) -> io::Result<()> {
+    let flags = if force { RenameFlags::empty() } else { RenameFlags::NOREPLACE };
+    Ok(match rustix::fs::renameat_with(folder, temporary, folder, name, flags) {
+        // Not every file system has this flag. A hard link does not replace a file either, but not every one has those.
+        Err(Errno::INVAL) => match rustix::fs::linkat(folder, temporary, folder, name, AtFlags::empty()) {
+            Ok(()) => rustix::fs::unlinkat(folder, temporary, AtFlags::empty()),
+            Err(_) => match rustix::fs::statat(folder, name, AtFlags::SYMLINK_NOFOLLOW) {
+                Err(Errno::NOENT) => rustix::fs::renameat(folder, temporary, folder, name),
+                found => found.and(Err(Errno::EXIST)),
+            },
+        },
+        renamed => renamed,
+    }?)
 }
 
 /// New content that is on the disk under a temporary name. It is removed unless it is committed.

@@ -2,13 +2,14 @@
 
 use super::{Context, complete, moment, standing};
 use crate::api::{PastFile, Stored};
+use crate::atomic_file;
 use crate::client::{Client, segment, segments};
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, bucket_path};
 use crate::terminal::{Measure, Progress, Terminal, size};
 use crate::when::When;
 use clap_complete::engine::ArgValueCompleter;
-use rustix::fs::{CWD, RenameFlags, renameat_with};
+use rustix::fs::CWD;
 use std::ffi::{OsStr, OsString};
 use std::fs::{File, OpenOptions};
 use std::io::{ErrorKind, IsTerminal, Write};
@@ -215,21 +216,12 @@ impl Part {
     pub(super) fn keep(mut self, dest: &Path, mode: u32, force: bool) -> Result<()> {
         let mode = rustix::fs::Mode::from_raw_mode(mode & 0o777);
         rustix::fs::fchmod(&self.file, mode).map_err(|e| cannot_write(dest, &e.into()))?;
-        let flags = if force { RenameFlags::empty() } else { RenameFlags::NOREPLACE };
-        match renameat_with(CWD, &self.path, CWD, dest, flags) {
-            Ok(()) => {
-                self.kept = true;
-                Ok(())
-            }
-            Err(rustix::io::Errno::EXIST) => Err(exists(dest)),
-            // For file systems without RENAME_NOREPLACE: a hard link does not replace a file either.
-            Err(rustix::io::Errno::INVAL) => match std::fs::hard_link(&self.path, dest) {
-                Ok(()) => Ok(()),
-                Err(e) if e.kind() == ErrorKind::AlreadyExists => Err(exists(dest)),
-                Err(e) => Err(cannot_write(dest, &e)),
-            },
-            Err(e) => Err(cannot_write(dest, &e.into())),
-        }
+        atomic_file::rename(CWD, &self.path, dest, force).map_err(|e| match e.kind() {
+            ErrorKind::AlreadyExists => exists(dest),
+            _ => cannot_write(dest, &e),
+        })?;
+        self.kept = true;
+        Ok(())
     }
 }
 

@@ -1,14 +1,15 @@
 //! Writes the stream of a tree into a folder. No link in that folder is followed, and a file gets its name when it is complete.
 
 use crate::api::{TreeEntry, TreeKind};
+use crate::atomic_file;
 use crate::error::{Error, Kind, Result};
 use crate::name::bucket_path;
-use rustix::fs::{AtFlags, CWD, FileType, Gid, Mode, OFlags, RenameFlags, Timespec, Timestamps, UTIME_OMIT, Uid};
+use rustix::fs::{AtFlags, CWD, FileType, Gid, Mode, OFlags, Timespec, Timestamps, UTIME_OMIT, Uid};
 use rustix::io::Errno;
 use std::ffi::{OsStr, OsString};
 use std::fs::File;
 use std::io;
-use std::os::fd::OwnedFd;
+use std::os::fd::{AsFd, OwnedFd};
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
 use wizefs_fs::{Attributes, BucketPath, sparse};
@@ -214,18 +215,7 @@ impl<'a> Destination<'a> {
 
     fn give_name(&self, name: &OsStr) -> io::Result<()> {
         let folder = self.folder()?;
-        let flags = if self.force { RenameFlags::empty() } else { RenameFlags::NOREPLACE };
-        Ok(match rustix::fs::renameat_with(folder, &self.temporary, folder, name, flags) {
-            // Not every file system has this flag. A hard link does not replace a file either, but not every one has those.
-            Err(Errno::INVAL) => match rustix::fs::linkat(folder, &self.temporary, folder, name, AtFlags::empty()) {
-                Ok(()) => rustix::fs::unlinkat(folder, &self.temporary, AtFlags::empty()),
-                Err(_) => match rustix::fs::statat(folder, name, AtFlags::SYMLINK_NOFOLLOW) {
-                    Err(Errno::NOENT) => rustix::fs::renameat(folder, &self.temporary, folder, name),
-                    found => found.and(Err(Errno::EXIST)),
-                },
-            },
-            renamed => renamed,
-        }?)
+        atomic_file::rename(folder.as_fd(), self.temporary.as_ref(), name.as_ref(), self.force)
     }
 
     /// Remove the last file, if it is not complete.
