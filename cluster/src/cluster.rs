@@ -62,7 +62,7 @@ impl Default for Timing {
 const LOG_LENGTH: u64 = 500;
 const LOG_KEPT: u64 = 100;
 /// Once the blocks in an answer have this size in bytes, no further block is added.
-const BLOCKS_AT_ONCE: usize = 8 << 20;
+const BLOCKS_AT_ONCE: usize = 1 << 20;
 
 /// Pending transactions by their author and the node that sent them.
 type Lanes = BTreeMap<(u64, u64), Vec<Vec<u8>>>;

@@ -6,6 +6,7 @@ use openraft::storage::{RaftStateMachine, Snapshot};
 use openraft::{EntryPayload, OptionalSend, RaftSnapshotBuilder, SnapshotMeta, StorageIOError};
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
+use tokio::task::JoinSet;
 use wizefs_ledger::{Adopted, BucketId, Hash, Ledger, LedgerError, MergedBlock, Row};
 
 use crate::blocks::Blocks;
@@ -137,21 +138,28 @@ impl Chain {
     }
 
     /// Fetch blocks from a node until the chain has this height, or the node has no more. Every block in a node's chain is
-    /// final.
+    /// final. The next answer is fetched while one is adopted.
     pub(crate) async fn fetch_available(&self, node: u64, height: u64) -> Result<(), LedgerError> {
-        let refused = |why: String| LedgerError::Refused(why);
-        while self.ledger.tip().header.height < height {
-            let last = self.ledger.tip().header.height;
-            let reply =
-                self.peers.ask(node, Message::GetBlocks(last)).await.map_err(|error| refused(error.to_string()))?;
-            let blocks = blocking(|| unpack_blocks(&reply));
-            let blocks = blocks.ok_or_else(|| refused("the answer does not contain blocks".to_owned()))?;
-            if blocks.is_empty() {
-                return Ok(());
+        let tip = || self.ledger.tip().header.height;
+        let mut asking = JoinSet::new();
+        let mut ahead = None;
+        while tip() < height {
+            let last = tip();
+            // The answer that was asked for is of no use if other blocks have arrived, or not all were valid.
+            if ahead != Some(last) {
+                asking = JoinSet::new();
+                asking.spawn(ask_for_blocks(Arc::clone(&self.peers), node, last));
+            }
+            let Some(answer) = asking.join_next().await else { break };
+            let blocks = answer.map_err(|error| LedgerError::Refused(error.to_string()))??;
+            let Some(newest) = blocks.last().map(|merged| merged.block.header.height) else { break };
+            ahead = (newest < height).then_some(newest);
+            if ahead.is_some() {
+                asking.spawn(ask_for_blocks(Arc::clone(&self.peers), node, newest));
             }
             self.disk.run(|ledger| self.adopt_fetched(ledger, &blocks))?;
-            if self.ledger.tip().header.height == last {
-                return Err(refused(format!("the blocks of node {node} do not follow block {last}")));
+            if tip() == last {
+                return Err(LedgerError::Refused(format!("the blocks of node {node} do not follow block {last}")));
             }
         }
         Ok(())
@@ -164,6 +172,13 @@ impl Chain {
         }
         Ok(())
     }
+}
+
+/// Ask a node for the blocks above a height.
+async fn ask_for_blocks(peers: Arc<dyn Peers>, node: u64, after: u64) -> Result<Vec<MergedBlock>, LedgerError> {
+    let reply = peers.ask(node, Message::GetBlocks(after)).await;
+    let reply = reply.map_err(|error| LedgerError::Refused(error.to_string()))?;
+    blocking(|| unpack_blocks(&reply)).ok_or_else(|| LedgerError::Refused("the answer does not contain blocks".into()))
 }
 
 impl RaftSnapshotBuilder<Types> for Chain {

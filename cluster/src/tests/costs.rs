@@ -82,6 +82,25 @@ fn a_node_that_was_away_gets_many_blocks_in_one_answer() {
 }
 
 #[test]
+fn a_node_that_needs_several_answers_asks_for_each_once() {
+    simulate(27, || async {
+        let mut trial = Trial::new(27, 3, 0).await;
+        trial.kill(3).await;
+        let (author, mut stated) = (trial.node(2), Vec::new());
+        for key in 0..12_u8 {
+            for pair in Pair::setting(&[key], Some(&vec![key; 200_000])).unwrap() {
+                stated.extend(trial.state(&author.ledger, 2, Statement::KeyValue(pair)));
+            }
+            stated.push(trial.create_finally(2).await);
+        }
+        trial.world.sent.lock().clear();
+        trial.start_again(3).await;
+        trial.settle(&stated).await;
+        assert_eq!(trial.count(|_, message| matches!(message, Message::GetBlock(_) | Message::GetBlocks(_))), 2);
+    });
+}
+
+#[test]
 fn a_master_calls_a_node_that_is_away_for_long_a_few_times_a_second() {
     simulate(23, || async {
         let mut trial = Trial::new(23, 3, 0).await;
