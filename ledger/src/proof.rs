@@ -5,6 +5,7 @@ use crate::hash::Hash;
 mod file;
 mod policy;
 mod state;
+mod time;
 mod token;
 mod witness;
 
@@ -12,7 +13,9 @@ pub use file::{ConsistencyFile, Logged, ProofError, ProofFile};
 pub use policy::{BadPolicy, Policy, Trust};
 pub(crate) use state::RowProof;
 pub use state::{Standing, StateProof};
+pub use time::TimeLine;
 pub use token::TokenProof;
+pub use witness::{Cosignature, Cosigner};
 
 /// A proof that a leaf is in a log.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -8,6 +8,7 @@ use crate::codec::Label;
 use crate::hash::BlockHash;
 use crate::log::Stored;
 use crate::state::{Bucket, DirectoryId, Entry, EntryNode, EntryVersion, Look, StoredValue, row, stored};
+use crate::store::Direction;
 
 /// A name in a directory, and what is recorded there.
 pub type Named = (Vec<u8>, Entry);
@@ -261,6 +262,19 @@ impl Ledger {
     /// See [`LedgerError`].
     pub fn value(&self, key: &[u8]) -> Result<Option<StoredValue>> {
         self.read(Look(&Sealed(&*self.store)).row(&row::value(key)))
+    }
+
+    /// The first final value at or after a key, or backward the last one at or before it, with its key.
+    ///
+    /// # Errors
+    /// See [`LedgerError`].
+    pub fn nearest_value(&self, from: &[u8], direction: Direction) -> Result<Option<(Vec<u8>, StoredValue)>> {
+        let (prefix, mut found) = (row::value(&[]), None);
+        self.read(self.store.scan(Column::State, &row::value(from), direction, &mut |key, value| {
+            found = key.strip_prefix(&prefix[..]).map(|key| stored(value).map(|value| (key.to_vec(), value)));
+            ControlFlow::Break(())
+        }))?;
+        self.read(found.transpose())
     }
 
     /// The open bucket with this name.

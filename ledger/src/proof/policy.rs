@@ -2,7 +2,7 @@
 
 use std::collections::{HashMap, HashSet};
 
-use super::witness::Witness;
+use super::witness::{Cosignature, Cosigner, Witness};
 use crate::checkpoint::{Checkpoint, CheckpointError, ED25519, NoteLine, Vkey, hex4};
 
 /// Which logs are trusted, and how many witnesses must have seen a checkpoint.
@@ -61,6 +61,34 @@ impl Policy {
     /// Trust one more log.
     pub fn add_log(&mut self, log: Vkey) {
         self.logs.push(log);
+    }
+
+    /// Believe the times of one more witness. No quorum needs it.
+    pub fn add_cosigner(&mut self, name: &str, cosigner: Cosigner) {
+        self.members.entry(name.to_owned()).or_insert(Member::Witness(cosigner.0));
+    }
+
+    /// Judge one cosignature line, with its end.
+    ///
+    /// # Errors
+    /// It is malformed; or the policy has its key, and it is not valid.
+    pub fn cosignature(&self, checkpoint: &Checkpoint, line: &str) -> Result<Cosignature, CheckpointError> {
+        let line = line.strip_suffix('\n').filter(|line| !line.contains('\n')).and_then(NoteLine::parse);
+        let line = line.ok_or(CheckpointError::Malformed)?;
+        let time = u64::from_be_bytes(*line.signature.first_chunk().ok_or(CheckpointError::Malformed)?);
+        let known = self.members.iter().find_map(|(name, member)| match member {
+            Member::Witness(witness) if witness.made(&line) => Some((name, witness)),
+            _ => None,
+        });
+        if known.is_some_and(|(_, witness)| !witness.has_signed(checkpoint, &checkpoint.text(), &line.signature)) {
+            return Err(CheckpointError::Signature);
+        }
+        Ok(Cosignature {
+            name: known.map_or(line.name, |(name, _)| name).to_owned(),
+            time,
+            is_trusted: known.is_some(),
+            is_of_own_node: line.name.strip_prefix(&checkpoint.origin).is_some_and(|rest| rest.starts_with('/')),
+        })
     }
 
     /// Read one verifier key in each line, or a C2SP `tlog-policy`.

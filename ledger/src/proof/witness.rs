@@ -17,12 +17,43 @@ pub(super) struct Witness {
     key: Vec<u8>,
 }
 
+/// The verifier key of a witness that cosigns checkpoints.
+#[derive(Debug, Clone)]
+pub struct Cosigner(pub(super) Witness);
+
+/// What a cosignature says, and whether a policy believes it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Cosignature {
+    /// The name of the witness in the policy, or else the name in the line.
+    pub name: String,
+    /// When the witness had the checkpoint, in seconds since 1970.
+    pub time: u64,
+    /// Whether the policy has its key. Otherwise nothing was checked.
+    pub is_trusted: bool,
+    /// Whether the key belongs to a node of the same chain, whose owner can choose the time.
+    pub is_of_own_node: bool,
+}
+
+impl Cosigner {
+    /// Read a verifier key line; `None` if it is not that of a witness.
+    pub fn parse(line: &str) -> Option<Cosigner> {
+        Witness::parse(line).map(Cosigner)
+    }
+
+    /// Whether `line` is exactly one line with a valid cosignature of this witness.
+    pub fn has_cosigned(&self, checkpoint: &Checkpoint, line: &str) -> bool {
+        let line = line.strip_suffix('\n').and_then(NoteLine::parse);
+        line.is_some_and(|line| {
+            self.0.made(&line) && self.0.has_signed(checkpoint, &checkpoint.text(), &line.signature)
+        })
+    }
+}
+
 impl Checkpoint {
     /// Whether `line` is exactly one line with a valid cosignature of this witness, as [`Checkpoint::cosign`] makes it.
     pub fn is_cosigned_in(&self, line: &str, name: &str, key: &[u8; 32]) -> bool {
-        let witness = Witness { name: name.to_owned(), kind: ED25519, key: key.to_vec() };
-        let line = line.strip_suffix('\n').and_then(NoteLine::parse);
-        line.is_some_and(|line| witness.made(&line) && witness.has_signed(self, &self.text(), &line.signature))
+        Cosigner(Witness { name: name.to_owned(), kind: ED25519, key: key.to_vec() }).has_cosigned(self, line)
     }
 }
 
