@@ -26,6 +26,7 @@ mod tokens;
 mod ui;
 pub mod url;
 mod versions;
+mod witnesses;
 
 pub use coins::*;
 pub use create::*;
@@ -47,6 +48,7 @@ pub use status::*;
 pub use tokens::*;
 pub use ui::*;
 pub(crate) use versions::*;
+pub(crate) use witnesses::*;
 
 use crate::error::{Error, Kind};
 use crate::name::{BucketKind, BucketName};

@@ -252,7 +252,7 @@ pub enum Command {
     Proof(cmd::proof::Args),
     /// Erase a transaction and its content, or old contents alone
     Forget(cmd::forget::Args),
-    /// Save a checkpoint, so that a rewritten history can be detected
+    /// Let others confirm the time of the log, or save a checkpoint yourself
     Witness(cmd::witness::Args),
     /// Check the whole chain, from its first block
     Integrity(cmd::integrity::Args),
@@ -331,6 +331,7 @@ impl Command {
             Command::Open(_) => None,
             Command::Contact(args) if args.makes_root() => None,
             Command::Box(args) if args.makes_root() => None,
+            Command::Witness(args) if args.makes_root() => None,
             Command::Ui(_) | Command::Login(_) | Command::Publish(_) => None,
             Command::Follow(args) if !args.is_of_all() => None,
             Command::Wallet(args) if args.makes_key() => None,

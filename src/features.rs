@@ -8,6 +8,7 @@ pub(crate) mod sites;
 pub(crate) mod tokens;
 pub(crate) mod ui;
 pub(crate) mod values;
+pub(crate) mod witnesses;
 
 use crate::http::openapi::Routes;
 use crate::node::Node;
@@ -21,6 +22,7 @@ pub(crate) struct Features {
     mail: mail::State,
     ui: ui::State,
     values: values::State,
+    witnesses: witnesses::State,
 }
 
 impl Features {
@@ -32,16 +34,27 @@ impl Features {
             mail: mail::State::default(),
             ui: ui::State::default(),
             values: values::State::default(),
+            witnesses: witnesses::State::default(),
         }
     }
 }
 
 /// The routes of the features on the main address.
 pub(crate) fn routes() -> Routes {
-    mail::routes().merge(sites::routes()).merge(tokens::routes()).merge(ui::routes()).merge(values::routes())
+    let others = [sites::routes(), tokens::routes(), ui::routes(), values::routes(), witnesses::routes()];
+    others.into_iter().fold(mail::routes(), Routes::merge)
 }
 
 /// Start the tasks of the features. They end when the node stops.
 pub(crate) fn spawn(node: &Arc<Node>) -> Vec<JoinHandle<()>> {
-    vec![tokio::spawn(mail::carry_mail(Arc::clone(node))), tokio::spawn(ui::sample_until_stopped(Arc::clone(node)))]
+    vec![
+        tokio::spawn(mail::carry_mail(Arc::clone(node))),
+        tokio::spawn(ui::sample_until_stopped(Arc::clone(node))),
+        tokio::spawn(witnesses::ask_until_stopped(Arc::clone(node))),
+    ]
+}
+
+/// The last work of the features, when the changes of a node that stops are sealed.
+pub(crate) fn finish(node: &Node) {
+    witnesses::Witnesses::of(node).last_round();
 }

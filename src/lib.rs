@@ -36,6 +36,7 @@ pub mod server;
 pub mod site;
 pub mod terminal;
 pub mod text_file;
+mod time_stamp;
 pub mod trace;
 pub mod verify;
 pub mod wallets;

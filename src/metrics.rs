@@ -2,7 +2,7 @@
 //!
 //! docs/OPERATIONS.md lists the names.
 
-use crate::api::{MountState, Status, VersionsState};
+use crate::api::{MountState, Status, VersionsState, Witness};
 use crate::error::{Error, Kind, Result};
 use crate::node::Node;
 use crate::node::cluster::Cluster;
@@ -26,6 +26,11 @@ pub const MEDIA_TYPE: &str = "application/openmetrics-text; version=1.0.0; chars
 /// # Errors
 /// As [`Node::status`].
 pub fn text(node: &Node) -> Result<String> {
+    text_with(node, &[])
+}
+
+/// As [`text()`], with the metrics of these witnesses.
+pub(crate) fn text_with(node: &Node, asked: &[Witness]) -> Result<String> {
     let mut registry = Registry::default();
     let status = node.status()?;
     let version = Info::new([("version", status.node.version.clone())]);
@@ -35,6 +40,7 @@ pub fn text(node: &Node) -> Result<String> {
     ledger(&mut registry, &status);
     buckets(&mut registry, &status);
     versions(&mut registry, node, &status);
+    witnesses(&mut registry, asked);
     mounts(&mut registry);
     let received = Values::counter([(vec![], Cluster::of(node).links().received())]);
     registry.register("wizefs_copy_received_bytes", "Bytes of files that other machines have sent", received);
@@ -82,6 +88,16 @@ fn versions(registry: &mut Registry, node: &Node, status: &Status) {
     let help = "Present files whose content should be kept, and is not";
     registry.register("wizefs_contents_not_kept", help, each(|state| state.not_kept));
     registry.register("wizefs_versions_bytes", "Bytes of the kept contents", each(|state| state.bytes));
+}
+
+fn witnesses(registry: &mut Registry, asked: &[Witness]) {
+    let each = |value: fn(&Witness) -> u64| {
+        Values::gauge(asked.iter().map(|witness| (vec![("witness", witness.name.clone())], value(witness))))
+    };
+    let help = "Changes that a witness has not confirmed";
+    registry.register("wizefs_witness_unconfirmed_changes", help, each(|witness| witness.unconfirmed));
+    let help = "1 while the last request to a witness has failed";
+    registry.register("wizefs_witness_problem", help, each(|witness| witness.problem.is_some().into()));
 }
 
 fn mounts(registry: &mut Registry) {

@@ -3,9 +3,11 @@
 mod compare;
 mod page;
 pub mod slice;
+mod time;
 
 pub(crate) use compare::{hashed, missing};
 pub(crate) use page::Page;
+pub(crate) use time::{confirmations, dated_part};
 
 use crate::api::log_line;
 use crate::api::{self, Standing, Verdict, Verified};

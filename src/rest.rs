@@ -20,7 +20,7 @@ mod versions;
 mod wallets;
 
 use crate::api;
-use crate::features::{self, dav, mail, values};
+use crate::features::{self, dav, mail, values, witnesses};
 use crate::http::forward::Sender;
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{json, openapi};
@@ -92,14 +92,15 @@ fn all(node: &Arc<Node>, sender: Sender) -> Router<Arc<Node>> {
     routes().router(node, sender).fallback(others)
 }
 
-/// Published sites, the card and the boxes, for everybody.
+/// Published sites, the card, the boxes and the witness, for everybody.
 pub fn site_router(node: Arc<Node>, guard: Arc<Guard>) -> Router {
     let serve = move |request: Request| {
         let (node, guard) = (Arc::clone(&node), Arc::clone(&guard));
         async move {
-            match mail::is_public(request.uri().path()) {
-                true => mail::serve_public(node, request).await,
-                false => middleware::site(node, guard.site(request.headers()), request).await,
+            match request.uri().path() {
+                path if mail::is_public(path) => mail::serve_public(node, request).await,
+                path if witnesses::is_public(path) => witnesses::serve_public(node, request).await,
+                _ => middleware::site(node, guard.site(request.headers()), request).await,
             }
         }
     };

@@ -236,7 +236,11 @@ async fn finish(node: &Arc<Node>) {
         tracing::error!("unmounting failed");
     }
     let last = Arc::clone(node);
-    if tokio::task::spawn_blocking(move || last.settle()).await.is_err() {
+    let settle = move || {
+        last.settle();
+        features::finish(&last);
+    };
+    if tokio::task::spawn_blocking(settle).await.is_err() {
         tracing::error!("the last changes were not sealed");
     }
     Cluster::of(node).end_peering().await;

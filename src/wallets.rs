@@ -13,7 +13,7 @@ use wizefs_ledger::{AddressHash, KeyError, Label, Wallet, WalletFile};
 /// The wallet that signs the changes in buckets, seals blocks and gets the coins.
 pub const DEFAULT: &str = "default";
 /// Names that other keys in the folder use.
-const TAKEN: [&str; 3] = ["log.key", "node.key", "sealing.key"];
+const TAKEN: [&str; 4] = ["log.key", "node.key", "sealing.key", "witness.key"];
 
 /// A wallet in the root folder.
 pub struct Kept {

@@ -35,12 +35,31 @@ impl When {
         When::parse_at(text, &Zoned::now())
     }
 
+    /// Read a time that may be in the future. A month, day, hour or minute means its beginning.
+    ///
+    /// # Errors
+    /// [`Kind::Usage`] if it is not understood, is ambiguous, or is no time.
+    pub(crate) fn parse_start(text: &str) -> Result<Timestamp> {
+        let now = Zoned::now();
+        match When::read(Reader { typed: text.trim(), now: &now, wants_start: true }) {
+            Ok(When::Time(time)) => Ok(time),
+            Ok(When::Now) => Ok(now.timestamp()),
+            Ok(_) => Err(Error::new(Kind::Usage, format!("{:?} is no time", text.trim()))),
+            Err(error) => Err(error),
+        }
+        .map_err(|error| error.hint("a time is 2026-03-31, 2026-03-31 14:05, or a span back from now (2h, 3d)"))
+    }
+
     fn parse_at(text: &str, now: &Zoned) -> Result<When> {
-        let typed = text.trim();
+        When::read(Reader { typed: text.trim(), now, wants_start: false })
+    }
+
+    fn read(reader: Reader<'_>) -> Result<When> {
+        let Reader { typed, now, wants_start } = reader;
         let text = typed.to_lowercase();
         let is_hex = text.bytes().all(|byte| byte.is_ascii_hexdigit());
-        let reader = Reader { typed, now };
         match text.as_str() {
+            "today" if wants_start => reader.period(&now.date().to_string()),
             "now" | "today" => Ok(When::Now),
             "yesterday" => reader.period(&now.date().saturating_sub(1.day()).to_string()),
             _ if is_hex && (TRANSACTION_DIGITS..=64).contains(&text.len()) => Ok(When::Transaction(text)),
@@ -78,6 +97,8 @@ struct Reader<'a> {
     /// The text for messages.
     typed: &'a str,
     now: &'a Zoned,
+    /// Whether a period means its beginning, which may be in the future.
+    wants_start: bool,
 }
 
 impl Reader<'_> {
@@ -105,6 +126,9 @@ impl Reader<'_> {
         let start = civil.to_zoned(zone.clone()).map_err(invalid)?;
         if pieces.time().is_some() {
             self.expect_once(&zone, civil)?;
+        }
+        if self.wants_start {
+            return Ok(When::Time(start.timestamp()));
         }
         if start.timestamp() > self.now.timestamp() {
             return Err(self.future());

@@ -1,6 +1,8 @@
 //! A transaction of the ledger as a line of the log.
 
-use crate::api::{BlockEvent, HOLD_KEY, LogLine, Receiver, TxStatus, V, WirePath, hex, text_and_bytes, time};
+use crate::api::{
+    BlockEvent, HOLD_KEY, LogLine, Receiver, TxStatus, V, WirePath, hex, text_and_bytes, time, time_key_parts,
+};
 use wizefs_ledger::{
     Authored, Block, Body, BucketId, Cause, Content, Envelope, Evidence, FileBody, FileOp, Logged, Put, TokenOp,
     Transaction, TreePath,
@@ -104,6 +106,10 @@ pub(crate) fn line(logged: &Logged, bucket: Option<String>) -> LogLine {
             Body::KeyValue(pair) if pair.key.starts_with(HOLD_KEY) => {
                 if pair.value.is_some() { "hold" } else { "hold-end" }.clone_into(&mut line.op);
                 line.target = pair.value.as_ref().map(|reason| String::from_utf8_lossy(&reason.0).into_owned());
+            }
+            Body::KeyValue(pair) if let Some((name, size)) = time_key_parts(&pair.key) => {
+                "witness".clone_into(&mut line.op);
+                (line.target, line.size) = (Some(name.to_owned()), Some(size));
             }
             Body::KeyValue(pair) => {
                 fill_path(&mut line, if pair.value.is_some() { "set" } else { "unset" }, &pair.key);

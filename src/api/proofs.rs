@@ -50,6 +50,12 @@ pub(crate) struct DatedProof {
     /// Only for a proof of the past.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) past: Option<ProvenPast>,
+    /// Whether the proof has the statement of a witness.
+    #[serde(default)]
+    pub(crate) confirmed: bool,
+    /// The witnesses that were asked in vain, and why.
+    #[serde(default)]
+    pub(crate) warnings: Vec<String>,
 }
 
 /// What a proof of the past is about.
@@ -139,6 +145,17 @@ pub(crate) struct Verdict {
     pub(crate) compared: &'static str,
     /// How the change came about, as in the log. `foreign` came from outside wizefs.
     pub(crate) cause: Option<&'static str>,
+}
+
+/// A verdict, and the times that witnesses confirm.
+#[derive(Debug, Clone, Serialize)]
+pub(crate) struct DatedVerdict {
+    #[serde(flatten)]
+    pub(crate) verdict: Verdict,
+    /// The earliest trusted one, or else the earliest.
+    pub(crate) confirmed: Option<super::Confirmation>,
+    /// All, oldest first.
+    pub(crate) witnesses: Vec<super::Confirmation>,
 }
 
 /// The state after a block.

@@ -71,6 +71,9 @@ pub(crate) struct StatusReply {
     /// Adopted buckets that are not mounted, and those that should be mounted since the start.
     #[serde(default)]
     pub(crate) not_recording: Vec<NotRecording>,
+    /// Those who are asked to confirm the time.
+    #[serde(default)]
+    pub(crate) witnesses: Vec<super::Witness>,
 }
 
 /// `wizefs sync`.

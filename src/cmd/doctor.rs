@@ -5,6 +5,7 @@
 mod machine;
 mod places;
 mod versions;
+mod witnesses;
 
 use super::Context;
 use crate::api::V;

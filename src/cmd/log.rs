@@ -111,8 +111,10 @@ fn cells(out: &Terminal, line: &LogLine, whole_chain: bool) -> Vec<String> {
         let arrow = if line.op == "exchange" { "<->" } else { "->" };
         what = format!("{from} {arrow} {what}");
     }
-    if let Some(target) = &line.target {
-        what = format!("{what} -> {target}");
+    match (&line.target, line.size) {
+        (Some(name), Some(entries)) if line.op == "witness" => what = format!("{name} confirms {entries} entries"),
+        (Some(target), _) => what = format!("{what} -> {target}"),
+        (None, _) => {}
     }
     let mut op = line.op.clone();
     if let Some(cause @ ("foreign" | "recovered")) = line.cause.as_deref() {
@@ -143,7 +145,7 @@ fn cells(out: &Terminal, line: &LogLine, whole_chain: bool) -> Vec<String> {
             .to_owned(),
         op,
         what,
-        line.size.map_or_else(dash, size),
+        line.size.filter(|_| line.op != "witness").map_or_else(dash, size),
         content,
     ]
 }

@@ -135,6 +135,7 @@ fn prove(context: &Context, args: &Args, target: &Target, when: Option<&When>, c
         let path = format!("{}/{}", target.bucket, target.path);
         context.out.alert(&format!("{path} was being written then, so this proves the content that it had before"));
     }
+    dated.warnings.iter().for_each(|warning| context.out.alert(warning));
     if let Some(text) = dated.made.proof.as_ref().or(dated.made.state.as_ref()) {
         warn_of_few_signatures(&context.out, client, text);
     }

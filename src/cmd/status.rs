@@ -2,7 +2,8 @@
 
 use super::Context;
 use crate::api::{
-    BucketReply, BucketStatus, CopyLine, CopyList, CopyState, MountState, NodeLine, NodeRole, NotRecording, StatusReply,
+    BucketReply, BucketStatus, CopyLine, CopyList, CopyState, MountState, NodeLine, NodeRole, NotRecording,
+    StatusReply, Witness,
 };
 use crate::error::{Result, listed};
 use crate::terminal::{Table, Terminal, count, short, size};
@@ -80,6 +81,7 @@ fn show(out: &Terminal, status: &StatusReply) -> Result<()> {
         }
         None => out.hint("wizefs witness -o FILE saves a checkpoint, so that a rewritten history can be detected"),
     }
+    show_witnesses(out, &status.witnesses)?;
     if let Some(problem) = &node.problem {
         out.alert(problem);
     }
@@ -91,6 +93,18 @@ fn show(out: &Terminal, status: &StatusReply) -> Result<()> {
     let buckets: Vec<BucketStatus> = status.buckets.iter().map(|bucket| bucket.status.clone()).collect();
     bucket_table(out, &buckets, &status.not_recording)?;
     show_versions(out, &status.buckets);
+    Ok(())
+}
+
+fn show_witnesses(out: &Terminal, witnesses: &[Witness]) -> Result<()> {
+    for witness in witnesses {
+        let confirmed = match witness.confirmed_size.zip(witness.confirmed_time.as_deref()) {
+            Some((size, time)) => format!("has confirmed {}   {}", count(size, "transaction"), out.time(time)),
+            None => "has confirmed nothing".to_owned(),
+        };
+        out.line(&format!("witness {} {confirmed}   unconfirmed {}", witness.name, witness.unconfirmed))?;
+    }
+    witnesses.iter().filter_map(Witness::trouble).for_each(|trouble| out.alert(&trouble));
     Ok(())
 }
 

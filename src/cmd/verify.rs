@@ -1,6 +1,7 @@
 //! `wizefs verify`.
 
 mod offline;
+mod times;
 pub(super) mod versions;
 
 use super::{Context, complete};
@@ -28,7 +29,8 @@ log, which its owner finds in `wizefs status --json`. With --range, FILE contain
 Examples:
   wizefs verify                                        all buckets
   wizefs verify docs/2026 --verbose                    a folder, file by file
-  wizefs verify a.txt --proof a.tlog-proof --policy KEYS   a file that somebody gave you")]
+  wizefs verify a.txt --proof a.tlog-proof --policy KEYS   a file that somebody gave you
+  wizefs verify a.txt --proof a.tlog-proof --before 2027-01-01   and a witness says that it is older than that")]
 pub struct Args {
     /// A bucket, or a path in it [default: all buckets]. With --proof, a file, or the checkpoint that a consistency proof extends
     #[arg(value_name = "ORIGIN[/PATH]|FILE", add = ArgValueCompleter::new(complete::targets))]
@@ -39,6 +41,12 @@ pub struct Args {
     /// Signers that you trust: one C2SP verifier key in each line, or a C2SP tlog-policy
     #[arg(long, value_name = "KEYS", requires = "proof")]
     policy: Option<PathBuf>,
+    /// Also trust time stamps under the root certificates in this file
+    #[arg(long, value_name = "FILE", requires = "proof")]
+    ca: Vec<PathBuf>,
+    /// End with 27 unless a trusted witness confirms that the proven entry existed before TIME; a day means its beginning
+    #[arg(long, value_name = "TIME", requires = "proof")]
+    before: Option<String>,
     /// FILE contains only the bytes FIRST to LAST, which PROOF.slice proves
     #[arg(long, value_name = "FIRST-LAST", requires = "proof", value_parser = super::proof::range)]
     range: Option<(u64, u64)>,

@@ -1,5 +1,7 @@
 //! `wizefs witness`.
 
+mod others;
+
 use super::Context;
 use super::proof::replace;
 use crate::api::{self, Consistency};
@@ -10,19 +12,37 @@ use axum::http::Method;
 use std::path::{Path, PathBuf};
 use wizefs_ledger::{Checkpoint, ConsistencyFile, Policy, Trust, Vkey};
 
-/// Save a checkpoint, so that a rewritten history can be detected.
+/// Let others confirm the time of the log, or save a checkpoint yourself.
 #[derive(Debug, clap::Args)]
-#[command(after_help = "\
+#[command(
+    args_conflicts_with_subcommands = true,
+    after_help = "\
+A witness confirms that the log existed at some time. It is a time-stamp authority (RFC 3161) or a cosigner (C2SP), which also refuses a \
+second history. Nobody is contacted until you add one. A witness gets no names and no contents, but learns your address and when you work.
+
 A node can rewrite its own history if nobody else has a checkpoint of it. Keep FILE on another machine. Each time you run this \
 command with it, it checks that the log continues that checkpoint (exit code 26 if not), and updates FILE.
 
 Examples:
+  wizefs witness add digicert             a public authority; from then on, proofs carry its time
+  wizefs witness add office https://tsa.example/ --ca root.pem
+  wizefs witness for ann --at https://example.org       be the witness of a contact
   wizefs witness                          print the checkpoint
-  wizefs witness -o /media/stick/log      save it elsewhere, and check the last one each time")]
+  wizefs witness -o /media/stick/log      save it elsewhere, and check the last one each time"
+)]
 pub struct Args {
     /// The file with the checkpoint, created if it is missing [default: print the checkpoint]
     #[arg(short, long, value_name = "FILE")]
     output: Option<PathBuf>,
+    #[command(subcommand)]
+    what: Option<others::What>,
+}
+
+impl Args {
+    /// Whether the command may be the first one in a root folder.
+    pub(crate) fn makes_root(&self) -> bool {
+        self.what.as_ref().is_some_and(others::What::makes_root)
+    }
 }
 
 /// Compare the log with the saved checkpoint, and save the new one.
@@ -30,7 +50,10 @@ pub struct Args {
 /// # Errors
 /// [`Kind::LedgerDamaged`] if the log does not continue it; [`Kind::FileExists`] for a file that is not a checkpoint.
 pub fn run(context: &Context, args: &Args) -> Result<()> {
-    context.with_node(|client| witness(context, args, client))
+    match &args.what {
+        Some(what) => others::run(context, what),
+        None => context.with_node(|client| witness(context, args, client)),
+    }
 }
 
 fn witness(context: &Context, args: &Args, client: &Client) -> Result<()> {

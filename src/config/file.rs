@@ -5,7 +5,7 @@ use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::text_file;
 use parking_lot::Mutex;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 use std::net::SocketAddr;
 use std::os::unix::fs::MetadataExt;
@@ -13,6 +13,9 @@ use std::path::{Path, PathBuf};
 
 /// The mode of a new file. A file that is changed gets no wider one.
 const MODE: u32 = 0o644;
+
+/// The default for `witness-every`, in minutes.
+const WITNESS_EVERY: u32 = 60;
 
 /// One change at a time. The lock of the root folder keeps other processes away.
 static CHANGING: Mutex<()> = Mutex::new(());
@@ -39,6 +42,30 @@ pub(super) struct File {
     pub(super) mount: Vec<BucketName>,
     #[serde(default)]
     pub(super) verify_every: u32,
+    #[serde(default)]
+    witnesses: Vec<Witness>,
+    witness_every: Option<u32>,
+}
+
+/// Somebody who is asked to confirm the time of the log.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Witness {
+    pub(crate) name: String,
+    pub(crate) url: String,
+    /// The roots of an authority, as PEM.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) ca: Option<String>,
+    /// The verifier key of a cosigner.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) key: Option<String>,
+}
+
+/// The settings about witnesses.
+pub(crate) struct Witnesses {
+    pub(crate) all: Vec<Witness>,
+    /// The fewest minutes between two rounds.
+    pub(crate) every: u32,
 }
 
 /// A setting that wizefs itself changes.
@@ -47,6 +74,8 @@ pub(crate) enum Setting<'a> {
     PeerListen(Option<SocketAddr>),
     Mount(&'a [BucketName]),
     VerifyEvery(u32),
+    /// Without any, the setting is removed, because earlier versions refuse it.
+    Witnesses(&'a [Witness]),
 }
 
 impl Setting<'_> {
@@ -55,6 +84,7 @@ impl Setting<'_> {
             Setting::PeerListen(address) => ("peer-listen", address.map(|address| address.to_string().into())),
             Setting::Mount(names) => ("mount", Some(names.iter().map(BucketName::as_str).collect())),
             Setting::VerifyEvery(days) => ("verify-every", Some(Value::from(*days))),
+            Setting::Witnesses(all) => ("witnesses", (!all.is_empty()).then(|| json!(all))),
         }
     }
 }
@@ -84,6 +114,10 @@ pub(super) fn read(root: &Path) -> Result<File> {
 /// The buckets that are mounted at each start.
 pub(crate) fn mounts(root: &Path) -> Result<Vec<BucketName>> {
     read(root).map(|file| file.mount)
+}
+
+pub(crate) fn witnesses(root: &Path) -> Result<Witnesses> {
+    read(root).map(|file| Witnesses { all: file.witnesses, every: file.witness_every.unwrap_or(WITNESS_EVERY) })
 }
 
 /// Change these settings, and keep all others. If nothing changes, the file stays as its owner saved it.

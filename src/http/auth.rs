@@ -6,8 +6,10 @@
 
 use crate::error::{Error, Kind};
 use crate::http::caller::Caller;
+use crate::node::Node;
 use crate::node::Sessions;
-use axum::extract::Request;
+use axum::extract::{FromRequestParts, Request};
+use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderValue, Method, Request as HttpRequest, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use base64::Engine;
@@ -79,6 +81,31 @@ impl Guard {
         let who = user.map_or("an unknown user".to_owned(), |user| format!("user {user}"));
         let error = Error::new(Kind::Unauthorised, format!("{who} may not use this node: it serves its own user"));
         Some(error.hint("its owner can add users to ROOT/users, or open a session with wizefs ui"))
+    }
+}
+
+/// The secret in `Authorization`.
+pub(crate) fn bearer(headers: &HeaderMap) -> &str {
+    let field = headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
+    field.and_then(|field| field.strip_prefix("Bearer ")).unwrap_or_default()
+}
+
+/// A request of the command line or of the interface. Only these say to which hosts the node connects.
+pub(crate) struct InPerson;
+
+impl FromRequestParts<Arc<Node>> for InPerson {
+    type Rejection = Error;
+
+    async fn from_request_parts(parts: &mut Parts, node: &Arc<Node>) -> Result<InPerson, Error> {
+        let is_socket = parts.extensions.get::<Arc<Caller>>().is_none();
+        if is_socket || node.sessions().knows(bearer(&parts.headers).as_bytes()) {
+            return Ok(InPerson);
+        }
+        let error = Error::new(
+            Kind::Unauthorised,
+            "contacts, boxes and witnesses are changed on the command line or in the interface",
+        );
+        Err(error.hint("wizefs ui opens a session"))
     }
 }
 

@@ -1,6 +1,6 @@
 //! The connection of this node with the others of its chain: the port between them, and blocks that they seal together.
 
-mod cosign;
+pub(crate) mod cosign;
 pub(super) mod membership;
 mod recovery;
 pub(super) mod rollback;

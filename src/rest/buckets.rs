@@ -3,6 +3,7 @@
 use crate::api;
 use crate::api::lines;
 use crate::error::{Error, Kind, Result, listed};
+use crate::features::witnesses::Witnesses;
 use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{IF_WEAK, answer, blocking, bucket_at, json, warn_if_weak};
@@ -84,7 +85,10 @@ fn synced() -> crate::http::openapi::About {
 }
 
 async fn status(State(node): State<Arc<Node>>) -> Response {
-    answer(move || AtStart::of(&node).status()).await
+    answer(move || {
+        Ok(api::StatusReply { witnesses: Witnesses::of(&node).standings_or_problem(), ..AtStart::of(&node).status()? })
+    })
+    .await
 }
 
 async fn list(State(node): State<Arc<Node>>) -> Response {

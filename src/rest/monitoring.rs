@@ -1,6 +1,7 @@
 //! Routes for operators: `/healthz`, `/readyz`, `/metrics`, `/v1/trace`.
 
 use crate::api;
+use crate::features::witnesses::Witnesses;
 use crate::http::body::Sent;
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{blocking, json};
@@ -36,7 +37,7 @@ async fn readyz(State(node): State<Arc<Node>>) -> Response {
 }
 
 async fn scrape(State(node): State<Arc<Node>>) -> Response {
-    match blocking(move || metrics::text(&node)).await {
+    match blocking(move || metrics::text_with(&node, &Witnesses::of(&node).standings_or_problem())).await {
         Ok(text) => ([(header::CONTENT_TYPE, metrics::MEDIA_TYPE)], text).into_response(),
         Err(error) => error.into_response(),
     }

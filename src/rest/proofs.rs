@@ -3,6 +3,7 @@
 use super::past::tree_at;
 use crate::api;
 use crate::error::{Error, Kind, Result};
+use crate::features::witnesses::Witnesses;
 use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{answer, blocking, segment, target};
@@ -70,10 +71,13 @@ async fn prove(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): Quer
     let request = ProofRequest { state, open, first };
     answer(move || {
         let (name, path) = target(&uri)?;
-        match at {
+        let mut dated = match at {
             Some(when) => PastProof::of(&node, &tree_at(&node, &name, &when)?, &path).answer(request),
             None => request.answer(&node, &name, &path),
-        }
+        }?;
+        let api::Proof { proof, state, .. } = &mut dated.made;
+        let confirmed = Witnesses::of(&node).confirm(proof.iter_mut().chain(state))?;
+        Ok(api::DatedProof { confirmed: confirmed.is_confirmed, warnings: confirmed.warnings, ..dated })
     })
     .await
 }

@@ -8,9 +8,11 @@ use std::collections::BTreeSet;
 const CORE: [&str; 9] = ["buckets", "chain", "cluster", "copies", "files", "mounts", "past", "versions", "wallets"];
 
 /// The features that may use another one, with their reasons.
-const BETWEEN_FEATURES: [(&str, &str, &str); 2] = [
+const BETWEEN_FEATURES: [(&str, &str, &str); 4] = [
     ("sites", "tokens", "strangers ask for a token at the address of sites"),
     ("tokens", "mail", "a token can be given to a contact"),
+    ("tokens", "witnesses", "they confirm the time of a proof of ownership"),
+    ("witnesses", "mail", "a contact's card has the key of a log, and both are reached at the address of boxes"),
 ];
 
 /// A piece of code, and the only places that may contain it.

@@ -125,4 +125,6 @@ mod versions_space;
 mod wait;
 mod webdav;
 mod webdav_transfers;
+mod witness_cosigners;
+mod witnesses;
 mod zip;

@@ -9,13 +9,14 @@ use std::fs;
 use std::path::PathBuf;
 
 /// The pages with promises, and the sections of each that no test here can check.
-const PROMISES: [(&str, &[&str]); 6] = [
+const PROMISES: [(&str, &[&str]); 7] = [
     ("ARCHIVES", &[]),
     ("MESSAGES", &[]),
     ("OPERATIONS", &["container"]),
     ("SECURITY", &["what-is-not-proven", "reporting-a-problem"]),
     ("SEMANTICS", &[]),
     ("VERSIONS", &[]),
+    ("WITNESSES", &[]),
 ];
 
 /// The beginning of the comment that names the sections of a test.

@@ -1,6 +1,6 @@
 //! The root folder: its folders, permissions and free space; ports, the node, the ledger and the buckets.
 
-use super::{Context, Finding, versions};
+use super::{Context, Finding, versions, witnesses};
 use crate::api::{Checked, Status};
 use crate::client::{Client, segment};
 use crate::cmd::status::last_findings;
@@ -162,6 +162,7 @@ fn served(client: Client, root: &Root) -> Vec<Finding> {
             found.extend(ledger(&status));
             found.extend(buckets(&client, &status));
             found.extend(versions::check(&client).unwrap_or_else(|error| vec![Finding::failed("versions", &error)]));
+            found.extend(witnesses::check(&client).unwrap_or_else(|error| vec![Finding::failed("witness", &error)]));
             found
         });
         sender.send(found)
@@ -216,6 +217,7 @@ fn unserved(context: &Context) -> Result<Vec<Finding>> {
         let mut found = ledger(&status);
         found.extend(buckets(client, &status));
         found.extend(versions::check(client)?);
+        found.extend(witnesses::check(client)?);
         Ok(found)
     })
 }

@@ -1,17 +1,21 @@
 //! `wizefs verify --proof`: reads the files of a proof, and prints the verdict.
 
-use super::Args;
-use crate::api::Verdict;
+use super::{Args, times};
+use crate::api::{DatedVerdict, Verdict};
 use crate::cmd::proof::beside;
 use crate::cmd::{Context, token};
+use crate::config::file;
 use crate::error::{Error, Kind, Result};
 use crate::proof_check::{self, Claim, Page, slice};
 use crate::root::Root;
 use crate::terminal::Terminal;
 use crate::text_file;
+use crate::time_stamp::Roots;
+use crate::when::When;
 use std::fs::File;
 use std::io::Read;
 use std::path::Path;
+use wizefs_ledger::proof::Cosigner;
 use wizefs_ledger::{LogKey, Policy, ProofFile, Vkey};
 
 /// The most bytes to read of a proof, which somebody else has made: twice the largest slice.
@@ -20,22 +24,57 @@ const MOST: u64 = 2 * slice::MOST;
 /// Compare a file with a proof; 27 if the signer is not trusted.
 pub(super) fn run(context: &Context, args: &Args, file: &Path, path: &Path) -> Result<u8> {
     let (proof, state, open) = texts(path)?;
-    let policy = match &args.policy {
-        Some(keys) => read_policy(&context.out, keys)?,
-        None => own_policy(context, &proof),
-    };
+    let before = args.before.as_deref().map(When::parse_start).transpose()?;
+    let Trusted { policy, roots } = trusted(context, args, &proof)?;
+    let witnesses = proof_check::confirmations(&proof, &policy, &roots)?;
+    state.as_deref().map(|state| proof_check::confirmations(state, &policy, &roots)).transpose()?;
     let slice = args.range.map(|_| read(&beside(path, ".slice"))).transpose()?;
     let slice = slice.as_deref().zip(args.range).map(|(bytes, (first, last))| (bytes, first, last));
     let open = args.open.as_deref().map(read_text).transpose()?.or(open);
     let opening = open.as_deref().map(proof_check::opening_of).transpose()?;
     let claim = Claim { file, proof: &proof, state: state.as_deref(), slice, opening, policy: &policy };
-    let verdict = proof_check::verdict(&claim)?;
-    if context.out.json {
-        context.out.document(&verdict)?;
-    } else if !context.out.quiet {
-        show(&context.out, file, &verdict)?;
+    let confirmed = witnesses.iter().find(|one| one.trusted).or(witnesses.first()).cloned();
+    let mut dated = DatedVerdict { verdict: proof_check::verdict(&claim)?, confirmed, witnesses };
+    let unmet = before.filter(|before| times::confirmed(&dated).is_none_or(|confirmed| confirmed > *before));
+    if unmet.is_some() {
+        dated.verdict.verified.exit = Kind::Untrusted.exit();
     }
-    Ok(verdict.verified.exit)
+    if context.out.json {
+        context.out.document(&dated)?;
+    } else if !context.out.quiet {
+        show(&context.out, file, &dated)?;
+    }
+    if let Some(before) = unmet.filter(|_| !context.out.json) {
+        context.out.alert(&format!("no trusted witness confirms a time before {before}"));
+    }
+    Ok(dated.verdict.verified.exit)
+}
+
+/// The signers that the user believes.
+struct Trusted {
+    policy: Policy,
+    roots: Roots,
+}
+
+/// Without a policy, a root folder believes its own log and its own witnesses.
+fn trusted(context: &Context, args: &Args, proof: &str) -> Result<Trusted> {
+    let mut roots = Roots::built_in();
+    for path in &args.ca {
+        roots.add(&read(path)?).map_err(|why| Error::new(Kind::Usage, format!("{}: {why}", path.display())))?;
+    }
+    if let Some(keys) = &args.policy {
+        return Ok(Trusted { policy: read_policy(&context.out, keys)?, roots });
+    }
+    let mut policy = own_policy(context, proof);
+    let own = context.config().and_then(|config| file::witnesses(&config.root));
+    for witness in own.map(|own| own.all).unwrap_or_default() {
+        // `witness list` reports settings that cannot be used.
+        let _unusable = witness.ca.map(|ca| roots.add(ca.as_bytes()));
+        if let Some(cosigner) = witness.key.as_deref().and_then(Cosigner::parse) {
+            policy.add_cosigner(&witness.name, cosigner);
+        }
+    }
+    Ok(Trusted { policy, roots })
 }
 
 /// The proof at this path, its state proof, and the opening that a page has in it.
@@ -86,7 +125,8 @@ fn read_text(path: &Path) -> Result<String> {
     read(path).map(|bytes| text_file::tidy(&bytes))
 }
 
-fn show(out: &Terminal, file: &Path, verdict: &Verdict) -> Result<()> {
+fn show(out: &Terminal, file: &Path, dated: &DatedVerdict) -> Result<()> {
+    let verdict = &dated.verdict;
     let verified = &verdict.verified;
     out.line(&format!("{} {}: {}", out.mark(true), file.display(), finding(verdict)))?;
     if let Some(token) = &verified.token {
@@ -102,6 +142,7 @@ fn show(out: &Terminal, file: &Path, verdict: &Verdict) -> Result<()> {
         out.line(&format!("  {is} {}/{} at block {}", state.bucket, state.path.text(), state.block))?;
     }
     limits(verdict).try_for_each(|limit| out.line(&format!("! {limit}")))?;
+    times::show(out, dated)?;
     match verified.signer {
         "trusted" => {}
         "too-few-witnesses" => out.warn("too few witnesses have signed the checkpoint"),
@@ -134,7 +175,6 @@ fn limits(Verdict { verified, compared, cause }: &Verdict) -> impl Iterator<Item
         (is_accepted, "this came from outside wizefs, and the owner has accepted it"),
         (*compared == "folder", "the proof shows only that a folder was there, not what was in it"),
         (*compared == "link", "the proof shows only where the link points, not what is there"),
-        (verified.time.is_some(), "only the owner's clock says when"),
     ];
     limits.into_iter().filter_map(|(applies, limit)| applies.then_some(limit))
 }

@@ -40,8 +40,8 @@ impl Mail<'_> {
         Ok(boxes)
     }
 
-    /// The address at which others reach the boxes.
-    fn public_address(&self, given: Option<&str>) -> Result<String> {
+    /// The address at which others reach this node.
+    pub(in crate::features) fn public_address(&self, given: Option<&str>) -> Result<String> {
         let usage = |text: &str, hint: &str| Error::new(Kind::Usage, text).hint(hint);
         let example = "name it like this: --at https://example.org";
         match (given, self.node.listeners().sites) {
@@ -49,7 +49,7 @@ impl Mail<'_> {
             (None, Some(address)) if !address.ip().is_unspecified() => Ok(format!("http://{address}")),
             (None, Some(_)) => Err(usage("the node does not know the address at which others reach it", example)),
             (None, None) => Err(usage(
-                "nobody can reach a box here, because no node runs with --site-listen",
+                "nobody can reach this machine, because no node runs with --site-listen",
                 "wizefs stop, then wizefs node --site-listen ADDR:PORT",
             )),
         }

@@ -235,6 +235,14 @@ impl Mail<'_> {
         Ok(api::ContactsReply { list: api::Contacts { v: api::V, contacts }, problems })
     }
 
+    /// The verifier key of the log on a contact's card.
+    pub(in crate::features) fn log_of_contact(&self, name: &str) -> Result<String> {
+        let store = self.message_store()?.ok_or_else(|| unknown(name))?;
+        let person = store.person(name)?.ok_or_else(|| unknown(name))?;
+        let no_card = || Error::new(Kind::Usage, format!("{name} has no card, so the key of the log is not known"));
+        person.card().map(|card| card.log.clone()).ok_or_else(no_card)
+    }
+
     /// The names and present keys of the contacts. There are none while the bucket of messages is locked.
     pub(in crate::features) fn contact_keys(&self) -> Vec<(String, PublicKey)> {
         let people = self.store_of(BucketRole::Messages).and_then(|store| store.people().ok()).unwrap_or_default();

@@ -4,12 +4,13 @@ use super::Mail;
 use crate::error::{Error, Kind, Result};
 use crate::features::mail::format::box_protocol::{self, Listing, Posting, WAIT};
 use crate::features::mail::format::card;
+use crate::http::auth::bearer;
 use crate::http::body::{Upload, paced};
 use crate::http::{blocking, content_stream, json};
 use crate::node::Node;
 use axum::body::Body;
 use axum::extract::{Query, Request};
-use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
+use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use std::sync::Arc;
 use tokio::sync::Semaphore;
@@ -23,12 +24,6 @@ static WORKERS: Semaphore = Semaphore::const_new(16);
 /// Whether a path is served here.
 pub(crate) fn is_public(path: &str) -> bool {
     path == card::PATH || path.starts_with(box_protocol::PATH)
-}
-
-/// The secret in `Authorization`.
-pub(super) fn bearer(headers: &HeaderMap) -> &str {
-    let field = headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
-    field.and_then(|field| field.strip_prefix("Bearer ")).unwrap_or_default()
 }
 
 /// Answer a request, and count it.

@@ -3,13 +3,12 @@
 use super::Mail;
 use crate::api::{self, Boxes, ContactChanged, Messages};
 use crate::error::{Error, Kind, Result};
+use crate::http::auth::InPerson;
 use crate::http::body::{QueryParams, Sent, Upload, place};
-use crate::http::caller::Caller;
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{answer, blocking, failure, json, segment};
 use crate::node::Node;
-use axum::extract::{FromRequestParts, Request, State};
-use axum::http::request::Parts;
+use axum::extract::{Request, State};
 use axum::http::{StatusCode, Uri};
 use axum::response::{IntoResponse, Response};
 use serde::Deserialize;
@@ -71,23 +70,6 @@ struct MessagesQuery {
 }
 
 type Shared = State<Arc<Node>>;
-
-/// A request of the command line or of the interface. Only these say to which hosts the node connects.
-struct InPerson;
-
-impl FromRequestParts<Arc<Node>> for InPerson {
-    type Rejection = Error;
-
-    async fn from_request_parts(parts: &mut Parts, node: &Arc<Node>) -> Result<InPerson> {
-        let is_socket = parts.extensions.get::<Arc<Caller>>().is_none();
-        if is_socket || node.sessions().knows(super::public_routes::bearer(&parts.headers).as_bytes()) {
-            return Ok(InPerson);
-        }
-        let error =
-            Error::new(Kind::Unauthorised, "contacts and boxes are added on the command line or in the interface");
-        Err(error.hint("wizefs ui opens a session"))
-    }
-}
 
 fn text_at(uri: &Uri, number: usize) -> String {
     String::from_utf8_lossy(&segment(uri, number)).into_owned()

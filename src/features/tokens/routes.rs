@@ -3,6 +3,7 @@
 use super::Tokens;
 use crate::api::{self, TokenAction};
 use crate::error::{Error, Kind, Result};
+use crate::features::witnesses::Witnesses;
 use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{answer, blocking, segment};
@@ -82,7 +83,11 @@ async fn events(State(node): State<Arc<Node>>, uri: Uri) -> Response {
 }
 
 async fn proof(State(node): State<Arc<Node>>, uri: Uri) -> Response {
-    blocking(move || Tokens::of(&node).prove_token(&id_in(&uri)?)).await.into_response()
+    let prove = move || {
+        let mut proof = Tokens::of(&node).prove_token(&id_in(&uri)?)?;
+        Witnesses::of(&node).confirm([&mut proof]).map(|_| proof)
+    };
+    blocking(prove).await.into_response()
 }
 
 async fn change(action: TokenAction, State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response {

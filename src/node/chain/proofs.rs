@@ -136,7 +136,15 @@ impl ProofRequest {
         let proven = subject.txid.map(|txid| node.logged(&txid)).transpose()?.flatten();
         let unchanged_since = first.filter(|first| Some(first.txid) != subject.txid).and_then(time);
         let made = self.prove(node, name, path, subject)?;
-        Ok(api::DatedProof { made, time: proven.and_then(time), unchanged_since, on_disk: None, past: None })
+        Ok(api::DatedProof {
+            made,
+            time: proven.and_then(time),
+            unchanged_since,
+            on_disk: None,
+            past: None,
+            confirmed: false,
+            warnings: Vec::new(),
+        })
     }
 
     fn subject(self, node: &Node, name: &BucketName, path: &BucketPath) -> Result<Subject> {

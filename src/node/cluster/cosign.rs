@@ -87,28 +87,32 @@ impl Cluster<'_> {
         lines
     }
 
+    /// The names of the nodes in a policy, with the keys of their cosignatures. `None` on a node that is alone.
+    pub(crate) fn cosigners(&self) -> Option<Vec<(String, String)>> {
+        let nodes = self.node.ledger.nodes().filter(|nodes| nodes.list.len() > 1)?;
+        let origin = wizefs_ledger::checkpoint::origin(&self.node.ledger.chain_id());
+        let key = |node: &NodeRecord| cosigner_key(&witness_name(&origin, node), &node.cosigner_key);
+        Some(nodes.list.iter().map(|node| (format!("node:{}", node.name), key(node))).collect())
+    }
+
     /// Get a C2SP `tlog-policy` with the log's key, and a majority of the nodes as witnesses.
     ///
     /// # Errors
     /// [`Kind::Refused`] on a node that is alone.
     pub(crate) fn policy(&self) -> Result<String> {
-        let nodes = self.node.ledger.nodes().filter(|nodes| nodes.list.len() > 1);
-        let nodes = nodes.ok_or_else(|| {
+        let nodes = self.cosigners().ok_or_else(|| {
             let error = Error::new(Kind::Refused, "only this machine keeps the history, so nobody cosigns it");
             error.hint("its verifier key is a policy: wizefs status --json shows it as vkey")
         })?;
-        let origin = wizefs_ledger::checkpoint::origin(&self.node.ledger.chain_id());
-        let mut text = format!("log {}\n", self.node.ledger.vkey());
-        let mut members = String::new();
-        for node in &nodes.list {
-            let key = cosigner_key(&witness_name(&origin, node), &node.cosigner_key);
-            text += &format!("witness node:{} {key}\n", node.name);
-            members += &format!(" node:{}", node.name);
-        }
-        let majority = majority(&nodes);
-        text += &format!("group majority {majority}{members}\nquorum majority\n");
-        Ok(text)
+        Ok(format!("log {}\n{}quorum majority\n", self.node.ledger.vkey(), majority_group("majority", &nodes)))
     }
+}
+
+/// The lines of a policy that define these witnesses, and a group that needs most of them.
+pub(crate) fn majority_group(group: &str, witnesses: &[(String, String)]) -> String {
+    let lines: String = witnesses.iter().map(|(name, key)| format!("witness {name} {key}\n")).collect();
+    let names: Vec<&str> = witnesses.iter().map(|(name, _)| name.as_str()).collect();
+    format!("{lines}group {group} {} {}\n", names.len() / 2 + 1, names.join(" "))
 }
 
 /// The number of cosignatures that the policy requires.

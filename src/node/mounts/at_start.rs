@@ -269,7 +269,7 @@ impl<'n> AtStart<'n> {
             status,
         };
         let buckets = buckets.into_iter().map(with_versions).collect();
-        Ok(api::StatusReply { v, node, ledger, buckets, nodes, requests, not_recording })
+        Ok(api::StatusReply { v, node, ledger, buckets, nodes, requests, not_recording, witnesses: Vec::new() })
     }
 
     /// The buckets of the node, with what it does not record.

@@ -4,6 +4,7 @@ use super::office::{Bucket, Office, Place, start, stop};
 use super::ways::{Answer, Typed, Way, text};
 use crate::cluster::status;
 use crate::root::TestRoot;
+use crate::witnesses::Authority;
 use std::fs::{self, File};
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
@@ -220,12 +221,14 @@ impl Week<'_> {
             _ => office.desk().run("nodes --policy").expect(0).stdout,
         };
         fs::write(outsider.outside().join("keys"), keys).unwrap();
+        let authority = Authority::start(&outsider);
+        office.desk().run_long(&format!("witness add office {}", authority.flags())).expect(0);
         let proof = outsider.outside().join("proof");
         self.way.prove(office, LETTER, &proof).unwrap();
         let open = if proof.with_extension("open").exists() { vec!["--open", "proof.open"] } else { Vec::new() };
-        let check = |file: &Path| {
-            outsider.run_args(&[&["verify", text(file), "--proof", "proof", "--policy", "keys"], &open[..]].concat())
-        };
+        office.desk().run("witness remove office").expect(0);
+        let flags = ["--proof", "proof", "--policy", "keys", "--ca", "authority/ca.pem", "--before", "2200-01-01"];
+        let check = |file: &Path| outsider.run_args(&[&["verify", text(file)], &flags[..], &open[..]].concat());
         check(&office.model().join(LETTER)).expect(0);
         fs::write(outsider.outside().join("forged"), "what was said\r\n").unwrap();
         check(&outsider.outside().join("forged")).expect(26);

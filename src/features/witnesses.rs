@@ -1,0 +1,202 @@
+//! Witnesses: others who confirm the time of this log, and this node as a witness for theirs.
+//!
+//! `ask` gets a statement, `records` keeps it on the chain, and `proofs` adds it to proofs. `rounds` decides when to ask. `logs` and
+//! `public` are the other side.
+
+mod ask;
+mod logs;
+mod proofs;
+mod public;
+mod records;
+mod rounds;
+mod routes;
+
+pub(crate) use public::{is_public, serve_public};
+pub(crate) use rounds::ask_until_stopped;
+pub(crate) use routes::routes;
+
+use crate::api::{self, WitnessKind};
+use crate::config::file::{self, Setting, Witness};
+use crate::error::{Error, Kind, Result};
+use crate::http::client::web_url;
+use crate::node::Node;
+use crate::node::cluster::Cluster;
+use crate::node::cluster::cosign::majority_group;
+use crate::time_stamp::Roots;
+use crate::{config, root};
+use parking_lot::Mutex;
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::sync::Arc;
+use wizefs_ledger::proof::Cosigner;
+
+/// The authorities that need no address.
+const KNOWN: [(&str, &str); 1] = [("digicert", "http://timestamp.digicert.com/")];
+/// The most witnesses of one node. Each proof asks all of them.
+const MAX_WITNESSES: usize = 16;
+
+#[derive(Default)]
+pub(super) struct State {
+    /// Held while witnesses are added or removed.
+    changing: Mutex<()>,
+    /// One lock for each witness, which is held while it is asked. A cosigner refuses checkpoints that arrive out of order.
+    asking: Mutex<BTreeMap<String, Arc<Mutex<()>>>>,
+    /// Held from comparing another log until its checkpoint is stored.
+    cosigning: Mutex<()>,
+}
+
+/// The witnesses of a node.
+#[derive(Clone, Copy)]
+pub(crate) struct Witnesses<'a> {
+    node: &'a Node,
+    state: &'a State,
+}
+
+fn usage(text: impl Into<String>) -> Error {
+    Error::new(Kind::Usage, text).hint("wizefs witness --help has examples")
+}
+
+/// Make the settings of a witness, or refuse them.
+fn settings(name: &str, new: &api::NewWitness) -> Result<Witness> {
+    let known = KNOWN.iter().find(|(known, _)| *known == name).map(|(_, url)| *url);
+    let url = new.url.as_deref().or(known).ok_or_else(|| usage(format!("{name} needs an address")))?;
+    let ca = new.ca.as_deref().map(|ca| Roots::to_pem(ca.as_bytes())).transpose();
+    let ca = ca.map_err(|why| usage(format!("the root certificate cannot be used: {why}")))?;
+    let key = new.key.as_deref().map(|key| key.trim().to_owned());
+    let witness = Witness { name: name.to_owned(), url: url.trim().to_owned(), ca, key };
+    match &new.login {
+        Some(login) if !login.contains(':') => Err(usage("a login has the form user:password")),
+        Some(_) if checked_url(&witness)?.scheme() != "https" => Err(usage("a login is sent only to an https address")),
+        _ => checked_url(&witness).map(|_| witness),
+    }
+}
+
+/// The address of a witness, if all its settings can be used. Somebody may have typed them into the file.
+fn checked_url(witness: &Witness) -> Result<url::Url> {
+    let Witness { name, url, ca, key } = witness;
+    let is_allowed = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || b"._-".contains(&byte);
+    if !(1..=64).contains(&name.len()) || !name.bytes().all(is_allowed) || name.starts_with(['.', '-']) {
+        return Err(usage(format!("{name:?} is no name for a witness: use up to 64 of a-z, 0-9, '.', '_' and '-'")));
+    }
+    match key {
+        Some(_) if ca.is_some() => return Err(usage("a witness has a root certificate or a key, but not both")),
+        Some(key) if Cosigner::parse(key).is_none() => return Err(usage("this is not the verifier key of a cosigner")),
+        _ => {}
+    }
+    web_url(url).ok_or_else(|| usage("an address begins with http:// or https://, and has no user or password"))
+}
+
+impl<'a> Witnesses<'a> {
+    pub(crate) fn of(node: &'a Node) -> Witnesses<'a> {
+        Witnesses { node, state: &node.features().witnesses }
+    }
+
+    /// The name of this node's own log.
+    fn origin(&self) -> String {
+        wizefs_ledger::checkpoint::origin(&self.node.ledger().chain_id())
+    }
+
+    fn all(&self) -> Result<Vec<Witness>> {
+        Ok(file::witnesses(self.node.root().path())?.all)
+    }
+
+    /// The file with the login for a witness. Others may read `node.conf`.
+    fn login_path(&self, name: &str) -> PathBuf {
+        self.node.root().wallets().join(".witness-logins").join(name)
+    }
+
+    fn save_login(&self, name: &str, login: Option<&str>) -> Result<()> {
+        let path = self.login_path(name);
+        let Some(login) = login else {
+            return match std::fs::remove_file(&path) {
+                Err(e) if e.kind() != std::io::ErrorKind::NotFound => {
+                    Err(Error::io(Kind::ConfigSave, format!("cannot remove {}", path.display()), &e))
+                }
+                _ => Ok(()),
+            };
+        };
+        root::make_folder(&path.with_file_name(""), 0o700)?;
+        config::save(&path, login.as_bytes(), 0o600)
+    }
+
+    /// As `standings`, for reports that must not fail. If the settings cannot be read, one entry says so.
+    pub(crate) fn standings_or_problem(&self) -> Vec<api::Witness> {
+        self.standings().unwrap_or_else(|error| {
+            let (name, problem) = ("?".to_owned(), Some(error.message));
+            vec![api::Witness { name, problem, ..api::Witness::default() }]
+        })
+    }
+
+    /// The witnesses that this node asks, and how they are doing.
+    fn standings(&self) -> Result<Vec<api::Witness>> {
+        let describe = |witness: Witness| {
+            let last = self.last_statement(&witness.name)?;
+            Ok(api::Witness {
+                kind: if witness.key.is_some() { WitnessKind::Cosigner } else { WitnessKind::Authority },
+                confirmed_size: last.map(|last| last.size),
+                confirmed_time: last.map(|last| api::time_of(last.time_us)),
+                unconfirmed: self.changes_since(last.map_or(0, |last| last.size))?.count,
+                problem: self.contact(&witness.name)?.failure.map(|failure| failure.message),
+                name: witness.name,
+                url: witness.url,
+            })
+        };
+        self.all()?.into_iter().map(describe).collect()
+    }
+
+    fn list(&self) -> Result<api::Witnesses> {
+        let every = file::witnesses(self.node.root().path())?.every;
+        Ok(api::Witnesses { v: api::V, every, witnesses: self.standings()?, logs: self.logs()? })
+    }
+
+    /// Add a witness or replace its settings, and ask it. It stays if that fails, because its owner may first have to admit this log.
+    fn add(&self, name: &str, new: &api::NewWitness) -> Result<api::Witnesses> {
+        let witness = settings(name, new)?;
+        let own = format!("{}/", self.origin());
+        if witness.key.as_ref().is_some_and(|key| key.starts_with(&own)) {
+            return Err(usage("this key belongs to one of your own machines, which cannot confirm your time"));
+        }
+        {
+            let _changing = self.state.changing.lock();
+            let mut all = self.all()?;
+            all.retain(|other| other.name != name);
+            if all.len() >= MAX_WITNESSES {
+                return Err(usage(format!("a node has at most {MAX_WITNESSES} witnesses")));
+            }
+            all.push(witness.clone());
+            self.save_login(name, new.login.as_deref())?;
+            file::change(self.node.root().path(), &[Setting::Witnesses(&all)])?;
+            self.save_contact(name, &ask::Contact::default())?;
+        }
+        self.ask_now(&[witness])?;
+        self.list()
+    }
+
+    /// Stop asking a witness. Its statements stay, and proofs still carry them.
+    fn remove(&self, name: &str) -> Result<api::Witnesses> {
+        let _changing = self.state.changing.lock();
+        let (removed, rest): (Vec<_>, Vec<_>) = self.all()?.into_iter().partition(|witness| witness.name == name);
+        let Some(removed) = removed.first() else {
+            return Err(Error::new(Kind::NotFound, format!("there is no witness {name}")).hint("wizefs witness list"));
+        };
+        file::change(self.node.root().path(), &[Setting::Witnesses(&rest)])?;
+        if checked_url(removed).is_ok() {
+            self.save_login(name, None)?;
+        }
+        self.list()
+    }
+
+    /// A C2SP `tlog-policy` that demands the key of the log, a majority of its nodes, and a majority of its cosigners.
+    fn policy(&self) -> Result<String> {
+        let mut groups = Vec::from_iter(Cluster::of(self.node).cosigners().map(|nodes| ("group:nodes", nodes)));
+        let cosigners: Vec<_> = self.all()?.into_iter().filter_map(|one| Some((one.name, one.key?))).collect();
+        groups.extend((!cosigners.is_empty()).then_some(("group:cosigners", cosigners)));
+        let mut text = format!("log {}\n", self.node.ledger().vkey());
+        text.extend(groups.iter().map(|(group, members)| majority_group(group, members)));
+        Ok(match &groups[..] {
+            [] => text + "quorum none\n",
+            [(group, _)] => text + &format!("quorum {group}\n"),
+            _ => text + "group group:both all group:nodes group:cosigners\nquorum group:both\n",
+        })
+    }
+}

@@ -1,0 +1,248 @@
+//! Asks one witness to confirm a checkpoint, and checks its answer.
+
+use super::{Witnesses, checked_url};
+use crate::api;
+use crate::config::file::Witness;
+use crate::error::{Error, Kind, Result};
+use crate::http::client::{WebClient, cause, unreachable};
+use crate::node::cluster::Cluster;
+use crate::node::errors;
+use crate::time_stamp::{self, Fault, MAX_REPLY, Nonce, Roots, Stamp};
+use reqwest::{Method, StatusCode, header};
+use ring::rand::SystemRandom;
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+use url::Url;
+use wizefs_ledger::proof::Cosigner;
+use wizefs_ledger::{Checkpoint, ConsistencyFile};
+
+/// What this node knows of its requests to a witness. It is a private row, so that `status` has it after a restart.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub(super) struct Contact {
+    /// The size of the log that a cosigner has seen.
+    seen: u64,
+    /// When it last answered well.
+    pub(super) answered_us: u64,
+    pub(super) failure: Option<Failure>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub(super) struct Failure {
+    pub(super) message: String,
+    pub(super) time_us: u64,
+    /// The number of failures in a row.
+    pub(super) count: u32,
+    /// Whether a cosigner knows another history. It is then asked only by hand.
+    pub(super) is_fork: bool,
+}
+
+/// One request, which may need two exchanges.
+struct Request<'a> {
+    witnesses: Witnesses<'a>,
+    witness: &'a Witness,
+    checkpoint: &'a Checkpoint,
+    url: Url,
+    web: WebClient,
+    deadline: Instant,
+    /// Whether it ends when the node stops. The last round begins after that.
+    is_stoppable: bool,
+}
+
+fn row(name: &str) -> Vec<u8> {
+    format!("witness/{name}").into_bytes()
+}
+
+fn failed(text: impl Into<String>) -> Error {
+    Error::new(Kind::Failed, text).without_hint()
+}
+
+impl Witnesses<'_> {
+    pub(super) fn contact(&self, name: &str) -> Result<Contact> {
+        let stored = self.node.ledger().local(&row(name)).map_err(errors::ledger)?;
+        Ok(stored.and_then(|bytes| serde_json::from_slice(&bytes).ok()).unwrap_or_default())
+    }
+
+    pub(super) fn save_contact(&self, name: &str, contact: &Contact) -> Result<()> {
+        self.node.ledger().write_local(&[(row(name), serde_json::to_vec(contact).ok())]).map_err(errors::ledger)
+    }
+
+    /// Get a statement about a signed checkpoint, and record it if `is_wanted`. A failure is noted for `status`.
+    pub(super) fn ask(&self, witness: &Witness, note: &str, is_wanted: bool, timeout: Duration) -> Result<Vec<u8>> {
+        let deadline = Instant::now() + timeout;
+        let lock = Arc::clone(self.state.asking.lock().entry(witness.name.clone()).or_default());
+        let _one_at_a_time =
+            lock.try_lock_until(deadline).ok_or_else(|| failed("it has not answered another request yet"))?;
+        let checkpoint = Checkpoint::unchecked(note).map_err(|e| Error::new(Kind::LedgerDamaged, e.to_string()))?;
+        let mut contact = self.contact(&witness.name)?;
+        let statement = checked_url(witness).and_then(|url| {
+            let (web, is_stoppable) = (WebClient::new(&url, timeout)?, !self.node.is_stopping());
+            let request =
+                Request { witnesses: *self, witness, checkpoint: &checkpoint, url, web, deadline, is_stoppable };
+            let statement = match witness.key.as_deref().and_then(Cosigner::parse) {
+                Some(cosigner) => request.cosignature(&cosigner, note, &mut contact.seen)?,
+                None => request.stamp()?,
+            };
+            if is_wanted {
+                self.record(&witness.name, checkpoint.size, &statement)?;
+            }
+            Ok(statement)
+        });
+        match &statement {
+            Ok(_) => {
+                contact = Contact {
+                    failure: None,
+                    answered_us: if is_wanted { api::now_us() } else { contact.answered_us },
+                    ..contact
+                }
+            }
+            // These say nothing about the witness.
+            Err(error) if matches!(error.kind, Kind::Stopping | Kind::Busy) => {}
+            Err(error) => {
+                tracing::warn!(witness = witness.name, %error, "the time of the log is not confirmed");
+                let count = contact.failure.map_or(1, |failure| failure.count.saturating_add(1));
+                let is_fork = error.kind == Kind::Precondition;
+                contact.failure =
+                    Some(Failure { message: error.message.clone(), time_us: api::now_us(), count, is_fork });
+            }
+        }
+        self.save_contact(&witness.name, &contact).and(statement)
+    }
+}
+
+impl Request<'_> {
+    /// Send a body, and read a reply of a limited size.
+    fn post(&self, url: Url, media: &str, body: Vec<u8>) -> Result<(StatusCode, Vec<u8>)> {
+        let mut request = self.web.request(Method::POST, url).header(header::CONTENT_TYPE, media).body(body);
+        if let Some(login) = self.login()? {
+            let (user, password) = login.split_once(':').unwrap_or((&login, ""));
+            request = request.basic_auth(user, Some(password));
+        }
+        let exchange = async {
+            let mut reply = request.send().await.map_err(|error| unreachable(&self.url, &error))?;
+            let mut body = Vec::new();
+            while let Some(piece) =
+                reply.chunk().await.map_err(|e| failed(format!("its answer broke off: {}", cause(&e))))?
+            {
+                body.extend_from_slice(&piece);
+                if body.len() > MAX_REPLY {
+                    return Err(failed(format!(
+                        "its answer has the status {}, and more than 16 KiB",
+                        reply.status().as_u16()
+                    )));
+                }
+            }
+            Ok((reply.status(), body))
+        };
+        let mut stopping = self.witnesses.node.stopping();
+        self.web.block_on(async {
+            tokio::select! {
+                reply = exchange => reply,
+                () = tokio::time::sleep_until(self.deadline.into()) => Err(failed("it does not answer in time")),
+                _ = stopping.wait_for(|is_stopping| *is_stopping), if self.is_stoppable => {
+                    Err(Error::new(Kind::Stopping, "the node is stopping"))
+                }
+            }
+        })
+    }
+
+    /// Somebody may have changed the address in the settings, so its scheme is checked again.
+    fn login(&self) -> Result<Option<String>> {
+        let path = self.witnesses.login_path(&self.witness.name);
+        match std::fs::read_to_string(&path) {
+            Err(e) if e.kind() == std::io::ErrorKind::NotFound => Ok(None),
+            Err(e) => Err(Error::io(Kind::ConfigOpen, format!("cannot read {}", path.display()), &e)),
+            Ok(login) => Ok(Some(login).filter(|_| self.url.scheme() == "https")),
+        }
+    }
+
+    fn stamp(&self) -> Result<Vec<u8>> {
+        let random = ring::rand::generate(&SystemRandom::new()).map_err(|_| failed("there are no random numbers"))?;
+        let (nonce, text) = (Nonce::new(random.expose()), self.checkpoint.text());
+        let query = time_stamp::request(text.as_bytes(), nonce);
+        let (status, reply) = self.post(self.url.clone(), "application/timestamp-query", query)?;
+        if status != StatusCode::OK {
+            return Err(failed(format!("it answers with the status {status}")));
+        }
+        if !reply.starts_with(&[0x30]) {
+            return Err(failed("its answer is no time stamp"));
+        }
+        let mut roots = Roots::built_in();
+        let added = self.witness.ca.iter().try_for_each(|ca| roots.add(ca.as_bytes()));
+        added.map_err(|why| failed(format!("its root certificate cannot be used: {why}")))?;
+        let checked = Stamp::parse(&reply).and_then(|stamp| match stamp.has_nonce(nonce) {
+            true => stamp.check(text.as_bytes(), &roots),
+            false => Err(Fault::Wrong("answers another request")),
+        });
+        checked.map_err(|(Fault::Wrong(why) | Fault::Unchecked(why))| failed(format!("its time stamp {why}")))?;
+        Ok(reply)
+    }
+
+    /// Use C2SP `tlog-witness`. `seen` is the size that the cosigner is believed to have; it names the right one if it differs.
+    fn cosignature(&self, cosigner: &Cosigner, note: &str, seen: &mut u64) -> Result<Vec<u8>> {
+        let mut reply = self.add_checkpoint(note, self.checkpoint.size.min(*seen))?;
+        if reply.0 == StatusCode::CONFLICT {
+            let size = String::from_utf8_lossy(&reply.1).trim().parse();
+            *seen = size.map_err(|_| failed("it answers with the status 409, but names no size"))?;
+            if *seen <= self.checkpoint.size {
+                reply = self.add_checkpoint(note, *seen)?;
+            }
+        }
+        let ledger = self.witnesses.node.ledger();
+        let fork = || {
+            let text = format!("it has seen {seen} entries that this history does not continue. Was it restored?");
+            Error::new(Kind::Precondition, text)
+        };
+        let lines = match reply.0 {
+            StatusCode::OK => String::from_utf8_lossy(&reply.1),
+            StatusCode::UNPROCESSABLE_ENTITY => return Err(fork()),
+            StatusCode::CONFLICT if self.is_beyond_log(*seen) => return Err(fork()),
+            StatusCode::CONFLICT => return Err(Error::new(Kind::Busy, "it has just cosigned a newer checkpoint")),
+            StatusCode::FORBIDDEN | StatusCode::NOT_FOUND => {
+                let (log, status) = (ledger.vkey(), reply.0.as_u16());
+                let text = format!(
+                    "it does not know this log ({status}). Send its owner the origin {} and the key {log}",
+                    self.witnesses.origin()
+                );
+                return Err(failed(text));
+            }
+            status => return Err(failed(format!("it answers with the status {status}"))),
+        };
+        let line =
+            lines.lines().map(|line| format!("{line}\n")).find(|line| cosigner.has_cosigned(self.checkpoint, line));
+        let line = line.ok_or_else(|| failed("its answer has no valid cosignature of its key"))?;
+        *seen = self.checkpoint.size;
+        Ok(line.into_bytes())
+    }
+
+    /// Another node of this chain may have shown a longer log to the same cosigner.
+    fn is_beyond_log(&self, size: u64) -> bool {
+        let node = self.witnesses.node;
+        size > node.ledger().size() && Cluster::of(node).have_newest().is_ok() && size > node.ledger().size()
+    }
+
+    fn add_checkpoint(&self, note: &str, old: u64) -> Result<(StatusCode, Vec<u8>)> {
+        let proof =
+            self.witnesses.node.ledger().consistency_proof(old, self.checkpoint.size).map_err(errors::ledger)?;
+        // The signature of the log comes first. Some cosigners refuse a request with many more.
+        let checkpoint = note.split_inclusive('\n').take(5).collect();
+        let mut url = self.url.clone();
+        url.set_path(&format!("{}/add-checkpoint", self.url.path().trim_end_matches('/')));
+        self.post(
+            url,
+            "text/plain; charset=utf-8",
+            ConsistencyFile { old, path: proof.path, checkpoint }.to_text().into_bytes(),
+        )
+    }
+}
+
+/// Call `work` for all items at the same time, so that a silent witness delays no other.
+pub(super) fn at_once<I: Sync, T: Send>(items: &[I], work: impl Fn(&I) -> T + Sync) -> Vec<T> {
+    std::thread::scope(|scope| {
+        let threads: Vec<_> = items.iter().map(|item| scope.spawn(|| work(item))).collect();
+        threads
+            .into_iter()
+            .map(|thread| thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
+            .collect()
+    })
+}

@@ -1,0 +1,100 @@
+//! Adds the statements of witnesses to proofs.
+
+use super::Witnesses;
+use super::ask::at_once;
+use super::records::Record;
+use crate::api;
+use crate::config::file::Witness;
+use crate::error::{Error, Kind, Result};
+use crate::node::errors;
+use crate::proof_check::dated_part;
+use std::time::Duration;
+use wizefs_ledger::Checkpoint;
+use wizefs_ledger::proof::TimeLine;
+
+/// How long a proof waits for a witness.
+const TIMEOUT: Duration = Duration::from_secs(5);
+/// The most statements in one proof.
+const MAX_LINES: usize = 4;
+
+/// What the witnesses have added to a proof.
+#[derive(Debug, Default)]
+pub(crate) struct Confirmed {
+    /// Whether a witness confirms its entry.
+    pub(crate) is_confirmed: bool,
+    /// The witnesses that were asked in vain, and why.
+    pub(crate) warnings: Vec<String>,
+}
+
+impl Witnesses<'_> {
+    /// Add the witnesses to a proof and its state proof, or to one alone. They have one checkpoint, and the first one is dated. A
+    /// witness that has not confirmed its entry is asked now, and each cosigner is asked for the checkpoint.
+    ///
+    /// # Errors
+    /// The settings or the ledger cannot be read.
+    pub(crate) fn confirm<'t>(&self, texts: impl IntoIterator<Item = &'t mut String>) -> Result<Confirmed> {
+        let mut texts: Vec<&mut String> = texts.into_iter().collect();
+        let Some(dated) = texts.first().and_then(|text| dated_part(text)) else { return Ok(Confirmed::default()) };
+        let checkpoint =
+            Checkpoint::unchecked(&dated.checkpoint).map_err(|e| Error::new(Kind::LedgerDamaged, e.to_string()))?;
+        let mut records = self.statements_for(dated.index)?;
+        records.retain(|record| record.size <= checkpoint.size);
+        let (asked, mut warnings) = self.to_ask(&records)?;
+        let answers =
+            at_once(&asked, |(witness, is_lacking)| self.ask(witness, &dated.checkpoint, *is_lacking, TIMEOUT));
+        let mut cosignatures = String::new();
+        for ((Witness { name, key, .. }, is_lacking), answer) in asked.into_iter().zip(answers) {
+            match answer {
+                Ok(statement) => {
+                    cosignatures.extend(key.map(|_| String::from_utf8_lossy(&statement)));
+                    records.extend(is_lacking.then_some(Record { name, size: checkpoint.size, statement }));
+                }
+                Err(error) => warnings.push(unconfirmed(&name, &error.message)),
+            }
+        }
+        let is_confirmed = !records.is_empty();
+        texts[0].push_str(&self.lines(records, &checkpoint)?);
+        texts.iter_mut().for_each(|text| text.push_str(&cosignatures));
+        Ok(Confirmed { is_confirmed, warnings })
+    }
+
+    /// The witnesses to ask, each with whether `records` lack it, and the warnings about those that are left alone.
+    fn to_ask(&self, records: &[Record]) -> Result<(Vec<(Witness, bool)>, Vec<String>)> {
+        let (mut asked, mut warnings) = (Vec::new(), Vec::new());
+        for witness in self.all()? {
+            let is_lacking = records.iter().all(|record| record.name != witness.name);
+            if !is_lacking && witness.key.is_none() {
+                continue;
+            }
+            match self.contact(&witness.name)?.failure {
+                // A silent authority must not delay each proof that another witness has confirmed.
+                Some(failure)
+                    if failure.is_fork
+                        || witness.key.is_none() && !records.is_empty() && failure.is_recent(api::now_us()) =>
+                {
+                    warnings.push(unconfirmed(&witness.name, &failure.message));
+                }
+                _ => asked.push((witness, is_lacking)),
+            }
+        }
+        Ok((asked, warnings))
+    }
+
+    /// The lines for the oldest statements. Time stamps come first, so that a script finds one for openssl.
+    fn lines(&self, mut records: Vec<Record>, checkpoint: &Checkpoint) -> Result<String> {
+        records.sort_by_key(|record| record.size);
+        records.truncate(MAX_LINES);
+        records.sort_by_key(|record| !record.statement.starts_with(&[0x30]));
+        let ledger = self.node.ledger();
+        let line = |Record { size, statement, .. }| {
+            let path = ledger.consistency_proof(size, checkpoint.size)?.path;
+            let root = ledger.log_root(size)?.unwrap_or_default();
+            Ok(TimeLine::new(Checkpoint { size, root, ..checkpoint.clone() }, path, statement).to_text())
+        };
+        records.into_iter().map(line).collect::<std::result::Result<_, _>>().map_err(errors::ledger)
+    }
+}
+
+fn unconfirmed(name: &str, why: &str) -> String {
+    format!("the witness {name} has not signed this proof: {why}")
+}

@@ -1,0 +1,122 @@
+//! The statements of witnesses, as values on the chain.
+
+use super::Witnesses;
+use crate::api::{self, TIME_KEY, time_key_parts};
+use crate::error::{Error, Kind, Result};
+use crate::node::{cluster, errors};
+use wizefs_ledger::store::Direction;
+use wizefs_ledger::{Body, Draft, Envelope, Logged, Pair, Statement, StoredValue};
+
+/// The most entries that are read to count the changes among them.
+const MAX_READ: u64 = 1000;
+
+/// The newest statement of a witness.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Last {
+    /// The size of the log that it confirms.
+    pub(super) size: u64,
+    /// When it was recorded.
+    pub(super) time_us: u64,
+}
+
+/// The changes that a witness has not confirmed.
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct Changes {
+    pub(super) count: u64,
+    /// The time of the first one.
+    pub(super) since_us: u64,
+}
+
+/// A statement, with the name of its witness and the size of the log that it confirms.
+pub(super) struct Record {
+    pub(super) name: String,
+    pub(super) size: u64,
+    pub(super) statement: Vec<u8>,
+}
+
+fn prefix(name: &str) -> Vec<u8> {
+    [TIME_KEY, name.as_bytes(), b"/"].concat()
+}
+
+fn key(name: &str, size: u64) -> Vec<u8> {
+    [&prefix(name)[..], &size.to_be_bytes()].concat()
+}
+
+/// Rewards and statements of witnesses are no changes, or a node would never stop asking.
+fn is_change(logged: &Logged) -> bool {
+    let Some(transaction) = &logged.transaction else { return true };
+    match transaction.body() {
+        Some(Body::KeyValue(pair)) => !pair.key.starts_with(TIME_KEY),
+        _ => !matches!(transaction.envelope, Envelope::Coinbase(_)),
+    }
+}
+
+impl Witnesses<'_> {
+    /// The nearest value from a key on whose key has this prefix.
+    fn nearest(&self, prefix: &[u8], from: &[u8], direction: Direction) -> Result<Option<(Vec<u8>, StoredValue)>> {
+        let found = self.node.ledger().nearest_value(from, direction).map_err(errors::ledger)?;
+        Ok(found.filter(|(key, _)| key.starts_with(prefix)))
+    }
+
+    pub(super) fn last_statement(&self, name: &str) -> Result<Option<Last>> {
+        let Some((key, stored)) = self.nearest(&prefix(name), &key(name, u64::MAX), Direction::Backward)? else {
+            return Ok(None);
+        };
+        let time_us = self.node.logged(&stored.txid)?.map_or(0, |logged| logged.time_us);
+        Ok(time_key_parts(&key).map(|(_, size)| Last { size, time_us }))
+    }
+
+    /// The oldest statement of each witness, also of a removed one, whose log has the entry `index`.
+    pub(super) fn statements_for(&self, index: u64) -> Result<Vec<Record>> {
+        let mut found = Vec::new();
+        let mut from = TIME_KEY.to_vec();
+        while let Some((first, _)) = self.nearest(TIME_KEY, &from, Direction::Forward)? {
+            let Some((name, _)) = time_key_parts(&first) else {
+                from = [&first[..], b"\0"].concat();
+                continue;
+            };
+            if let Some((key, stored)) = self.nearest(&prefix(name), &key(name, index + 1), Direction::Forward)?
+                && let Some((_, size)) = time_key_parts(&key)
+            {
+                found.push(Record { name: name.to_owned(), size, statement: stored.value });
+            }
+            from = [&key(name, u64::MAX)[..], b"\0"].concat();
+        }
+        Ok(found)
+    }
+
+    /// The changes after a log of this size. Far behind it, every entry but the rewards counts.
+    pub(super) fn changes_since(&self, size: u64) -> Result<Changes> {
+        let ledger = self.node.ledger();
+        let tip = ledger.tip().header;
+        let read_until = tip.log_size.min(size.saturating_add(MAX_READ));
+        let mut changes = Changes::default();
+        for index in (size..read_until).rev() {
+            if let Some(logged) = ledger.transaction_at(index).map_err(errors::ledger)?.filter(is_change) {
+                changes = Changes { count: changes.count + 1, since_us: logged.time_us };
+            }
+        }
+        if read_until < tip.log_size {
+            let height =
+                ledger.block_of(read_until - 1).map_err(errors::ledger)?.map_or(0, |block| block.header.height);
+            changes.count += (tip.log_size - read_until).saturating_sub(tip.height - height);
+        }
+        Ok(changes)
+    }
+
+    /// Record a statement, unless this witness has one for this size. Without a majority of the nodes, it stays pending.
+    pub(super) fn record(&self, name: &str, size: u64, statement: &[u8]) -> Result<()> {
+        let (ledger, key) = (self.node.ledger(), key(name, size));
+        let is_pending = ledger
+            .pending_from(0)
+            .iter()
+            .any(|(_, _, transaction)| matches!(transaction.body(), Some(Body::KeyValue(pair)) if pair.key == key));
+        if is_pending || ledger.value(&key).map_err(errors::ledger)?.is_some() {
+            return Ok(());
+        }
+        let pairs = Pair::setting(&key, Some(statement)).map_err(|why| Error::new(Kind::Internal, why))?;
+        let draft = |pair| Draft { time_us: api::now_us(), statement: Statement::KeyValue(pair) };
+        ledger.submit_own(pairs.into_iter().map(draft).collect(), &[]).map_err(errors::ledger)?;
+        self.node.seal_or_keep_within(cluster::SHORT_PATIENCE)
+    }
+}

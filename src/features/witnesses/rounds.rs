@@ -1,0 +1,145 @@
+//! Decides when a node asks its witnesses by itself.
+
+use super::Witnesses;
+use super::ask::{Contact, Failure, at_once};
+use super::records::Changes;
+use crate::api;
+use crate::config::file::{self, Witness};
+use crate::error::Result;
+use crate::http::blocking;
+use crate::node::{Node, Role};
+use std::sync::Arc;
+use std::time::Duration;
+
+const MINUTE_US: u64 = 60_000_000;
+/// An idle log is confirmed again after this time, which shows that the earlier statements existed while their keys were good.
+const RENEWAL_US: u64 = 90 * 24 * 60 * MINUTE_US;
+/// The pause after failures doubles up to this.
+const MAX_BACKOFF_US: u64 = 60 * MINUTE_US;
+/// How often a node looks whether a witness is due.
+const TICK: Duration = Duration::from_secs(5);
+const TIMEOUT: Duration = Duration::from_secs(15);
+/// The timeout of the round when the node stops.
+const LAST_TIMEOUT: Duration = Duration::from_secs(4);
+
+impl Failure {
+    /// Whether the witness is left alone for now.
+    pub(super) fn is_recent(&self, now_us: u64) -> bool {
+        let pause = MINUTE_US.saturating_mul(1 << self.count.clamp(1, 16).saturating_sub(1)).min(MAX_BACKOFF_US);
+        self.is_fork || now_us.abs_diff(self.time_us) < pause
+    }
+}
+
+/// Whether a witness that last answered at `last_us` is asked now. A time far in the future counts as long ago, because a clock
+/// was wrong then.
+fn is_due(now_us: u64, every: u32, last_us: u64, changes: Changes, failure: Option<&Failure>) -> bool {
+    let since_last = now_us.abs_diff(last_us);
+    let has_changes = changes.count > 0 && now_us.abs_diff(changes.since_us) >= MINUTE_US;
+    let is_wanted = since_last >= RENEWAL_US || has_changes && since_last >= u64::from(every) * MINUTE_US;
+    failure.map_or(is_wanted, |failure| !failure.is_recent(now_us))
+}
+
+impl Witnesses<'_> {
+    /// Ask these witnesses about the newest checkpoint. Their failures are noted.
+    fn ask_all(&self, witnesses: &[Witness], timeout: Duration) {
+        let note = self.node.ledger().checkpoint();
+        at_once(witnesses, |witness| drop(self.ask(witness, &note, true, timeout)));
+    }
+
+    /// Make everything final that was done so far, and ask these witnesses about it.
+    pub(super) fn ask_now(&self, witnesses: &[Witness]) -> Result<()> {
+        self.node.sync(None, false)?;
+        self.ask_all(witnesses, TIMEOUT);
+        Ok(())
+    }
+
+    /// Ask the witnesses for which `is_chosen` holds. It gets the time of the last answer.
+    fn round(&self, timeout: Duration, is_chosen: impl Fn(u32, u64, Changes, Option<&Failure>) -> bool) -> Result<()> {
+        let file::Witnesses { all, every } = file::witnesses(self.node.root().path())?;
+        let mut chosen = Vec::new();
+        for witness in all {
+            let (last, Contact { answered_us, failure, .. }) =
+                (self.last_statement(&witness.name)?, self.contact(&witness.name)?);
+            let changes = self.changes_since(last.map_or(0, |last| last.size))?;
+            // A statement that is still pending counts too.
+            let times = [last.map_or(0, |last| last.time_us), answered_us];
+            let last_us = times.into_iter().min_by_key(|time| time.abs_diff(api::now_us())).unwrap_or_default();
+            chosen.extend(is_chosen(every, last_us, changes, failure.as_ref()).then_some(witness));
+        }
+        self.ask_all(&chosen, timeout);
+        Ok(())
+    }
+
+    /// Have the last changes confirmed before a node ends.
+    pub(crate) fn last_round(&self) {
+        let has_changes = |_, _, changes: Changes, failure: Option<&Failure>| {
+            changes.count > 0 && failure.is_none_or(|failure| !failure.is_fork)
+        };
+        if self.node.role() != Role::Command
+            && let Err(error) = self.round(LAST_TIMEOUT, has_changes)
+        {
+            tracing::warn!(%error, "the witnesses were not asked");
+        }
+    }
+}
+
+/// Ask the witnesses when they are due, until the node stops.
+pub(crate) async fn ask_until_stopped(node: Arc<Node>) {
+    let mut stopping = node.stopping();
+    while tokio::time::timeout(TICK, stopping.wait_for(|is_stopping| *is_stopping)).await.is_err() {
+        let node = Arc::clone(&node);
+        let due = |every, last_us, changes, failure: Option<&Failure>| {
+            is_due(api::now_us(), every, last_us, changes, failure)
+        };
+        if let Err(error) = blocking(move || Witnesses::of(&node).round(TIMEOUT, due)).await {
+            // `status` reports this too, and it would fill the log.
+            tracing::debug!(%error, "the witnesses were not asked");
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const NOW: u64 = 1000 * RENEWAL_US;
+
+    /// Times are minutes before now.
+    fn check(last: i64, change: Option<i64>, failure: Option<(i64, u32, bool)>, expect: bool) {
+        let time = |minutes: i64| NOW.saturating_add_signed(-minutes * MINUTE_US as i64);
+        let changes = change.map(|change| Changes { count: 1, since_us: time(change) }).unwrap_or_default();
+        let failed =
+            failure.map(|(at, count, is_fork)| Failure { message: String::new(), time_us: time(at), count, is_fork });
+        assert_eq!(is_due(NOW, 60, time(last), changes, failed.as_ref()), expect, "{last} {change:?} {failure:?}");
+    }
+
+    #[test]
+    fn a_witness_is_asked_a_minute_after_a_change_and_at_most_once_an_hour() {
+        check(500, None, None, false);
+        check(500, Some(0), None, false);
+        check(500, Some(1), None, true);
+        check(59, Some(30), None, false);
+        check(60, Some(30), None, true);
+    }
+
+    #[test]
+    fn an_idle_log_is_confirmed_every_90_days() {
+        check(89 * 24 * 60, None, None, false);
+        check(90 * 24 * 60, None, None, true);
+    }
+
+    #[test]
+    fn a_wrong_clock_does_not_end_the_rounds() {
+        check(-9000, Some(-9000), None, true);
+        check(500, Some(9), Some((-9000, 3, false)), true);
+    }
+
+    #[test]
+    fn the_pause_after_failures_doubles_up_to_an_hour_and_never_ends_after_a_fork() {
+        for (count, pause) in [(1, 1), (2, 2), (5, 16), (7, 60), (u32::MAX, 60)] {
+            check(500, Some(400), Some((pause - 1, count, false)), false);
+            check(500, Some(400), Some((pause, count, false)), true);
+        }
+        check(500, Some(400), Some((300, 1, true)), false);
+    }
+}

@@ -1,0 +1,62 @@
+//! Checks the times that witnesses have confirmed for a proof.
+
+use super::{damaged, refuted};
+use crate::api::{self, Confirmation};
+use crate::error::Result;
+use crate::time_stamp::{Fault, Roots, Stamp};
+use jiff::Timestamp;
+use wizefs_ledger::proof::TimeLine;
+use wizefs_ledger::{Checkpoint, Policy, ProofFile, StateProof, TokenProof};
+
+/// The part of a proof whose entry witnesses can confirm: the transaction, or the coinbase after a state.
+pub(crate) fn dated_part(proof: &str) -> Option<ProofFile> {
+    match proof {
+        _ if TokenProof::is_one(proof) => Some(TokenProof::parse(proof).ok()?.coinbase),
+        _ if StateProof::is_one(proof) => Some(StateProof::parse(proof).ok()?.coinbase),
+        _ => ProofFile::parse(proof).ok(),
+    }
+}
+
+/// What the witnesses in a proof say, oldest first. They confirm nothing unless the rest of the proof is valid.
+///
+/// # Errors
+/// [`crate::error::Kind::Damaged`] if one of their statements is wrong.
+pub(crate) fn confirmations(proof: &str, policy: &Policy, roots: &Roots) -> Result<Vec<Confirmation>> {
+    let Some(dated) = dated_part(proof) else { return Ok(Vec::new()) };
+    let lines = TimeLine::all_in(&dated.checkpoint, dated.index).map_err(refuted)?;
+    let judge = |line: &TimeLine| match str::from_utf8(&line.statement) {
+        Ok(text) if text.starts_with('\u{2014}') => cosigned(&line.confirmed, text, policy),
+        _ => stamped(&line.confirmed, &line.statement, roots),
+    };
+    let mut found = lines.iter().map(judge).collect::<Result<Vec<_>>>()?;
+    found.sort_by(|one, other| one.time.cmp(&other.time));
+    Ok(found)
+}
+
+fn stamped(confirmed: &Checkpoint, reply: &[u8], roots: &Roots) -> Result<Confirmation> {
+    let wrong = |(Fault::Wrong(why) | Fault::Unchecked(why))| damaged(format!("a time stamp in the proof {why}"));
+    let stamp = Stamp::parse(reply).map_err(wrong)?;
+    let problem = match stamp.check(confirmed.text().as_bytes(), roots) {
+        Ok(()) => None,
+        Err(Fault::Unchecked(why)) => Some(format!("its time stamp {why}")),
+        Err(fault) => return Err(wrong(fault)),
+    };
+    Ok(confirmation(stamp.time(), stamp.authority().unwrap_or_else(|| "an authority without a name".into()), problem))
+}
+
+fn cosigned(confirmed: &Checkpoint, line: &str, policy: &Policy) -> Result<Confirmation> {
+    let cosignature =
+        policy.cosignature(confirmed, line).map_err(|_| damaged("a cosignature in the proof is wrong".into()))?;
+    let problem = match () {
+        () if !cosignature.is_trusted => Some("the policy does not name this witness"),
+        () if cosignature.is_of_own_node => Some("it is one of the owner's own machines"),
+        () if cosignature.time == 0 => Some("it names no time"),
+        () => None,
+    };
+    let time = i64::try_from(cosignature.time).ok().and_then(|time| Timestamp::from_second(time).ok());
+    Ok(confirmation(time.unwrap_or(Timestamp::MAX), cosignature.name, problem.map(str::to_owned)))
+}
+
+fn confirmation(time: Timestamp, by: String, problem: Option<String>) -> Confirmation {
+    Confirmation { time: api::time(time.as_second() * 1_000_000), by, trusted: problem.is_none(), problem }
+}

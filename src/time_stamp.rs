@@ -1,0 +1,174 @@
+//! Time stamps of RFC 3161: makes requests, and checks replies. FORMAT.md, "Confirmed times", has the rules.
+
+mod asn1;
+mod certificate;
+mod signature;
+#[cfg(test)]
+mod tests;
+
+pub(crate) use certificate::Roots;
+
+use asn1::{Element, INTEGER, OCTETS, SEQUENCE, SET};
+use certificate::Certificate;
+use jiff::{SignedDuration, Timestamp};
+use ring::digest::{SHA1_FOR_LEGACY_USE_ONLY, SHA256, digest};
+use signature::hash_named;
+
+/// The largest reply, in bytes.
+pub(crate) const MAX_REPLY: usize = 16 << 10;
+const MAX_CERTIFICATES: usize = 16;
+
+const SIGNED_DATA: &[u8] = b"\x2a\x86\x48\x86\xf7\x0d\x01\x07\x02";
+const TST_INFO: &[u8] = b"\x2a\x86\x48\x86\xf7\x0d\x01\x09\x10\x01\x04";
+const CONTENT_TYPE: &[u8] = b"\x2a\x86\x48\x86\xf7\x0d\x01\x09\x03";
+const MESSAGE_DIGEST: &[u8] = b"\x2a\x86\x48\x86\xf7\x0d\x01\x09\x04";
+const SIGNING_CERTIFICATE: &[u8] = b"\x2a\x86\x48\x86\xf7\x0d\x01\x09\x10\x02\x0c";
+const SIGNING_CERTIFICATE_V2: &[u8] = b"\x2a\x86\x48\x86\xf7\x0d\x01\x09\x10\x02\x2f";
+
+/// Why a stamp confirms nothing. The text continues "the time stamp".
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Fault {
+    Wrong(&'static str),
+    /// It may be right, but this program or its roots cannot tell.
+    Unchecked(&'static str),
+}
+
+type Result<T> = std::result::Result<T, Fault>;
+
+const MALFORMED: Fault = Fault::Wrong("is malformed");
+const UNKNOWN_ALGORITHM: Fault = Fault::Unchecked("uses an algorithm that wizefs does not know");
+
+fn expect(holds: bool, otherwise: &'static str) -> Result<()> {
+    holds.then_some(()).ok_or(Fault::Wrong(otherwise))
+}
+
+/// A number for one request. Its first byte makes it positive, and keeps its encoding at eight bytes.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Nonce([u8; 8]);
+
+impl Nonce {
+    pub(crate) fn new(mut random: [u8; 8]) -> Nonce {
+        random[0] = random[0] & 0x3f | 0x40;
+        Nonce(random)
+    }
+}
+
+/// The `TimeStampReq` for the SHA-256 of `text`. It asks for the certificates.
+pub(crate) fn request(text: &[u8], nonce: Nonce) -> Vec<u8> {
+    let head = b"\x30\x43\x02\x01\x01\x30\x31\x30\x0d\x06\x09\x60\x86\x48\x01\x65\x03\x04\x02\x01\x05\x00\x04\x20";
+    [head, digest(&SHA256, text).as_ref(), b"\x02\x08", &nonce.0, b"\x01\x01\xff"].concat()
+}
+
+/// A reply that has a token. Nothing in it is checked yet.
+pub(crate) struct Stamp<'a> {
+    info: Element<'a>,
+    /// The time of the authority.
+    made: Timestamp,
+    accuracy: SignedDuration,
+    signer: Element<'a>,
+    certificates: Vec<Element<'a>>,
+}
+
+impl<'a> Stamp<'a> {
+    /// Read a `TimeStampResp`.
+    pub(crate) fn parse(reply: &'a [u8]) -> Result<Stamp<'a>> {
+        expect(reply.len() <= MAX_REPLY, "has more than 16 KiB")?;
+        let reply = Element::parse(reply)?.of(SEQUENCE)?;
+        expect(matches!(reply.at(&[0, 0])?.of(INTEGER)?.body, [0 | 1]), "was refused by the authority")?;
+        let signed = reply.at(&[1, 1, 0])?;
+        let is_token = reply.at(&[1])?.id()? == SIGNED_DATA && signed.at(&[2])?.id()? == TST_INFO;
+        expect(is_token, "is another kind of signed document")?;
+        let info = Element::parse(signed.at(&[2, 1, 0])?.of(OCTETS)?.body)?;
+        let fields = signed.parts()?;
+        let [signer] = fields.last().ok_or(MALFORMED)?.of(SET)?.parts()?[..] else {
+            return Err(Fault::Wrong("has not exactly one signer"));
+        };
+        let certificates = fields.iter().find(|field| field.tag == 0xa0).map(|all| all.parts()).transpose()?;
+        let certificates: Vec<_> = certificates.into_iter().flatten().filter(|one| one.tag == SEQUENCE).collect();
+        expect(certificates.len() <= MAX_CERTIFICATES, "has more than 16 certificates")?;
+        Ok(Stamp { info, made: info.at(&[4])?.time()?, accuracy: accuracy(info)?, signer, certificates })
+    }
+
+    /// The text existed by this time, if the stamp is right.
+    pub(crate) fn time(&self) -> Timestamp {
+        let latest = self.made.saturating_add(self.accuracy).unwrap_or(Timestamp::MAX);
+        let whole = Timestamp::from_second(latest.as_second() + i64::from(latest.subsec_nanosecond() > 0));
+        whole.unwrap_or(Timestamp::MAX)
+    }
+
+    /// The name on the certificate that the stamp calls its signer's.
+    pub(crate) fn authority(&self) -> Option<String> {
+        self.certificate().ok()?.common_name()
+    }
+
+    pub(crate) fn has_nonce(&self, nonce: Nonce) -> bool {
+        optional(self.info, INTEGER).is_ok_and(|found| found.is_some_and(|found| found.body == nonce.0))
+    }
+
+    /// Check that a trusted authority has stamped `text`.
+    pub(crate) fn check(&self, text: &[u8], roots: &Roots) -> Result<()> {
+        let imprint = self.info.at(&[2, 1])?.of(OCTETS)?.body;
+        expect(digest(hash_named(self.info.at(&[2, 0])?)?, text).as_ref() == imprint, "is about something else")?;
+        self.check_signer(roots)
+    }
+
+    fn check_signer(&self, roots: &Roots) -> Result<()> {
+        let hash = hash_named(self.signer.at(&[2])?)?;
+        let stated = |id| self.attribute(id)?.map(|value| value.body).ok_or(MALFORMED);
+        let is_signed =
+            stated(CONTENT_TYPE)? == TST_INFO && stated(MESSAGE_DIGEST)? == digest(hash, self.info.all).as_ref();
+        expect(is_signed, "was changed after it was signed")?;
+        let certificate = self.certificate()?;
+        // The signature covers the attributes with the tag of a set.
+        let attributes = [&[SET], &self.signer.at(&[3])?.all[1..]].concat();
+        let signature = self.signer.at(&[5])?.of(OCTETS)?.body;
+        signature::verify(certificate.key()?, (self.signer.at(&[4])?, hash), &attributes, signature)?;
+        expect(certificate.may_stamp()?, "has a certificate that is not for time stamps")?;
+        roots.check_path(&certificate, &self.certificates, self.made)
+    }
+
+    /// The value of a signed attribute.
+    fn attribute(&self, id: &[u8]) -> Result<Option<Element<'a>>> {
+        let all = self.signer.at(&[3])?.of(0xa0)?.parts()?;
+        match all.into_iter().filter(|one| one.id() == Ok(id)).collect::<Vec<_>>()[..] {
+            [] => Ok(None),
+            [attribute] if attribute.at(&[1])?.parts()?.len() == 1 => attribute.at(&[1, 0]).map(Some),
+            _ => Err(MALFORMED),
+        }
+    }
+
+    /// The certificate whose hash is signed. Another one with the same key could have another name.
+    fn certificate(&self) -> Result<Certificate<'a>> {
+        let mut hashes = Vec::new();
+        for (id, default) in [(SIGNING_CERTIFICATE, &SHA1_FOR_LEGACY_USE_ONLY), (SIGNING_CERTIFICATE_V2, &SHA256)] {
+            let Some(first) = self.attribute(id)?.map(|value| value.at(&[0, 0])).transpose()? else { continue };
+            hashes.push(match first.at(&[0])? {
+                named if named.tag == SEQUENCE => (hash_named(named)?, first.at(&[1])?.of(OCTETS)?.body),
+                hash => (default, hash.of(OCTETS)?.body),
+            });
+        }
+        expect(!hashes.is_empty(), "does not name the certificate of its signer")?;
+        let is_named = |one: &&Element<'a>| hashes.iter().all(|(hash, sum)| digest(hash, one.all).as_ref() == *sum);
+        let found = self.certificates.iter().find(is_named);
+        found.copied().map(Certificate).ok_or(Fault::Wrong("lacks the certificate of its signer"))
+    }
+}
+
+/// The optional field of a `TSTInfo` that has this tag.
+fn optional(info: Element<'_>, tag: u8) -> Result<Option<Element<'_>>> {
+    Ok(info.parts()?.into_iter().skip(5).find(|field| field.tag == tag))
+}
+
+fn accuracy(info: Element<'_>) -> Result<SignedDuration> {
+    let Some(accuracy) = optional(info, SEQUENCE)? else { return Ok(SignedDuration::ZERO) };
+    let add = |sum: SignedDuration, part: Element<'_>| {
+        let unit = match part.tag {
+            INTEGER => SignedDuration::from_secs,
+            0x80 => SignedDuration::from_millis,
+            0x81 => SignedDuration::from_micros,
+            _ => return Err(MALFORMED),
+        };
+        Ok(sum + unit(part.small_number()?.into()))
+    };
+    accuracy.parts()?.into_iter().try_fold(SignedDuration::ZERO, add)
+}

@@ -1,0 +1,160 @@
+//! A node as the cosigner of another one: C2SP tlog-witness from both sides.
+
+use crate::boxes::{host, quick_root};
+use crate::cluster::status;
+use crate::rest::Service;
+use crate::root::TestRoot;
+use crate::witnesses::{confirmed_sizes, put, witness};
+use sha2::{Digest, Sha256};
+
+const ADD: &str = "/.well-known/wizefs/witness/add-checkpoint";
+
+fn vkey(root: &TestRoot) -> String {
+    status(root)["ledger"]["vkey"].as_str().unwrap().to_owned()
+}
+
+/// A root with a file in `docs`, and a node that is its witness.
+fn ann_and_bob() -> (TestRoot, Service) {
+    let (ann, bob) = (quick_root(), host());
+    ann.run("create docs").expect(0);
+    put(&ann, "a");
+    bob.root.run(&format!("witness for {}", vkey(&ann))).expect(0);
+    (ann, bob)
+}
+
+/// Run the line that Bob's node prints, with these flags, as Ann.
+fn add_bob(ann: &TestRoot, bob: &Service, who_and_flags: &str) {
+    let line = bob.root.run(&format!("witness for {who_and_flags}")).expect(0).stdout;
+    ann.shell(&line.replace(" friend ", " bob "));
+}
+
+fn restart(bob: &Service) {
+    bob.root.kill_node();
+    bob.root.run(&format!("node --site-listen {}", bob.address)).expect(0);
+}
+
+fn since(root: &TestRoot, size: u64) -> String {
+    root.run(&format!("proof --since {size}")).expect(0).stdout
+}
+
+fn size(root: &TestRoot) -> u64 {
+    root.run("witness --json").expect(0).json()["size"].as_u64().unwrap()
+}
+
+/// Another root with the same keys and the same history so far.
+fn fork(ann: &TestRoot) -> TestRoot {
+    let other = TestRoot::new();
+    other.shell(&format!("cp -a '{}' root", ann.path("").display()));
+    other
+}
+
+// docs: WITNESSES#a-friend-as-cosigner
+#[test]
+fn a_contact_cosigns_and_dates_proofs_for_those_whose_policy_names_him() {
+    let (ann, bob) = (quick_root(), host());
+    let card = ann.outside().join("card");
+    ann.shell("wizefs create docs; wizefs contact card -o card; wizefs witness list --policy > log-only");
+    bob.root.run("witness for ann").expect(1);
+    bob.root.run(&format!("witness for {}", vkey(&bob.root))).expect(2);
+    bob.root.run(&format!("contact add ann {}", card.display())).expect(0);
+    add_bob(&ann, &bob, "ann");
+    put(&ann, "a");
+    ann.shell(
+        "wizefs witness list --policy > keys; wizefs proof docs/a -o proof --state; wizefs proof docs/a -o again",
+    );
+    let verify = |flags: &str| ann.run(&format!("verify a --before 2200-01-01 --proof {flags}"));
+    assert!(verify("proof --policy keys").expect(0).stdout.contains("says bob"));
+    verify("proof.state --policy keys").expect(27);
+    verify("again --policy keys").expect(0);
+    assert!(verify("proof --policy log-only").expect(27).stdout.contains("the policy does not name this witness"));
+    assert_eq!(confirmed_sizes(&ann).len(), 2, "a proof that is confirmed already records nothing");
+    assert!(bob.root.run("witness list").expect(0).stdout.contains("a witness for ann"));
+    bob.root.run("witness for ann --end").expect(0);
+    assert!(ann.run("proof docs/a -o proof").expect(0).stderr.contains(&vkey(&ann)));
+    assert_eq!(verify("proof --policy keys --json").expect(27).json()["signer"], "too-few-witnesses");
+    bob.root.run("witness for ann").expect(0);
+    ann.run("witness now").expect(0);
+}
+
+#[test]
+fn each_wrong_request_gets_the_status_of_the_protocol() {
+    let (ann, bob) = ann_and_bob();
+    let post = |text: &str| bob.ask("POST", ADD, "", text);
+    let (first, old) = (since(&ann, 0), size(&ann));
+    let origin = first.lines().nth(2).unwrap();
+    let last = format!("/.well-known/wizefs/witness/{}/checkpoint", wizefs::api::hex(&Sha256::digest(origin)));
+    let stranger = quick_root();
+    stranger.run("create docs").expect(0);
+    let signature = first.trim_end().rsplit(' ').next().unwrap();
+    let forged = first.replace(&signature[20..28], "AAAAAAAA");
+    let too_long = first.clone() + &"\u{2014} a AAAAAAAA\n".repeat(2000);
+    let wrong = [
+        ("nonsense", 400),
+        (&too_long, 400),
+        (&since(&stranger, 0), 404),
+        (&forged, 403),
+        (&first.replace("old 0", "old 99"), 400),
+    ];
+    wrong.iter().for_each(|(text, status)| assert_eq!(post(text).0, *status, "{text}"));
+    assert_eq!((post(&since(&ann, 1)), bob.ask("GET", &last, "", "").0), ((409, "0\n".to_owned()), 404));
+    let (status, line) = post(&first);
+    assert_eq!((status, bob.ask("GET", &last, "", "").1), (200, first.replace("old 0\n\n", "") + &line));
+    assert_eq!((post(&first), post(&since(&ann, old)).0), ((409, format!("{old}\n")), 200));
+    put(&ann, "b");
+    let next = since(&ann, old);
+    assert_eq!(post(&next.replacen(next.lines().nth(1).unwrap(), &format!("{}=", "A".repeat(43)), 1)).0, 422);
+    assert_eq!([post(&next).0, bob.ask("GET", ADD, "", "").0], [200, 405]);
+}
+
+#[test]
+fn of_two_histories_at_once_one_is_cosigned_also_across_a_kill() {
+    let (ann, bob) = ann_and_bob();
+    let old = size(&ann);
+    assert_eq!(bob.ask("POST", ADD, "", &since(&ann, 0)).0, 200);
+    let other = fork(&ann);
+    let requests = [(&ann, "b"), (&other, "c")].map(|(root, name)| {
+        put(root, name);
+        since(root, old)
+    });
+    let statuses = std::thread::scope(|scope| {
+        requests
+            .each_ref()
+            .map(|text| scope.spawn(|| bob.ask("POST", ADD, "", text).0))
+            .map(|sent| sent.join().unwrap())
+    });
+    assert!(statuses == [200, 409] || statuses == [409, 200], "{statuses:?}");
+    restart(&bob);
+    let (winner, loser) = if statuses[0] == 200 { (&ann, &other) } else { (&other, &ann) };
+    let seen = size(winner);
+    assert_eq!(
+        [(loser, old), (loser, seen), (winner, seen)].map(|(root, old)| bob.ask("POST", ADD, "", &since(root, old)).0),
+        [409, 422, 200]
+    );
+}
+
+// docs: WITNESSES#a-second-history
+#[test]
+fn a_restored_root_is_told_so_and_continues_only_under_a_new_key() {
+    let (ann, bob) = ann_and_bob();
+    let key = vkey(&ann);
+    add_bob(&ann, &bob, &key);
+    ann.shell("wizefs witness list --policy > keys");
+    let restored = fork(&ann);
+    put(&ann, "b");
+    ann.run("witness now").expect(0);
+    for name in ["shorter", "equal", "longer"] {
+        assert!(restored.run("witness now").expect(1).stderr.contains("Was it restored?"), "{name}");
+        put(&restored, name);
+    }
+    let kept = bob.root.run("witness list --json").expect(0).json()["logs"][0]["conflict"].clone();
+    assert_eq!(std::fs::read_to_string(kept.as_str().unwrap()).unwrap().matches("\nold ").count(), 1);
+    bob.root.run(&format!("witness for {key} --end")).expect(0);
+    bob.root.run(&format!("witness for {key}")).expect(0);
+    restored.run("witness now").expect(1);
+    assert!(restored.run("proof docs/longer").expect(0).stderr.contains("Was it restored?"));
+    add_bob(&restored, &bob, &format!("{key} --again"));
+    assert!(witness(&restored)["problem"].is_null());
+    restored.shell("wizefs witness list --policy > keys; wizefs proof docs/longer -o proof");
+    restored.run("verify longer --proof proof --policy keys --before 2200-01-01").expect(0);
+    restored.run(&format!("verify longer --proof proof --policy {}", ann.outside().join("keys").display())).expect(27);
+}
