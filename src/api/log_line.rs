@@ -4,7 +4,7 @@ use crate::api::{
     BlockEvent, HOLD_KEY, LogLine, Receiver, TxStatus, V, WirePath, hex, text_and_bytes, time, time_key_parts,
 };
 use wizefs_ledger::{
-    Authored, Block, Body, BucketId, Cause, Content, Envelope, Evidence, FileBody, FileOp, Logged, Put, TokenOp,
+    Authored, Block, Body, BucketId, Cause, Content, Envelope, Evidence, FileBody, FileOp, Logged, Pair, Put, TokenOp,
     Transaction, TreePath,
 };
 
@@ -103,21 +103,23 @@ pub(crate) fn line(logged: &Logged, bucket: Option<String>) -> LogLine {
             Body::Token(TokenOp::Burn { .. }) => "burn".clone_into(&mut line.op),
             Body::Rotate(_) => "rotate".clone_into(&mut line.op),
             Body::KeyValue(_) if body.is_skip() => "skip".clone_into(&mut line.op),
-            Body::KeyValue(pair) if pair.key.starts_with(HOLD_KEY) => {
-                if pair.value.is_some() { "hold" } else { "hold-end" }.clone_into(&mut line.op);
-                line.target = pair.value.as_ref().map(|reason| String::from_utf8_lossy(&reason.0).into_owned());
-            }
-            Body::KeyValue(pair) if let Some((name, size)) = time_key_parts(&pair.key) => {
-                "witness".clone_into(&mut line.op);
-                (line.target, line.size) = (Some(name.to_owned()), Some(size));
-            }
-            Body::KeyValue(pair) => {
-                fill_path(&mut line, if pair.value.is_some() { "set" } else { "unset" }, &pair.key);
-                line.size = pair.value.as_ref().map(|part| part.0.len() as u64);
-            }
+            Body::KeyValue(pair) => fill_pair(&mut line, pair),
         },
     }
     line
+}
+
+fn fill_pair(line: &mut LogLine, Pair { key, value, .. }: &Pair) {
+    if key.starts_with(HOLD_KEY) {
+        if value.is_some() { "hold" } else { "hold-end" }.clone_into(&mut line.op);
+        line.target = value.as_ref().map(|reason| String::from_utf8_lossy(&reason.0).into_owned());
+    } else if let Some((name, size)) = time_key_parts(key).filter(|_| value.is_some()) {
+        "witness".clone_into(&mut line.op);
+        (line.target, line.size) = (Some(name.to_owned()), Some(size));
+    } else {
+        fill_path(line, if value.is_some() { "set" } else { "unset" }, key);
+        line.size = value.as_ref().map(|part| part.0.len() as u64);
+    }
 }
 
 fn fill_file(line: &mut LogLine, file: &FileBody) {

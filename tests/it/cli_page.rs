@@ -34,17 +34,16 @@ fn codes(text: &str) -> Vec<&str> {
     text.split('`').skip(1).step_by(2).collect()
 }
 
-/// Every command. A command with subcommands is replaced by these.
+/// Every command. A command with subcommands is replaced by these, unless it also works without one.
 fn commands() -> BTreeMap<String, Command> {
     let mut top = CommandLine::command().disable_help_subcommand(true);
     top.build();
     let mut all = BTreeMap::new();
     for command in top.get_subcommands() {
-        if command.has_subcommands() {
-            for below in command.get_subcommands().filter(|below| below.get_name() != "help") {
-                all.insert(format!("{} {}", command.get_name(), below.get_name()), below.clone());
-            }
-        } else {
+        for below in command.get_subcommands().filter(|below| below.get_name() != "help") {
+            all.insert(format!("{} {}", command.get_name(), below.get_name()), below.clone());
+        }
+        if !command.has_subcommands() || command.is_args_conflicts_with_subcommands_set() {
             all.insert(command.get_name().to_owned(), command.clone());
         }
     }

@@ -165,7 +165,7 @@ fn every_dependency_is_used() {
         let folder = Path::new(package["manifest_path"].as_str().unwrap()).parent().unwrap().join("src");
         let own = words(&sources, folder.strip_prefix(top()).unwrap());
         for dependency in package["dependencies"].as_array().unwrap() {
-            let name = dependency["name"].as_str().unwrap().replace('-', "_");
+            let name = dependency["rename"].as_str().or(dependency["name"].as_str()).unwrap().replace('-', "_");
             let named = if dependency["kind"].is_null() { &own } else { &everywhere };
             let is_for_one_build = name == "regex_syntax";
             if !is_for_one_build && !named.contains(name.as_str()) && !generated.contains(&format!("{name}::")) {

@@ -64,7 +64,7 @@ fn a_contact_cosigns_and_dates_proofs_for_those_whose_policy_names_him() {
     );
     let verify = |flags: &str| ann.run(&format!("verify a --before 2200-01-01 --proof {flags}"));
     assert!(verify("proof --policy keys").expect(0).stdout.contains("says bob"));
-    verify("proof.state --policy keys").expect(27);
+    verify("proof.state --policy keys").expect(0);
     verify("again --policy keys").expect(0);
     assert!(verify("proof --policy log-only").expect(27).stdout.contains("the policy does not name this witness"));
     assert_eq!(confirmed_sizes(&ann).len(), 2, "a proof that is confirmed already records nothing");
@@ -96,10 +96,10 @@ fn each_wrong_request_gets_the_status_of_the_protocol() {
         (&first.replace("old 0", "old 99"), 400),
     ];
     wrong.iter().for_each(|(text, status)| assert_eq!(post(text).0, *status, "{text}"));
-    assert_eq!((post(&since(&ann, 1)), bob.ask("GET", &last, "", "").0), ((409, "0\n".to_owned()), 404));
+    assert_eq!((post(&since(&ann, 1)), bob.ask("GET", &last, "", "").0), ((409, "0".to_owned()), 404));
     let (status, line) = post(&first);
     assert_eq!((status, bob.ask("GET", &last, "", "").1), (200, first.replace("old 0\n\n", "") + &line));
-    assert_eq!((post(&first), post(&since(&ann, old)).0), ((409, format!("{old}\n")), 200));
+    assert_eq!((post(&first), post(&since(&ann, old)).0), ((409, old.to_string()), 200));
     put(&ann, "b");
     let next = since(&ann, old);
     assert_eq!(post(&next.replacen(next.lines().nth(1).unwrap(), &format!("{}=", "A".repeat(43)), 1)).0, 422);

@@ -146,7 +146,7 @@ fn proofs_of_the_state_the_past_and_a_token_are_confirmed_too() {
         wizefs token mint docs/a; wizefs token proof a -o token; cp state.state alone
         for proof in state alone past token; do wizefs verify a --proof $proof --before 2200-01-01; done
         wizefs verify none --proof absent --before 2200-01-01 | grep 'this was recorded by'
-        grep /time@ absent.state >> state.state",
+        grep /time@ past >> state.state",
     );
     root.run("verify a --proof state").expect(26);
 }
@@ -173,7 +173,7 @@ fn a_wrong_answer_stores_nothing_and_is_reported_until_a_right_one() {
     root.run("verify a --proof proof --before 2200-01-01").expect(27);
     assert_eq!((confirmed_sizes(&root).len(), &witness(&root)["unconfirmed"]), (1, &json!(1)));
     let service = Service::start(root);
-    service.check("GET", "/metrics", "", (200, "wizefs_witness_problem{witness=\"office\"} 1"));
+    assert!(service.ask("GET", "/metrics", "", "").1.contains("wizefs_witness_problem{witness=\"office\"} 1"));
     authority.behave("");
     assert_eq!(service.root.run("proof docs/a -o proof --json").expect(0).json()["confirmed"], true);
     assert_eq!((&witness(&service.root)["problem"], &witness(&service.root)["unconfirmed"]), (&Value::Null, &json!(0)));
@@ -242,7 +242,7 @@ fn settings_are_checked_and_a_removed_witness_still_confirms() {
     root.run("verify a --proof proof --ca authority/ca.pem --before 2200-01-01").expect(0);
     assert!(!fs::read_to_string(root.path("node.conf")).unwrap().contains("witness"));
     let service = Service::start(root);
-    service.check("PUT", "/v1/witnesses/office", &json!({"url": url}).to_string(), (401, "command line"));
+    assert_eq!(service.ask("PUT", "/v1/witnesses/office", "", &json!({"url": url}).to_string()).0, 403);
     assert_eq!(authority.requests(), 2);
 }
 

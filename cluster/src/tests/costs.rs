@@ -96,7 +96,10 @@ fn a_node_that_needs_several_answers_asks_for_each_once() {
         trial.world.sent.lock().clear();
         trial.start_again(3).await;
         trial.settle(&stated).await;
-        assert_eq!(trial.count(|_, message| matches!(message, Message::GetBlock(_) | Message::GetBlocks(_))), 2);
+        let sent = trial.world.sent.lock().clone();
+        let is_fetch = |message: &Message| matches!(message, Message::GetBlock(_) | Message::GetBlocks(_));
+        let fetches: Vec<Message> = sent.into_iter().map(|(_, message)| message).filter(is_fetch).collect();
+        assert_eq!(fetches.len(), 2, "{fetches:?}");
     });
 }
 

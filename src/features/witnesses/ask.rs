@@ -57,6 +57,11 @@ fn failed(text: impl Into<String>) -> Error {
     Error::new(Kind::Failed, text).without_hint()
 }
 
+/// Whether a failure says nothing about the witness, and is not noted.
+pub(super) fn is_undecided(error: &Error) -> bool {
+    matches!(error.kind, Kind::Stopping | Kind::Busy)
+}
+
 impl Witnesses<'_> {
     pub(super) fn contact(&self, name: &str) -> Result<Contact> {
         let stored = self.node.ledger().local(&row(name)).map_err(errors::ledger)?;
@@ -71,8 +76,9 @@ impl Witnesses<'_> {
     pub(super) fn ask(&self, witness: &Witness, note: &str, is_wanted: bool, timeout: Duration) -> Result<Vec<u8>> {
         let deadline = Instant::now() + timeout;
         let lock = Arc::clone(self.state.asking.lock().entry(witness.name.clone()).or_default());
-        let _one_at_a_time =
-            lock.try_lock_until(deadline).ok_or_else(|| failed("it has not answered another request yet"))?;
+        let _one_at_a_time = lock
+            .try_lock_until(deadline)
+            .ok_or_else(|| Error::new(Kind::Busy, "it has not answered another request yet"))?;
         let checkpoint = Checkpoint::unchecked(note).map_err(|e| Error::new(Kind::LedgerDamaged, e.to_string()))?;
         let mut contact = self.contact(&witness.name)?;
         let statement = checked_url(witness).and_then(|url| {
@@ -96,8 +102,7 @@ impl Witnesses<'_> {
                     ..contact
                 }
             }
-            // These say nothing about the witness.
-            Err(error) if matches!(error.kind, Kind::Stopping | Kind::Busy) => {}
+            Err(error) if is_undecided(error) => {}
             Err(error) => {
                 tracing::warn!(witness = witness.name, %error, "the time of the log is not confirmed");
                 let count = contact.failure.map_or(1, |failure| failure.count.saturating_add(1));

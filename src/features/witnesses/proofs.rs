@@ -20,42 +20,53 @@ const MAX_LINES: usize = 4;
 /// What the witnesses have added to a proof.
 #[derive(Debug, Default)]
 pub(crate) struct Confirmed {
-    /// Whether a witness confirms its entry.
+    /// Whether a witness confirms the entry of the first text.
     pub(crate) is_confirmed: bool,
     /// The witnesses that were asked in vain, and why.
     pub(crate) warnings: Vec<String>,
 }
 
 impl Witnesses<'_> {
-    /// Add the witnesses to a proof and its state proof, or to one alone. They have one checkpoint, and the first one is dated. A
-    /// witness that has not confirmed its entry is asked now, and each cosigner is asked for the checkpoint.
+    /// Add the witnesses to a proof and its state proof, or to one alone. They have one checkpoint. A witness that has not confirmed
+    /// their entries is asked now, and each cosigner is asked for the checkpoint.
     ///
     /// # Errors
     /// The settings or the ledger cannot be read.
     pub(crate) fn confirm<'t>(&self, texts: impl IntoIterator<Item = &'t mut String>) -> Result<Confirmed> {
-        let mut texts: Vec<&mut String> = texts.into_iter().collect();
-        let Some(dated) = texts.first().and_then(|text| dated_part(text)) else { return Ok(Confirmed::default()) };
-        let checkpoint =
-            Checkpoint::unchecked(&dated.checkpoint).map_err(|e| Error::new(Kind::LedgerDamaged, e.to_string()))?;
-        let mut records = self.statements_for(dated.index)?;
-        records.retain(|record| record.size <= checkpoint.size);
-        let (asked, mut warnings) = self.to_ask(&records)?;
-        let answers =
-            at_once(&asked, |(witness, is_lacking)| self.ask(witness, &dated.checkpoint, *is_lacking, TIMEOUT));
+        let texts: Vec<_> = texts.into_iter().filter_map(|text| Some((dated_part(text)?, text))).collect();
+        let Some((newest, _)) = texts.iter().max_by_key(|(dated, _)| dated.index) else {
+            return Ok(Confirmed::default());
+        };
+        let note = newest.checkpoint.clone();
+        let checkpoint = Checkpoint::unchecked(&note).map_err(|e| Error::new(Kind::LedgerDamaged, e.to_string()))?;
+        let stored = |index| {
+            let mut records = self.statements_for(index)?;
+            records.retain(|record| record.size <= checkpoint.size);
+            Ok::<_, Error>(records)
+        };
+        let (asked, mut warnings) = self.to_ask(&stored(newest.index)?)?;
+        let answers = at_once(&asked, |(witness, is_lacking)| self.ask(witness, &note, *is_lacking, TIMEOUT));
+        // These may still be pending.
+        let mut fresh = Vec::new();
         let mut cosignatures = String::new();
-        for ((Witness { name, key, .. }, is_lacking), answer) in asked.into_iter().zip(answers) {
+        for ((Witness { name, key, .. }, _), answer) in asked.into_iter().zip(answers) {
             match answer {
                 Ok(statement) => {
                     cosignatures.extend(key.map(|_| String::from_utf8_lossy(&statement)));
-                    records.extend(is_lacking.then_some(Record { name, size: checkpoint.size, statement }));
+                    fresh.push(Record { name, size: checkpoint.size, statement });
                 }
                 Err(error) => warnings.push(unconfirmed(&name, &error.message)),
             }
         }
-        let is_confirmed = !records.is_empty();
-        texts[0].push_str(&self.lines(records, &checkpoint)?);
-        texts.iter_mut().for_each(|text| text.push_str(&cosignatures));
-        Ok(Confirmed { is_confirmed, warnings })
+        let mut confirmed = Vec::new();
+        for (dated, text) in texts {
+            let mut records = stored(dated.index)?;
+            let lacking = fresh.iter().filter(|new| records.iter().all(|old| old.name != new.name)).cloned();
+            records.extend(lacking.collect::<Vec<_>>());
+            confirmed.push(!records.is_empty());
+            *text += &(self.lines(records, &checkpoint)? + &cosignatures);
+        }
+        Ok(Confirmed { is_confirmed: confirmed.first() == Some(&true), warnings })
     }
 
     /// The witnesses to ask, each with whether `records` lack it, and the warnings about those that are left alone.

@@ -28,6 +28,7 @@ pub(super) struct Changes {
 }
 
 /// A statement, with the name of its witness and the size of the log that it confirms.
+#[derive(Clone)]
 pub(super) struct Record {
     pub(super) name: String,
     pub(super) size: u64,

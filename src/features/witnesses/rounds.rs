@@ -1,11 +1,11 @@
 //! Decides when a node asks its witnesses by itself.
 
 use super::Witnesses;
-use super::ask::{Contact, Failure, at_once};
+use super::ask::{Contact, Failure, at_once, is_undecided};
 use super::records::Changes;
 use crate::api;
 use crate::config::file::{self, Witness};
-use crate::error::Result;
+use crate::error::{Error, Result};
 use crate::http::blocking;
 use crate::node::{Node, Role};
 use std::sync::Arc;
@@ -40,17 +40,23 @@ fn is_due(now_us: u64, every: u32, last_us: u64, changes: Changes, failure: Opti
 }
 
 impl Witnesses<'_> {
-    /// Ask these witnesses about the newest checkpoint. Their failures are noted.
-    fn ask_all(&self, witnesses: &[Witness], timeout: Duration) {
+    /// Ask these witnesses about the newest checkpoint. Their failures are noted, and the others are returned.
+    fn ask_all(&self, witnesses: &[Witness], timeout: Duration) -> Result<()> {
         let note = self.node.ledger().checkpoint();
-        at_once(witnesses, |witness| drop(self.ask(witness, &note, true, timeout)));
+        let ask = |witness: &Witness| match self.ask(witness, &note, true, timeout) {
+            Err(error) if is_undecided(&error) => Err(Error {
+                message: format!("the witness {} has not confirmed the log: {error}", witness.name),
+                ..error
+            }),
+            _ => Ok(()),
+        };
+        at_once(witnesses, ask).into_iter().collect()
     }
 
     /// Make everything final that was done so far, and ask these witnesses about it.
     pub(super) fn ask_now(&self, witnesses: &[Witness]) -> Result<()> {
         self.node.sync(None, false)?;
-        self.ask_all(witnesses, TIMEOUT);
-        Ok(())
+        self.ask_all(witnesses, TIMEOUT)
     }
 
     /// Ask the witnesses for which `is_chosen` holds. It gets the time of the last answer.
@@ -66,8 +72,7 @@ impl Witnesses<'_> {
             let last_us = times.into_iter().min_by_key(|time| time.abs_diff(api::now_us())).unwrap_or_default();
             chosen.extend(is_chosen(every, last_us, changes, failure.as_ref()).then_some(witness));
         }
-        self.ask_all(&chosen, timeout);
-        Ok(())
+        self.ask_all(&chosen, timeout)
     }
 
     /// Have the last changes confirmed before a node ends.
