@@ -15,7 +15,7 @@ const source = (name) => join(here, 'src', name);
 const MOST = {
   'app.js + shared.js + app.css + en.js': 80 * 1024,
   'app.js + shared.js + app.css + de.js': 80 * 1024,
-  'check.html': 60 * 1024,
+  'check.html': 70 * 1024,
 };
 const PACKAGES = [
   'preact',
@@ -36,6 +36,7 @@ const OPTIONS = {
   absWorkingDir: here,
   bundle: true,
   external: [CHECKER],
+  loader: { '.pem': 'text' },
   target: 'es2022',
   charset: 'utf8',
   legalComments: 'none',
@@ -56,9 +57,12 @@ const scripts = async () => {
 
 const hash = (text) => `'sha256-${createHash('sha256').update(text).digest('base64')}'`;
 
+/** The bundler keeps the comments in classes and objects, which take several KiB. It indents the names of the files less. */
+const withoutComments = (script) => script.replace(/^ {4,}(\/\/.*|\/\*\*([^*]|\*(?!\/))*\*\/)\n/gm, '');
+
 /** One file that works from a disk. Its own policy lets it load nothing and send nothing. */
-const offline = async (folder) => {
-  const script = (await bundle(`src/${folder}/page.ts`, 'iife')).replaceAll('</script', '<\\/script');
+const offline = async (folder, shorten = (script) => script) => {
+  const script = shorten(await bundle(`src/${folder}/page.ts`, 'iife')).replaceAll('</script', '<\\/script');
   const style = readFileSync(source('proof/page.css'), 'utf8');
   const policy = `default-src 'none'; script-src ${hash(script)}; style-src ${hash(style)}; form-action 'none'; base-uri 'none'`;
   const page = readFileSync(source(`${folder}/page.html`), 'utf8');
@@ -118,7 +122,7 @@ const files = {
   'en.js': await bundle('src/texts/en.ts'),
   'de.js': await bundle('src/texts/de.ts'),
   'proof.js': await bundle('src/proof/all.ts'),
-  'check.html': await offline('proof'),
+  'check.html': await offline('proof', withoutComments),
   'open.html': await offline('sealed'),
   'licences.txt': licences(),
 };

@@ -12,7 +12,7 @@ export const load = async (...files) => {
   const contents = files.map((file) => `export * from './${file}';`).join('\n');
   const outfile = join(folder, 'checker.mjs');
   const stdin = { contents, resolveDir: join(here, '../src'), loader: 'ts' };
-  await build({ stdin, bundle: true, format: 'esm', outfile, logLevel: 'warning' });
+  await build({ stdin, bundle: true, format: 'esm', outfile, loader: { '.pem': 'text' }, logLevel: 'warning' });
   const loaded = await import(pathToFileURL(outfile).href);
   rmSync(folder, { recursive: true });
   return loaded;

@@ -4,7 +4,15 @@ import { sha256 } from '@noble/hashes/sha2.js';
 
 /** Why a proof is not valid. The reason is a key of the texts. */
 export type Why =
-  'notProof' | 'malformed' | 'notInLog' | 'otherLog' | 'badLogSignature' | 'badOpening' | 'badAuthor' | 'badState';
+  | 'notProof'
+  | 'malformed'
+  | 'notInLog'
+  | 'otherLog'
+  | 'badLogSignature'
+  | 'badOpening'
+  | 'badAuthor'
+  | 'badState'
+  | 'badTime';
 
 export class Refused extends Error {
   readonly why: Why;
@@ -18,6 +26,16 @@ export class Refused extends Error {
 
 export const need: (condition: unknown, why: Why) => asserts condition = (condition, why) => {
   if (!condition) throw new Refused(why);
+};
+
+/** The value, or null if it is refused. */
+export const unlessRefused = <T>(read: () => T): T | null => {
+  try {
+    return read();
+  } catch (error) {
+    if (error instanceof Refused) return null;
+    throw error;
+  }
 };
 
 export const text = new TextEncoder();

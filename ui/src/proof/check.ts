@@ -1,11 +1,12 @@
 // One row for each file that somebody has put in, and for each proof without a file. Nothing that was put in is left out.
-import type { Why } from './bytes.ts';
+import { Refused, type Why } from './bytes.ts';
 import { type Claim, type Verdict, compare } from './claim.ts';
 import {
   type Item,
   type Proof,
   type Trusted,
   amended,
+  givenRoots,
   isNamedAfter,
   isRecordedAs,
   policiesIn,
@@ -13,17 +14,19 @@ import {
 } from './evidence.ts';
 import type { Head } from './log.ts';
 import { type Signer, signerOf } from './policy.ts';
+import { type Believed, type Witnessed, witnessesOf } from './witnesses.ts';
 
 /** `by` are the keys and policies that name the log. */
 export type Trust = { signer: Signer; by: Trusted[]; hasPolicy: boolean };
 
 /** What one proof says. `items` are the proof and its parts. */
 export type Finding =
-  { verdict: Verdict; items: Item[]; claim: Claim; trust: Trust } | { verdict: 'invalid'; items: Item[]; why: Why };
+  | { verdict: Verdict; items: Item[]; claim: Claim; trust: Trust; witnesses: Witnessed[] }
+  | { verdict: 'invalid'; items: Item[]; why: Why };
 
 export type Row =
   | { file: Item | null; findings: Finding[] }
-  | { file: Item; lone: 'noProof' | 'noneMatches' | 'slice' | 'opening' | 'unreadable' }
+  | { file: Item; lone: 'noProof' | 'noneMatches' | 'slice' | 'opening' | 'unreadable' | 'badRoots' }
   | { file: Item; lone: 'badPolicy'; line: number };
 
 /** Each policy that names the log must be met. One that cannot be read may ask for more, so nothing is trusted then. */
@@ -35,7 +38,18 @@ const trustOf = (policies: Trusted[], head: Head): Trust => {
   return { signer: signers.includes('too-few-witnesses') ? 'too-few-witnesses' : 'trusted', by, hasPolicy };
 };
 
-/** The proofs and policies among some items. */
+/** Null if a statement is wrong. */
+const witnessed = async ({ times, timesOfState = [] }: Claim, believed: Believed): Promise<Witnessed[] | null> => {
+  try {
+    await witnessesOf(timesOfState, believed);
+    return await witnessesOf(times, believed);
+  } catch (error) {
+    if (error instanceof Refused) return null;
+    throw error;
+  }
+};
+
+/** The proofs, policies and roots among some items. */
 class Evidence {
   readonly policies: Trusted[];
   readonly proofs: Proof[];
@@ -43,11 +57,15 @@ class Evidence {
   readonly compared: Trusted[];
   readonly #slices: string[];
   readonly #trusts = new Map<Claim, Trust>();
+  readonly #believed: Believed;
+  readonly #witnesses = new Map<Claim, Promise<Witnessed[] | null>>();
 
   constructor(items: Item[], compared: Item[] = []) {
     this.compared = policiesIn(compared);
     this.#slices = items.filter(({ role }) => role === 'slice').map(({ name }) => name);
     this.policies = policiesIn(items);
+    const policies = this.policies.flatMap(({ item, policy }) => (policy ? [{ policy, name: item.name }] : []));
+    this.#believed = { roots: givenRoots(items), policies };
     this.proofs = proofsIn(items).map((proof) =>
       amended(proof, (claim) => {
         this.#trusts.set(claim, this.#trustOf(claim.head));
@@ -64,11 +82,14 @@ class Evidence {
   async find(proof: Proof, file: Item | null): Promise<Finding> {
     const { items, salts, claim } = proof;
     if (!claim) return { verdict: 'invalid', items, why: proof.why };
+    if (!this.#witnesses.has(claim)) this.#witnesses.set(claim, witnessed(claim, this.#believed));
+    const witnesses = await this.#witnesses.get(claim);
+    if (!witnesses) return { verdict: 'invalid', items, why: 'badTime' };
     const vouch = (head: Head): Trust => this.#trustOf(head);
     const found = await compare(claim.subject, file?.given ?? null, { salts, vouch });
     // With a slice, the file may be a genuine part of the recorded one.
     const verdict = found === 'differs' && this.#slices.includes(`${items[0]?.name}.slice`) ? 'uncompared' : found;
-    return { verdict, items, claim, trust: this.#trusts.get(claim) ?? vouch(claim.head) };
+    return { verdict, items, claim, trust: this.#trusts.get(claim) ?? vouch(claim.head), witnesses };
   }
 
   /** The proofs of a file: those that match it, but only among those that name it, if any do. So swapped files are noticed. */
@@ -84,7 +105,7 @@ class Evidence {
   }
 }
 
-/** A proof, a key or a page may itself be the file that another proof is about. Then it is compared, and is not believed. */
+/** A proof, a key, a certificate or a page may itself be the file that another proof is about. Then it is compared, and is not believed. */
 const withoutSubjects = async (items: Item[]): Promise<Item[]> => {
   const evidence = new Evidence(items);
   const sorted: Item[] = [];
@@ -130,6 +151,7 @@ export const check = async (given: Item[]): Promise<Row[]> => {
     const { role } = file;
     if (role === 'slice' || role === 'unreadable' || (role === 'opening' && !parts.has(file)))
       rows.push({ file, lone: role });
+    if (file.role === 'roots' && file.roots.length === 0) rows.push({ file, lone: 'badRoots' });
   }
   for (const trusted of [...evidence.policies, ...evidence.compared]) {
     if (!trusted.policy) rows.push({ file: trusted.item, lone: 'badPolicy', line: trusted.line });

@@ -5,6 +5,7 @@ import { type Growth, continues, growthOf, isGrowth } from './growth.ts';
 import { type Head, checkpoint, isLogProof, logProof } from './log.ts';
 import { type Standing, isStateProof, stateProof } from './state.ts';
 import { MOST_SAVED_NOTE, decode, tidy } from './text.ts';
+import { type TimeLine, timeLinesOf } from './time-line.ts';
 import { type Owned, isTokenProof, tokenProof } from './token.ts';
 import { type Recorded, fileOf, movesOf, takesAway } from './transaction.ts';
 
@@ -19,6 +20,9 @@ export type Subject =
 export type Claim = {
   head: Head;
   subject: Subject;
+  times: TimeLine[];
+  /** The lines of a state proof beside a transaction. They must be valid, but confirm nothing. */
+  timesOfState?: TimeLine[];
   cause?: Cause;
   recorded?: Recorded;
   standing?: Standing;
@@ -38,22 +42,29 @@ const subjectOf = ({ op, content }: Recorded): Subject =>
 export const claimOf = (proof: string): Claim => {
   if (isGrowth(proof)) {
     const growth = growthOf(proof);
-    return { head: growth.head, subject: { kind: 'checkpoint', growth } };
+    return { head: growth.head, subject: { kind: 'checkpoint', growth }, times: [] };
   }
   if (isTokenProof(proof)) {
     const owned = tokenProof(proof);
-    return { head: owned.head, subject: { kind: 'token', sha256: owned.sha256 }, owned };
+    return {
+      head: owned.head,
+      subject: { kind: 'token', sha256: owned.sha256 },
+      times: timeLinesOf(owned.head, owned.index),
+      owned,
+    };
   }
   if (isStateProof(proof)) {
     const standing = stateProof(proof);
-    const { head, entry } = standing;
-    if (entry && 'content' in entry) return { head, subject: entry.content, cause: entry.cause, standing };
-    return { head, subject: { kind: entry ? 'folder' : 'nothing' }, standing };
+    const { head, entry, index } = standing;
+    const times = timeLinesOf(head, index);
+    if (entry && 'content' in entry) return { head, subject: entry.content, times, cause: entry.cause, standing };
+    return { head, subject: { kind: entry ? 'folder' : 'nothing' }, times, standing };
   }
   const entry = logProof(proof);
   const recorded = fileOf(entry);
-  if (!recorded) return { head: entry.head, subject: { kind: 'unknown' } };
-  return { head: entry.head, subject: subjectOf(recorded), cause: recorded.cause, recorded };
+  const times = timeLinesOf(entry.head, entry.index);
+  if (!recorded) return { head: entry.head, subject: { kind: 'unknown' }, times };
+  return { head: entry.head, subject: subjectOf(recorded), times, cause: recorded.cause, recorded };
 };
 
 const isStated = ({ entry, path }: Standing, recorded: Recorded): boolean => {
@@ -75,7 +86,7 @@ export const fits = ({ head, recorded }: Claim, { standing }: Claim): boolean =>
 export const withState = (claim: Claim, state: Claim): Claim => {
   need(state.standing && fits(claim, state), 'badState');
   const content = state.standing.entry && claim.recorded?.content;
-  return { ...claim, subject: content ?? state.subject, standing: state.standing };
+  return { ...claim, subject: content ?? state.subject, standing: state.standing, timesOfState: state.times };
 };
 
 /** `vouch` refuses a checkpoint with a wrong signature. */

@@ -1,14 +1,17 @@
-// Sorts the files that somebody has put in: proofs with what belongs to them, policies, and the files to compare.
+// Sorts the files that somebody has put in: proofs with what belongs to them, policies, roots, and the files to compare.
 import { Refused, type Why } from './bytes.ts';
+import type { Certificate } from './certificate.ts';
 import { type Claim, claimOf, fits, isProof, withState } from './claim.ts';
 import { Measured, OPENING, saltOf } from './content.ts';
 import { readable } from './path.ts';
 import { BadPolicy, type Policy, isPolicy, policyOf } from './policy.ts';
+import { rootsIn } from './roots.ts';
 import { MOST_SAVED_NOTE, type Page, decode, inPage, tidy } from './text.ts';
 
 export type Role =
   | { role: 'file' | 'slice' | 'unreadable' }
   | { role: 'proof' | 'opening' | 'policy'; text: string }
+  | { role: 'roots'; roots: Certificate[] }
   | { role: 'page'; page: Page };
 
 /** Something that was put in. A typed key and the proof in this page itself have no file. */
@@ -24,13 +27,16 @@ const MOST = 2 * MOST_SAVED_NOTE;
 
 const roleOf = async (file: File): Promise<Role> => {
   // The first byte of a large file is read too, because a dropped folder fails only then.
-  const saved = decode(new Uint8Array(await file.slice(0, file.size <= MOST ? MOST : 1).arrayBuffer()));
+  const bytes = new Uint8Array(await file.slice(0, file.size <= MOST ? MOST : 1).arrayBuffer());
+  const saved = decode(bytes);
   const text = tidy(saved);
   const page = inPage(text);
   if (page) return { role: 'page', page };
   if (isProof(text)) return { role: 'proof', text };
   if (text.startsWith(OPENING)) return { role: 'opening', text };
   if (isPolicy(saved)) return { role: 'policy', text: saved };
+  const roots = rootsIn(file.name, bytes, text);
+  if (roots) return { role: 'roots', roots };
   // Nothing in a slice identifies it.
   return { role: file.name.endsWith('.slice') ? 'slice' : 'file' };
 };
@@ -128,6 +134,10 @@ export const policiesIn = (items: Item[]): Trusted[] =>
       throw error;
     }
   });
+
+/** The roots among some items, each with the name of its file. */
+export const givenRoots = (items: Item[]): Map<Certificate, string> =>
+  new Map(items.flatMap((item) => (item.role === 'roots' ? item.roots.map((root) => [root, item.name] as const) : [])));
 
 /** Whether the proof's own name is this name with an ending, such as a.txt.tlog-proof. */
 export const isNamedAfter = (proof: Proof, name: string): boolean =>

@@ -1,5 +1,5 @@
 // The verdict on a checkpoint that somebody kept, against today's log.
-import { Refused } from './bytes.ts';
+import { unlessRefused } from './bytes.ts';
 import { continues, growthOf } from './growth.ts';
 import { type Head, checkpoint } from './log.ts';
 import { policyOf, signerOf } from './policy.ts';
@@ -8,16 +8,6 @@ import { decode, tidy } from './text.ts';
 export type Kept =
   | { verdict: 'continued'; size: number }
   | { verdict: 'notCheckpoint' | 'altered' | 'otherLog' | 'shorter' | 'rewritten' };
-
-/** The value, or null if it is refused. */
-const unlessRefused = <T>(read: () => T): T | null => {
-  try {
-    return read();
-  } catch (error) {
-    if (error instanceof Refused) return null;
-    throw error;
-  }
-};
 
 /** A checkpoint that the log does not continue accuses the log only if it is as the log has signed it. */
 const accusation = (old: Head, vkey: string, verdict: 'shorter' | 'rewritten'): Kept => {

@@ -28,7 +28,7 @@ export const rootFromPath = (index: number, size: number, leaf: Uint8Array, path
 };
 
 /** A line that cannot be read is nobody's signature. */
-const signatureOf = (line: string): Signature[] => {
+export const signatureOf = (line: string): Signature[] => {
   need(line.startsWith('\u2014 '), 'malformed');
   const [, name = '', ...encoded] = line.split(' ');
   try {

@@ -8,7 +8,8 @@ type Key = { name: string; id: string; type: number; key: Uint8Array };
 type Group = { needed: number; members: Member[]; depth: number };
 type Member = Key | Group;
 
-export type Policy = { logs: Key[]; quorum: Member | null; hasOtherWitnesses: boolean };
+/** `witnesses` has each key under the name that the policy gives it. */
+export type Policy = { logs: Key[]; witnesses: [string, Key][]; quorum: Member | null; hasOtherWitnesses: boolean };
 export type Signer = 'trusted' | 'unchecked' | 'too-few-witnesses';
 
 /** The types of keys, and their lengths. This page cannot check signatures of ML-DSA-44, so they do not count. */
@@ -117,8 +118,9 @@ export const policyOf = (saved: string): Policy => {
   }
   const { logs, members, quorum, needsQuorum } = reading;
   if (needsQuorum && quorum === null) throw new BadPolicy(lines.at(-1)?.[0] ?? 1);
-  const hasOtherWitnesses = [...members.values()].some((member) => 'type' in member && member.type === ML_DSA);
-  return { logs, quorum: members.get(quorum ?? 'none') ?? null, hasOtherWitnesses };
+  const witnesses = [...members].filter((named): named is [string, Key] => 'type' in named[1]);
+  const hasOtherWitnesses = witnesses.some(([, { type }]) => type === ML_DSA);
+  return { logs, witnesses, quorum: members.get(quorum ?? 'none') ?? null, hasOtherWitnesses };
 };
 
 const holds = ({ type, key }: Key, body: string, signature: Uint8Array): boolean => {
@@ -140,6 +142,20 @@ const hasSigned = (key: Key, head: Head): boolean => {
     'badLogSignature',
   );
   return own.length > 0;
+};
+
+/** What the policy calls the witness who has made this cosignature, if it has the key. A wrong one is refused. */
+export const cosignerOf = (
+  { witnesses }: Policy,
+  { name, id, signature }: Signature,
+  body: string,
+): { name: string; isChecked: boolean } | null => {
+  const found = witnesses.find(([, key]) => key.name === name && key.id === id);
+  if (!found) return null;
+  const [called, key] = found;
+  const isChecked = key.type !== ML_DSA;
+  need(!isChecked || holds(key, body, signature), 'badTime');
+  return { name: called, isChecked };
 };
 
 const hasSeen = (member: Member, head: Head): boolean =>

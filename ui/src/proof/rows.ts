@@ -5,6 +5,7 @@ import type { Finding, Row, Trust } from './check.ts';
 import { type Claim, type Verdict, refusesOpening } from './claim.ts';
 import type { Item } from './evidence.ts';
 import { readable } from './path.ts';
+import { showTimes } from './times.ts';
 
 export type Words = { t: ProofTexts; language: string };
 
@@ -101,9 +102,10 @@ const ofFinding = (finding: Finding, file: Item | null, words: Words): HTMLEleme
     const lines = [bad(t.refused), plain(t.why[finding.why]), ...(file ? [plain(t.uncompared(safe(file.name)))] : [])];
     return element('div', { 'data-verdict': 'invalid' }, ...lines, source);
   }
-  const { verdict, claim, trust } = finding;
+  const { verdict, claim, trust, witnesses } = finding;
   const isMatch = verdict === 'match';
-  const lines = [...headline(verdict, claim, file, words), ...facts(claim, isMatch, words)];
+  const confirmed = showTimes(witnesses, claim, isMatch, t.times);
+  const lines = [...headline(verdict, claim, file, words), ...facts(claim, isMatch, words), ...confirmed];
   if (refusesOpening(claim.subject) && finding.items.some(({ role }) => role === 'opening'))
     lines.push(warn(t.notEncrypted));
   const marks = { 'data-verdict': verdict, 'data-signer': trust.signer };
@@ -115,7 +117,7 @@ const ofRow = (row: Row, words: Words): HTMLElement => {
   if ('findings' in row) return element('li', {}, ...row.findings.map((one) => ofFinding(one, row.file, words)));
   const name = safe(row.file.name);
   const text = row.lone === 'badPolicy' ? t.badPolicy(name, row.line) : t.lone[row.lone](name);
-  const isBad = ['badPolicy', 'noneMatches', 'unreadable'].includes(row.lone);
+  const isBad = ['badPolicy', 'badRoots', 'noneMatches', 'unreadable'].includes(row.lone);
   return element('li', { 'data-verdict': row.lone }, isBad ? bad(text) : warn(text));
 };
 

@@ -7,7 +7,8 @@ import { bytesOf, pathOf } from './path.ts';
 /** What is at a path. `txid` recorded the content, or last set or moved the folder. An implied folder has no mode. */
 type Found = { txid: string } & ({ content: Content; cause: Cause } | { folder: Uint8Array; hasMode: boolean });
 
-export type Standing = { block: number; bucket: string; path: string; entry: Found | null; head: Head };
+/** `index` is the place of the coinbase in the log. */
+export type Standing = { block: number; bucket: string; path: string; entry: Found | null; head: Head; index: number };
 
 type Row = { row: Uint8Array; value: Uint8Array | null; leaf: [Uint8Array, Uint8Array] | null; siblings: Uint8Array[] };
 
@@ -115,7 +116,7 @@ const entryOf = (value: Uint8Array): Found => {
 /** Later versions are proofs too, and are refused. */
 export const isStateProof = (proof: string): boolean => proof.startsWith('wizefs.invalid/state-proof@');
 
-type Parts = { block: number; subject: string[]; rows: Row[]; root: Uint8Array; head: Head };
+type Parts = { block: number; subject: string[]; rows: Row[]; root: Uint8Array; head: Head; index: number };
 
 /** What all proofs of the state have. `words` begin the lines that say what the proof is about. */
 export const partsOf = (proof: string, words: string[]): Parts => {
@@ -128,11 +129,18 @@ export const partsOf = (proof: string, words: string[]): Parts => {
   });
   const block = decimal(height);
   const coinbase = logProof(rest);
-  return { block, subject, rows: rowsOf(lines), root: stateBefore(coinbase, block), head: coinbase.head };
+  return {
+    block,
+    subject,
+    rows: rowsOf(lines),
+    root: stateBefore(coinbase, block),
+    head: coinbase.head,
+    index: coinbase.index,
+  };
 };
 
 export const stateProof = (proof: string): Standing => {
-  const { block, subject, rows, root, head } = partsOf(proof, ['bucket', 'path']);
+  const { block, subject, rows, root, head, index } = partsOf(proof, ['bucket', 'path']);
   const [bucket = '', encoded = ''] = subject;
   const id = fromHex(bucket);
   const path = pathOf(base64(encoded));
@@ -147,5 +155,5 @@ export const stateProof = (proof: string): Standing => {
     entry = value && entryOf(value);
   }
   need(rows.length === 0, 'badState');
-  return { block, bucket, path, entry, head };
+  return { block, bucket, path, entry, head, index };
 };

@@ -10,6 +10,7 @@ export type Owned = {
   owner: string;
   lent: { user: string; until: Date }[];
   head: Head;
+  index: number;
 };
 
 export const isTokenProof = (proof: string): boolean => isStateProof(proof) && /^.*\n.*\ntoken /.test(proof);
@@ -30,6 +31,7 @@ export const tokenProof = (proof: string): Owned => {
     rows,
     root,
     head,
+    index,
   } = partsOf(proof, ['token']);
   const value = prove(rows.shift(), join(text.encode('t'), fromHex(sha256)), root);
   need(value, 'badState');
@@ -51,5 +53,5 @@ export const tokenProof = (proof: string): Owned => {
     key = record && successor(record);
   }
   need(rows.length === 0, 'badState');
-  return { block, sha256, title, owner: address(owner), lent, head };
+  return { block, sha256, title, owner: address(owner), lent, head, index };
 };

@@ -12,11 +12,13 @@ const keyField = (t: ProofTexts, choose: (key: string) => void): HTMLElement => 
   return element('details', {}, element('summary', {}, t.haveKey), element('label', {}, t.keyOfLog, input), button);
 };
 
-/** The keys and policies that are believed. They have no row of their own, and would be unseen until a proof names their log. */
+/** The keys, policies and roots that are believed. They have no row of their own, and would be unseen until a proof names their log. */
 const listOf = (items: Item[], rows: Row[], t: ProofTexts): HTMLElement[] => {
-  const compared = new Set(rows.map(({ file }) => (file?.role === 'file' ? file.given : undefined)));
+  const compared = new Set(
+    rows.map(({ file }) => (file?.role === 'file' || file?.role === 'roots' ? file.given : undefined)),
+  );
   const names = items
-    .filter(({ role, given }) => role === 'policy' && !compared.has(given))
+    .filter(({ role, given }) => (role === 'policy' || role === 'roots') && !compared.has(given))
     .map(({ name }) => safe(name));
   return names.length > 0 ? [element('p', {}, `${t.roles.policy}: ${names.join(', ')}`)] : [];
 };

@@ -116,6 +116,8 @@ export const keeping: typeof en.keeping = {
   onlyPresent: 'Frühere Inhalte werden nicht aufbewahrt',
   none: 'Es werden keine Fassungen aufbewahrt',
   used: (bytes, space, replaced) => `${bytes} von ${space} sind belegt, davon ${replaced} mit früheren Inhalten.`,
+  deleted: (bytes) =>
+    `Ein früherer Ordner mit diesem Namen wurde gelöscht. Seine Fassungen belegen hier noch ${bytes}.`,
   spaceUsed: 'Platz, den Fassungen belegen',
   complete: (time) => `Jeder Inhalt seit dem ${time} ist aufbewahrt.`,
   problem: 'Nicht alle Inhalte sind aufbewahrt',

@@ -1,6 +1,7 @@
 // Alle Texte auf Deutsch.
 import { mail, sites, tokens } from './de-sharing.ts';
 import { keeping, past, restore } from './de-versions.ts';
+import { witnesses } from './de-witnesses.ts';
 import type { ProofTexts, Texts } from './en.ts';
 
 const one = (count: number, single: string, several: string): string => (count === 1 ? single : several);
@@ -24,6 +25,7 @@ export const checker: ProofTexts = {
       `${name} wurde nicht verwendet. Es öffnet den Nachweis einer verschlüsselten Datei, und kein Nachweis hier braucht es.`,
     unreadable: (name) =>
       `${name} kann nicht gelesen werden. Falls es ein Ordner ist, fügen Sie die Dateien darin hinzu.`,
+    badRoots: (name) => `${name} wurde nicht verwendet. Ein Zertifikat darin ist abgeschnitten oder wurde verändert.`,
   },
   badPolicy: (name, line) =>
     `${name} ist kein vollständiger Schlüssel und keine Richtlinie: In Zeile ${line} ist ein Fehler`,
@@ -53,7 +55,32 @@ export const checker: ProofTexts = {
   accepted: 'Das kam von außerhalb von wizefs, und der Besitzer hat es bestätigt',
   encryptedName: '(verschlüsselter Name)',
   fact: (op, path) => `${path}: ${op}`,
-  recordedAt: (time) => `Aufgezeichnet am ${time}, allein nach der Uhr des Besitzers`,
+  recordedAt: (time) => `Aufgezeichnet am ${time}, nach der Uhr des Besitzers`,
+  times: {
+    existed: (time, by) => `Es existierte spätestens ${time}, sagt ${by}`,
+    recorded: (time, by) => `Das wurde spätestens ${time} aufgezeichnet, sagt ${by}`,
+    source: (name) => `Sie vertrauen diesem Zeugen durch ${name}`,
+    nameless: 'ein Zeuge ohne Namen',
+    onlyOwner: 'Nur die Uhr des Besitzers sagt, wann',
+    wrongClock: 'Die Uhr des Besitzers nennt eine spätere Zeit, also ging sie falsch',
+    between: (span) => `Die ${span} dazwischen bestätigt niemand`,
+    hours: (count) => `${count} Stunden`,
+    days: (count) => `${count} Tage`,
+    years: (count) => `${count} Jahre`,
+    unknown: {
+      root: (time, by) =>
+        `Ein Zeitstempel nennt ${time}, aber jeder kann ihn erstellt haben. Wenn Sie seinem Dienst vertrauen, fügen Sie das Stammzertifikat hinzu. Er nennt sich: ${by}`,
+      cosigner: (time, by) =>
+        `Eine Gegenzeichnung nennt ${time}, aber jeder kann sie erstellt haben. Wenn Sie dem Zeugen vertrauen, fügen Sie eine Richtlinie mit seinem Schlüssel hinzu. Er nennt sich: ${by}`,
+    },
+    unchecked: {
+      algorithm: 'Die Aussage eines Zeugen wurde nicht geprüft, weil diese Seite ihr Verfahren nicht kennt',
+      webCrypto:
+        'Ein Zeitstempel wurde nicht geprüft, weil der Browser einer Seite, die über einfaches HTTP kam, keine Kryptografie anbietet. Speichern Sie diese Seite und öffnen Sie sie von Ihrer Festplatte.',
+      ownNode: 'Einer der eigenen Computer des Besitzers hat gegengezeichnet. Das bestätigt keine Zeit.',
+      noTime: 'Ein Zeuge hat ohne Zeitangabe gegengezeichnet',
+    },
+  },
   recordedAs: (path, author, index, size) =>
     `als ${path}, von ${author}, Eintrag ${index} eines Protokolls mit ${size} Einträgen`,
   wasCurrent: (path, block) => `Es war die aktuelle Fassung von ${path} nach Block ${block}`,
@@ -72,7 +99,7 @@ export const checker: ProofTexts = {
   keyOfLog: 'Schlüssel des Protokolls oder eine Richtlinie. Ein Schlüssel beginnt mit wizefs.invalid/',
   takeKey: 'Diesen Schlüssel verwenden',
   limits:
-    'Das zeigt nicht, wer die Datei geschrieben hat, dass die Uhr richtig ging oder dass sie nicht auch anderswo aufgezeichnet wurde.',
+    'Das zeigt nicht, wer die Datei geschrieben hat, dass die Uhr des Besitzers richtig ging oder dass sie nicht auch anderswo aufgezeichnet wurde.',
   refused: 'Dieser Nachweis ist nicht gültig',
   unreadable: 'Eine Datei kann nicht gelesen werden',
   localAndUtc: (local, utc) => `${local} Ihrer Zeit (${utc} UTC)`,
@@ -96,6 +123,7 @@ export const checker: ProofTexts = {
     badOpening: 'Die Datei, die ihn öffnen soll, ist nicht vollständig.',
     badAuthor: 'Die Unterschrift des Verfassers ist falsch.',
     badState: 'Der Nachweis der aktuellen Fassung passt nicht zusammen.',
+    badTime: 'Was ein Zeuge über die Zeit sagt, ist falsch oder gilt nicht für diesen Eintrag.',
   },
 };
 
@@ -107,6 +135,7 @@ export const de: Texts = {
   mail,
   sites,
   tokens,
+  witnesses,
   screens: {
     folders: 'Ordner',
     check: 'Nachweis prüfen',
@@ -383,6 +412,7 @@ export const de: Texts = {
     lend: 'änderte eine Leihe',
     burn: 'vernichtete ein Token',
     hold: 'begann eine Löschsperre',
+    witness: 'zeichnete eine Bestätigung der Zeit auf',
     'hold-end': 'beendete eine Löschsperre',
   },
   nobody: 'niemand',

@@ -116,6 +116,7 @@ export const keeping = {
   none: 'No versions are kept',
   used: (bytes: string, space: string, replaced: string) =>
     `${bytes} of ${space} are used, ${replaced} of that for earlier contents.`,
+  deleted: (bytes: string) => `An earlier folder with this name was deleted. Its versions still take ${bytes} here.`,
   spaceUsed: 'Space that versions use',
   complete: (time: string) => `Every content since ${time} is kept.`,
   problem: 'Not all contents are kept',

@@ -1,6 +1,7 @@
 // All texts in English. Another language has the same fields; one that is missing does not compile.
 import { mail, sites, tokens } from './en-sharing.ts';
 import { keeping, past, restore } from './en-versions.ts';
+import { witnesses } from './en-witnesses.ts';
 
 const one = (count: number, single: string, several: string): string => (count === 1 ? single : several);
 
@@ -23,6 +24,7 @@ export const checker = {
     opening: (name: string) =>
       `${name} was not used. It opens the proof of an encrypted file, and no proof here needs it.`,
     unreadable: (name: string) => `${name} cannot be read. If it is a folder, add the files in it.`,
+    badRoots: (name: string) => `${name} was not used. A certificate in it is cut off or was changed.`,
   },
   badPolicy: (name: string, line: number) =>
     `${name} is not a complete key or policy: there is a mistake in line ${line}`,
@@ -51,7 +53,32 @@ export const checker = {
   accepted: 'This came from outside wizefs, and the owner has accepted it',
   encryptedName: 'an encrypted name',
   fact: (op: string, path: string) => `${path}: ${op}`,
-  recordedAt: (time: string) => `Recorded ${time}, by the owner's clock alone`,
+  recordedAt: (time: string) => `Recorded ${time}, by the owner's clock`,
+  times: {
+    existed: (time: string, by: string) => `It existed by ${time}, says ${by}`,
+    recorded: (time: string, by: string) => `This was recorded by ${time}, says ${by}`,
+    source: (name: string) => `You trust this witness through ${name}`,
+    nameless: 'a witness without a name',
+    onlyOwner: "Only the owner's clock says when",
+    wrongClock: "The owner's clock says a later time, so it was wrong",
+    between: (span: string) => `Nobody confirms the ${span} between`,
+    hours: (count: number) => `${count} hours`,
+    days: (count: number) => `${count} days`,
+    years: (count: number) => `${count} years`,
+    unknown: {
+      root: (time: string, by: string) =>
+        `A time stamp says ${time}, but anybody can have made it. If you trust its authority, add the root certificate. It calls itself: ${by}`,
+      cosigner: (time: string, by: string) =>
+        `A cosignature says ${time}, but anybody can have made it. If you trust its witness, add a policy with the key. It calls itself: ${by}`,
+    },
+    unchecked: {
+      algorithm: 'The statement of a witness was not checked, because it uses a method that this page does not know',
+      webCrypto:
+        'A time stamp was not checked, because the browser offers no cryptography to a page that came over plain HTTP. Save this page, and open it from your disk.',
+      ownNode: "One of the owner's own computers has cosigned. That confirms no time.",
+      noTime: 'A witness has cosigned without a time',
+    },
+  },
   recordedAs: (path: string, author: string, index: number, size: string) =>
     `as ${path}, by ${author}, entry ${index} of a log of ${size}`,
   wasCurrent: (path: string, block: number) => `It was the current version of ${path} after block ${block}`,
@@ -69,7 +96,7 @@ export const checker = {
   keyOfLog: 'Key of the log, or a policy. A key begins with wizefs.invalid/',
   takeKey: 'Use this key',
   limits:
-    'This does not show who wrote the file, that the clock was right, or that it was not recorded elsewhere, too.',
+    "This does not show who wrote the file, that the owner's clock was right, or that it was not recorded elsewhere, too.",
   refused: 'This proof is not valid',
   unreadable: 'A file cannot be read',
   localAndUtc: (local: string, utc: string) => `${local} your time (${utc} UTC)`,
@@ -93,6 +120,7 @@ export const checker = {
     badOpening: 'The file that should open it is not complete.',
     badAuthor: 'The signature of the author is wrong.',
     badState: 'The proof of the current version does not fit together.',
+    badTime: 'What a witness says about the time is wrong, or is not about this entry.',
   },
 };
 
@@ -106,6 +134,7 @@ export const en = {
   mail,
   sites,
   tokens,
+  witnesses,
   screens: {
     folders: 'Folders',
     check: 'Check a proof',
@@ -372,6 +401,7 @@ export const en = {
     lend: 'changed a loan',
     burn: 'destroyed a token',
     hold: 'began a legal hold',
+    witness: 'recorded a confirmation of the time',
     'hold-end': 'ended a legal hold',
   },
   nobody: 'nobody',

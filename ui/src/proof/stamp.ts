@@ -1,0 +1,144 @@
+// An RFC 3161 time stamp: who has signed which time for some bytes (docs/FORMAT.md, "Confirmed times").
+import { sha1 } from '@noble/hashes/legacy.js';
+import { sha256 } from '@noble/hashes/sha2.js';
+import { hex, join, need, same, unlessRefused } from './bytes.ts';
+import { type Certificate, certificateOf, commonName, extensionsOf, isForTimeStamps, rootOf } from './certificate.ts';
+import {
+  type Der,
+  FIELD,
+  Fields,
+  INTEGER,
+  OCTETS,
+  OID,
+  PLAIN_FIELD,
+  SEQUENCE,
+  SET,
+  TIME,
+  listOf,
+  only,
+  sequence,
+  small,
+  timeOf,
+  wellFormed,
+} from './der.ts';
+import { hashNamed, supported, verifies } from './signature.ts';
+
+const SIGNED_DATA = '2a864886f70d010702';
+const TST_INFO = '2a864886f70d0109100104';
+const CONTENT_TYPE = '2a864886f70d010903';
+const MESSAGE_DIGEST = '2a864886f70d010904';
+const SIGNING_CERTIFICATE = '2a864886f70d010910020c';
+const SIGNING_CERTIFICATE_V2 = '2a864886f70d010910022f';
+const MOST_BYTES = 16 << 10;
+const MOST_CERTIFICATES = 16;
+
+/** `info` is the TSTInfo, and `signer` the SignerInfo. */
+type Token = { info: Uint8Array; certificates: Der[]; signer: Der };
+
+const tokenOf = (reply: Uint8Array): Token => {
+  wellFormed(reply.length <= MOST_BYTES);
+  const outer = sequence(reply);
+  wellFormed(small(outer.enter().take(INTEGER)) <= 1);
+  const token = outer.enter();
+  wellFormed(token.oid() === SIGNED_DATA);
+  const data = sequence(token.take(FIELD).body);
+  data.take(INTEGER);
+  data.take(SET);
+  const content = data.enter();
+  wellFormed(content.oid() === TST_INFO);
+  const info = only(content.take(FIELD).body, OCTETS).body;
+  const certificates = listOf(data.take(FIELD)).filter(({ tag }) => tag === SEQUENCE);
+  wellFormed(certificates.length <= MOST_CERTIFICATES);
+  data.optional(FIELD + 1);
+  const signer = only(data.take(SET).body, SEQUENCE);
+  for (const fields of [outer, token, data, content]) fields.end();
+  return { info, certificates, signer };
+};
+
+const microsOf = (accuracy: Der | null): number => {
+  const fields = new Fields(accuracy?.body ?? new Uint8Array());
+  const next = (tag: number): number => {
+    const part = fields.optional(tag);
+    return part ? small(part) : 0;
+  };
+  const micros = next(INTEGER) * 1e6 + next(PLAIN_FIELD) * 1e3 + next(PLAIN_FIELD + 1);
+  fields.end();
+  return micros;
+};
+
+/** The second in which these bytes were stamped, and the latest one that the accuracy allows. */
+const timesOf = (info: Uint8Array, stamped: Uint8Array): { made: number; latest: number } => {
+  const fields = sequence(info);
+  wellFormed(small(fields.take(INTEGER)) === 1);
+  fields.oid();
+  const imprint = fields.enter();
+  fields.take(INTEGER);
+  const { seconds, micros } = timeOf(fields.take(TIME));
+  wellFormed(seconds >= 0);
+  const accuracy = microsOf(fields.optional(SEQUENCE));
+  // The ordering, the nonce and the name of the authority say nothing about the time.
+  fields.flag();
+  fields.optional(INTEGER);
+  fields.optional(FIELD);
+  const extensions = extensionsOf(fields.optional(FIELD + 1));
+  fields.end();
+  need(same(hashNamed(imprint.take(SEQUENCE)).of(stamped), imprint.take(OCTETS).body), 'badTime');
+  supported([...extensions.values()].every(({ isCritical }) => !isCritical));
+  return { made: seconds, latest: seconds + Math.ceil((micros + accuracy) / 1e6) };
+};
+
+/** The one value of a signed attribute; null if the attribute is not there. */
+const valueOf = (attributes: Der, id: string, tag: number): Der | null => {
+  const all = listOf(attributes, SEQUENCE).map(({ body }) => new Fields(body));
+  const [found, second] = all.filter((fields) => fields.oid() === id);
+  wellFormed(!second);
+  return found ? only(found.take(SET).body, tag) : null;
+};
+
+/** The certificate whose hash is the first entry of each signing-certificate attribute. */
+const signerAmong = (certificates: Der[], attributes: Der): Certificate => {
+  const hashes = [SIGNING_CERTIFICATE, SIGNING_CERTIFICATE_V2].flatMap((id) => {
+    const value = valueOf(attributes, id, SEQUENCE);
+    if (!value) return [];
+    const entry = new Fields(value.body).enter().enter();
+    const named = id === SIGNING_CERTIFICATE_V2 && entry.optional(SEQUENCE);
+    const usual = id === SIGNING_CERTIFICATE ? sha1 : sha256;
+    return [{ of: named ? hashNamed(named).of : usual, digest: entry.take(OCTETS).body }];
+  });
+  const found = certificates.find(({ all }) => hashes.every(({ of, digest }) => same(of(all), digest)));
+  need(hashes.length > 0 && found, 'badTime');
+  return certificateOf(found.all);
+};
+
+/** The certificate that has signed the TSTInfo. */
+const signerOf = async ({ info, certificates, signer }: Token): Promise<Certificate> => {
+  const fields = new Fields(signer.body);
+  fields.take(INTEGER);
+  // The name of the certificate is not signed here, so its hash in the attributes counts instead.
+  fields.take();
+  const [named, attributes, algorithm] = [fields.take(SEQUENCE), fields.take(FIELD), fields.take(SEQUENCE)];
+  const signature = fields.take(OCTETS).body;
+  fields.optional(FIELD + 1);
+  fields.end();
+  const [type, digested] = [valueOf(attributes, CONTENT_TYPE, OID), valueOf(attributes, MESSAGE_DIGEST, OCTETS)];
+  const certificate = signerAmong(certificates, attributes);
+  need(type && hex(type.body) === TST_INFO && digested && isForTimeStamps(certificate), 'badTime');
+  const digest = hashNamed(named);
+  need(same(digest.of(info), digested.body), 'badTime');
+  // The signature covers the attributes with the tag of a set.
+  const text = join(Uint8Array.of(SET), attributes.all.subarray(1));
+  need(await verifies(certificate.key, { text, algorithm, signature, digest }), 'badTime');
+  return certificate;
+};
+
+/** The bytes existed by `time`, in seconds since 1970. Without a `root`, anybody can have made the stamp. */
+export type Stamp = { time: number; by: string; root: Certificate | null };
+
+/** Throws `Refused` if the stamp is wrong, and `Lacking` if it cannot be checked. */
+export const checkStamp = async (reply: Uint8Array, stamped: Uint8Array, roots: Certificate[]): Promise<Stamp> => {
+  const token = tokenOf(reply);
+  const { made, latest } = timesOf(token.info, stamped);
+  const signer = await signerOf(token);
+  const others = token.certificates.flatMap(({ all }) => unlessRefused(() => certificateOf(all)) ?? []);
+  return { time: latest, by: commonName(signer), root: await rootOf(signer, others, roots, made) };
+};

@@ -1,0 +1,40 @@
+// The time lines of a proof: statements about an earlier checkpoint that already had the entry (docs/FORMAT.md, "Confirmed times").
+import { base64, decimal, need, unlessRefused } from './bytes.ts';
+import { continues } from './growth.ts';
+import { type Head, hashOf } from './log.ts';
+
+const NAME = 'wizefs.invalid/time@v1';
+const ID = '7818053a';
+const MOST_LINES = 8;
+
+/** `confirmed` is the checkpoint that the statement is about. */
+export type TimeLine = { confirmed: Head; statement: Uint8Array };
+
+const lineOf = (bytes: Uint8Array, head: Head, index: number): TimeLine => {
+  let statement = bytes;
+  const [origin = '', size = '', root = '', joined = ''] = Array.from({ length: 4 }, () => {
+    const end = statement.indexOf(10);
+    need(end >= 0, 'badTime');
+    const line = new TextDecoder('utf-8', { ignoreBOM: true }).decode(statement.subarray(0, end));
+    statement = statement.subarray(end + 1);
+    return line;
+  });
+  const body = `${origin}\n${size}\n${root}\n`;
+  const confirmed = { origin, size: decimal(size), root: hashOf(root), body, signatures: [] };
+  const hashes = base64(joined);
+  need(hashes.length % 32 === 0 && index < confirmed.size, 'badTime');
+  const path = Array.from({ length: hashes.length / 32 }, (_, at) => hashes.subarray(32 * at, 32 * at + 32));
+  need(continues({ old: confirmed.size, path, head }, confirmed), 'badTime');
+  return { confirmed, statement };
+};
+
+/** The lines under this head. Each must cover the entry with this index. Their statements are not checked yet. */
+export const timeLinesOf = (head: Head, index: number): TimeLine[] => {
+  const own = head.signatures.filter(({ name, id }) => name === NAME && id === ID);
+  need(own.length <= MOST_LINES, 'badTime');
+  return own.map(({ signature }) => {
+    const line = unlessRefused(() => lineOf(signature, head, index));
+    need(line, 'badTime');
+    return line;
+  });
+};

@@ -1,0 +1,46 @@
+// What witnesses confirm, in words. Only a trusted witness of a file that matches gets a tick.
+import { element, line, safe } from '../dom.ts';
+import type { ProofTexts } from '../texts/en.ts';
+import type { Claim } from './claim.ts';
+import type { Confirmation, Witnessed } from './witnesses.ts';
+
+type Texts = ProofTexts['times'];
+
+const HOUR = 3600;
+const DAY = 24 * HOUR;
+const YEAR = 365 * DAY;
+
+const warn = (text: string): HTMLElement => line('warn', '!', text);
+const utc = (seconds: number): string => new Date(seconds * 1000).toISOString().replace('.000', '');
+/** Anybody can choose the name in a stamp, so it must not be long enough for a verdict of its own. */
+const nameOf = (by: string, t: Texts): string => safe([...by].slice(0, 100).join('')) || t.nameless;
+
+const spanOf = (seconds: number, t: Texts): string => {
+  if (seconds >= 2 * YEAR) return t.years(Math.floor(seconds / YEAR));
+  return seconds >= 2 * DAY ? t.days(Math.floor(seconds / DAY)) : t.hours(Math.floor(seconds / HOUR));
+};
+
+/** How the time by the owner's clock stands to the earliest confirmed one. */
+const ofClock = (owners: Date, earliest: Confirmation | undefined, t: Texts): HTMLElement[] => {
+  if (!earliest) return [warn(t.onlyOwner)];
+  const between = earliest.time - Math.floor(owners.getTime() / 1000);
+  if (between > DAY) return [warn(t.between(spanOf(between, t)))];
+  return between < -DAY ? [warn(t.wrongClock)] : [];
+};
+
+const ofWitness = (one: Witnessed, { subject }: Claim, isMatch: boolean, t: Texts): HTMLElement[] => {
+  if (one.time === null) return [warn(t.unchecked[one.doubt])];
+  const [time, by] = [utc(one.time), nameOf(one.by, t)];
+  if (one.doubt) return [warn(t.unknown[one.doubt](time, by))];
+  const said = (isMatch && subject.kind !== 'nothing' ? t.existed : t.recorded)(time, by);
+  const source = one.source === null ? [] : [element('p', {}, element('small', {}, t.source(safe(one.source))))];
+  return [isMatch ? line('ok', '✓', said) : element('p', {}, said), ...source];
+};
+
+export const showTimes = (witnesses: Witnessed[], claim: Claim, isMatch: boolean, t: Texts): HTMLElement[] => {
+  const earliest = witnesses.find((one) => one.doubt === null);
+  return [
+    ...witnesses.flatMap((one) => ofWitness(one, claim, isMatch, t)),
+    ...(claim.recorded ? ofClock(claim.recorded.time, earliest, t) : []),
+  ];
+};

@@ -1,0 +1,61 @@
+// What the witnesses in the time lines of a proof say, and whether they are trusted (docs/FORMAT.md, "Confirmed times").
+import { need, text } from './bytes.ts';
+import type { Certificate } from './certificate.ts';
+import { signatureOf } from './log.ts';
+import { type Policy, cosignerOf } from './policy.ts';
+import { BUILT_IN } from './roots.ts';
+import { Lacking } from './signature.ts';
+import { checkStamp } from './stamp.ts';
+import type { TimeLine } from './time-line.ts';
+
+/** What somebody has put in to be believed, each with the name of its file. */
+export type Believed = { roots: Map<Certificate, string>; policies: { policy: Policy; name: string }[] };
+
+/** `time` is in seconds since 1970. `source` names the file that makes the witness trusted; a built-in root has none. */
+export type Confirmation = { doubt: null; time: number; by: string; source: string | null };
+
+/** A doubt is a key of the texts. */
+export type Witnessed =
+  | Confirmation
+  | { doubt: 'root' | 'cosigner'; time: number; by: string }
+  | { doubt: Lacking['why'] | 'ownNode' | 'noTime'; time: null };
+
+/** The last second of the year 9999. */
+const LATEST = 253_402_300_799;
+
+const ofStamp = async ({ confirmed, statement }: TimeLine, { roots }: Believed): Promise<Witnessed> => {
+  try {
+    const { time, by, root } = await checkStamp(statement, text.encode(confirmed.body), [...BUILT_IN, ...roots.keys()]);
+    return root ? { doubt: null, time, by, source: roots.get(root) ?? null } : { doubt: 'root', time, by };
+  } catch (error) {
+    if (error instanceof Lacking) return { doubt: error.why, time: null };
+    throw error;
+  }
+};
+
+const ofCosignature = ({ confirmed, statement }: TimeLine, { policies }: Believed): Witnessed => {
+  const line = new TextDecoder('utf-8', { ignoreBOM: true }).decode(statement);
+  const [signed] = /^\u2014 \S+ \S+\n$/.test(line) ? signatureOf(line.slice(0, -1)) : [];
+  need(signed && signed.signature.length > 8, 'badTime');
+  const [named] = policies.flatMap(({ policy, name }) => {
+    const cosigner = cosignerOf(policy, signed, confirmed.body);
+    return cosigner ? [{ ...cosigner, source: name }] : [];
+  });
+  const seconds = new DataView(signed.signature.buffer, signed.signature.byteOffset).getBigUint64(0);
+  const time = Math.min(Number(seconds), LATEST);
+  if (signed.name.startsWith(`${confirmed.origin}/`)) return { doubt: 'ownNode', time: null };
+  if (time === 0) return { doubt: 'noTime', time: null };
+  if (!named) return { doubt: 'cosigner', time, by: signed.name };
+  return named.isChecked
+    ? { doubt: null, time, by: named.name, source: named.source }
+    : { doubt: 'algorithm', time: null };
+};
+
+/** The oldest is first. Throws `Refused` if a statement is wrong. */
+export const witnessesOf = async (lines: TimeLine[], believed: Believed): Promise<Witnessed[]> => {
+  const found: Witnessed[] = [];
+  // A reply in DER begins with a sequence.
+  for (const line of lines)
+    found.push(line.statement[0] === 0x30 ? await ofStamp(line, believed) : ofCosignature(line, believed));
+  return found.toSorted((a, b) => (a.time ?? Number.MAX_VALUE) - (b.time ?? Number.MAX_VALUE));
+};

@@ -1,0 +1,37 @@
+// The German texts about witnesses. They are a part of de.ts.
+import type * as en from './en-witnesses.ts';
+
+export const witnesses: typeof en.witnesses = {
+  title: 'Die Zeit von anderen bestätigen lassen',
+  explained:
+    'Ein Zeuge bestätigt, dass es Ihren Verlauf zu einer bestimmten Zeit gab. Ihre Nachweise enthalten diese Bestätigung, sodass niemand Ihrer Uhr glauben muss.',
+  none: 'Nur die Uhr dieses Computers sagt, wann etwas aufgezeichnet wurde',
+  learns: (minutes) =>
+    `Ein Zeuge wird nach Änderungen gefragt, ${minutes === 60 ? 'höchstens einmal in der Stunde' : `mit Pausen von ${minutes} Min.`}, und wenn ein Nachweis ihn braucht. Er erfährt die Internetadresse dieses Computers und Ihre Arbeitszeiten. Von Ihren Dateien erhält er nur einen Hash: keine Namen und keine Inhalte.`,
+  aboutDigiCert:
+    'DigiCert ist ein öffentlicher Zeitstempeldienst, dem wizefs und sein Prüfprogramm vertrauen. Sie brauchen kein Konto.',
+  addDigiCert: 'DigiCert hinzufügen',
+  addAnother: 'Anderen Zeugen hinzufügen',
+  add: 'Hinzufügen',
+  name: 'Name',
+  nameRule: 'Verwenden Sie Kleinbuchstaben von a bis z, Ziffern und . _ -',
+  address: 'Adresse',
+  root: 'Stammzertifikat, falls es ein Zeitstempeldienst ist, den wizefs nicht kennt',
+  key: 'Schlüssel, falls der Zeuge gegenzeichnet, etwa das wizefs eines Freundes',
+  askNow: 'Jetzt fragen',
+  asking: 'Die Anfrage läuft',
+  hasAll: 'Hat alles bestätigt',
+  hasNothing: 'Hat noch nichts bestätigt',
+  unconfirmed: (count) =>
+    `${count.toLocaleString('de')} ${count === 1 ? 'Änderung ist' : 'Änderungen sind'} noch nicht bestätigt`,
+  lastSuccess: 'letzte Bestätigung:',
+  failed: 'Die letzte Anfrage ist gescheitert',
+  problem: 'Ein Zeuge bestätigt die Zeit nicht',
+  remove: 'Entfernen',
+  removeOne: (name) => `${name} entfernen`,
+  removeText:
+    'Dieser Zeuge wird nicht mehr gefragt. Was er bestätigt hat, bleibt aufgezeichnet und steht in Ihren Nachweisen.',
+  proofConfirmed: 'Ein Zeuge bestätigt, wann das spätestens aufgezeichnet wurde',
+  proofUnconfirmed: 'Niemand sonst bestätigt dieses Datum.',
+  inLog: (name, size) => `von ${name}, für ${size} Einträge`,
+};

@@ -1,0 +1,34 @@
+// The English texts about witnesses. They are a part of en.ts.
+
+export const witnesses = {
+  title: 'Let somebody else confirm the time',
+  explained:
+    'A witness confirms that your history existed at a certain time. Your proofs carry that confirmation, so nobody has to believe your clock.',
+  none: 'Only the clock of this computer says when something was recorded',
+  learns: (minutes: number) =>
+    `A witness is asked after changes, ${minutes === 60 ? 'at most once an hour' : `with pauses of ${minutes} min`}, and when a proof needs it. It learns the internet address of this computer and your working hours. Of your files, it gets only one hash: no names and no contents.`,
+  aboutDigiCert: 'DigiCert is a public time-stamp authority, which wizefs and its checker trust. You need no account.',
+  addDigiCert: 'Add DigiCert',
+  addAnother: 'Add another witness',
+  add: 'Add it',
+  name: 'Name',
+  nameRule: 'Use small letters, digits and . _ -',
+  address: 'Address',
+  root: 'Root certificate, if it is a time-stamp authority that wizefs does not know',
+  key: "Key, if it is a cosigner, such as a friend's wizefs",
+  askNow: 'Ask now',
+  asking: 'Asking',
+  hasAll: 'Has confirmed everything',
+  hasNothing: 'Has confirmed nothing yet',
+  unconfirmed: (count: number) =>
+    `${count.toLocaleString('en')} ${count === 1 ? 'change is' : 'changes are'} not confirmed yet`,
+  lastSuccess: 'last confirmation:',
+  failed: 'The last request has failed',
+  problem: 'A witness does not confirm the time',
+  remove: 'Remove',
+  removeOne: (name: string) => `Remove ${name}`,
+  removeText: 'This witness is no longer asked. What it has confirmed stays in the ledger and in your proofs.',
+  proofConfirmed: 'A witness confirms the time by which this was recorded',
+  proofUnconfirmed: 'Nobody else confirms this date.',
+  inLog: (name: string, size: string) => `from ${name}, for ${size} entries`,
+};
