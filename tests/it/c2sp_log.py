@@ -62,6 +62,8 @@ class Checkpoint(NamedTuple):
     """The signed text."""
     signatures: list[tuple[str, bytes]]
     """The name of each key, and its id with the signature."""
+    index: int | None = None
+    """The place of the entry, if the checkpoint is that of a tlog-proof."""
 
 
 def digest(line: str) -> bytes:
@@ -94,7 +96,7 @@ def included(text: str) -> tuple[bytes, Checkpoint]:
     need(len(lines) > 2 and lines[1].startswith("extra ") and lines[2].startswith("index "), "extra and index")
     entry, index, log = b64(lines[1][6:]), number(lines[2][6:]), checkpoint(note)
     need(root_from_path(index, log.size, leaf_hash(entry), [digest(line) for line in lines[3:]]) == log.root, "root")
-    return entry, log
+    return entry, log._replace(index=index)
 
 
 def growth(text: str) -> tuple[int, list[bytes], Checkpoint]:

@@ -1,9 +1,10 @@
 """Compares a file with proofs, written from docs/FORMAT.md and the texts that it names. It shares no code with wizefs.
 
-usage: proof_checker.py [--json] [--open OPEN] KEYS FILE PROOF...
+usage: proof_checker.py [--json] [--open OPEN] [--ca ROOTS]... KEYS FILE PROOF...
 KEYS has verifier keys or a policy, and is - for none. A PROOF may be a page from the interface. PROOF.state is read if it exists.
 Prints a line for each proof: `ok` if the file matches and the signer is trusted, and otherwise `refused: why`. What `ok` does not
 stand for goes to standard error. With --json, the line has all of it, with the verdict of FORMAT.md. Slices are not read.
+ROOTS has certificates, which are trusted for time stamps beside those of wizefs.
 """
 import argparse
 import codecs
@@ -18,9 +19,12 @@ from blake3_hash import blake3
 from c2sp_log import Checkpoint, Refused, b64, checkpoint, continues, growth, included, need
 from c2sp_policy import Policy
 from format_checker import is_stated, sha256, standing, transaction
+from stamp_checker import certificates_in
+from time_checker import times_of, witnesses
 from token_checker import ownership
 
 OPENING = "wizefs.invalid/opened-content@v1\n"
+BUILT_IN_ROOTS = Path(__file__).parent / "../../src/time_stamp/roots.pem"
 WITHOUT_CONTENT = {"mkdir": "folder", "remove": "nothing", "rmdir": "nothing", "rename": "moved", "exchange": "unknown"}
 REFUSALS = {"differs": "another content", "missing": "the file does not exist", "uncompared": "nothing was compared"}
 
@@ -66,6 +70,8 @@ class Claim(NamedTuple):
     subject: dict
     """What the proof says was there: its `kind`, and what belongs to that."""
     facts: dict
+    state_log: Checkpoint | None = None
+    """That of a state proof beside a transaction. Its time lines must be valid, but confirm nothing."""
 
 
 def claim_of(proof: str, state_proof: str) -> Claim:
@@ -91,7 +97,7 @@ def claim_of(proof: str, state_proof: str) -> Claim:
     need(state.log[:3] == log[:3], "another checkpoint")
     need(bucket == said["bucket"] and is_stated(entry, path, said), "another version")
     subject = (said["content"] or entry) if entry else {"kind": "nothing"}
-    return Claim(log, subject, {**facts, "standing": "current" if entry else "absent"})
+    return Claim(log, subject, {**facts, "standing": "current" if entry else "absent"}, state.log)
 
 
 def is_content(claim: Claim, data: bytes, salt: bytes | None, policy: Policy) -> bool:
@@ -144,6 +150,10 @@ def salt_of(opening: str) -> bytes:
     return b64(opening[len(OPENING) : -1])
 
 
+def roots_in(paths: list[str]) -> list[bytes]:
+    return [root for path in [BUILT_IN_ROOTS, *paths] for root in certificates_in(Path(path).read_bytes(), read(path))]
+
+
 def verdict(args: argparse.Namespace, path: str) -> dict:
     try:
         policy = Policy("" if args.keys == "-" else read(args.keys))
@@ -154,13 +164,17 @@ def verdict(args: argparse.Namespace, path: str) -> dict:
         opening = read(args.open) if args.open else opening
         claim = claim_of(proof, state)
         signer = policy.signer(claim.log)
+        roots = roots_in(args.ca)
+        if claim.state_log:
+            witnesses(claim.state_log, policy, roots)
+        times = times_of(witnesses(claim.log, policy, roots), claim.facts.get("time_by_the_owners_clock"))
         found = compare(claim, args.file, salt_of(opening) if opening else None, policy)
     except Refused as why:
         return {"verdict": "invalid", "why": str(why)}
     except OSError as why:
         return {"verdict": "missing", "why": str(why)}
     why = REFUSALS.get(found, None if signer == "trusted" else f"signer {signer}")
-    return {"verdict": found, "why": why, "signer": signer, **claim.facts}
+    return {"verdict": found, "why": why, "signer": signer, "kind": claim.subject["kind"], **claim.facts, **times}
 
 
 def show(found: dict) -> None:
@@ -172,14 +186,19 @@ def show(found: dict) -> None:
         print("! foreign: this came from outside wizefs", file=sys.stderr)
     if found.get("cause") == "recovered":
         print("! this was found after a crash", file=sys.stderr)
-    if "time_by_the_owners_clock" in found:
-        print("! only the owner's clock says when", file=sys.stderr)
+    what = "this was recorded" if found["kind"] in ("nothing", "moved") else "it existed"
+    for one in found["witnesses"]:
+        said = f"{what} by {one['time']}, says {one['by']!r}" if one["trusted"] else "! a witness is unchecked"
+        print(said, file=sys.stderr)
+    if found["clock"]:
+        print(f"! {found['clock']}", file=sys.stderr)
 
 
 def main(words: list[str]) -> None:
     parser = argparse.ArgumentParser(usage=__doc__)
     parser.add_argument("--json", action="store_true")
     parser.add_argument("--open")
+    parser.add_argument("--ca", action="append", default=[])
     parser.add_argument("keys")
     parser.add_argument("file")
     parser.add_argument("proofs", nargs="+")
