@@ -1,9 +1,10 @@
 // A real node with a root of its own, and a real browser, for one journey.
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { createInterface } from 'node:readline';
 import { test as plainTest } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
@@ -98,6 +99,10 @@ export class Node {
     return place;
   }
 
+  read(path) {
+    return readFileSync(join(this.home, path), 'utf8');
+  }
+
   mnt(bucket, path = '') {
     return join(this.root, 'mnt', bucket, path);
   }
@@ -114,6 +119,18 @@ export class Node {
     rmSync(this.home, { recursive: true, force: true });
   }
 }
+
+/** A time-stamp authority in the home of a node, which ends with the test. `ca` is the path of its root, and `root` its text. */
+export const authorityIn = async (t, node) => {
+  const script = fileURLToPath(new URL('../../tests/it/authority.py', import.meta.url));
+  const server = spawn('python3', [script, join(node.home, 'authority'), 'p256'], {
+    stdio: ['pipe', 'pipe', 'inherit'],
+  });
+  t.after(() => server.stdin.end());
+  const { value: url } = await createInterface({ input: server.stdout })[Symbol.asyncIterator]().next();
+  assert.ok(url, 'the authority has not started');
+  return { url, ca: join(node.home, 'authority/ca.pem'), root: node.read('authority/ca.pem') };
+};
 
 /** Debian's Chromium, or the one that CHROMIUM names. */
 export const launch = () =>

@@ -2,9 +2,10 @@
 import assert from 'node:assert/strict';
 import { after, before } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
-import { Node, launch, test } from './node.mjs';
+import { Node, authorityIn, launch, test } from './node.mjs';
 import { ofDamage, ofForms, ofKinds, ofPolicies } from './verdicts/cases.mjs';
 import { forgedKinds, madeKinds } from './verdicts/kinds.mjs';
+import { ofForgedTimes, ofStampedKinds, ofWitnessed } from './verdicts/times.mjs';
 import { laidOut, verifiers } from './verdicts/verifiers.mjs';
 
 let browser;
@@ -18,10 +19,11 @@ before(async () => {
 after(() => browser.close().finally(() => node.end()));
 
 /** What a verifier must answer. If it lacks what the case needs, it must only give no tick. */
-const expected = ({ verdict, signer, needs, file, isForeign = false, isRecovered = false }, lacks) => {
+const expected = ({ verdict, signer, needs, file, isForeign = false, isRecovered = false, times }, lacks) => {
   if (lacks.includes(needs) && (needs !== 'links and folders' || file?.link)) return { hasTick: false };
+  if (verdict === 'match' && times) return { verdict, signer, hasTick: true, isRemoval: false, ...times };
   return verdict === 'match'
-    ? { verdict, signer, hasTick: true, isForeign, isRecovered, hidesClock: false }
+    ? { verdict, signer, hasTick: true, isForeign, isRecovered, hidesClock: false, confirmed: null }
     : { verdict, hasTick: false };
 };
 
@@ -48,3 +50,10 @@ test('all verifiers agree on other entries of a log, and on unknown ones', (t) =
 test('all verifiers agree on keys, witnesses and quorums', (t) => expectAgreement(t, ofPolicies(kinds)));
 test('all verifiers refuse a damaged proof', (t) => expectAgreement(t, ofDamage(kinds)));
 test('all verifiers read texts as people save them', (t) => expectAgreement(t, ofForms(kinds)));
+test('all verifiers agree on time stamps and cosigned times', (t) => expectAgreement(t, ofForgedTimes()));
+test('all verifiers agree on the time of each kind of proof', (t) => expectAgreement(t, ofStampedKinds(kinds)));
+test('all verifiers agree on what an authority has confirmed to a node', async (t) => {
+  const own = new Node();
+  t.after(() => own.end());
+  await expectAgreement(t, ofWitnessed(own, await authorityIn(t, own)));
+});

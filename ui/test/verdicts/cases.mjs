@@ -7,7 +7,7 @@ const LARGE_LINE = `\u2014 witness.example.org ${'A'.repeat(3248)}\n`;
 const majority = (key) => `# Two of three\nlog ${key}\n${WITNESSES}group most 2 a b c\nquorum most\n`;
 
 /** The case of a kind with its right file and its key, unless `changes` say otherwise. */
-const caseOf = (name, kind, changes) => {
+export const caseOf = (name, kind, changes) => {
   const { texts, key, right, verdicts, ...rest } = kind;
   return {
     ...rest,

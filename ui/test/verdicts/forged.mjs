@@ -55,14 +55,45 @@ export const put = (state, { cause = 0, op = 1, path = 'a.txt' } = {}) =>
 const keyId = (name, type, key) => sha256(name, '\n', type, key).subarray(0, 4);
 const keyLine = (name, type, key) => `${name}+${keyId(name, type, key).toString('hex')}+${base64(type, key)}`;
 
-/** The proof of an entry, as the first of two. */
-export const proofOf = (entry) => {
-  const sibling = sha256(0, 'another entry');
-  const body = `${ORIGIN}\n2\n${base64(sha256(1, sha256(0, entry), sibling))}\n`;
-  const seed = vector('log-key.seed');
-  const signature = base64(keyId(ORIGIN, 1, ed25519.getPublicKey(seed)), ed25519.sign(Buffer.from(body), seed));
-  return `c2sp.org/tlog-proof@v1\nextra ${base64(entry)}\nindex 0\n${base64(sibling)}\n\n${body}\n\u2014 ${ORIGIN} ${signature}\n`;
+/** The first entries of a tree that make its left half, and the others. */
+const halvesOf = (entries) => {
+  const half = 2 ** Math.floor(Math.log2(entries.length - 1));
+  return [entries.slice(0, half), entries.slice(half)];
 };
+
+/** RFC 6962, section 2.1: the root, the path of an entry, and the proof that the tree continues its first entries. */
+const rootOf = (entries) =>
+  entries.length === 1 ? sha256(0, entries[0]) : sha256(1, ...halvesOf(entries).map(rootOf));
+
+const pathOf = (entries, index) => {
+  if (entries.length === 1) return [];
+  const [left, right] = halvesOf(entries);
+  return index < left.length
+    ? [...pathOf(left, index), rootOf(right)]
+    : [...pathOf(right, index - left.length), rootOf(left)];
+};
+
+const growthOf = (entries, size, isKnown = true) => {
+  if (size === entries.length) return isKnown ? [] : [rootOf(entries)];
+  const [left, right] = halvesOf(entries);
+  if (size <= left.length) return [...growthOf(left, size, isKnown), rootOf(right)];
+  return [...growthOf(right, size - left.length, false), rootOf(left)];
+};
+
+/** A log with these entries. `body` and `growth` are about its first ones. */
+export const logOf = (entries) => {
+  const body = (size) => `${ORIGIN}\n${size}\n${base64(rootOf(entries.slice(0, size)))}\n`;
+  const [newest, seed] = [body(entries.length), vector('log-key.seed')];
+  const signature = base64(keyId(ORIGIN, 1, ed25519.getPublicKey(seed)), ed25519.sign(Buffer.from(newest), seed));
+  const proof = (index) => {
+    const path = pathOf(entries, index).map((hash) => `${base64(hash)}\n`);
+    return `c2sp.org/tlog-proof@v1\nextra ${base64(entries[index])}\nindex ${index}\n${path.join('')}\n${newest}\n\u2014 ${ORIGIN} ${signature}\n`;
+  };
+  return { body, growth: (size) => growthOf(entries, size), proof };
+};
+
+/** The proof of an entry, as the first of two. */
+export const proofOf = (entry) => logOf([entry, 'another entry']).proof(0);
 
 const bit = (key, at) => (key[at >> 3] >> (7 - (at & 7))) & 1;
 
@@ -108,12 +139,15 @@ export const ML_DSA_KEY = readFileSync(
   'utf8',
 ).split('\n')[0];
 
-/** The text with the signatures of these witnesses under its first checkpoint. With `shift`, they are for another time. */
+/** The line with which a witness signs a checkpoint. With `shift`, the signature is for another time. */
+export const cosignature = (name, body, time, shift = 0) => {
+  const signature = ed25519.sign(Buffer.from(`cosignature/v1\ntime ${time + shift}\n${body}`), seedOf(name));
+  return `\u2014 ${name} ${base64(keyId(name, 4, ed25519.getPublicKey(seedOf(name))), uint(8, time).toReversed(), signature)}\n`;
+};
+
+/** The text with the signatures of these witnesses under its first checkpoint. */
 export const cosigned = (text, names, shift = 0) =>
-  text.replace(/(wizefs\.invalid\/\w{64}\n\d+\n\S+\n)\n\u2014 .*\n/, (note, body) => {
-    const signed = names.map((name) => {
-      const signature = ed25519.sign(Buffer.from(`cosignature/v1\ntime ${7 + shift}\n${body}`), seedOf(name));
-      return `\u2014 ${name} ${base64(keyId(name, 4, ed25519.getPublicKey(seedOf(name))), uint(8, 7).toReversed(), signature)}\n`;
-    });
-    return note + signed.join('');
-  });
+  text.replace(
+    /(wizefs\.invalid\/\w{64}\n\d+\n\S+\n)\n\u2014 .*\n/,
+    (note, body) => note + names.map((name) => cosignature(name, body, 7, shift)).join(''),
+  );

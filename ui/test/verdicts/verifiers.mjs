@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { open, program } from '../node.mjs';
 
-const NAMES = { proof: 'p', state: 'p.state', open: 'p.open', policy: 'keys', slice: 'p.slice' };
+const NAMES = { proof: 'p', state: 'p.state', open: 'p.open', policy: 'keys', slice: 'p.slice', ca: 'ca.pem' };
 
 /** Write the files of a case into a new folder. Returns their paths. That of the file may lead to nothing. */
 export const laidOut = (home, { texts, slice, file, fileName = 'given' }) => {
@@ -27,12 +27,26 @@ export const laidOut = (home, { texts, slice, file, fileName = 'given' }) => {
 /** A state proof alone is found under the name of its proof. */
 const proofIn = ({ proof, state }) => proof ?? state.replace(/\.state$/, '');
 
+const CLOCKS = {
+  alone: /only the owner's clock says when/i,
+  between: /nobody confirms the .* between/i,
+  wrong: /so it was wrong/,
+};
+const clockIn = (text) => Object.keys(CLOCKS).find((name) => CLOCKS[name].test(text)) ?? null;
+
+/** The first time that has a tick, and the warning about the owner's clock. */
+const timesIn = (text) => {
+  const [, what, time, by] = text.match(/✓ (it existed|this was recorded) by (\S+), says ([^\t\n]*)/i) ?? [];
+  return { confirmed: time ? `${time} ${by}` : null, isRemoval: /recorded/.test(what), clock: clockIn(text) };
+};
+
 /** What a text for people says beside its verdict. */
 const warnings = (text) => ({
   hasTick: text.includes('✓'),
   isForeign: text.includes('from outside wizefs'),
   isRecovered: text.includes('after a crash'),
   hidesClock: /\d\d:\d\d:\d\d/.test(text) && !text.includes("owner's clock"),
+  ...timesIn(text),
 });
 
 const COMMAND_FAILURES = [
@@ -45,7 +59,13 @@ const COMMAND_FAILURES = [
 ];
 
 const byCommand = (node, { range, paths }) => {
-  const options = Object.entries({ proof: proofIn(paths), policy: paths.policy, open: paths.open, range });
+  const options = Object.entries({
+    proof: proofIn(paths),
+    policy: paths.policy,
+    open: paths.open,
+    ca: paths.ca,
+    range,
+  });
   const words = options.flatMap(([name, value]) => (value ? [`--${name}`, value] : []));
   const env = { ...node.env, WIZEFS_ROOT: join(node.home, 'no root') };
   const { status, stdout, stderr } = spawnSync(program, ['verify', paths.file, ...words], { env, encoding: 'utf8' });
@@ -65,6 +85,7 @@ const byPython = (cases) => {
   const calls = cases.map(({ paths }) => [
     '--json',
     ...(paths.open ? ['--open', paths.open] : []),
+    ...(paths.ca ? ['--ca', paths.ca] : []),
     paths.policy ?? '-',
     paths.file,
     proofIn(paths),
@@ -76,7 +97,7 @@ const byPython = (cases) => {
     .trim()
     .split('\n')
     .map((line) => {
-      const { verdict, signer, cause, op } = JSON.parse(line);
+      const { verdict, signer, cause, op, kind, confirmed, clock } = JSON.parse(line);
       return {
         verdict,
         signer,
@@ -84,6 +105,9 @@ const byPython = (cases) => {
         isForeign: cause === 'foreign' || op === 'accept',
         isRecovered: cause === 'recovered',
         hidesClock: false,
+        confirmed: confirmed?.trusted ? `${confirmed.time} ${confirmed.by}` : null,
+        isRemoval: kind === 'nothing',
+        clock: clockIn(clock ?? ''),
       };
     });
 };
@@ -93,10 +117,10 @@ export const rowsAfter = async (page, files) => {
   await page.setInputFiles('#proof-files', files);
   await page.waitForFunction(() => document.querySelector('.verdict').hasChildNodes());
   return page.evaluate(() =>
-    [...document.querySelectorAll('.verdict [data-verdict]')].map(({ dataset: { verdict, signer }, textContent }) => ({
+    [...document.querySelectorAll('.verdict [data-verdict]')].map(({ dataset: { verdict, signer }, childNodes }) => ({
       verdict,
       signer,
-      text: textContent,
+      text: [...childNodes].map(({ textContent }) => textContent).join('\t'),
     })),
   );
 };
