@@ -107,7 +107,7 @@ export const Skipped = ({ skipped }: { skipped: SkippedPath[] }): JSX.Element | 
 export const Remarks = ({ of }: { of: Restored }): JSX.Element => (
   <>
     {of.newer > 0 && <p>{t.restore.newer(of.newer)}</p>}
-    {of.special > 0 && <p>{t.restore.special(of.special)}</p>}
+    {!!of.special && <p>{t.restore.special(of.special)}</p>}
     {of.were_open.length > 0 && <p>{t.restore.wereOpen(of.were_open.length)}</p>}
     {of.moment.may_hide_files && <p>{t.past.mayHide}</p>}
     {of.not_undone > 0 && <p>{t.restore.notUndone(of.not_undone)}</p>}

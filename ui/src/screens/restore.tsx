@@ -113,7 +113,8 @@ const Working = ({ run: { progress, plan } }: { run: Run }): JSX.Element => {
 
 /** There is no tick if anything was skipped, and "as it was" is said only if that is the whole truth. */
 const Outcome = ({ result, name, isUndo }: { result: Restored; name: string; isUndo: boolean }): JSX.Element => {
-  const isExact = result.newer + result.special === 0 && result.were_open.length === 0 && !result.moment.may_hide_files;
+  const isExact =
+    result.newer + (result.special ?? 0) === 0 && result.were_open.length === 0 && !result.moment.may_hide_files;
   const success = !isExact ? t.restore.doneNearly : isUndo ? t.restore.undone : t.restore.done(name);
   return (
     <div role="status">

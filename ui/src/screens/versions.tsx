@@ -59,6 +59,7 @@ const Summary = ({ kept }: { kept: VersionsReply }): JSX.Element => {
           <p>{t.keeping.used(size(kept.bytes), size(kept.space), size(kept.replaced_bytes))}</p>
         </>
       )}
+      {!!kept.deleted_bytes && <p>{t.keeping.deleted(size(kept.deleted_bytes))}</p>}
       {kept.complete_since_time && <p>{t.keeping.complete(local(kept.complete_since_time))}</p>}
     </div>
   );
