@@ -1,7 +1,7 @@
 // A transaction as a sentence: "report.txt in case-2291: content recorded, 13 B".
 import type { JSX } from 'preact';
 import type { LogLine } from './api-types.ts';
-import { safe, short, size } from './format.ts';
+import { number, safe, short, size } from './format.ts';
 import { pathOf } from './path.ts';
 import { link } from './route.ts';
 import { t } from './texts.ts';
@@ -25,7 +25,8 @@ export const What = ({ line }: { line: LogLine }): JSX.Element => (
     <b>{line.token && line.sha256 ? <a href={link('token', line.sha256)}>{verb(line)}</a> : verb(line)}</b>
     {line.from && <> {t.from(safe(line.from))}</>}
     {line.op === 'hold' && <>: {safe(line.target ?? '')}</>}
-    {typeof line.size === 'number' && <>, {size(line.size)}</>}
+    {line.op === 'witness' && <> {t.witnesses.inLog(safe(line.target ?? ''), number(line.size ?? 0))}</>}
+    {line.op !== 'witness' && typeof line.size === 'number' && <>, {size(line.size)}</>}
     {(line.cause === 'foreign' || line.op === 'accept') && <> ({t.causeForeign})</>}
   </>
 );

@@ -6,11 +6,12 @@ import { Failure, ask, request } from '../api.ts';
 import { Tick } from '../form.tsx';
 import { exact, local, safe } from '../format.ts';
 import { useData } from '../live.ts';
-import { Command, Dialog, Trouble, useWork } from '../parts.tsx';
+import { Command, Dialog, Mark, Trouble, useWork } from '../parts.tsx';
 import { atQuery } from '../past.ts';
 import { decode, last } from '../path.ts';
 import { saveAs } from '../save.ts';
 import { t } from '../texts.ts';
+import { WITNESSES } from './witnesses.tsx';
 
 const escape = (text: string): string => text.replace(/[&<>"']/g, (char) => `&#${char.charCodeAt(0)};`);
 
@@ -50,6 +51,26 @@ const make = async (bucket: string, path: string, past: Past | undefined): Promi
   };
 };
 
+/** Whether a witness confirms the proof, and what else the node has to say about it. */
+const Confirmed = ({ proof }: { proof: DatedProof }): JSX.Element => (
+  <>
+    {proof.confirmed ? (
+      <p>
+        <Mark state="ok">{t.witnesses.proofConfirmed}</Mark>
+      </p>
+    ) : (
+      <p>
+        <Mark state="warn">{t.witnesses.proofUnconfirmed}</Mark> <a href={WITNESSES}>{t.witnesses.title}</a>
+      </p>
+    )}
+    {proof.warnings?.map((warning) => (
+      <p key={warning}>
+        <Mark state="warn">{safe(warning)}</Mark>
+      </p>
+    ))}
+  </>
+);
+
 type Props = { bucket: string; path: string; past?: Past; close: () => void };
 
 export const MakeProof = ({ bucket, path, past, close }: Props): JSX.Element => {
@@ -80,6 +101,7 @@ export const MakeProof = ({ bucket, path, past, close }: Props): JSX.Element => 
       {past && !hasState && <p>{t.past.proofOfVersion}</p>}
       {past?.hasState && <Tick label={t.past.proveState} is={hasState} set={setHasState} />}
       {data?.time && <p>{t.proofDate(local(data.time))}</p>}
+      {data && <Confirmed proof={data} />}
       {data?.open && <p>{t.proofOpens}</p>}
       <Trouble failure={failure ?? unsaved} />
       <div class="row">

@@ -9,6 +9,7 @@ import { endAll } from '../session.ts';
 import { LANGUAGE, type Scheme, scheme, setScheme } from '../settings.ts';
 import { LANGUAGES, language, t } from '../texts.ts';
 import { Commands } from './commands.tsx';
+import { Witnesses } from './witnesses.tsx';
 
 const changeLanguage = (wanted: string): void => {
   localStorage.setItem(LANGUAGE, wanted);
@@ -59,6 +60,7 @@ export const Settings = (): JSX.Element => {
       <Title>{t.screens.settings}</Title>
       <Look />
       <Trouble failure={failure ?? unsaved} again={reload} />
+      <Witnesses />
       {data && <Start settings={data} busy={busy} change={change} />}
       {data && <Addresses settings={data} />}
       <section class="card">

@@ -11,6 +11,7 @@ import { t } from '../texts.ts';
 import { Chart } from '../chart.tsx';
 import { NotKept } from './keeping.tsx';
 import { Stopped } from './recording.tsx';
+import { Failing } from './witnesses.tsx';
 
 export const Status = (): JSX.Element => {
   const { data, failure, reload } = useData(() => ask<StatusReply>('/v1/status'), []);
@@ -18,6 +19,7 @@ export const Status = (): JSX.Element => {
   const ledger = data?.ledger;
   const stopped = data?.not_recording ?? [];
   const lacking = data?.buckets.filter(({ versions, importing }) => versions?.problem && !importing) ?? [];
+  const failing = data?.witnesses?.filter(({ problem }) => problem) ?? [];
   return (
     <>
       <Title>{t.screens.status}</Title>
@@ -30,6 +32,8 @@ export const Status = (): JSX.Element => {
             <Mark state="warn">{t.foldersNotRecording(stopped.length)}</Mark>
           ) : lacking.length > 0 ? (
             <Mark state="warn">{t.keeping.problem}</Mark>
+          ) : failing.length > 0 ? (
+            <Mark state="warn">{t.witnesses.problem}</Mark>
           ) : (
             <Mark state="ok">{t.nodeWorks}</Mark>
           )}
@@ -44,6 +48,9 @@ export const Status = (): JSX.Element => {
         <p key={origin}>
           {origin}: <NotKept bucket={origin} problem={versions?.problem ?? ''} />
         </p>
+      ))}
+      {failing.map((witness) => (
+        <Failing key={witness.name} witness={witness} />
       ))}
       {node && ledger && (
         <dl>

@@ -23,7 +23,7 @@ export const witnesses: typeof en.witnesses = {
   hasAll: 'Hat alles bestätigt',
   hasNothing: 'Hat noch nichts bestätigt',
   unconfirmed: (count) =>
-    `${count.toLocaleString('de')} ${count === 1 ? 'Änderung ist' : 'Änderungen sind'} noch nicht bestätigt`,
+    `Noch nicht bestätigt: ${count.toLocaleString('de')} ${count === 1 ? 'Änderung' : 'Änderungen'}`,
   lastSuccess: 'letzte Bestätigung:',
   failed: 'Die letzte Anfrage ist gescheitert',
   problem: 'Ein Zeuge bestätigt die Zeit nicht',

@@ -513,6 +513,7 @@ export const de: Texts = {
     versions: 'Fassungen',
     ports: 'Adressen',
     users: 'Andere Benutzer dieses Computers',
+    witness: 'Zeugen',
   },
 
   addComputer: 'Computer hinzufügen',

@@ -21,7 +21,7 @@ export const witnesses = {
   hasAll: 'Has confirmed everything',
   hasNothing: 'Has confirmed nothing yet',
   unconfirmed: (count: number) =>
-    `${count.toLocaleString('en')} ${count === 1 ? 'change is' : 'changes are'} not confirmed yet`,
+    `Not confirmed yet: ${count.toLocaleString('en')} ${count === 1 ? 'change' : 'changes'}`,
   lastSuccess: 'last confirmation:',
   failed: 'The last request has failed',
   problem: 'A witness does not confirm the time',

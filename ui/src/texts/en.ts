@@ -502,6 +502,7 @@ export const en = {
     ports: 'Addresses',
     users: 'Other users of this computer',
     versions: 'Versions',
+    witness: 'Witnesses',
   },
 
   addComputer: 'Add a computer',
