@@ -4,12 +4,14 @@ import {
   Command,
   Crumbs,
   Dialog,
+  Failing,
   Failure,
   Files,
   J,
   Keeping,
   LANGUAGE,
   LANGUAGES,
+  MOST_SAVED_NOTE,
   Mark,
   More,
   NotKept,
@@ -22,6 +24,7 @@ import {
   Tokens,
   Trouble,
   Unlock,
+  Witnesses,
   _,
   a,
   access,
@@ -341,6 +344,7 @@ var Settings = () => {
     /* @__PURE__ */ a(Title, { children: t.screens.settings }),
     /* @__PURE__ */ a(Look, {}),
     /* @__PURE__ */ a(Trouble, { failure: failure ?? unsaved, again: reload }),
+    /* @__PURE__ */ a(Witnesses, {}),
     data && /* @__PURE__ */ a(Start, { settings: data, busy, change }),
     data && /* @__PURE__ */ a(Addresses, { settings: data }),
     /* @__PURE__ */ a("section", { class: "card", children: [
@@ -506,10 +510,11 @@ var Status = () => {
   const ledger = data?.ledger;
   const stopped = data?.not_recording ?? [];
   const lacking = data?.buckets.filter(({ versions, importing }) => versions?.problem && !importing) ?? [];
+  const failing = data?.witnesses?.filter(({ problem }) => problem) ?? [];
   return /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a(Title, { children: t.screens.status }),
     /* @__PURE__ */ a(Trouble, { failure, again: reload }),
-    node && /* @__PURE__ */ a("p", { class: "big", children: node.problem ? /* @__PURE__ */ a(Mark, { state: "bad", children: safe(node.problem) }) : stopped.length > 0 ? /* @__PURE__ */ a(Mark, { state: "warn", children: t.foldersNotRecording(stopped.length) }) : lacking.length > 0 ? /* @__PURE__ */ a(Mark, { state: "warn", children: t.keeping.problem }) : /* @__PURE__ */ a(Mark, { state: "ok", children: t.nodeWorks }) }),
+    node && /* @__PURE__ */ a("p", { class: "big", children: node.problem ? /* @__PURE__ */ a(Mark, { state: "bad", children: safe(node.problem) }) : stopped.length > 0 ? /* @__PURE__ */ a(Mark, { state: "warn", children: t.foldersNotRecording(stopped.length) }) : lacking.length > 0 ? /* @__PURE__ */ a(Mark, { state: "warn", children: t.keeping.problem }) : failing.length > 0 ? /* @__PURE__ */ a(Mark, { state: "warn", children: t.witnesses.problem }) : /* @__PURE__ */ a(Mark, { state: "ok", children: t.nodeWorks }) }),
     stopped.map((why) => /* @__PURE__ */ a("p", { children: [
       /* @__PURE__ */ a("a", { href: link("folders"), children: why.bucket }),
       ": ",
@@ -520,6 +525,7 @@ var Status = () => {
       ": ",
       /* @__PURE__ */ a(NotKept, { bucket: origin, problem: versions?.problem ?? "" })
     ] }, origin)),
+    failing.map((witness) => /* @__PURE__ */ a(Failing, { witness }, witness.name)),
     node && ledger && /* @__PURE__ */ a("dl", { children: [
       /* @__PURE__ */ a("div", { children: [
         /* @__PURE__ */ a("dt", { children: t.version }),
@@ -652,10 +658,6 @@ var Begun = ({ bucket: name }) => {
     /* @__PURE__ */ a(LoginOffer, {})
   ] });
 };
-
-// src/proof/text.ts
-var MOST_NOTE = 1 << 20;
-var MOST_SAVED_NOTE = 4 * MOST_NOTE;
 
 // src/screens/check.tsx
 var load = () => import("./proof.js");
@@ -1102,6 +1104,7 @@ var Skipped = ({ skipped }) => {
 };
 var Remarks = ({ of }) => /* @__PURE__ */ a($, { children: [
   of.newer > 0 && /* @__PURE__ */ a("p", { children: t.restore.newer(of.newer) }),
+  !!of.special && /* @__PURE__ */ a("p", { children: t.restore.special(of.special) }),
   of.were_open.length > 0 && /* @__PURE__ */ a("p", { children: t.restore.wereOpen(of.were_open.length) }),
   of.moment.may_hide_files && /* @__PURE__ */ a("p", { children: t.past.mayHide }),
   of.not_undone > 0 && /* @__PURE__ */ a("p", { children: t.restore.notUndone(of.not_undone) })
@@ -1218,7 +1221,7 @@ var Working = ({ run: { progress, plan } }) => {
   ] });
 };
 var Outcome = ({ result, name, isUndo }) => {
-  const isExact = result.newer === 0 && result.were_open.length === 0 && !result.moment.may_hide_files;
+  const isExact = result.newer + (result.special ?? 0) === 0 && result.were_open.length === 0 && !result.moment.may_hide_files;
   const success = !isExact ? t.restore.doneNearly : isUndo ? t.restore.undone : t.restore.done(name);
   return /* @__PURE__ */ a("div", { role: "status", children: [
     /* @__PURE__ */ a("p", { class: "big", children: result.skipped.length > 0 ? /* @__PURE__ */ a(Mark, { state: "bad", children: t.restore.notAll }) : /* @__PURE__ */ a(Mark, { state: "ok", children: success }) }),

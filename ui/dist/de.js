@@ -195,6 +195,7 @@ var restore = {
   removing: (count) => `${files(count)} ${one(count, "wird", "werden")} entfernt.`,
   folders: (count) => `${count} Ordner ${one(count, "wird", "werden")} angelegt, entfernt oder geändert.`,
   newer: (count) => `${entries(count)} ${one(count, "ist neuer und bleibt", "sind neuer und bleiben")}.`,
+  special: (count) => `${entries(count)} ${one(count, "bleibt", "bleiben")}, weil Pipes, Sockets und Geräte nicht aufgezeichnet werden.`,
   removeNewer: "Auch entfernen, was neuer ist",
   whatReturns: "Was seitdem geändert, verschoben oder gelöscht wurde",
   whatIsNewer: "Was neuer ist",
@@ -242,6 +243,7 @@ var keeping = {
   onlyPresent: "Frühere Inhalte werden nicht aufbewahrt",
   none: "Es werden keine Fassungen aufbewahrt",
   used: (bytes, space, replaced) => `${bytes} von ${space} sind belegt, davon ${replaced} mit früheren Inhalten.`,
+  deleted: (bytes) => `Ein früherer Ordner mit diesem Namen wurde gelöscht. Seine Fassungen belegen hier noch ${bytes}.`,
   spaceUsed: "Platz, den Fassungen belegen",
   complete: (time) => `Jeder Inhalt seit dem ${time} ist aufbewahrt.`,
   problem: "Nicht alle Inhalte sind aufbewahrt",
@@ -274,6 +276,37 @@ var keeping = {
   fileIsLost: "wizefs behält die Geschichte der Datei, wird diesen Inhalt aber nicht aufbewahren. Ohne eine andere Kopie ist er verloren."
 };
 
+// src/texts/de-witnesses.ts
+var witnesses = {
+  title: "Die Zeit von anderen bestätigen lassen",
+  explained: "Ein Zeuge bestätigt, dass es Ihren Verlauf zu einer bestimmten Zeit gab. Ihre Nachweise enthalten diese Bestätigung, sodass niemand Ihrer Uhr glauben muss.",
+  none: "Nur die Uhr dieses Computers sagt, wann etwas aufgezeichnet wurde",
+  learns: (minutes) => `Ein Zeuge wird nach Änderungen gefragt, ${minutes === 60 ? "höchstens einmal in der Stunde" : `mit Pausen von ${minutes} Min.`}, und wenn ein Nachweis ihn braucht. Er erfährt die Internetadresse dieses Computers und Ihre Arbeitszeiten. Von Ihren Dateien erhält er nur einen Hash: keine Namen und keine Inhalte.`,
+  aboutDigiCert: "DigiCert ist ein öffentlicher Zeitstempeldienst, dem wizefs und sein Prüfprogramm vertrauen. Sie brauchen kein Konto.",
+  addDigiCert: "DigiCert hinzufügen",
+  addAnother: "Anderen Zeugen hinzufügen",
+  add: "Hinzufügen",
+  name: "Name",
+  nameRule: "Verwenden Sie Kleinbuchstaben von a bis z, Ziffern und . _ -",
+  address: "Adresse",
+  root: "Stammzertifikat, falls es ein Zeitstempeldienst ist, den wizefs nicht kennt",
+  key: "Schlüssel, falls der Zeuge gegenzeichnet, etwa das wizefs eines Freundes",
+  askNow: "Jetzt fragen",
+  asking: "Die Anfrage läuft",
+  hasAll: "Hat alles bestätigt",
+  hasNothing: "Hat noch nichts bestätigt",
+  unconfirmed: (count) => `Noch nicht bestätigt: ${count.toLocaleString("de")} ${count === 1 ? "Änderung" : "Änderungen"}`,
+  lastSuccess: "letzte Bestätigung:",
+  failed: "Die letzte Anfrage ist gescheitert",
+  problem: "Ein Zeuge bestätigt die Zeit nicht",
+  remove: "Entfernen",
+  removeOne: (name) => `${name} entfernen`,
+  removeText: "Dieser Zeuge wird nicht mehr gefragt. Was er bestätigt hat, bleibt aufgezeichnet und steht in Ihren Nachweisen.",
+  proofConfirmed: "Ein Zeuge bestätigt, wann das spätestens aufgezeichnet wurde",
+  proofUnconfirmed: "Niemand sonst bestätigt dieses Datum.",
+  inLog: (name, size) => `von ${name}, für ${size} Einträge`
+};
+
 // src/texts/de.ts
 var one2 = (count, single, several) => count === 1 ? single : several;
 var checker = {
@@ -291,7 +324,8 @@ var checker = {
     noneMatches: (name) => `${name} passt zu keinem der Nachweise`,
     slice: (name) => `${name} wurde nicht verwendet. Einen Teil einer Datei kann nur wizefs verify --range prüfen.`,
     opening: (name) => `${name} wurde nicht verwendet. Es öffnet den Nachweis einer verschlüsselten Datei, und kein Nachweis hier braucht es.`,
-    unreadable: (name) => `${name} kann nicht gelesen werden. Falls es ein Ordner ist, fügen Sie die Dateien darin hinzu.`
+    unreadable: (name) => `${name} kann nicht gelesen werden. Falls es ein Ordner ist, fügen Sie die Dateien darin hinzu.`,
+    badRoots: (name) => `${name} wurde nicht verwendet. Ein Zertifikat darin ist abgeschnitten oder wurde verändert.`
   },
   badPolicy: (name, line) => `${name} ist kein vollständiger Schlüssel und keine Richtlinie: In Zeile ${line} ist ein Fehler`,
   needsFile: "Der Nachweis ist so weit gültig. Fügen Sie jetzt die Datei hinzu, um die es geht.",
@@ -318,7 +352,29 @@ var checker = {
   accepted: "Das kam von außerhalb von wizefs, und der Besitzer hat es bestätigt",
   encryptedName: "(verschlüsselter Name)",
   fact: (op, path) => `${path}: ${op}`,
-  recordedAt: (time) => `Aufgezeichnet am ${time}, allein nach der Uhr des Besitzers`,
+  recordedAt: (time) => `Aufgezeichnet am ${time}, nach der Uhr des Besitzers`,
+  times: {
+    existed: (time, by) => `Es existierte spätestens ${time}, sagt ${by}`,
+    recorded: (time, by) => `Das wurde spätestens ${time} aufgezeichnet, sagt ${by}`,
+    source: (name) => `Sie vertrauen diesem Zeugen durch ${name}`,
+    nameless: "ein Zeuge ohne Namen",
+    onlyOwner: "Nur die Uhr des Besitzers sagt, wann",
+    wrongClock: "Die Uhr des Besitzers nennt eine spätere Zeit, also ging sie falsch",
+    between: (span) => `Die ${span} dazwischen bestätigt niemand`,
+    hours: (count) => `${count} Stunden`,
+    days: (count) => `${count} Tage`,
+    years: (count) => `${count} Jahre`,
+    unknown: {
+      root: (time, by) => `Ein Zeitstempel nennt ${time}, aber jeder kann ihn erstellt haben. Wenn Sie seinem Dienst vertrauen, fügen Sie das Stammzertifikat hinzu. Er nennt sich: ${by}`,
+      cosigner: (time, by) => `Eine Gegenzeichnung nennt ${time}, aber jeder kann sie erstellt haben. Wenn Sie dem Zeugen vertrauen, fügen Sie eine Richtlinie mit seinem Schlüssel hinzu. Er nennt sich: ${by}`
+    },
+    unchecked: {
+      algorithm: "Die Aussage eines Zeugen wurde nicht geprüft, weil diese Seite ihr Verfahren nicht kennt",
+      webCrypto: "Ein Zeitstempel wurde nicht geprüft, weil der Browser einer Seite, die über einfaches HTTP kam, keine Kryptografie anbietet. Speichern Sie diese Seite und öffnen Sie sie von Ihrer Festplatte.",
+      ownNode: "Einer der eigenen Computer des Besitzers hat gegengezeichnet. Das bestätigt keine Zeit.",
+      noTime: "Ein Zeuge hat ohne Zeitangabe gegengezeichnet"
+    }
+  },
   recordedAs: (path, author, index, size) => `als ${path}, von ${author}, Eintrag ${index} eines Protokolls mit ${size} Einträgen`,
   wasCurrent: (path, block) => `Es war die aktuelle Fassung von ${path} nach Block ${block}`,
   stateOf: (path, block) => `Im Nachweis geht es um ${path} nach Block ${block}`,
@@ -333,7 +389,7 @@ var checker = {
   haveKey: "Ich habe einen Schlüssel vom Besitzer des Protokolls",
   keyOfLog: "Schlüssel des Protokolls oder eine Richtlinie. Ein Schlüssel beginnt mit wizefs.invalid/",
   takeKey: "Diesen Schlüssel verwenden",
-  limits: "Das zeigt nicht, wer die Datei geschrieben hat, dass die Uhr richtig ging oder dass sie nicht auch anderswo aufgezeichnet wurde.",
+  limits: "Das zeigt nicht, wer die Datei geschrieben hat, dass die Uhr des Besitzers richtig ging oder dass sie nicht auch anderswo aufgezeichnet wurde.",
   refused: "Dieser Nachweis ist nicht gültig",
   unreadable: "Eine Datei kann nicht gelesen werden",
   localAndUtc: (local, utc) => `${local} Ihrer Zeit (${utc} UTC)`,
@@ -355,7 +411,8 @@ var checker = {
     badLogSignature: "Eine Unterschrift des Protokolls passt nicht zu dem Schlüssel, den Sie angegeben haben.",
     badOpening: "Die Datei, die ihn öffnen soll, ist nicht vollständig.",
     badAuthor: "Die Unterschrift des Verfassers ist falsch.",
-    badState: "Der Nachweis der aktuellen Fassung passt nicht zusammen."
+    badState: "Der Nachweis der aktuellen Fassung passt nicht zusammen.",
+    badTime: "Was ein Zeuge über die Zeit sagt, ist falsch oder gilt nicht für diesen Eintrag."
   }
 };
 var de = {
@@ -366,6 +423,7 @@ var de = {
   mail,
   sites,
   tokens,
+  witnesses,
   screens: {
     folders: "Ordner",
     check: "Nachweis prüfen",
@@ -602,6 +660,7 @@ var de = {
     lend: "änderte eine Leihe",
     burn: "vernichtete ein Token",
     hold: "begann eine Löschsperre",
+    witness: "zeichnete eine Bestätigung der Zeit auf",
     "hold-end": "beendete eine Löschsperre"
   },
   nobody: "niemand",
@@ -693,7 +752,8 @@ var de = {
     node: "wizefs",
     versions: "Fassungen",
     ports: "Adressen",
-    users: "Andere Benutzer dieses Computers"
+    users: "Andere Benutzer dieses Computers",
+    witness: "Zeugen"
   },
   addComputer: "Computer hinzufügen",
   onlyThisComputer: "Ihre Ordner und ihre Geschichte sind nur auf diesem Computer. Mit zwei weiteren kann jeder der drei ausfallen, und nichts geht verloren.",

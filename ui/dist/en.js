@@ -192,6 +192,7 @@ var restore = {
   removing: (count) => `${files(count)} ${one(count, "is", "are")} removed.`,
   folders: (count) => `${count} ${one(count, "folder is", "folders are")} made, removed or changed.`,
   newer: (count) => `${entries(count)} ${one(count, "is newer, and stays", "are newer, and stay")}.`,
+  special: (count) => `${entries(count)} ${one(count, "stays", "stay")}, because pipes, sockets and devices are not recorded.`,
   removeNewer: "Also remove what is newer",
   whatReturns: "What was changed, moved or deleted since",
   whatIsNewer: "What is newer",
@@ -239,6 +240,7 @@ var keeping = {
   onlyPresent: "Earlier contents are not kept",
   none: "No versions are kept",
   used: (bytes, space, replaced) => `${bytes} of ${space} are used, ${replaced} of that for earlier contents.`,
+  deleted: (bytes) => `An earlier folder with this name was deleted. Its versions still take ${bytes} here.`,
   spaceUsed: "Space that versions use",
   complete: (time) => `Every content since ${time} is kept.`,
   problem: "Not all contents are kept",
@@ -271,6 +273,37 @@ var keeping = {
   fileIsLost: "wizefs keeps the history of the file, but will not keep this content. Without another copy, it is lost."
 };
 
+// src/texts/en-witnesses.ts
+var witnesses = {
+  title: "Let somebody else confirm the time",
+  explained: "A witness confirms that your history existed at a certain time. Your proofs carry that confirmation, so nobody has to believe your clock.",
+  none: "Only the clock of this computer says when something was recorded",
+  learns: (minutes) => `A witness is asked after changes, ${minutes === 60 ? "at most once an hour" : `with pauses of ${minutes} min`}, and when a proof needs it. It learns the internet address of this computer and your working hours. Of your files, it gets only one hash: no names and no contents.`,
+  aboutDigiCert: "DigiCert is a public time-stamp authority, which wizefs and its checker trust. You need no account.",
+  addDigiCert: "Add DigiCert",
+  addAnother: "Add another witness",
+  add: "Add it",
+  name: "Name",
+  nameRule: "Use small letters, digits and . _ -",
+  address: "Address",
+  root: "Root certificate, if it is a time-stamp authority that wizefs does not know",
+  key: "Key, if it is a cosigner, such as a friend's wizefs",
+  askNow: "Ask now",
+  asking: "Asking",
+  hasAll: "Has confirmed everything",
+  hasNothing: "Has confirmed nothing yet",
+  unconfirmed: (count) => `Not confirmed yet: ${count.toLocaleString("en")} ${count === 1 ? "change" : "changes"}`,
+  lastSuccess: "last confirmation:",
+  failed: "The last request has failed",
+  problem: "A witness does not confirm the time",
+  remove: "Remove",
+  removeOne: (name) => `Remove ${name}`,
+  removeText: "This witness is no longer asked. What it has confirmed stays in the ledger and in your proofs.",
+  proofConfirmed: "A witness confirms the time by which this was recorded",
+  proofUnconfirmed: "Nobody else confirms this date.",
+  inLog: (name, size) => `from ${name}, for ${size} entries`
+};
+
 // src/texts/en.ts
 var one2 = (count, single, several) => count === 1 ? single : several;
 var checker = {
@@ -288,7 +321,8 @@ var checker = {
     noneMatches: (name) => `${name} matches none of the proofs`,
     slice: (name) => `${name} was not used. A part of a file can be checked only with wizefs verify --range.`,
     opening: (name) => `${name} was not used. It opens the proof of an encrypted file, and no proof here needs it.`,
-    unreadable: (name) => `${name} cannot be read. If it is a folder, add the files in it.`
+    unreadable: (name) => `${name} cannot be read. If it is a folder, add the files in it.`,
+    badRoots: (name) => `${name} was not used. A certificate in it is cut off or was changed.`
   },
   badPolicy: (name, line) => `${name} is not a complete key or policy: there is a mistake in line ${line}`,
   needsFile: "The proof is valid so far. Now add the file that it is about.",
@@ -315,7 +349,29 @@ var checker = {
   accepted: "This came from outside wizefs, and the owner has accepted it",
   encryptedName: "an encrypted name",
   fact: (op, path) => `${path}: ${op}`,
-  recordedAt: (time) => `Recorded ${time}, by the owner's clock alone`,
+  recordedAt: (time) => `Recorded ${time}, by the owner's clock`,
+  times: {
+    existed: (time, by) => `It existed by ${time}, says ${by}`,
+    recorded: (time, by) => `This was recorded by ${time}, says ${by}`,
+    source: (name) => `You trust this witness through ${name}`,
+    nameless: "a witness without a name",
+    onlyOwner: "Only the owner's clock says when",
+    wrongClock: "The owner's clock says a later time, so it was wrong",
+    between: (span) => `Nobody confirms the ${span} between`,
+    hours: (count) => `${count} hours`,
+    days: (count) => `${count} days`,
+    years: (count) => `${count} years`,
+    unknown: {
+      root: (time, by) => `A time stamp says ${time}, but anybody can have made it. If you trust its authority, add the root certificate. It calls itself: ${by}`,
+      cosigner: (time, by) => `A cosignature says ${time}, but anybody can have made it. If you trust its witness, add a policy with the key. It calls itself: ${by}`
+    },
+    unchecked: {
+      algorithm: "The statement of a witness was not checked, because it uses a method that this page does not know",
+      webCrypto: "A time stamp was not checked, because the browser offers no cryptography to a page that came over plain HTTP. Save this page, and open it from your disk.",
+      ownNode: "One of the owner's own computers has cosigned. That confirms no time.",
+      noTime: "A witness has cosigned without a time"
+    }
+  },
   recordedAs: (path, author, index, size) => `as ${path}, by ${author}, entry ${index} of a log of ${size}`,
   wasCurrent: (path, block) => `It was the current version of ${path} after block ${block}`,
   stateOf: (path, block) => `The proof is about ${path} after block ${block}`,
@@ -330,7 +386,7 @@ var checker = {
   haveKey: "I have a key from the owner of the log",
   keyOfLog: "Key of the log, or a policy. A key begins with wizefs.invalid/",
   takeKey: "Use this key",
-  limits: "This does not show who wrote the file, that the clock was right, or that it was not recorded elsewhere, too.",
+  limits: "This does not show who wrote the file, that the owner's clock was right, or that it was not recorded elsewhere, too.",
   refused: "This proof is not valid",
   unreadable: "A file cannot be read",
   localAndUtc: (local, utc) => `${local} your time (${utc} UTC)`,
@@ -352,7 +408,8 @@ var checker = {
     badLogSignature: "A signature on the log is wrong for the key that you gave.",
     badOpening: "The file that should open it is not complete.",
     badAuthor: "The signature of the author is wrong.",
-    badState: "The proof of the current version does not fit together."
+    badState: "The proof of the current version does not fit together.",
+    badTime: "What a witness says about the time is wrong, or is not about this entry."
   }
 };
 var en = {
@@ -363,6 +420,7 @@ var en = {
   mail,
   sites,
   tokens,
+  witnesses,
   screens: {
     folders: "Folders",
     check: "Check a proof",
@@ -599,6 +657,7 @@ var en = {
     lend: "changed a loan",
     burn: "destroyed a token",
     hold: "began a legal hold",
+    witness: "recorded a confirmation of the time",
     "hold-end": "ended a legal hold"
   },
   nobody: "nobody",
@@ -690,7 +749,8 @@ var en = {
     node: "wizefs",
     ports: "Addresses",
     users: "Other users of this computer",
-    versions: "Versions"
+    versions: "Versions",
+    witness: "Witnesses"
   },
   addComputer: "Add a computer",
   onlyThisComputer: "Your folders and their history are on this computer alone. With two more computers, any one of the three can fail, and nothing is lost.",

@@ -1377,6 +1377,7 @@ var Summary = ({ kept }) => {
       /* @__PURE__ */ a("progress", { max: Math.max(kept.space, 1), value: kept.bytes, "aria-label": t.keeping.spaceUsed }),
       /* @__PURE__ */ a("p", { children: t.keeping.used(size(kept.bytes), size(kept.space), size(kept.replaced_bytes)) })
     ] }),
+    !!kept.deleted_bytes && /* @__PURE__ */ a("p", { children: t.keeping.deleted(size(kept.deleted_bytes)) }),
     kept.complete_since_time && /* @__PURE__ */ a("p", { children: t.keeping.complete(local(kept.complete_since_time)) })
   ] });
 };
