@@ -8,7 +8,7 @@ mod tests;
 
 pub(crate) use certificate::Roots;
 
-use asn1::{Element, INTEGER, OCTETS, SEQUENCE, SET};
+use asn1::{BOOLEAN, Element, INTEGER, OCTETS, SEQUENCE, SET};
 use certificate::Certificate;
 use jiff::{SignedDuration, Timestamp};
 use ring::digest::{SHA1_FOR_LEGACY_USE_ONLY, SHA256, digest};
@@ -124,6 +124,10 @@ impl<'a> Stamp<'a> {
         let signature = self.signer.at(&[5])?.of(OCTETS)?.body;
         signature::verify(certificate.key()?, (self.signer.at(&[4])?, hash), &attributes, signature)?;
         expect(certificate.may_stamp()?, "has a certificate that is not for time stamps")?;
+        let extensions = optional(self.info, 0xa1)?.map(Element::parts).transpose()?.unwrap_or_default();
+        if extensions.iter().any(|one| one.at(&[1]).is_ok_and(|second| second.tag == BOOLEAN && second.body != [0])) {
+            return Err(Fault::Unchecked("has a critical extension that wizefs does not know"));
+        }
         roots.check_path(&certificate, &self.certificates, self.made)
     }
 

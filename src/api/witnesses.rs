@@ -18,6 +18,10 @@ pub(crate) struct Confirmation {
     pub(crate) time: String,
     /// The name on the certificate, or in the policy.
     pub(crate) by: String,
+    pub(crate) kind: WitnessKind,
+    /// Of a cosigner: the name and the id of its key.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) key: Option<String>,
     /// Otherwise anybody may have written the time and the name.
     pub(crate) trusted: bool,
     /// Why it is not trusted.
@@ -77,7 +81,7 @@ pub(crate) struct WitnessedLog {
     pub(crate) key: String,
     /// The number of entries that this node has cosigned.
     pub(crate) size: u64,
-    /// The file with the first request that did not continue the log.
+    /// The file with a request that did not continue the log.
     pub(crate) conflict: Option<String>,
 }
 

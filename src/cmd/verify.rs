@@ -38,7 +38,7 @@ pub struct Args {
     /// Compare FILE with this proof
     #[arg(long, value_name = "PROOF", requires = "target", conflicts_with = "verbose")]
     proof: Option<PathBuf>,
-    /// Signers that you trust: one C2SP verifier key in each line, or a C2SP tlog-policy
+    /// Signers that you trust: one C2SP verifier key in each line, or a C2SP tlog-policy; its witnesses can confirm times
     #[arg(long, value_name = "KEYS", requires = "proof")]
     policy: Option<PathBuf>,
     /// Also trust time stamps under the root certificates in this file

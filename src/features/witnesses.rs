@@ -86,6 +86,11 @@ fn checked_url(witness: &Witness) -> Result<url::Url> {
     web_url(url).ok_or_else(|| usage("an address begins with http:// or https://, and has no user or password"))
 }
 
+/// The first line of a file with a login. It names the only server that gets it.
+fn login_head(url: &url::Url) -> String {
+    url.origin().ascii_serialization() + "\n"
+}
+
 impl<'a> Witnesses<'a> {
     pub(crate) fn of(node: &'a Node) -> Witnesses<'a> {
         Witnesses { node, state: &node.features().witnesses }
@@ -159,14 +164,18 @@ impl<'a> Witnesses<'a> {
         {
             let _changing = self.state.changing.lock();
             let mut all = self.all()?;
+            let is_same = all.contains(&witness);
             all.retain(|other| other.name != name);
             if all.len() >= MAX_WITNESSES {
                 return Err(usage(format!("a node has at most {MAX_WITNESSES} witnesses")));
             }
             all.push(witness.clone());
-            self.save_login(name, new.login.as_deref())?;
+            let head = login_head(&checked_url(&witness)?);
+            self.save_login(name, new.login.as_ref().map(|login| head + login).as_deref())?;
+            if !is_same {
+                self.save_contact(name, &ask::Contact::new(self.node.ledger().size()))?;
+            }
             file::change(self.node.root().path(), &[Setting::Witnesses(&all)])?;
-            self.save_contact(name, &ask::Contact::default())?;
         }
         self.ask_now(&[witness])?;
         self.list()

@@ -16,7 +16,17 @@ use url::Url;
 /// The client for one server, with a runtime for callers that block.
 pub(crate) struct WebClient {
     client: Client,
-    runtime: Runtime,
+    /// `None` only while the client is dropped.
+    runtime: Option<Runtime>,
+}
+
+impl Drop for WebClient {
+    /// Do not wait for a name server that is silent.
+    fn drop(&mut self) {
+        if let Some(runtime) = self.runtime.take() {
+            runtime.shutdown_background();
+        }
+    }
 }
 
 impl WebClient {
@@ -38,7 +48,7 @@ impl WebClient {
         }
         let client = builder.build().map_err(|e| Error::new(Kind::Internal, format!("cannot start: {}", cause(&e))))?;
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-        Ok(WebClient { client, runtime: runtime.map_err(|e| Error::io(Kind::Internal, "cannot start", &e))? })
+        Ok(WebClient { client, runtime: Some(runtime.map_err(|e| Error::io(Kind::Internal, "cannot start", &e))?) })
     }
 
     /// A request that is sent only once. It closes its connection, so that the next one cannot meet a broken connection.
@@ -56,7 +66,7 @@ impl WebClient {
 
     /// Wait for requests and replies. They make progress only during this call.
     pub(crate) fn block_on<T>(&self, work: impl Future<Output = T>) -> T {
-        self.runtime.block_on(work)
+        self.runtime.as_ref().expect("invariant: the client is not dropped").block_on(work)
     }
 }
 

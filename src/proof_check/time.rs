@@ -1,7 +1,7 @@
 //! Checks the times that witnesses have confirmed for a proof.
 
 use super::{damaged, refuted};
-use crate::api::{self, Confirmation};
+use crate::api::{self, Confirmation, WitnessKind};
 use crate::error::Result;
 use crate::time_stamp::{Fault, Roots, Stamp};
 use jiff::Timestamp;
@@ -54,9 +54,17 @@ fn cosigned(confirmed: &Checkpoint, line: &str, policy: &Policy) -> Result<Confi
         () => None,
     };
     let time = i64::try_from(cosignature.time).ok().and_then(|time| Timestamp::from_second(time).ok());
-    Ok(confirmation(time.unwrap_or(Timestamp::MAX), cosignature.name, problem.map(str::to_owned)))
+    let said = confirmation(time.unwrap_or(Timestamp::MAX), cosignature.name, problem.map(str::to_owned));
+    Ok(Confirmation { kind: WitnessKind::Cosigner, key: Some(cosignature.key), ..said })
 }
 
 fn confirmation(time: Timestamp, by: String, problem: Option<String>) -> Confirmation {
-    Confirmation { time: api::time(time.as_second() * 1_000_000), by, trusted: problem.is_none(), problem }
+    Confirmation {
+        time: api::time(time.as_second() * 1_000_000),
+        by,
+        kind: WitnessKind::Authority,
+        key: None,
+        trusted: problem.is_none(),
+        problem,
+    }
 }

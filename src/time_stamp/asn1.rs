@@ -6,6 +6,7 @@ use der::{Decode, Reader, SliceReader};
 use jiff::Timestamp;
 use jiff::tz::Offset;
 
+pub(super) const BOOLEAN: u8 = 0x01;
 pub(super) const INTEGER: u8 = 0x02;
 pub(super) const OCTETS: u8 = 0x04;
 pub(super) const OBJECT_ID: u8 = 0x06;

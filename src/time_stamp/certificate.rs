@@ -1,19 +1,24 @@
 //! The certificate of an authority, and the roots that vouch for it.
 
 use super::asn1::{Element, OCTETS};
-use super::{Fault, Result, signature};
+use super::{Fault, MALFORMED, Result, signature};
 use crate::text_file;
 use encoding_rs::UTF_16BE;
 use jiff::Timestamp;
 use std::time::Duration;
 use tokio_rustls::rustls::pki_types::pem::PemObject;
 use tokio_rustls::rustls::pki_types::{CertificateDer, TrustAnchor, UnixTime};
-use webpki::{EndEntityCert, KeyUsage};
+use webpki::{EndEntityCert, KeyUsage, VerifiedPath};
 
 const COMMON_NAME: &[u8] = b"\x55\x04\x03";
+const KEY_USAGE: &[u8] = b"\x55\x1d\x0f";
+const NAME_CONSTRAINTS: &[u8] = b"\x55\x1d\x1e";
 const EXTENDED_KEY_USAGE: &[u8] = b"\x55\x1d\x25";
 const TIME_STAMPING: &[u8] = b"\x2b\x06\x01\x05\x05\x07\x03\x08";
 const BMP_STRING: u8 = 0x1e;
+/// Bits of a key usage: `digitalSignature` or `nonRepudiation`, and `keyCertSign`.
+const SIGNS: u8 = 0xc0;
+const KEY_CERT_SIGN: u8 = 0x04;
 
 pub(super) struct Certificate<'a>(pub(super) Element<'a>);
 
@@ -37,13 +42,26 @@ impl<'a> Certificate<'a> {
         })
     }
 
+    fn extension(&self, id: &[u8]) -> Result<Option<Element<'a>>> {
+        let Some(all) = self.0.at(&[0])?.parts()?.into_iter().find(|field| field.tag == 0xa3) else { return Ok(None) };
+        let Some(found) = all.at(&[0])?.parts()?.into_iter().find(|one| one.id() == Ok(id)) else { return Ok(None) };
+        Element::parse(found.parts()?.last().ok_or(MALFORMED)?.of(OCTETS)?.body).map(Some)
+    }
+
     pub(super) fn may_stamp(&self) -> Result<bool> {
-        let Some(all) = self.0.at(&[0])?.parts()?.into_iter().find(|field| field.tag == 0xa3) else { return Ok(false) };
-        let found = all.at(&[0])?.parts()?.into_iter().find(|extension| extension.id() == Ok(EXTENDED_KEY_USAGE));
-        let Some(value) = found.map(Element::parts).transpose()?.and_then(|mut parts| parts.pop()) else {
-            return Ok(false);
-        };
-        Ok(Element::parse(value.of(OCTETS)?.body)?.parts()?.iter().any(|usage| usage.body == TIME_STAMPING))
+        let usages = self.extension(EXTENDED_KEY_USAGE)?.map(Element::parts).transpose()?;
+        Ok(usages.into_iter().flatten().any(|usage| usage.body == TIME_STAMPING))
+    }
+
+    /// Whether its key usage has one of these bits, or is not limited. webpki does not look at that.
+    fn allows(&self, bits: u8) -> bool {
+        let has_one = |usage: Element<'_>| usage.body.get(1).is_some_and(|first| first & bits != 0);
+        self.extension(KEY_USAGE).is_ok_and(|usage| usage.is_none_or(has_one))
+    }
+
+    /// webpki checks name constraints only for the names of servers.
+    fn may_issue(&self) -> bool {
+        self.allows(KEY_CERT_SIGN) && matches!(self.extension(NAME_CONSTRAINTS), Ok(None))
     }
 }
 
@@ -92,8 +110,16 @@ impl Roots {
         // The issuers of real authorities often name no usage.
         let usage = KeyUsage::required_if_present(TIME_STAMPING);
         let schemes = signature::of_certificates();
-        let checked = EndEntityCert::try_from(&own)
-            .and_then(|own| own.verify_for_usage(&schemes, &self.0, &others, time, usage, None, None).map(drop));
+        let usable = |path: &VerifiedPath<'_>| {
+            let may_issue =
+                |der: CertificateDer<'_>| Element::parse(&der).is_ok_and(|one| Certificate(one).may_issue());
+            let is_usable =
+                certificate.allows(SIGNS) && path.intermediate_certificates().all(|one| may_issue(one.der()));
+            is_usable.then_some(()).ok_or(webpki::Error::UnknownIssuer)
+        };
+        let checked = EndEntityCert::try_from(&own).and_then(|own| {
+            own.verify_for_usage(&schemes, &self.0, &others, time, usage, None, Some(&usable)).map(drop)
+        });
         checked.map_err(|error| {
             Fault::Unchecked(match error {
                 webpki::Error::CertExpired { .. } | webpki::Error::CertNotValidYet { .. } => {

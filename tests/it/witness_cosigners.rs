@@ -100,6 +100,8 @@ fn each_wrong_request_gets_the_status_of_the_protocol() {
     let (status, line) = post(&first);
     assert_eq!((status, bob.ask("GET", &last, "", "").1), (200, first.replace("old 0\n\n", "") + &line));
     assert_eq!((post(&first), post(&since(&ann, old)).0), ((409, old.to_string()), 200));
+    assert_eq!(post(&since(&ann, old).replacen('\n', &format!("\n{}=\n", "A".repeat(43)), 1)).0, 422);
+    assert!(bob.root.run("witness list --json").expect(0).json()["logs"][0]["conflict"].is_null());
     put(&ann, "b");
     let next = since(&ann, old);
     assert_eq!(post(&next.replacen(next.lines().nth(1).unwrap(), &format!("{}=", "A".repeat(43)), 1)).0, 422);
@@ -156,5 +158,8 @@ fn a_restored_root_is_told_so_and_continues_only_under_a_new_key() {
     assert!(witness(&restored)["problem"].is_null());
     restored.shell("wizefs witness list --policy > keys; wizefs proof docs/longer -o proof");
     restored.run("verify longer --proof proof --policy keys --before 2200-01-01").expect(0);
+    restored.run("proof docs/a -o older").expect(0);
+    let older = restored.shell("printf a > a; wizefs verify a --proof older --policy keys --before 2200-01-01").stdout;
+    assert!(older.contains("! a witness is not checked") && older.contains("says bob (the cosigner 127."), "{older}");
     restored.run(&format!("verify longer --proof proof --policy {}", ann.outside().join("keys").display())).expect(27);
 }

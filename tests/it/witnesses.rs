@@ -247,6 +247,27 @@ fn settings_are_checked_and_a_removed_witness_still_confirms() {
 }
 
 #[test]
+fn neither_removed_witnesses_nor_broken_settings_keep_a_time_out_of_a_proof() {
+    let (root, _first) = with_authority();
+    put(&root, "a");
+    let other = TestRoot::new();
+    let second = Authority::start(&other);
+    root.shell(&format!(
+        "url=$(wizefs witness list --json | grep -o 'http://[^\"]*')
+        for name in a b c d; do wizefs witness add $name $url --ca root.pem; wizefs witness remove $name; done
+        wizefs witness add office {}; wizefs proof docs/a -o proof; [ $(grep -c /time@ proof) = 4 ]
+        wizefs verify a --proof proof --policy keys --ca {} --before 2200-01-01
+        wizefs node; echo nonsense > root/node.conf",
+        second.flags(),
+        second.folder.join("ca.pem").display()
+    ));
+    let ask =
+        "curl -sf --unix-socket root/node.sock http://localhost/v1/buckets/docs/proof/a; echo {} > root/node.conf";
+    let reply = root.shell(ask).json();
+    assert!(reply["confirmed"] == true && reply["warnings"][0].as_str().unwrap().contains("node.conf"), "{reply}");
+}
+
+#[test]
 fn the_stamps_of_one_machine_confirm_the_proofs_of_all() {
     let roots = machines(&["office", "lab"]);
     let (office, lab) = (&roots[0], &roots[1]);

@@ -87,8 +87,8 @@ fn a_node_that_needs_several_answers_asks_for_each_once() {
         let mut trial = Trial::new(27, 3, 0).await;
         trial.kill(3).await;
         let (author, mut stated) = (trial.node(2), Vec::new());
-        for key in 0..12_u8 {
-            for pair in Pair::setting(&[key], Some(&vec![key; 200_000])).unwrap() {
+        for key in 0..40_u8 {
+            for pair in Pair::setting(&[key], Some(&vec![key; 59_000])).unwrap() {
                 stated.extend(trial.state(&author.ledger, 2, Statement::KeyValue(pair)));
             }
             stated.push(trial.create_finally(2).await);
@@ -97,9 +97,9 @@ fn a_node_that_needs_several_answers_asks_for_each_once() {
         trial.start_again(3).await;
         trial.settle(&stated).await;
         let sent = trial.world.sent.lock().clone();
-        let is_fetch = |message: &Message| matches!(message, Message::GetBlock(_) | Message::GetBlocks(_));
-        let fetches: Vec<Message> = sent.into_iter().map(|(_, message)| message).filter(is_fetch).collect();
-        assert_eq!(fetches.len(), 2, "{fetches:?}");
+        let asked = |(_, message)| if let Message::GetBlocks(after) = message { Some(after) } else { None };
+        let heights: Vec<u64> = sent.into_iter().filter_map(asked).collect();
+        assert!(heights.len() > 1 && heights.is_sorted_by(|one, next| one < next), "{heights:?}");
     });
 }
 

@@ -85,6 +85,7 @@ impl Policy {
         }
         Ok(Cosignature {
             name: known.map_or(line.name, |(name, _)| name).to_owned(),
+            key: format!("{}+{}", line.name, hex4(&line.id)),
             time,
             is_trusted: known.is_some(),
             is_of_own_node: line.name.strip_prefix(&checkpoint.origin).is_some_and(|rest| rest.starts_with('/')),

@@ -27,6 +27,8 @@ pub struct Cosigner(pub(super) Witness);
 pub struct Cosignature {
     /// The name of the witness in the policy, or else the name in the line.
     pub name: String,
+    /// The name and the id of its key, as a verifier key begins.
+    pub key: String,
     /// When the witness had the checkpoint, in seconds since 1970.
     pub time: u64,
     /// Whether the policy has its key. Otherwise nothing was checked.

@@ -14,7 +14,9 @@ pub(super) fn confirmed(dated: &DatedVerdict) -> Option<Timestamp> {
 
 pub(super) fn show(out: &Terminal, dated: &DatedVerdict) -> Result<()> {
     let claim = if dated.verdict.compared == "absence" { "this was recorded" } else { "it existed" };
-    for Confirmation { time, by, problem, .. } in &dated.witnesses {
+    for Confirmation { time, by, key, problem, .. } in &dated.witnesses {
+        // Whoever wrote the policy has chosen the name of a cosigner.
+        let by = key.as_ref().map_or_else(|| by.clone(), |key| format!("{by} (the cosigner {key})"));
         out.line(&match problem {
             None => format!("{} {claim} by {time}, says {by}", out.mark(true)),
             Some(problem) => {

@@ -1,6 +1,6 @@
 //! Asks one witness to confirm a checkpoint, and checks its answer.
 
-use super::{Witnesses, checked_url};
+use super::{Witnesses, checked_url, login_head};
 use crate::api;
 use crate::config::file::Witness;
 use crate::error::{Error, Kind, Result};
@@ -15,13 +15,15 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 use url::Url;
 use wizefs_ledger::proof::Cosigner;
-use wizefs_ledger::{Checkpoint, ConsistencyFile};
+use wizefs_ledger::{Checkpoint, ConsistencyFile, Policy};
 
 /// What this node knows of its requests to a witness. It is a private row, so that `status` has it after a restart.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub(super) struct Contact {
     /// The size of the log that a cosigner has seen.
     seen: u64,
+    /// The size of the log when the witness was added. Earlier statements under its name may be somebody else's.
+    pub(super) added_at: u64,
     /// When it last answered well.
     pub(super) answered_us: u64,
     pub(super) failure: Option<Failure>,
@@ -60,6 +62,12 @@ fn failed(text: impl Into<String>) -> Error {
 /// Whether a failure says nothing about the witness, and is not noted.
 pub(super) fn is_undecided(error: &Error) -> bool {
     matches!(error.kind, Kind::Stopping | Kind::Busy)
+}
+
+impl Contact {
+    pub(super) fn new(added_at: u64) -> Contact {
+        Contact { added_at, ..Contact::default() }
+    }
 }
 
 impl Witnesses<'_> {
@@ -151,13 +159,13 @@ impl Request<'_> {
         })
     }
 
-    /// Somebody may have changed the address in the settings, so its scheme is checked again.
+    /// The login, if it was given for the server that is asked.
     fn login(&self) -> Result<Option<String>> {
         let path = self.witnesses.login_path(&self.witness.name);
         match std::fs::read_to_string(&path) {
             Err(e) if e.kind() == std::io::ErrorKind::NotFound => Ok(None),
             Err(e) => Err(Error::io(Kind::ConfigOpen, format!("cannot read {}", path.display()), &e)),
-            Ok(login) => Ok(Some(login).filter(|_| self.url.scheme() == "https")),
+            Ok(text) => Ok(text.strip_prefix(&login_head(&self.url)).map(str::to_owned)),
         }
     }
 
@@ -202,7 +210,9 @@ impl Request<'_> {
             StatusCode::OK => String::from_utf8_lossy(&reply.1),
             StatusCode::UNPROCESSABLE_ENTITY => return Err(fork()),
             StatusCode::CONFLICT if self.is_beyond_log(*seen) => return Err(fork()),
-            StatusCode::CONFLICT => return Err(Error::new(Kind::Busy, "it has just cosigned a newer checkpoint")),
+            StatusCode::CONFLICT => {
+                return Err(failed(format!("it has cosigned a log of {seen} entries, and refuses this one")));
+            }
             StatusCode::FORBIDDEN | StatusCode::NOT_FOUND => {
                 let (log, status) = (ledger.vkey(), reply.0.as_u16());
                 let text = format!(
@@ -217,6 +227,9 @@ impl Request<'_> {
             lines.lines().map(|line| format!("{line}\n")).find(|line| cosigner.has_cosigned(self.checkpoint, line));
         let line = line.ok_or_else(|| failed("its answer has no valid cosignature of its key"))?;
         *seen = self.checkpoint.size;
+        if Policy::default().cosignature(self.checkpoint, &line).is_ok_and(|cosignature| cosignature.time == 0) {
+            return Err(failed("its cosignature names no time"));
+        }
         Ok(line.into_bytes())
     }
 

@@ -31,7 +31,7 @@ impl Witnesses<'_> {
     /// their entries is asked now, and each cosigner is asked for the checkpoint.
     ///
     /// # Errors
-    /// The settings or the ledger cannot be read.
+    /// The ledger cannot be read.
     pub(crate) fn confirm<'t>(&self, texts: impl IntoIterator<Item = &'t mut String>) -> Result<Confirmed> {
         let texts: Vec<_> = texts.into_iter().filter_map(|text| Some((dated_part(text)?, text))).collect();
         let Some((newest, _)) = texts.iter().max_by_key(|(dated, _)| dated.index) else {
@@ -39,12 +39,15 @@ impl Witnesses<'_> {
         };
         let note = newest.checkpoint.clone();
         let checkpoint = Checkpoint::unchecked(&note).map_err(|e| Error::new(Kind::LedgerDamaged, e.to_string()))?;
+        let mut warnings = Vec::new();
+        let all =
+            self.all().inspect_err(|error| warnings.push(format!("no witness is asked: {error}"))).unwrap_or_default();
         let stored = |index| {
-            let mut records = self.statements_for(index)?;
+            let mut records = self.statements_for(index, &all)?;
             records.retain(|record| record.size <= checkpoint.size);
             Ok::<_, Error>(records)
         };
-        let (asked, mut warnings) = self.to_ask(&stored(newest.index)?)?;
+        let asked = self.to_ask(&all, &stored(newest.index)?, &mut warnings)?;
         let answers = at_once(&asked, |(witness, is_lacking)| self.ask(witness, &note, *is_lacking, TIMEOUT));
         // These may still be pending.
         let mut fresh = Vec::new();
@@ -53,7 +56,7 @@ impl Witnesses<'_> {
             match answer {
                 Ok(statement) => {
                     cosignatures.extend(key.map(|_| String::from_utf8_lossy(&statement)));
-                    fresh.push(Record { name, size: checkpoint.size, statement });
+                    fresh.push(Record { name, size: checkpoint.size, statement, is_current: true });
                 }
                 Err(error) => warnings.push(unconfirmed(&name, &error.message)),
             }
@@ -61,7 +64,7 @@ impl Witnesses<'_> {
         let mut confirmed = Vec::new();
         for (dated, text) in texts {
             let mut records = stored(dated.index)?;
-            let lacking = fresh.iter().filter(|new| records.iter().all(|old| old.name != new.name)).cloned();
+            let lacking = fresh.iter().filter(|new| lack(&records, &new.name)).cloned();
             records.extend(lacking.collect::<Vec<_>>());
             confirmed.push(!records.is_empty());
             *text += &(self.lines(records, &checkpoint)? + &cosignatures);
@@ -69,11 +72,11 @@ impl Witnesses<'_> {
         Ok(Confirmed { is_confirmed: confirmed.first() == Some(&true), warnings })
     }
 
-    /// The witnesses to ask, each with whether `records` lack it, and the warnings about those that are left alone.
-    fn to_ask(&self, records: &[Record]) -> Result<(Vec<(Witness, bool)>, Vec<String>)> {
-        let (mut asked, mut warnings) = (Vec::new(), Vec::new());
-        for witness in self.all()? {
-            let is_lacking = records.iter().all(|record| record.name != witness.name);
+    /// The witnesses to ask, each with whether `records` lack it. Those that are left alone get a warning.
+    fn to_ask(&self, all: &[Witness], records: &[Record], warnings: &mut Vec<String>) -> Result<Vec<(Witness, bool)>> {
+        let mut asked = Vec::new();
+        for witness in all {
+            let is_lacking = lack(records, &witness.name);
             if !is_lacking && witness.key.is_none() {
                 continue;
             }
@@ -85,15 +88,16 @@ impl Witnesses<'_> {
                 {
                     warnings.push(unconfirmed(&witness.name, &failure.message));
                 }
-                _ => asked.push((witness, is_lacking)),
+                _ => asked.push((witness.clone(), is_lacking)),
             }
         }
-        Ok((asked, warnings))
+        Ok(asked)
     }
 
-    /// The lines for the oldest statements. Time stamps come first, so that a script finds one for openssl.
+    /// The lines for the oldest statement, the current witnesses, and then the others. Time stamps come first, so that a script finds one for openssl.
     fn lines(&self, mut records: Vec<Record>, checkpoint: &Checkpoint) -> Result<String> {
         records.sort_by_key(|record| record.size);
+        records.get_mut(1..).unwrap_or_default().sort_by_key(|record| !record.is_current);
         records.truncate(MAX_LINES);
         records.sort_by_key(|record| !record.statement.starts_with(&[0x30]));
         let ledger = self.node.ledger();
@@ -104,6 +108,10 @@ impl Witnesses<'_> {
         };
         records.into_iter().map(line).collect::<std::result::Result<_, _>>().map_err(errors::ledger)
     }
+}
+
+fn lack(records: &[Record], name: &str) -> bool {
+    !records.iter().any(|record| record.is_current && record.name == name)
 }
 
 fn unconfirmed(name: &str, why: &str) -> String {

@@ -107,8 +107,9 @@ impl Witnesses<'_> {
             return Ok((StatusCode::CONFLICT, format!("{}\n", old.size)));
         }
         if request.check(&old).is_err() {
-            // Anybody can send a wrong proof, so this alone accuses nobody. The first such request stays.
-            if let Some(cosigned) = log.checkpoint.as_ref().filter(|_| !self.conflict_path(&id).exists()) {
+            // Anybody can send wrong hashes. So such a request must not take the place of two roots for one size.
+            let is_evidence = if new.size == old.size { new != old } else { !self.conflict_path(&id).exists() };
+            if let Some(cosigned) = log.checkpoint.as_ref().filter(|_| is_evidence) {
                 config::save(&self.conflict_path(&id), format!("{cosigned}\n{text}").as_bytes(), 0o600)?;
             }
             return Ok(refusal(StatusCode::UNPROCESSABLE_ENTITY, "the checkpoint does not continue the last one"));

@@ -2,6 +2,7 @@
 
 use super::Witnesses;
 use crate::api::{self, TIME_KEY, time_key_parts};
+use crate::config::file::Witness;
 use crate::error::{Error, Kind, Result};
 use crate::node::{cluster, errors};
 use wizefs_ledger::store::Direction;
@@ -33,6 +34,8 @@ pub(super) struct Record {
     pub(super) name: String,
     pub(super) size: u64,
     pub(super) statement: Vec<u8>,
+    /// Whether it is from a witness that this node asks, with its present settings.
+    pub(super) is_current: bool,
 }
 
 fn prefix(name: &str) -> Vec<u8> {
@@ -64,23 +67,34 @@ impl Witnesses<'_> {
             return Ok(None);
         };
         let time_us = self.node.logged(&stored.txid)?.map_or(0, |logged| logged.time_us);
-        Ok(time_key_parts(&key).map(|(_, size)| Last { size, time_us }))
+        let added_at = self.contact(name)?.added_at;
+        Ok(time_key_parts(&key).map(|(_, size)| Last { size, time_us }).filter(|last| last.size >= added_at))
     }
 
-    /// The oldest statement of each witness, also of a removed one, whose log has the entry `index`.
-    pub(super) fn statements_for(&self, index: u64) -> Result<Vec<Record>> {
+    /// The oldest statement under a name about a log of at least this size.
+    fn statement_from(&self, name: &str, size: u64, is_current: bool) -> Result<Option<Record>> {
+        let Some((key, stored)) = self.nearest(&prefix(name), &key(name, size), Direction::Forward)? else {
+            return Ok(None);
+        };
+        let record = |(_, size)| Record { name: name.to_owned(), size, statement: stored.value, is_current };
+        Ok(time_key_parts(&key).map(record))
+    }
+
+    /// The oldest statement of each witness whose log has the entry `index`: of the `current` ones, and of all earlier ones.
+    pub(super) fn statements_for(&self, index: u64, current: &[Witness]) -> Result<Vec<Record>> {
         let mut found = Vec::new();
+        for Witness { name, .. } in current {
+            found.extend(self.statement_from(name, self.contact(name)?.added_at.max(index + 1), true)?);
+        }
         let mut from = TIME_KEY.to_vec();
         while let Some((first, _)) = self.nearest(TIME_KEY, &from, Direction::Forward)? {
             let Some((name, _)) = time_key_parts(&first) else {
                 from = [&first[..], b"\0"].concat();
                 continue;
             };
-            if let Some((key, stored)) = self.nearest(&prefix(name), &key(name, index + 1), Direction::Forward)?
-                && let Some((_, size)) = time_key_parts(&key)
-            {
-                found.push(Record { name: name.to_owned(), size, statement: stored.value });
-            }
+            let is_new =
+                |record: &Record| found.iter().all(|other| (&other.name, other.size) != (&record.name, record.size));
+            found.extend(self.statement_from(name, index + 1, false)?.filter(is_new));
             from = [&key(name, u64::MAX)[..], b"\0"].concat();
         }
         Ok(found)

@@ -53,7 +53,8 @@ impl Job<'_> {
         };
         let since = state.complete_since.map(|height| self.ledger.block(height)).transpose().map_err(errors::ledger)?;
         let others = self.versions.deleted(&self.name)?.into_iter().filter(|id| *id != self.bucket.id);
-        let deleted_bytes = others.map(|id| Ok(self.versions.repository(&id)?.packs.bytes())).sum::<Result<_>>()?;
+        let deleted_bytes =
+            others.filter_map(|id| self.versions.repository(&id).ok()).map(|other| other.packs.bytes()).sum();
         Ok(api::VersionsReply {
             v: api::V,
             bucket: self.name.clone(),

@@ -128,11 +128,9 @@ impl Versions<'_> {
             self.node.seal_or_keep()?;
             return self.configure_one(&id, request, watch);
         }
-        let mut last = None;
-        for id in self.deleted(name)? {
-            last = Some(self.configure_one(&id, request, watch)?);
-        }
-        last.ok_or_else(|| Error::new(Kind::BucketUnknown, format!("this machine keeps nothing of a deleted {name}")))
+        let replies = self.deleted(name)?.into_iter().map(|id| self.configure_one(&id, request, watch));
+        let worst = replies.collect::<Result<Vec<_>>>()?.into_iter().max_by_key(|reply| reply.state.problem.is_some());
+        worst.ok_or_else(|| Error::new(Kind::BucketUnknown, format!("this machine keeps nothing of a deleted {name}")))
     }
 
     fn configure_one(&self, id: &BucketId, request: &VersionsRequest, watch: Watch<'_>) -> Result<api::VersionsReply> {
