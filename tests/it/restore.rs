@@ -220,16 +220,18 @@ fn a_file_stays_open_for_writing_after_one_of_its_descriptors_is_closed() {
 
 #[test]
 fn the_answer_to_the_question_holds_only_for_the_plan_that_was_shown() {
-    let Some(root) = mounted("") else { return };
-    script(
-        &root,
-        r#"echo one > m/f; B=$(block); echo two > m/f
-        # Runs the arguments while the question is open, and then says yes.
-        answer() { (for _ in {1..600}; do grep -aqs y/N out && break; sleep 0.1; done; "$@" >&2; echo y) |
-            script -qec "$0 restore docs --at $B --delete" /dev/null > out; }
-        code=0; answer touch m/new || code=$?; [ $code = 13 ]; grep -aq 'since the plan' out; has m/f two; [ -e m/new ]
-        rm out; answer true; has m/f one; [ ! -e m/new ]"#,
-    );
+    for flags in ["", "--encrypt"] {
+        let Some(root) = mounted(flags) else { return };
+        script(
+            &root,
+            r#"echo one > m/f; B=$(block); echo two > m/f
+            # Runs the arguments while the question is open, and then says yes.
+            answer() { (for _ in {1..600}; do grep -aqs y/N out && break; sleep 0.1; done; "$@" >&2; echo y) |
+                script -qec "$0 restore docs --at $B --delete" /dev/null > out; }
+            code=0; answer touch m/new || code=$?; [ $code = 13 ]; grep -aq 'since the plan' out; has m/f two; [ -e m/new ]
+            rm out; answer true; has m/f one; [ ! -e m/new ]"#,
+        );
+    }
 }
 
 #[test]
@@ -247,19 +249,21 @@ fn a_request_that_means_something_else_changes_nothing() {
 
 #[test]
 fn a_file_that_editors_have_saved_keeps_its_versions_under_a_new_name() {
-    let Some(root) = mounted("") else { return };
-    script(
-        &root,
-        r#"echo one > m/doc; wizefs sync
-        echo two > m/new; wizefs sync; mv m/new m/doc
-        mv m/doc m/doc~; echo three > m/doc; rm m/doc~; wizefs sync; mv m/doc m/final
-        [ "$(wizefs versions docs/final --json | wc -l)" = 3 ]
-        wizefs restore docs/final; has m/final two
-        wizefs forget --content docs/final --yes; ends 14 get doc docs - --at 2
-        # Downloads use one name in turn.
-        echo a > m/part; wizefs sync; mv m/part m/a; rm m/a; wizefs sync; sleep 0.05
-        echo b > m/part; wizefs sync; mv m/part m/b; [ "$(wizefs versions docs/b --json | wc -l)" = 1 ]"#,
-    );
+    for flags in ["", "--encrypt"] {
+        let Some(root) = mounted(flags) else { return };
+        script(
+            &root,
+            r#"echo one > m/doc; B=$(block)
+            echo two > m/new; wizefs sync; mv m/new m/doc
+            mv m/doc m/doc~; echo three > m/doc; rm m/doc~; wizefs sync; mv m/doc m/final
+            [ "$(wizefs versions docs/final --json | wc -l)" = 3 ]
+            wizefs restore docs/final; has m/final two
+            wizefs forget --content docs/final --yes; ends 14 get doc docs - --at $B
+            # Downloads use one name in turn.
+            echo a > m/part; wizefs sync; mv m/part m/a; rm m/a; wizefs sync; sleep 0.05
+            echo b > m/part; wizefs sync; mv m/part m/b; [ "$(wizefs versions docs/b --json | wc -l)" = 1 ]"#,
+        );
+    }
 }
 
 #[test]
