@@ -163,3 +163,28 @@ fn a_restored_root_is_told_so_and_continues_only_under_a_new_key() {
     assert!(older.contains("! a witness is not checked") && older.contains("says bob (the cosigner 127."), "{older}");
     restored.run(&format!("verify longer --proof proof --policy {}", ann.outside().join("keys").display())).expect(27);
 }
+
+/// `litewitness` and `witnessctl` are in the package torchwood, which Debian 12 lacks.
+#[test]
+fn litewitness_cosigns_and_refuses_a_restored_root() {
+    let ann = quick_root();
+    if ann.shell("command -v litewitness witnessctl ssh-agent | wc -l || true").stdout.trim() != "3" {
+        return eprintln!("SKIPPED, this test needs litewitness, witnessctl and ssh-agent");
+    }
+    ann.run("create docs").expect(0);
+    let address = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+    ann.shell(&format!(
+        r#"LOG={}; trap 'kill $(jobs -p); wait' EXIT
+        ssh-keygen -q -t ed25519 -N '' -f key; ssh-agent -D -a "$PWD/agent" >/dev/null &
+        for _ in {{1..200}}; do if SSH_AUTH_SOCK=agent ssh-add -q key; then break; fi; sleep 0.1; done
+        witnessctl add-log -db db -origin "${{LOG%%+*}}"; witnessctl add-key -db db -origin "${{LOG%%+*}}" -key "$LOG"
+        litewitness -db db -name w.test -ssh-agent agent -key $(ssh-keygen -lf key.pub | cut -d' ' -f2) -listen {address} &
+        curl -s --retry 30 --retry-connrefused --retry-delay 1 http://{address}/ >/dev/null
+        (printf '\4'; cut -d' ' -f2 key.pub | base64 -d | tail -c 32) > raw
+        wizefs witness add lite http://{address} --key "w.test+$( (echo w.test; cat raw) | sha256sum | cut -c-8)+$(base64 raw)"
+        cp -a root restored; echo a > a; wizefs put a docs; wizefs proof docs/a -o proof; wizefs witness list --policy > keys
+        wizefs verify a --proof proof --policy keys --before 2200-01-01
+        (wizefs --root restored witness now 2>&1 || true) | grep 'Was it restored?'"#,
+        vkey(&ann)
+    ));
+}

@@ -6,7 +6,7 @@ use crate::config::file::Witness;
 use crate::error::{Error, Kind, Result};
 use crate::http::client::{WebClient, cause, unreachable};
 use crate::node::cluster::Cluster;
-use crate::node::errors;
+use crate::node::{Role, errors};
 use crate::time_stamp::{self, Fault, MAX_REPLY, Nonce, Roots, Stamp};
 use reqwest::{Method, StatusCode, header};
 use ring::rand::SystemRandom;
@@ -112,7 +112,10 @@ impl Witnesses<'_> {
             }
             Err(error) if is_undecided(error) => {}
             Err(error) => {
-                tracing::warn!(witness = witness.name, %error, "the time of the log is not confirmed");
+                // A command prints the failure itself.
+                if self.node.role() != Role::Command {
+                    tracing::warn!(witness = witness.name, %error, "the time of the log is not confirmed");
+                }
                 let count = contact.failure.map_or(1, |failure| failure.count.saturating_add(1));
                 let is_fork = error.kind == Kind::Precondition;
                 contact.failure =

@@ -47,7 +47,7 @@ impl Witnesses<'_> {
             records.retain(|record| record.size <= checkpoint.size);
             Ok::<_, Error>(records)
         };
-        let asked = self.to_ask(&all, &stored(newest.index)?, &mut warnings)?;
+        let asked = self.choose(&all, &stored(newest.index)?, &mut warnings)?;
         let answers = at_once(&asked, |(witness, is_lacking)| self.ask(witness, &note, *is_lacking, TIMEOUT));
         // These may still be pending.
         let mut fresh = Vec::new();
@@ -73,7 +73,7 @@ impl Witnesses<'_> {
     }
 
     /// The witnesses to ask, each with whether `records` lack it. Those that are left alone get a warning.
-    fn to_ask(&self, all: &[Witness], records: &[Record], warnings: &mut Vec<String>) -> Result<Vec<(Witness, bool)>> {
+    fn choose(&self, all: &[Witness], records: &[Record], warnings: &mut Vec<String>) -> Result<Vec<(Witness, bool)>> {
         let mut asked = Vec::new();
         for witness in all {
             let is_lacking = lack(records, &witness.name);
