@@ -85,6 +85,14 @@ pub(crate) struct WitnessedLog {
     pub(crate) conflict: Option<String>,
 }
 
+impl WitnessedLog {
+    /// Its conflict, as a sentence.
+    pub(crate) fn trouble(&self) -> Option<String> {
+        let path = self.conflict.as_ref()?;
+        Some(format!("a request for {} did not continue that log, and was refused. It is kept in {path}", self.name))
+    }
+}
+
 /// `wizefs witness list`.
 #[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
 pub(crate) struct Witnesses {

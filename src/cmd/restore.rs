@@ -192,10 +192,8 @@ fn warn_of_limits(out: &Terminal, result: &Restored) {
     if result.lost > 0 {
         let files = count(result.lost, "file");
         let paths: Vec<_> = result.lost_paths.iter().map(|path| path.text().to_owned()).collect();
-        out.alert(&format!(
-            "the bytes of {files} are given up for good, because they are not kept: {}",
-            listed(&paths)
-        ));
+        let named = if paths.is_empty() { String::new() } else { format!(": {}", listed(&paths)) };
+        out.alert(&format!("the bytes of {files} are given up for good, because they are not kept{named}"));
     }
     if result.not_undone > result.lost && changes(result) > 0 {
         let paths = count(result.not_undone - result.lost, "path");

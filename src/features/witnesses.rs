@@ -177,7 +177,8 @@ impl<'a> Witnesses<'a> {
             }
             file::change(self.node.root().path(), &[Setting::Witnesses(&all)])?;
         }
-        self.ask_now(&[witness])?;
+        self.ask_now(&[witness])
+            .map_err(|error| Error { message: format!("{name} is added, but {error}"), ..error })?;
         self.list()
     }
 

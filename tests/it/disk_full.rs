@@ -4,6 +4,7 @@ use crate::first_day::shell;
 use crate::grpc::{python, run_python};
 use crate::rest::Service;
 use crate::root::TestRoot;
+use crate::witnesses::{Authority, witness};
 use rustix::mount::{MountFlags, mount};
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write};
@@ -382,6 +383,26 @@ fn an_archive_on_a_disk_that_cannot_be_written_is_read() {
 
 /// With its reserve, the ledger continues where no file can be stored any more. A node in that state is not ready for clients
 /// that store files.
+#[test]
+fn a_time_stamp_that_cannot_be_stored_is_not_called_a_success() {
+    let root = TestRoot::new();
+    let Some(()) = disk(&root.path(""), 100) else { return };
+    let authority = Authority::start(&root);
+    root.shell(&format!("wizefs create docs; wizefs witness add office {}; wizefs node", authority.flags()));
+    root.run("put - docs/f").expect(0);
+    // The first request gives up the reserve of the ledger.
+    for _ in 0..3 {
+        fill(&root.path(""), 0);
+        let ran = root.run("witness now -q");
+        assert!(ran.code != 0 || witness(&root)["unconfirmed"] == 0, "{ran:?}");
+    }
+    let filler = fill(&root.path(""), 0);
+    root.run("witness now").expect(1);
+    fs::remove_file(filler).unwrap();
+    root.wait_for("the stamp", || root.run("witness now").code == 0);
+    assert!(witness(&root)["unconfirmed"] == 0 && witness(&root)["problem"].is_null());
+}
+
 // docs: OPERATIONS#monitoring
 #[test]
 fn a_node_on_a_full_disk_says_that_it_is_not_ready() {

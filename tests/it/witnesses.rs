@@ -2,7 +2,7 @@
 
 use crate::agreement::eventually;
 use crate::boxes::quick_root;
-use crate::cluster::{expect_one_history, machines, status};
+use crate::cluster::{expect_one_history, expect_votes, machines, status};
 use crate::failing_disk::library;
 use crate::rest::Service;
 use crate::root::{Ran, TestRoot, finish};
@@ -107,7 +107,7 @@ fn a_proof_carries_the_first_stamp_after_its_entry_and_no_earlier_one_fits() {
     let unknown = verify("").expect(0).stdout;
     assert!(!unknown.contains("✓ it") && unknown.contains("no trusted root") && unknown.contains("only the owner's"));
     let unknown = verify("--before 2200-01-01 --json").expect(27).json();
-    assert_eq!((&unknown["confirmed"]["trusted"], &unknown["exit"]), (&json!(false), &json!(27)));
+    assert_eq!(json!([unknown["confirmed"]["trusted"], unknown["ok"], unknown["exit"]]), json!([false, false, 27]));
     root.run("verify a --proof a.tlog-proof --before 2200-01-01").expect(0);
     root.shell("(grep -v /time@ a.tlog-proof; grep /time@ early.proof) > moved");
     assert!(root.run("verify a --proof moved").expect(26).stderr.contains("newer than the log"));
@@ -169,7 +169,7 @@ fn a_wrong_answer_stores_nothing_and_is_reported_until_a_right_one() {
         assert!(root.run("status").expect(0).stderr.contains(why), "{behaviour}");
     }
     assert!(root.run("doctor").stdout.contains("! witness"));
-    assert!(root.run("proof docs/a -o proof -q").expect(0).stderr.contains("office has not signed this proof"));
+    assert!(root.run("proof docs/a -o proof -q").expect(0).stderr.contains("office is missing in this proof"));
     root.run("verify a --proof proof --before 2200-01-01").expect(27);
     assert_eq!((confirmed_sizes(&root).len(), &witness(&root)["unconfirmed"]), (1, &json!(1)));
     let service = Service::start(root);
@@ -282,4 +282,36 @@ fn the_stamps_of_one_machine_confirm_the_proofs_of_all() {
         wizefs verify a --proof proof --policy keys --ca authority/ca.pem --before 2200-01-01; wizefs integrity",
     );
     assert_eq!(authority.requests(), 1);
+    put(office, "b");
+    assert!(office.run("proof docs/b").expect(0).stderr.contains("this machine asks none"));
+}
+
+#[test]
+fn without_a_majority_a_proof_gets_its_stamp_and_leaves_nothing_pending() {
+    let roots = machines(&["office", "lab", "vault"]);
+    let office = &roots[0];
+    expect_votes(office, 3);
+    let authority = Authority::start(office);
+    office.shell(&format!("wizefs create docs; wizefs witness add office {}", authority.flags()));
+    put(office, "a");
+    roots[1..].iter().for_each(|other| drop(other.run_long("stop").expect(0)));
+    office.run_long("proof docs/a -o proof").expect(0);
+    office.run("verify a --proof proof --before 2200-01-01").expect(0);
+    assert!(office.run_long("witness now").expect(1).stderr.contains("majority"));
+    assert_eq!(status(office)["ledger"]["pending"], 0);
+}
+
+#[test]
+fn a_bucket_that_cannot_be_recorded_does_not_keep_the_others_from_being_confirmed() {
+    let Some(_) = TestRoot::with_fuse() else { return };
+    let (root, _authority) = with_authority();
+    root.shell(
+        "mkdir m; echo correct horse > pass; wizefs create secret --encrypt --passfile pass
+        wizefs mount secret m --passfile pass; exec 3> m/open; echo a >&3
+        node=$(cat root/node.lock); kill -9 $node; tail --pid $node -f /dev/null; exec 3>&- || true",
+    );
+    put(&root, "a");
+    assert!(root.run("witness now").expect(12).stderr.contains("not all changes are confirmed"));
+    assert_eq!(witness(&root)["unconfirmed"], 0);
+    root.shell("wizefs mount secret m --passfile pass; wizefs stop");
 }

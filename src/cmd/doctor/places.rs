@@ -217,7 +217,7 @@ fn unserved(context: &Context) -> Result<Vec<Finding>> {
         let mut found = ledger(&status);
         found.extend(buckets(client, &status));
         found.extend(versions::check(client)?);
-        found.extend(witnesses::check(client)?);
+        found.extend(witnesses::check(client).unwrap_or_else(|error| vec![Finding::failed("witness", &error)]));
         Ok(found)
     })
 }

@@ -37,6 +37,7 @@ pub(super) fn run(context: &Context, args: &Args, file: &Path, path: &Path) -> R
     let mut dated = DatedVerdict { verdict: proof_check::verdict(&claim)?, confirmed, witnesses };
     let unmet = before.filter(|before| times::confirmed(&dated).is_none_or(|confirmed| confirmed > *before));
     if unmet.is_some() {
+        dated.verdict.verified.ok = false;
         dated.verdict.verified.exit = Kind::Untrusted.exit();
     }
     if context.out.json {

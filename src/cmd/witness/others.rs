@@ -122,10 +122,14 @@ fn login(path: &Path) -> Result<String> {
     Ok(text_file::first_line(&read(path)?).0.as_str().to_owned())
 }
 
+fn entries(size: u64) -> String {
+    if size == 1 { "1 entry".to_owned() } else { format!("{size} entries") }
+}
+
 fn confirmed(witness: &Witness) -> String {
     let size = witness.confirmed_size.filter(|_| witness.unconfirmed == 0);
     match size {
-        Some(size) => format!("{} has confirmed the time of {size} entries", witness.name),
+        Some(size) => format!("{} has confirmed the time of {}", witness.name, entries(size)),
         None => format!(
             "{} has answered, but {} not confirmed yet",
             witness.name,
@@ -179,7 +183,7 @@ fn list(out: &Terminal, all: &Witnesses) -> Result<()> {
         return out.document(all);
     }
     if all.witnesses.is_empty() {
-        out.hint("nobody confirms the time of this log yet: wizefs witness --help");
+        out.hint("this machine asks no witness: wizefs witness --help");
     }
     let mut table =
         Table::new(&["WITNESS", "KIND", "CONFIRMED", "CHANGES SINCE", "ADDRESS"], &[false, false, false, true]);
@@ -191,13 +195,8 @@ fn list(out: &Terminal, all: &Witnesses) -> Result<()> {
     table.flush(out)?;
     all.witnesses.iter().filter_map(Witness::trouble).for_each(|trouble| out.alert(&trouble));
     for log in &all.logs {
-        out.line(&format!("this node is a witness for {}, and has cosigned {} entries", log.name, log.size))?;
-        if let Some(path) = &log.conflict {
-            out.alert(&format!(
-                "a request for {} did not continue that log, and was refused. It is kept in {path}",
-                log.name
-            ));
-        }
+        out.line(&format!("this node is a witness for {}, and has cosigned {}", log.name, entries(log.size)))?;
+        log.trouble().inspect(|trouble| out.alert(trouble));
     }
     Ok(())
 }

@@ -24,8 +24,6 @@ pub(super) struct Contact {
     seen: u64,
     /// The size of the log when the witness was added. Earlier statements under its name may be somebody else's.
     pub(super) added_at: u64,
-    /// When it last answered well.
-    pub(super) answered_us: u64,
     pub(super) failure: Option<Failure>,
 }
 
@@ -37,6 +35,13 @@ pub(super) struct Failure {
     pub(super) count: u32,
     /// Whether a cosigner knows another history. It is then asked only by hand.
     pub(super) is_fork: bool,
+}
+
+/// What has come of asking a witness.
+pub(super) struct Answer {
+    pub(super) statement: Result<Vec<u8>>,
+    /// The error if `status` does not know the outcome.
+    pub(super) noted: Result<()>,
 }
 
 /// One request, which may need two exchanges.
@@ -59,11 +64,6 @@ fn failed(text: impl Into<String>) -> Error {
     Error::new(Kind::Failed, text).without_hint()
 }
 
-/// Whether a failure says nothing about the witness, and is not noted.
-pub(super) fn is_undecided(error: &Error) -> bool {
-    matches!(error.kind, Kind::Stopping | Kind::Busy)
-}
-
 impl Contact {
     pub(super) fn new(added_at: u64) -> Contact {
         Contact { added_at, ..Contact::default() }
@@ -80,49 +80,47 @@ impl Witnesses<'_> {
         self.node.ledger().write_local(&[(row(name), serde_json::to_vec(contact).ok())]).map_err(errors::ledger)
     }
 
-    /// Get a statement about a signed checkpoint, and record it if `is_wanted`. A failure is noted for `status`.
-    pub(super) fn ask(&self, witness: &Witness, note: &str, is_wanted: bool, timeout: Duration) -> Result<Vec<u8>> {
+    /// Get a statement about a signed checkpoint, and record it if `is_wanted`. A failure of either is noted for `status`.
+    pub(super) fn ask(&self, witness: &Witness, note: &str, is_wanted: bool, timeout: Duration) -> Answer {
+        let unasked = |error: Error| Answer { statement: Err(error.clone()), noted: Err(error) };
         let deadline = Instant::now() + timeout;
         let lock = Arc::clone(self.state.asking.lock().entry(witness.name.clone()).or_default());
-        let _one_at_a_time = lock
-            .try_lock_until(deadline)
-            .ok_or_else(|| Error::new(Kind::Busy, "it has not answered another request yet"))?;
-        let checkpoint = Checkpoint::unchecked(note).map_err(|e| Error::new(Kind::LedgerDamaged, e.to_string()))?;
-        let mut contact = self.contact(&witness.name)?;
+        let Some(_one_at_a_time) = lock.try_lock_until(deadline) else {
+            return unasked(Error::new(Kind::Busy, "it has not answered another request yet"));
+        };
+        let checkpoint = Checkpoint::unchecked(note).map_err(|e| Error::new(Kind::LedgerDamaged, e.to_string()));
+        let (checkpoint, mut contact) = match checkpoint.and_then(|stated| Ok((stated, self.contact(&witness.name)?))) {
+            Ok(found) => found,
+            Err(error) => return unasked(error),
+        };
         let statement = checked_url(witness).and_then(|url| {
             let (web, is_stoppable) = (WebClient::new(&url, timeout)?, !self.node.is_stopping());
             let request =
                 Request { witnesses: *self, witness, checkpoint: &checkpoint, url, web, deadline, is_stoppable };
-            let statement = match witness.key.as_deref().and_then(Cosigner::parse) {
-                Some(cosigner) => request.cosignature(&cosigner, note, &mut contact.seen)?,
-                None => request.stamp()?,
-            };
-            if is_wanted {
-                self.record(&witness.name, checkpoint.size, &statement)?;
+            match witness.key.as_deref().and_then(Cosigner::parse) {
+                Some(cosigner) => request.cosignature(&cosigner, note, &mut contact.seen),
+                None => request.stamp(),
             }
-            Ok(statement)
         });
-        match &statement {
-            Ok(_) => {
-                contact = Contact {
-                    failure: None,
-                    answered_us: if is_wanted { api::now_us() } else { contact.answered_us },
-                    ..contact
-                }
+        let outcome = match &statement {
+            Ok(statement) if is_wanted => self.record(&witness.name, checkpoint.size, statement),
+            // This says nothing about the witness.
+            Err(error) if error.kind == Kind::Stopping => return unasked(error.clone()),
+            other => other.clone().map(drop),
+        };
+        Answer { statement, noted: self.note_outcome(&witness.name, contact, outcome) }
+    }
+
+    fn note_outcome(&self, name: &str, contact: Contact, outcome: Result<()>) -> Result<()> {
+        let failure = outcome.err().map(|error| {
+            // A command prints the failure itself.
+            if self.node.role() != Role::Command {
+                tracing::warn!(witness = name, %error, "the time of the log is not confirmed");
             }
-            Err(error) if is_undecided(error) => {}
-            Err(error) => {
-                // A command prints the failure itself.
-                if self.node.role() != Role::Command {
-                    tracing::warn!(witness = witness.name, %error, "the time of the log is not confirmed");
-                }
-                let count = contact.failure.map_or(1, |failure| failure.count.saturating_add(1));
-                let is_fork = error.kind == Kind::Precondition;
-                contact.failure =
-                    Some(Failure { message: error.message.clone(), time_us: api::now_us(), count, is_fork });
-            }
-        }
-        self.save_contact(&witness.name, &contact).and(statement)
+            let count = contact.failure.as_ref().map_or(1, |failure| failure.count.saturating_add(1));
+            Failure { is_fork: error.kind == Kind::Precondition, message: error.message, time_us: api::now_us(), count }
+        });
+        self.save_contact(name, &Contact { failure, ..contact })
     }
 }
 

@@ -64,12 +64,13 @@ impl Witnesses<'_> {
 
     pub(super) fn log(&self, id: &str) -> Result<Option<Log>> {
         let path = self.log_path(id);
+        // An older copy of the file would let the same key sign a second history.
+        let unreadable =
+            |problem: &str| config::unreadable(&path, &problem).hint("wizefs witness for --again begins anew");
         match std::fs::read(&path).map(|bytes| crate::text_file::json::<Log>(&bytes)) {
             Ok(Ok(log)) if log.version == FORMAT => Ok(Some(log)),
-            Ok(Ok(log)) => {
-                Err(config::unreadable(&path, &format!("this program does not know version {}", log.version)))
-            }
-            Ok(Err(problem)) => Err(config::unreadable(&path, &problem)),
+            Ok(Ok(log)) => Err(unreadable(&format!("this program does not know version {}", log.version))),
+            Ok(Err(problem)) => Err(unreadable(&problem)),
             Err(e) if e.kind() == ErrorKind::NotFound => Ok(None),
             Err(e) => Err(Error::io(Kind::ConfigOpen, format!("cannot read {}", path.display()), &e)),
         }

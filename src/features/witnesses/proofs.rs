@@ -48,8 +48,8 @@ impl Witnesses<'_> {
             Ok::<_, Error>(records)
         };
         let asked = self.choose(&all, &stored(newest.index)?, &mut warnings)?;
-        let answers = at_once(&asked, |(witness, is_lacking)| self.ask(witness, &note, *is_lacking, TIMEOUT));
-        // These may still be pending.
+        let answers = at_once(&asked, |(witness, is_lacking)| self.ask(witness, &note, *is_lacking, TIMEOUT).statement);
+        // These are not stored without a majority of the nodes.
         let mut fresh = Vec::new();
         let mut cosignatures = String::new();
         for ((Witness { name, key, .. }, _), answer) in asked.into_iter().zip(answers) {
@@ -67,9 +67,17 @@ impl Witnesses<'_> {
             let lacking = fresh.iter().filter(|new| lack(&records, &new.name)).cloned();
             records.extend(lacking.collect::<Vec<_>>());
             confirmed.push(!records.is_empty());
+            let left_out = keep_best(&mut records).into_iter().filter(|record| record.is_current);
+            warnings.extend(left_out.map(|record| unconfirmed(&record.name, "a proof has room for four witnesses")));
             *text += &(self.lines(records, &checkpoint)? + &cosignatures);
         }
-        Ok(Confirmed { is_confirmed: confirmed.first() == Some(&true), warnings })
+        let is_confirmed = confirmed.first() == Some(&true);
+        if !is_confirmed && warnings.is_empty() && !self.statements_for(0, &[])?.is_empty() {
+            warnings.push("no witness confirms the time of this proof yet, and this machine asks none".to_owned());
+        }
+        warnings.sort();
+        warnings.dedup();
+        Ok(Confirmed { is_confirmed, warnings })
     }
 
     /// The witnesses to ask, each with whether `records` lack it. Those that are left alone get a warning.
@@ -94,11 +102,8 @@ impl Witnesses<'_> {
         Ok(asked)
     }
 
-    /// The lines for the oldest statement, the current witnesses, and then the others. Time stamps come first, so that a script finds one for openssl.
+    /// Time stamps come first, so that a script finds one for openssl.
     fn lines(&self, mut records: Vec<Record>, checkpoint: &Checkpoint) -> Result<String> {
-        records.sort_by_key(|record| record.size);
-        records.get_mut(1..).unwrap_or_default().sort_by_key(|record| !record.is_current);
-        records.truncate(MAX_LINES);
         records.sort_by_key(|record| !record.statement.starts_with(&[0x30]));
         let ledger = self.node.ledger();
         let line = |Record { size, statement, .. }| {
@@ -110,10 +115,17 @@ impl Witnesses<'_> {
     }
 }
 
+/// Keep the oldest statement, the current witnesses, and then the others, as far as a proof has room. Returns the rest.
+fn keep_best(records: &mut Vec<Record>) -> Vec<Record> {
+    records.sort_by_key(|record| record.size);
+    records.get_mut(1..).unwrap_or_default().sort_by_key(|record| !record.is_current);
+    records.split_off(MAX_LINES.min(records.len()))
+}
+
 fn lack(records: &[Record], name: &str) -> bool {
     !records.iter().any(|record| record.is_current && record.name == name)
 }
 
 fn unconfirmed(name: &str, why: &str) -> String {
-    format!("the witness {name} has not signed this proof: {why}")
+    format!("the witness {name} is missing in this proof: {why}")
 }

@@ -4,15 +4,16 @@ use super::Witnesses;
 use crate::api::{self, TIME_KEY, time_key_parts};
 use crate::config::file::Witness;
 use crate::error::{Error, Kind, Result};
-use crate::node::{cluster, errors};
+use crate::node::cluster::Cluster;
+use crate::node::errors;
 use wizefs_ledger::store::Direction;
-use wizefs_ledger::{Body, Draft, Envelope, Logged, Pair, Statement, StoredValue};
+use wizefs_ledger::{Body, Draft, Envelope, Logged, Pair, Standing, Statement, StoredValue};
 
 /// The most entries that are read to count the changes among them.
 const MAX_READ: u64 = 1000;
 
 /// The newest statement of a witness.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Last {
     /// The size of the log that it confirms.
     pub(super) size: u64,
@@ -119,19 +120,29 @@ impl Witnesses<'_> {
         Ok(changes)
     }
 
-    /// Record a statement, unless this witness has one for this size. Without a majority of the nodes, it stays pending.
+    /// Record a statement, unless this witness has one for this size. Without a majority of the nodes it is given up, because
+    /// all later proofs would wait for it.
     pub(super) fn record(&self, name: &str, size: u64, statement: &[u8]) -> Result<()> {
         let (ledger, key) = (self.node.ledger(), key(name, size));
+        if ledger.standing() == Standing::Together && !Cluster::of(self.node).try_for_newest() {
+            return Err(Error::new(
+                Kind::NotFinal,
+                "its answer is not stored, because a majority of the machines is away",
+            ));
+        }
         let is_pending = ledger
             .pending_from(0)
             .iter()
             .any(|(_, _, transaction)| matches!(transaction.body(), Some(Body::KeyValue(pair)) if pair.key == key));
-        if is_pending || ledger.value(&key).map_err(errors::ledger)?.is_some() {
+        if is_pending {
+            return self.node.seal();
+        }
+        if ledger.value(&key).map_err(errors::ledger)?.is_some() {
             return Ok(());
         }
         let pairs = Pair::setting(&key, Some(statement)).map_err(|why| Error::new(Kind::Internal, why))?;
         let draft = |pair| Draft { time_us: api::now_us(), statement: Statement::KeyValue(pair) };
-        ledger.submit_own(pairs.into_iter().map(draft).collect(), &[]).map_err(errors::ledger)?;
-        self.node.seal_or_keep_within(cluster::SHORT_PATIENCE)
+        let recorded = self.node.record_and_seal(pairs.into_iter().map(draft).collect());
+        recorded.map_err(|error| Error { message: format!("its answer is not stored: {error}"), ..error })
     }
 }

@@ -1,15 +1,16 @@
 //! Decides when a node asks its witnesses by itself.
 
 use super::Witnesses;
-use super::ask::{Contact, Failure, at_once, is_undecided};
+use super::ask::{Failure, at_once};
 use super::records::Changes;
 use crate::api;
 use crate::config::file::{self, Witness};
-use crate::error::{Error, Result};
+use crate::error::{Error, Kind, Result};
 use crate::http::blocking;
 use crate::node::{Node, Role};
 use std::sync::Arc;
 use std::time::Duration;
+use wizefs_ledger::Space;
 
 const MINUTE_US: u64 = 60_000_000;
 /// An idle log is confirmed again after this time, which shows that the earlier statements existed while their keys were good.
@@ -40,37 +41,42 @@ fn is_due(now_us: u64, every: u32, last_us: u64, changes: Changes, failure: Opti
 }
 
 impl Witnesses<'_> {
-    /// Ask these witnesses about the newest checkpoint. Their failures are noted, and the others are returned.
+    /// Ask these witnesses about the newest checkpoint. It fails only if `status` cannot tell what has come of that.
     fn ask_all(&self, witnesses: &[Witness], timeout: Duration) -> Result<()> {
         let note = self.node.ledger().checkpoint();
-        let ask = |witness: &Witness| match self.ask(witness, &note, true, timeout) {
-            Err(error) if is_undecided(&error) => Err(Error {
-                message: format!("the witness {} has not confirmed the log: {error}", witness.name),
+        let ask = |witness: &Witness| {
+            let noted = self.ask(witness, &note, true, timeout).noted;
+            noted.map_err(|error| Error {
+                message: format!("{} has not confirmed the log: {error}", witness.name),
                 ..error
-            }),
-            _ => Ok(()),
+            })
         };
         at_once(witnesses, ask).into_iter().collect()
     }
 
-    /// Make everything final that was done so far, and ask these witnesses about it.
+    /// Make everything final that was done so far, and ask these witnesses about it. If a bucket cannot be recorded, they still
+    /// confirm the others.
     pub(super) fn ask_now(&self, witnesses: &[Witness]) -> Result<()> {
-        self.node.sync(None, false)?;
-        self.ask_all(witnesses, TIMEOUT)
+        let synced = self.node.sync(None, false).map(drop);
+        if synced.as_ref().is_err_and(|error| error.kind != Kind::NotFinal) {
+            self.node.seal()?;
+        }
+        self.ask_all(witnesses, TIMEOUT)?;
+        synced.map_err(|error| Error { message: format!("not all changes are confirmed: {error}"), ..error })
     }
 
-    /// Ask the witnesses for which `is_chosen` holds. It gets the time of the last answer.
+    /// Ask the witnesses for which `is_chosen` holds. It gets the time of the last statement.
     fn round(&self, timeout: Duration, is_chosen: impl Fn(u32, u64, Changes, Option<&Failure>) -> bool) -> Result<()> {
         let file::Witnesses { all, every } = file::witnesses(self.node.root().path())?;
+        // Neither an answer nor a failure could be stored, so each round would ask again.
+        if all.is_empty() || self.node.ledger().space() != Space::Ample || self.node.ledger().poisoned().is_some() {
+            return Ok(());
+        }
         let mut chosen = Vec::new();
         for witness in all {
-            let (last, Contact { answered_us, failure, .. }) =
-                (self.last_statement(&witness.name)?, self.contact(&witness.name)?);
-            let changes = self.changes_since(last.map_or(0, |last| last.size))?;
-            // A statement that is still pending counts too.
-            let times = [last.map_or(0, |last| last.time_us), answered_us];
-            let last_us = times.into_iter().min_by_key(|time| time.abs_diff(api::now_us())).unwrap_or_default();
-            chosen.extend(is_chosen(every, last_us, changes, failure.as_ref()).then_some(witness));
+            let last = self.last_statement(&witness.name)?.unwrap_or_default();
+            let (changes, failure) = (self.changes_since(last.size)?, self.contact(&witness.name)?.failure);
+            chosen.extend(is_chosen(every, last.time_us, changes, failure.as_ref()).then_some(witness));
         }
         self.ask_all(&chosen, timeout)
     }
