@@ -3,7 +3,8 @@
 use crate::first_day::shell;
 use crate::grpc::{python, run_python};
 use crate::rest::Service;
-use crate::root::TestRoot;
+use crate::root::{PATIENCE, TestRoot};
+use crate::wait::wait_until;
 use crate::witnesses::{Authority, witness};
 use rustix::mount::{MountFlags, mount};
 use std::fs::{self, File, OpenOptions};
@@ -36,8 +37,14 @@ fn free(path: &Path) -> u64 {
 fn fill(folder: &Path, leave: u64) -> PathBuf {
     let path = folder.join("filler");
     let file = OpenOptions::new().create(true).append(true).open(&path).unwrap();
-    let length = file.metadata().unwrap().len() + free(folder).saturating_sub(leave);
-    rustix::fs::fallocate(&file, rustix::fs::FallocateFlags::empty(), 0, length).unwrap();
+    // A running node may take some of the space between the look and the allocation.
+    wait_until("the disk to be filled", PATIENCE, || {
+        let length = file.metadata().unwrap().len() + free(folder).saturating_sub(leave);
+        match rustix::fs::fallocate(&file, rustix::fs::FallocateFlags::empty(), 0, length) {
+            Err(rustix::io::Errno::NOSPC) => false,
+            filled => filled.map(|()| true).unwrap(),
+        }
+    });
     path
 }
 
