@@ -120,7 +120,8 @@ impl Campaign {
     /// Each content that was put into `keep` after the block `from` comes back, unless the power was cut before it was final.
     fn expect_puts(&mut self, from: u64, cut_after: Option<u64>) {
         let log = self.root.run_long("log docs -n 1000000 --json").expect(0).json_lines();
-        let is_wanted = |line: &&Value| line["blake3"].is_string() && line["block"].as_u64() > Some(from);
+        let is_content = |line: &Value| line["blake3"].is_string() && line["path"] != "wizefs.key";
+        let is_wanted = |line: &&Value| is_content(line) && line["block"].as_u64() > Some(from);
         for put in log.iter().filter(is_wanted) {
             let (path, txid) = (put["path"].as_str().unwrap(), put["txid"].as_str().unwrap());
             match self.get(path, txid) {

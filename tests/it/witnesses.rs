@@ -9,7 +9,7 @@ use crate::root::{Ran, TestRoot, finish};
 use crate::structure::top;
 use serde_json::{Value, json};
 use std::fs;
-use std::io::{BufRead, BufReader};
+use std::io::{BufRead, BufReader, Write};
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 
@@ -307,9 +307,12 @@ fn a_bucket_that_cannot_be_recorded_does_not_keep_the_others_from_being_confirme
     let (root, _authority) = with_authority();
     root.shell(
         "mkdir m; echo correct horse > pass; wizefs create secret --encrypt --passfile pass
-        wizefs mount secret m --passfile pass; exec 3> m/open; echo a >&3
-        node=$(cat root/node.lock); kill -9 $node; tail --pid $node -f /dev/null; exec 3>&- || true",
+        wizefs mount secret m --passfile pass",
     );
+    let mut open = fs::File::create(root.outside().join("m/open")).unwrap();
+    open.write_all(b"a").unwrap();
+    root.kill_node();
+    drop(open);
     put(&root, "a");
     assert!(root.run("witness now").expect(12).stderr.contains("not all changes are confirmed"));
     assert_eq!(witness(&root)["unconfirmed"], 0);
