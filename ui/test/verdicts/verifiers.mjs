@@ -36,7 +36,9 @@ const clockIn = (text) => Object.keys(CLOCKS).find((name) => CLOCKS[name].test(t
 
 /** The first time that has a tick, and the warning about the owner's clock. */
 const timesIn = (text) => {
-  const [, what, time, by] = text.match(/✓ (it existed|this was recorded) by (\S+), says ([^\t\n]*)/i) ?? [];
+  const [, what, time, who] = text.match(/✓ (it existed|this was recorded) by (\S+), says ([^\t\n]*)/i) ?? [];
+  // The command adds the key of a cosigner. The page names the policy in a line of its own.
+  const by = who?.replace(/ \(the cosigner \S+\)$/, '');
   return { confirmed: time ? `${time} ${by}` : null, isRemoval: /recorded/.test(what), clock: clockIn(text) };
 };
 
