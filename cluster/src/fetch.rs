@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use openraft::storage::Snapshot;
-use wizefs_ledger::{Hash, Ledger, MergedBlock};
+use wizefs_ledger::{Hash, MergedBlock};
 
 use crate::cluster::Cluster;
 use crate::log::pack;
@@ -34,22 +34,12 @@ impl Cluster {
         self.fetching.try_lock().is_err()
     }
 
-    /// Keep blocks until they are ordered. Ignore those whose height the chain already has. The next block is checked while
-    /// this node waits for its disk and for the others.
+    /// Keep blocks until they are ordered. Ignore those whose height the chain already has.
     pub(crate) fn keep_blocks(&self, blocks: &[Vec<u8>]) -> Result<(), PeerError> {
         for bytes in blocks {
             let block = MergedBlock::from_bytes(bytes).map_err(refused)?;
-            let next = self.ledger.tip().header.height + 1;
-            if block.block.header.height >= next {
+            if block.block.header.height > self.ledger.tip().header.height {
                 self.disk.run(|_| self.blocks.keep(&block)).map_err(refused)?;
-            }
-            if block.block.header.height == next {
-                let disk = Arc::clone(&self.disk);
-                let check = move |ledger: &Ledger| {
-                    ledger.check_ahead(&block);
-                    Ok(())
-                };
-                tokio::spawn(async move { disk.run(check) });
             }
         }
         Ok(())

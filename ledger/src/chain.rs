@@ -198,8 +198,8 @@ pub struct Ledger {
     writer: Mutex<()>,
     sealer: Mutex<()>,
     live: Mutex<Live>,
-    /// The block that this node proposed or checked last, so that adopting it does not repeat the work.
-    checked: Mutex<Option<(Block, adopt::Checked)>>,
+    /// The block that this node proposed last, so that adopting it does not repeat the work.
+    proposed: Mutex<Option<(Block, adopt::Checked)>>,
     pasts: past::Indexes,
     /// Height of the last block that is known to be on the disk.
     synced: AtomicU64,

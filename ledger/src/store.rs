@@ -89,11 +89,6 @@ impl Batch {
     pub fn delete(&mut self, column: Column, key: impl Into<Vec<u8>>) {
         self.rows.push((column, key.into(), None));
     }
-
-    /// The size of its keys and values.
-    fn bytes(&self) -> usize {
-        self.rows.iter().map(|(_, key, value)| key.len() + value.as_ref().map_or(0, Vec::len)).sum()
-    }
 }
 
 /// Whether a write is on the disk when it returns.

@@ -115,10 +115,8 @@ fn a_block_is_sent_during_the_sync_of_the_master_and_is_final_only_after_it() {
         let height = order_without_sync(&mut trial).await;
         sleep(Duration::from_secs(1)).await;
         assert_eq!([1, 2].map(|number| trial.node(number).ledger.tip().header.height), [height; 2]);
-        trial.faults(2).state_reads.store(0, Ordering::Relaxed);
         trial.faults(1).cannot_sync.store(false, Ordering::Relaxed);
         trial.until("it is final", || trial.node(2).ledger.tip().header.height > height).await;
-        assert_eq!(trial.faults(2).state_reads.load(Ordering::Relaxed), 0, "it was checked during the wait");
         trial.settle(&[]).await;
     });
 }

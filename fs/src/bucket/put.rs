@@ -164,8 +164,6 @@ impl LoopbackBucket {
             }
             if let Some(recorded) = recorded {
                 recorded.give_to(&file)?;
-                // Otherwise ext4 does this in the rename, while all other changes of the bucket wait.
-                start_writing_back(&file, 0, hashed.size);
             }
             Ok(hashed)
         };

@@ -130,16 +130,6 @@ impl Ledger {
         }
     }
 
-    /// Check the next block while the nodes agree on it, so that adopting it only has to write. An invalid block is refused then.
-    pub fn check_ahead(&self, merged: &MergedBlock) {
-        let _sealer = self.sealer.lock();
-        if merged.block.header.previous == self.tip().hash()
-            && let Ok(checked) = self.check(&merged.block.header, self.signed(merged))
-        {
-            *self.checked.lock() = Some((merged.block.clone(), checked));
-        }
-    }
-
     /// Adopt a block, and sync it if it has a transaction of the reach `synced_from` or more.
     fn adopt_with(
         &self,
@@ -157,7 +147,7 @@ impl Ledger {
             self.store.write(local_batch(rows), mode(Reach::Ledger)).map_err(|error| self.failed(error))?;
             return Ok(Adopted::PassedOver);
         }
-        let Checked { applied, laid } = match self.take_checked(merged) {
+        let Checked { applied, laid } = match self.own_proposal(merged) {
             Some(checked) => checked,
             None => self.check(&merged.block.header, signed.unwrap_or_else(|| self.signed(merged)))?,
         };
@@ -169,15 +159,15 @@ impl Ledger {
         Ok(Adopted::Written(changes))
     }
 
-    /// What this node found out when it proposed or checked exactly this block.
-    fn take_checked(&self, merged: &MergedBlock) -> Option<Checked> {
-        let (block, checked) = self.checked.lock().take()?;
+    /// What this node found out when it proposed exactly this block. A node that may not seal gets nothing.
+    fn own_proposal(&self, merged: &MergedBlock) -> Option<Checked> {
+        let (block, checked) = self.proposed.lock().take()?;
         let is_same = block == merged.block
             && checked.applied.taken.iter().map(|waiting| &waiting.bytes).eq(&merged.transactions);
-        is_same.then_some(checked)
+        (is_same && self.may_be_sealed_by(self.wallet.public(), &block.header)).then_some(checked)
     }
 
-    pub(super) fn may_be_sealed_by(&self, sealer: &PublicKey, header: &Header) -> bool {
+    fn may_be_sealed_by(&self, sealer: &PublicKey, header: &Header) -> bool {
         may_seal(&self.genesis, self.live.lock().nodes.as_ref(), sealer, header.certificate)
     }
 

@@ -150,8 +150,7 @@ impl Ledger {
         let header =
             Header { time_us: rules.time_us(now_us()), stamp_bits: rules.stamp_bits(wants_stamp), ..checked.header() };
         let block = Block::sign(stamp_soon(header), &signer);
-        let is_valid = self.may_be_sealed_by(self.wallet.public(), &block.header);
-        *self.checked.lock() = is_valid.then(|| (block.clone(), checked));
+        *self.proposed.lock() = Some((block.clone(), checked));
         Ok(Some(MergedBlock { block, transactions }))
     }
 

@@ -166,7 +166,7 @@ impl Ledger {
             // Opening a store writes what its write-ahead log has to the disk.
             synced: AtomicU64::new(live.tip.header.height),
             tip_file: Mutex::new(()),
-            checked: Mutex::new(None),
+            proposed: Mutex::new(None),
             pasts: past::Indexes::default(),
             live: Mutex::new(live),
             arrived: Condvar::new(),

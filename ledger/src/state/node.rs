@@ -68,9 +68,7 @@ fn take_number(bytes: &mut &[u8]) -> Option<u64> {
 
 /// Value of a node's row.
 pub(crate) fn value(version: Version, node: &Node) -> Vec<u8> {
-    let children = if let Node::Internal(node) = node { node.children_sorted().count() } else { 2 };
-    let mut bytes = Vec::with_capacity(12 + 38 * children);
-    bytes.extend(version.to_be_bytes());
+    let mut bytes = version.to_be_bytes().to_vec();
     match node {
         Node::Null => bytes.push(0),
         Node::Leaf(leaf) => {
@@ -109,8 +107,7 @@ pub(crate) fn parse(value: &[u8]) -> Option<(Version, Node)> {
 /// kind with its leaves), number of children, number of leaves.
 fn inner(mut rest: &[u8]) -> Option<Node> {
     let map = u16::from_le_bytes(*rest.split_off(..2)?.first_chunk()?);
-    let mut bytes = Vec::with_capacity(1024);
-    bytes.push(1);
+    let mut bytes = vec![1];
     let mut leaves = 0u64;
     for nibble in 0..16 {
         if map & 1 << nibble == 0 {

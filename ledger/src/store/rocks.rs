@@ -25,8 +25,6 @@ use options::{LEDGER, Opening, SCRATCH, Tables, options};
 
 /// The file that is written to test the disk after a failure.
 const TRIAL: &str = "trial";
-/// The most bytes that a batch of RocksDB needs beside a key and its value.
-const ROW_HEADER_BYTES: usize = 12;
 /// How long the reopening of a store waits for its readers.
 const PATIENCE: Duration = Duration::from_secs(2);
 
@@ -376,7 +374,7 @@ impl Read for ReadOnly {
 }
 
 fn write(db: &DB, batch: &Batch, durability: SyncMode) -> Result<(), StoreError> {
-    let mut rows = WriteBatch::with_capacity_bytes(batch.bytes() + ROW_HEADER_BYTES * (batch.rows.len() + 1));
+    let mut rows = WriteBatch::default();
     for (column, key, value) in &batch.rows {
         match value {
             Some(value) => rows.put_cf(handle(db, *column)?, key, value),

@@ -26,7 +26,7 @@ pub(super) struct Unsynced {
 impl Unsynced {
     /// Keep a batch that was written but not synced.
     pub(super) fn written(&mut self, batch: Batch) {
-        self.bytes += batch.bytes();
+        self.bytes += size(&batch);
         self.batches.push_back(batch);
     }
 
@@ -47,7 +47,7 @@ impl Unsynced {
             && let Some(batch) = self.batches.pop_front()
         {
             self.first += 1;
-            self.bytes -= batch.bytes();
+            self.bytes -= size(&batch);
         }
         if until == u64::MAX {
             self.failed = None;
@@ -73,6 +73,10 @@ impl Unsynced {
         }
         Ok(Some(Batch { rows: self.batches.iter().flat_map(|batch| batch.rows.iter().cloned()).collect() }))
     }
+}
+
+fn size(batch: &Batch) -> usize {
+    batch.rows.iter().map(|(_, key, value)| key.len() + value.as_ref().map_or(0, Vec::len)).sum()
 }
 
 fn add<'a>(rows: &mut Outcome<'a>, batches: impl Iterator<Item = &'a Batch>) {

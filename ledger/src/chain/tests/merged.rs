@@ -237,12 +237,9 @@ fn a_block_that_is_wrong_in_any_respect_is_refused_and_writes_nothing() {
     let before = cluster.nodes[1].1.rows().0;
     for (what, other) in altered(&good, cluster.ledger(1).genesis()) {
         let rows = [(b"raft".to_vec(), Some(vec![1]))];
-        for checked in [&other, &good] {
-            cluster.ledger(2).check_ahead(checked);
-            let refused = cluster.ledger(2).adopt(&other, &rows);
-            assert!(matches!(refused, Err(LedgerError::Refused(_))), "{what}: {refused:?}");
-            assert!(cluster.nodes[1].1.rows().0 == before, "{what}: something was written");
-        }
+        let refused = cluster.ledger(2).adopt(&other, &rows);
+        assert!(matches!(refused, Err(LedgerError::Refused(_))), "{what}: {refused:?}");
+        assert!(cluster.nodes[1].1.rows().0 == before, "{what}: something was written");
     }
     assert_eq!(cluster.ledger(2).poisoned(), None);
     cluster.settle();

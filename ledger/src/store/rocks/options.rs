@@ -86,11 +86,6 @@ impl Tables {
             _ => DBCompressionType::Lz4,
         });
         options.set_write_buffer_size(self.budget.column_buffer);
-        // Most lookups in these columns ask for a row that is old, or does not exist yet.
-        if matches!(column, Some(Column::State | Column::Local)) {
-            options.set_memtable_prefix_bloom_ratio(0.01);
-            options.set_memtable_whole_key_filtering(true);
-        }
         options
     }
 
