@@ -1,5 +1,6 @@
 //! The changes that a bucket reports: one [`Change`] for each put, remove, rename and so on, in one numbered stream.
 
+use crate::actor::Actors;
 use crate::path::BucketPath;
 use std::ops::ControlFlow;
 use std::sync::Arc;
@@ -208,6 +209,19 @@ pub trait ChangeSink: Send + Sync {
     /// # Errors
     /// [`SinkError`]. Nothing was accepted.
     fn submit(&self, changes: &[Change], rows: &[Row]) -> Result<(), SinkError>;
+
+    /// Whether [`ChangeSink::submit_by`] has a use for actors.
+    fn records_actors(&self) -> bool {
+        false
+    }
+
+    /// As [`ChangeSink::submit`], with the actors of each change.
+    ///
+    /// # Errors
+    /// As there.
+    fn submit_by(&self, changes: &[Change], _by: &[Actors], rows: &[Row]) -> Result<(), SinkError> {
+        self.submit(changes, rows)
+    }
 
     /// The row under `key`.
     ///

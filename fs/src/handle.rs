@@ -1,5 +1,6 @@
 //! Open files and directories.
 
+use crate::actor::Actors;
 use crate::error::{FsError, FsResult};
 use crate::inode::Inode;
 use crate::lease::{reopen, reopen_noatime};
@@ -24,6 +25,8 @@ pub struct FileHandle {
     pub flags: i32,
     /// Process id of the program.
     pub pid: u32,
+    /// Who has opened it for writing. Later requests may come from the kernel.
+    pub(crate) by: Actors,
     /// Whether it was flushed after its last write. Writes that the kernel does itself are not counted.
     pub flushed: AtomicBool,
     /// Shared by the writes that are on their way. A flush waits for them, because it lets the content be recorded.
@@ -34,7 +37,7 @@ pub struct FileHandle {
 
 impl FileHandle {
     /// A handle for the program `pid`, which opens `inode` with `flags`. `file` is the backing file, if it is open already.
-    pub(crate) fn new(inode: &Arc<Inode>, file: Option<File>, flags: i32, pid: u32) -> Self {
+    pub(crate) fn new(inode: &Arc<Inode>, file: Option<File>, flags: i32, pid: u32, by: Actors) -> Self {
         let file = file.map_or_else(OnceLock::new, OnceLock::from);
         let sync_errors_seen = AtomicU64::new(inode.sync_errors.0.load(Ordering::Acquire));
         Self {
@@ -42,6 +45,7 @@ impl FileHandle {
             file,
             flags,
             pid,
+            by,
             flushed: AtomicBool::new(false),
             writes: RwLock::new(()),
             sync_errors_seen,

@@ -199,6 +199,14 @@ impl Intents {
         if state.bytes > MAGIC.len() as u64 + state.live_bytes { state.rewrite(&self.path) } else { Ok(()) }
     }
 
+    /// The user of the process that has caused an intent. `None` if that was the node.
+    pub(crate) fn user_of(&self, id: u64) -> Option<u32> {
+        match Record::try_from_slice(self.state.lock().live.get(&id)?.get(8..)?) {
+            Ok(Record::Noted { uid, pid, .. }) if pid != 0 => Some(uid),
+            _ => None,
+        }
+    }
+
     /// Number of intents that have not ended.
     pub fn live(&self) -> usize {
         self.state.lock().live.len()

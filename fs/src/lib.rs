@@ -8,6 +8,7 @@
 //! (what is reported), [`intent`] and [`settle`] (how no change is missed), [`bucket`] (everything together), [`fuse`] (the
 //! kernel).
 
+pub mod actor;
 pub mod any_bucket;
 pub mod bucket;
 mod case_sensitivity;
@@ -53,6 +54,7 @@ pub mod vfs;
 pub mod writers;
 pub mod zip;
 
+pub use actor::{Actor, Actors};
 pub use any_bucket::AnyBucket;
 pub use bucket::{
     Attributes, BucketOptions, ContentCheck, Durability, Found, FoundKind, LoopbackBucket, Metadata, Stored, SyncReport,

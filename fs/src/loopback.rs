@@ -10,8 +10,11 @@ mod twice;
 
 pub(crate) use attributes::{ACCESS_LIST, Access};
 
+use crate::actor::Actors;
+use crate::change::Cause;
 use crate::descriptors::fill_reserve;
 use crate::error::{FsError, FsResult};
+use crate::handle::changes;
 use crate::handle::{DirHandle, FileHandle, HandleTable, open_backing};
 use crate::inode::Inode;
 use crate::lease::{reopen, through_procfs};
@@ -148,7 +151,8 @@ impl LoopbackFs {
     fn opened(&self, inode: &Arc<Inode>, file: Option<std::fs::File>, flags: i32, who: Caller) -> FsResult<Opened> {
         let through = self.recorder.passes_through(inode);
         let backing = if through { Some(Backing { fd: inode.fd()?, generation: inode.generation() }) } else { None };
-        let fh = self.files.insert(FileHandle::new(inode, file, flags, who.pid));
+        let by = if changes(flags) { self.recorder.acting(Cause::Mount) } else { Actors::default() };
+        let fh = self.files.insert(FileHandle::new(inode, file, flags, who.pid, by));
         Ok(Opened { fh, backing, is_unchanged: false })
     }
 

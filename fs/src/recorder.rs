@@ -3,6 +3,7 @@
 //! Lock order: namespace, then [`Inode::writing`], then the stream or the intents. No thread waits for a hash while it holds the
 //! namespace lock, because the worker needs that lock to report.
 
+mod actors;
 mod ends;
 mod foreign;
 mod former_names;
@@ -14,6 +15,7 @@ mod recorded;
 pub(crate) use observed::{Expected, Observation, changed_meanwhile};
 pub use queue::Queue;
 
+use crate::actor::Actors;
 use crate::change::{Cause, Op, Row};
 use crate::content::Outboards;
 use crate::error::{FsError, FsResult};
@@ -81,8 +83,8 @@ pub struct Recorder {
     namespace: Mutex<()>,
     /// Locked for reading, by many threads at once, from when a new file is in the backing until it is known to be unreported.
     making: RwLock<()>,
-    /// Every inode with unreported content; keeps them and their parents alive.
-    dirty: Mutex<HashMap<Id, Arc<Inode>>>,
+    /// Every inode with unreported content, and who has taken part in that. Keeps them and their parents alive.
+    dirty: Mutex<HashMap<Id, (Arc<Inode>, Actors)>>,
 }
 
 /// A callback that takes its argument by value.
@@ -355,9 +357,14 @@ impl Recorder {
         }
         self.stream.admit(false)?;
         self.queue.wait_for_room();
+        let by = self.acting(Cause::Mount);
         let mut writing = inode.lock_unhashed();
         if let Some(dirty) = &mut writing.dirty {
             dirty.received = None;
+            if self.add_actors(inode, &by) {
+                // A recovery knows the writers only from their intents.
+                dirty.intents.push(self.note_write(inode, None, dirty.cause == Cause::Foreign, who)?);
+            }
         } else {
             let stat = inode.stat()?;
             let row = self.inode_row(inode.id)?;
@@ -369,7 +376,7 @@ impl Recorder {
             }
             let cause = if foreign { Cause::Foreign } else { Cause::Mount };
             writing.dirty = Some(Box::new(Dirty::new(vec![id], cause, &stat)));
-            self.dirty.lock().insert(inode.id, inode.clone());
+            self.add_actors(inode, &by);
         }
         writing.writers += 1;
         Ok(())
@@ -408,7 +415,7 @@ impl Recorder {
             }
             None => writing.dirty = Some(Box::new(Dirty::new(intents, cause, stat))),
         }
-        self.dirty.lock().insert(inode.id, inode.clone());
+        self.add_actors(inode, &self.acting(cause));
     }
 
     /// `inode` has no name any more. Unless a program is still writing it, there is nothing left to report, and a hash in
@@ -434,7 +441,7 @@ impl Recorder {
 
     /// Every inode with unreported content.
     pub fn dirty_inodes(&self) -> Vec<Arc<Inode>> {
-        self.dirty.lock().values().cloned().collect()
+        self.dirty.lock().values().map(|(inode, _)| inode.clone()).collect()
     }
 
     /// Number of inodes with unreported content.
@@ -475,7 +482,20 @@ impl Recorder {
     /// Report `ops` together: the ledger gets all of them or none.
     pub fn emit_all(
         &self,
+        names: &Namespace<'_>,
+        cause: Cause,
+        ops: Vec<Op>,
+        rows: Vec<Row>,
+        intents: Vec<u64>,
+    ) -> u64 {
+        self.emit_by(names, self.acting(cause), cause, ops, rows, intents)
+    }
+
+    /// As [`Recorder::emit_all`], if others have made the changes than those for whom this thread acts.
+    pub(crate) fn emit_by(
+        &self,
         _names: &Namespace<'_>,
+        by: Actors,
         cause: Cause,
         ops: Vec<Op>,
         rows: Vec<Row>,
@@ -484,7 +504,7 @@ impl Recorder {
         if let Some(behind) = self.behind.get() {
             (behind.reported)(&ops);
         }
-        let number = self.stream.emit(cause, ops, rows);
+        let number = self.stream.emit_by(by, cause, ops, rows);
         self.intents.end_after(number, intents);
         number
     }

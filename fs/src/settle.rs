@@ -400,7 +400,7 @@ impl Recorder {
             let put = table::put(path, content_of(&new), stat, evidence);
             ops.push(if dirty.accepted { Op::Accept(put) } else { Op::Put(put) });
         }
-        Ok(Some(self.emit_all(names, dirty.cause, ops, rows, intents)))
+        Ok(Some(self.emit_by(names, self.actors_of(inode, dirty.cause), dirty.cause, ops, rows, intents)))
     }
 
     /// Whether the table has all these names for `inode`. The inode's row alone is not enough, because one of its names may now

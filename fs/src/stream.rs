@@ -1,5 +1,6 @@
 //! The numbered stream of changes. A change gets its number under the namespace lock; a thread delivers it to the sink later.
 
+use crate::actor::Actors;
 use crate::change::{Cause, Change, ChangeSink, Op, Row, SinkError};
 use crate::error::{FsError, FsResult};
 use crate::path::BucketPath;
@@ -61,8 +62,10 @@ struct State {
 }
 
 /// Changes and rows that belong together.
+#[derive(Default)]
 struct Item {
     changes: Vec<Change>,
+    by: Actors,
     rows: Vec<Row>,
 }
 
@@ -203,6 +206,11 @@ impl Stream {
     /// Give each of `ops` the next number. The sink gets them and their `rows` together, or nothing. Returns the last number. The
     /// caller holds the namespace lock.
     pub fn emit(&self, cause: Cause, ops: Vec<Op>, rows: Vec<Row>) -> u64 {
+        self.emit_by(Actors::default(), cause, ops, rows)
+    }
+
+    /// As [`Stream::emit`], with those who have made the changes.
+    pub(crate) fn emit_by(&self, by: Actors, cause: Cause, ops: Vec<Op>, rows: Vec<Row>) -> u64 {
         let mut state = self.state.lock();
         let time_us = now_us();
         let mut changes = Vec::with_capacity(ops.len());
@@ -211,14 +219,14 @@ impl Stream {
             changes.push(Change { number: state.last, time_us, cause, op });
         }
         let number = state.last;
-        self.push(&mut state, Item { changes, rows }, None);
+        self.push(&mut state, Item { changes, by, rows }, None);
         number
     }
 
     /// Send rows that belong to no change, in order with the others.
     pub fn note(&self, rows: Vec<Row>) {
         if !rows.is_empty() {
-            self.push(&mut self.state.lock(), Item { changes: Vec::new(), rows }, None);
+            self.push(&mut self.state.lock(), Item { rows, ..Item::default() }, None);
         }
     }
 
@@ -227,7 +235,7 @@ impl Stream {
     pub fn note_then(&self, rows: Vec<Row>, then: impl FnOnce(u64) + Send + 'static) {
         let mut state = self.state.lock();
         let last = state.last;
-        self.push(&mut state, Item { changes: Vec::new(), rows }, Some(Box::new(move || then(last))));
+        self.push(&mut state, Item { rows, ..Item::default() }, Some(Box::new(move || then(last))));
     }
 
     fn push(&self, state: &mut State, item: Item, then: Option<Then>) {
@@ -378,7 +386,7 @@ impl Stream {
                 state.next_items()
             };
             self.removed.free();
-            let taken = self.sink.submit(&changes_of(&items), &rows_of(&items));
+            let taken = self.sink.submit_by(&changes_of(&items), &actors_of(&items), &rows_of(&items));
             let mut state = self.state.lock();
             match taken {
                 Ok(()) => {
@@ -417,6 +425,10 @@ impl Stream {
 
 fn changes_of(items: &[Arc<Item>]) -> Vec<Change> {
     items.iter().flat_map(|item| &item.changes).cloned().collect()
+}
+
+fn actors_of(items: &[Arc<Item>]) -> Vec<Actors> {
+    items.iter().flat_map(|item| std::iter::repeat_n(item.by.clone(), item.changes.len())).collect()
 }
 
 fn rows_of(items: &[Arc<Item>]) -> Vec<Row> {

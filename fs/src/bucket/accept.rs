@@ -3,6 +3,7 @@
 //! That can be a file, a directory, a symbolic link, or a missing name.
 
 use super::LoopbackBucket;
+use crate::actor::Actors;
 use crate::change::{Cause, Content, Evidence, Op};
 use crate::error::{FsError, FsResult};
 use crate::inode::Inode;
@@ -64,6 +65,7 @@ impl LoopbackBucket {
         let before = Stat { mtime_ns: i64::MIN, ..*stat };
         let mut writing = inode.writing.lock();
         let cause = writing.dirty.as_ref().map_or(Cause::Foreign, |dirty| dirty.cause);
+        let writers = self.recorder.replace_actors(inode, Actors::default());
         self.recorder.mark_dirty(inode, &mut writing, Vec::new(), Cause::Put, &before);
         if let Some(dirty) = &mut writing.dirty {
             (dirty.accepted, dirty.cause) = (true, Cause::Put);
@@ -73,6 +75,8 @@ impl LoopbackBucket {
             // The owner has not accepted any later writes.
             if let Some(dirty) = &mut inode.writing.lock().dirty {
                 (dirty.accepted, dirty.cause) = (false, cause);
+                let meanwhile = self.recorder.replace_actors(inode, writers);
+                self.recorder.add_actors(inode, &meanwhile.without(&self.recorder.acting(Cause::Put)));
             }
         });
         Ok(accepted?.number)

@@ -1,7 +1,7 @@
 //! Translates FUSE requests to [`Vfs`] calls. It makes no decisions about files.
 
 use super::acl;
-use super::convert::{NOTHING, caller, code, dir_flags, file_attr, file_type, maker, set_time, time};
+use super::convert::{NOTHING, acting, caller, code, dir_flags, file_attr, file_type, maker, set_time, time};
 use super::features;
 use super::replies::{Adapter, add_unknown, empty, for_its_size, shown, xattr};
 use crate::stat::Kind;
@@ -97,6 +97,7 @@ impl Filesystem for Adapter {
         kill_suid_gid: bool,
         reply: ReplyAttr,
     ) {
+        let _acting = acting(req);
         let (atime, mtime) = match (set_time(atime), set_time(mtime)) {
             (Ok(atime), Ok(mtime)) => (atime, mtime),
             (Err(error), _) | (_, Err(error)) => return reply.error(error),
@@ -126,6 +127,7 @@ impl Filesystem for Adapter {
         owner: Owner,
         reply: ReplyEntry,
     ) {
+        let _acting = acting(req);
         let mode = self.masked(parent, mode, umask);
         let made = self.vfs.mknod(Ino(parent.0), name, mode, u64::from(rdev), maker(req, owner));
         self.entry(made, reply);
@@ -141,6 +143,7 @@ impl Filesystem for Adapter {
         owner: Owner,
         reply: ReplyEntry,
     ) {
+        let _acting = acting(req);
         if self.replay.is_by(req.pid()) {
             return self.entry(self.vfs.lookup(Ino(parent.0), name), reply);
         }
@@ -149,6 +152,7 @@ impl Filesystem for Adapter {
     }
 
     fn unlink(&self, req: &Request, parent: INodeNo, name: &OsStr, reply: ReplyEmpty) {
+        let _acting = acting(req);
         if self.replay.is_by(req.pid()) {
             return empty(self.expect_removed(Ino(parent.0), name), reply);
         }
@@ -156,11 +160,13 @@ impl Filesystem for Adapter {
     }
 
     fn rmdir(&self, req: &Request, parent: INodeNo, name: &OsStr, reply: ReplyEmpty) {
+        let _acting = acting(req);
         self.plain.forget();
         empty(self.vfs.rmdir(Ino(parent.0), name, caller(req)), reply);
     }
 
     fn symlink(&self, req: &Request, parent: INodeNo, name: &OsStr, target: &Path, owner: Owner, reply: ReplyEntry) {
+        let _acting = acting(req);
         let target = target.as_os_str().as_bytes();
         self.entry(self.vfs.symlink(Ino(parent.0), name, target, maker(req, owner)), reply);
     }
@@ -176,6 +182,7 @@ impl Filesystem for Adapter {
         _whiteout: Option<Owner>,
         reply: ReplyEmpty,
     ) {
+        let _acting = acting(req);
         self.plain.forget();
         let flags = rustix::fs::RenameFlags::from_bits_retain(flags.bits());
         let (from, to) = ((Ino(parent.0), name), (Ino(newparent.0), newname));
@@ -183,10 +190,12 @@ impl Filesystem for Adapter {
     }
 
     fn link(&self, req: &Request, ino: INodeNo, newparent: INodeNo, newname: &OsStr, reply: ReplyEntry) {
+        let _acting = acting(req);
         self.entry(self.vfs.link(Ino(ino.0), Ino(newparent.0), newname, caller(req)), reply);
     }
 
     fn open(&self, req: &Request, ino: INodeNo, flags: OpenFlags, _kill_suid_gid: bool, reply: ReplyOpen) {
+        let _acting = acting(req);
         let flags = if self.replay.is_by(req.pid()) { libc::O_RDONLY } else { flags.0 };
         self.open_file(Ino(ino.0), flags, caller(req), reply);
     }
@@ -353,6 +362,7 @@ impl Filesystem for Adapter {
         _position: u32,
         reply: ReplyEmpty,
     ) {
+        let _acting = acting(req);
         self.plain.forget();
         let flags = XattrFlags::from_bits_retain(flags as u32);
         let set = self.vfs.setxattr(Ino(ino.0), name, value, flags);
@@ -367,7 +377,8 @@ impl Filesystem for Adapter {
         xattr(self.vfs.listxattr(Ino(ino.0)), size, reply);
     }
 
-    fn removexattr(&self, _req: &Request, ino: INodeNo, name: &OsStr, reply: ReplyEmpty) {
+    fn removexattr(&self, req: &Request, ino: INodeNo, name: &OsStr, reply: ReplyEmpty) {
+        let _acting = acting(req);
         self.plain.forget();
         empty(self.vfs.removexattr(Ino(ino.0), name), reply);
     }
@@ -394,6 +405,7 @@ impl Filesystem for Adapter {
         owner: Owner,
         reply: ReplyCreate,
     ) {
+        let _acting = acting(req);
         if self.replay.is_by(req.pid()) {
             return self.created(self.open_created(Ino(parent.0), name, caller(req)), libc::O_RDONLY, reply);
         }
@@ -412,6 +424,7 @@ impl Filesystem for Adapter {
         owner: Owner,
         reply: ReplyCreate,
     ) {
+        let _acting = acting(req);
         let mode = self.masked(parent, mode, umask);
         self.created(self.vfs.tmpfile(Ino(parent.0), mode, flags, maker(req, owner)), flags, reply);
     }

@@ -1,5 +1,6 @@
 //! Converts between the types of fuser and ours.
 
+use crate::actor::Acting;
 use crate::error::FsError;
 use crate::handle::changes;
 use crate::stat::Kind;
@@ -34,6 +35,11 @@ pub(super) fn code(error: &FsError) -> Errno {
 pub(super) fn caller(req: &Request) -> Caller {
     let nobody = u32::MAX;
     Caller { uid: req.uid().unwrap_or(nobody), gid: req.gid().unwrap_or(nobody), pid: req.pid() }
+}
+
+/// Let this thread act for the process that has sent a request.
+pub(super) fn acting(req: &Request) -> Option<Acting> {
+    req.uid().map(|uid| Acting::for_process(uid, req.pid()))
 }
 
 /// The calling process of a request that creates a file for this owner.

@@ -105,7 +105,7 @@ impl LoopbackFs {
         // The next put will contain the attributes. The lock prevents a report in between.
         let writing = inode.writing.lock();
         if writing.dirty.is_some() {
-            return act().and_then(|()| self.force_next_put(inode, access));
+            return act().and_then(|()| self.join_next_put(inode, access));
         }
         drop(writing);
         self.recorder.stream.admit(false)?;
@@ -113,7 +113,7 @@ impl LoopbackFs {
         // Hold this to the end. Otherwise a new writer would see a change time that is newer than the one in the table.
         let mut writing = inode.writing.lock();
         if writing.dirty.is_some() {
-            return act().and_then(|()| self.force_next_put(inode, access));
+            return act().and_then(|()| self.join_next_put(inode, access));
         }
         let before = inode.stat()?;
         let row = self.recorder.inode_row(inode.id)?;
@@ -151,10 +151,12 @@ impl LoopbackFs {
         Ok(())
     }
 
-    /// Have the next report of an unreported file be a put even if its content is the same, if copies must learn of new access.
-    fn force_next_put(&self, inode: &Inode, access: Access) -> FsResult<()> {
+    /// The next report of an unreported file has new attributes, so it names who has set them. If copies must learn of new access,
+    /// it is a put even if the content is the same.
+    fn join_next_put(&self, inode: &Arc<Inode>, access: Access) -> FsResult<()> {
         /// No file has these permission bits.
         const UNKNOWN_MODE: u32 = u32::MAX;
+        self.recorder.add_actors(inode, &self.recorder.acting(Cause::Mount));
         if access != Access::Same
             && self.recorder.stream.sink().has_copies()
             && let Some(row) = self.recorder.inode_row(inode.id)?

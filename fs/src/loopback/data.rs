@@ -86,6 +86,7 @@ impl LoopbackFs {
         }
         // Counts this handle once more as a writer, which notes an intent if the content has been reported in the meantime. The
         // mark is removed only after that, so that other writes through the handle wait for the intent too.
+        let _acting = handle.by.act();
         self.recorder.begin_write(&handle.inode, false, NODE)?;
         self.recorder.end_write(&handle.inode, handle.flushed.swap(false, Ordering::AcqRel));
         Ok(())

@@ -19,6 +19,10 @@ pub(super) struct Claims<'a> {
     inodes: HashMap<u64, (u64, bool)>,
     /// Inodes whose content may have been written, with the last such intent.
     written: HashMap<u64, u64>,
+    /// Names at which something may have been created, with the last such intent.
+    created: HashMap<&'a At, u64>,
+    /// All intents that name an inode.
+    intents_of: HashMap<u64, Vec<u64>>,
     /// Paths of changes whose data a power cut may have destroyed.
     unsealed: HashSet<BucketPath>,
     left: &'a Left,
@@ -26,9 +30,12 @@ pub(super) struct Claims<'a> {
 
 impl<'a> Claims<'a> {
     pub(super) fn new(recorder: &Recorder, found: &'a [UnfinishedIntent], left: &'a Left) -> FsResult<Self> {
-        let (names, inodes, written) = (HashMap::new(), HashMap::new(), HashMap::new());
-        let mut claims = Self { names, inodes, written, unsealed: HashSet::new(), left };
+        let (names, inodes, written, created, intents_of) = Default::default();
+        let mut claims = Self { names, inodes, written, created, intents_of, unsealed: HashSet::new(), left };
         for UnfinishedIntent { id, intent, .. } in found {
+            if let Intent::Write { inode, .. } | Intent::Link { inode, .. } | Intent::Rename { inode, .. } = intent {
+                claims.intents_of.entry(*inode).or_default().push(*id);
+            }
             match intent {
                 Intent::Write { inode, at, foreign, .. } => {
                     claims.names.insert(at, *id);
@@ -38,13 +45,17 @@ impl<'a> Claims<'a> {
                 }
                 Intent::Create { at } | Intent::Stage { at } => {
                     claims.names.insert(at, *id);
+                    claims.created.insert(at, *id);
                 }
                 Intent::Remove { at, inode } | Intent::Link { at, inode } => {
                     claims.names.insert(at, *id);
+                    claims.created.remove(at);
                     claims.touched(*inode, *id);
                 }
                 Intent::Rename { from, to, inode } => {
                     claims.names.extend([(from, *id), (to, *id)]);
+                    claims.intents_of.entry(*inode).or_default().extend(claims.created.remove(from));
+                    claims.created.remove(to);
                     claims.touched(*inode, *id);
                     // A rename removed a name of the replaced file, which changes the change time of its other names.
                     if let Some(row) = recorder.name_row(Id(to.0), OsStr::from_bytes(&to.1))? {
@@ -66,6 +77,17 @@ impl<'a> Claims<'a> {
     /// not. If the times of a disk are coarse, a change right after the last report is also not visible.
     pub(super) fn may_be_written(&self, inode: u64, settled: u64) -> bool {
         self.written.get(&inode).is_some_and(|id| *id > settled)
+    }
+
+    /// The last intent for a name.
+    pub(super) fn last_at(&self, at: &At) -> Option<u64> {
+        self.names.get(at).copied()
+    }
+
+    /// The intents for an inode that has this name now, with that of its creation.
+    pub(super) fn intents_of(&self, inode: u64, at: Option<&At>) -> impl Iterator<Item = u64> {
+        let created = at.and_then(|at| self.created.get(at));
+        created.into_iter().chain(self.intents_of.get(&inode).into_iter().flatten()).copied()
     }
 
     /// Whether an inode had changed behind the mount before one of its intents.

@@ -148,7 +148,7 @@ impl Replay<'_> {
         let mut rows =
             vec![table::set(key(&to), &NameRow { id: inode.id.0, kind: inode.kind })?, table::delete(key(from))];
         rows.extend(self.relinked(inode, from, &to)?);
-        self.emit(Op::Rename { from: from_path, to: to_path }, rows);
+        self.emit(Op::Rename { from: from_path, to: to_path }, rows, None);
         Ok(Some(to))
     }
 

@@ -2,6 +2,7 @@
 
 use super::differences::{Appeared, Gone};
 use super::replay::Replay;
+use crate::actor::{Actor, Actors};
 use crate::change::{Cause, Content, Evidence, Op, Row};
 use crate::error::FsResult;
 use crate::inode::Inode;
@@ -41,7 +42,7 @@ impl Replay<'_> {
             }
         };
         self.imply_dirs(new, &mut rows)?;
-        self.emit(op, rows);
+        self.emit(op, rows, self.claims.last_at(&to));
         self.arrived(new)
     }
 
@@ -63,7 +64,7 @@ impl Replay<'_> {
         {
             row.mode = stat.mode;
             let rows = vec![table::set(table::inode_key(inode.id), &row)?];
-            self.emit(Op::Mkdir { path, mode: stat.mode }, rows);
+            self.emit(Op::Mkdir { path, mode: stat.mode }, rows, self.claims.intents_of(inode.id.0, None).max());
         }
         Ok(())
     }
@@ -97,14 +98,14 @@ impl Replay<'_> {
             Kind::Directory => {
                 let mut rows = self.recorder.dir_rows(inode, &new.dir, &new.name, stat)?;
                 self.imply_dirs(new, &mut rows)?;
-                self.emit(Op::Mkdir { path, mode: stat.mode }, rows);
+                self.emit(Op::Mkdir { path, mode: stat.mode }, rows, self.claims.last_at(&new.at()));
             }
             Kind::Symlink => {
                 let target = rustix::fs::readlinkat(&*inode.fd()?, "", Vec::new())?.into_bytes();
                 let mut rows = self.recorder.rows_of(inode.id, &new.dir, &new.name, stat, Settled::Symlink)?;
                 self.imply_dirs(new, &mut rows)?;
                 let put = table::put(path, Content::Symlink { target }, stat, Evidence::Lease);
-                self.emit(Op::Put(put), rows);
+                self.emit(Op::Put(put), rows, self.claims.last_at(&new.at()));
             }
             _ => {}
         }
@@ -130,7 +131,7 @@ impl Replay<'_> {
             rows.push(if row.links.is_empty() { table::delete(key) } else { table::set(key, &row)? });
         }
         let op = Op::gone(lost.row.kind == Kind::Directory, path);
-        self.emit(op, rows);
+        self.emit(op, rows, self.claims.last_at(&lost.at));
         Ok(())
     }
 
@@ -154,13 +155,29 @@ impl Replay<'_> {
             let intent = Intent::Link { at: at_of(name), inode: inode.id.0 };
             ids.push(self.recorder.intents.note(intent, NODE.uid, NODE.pid)?);
         }
-        self.recorder.mark_dirty(inode, &mut inode.writing.lock(), ids, cause, stat);
+        let settled = row.map_or(0, |row| row.last_intent());
+        let at = inode.names().first().map(at_of);
+        let by = self.users_of(self.claims.intents_of(inode.id.0, at.as_ref()).filter(|id| *id > settled));
+        let mut writing = inode.writing.lock();
+        self.recorder.mark_dirty(inode, &mut writing, ids, cause, stat);
+        self.recorder.add_actors(inode, &by);
+        drop(writing);
         self.recorder.queue.push(inode, true);
         Ok(())
     }
 
-    pub(super) fn emit(&mut self, op: Op, rows: Vec<Row>) {
-        self.recorder.emit(self.names, Cause::Recovered, op, rows, Vec::new());
+    /// An intent has the user of its process, and nothing else about it.
+    fn users_of(&self, intents: impl IntoIterator<Item = u64>) -> Actors {
+        let mut all = Actors::default();
+        for uid in intents.into_iter().filter_map(|id| self.recorder.intents.user_of(id)) {
+            all.add(&Actor::Process { uid, login: None, program: None }.into());
+        }
+        all
+    }
+
+    /// Report a change as the work of the user who has caused `intent`.
+    pub(super) fn emit(&mut self, op: Op, rows: Vec<Row>, intent: Option<u64>) {
+        self.recorder.emit_by(self.names, self.users_of(intent), Cause::Recovered, vec![op], rows, Vec::new());
         self.recovery.recovered += 1;
     }
 
