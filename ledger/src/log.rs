@@ -175,7 +175,7 @@ impl<'a> Stored<'a> {
     }
 
     /// Root over leaves `start..end`, where `start` is a multiple of a power of two at least `end - start`.
-    fn range(&self, start: u64, end: u64) -> Result<Hash, StoreError> {
+    pub(crate) fn range(&self, start: u64, end: u64) -> Result<Hash, StoreError> {
         let count = end - start;
         if count.is_power_of_two() {
             return self.node(count.trailing_zeros(), start / count);

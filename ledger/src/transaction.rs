@@ -336,6 +336,20 @@ impl Transaction {
         }
     }
 
+    /// The last 8 bytes of the salt of a statement. They are random, unless its author has chosen them.
+    pub fn mark(&self) -> Option<[u8; 8]> {
+        let Envelope::Authored(authored) = &self.envelope else { return None };
+        authored.salt.last_chunk().copied()
+    }
+
+    /// The value that it sets or removes, if it is one.
+    pub fn pair(&self) -> Option<&Pair> {
+        match self.body().filter(|body| !body.is_skip())? {
+            Body::KeyValue(pair) => Some(pair),
+            _ => None,
+        }
+    }
+
     /// What it states; `None` for a transfer or a coinbase.
     pub fn body(&self) -> Option<&Body> {
         match &self.envelope {

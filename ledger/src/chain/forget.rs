@@ -18,6 +18,9 @@ const UNPURGED: &[u8] = b"purge";
 /// Called with the row of an entry, its value, and the decoded entry.
 type EntryVisitor<'a> = dyn FnMut(&[u8], &[u8], &Entry) -> ControlFlow<()> + 'a;
 
+/// Returns the bucket of a transaction, or why it cannot be erased.
+type Erasable = fn(&Ledger, &TxId, &Transaction) -> Result<BucketId>;
+
 /// An erased transaction.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Forgotten {
@@ -39,13 +42,26 @@ impl Ledger {
     /// the disk has no room to find out its effects, which later checks need, or to rewrite the files that contain it. In the
     /// second case the transaction is erased, but must be erased once more.
     pub fn forget(&self, txid: &TxId) -> Result<Forgotten> {
+        self.erase(txid, Ledger::change_of_file)
+    }
+
+    /// As [`Ledger::forget`], for a value of one part that another has replaced. It belongs to no bucket, so that is zero.
+    ///
+    /// # Errors
+    /// As there.
+    pub fn forget_value(&self, txid: &TxId) -> Result<Forgotten> {
+        self.erase(txid, Ledger::replaced_value)
+    }
+
+    /// `erasable` refuses a transaction, or returns its bucket.
+    fn erase(&self, txid: &TxId, erasable: Erasable) -> Result<Forgotten> {
         let refuse = |why: &str| Err(LedgerError::Refused(why.into()));
         self.revive()?;
         if let Some(place) = self.half_erased(txid)? {
             self.purge()?;
             return Ok(place);
         }
-        let (place, transaction) = self.final_transaction(txid)?;
+        let (place, transaction) = self.final_transaction(txid, erasable)?;
         let Envelope::Authored(Authored { author, sequence, time_us, body, .. }) = &transaction.envelope else {
             return refuse("only transactions about files can be erased");
         };
@@ -55,7 +71,7 @@ impl Ledger {
         let locks = (self.writer.lock(), self.sealer.lock());
         self.check_health()?;
         // Another call may have erased it since.
-        self.final_transaction(txid)?;
+        self.final_transaction(txid, erasable)?;
         self.refuse_current(&place.bucket, txid)?;
         let version = ErasedVersion::V0;
         let kind = body.kind();
@@ -102,7 +118,7 @@ impl Ledger {
             said.push((Column::Transactions, key[UNPURGED.len()..].to_vec()));
             // The entries of its bucket, present and past.
             let bucket = self.read(stored(&bucket))?;
-            said.push((Column::State, row::entry_prefix(&bucket)));
+            said.push((Column::State, if bucket == Hash::ZERO { row::value(&[]) } else { row::entry_prefix(&bucket) }));
             self.drop_past(&bucket)?;
             done.delete(Column::Meta, key);
         }
@@ -145,24 +161,33 @@ impl Ledger {
         if let Some(place) = self.half_erased(txid)? {
             return Ok(place);
         }
-        let (place, _) = self.final_transaction(txid)?;
+        let (place, _) = self.final_transaction(txid, Ledger::change_of_file)?;
         self.refuse_current(&place.bucket, txid)?;
         Ok(place)
     }
 
-    /// A change or mint of a file that is sealed and not erased.
-    fn final_transaction(&self, txid: &TxId) -> Result<(Forgotten, Transaction)> {
+    /// A transaction that is sealed, not erased, and of a kind that may be.
+    fn final_transaction(&self, txid: &TxId, erasable: Erasable) -> Result<(Forgotten, Transaction)> {
         let refuse = |why: String| Err(LedgerError::Refused(why));
         let Some(logged) = self.transaction(txid)? else { return refuse(format!("there is no transaction {txid}")) };
         let (Some(index), Some(block)) = (logged.index, logged.block) else {
             return refuse("it is still pending: only final transactions can be erased".into());
         };
         let Some(transaction) = logged.transaction else { return refuse("it is already erased".into()) };
+        Ok((Forgotten { index, block, bucket: erasable(self, txid, &transaction)? }, transaction))
+    }
+
+    fn change_of_file(&self, _txid: &TxId, transaction: &Transaction) -> Result<BucketId> {
         let minted_in = transaction.token().and_then(|op| Some(op.mint()?.bucket));
-        let Some(bucket) = transaction.file().map(|file| file.bucket).or(minted_in) else {
-            return refuse("only transactions about files can be erased".into());
-        };
-        Ok((Forgotten { index, block, bucket }, transaction))
+        let bucket = transaction.file().map(|file| file.bucket).or(minted_in);
+        bucket.ok_or_else(|| LedgerError::Refused("only transactions about files can be erased".into()))
+    }
+
+    fn replaced_value(&self, txid: &TxId, transaction: &Transaction) -> Result<BucketId> {
+        match transaction.pair().filter(|pair| (pair.before, pair.left) == (0, 0)) {
+            Some(pair) if self.value(&pair.key)?.is_none_or(|stored| stored.txid != *txid) => Ok(Hash::ZERO),
+            _ => Err(LedgerError::Refused("only a value that was replaced can be erased".into())),
+        }
     }
 
     /// What the transaction at `index` did to the state map; empty if that can no longer be determined.

@@ -280,6 +280,19 @@ impl Ledger {
         self.read(Stored::new(&*self.store, size).root()).map(Some)
     }
 
+    /// The root of the subtree with `count` entries from `first` on. None unless `count` is a power of two that divides `first`,
+    /// and the log has these entries.
+    ///
+    /// # Errors
+    /// See [`LedgerError`].
+    pub fn subtree_root(&self, first: u64, count: u64) -> Result<Option<Hash>> {
+        let end = first.saturating_add(count);
+        if !count.is_power_of_two() || !first.is_multiple_of(count) || end > self.size() {
+            return Ok(None);
+        }
+        self.read(Stored::new(&*self.store, end).range(first, end)).map(Some)
+    }
+
     /// The newest checkpoint, and the size of its log.
     fn newest_checkpoint(&self) -> (String, u64) {
         let live = self.live.lock();

@@ -264,6 +264,14 @@ impl Ledger {
         self.read(Look(&Sealed(&*self.store)).row(&row::value(key)))
     }
 
+    /// As [`Ledger::value`], including pending changes.
+    ///
+    /// # Errors
+    /// See [`LedgerError`].
+    pub fn pending_value(&self, key: &[u8]) -> Result<Option<StoredValue>> {
+        self.read(Look(&Current(self)).row(&row::value(key)))
+    }
+
     /// The first final value at or after a key, or backward the last one at or before it, with its key.
     ///
     /// # Errors

@@ -21,7 +21,7 @@ impl Ledger {
     /// # Errors
     /// See [`LedgerError`].
     pub fn submit(&self, author: &Wallet, drafts: Vec<Draft>, rows: &[Row]) -> Result<Vec<TxId>> {
-        self.submit_as(Some(author), drafts, rows)
+        self.submit_as(Some(author), drafts, &[], rows)
     }
 
     /// As [`Ledger::submit`], for the wallet of this node, whichever key it has by then.
@@ -29,7 +29,15 @@ impl Ledger {
     /// # Errors
     /// See [`LedgerError`].
     pub fn submit_own(&self, drafts: Vec<Draft>, rows: &[Row]) -> Result<Vec<TxId>> {
-        self.submit_as(None, drafts, rows)
+        self.submit_as(None, drafts, &[], rows)
+    }
+
+    /// As [`Ledger::submit_own`]. The salt of each draft ends with the mark at the same position, if there is one.
+    ///
+    /// # Errors
+    /// See [`LedgerError`].
+    pub fn submit_marked(&self, drafts: Vec<Draft>, marks: &[Option<[u8; 8]>], rows: &[Row]) -> Result<Vec<TxId>> {
+        self.submit_as(None, drafts, marks, rows)
     }
 
     /// An unsigned change of a token, for a wallet that signs elsewhere. [`Ledger::submit_transfer`] takes the signed one.
@@ -48,7 +56,13 @@ impl Ledger {
         }
     }
 
-    fn submit_as(&self, author: Option<&Wallet>, drafts: Vec<Draft>, rows: &[Row]) -> Result<Vec<TxId>> {
+    fn submit_as(
+        &self,
+        author: Option<&Wallet>,
+        drafts: Vec<Draft>,
+        marks: &[Option<[u8; 8]>],
+        rows: &[Row],
+    ) -> Result<Vec<TxId>> {
         if drafts.is_empty() {
             return self.write_local(rows).map(|()| Vec::new());
         }
@@ -57,8 +71,8 @@ impl Ledger {
         self.check_health()?;
         self.make_room()?;
         let accepted = match author {
-            Some(author) => self.prepare(author, drafts)?,
-            None => self.prepare(&self.signer()?, drafts)?,
+            Some(author) => self.prepare(author, drafts, marks)?,
+            None => self.prepare(&self.signer()?, drafts, marks)?,
         };
         let first = self.live.lock().mempool.span().next;
         let mut batch = local_batch(rows);
@@ -100,7 +114,7 @@ impl Ledger {
     /// Complete, sign and apply drafts. A signature covers `prior`, which may name a transaction of the same batch that is not
     /// signed yet. So all are first signed on all processors as if they were independent, and the few that are not are signed
     /// again.
-    fn prepare(&self, author: &Wallet, drafts: Vec<Draft>) -> Result<Vec<Waiting>> {
+    fn prepare(&self, author: &Wallet, drafts: Vec<Draft>, marks: &[Option<[u8; 8]>]) -> Result<Vec<Waiting>> {
         // No other thread accepts transactions now. Sealing moves rows, but does not change them.
         let current = Current(self);
         let current = Memo::new(&current);
@@ -108,7 +122,12 @@ impl Ledger {
         let first = look.sequence(author.public()).map_err(|error| self.unread(error))?;
         let mut guesses = Vec::with_capacity(drafts.len());
         for (sequence, draft) in (first..).zip(drafts) {
-            let transaction = self.complete(author.public(), sequence, draft)?;
+            let mut transaction = self.complete(author.public(), sequence, draft)?;
+            if let (Some(Some(mark)), Envelope::Authored(authored)) =
+                (marks.get(guesses.len()), &mut transaction.envelope)
+            {
+                authored.salt[8..].copy_from_slice(mark);
+            }
             guesses.push(self.with_priors(&look, transaction)?);
         }
         let signed = in_parallel(&guesses, |guess| {
