@@ -19,7 +19,8 @@ Buckets:  create (c)   delete (d)   mount (m)   unmount (u)   list (ls)   check
 Files:    put (p)      get (g)      remove (r)  search
 Versions: versions     diff         restore
 Ledger:   log          verify       accept      sync          integrity
-          proof        witness      block       mine          forget
+          block        mine         forget
+Evidence: proof        export       witness     note          user
 People:   contact      share        open        chat          box
 Sites:    publish      follow
 Coins:    wallet       send         token
@@ -190,6 +191,10 @@ pub enum AnyCommand {
     Diff(cmd::diff::Args),
     /// Bring a file or folder back as it was
     Restore(cmd::restore::Args),
+    /// Say why a change was made
+    Note(cmd::note::Args),
+    /// Manage the names that the history records
+    User(cmd::user::Args),
 }
 
 impl AnyCommand {
@@ -231,8 +236,7 @@ pub enum Command {
     List(cmd::list::Args),
     /// Find files by name, content hash or transaction
     Search(cmd::search::Args),
-    /// Write a bucket into an encrypted archive
-    #[command(hide = true)]
+    /// Write a folder with its history and proofs, as evidence for somebody else
     Export(cmd::export::Args),
     /// Choose the copies and versions of a bucket, hold it, or change its passphrase
     Bucket(cmd::bucket::Args),
@@ -326,7 +330,8 @@ impl Command {
     pub fn needs_root(&self) -> Option<Kind> {
         match self {
             Command::Create(_) | Command::Node(_) | Command::Mine(_) | Command::Stop(_) | Command::Doctor(_) => None,
-            Command::Completions(_) | Command::Man(_) | Command::Export(_) | Command::Bucket(_) => None,
+            Command::Completions(_) | Command::Man(_) | Command::Bucket(_) => None,
+            Command::Export(_) => Some(Kind::BucketUnknown),
             Command::Invite(_) | Command::Join(_) => None,
             Command::Open(_) => None,
             Command::Contact(args) if args.makes_root() => None,

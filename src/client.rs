@@ -3,13 +3,15 @@
 //! Both have the same routes and types.
 
 mod content;
+mod mixed;
 mod waiting;
 
+pub(crate) use mixed::Part;
 pub use waiting::say_on;
 
 pub(crate) use crate::api::url::route;
 pub use crate::api::url::{segment, segments};
-use crate::api::{ErrorBody, Working};
+use crate::api::{ErrorBody, NOTE_FIELD, Working, note_text};
 use crate::config::Config;
 use crate::error::{Error, Kind, Result};
 use crate::node::{Node, Role, uncovered};
@@ -19,7 +21,7 @@ use crate::terminal::Progress;
 use crate::terminal::interrupt::{self, interrupted};
 use axum::Router;
 use axum::body::{Body, Bytes};
-use axum::http::{Method, Request, Response, header};
+use axum::http::{HeaderValue, Method, Request, Response, header};
 use http_body_util::BodyExt;
 use parking_lot::Mutex;
 use rustix::process::Pid;
@@ -44,6 +46,8 @@ pub struct Client {
     root: Root,
     /// The process that was reached.
     node: Option<Pid>,
+    /// What each request says about its change.
+    note: Mutex<Option<HeaderValue>>,
 }
 
 enum Transport {
@@ -76,7 +80,13 @@ impl Client {
                 let runtime = runtime()?;
                 let node = Node::open(config, lock, Role::Command, &|_| ())?;
                 let router = rest::router(Arc::clone(&node));
-                Ok(Client { runtime, transport: Transport::Own { node, router }, root, node: None })
+                Ok(Client {
+                    runtime,
+                    transport: Transport::Own { node, router },
+                    root,
+                    node: None,
+                    note: Mutex::default(),
+                })
             }
         }
     }
@@ -90,7 +100,7 @@ impl Client {
         let Some(stream) = socket::connect(root.path())? else { return Ok(None) };
         let node = rustix::net::sockopt::socket_peercred(&stream).ok().map(|peer| peer.pid);
         let transport = Transport::Socket(Mutex::new(Some(stream)));
-        Ok(Some(Client { runtime: runtime()?, transport, root, node }))
+        Ok(Some(Client { runtime: runtime()?, transport, root, node, note: Mutex::default() }))
     }
 
     /// Whether this process had to be the node itself.
@@ -106,6 +116,13 @@ impl Client {
             }
             Transport::Socket(_) => Vec::new(),
         }
+    }
+
+    /// Let the next requests carry a note about their changes.
+    pub(crate) fn set_note(&self, text: &str) -> Result<()> {
+        let field = HeaderValue::from_bytes(note_text(text)?.as_bytes());
+        *self.note.lock() = Some(field.map_err(|e| Error::new(Kind::Usage, format!("cannot send this note: {e}")))?);
+        Ok(())
     }
 
     /// Send a request with an optional JSON body, and decode the JSON reply.
@@ -318,7 +335,10 @@ impl Client {
         })
     }
 
-    async fn send(&self, request: Request<Body>) -> Result<Response<Body>> {
+    async fn send(&self, mut request: Request<Body>) -> Result<Response<Body>> {
+        if let Some(note) = self.note.lock().clone() {
+            request.headers_mut().insert(NOTE_FIELD, note);
+        }
         let reply = match &self.transport {
             Transport::Own { router, .. } => match router.clone().oneshot(request).await {
                 Ok(reply) => reply,

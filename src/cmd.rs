@@ -31,6 +31,7 @@ mod moment;
 pub mod mount;
 pub mod node;
 pub mod nodes;
+pub mod note;
 pub mod open;
 pub mod proof;
 pub mod publish;
@@ -49,6 +50,7 @@ pub mod sync;
 pub mod token;
 pub mod ui;
 pub mod unmount;
+pub mod user;
 pub mod verify;
 pub mod versions;
 pub mod wallet;
@@ -191,6 +193,8 @@ pub fn run_any(context: &Context, command: &AnyCommand) -> Result<u8> {
         AnyCommand::Versions(args) => in_root(&|| versions::run(context, args)),
         AnyCommand::Diff(args) => in_root(&|| diff::run(context, args)),
         AnyCommand::Restore(args) => in_root(&|| restore::run(context, args)),
+        AnyCommand::Note(args) => in_root(&|| note::run(context, args)),
+        AnyCommand::User(args) => in_root(&|| user::run(context, args)),
     }
 }
 

@@ -3,6 +3,7 @@
 //! A feature calls methods of [`Node`], and sees none of its locks. The core calls no feature.
 
 pub(crate) mod dav;
+pub(crate) mod export;
 pub(crate) mod mail;
 pub(crate) mod sites;
 pub(crate) mod tokens;
@@ -19,6 +20,7 @@ use tokio::task::JoinHandle;
 /// What the features of one node keep in memory.
 pub(crate) struct Features {
     dav: dav::State,
+    export: export::State,
     mail: mail::State,
     ui: ui::State,
     values: values::State,
@@ -31,6 +33,7 @@ impl Features {
         sites::sweep(root);
         Features {
             dav: dav::State::new(),
+            export: export::State::default(),
             mail: mail::State::default(),
             ui: ui::State::default(),
             values: values::State::default(),
@@ -41,7 +44,8 @@ impl Features {
 
 /// The routes of the features on the main address.
 pub(crate) fn routes() -> Routes {
-    let others = [sites::routes(), tokens::routes(), ui::routes(), values::routes(), witnesses::routes()];
+    let others =
+        [export::routes(), sites::routes(), tokens::routes(), ui::routes(), values::routes(), witnesses::routes()];
     others.into_iter().fold(mail::routes(), Routes::merge)
 }
 

@@ -121,7 +121,7 @@ async fn check(State((node, guard)): State<(Arc<Node>, Arc<Guard>)>, mut request
     if node.is_stopping() {
         return status(&Error::new(Kind::Stopping, "the node is stopping")).into_http();
     }
-    next.run(request).await
+    crate::acting::scope(crate::who::client(&guard.client(&request, "grpc")), next.run(request)).await
 }
 
 /// Count the reply by its gRPC status code.

@@ -57,7 +57,7 @@ pub(crate) async fn blocking<T: Send + 'static>(work: impl FnOnce() -> Result<T>
 
 /// One type for all work, because tokio's code for a task is compiled again for each type that it runs.
 async fn on_worker(work: Box<dyn FnOnce() + Send>) -> Result<()> {
-    let done = tokio::task::spawn_blocking(work).await;
+    let done = tokio::task::spawn_blocking(crate::acting::carry(work)).await;
     done.map_err(|e| Error::new(Kind::Internal, format!("a request failed: {e}")))
 }
 

@@ -9,6 +9,7 @@
 //!
 //! A command is always a client of the same routes, over the socket of the running node or inside its own process.
 
+mod acting;
 pub mod api;
 mod atomic_file;
 pub mod cli;
@@ -24,6 +25,7 @@ pub mod metrics;
 pub mod name;
 pub mod node;
 pub mod notary;
+mod package;
 pub mod passphrase;
 pub mod peer;
 mod port;
@@ -41,6 +43,7 @@ pub mod trace;
 pub mod verify;
 pub mod wallets;
 mod when;
+mod who;
 
 #[doc(hidden)]
 pub use former_names::*;

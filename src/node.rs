@@ -46,6 +46,7 @@ use crate::features::Features;
 use crate::name::BucketName;
 use crate::registry::Registry;
 use crate::root::{Root, RootLock};
+use crate::who::{Attribution, Users};
 use buckets::{encryption, findings, imports, removal};
 use chain::{events, keys, sealer};
 use cluster::Cluster;
@@ -106,6 +107,10 @@ pub struct Node {
     versions: versions::State,
     /// Who uses the services with a browser.
     sessions: Arc<Sessions>,
+    users: Arc<Users>,
+    attribution: Arc<Attribution>,
+    /// Notes get their numbers one at a time.
+    numbering: Mutex<()>,
     chosen: settings::Chosen,
     attempts: mounts::at_start::Attempts,
     checks: findings::Checks,
@@ -193,7 +198,11 @@ impl Node {
         let features = Features::open(&root);
         phase("opening the ledger");
         let ledger = Arc::new(keys::open_ledger(&root, &registry, config.stamp_bits)?);
+        let attribution = Attribution::new(Arc::clone(&ledger), crate::config::file::records_who(root.path())?);
         let node = Arc::new_cyclic(|node| Node {
+            users: Arc::new(Users::open(&root)),
+            attribution: Arc::new(attribution),
+            numbering: Mutex::default(),
             sealer: sealer::Sealer::new(node.clone()),
             events: events::Events::new(),
             cluster: cluster::State::new(&root, &ledger, config.peer_listen),
@@ -282,6 +291,16 @@ impl Node {
     /// Sessions of browsers.
     pub fn sessions(&self) -> &Arc<Sessions> {
         &self.sessions
+    }
+
+    /// The tokens with names.
+    pub(crate) fn users(&self) -> &Arc<Users> {
+        &self.users
+    }
+
+    /// What records who makes a change.
+    pub(crate) fn attribution(&self) -> &Attribution {
+        &self.attribution
     }
 
     /// Stay after the last mount is gone, until the node is asked to end.

@@ -1,7 +1,8 @@
 //! The notary turns the changes of a bucket into signed transactions. No other code makes transactions about files.
 
+use crate::who::Attribution;
 use std::sync::Arc;
-use wizefs_fs::{BucketPath, Change, ChangeSink, Op, Row, RowVisitor, SinkError};
+use wizefs_fs::{Actors, BucketPath, Change, ChangeSink, Op, Row, RowVisitor, SinkError};
 use wizefs_ledger::store::StoreError;
 use wizefs_ledger::{BucketId, Draft, FileOp, Ledger, LedgerError, Space, Standing, Statement, TreePath, TxId, Wallet};
 
@@ -16,6 +17,8 @@ pub struct Notary {
     bucket: BucketId,
     /// Why the ledger accepts no changes of this bucket, if that is so.
     unknown: Option<&'static str>,
+    /// What names the actors of its changes, and whether that includes their programs.
+    attribution: Option<(Arc<Attribution>, bool)>,
 }
 
 impl Notary {
@@ -39,7 +42,12 @@ impl Notary {
             Some(known) if known.record.closed => Some("according to the ledger, this bucket was deleted"),
             Some(_) => None,
         };
-        Ok(Notary { ledger, wallet: None, bucket, unknown })
+        Ok(Notary { ledger, wallet: None, bucket, unknown, attribution: None })
+    }
+
+    /// Name the actors of the changes. Programs would tell what kinds of files an encrypted bucket has.
+    pub(crate) fn naming_actors(self, attribution: Arc<Attribution>, has_programs: bool) -> Notary {
+        Notary { attribution: Some((attribution, has_programs)), ..self }
     }
 
     /// Remove the notes of a deleted bucket, because nobody needs them and they contain names of files.
@@ -50,15 +58,23 @@ impl Notary {
         ledger.clear_local(&bucket.0)
     }
 
+    /// The number of the last change that this node has stated in a bucket, or 0.
+    pub(crate) fn last_change(ledger: &Ledger, bucket: &BucketId) -> Result<u64, SinkError> {
+        let Some(bytes) = ledger.local(&bucket_key(bucket, b'#', &[])).map_err(trouble)? else { return Ok(0) };
+        let number = <[u8; 8]>::try_from(bytes.as_slice());
+        number.map(u64::from_be_bytes).map_err(|_| SinkError::Broken("the number of the last change is damaged".into()))
+    }
+
     /// Refuse changes if the ledger would refuse each of them, because they would be recorded nowhere.
     fn check_known(&self) -> Result<(), SinkError> {
         self.unknown.map_or(Ok(()), |why| Err(SinkError::Broken(why.into())))
     }
 
-    fn state(&self, drafts: Vec<Draft>, rows: &[wizefs_ledger::Row]) -> Result<Vec<TxId>, LedgerError> {
-        match &self.wallet {
-            Some(wallet) => self.ledger.submit(wallet, drafts, rows),
-            None => self.ledger.submit_own(drafts, rows),
+    fn state(&self, drafts: Vec<Draft>, by: &[Actors], rows: &[wizefs_ledger::Row]) -> Result<Vec<TxId>, LedgerError> {
+        match (&self.wallet, &self.attribution) {
+            (Some(wallet), _) => self.ledger.submit(wallet, drafts, rows),
+            (None, Some((attribution, has_programs))) => attribution.submit(drafts, by, *has_programs, rows),
+            (None, None) => self.ledger.submit_own(drafts, rows),
         }
     }
 
@@ -80,9 +96,10 @@ impl Notary {
 
     /// Submit changes one by one. If the ledger refuses one, the bucket's table and the ledger contradict each other, which is a
     /// bug. The other changes are still recorded, and `verify` names the files that differ.
-    fn submit_singly(&self, changes: &[Change], rows: &[Row]) -> Result<(), SinkError> {
-        for change in changes {
-            match self.state(vec![self.draft(change)?], &self.rows(Some(change.number), &[])) {
+    fn submit_singly(&self, changes: &[Change], by: &[Actors], rows: &[Row]) -> Result<(), SinkError> {
+        for (at, change) in changes.iter().enumerate() {
+            let by = by.get(at..=at).unwrap_or_default();
+            match self.state(vec![self.draft(change)?], by, &self.rows(Some(change.number), &[])) {
                 Ok(_) => {}
                 Err(LedgerError::Refused(why)) => {
                     tracing::error!(change = change.number, op = ?change.op, %why, "the ledger refuses a change");
@@ -91,7 +108,7 @@ impl Notary {
             }
         }
         let last = changes.last().map(|change| change.number);
-        self.state(Vec::new(), &self.rows(last, rows)).map_err(trouble)?;
+        self.state(Vec::new(), &[], &self.rows(last, rows)).map_err(trouble)?;
         Ok(())
     }
 }
@@ -103,10 +120,7 @@ pub(crate) fn bucket_key(bucket: &BucketId, tag: u8, key: &[u8]) -> Vec<u8> {
 
 impl ChangeSink for Notary {
     fn last_number(&self) -> Result<u64, SinkError> {
-        let row = self.ledger.local(&bucket_key(&self.bucket, b'#', &[])).map_err(trouble)?;
-        let Some(bytes) = row else { return Ok(0) };
-        let number = <[u8; 8]>::try_from(bytes.as_slice());
-        number.map(u64::from_be_bytes).map_err(|_| SinkError::Broken("the number of the last change is damaged".into()))
+        Notary::last_change(&self.ledger, &self.bucket)
     }
 
     fn admits(&self) -> Result<(), SinkError> {
@@ -133,18 +147,26 @@ impl ChangeSink for Notary {
     }
 
     fn submit(&self, changes: &[Change], rows: &[Row]) -> Result<(), SinkError> {
+        self.submit_by(changes, &[], rows)
+    }
+
+    fn records_actors(&self) -> bool {
+        self.attribution.as_ref().is_some_and(|(attribution, _)| attribution.is_on())
+    }
+
+    fn submit_by(&self, changes: &[Change], by: &[Actors], rows: &[Row]) -> Result<(), SinkError> {
         if !changes.is_empty() {
             self.check_known()?;
         }
         let drafts = changes.iter().map(|change| self.draft(change)).collect::<Result<Vec<_>, _>>()?;
         let last = changes.last().map(|change| change.number);
-        match self.state(drafts, &self.rows(last, rows)) {
+        match self.state(drafts, by, &self.rows(last, rows)) {
             Ok(_) => Ok(()),
             Err(LedgerError::Refused(why)) => {
                 // Without a valid key, every change would be refused and then skipped.
                 self.ledger.signer().map_err(trouble)?;
                 tracing::warn!(%why, "a batch is refused; its changes are submitted one by one");
-                self.submit_singly(changes, rows)
+                self.submit_singly(changes, by, rows)
             }
             Err(error) => Err(trouble(error)),
         }

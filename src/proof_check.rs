@@ -7,7 +7,7 @@ mod time;
 
 pub(crate) use compare::{hashed, missing};
 pub(crate) use page::Page;
-pub(crate) use time::{confirmations, dated_part};
+pub(crate) use time::{confirmations, cosignature_in, dated_part, judge, stamped};
 
 use crate::api::log_line;
 use crate::api::{self, Standing, Verdict, Verified};
@@ -109,7 +109,7 @@ fn transaction_verdict(claim: &Claim<'_>) -> Result<Verdict> {
 }
 
 /// The transaction that a proof shows in a log, and who has signed that log.
-fn logged(text: &str, policy: &Policy) -> Result<(Logged, Verified)> {
+pub(crate) fn logged(text: &str, policy: &Policy) -> Result<(Logged, Verified)> {
     let proof = ProofFile::parse(text).map_err(refuted)?;
     let mut verified = judged("proof", policy, &proof.checkpoint)?;
     let proven = proof.check().map_err(|error| match is_of_unknown_kind(&proof) {

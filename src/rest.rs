@@ -10,10 +10,12 @@ mod history;
 mod middleware;
 mod monitoring;
 mod nodes;
+mod notes;
 mod past;
 mod proofs;
 mod restore;
 mod sessions;
+mod users;
 mod v0;
 mod v0_put;
 mod versions;
@@ -55,6 +57,8 @@ fn routes() -> Routes {
         .merge(events::routes())
         .merge(files::routes())
         .merge(history::routes())
+        .merge(notes::routes())
+        .merge(users::routes())
         .merge(restore::routes())
         .merge(past::routes())
         .merge(versions::routes())

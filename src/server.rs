@@ -409,6 +409,7 @@ struct Protection {
     names: Vec<String>,
     users: Option<Vec<u32>>,
     sessions: Arc<Sessions>,
+    named: Arc<crate::who::Users>,
     tls: Option<TlsAcceptor>,
 }
 
@@ -429,7 +430,14 @@ impl Protection {
         };
         let users = users::allowed(node.root(), &config.users)?;
         node.set_habits(config.mount.clone(), config.verify_every, users.clone());
-        Ok(Protection { token, names: config.names.clone(), users, sessions: Arc::clone(node.sessions()), tls })
+        Ok(Protection {
+            token,
+            names: config.names.clone(),
+            users,
+            sessions: Arc::clone(node.sessions()),
+            named: Arc::clone(node.users()),
+            tls,
+        })
     }
 
     fn guard(&self, listen: Listen) -> Arc<Guard> {
@@ -437,7 +445,7 @@ impl Protection {
         // The kernel knows no users of other machines. An address that these can reach has a token, or is open on purpose.
         let users = self.users.clone().filter(|_| !reachable);
         let guard = Guard::new(self.token.as_deref(), self.names.clone(), reachable);
-        Arc::new(guard.for_users(users, Arc::clone(&self.sessions)))
+        Arc::new(guard.for_users(users, Arc::clone(&self.sessions)).for_named(Arc::clone(&self.named)))
     }
 }
 

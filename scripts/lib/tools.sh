@@ -25,11 +25,12 @@ install_python() {
     fi
 }
 
-# Install the programs that tests/it runs: two suites for file systems, a gRPC client, and a tester for OpenAPI.
+# Install the programs that tests/it runs: two suites for file systems, a gRPC client, a tester for OpenAPI, and one for bags.
 install_test_tools() {
     step "install grpcio" install_python python \
         grpcio==1.85.3 grpcio-reflection==1.85.1 grpcio-health-checking==1.85.1 protobuf==7.36.2
     step "install schemathesis" install_python schemathesis schemathesis==4.32.5
+    step "install bagit-python" install_python bagit bagit==1.9.0
     step "install pjdfstest" install_crate pjdfstest 0.2.2
     # fsx generates and compares every byte, which is slow without optimisation.
     step "install fsx" install_crate fsx 0.3.2 1

@@ -133,12 +133,13 @@ pub(crate) fn document(work: impl FnOnce(&mut Lines) -> serde_json::Result<()> +
     streamed("application/json", work)
 }
 
-fn streamed(kind: &'static str, work: impl FnOnce(&mut Lines) -> Result<()> + Send + 'static) -> Response {
+/// Reply with the bytes that `work` writes on a worker thread. A failure cuts them off.
+pub(crate) fn streamed(kind: &'static str, work: impl FnOnce(&mut Lines) -> Result<()> + Send + 'static) -> Response {
     let Ok(place) = STREAMS.try_acquire() else {
         return Error::new(Kind::Overloaded, "too many streamed replies at once").into_response();
     };
     let (sender, receiver) = channel(8);
-    tokio::task::spawn_blocking(move || {
+    tokio::task::spawn_blocking(crate::acting::carry(move || {
         let _place = place;
         let mut lines = Lines { sender, batch: Vec::new(), sent: Instant::now() };
         let done = work(&mut lines);
@@ -149,7 +150,7 @@ fn streamed(kind: &'static str, work: impl FnOnce(&mut Lines) -> Result<()> + Se
         } else if flow.is_break() {
             tracing::debug!("the client of a streamed reply went away");
         }
-    });
+    }));
     ([(header::CONTENT_TYPE, kind)], body(receiver)).into_response()
 }
 

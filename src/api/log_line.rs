@@ -1,7 +1,8 @@
 //! A transaction of the ledger as a line of the log.
 
 use crate::api::{
-    BlockEvent, HOLD_KEY, LogLine, Receiver, TxStatus, V, WirePath, hex, text_and_bytes, time, time_key_parts,
+    BlockEvent, EXPORT_KEY, HOLD_KEY, LogLine, NOTE_KEY, NoteRecord, Receiver, TxStatus, V, WHO_KEY, WirePath, hex,
+    text_and_bytes, time, time_key_parts,
 };
 use wizefs_ledger::{
     Authored, Block, Body, BucketId, Cause, Content, Envelope, Evidence, FileBody, FileOp, Logged, Pair, Put, TokenOp,
@@ -29,10 +30,18 @@ pub(crate) fn bucket_id(logged: &Logged) -> Option<BucketId> {
             Body::DeleteBucket { bucket } | Body::Hand { bucket, .. } | Body::Copies { bucket, .. } => *bucket,
             Body::File(file) => file.bucket,
             Body::Token(op) => op.mint()?.bucket,
-            Body::KeyValue(pair) => std::str::from_utf8(pair.key.strip_prefix(HOLD_KEY)?).ok()?.parse().ok()?,
+            Body::KeyValue(pair) => bucket_in(&pair.key)?,
             Body::Nodes(_) | Body::Rotate(_) => return None,
         }),
         Envelope::Transfer(_) | Envelope::Coinbase(_) => None,
+    }
+}
+
+/// The bucket in the key of a hold, a note or an export.
+fn bucket_in(key: &[u8]) -> Option<BucketId> {
+    match key.strip_prefix(NOTE_KEY).or(key.strip_prefix(EXPORT_KEY)) {
+        Some(rest) => rest.first_chunk().copied().map(wizefs_ledger::Hash),
+        None => str::from_utf8(key.strip_prefix(HOLD_KEY)?).ok()?.parse().ok(),
     }
 }
 
@@ -109,8 +118,16 @@ pub(crate) fn line(logged: &Logged, bucket: Option<String>) -> LogLine {
     line
 }
 
-fn fill_pair(line: &mut LogLine, Pair { key, value, .. }: &Pair) {
-    if key.starts_with(HOLD_KEY) {
+fn fill_pair(line: &mut LogLine, pair: &Pair) {
+    let Pair { key, value, .. } = pair;
+    if let Some(note) = NoteRecord::parse(pair) {
+        fill_path(line, "note", &note.path.bytes());
+        line.target = Some(note.text);
+    } else if key.starts_with(WHO_KEY) || key.starts_with(NOTE_KEY) {
+        if value.as_ref().is_some_and(|value| !value.0.is_empty()) { "who" } else { "erase" }.clone_into(&mut line.op);
+    } else if key.starts_with(EXPORT_KEY) {
+        "export".clone_into(&mut line.op);
+    } else if key.starts_with(HOLD_KEY) {
         if value.is_some() { "hold" } else { "hold-end" }.clone_into(&mut line.op);
         line.target = value.as_ref().map(|reason| String::from_utf8_lossy(&reason.0).into_owned());
     } else if let Some((name, size)) = time_key_parts(key).filter(|_| value.is_some()) {
@@ -124,17 +141,27 @@ fn fill_pair(line: &mut LogLine, Pair { key, value, .. }: &Pair) {
 
 fn fill_file(line: &mut LogLine, file: &FileBody) {
     line.cause = Some(cause_name(file.cause).to_owned());
+    let op = operation_name(&file.op);
     match &file.op {
-        FileOp::Put(put) => fill_put(line, "put", put, file.is_sealed),
-        FileOp::Accept(put) => fill_put(line, "accept", put, file.is_sealed),
-        FileOp::Remove { path } => fill_path(line, "remove", path.as_bytes()),
-        FileOp::Rmdir { path } => fill_path(line, "rmdir", path.as_bytes()),
+        FileOp::Put(put) | FileOp::Accept(put) => fill_put(line, op, put, file.is_sealed),
+        FileOp::Remove { path } | FileOp::Rmdir { path } => fill_path(line, op, path.as_bytes()),
         FileOp::Mkdir { path, mode } => {
-            fill_path(line, "mkdir", path.as_bytes());
+            fill_path(line, op, path.as_bytes());
             line.mode = Some(*mode);
         }
-        FileOp::Rename { from, to } => fill_move(line, "rename", from, to),
-        FileOp::Exchange { a, b } => fill_move(line, "exchange", a, b),
+        FileOp::Rename { from, to } | FileOp::Exchange { a: from, b: to } => fill_move(line, op, from, to),
+    }
+}
+
+pub(crate) fn operation_name(op: &FileOp) -> &'static str {
+    match op {
+        FileOp::Put(_) => "put",
+        FileOp::Accept(_) => "accept",
+        FileOp::Remove { .. } => "remove",
+        FileOp::Rmdir { .. } => "rmdir",
+        FileOp::Mkdir { .. } => "mkdir",
+        FileOp::Rename { .. } => "rename",
+        FileOp::Exchange { .. } => "exchange",
     }
 }
 

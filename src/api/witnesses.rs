@@ -128,7 +128,7 @@ pub(crate) struct WitnessFor {
     pub(crate) who: String,
     /// Where others reach this node.
     pub(crate) at: Option<String>,
-    /// Begin anew under another key, and accept any history.
+    /// Start again with another key, and accept any history.
     pub(crate) again: bool,
     /// Stop cosigning.
     pub(crate) end: bool,

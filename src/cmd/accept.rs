@@ -41,6 +41,8 @@ pub struct Args {
     /// Only list the changes
     #[arg(long, requires = "all", conflicts_with = "yes")]
     dry_run: bool,
+    #[command(flatten)]
+    message: super::note::Message,
 }
 
 /// Accept and print the transaction id.
@@ -57,7 +59,8 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         return Err(error.hint(format!("wizefs accept {bucket} --all --dry-run lists all changes")));
     }
     let uri = format!("/v1/buckets/{}/accept/{}", segment(bucket.as_str().as_bytes()), segments(path.as_bytes()));
-    let warned: api::Warned<Changed> = context.with_node(|client| client.call(Method::POST, &uri, None::<&()>))?;
+    let warned: api::Warned<Changed> = context
+        .with_node(|client| args.message.attach(client).and_then(|()| client.call(Method::POST, &uri, None::<&()>)))?;
     super::alert_if_pending(&context.out, warned.reply.block);
     if context.out.json {
         return context.out.document(&warned);
@@ -89,7 +92,7 @@ fn accept_all(context: &Context, args: &Args, bucket: &BucketName, path: &Bucket
     if asks && !edits.is_empty() && !out.confirm(&question)? {
         return Err(Error::new(Kind::Failed, "nothing was accepted"));
     }
-    let (accepted, mut left) = if args.dry_run { (0, Vec::new()) } else { send(context, &uri, &edits)? };
+    let (accepted, mut left) = if args.dry_run { (0, Vec::new()) } else { send(context, args, &uri, &edits)? };
     let problem = "it looks damaged and not edited";
     left.extend(damaged.iter().map(|one| Unread { path: one.path.clone(), problem: problem.to_owned() }));
     if out.json {
@@ -126,10 +129,11 @@ fn line(bucket: &BucketName, one: &ForeignChange) -> String {
 }
 
 /// Accept the changes. Returns how many were accepted, and the others.
-fn send(context: &Context, uri: &str, changes: &[&ForeignChange]) -> Result<(u64, Vec<Unread>)> {
+fn send(context: &Context, args: &Args, uri: &str, changes: &[&ForeignChange]) -> Result<(u64, Vec<Unread>)> {
     let longest = changes.iter().map(|one| one.path.text().len() + ENTRY_BYTES).max().unwrap_or(1);
     let (mut accepted, mut left) = (0, Vec::new());
     context.with_node(|client| {
+        args.message.attach(client)?;
         for part in changes.chunks(REQUEST_BYTES.div_ceil(longest)) {
             let paths = part.iter().map(|one| ReviewedPath { path: one.path.clone(), change: Some(one.change) });
             let request = AcceptRequest { paths: paths.collect() };

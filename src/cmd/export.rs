@@ -1,36 +1,211 @@
 //! `wizefs export`.
 
-use super::{Context, complete};
-use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
+use super::{Context, complete, moment};
+use crate::api::{Exported, PackageLine};
+use crate::atomic_file;
+use crate::client::{Client, Part, ended_early, route};
+use crate::error::{Error, Kind, Result, listed};
+use crate::name::Target;
+use crate::package::sink::{Archive, Folder, Sink, check_passphrase};
+use crate::passphrase::{PassArgs, Secret};
+use crate::terminal::{Measure, Progress, Terminal, count, talk};
 use clap_complete::engine::ArgValueCompleter;
-use std::path::PathBuf;
+use std::ffi::OsString;
+use std::fs::{DirBuilder, File};
+use std::io;
+use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
+use std::path::{Path, PathBuf};
 
-/// Write a bucket into an encrypted archive.
+/// Write a folder with its history and proofs, as evidence for somebody else.
 #[derive(Debug, clap::Args)]
-#[command(after_help = "\
+#[command(after_help = format!("\
+The package has the files, a table of all changes with who and why, the proofs, and a report to print. The recipient needs the key of \
+your log by another way: wizefs witness list --policy prints it.
+
+{}
+
 Examples:
-  wizefs export docs docs.zip --aes       an archive that 7-Zip and others can open
-This version cannot write one yet: it exits with 9. Mount the bucket and use zip or 7z instead.")]
+  wizefs export docs case.zip                       the whole bucket
+  wizefs export docs/2026 case                      a part of it, as a folder
+  wizefs export docs case.zip --at 2026-03 --aes    as it was at the end of March, encrypted
+  wizefs verify case.zip --export --policy KEYS     what the recipient runs", moment::HELP))]
 pub struct Args {
-    /// The bucket
-    #[arg(value_name = "ORIGIN", add = ArgValueCompleter::new(complete::buckets))]
-    origin: String,
-    /// The archive to write
+    /// The bucket, or a folder or file in it
+    #[arg(value_name = "ORIGIN[/PATH]", add = ArgValueCompleter::new(complete::targets))]
+    target: OsString,
+    /// The package to write: an archive if its name ends with .zip, and else a folder
     #[arg(value_name = "FILE")]
     file: PathBuf,
-    /// Encrypt it with AES-256 (WinZip AE-2)
-    #[arg(long, required = true)]
+    /// The folder as it was at that moment
+    #[arg(long, value_name = "WHEN")]
+    at: Option<String>,
+    /// Leave out contents that are damaged, not kept or still being written, and name them
+    #[arg(long)]
+    partial: bool,
+    /// Encrypt the archive with AES-256, which 7-Zip opens. Names and sizes stay readable
+    #[arg(long)]
     aes: bool,
+    // The variables of the environment are not read, because they have the passphrase of a bucket.
+    /// Read the passphrase of the archive from the first line of FILE
+    #[arg(long, value_name = "FILE", requires = "aes")]
+    passfile: Option<PathBuf>,
+    /// Take the first line that COMMAND prints as the passphrase of the archive
+    #[arg(long, value_name = "COMMAND", requires = "aes", conflicts_with = "passfile")]
+    extpass: Option<String>,
 }
 
-/// Refuse: this version writes no encrypted archives.
+/// A package under a temporary name. It is removed unless it gets its own.
+struct Unfinished<'a> {
+    path: PathBuf,
+    wanted: &'a Path,
+}
+
+fn cannot_write(path: &Path, error: &io::Error) -> Error {
+    match error.kind() {
+        io::ErrorKind::AlreadyExists => {
+            Error::new(Kind::FileExists, format!("{} already exists", path.display())).hint("choose another name")
+        }
+        _ => Error::io(Kind::Failed, format!("cannot write {}", path.display()), error).without_hint(),
+    }
+}
+
+impl<'a> Unfinished<'a> {
+    /// Returns it open. Only its owner may read it, because the files of the bucket may be private.
+    fn create(wanted: &'a Path, is_archive: bool) -> io::Result<(Unfinished<'a>, File)> {
+        if wanted.symlink_metadata().is_ok() {
+            return Err(io::ErrorKind::AlreadyExists.into());
+        }
+        let path = wanted.with_file_name(format!(".wizefs-export-{}", crate::who::random_text()?));
+        let file = match is_archive {
+            true => File::options().write(true).create_new(true).mode(0o600).open(&path),
+            false => DirBuilder::new().mode(0o700).create(&path).and_then(|()| File::open(&path)),
+        };
+        let unfinished = Unfinished { path, wanted };
+        Ok((unfinished, file?))
+    }
+
+    fn commit(self, file: &File) -> io::Result<()> {
+        if file.metadata()?.is_dir() {
+            rustix::fs::syncfs(file)?
+        } else {
+            file.sync_all()?
+        }
+        atomic_file::rename(rustix::fs::CWD, &self.path, self.wanted, false)?;
+        File::open(std::path::absolute(&self.path)?.with_file_name(""))?.sync_all()
+    }
+}
+
+impl Drop for Unfinished<'_> {
+    fn drop(&mut self) {
+        drop(std::fs::remove_file(&self.path).or_else(|_| std::fs::remove_dir_all(&self.path)));
+    }
+}
+
+/// Write the package, and print its transaction id. After a failure, nothing is left.
 ///
 /// # Errors
-/// [`Kind::Unsupported`].
-pub fn run(_context: &Context, args: &Args) -> Result<()> {
-    let name = BucketName::new(&args.origin)?;
-    let text =
-        format!("{name} cannot be exported to {}: this version writes no encrypted archives", args.file.display());
-    Err(Error::new(Kind::Unsupported, text).hint(format!("wizefs mount {name}, and pack the folder with 7z or zip")))
+/// [`Kind::FileExists`]; [`Kind::NOT_KEPT`], [`Kind::Damaged`] or [`Kind::Busy`] for a content that cannot be had.
+pub fn run(context: &Context, args: &Args) -> Result<()> {
+    let Target { bucket, path, .. } = Target::parse(&args.target)?;
+    let (out, failed) = (&context.out, |error| cannot_write(&args.file, &error));
+    let is_archive = args.file.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("zip"));
+    if args.aes && !is_archive {
+        return Err(Error::new(Kind::Usage, "only an archive can be encrypted").hint("end its name with .zip"));
+    }
+    // Fail before the question, during which a signal would leave the file.
+    drop(Unfinished::create(&args.file, is_archive).map_err(failed)?);
+    let passphrase = args.aes.then(|| passphrase(out, args)).transpose()?;
+    let top = crate::package::names::top_folder(args.file.file_stem().unwrap_or_default().as_encoded_bytes());
+    let exported = context.with_node(|client| {
+        let at = args.at.as_deref().map(|when| moment::choose(out, client, &bucket, when)).transpose()?;
+        let at = at.map(|at| format!("&at={}", moment::query(&at))).unwrap_or_default();
+        let uri = format!("{}?lines=true&partial={}{at}", route(&bucket, "export", &path), args.partial);
+        let (unfinished, file) = Unfinished::create(&args.file, is_archive).map_err(failed)?;
+        let progress = Progress::start(out, format!("exporting {bucket}"), Measure::Bytes, None);
+        let exported = match is_archive {
+            true => fetch(
+                client,
+                &uri,
+                &mut Archive::new(&file, &top, passphrase.as_ref().map(|it| &it[..])),
+                &progress,
+                &failed,
+            ),
+            false => fetch(client, &uri, &mut Folder::new(&unfinished.path), &progress, &failed),
+        }?;
+        unfinished.commit(&file).map_err(failed).map(|()| exported)
+    })?;
+    show(out, &args.file, &exported)
+}
+
+fn passphrase(out: &Terminal, args: &Args) -> Result<Secret> {
+    let given = PassArgs { passfile: args.passfile.clone(), extpass: args.extpass.clone() };
+    if !given.is_given()
+        && out.is_interactive()
+        && out.confirm("This format makes guessing cheap. Use a random passphrase?")?
+    {
+        let random =
+            crate::who::random_text().map_err(|e| Error::io(Kind::Internal, "cannot make a passphrase", &e))?;
+        talk(&format!("The passphrase is {random}. Pass it on by another way than the archive."));
+        return Ok(Secret::new(random.into_bytes()));
+    }
+    let secret = given.read_new("the archive")?;
+    if !secret.is_ascii() {
+        out.alert("the passphrase has letters outside ASCII, so 7-Zip on Windows may not open the archive");
+    }
+    check_passphrase(&secret).map(|()| secret)
+}
+
+fn fetch(
+    client: &Client,
+    uri: &str,
+    sink: &mut dyn Sink,
+    progress: &Progress,
+    failed: &dyn Fn(io::Error) -> Error,
+) -> Result<Exported> {
+    let (mut exported, mut is_content) = (None, false);
+    let announces = |line: &PackageLine| if let PackageLine::Data { size } = line { *size } else { 0 };
+    client.mixed(uri, announces, |part| {
+        match part {
+            Part::Line(PackageLine::Start { bytes }) => progress.set_total(bytes),
+            Part::Line(PackageLine::File(file)) => {
+                is_content = file.mtime_ns.is_some();
+                sink.begin(&file).map_err(failed)?;
+            }
+            Part::Line(PackageLine::Data { .. }) => {}
+            Part::Line(PackageLine::Done(done)) => exported = Some(*done),
+            Part::Bytes(bytes) => {
+                sink.write(bytes).map_err(failed)?;
+                progress.add(if is_content { bytes.len() as u64 } else { 0 });
+            }
+        }
+        Ok(())
+    })?;
+    let exported = exported.ok_or_else(ended_early)?;
+    sink.finish().map_err(failed).map(|()| exported)
+}
+
+fn show(out: &Terminal, file: &Path, exported: &Exported) -> Result<()> {
+    let Exported { facts, changes, confirmed_by, warnings, txid, .. } = exported;
+    warnings.iter().for_each(|warning| out.alert(warning));
+    if !facts.missing.is_empty() {
+        out.alert(&format!("left out: {}", listed(&facts.missing)));
+    }
+    if out.json {
+        return out.document(exported);
+    }
+    let all = if facts.complete && *changes > 1 { "all " } else { "" };
+    let confirmed =
+        if confirmed_by.is_empty() { String::new() } else { format!(", confirmed by {}", confirmed_by.join(", ")) };
+    out.done(&format!(
+        "{}: {}, {all}{}{confirmed}",
+        file.display(),
+        count(facts.files, "file"),
+        count(*changes, "change")
+    ));
+    super::verify::package::limits(facts).for_each(|limit| out.warn(&limit));
+    if confirmed_by.is_empty() && warnings.is_empty() {
+        out.warn("no witness confirms the times; wizefs witness --help says how to add one");
+    }
+    out.hint("the recipient needs the key of your log: wizefs witness list --policy >keys");
+    out.id(txid)
 }

@@ -17,6 +17,8 @@ Erases the path, sizes and hashes in the transaction, and the version that it ha
 all other proofs and the checks of the log remain valid. Proofs and copies made earlier are not affected. The transaction for the \
 present content of a path cannot be erased: remove or replace the file first. This takes as long as wizefs integrity.
 
+The notes about a change are erased with it. TXID may also be a note, or a line `who` of wizefs log.
+
 With --content, the transactions stay, and only replaced contents are erased. That works on one machine of several, too.
 
 Examples:

@@ -74,6 +74,7 @@ fn join(context: &Context, args: &Args, config: &Config) -> Result<Joined> {
     context.warn_of_owner(config);
     let _lock = RootLock::wait(&root, || true)?;
     let listen = free_address(config.peer_listen, &args.invitation)?;
+    let is_new = !root.log_key().exists();
     let host = args.listen.names.first().and_then(|host| label(host.split('.').next()?).ok());
     let name = args.name.clone().or(host).unwrap_or_else(crate::node::own_name);
     let joining = Joining { name, listen, again: args.again };
@@ -88,6 +89,9 @@ fn join(context: &Context, args: &Args, config: &Config) -> Result<Joined> {
         }
     })?;
     config::file::change(root.path(), &[Setting::PeerListen(Some(listen))])?;
+    if is_new {
+        config::file::begin_to_record_who(root.path());
+    }
     Ok(joined)
 }
 

@@ -1,7 +1,7 @@
 //! `wizefs log`.
 
 use super::{Context, complete};
-use crate::api::{LogLine, Status, TokenEventKind};
+use crate::api::{Actor, LogEntry, LogLine, Status, TokenEventKind};
 use crate::client::route;
 use crate::error::{Kind, Result};
 use crate::name::Target;
@@ -51,7 +51,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     loop {
         let asked = context.with_node(|client| {
             let uri = format!("{scope}?{}", query(args, next, !client.is_own()));
-            client.lines(Method::GET, &uri, None::<&()>, |line: LogLine, raw| {
+            client.lines(Method::GET, &uri, None::<&()>, |line: LogEntry, raw| {
                 found = true;
                 if out.json {
                     return out.raw(&[raw, b"\n"].concat());
@@ -98,7 +98,7 @@ fn wallet_in(line: &LogLine) -> Option<String> {
     }
 }
 
-fn cells(out: &Terminal, line: &LogLine, whole_chain: bool) -> Vec<String> {
+fn cells(out: &Terminal, LogEntry { line, by, .. }: &LogEntry, whole_chain: bool) -> Vec<String> {
     let dash = || out.dash().to_owned();
     let bucket = line.bucket.as_deref().unwrap_or_default();
     let mut what = match (line.path.path.as_deref(), whole_chain) {
@@ -113,6 +113,8 @@ fn cells(out: &Terminal, line: &LogLine, whole_chain: bool) -> Vec<String> {
     }
     match (&line.target, line.size) {
         (Some(name), Some(entries)) if line.op == "witness" => what = format!("{name} confirms {entries} entries"),
+        (Some(_), _) if line.op == "note" && what.is_empty() => what = bucket.to_owned(),
+        (Some(_), _) if line.op == "note" => {}
         (Some(target), _) => what = format!("{what} -> {target}"),
         (None, _) => {}
     }
@@ -132,17 +134,13 @@ fn cells(out: &Terminal, line: &LogLine, whole_chain: bool) -> Vec<String> {
         (Some(hash), ..) => short(hash).to_owned(),
         (None, Some("open-writers"), _) => "still written".to_owned(),
         (None, _, Some(amount)) => count(amount, "coin"),
-        (None, _, None) => dash(),
+        (None, _, None) => line.target.clone().filter(|_| line.op == "note").unwrap_or_else(dash),
     };
+    let signer = line.node.as_deref().or(line.wallet.as_deref()).or(line.author.as_deref().map(short));
     vec![
         line.block.map_or("pending".to_owned(), |block| block.to_string()),
         out.time(&line.time),
-        line.node
-            .as_deref()
-            .or(line.wallet.as_deref())
-            .or(line.author.as_deref().map(short))
-            .unwrap_or(out.dash())
-            .to_owned(),
+        if by.is_empty() { signer.map_or_else(dash, str::to_owned) } else { Actor::list(by) },
         op,
         what,
         line.size.filter(|_| line.op != "witness").map_or_else(dash, size),

@@ -29,6 +29,8 @@ pub struct Args {
     /// The bucket, optionally with a path, or with a folder that ends with /
     #[arg(value_name = "ORIGIN[/PATH]", add = ArgValueCompleter::new(complete::targets))]
     target: OsString,
+    #[command(flatten)]
+    message: super::note::Message,
 }
 
 impl Args {
@@ -61,6 +63,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     let progress = Progress::start(&context.out, what, Measure::Bytes, size_known);
     let count = progress.counter();
     let reply: Warned<Stored> = context.with_node(|client| {
+        args.message.attach(client)?;
         if stdin {
             return client.upload(&uri, stdin::open()?, count);
         }

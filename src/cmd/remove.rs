@@ -29,6 +29,8 @@ pub struct Args {
     /// Say what would be removed, and remove nothing
     #[arg(long)]
     dry_run: bool,
+    #[command(flatten)]
+    message: super::note::Message,
 }
 
 /// Remove and print the transaction id.
@@ -45,7 +47,9 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         return foretell(context, &bucket, &path);
     }
     let uri = format!("/v1/buckets/{}/files/{}", segment(bucket.as_str().as_bytes()), segments(path.as_bytes()));
-    let removed: Changed = context.with_node(|client| client.call(Method::DELETE, &uri, None::<&()>))?;
+    let removed: Changed = context.with_node(|client| {
+        args.message.attach(client).and_then(|()| client.call(Method::DELETE, &uri, None::<&()>))
+    })?;
     if removed.txid.is_some() {
         super::alert_if_pending(&context.out, removed.block);
     }

@@ -276,6 +276,9 @@ fn list(out: &Terminal, client: &Client, owner: Option<&str>) -> Result<()> {
 fn prove(out: &Terminal, client: &Client, token: &Token, output: Option<&Path>) -> Result<()> {
     let proof = client.text(&format!("/v1/tokens/{}/proof", token.sha256))?;
     super::proof::warn_of_few_signatures(out, client, &String::from_utf8_lossy(&proof));
+    // The reply is only the proof, so it cannot say which witness is missing. An older node has none.
+    let witnesses = client.get::<api::Witnesses>("/v1/witnesses").map(|all| all.witnesses).unwrap_or_default();
+    witnesses.iter().filter_map(api::Witness::trouble).for_each(|trouble| out.alert(&trouble));
     if let Some(path) = output {
         super::proof::replace(path, &proof, super::proof::STATE_PROOF)?;
         out.done(&format!("proof of who owns {}: {}", label(token), path.display()));

@@ -1,6 +1,7 @@
 //! `wizefs verify`.
 
 mod offline;
+pub(super) mod package;
 mod times;
 pub(super) mod versions;
 
@@ -9,6 +10,7 @@ use crate::api::{Buckets, VerifyLine, VerifyPath, VerifySummary};
 use crate::client::{Client, route};
 use crate::error::{Error, Kind, Result};
 use crate::name::{Target, escape, pasted};
+use crate::passphrase::PassArgs;
 use crate::terminal::{Measure, Progress, Terminal, count, short, size};
 use axum::http::Method;
 use clap_complete::engine::ArgValueCompleter;
@@ -26,26 +28,32 @@ the interface. If PROOF.state exists, it is checked too. \
 Exit code 27 means that the proof is valid, but signed by nobody you trust: give --policy a file with the verifier key of the \
 log, which its owner finds in `wizefs status --json`. With --range, FILE contains only those bytes.
 
+With --export, a whole package is checked in the same way. Exit code 1 means that it leaves out contents.
+
 Examples:
   wizefs verify                                        all buckets
   wizefs verify docs/2026 --verbose                    a folder, file by file
   wizefs verify a.txt --proof a.tlog-proof --policy KEYS   a file that somebody gave you
-  wizefs verify a.txt --proof a.tlog-proof --before 2027-01-01   and a witness says that it is older than that")]
+  wizefs verify a.txt --proof a.tlog-proof --before 2027-01-01   and a witness says that it is older than that
+  wizefs verify case.zip --export --policy KEYS        a package that somebody gave you")]
 pub struct Args {
     /// A bucket, or a path in it [default: all buckets]. With --proof, a file, or the checkpoint that a consistency proof extends
     #[arg(value_name = "ORIGIN[/PATH]|FILE", add = ArgValueCompleter::new(complete::targets))]
     target: Option<OsString>,
     /// Compare FILE with this proof
-    #[arg(long, value_name = "PROOF", requires = "target", conflicts_with = "verbose")]
+    #[arg(long, value_name = "PROOF", group = "evidence", requires = "target", conflicts_with = "verbose")]
     proof: Option<PathBuf>,
+    /// FILE is a package of wizefs export: an archive, or a folder
+    #[arg(long, group = "evidence", requires = "target", conflicts_with_all = ["verbose", "versions", "range", "open"])]
+    export: bool,
     /// Signers that you trust: one C2SP verifier key in each line, or a C2SP tlog-policy; its witnesses can confirm times
-    #[arg(long, value_name = "KEYS", requires = "proof")]
+    #[arg(long, value_name = "KEYS", requires = "evidence")]
     policy: Option<PathBuf>,
     /// Also trust time stamps under the root certificates in this file
-    #[arg(long, value_name = "FILE", requires = "proof")]
+    #[arg(long, value_name = "FILE", requires = "evidence")]
     ca: Vec<PathBuf>,
     /// End with 27 unless a trusted witness confirms that the proven entry existed before TIME; a day means its beginning
-    #[arg(long, value_name = "TIME", requires = "proof")]
+    #[arg(long, value_name = "TIME", requires = "evidence")]
     before: Option<String>,
     /// FILE contains only the bytes FIRST to LAST, which PROOF.slice proves
     #[arg(long, value_name = "FIRST-LAST", requires = "proof", value_parser = super::proof::range)]
@@ -59,12 +67,14 @@ pub struct Args {
     /// Also read all kept contents of the bucket, and heal their damage from the present files
     #[arg(long, conflicts_with = "proof")]
     versions: bool,
+    #[command(flatten)]
+    pass: PassArgs,
 }
 
 impl Args {
     /// Whether a file is compared with a proof, for which no root is needed.
     pub fn is_offline(&self) -> bool {
-        self.proof.is_some()
+        self.proof.is_some() || self.export
     }
 }
 
@@ -75,6 +85,9 @@ impl Args {
 pub fn run(context: &Context, args: &Args) -> Result<u8> {
     if let (Some(proof), Some(file)) = (&args.proof, &args.target) {
         return offline::run(context, args, Path::new(file), proof);
+    }
+    if let Some(file) = args.target.as_ref().filter(|_| args.export) {
+        return package::run(context, args, Path::new(file));
     }
     let target = args.target.as_deref().map(Target::parse).transpose()?;
     let scope = match &target {

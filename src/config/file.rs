@@ -45,6 +45,7 @@ pub(super) struct File {
     #[serde(default)]
     witnesses: Vec<Witness>,
     witness_every: Option<u32>,
+    record_who: Option<bool>,
 }
 
 /// Somebody who is asked to confirm the time of the log.
@@ -76,6 +77,8 @@ pub(crate) enum Setting<'a> {
     VerifyEvery(u32),
     /// Without any, the setting is removed, because earlier versions refuse it.
     Witnesses(&'a [Witness]),
+    /// False removes it, for the same reason.
+    RecordWho(bool),
 }
 
 impl Setting<'_> {
@@ -85,6 +88,7 @@ impl Setting<'_> {
             Setting::Mount(names) => ("mount", Some(names.iter().map(BucketName::as_str).collect())),
             Setting::VerifyEvery(days) => ("verify-every", Some(Value::from(*days))),
             Setting::Witnesses(all) => ("witnesses", (!all.is_empty()).then(|| json!(all))),
+            Setting::RecordWho(is_on) => ("record-who", is_on.then_some(Value::Bool(true))),
         }
     }
 }
@@ -118,6 +122,21 @@ pub(crate) fn mounts(root: &Path) -> Result<Vec<BucketName>> {
 
 pub(crate) fn witnesses(root: &Path) -> Result<Witnesses> {
     read(root).map(|file| Witnesses { all: file.witnesses, every: file.witness_every.unwrap_or(WITNESS_EVERY) })
+}
+
+/// Whether the node records who makes a change.
+pub(crate) fn records_who(root: &Path) -> Result<bool> {
+    read(root).map(|file| file.record_who == Some(true))
+}
+
+/// Let a new root record who makes a change, unless its owner has decided that already. The root works without it, too.
+pub(crate) fn begin_to_record_who(root: &Path) {
+    let decided = read(root).map(|file| file.record_who.is_some());
+    if let Err(error) =
+        decided.and_then(|is_decided| if is_decided { Ok(()) } else { change(root, &[Setting::RecordWho(true)]) })
+    {
+        tracing::warn!(%error, "names are not recorded");
+    }
 }
 
 /// Change these settings, and keep all others. If nothing changes, the file stays as its owner saved it.

@@ -74,9 +74,8 @@ fn settings(name: &str, new: &api::NewWitness) -> Result<Witness> {
 /// The address of a witness, if all its settings can be used. Somebody may have typed them into the file.
 fn checked_url(witness: &Witness) -> Result<url::Url> {
     let Witness { name, url, ca, key } = witness;
-    let is_allowed = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || b"._-".contains(&byte);
-    if !(1..=64).contains(&name.len()) || !name.bytes().all(is_allowed) || name.starts_with(['.', '-']) {
-        return Err(usage(format!("{name:?} is no name for a witness: use up to 64 of a-z, 0-9, '.', '_' and '-'")));
+    if !api::is_plain_name(name) {
+        return Err(usage(format!("a witness cannot be called {name:?}: use up to 64 of a-z, 0-9, '.', '_' and '-'")));
     }
     match key {
         Some(_) if ca.is_some() => return Err(usage("a witness has a root certificate or a key, but not both")),
@@ -124,7 +123,7 @@ impl<'a> Witnesses<'a> {
         config::save(&path, login.as_bytes(), 0o600)
     }
 
-    /// As `standings`, for reports that must not fail. If the settings cannot be read, one entry says so.
+    /// As `standings`, for metrics, which must not fail. If the settings cannot be read, one entry says so.
     pub(crate) fn standings_or_problem(&self) -> Vec<api::Witness> {
         self.standings().unwrap_or_else(|error| {
             let (name, problem) = ("?".to_owned(), Some(error.message));
@@ -133,7 +132,7 @@ impl<'a> Witnesses<'a> {
     }
 
     /// The witnesses that this node asks, and how they are doing.
-    fn standings(&self) -> Result<Vec<api::Witness>> {
+    pub(crate) fn standings(&self) -> Result<Vec<api::Witness>> {
         let describe = |witness: Witness| {
             let last = self.last_statement(&witness.name)?;
             Ok(api::Witness {
@@ -187,7 +186,7 @@ impl<'a> Witnesses<'a> {
         let _changing = self.state.changing.lock();
         let (removed, rest): (Vec<_>, Vec<_>) = self.all()?.into_iter().partition(|witness| witness.name == name);
         let Some(removed) = removed.first() else {
-            return Err(Error::new(Kind::NotFound, format!("there is no witness {name}")).hint("wizefs witness list"));
+            return Err(Error::new(Kind::NotFound, format!("no witness is called {name}")).hint("wizefs witness list"));
         };
         file::change(self.node.root().path(), &[Setting::Witnesses(&rest)])?;
         if checked_url(removed).is_ok() {

@@ -4,10 +4,12 @@
 //! `Sec-Fetch-Site` reveal them, because a page cannot forge these; curl and programs send none, or ours. If a token is required,
 //! it must be there as well, as `Authorization: Bearer TOKEN` or as the password of `Basic`.
 
+use crate::api::Actor;
 use crate::error::{Error, Kind};
 use crate::http::caller::Caller;
 use crate::node::Node;
 use crate::node::Sessions;
+use crate::who::Users;
 use axum::extract::{FromRequestParts, Request};
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderValue, Method, Request as HttpRequest, StatusCode, header};
@@ -28,6 +30,8 @@ pub struct Guard {
     users: Option<Vec<u32>>,
     /// Browsers have a token of their own.
     sessions: Arc<Sessions>,
+    /// The tokens with names.
+    named: Option<Arc<Users>>,
 }
 
 impl Guard {
@@ -45,24 +49,37 @@ impl Guard {
         self
     }
 
-    /// Whether a request with this head has the token, or that of a session.
+    /// Allow these tokens too.
+    pub(crate) fn for_named(self, named: Arc<Users>) -> Guard {
+        Guard { named: Some(named), ..self }
+    }
+
+    /// Whether a request with this head has the token, one with a name, or that of a session.
     pub fn knows_token(&self, headers: &HeaderMap) -> bool {
         self.token.is_none() || self.has_token(headers)
     }
 
     fn has_token(&self, headers: &HeaderMap) -> bool {
-        let field = headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok()).unwrap_or_default();
-        let (scheme, given) = field.split_once(' ').unwrap_or_default();
-        let given = match scheme.to_ascii_lowercase().as_str() {
-            "bearer" => given.trim().as_bytes().to_vec(),
-            "basic" => {
-                let pair = STANDARD.decode(given.trim()).unwrap_or_default();
-                let colon = pair.iter().position(|byte| *byte == b':').unwrap_or(pair.len());
-                pair.get(colon + 1..).unwrap_or_default().to_vec()
-            }
-            _ => return false,
-        };
-        self.token.is_some_and(|token| blake3::hash(&given) == token) || self.sessions.knows(&given)
+        token_in(headers).is_some_and(|given| {
+            self.token.is_some_and(|token| blake3::hash(&given) == token)
+                || self.sessions.knows(&given)
+                || self.name_of(&given).is_some()
+        })
+    }
+
+    fn name_of(&self, token: &[u8]) -> Option<String> {
+        self.named.as_ref()?.name_of(token)
+    }
+
+    /// Who sends a request that is allowed. The user name of `Basic` is ignored, because anybody can choose it.
+    pub(crate) fn client<B>(&self, request: &HttpRequest<B>, via: &str) -> Actor {
+        let token = token_in(request.headers()).unwrap_or_default();
+        if let Some(opener) = self.sessions.opener(&token) {
+            return Actor { via: "ui".to_owned(), ..opener };
+        }
+        let user = self.name_of(&token);
+        let caller = request.extensions().get::<Arc<Caller>>().filter(|_| user.is_none());
+        Actor { uid: caller.and_then(|caller| caller.user()), user, ..Actor::via(via) }
     }
 
     /// Why the client may not use this node: it has no token, or belongs to another user.
@@ -84,6 +101,42 @@ impl Guard {
     }
 }
 
+/// The token of `Bearer`, or the password of `Basic`.
+fn token_in(headers: &HeaderMap) -> Option<Vec<u8>> {
+    let (scheme, given) = headers.get(header::AUTHORIZATION)?.to_str().ok()?.split_once(' ')?;
+    match scheme.to_ascii_lowercase().as_str() {
+        "bearer" => Some(given.trim().as_bytes().to_vec()),
+        "basic" => {
+            let pair = STANDARD.decode(given.trim()).ok()?;
+            Some(pair[pair.iter().position(|byte| *byte == b':')? + 1..].to_vec())
+        }
+        _ => None,
+    }
+}
+
+/// Who has opened the session of a request. For `node.sock`, that is the command itself.
+fn opener(parts: &Parts, node: &Node) -> Option<Actor> {
+    let command = parts.extensions.get::<Actor>().filter(|client| client.via == "command");
+    command.cloned().or_else(|| node.sessions().opener(bearer(&parts.headers).as_bytes()))
+}
+
+/// A request of the command line, or of a session that it has opened. Anybody else could make a token with a colleague's name.
+pub(crate) struct Owner;
+
+impl FromRequestParts<Arc<Node>> for Owner {
+    type Rejection = Error;
+
+    async fn from_request_parts(parts: &mut Parts, node: &Arc<Node>) -> Result<Owner, Error> {
+        opener(parts, node).filter(|opener| opener.via == "command").map(|_| Owner).ok_or_else(|| {
+            let error = Error::new(
+                Kind::Unauthorised,
+                "only the owner of this node changes its users, or erases names and notes",
+            );
+            error.hint("use the command line, or a session that wizefs ui has opened")
+        })
+    }
+}
+
 /// The secret in `Authorization`.
 pub(crate) fn bearer(headers: &HeaderMap) -> &str {
     let field = headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
@@ -97,8 +150,7 @@ impl FromRequestParts<Arc<Node>> for InPerson {
     type Rejection = Error;
 
     async fn from_request_parts(parts: &mut Parts, node: &Arc<Node>) -> Result<InPerson, Error> {
-        let is_socket = parts.extensions.get::<Arc<Caller>>().is_none();
-        if is_socket || node.sessions().knows(bearer(&parts.headers).as_bytes()) {
+        if opener(parts, node).is_some_and(|opener| opener.token_name().is_none()) {
             return Ok(InPerson);
         }
         let error = Error::new(

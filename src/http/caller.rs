@@ -3,6 +3,7 @@
 //! The kernel is asked over netlink (sock_diag(7)) for the client's socket. A closed socket has no owner any more, and its user
 //! would read as 0, which is root. So only a socket that a process still has open counts.
 
+use crate::api::Actor;
 use parking_lot::Mutex;
 use rustix::io::Errno;
 use rustix::net::netlink::SOCK_DIAG;
@@ -17,6 +18,24 @@ const TCP: u8 = 6;
 const HEAD: usize = 16;
 const QUESTION: usize = 56;
 const ANSWER: usize = 72;
+
+/// The process at the other end of `node.sock`.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Process {
+    pub(crate) uid: u32,
+    pub(crate) pid: u32,
+}
+
+impl Process {
+    /// A command that is the node itself.
+    pub(crate) fn own() -> Process {
+        Process { uid: rustix::process::geteuid().as_raw(), pid: std::process::id() }
+    }
+
+    pub(crate) fn actor(self) -> Actor {
+        Actor { uid: Some(self.uid), login: wizefs_fs::actor::login_of(self.pid), ..Actor::via("command") }
+    }
+}
 
 /// The two ends of a TCP connection. The kernel is asked at the first need, and once for a connection.
 #[derive(Debug)]

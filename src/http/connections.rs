@@ -2,7 +2,7 @@
 //!
 //! They are accepted while there is room. When the node stops, requests in progress are completed.
 
-use crate::http::caller::Caller;
+use crate::http::caller::{Caller, Process};
 use axum::Router;
 use axum::serve::Listener;
 use hyper::Request;
@@ -65,11 +65,18 @@ impl Protocol {
 pub(crate) trait Accepted: AsyncRead + AsyncWrite + Unpin + Send + 'static {
     /// The other end, if the kernel can be asked about it.
     fn caller(&self) -> Option<Arc<Caller>>;
+
+    /// The process at the other end, if the kernel names it.
+    fn process(&self) -> Option<Process>;
 }
 
 impl Accepted for TcpStream {
     fn caller(&self) -> Option<Arc<Caller>> {
         Some(Arc::new(Caller::new(self.peer_addr().ok()?, self.local_addr().ok()?)))
+    }
+
+    fn process(&self) -> Option<Process> {
+        None
     }
 }
 
@@ -77,6 +84,11 @@ impl Accepted for UnixStream {
     /// Nobody else can open the socket.
     fn caller(&self) -> Option<Arc<Caller>> {
         None
+    }
+
+    fn process(&self) -> Option<Process> {
+        let peer = self.peer_cred().ok()?;
+        Some(Process { uid: peer.uid(), pid: peer.pid()?.unsigned_abs() })
     }
 }
 
@@ -101,7 +113,7 @@ pub(crate) async fn accept(
             biased;
             (stream, place) = accepted => {
                 let (watcher, tls, end) = (graceful.watcher(), tls.clone(), end.clone());
-                let service = Service { routes: TowerToHyperService::new(router.clone()), caller: stream.caller() };
+                let service = Service { routes: TowerToHyperService::new(router.clone()), caller: stream.caller(), process: stream.process() };
                 tokio::spawn(async move {
                     match tls {
                         None => serve(Box::new(stream), protocol, service, watcher, end).await,
@@ -156,6 +168,7 @@ async fn serve(
 struct Service {
     routes: TowerToHyperService<Router>,
     caller: Option<Arc<Caller>>,
+    process: Option<Process>,
 }
 
 impl hyper::service::Service<Request<Incoming>> for Service {
@@ -166,6 +179,9 @@ impl hyper::service::Service<Request<Incoming>> for Service {
     fn call(&self, mut request: Request<Incoming>) -> Self::Future {
         if let Some(caller) = &self.caller {
             request.extensions_mut().insert(Arc::clone(caller));
+        }
+        if let Some(process) = self.process {
+            request.extensions_mut().insert(process);
         }
         self.routes.call(request)
     }

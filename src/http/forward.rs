@@ -2,18 +2,21 @@
 
 use super::body::Upload;
 use super::{JSON_LIMIT, blocking, bucket_at, v0_failure};
-use crate::api::ErrorBody;
+use crate::api::{Actor, ErrorBody};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::Node;
 use crate::node::cluster::Cluster;
 use crate::node::copies::Copies;
 use crate::peer::Undelivered;
+use crate::{acting, who};
 use axum::body::{Body, HttpBody, to_bytes};
 use axum::extract::Request;
 use axum::http::{HeaderMap, Method, Uri, Version, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
 use futures_util::{StreamExt, stream};
 use parking_lot::Mutex;
 use serde::de::DeserializeOwned;
@@ -31,6 +34,25 @@ const OWN_FIELDS: [header::HeaderName; 8] = [
     header::UPGRADE,
     header::TE,
 ];
+
+/// The field that names the client of a request that is passed on: an actor as JSON, in base64. Only the port for nodes reads it.
+const ACTOR_FIELD: &str = "wizefs-actor";
+
+/// The client for whom the node of this name has passed a request on.
+pub(crate) fn client_of(headers: &HeaderMap, node: String) -> Actor {
+    let json = headers.get(ACTOR_FIELD).and_then(|field| STANDARD.decode(field).ok());
+    let actor = json.and_then(|json| serde_json::from_slice(&json).ok()).unwrap_or_else(|| Actor::via("peer"));
+    Actor { node: Some(node), ..actor }
+}
+
+/// Name the client of this task, and drop what that client has said about itself.
+async fn name_client(headers: &mut HeaderMap) -> Result<()> {
+    headers.remove(ACTOR_FIELD);
+    let client = blocking(|| Ok(who::describe(&acting::client()).pop())).await?;
+    let field = client.and_then(|client| STANDARD.encode(serde_json::to_vec(&client).ok()?).parse().ok());
+    headers.extend(field.map(|field| (header::HeaderName::from_static(ACTOR_FIELD), field)));
+    Ok(())
+}
 
 /// Another node, on which a bucket is changed.
 pub(crate) struct Home {
@@ -61,6 +83,7 @@ impl Home {
         *request.uri_mut() = format!("https://wizefs.invalid/peer/home{path}").parse::<Uri>().map_err(malformed)?;
         *request.version_mut() = Version::HTTP_2;
         remove_own(request.headers_mut());
+        name_client(request.headers_mut()).await?;
         let only_reads = request.method().is_safe();
         let reply = Cluster::of(&self.node).links().forward(self.number, request).await;
         let mut reply = match reply {

@@ -4,19 +4,28 @@ pub(super) mod events;
 pub(super) mod first_put;
 pub(crate) mod history;
 pub(super) mod keys;
+pub(crate) mod notes;
 pub(crate) mod proofs;
 pub(super) mod sealer;
 
 use super::{Node, cluster, errors};
 use crate::error::{Error, Kind, Result};
 use std::time::Duration;
-use wizefs_ledger::{BucketId, Draft, Statement};
+use wizefs_fs::Actors;
+use wizefs_ledger::{BucketId, Draft, Statement, TxId};
 
 impl Node {
     pub(crate) fn state_on_ledger(&self, statement: Statement) -> Result<BucketId> {
         let draft = Draft { time_us: crate::api::now_us(), statement };
-        let txids = self.ledger.submit_own(vec![draft], &[]).map_err(errors::ledger)?;
-        txids.first().copied().ok_or_else(|| Error::new(Kind::Internal, "the ledger gave no transaction id"))
+        self.state_all(vec![draft])?
+            .pop()
+            .ok_or_else(|| Error::new(Kind::Internal, "the ledger gave no transaction id"))
+    }
+
+    /// Record statements for the client of this thread. They stay pending.
+    pub(crate) fn state_all(&self, drafts: Vec<Draft>) -> Result<Vec<TxId>> {
+        let by = vec![Actors::current(); drafts.len()];
+        self.attribution.submit(drafts, &by, true, &[]).map_err(errors::ledger)
     }
 
     /// Seal the pending transactions. Afterwards, everything submitted before the call is final.
@@ -29,8 +38,7 @@ impl Node {
 
     /// Record statements of this node, and seal them. If they cannot be sealed now, the sealer tries again later.
     pub(crate) fn record_and_seal(&self, drafts: Vec<Draft>) -> Result<()> {
-        let sealed = self.ledger.submit_own(drafts, &[]).map_err(errors::ledger).and_then(|_| self.seal());
-        sealed.inspect_err(|_| self.sealer.notice())
+        self.state_all(drafts).and_then(|_| self.seal()).inspect_err(|_| self.sealer.notice())
     }
 
     /// As [`Node::seal`], where it is enough that everything becomes final once a majority of the nodes is there.

@@ -312,6 +312,7 @@ impl<'a> Copies<'a> {
             return Ok(Arc::new(Follower::new(Arc::clone(&self.node.ledger), id, home, packs)));
         }
         let notary = Notary::own(Arc::clone(&self.node.ledger), id).map_err(errors::ledger)?;
+        let notary = notary.naming_actors(Arc::clone(&self.node.attribution), !self.node.is_encrypted(&id)?);
         Ok(self.node.sealer.sink(self.node, Arc::new(notary), packs))
     }
 

@@ -13,7 +13,8 @@ pub(crate) mod restore;
 pub(crate) use diff::Diff;
 pub(in crate::node) use file_system::PastFs;
 pub(crate) use file_versions::{Version, versions_of};
-pub(in crate::node) use moment::{has_pending, record};
+pub(crate) use moment::has_pending;
+pub(in crate::node) use moment::record;
 pub(crate) use proofs::PastProof;
 
 use super::files::ledger_paths::tree_path;

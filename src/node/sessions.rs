@@ -3,7 +3,7 @@
 //!
 //! Only hashes are kept, and only in memory: every session ends with the node.
 
-use crate::api::hex;
+use crate::api::Actor;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use parking_lot::Mutex;
@@ -34,10 +34,10 @@ pub struct Sessions(Mutex<Kept>);
 
 #[derive(Debug, Default)]
 struct Kept {
-    /// With whether it was used.
-    tickets: Vec<(blake3::Hash, Instant, bool)>,
-    /// With when it was last used.
-    tokens: Vec<(blake3::Hash, Instant)>,
+    /// With whether it was used, and who has asked for it.
+    tickets: Vec<(blake3::Hash, Instant, bool, Actor)>,
+    /// With when it was last used, and who has opened it.
+    tokens: Vec<(blake3::Hash, Instant, Actor)>,
     /// With its WHEN, if it is of the past.
     downloads: Vec<(blake3::Hash, Instant, (Download, Option<String>))>,
 }
@@ -45,8 +45,8 @@ struct Kept {
 impl Kept {
     fn forget_old(&mut self, now: Instant) {
         let age = |since: Instant| now.saturating_duration_since(since);
-        self.tickets.retain(|(_, made, _)| age(*made) < REMEMBERED);
-        self.tokens.retain(|(_, used)| age(*used) < UNUSED);
+        self.tickets.retain(|(_, made, ..)| age(*made) < REMEMBERED);
+        self.tokens.retain(|(_, used, _)| age(*used) < UNUSED);
         self.downloads.retain(|(_, made, _)| age(*made) < MOMENT);
         let oldest = |length: usize| length.saturating_sub(MOST - 1);
         self.tickets.drain(..oldest(self.tickets.len()));
@@ -57,10 +57,7 @@ impl Kept {
 
 /// 128 random bits in hex, and their hash.
 fn secret() -> Result<(String, blake3::Hash)> {
-    let mut random = [0; 16];
-    rustix::rand::getrandom(&mut random, rustix::rand::GetRandomFlags::empty())
-        .map_err(|e| Error::io(Kind::Internal, "cannot make a random number", &e.into()))?;
-    let text = hex(&random);
+    let text = crate::who::random_text().map_err(|e| Error::io(Kind::Internal, "cannot make a random number", &e))?;
     let hash = blake3::hash(text.as_bytes());
     Ok((text, hash))
 }
@@ -71,10 +68,15 @@ impl Sessions {
     /// # Errors
     /// The kernel has no random numbers.
     pub fn ticket(&self) -> Result<String> {
+        self.ticket_for(Actor::via("command"))
+    }
+
+    /// As [`Sessions::ticket`]. The session acts for `opener`.
+    pub(crate) fn ticket_for(&self, opener: Actor) -> Result<String> {
         let ((text, hash), now) = (secret()?, Instant::now());
         let mut kept = self.0.lock();
         kept.forget_old(now);
-        kept.tickets.push((hash, now, false));
+        kept.tickets.push((hash, now, false, opener));
         Ok(text)
     }
 
@@ -91,7 +93,7 @@ impl Sessions {
         let mut kept = self.0.lock();
         kept.forget_old(now);
         let known = kept.tickets.iter_mut().find(|(known, ..)| *known == hash);
-        let Some((_, made, used)) = known else {
+        let Some((_, made, used, opener)) = known else {
             return Err(Error::new(Kind::Unauthorised, "this link is not known").hint("wizefs ui opens a new one"));
         };
         if *used {
@@ -103,20 +105,35 @@ impl Sessions {
         }
         *used = true;
         let (text, hash) = secret()?;
-        kept.tokens.push((hash, now));
+        let opener = opener.clone();
+        kept.tokens.push((hash, now, opener));
         Ok(text)
     }
 
     /// Whether this is the token of a session, which is used now.
     pub fn knows(&self, token: &[u8]) -> bool {
-        self.knows_at(token, Instant::now())
+        self.opener(token).is_some()
     }
 
-    fn knows_at(&self, token: &[u8], now: Instant) -> bool {
+    /// Who has opened the session with this token, which is used now.
+    pub(crate) fn opener(&self, token: &[u8]) -> Option<Actor> {
+        self.opener_at(token, Instant::now())
+    }
+
+    fn opener_at(&self, token: &[u8], now: Instant) -> Option<Actor> {
         let hash = blake3::hash(token);
         let mut kept = self.0.lock();
-        let known = kept.tokens.iter_mut().find(|(known, _)| *known == hash);
-        known.filter(|(_, used)| now.saturating_duration_since(*used) < UNUSED).map(|(_, used)| *used = now).is_some()
+        let known = kept.tokens.iter_mut().find(|(known, ..)| *known == hash);
+        let (_, used, opener) = known.filter(|(_, used, _)| now.saturating_duration_since(*used) < UNUSED)?;
+        *used = now;
+        Some(opener.clone())
+    }
+
+    /// End the tickets and sessions that the token with this name has opened.
+    pub(crate) fn end_of(&self, name: &str) {
+        let mut kept = self.0.lock();
+        kept.tickets.retain(|(.., opener)| opener.token_name() != Some(name));
+        kept.tokens.retain(|(.., opener)| opener.token_name() != Some(name));
     }
 
     /// End all sessions, for somebody who has a session or a used ticket. Returns how many there were.
@@ -130,7 +147,7 @@ impl Sessions {
     /// Whether this ticket opened a session already.
     pub fn was_used(&self, ticket: &str) -> bool {
         let hash = blake3::hash(ticket.as_bytes());
-        self.0.lock().tickets.iter().any(|(known, _, used)| *known == hash && *used)
+        self.0.lock().tickets.iter().any(|(known, _, used, _)| *known == hash && *used)
     }
 
     /// The id of an address at which this file can be fetched once.
@@ -193,9 +210,9 @@ mod tests {
         let (now, late) = (Instant::now(), sessions.ticket().unwrap());
         assert_eq!(sessions.open_at(&late, now + MOMENT * 2).unwrap_err().kind, Kind::Unauthorised);
         let token = sessions.open_at(&sessions.ticket().unwrap(), now).unwrap();
-        assert!(sessions.knows_at(token.as_bytes(), now + UNUSED / 2));
-        assert!(sessions.knows_at(token.as_bytes(), now + UNUSED), "it was used in between");
-        assert!(!sessions.knows_at(token.as_bytes(), now + UNUSED * 2));
+        assert!(sessions.opener_at(token.as_bytes(), now + UNUSED / 2).is_some());
+        assert!(sessions.opener_at(token.as_bytes(), now + UNUSED).is_some(), "it was used in between");
+        assert!(sessions.opener_at(token.as_bytes(), now + UNUSED * 2).is_none());
     }
 
     #[test]

@@ -363,15 +363,20 @@ async fn compare(
 
 /// Serve a client of another node, because this node is the home of the bucket.
 async fn at_home(node: Arc<Node>, caller: Caller, home: Arc<OnceLock<Router>>, mut request: Request) -> Response {
-    if let Err(error) = caller.number(&node) {
-        return error.into_response();
-    }
+    let number = match caller.number(&node) {
+        Ok(number) => number,
+        Err(error) => return error.into_response(),
+    };
+    let sender = node.ledger().nodes().and_then(|nodes| nodes.list.into_iter().find(|known| known.number == number));
+    let client =
+        crate::http::forward::client_of(request.headers(), sender.map(|it| it.name.to_string()).unwrap_or_default());
     let path = request.uri().path_and_query().and_then(|path| path.as_str().strip_prefix("/peer/home"));
     match path.and_then(|path| path.parse::<Uri>().ok()) {
         Some(uri) => *request.uri_mut() = uri,
         None => return Error::new(Kind::Usage, "the address of the request is malformed").into_response(),
     }
-    match home.get_or_init(|| home_router(&node)).clone().oneshot(request).await {
+    let served = home.get_or_init(|| home_router(&node)).clone().oneshot(request);
+    match crate::acting::scope(crate::who::client(&client), served).await {
         Ok(reply) => reply,
         Err(never) => match never {},
     }

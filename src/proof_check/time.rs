@@ -24,19 +24,30 @@ pub(crate) fn dated_part(proof: &str) -> Option<ProofFile> {
 pub(crate) fn confirmations(proof: &str, policy: &Policy, roots: &Roots) -> Result<Vec<Confirmation>> {
     let Some(dated) = dated_part(proof) else { return Ok(Vec::new()) };
     let lines = TimeLine::all_in(&dated.checkpoint, dated.index).map_err(refuted)?;
-    let judge = |line: &TimeLine| match str::from_utf8(&line.statement) {
-        Ok(text) if text.starts_with('\u{2014}') => cosigned(&line.confirmed, text, policy),
-        _ => stamped(&line.confirmed, &line.statement, roots),
-    };
+    let judge = |line: &TimeLine| judge(&line.confirmed, &line.statement, policy, roots);
     let mut found = lines.iter().map(judge).collect::<Result<Vec<_>>>()?;
     found.sort_by(|one, other| one.time.cmp(&other.time));
     Ok(found)
 }
 
-fn stamped(confirmed: &Checkpoint, reply: &[u8], roots: &Roots) -> Result<Confirmation> {
+/// The text of a statement that is a cosignature. Any other one is taken for a time stamp.
+pub(crate) fn cosignature_in(statement: &[u8]) -> Option<&str> {
+    str::from_utf8(statement).ok().filter(|text| text.starts_with('\u{2014}'))
+}
+
+/// What one statement says about a log.
+pub(crate) fn judge(confirmed: &Checkpoint, statement: &[u8], policy: &Policy, roots: &Roots) -> Result<Confirmation> {
+    match cosignature_in(statement) {
+        Some(line) => cosigned(confirmed, line, policy),
+        None => stamped(confirmed.text().as_bytes(), statement, roots),
+    }
+}
+
+/// What a time stamp says about a text.
+pub(crate) fn stamped(text: &[u8], reply: &[u8], roots: &Roots) -> Result<Confirmation> {
     let wrong = |(Fault::Wrong(why) | Fault::Unchecked(why))| damaged(format!("a time stamp in the proof {why}"));
     let stamp = Stamp::parse(reply).map_err(wrong)?;
-    let problem = match stamp.check(confirmed.text().as_bytes(), roots) {
+    let problem = match stamp.check(text, roots) {
         Ok(()) => None,
         Err(Fault::Unchecked(why)) => Some(format!("its time stamp {why}")),
         Err(fault) => return Err(wrong(fault)),

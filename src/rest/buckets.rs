@@ -86,7 +86,12 @@ fn synced() -> crate::http::openapi::About {
 
 async fn status(State(node): State<Arc<Node>>) -> Response {
     answer(move || {
-        Ok(api::StatusReply { witnesses: Witnesses::of(&node).standings_or_problem(), ..AtStart::of(&node).status()? })
+        let mut status = AtStart::of(&node).status()?;
+        match Witnesses::of(&node).standings() {
+            Ok(witnesses) => status.witnesses = witnesses,
+            Err(error) => _ = status.node.problem.get_or_insert(format!("no witness is asked: {error}")),
+        }
+        Ok(status)
     })
     .await
 }

@@ -1,5 +1,6 @@
 //! `/v1` routes about the files of a bucket. Contents stream in both directions.
 
+use super::notes::{noted, with_note};
 use super::past::tree_at;
 use crate::api;
 use crate::error::{Error, Kind, Result};
@@ -52,7 +53,7 @@ pub(super) fn routes() -> Routes {
             "/v1/buckets/{bucket}/accept/{*path}",
             Changes::Bucket,
             accept,
-            about("Sign a foreign state as your own")
+            with_note(about("Sign a foreign state as your own"))
                 .reply::<api::Changed>()
                 .warning("In an encrypted bucket: what was corrected, lost or renamed."),
         )
@@ -60,7 +61,7 @@ pub(super) fn routes() -> Routes {
             "/v1/buckets/{bucket}/accept",
             Changes::Bucket,
             accept_many,
-            about("Sign the foreign states of several paths as your own")
+            with_note(about("Sign the foreign states of several paths as your own"))
                 .body::<api::AcceptRequest>()
                 .reply::<api::Accepted>(),
         )
@@ -80,7 +81,7 @@ const BYTES: &str = "application/octet-stream";
 
 /// The description of a route that changes a file.
 fn conditional(summary: &str) -> About {
-    about(summary)
+    with_note(about(summary))
         .field("If-Match", "entity tags, or *: only if the present file has one of them; else 412")
         .field("If-None-Match", "entity tags, or *: only if the present file has none of them; else 412")
 }
@@ -160,10 +161,12 @@ async fn store(
     };
     let mode = query.mode.map(|mode| mode & 0o777);
     answer(move || {
-        let stored = match query.pending {
+        let put = || match query.pending {
             true => node.put_pending(&conditions(&headers), &name, &path, mode, &mut upload),
             false => node.put_if(&conditions(&headers), &name, &path, mode, &mut upload),
         };
+        let stored =
+            noted(&node, (&name, &headers, query.pending), put, |stored| vec![(path.clone(), stored.txid.clone())]);
         let warning = || Versions::of(&node).warning(&name, &path);
         upload.settle(stored).map(|reply| api::Warned { reply, warning: (!query.pending).then(warning).flatten() })
     })
@@ -222,18 +225,19 @@ async fn remove(
     QueryParams(query): QueryParams<RemoveQuery>,
     headers: HeaderMap,
 ) -> Response {
-    match present_target(&uri) {
-        Ok((name, path)) if query.pending => {
-            answer(move || {
-                node.remove_pending(&conditions(&headers), &name, &path)?;
-                let (bucket, path) = (name, (&path).into());
-                Ok(api::Changed { v: api::V, txid: None, status: api::TxStatus::Pending, block: None, bucket, path })
-            })
-            .await
-        }
-        Ok((name, path)) => answer(move || node.remove_if(&conditions(&headers), &name, &path)).await,
-        Err(error) => error.into_response(),
-    }
+    answer(move || {
+        let (name, path) = present_target(&uri)?;
+        let remove = || {
+            if !query.pending {
+                return node.remove_if(&conditions(&headers), &name, &path);
+            }
+            node.remove_pending(&conditions(&headers), &name, &path)?;
+            let (bucket, path) = (name.clone(), (&path).into());
+            Ok(api::Changed { v: api::V, txid: None, status: api::TxStatus::Pending, block: None, bucket, path })
+        };
+        noted(&node, (&name, &headers, query.pending), remove, |removed| vec![(path.clone(), removed.txid.clone())])
+    })
+    .await
 }
 
 fn about_repair() -> About {
@@ -248,15 +252,26 @@ async fn repair(State(node): State<Arc<Node>>, uri: Uri) -> Response {
     }
 }
 
-async fn accept(State(node): State<Arc<Node>>, uri: Uri) -> Response {
-    match target(&uri) {
-        Ok((name, path)) => answer(move || node.accept_with_warning(&name, &path)).await,
-        Err(error) => error.into_response(),
-    }
+async fn accept(State(node): State<Arc<Node>>, uri: Uri, headers: HeaderMap) -> Response {
+    answer(move || {
+        let (name, path) = target(&uri)?;
+        let accept = || node.accept_with_warning(&name, &path);
+        noted(&node, (&name, &headers, false), accept, |accepted| vec![(path.clone(), accepted.reply.txid.clone())])
+    })
+    .await
 }
 
-async fn accept_many(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response {
-    answer(move || verify::accept_reviewed(&node, &bucket_at(&uri, 2)?, sent.json::<api::AcceptRequest>()?.paths)).await
+async fn accept_many(State(node): State<Arc<Node>>, uri: Uri, headers: HeaderMap, sent: Sent) -> Response {
+    answer(move || {
+        let (name, api::AcceptRequest { paths }) = (bucket_at(&uri, 2)?, sent.json()?);
+        let asked: Vec<api::WirePath> = paths.iter().map(|one| one.path.clone()).collect();
+        let subjects = |reply: &api::Accepted| {
+            let accepted = asked.iter().filter(|path| reply.left.iter().all(|left| left.path != **path));
+            accepted.filter_map(|path| Some((BucketPath::new(path.bytes()).ok()?, None))).collect()
+        };
+        noted(&node, (&name, &headers, false), || verify::accept_reviewed(&node, &name, paths), subjects)
+    })
+    .await
 }
 
 async fn restore(State(node): State<Arc<Node>>, uri: Uri, headers: HeaderMap, content: Body) -> Response {

@@ -3,10 +3,12 @@
 use crate::api;
 use crate::api::{IntegrityLine, Replayed, VerifyLine, lines};
 use crate::error::Result;
+use crate::http::auth::Owner;
 use crate::http::body::QueryParams;
 use crate::http::openapi::{About, Changes, Routes, about};
 use crate::http::{answer, bucket_at, rest_of, segment};
 use crate::name::{BucketName, bucket_path};
+use crate::node::chain::notes::Notes;
 use crate::node::{LogQuery, Node, SearchQuery};
 use crate::verify::{self, Tell};
 use axum::extract::State;
@@ -56,7 +58,7 @@ pub(super) fn routes() -> Routes {
 }
 
 fn logged() -> About {
-    about("List the transactions, newest first").query::<LogQuery>().lines::<api::LogLine>()
+    about("List the transactions, newest first").query::<LogQuery>().lines::<api::LogEntry>()
 }
 
 fn verified() -> About {
@@ -156,9 +158,22 @@ struct ForgetQuery {
     dry_run: bool,
 }
 
-async fn forget(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): QueryParams<ForgetQuery>) -> Response {
+async fn forget(
+    State(node): State<Arc<Node>>,
+    owner: Result<Owner>,
+    uri: Uri,
+    QueryParams(query): QueryParams<ForgetQuery>,
+) -> Response {
     let txid = String::from_utf8_lossy(&segment(&uri, 2)).into_owned();
-    answer(move || node.forget_with_content(&txid, query.dry_run)).await
+    answer(move || {
+        // Otherwise the holder of a token could erase its own name.
+        let logged = txid.parse().ok().map(|txid| node.logged(&txid)).transpose()?.flatten();
+        if logged.and_then(|logged| logged.transaction).is_some_and(|transaction| Notes::is_erasable(&transaction)) {
+            owner?;
+        }
+        node.forget_with_content(&txid, query.dry_run)
+    })
+    .await
 }
 
 #[derive(Debug, Default, Deserialize, IntoParams)]

@@ -1,10 +1,13 @@
 //! The checks that every request passes before its route: whether the client is allowed, and whether the node still answers.
 
+use crate::api::Actor;
 use crate::error::{Error, Kind};
-use crate::features::sites;
+use crate::features::{dav, sites};
 use crate::http::auth::Guard;
 use crate::http::body;
+use crate::http::caller::Process;
 use crate::node::Node;
+use crate::{acting, who};
 use axum::Router;
 use axum::extract::{Request, State};
 use axum::http::{Method, header};
@@ -22,7 +25,7 @@ struct Public {
 
 /// The routes without checks.
 pub(super) fn private(routes: Router<Arc<Node>>, node: Arc<Node>) -> Router {
-    routes.layer(from_fn_with_state(Arc::clone(&node), pass)).with_state(node)
+    routes.layer(from_fn_with_state(Arc::clone(&node), pass_command)).with_state(node)
 }
 
 /// The routes with checks: requests that are not allowed are refused, slow bodies are interrupted, and each reply is counted for
@@ -47,7 +50,11 @@ async fn check(State(public): State<Arc<Public>>, request: Request, next: Next) 
     let (start, method) = (Instant::now(), request.method().clone());
     let reply = match guard.refusal(&request) {
         Some(refusal) => refusal,
-        None => pass(State(Arc::clone(node)), body::paced(request), next).await,
+        None => {
+            let via = if dav::is_dav(request.uri().path()) { "dav" } else { "rest" };
+            let client = may_record(&request).then(|| guard.client(&request, via));
+            pass(node, client, body::paced(request), next).await
+        }
     };
     node.counters.answered(service, method.as_str(), reply.status().as_u16(), start.elapsed());
     reply
@@ -61,8 +68,19 @@ pub(super) async fn site(node: Arc<Node>, name: Option<String>, request: Request
     reply
 }
 
-/// Refuse requests while the node stops, so that the client asks the next node.
-async fn pass(State(node): State<Arc<Node>>, mut request: Request, next: Next) -> Response {
+/// Whether a request may lead to a transaction. Only then is its client looked up. An export is signed, although it is fetched.
+fn may_record(request: &Request) -> bool {
+    !request.method().is_safe() || request.uri().path().split('/').nth(4) == Some("export")
+}
+
+async fn pass_command(State(node): State<Arc<Node>>, request: Request, next: Next) -> Response {
+    let process = request.extensions().get::<Process>().copied();
+    let client = may_record(&request).then(|| process.unwrap_or_else(Process::own).actor());
+    pass(&node, client, request, next).await
+}
+
+/// Serve a request for its client. Refuse it while the node stops, so that the client asks the next node.
+async fn pass(node: &Node, client: Option<Actor>, mut request: Request, next: Next) -> Response {
     if node.is_stopping() {
         return Error::new(Kind::Stopping, "the node is stopping").into_response();
     }
@@ -70,5 +88,8 @@ async fn pass(State(node): State<Arc<Node>>, mut request: Request, next: Next) -
     if request.method() == Method::HEAD {
         request.headers_mut().remove(header::RANGE);
     }
-    next.run(request).await
+    let Some(client) = client else { return next.run(request).await };
+    let actors = who::client(&client);
+    request.extensions_mut().insert(client);
+    acting::scope(actors, next.run(request)).await
 }

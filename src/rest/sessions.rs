@@ -8,7 +8,7 @@ use crate::http::{json, segment};
 use crate::name::bucket_path;
 use crate::node::{Download, Node};
 use crate::rest::files::{self, FetchQuery};
-use axum::extract::State;
+use axum::extract::{Extension, State};
 use axum::http::{HeaderMap, Uri};
 use axum::response::{IntoResponse, Response};
 use base64::Engine;
@@ -45,8 +45,8 @@ fn reply<T: serde::Serialize>(made: Result<T>) -> Response {
     made.map_or_else(IntoResponse::into_response, |value| json(&value))
 }
 
-async fn ticket(State(node): State<Arc<Node>>) -> Response {
-    reply(node.sessions().ticket().map(|ticket| api::Ticket { v: api::V, ticket }))
+async fn ticket(State(node): State<Arc<Node>>, Extension(opener): Extension<api::Actor>) -> Response {
+    reply(node.sessions().ticket_for(opener).map(|ticket| api::Ticket { v: api::V, ticket }))
 }
 
 async fn end(State(node): State<Arc<Node>>) -> Response {

@@ -103,7 +103,7 @@ impl Progress {
     }
 
     /// A function that adds to the bytes that are done, for a reader that counts while it reads.
-    pub fn counter(&self) -> impl Fn(u64) + Send + 'static + use<> {
+    pub fn counter(&self) -> impl Fn(u64) + Send + Sync + 'static + use<> {
         let counts = Arc::clone(&self.counts);
         move |more| {
             counts.done.fetch_add(more, Ordering::Relaxed);

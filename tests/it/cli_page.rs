@@ -280,5 +280,4 @@ fn help_prints_the_same_as_the_flag() {
         assert_eq!(help, root.run(&format!("{name} --help")).expect(0).stdout, "{name}");
     }
     assert!(root.run("help nonsense").expect(2).stderr.contains("nonsense"));
-    assert!(!root.run("help").stdout.contains("export"), "it always refuses");
 }

@@ -216,7 +216,7 @@ fn a_block_is_mined_with_or_without_work() {
     let hash = block["hash"].as_str().unwrap();
     assert_eq!(root.run(&format!("block {hash} --json")).expect(0).json(), block);
     assert_eq!(root.run("block 1 --json").expect(0).json(), first);
-    assert_eq!(block["transactions"][1]["op"], "create");
+    assert_eq!([&block["transactions"][1]["op"], &block["transactions"][2]["op"]], ["who", "create"]);
     root.run("block 99").expect(1);
     root.run("block nonsense").expect(2);
     root.run("block 2").expect(0);

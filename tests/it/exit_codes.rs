@@ -103,8 +103,6 @@ fn exit_9_is_what_is_not_supported() {
     fs::write(root.outside().join("pass"), "correct horse\n").unwrap();
     check(&root, "create safe.zip --encrypt --passfile pass", 9, "unsupported");
     check(&root, "bucket passwd docs --passfile pass --new-passfile pass", 9, "unsupported");
-    check(&root, "export docs docs.zip --aes", 9, "unsupported");
-    assert!(!root.outside().join("docs.zip").exists());
 }
 
 #[test]

@@ -8,7 +8,8 @@ use std::collections::BTreeSet;
 const CORE: [&str; 9] = ["buckets", "chain", "cluster", "copies", "files", "mounts", "past", "versions", "wallets"];
 
 /// The features that may use another one, with their reasons.
-const BETWEEN_FEATURES: [(&str, &str, &str); 4] = [
+const BETWEEN_FEATURES: [(&str, &str, &str); 5] = [
+    ("export", "witnesses", "they confirm the times in a package"),
     ("sites", "tokens", "strangers ask for a token at the address of sites"),
     ("tokens", "mail", "a token can be given to a contact"),
     ("tokens", "witnesses", "they confirm the time of a proof of ownership"),

@@ -9,8 +9,9 @@ use std::fs;
 use std::path::PathBuf;
 
 /// The pages with promises, and the sections of each that no test here can check.
-const PROMISES: [(&str, &[&str]); 7] = [
+const PROMISES: [(&str, &[&str]); 8] = [
     ("ARCHIVES", &[]),
+    ("EVIDENCE", &[]),
     ("MESSAGES", &[]),
     ("OPERATIONS", &["container"]),
     ("SECURITY", &["what-is-not-proven", "reporting-a-problem"]),

@@ -138,12 +138,12 @@ impl TestRoot {
         finish_within(PATIENCE * 15, self.start(line))
     }
 
-    /// Run a script of bash that must succeed. It finds the program as `wizefs`.
+    /// Run a script of bash that must succeed. It finds the program as `wizefs`. `never COMMAND` ends it if that succeeds, which `!` does not.
     #[track_caller]
     pub(crate) fn shell(&self, script: &str) -> Ran {
         let program = self.command(&[""]);
         let mut shell = Command::new("bash");
-        let script = format!("wizefs() {{ \"$0\" \"$@\"; }}; umask 022; set -x\n{script}");
+        let script = format!("wizefs() {{ \"$0\" \"$@\"; }}; never() {{ ! \"$@\"; }}; umask 022; set -x\n{script}");
         shell.args(["-euo", "pipefail", "-c", &script]).arg(program.get_program()).current_dir(self.outside());
         for (name, value) in program.get_envs() {
             match value {

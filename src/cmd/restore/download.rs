@@ -3,16 +3,10 @@
 use super::Request;
 use super::unpack::{Destination, Obstacle};
 use crate::api::{Restored, TreeLine};
-use crate::client::{Client, decode_line, ended_early};
+use crate::client::{Client, Part, ended_early};
 use crate::error::{Error, Kind, Result, listed};
 use crate::terminal::{Measure, Progress, Terminal};
 use std::path::Path;
-
-/// A part of the stream.
-enum Part<'a> {
-    Line(TreeLine),
-    Bytes(&'a [u8]),
-}
 
 /// Write what `request` names into `folder`.
 pub(super) fn into_folder(out: &Terminal, client: &Client, request: &Request<'_>, folder: &Path) -> Result<Restored> {
@@ -70,31 +64,18 @@ fn look_ahead(client: &Client, request: &Request<'_>, destination: &Destination<
 }
 
 /// Pass each part of the stream to `each`, and return its result.
-fn fetch(client: &Client, uri: &str, mut each: impl FnMut(Part<'_>) -> Result<()>) -> Result<Restored> {
-    let (mut line, mut bytes_left, mut result) = (Vec::new(), 0_u64, None);
-    let split = |mut chunk: &[u8]| {
-        while !chunk.is_empty() {
-            if bytes_left > 0 {
-                let bytes;
-                (bytes, chunk) = chunk.split_at(bytes_left.min(chunk.len() as u64) as usize);
-                bytes_left -= bytes.len() as u64;
-                each(Part::Bytes(bytes))?;
-                continue;
+fn fetch(client: &Client, uri: &str, mut each: impl FnMut(Part<'_, TreeLine>) -> Result<()>) -> Result<Restored> {
+    let mut result = None;
+    client.mixed(
+        uri,
+        |line| if let TreeLine::Data { size } = line { *size } else { 0 },
+        |part| match part {
+            Part::Line(TreeLine::Done(done)) => {
+                result = Some(*done);
+                Ok(())
             }
-            let text;
-            (text, chunk) =
-                chunk.split_at(chunk.iter().position(|byte| *byte == b'\n').map_or(chunk.len(), |at| at + 1));
-            line.extend_from_slice(text);
-            if line.ends_with(b"\n") {
-                match decode_line(&std::mem::take(&mut line))? {
-                    TreeLine::Data { size } => bytes_left = size,
-                    TreeLine::Done(done) => result = Some(*done),
-                    other => each(Part::Line(other))?,
-                }
-            }
-        }
-        Ok(())
-    };
-    client.download(uri, |_| (), split)?;
+            part => each(part),
+        },
+    )?;
     result.ok_or_else(ended_early)
 }

@@ -52,13 +52,13 @@ pub(super) fn run(context: &Context, args: &Args, file: &Path, path: &Path) -> R
 }
 
 /// The signers that the user believes.
-struct Trusted {
-    policy: Policy,
-    roots: Roots,
+pub(super) struct Trusted {
+    pub(super) policy: Policy,
+    pub(super) roots: Roots,
 }
 
 /// Without a policy, a root folder believes its own log and its own witnesses.
-fn trusted(context: &Context, args: &Args, proof: &str) -> Result<Trusted> {
+pub(super) fn trusted(context: &Context, args: &Args, proof: &str) -> Result<Trusted> {
     let mut roots = Roots::built_in();
     for path in &args.ca {
         roots.add(&read(path)?).map_err(|why| Error::new(Kind::Usage, format!("{}: {why}", path.display())))?;
@@ -144,13 +144,17 @@ fn show(out: &Terminal, file: &Path, dated: &DatedVerdict) -> Result<()> {
     }
     limits(verdict).try_for_each(|limit| out.line(&format!("! {limit}")))?;
     times::show(out, dated)?;
-    match verified.signer {
+    warn_of_signer(out, verified.signer, &verified.keys);
+    Ok(())
+}
+
+pub(super) fn warn_of_signer(out: &Terminal, signer: &str, keys: &[String]) {
+    match signer {
         "trusted" => {}
         "too-few-witnesses" => out.warn("too few witnesses have signed the checkpoint"),
-        _ if verified.keys.is_empty() => out.warn("signer not checked: the log itself has not signed"),
-        _ => out.warn(&format!("signer not checked: {}", verified.keys.join(", "))),
+        _ if keys.is_empty() => out.warn("signer not checked: the log itself has not signed"),
+        _ => out.warn(&format!("signer not checked: {}", keys.join(", "))),
     }
-    Ok(())
 }
 
 /// What the tick stands for.

@@ -14,9 +14,8 @@ pub(super) fn confirmed(dated: &DatedVerdict) -> Option<Timestamp> {
 
 pub(super) fn show(out: &Terminal, dated: &DatedVerdict) -> Result<()> {
     let claim = if dated.verdict.compared == "absence" { "this was recorded" } else { "it existed" };
-    for Confirmation { time, by, key, problem, .. } in &dated.witnesses {
-        // Whoever wrote the policy has chosen the name of a cosigner.
-        let by = key.as_ref().map_or_else(|| by.clone(), |key| format!("{by} (the cosigner {key})"));
+    for witness @ Confirmation { time, problem, .. } in &dated.witnesses {
+        let by = name_of(witness);
         out.line(&match problem {
             None => format!("{} {claim} by {time}, says {by}", out.mark(true)),
             Some(problem) => {
@@ -28,8 +27,13 @@ pub(super) fn show(out: &Terminal, dated: &DatedVerdict) -> Result<()> {
     own.and_then(|own| doubt(own, confirmed(dated))).map_or(Ok(()), |doubt| out.line(&format!("! {doubt}")))
 }
 
+/// Whoever wrote the policy has chosen the name of a cosigner, so its key is added.
+pub(super) fn name_of(Confirmation { by, key, .. }: &Confirmation) -> String {
+    key.as_ref().map_or_else(|| by.clone(), |key| format!("{by} (the cosigner {key})"))
+}
+
 /// What speaks against the time of the owner's clock.
-fn doubt(own: Timestamp, confirmed: Option<Timestamp>) -> Option<String> {
+pub(super) fn doubt(own: Timestamp, confirmed: Option<Timestamp>) -> Option<String> {
     let Some(confirmed) = confirmed else { return Some("only the owner's clock says when".to_owned()) };
     let seconds = confirmed.as_second() - own.as_second();
     let days = seconds.unsigned_abs() / DAY_SECONDS.unsigned_abs();

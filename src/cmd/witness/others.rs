@@ -166,9 +166,8 @@ fn added(out: &Terminal, all: &Witnesses, name: &str) -> Result<()> {
 
 fn asked(out: &Terminal, all: &Witnesses) -> Result<()> {
     if all.witnesses.is_empty() {
-        return Err(
-            Error::new(Kind::NotFound, "there is no witness to ask").hint("wizefs witness --help shows how to add one")
-        );
+        return Err(Error::new(Kind::NotFound, "this machine has no witness")
+            .hint("wizefs witness --help shows how to add one"));
     }
     if out.json {
         out.document(all)?;
@@ -203,7 +202,7 @@ fn list(out: &Terminal, all: &Witnesses) -> Result<()> {
 
 fn cosigning(out: &Terminal, log: &WitnessedLog, is_ended: bool) -> Result<()> {
     if is_ended {
-        out.done(&format!("this node is no witness for {} any more", log.name));
+        out.done(&format!("this node is no longer a witness for {}", log.name));
     } else {
         out.done(&format!("this node is a witness for {}. Give this line to the owner of that log", log.name));
     }

@@ -140,11 +140,11 @@ impl Writing {
             }
         });
         let mut upload = Upload::of_stream(pieces.boxed());
-        let storing = tokio::task::spawn_blocking(move || {
+        let storing = tokio::task::spawn_blocking(crate::acting::carry(move || {
             let stored = node.put(&name, &path, None, &mut upload);
             drop(upload);
             stored
-        });
+        }));
         Ok(Box::new(Writing { sender: Some(sender), storing: Some(storing), stored: None, _place: place }))
     }
 

@@ -37,7 +37,7 @@ pub(super) struct Failure {
     pub(super) is_fork: bool,
 }
 
-/// What has come of asking a witness.
+/// The result of asking a witness.
 pub(super) struct Answer {
     pub(super) statement: Result<Vec<u8>>,
     /// The error if `status` does not know the outcome.
@@ -45,10 +45,9 @@ pub(super) struct Answer {
 }
 
 /// One request, which may need two exchanges.
-struct Request<'a> {
+pub(super) struct Request<'a> {
     witnesses: Witnesses<'a>,
     witness: &'a Witness,
-    checkpoint: &'a Checkpoint,
     url: Url,
     web: WebClient,
     deadline: Instant,
@@ -93,13 +92,10 @@ impl Witnesses<'_> {
             Ok(found) => found,
             Err(error) => return unasked(error),
         };
-        let statement = checked_url(witness).and_then(|url| {
-            let (web, is_stoppable) = (WebClient::new(&url, timeout)?, !self.node.is_stopping());
-            let request =
-                Request { witnesses: *self, witness, checkpoint: &checkpoint, url, web, deadline, is_stoppable };
+        let statement = self.request(witness, deadline).and_then(|request| {
             match witness.key.as_deref().and_then(Cosigner::parse) {
-                Some(cosigner) => request.cosignature(&cosigner, note, &mut contact.seen),
-                None => request.stamp(),
+                Some(cosigner) => request.cosignature(&cosigner, (&checkpoint, note), &mut contact.seen),
+                None => request.stamp(checkpoint.text().as_bytes()),
             }
         });
         let outcome = match &statement {
@@ -109,6 +105,12 @@ impl Witnesses<'_> {
             other => other.clone().map(drop),
         };
         Answer { statement, noted: self.note_outcome(&witness.name, contact, outcome) }
+    }
+
+    pub(super) fn request<'r>(&'r self, witness: &'r Witness, deadline: Instant) -> Result<Request<'r>> {
+        let url = checked_url(witness)?;
+        let web = WebClient::new(&url, deadline.saturating_duration_since(Instant::now()))?;
+        Ok(Request { witnesses: *self, witness, url, web, deadline, is_stoppable: !self.node.is_stopping() })
     }
 
     fn note_outcome(&self, name: &str, contact: Contact, outcome: Result<()>) -> Result<()> {
@@ -170,22 +172,22 @@ impl Request<'_> {
         }
     }
 
-    fn stamp(&self) -> Result<Vec<u8>> {
+    pub(super) fn stamp(&self, text: &[u8]) -> Result<Vec<u8>> {
         let random = ring::rand::generate(&SystemRandom::new()).map_err(|_| failed("there are no random numbers"))?;
-        let (nonce, text) = (Nonce::new(random.expose()), self.checkpoint.text());
-        let query = time_stamp::request(text.as_bytes(), nonce);
+        let nonce = Nonce::new(random.expose());
+        let query = time_stamp::request(text, nonce);
         let (status, reply) = self.post(self.url.clone(), "application/timestamp-query", query)?;
         if status != StatusCode::OK {
             return Err(failed(format!("it answers with the status {status}")));
         }
         if !reply.starts_with(&[0x30]) {
-            return Err(failed("its answer is no time stamp"));
+            return Err(failed("its answer is not a time stamp"));
         }
         let mut roots = Roots::built_in();
         let added = self.witness.ca.iter().try_for_each(|ca| roots.add(ca.as_bytes()));
         added.map_err(|why| failed(format!("its root certificate cannot be used: {why}")))?;
         let checked = Stamp::parse(&reply).and_then(|stamp| match stamp.has_nonce(nonce) {
-            true => stamp.check(text.as_bytes(), &roots),
+            true => stamp.check(text, &roots),
             false => Err(Fault::Wrong("answers another request")),
         });
         checked.map_err(|(Fault::Wrong(why) | Fault::Unchecked(why))| failed(format!("its time stamp {why}")))?;
@@ -193,13 +195,18 @@ impl Request<'_> {
     }
 
     /// Use C2SP `tlog-witness`. `seen` is the size that the cosigner is believed to have; it names the right one if it differs.
-    fn cosignature(&self, cosigner: &Cosigner, note: &str, seen: &mut u64) -> Result<Vec<u8>> {
-        let mut reply = self.add_checkpoint(note, self.checkpoint.size.min(*seen))?;
+    fn cosignature(
+        &self,
+        cosigner: &Cosigner,
+        (checkpoint, note): (&Checkpoint, &str),
+        seen: &mut u64,
+    ) -> Result<Vec<u8>> {
+        let mut reply = self.add_checkpoint(note, checkpoint.size, checkpoint.size.min(*seen))?;
         if reply.0 == StatusCode::CONFLICT {
             let size = String::from_utf8_lossy(&reply.1).trim().parse();
             *seen = size.map_err(|_| failed("it answers with the status 409, but names no size"))?;
-            if *seen <= self.checkpoint.size {
-                reply = self.add_checkpoint(note, *seen)?;
+            if *seen <= checkpoint.size {
+                reply = self.add_checkpoint(note, checkpoint.size, *seen)?;
             }
         }
         let ledger = self.witnesses.node.ledger();
@@ -224,11 +231,10 @@ impl Request<'_> {
             }
             status => return Err(failed(format!("it answers with the status {status}"))),
         };
-        let line =
-            lines.lines().map(|line| format!("{line}\n")).find(|line| cosigner.has_cosigned(self.checkpoint, line));
+        let line = lines.lines().map(|line| format!("{line}\n")).find(|line| cosigner.has_cosigned(checkpoint, line));
         let line = line.ok_or_else(|| failed("its answer has no valid cosignature of its key"))?;
-        *seen = self.checkpoint.size;
-        if Policy::default().cosignature(self.checkpoint, &line).is_ok_and(|cosignature| cosignature.time == 0) {
+        *seen = checkpoint.size;
+        if Policy::default().cosignature(checkpoint, &line).is_ok_and(|cosignature| cosignature.time == 0) {
             return Err(failed("its cosignature names no time"));
         }
         Ok(line.into_bytes())
@@ -240,9 +246,8 @@ impl Request<'_> {
         size > node.ledger().size() && Cluster::of(node).have_newest().is_ok() && size > node.ledger().size()
     }
 
-    fn add_checkpoint(&self, note: &str, old: u64) -> Result<(StatusCode, Vec<u8>)> {
-        let proof =
-            self.witnesses.node.ledger().consistency_proof(old, self.checkpoint.size).map_err(errors::ledger)?;
+    fn add_checkpoint(&self, note: &str, size: u64, old: u64) -> Result<(StatusCode, Vec<u8>)> {
+        let proof = self.witnesses.node.ledger().consistency_proof(old, size).map_err(errors::ledger)?;
         // The signature of the log comes first. Some cosigners refuse a request with many more.
         let checkpoint = note.split_inclusive('\n').take(5).collect();
         let mut url = self.url.clone();

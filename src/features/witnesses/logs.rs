@@ -65,8 +65,9 @@ impl Witnesses<'_> {
     pub(super) fn log(&self, id: &str) -> Result<Option<Log>> {
         let path = self.log_path(id);
         // An older copy of the file would let the same key sign a second history.
-        let unreadable =
-            |problem: &str| config::unreadable(&path, &problem).hint("wizefs witness for --again begins anew");
+        let unreadable = |problem: &str| {
+            config::unreadable(&path, &problem).hint("wizefs witness for --again starts again with a new key")
+        };
         match std::fs::read(&path).map(|bytes| crate::text_file::json::<Log>(&bytes)) {
             Ok(Ok(log)) if log.version == FORMAT => Ok(Some(log)),
             Ok(Ok(log)) => Err(unreadable(&format!("this program does not know version {}", log.version))),
@@ -158,7 +159,7 @@ impl Witnesses<'_> {
             Some(log) if request.at.is_none() => Log { is_ended: request.end, ..log },
             Some(log) => Log { is_ended: request.end, url: address()?, ..log },
             None if request.end => {
-                return Err(Error::new(Kind::NotFound, format!("this node is no witness for {name}")));
+                return Err(Error::new(Kind::NotFound, format!("this node is not a witness for {name}")));
             }
             None => {
                 let earlier = self.log(&id).ok().flatten().filter(|_| request.at.is_none());

@@ -8,7 +8,7 @@ use crate::config::file::Witness;
 use crate::error::{Error, Kind, Result};
 use crate::node::errors;
 use crate::proof_check::dated_part;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use wizefs_ledger::Checkpoint;
 use wizefs_ledger::proof::TimeLine;
 
@@ -56,7 +56,7 @@ impl Witnesses<'_> {
             match answer {
                 Ok(statement) => {
                     cosignatures.extend(key.map(|_| String::from_utf8_lossy(&statement)));
-                    fresh.push(Record { name, size: checkpoint.size, statement, is_current: true });
+                    fresh.push(Record { name, size: checkpoint.size, statement, txid: None, is_current: true });
                 }
                 Err(error) => warnings.push(unconfirmed(&name, &error.message)),
             }
@@ -78,6 +78,15 @@ impl Witnesses<'_> {
         warnings.sort();
         warnings.dedup();
         Ok(Confirmed { is_confirmed, warnings })
+    }
+
+    /// A time stamp of a text, from the first authority that gives one. Those whose last request has failed are left alone.
+    pub(crate) fn stamp(&self, text: &[u8]) -> Option<Vec<u8>> {
+        let works = |witness: &Witness| self.contact(&witness.name).is_ok_and(|contact| contact.failure.is_none());
+        let mut authorities = self.all().ok()?.into_iter().filter(|witness| witness.key.is_none() && works(witness));
+        authorities.find_map(|witness| {
+            self.request(&witness, Instant::now() + TIMEOUT).and_then(|request| request.stamp(text)).ok()
+        })
     }
 
     /// The witnesses to ask, each with whether `records` lack it. Those that are left alone get a warning.

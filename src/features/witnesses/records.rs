@@ -6,8 +6,9 @@ use crate::config::file::Witness;
 use crate::error::{Error, Kind, Result};
 use crate::node::cluster::Cluster;
 use crate::node::errors;
+use std::collections::BTreeSet;
 use wizefs_ledger::store::Direction;
-use wizefs_ledger::{Body, Draft, Envelope, Logged, Pair, Standing, Statement, StoredValue};
+use wizefs_ledger::{Body, Draft, Envelope, Logged, Pair, Standing, Statement, StoredValue, TxId};
 
 /// The most entries that are read to count the changes among them.
 const MAX_READ: u64 = 1000;
@@ -35,6 +36,8 @@ pub(super) struct Record {
     pub(super) name: String,
     pub(super) size: u64,
     pub(super) statement: Vec<u8>,
+    /// None if it is not stored.
+    pub(super) txid: Option<TxId>,
     /// Whether it is from a witness that this node asks, with its present settings.
     pub(super) is_current: bool,
 }
@@ -77,7 +80,13 @@ impl Witnesses<'_> {
         let Some((key, stored)) = self.nearest(&prefix(name), &key(name, size), Direction::Forward)? else {
             return Ok(None);
         };
-        let record = |(_, size)| Record { name: name.to_owned(), size, statement: stored.value, is_current };
+        let record = |(_, size)| Record {
+            name: name.to_owned(),
+            size,
+            statement: stored.value,
+            txid: Some(stored.txid),
+            is_current,
+        };
         Ok(time_key_parts(&key).map(record))
     }
 
@@ -97,6 +106,19 @@ impl Witnesses<'_> {
                 |record: &Record| found.iter().all(|other| (&other.name, other.size) != (&record.name, record.size));
             found.extend(self.statement_from(name, index + 1, false)?.filter(is_new));
             from = [&key(name, u64::MAX)[..], b"\0"].concat();
+        }
+        Ok(found)
+    }
+
+    /// The transactions of the oldest statement of each witness for each of these entries.
+    pub(crate) fn first_statements(&self, entries: &BTreeSet<u64>) -> Result<BTreeSet<TxId>> {
+        let (mut found, mut from, current) = (BTreeSet::new(), 0, self.all().unwrap_or_default());
+        while let Some(index) = entries.range(from..).next() {
+            let records = self.statements_for(*index, &current)?;
+            // The same statements are the oldest for all entries in the smallest of their logs.
+            let Some(size) = records.iter().map(|record| record.size).min() else { break };
+            found.extend(records.iter().filter_map(|record| record.txid));
+            from = size;
         }
         Ok(found)
     }

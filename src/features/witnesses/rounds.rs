@@ -41,7 +41,7 @@ fn is_due(now_us: u64, every: u32, last_us: u64, changes: Changes, failure: Opti
 }
 
 impl Witnesses<'_> {
-    /// Ask these witnesses about the newest checkpoint. It fails only if `status` cannot tell what has come of that.
+    /// Ask these witnesses about the newest checkpoint. It fails only if `status` cannot show the result.
     fn ask_all(&self, witnesses: &[Witness], timeout: Duration) -> Result<()> {
         let note = self.node.ledger().checkpoint();
         let ask = |witness: &Witness| {

@@ -1,5 +1,6 @@
 //! The log of transactions and the check of the chain.
 
+use super::notes::Notes;
 use crate::api;
 use crate::api::lines::Lines;
 use crate::api::{TokenEventKind, log_line};
@@ -11,6 +12,7 @@ use crate::node::versions::{Holds, Versions};
 use crate::node::{Node, errors};
 use crate::notary::Notary;
 use crate::wallets;
+use crate::who::Records;
 use serde::Deserialize;
 use std::collections::HashMap;
 use std::collections::hash_map::Entry;
@@ -57,12 +59,12 @@ impl Node {
         if let Some(before) = query.before {
             let Some(last) = before.min(self.ledger.size()).checked_sub(1) else { return Ok(()) };
             return self.visit_lines(&history, Order::NewestFirst, Some(last), query.n, lines, &mut |logged, lines| {
-                Ok(lines.line(&names.line(self, &logged)?))
+                Ok(lines.line(&names.entry(self, &logged)?))
             });
         }
         let from = if self.may_show_pending()? { None } else { self.ledger.size().checked_sub(1) };
         self.visit_lines(&history, Order::NewestFirst, from, query.n, lines, &mut |logged, lines| {
-            Ok(lines.line(&names.line(self, &logged)?))
+            Ok(lines.line(&names.entry(self, &logged)?))
         })
     }
 
@@ -101,7 +103,7 @@ impl Node {
                 // Pending transactions come after all final ones.
                 let Some(index) = logged.index else { return Ok(ControlFlow::Break(())) };
                 next = index + 1;
-                Ok(lines.line(&names.line(self, &logged)?))
+                Ok(lines.line(&names.entry(self, &logged)?))
             })?;
             if lines.flush().is_break() || self.is_stopping() || !query.follow {
                 return Ok(());
@@ -124,7 +126,7 @@ impl Node {
         if left == 0 {
             return Ok(());
         }
-        let visited = self.ledger.visit_history(history, order, from, &mut |logged| {
+        let visited = self.visit_with_notes(history, (order, from), left, &mut |logged| {
             self.unless_stopping()?;
             let Some(logged) = logged else { return lines.are_read() };
             left -= 1;
@@ -137,8 +139,40 @@ impl Node {
                 }
             }
         });
-        visited.map_err(errors::ledger)?;
-        done
+        visited.and(done)
+    }
+
+    /// As `Ledger::visit_history`, with at most `n` notes at their places. Oldest first, it ends with what is final now.
+    fn visit_with_notes(
+        &self,
+        history: &History,
+        (order, from): (Order, Option<u64>),
+        n: usize,
+        visit: &mut dyn FnMut(Option<Logged>) -> ControlFlow<()>,
+    ) -> Result<()> {
+        let is_forward = order == Order::OldestFirst;
+        let size = self.ledger.size();
+        let positions =
+            if is_forward { from.unwrap_or(0)..size } else { 0..from.map_or(size, |from| from.saturating_add(1)) };
+        // The next note is the last one.
+        let mut notes = Notes::of(self).in_history(history, positions, n)?;
+        if !is_forward {
+            notes.reverse();
+        }
+        let mut flow = ControlFlow::Continue(());
+        let visited = self.ledger.visit_history(history, order, from, &mut |logged| {
+            let position = logged.as_ref().map(|logged| logged.index.unwrap_or(u64::MAX));
+            if is_forward && position.is_some_and(|position| position >= size) {
+                return ControlFlow::Break(());
+            }
+            let is_next = |note: &mut Logged| position.is_some() && (note.index < position) == is_forward;
+            flow = std::iter::from_fn(|| notes.pop_if(is_next)).map(Some).chain([logged]).try_for_each(&mut *visit);
+            flow
+        });
+        if visited.is_ok() && flow.is_continue() {
+            let _ended = notes.into_iter().rev().map(Some).try_for_each(visit);
+        }
+        visited.map_err(errors::ledger)
     }
 
     /// Erase the content of a transaction. With `dry_run`, only check whether that is possible.
@@ -159,12 +193,25 @@ impl Node {
             return Err(Error::new(Kind::Refused, text));
         }
         Versions::of(self).finish_erasures();
+        let reply = |(index, block), content_stays| {
+            let forgotten = api::Forgotten { v: api::V, txid: txid.to_string(), index, block, dry_run };
+            Ok(api::ForgetReply { forgotten, content_stays })
+        };
+        if let Some(place) = Notes::of(self).forget(&txid, dry_run)? {
+            return reply(place, None);
+        }
         let wizefs_ledger::Forgotten { index, block, bucket } =
             self.ledger.may_forget(&txid).map_err(errors::ledger)?;
-        let forgotten = api::Forgotten { v: api::V, txid: txid.to_string(), index, block, dry_run };
+        Holds::of(self).refuse(&bucket)?;
         if dry_run {
-            return Holds::of(self).refuse(&bucket).map(|()| api::ForgetReply { forgotten, content_stays: None });
+            return reply((index, block), None);
         }
+        // The bytes of a note or of names are still on the disk.
+        if bucket == BucketId::ZERO {
+            self.ledger.forget_value(&txid).map_err(errors::ledger)?;
+            return reply((index, block), None);
+        }
+        Notes::of(self).forget_about(bucket, &txid)?;
         let content_stays = Versions::of(self).forget((&bucket, &txid), || {
             let known = self.ledger.bucket(&bucket).map_err(errors::ledger)?;
             if known.is_some_and(|known| known.record.closed) {
@@ -178,7 +225,7 @@ impl Node {
                 format!("the transaction is erased, but the intents of its bucket may still name the file: {error}");
             return Err(Error { message, ..error });
         }
-        Ok(api::ForgetReply { forgotten, content_stays })
+        reply((index, block), content_stays)
     }
 
     /// Remove ended intents of a bucket, because they contain names. If the bucket is not open, opening it removes them.
@@ -368,12 +415,24 @@ pub(crate) struct Names {
     authors: HashMap<PublicKey, String>,
     /// Names of the chain's nodes, by the addresses of their wallets. `None` before they were looked up.
     nodes: Option<HashMap<String, String>>,
+    actors: Records,
 }
 
 /// A bucket's name, and its keys if it is encrypted and unlocked.
 type Known = (Option<String>, Option<Arc<BucketKeys>>);
 
 impl Names {
+    /// The line with its actors.
+    fn entry(&mut self, node: &Node, logged: &Logged) -> Result<api::LogEntry> {
+        let transaction = logged.transaction.as_ref();
+        let pair = transaction.and_then(|transaction| transaction.pair());
+        let of_note = || pair.and_then(api::NoteRecord::parse).map(|note| note.change).filter(|change| *change > 0);
+        let change = transaction.and_then(|transaction| transaction.file()).map(|file| file.change).or_else(of_note);
+        let record = self.actors.of(&node.attribution, logged).map_err(errors::ledger)?;
+        let by = record.map(|record| record.by.clone()).or_else(|| Some(api::WhoRecord::parse(pair?)?.1));
+        Ok(api::LogEntry { line: self.line(node, logged)?, change, by: by.unwrap_or_default() })
+    }
+
     pub(crate) fn line(&mut self, node: &Node, logged: &Logged) -> Result<api::LogLine> {
         let (bucket, keys) = match log_line::bucket_id(logged) {
             Some(id) => self.known(node, id)?,

@@ -303,9 +303,17 @@ impl ChangeSink for WakingSink {
     }
 
     fn submit(&self, changes: &[Change], rows: &[Row]) -> Result<(), SinkError> {
+        self.submit_by(changes, &[], rows)
+    }
+
+    fn records_actors(&self) -> bool {
+        self.notary.records_actors()
+    }
+
+    fn submit_by(&self, changes: &[Change], by: &[wizefs_fs::Actors], rows: &[Row]) -> Result<(), SinkError> {
         // Also wake the sealer before the submit, which may wait until the sealer has made room.
         self.shared.notice(self.ledger.pending().count() >= BLOCK_FULL);
-        self.notary.submit(changes, rows)?;
+        self.notary.submit_by(changes, by, rows)?;
         self.shared.notice(self.ledger.pending().count() >= BLOCK_FULL);
         Ok(())
     }

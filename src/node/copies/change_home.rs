@@ -6,7 +6,6 @@ use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::cluster::Cluster;
-use crate::node::errors;
 use crate::peer::copying::Lacking;
 use std::time::Duration;
 use wizefs_ledger::{Bucket, Draft, NodeRecord, Statement};
@@ -63,7 +62,7 @@ impl Copies<'_> {
         }
         let time_us = api::now_us();
         let statement = Statement::Hand { bucket: bucket.id, owner: new.wallet };
-        self.node.ledger.submit_own(vec![Draft { time_us, statement }], &[]).map_err(errors::ledger)?;
+        self.node.state_all(vec![Draft { time_us, statement }])?;
         self.node.seal()?;
         tracing::info!(bucket = %name, %node, force, "handed over");
         drop(_one_at_a_time);

@@ -53,7 +53,7 @@ pub(in crate::node) fn record(node: &Node, name: &BucketName) -> Result<()> {
     }
 }
 
-pub(in crate::node) fn has_pending(node: &Node, id: &BucketId) -> bool {
+pub(crate) fn has_pending(node: &Node, id: &BucketId) -> bool {
     node.ledger.pending_changes(u64::MAX).iter().any(|(bucket, _)| bucket == id)
 }
 

@@ -226,12 +226,32 @@ impl Week<'_> {
         let proof = outsider.outside().join("proof");
         self.way.prove(office, LETTER, &proof).unwrap();
         let open = if proof.with_extension("open").exists() { vec!["--open", "proof.open"] } else { Vec::new() };
+        self.export(&outsider);
         office.desk().run("witness remove office").expect(0);
         let flags = ["--proof", "proof", "--policy", "keys", "--ca", "authority/ca.pem", "--before", "2200-01-01"];
         let check = |file: &Path| outsider.run_args(&[&["verify", text(file)], &flags[..], &open[..]].concat());
         check(&office.model().join(LETTER)).expect(0);
         fs::write(outsider.outside().join("forged"), "what was said\r\n").unwrap();
         check(&outsider.outside().join("forged")).expect(26);
+    }
+
+    /// The same person gets the whole folder, with who has changed it and why.
+    fn export(&self, outsider: &TestRoot) {
+        let (office, case) = (self.office, outsider.outside().join("case.zip"));
+        let is_encrypted = office.bucket == Bucket::Encrypted;
+        let noted = office.desk().run_args(&["note", &format!("{}/{LETTER}", office.name()), "As it was sent"]);
+        noted.expect(if is_encrypted { 9 } else { 0 });
+        office.desk().run_long(&format!("export {} {}", office.name(), case.display())).expect(0);
+        let verify = "verify case --export --policy keys --ca authority/ca.pem --before 2200-01-01 --json";
+        outsider.shell(&format!("unzip -q case.zip; cmp 'case/data/{SCAN}' '{}/{SCAN}'", office.model().display()));
+        assert_eq!(outsider.run_long(verify).expect(0).json()["complete"], true);
+        let audit = fs::read_to_string(outsider.outside().join("case/audit.csv")).unwrap();
+        let of_letter: Vec<&str> = audit.lines().filter(|row| row.contains(LETTER)).collect();
+        let account = format!(",{},", rustix::process::geteuid().as_raw());
+        assert!(of_letter.len() >= 2 && of_letter.iter().all(|row| row.contains(&account)), "{audit}");
+        assert_eq!(audit.contains("As it was sent"), !is_encrypted);
+        outsider.shell("echo forged >>case/data/drafts/notes.txt");
+        outsider.run_long(verify).expect(26);
     }
 
     /// The disk is replaced, and everything comes back from a backup.

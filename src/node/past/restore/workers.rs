@@ -1,5 +1,6 @@
 //! The threads of a restore, how far they are, and how they are stopped.
 
+use crate::acting;
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::node::Node;
@@ -31,10 +32,10 @@ impl Meter {
         let meter = &Meter::default();
         let (running, ended) = channel::<()>();
         std::thread::scope(|scope| {
-            let worker = scope.spawn(move || {
+            let worker = scope.spawn(acting::carry(move || {
                 let _running = running;
                 work(meter)
-            });
+            }));
             while ended.recv_timeout(INTERVAL) == Err(RecvTimeoutError::Timeout) {
                 let (files, bytes) = (meter.files.load(Ordering::Relaxed), meter.bytes.load(Ordering::Relaxed));
                 if report(api::Progress { files, bytes }).is_break() || node.is_stopping() {
@@ -72,7 +73,7 @@ pub(super) fn in_parallel<I: Send, T: Send>(items: Vec<I>, work: impl Fn(I) -> T
     let items = Mutex::new(items.into_iter().enumerate());
     let share = || std::iter::from_fn(|| items.lock().next()).map(|(at, item)| (at, work(item))).collect::<Vec<_>>();
     let mut results: Vec<_> = std::thread::scope(|scope| {
-        let workers: Vec<_> = (0..threads).map(|_| scope.spawn(share)).collect();
+        let workers: Vec<_> = (0..threads).map(|_| scope.spawn(acting::carry(share))).collect();
         workers.into_iter().flat_map(|worker| worker.join().unwrap_or_else(|panic| resume_unwind(panic))).collect()
     });
     results.sort_by_key(|(at, _)| *at);

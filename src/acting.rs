@@ -1,0 +1,26 @@
+//! Carries the client of a request from its task to the threads that work for it.
+
+use wizefs_fs::Actors;
+
+tokio::task_local! {
+    static CLIENT: Actors;
+}
+
+/// Serve a request of this client.
+pub(crate) async fn scope<T>(client: Actors, request: impl Future<Output = T>) -> T {
+    CLIENT.scope(client, request).await
+}
+
+/// The client for whom this task or thread works.
+pub(crate) fn client() -> Actors {
+    CLIENT.try_with(Actors::clone).unwrap_or_else(|_| Actors::current())
+}
+
+/// `work`, so that it is done for the same client on another thread.
+pub(crate) fn carry<T>(work: impl FnOnce() -> T) -> impl FnOnce() -> T {
+    let client = client();
+    move || {
+        let _acting = client.act();
+        work()
+    }
+}

@@ -1,0 +1,158 @@
+//! Types for packages of evidence: `export`, and `verify --export`.
+
+use super::{Confirmation, WirePath};
+use crate::name::BucketName;
+use serde::{Deserialize, Serialize};
+
+/// Begins the key of the record of a bucket's last export. The bucket follows.
+pub(crate) const EXPORT_KEY: &[u8] = b"\xFFexport/";
+
+/// The value of an `export/` record.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct ExportRecord {
+    /// The number of the last change.
+    pub(crate) change: u64,
+    /// The number of the last note.
+    pub(crate) note: u64,
+    /// Of the tag manifest.
+    pub(crate) sha256: String,
+    /// The SHA-256 of the manifest's time stamp.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) stamp: Option<String>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) part: bool,
+}
+
+/// Which package to make.
+#[derive(Debug, Clone, Default, Deserialize, utoipa::IntoParams)]
+#[serde(default)]
+pub(crate) struct ExportQuery {
+    /// WHEN: the folder as it was then.
+    pub(crate) at: Option<String>,
+    /// Leave out contents that are damaged, not kept or still being written, instead of failing.
+    pub(crate) partial: bool,
+    /// Send JSON lines instead of an archive. Each line of the type `data` is followed by its bytes.
+    pub(crate) lines: bool,
+}
+
+/// A package that a browser wants to fetch.
+#[derive(Debug, Deserialize, utoipa::ToSchema)]
+pub(crate) struct NewExport {
+    /// The bucket.
+    pub(crate) bucket: BucketName,
+    /// A part of it.
+    #[serde(flatten)]
+    pub(crate) path: WirePath,
+    /// WHEN: the folder as it was then.
+    #[serde(default)]
+    pub(crate) at: Option<String>,
+    /// Leave out contents that are damaged, not kept or still being written, instead of failing.
+    #[serde(default)]
+    pub(crate) partial: bool,
+    /// Encrypt the archive with this, which has at most 99 bytes.
+    #[serde(default)]
+    pub(crate) passphrase: Option<String>,
+}
+
+/// A file of a package, before its bytes.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct PackageFile {
+    /// Its path in the package.
+    pub(crate) name: String,
+    /// It has at most this many bytes.
+    pub(crate) max_size: u64,
+    /// When it was modified, if that is not now.
+    pub(crate) mtime_ns: Option<i64>,
+}
+
+/// A line in the stream of a package.
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(tag = "type", rename_all = "lowercase")]
+pub(crate) enum PackageLine {
+    /// The bytes of all contents.
+    Start {
+        bytes: u64,
+    },
+    File(PackageFile),
+    /// This many bytes of the last file follow the line.
+    Data {
+        size: u64,
+    },
+    Done(Box<Exported>),
+}
+
+/// What a package has.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+pub(crate) struct PackageFacts {
+    pub(crate) bucket: String,
+    pub(crate) bucket_id: String,
+    /// The plain names are then the owner's word.
+    pub(crate) encrypted: bool,
+    pub(crate) part: bool,
+    /// It is no part, and no change is withheld.
+    pub(crate) complete: bool,
+    /// The number of the last change.
+    pub(crate) change: u64,
+    /// The time of the last change that it shows, by the owner's clock.
+    pub(crate) time: String,
+    pub(crate) files: u64,
+    pub(crate) bytes: u64,
+    /// Changes that are erased or withheld.
+    pub(crate) withheld: u64,
+    pub(crate) withheld_notes: u64,
+    /// The paths whose contents are left out.
+    pub(crate) missing: Vec<String>,
+    /// The files that the shown changes leave, but that it does not list. A withheld change may have removed them.
+    pub(crate) unlisted: Vec<String>,
+    pub(crate) foreign: u64,
+    pub(crate) recovered: u64,
+}
+
+/// `wizefs export`.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct Exported {
+    /// [`super::V`].
+    pub(crate) v: u32,
+    #[serde(flatten)]
+    pub(crate) facts: PackageFacts,
+    /// The number of changes in the audit trail.
+    pub(crate) changes: u64,
+    /// The witnesses that confirm its last change.
+    pub(crate) confirmed_by: Vec<String>,
+    /// The transaction that signs the package.
+    pub(crate) txid: String,
+    pub(crate) warnings: Vec<String>,
+}
+
+/// The statements in a package that have the same name and the same verdict.
+#[derive(Debug, Clone, Serialize)]
+pub(crate) struct PackageWitness {
+    /// What the tables call it.
+    pub(crate) name: String,
+    pub(crate) statements: u64,
+    /// The last one.
+    #[serde(flatten)]
+    pub(crate) last: Confirmation,
+}
+
+/// `wizefs verify --export`.
+#[derive(Debug, Serialize)]
+pub(crate) struct PackageVerdict {
+    /// [`super::V`].
+    pub(crate) v: u32,
+    pub(crate) r#type: &'static str,
+    /// False if a content is missing, or `--before` is not met.
+    pub(crate) ok: bool,
+    /// As in [`super::Verified`].
+    pub(crate) signer: &'static str,
+    pub(crate) keys: Vec<String>,
+    pub(crate) log: String,
+    #[serde(flatten)]
+    pub(crate) facts: PackageFacts,
+    /// When it was made, by the owner's clock.
+    pub(crate) exported: String,
+    /// The earliest time that a trusted witness confirms for its last change.
+    pub(crate) confirmed: Option<Confirmation>,
+    pub(crate) witnesses: Vec<PackageWitness>,
+    pub(crate) exit: u8,
+}

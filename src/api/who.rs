@@ -1,0 +1,213 @@
+//! Types for who has made a change, and why: actors, notes and `user`. FORMAT.md section 13 describes the records.
+
+use super::{LogLine, WirePath};
+use crate::error::{Error, Kind};
+use serde::{Deserialize, Serialize};
+use wizefs_ledger::{BucketId, Hash, Pair};
+
+/// Begins the key of a record of actors. Its id follows.
+pub(crate) const WHO_KEY: &[u8] = b"\xFFwho/";
+/// Begins the key of a note. Its bucket and its number follow.
+pub(crate) const NOTE_KEY: &[u8] = b"\xFFnote/";
+/// The field of a request that has a note about its change.
+pub(crate) const NOTE_FIELD: &str = "wizefs-note";
+
+/// The longest note, in bytes.
+const MAX_NOTE: usize = 1024;
+
+/// Whether a user or a witness may have this name.
+pub(crate) fn is_plain_name(name: &str) -> bool {
+    let is_allowed = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || b"._-".contains(&byte);
+    (1..=64).contains(&name.len()) && name.bytes().all(is_allowed) && !name.starts_with(['.', '-'])
+}
+
+/// Refuse a text that cannot be a note. Returns it without the blanks around it.
+pub(crate) fn note_text(text: &str) -> Result<&str, Error> {
+    let problem = match text.trim() {
+        "" => "a note needs a text".to_owned(),
+        text if text.len() > MAX_NOTE => {
+            format!("a note has at most {MAX_NOTE} bytes, and this one has {}", text.len())
+        }
+        text if text.contains(|c: char| c.is_control() && c != '\t') => "a note is one line of text".to_owned(),
+        text => return Ok(text),
+    };
+    Err(Error::new(Kind::Usage, problem).without_hint())
+}
+
+/// One who has taken part in a change.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct Actor {
+    /// `mount`, `command`, `ui`, `rest`, `dav`, `grpc` or `peer`; `others` stands for all after the eighth actor.
+    pub(crate) via: String,
+    /// The number of the account.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) uid: Option<u32>,
+    /// The name of the account, or of a token.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) user: Option<String>,
+    /// The number of the account that had logged in.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) login: Option<u32>,
+    /// Its name, if it is another account.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) login_user: Option<String>,
+    /// The name of the program's file.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) program: Option<String>,
+    /// The machine that has passed the request on.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) node: Option<String>,
+}
+
+impl Actor {
+    pub(crate) fn via(via: &str) -> Actor {
+        Actor { via: via.to_owned(), ..Actor::default() }
+    }
+
+    /// The name of its token, if it has used one with a name.
+    pub(crate) fn token_name(&self) -> Option<&str> {
+        self.user.as_deref().filter(|_| self.uid.is_none())
+    }
+
+    /// Several in words, such as `ann (soffice.bin), root (cp, login bob)`.
+    pub(crate) fn list(all: &[Actor]) -> String {
+        all.iter().map(Actor::to_string).collect::<Vec<_>>().join(", ")
+    }
+}
+
+impl std::fmt::Display for Actor {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match (&self.user, self.uid) {
+            (Some(user), _) => f.write_str(user),
+            (None, Some(uid)) => write!(f, "uid {uid}"),
+            (None, None) if self.via == "others" => f.write_str("others"),
+            (None, None) => write!(f, "a {} client", self.via),
+        }?;
+        self.node.iter().try_for_each(|node| write!(f, "@{node}"))?;
+        let login = self.login_user.as_ref().map(|user| format!("login {user}"));
+        let token = self.token_name().map(|_| "token".to_owned());
+        let details: Vec<String> = self.program.iter().cloned().chain(login).chain(token).collect();
+        if details.is_empty() { Ok(()) } else { write!(f, " ({})", details.join(", ")) }
+    }
+}
+
+/// The value of a `who/` record.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct WhoRecord {
+    /// Random text, so that nobody can guess the names from the id.
+    #[serde(default)]
+    pub(crate) blind: String,
+    pub(crate) by: Vec<Actor>,
+}
+
+impl WhoRecord {
+    pub(crate) fn id(value: &[u8]) -> [u8; 8] {
+        std::array::from_fn({
+            let hash = Hash::of(&[value]);
+            move |at| hash.0[at]
+        })
+    }
+
+    /// The id and the actors, if `pair` is such a record.
+    pub(crate) fn parse(pair: &Pair) -> Option<([u8; 8], Vec<Actor>)> {
+        let (id, value) = (pair.key.strip_prefix(WHO_KEY)?, whole_value(pair)?);
+        let record: WhoRecord = serde_json::from_slice(value).ok()?;
+        Some((WhoRecord::id(value), record.by)).filter(|(own, _)| own == id)
+    }
+}
+
+/// The value that a pair sets, unless it is one of several parts or takes the place of an erased record.
+pub(crate) fn whole_value(pair: &Pair) -> Option<&[u8]> {
+    pair.value.as_ref().map(|part| &part.0[..]).filter(|value| !value.is_empty() && (pair.before, pair.left) == (0, 0))
+}
+
+/// The value of a `note/` record.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct NoteRecord {
+    #[serde(flatten)]
+    pub(crate) path: WirePath,
+    /// The number of the change that it is about; 0 for none.
+    pub(crate) change: u64,
+    pub(crate) text: String,
+}
+
+impl NoteRecord {
+    pub(crate) fn key(bucket: &BucketId, number: u64) -> Vec<u8> {
+        [NOTE_KEY, &bucket.0, &number.to_be_bytes()].concat()
+    }
+
+    /// The bucket and the number in the key of a note.
+    pub(crate) fn key_parts(key: &[u8]) -> Option<(BucketId, u64)> {
+        let (bucket, number) = key.strip_prefix(NOTE_KEY)?.split_first_chunk()?;
+        Some((Hash(*bucket), u64::from_be_bytes(number.try_into().ok()?)))
+    }
+
+    pub(crate) fn parse(pair: &Pair) -> Option<NoteRecord> {
+        serde_json::from_slice(NoteRecord::key_parts(&pair.key).and(whole_value(pair))?).ok()
+    }
+}
+
+/// A line of `wizefs log`.
+#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct LogEntry {
+    #[serde(flatten)]
+    pub(crate) line: LogLine,
+    /// The number of the change in its bucket, or of the one that a note is about.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) change: Option<u64>,
+    /// Who has made it, if that is recorded. Of the operation `who`: the names in the record.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) by: Vec<Actor>,
+}
+
+/// `wizefs note`.
+#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct NewNote {
+    /// One line of at most 1,024 bytes.
+    pub(crate) text: String,
+    /// The change that it is about. The default is the last one at the path.
+    #[serde(default)]
+    pub(crate) txid: Option<String>,
+}
+
+/// Somebody who has a token with a name.
+#[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct User {
+    /// What the history calls them.
+    pub(crate) name: String,
+    /// When the token was made.
+    pub(crate) added: String,
+    /// The token no longer works. The name stays, because the history has it.
+    pub(crate) removed: bool,
+}
+
+/// `wizefs user list`.
+#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct Users {
+    /// [`super::V`].
+    pub(crate) v: u32,
+    /// Whether this node records who makes a change.
+    pub(crate) record_who: bool,
+    /// In the order in which they were added.
+    pub(crate) users: Vec<User>,
+}
+
+/// `wizefs user record`.
+#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct RecordWho {
+    /// Whether this node records who makes a change.
+    pub(crate) record_who: bool,
+}
+
+/// `wizefs user add`.
+#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct UserToken {
+    /// [`super::V`].
+    pub(crate) v: u32,
+    /// What the history calls them.
+    pub(crate) name: String,
+    /// It is shown only this once.
+    pub(crate) token: String,
+}

@@ -1,0 +1,97 @@
+//! Exports a folder as a package of evidence.
+//!
+//! `choice` and `part` find the entries of the log that it needs, `contents` finds the files, and `bag` writes both, with the `report`.
+
+mod bag;
+mod choice;
+mod contents;
+mod part;
+mod report;
+mod routes;
+
+pub(crate) use routes::{State, routes};
+
+use super::witnesses::Witnesses;
+use crate::api::{self, EXPORT_KEY, ExportQuery, ExportRecord};
+use crate::error::{Error, Kind, Result};
+use crate::name::BucketName;
+use crate::node::cluster::Cluster;
+use crate::node::past::{PastFound, PastTree};
+use crate::node::versions::{Protection, Versions};
+use crate::node::{Node, errors};
+use crate::package::sink::Sink;
+use choice::Choice;
+use std::ops::ControlFlow;
+use std::sync::Arc;
+use wizefs_fs::BucketPath;
+use wizefs_ledger::{ConsistencyFile, Draft, Pair, Statement, TxId};
+
+/// A bucket or a part of it, at one moment. Later changes do not reach it, because contents are found by their hashes.
+pub(crate) struct Export {
+    node: Arc<Node>,
+    then: PastTree,
+    top: PastFound,
+    is_partial: bool,
+    /// The bytes of all contents.
+    bytes: u64,
+    /// No version is dropped meanwhile.
+    _protection: Protection,
+}
+
+/// The proofs that end a package.
+struct Signed {
+    txid: TxId,
+    proof: String,
+    growth: String,
+    warnings: Vec<String>,
+}
+
+impl Export {
+    /// Find the moment, and refuse it if a content is not there.
+    ///
+    /// # Errors
+    /// As [`PastTree::at`]; [`Kind::NOT_KEPT`] or [`Kind::Busy`] unless the export may be partial.
+    fn new(node: Arc<Node>, (name, path): (&BucketName, &BucketPath), query: &ExportQuery) -> Result<Export> {
+        Cluster::of(&node).try_for_newest();
+        let then = PastTree::at(&node, name, query.at.as_deref().unwrap_or("now"), &mut |_| ControlFlow::Continue(()))?;
+        // Changes that cannot become final would be missing without a word.
+        if query.at.is_none() && crate::node::past::has_pending(&node, &then.id) {
+            node.seal()?;
+        }
+        let _protection = Versions::of(&node).protect(&then.id);
+        let top = then.existing(&node, path)?;
+        let export = Export { node, then, top, is_partial: query.partial, bytes: 0, _protection };
+        Ok(Export { bytes: export.check_contents()?, ..export })
+    }
+
+    fn is_part(&self) -> bool {
+        !self.top.stored_path.is_root()
+    }
+
+    /// Write the whole package. After an error, what the sink has is of no use.
+    fn write(&self, sink: &mut dyn Sink) -> Result<api::Exported> {
+        bag::write(self, &Choice::of(self)?, sink)
+    }
+
+    /// Record the export, and prove that record, in a log that continues the one of `size` entries.
+    fn sign(&self, record: &ExportRecord, size: u64) -> Result<Signed> {
+        let (node, ledger) = (&self.node, self.node.ledger());
+        let value = serde_json::to_vec(record).unwrap_or_default();
+        let pairs = Pair::setting(&[EXPORT_KEY, &self.then.id.0].concat(), Some(&value));
+        let draft = |pair| Draft { time_us: api::now_us(), statement: Statement::KeyValue(pair) };
+        let drafts = pairs.map_err(|why| Error::new(Kind::Internal, why))?.into_iter().map(draft).collect();
+        let txid = node.state_all(drafts)?.pop().unwrap_or_default();
+        node.seal()?;
+        let not_final =
+            || Error::new(Kind::NotFinal, "the export is not signed, because its record has not become final");
+        let mut proof = ledger.prove(&txid).map_err(errors::ledger)?.ok_or_else(not_final)?;
+        let signed = wizefs_ledger::Checkpoint::unchecked(&proof.checkpoint);
+        let signed = signed.map_err(|e| Error::new(Kind::LedgerDamaged, e.to_string()))?;
+        let path = ledger.consistency_proof(size, signed.size).map_err(errors::ledger)?.path;
+        let growth = ConsistencyFile { old: size, path, checkpoint: proof.checkpoint.clone() }.to_text();
+        proof.checkpoint = Cluster::of(node).cosigned(&proof.checkpoint);
+        let mut proof = proof.to_text();
+        let warnings = Witnesses::of(node).confirm([&mut proof])?.warnings;
+        Ok(Signed { txid, proof, growth, warnings })
+    }
+}

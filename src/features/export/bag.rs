@@ -1,0 +1,285 @@
+//! Writes the files of a package. Each is streamed, and the signed ones come last, because they cover the others.
+
+use super::Export;
+use super::choice::{Choice, checkpoint_at};
+use super::report::Report;
+use crate::api::{self, ExportRecord, PackageFacts, PackageFile};
+use crate::error::{Error, Kind, Result};
+use crate::features::witnesses::Witnesses;
+use crate::node::errors;
+use crate::package::excerpt::{self, Line};
+use crate::package::names::Namer;
+use crate::package::sink::Sink;
+use crate::package::table::{self, AUDIT_HEAD, FILES_HEAD};
+use crate::package::times::{Statement, Times};
+use crate::package::trail::{Payload, Stored, Trail};
+use crate::package::{self, manifest_line};
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use sha2::{Digest, Sha256};
+use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet};
+use wizefs_ledger::{Entry, Logged, Transaction, TreePath, TxId};
+
+/// No text of a package is this many times as large as the entries of the log that it comes from.
+const TEXT_FACTOR: u64 = 64;
+
+/// An entry that `files.csv` lists, and its file in the bag.
+type Listed = (TreePath, Option<Payload>);
+
+struct Bag<'a> {
+    export: &'a Export,
+    choice: &'a Choice,
+    sink: &'a mut dyn Sink,
+    /// Of the file that is being written.
+    hash: Sha256,
+    /// The tag manifest so far.
+    tags: String,
+}
+
+pub(super) fn unwritten(error: std::io::Error) -> Error {
+    Error::io(Kind::Failed, "cannot write the package", &error).without_hint()
+}
+
+/// Write the whole package.
+pub(super) fn write(export: &Export, choice: &Choice, sink: &mut dyn Sink) -> Result<api::Exported> {
+    let mut bag = Bag { export, choice, sink, hash: Sha256::new(), tags: String::new() };
+    let (times, plain) = (Times::new(&choice.statements), RefCell::new(BTreeMap::new()));
+    let opener = |stored: Stored<'_>| {
+        let (stored, opened) = match stored {
+            Stored::Path(path) => (path, export.then.opened_path(&TreePath::new(path).ok()?).as_bytes().to_vec()),
+            Stored::Target(target) => (target, export.then.keys.as_ref()?.opened_target(target)?),
+        };
+        (opened != stored).then(|| plain.borrow_mut().entry(stored.to_vec()).or_insert(opened).clone())
+    };
+    let (mut trail, mut report) = (Trail::new(export.then.id, &times, &opener), Report::new(export, &times));
+    bag.text(package::BAGIT, "BagIt-Version: 1.0\nTag-File-Character-Encoding: UTF-8\n".as_bytes())?;
+    bag.excerpt()?;
+    bag.audit(&mut trail, &mut report)?;
+    let listed = bag.contents(&trail, &mut report)?;
+    let (change, note, part) = (choice.change, choice.note, export.is_part());
+    let mut record = ExportRecord { change, note, sha256: String::new(), stamp: None, part };
+    let unlisted = unlisted(&trail, &listed)?;
+    if trail.facts(&record)?.complete && !unlisted.is_empty() {
+        // The last change may be an erased one whose number this node no longer has.
+        if !export.then.moment.may_hide_files && export.then.is_here(&export.node) {
+            return Err(Error::new(Kind::Internal, format!("the history and the ledger differ at {}", unlisted[0].0)));
+        }
+        record.change += 1;
+    }
+    let files = unlisted.into_iter().filter_map(|(path, is_file)| (is_file && !part).then_some(path));
+    let mut facts = PackageFacts { unlisted: files.collect(), ..trail.facts(&record)? };
+    bag.lists(&trail, &listed, &mut facts, &mut report)?;
+    if facts.encrypted {
+        bag.tag(package::NAMES, &mut |bag| {
+            let line = |(stored, opened)| format!("{} {}\n", STANDARD.encode(stored), STANDARD.encode(opened));
+            plain.borrow().iter().try_for_each(|names| bag.write(line(names).as_bytes()))
+        })?;
+    }
+    bag.text(package::BAG_INFO, bag_info(&facts).as_bytes())?;
+    bag.text(package::REPORT, report.to_html(&facts, choice).as_bytes())?;
+    let (txid, warnings) = bag.sign(record)?;
+    let confirming = choice.statements.iter().filter(|one| one.size > trail.last_index).map(|one| one.name.clone());
+    let confirmed_by = confirming.collect::<BTreeSet<_>>().into_iter().collect();
+    Ok(api::Exported {
+        v: api::V,
+        facts,
+        changes: choice.changes.len() as u64,
+        confirmed_by,
+        txid: txid.to_string(),
+        warnings,
+    })
+}
+
+/// The entries that the changes give and the bucket did not have, each with whether it is a file or link.
+fn unlisted(trail: &Trail<'_>, listed: &[Listed]) -> Result<Vec<(String, bool)>> {
+    // Both have the same order.
+    let (mut listed, mut unlisted) = (listed.iter().peekable(), Vec::new());
+    trail.tree.walk(&mut |path, entry| {
+        if listed.next_if(|(next, _)| next == path).is_none() && trail.counts(path, entry.put().is_none()) {
+            unlisted.push((table::shown(&trail.plain_path(path)), entry.put().is_some()));
+        }
+        Ok(())
+    })?;
+    Ok(unlisted)
+}
+
+fn bag_info(PackageFacts { bucket, bytes, files, change, part, .. }: &PackageFacts) -> String {
+    let (version, today) = (env!("CARGO_PKG_VERSION"), &table::time(api::now_us())[..10]);
+    let what = if *part { "A part of the folder" } else { "The folder" };
+    format!(
+        "Bag-Software-Agent: wizefs {version}\nBagging-Date: {today}\n\
+         External-Description: {what} {bucket} after change {change}. Read {} first.\nPayload-Oxum: {bytes}.{files}\n",
+        package::REPORT
+    )
+}
+
+impl Bag<'_> {
+    fn begin(&mut self, name: &str, max_size: u64, mtime_ns: Option<i64>) -> Result<()> {
+        if self.export.node.is_stopping() {
+            return Err(Error::new(Kind::Stopping, "the node is stopping"));
+        }
+        self.hash = Sha256::new();
+        self.sink.begin(&PackageFile { name: name.to_owned(), max_size, mtime_ns }).map_err(unwritten)
+    }
+
+    fn write(&mut self, bytes: &[u8]) -> Result<()> {
+        self.hash.update(bytes);
+        self.sink.write(bytes).map_err(unwritten)
+    }
+
+    /// Write a file of the tag manifest.
+    fn tag(&mut self, name: &str, fill: &mut dyn FnMut(&mut Self) -> Result<()>) -> Result<()> {
+        self.begin(name, self.choice.bytes.saturating_mul(TEXT_FACTOR), None)?;
+        fill(self)?;
+        self.tags += &manifest_line(&self.hash.finalize_reset().into(), name);
+        Ok(())
+    }
+
+    fn text(&mut self, name: &str, bytes: &[u8]) -> Result<()> {
+        self.tag(name, &mut |bag| bag.write(bytes))
+    }
+
+    fn entry(&self, index: u64) -> Result<(TxId, Transaction)> {
+        match self.export.node.ledger().transaction_at(index).map_err(errors::ledger)? {
+            Some(Logged { txid, transaction: Some(transaction), .. }) => Ok((txid, transaction)),
+            _ => Err(Error::new(Kind::Busy, "an entry was erased during the export").hint("export it again")),
+        }
+    }
+
+    /// The excerpt of the log, and the files that repeat its time stamps for openssl.
+    fn excerpt(&mut self) -> Result<()> {
+        let (choice, ledger) = (self.choice, self.export.node.ledger());
+        let mut statements = Vec::new();
+        self.tag(package::LOG, &mut |bag| {
+            bag.write(excerpt::FIRST_LINE.as_bytes())?;
+            for (index, skipped) in excerpt::plan(&choice.entries, &choice.sizes) {
+                let line = match skipped {
+                    Some(count) => Line::Skip(
+                        count,
+                        ledger.subtree_root(index, count).map_err(errors::ledger)?.unwrap_or_default(),
+                    ),
+                    None => {
+                        let (_, transaction) = bag.entry(index)?;
+                        statements.extend(Statement::of(index, &transaction)?.map(|_| index));
+                        Line::Entry(transaction.to_bytes())
+                    }
+                };
+                bag.write(line.to_text().as_bytes())?;
+            }
+            Ok(())
+        })?;
+        let mut written = BTreeSet::new();
+        for index in statements {
+            let (_, transaction) = self.entry(index)?;
+            let Some(statement) = Statement::of(index, &transaction)? else { continue };
+            for (name, bytes) in statement.files(&checkpoint_at(ledger, statement.size)?) {
+                if written.insert(name.clone()) {
+                    self.text(&name, &bytes)?;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn audit(&mut self, trail: &mut Trail<'_>, report: &mut Report<'_>) -> Result<()> {
+        self.tag(package::AUDIT, &mut |bag| {
+            bag.write(AUDIT_HEAD.as_bytes())?;
+            for index in &bag.choice.entries {
+                let (txid, transaction) = bag.entry(*index)?;
+                bag.write(trail.add(*index, txid, &transaction)?.unwrap_or_default().as_bytes())?;
+                report.add_change(*index, &transaction);
+            }
+            Ok(())
+        })
+    }
+
+    /// Write the files. An entry is left out if the changes that lead to it are erased.
+    fn contents(&mut self, trail: &Trail<'_>, report: &mut Report<'_>) -> Result<Vec<Listed>> {
+        let (export, mut listed, mut namer) = (self.export, Vec::new(), Namer::default());
+        export.walk(&mut |path, entry| {
+            if !trail.counts(path, entry.is_directory()) {
+                return Ok(());
+            }
+            let content = entry.leaf().map(|leaf| &leaf.content);
+            let shown = || table::shown(export.then.opened_path(path).as_bytes());
+            if trail.tree.get(path).is_none_or(|derived| derived.put().map(|put| &put.content) != content) {
+                if content.is_some() {
+                    let erased = Error::new(Kind::NOT_KEPT, format!("a change that leads to {} is erased", shown()));
+                    report.leave_out(shown(), export.leave_out(erased)?);
+                }
+                return Ok(());
+            }
+            let payload = match content.and_then(|content| content.file()).map(|_| export.open(path, entry)) {
+                Some(Ok(content)) => Some(self.content(namer.name(&trail.plain_path(path)), entry, &content)?),
+                Some(Err(error)) => {
+                    report.leave_out(shown(), export.leave_out(error)?);
+                    None
+                }
+                None => None,
+            };
+            listed.push((path.clone(), payload));
+            Ok(())
+        })?;
+        Ok(listed)
+    }
+
+    fn content(&mut self, name: String, entry: &Entry, content: &wizefs_fs::Verified) -> Result<Payload> {
+        let recorded = entry.leaf().and_then(wizefs_ledger::Leaf::sha256);
+        self.begin(&name, content.size(), entry.leaf().map(|leaf| leaf.mtime_ns))?;
+        let mut pieces = content.all();
+        let unread = |error| {
+            Error { message: format!("{name} changed during the export"), ..errors::fs(error) }.hint("export it again")
+        };
+        while let Some(piece) = pieces.next_piece().map_err(unread)? {
+            // Only the SHA-256 of an encrypted file is not in the ledger.
+            if recorded.is_some() { self.sink.write(&piece).map_err(unwritten) } else { self.write(&piece) }?;
+        }
+        let salt = self.export.then.keys.as_ref().zip(entry.hashed()).map(|(keys, (_, blake3))| keys.salt(&blake3));
+        Ok(Payload { name, sha256: recorded.unwrap_or_else(|| self.hash.finalize_reset().into()), salt })
+    }
+
+    /// `files.csv` and the manifest.
+    fn lists(
+        &mut self,
+        trail: &Trail<'_>,
+        listed: &[Listed],
+        facts: &mut PackageFacts,
+        report: &mut Report<'_>,
+    ) -> Result<()> {
+        self.tag(package::FILES, &mut |bag| {
+            bag.write(FILES_HEAD.as_bytes())?;
+            for (path, payload) in listed {
+                let Some(entry) = trail.tree.get(path) else { continue };
+                bag.write(trail.file_row(path, entry, payload.as_ref(), facts).as_bytes())?;
+                report.add_file(trail, path, entry, payload.as_ref());
+            }
+            Ok(())
+        })?;
+        let mut payloads = listed.iter().filter_map(|(_, payload)| payload.as_ref());
+        self.tag(package::MANIFEST, &mut |bag| {
+            payloads.try_for_each(|one| bag.write(manifest_line(&one.sha256, &one.name).as_bytes()))
+        })
+    }
+
+    /// Write the tag manifest and what proves it. Returns the transaction of the export, and the warnings.
+    fn sign(&mut self, mut record: ExportRecord) -> Result<(TxId, Vec<String>)> {
+        let manifest = std::mem::take(&mut self.tags);
+        let stamp = Witnesses::of(&self.export.node).stamp(manifest.as_bytes());
+        record.sha256 = api::hex(&Sha256::digest(&manifest));
+        record.stamp = stamp.as_ref().map(|stamp| api::hex(&Sha256::digest(stamp)));
+        let signed = self.export.sign(&record, self.choice.sizes.last().copied().unwrap_or_default())?;
+        let texts =
+            [(package::TAG_MANIFEST, manifest), (package::GROWTH, signed.growth), (package::PROOF, signed.proof)];
+        for (name, bytes) in
+            stamp.map(|stamp| (package::STAMP, stamp)).into_iter().chain(texts.map(|(name, text)| (name, text.into())))
+        {
+            self.begin(name, bytes.len() as u64, None)?;
+            self.write(&bytes)?;
+        }
+        self.sink.finish().map_err(unwritten)?;
+        let warnings: BTreeSet<String> =
+            signed.warnings.into_iter().chain(self.choice.warnings.iter().cloned()).collect();
+        Ok((signed.txid, warnings.into_iter().collect()))
+    }
+}

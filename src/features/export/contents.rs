@@ -1,0 +1,100 @@
+//! The entries that a package has, and their contents. Each byte is compared with the ledger.
+
+use super::Export;
+use crate::error::{Error, Kind, Result, listed};
+use crate::node::errors;
+use crate::node::past::PastFound;
+use std::ops::ControlFlow;
+use wizefs_fs::Verified;
+use wizefs_fs::sealed::KEY_FILE;
+use wizefs_ledger::{Entry, TreePath};
+
+const PARTIAL: &str = "--partial exports the rest, and names what is left out";
+
+impl Export {
+    /// Visit what the bucket had at that moment, a folder before what is in it.
+    pub(super) fn walk(&self, visit: &mut dyn FnMut(&TreePath, &Entry) -> Result<()>) -> Result<()> {
+        let (ledger, top) = (self.node.ledger(), &self.top.stored_path);
+        // `self.top` has the last known content of a file that was open, and not its entry.
+        if let Some(entry) =
+            self.then.past.entry(ledger, self.then.end, top).map_err(errors::ledger)?.filter(|_| self.is_part())
+        {
+            visit(top, &entry)?;
+        }
+        let mut visited = Ok(());
+        let walked = self.then.past.walk(ledger, self.then.end, top, &mut |path, entry| {
+            visited = visit(path, entry);
+            if visited.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+        });
+        walked.map_err(errors::ledger).and(visited)
+    }
+
+    /// Returns the bytes of all contents. Unless the export may be partial, it is refused if one is not there.
+    pub(super) fn check_contents(&self) -> Result<u64> {
+        let (mut open, mut gone, mut bytes) = (Vec::new(), Vec::new(), 0_u64);
+        self.walk(&mut |path, entry| {
+            let Some((size, blake3)) = entry.leaf().and_then(|leaf| leaf.content.file()) else { return Ok(()) };
+            bytes = bytes.saturating_add(size);
+            if !self.has_to_be_there(path, entry) {
+                return Ok(());
+            }
+            let shown = || self.then.opened_path(path).to_string();
+            match blake3 {
+                None => open.push(shown()),
+                Some(_) if !self.then.has_content(&self.node, &found(path, entry))? => gone.push(shown()),
+                Some(_) => {}
+            }
+            Ok(())
+        })?;
+        let moment = &self.then.moment;
+        match (&gone[..], &open[..]) {
+            ([], []) => Ok(bytes),
+            ([], _) => Err(Error::new(
+                Kind::Busy,
+                format!("nothing is exported, because these were still being written or hashed: {}", listed(&open)),
+            )
+            .hint(PARTIAL)),
+            _ => {
+                let text = format!(
+                    "nothing is exported, because the contents that these had {moment} are not kept: {}",
+                    listed(&gone)
+                );
+                Err(Error::new(Kind::NOT_KEPT, text).hint(PARTIAL))
+            }
+        }
+    }
+
+    /// Read all contents. Unless the export may be partial, it is refused if one is damaged.
+    pub(super) fn read_contents(&self) -> Result<()> {
+        self.walk(&mut |path, entry| match self.has_to_be_there(path, entry).then(|| self.open(path, entry)) {
+            Some(Err(error)) => self.leave_out(error).map(drop),
+            _ => Ok(()),
+        })
+    }
+
+    fn has_to_be_there(&self, path: &TreePath, entry: &Entry) -> bool {
+        let is_key = self.then.keys.is_some() && path.as_bytes() == KEY_FILE.as_bytes();
+        !self.is_partial && !is_key && entry.leaf().is_some_and(|leaf| leaf.content.file().is_some())
+    }
+
+    /// The content of a file. It is compared before it is sent, because a file cannot be taken out of an archive again.
+    pub(super) fn open(&self, path: &TreePath, entry: &Entry) -> Result<Verified> {
+        self.then.open_checked(&self.node, &found(path, entry), &mut Verified::check)
+    }
+
+    /// Leave out a content that cannot be had, if the export may be partial. Returns the reason.
+    pub(super) fn leave_out(&self, error: Error) -> Result<String> {
+        match error.kind {
+            Kind::NOT_KEPT | Kind::Damaged if self.is_partial => Ok(error.message),
+            Kind::NOT_KEPT | Kind::Damaged => {
+                Err(Error { message: format!("nothing is exported: {error}"), ..error }.hint(PARTIAL))
+            }
+            _ => Err(error),
+        }
+    }
+}
+
+fn found(path: &TreePath, entry: &Entry) -> PastFound {
+    let was_open = entry.leaf().is_some_and(|leaf| matches!(leaf.content.file(), Some((_, None))));
+    PastFound { stored_path: path.clone(), entry: entry.clone(), was_open }
+}

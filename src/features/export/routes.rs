@@ -1,0 +1,177 @@
+//! Routes that send a package: as a zip archive, or as lines for the command, which writes it with its own rights.
+
+use super::Export;
+use super::bag::unwritten;
+use crate::api::lines::{self, Lines};
+use crate::api::{self, ExportQuery, PackageFile, PackageLine};
+use crate::error::{Error, Kind, Result};
+use crate::http::body::{QueryParams, Sent};
+use crate::http::openapi::{Changes, Routes, about};
+use crate::http::{answer, blocking, segment, target};
+use crate::name::{BucketName, bucket_path};
+use crate::node::Node;
+use crate::package::sink::{Archive, Sink, check_passphrase};
+use crate::passphrase::Secret;
+use crate::{acting, who};
+use axum::extract;
+use axum::http::{HeaderValue, Uri, header};
+use axum::response::{IntoResponse, Response};
+use parking_lot::Mutex;
+use std::io::{self, Write};
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+use wizefs_fs::{Actors, BucketPath};
+
+const ZIP: &str = "application/zip";
+/// How long the address of a download works.
+const LIFETIME: Duration = Duration::from_secs(60);
+/// The most downloads that wait.
+const MAX_OFFERS: usize = 64;
+/// The most bytes that one line announces, unless they come at once.
+const BATCH_BYTES: usize = 64 * 1024;
+
+/// What a client wants.
+struct Request {
+    name: BucketName,
+    path: BucketPath,
+    query: ExportQuery,
+    passphrase: Option<Secret>,
+}
+
+/// A download that a browser may fetch once, without a token.
+struct Offer {
+    id: blake3::Hash,
+    since: Instant,
+    client: Actors,
+    request: Request,
+}
+
+#[derive(Default)]
+pub(crate) struct State {
+    offers: Mutex<Vec<Offer>>,
+}
+
+type Shared = extract::State<Arc<Node>>;
+
+pub(crate) fn routes() -> Routes {
+    let exported =
+        || about("Sign a package of evidence, and send it. A failure cuts it off").query::<ExportQuery>().media(ZIP);
+    let offering = about("Make an address at which a package can be fetched once, without a token");
+    Routes::new()
+        .get("/v1/buckets/{bucket}/export", export, exported())
+        .get("/v1/buckets/{bucket}/export/{*path}", export, exported())
+        .post(
+            "/v1/exports",
+            Changes::NoBucket,
+            offer,
+            offering.body::<api::NewExport>().reply::<api::DownloadAddress>(),
+        )
+        .get("/v1/downloads/exports/{id}", download, about("Fetch a package from such an address").media(ZIP))
+}
+
+impl Request {
+    fn export(&self, node: Arc<Node>) -> Result<Export> {
+        Export::new(node, (&self.name, &self.path), &self.query)
+    }
+
+    async fn reply(self, node: Arc<Node>) -> Result<Response> {
+        let (export, request) = blocking(move || Ok((self.export(node)?, self))).await?;
+        if request.query.lines {
+            return Ok(lines::mixed(move |lines| send_lines(&export, lines)));
+        }
+        let top = format!("{}-evidence", request.name);
+        let disposition = HeaderValue::from_str(&format!("attachment; filename=\"{top}.zip\"")).ok();
+        let mut reply = lines::streamed(ZIP, move |lines| {
+            export
+                .write(&mut Archive::new(lines, &top, request.passphrase.as_ref().map(|secret| &secret[..])))
+                .map(drop)
+        });
+        reply.headers_mut().extend(disposition.map(|field| (header::CONTENT_DISPOSITION, field)));
+        reply.headers_mut().insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
+        Ok(reply)
+    }
+}
+
+async fn export(
+    extract::State(node): Shared,
+    uri: Uri,
+    QueryParams(query): QueryParams<ExportQuery>,
+) -> Result<Response> {
+    let (name, path) = target(&uri)?;
+    Request { name, path, query, passphrase: None }.reply(node).await
+}
+
+/// The export is checked now, because a browser cannot say why a download has failed.
+async fn offer(extract::State(node): Shared, sent: Sent) -> Response {
+    answer(move || {
+        let api::NewExport { bucket, path, at, partial, passphrase } = sent.json()?;
+        let passphrase = passphrase.map(|text| Secret::new(text.into_bytes()));
+        passphrase.iter().try_for_each(|secret| check_passphrase(secret))?;
+        let query = ExportQuery { at, partial, lines: false };
+        let request = Request { name: bucket, path: bucket_path(&path.bytes())?, query, passphrase };
+        request.export(Arc::clone(&node))?.read_contents()?;
+        let id = who::random_text().map_err(|e| Error::io(Kind::Internal, "cannot make an address", &e))?;
+        let mut offers = node.features().export.offers.lock();
+        offers.retain(|offer| offer.since.elapsed() < LIFETIME);
+        if offers.len() >= MAX_OFFERS {
+            return Err(Error::new(Kind::Overloaded, "too many exports wait to be fetched"));
+        }
+        offers.push(Offer {
+            id: blake3::hash(id.as_bytes()),
+            since: Instant::now(),
+            client: Actors::current(),
+            request,
+        });
+        Ok(api::DownloadAddress { v: api::V, url: format!("/v1/downloads/exports/{id}") })
+    })
+    .await
+}
+
+async fn download(extract::State(node): Shared, uri: Uri) -> Response {
+    let id = blake3::hash(&segment(&uri, 3));
+    let offer = node.features().export.offers.lock().extract_if(.., |offer| offer.id == id).next();
+    match offer.filter(|offer| offer.since.elapsed() < LIFETIME) {
+        Some(Offer { client, request, .. }) => acting::scope(client, request.reply(node)).await.into_response(),
+        None => Error::new(Kind::NotFound, "this address works once, and only for a minute")
+            .hint("export it again")
+            .into_response(),
+    }
+}
+
+fn send_lines(export: &Export, lines: &mut Lines) -> Result<()> {
+    let mut sink = LineSink { lines, batch: Vec::new() };
+    sink.line(&PackageLine::Start { bytes: export.bytes }).map_err(unwritten)?;
+    let exported = export.write(&mut sink)?;
+    sink.line(&PackageLine::Done(Box::new(exported))).map_err(unwritten)
+}
+
+struct LineSink<'a> {
+    lines: &'a mut Lines,
+    /// Rows of the tables come one by one.
+    batch: Vec<u8>,
+}
+
+impl LineSink<'_> {
+    fn line(&mut self, line: &PackageLine) -> io::Result<()> {
+        if self.lines.line(line).is_break() { Err(io::ErrorKind::BrokenPipe.into()) } else { Ok(()) }
+    }
+}
+
+impl Sink for LineSink<'_> {
+    fn begin(&mut self, file: &PackageFile) -> io::Result<()> {
+        self.finish()?;
+        self.line(&PackageLine::File(file.clone()))
+    }
+
+    fn write(&mut self, bytes: &[u8]) -> io::Result<()> {
+        self.batch.extend_from_slice(bytes);
+        if self.batch.len() < BATCH_BYTES { Ok(()) } else { self.finish() }
+    }
+
+    fn finish(&mut self) -> io::Result<()> {
+        self.line(&PackageLine::Data { size: self.batch.len() as u64 })?;
+        self.lines.write_all(&self.batch)?;
+        self.batch.clear();
+        Ok(())
+    }
+}

@@ -1,0 +1,44 @@
+//! Packages of evidence: a folder with its history and proofs, as a BagIt bag. FORMAT.md section 14 describes them.
+//!
+//! The exporter and the verifier derive the tables with the same code: `excerpt` has the entries of the log, `trail` turns them into
+//! rows, and `tree` into the folder. `sink` writes a package, `source` reads one, and `check` judges it. None of them knows a node.
+
+mod check;
+pub(crate) mod excerpt;
+pub(crate) mod names;
+pub(crate) mod sink;
+mod source;
+pub(crate) mod table;
+#[cfg(test)]
+mod tests;
+pub(crate) mod times;
+pub(crate) mod trail;
+pub(crate) mod tree;
+
+pub(crate) use check::check;
+pub(crate) use source::Source;
+
+use crate::error::{Error, Kind};
+use crate::name::escape;
+
+pub(crate) const BAGIT: &str = "bagit.txt";
+pub(crate) const BAG_INFO: &str = "bag-info.txt";
+pub(crate) const MANIFEST: &str = "manifest-sha256.txt";
+pub(crate) const TAG_MANIFEST: &str = "tagmanifest-sha256.txt";
+pub(crate) const REPORT: &str = "report.html";
+pub(crate) const AUDIT: &str = "audit.csv";
+pub(crate) const FILES: &str = "files.csv";
+pub(crate) const LOG: &str = "evidence/log.txt";
+pub(crate) const NAMES: &str = "evidence/names.txt";
+pub(crate) const PROOF: &str = "export.tlog-proof";
+pub(crate) const GROWTH: &str = "export.growth";
+pub(crate) const STAMP: &str = "export.tsr";
+
+/// A line of a manifest, as `sha256sum` writes it.
+pub(crate) fn manifest_line(sha256: &[u8; 32], name: &str) -> String {
+    format!("{}  {name}\n", crate::api::hex(sha256))
+}
+
+fn invalid(text: impl AsRef<str>) -> Error {
+    Error::new(Kind::Damaged, escape(text.as_ref())).without_hint()
+}

@@ -1,0 +1,82 @@
+//! Some entries of a log, and the hashes of all that is between them.
+
+use super::invalid;
+use crate::error::Result;
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use std::collections::BTreeSet;
+use wizefs_ledger::Hash;
+
+pub(crate) const FIRST_LINE: &str = "wizefs.invalid/excerpt@v1\n";
+/// The longest line, in bytes, with its end.
+pub(super) const MAX_LINE: usize = 90_001;
+
+/// A line after the first.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) enum Line {
+    Entry(Vec<u8>),
+    Skip(u64, Hash),
+}
+
+impl Line {
+    pub(crate) fn to_text(&self) -> String {
+        match self {
+            Line::Entry(bytes) => format!("entry {}\n", STANDARD.encode(bytes)),
+            Line::Skip(count, hash) => format!("skip {count} {}\n", STANDARD.encode(hash.0)),
+        }
+    }
+
+    pub(super) fn parse(line: &[u8]) -> Option<Line> {
+        let (word, rest) = str::from_utf8(line).ok()?.strip_suffix('\n')?.split_once(' ')?;
+        match word {
+            "entry" => STANDARD.decode(rest).ok().map(Line::Entry),
+            "skip" => {
+                let (digits, hash) = rest.split_once(' ')?;
+                let count = digits.parse().ok().filter(|count: &u64| count.to_string() == digits)?;
+                Some(Line::Skip(count, Hash(STANDARD.decode(hash).ok()?.try_into().ok()?)))
+            }
+            _ => None,
+        }
+    }
+}
+
+/// The lines of an excerpt with these entries, which end at each of these sizes. Each is its first index, and the number of entries
+/// that it skips.
+pub(crate) fn plan<'a>(
+    entries: &'a BTreeSet<u64>,
+    sizes: &'a BTreeSet<u64>,
+) -> impl Iterator<Item = (u64, Option<u64>)> {
+    let mut next = 0;
+    std::iter::from_fn(move || {
+        let size = sizes.range(next + 1..).next()?;
+        let room = entries.range(next..).next().map_or(size, |entry| entry.min(size)) - next;
+        let line = (next, (room > 0).then(|| 1 << room.ilog2().min(next.trailing_zeros())));
+        next += line.1.unwrap_or(1);
+        Some(line)
+    })
+}
+
+/// The log, as far as the lines so far have it.
+#[derive(Debug, Default)]
+pub(super) struct Log {
+    pub(super) size: u64,
+    /// The complete subtrees, largest first: how many entries each has, and its hash.
+    subtrees: Vec<(u64, Hash)>,
+}
+
+impl Log {
+    pub(super) fn append(&mut self, mut count: u64, mut hash: Hash) -> Result<()> {
+        let size = self.size.checked_add(count).filter(|_| count.is_power_of_two() && self.size.is_multiple_of(count));
+        self.size = size.ok_or_else(|| invalid("the excerpt of the log skips entries that are no subtree"))?;
+        while let Some((_, left)) = self.subtrees.pop_if(|(left, _)| *left == count) {
+            (count, hash) = (2 * count, Hash::node(&left, &hash));
+        }
+        self.subtrees.push((count, hash));
+        Ok(())
+    }
+
+    /// None while it is empty.
+    pub(super) fn root(&self) -> Option<Hash> {
+        self.subtrees.iter().rev().map(|(_, hash)| *hash).reduce(|right, left| Hash::node(&left, &right))
+    }
+}

@@ -1,0 +1,166 @@
+//! Where the files of a package go: into a zip archive, or into a folder.
+
+use super::names::DATA;
+use crate::api::PackageFile;
+use crate::error::{Error, Kind, Result};
+use jiff::Timestamp;
+use jiff::tz::TimeZone;
+use std::cell::Cell;
+use std::fs::File;
+use std::io::{self, BufWriter, Write};
+use std::path::{Path, PathBuf};
+use std::rc::Rc;
+use zip::write::{FileOptions, StreamWriter};
+use zip::{AesMode, CompressionMethod, DateTime, ZipWriter};
+
+/// 7-Zip does not open an archive with a longer passphrase.
+const MAX_PASSPHRASE: usize = 99;
+/// From this size on, a member needs the fields of Zip64. Deflate may make it a little larger.
+const LARGE: u64 = 4_000_000_000;
+const BUFFER_BYTES: usize = 256 * 1024;
+
+/// Takes the files of a package, one after the other.
+pub(crate) trait Sink {
+    /// Begin with the next file. The one before it is complete.
+    fn begin(&mut self, file: &PackageFile) -> io::Result<()>;
+
+    /// Add bytes to the file.
+    fn write(&mut self, bytes: &[u8]) -> io::Result<()>;
+
+    /// The package is complete.
+    fn finish(&mut self) -> io::Result<()>;
+}
+
+/// Refuse a passphrase that the recipient could not use.
+pub(crate) fn check_passphrase(passphrase: &[u8]) -> Result<()> {
+    let problem = match passphrase.len() {
+        0 => "the passphrase is empty".to_owned(),
+        1..=MAX_PASSPHRASE => return Ok(()),
+        bytes => format!("the passphrase has {bytes} bytes, but 7-Zip takes at most {MAX_PASSPHRASE}"),
+    };
+    Err(Error::new(Kind::Passphrase, problem).without_hint())
+}
+
+/// Writes nothing more when it is closed. The crate completes an archive that is dropped, which would hide a failure.
+struct Closable<W> {
+    inner: W,
+    is_closed: Rc<Cell<bool>>,
+}
+
+impl<W: Write> Write for Closable<W> {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        if self.is_closed.get() { Ok(bytes.len()) } else { self.inner.write(bytes) }
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        if self.is_closed.get() { Ok(()) } else { self.inner.flush() }
+    }
+}
+
+/// A zip archive with one folder at the top. It is streamed, because the crate otherwise shows the CRC of an encrypted content.
+pub(crate) struct Archive<'a, W: Write> {
+    zip: Option<ZipWriter<StreamWriter<BufWriter<Closable<W>>>>>,
+    is_closed: Rc<Cell<bool>>,
+    top: &'a str,
+    passphrase: Option<&'a [u8]>,
+    zone: TimeZone,
+}
+
+impl<'a, W: Write> Archive<'a, W> {
+    pub(crate) fn new(inner: W, top: &'a str, passphrase: Option<&'a [u8]>) -> Archive<'a, W> {
+        let is_closed = Rc::default();
+        let out = BufWriter::with_capacity(BUFFER_BYTES, Closable { inner, is_closed: Rc::clone(&is_closed) });
+        Archive { zip: Some(ZipWriter::new_stream(out)), is_closed, top, passphrase, zone: TimeZone::system() }
+    }
+
+    fn zip(&mut self) -> io::Result<&mut ZipWriter<StreamWriter<BufWriter<Closable<W>>>>> {
+        self.zip.as_mut().ok_or_else(|| io::Error::other("the archive is finished"))
+    }
+
+    /// The format has local times from 1980 to 2107.
+    fn time(&self, mtime_ns: Option<i64>) -> DateTime {
+        let time = mtime_ns.and_then(|ns| Timestamp::from_nanosecond(ns.into()).ok()).unwrap_or_else(Timestamp::now);
+        let at = self.zone.to_datetime(time);
+        let [month, day, hour, minute, second] =
+            [at.month(), at.day(), at.hour(), at.minute(), at.second()].map(i8::unsigned_abs);
+        DateTime::from_date_and_time(at.year().unsigned_abs(), month, day, hour, minute, second).unwrap_or_default()
+    }
+}
+
+impl<W: Write> Drop for Archive<'_, W> {
+    fn drop(&mut self) {
+        self.is_closed.set(true);
+    }
+}
+
+impl<W: Write> Sink for Archive<'_, W> {
+    fn begin(&mut self, file: &PackageFile) -> io::Result<()> {
+        let mut options = FileOptions::<()>::default()
+            .compression_method(CompressionMethod::Deflated)
+            .compression_level(Some(2))
+            .last_modified_time(self.time(file.mtime_ns))
+            .large_file(file.max_size >= LARGE);
+        if let Some(passphrase) = self.passphrase {
+            options = options.with_aes_encryption_bytes(AesMode::Aes256, passphrase);
+        }
+        let name = format!("{}/{}", self.top, file.name);
+        Ok(self.zip()?.start_file(name, options)?)
+    }
+
+    fn write(&mut self, bytes: &[u8]) -> io::Result<()> {
+        self.zip()?.write_all(bytes)
+    }
+
+    fn finish(&mut self) -> io::Result<()> {
+        // A bag has this folder even if it has no files.
+        let (data, options) =
+            (format!("{}/{DATA}", self.top), FileOptions::<()>::default().last_modified_time(self.time(None)));
+        self.zip()?.add_directory(data, options)?;
+        self.zip.take().map_or(Ok(()), |zip| zip.finish()?.into_inner().flush())
+    }
+}
+
+/// A new, empty folder.
+pub(crate) struct Folder<'a> {
+    top: &'a Path,
+    /// The folder of the last file.
+    made: PathBuf,
+    /// The file that is being written, and when it was modified.
+    open: Option<(File, Option<i64>)>,
+}
+
+impl<'a> Folder<'a> {
+    pub(crate) fn new(top: &'a Path) -> Folder<'a> {
+        Folder { top, made: top.to_owned(), open: None }
+    }
+
+    fn close(&mut self) -> io::Result<()> {
+        let Some((file, Some(mtime_ns))) = self.open.take() else { return Ok(()) };
+        Timestamp::from_nanosecond(mtime_ns.into()).map_or(Ok(()), |time| file.set_modified(time.into()))
+    }
+}
+
+impl Sink for Folder<'_> {
+    fn begin(&mut self, file: &PackageFile) -> io::Result<()> {
+        self.close()?;
+        if file.name.split('/').any(|component| ["", ".", ".."].contains(&component)) {
+            return Err(io::Error::other("a name leads out of the package"));
+        }
+        let path = self.top.join(&file.name);
+        if let Some(folder) = path.parent().filter(|folder| *folder != self.made) {
+            std::fs::create_dir_all(folder)?;
+            self.made = folder.to_owned();
+        }
+        self.open = Some((File::create_new(path)?, file.mtime_ns));
+        Ok(())
+    }
+
+    fn write(&mut self, bytes: &[u8]) -> io::Result<()> {
+        self.open.as_mut().ok_or_else(|| io::Error::other("bytes came before their file"))?.0.write_all(bytes)
+    }
+
+    fn finish(&mut self) -> io::Result<()> {
+        self.close()?;
+        std::fs::create_dir_all(self.top.join(DATA))
+    }
+}

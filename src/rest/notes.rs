@@ -1,0 +1,56 @@
+//! `/v1` routes for notes, and the note that a request may have about its own change.
+
+use crate::api::{self, NOTE_FIELD};
+use crate::error::{Error, Kind, Result};
+use crate::http::body::Sent;
+use crate::http::openapi::{About, Changes, Routes, about};
+use crate::http::{answer, target};
+use crate::name::BucketName;
+use crate::node::Node;
+use crate::node::chain::notes::{Notes, Subject};
+use axum::extract::State;
+use axum::http::{HeaderMap, Uri};
+use axum::response::Response;
+use std::sync::Arc;
+
+pub(super) fn routes() -> Routes {
+    let noting = || about("Say why a change was made").body::<api::NewNote>().reply::<api::Changed>();
+    Routes::new().post("/v1/buckets/{bucket}/notes", Changes::Bucket, add, noting()).post(
+        "/v1/buckets/{bucket}/notes/{*path}",
+        Changes::Bucket,
+        add,
+        noting(),
+    )
+}
+
+/// The description of a route that uses [`noted`].
+pub(super) fn with_note(about: About) -> About {
+    about.field("Wizefs-Note", "one line in UTF-8 that says why; it is recorded as a note")
+}
+
+async fn add(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response {
+    answer(move || {
+        let ((name, path), api::NewNote { text, txid }) = (target(&uri)?, sent.json()?);
+        Notes::of(&node).add(&name, (path, txid), &text)
+    })
+    .await
+}
+
+/// Make a change, and record the note of its request. `subjects` says what was changed. A note that would be refused prevents the
+/// change. The note is sealed unless the change `stays_pending`.
+pub(super) fn noted<T>(
+    node: &Node,
+    (name, headers, stays_pending): (&BucketName, &HeaderMap, bool),
+    change: impl FnOnce() -> Result<T>,
+    subjects: impl FnOnce(&T) -> Vec<Subject>,
+) -> Result<T> {
+    let Some(field) = headers.get(NOTE_FIELD) else { return change() };
+    let text = str::from_utf8(field.as_bytes()).map_err(|_| Error::new(Kind::Usage, "a note must be in UTF-8"))?;
+    Notes::of(node).check(name, text)?;
+    let done = change()?;
+    let submitted = Notes::of(node).submit(name, &subjects(&done), text);
+    let recorded = submitted.and_then(|_| if stays_pending { Ok(()) } else { node.seal_or_keep() });
+    recorded
+        .map_err(|error| Error { message: format!("the change is made, but its note is not: {error}"), ..error })?;
+    Ok(done)
+}

@@ -1,0 +1,202 @@
+//! Records who makes a change. A record on the chain lists the actors once, and the salt of each of their transactions names it.
+
+mod accounts;
+mod users;
+
+pub(crate) use users::Users;
+
+use crate::api::{self, WHO_KEY, WhoRecord};
+use parking_lot::Mutex;
+use std::collections::HashMap;
+use std::ops::ControlFlow;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use wizefs_fs::{Actor, Actors};
+use wizefs_ledger::{Draft, Ledger, LedgerError, Logged, Pair, PublicKey, Row, Statement, Transaction, TxId};
+
+/// Begins the private rows that lead from a key and some actors to the id of their record.
+const ID_ROW: &[u8] = b"who/";
+/// Begins the private rows that count the records of a user.
+const COUNT_ROW: &[u8] = b"who#";
+/// After this many records for a user, new programs are left out, because anybody can choose their names.
+const MAX_RECORDS: u64 = 1000;
+
+type Result<T> = std::result::Result<T, LedgerError>;
+
+/// Makes the transactions of a node, and names their actors.
+pub(crate) struct Attribution {
+    ledger: Arc<Ledger>,
+    is_on: AtomicBool,
+    /// Held from looking for a record until it is stated, so that the same actors get one.
+    stating: Mutex<()>,
+}
+
+/// New records, and their private rows.
+#[derive(Default)]
+struct Batch {
+    drafts: Vec<Draft>,
+    rows: HashMap<Vec<u8>, Vec<u8>>,
+}
+
+/// A client of the node, as file systems carry it.
+pub(crate) fn client(actor: &api::Actor) -> Actors {
+    Actor::Client(serde_json::to_string(actor).unwrap_or_default().into()).into()
+}
+
+/// The actors with the names of their accounts. Looking for a name may take a second.
+pub(crate) fn describe(actors: &Actors) -> Vec<api::Actor> {
+    let describe = |actor: &Actor| {
+        let mut found = match actor {
+            Actor::Process { uid, login, program } => {
+                api::Actor { uid: Some(*uid), login: *login, program: program.clone(), ..api::Actor::via("mount") }
+            }
+            Actor::Client(json) => serde_json::from_str(json).unwrap_or_default(),
+            _ => api::Actor::via("others"),
+        };
+        if let (Some(uid), None) = (found.uid, &found.node) {
+            found.user = accounts::name_of(uid);
+            let other = found.login.filter(|login| *login != uid);
+            found.login_user = other.map(|login| accounts::name_of(login).unwrap_or_else(|| login.to_string()));
+        }
+        found
+    };
+    actors.as_slice().iter().map(describe).collect()
+}
+
+fn without_programs(by: &[api::Actor]) -> Vec<api::Actor> {
+    let mut rest: Vec<api::Actor> = Vec::new();
+    for actor in by.iter().map(|actor| api::Actor { program: None, ..actor.clone() }) {
+        rest.extend((!rest.contains(&actor)).then_some(actor));
+    }
+    rest
+}
+
+/// 128 random bits in hex.
+pub(crate) fn random_text() -> std::io::Result<String> {
+    let mut random = [0; 16];
+    rustix::rand::getrandom(&mut random, rustix::rand::GetRandomFlags::empty())?;
+    Ok(api::hex(&random))
+}
+
+impl Attribution {
+    pub(crate) fn new(ledger: Arc<Ledger>, is_on: bool) -> Attribution {
+        Attribution { ledger, is_on: is_on.into(), stating: Mutex::default() }
+    }
+
+    pub(crate) fn is_on(&self) -> bool {
+        self.is_on.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn switch(&self, is_on: bool) {
+        self.is_on.store(is_on, Ordering::Relaxed);
+    }
+
+    /// As [`Ledger::submit_own`]. `by` has the actors of each draft. New records come first in the same batch, but their ids are not
+    /// returned.
+    pub(crate) fn submit(
+        &self,
+        drafts: Vec<Draft>,
+        by: &[Actors],
+        has_programs: bool,
+        rows: &[Row],
+    ) -> Result<Vec<TxId>> {
+        let mut described: HashMap<&Actors, Vec<api::Actor>> = HashMap::new();
+        for actors in by.iter().filter(|actors| !actors.is_empty() && self.is_on()) {
+            described.entry(actors).or_insert_with(|| describe(actors));
+        }
+        let Some(time_us) = drafts.first().map(|draft| draft.time_us).filter(|_| !described.is_empty()) else {
+            return self.ledger.submit_own(drafts, rows);
+        };
+        let _stating = self.stating.lock();
+        let (mut batch, mut ids, key) = (Batch::default(), HashMap::new(), *self.ledger.signer()?.public());
+        for (actors, found) in described {
+            let found = if has_programs { found } else { without_programs(&found) };
+            ids.insert(actors, self.id_of(found, &key, time_us, &mut batch)?);
+        }
+        let records = batch.drafts.len();
+        let marks = std::iter::repeat_n(None, records).chain(by.iter().map(|actors| ids.get(actors).copied()));
+        let new_rows = batch.rows.into_iter().map(|(key, value)| (key, Some(value)));
+        let rows: Vec<Row> = rows.iter().cloned().chain(new_rows).collect();
+        batch.drafts.extend(drafts);
+        Ok(self.ledger.submit_marked(batch.drafts, &marks.collect::<Vec<_>>(), &rows)?.split_off(records))
+    }
+
+    /// The id of the record of these actors. If `key` has not stated one, it is added to `batch`.
+    fn id_of(&self, by: Vec<api::Actor>, key: &PublicKey, time_us: u64, batch: &mut Batch) -> Result<[u8; 8]> {
+        let names = serde_json::to_vec(&by).unwrap_or_default();
+        let id_row = [ID_ROW, blake3::Hasher::new().update(&key.0).update(&names).finalize().as_bytes()].concat();
+        let number = |row: &[u8]| -> Result<Option<[u8; 8]>> {
+            let stored = batch.rows.get(row).cloned().map_or_else(|| self.ledger.local(row), |new| Ok(Some(new)))?;
+            Ok(stored.and_then(|bytes| bytes.try_into().ok()))
+        };
+        // A pending record may have been dropped since.
+        if let Some(id) = number(&id_row)?
+            && (batch.rows.contains_key(&id_row) || self.record(id)?.is_some())
+        {
+            return Ok(id);
+        }
+        if let Some(uid) = by.iter().find(|actor| actor.program.is_some()).and_then(|actor| actor.uid) {
+            let count_row = [COUNT_ROW, &uid.to_be_bytes()].concat();
+            let count = number(&count_row)?.map_or(0, u64::from_be_bytes);
+            if count >= MAX_RECORDS {
+                return self.id_of(without_programs(&by), key, time_us, batch);
+            }
+            batch.rows.insert(count_row, (count + 1).to_be_bytes().to_vec());
+        }
+        let blind = random_text().map_err(|error| LedgerError::Store(error.into()))?;
+        let value = serde_json::to_vec(&WhoRecord { blind, by }).unwrap_or_default();
+        let id = WhoRecord::id(&value);
+        let pairs =
+            Pair::setting(&[WHO_KEY, &id].concat(), Some(&value)).map_err(|why| LedgerError::Refused(why.into()))?;
+        batch.drafts.extend(pairs.into_iter().map(|pair| Draft { time_us, statement: Statement::KeyValue(pair) }));
+        batch.rows.insert(id_row, id.to_vec());
+        Ok(id)
+    }
+
+    /// The transaction of the record with this id, unless that is erased.
+    fn record(&self, id: [u8; 8]) -> Result<Option<TxId>> {
+        let stored = self.ledger.pending_value(&[WHO_KEY, &id].concat())?;
+        Ok(stored.filter(|stored| !stored.value.is_empty()).map(|stored| stored.txid))
+    }
+
+    /// Remove what leads from names to a record that is about to be erased. Those actors get another record from now on.
+    pub(crate) fn forget(&self, id: &[u8]) -> Result<()> {
+        let _stating = self.stating.lock();
+        let mut rows: Vec<Row> = Vec::new();
+        self.ledger.local_scan(ID_ROW, &mut |key, value| {
+            rows.extend((value == id).then(|| (key.to_vec(), None)));
+            ControlFlow::Continue(())
+        })?;
+        self.ledger.write_local(&rows)
+    }
+}
+
+/// A record of actors in the log.
+#[derive(Debug)]
+pub(crate) struct Record {
+    /// None while it is pending.
+    pub(crate) index: Option<u64>,
+    pub(crate) by: Vec<api::Actor>,
+}
+
+/// Finds the records that transactions name. Each is read once.
+#[derive(Default)]
+pub(crate) struct Records(HashMap<(PublicKey, [u8; 8]), Record>);
+
+impl Records {
+    /// The record that a transaction names, if the same key has stated it before.
+    pub(crate) fn of(&mut self, attribution: &Attribution, logged: &Logged) -> Result<Option<&Record>> {
+        let named = |transaction: &Transaction| transaction.author().copied().zip(transaction.mark());
+        let Some((author, id)) = logged.transaction.as_ref().and_then(named) else { return Ok(None) };
+        if self.0.get(&(author, id)).is_none_or(|record| record.index.is_none())
+            && let Some(txid) = attribution.record(id)?
+            && let Some(Logged { index, transaction: Some(stated), .. }) = attribution.ledger.transaction(&txid)?
+            && let Some((_, by)) = stated.pair().and_then(WhoRecord::parse).filter(|_| stated.author() == Some(&author))
+        {
+            self.0.insert((author, id), Record { index, by });
+        }
+        let is_earlier =
+            |record: &&Record| logged.index.is_none_or(|index| record.index.is_some_and(|own| own < index));
+        Ok(self.0.get(&(author, id)).filter(is_earlier))
+    }
+}
