@@ -17,6 +17,12 @@ compare_versions() {
     WIZEFS_FILES=200 WIZEFS_LOAD_MIB=16 WIZEFS_TRANSACTIONS=2000 WIZEFS_LOAD_ROUNDS=1 benches/versions/run.py "$wizefs"
 }
 
+compare_packages() {
+    has bagit.py || tool_is_missing "bagit.py is missing (pip install bagit)"
+    build
+    WIZEFS_FILES=1000 WIZEFS_LOAD_MIB=16 WIZEFS_LOAD_ROUNDS=1 benches/evidence/run.py "$wizefs"
+}
+
 prepare test
 step "benchmark, a quick round" cargo bench --locked --bench against_native -- --quick
 step "benchmark of recording, a quick round" cargo bench --locked --bench recording -- --files 2000
@@ -27,4 +33,5 @@ step "benchmark of archives, a quick round" env WIZEFS_BENCH_MEMBERS=1000 WIZEFS
     cargo bench --locked -p wizefs-fs --bench archives
 step "REST beside nginx, a quick round" load_quickly
 step "versions beside restic and borg, a quick round" compare_versions
+step "packages beside bagit-python, a quick round" compare_packages
 report

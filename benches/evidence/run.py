@@ -1,0 +1,114 @@
+#!/usr/bin/env python3
+"""Compares packages with bagit-python, and a mount that records names with one that does not: benches/evidence/run.py WIZEFS [PART...]
+
+The parts are package and who. Without one, both are measured. TMPDIR chooses the disk, which needs 8 GiB. Needs bagit.py in PATH
+(pip install bagit). WIZEFS_FILES (100000), WIZEFS_LOAD_MIB (1024) and WIZEFS_LOAD_ROUNDS (3) change how long it takes.
+"""
+
+import os
+import random
+import shutil
+import statistics
+import subprocess
+import sys
+import tempfile
+import time
+from collections import defaultdict
+from pathlib import Path
+
+FILES = int(os.environ.get("WIZEFS_FILES", "100000"))
+MIB = int(os.environ.get("WIZEFS_LOAD_MIB", "1024"))
+ROUNDS = int(os.environ.get("WIZEFS_LOAD_ROUNDS", "3"))
+RANDOM = random.Random(1)
+WIZEFS = str(Path(sys.argv[1]).resolve())
+ENVIRONMENT = os.environ | {"WIZEFS_LISTEN": "off", "WIZEFS_GRPC_LISTEN": "off", "w": WIZEFS}
+
+
+def measure(script: str, folder: Path) -> tuple[float, float]:
+    """The seconds of a script, and the most megabytes that one of its processes has needed."""
+    os.sync()
+    start = time.monotonic()
+    with tempfile.TemporaryFile() as log:
+        process = subprocess.Popen(["sh", "-ec", script], cwd=folder, env=ENVIRONMENT, stdout=log, stderr=log)
+        _, status, usage = os.wait4(process.pid, 0)
+        if status != 0:
+            log.seek(0)
+            sys.exit(f"{script} has failed: {log.read()[-2000:].decode(errors='replace')}")
+    return time.monotonic() - start, usage.ru_maxrss * 1024 / 1e6
+
+
+def fill(folder: Path, files: int, size: int) -> None:
+    for number in range(files):
+        path = folder / f"folder-{number // 100:04}" / f"document-{number:06}.bin"
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_bytes(RANDOM.randbytes(size))
+
+
+def show(name: str, ours: list[float], theirs: list[float], rest: str = "") -> None:
+    ratios = [one / other for one, other in zip(ours, theirs, strict=True)]
+    seconds = f"{statistics.median(ours):.2f} s beside {statistics.median(theirs):.2f} s"
+    print(f"  {name:22} {statistics.median(ratios):.2f} ({min(ratios):.2f} to {max(ratios):.2f})  {seconds}  {rest}", flush=True)
+
+
+def package(work: Path, files: int, size: int) -> None:
+    """The command is the node, so its memory includes that."""
+    fill(work / "docs", files, size)
+    measure("$w --root root create docs --from docs; $w --root root export docs first; rm -r first", work)
+    scripts = {
+        "bag": "cp -r docs bag; bagit.py --quiet --sha256 bag; sync -f bag",
+        "export to a folder": "$w --root root export docs case",
+        "export to an archive": "$w --root root export docs case.zip",
+        "validate": "bagit.py --quiet --validate bag",
+        "check the folder": "$w --root root verify case --export",
+        "check the archive": "$w --root root verify case.zip --export",
+    }
+    seconds, megabytes = defaultdict(list), defaultdict(list)
+    for _ in range(ROUNDS):
+        for name, script in scripts.items():
+            took, needed = measure(script, work)
+            seconds[name].append(took)
+            megabytes[name].append(needed)
+        measure("rm -r bag case case.zip", work)
+    print(f"{files} files of {size} bytes: time beside cp -r and bagit.py, or beside bagit.py --validate")
+    for name in list(scripts)[1:3] + list(scripts)[4:]:
+        show(name, seconds[name], seconds["bag" if name.startswith("export") else "validate"], f"{max(megabytes[name]):.0f} MB")
+
+
+def who(work: Path) -> None:
+    """Both mounts do the same in turns, and each time includes that the changes are final."""
+    files = FILES // 10
+    fill(work / "docs", files, 1024)
+    measure("tar cf docs.tar docs", work)
+    works = {
+        f"unpack {files} files": "tar xf ../../../../docs.tar",
+        f"{files // 10} programs": f"for n in $(seq {files // 10}); do mkdir $n; done",
+    }
+    print("time of a mount that records names, beside one that does not")
+    try:
+        for root in ("on", "off"):
+            measure(f"$w --root {root} create docs; $w --root {root} user record {root}; $w --root {root} mount docs", work)
+        for number, (name, script) in enumerate(works.items()):
+            seconds = defaultdict(list)
+            for turn in range(5 * ROUNDS):
+                for root in ("on", "off") if turn % 2 else ("off", "on"):
+                    folder = work / root / "mnt/docs" / f"{number}-{turn}"
+                    folder.mkdir()
+                    seconds[root].append(measure(f"{script}; $w --root {work / root} sync", folder)[0])
+            show(name, seconds["on"], seconds["off"])
+    finally:
+        measure("$w --root on stop; $w --root off stop", work)
+
+
+def main() -> None:
+    parts = sys.argv[2:] or ["package", "who"]
+    jobs = [lambda work: package(work, FILES, 1024), lambda work: package(work, 8, (MIB << 20) // 8)] if "package" in parts else []
+    for job in jobs + ([who] if "who" in parts else []):
+        work = Path(tempfile.mkdtemp(prefix="wizefs-bench-"))
+        try:
+            job(work)
+        finally:
+            shutil.rmtree(work)
+
+
+if __name__ == "__main__":
+    main()
