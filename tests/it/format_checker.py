@@ -75,10 +75,11 @@ def content(r: Reader) -> dict:
 
 def change(r: Reader) -> dict:
     """Section 2, body 3. `moves` has each new path with its old one."""
-    bucket, _number, cause = r.take(32), r.uint(8), known(CAUSES, r.uint(1))
-    _prior, source = r.opt(lambda: r.take(32)), r.opt(lambda: r.take(32))
+    bucket, count, cause = r.take(32), r.uint(8), known(CAUSES, r.uint(1))
+    prior, source = r.opt(lambda: r.take(32)), r.opt(lambda: r.take(32))
     op, path = known(OPERATIONS, r.uint(1)), path_of(r.bytes())
     found = {"bucket": bucket, "cause": cause, "op": op, "path": path, "moves": [], "content": None}
+    found |= {"number": count, "prior": prior, "source": source}
     need(path or op == "mkdir", "the root")
     if op in ("rename", "exchange"):
         to = path_of(r.bytes())

@@ -82,8 +82,8 @@ def hash_name(algorithm: Der) -> str:
     return name
 
 
-def times(info: bytes, stamped: bytes) -> tuple[int, int]:
-    """The second of the stamp, and the confirmed time."""
+def times(info: bytes, stamped: bytes | None) -> tuple[int, int]:
+    """The second of the stamp, and the confirmed time. Without the stamped bytes, they are only read."""
     (whole,) = elements(info)
     version, _policy, imprint, _serial, time, *optional = whole.parts()
     written = re.fullmatch(rb"(\d{14})(\.\d+)?Z", time.of(TIME))
@@ -94,10 +94,11 @@ def times(info: bytes, stamped: bytes) -> tuple[int, int]:
     fields = {field.tag: field for field in optional}
     for part in fields[SEQUENCE].parts() if SEQUENCE in fields else []:
         later += Fraction(part.natural(part.tag), {INTEGER: 1, 0x80: 1000, 0x81: 1_000_000}[part.tag])
-    algorithm, digest = imprint.parts()
-    need(hashlib.new(hash_name(algorithm), stamped).digest() == digest.of(OCTETS), "imprint")
-    extensions = fields[FIELD + 1].parts(FIELD + 1) if FIELD + 1 in fields else []
-    have(all(extension.parts()[1].all != b"\x01\x01\xff" for extension in extensions))
+    if stamped is not None:
+        algorithm, digest = imprint.parts()
+        need(hashlib.new(hash_name(algorithm), stamped).digest() == digest.of(OCTETS), "imprint")
+        extensions = fields[FIELD + 1].parts(FIELD + 1) if FIELD + 1 in fields else []
+        have(all(extension.parts()[1].all != b"\x01\x01\xff" for extension in extensions))
     return made, made + math.ceil(later)
 
 
@@ -199,19 +200,33 @@ def certificates_in(data: bytes, text: str) -> list[bytes]:
     return [base64.b64decode(block) for block in blocks] or [data]
 
 
+def token_of(reply: bytes) -> tuple[Der, Der, list[Der]]:
+    """The TSTInfo, the SignerInfo and the certificates."""
+    (whole,) = elements(reply)
+    status, token = whole.parts()
+    kind, wrapped = token.parts()
+    need(len(reply) <= 16 << 10 and status.parts()[0].natural() <= 1 and kind.oid() == SIGNED_DATA, "no time stamp")
+    (signed_data,) = wrapped.parts(FIELD)
+    _version, _digests, content, carried, *_lists, signers = signed_data.parts()
+    kind, wrapped = content.parts()
+    (info,), (signer,) = wrapped.parts(FIELD), signers.parts(SET)
+    certificates = [one for one in carried.parts(FIELD) if one.tag == SEQUENCE]
+    need(kind.oid() == TST_INFO and len(certificates) <= 16, "content or certificates of a time stamp")
+    return info, signer, certificates
+
+
+def claimed_time(reply: bytes) -> int:
+    """The time that a stamp would confirm, if it is right."""
+    try:
+        return times(token_of(reply)[0].of(OCTETS), None)[1]
+    except MALFORMED as error:
+        raise Refused("malformed time stamp") from error
+
+
 def check_stamp(reply: bytes, stamped: bytes, roots: list[bytes]) -> tuple[int, str, bool]:
     """The confirmed time, the name of the signer, and whether a path leads to one of the roots."""
     try:
-        (whole,) = elements(reply)
-        status, token = whole.parts()
-        kind, wrapped = token.parts()
-        need(len(reply) <= 16 << 10 and status.parts()[0].natural() <= 1 and kind.oid() == SIGNED_DATA, "no time stamp")
-        (signed_data,) = wrapped.parts(FIELD)
-        _version, _digests, content, carried, *_lists, signers = signed_data.parts()
-        kind, wrapped = content.parts()
-        (info,), (signer,) = wrapped.parts(FIELD), signers.parts(SET)
-        certificates = [one for one in carried.parts(FIELD) if one.tag == SEQUENCE]
-        need(kind.oid() == TST_INFO and len(certificates) <= 16, "content or certificates of a time stamp")
+        info, signer, certificates = token_of(reply)
         made, confirmed = times(info.of(OCTETS), stamped)
         certificate = signer_of(info.body, signer, certificates)
         names = certificate.subject.get_attributes_for_oid(x509.NameOID.COMMON_NAME)
