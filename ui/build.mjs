@@ -15,7 +15,7 @@ const source = (name) => join(here, 'src', name);
 const MOST = {
   'app.js + shared.js + app.css + en.js': 80 * 1024,
   'app.js + shared.js + app.css + de.js': 80 * 1024,
-  'check.html': 70 * 1024,
+  'check.html': 80 * 1024,
 };
 const PACKAGES = [
   'preact',
@@ -59,6 +59,12 @@ const hash = (text) => `'sha256-${createHash('sha256').update(text).digest('base
 
 /** The bundler keeps the comments in classes and objects, which take several KiB. It indents the names of the files less. */
 const withoutComments = (script) => script.replace(/^ {4,}(\/\/.*|\/\*\*([^*]|\*(?!\/))*\*\/)\n/gm, '');
+
+/** Tabs are as easy to read, and save 2 KiB together with the notes for other bundlers. */
+const compact = (script) =>
+  withoutComments(script)
+    .replaceAll('/* @__PURE__ */ ', '')
+    .replace(/^( {2})+/gm, (blanks) => '\t'.repeat(blanks.length / 2 - 1));
 
 /** One file that works from a disk. Its own policy lets it load nothing and send nothing. */
 const offline = async (folder, shorten = (script) => script) => {
@@ -122,7 +128,7 @@ const files = {
   'en.js': await bundle('src/texts/en.ts'),
   'de.js': await bundle('src/texts/de.ts'),
   'proof.js': await bundle('src/proof/all.ts'),
-  'check.html': await offline('proof', withoutComments),
+  'check.html': await offline('proof', compact),
   'open.html': await offline('sealed'),
   'licences.txt': licences(),
 };

@@ -4202,6 +4202,122 @@ var receive = (zone, take) => {
   });
 };
 
+// src/texts/de-package.ts
+var de = {
+  choose: "Oder legen Sie den Ordner eines Beweispakets unten ab, oder wählen Sie ihn aus. Ihr Browser nennt das vielleicht Hochladen, aber nichts wird gesendet:",
+  unpack: "Ist es ein Beweispaket? Entpacken Sie ein Zip-Archiv zuerst. Geben Sie dann den ganzen Ordner in das Feld für Pakete.",
+  stages: {
+    list: "Die Dateien werden gesucht",
+    log: "Die Unterschriften im Protokoll werden geprüft",
+    tables: "Die Tabellen werden mit dem Protokoll verglichen",
+    files: "Die Dateien werden verglichen",
+    times: "Die Zeugen werden geprüft"
+  },
+  nameless: "Ein leerer Ordner",
+  noPackage: "Das ist kein Paket. Entpacken Sie ein Zip-Archiv zuerst, und wählen Sie den Ordner mit bagit.txt.",
+  unreadable: "Eine Datei des Pakets kann nicht gelesen werden, deshalb gibt es kein Ergebnis. Beginnen Sie neu. Unter Windows hilft vielleicht ein kürzerer Pfad.",
+  invalid: "Dieses Paket ist nicht gültig",
+  row: (table, row) => `Zeile ${row} von ${table}`,
+  why: {
+    absent: (name) => `${name} fehlt.`,
+    added: (name) => `${name} gehört nicht zum Paket.`,
+    changed: (name) => `${name} ist nicht das, was unterschrieben wurde: Der Inhalt ist ein anderer.`,
+    malformed: (name) => `${name} ist abgeschnitten, wurde verändert oder braucht ein neueres Prüfprogramm.`,
+    notInLog: (name) => `${name} stammt nicht aus dem Protokoll, das unterschrieben wurde.`,
+    untrue: (name) => `${name} sagt nicht, was das Protokoll sagt.`,
+    badTime: (name) => `Was ein Zeuge in ${name} über die Zeit sagt, ist falsch.`,
+    badSignature: (name) => `Eine Unterschrift in ${name} passt nicht zu dem Schlüssel, den Sie angegeben haben.`
+  },
+  stopped: "Die Prüfung hat dort geendet, also kann noch mehr falsch sein.",
+  litter: "macOS und Windows legen solche Dateien an, wenn Sie einen Ordner ansehen. Löschen Sie sie, oder entpacken Sie das Archiv noch einmal. Beginnen Sie dann neu.",
+  files: (count) => count === 1 ? "1 Datei" : `${count.toLocaleString("de")} Dateien`,
+  untrusted: "Die Teile dieses Pakets passen zusammen, aber jeder kann es erstellt haben",
+  claims: (name, files) => `Es enthält angeblich ${files} des Ordners ${name}.`,
+  exactly: (name, change, files) => `Das ist genau der Ordner ${name} nach Änderung ${change}, mit ${files}. Keine frühere Änderung fehlt.`,
+  recorded: (name, files) => `Das Paket enthält ${files}, genau wie im Ordner ${name} aufgezeichnet`,
+  tables: "files.csv und audit.csv sagen, was das Protokoll sagt",
+  missing: (count) => `Dateien, die aufgezeichnet wurden, aber nicht im Paket sind: ${count}`,
+  part: "Das ist nur ein Teil des Ordners. Nur der Besitzer sagt, dass keine Datei oder Änderung dieses Teils fehlt.",
+  withheld: (count) => `Gelöschte oder zurückgehaltene Änderungen: mindestens ${count}. Der Ordner kann also andere Dateien oder andere Fassungen gehabt haben.`,
+  withheldNotes: (count) => `Gelöschte oder zurückgehaltene Notizen: ${count}`,
+  foreign: (count) => `Dateien von außerhalb von wizefs, für die niemand einsteht: ${count}`,
+  accepted: (count) => `Dateien von außerhalb von wizefs, die der Besitzer bestätigt hat: ${count}`,
+  recovered: (count) => `Dateien, die nach einem Absturz gefunden wurden: ${count}`,
+  encrypted: "Der Ordner ist verschlüsselt. Die Inhalte sind nachgewiesen, aber die Namen sind nur Angaben des Besitzers.",
+  lastChange: (time) => `Die letzte Änderung wurde am ${time} aufgezeichnet, nach der Uhr des Besitzers`,
+  witness: (name, by) => `Der Zeuge „${name}“ in den Tabellen ist ${by}`,
+  unchecked: (name, count, all) => `Verlassen Sie sich nicht auf die Zeiten des Zeugen „${name}“ in den Tabellen. Ungeprüfte Aussagen: ${count} von ${all}`,
+  exported: (time, author) => `Exportiert am ${time}, nach der Uhr des Besitzers, und unterschrieben von ${author}`,
+  sealed: (time, by) => `Das Paket selbst existierte spätestens ${time}, sagt ${by}`,
+  unsealed: "Der Zeitstempel des Pakets selbst ist ungeprüft",
+  notShown: "Was das nicht zeigt",
+  limits: [
+    "Dass sich der Ordner seitdem nicht geändert hat. Der Besitzer wählt, wo ein Paket endet.",
+    "Dass die Inhalte wahr sind oder wer sie geschrieben hat. Benutzer, Programme und Notizen sind Angaben des Computers des Besitzers, und Benutzer können weggelassen sein.",
+    "Dass der Besitzer keine zweite Geschichte hat. Dagegen spricht nur ein Zeuge in Ihrer Richtlinie oder ein Prüfpunkt, den Sie aufbewahrt haben.",
+    "Dass report.html und bag-info.txt wahr sind. Das sind Texte des Absenders, und nur ihre Hashes wurden verglichen.",
+    "Dass nichts neben diesen Dateien liegt. Ein Browser verbirgt Verknüpfungen und manche ungewöhnlichen Namen vor dieser Seite; wizefs verify sieht sie."
+  ]
+};
+
+// src/texts/en-package.ts
+var en = {
+  choose: "Or drop the folder of an evidence package below, or choose it. Your browser may call that an upload, but nothing is sent:",
+  unpack: "Is it an evidence package? Unpack a zip archive first. Then give its whole folder to the field for packages.",
+  stages: {
+    list: "Looking for the files",
+    log: "Checking the signatures in the log",
+    tables: "Comparing the tables with the log",
+    files: "Comparing the files",
+    times: "Checking the witnesses"
+  },
+  nameless: "An empty folder",
+  noPackage: "This is not a package. Unpack a zip archive first, and choose the folder that has bagit.txt.",
+  unreadable: "A file of the package cannot be read, so there is no verdict. Start over. On Windows, a shorter path may help.",
+  invalid: "This package is not valid",
+  row: (table, row) => `Row ${row} of ${table}`,
+  why: {
+    absent: (name) => `${name} is missing.`,
+    added: (name) => `${name} does not belong to the package.`,
+    changed: (name) => `${name} is not what was signed: its content differs.`,
+    malformed: (name) => `${name} is cut off, was changed, or needs a newer checker.`,
+    notInLog: (name) => `${name} is not from the log that was signed.`,
+    untrue: (name) => `${name} does not say what the log says.`,
+    badTime: (name) => `What a witness says about the time in ${name} is wrong.`,
+    badSignature: (name) => `A signature in ${name} is wrong for the key that you gave.`
+  },
+  stopped: "The check has ended there, so more may be wrong.",
+  litter: "macOS and Windows make such files when you look at a folder. Delete it, or unpack the archive again. Then start over.",
+  files: (count) => count === 1 ? "1 file" : `${count.toLocaleString("en")} files`,
+  untrusted: "The parts of this package fit together, but anybody can have made it",
+  claims: (name, files) => `It claims to have ${files} of the folder ${name}.`,
+  exactly: (name, change, files) => `This is exactly the folder ${name} after change ${change}, with ${files}. No earlier change is missing.`,
+  recorded: (name, files) => `The package has ${files}, exactly as recorded in the folder ${name}`,
+  tables: "files.csv and audit.csv say what the log says",
+  missing: (count) => `Files that were recorded, but are not in the package: ${count}`,
+  part: "This is only a part of the folder. Only the owner says that no file or change of this part is left out.",
+  withheld: (count) => `Changes that are erased or withheld: at least ${count}. So the folder may have had other files, or other versions.`,
+  withheldNotes: (count) => `Notes that are erased or withheld: ${count}`,
+  foreign: (count) => `Files from outside wizefs, for which nobody vouches: ${count}`,
+  accepted: (count) => `Files from outside wizefs, which the owner has accepted: ${count}`,
+  recovered: (count) => `Files that were found after a crash: ${count}`,
+  encrypted: "The folder is encrypted. The contents are proven, but the names are only the owner's word.",
+  lastChange: (time) => `The last change was recorded ${time}, by the owner's clock`,
+  witness: (name, by) => `The witness "${name}" in the tables is ${by}`,
+  unchecked: (name, count, all) => `Do not rely on the times of the witness "${name}" in the tables. Unchecked statements: ${count} of ${all}`,
+  exported: (time, author) => `Exported ${time}, by the owner's clock, and signed by ${author}`,
+  sealed: (time, by) => `The package itself existed by ${time}, says ${by}`,
+  unsealed: "The time stamp of the package itself is unchecked",
+  notShown: "What this does not show",
+  limits: [
+    "That the folder has not changed since. The owner chooses where a package ends.",
+    "That the contents are true, or who wrote them. Users, programs and notes are the word of the owner's computer, and users can be left out.",
+    "That the owner has no second history. Only a cosigner in your policy, or a checkpoint that you kept, speaks against that.",
+    "That report.html and bag-info.txt are true. They are texts of the exporter, and only their hashes were compared.",
+    "That nothing lies beside these files. A browser hides links and some odd names from this page; wizefs verify sees them."
+  ]
+};
+
 // node_modules/@noble/hashes/blake2.js
 var swapWordsIfBE = swap32IfBE;
 var _BLAKE2 = class {
@@ -4841,7 +4957,7 @@ var hex2 = (bytes) => Array.from(bytes, (byte) => byte.toString(16).padStart(2, 
 var inPieces = async (hash2, file, progress) => {
   for (let at = 0; at < file.size; at += PIECE) {
     hash2.update(new Uint8Array(await file.slice(at, at + PIECE).arrayBuffer()));
-    progress(Math.min(1, (at + PIECE) / file.size));
+    await progress(Math.min(1, (at + PIECE) / file.size));
   }
   return hex2(hash2.digest());
 };
@@ -4850,11 +4966,26 @@ var digest = async (file, progress = () => {
   const own = globalThis.crypto?.subtle;
   if (own && file.size <= AT_ONCE) {
     const found = new Uint8Array(await own.digest("SHA-256", await file.arrayBuffer()));
-    progress(1);
+    await progress(1);
     return hex2(found);
   }
   return inPieces(sha256.create(), file, progress);
 };
+
+// src/proof/path.ts
+var MOST_PATH = 16383;
+var MOST_NAME = 255;
+var isName = (name) => !["", ".", ".."].includes(name) && name.length <= MOST_NAME && !name.includes("\0");
+var charsOf = (bytes) => String.fromCharCode(...bytes);
+var pathOf = (bytes) => {
+  need(bytes.length <= MOST_PATH, "malformed");
+  const path = charsOf(bytes);
+  need(path === "" || path.split("/").every(isName), "malformed");
+  return path;
+};
+var bytesOf = (path) => Uint8Array.from(path, (char) => char.charCodeAt(0));
+var readable = (path) => new TextDecoder().decode(bytesOf(path));
+var isBelow = (path, folder) => `${path}/`.startsWith(`${folder}/`);
 
 // src/proof/content.ts
 var CAUSES = ["mount", "put", "import", "recovered", "foreign"];
@@ -4873,7 +5004,7 @@ var bare = (reader) => {
   if (tag === 1) {
     const target = reader.bytes();
     need(target.length > 0 && target.length <= MOST_TARGET, "malformed");
-    return { kind: "link", target: new TextDecoder().decode(target) };
+    return { kind: "link", target: charsOf(target) };
   }
   const size = reader.u64();
   const hashes = reader.option(() => ({ blake3: hex(reader.take(32)), sha256: hex(reader.take(32)) }));
@@ -4894,6 +5025,7 @@ var saltOf = (opening) => {
   need(salt.length === 32, "badOpening");
   return salt;
 };
+var commitmentOf = (salt, sha2562) => hex(hash(text.encode("wizefs commitment v1\0"), salt, fromHex(sha2562)));
 var Measured = class {
   file;
   progress = () => {
@@ -4915,23 +5047,9 @@ var Measured = class {
     return (isEncrypted || await this.sha256() === hashes.sha256) && await this.blake3() === hashes.blake3;
   }
   async isCommitted(commitment, salt) {
-    return hex(hash(text.encode("wizefs commitment v1\0"), salt, fromHex(await this.sha256()))) === commitment;
+    return commitmentOf(salt, await this.sha256()) === commitment;
   }
 };
-
-// src/proof/path.ts
-var MOST_PATH = 16383;
-var MOST_NAME = 255;
-var isName = (name) => !["", ".", ".."].includes(name) && name.length <= MOST_NAME && !name.includes("\0");
-var pathOf = (bytes) => {
-  need(bytes.length <= MOST_PATH, "malformed");
-  const path = String.fromCharCode(...bytes);
-  need(path === "" || path.split("/").every(isName), "malformed");
-  return path;
-};
-var bytesOf = (path) => Uint8Array.from(path, (char) => char.charCodeAt(0));
-var readable = (path) => new TextDecoder().decode(bytesOf(path));
-var isBelow = (path, folder) => `${path}/`.startsWith(`${folder}/`);
 
 // src/proof/state.ts
 var keyOf2 = (row) => hash(text.encode("wizefs state v1\0"), row);
@@ -6373,10 +6491,10 @@ var signatureHolds = (bytes, author) => {
 };
 var changeOf = (reader) => {
   const bucket = hex(reader.take(32));
-  reader.u64();
+  const number = Number(reader.u64());
   const cause = causeOf(reader);
-  reader.option(() => reader.take(32));
-  const source = reader.option(() => reader.take(32));
+  const prior = reader.option(() => hex(reader.take(32)));
+  const source = reader.option(() => hex(reader.take(32)));
   const op = OPS[reader.u8() - 1];
   need(op, "malformed");
   const from = op === "rename" || op === "exchange" ? pathOf(reader.bytes()) : null;
@@ -6385,7 +6503,7 @@ var changeOf = (reader) => {
   need(from === null ? !source : from !== "" && !isBelow(from, path) && !isBelow(path, from), "malformed");
   const content = op === "put" || op === "accept" ? contentOf(reader) : null;
   if (op === "mkdir") skipMode(reader);
-  return { op, cause, bucket, path, from, content };
+  return { op, cause, bucket, number, prior, source, path, from, content };
 };
 var read = ({ bytes, txid, index, head }) => {
   const reader = new Reader(bytes);
@@ -6704,9 +6822,9 @@ var SIGNS_DATA = 192;
 var SIGNS_CERTIFICATES = 4;
 var BMP_STRING = 30;
 var MOST_BETWEEN = 6;
-var extensionsOf = (list) => {
+var extensionsOf = (list2) => {
   const found = /* @__PURE__ */ new Map();
-  for (const { body } of list ? listOf(list, SEQUENCE) : []) {
+  for (const { body } of list2 ? listOf(list2, SEQUENCE) : []) {
     const fields = new Fields(body);
     const id = fields.oid();
     wellFormed(!found.has(id));
@@ -6956,8 +7074,10 @@ var timesOf = (info, stamped) => {
   fields.optional(FIELD);
   const extensions = extensionsOf(fields.optional(FIELD + 1));
   fields.end();
-  need(same(hashNamed(imprint.take(SEQUENCE)).of(stamped), imprint.take(OCTETS).body), "badTime");
-  supported([...extensions.values()].every(({ isCritical }) => !isCritical));
+  if (stamped) {
+    need(same(hashNamed(imprint.take(SEQUENCE)).of(stamped), imprint.take(OCTETS).body), "badTime");
+    supported([...extensions.values()].every(({ isCritical }) => !isCritical));
+  }
   return { made: seconds, latest: seconds + Math.ceil((micros + accuracy) / 1e6) };
 };
 var valueOf = (attributes, id, tag) => {
@@ -6996,6 +7116,7 @@ var signerOf2 = async ({ info, certificates, signer: signer2 }) => {
   need(await verifies(certificate.key, { text: text2, algorithm, signature, digest: digest2 }), "badTime");
   return certificate;
 };
+var timeInStamp = (reply) => timesOf(tokenOf(reply).info, null).latest;
 var checkStamp = async (reply, stamped, roots) => {
   const token = tokenOf(reply);
   const { made, latest } = timesOf(token.info, stamped);
@@ -7006,34 +7127,40 @@ var checkStamp = async (reply, stamped, roots) => {
 
 // src/proof/witnesses.ts
 var LATEST2 = 253402300799;
-var ofStamp = async ({ confirmed, statement }, { roots }) => {
+var ofStamp = async (reply, stamped, { roots }) => {
   try {
-    const { time, by, root } = await checkStamp(statement, text.encode(confirmed.body), [...BUILT_IN, ...roots.keys()]);
+    const { time, by, root } = await checkStamp(reply, stamped, [...BUILT_IN, ...roots.keys()]);
     return root ? { doubt: null, time, by, source: roots.get(root) ?? null } : { doubt: "root", time, by };
   } catch (error) {
     if (error instanceof Lacking) return { doubt: error.why, time: null };
     throw error;
   }
 };
-var ofCosignature = ({ confirmed, statement }, { policies }) => {
+var cosignatureOf = (statement) => {
   const line2 = new TextDecoder("utf-8", { ignoreBOM: true }).decode(statement);
   const [signed] = /^\u2014 \S+ \S+\n$/.test(line2) ? signatureOf(line2.slice(0, -1)) : [];
   need(signed && signed.signature.length > 8, "badTime");
+  const seconds = new DataView(signed.signature.buffer, signed.signature.byteOffset).getBigUint64(0);
+  return { ...signed, time: Math.min(Number(seconds), LATEST2) };
+};
+var ofCosignature = ({ confirmed, statement }, { policies }) => {
+  const signed = cosignatureOf(statement);
   const [named] = policies.flatMap(({ policy, name }) => {
     const cosigner = cosignerOf(policy, signed, confirmed.body);
     return cosigner ? [{ ...cosigner, source: name }] : [];
   });
-  const seconds = new DataView(signed.signature.buffer, signed.signature.byteOffset).getBigUint64(0);
-  const time = Math.min(Number(seconds), LATEST2);
+  const { time } = signed;
   if (signed.name.startsWith(`${confirmed.origin}/`)) return { doubt: "ownNode", time: null };
   if (time === 0) return { doubt: "noTime", time: null };
   if (!named) return { doubt: "cosigner", time, by: signed.name };
   return named.isChecked ? { doubt: null, time, by: named.name, source: named.source } : { doubt: "algorithm", time: null };
 };
+var isStamp = (statement) => statement[0] === 48;
+var claimedTime = (statement) => isStamp(statement) ? timeInStamp(statement) : cosignatureOf(statement).time || null;
+var witnessOf = async (line2, believed) => isStamp(line2.statement) ? ofStamp(line2.statement, text.encode(line2.confirmed.body), believed) : ofCosignature(line2, believed);
 var witnessesOf = async (lines, believed) => {
   const found = [];
-  for (const line2 of lines)
-    found.push(line2.statement[0] === 48 ? await ofStamp(line2, believed) : ofCosignature(line2, believed));
+  for (const line2 of lines) found.push(await witnessOf(line2, believed));
   return found.toSorted((a, b) => (a.time ?? Number.MAX_VALUE) - (b.time ?? Number.MAX_VALUE));
 };
 
@@ -7061,32 +7188,32 @@ var Evidence = class {
   compared;
   #slices;
   #trusts = /* @__PURE__ */ new Map();
-  #believed;
+  believed;
   #witnesses = /* @__PURE__ */ new Map();
   constructor(items, compared = []) {
     this.compared = policiesIn(compared);
     this.#slices = items.filter(({ role }) => role === "slice").map(({ name }) => name);
     this.policies = policiesIn(items);
     const policies = this.policies.flatMap(({ item, policy }) => policy ? [{ policy, name: item.name }] : []);
-    this.#believed = { roots: givenRoots(items), policies };
+    this.believed = { roots: givenRoots(items), policies };
     this.proofs = proofsIn(items).map(
       (proof) => amended(proof, (claim) => {
-        this.#trusts.set(claim, this.#trustOf(claim.head));
+        this.#trusts.set(claim, this.trustOf(claim.head));
         return {};
       })
     );
   }
-  #trustOf(head) {
+  trustOf(head) {
     const unmet = this.compared.filter(({ policy }) => !policy || signerOf(policy, head) === "too-few-witnesses");
     return trustOf([...this.policies, ...unmet], head);
   }
   async find(proof, file) {
     const { items, salts, claim } = proof;
     if (!claim) return { verdict: "invalid", items, why: proof.why };
-    if (!this.#witnesses.has(claim)) this.#witnesses.set(claim, witnessed(claim, this.#believed));
+    if (!this.#witnesses.has(claim)) this.#witnesses.set(claim, witnessed(claim, this.believed));
     const witnesses = await this.#witnesses.get(claim);
     if (!witnesses) return { verdict: "invalid", items, why: "badTime" };
-    const vouch = (head) => this.#trustOf(head);
+    const vouch = (head) => this.trustOf(head);
     const found = await compare(claim.subject, file?.given ?? null, { salts, vouch });
     const verdict = found === "differs" && this.#slices.includes(`${items[0]?.name}.slice`) ? "uncompared" : found;
     return { verdict, items, claim, trust: this.#trusts.get(claim) ?? vouch(claim.head), witnesses };
@@ -7150,8 +7277,79 @@ var check = async (given) => {
   for (const trusted of [...evidence.policies, ...evidence.compared]) {
     if (!trusted.policy) rows.push({ file: trusted.item, lone: "badPolicy", line: trusted.line });
   }
-  return rows;
+  return { rows, evidence };
 };
+
+// src/proof/package/bag.ts
+var Flaw = class extends Error {
+  why;
+  file;
+  constructor(why, file) {
+    super(why);
+    this.name = "Flaw";
+    this.why = why;
+    this.file = file;
+  }
+};
+var demand = (condition, why, file) => {
+  if (!condition) throw new Flaw(why, file);
+};
+var blaming = async (file, why, work) => {
+  try {
+    return await work();
+  } catch (error) {
+    throw error instanceof Refused ? new Flaw(why, file) : error;
+  }
+};
+var PROOF = "export.tlog-proof";
+var filesOf = (listed) => {
+  const paths = listed.map(({ webkitRelativePath }) => webkitRelativePath.normalize());
+  const [top] = paths.flatMap((path) => /^(.*\/)(bagit\.txt|export\.tlog-proof)$/s.exec(path)?.[1] ?? []).toSorted((a, b) => a.length - b.length);
+  if (!top || !paths.every((path) => path.startsWith(top))) return null;
+  return listed.map((file, at) => [paths[at]?.slice(top.length) ?? "", file]);
+};
+var Bag = class {
+  #left = /* @__PURE__ */ new Map();
+  constructor(files) {
+    for (const [name, file] of files) {
+      demand(!this.#left.has(name), "added", name);
+      this.#left.set(name, file);
+    }
+  }
+  take(name) {
+    const file = this.#left.get(name.normalize());
+    demand(file, "absent", name);
+    this.#left.delete(name.normalize());
+    return file;
+  }
+  async checked(name, sha2562) {
+    const file = this.take(name);
+    demand(await digest(file) === sha2562, "changed", name);
+    return file;
+  }
+  end() {
+    const [name] = this.#left.keys();
+    demand(name === void 0, "added", name ?? "");
+  }
+};
+var PIECE2 = 1 << 20;
+async function* linesIn(file, name) {
+  const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
+  let rest = "";
+  for (let at = 0; at < file.size; at += PIECE2) {
+    const bytes = await file.slice(at, at + PIECE2).arrayBuffer();
+    try {
+      rest += decoder.decode(bytes, { stream: at + PIECE2 < file.size });
+    } catch {
+      throw new Flaw("malformed", name);
+    }
+    const lines = rest.split("\n");
+    rest = lines.pop() ?? "";
+    demand(rest.length <= PIECE2, "malformed", name);
+    yield* lines;
+  }
+  demand(rest === "", "malformed", name);
+}
 
 // src/proof/times.ts
 var HOUR = 3600;
@@ -7201,7 +7399,7 @@ var times = (date, { t, language }) => {
   );
 };
 var limitOf = ({ subject }, t) => {
-  if (subject.kind === "link") return t.aboutLink(safe(subject.target));
+  if (subject.kind === "link") return t.aboutLink(shown(subject.target));
   if ("hashes" in subject && !subject.hashes) return t.about.unhashed;
   return subject.kind in t.about ? t.about[subject.kind] : null;
 };
@@ -7294,6 +7492,643 @@ var showRows = (rows, words) => {
   ];
 };
 
+// src/proof/package/folder.ts
+var MOST_PATH2 = 16383;
+var identityOf = (content) => {
+  if (content.kind === "link") return `link ${content.target}`;
+  return content.hashes && `${content.kind} ${content.size} ${content.hashes.blake3} ${content.hashes.sha256}`;
+};
+var Folder = class {
+  #top = /* @__PURE__ */ new Map();
+  /** Whether each `prior` and `source` was the entry that was there. */
+  priorsFit = true;
+  #at(path) {
+    let found = { txid: "", names: this.#top };
+    for (const name of path.split("/")) found = found?.names?.get(name);
+    return found;
+  }
+  #set(path, entry, txid) {
+    if (!entry && !this.#at(path)) return;
+    const above = path.split("/");
+    const last = above.pop() ?? "";
+    let names = this.#top;
+    for (const name of above) {
+      const below = names.get(name)?.names ?? /* @__PURE__ */ new Map();
+      if (below !== names.get(name)?.names) names.set(name, { txid, names: below });
+      names = below;
+    }
+    if (entry) names.set(last, { ...entry, txid });
+    else names.delete(last);
+  }
+  apply({ op, path, from, content, cause, prior, source }, event) {
+    const { txid } = event;
+    const [old, moved] = [this.#at(path), from === null ? void 0 : this.#at(from)];
+    this.priorsFit &&= prior === (old?.txid ?? null) && source === (moved?.txid ?? null);
+    if (content) {
+      const identity = identityOf(content);
+      const put = identity && old?.leaf && identity === identityOf(old.leaf.content) ? old.leaf.put : event;
+      this.#set(path, { leaf: { content, put, cause: op === "accept" ? "accepted" : cause } }, txid);
+    } else if (op === "mkdir") {
+      if (path) this.#set(path, { names: old?.names ?? /* @__PURE__ */ new Map() }, txid);
+    } else if (from === null) {
+      this.#set(path, void 0, txid);
+    } else if (op === "exchange" || moved) {
+      this.#set(from, op === "exchange" ? old : void 0, txid);
+      this.#set(path, moved, txid);
+    }
+    event.before = old?.leaf?.content;
+    event.after = this.#at(path)?.leaf?.content;
+  }
+  entries() {
+    const found = [...this.#top];
+    for (const [path, { names }] of found) {
+      need(path.length <= MOST_PATH2, "malformed");
+      for (const [name, below] of names ?? []) found.push([`${path}/${name}`, below]);
+    }
+    return found;
+  }
+};
+
+// src/proof/package/records.ts
+var VALUE = 21;
+var BODIES = /* @__PURE__ */ new Set([1, 2, 3, 4, 5, 6, 16, 18, VALUE, 23]);
+var signedOf = (bytes, origin) => {
+  const body = new Reader(bytes.subarray(0, -64));
+  need(bytes.length <= 65535 && body.u8() === 1 && `wizefs.invalid/${hex(body.take(32))}` === origin, "otherLog");
+  const [envelope, author] = [body.u8(), body.take(64)];
+  need(envelope <= 1 && signatureHolds(bytes, author), "badAuthor");
+  if (envelope === 0) body.u64();
+  const [time, who, tag] = [body.time(), charsOf(body.take(16).subarray(8)), envelope === 0 ? body.u8() : null];
+  need(tag === null || BODIES.has(tag), "malformed");
+  const txid = hex(hash(Uint8Array.of(0), bytes));
+  const signed = { txid, author, time, who, tag, body, key: "", value: new Uint8Array() };
+  if (tag !== VALUE) return signed;
+  const [key, otherParts, value] = [body.bytes(), body.u8() + body.u8(), body.option(() => body.bytes())];
+  body.end();
+  return value && !otherParts ? { ...signed, key: charsOf(key), value } : signed;
+};
+var KINDS = {
+  text: (value) => typeof value === "string" && !/\p{Cs}/u.test(value),
+  number: (value) => Number.isSafeInteger(value) && Number(value) >= 0,
+  flag: (value) => typeof value === "boolean",
+  list: (value) => Array.isArray(value)
+};
+var fieldsOf = (found, needed, optional) => {
+  const fields = Object(found);
+  for (const [name, kind] of Object.entries({ ...needed, ...optional }))
+    need(KINDS[kind](fields[name]) || name in optional && (fields[name] ?? null) === null, "malformed");
+  return fields;
+};
+var jsonOf = (value) => {
+  try {
+    return JSON.parse(new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(value));
+  } catch {
+    return null;
+  }
+};
+var ACTOR = {
+  uid: "number",
+  user: "text",
+  login: "number",
+  login_user: "text",
+  program: "text",
+  node: "text"
+};
+var actorsOf = (value) => fieldsOf(jsonOf(value), { blind: "text", by: "list" }, {}).by.map((actor) => fieldsOf(actor, { via: "text" }, ACTOR));
+var noteOf = (value) => {
+  const note = fieldsOf(jsonOf(value), { path: "text", change: "number", text: "text" }, { path_b64: "text" });
+  const path = typeof note.path_b64 === "string" ? base64(note.path_b64) : text.encode(note.path);
+  return { number: note.change, path: charsOf(path), note: note.text };
+};
+var exportOf = (value) => fieldsOf(jsonOf(value), { change: "number", note: "number", sha256: "text" }, { stamp: "text", part: "flag" });
+
+// src/proof/package/excerpt.ts
+var CREATE = 1;
+var FILE = 3;
+var ENCRYPTED = 4;
+var MOST_LINE = 9e4;
+var numberOf = (bigEndian) => Number(`0x${hex(bytesOf(bigEndian))}`);
+var Excerpt = class {
+  #origin;
+  #bucket;
+  /** The log at the end of each line. */
+  #ends = /* @__PURE__ */ new Map();
+  #who = /* @__PURE__ */ new Map();
+  size = 0;
+  name = "";
+  isEncrypted = false;
+  /** The last change, or else the creation. */
+  last = null;
+  statements = /* @__PURE__ */ new Map();
+  events = [];
+  /** The highest number of a change, and how many were passed over on the way to it. */
+  highest = 0;
+  passedOver = 0;
+  notes = /* @__PURE__ */ new Set();
+  folder = new Folder();
+  constructor(origin, bucket) {
+    this.#origin = origin;
+    this.#bucket = bucket;
+  }
+  walk(line2) {
+    const [, entry, skipped, root = ""] = /^entry (\S+)$|^skip (\S+) (\S+)$/.exec(line2) ?? [];
+    need(line2.length <= MOST_LINE, "malformed");
+    const count = entry ? 1 : decimal(skipped ?? "");
+    need(/^10*$/.test(count.toString(2)) && this.size % count === 0, "malformed");
+    const signed = entry ? signedOf(base64(entry), this.#origin) : null;
+    if (signed) this.#take(signed);
+    let top = {
+      count,
+      root: signed ? fromHex(signed.txid) : hashOf(root),
+      before: this.#ends.get(this.size)
+    };
+    while (top.before?.count === top.count)
+      top = { count: 2 * top.count, root: node(top.before.root, top.root), before: top.before.before };
+    this.size += count;
+    need(Number.isSafeInteger(this.size), "malformed");
+    this.#ends.set(this.size, top);
+  }
+  headAt(size) {
+    const top = this.#ends.get(size);
+    need(top, "badTime");
+    let { root } = top;
+    for (let { before } = top; before; { before } = before) root = node(before.root, root);
+    const body = `${this.#origin}
+${size}
+${btoa(charsOf(root))}
+`;
+    return { origin: this.#origin, size, root, body, signatures: [] };
+  }
+  #take(signed) {
+    const { txid, tag, body, key, value, author, time } = signed;
+    const [kind, end] = [key.slice(0, -8), key.slice(-8)];
+    if (txid === this.#bucket) {
+      need(tag === CREATE && !this.last, "malformed");
+      this.name = readable(charsOf(body.bytes()));
+      this.isEncrypted = body.u8() === ENCRYPTED;
+      body.end();
+      this.last = { index: this.size, time };
+    } else if (tag === FILE) {
+      const change = changeOf(body);
+      body.end();
+      if (change.bucket !== this.#bucket) return;
+      const event = this.#event(signed, change);
+      this.folder.apply(change, event);
+      this.passedOver += Math.max(0, change.number - this.highest - 1);
+      this.highest = Math.max(this.highest, change.number);
+      this.last = event;
+    } else if (key.startsWith("ÿtime/") && value.length > 0) {
+      const [, name] = /^\xfftime\/([a-z0-9._-]{1,64})\/$/.exec(kind) ?? [];
+      need(name && !this.statements.has(key), "badTime");
+      const confirmed = this.headAt(numberOf(end));
+      this.statements.set(key, { name, confirmed, statement: value, time: claimedTime(value) });
+    } else if (kind === "ÿwho/" && end === charsOf(hash(value).subarray(0, 8))) {
+      this.#who.set(hex(author) + end, unlessRefused(() => actorsOf(value)) ?? []);
+    } else if (kind === `ÿnote/${charsOf(fromHex(this.#bucket))}`) {
+      const note = unlessRefused(() => noteOf(value));
+      if (!note) return;
+      this.#event(signed, { op: "note", ...note });
+      this.notes.add(numberOf(end));
+    }
+  }
+  #event({ txid, time, author, who }, said) {
+    need(this.last, "malformed");
+    const event = { ...said, index: this.size, txid, time, actors: this.#who.get(hex(author) + who) ?? [] };
+    this.events.push(event);
+    return event;
+  }
+};
+
+// src/proof/package/cells.ts
+var CHARACTER = /[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3}|[^ -[\]-~]/g;
+var HIDDEN = /[\\\p{Cc}\u2028-\u202e\u2066-\u2069]/u;
+var strict = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
+var LATEST3 = 253402207200;
+var inHex = (bytes, mark) => hex(bytes).toUpperCase().replace(/../g, `${mark}$&`);
+var visible = (path, mark) => path.replace(CHARACTER, (chars) => {
+  const bytes = bytesOf(chars);
+  try {
+    const character = strict.decode(bytes);
+    return HIDDEN.test(character) ? inHex(bytes, mark) : character;
+  } catch {
+    return inHex(bytes, mark);
+  }
+});
+var guarded = (shown2) => /^[ =+\-@']|^(?=.*\d)[\d .,:/+\-%$()eE]*$/.test(shown2) ? `'${shown2}` : shown2;
+var pathCell = (path) => guarded(visible(path, "\\x"));
+var textCell = (said) => guarded(said.replace(new RegExp(HIDDEN, "gu"), (character) => inHex(text.encode(character), "\\x")));
+var timeCell = (seconds) => utc(Math.min(Math.floor(seconds), LATEST3));
+var rowOf2 = (cells) => `${cells.map((cell) => /[,"]/.test(cell) ? `"${cell.replaceAll('"', '""')}"` : cell).join(",")}\r`;
+var cellsOf = (row) => Array.from(
+  row.matchAll(/("(?:[^"]|"")*"|[^,\r]*)[,\r]/gy),
+  ([, cell = ""]) => cell.startsWith('"') ? cell.slice(1, -1).replaceAll('""', '"') : cell
+);
+var fits2 = (given, name) => {
+  const allowed = name.replace(/[%~<>:"|?*]|[. ]$/g, (char) => inHex(bytesOf(char), "~"));
+  const whole = visible(allowed, "~");
+  const [cut, beginning = "", end = ""] = /^(.*?)~~\d+(.*)$/.exec(given) ?? [];
+  return cut ? whole.startsWith(beginning) && whole.endsWith(end) : given === whole;
+};
+var isNameOf = (file, path) => {
+  const [[top, ...given], names] = [file.split("/"), path.split("/")];
+  return top === "data" && given.length === names.length && names.every((name, at) => fits2(given[at] ?? "", name));
+};
+
+// src/proof/package/tables.ts
+var AUDIT = "change,time,confirmed_by_time,witness,user,uid,program,via,operation,path,from,size,sha256,previous_sha256,cause,note,txid";
+var FILES = "path,file,kind,size,sha256,target,salt,change,time,confirmed_by_time,witness,cause";
+var userOf = ({ user, node: node2, login_user: login }) => `${user ?? ""}${typeof node2 === "string" ? `@${node2}` : ""}${typeof login === "string" ? ` (login ${login})` : ""}`;
+async function* rowsIn(file, name, columns, step) {
+  let [count, read2] = [0, 0];
+  for await (const row of linesIn(file, name)) {
+    count += 1;
+    read2 += row.length;
+    await step("tables", read2 / file.size);
+    if (count > 1) yield [row, `${name}:${count}`];
+    else demand(row === `\uFEFF${columns}\r`, "untrue", `${name}:1`);
+  }
+  demand(count > 0, "untrue", name);
+}
+var Tables = class {
+  #excerpt;
+  #names;
+  /** For each size, the earliest time of that or a larger one. The largest is first. */
+  #confirmed = [];
+  constructor(excerpt, names) {
+    this.#excerpt = excerpt;
+    this.#names = names;
+    const largestFirst = [...excerpt.statements.values()].toSorted((a, b) => b.confirmed.size - a.confirmed.size);
+    for (const { confirmed, time, name } of largestFirst) {
+      const best = this.#confirmed.at(-1);
+      if (time !== null && (!best || time < best.time || time === best.time && name < best.name))
+        this.#confirmed.push({ size: confirmed.size, time, name });
+    }
+  }
+  #plain(stored) {
+    return this.#names.get(stored) ?? stored;
+  }
+  #when({ number, time, index }) {
+    const found = this.#confirmed.findLast(({ size }) => size > index);
+    const confirmed = found ? [timeCell(found.time), textCell(found.name)] : ["", ""];
+    return [String(number || ""), timeCell(time.getTime() / 1e3), ...confirmed];
+  }
+  #size(content) {
+    if (!content || content.kind === "link") return "";
+    if (!this.#excerpt.isEncrypted || !content.size) return String(content.size);
+    const [records, rest] = [content.size / 4096n, content.size % 4096n];
+    return records && rest <= 4040n ? String(4040n * (records - 1n) + rest) : "";
+  }
+  #sha256(content) {
+    return content && content.kind !== "link" && !this.#excerpt.isEncrypted && content.hashes?.sha256 || "";
+  }
+  #auditRow(event) {
+    const { op, path, from, before, after, actors } = event;
+    const joined = (cell) => actors.some(cell) ? actors.map(cell).join("; ") : "";
+    const other = from ?? (after?.kind === "link" ? after.target : "");
+    return rowOf2([
+      ...this.#when(event),
+      textCell(joined(userOf)),
+      joined(({ uid }) => String(uid ?? "")),
+      textCell(joined(({ program }) => program ?? "")),
+      textCell(joined(({ via }) => via)),
+      op,
+      pathCell(this.#plain(path)),
+      other && pathCell(this.#plain(other)),
+      this.#size(after),
+      this.#sha256(after),
+      this.#sha256(before),
+      event.cause ?? "",
+      textCell(event.note ?? ""),
+      event.txid
+    ]);
+  }
+  async compareAudit(file, step) {
+    const events = this.#excerpt.events.values();
+    for await (const [row, place] of rowsIn(file, "audit.csv", AUDIT, step)) {
+      const event = events.next().value;
+      demand(event && row === this.#auditRow(event), "untrue", place);
+    }
+    demand(events.next().done, "untrue", "audit.csv");
+  }
+  /** The entries that count, each with its plain path, under the cell of that path. */
+  #entries() {
+    const found = /* @__PURE__ */ new Map();
+    for (const [stored, entry] of this.#excerpt.folder.entries()) {
+      if (this.#excerpt.isEncrypted && (stored === "wizefs.key" || entry.names && stored.endsWith("~"))) continue;
+      const path = this.#plain(stored);
+      const cell = pathCell(path);
+      demand(!found.has(cell), "malformed", "evidence/names.txt");
+      found.set(cell, [path, entry]);
+    }
+    return found;
+  }
+  /** The cells after the path. The exporter chooses the name in the bag, and opens the commitment. Null if he has done so wrongly. */
+  #fileCells(given, path, { leaf }) {
+    if (!leaf) return ["", "folder", ...Array(9).fill("")];
+    const [, file = "", , , sha2562 = "", , salt = ""] = given;
+    const { content } = leaf;
+    const end = [...this.#when(leaf.put), leaf.cause];
+    if (content.kind === "link") return ["", "link", "", "", pathCell(this.#plain(content.target)), "", ...end];
+    if (file && !(content.hashes && isNameOf(file, path))) return null;
+    const first = [file, "file", this.#size(content)];
+    if (!file || !this.#excerpt.isEncrypted) return [...first, this.#sha256(content), "", "", ...end];
+    const isOpened = unlessRefused(() => commitmentOf(fromHex(salt), sha2562)) === content.hashes?.sha256;
+    return isOpened ? [...first, sha2562, "", salt, ...end] : null;
+  }
+  async compareFiles(table, isComplete, step) {
+    const entries = this.#entries();
+    const listed = [];
+    for await (const [row, place] of rowsIn(table, "files.csv", FILES, step)) {
+      const given = cellsOf(row);
+      const [path = "", file = "", kind = "", size = "", sha2562 = ""] = given;
+      const entry = entries.get(path);
+      const cells = entry && this.#fileCells(given, ...entry);
+      demand(cells && row === rowOf2([path, ...cells]), "untrue", place);
+      entries.delete(path);
+      listed.push({ path: path.replace(/^'/, ""), file, kind, size, sha256: sha2562, cause: given.at(-1) ?? "" });
+    }
+    demand(!isComplete || entries.size === 0, "untrue", "files.csv");
+    return listed;
+  }
+};
+
+// src/proof/package/read.ts
+var LOG2 = "evidence/log.txt";
+var STAMP = "export.tsr";
+var GROWTH = "export.growth";
+var TAGS = "tagmanifest-sha256.txt";
+var MANIFEST = "manifest-sha256.txt";
+var NAMES = "evidence/names.txt";
+var SMALL = 1 << 20;
+var AT_ONCE2 = 16;
+var MOST_NAMES_LINE = 9e4;
+var bytesIn = async (file) => new Uint8Array(await file.arrayBuffer());
+var proofIn = async (file) => tidy(decode(await bytesIn(file.slice(0, MOST_SAVED_NOTE))));
+var namedIn = async (bag, manifest, own, step) => {
+  const found = [];
+  let read2 = 0;
+  for await (const line2 of linesIn(manifest, own)) {
+    const [, sha2562, name] = /^([0-9a-f]{64}) {2}(.+)$/.exec(line2) ?? [];
+    demand(sha2562 && name, "malformed", own);
+    const file = bag.take(name);
+    found.push({ name, sha256: sha2562, file, size: file.size });
+    read2 += line2.length;
+    await step("list", read2 / manifest.size);
+  }
+  return found;
+};
+var compareHashes = async (all, step) => {
+  const weightOf = ({ size }) => size + SMALL / 8;
+  const total = all.reduce((sum, one) => sum + weightOf(one), 0);
+  let done = 0;
+  const compare2 = async (one) => {
+    const found = await digest(one.file, (part) => step("files", (done + part * one.size) / total));
+    demand(found === one.sha256, "changed", one.name);
+    done += weightOf(one);
+  };
+  const small2 = all.filter(({ size }) => size <= SMALL);
+  for (let at = 0; at < small2.length; at += AT_ONCE2) await Promise.all(small2.slice(at, at + AT_ONCE2).map(compare2));
+  for (const one of all) if (one.size > SMALL) await compare2(one);
+};
+var excerptIn = async (file, origin, bucket, step) => {
+  const excerpt = new Excerpt(origin, bucket);
+  let read2 = 0;
+  for await (const line2 of linesIn(file, LOG2)) {
+    if (read2 > 0) excerpt.walk(line2);
+    else need(line2 === "wizefs.invalid/excerpt@v1", "malformed");
+    read2 += line2.length + 1;
+    await step("log", read2 / file.size);
+  }
+  return excerpt;
+};
+var namesIn = async (file) => {
+  const names = /* @__PURE__ */ new Map();
+  for await (const line2 of linesIn(file ?? new Blob(), NAMES)) {
+    need(line2.length <= MOST_NAMES_LINE, "malformed");
+    const [stored, plain2, more] = line2.split(" ").map((encoded) => charsOf(base64(encoded)));
+    need(stored !== void 0 && plain2 !== void 0 && more === void 0 && !names.has(stored), "malformed");
+    names.set(stored, plain2);
+  }
+  return names;
+};
+var compareTags = (tags, { statements: statements2, isEncrypted }) => {
+  const always = [MANIFEST, "files.csv", "audit.csv", LOG2, "bagit.txt", "bag-info.txt", "report.html"];
+  const expected = new Map(always.map((name) => [name, null]));
+  for (const { name, confirmed, statement } of statements2.values()) {
+    if (!isStamp(statement)) continue;
+    expected.set(`evidence/time/${confirmed.size}.txt`, text.encode(confirmed.body));
+    expected.set(`evidence/time/${confirmed.size}-${name}.tsr`, statement);
+  }
+  for (const { name, sha256: sha2562 } of tags) {
+    const copy = expected.get(name);
+    demand(expected.delete(name) || isEncrypted && name === NAMES, "added", name);
+    demand(!copy || hex(hash(copy)) === sha2562, "untrue", name);
+  }
+  const [absent] = expected.keys();
+  demand(!absent, "absent", absent ?? "");
+};
+var withheldIn = ({ highest, passedOver, notes, folder }, { change, note, part }) => {
+  const present = [...notes].filter((number) => number > 0);
+  demand(highest <= change && present.every((number) => number <= note), "untrue", PROOF);
+  if (part) return [0, 0];
+  return [Math.max(passedOver + change - highest, folder.priorsFit ? 0 : 1), note - present.length];
+};
+var exportIn = async (file) => {
+  const { bytes, head, index } = logProof(await proofIn(file));
+  const { key, value, author, time } = signedOf(bytes, head.origin);
+  need(key.slice(0, -32) === "ÿexport/", "malformed");
+  const [times2, record, bucket] = [timeLinesOf(head, index), exportOf(value), hex(bytesOf(key.slice(-32)))];
+  return { head, times: times2, record, bucket, author: address(author), exported: time };
+};
+var isBeginning = async (excerpt, file, head) => {
+  const proof = await proofIn(file);
+  need(isGrowth(proof), "malformed");
+  const growth = growthOf(proof);
+  const isSame = growth.head.size === head.size && same(growth.head.root, head.root);
+  return isSame && continues(growth, excerpt.headAt(excerpt.size));
+};
+var readPackage = async (files, step) => {
+  const bag = new Bag(files);
+  const { bucket, ...signed } = await blaming(PROOF, "malformed", () => exportIn(bag.take(PROOF)));
+  const { head, record } = signed;
+  const growth = bag.take(GROWTH);
+  const manifest = await bag.checked(TAGS, record.sha256);
+  const reply = typeof record.stamp === "string" ? await bag.checked(STAMP, record.stamp) : null;
+  const tags = await namedIn(bag, manifest, TAGS, step);
+  await compareHashes(tags, () => step("list", 0));
+  const tag = (wanted) => {
+    const found = tags.find(({ name: name2 }) => name2 === wanted);
+    demand(found, "absent", wanted);
+    return found.file;
+  };
+  const data = await namedIn(bag, tag(MANIFEST), MANIFEST, step);
+  bag.end();
+  const excerpt = await blaming(LOG2, "malformed", () => excerptIn(tag(LOG2), head.origin, bucket, step));
+  const { name, isEncrypted, last } = excerpt;
+  demand(last, "malformed", LOG2);
+  demand(await blaming(GROWTH, "malformed", () => isBeginning(excerpt, growth, head)), "notInLog", LOG2);
+  compareTags(tags, excerpt);
+  const [withheld, withheldNotes] = withheldIn(excerpt, record);
+  const isComplete = !record.part && withheld === 0;
+  const names = await blaming(NAMES, "malformed", () => namesIn(tags.find((one) => one.name === NAMES)?.file));
+  const tables = new Tables(excerpt, names);
+  await tables.compareAudit(tag("audit.csv"), step);
+  const listed = await blaming(LOG2, "malformed", () => tables.compareFiles(tag("files.csv"), isComplete, step));
+  const inBag = listed.filter(({ file }) => file);
+  demand(inBag.length === data.length, "untrue", MANIFEST);
+  inBag.forEach(({ file, sha256: sha2562, size }, at) => {
+    const one = data[at];
+    demand(one?.name === file && one.sha256 === sha2562, "untrue", `${MANIFEST}:${at + 1}`);
+    demand(String(one.size) === size, "changed", file);
+  });
+  await compareHashes(data, step);
+  const stamp = reply && { reply: await bytesIn(reply.slice(0, SMALL)), stamped: await bytesIn(manifest) };
+  const statements2 = [...excerpt.statements.values()];
+  return { ...signed, stamp, name, isEncrypted, last, statements: statements2, withheld, withheldNotes, isComplete, listed };
+};
+
+// src/proof/package/judge.ts
+var judge = async (read2, evidence, step) => {
+  const { head, times: times2, stamp, statements: statements2, last, listed } = read2;
+  const { believed } = evidence;
+  const trust = await blaming(PROOF, "badSignature", () => evidence.trustOf(head));
+  await blaming(PROOF, "badTime", () => witnessesOf(times2, believed));
+  const sealed = stamp && await blaming(STAMP, "badTime", () => ofStamp(stamp.reply, stamp.stamped, believed));
+  const witnesses = /* @__PURE__ */ new Map();
+  let confirmed;
+  for (const [at, statement] of statements2.entries()) {
+    await step("times", at / statements2.length);
+    const found = await blaming(LOG2, "badTime", () => witnessOf(statement, believed));
+    const own = witnesses.get(statement.name) ?? [];
+    own.push(found);
+    witnesses.set(statement.name, own);
+    const covers = found.doubt === null && statement.confirmed.size > last.index;
+    if (covers && (!confirmed || found.time < confirmed.time)) confirmed = found;
+  }
+  const missing = listed.filter(({ kind, file }) => kind === "file" && !file).map(({ path }) => path);
+  const verdict = trust.signer === "trusted" ? missing.length > 0 ? "partial" : "match" : "untrusted";
+  return { verdict, trust, missing, witnesses, confirmed, sealed };
+};
+
+// src/proof/package/words.ts
+var chosenOf = (listed) => ({
+  name: listed[0]?.webkitRelativePath.split("/")[0] ?? "",
+  files: filesOf(listed)
+});
+var MOST_NAMES = 20;
+var LITTER = /(^|\/)(\.DS_Store|\._[^/]*|Thumbs\.db|desktop\.ini)$/;
+var list = (items) => element("ul", {}, ...items.map((item) => element("li", {}, item)));
+var about = (paths, say, { language }) => {
+  if (paths.length === 0) return [];
+  const more = paths.length > MOST_NAMES ? ["…"] : [];
+  return [warn2(say(paths.length.toLocaleString(language))), list([...paths.slice(0, MOST_NAMES).map(safe), ...more])];
+};
+var ofContents = (read2, { verdict, missing }, words) => {
+  const { p, language } = words;
+  const { listed, record, withheld, withheldNotes } = read2;
+  const number = (count) => count.toLocaleString(language);
+  const [name, files] = [safe(read2.name), p.files(listed.filter(({ file }) => file).length)];
+  const caused = (wanted) => listed.filter(({ cause }) => cause === wanted).map(({ path }) => path);
+  const isExact = read2.isComplete && missing.length === 0;
+  const said = isExact ? p.exactly(name, number(record.change), files) : p.recorded(name, files);
+  return [
+    ...verdict === "untrusted" ? [warn2(p.untrusted), plain(p.claims(name, files))] : [],
+    ...about(missing, p.missing, words),
+    ...verdict === "untrusted" ? [] : [(verdict === "match" ? ok : plain)(said)],
+    ...verdict === "match" ? [ok(p.tables)] : [],
+    ...record.part ? [warn2(p.part)] : [],
+    ...withheld > 0 ? [warn2(p.withheld(number(withheld)))] : [],
+    ...withheldNotes > 0 ? [warn2(p.withheldNotes(number(withheldNotes)))] : [],
+    ...about(caused("foreign"), p.foreign, words),
+    ...about(caused("accepted"), p.accepted, words),
+    ...about(caused("recovered"), p.recovered, words),
+    ...read2.isEncrypted ? [warn2(p.encrypted)] : []
+  ];
+};
+var ofWitness2 = ([name, found], { t: { times: t }, p }) => {
+  const doubted = found.filter((one) => one.doubt !== null);
+  const [first] = doubted;
+  if (!first) {
+    const signers = new Set(found.flatMap((one) => one.doubt === null ? nameOf2(one.by, t) : []));
+    return [plain(p.witness(name, [...signers].join(", ")))];
+  }
+  const why = first.time === null ? t.unchecked[first.doubt] : t.unknown[first.doubt](utc(first.time), nameOf2(first.by, t));
+  return [warn2(p.unchecked(name, doubted.length, found.length)), plain(why)];
+};
+var ofTimes = (read2, { verdict, confirmed, witnesses, sealed }, words) => {
+  const {
+    t: { times: t },
+    p
+  } = words;
+  const said = confirmed && t.existed(utc(confirmed.time), nameOf2(confirmed.by, t));
+  return [
+    plain(p.lastChange(times(read2.last.time, words))),
+    ...said ? [(verdict === "match" ? ok : plain)(said)] : [],
+    ...confirmed?.source ? [element("p", {}, element("small", {}, t.source(safe(confirmed.source))))] : [],
+    ...ofClock(read2.last.time, confirmed, t),
+    ...[...witnesses].flatMap((one) => ofWitness2(one, words)),
+    plain(p.exported(times(read2.exported, words), read2.author)),
+    ...sealed ? [sealed.doubt === null ? plain(p.sealed(utc(sealed.time), nameOf2(sealed.by, t))) : warn2(p.unsealed)] : []
+  ];
+};
+var ofFlaw = ({ why, file }, { p }) => {
+  const [, table, row] = /^(\w+\.csv|manifest-sha256\.txt):(\d+)$/.exec(file) ?? [];
+  const reason = p.why[why](table && row ? p.row(table, row) : safe(file));
+  return [bad(p.invalid), plain(reason), plain(why === "added" && LITTER.test(file) ? p.litter : p.stopped)];
+};
+var showPackage = async (chosen, evidence, step, words) => {
+  const { t, p } = words;
+  const section = (marks, ...lines) => element("section", { class: "findings", ...marks }, element("h2", {}, safe(chosen.name) || p.nameless), ...lines);
+  if (!chosen.files) return section({ "data-verdict": "noPackage" }, warn2(p.noPackage));
+  try {
+    const read2 = await (chosen.read ??= readPackage(chosen.files, step));
+    const judged = await judge(read2, evidence, step);
+    const { verdict, trust } = judged;
+    return section(
+      { "data-verdict": verdict, "data-signer": trust.signer },
+      ...ofContents(read2, judged, words),
+      signer(trust, read2, verdict === "match", t),
+      ...ofTimes(read2, judged, words),
+      element("h3", {}, p.notShown),
+      list(p.limits)
+    );
+  } catch (error) {
+    if (error instanceof Flaw) return section({ "data-verdict": "invalid" }, ...ofFlaw(error, words));
+    if (error instanceof DOMException) return section({ "data-verdict": "unreadable" }, bad(p.unreadable));
+    throw error;
+  }
+};
+
+// src/proof/progress.ts
+var SLICE = 40;
+var pause = () => new Promise((resolve) => {
+  const { port1, port2 } = new MessageChannel();
+  port1.addEventListener("message", () => resolve(port1.close()));
+  port1.start();
+  port2.postMessage(null);
+});
+var Progress = class {
+  #bar;
+  #words = element("span", {});
+  place;
+  #paused = 0;
+  constructor(label) {
+    this.#bar = element("progress", { max: "1", "aria-label": label });
+    this.place = element("p", { hidden: "" }, this.#bar, " ", this.#words);
+  }
+  show(part, words = "") {
+    this.#bar.setAttribute("value", String(part));
+    this.#words.textContent = words;
+  }
+  /** Call this often. It lets the browser draw and answer now and then. */
+  async step(part, words) {
+    if (performance.now() - this.#paused < SLICE) return;
+    this.show(part, words);
+    await pause();
+    this.#paused = performance.now();
+  }
+};
+
 // src/proof/view.ts
 var keyField = (t, choose) => {
   const input = element("textarea", { rows: "3", spellcheck: "false" });
@@ -7308,48 +8143,86 @@ var listOf2 = (items, rows, t) => {
   const names = items.filter(({ role, given }) => (role === "policy" || role === "roots") && !compared.has(given)).map(({ name }) => safe(name));
   return names.length > 0 ? [element("p", {}, `${t.roles.policy}: ${names.join(", ")}`)] : [];
 };
-var showChecker = (place, t, language, first = []) => {
+var fileField = (t, add) => {
   const input = element("input", { type: "file", multiple: "", id: "proof-files" });
   const zone = element("div", { class: "zone" }, element("label", { for: "proof-files" }, t.drop), input);
-  const progress = element("progress", { max: "1", hidden: "", "aria-label": t.reading });
+  input.addEventListener("change", () => {
+    add(Array.from(input.files ?? []));
+    input.value = "";
+  });
+  receive(zone, add);
+  return zone;
+};
+var folderField = (p, choose, add) => {
+  const input = element("input", {
+    type: "file",
+    webkitdirectory: "",
+    id: "proof-folder"
+  });
+  input.addEventListener("change", () => {
+    choose(Array.from(input.files ?? []));
+    input.value = "";
+  });
+  input.addEventListener("drop", (event) => {
+    const { items = [], files = [] } = event.dataTransfer ?? {};
+    if (items.length === 1 && items[0]?.webkitGetAsEntry()?.isDirectory) return;
+    event.preventDefault();
+    add(Array.from(files));
+  });
+  return element("div", { class: "package" }, element("label", { for: "proof-folder" }, p.choose), input);
+};
+var mayBePackage = (items, rows) => items.some(({ name, role }) => name === PROOF || role === "unreadable") || rows.some((row) => /\.zip$/i.test(row.file?.name ?? "") && !isConfirmed(row));
+var showChecker = (place, t, language, first = []) => {
+  const words = { t, language, p: language.startsWith("de") ? de : en };
+  const progress = new Progress(t.reading);
   const result = element("div", { role: "status", class: "verdict" });
-  const list = element("div", {});
+  const list2 = element("div", {});
   const again = element("button", { type: "button", hidden: "" }, t.startOver);
   let items = [];
+  let folders = [];
   let latest = Promise.resolve();
   const look = async () => {
-    for (const { given } of items) if (given) given.progress = (part) => progress.setAttribute("value", String(part));
-    again.hidden = items.length === 0;
-    const rows = await check(items);
-    list.replaceChildren(...listOf2(items, rows, t));
-    return showRows(rows, { t, language });
+    for (const { given } of items) if (given) given.progress = (part) => progress.show(part);
+    again.hidden = items.length + folders.length === 0;
+    const { rows, evidence } = await check(items);
+    list2.replaceChildren(...listOf2(items, rows, t));
+    const shown2 = mayBePackage(items, rows) ? [warn2(words.p.unpack)] : [];
+    for (const folder of folders) {
+      const step = (stage, part) => folders.includes(folder) ? progress.step(part, words.p.stages[stage]) : Promise.reject(new Error(t.startOver));
+      shown2.push(await showPackage(folder, evidence, step, words));
+    }
+    return [...shown2, ...showRows(rows, words)];
   };
   const change = (next) => {
     result.replaceChildren();
-    progress.hidden = false;
+    progress.place.hidden = false;
     const run = async () => {
       items = await next();
       return look();
     };
     const mine = latest.then(run).catch((error) => [line("bad", "✗", t.unreadable), element("p", {}, safe(String(error)))]).then((shown2) => {
       if (mine !== latest) return;
-      progress.hidden = true;
+      progress.place.hidden = true;
+      progress.show(0);
       result.replaceChildren(...shown2);
     });
     latest = mine;
   };
   const add = (files) => change(async () => [...items, ...await Promise.all(files.map(itemOf))]);
-  input.addEventListener("change", () => {
-    add(Array.from(input.files ?? []));
-    input.value = "";
+  const choose = (listed) => {
+    folders = [...folders, chosenOf(listed)];
+    change(() => items);
+  };
+  again.addEventListener("click", () => {
+    folders = [];
+    change(() => []);
   });
-  receive(zone, add);
-  again.addEventListener("click", () => change(() => []));
   const key = keyField(t, (text2) => {
     const typed = text2.trim() ? [{ role: "policy", text: text2, name: t.typedKey, given: null }] : [];
     change(() => [...items.filter(({ role, given }) => role !== "policy" || given), ...typed]);
   });
-  place.replaceChildren(element("p", {}, t.stays), zone, list, progress, result, key, again);
+  const fields = [fileField(t, add), folderField(words.p, choose, add)];
+  place.replaceChildren(element("p", {}, t.stays), ...fields, list2, progress.place, result, key, again);
   if (first.length > 0) change(() => first);
 };
 export {

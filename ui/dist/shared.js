@@ -1764,7 +1764,7 @@ var hex = (bytes) => Array.from(bytes, (byte) => byte.toString(16).padStart(2, "
 var inPieces = async (hash, file, progress) => {
   for (let at = 0; at < file.size; at += PIECE) {
     hash.update(new Uint8Array(await file.slice(at, at + PIECE).arrayBuffer()));
-    progress(Math.min(1, (at + PIECE) / file.size));
+    await progress(Math.min(1, (at + PIECE) / file.size));
   }
   return hex(hash.digest());
 };
@@ -1773,7 +1773,7 @@ var digest = async (file, progress = () => {
   const own = globalThis.crypto?.subtle;
   if (own && file.size <= AT_ONCE) {
     const found = new Uint8Array(await own.digest("SHA-256", await file.arrayBuffer()));
-    progress(1);
+    await progress(1);
     return hex(found);
   }
   return inPieces(sha256.create(), file, progress);

@@ -50,14 +50,14 @@ const witnessed = async ({ times, timesOfState = [] }: Claim, believed: Believed
 };
 
 /** The proofs, policies and roots among some items. */
-class Evidence {
+export class Evidence {
   readonly policies: Trusted[];
   readonly proofs: Proof[];
   /** Policies that are compared as files. They give no trust, but what they demand still counts. */
   readonly compared: Trusted[];
   readonly #slices: string[];
   readonly #trusts = new Map<Claim, Trust>();
-  readonly #believed: Believed;
+  readonly believed: Believed;
   readonly #witnesses = new Map<Claim, Promise<Witnessed[] | null>>();
 
   constructor(items: Item[], compared: Item[] = []) {
@@ -65,16 +65,16 @@ class Evidence {
     this.#slices = items.filter(({ role }) => role === 'slice').map(({ name }) => name);
     this.policies = policiesIn(items);
     const policies = this.policies.flatMap(({ item, policy }) => (policy ? [{ policy, name: item.name }] : []));
-    this.#believed = { roots: givenRoots(items), policies };
+    this.believed = { roots: givenRoots(items), policies };
     this.proofs = proofsIn(items).map((proof) =>
       amended(proof, (claim) => {
-        this.#trusts.set(claim, this.#trustOf(claim.head));
+        this.#trusts.set(claim, this.trustOf(claim.head));
         return {};
       }),
     );
   }
 
-  #trustOf(head: Head): Trust {
+  trustOf(head: Head): Trust {
     const unmet = this.compared.filter(({ policy }) => !policy || signerOf(policy, head) === 'too-few-witnesses');
     return trustOf([...this.policies, ...unmet], head);
   }
@@ -82,10 +82,10 @@ class Evidence {
   async find(proof: Proof, file: Item | null): Promise<Finding> {
     const { items, salts, claim } = proof;
     if (!claim) return { verdict: 'invalid', items, why: proof.why };
-    if (!this.#witnesses.has(claim)) this.#witnesses.set(claim, witnessed(claim, this.#believed));
+    if (!this.#witnesses.has(claim)) this.#witnesses.set(claim, witnessed(claim, this.believed));
     const witnesses = await this.#witnesses.get(claim);
     if (!witnesses) return { verdict: 'invalid', items, why: 'badTime' };
-    const vouch = (head: Head): Trust => this.#trustOf(head);
+    const vouch = (head: Head): Trust => this.trustOf(head);
     const found = await compare(claim.subject, file?.given ?? null, { salts, vouch });
     // With a slice, the file may be a genuine part of the recorded one.
     const verdict = found === 'differs' && this.#slices.includes(`${items[0]?.name}.slice`) ? 'uncompared' : found;
@@ -134,7 +134,8 @@ const rowsOfFiles = async (evidence: Evidence, files: Item[], used: Set<Proof>):
   return rows;
 };
 
-export const check = async (given: Item[]): Promise<Row[]> => {
+/** `evidence` has what is believed, for other things than these files. */
+export const check = async (given: Item[]): Promise<{ rows: Row[]; evidence: Evidence }> => {
   const items = await withoutSubjects(given);
   const evidence = new Evidence(
     items,
@@ -156,5 +157,5 @@ export const check = async (given: Item[]): Promise<Row[]> => {
   for (const trusted of [...evidence.policies, ...evidence.compared]) {
     if (!trusted.policy) rows.push({ file: trusted.item, lone: 'badPolicy', line: trusted.line });
   }
-  return rows;
+  return { rows, evidence };
 };

@@ -2,9 +2,10 @@
 import { blake3 } from '@noble/hashes/blake3.js';
 import { digest, inPieces } from '../hash.ts';
 import { type Reader, base64, fromHex, hash, hex, need, text } from './bytes.ts';
+import { charsOf } from './path.ts';
 
 export type Hashes = { blake3: string; sha256: string };
-/** For an encrypted file, size and BLAKE3 are those of the stored file, and `sha256` is a commitment. */
+/** For an encrypted file, size and BLAKE3 are those of the stored file, and `sha256` is a commitment. A target is written as a path is. */
 export type Content =
   { kind: 'file' | 'encrypted'; size: bigint; hashes: Hashes | null } | { kind: 'link'; target: string };
 
@@ -30,7 +31,7 @@ const bare = (reader: Reader): Content => {
   if (tag === 1) {
     const target = reader.bytes();
     need(target.length > 0 && target.length <= MOST_TARGET, 'malformed');
-    return { kind: 'link', target: new TextDecoder().decode(target) };
+    return { kind: 'link', target: charsOf(target) };
   }
   const size = reader.u64();
   const hashes = reader.option(() => ({ blake3: hex(reader.take(32)), sha256: hex(reader.take(32)) }));
@@ -55,6 +56,9 @@ export const saltOf = (opening: string): Uint8Array => {
   need(salt.length === 32, 'badOpening');
   return salt;
 };
+
+export const commitmentOf = (salt: Uint8Array, sha256: string): string =>
+  hex(hash(text.encode('wizefs commitment v1\0'), salt, fromHex(sha256)));
 
 /** A file that somebody gave. Each of its hashes is computed at most once. */
 export class Measured {
@@ -82,6 +86,6 @@ export class Measured {
   }
 
   async isCommitted(commitment: string, salt: Uint8Array): Promise<boolean> {
-    return hex(hash(text.encode('wizefs commitment v1\0'), salt, fromHex(await this.sha256()))) === commitment;
+    return commitmentOf(salt, await this.sha256()) === commitment;
   }
 }

@@ -7,9 +7,11 @@ const MOST_NAME = 255;
 const isName = (name: string): boolean =>
   !['', '.', '..'].includes(name) && name.length <= MOST_NAME && !name.includes('\0');
 
+export const charsOf = (bytes: Uint8Array): string => String.fromCharCode(...bytes);
+
 export const pathOf = (bytes: Uint8Array): string => {
   need(bytes.length <= MOST_PATH, 'malformed');
-  const path = String.fromCharCode(...bytes);
+  const path = charsOf(bytes);
   need(path === '' || path.split('/').every(isName), 'malformed');
   return path;
 };

@@ -9,14 +9,14 @@ import { showTimes } from './times.ts';
 
 export type Words = { t: ProofTexts; language: string };
 
-const plain = (text: string): HTMLElement => element('p', {}, text);
-const ok = (text: string): HTMLElement => line('ok', '✓', text);
-const bad = (text: string): HTMLElement => line('bad', '✗', text);
-const warn = (text: string): HTMLElement => line('warn', '!', text);
+export const plain = (text: string): HTMLElement => element('p', {}, text);
+export const ok = (text: string): HTMLElement => line('ok', '✓', text);
+export const bad = (text: string): HTMLElement => line('bad', '✗', text);
+export const warn = (text: string): HTMLElement => line('warn', '!', text);
 const shown = (path: string): string => safe(readable(path));
 const namesOf = (items: Item[]): string => items.map(({ name }) => safe(name)).join(', ');
 
-const times = (date: Date, { t, language }: Words): string => {
+export const times = (date: Date, { t, language }: Words): string => {
   const local = date.toLocaleString(language, { dateStyle: 'long', timeStyle: 'medium' });
   return t.localAndUtc(
     local,
@@ -29,7 +29,7 @@ const times = (date: Date, { t, language }: Words): string => {
 
 /** Why no file, or not this one, can be compared with the proof. */
 const limitOf = ({ subject }: Claim, t: ProofTexts): string | null => {
-  if (subject.kind === 'link') return t.aboutLink(safe(subject.target));
+  if (subject.kind === 'link') return t.aboutLink(shown(subject.target));
   if ('hashes' in subject && !subject.hashes) return t.about.unhashed;
   return subject.kind in t.about ? t.about[subject.kind as keyof typeof t.about] : null;
 };
@@ -79,9 +79,9 @@ const facts = (claim: Claim, isMatch: boolean, words: Words): HTMLElement[] => {
   return found;
 };
 
-const signer = (
+export const signer = (
   { signer: found, by, hasPolicy }: Trust,
-  { head }: Claim,
+  { head }: Pick<Claim, 'head'>,
   isMatch: boolean,
   t: ProofTexts,
 ): HTMLElement => {
@@ -121,7 +121,7 @@ const ofRow = (row: Row, words: Words): HTMLElement => {
   return element('li', { 'data-verdict': row.lone }, isBad ? bad(text) : warn(text));
 };
 
-const isConfirmed = (row: Row): boolean =>
+export const isConfirmed = (row: Row): boolean =>
   'findings' in row && row.findings.every(({ verdict }) => verdict === 'match');
 
 /** A sum first, then the rows that need attention, then the others. */

@@ -66,8 +66,8 @@ const microsOf = (accuracy: Der | null): number => {
   return micros;
 };
 
-/** The second in which these bytes were stamped, and the latest one that the accuracy allows. */
-const timesOf = (info: Uint8Array, stamped: Uint8Array): { made: number; latest: number } => {
+/** The second in which these bytes were stamped, and the latest one that the accuracy allows. Without the bytes, they are only read. */
+const timesOf = (info: Uint8Array, stamped: Uint8Array | null): { made: number; latest: number } => {
   const fields = sequence(info);
   wellFormed(small(fields.take(INTEGER)) === 1);
   fields.oid();
@@ -82,8 +82,10 @@ const timesOf = (info: Uint8Array, stamped: Uint8Array): { made: number; latest:
   fields.optional(FIELD);
   const extensions = extensionsOf(fields.optional(FIELD + 1));
   fields.end();
-  need(same(hashNamed(imprint.take(SEQUENCE)).of(stamped), imprint.take(OCTETS).body), 'badTime');
-  supported([...extensions.values()].every(({ isCritical }) => !isCritical));
+  if (stamped) {
+    need(same(hashNamed(imprint.take(SEQUENCE)).of(stamped), imprint.take(OCTETS).body), 'badTime');
+    supported([...extensions.values()].every(({ isCritical }) => !isCritical));
+  }
   return { made: seconds, latest: seconds + Math.ceil((micros + accuracy) / 1e6) };
 };
 
@@ -130,6 +132,9 @@ const signerOf = async ({ info, certificates, signer }: Token): Promise<Certific
   need(await verifies(certificate.key, { text, algorithm, signature, digest }), 'badTime');
   return certificate;
 };
+
+/** The time that a stamp would confirm, if it is right. */
+export const timeInStamp = (reply: Uint8Array): number => timesOf(tokenOf(reply).info, null).latest;
 
 /** The bytes existed by `time`, in seconds since 1970. Without a `root`, anybody can have made the stamp. */
 export type Stamp = { time: number; by: string; root: Certificate | null };

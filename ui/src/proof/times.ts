@@ -11,9 +11,9 @@ const DAY = 24 * HOUR;
 const YEAR = 365 * DAY;
 
 const warn = (text: string): HTMLElement => line('warn', '!', text);
-const utc = (seconds: number): string => new Date(seconds * 1000).toISOString().replace('.000', '');
+export const utc = (seconds: number): string => new Date(seconds * 1000).toISOString().replace('.000', '');
 /** Anybody can choose the name in a stamp, so it must not be long enough for a verdict of its own. */
-const nameOf = (by: string, t: Texts): string => safe([...by].slice(0, 100).join('')) || t.nameless;
+export const nameOf = (by: string, t: Texts): string => safe([...by].slice(0, 100).join('')) || t.nameless;
 
 const spanOf = (seconds: number, t: Texts): string => {
   if (seconds >= 2 * YEAR) return t.years(Math.floor(seconds / YEAR));
@@ -21,7 +21,7 @@ const spanOf = (seconds: number, t: Texts): string => {
 };
 
 /** How the time by the owner's clock stands to the earliest confirmed one. */
-const ofClock = (owners: Date, earliest: Confirmation | undefined, t: Texts): HTMLElement[] => {
+export const ofClock = (owners: Date, earliest: Confirmation | undefined, t: Texts): HTMLElement[] => {
   if (!earliest) return [warn(t.onlyOwner)];
   const between = earliest.time - Math.floor(owners.getTime() / 1000);
   if (between > DAY) return [warn(t.between(spanOf(between, t)))];

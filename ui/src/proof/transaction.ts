@@ -8,21 +8,22 @@ import { isBelow, pathOf } from './path.ts';
 const OPS = ['put', 'remove', 'rename', 'exchange', 'mkdir', 'rmdir', 'accept'] as const;
 export type Op = (typeof OPS)[number];
 
-export type Recorded = {
-  txid: string;
-  index: number;
+export type Change = {
   op: Op;
   cause: Cause;
-  author: string;
-  time: Date;
   bucket: string;
+  number: number;
+  prior: string | null;
+  source: string | null;
   /** Where the change ends. `from` is the other path of a rename or exchange. */
   path: string;
   from: string | null;
   content: Content | null;
 };
 
-const signatureHolds = (bytes: Uint8Array, author: Uint8Array): boolean => {
+export type Recorded = Change & { txid: string; index: number; author: string; time: Date };
+
+export const signatureHolds = (bytes: Uint8Array, author: Uint8Array): boolean => {
   const message = join(text.encode('wizefs tx v1\0'), bytes.subarray(0, -64));
   try {
     return secp256k1.verify(bytes.subarray(-64), message, join(Uint8Array.of(4), author), { lowS: true });
@@ -32,12 +33,12 @@ const signatureHolds = (bytes: Uint8Array, author: Uint8Array): boolean => {
   }
 };
 
-const changeOf = (reader: Reader): Pick<Recorded, 'op' | 'cause' | 'bucket' | 'path' | 'from' | 'content'> => {
+export const changeOf = (reader: Reader): Change => {
   const bucket = hex(reader.take(32));
-  reader.u64();
+  const number = Number(reader.u64());
   const cause = causeOf(reader);
-  reader.option(() => reader.take(32));
-  const source = reader.option(() => reader.take(32));
+  const prior = reader.option(() => hex(reader.take(32)));
+  const source = reader.option(() => hex(reader.take(32)));
   const op = OPS[reader.u8() - 1];
   need(op, 'malformed');
   const from = op === 'rename' || op === 'exchange' ? pathOf(reader.bytes()) : null;
@@ -46,7 +47,7 @@ const changeOf = (reader: Reader): Pick<Recorded, 'op' | 'cause' | 'bucket' | 'p
   need(from === null ? !source : from !== '' && !isBelow(from, path) && !isBelow(path, from), 'malformed');
   const content = op === 'put' || op === 'accept' ? contentOf(reader) : null;
   if (op === 'mkdir') skipMode(reader);
-  return { op, cause, bucket, path, from, content };
+  return { op, cause, bucket, number, prior, source, path, from, content };
 };
 
 const read = ({ bytes, txid, index, head }: Entry): Recorded => {

@@ -1,11 +1,11 @@
 // What the witnesses in the time lines of a proof say, and whether they are trusted (docs/FORMAT.md, "Confirmed times").
 import { need, text } from './bytes.ts';
 import type { Certificate } from './certificate.ts';
-import { signatureOf } from './log.ts';
+import { type Signature, signatureOf } from './log.ts';
 import { type Policy, cosignerOf } from './policy.ts';
 import { BUILT_IN } from './roots.ts';
 import { Lacking } from './signature.ts';
-import { checkStamp } from './stamp.ts';
+import { checkStamp, timeInStamp } from './stamp.ts';
 import type { TimeLine } from './time-line.ts';
 
 /** What somebody has put in to be believed, each with the name of its file. */
@@ -23,9 +23,9 @@ export type Witnessed =
 /** The last second of the year 9999. */
 const LATEST = 253_402_300_799;
 
-const ofStamp = async ({ confirmed, statement }: TimeLine, { roots }: Believed): Promise<Witnessed> => {
+export const ofStamp = async (reply: Uint8Array, stamped: Uint8Array, { roots }: Believed): Promise<Witnessed> => {
   try {
-    const { time, by, root } = await checkStamp(statement, text.encode(confirmed.body), [...BUILT_IN, ...roots.keys()]);
+    const { time, by, root } = await checkStamp(reply, stamped, [...BUILT_IN, ...roots.keys()]);
     return root ? { doubt: null, time, by, source: roots.get(root) ?? null } : { doubt: 'root', time, by };
   } catch (error) {
     if (error instanceof Lacking) return { doubt: error.why, time: null };
@@ -33,16 +33,21 @@ const ofStamp = async ({ confirmed, statement }: TimeLine, { roots }: Believed):
   }
 };
 
-const ofCosignature = ({ confirmed, statement }: TimeLine, { policies }: Believed): Witnessed => {
+const cosignatureOf = (statement: Uint8Array): Signature & { time: number } => {
   const line = new TextDecoder('utf-8', { ignoreBOM: true }).decode(statement);
   const [signed] = /^\u2014 \S+ \S+\n$/.test(line) ? signatureOf(line.slice(0, -1)) : [];
   need(signed && signed.signature.length > 8, 'badTime');
+  const seconds = new DataView(signed.signature.buffer, signed.signature.byteOffset).getBigUint64(0);
+  return { ...signed, time: Math.min(Number(seconds), LATEST) };
+};
+
+const ofCosignature = ({ confirmed, statement }: TimeLine, { policies }: Believed): Witnessed => {
+  const signed = cosignatureOf(statement);
   const [named] = policies.flatMap(({ policy, name }) => {
     const cosigner = cosignerOf(policy, signed, confirmed.body);
     return cosigner ? [{ ...cosigner, source: name }] : [];
   });
-  const seconds = new DataView(signed.signature.buffer, signed.signature.byteOffset).getBigUint64(0);
-  const time = Math.min(Number(seconds), LATEST);
+  const { time } = signed;
   if (signed.name.startsWith(`${confirmed.origin}/`)) return { doubt: 'ownNode', time: null };
   if (time === 0) return { doubt: 'noTime', time: null };
   if (!named) return { doubt: 'cosigner', time, by: signed.name };
@@ -51,11 +56,21 @@ const ofCosignature = ({ confirmed, statement }: TimeLine, { policies }: Believe
     : { doubt: 'algorithm', time: null };
 };
 
+/** A reply in DER begins with a sequence. */
+export const isStamp = (statement: Uint8Array): boolean => statement[0] === 0x30;
+
+/** The time in a statement, which is not checked. Null for a cosignature without one. */
+export const claimedTime = (statement: Uint8Array): number | null =>
+  isStamp(statement) ? timeInStamp(statement) : cosignatureOf(statement).time || null;
+
+export const witnessOf = async (line: TimeLine, believed: Believed): Promise<Witnessed> =>
+  isStamp(line.statement)
+    ? ofStamp(line.statement, text.encode(line.confirmed.body), believed)
+    : ofCosignature(line, believed);
+
 /** The oldest is first. Throws `Refused` if a statement is wrong. */
 export const witnessesOf = async (lines: TimeLine[], believed: Believed): Promise<Witnessed[]> => {
   const found: Witnessed[] = [];
-  // A reply in DER begins with a sequence.
-  for (const line of lines)
-    found.push(line.statement[0] === 0x30 ? await ofStamp(line, believed) : ofCosignature(line, believed));
+  for (const line of lines) found.push(await witnessOf(line, believed));
   return found.toSorted((a, b) => (a.time ?? Number.MAX_VALUE) - (b.time ?? Number.MAX_VALUE));
 };

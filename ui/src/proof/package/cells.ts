@@ -1,0 +1,57 @@
+// How texts, times and names are written in a package (docs/FORMAT.md, "Tables" and "The name in the bag").
+import { hex, text } from '../bytes.ts';
+import { bytesOf } from '../path.ts';
+import { utc } from '../times.ts';
+
+/** One character of UTF-8, as far as its first byte tells, or any other byte. */
+const CHARACTER = /[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3}|[^ -[\]-~]/g;
+const HIDDEN = /[\\\p{Cc}\u2028-\u202e\u2066-\u2069]/u;
+const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
+/** 9999-12-30T22:00:00Z */
+const LATEST = 253_402_207_200;
+
+const inHex = (bytes: Uint8Array, mark: string): string => hex(bytes).toUpperCase().replace(/../g, `${mark}$&`);
+
+const visible = (path: string, mark: string): string =>
+  path.replace(CHARACTER, (chars) => {
+    const bytes = bytesOf(chars);
+    try {
+      const character = strict.decode(bytes);
+      return HIDDEN.test(character) ? inHex(bytes, mark) : character;
+    } catch {
+      return inHex(bytes, mark);
+    }
+  });
+
+/** So that a spreadsheet takes it for neither a formula nor a number. */
+const guarded = (shown: string): string =>
+  /^[ =+\-@']|^(?=.*\d)[\d .,:/+\-%$()eE]*$/.test(shown) ? `'${shown}` : shown;
+
+export const pathCell = (path: string): string => guarded(visible(path, '\\x'));
+
+export const textCell = (said: string): string =>
+  guarded(said.replace(new RegExp(HIDDEN, 'gu'), (character) => inHex(text.encode(character), '\\x')));
+
+export const timeCell = (seconds: number): string => utc(Math.min(Math.floor(seconds), LATEST));
+
+/** A row without its last byte, the newline. */
+export const rowOf = (cells: string[]): string =>
+  `${cells.map((cell) => (/[,"]/.test(cell) ? `"${cell.replaceAll('"', '""')}"` : cell)).join(',')}\r`;
+
+/** The cells of a row that `rowOf` has written. Any other row gives cells that are written differently. */
+export const cellsOf = (row: string): string[] =>
+  Array.from(row.matchAll(/("(?:[^"]|"")*"|[^,\r]*)[,\r]/gy), ([, cell = '']) =>
+    cell.startsWith('"') ? cell.slice(1, -1).replaceAll('""', '"') : cell,
+  );
+
+const fits = (given: string, name: string): boolean => {
+  const allowed = name.replace(/[%~<>:"|?*]|[. ]$/g, (char) => inHex(bytesOf(char), '~'));
+  const whole = visible(allowed, '~');
+  const [cut, beginning = '', end = ''] = /^(.*?)~~\d+(.*)$/.exec(given) ?? [];
+  return cut ? whole.startsWith(beginning) && whole.endsWith(end) : given === whole;
+};
+
+export const isNameOf = (file: string, path: string): boolean => {
+  const [[top, ...given], names] = [file.split('/'), path.split('/')];
+  return top === 'data' && given.length === names.length && names.every((name, at) => fits(given[at] ?? '', name));
+};

@@ -1,0 +1,115 @@
+// Walks evidence/log.txt, and collects what it says about one bucket (docs/FORMAT.md, "The excerpt").
+import { base64, decimal, fromHex, hash, hex, need, unlessRefused } from '../bytes.ts';
+import { type Head, hashOf, node } from '../log.ts';
+import { bytesOf, charsOf, readable } from '../path.ts';
+import type { TimeLine } from '../time-line.ts';
+import { changeOf } from '../transaction.ts';
+import { claimedTime } from '../witnesses.ts';
+import { type Event, Folder } from './folder.ts';
+import { type Actor, type Signed, actorsOf, noteOf, signedOf } from './records.ts';
+
+/** `time` is what it claims. */
+export type Statement = TimeLine & { name: string; time: number | null };
+
+/** The last complete subtree of a log, and those before it. */
+type Subtree = { count: number; root: Uint8Array; before: Subtree | undefined };
+
+const CREATE = 1;
+const FILE = 3;
+const ENCRYPTED = 4;
+const MOST_LINE = 90_000;
+
+const numberOf = (bigEndian: string): number => Number(`0x${hex(bytesOf(bigEndian))}`);
+
+export class Excerpt {
+  readonly #origin: string;
+  readonly #bucket: string;
+  /** The log at the end of each line. */
+  readonly #ends = new Map<number, Subtree>();
+  readonly #who = new Map<string, Actor[]>();
+  size = 0;
+  name = '';
+  isEncrypted = false;
+  /** The last change, or else the creation. */
+  last: { index: number; time: Date } | null = null;
+  readonly statements = new Map<string, Statement>();
+  readonly events: Event[] = [];
+  /** The highest number of a change, and how many were passed over on the way to it. */
+  highest = 0;
+  passedOver = 0;
+  readonly notes = new Set<number>();
+  readonly folder = new Folder();
+
+  constructor(origin: string, bucket: string) {
+    this.#origin = origin;
+    this.#bucket = bucket;
+  }
+
+  walk(line: string): void {
+    const [, entry, skipped, root = ''] = /^entry (\S+)$|^skip (\S+) (\S+)$/.exec(line) ?? [];
+    need(line.length <= MOST_LINE, 'malformed');
+    const count = entry ? 1 : decimal(skipped ?? '');
+    need(/^10*$/.test(count.toString(2)) && this.size % count === 0, 'malformed');
+    const signed = entry ? signedOf(base64(entry), this.#origin) : null;
+    if (signed) this.#take(signed);
+    let top: Subtree = {
+      count,
+      root: signed ? fromHex(signed.txid) : hashOf(root),
+      before: this.#ends.get(this.size),
+    };
+    while (top.before?.count === top.count)
+      top = { count: 2 * top.count, root: node(top.before.root, top.root), before: top.before.before };
+    this.size += count;
+    need(Number.isSafeInteger(this.size), 'malformed');
+    this.#ends.set(this.size, top);
+  }
+
+  headAt(size: number): Head {
+    const top = this.#ends.get(size);
+    need(top, 'badTime');
+    let { root } = top;
+    for (let { before } = top; before; { before } = before) root = node(before.root, root);
+    const body = `${this.#origin}\n${size}\n${btoa(charsOf(root))}\n`;
+    return { origin: this.#origin, size, root, body, signatures: [] };
+  }
+
+  #take(signed: Signed): void {
+    const { txid, tag, body, key, value, author, time } = signed;
+    const [kind, end] = [key.slice(0, -8), key.slice(-8)];
+    if (txid === this.#bucket) {
+      need(tag === CREATE && !this.last, 'malformed');
+      this.name = readable(charsOf(body.bytes()));
+      this.isEncrypted = body.u8() === ENCRYPTED;
+      body.end();
+      this.last = { index: this.size, time };
+    } else if (tag === FILE) {
+      const change = changeOf(body);
+      body.end();
+      if (change.bucket !== this.#bucket) return;
+      const event = this.#event(signed, change);
+      this.folder.apply(change, event);
+      this.passedOver += Math.max(0, change.number - this.highest - 1);
+      this.highest = Math.max(this.highest, change.number);
+      this.last = event;
+    } else if (key.startsWith('\xfftime/') && value.length > 0) {
+      const [, name] = /^\xfftime\/([a-z0-9._-]{1,64})\/$/.exec(kind) ?? [];
+      need(name && !this.statements.has(key), 'badTime');
+      const confirmed = this.headAt(numberOf(end));
+      this.statements.set(key, { name, confirmed, statement: value, time: claimedTime(value) });
+    } else if (kind === '\xffwho/' && end === charsOf(hash(value).subarray(0, 8))) {
+      this.#who.set(hex(author) + end, unlessRefused(() => actorsOf(value)) ?? []);
+    } else if (kind === `\xffnote/${charsOf(fromHex(this.#bucket))}`) {
+      const note = unlessRefused(() => noteOf(value));
+      if (!note) return;
+      this.#event(signed, { op: 'note', ...note });
+      this.notes.add(numberOf(end));
+    }
+  }
+
+  #event({ txid, time, author, who }: Signed, said: Pick<Event, 'op' | 'number' | 'path'>): Event {
+    need(this.last, 'malformed');
+    const event = { ...said, index: this.size, txid, time, actors: this.#who.get(hex(author) + who) ?? [] };
+    this.events.push(event);
+    return event;
+  }
+}

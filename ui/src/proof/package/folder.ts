@@ -1,0 +1,91 @@
+// The folder that some changes give (docs/FORMAT.md, "What the ledger accepts" and "The folder").
+import { need } from '../bytes.ts';
+import type { Content } from '../content.ts';
+import type { Change } from '../transaction.ts';
+import type { Actor } from './records.ts';
+
+/** A change or a note. `before` and `after` are the contents at its path. */
+export type Event = {
+  index: number;
+  txid: string;
+  time: Date;
+  actors: Actor[];
+  op: string;
+  number: number;
+  path: string;
+  from?: string | null;
+  cause?: string;
+  note?: string;
+  before?: Content | undefined;
+  after?: Content | undefined;
+};
+
+/** `txid` has last set or moved it. A folder has `names`, and anything else a `leaf`. */
+export type Entry = {
+  txid: string;
+  names?: Map<string, Entry>;
+  leaf?: { content: Content; put: Event; cause: string };
+};
+
+const MOST_PATH = 16_383;
+
+/** Contents are the same if these texts are. A file without hashes has none. */
+const identityOf = (content: Content): string | null => {
+  if (content.kind === 'link') return `link ${content.target}`;
+  return content.hashes && `${content.kind} ${content.size} ${content.hashes.blake3} ${content.hashes.sha256}`;
+};
+
+export class Folder {
+  readonly #top = new Map<string, Entry>();
+  /** Whether each `prior` and `source` was the entry that was there. */
+  priorsFit = true;
+
+  #at(path: string): Entry | undefined {
+    let found: Entry | undefined = { txid: '', names: this.#top };
+    for (const name of path.split('/')) found = found?.names?.get(name);
+    return found;
+  }
+
+  #set(path: string, entry: Omit<Entry, 'txid'> | undefined, txid: string): void {
+    if (!entry && !this.#at(path)) return;
+    const above = path.split('/');
+    const last = above.pop() ?? '';
+    let names = this.#top;
+    for (const name of above) {
+      const below = names.get(name)?.names ?? new Map<string, Entry>();
+      if (below !== names.get(name)?.names) names.set(name, { txid, names: below });
+      names = below;
+    }
+    if (entry) names.set(last, { ...entry, txid });
+    else names.delete(last);
+  }
+
+  apply({ op, path, from, content, cause, prior, source }: Change, event: Event): void {
+    const { txid } = event;
+    const [old, moved] = [this.#at(path), from === null ? undefined : this.#at(from)];
+    this.priorsFit &&= prior === (old?.txid ?? null) && source === (moved?.txid ?? null);
+    if (content) {
+      const identity = identityOf(content);
+      const put = identity && old?.leaf && identity === identityOf(old.leaf.content) ? old.leaf.put : event;
+      this.#set(path, { leaf: { content, put, cause: op === 'accept' ? 'accepted' : cause } }, txid);
+    } else if (op === 'mkdir') {
+      if (path) this.#set(path, { names: old?.names ?? new Map() }, txid);
+    } else if (from === null) {
+      this.#set(path, undefined, txid);
+    } else if (op === 'exchange' || moved) {
+      this.#set(from, op === 'exchange' ? old : undefined, txid);
+      this.#set(path, moved, txid);
+    }
+    event.before = old?.leaf?.content;
+    event.after = this.#at(path)?.leaf?.content;
+  }
+
+  entries(): [string, Entry][] {
+    const found = [...this.#top];
+    for (const [path, { names }] of found) {
+      need(path.length <= MOST_PATH, 'malformed');
+      for (const [name, below] of names ?? []) found.push([`${path}/${name}`, below]);
+    }
+    return found;
+  }
+}
