@@ -1,7 +1,7 @@
 // Gives cases to the three verifiers, and reads their answers: the verdict, and for a match the signer and the warnings.
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, symlinkSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdirSync, mkdtempSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { open, program } from '../node.mjs';
@@ -77,13 +77,23 @@ const byCommand = (node, { range, paths }) => {
   return { verdict, signer: status === 0 ? 'trusted' : untrusted, ...warnings(stdout) };
 };
 
-/** One process answers all cases, because Python starts slowly. */
-const byPython = (cases) => {
+/** One process answers all calls of a checker, because Python starts slowly. */
+export const askPython = (checker, calls) => {
   // The second one has the modules of Debian's packages, even if the first one is a different Python.
   const python = ['python3', '/usr/bin/python3'].find(
     (name) => spawnSync(name, ['-c', 'import cryptography']).status === 0,
   );
   assert.ok(python, 'python3 with the package cryptography is required');
+  const script = `import json, sys, ${checker}\nfor words in json.load(sys.stdin): ${checker}.main(words)`;
+  const cwd = fileURLToPath(new URL('../../../tests/it', import.meta.url));
+  const printed = execFileSync(python, ['-B', '-c', script], { cwd, input: JSON.stringify(calls), encoding: 'utf8' });
+  return printed
+    .trim()
+    .split('\n')
+    .map((line) => JSON.parse(line));
+};
+
+const byPython = (cases) => {
   const calls = cases.map(({ paths }) => [
     '--json',
     ...(paths.open ? ['--open', paths.open] : []),
@@ -92,26 +102,19 @@ const byPython = (cases) => {
     paths.file,
     proofIn(paths),
   ]);
-  const script = 'import json, sys, proof_checker\nfor words in json.load(sys.stdin): proof_checker.main(words)';
-  const cwd = fileURLToPath(new URL('../../../tests/it', import.meta.url));
-  const printed = execFileSync(python, ['-B', '-c', script], { cwd, input: JSON.stringify(calls), encoding: 'utf8' });
-  return printed
-    .trim()
-    .split('\n')
-    .map((line) => {
-      const { verdict, signer, cause, op, kind, confirmed, clock } = JSON.parse(line);
-      return {
-        verdict,
-        signer,
-        hasTick: verdict === 'match',
-        isForeign: cause === 'foreign' || op === 'accept',
-        isRecovered: cause === 'recovered',
-        hidesClock: false,
-        confirmed: confirmed?.trusted ? `${confirmed.time} ${confirmed.by}` : null,
-        isRemoval: kind === 'nothing',
-        clock: clockIn(clock ?? ''),
-      };
-    });
+  return askPython('proof_checker', calls).map(({ verdict, signer, cause, op, kind, confirmed, clock }) => {
+    return {
+      verdict,
+      signer,
+      hasTick: verdict === 'match',
+      isForeign: cause === 'foreign' || op === 'accept',
+      isRecovered: cause === 'recovered',
+      hidesClock: false,
+      confirmed: confirmed?.trusted ? `${confirmed.time} ${confirmed.by}` : null,
+      isRemoval: kind === 'nothing',
+      clock: clockIn(clock ?? ''),
+    };
+  });
 };
 
 /** Give files to a checker page. Returns the verdict, the signer and the text of each row. */
@@ -142,7 +145,9 @@ const byPage = async (page, { file, paths: { file: path, ...parts } }) => {
 
 export const checkerPage = (browser, node) => {
   const path = join(mkdtempSync(join(node.home, 'page-')), 'check.html');
-  node.run('ui', '--save-checker', path);
+  // As in `open`: while the page is being worked on, the built one of a folder.
+  if (process.env.WIZEFS_UI) copyFileSync(join(process.env.WIZEFS_UI, 'check.html'), path);
+  else node.run('ui', '--save-checker', path);
   return open(browser, pathToFileURL(path).href);
 };
 

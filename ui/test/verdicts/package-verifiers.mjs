@@ -1,0 +1,101 @@
+// Gives packages to the three verifiers, and reads their answers.
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { join } from 'node:path';
+import { program } from '../node.mjs';
+import { askPython, checkerPage, startOver } from './verifiers.mjs';
+
+/** The command and the Python checker use the same names. */
+const ofJson = (verdict, found) => ({
+  verdict,
+  signer: found.signer,
+  files: found.files,
+  isComplete: found.complete,
+  isPart: found.part,
+  isEncrypted: found.encrypted,
+  withheld: found.withheld,
+  withheldNotes: found.withheld_notes,
+  missing: found.missing,
+  foreign: found.foreign,
+  recovered: found.recovered,
+  confirmed: found.confirmed?.trusted ? found.confirmed.time : null,
+  unchecked: found.witnesses?.flatMap(({ name, trusted }) => (trusted ? [] : name)).toSorted(),
+});
+
+const VERDICTS = { 0: 'match', 1: 'partial', 26: 'invalid', 27: 'untrusted' };
+
+const byCommand = (node, { folder, policy, ca }) => {
+  const words = Object.entries({ policy, ca }).flatMap(([name, value]) => (value ? [`--${name}`, value] : []));
+  const env = { ...node.env, WIZEFS_ROOT: join(node.home, 'no root') };
+  const { status, stdout, stderr } = spawnSync(program, ['verify', folder, '--export', '--json', ...words], {
+    env,
+    encoding: 'utf8',
+  });
+  return { ...ofJson(VERDICTS[status], JSON.parse(stdout || '{}')), text: stderr };
+};
+
+const byPython = (cases) => {
+  const calls = cases.map(({ folder, policy, ca }) => ['--json', ...(ca ? ['--ca', ca] : []), policy ?? '-', folder]);
+  return askPython('package_checker', calls).map((found) =>
+    Object.assign(ofJson(found.verdict, found), { text: found.why }),
+  );
+};
+
+/** Give a folder to a checker page. Returns the verdict, the signer and the text. */
+export const verdictAfter = async (page, folder) => {
+  await page.setInputFiles('#proof-folder', folder);
+  const shown = await page.waitForFunction(() => {
+    const section = document.querySelector('.verdict > section');
+    return section && { ...section.dataset, text: section.innerText };
+  });
+  return shown.jsonValue();
+};
+
+/** The page is read as a person reads it. */
+const ofText = ({ verdict, signer, text }) => {
+  const count = (pattern) => Number(text.match(pattern)?.[1] ?? 0);
+  const [isPart, withheld] = [
+    text.includes('only a part'),
+    count(/Changes that are erased or withheld: at least (\d+)/),
+  ];
+  const isComplete = verdict === 'match' ? text.includes('exactly the folder') : !isPart && !withheld;
+  const [, missing, rest] = text.match(/not in the package: (\d+)\n+(.*)/s) ?? [];
+  return {
+    verdict,
+    signer,
+    files: count(/(\d+) files?\b/),
+    isComplete,
+    isPart,
+    isEncrypted: text.includes("names are only the owner's word"),
+    withheld,
+    withheldNotes: count(/Notes that are erased or withheld: (\d+)/),
+    missing: rest?.split('\n').slice(0, missing) ?? [],
+    foreign: count(/nobody vouches: (\d+)/),
+    recovered: count(/after a crash: (\d+)/),
+    confirmed: text.match(/It existed by (\S+), says/)?.[1] ?? null,
+    unchecked: Array.from(text.matchAll(/times of the witness "(.*?)"/g), ([, name]) => name).toSorted(),
+    hasTick: text.includes('✓'),
+    text,
+  };
+};
+
+const byPage = async (browser, node, cases) => {
+  const page = await checkerPage(browser, node);
+  const answers = [];
+  for (const { folder, policy, ca } of cases) {
+    await startOver(page);
+    const trusted = [policy, ca].filter(Boolean);
+    if (trusted.length > 0) await page.setInputFiles('#proof-files', trusted);
+    answers.push(ofText(await verdictAfter(page, folder)));
+  }
+  assert.deepEqual(page.problems, []);
+  await page.context().close();
+  return answers;
+};
+
+/** Each verifier, with what it cannot see, and its answers to some cases. */
+export const packageVerifiers = (browser, node) => [
+  { name: 'command', lacks: [], answer: (cases) => cases.map((one) => byCommand(node, one)) },
+  { name: 'Python checker', lacks: [], answer: byPython },
+  { name: 'page', lacks: ['links'], answer: (cases) => byPage(browser, node, cases) },
+];
