@@ -9,8 +9,6 @@ import {
   Files,
   J,
   Keeping,
-  LANGUAGE,
-  LANGUAGES,
   MOST_SAVED_NOTE,
   Mark,
   More,
@@ -24,7 +22,6 @@ import {
   Tokens,
   Trouble,
   Unlock,
-  Witnesses,
   _,
   a,
   access,
@@ -62,8 +59,6 @@ import {
   s,
   safe,
   saveAs,
-  scheme,
-  setScheme,
   size,
   t,
   uploading,
@@ -281,183 +276,6 @@ var OnePlace = ({ place: place2, label, open, choose, busy }) => {
   ] });
 };
 
-// src/screens/commands.tsx
-var COMMANDS = {
-  archive: "wizefs create NAME --kind lz",
-  mount: "wizefs mount FOLDER PLACE --read-only",
-  part: "wizefs proof FOLDER/FILE --range 0-999 -o part.proof",
-  sharePart: "wizefs share FOLDER/FILE CONTACT --range 0-999",
-  shareFolder: "wizefs share FOLDER/SUBFOLDER CONTACT",
-  boxes: "wizefs box list",
-  copies: "wizefs bucket copies FOLDER 2",
-  repair: "wizefs repair FOLDER",
-  rebuild: "wizefs stop; wizefs integrity --rebuild",
-  exportKey: "wizefs wallet export default -o default.key",
-  importKey: "wizefs wallet import NAME default.key",
-  stop: "wizefs stop",
-  help: "wizefs --help"
-};
-var Commands = () => /* @__PURE__ */ a("details", { class: "card", children: [
-  /* @__PURE__ */ a("summary", { children: t.inTerminal }),
-  /* @__PURE__ */ a("p", { children: t.inTerminalText }),
-  /* @__PURE__ */ a("dl", { children: Object.entries(COMMANDS).map(([id, text2]) => /* @__PURE__ */ a("div", { children: [
-    /* @__PURE__ */ a("dt", { children: t.commands[id] }),
-    /* @__PURE__ */ a("dd", { children: /* @__PURE__ */ a(Command, { text: text2 }) })
-  ] }, id)) })
-] });
-
-// src/screens/settings.tsx
-var changeLanguage = (wanted2) => {
-  localStorage.setItem(LANGUAGE, wanted2);
-  location.reload();
-};
-var Look = () => {
-  const [colours, setColours] = s(scheme());
-  const change = (wanted2) => {
-    setScheme(wanted2);
-    setColours(wanted2);
-  };
-  return /* @__PURE__ */ a("section", { class: "card", children: [
-    /* @__PURE__ */ a("h2", { children: t.thisBrowser }),
-    /* @__PURE__ */ a("label", { children: [
-      t.language,
-      /* @__PURE__ */ a("select", { value: language, onChange: (event) => changeLanguage(event.currentTarget.value), children: Object.entries(LANGUAGES).map(([tag, name]) => /* @__PURE__ */ a("option", { value: tag, lang: tag, children: name }, tag)) })
-    ] }),
-    /* @__PURE__ */ a("label", { children: [
-      t.colours,
-      /* @__PURE__ */ a("select", { value: colours, onChange: (event) => change(event.currentTarget.value), children: [
-        /* @__PURE__ */ a("option", { value: "system", children: t.asSystem }),
-        /* @__PURE__ */ a("option", { value: "light", children: t.light }),
-        /* @__PURE__ */ a("option", { value: "dark", children: t.dark })
-      ] })
-    ] })
-  ] });
-};
-var Settings = () => {
-  const { data, failure, reload } = useData(() => ask("/v1/settings"), []);
-  const { busy, failure: unsaved, run } = useWork();
-  const change = (json) => run(async () => {
-    await ask("/v1/settings", { method: "PATCH", json });
-    reload();
-  });
-  return /* @__PURE__ */ a($, { children: [
-    /* @__PURE__ */ a(Title, { children: t.screens.settings }),
-    /* @__PURE__ */ a(Look, {}),
-    /* @__PURE__ */ a(Trouble, { failure: failure ?? unsaved, again: reload }),
-    /* @__PURE__ */ a(Witnesses, {}),
-    data && /* @__PURE__ */ a(Start, { settings: data, busy, change }),
-    data && /* @__PURE__ */ a(Addresses, { settings: data }),
-    /* @__PURE__ */ a("section", { class: "card", children: [
-      /* @__PURE__ */ a("h2", { children: t.sessions }),
-      /* @__PURE__ */ a("p", { children: t.sessionsText }),
-      /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: () => run(endAll), children: t.signOutAll })
-    ] }),
-    /* @__PURE__ */ a(Commands, {})
-  ] });
-};
-var LoginOffer = () => {
-  const { data, reload } = useData(() => ask("/v1/settings"), []);
-  const { busy, failure, run } = useWork();
-  if (!data || data.login === null) return null;
-  const change = (login) => run(async () => {
-    await ask("/v1/settings", { method: "PATCH", json: { login } });
-    reload();
-  });
-  return /* @__PURE__ */ a("section", { class: "card", "aria-label": t.startAtLogin, children: [
-    /* @__PURE__ */ a("label", { class: "tick", children: [
-      /* @__PURE__ */ a(
-        "input",
-        {
-          type: "checkbox",
-          checked: data.login,
-          disabled: busy,
-          onChange: (event) => change(event.currentTarget.checked)
-        }
-      ),
-      t.startAtLogin
-    ] }),
-    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: t.loginWhy }) }),
-    /* @__PURE__ */ a(Trouble, { failure })
-  ] });
-};
-var Start = ({ settings, busy, change }) => {
-  const { data } = useData(() => ask("/v1/buckets"), []);
-  const connected = settings.mount;
-  const offered = data?.buckets.filter((bucket) => typeof bucket.locked !== "boolean") ?? [];
-  const toggle = (name, wanted2) => {
-    change({ mount: wanted2 ? [...connected, name] : connected.filter((other) => other !== name) });
-  };
-  return /* @__PURE__ */ a("section", { class: "card", children: [
-    /* @__PURE__ */ a("h2", { children: t.whenStarted }),
-    /* @__PURE__ */ a("label", { class: "tick", children: [
-      /* @__PURE__ */ a(
-        "input",
-        {
-          type: "checkbox",
-          checked: settings.login === true,
-          disabled: busy || settings.login === null,
-          onChange: (event) => change({ login: event.currentTarget.checked })
-        }
-      ),
-      t.startAtLogin
-    ] }),
-    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: settings.login === null ? t.noLogin : t.loginWhy }) }),
-    /* @__PURE__ */ a("fieldset", { children: [
-      /* @__PURE__ */ a("legend", { children: t.connectAtStart }),
-      offered.map(({ origin }) => /* @__PURE__ */ a("label", { class: "tick", children: [
-        /* @__PURE__ */ a(
-          "input",
-          {
-            type: "checkbox",
-            checked: connected.includes(origin),
-            disabled: busy,
-            onChange: (event) => toggle(origin, event.currentTarget.checked)
-          }
-        ),
-        origin
-      ] }, origin))
-    ] }),
-    /* @__PURE__ */ a("label", { children: [
-      t.checkEvery,
-      /* @__PURE__ */ a(
-        "select",
-        {
-          value: String(settings.verify_every),
-          disabled: busy,
-          onChange: (event) => change({ verify_every: Number(event.currentTarget.value) }),
-          children: [.../* @__PURE__ */ new Set([0, 1, 7, 30, settings.verify_every])].map((days) => /* @__PURE__ */ a("option", { value: String(days), children: t.everyDays(days) }, days))
-        }
-      )
-    ] })
-  ] });
-};
-var Addresses = ({ settings }) => /* @__PURE__ */ a("section", { class: "card", children: [
-  /* @__PURE__ */ a("h2", { children: t.thisNode }),
-  /* @__PURE__ */ a("dl", { children: [
-    /* @__PURE__ */ a("div", { children: [
-      /* @__PURE__ */ a("dt", { children: t.rootFolder }),
-      /* @__PURE__ */ a("dd", { children: /* @__PURE__ */ a("code", { children: settings.root }) })
-    ] }),
-    /* @__PURE__ */ a("div", { children: [
-      /* @__PURE__ */ a("dt", { children: "REST" }),
-      /* @__PURE__ */ a("dd", { children: /* @__PURE__ */ a("code", { children: settings.rest ?? t.off }) })
-    ] }),
-    /* @__PURE__ */ a("div", { children: [
-      /* @__PURE__ */ a("dt", { children: "gRPC" }),
-      /* @__PURE__ */ a("dd", { children: /* @__PURE__ */ a("code", { children: settings.grpc ?? t.off }) })
-    ] }),
-    /* @__PURE__ */ a("div", { children: [
-      /* @__PURE__ */ a("dt", { children: t.token }),
-      /* @__PURE__ */ a("dd", { children: settings.token ? t.on : t.off })
-    ] }),
-    /* @__PURE__ */ a("div", { children: [
-      /* @__PURE__ */ a("dt", { children: t.users }),
-      /* @__PURE__ */ a("dd", { children: settings.users ? settings.users.join(", ") : t.everybody })
-    ] })
-  ] }),
-  /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: t.changedInConf }) })
-] });
-
 // src/chart.tsx
 var WIDTH = 300;
 var HEIGHT = 80;
@@ -656,6 +474,31 @@ var Begun = ({ bucket: name }) => {
     /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("a", { class: "button main", href: link("folders", name), children: t.openFolder(name) }) }),
     status && /* @__PURE__ */ a(Checkpoint, { status, done: reload }),
     /* @__PURE__ */ a(LoginOffer, {})
+  ] });
+};
+var LoginOffer = () => {
+  const { data, reload } = useData(() => ask("/v1/settings"), []);
+  const { busy, failure, run } = useWork();
+  if (!data || data.login === null) return null;
+  const change = (login) => run(async () => {
+    await ask("/v1/settings", { method: "PATCH", json: { login } });
+    reload();
+  });
+  return /* @__PURE__ */ a("section", { class: "card", "aria-label": t.startAtLogin, children: [
+    /* @__PURE__ */ a("label", { class: "tick", children: [
+      /* @__PURE__ */ a(
+        "input",
+        {
+          type: "checkbox",
+          checked: data.login,
+          disabled: busy,
+          onChange: (event) => change(event.currentTarget.checked)
+        }
+      ),
+      t.startAtLogin
+    ] }),
+    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: t.loginWhy }) }),
+    /* @__PURE__ */ a(Trouble, { failure })
   ] });
 };
 
@@ -1296,6 +1139,7 @@ var LATER = /* @__PURE__ */ new Map([
     ({ Past }, bucket, [at = "", ...path2]) => /* @__PURE__ */ a(Past, { bucket, at: decode(at), path: path2.join("/"), isFile: true })
   ],
   ["search", ({ Search }, text2, [file = ""]) => /* @__PURE__ */ a(Search, { text: decode(text2), file: decode(file) }, text2)],
+  ["settings", ({ Settings }) => /* @__PURE__ */ a(Settings, {})],
   ["sites", ({ Sites }) => /* @__PURE__ */ a(Sites, {})],
   ["token", ({ OneToken }, id) => /* @__PURE__ */ a(OneToken, { id }, id)],
   ["versions", ({ Versions }, bucket) => /* @__PURE__ */ a(Versions, { bucket }, bucket)],
@@ -1327,8 +1171,6 @@ var Screen = () => {
       return /* @__PURE__ */ a(Tokens, { after: bucket });
     case "status":
       return /* @__PURE__ */ a(Status, {});
-    case "settings":
-      return /* @__PURE__ */ a(Settings, {});
     default:
       if (LATER.has(screen)) return /* @__PURE__ */ a(LaterScreen, {});
       return bucket ? /* @__PURE__ */ a(Files, { bucket, path: path2.join("/"), isFile: false }, bucket) : /* @__PURE__ */ a(Folders, {});

@@ -14,6 +14,8 @@ import {
   Failure,
   Filter,
   History,
+  LANGUAGE,
+  LANGUAGES,
   Letter,
   MakeProof,
   Mark,
@@ -35,6 +37,7 @@ import {
   Unlisted,
   Until,
   Weakness,
+  Witnesses,
   _,
   a,
   all,
@@ -48,10 +51,12 @@ import {
   decode,
   dropped,
   encode,
+  endAll,
   entriesUrl,
   failureOf,
   fileUrl,
   go,
+  language,
   last,
   lines,
   link,
@@ -70,6 +75,8 @@ import {
   s,
   safe,
   saveAs,
+  scheme,
+  setScheme,
   sha256,
   short,
   size,
@@ -1105,6 +1112,158 @@ var Result = ({ found }) => {
   ] });
 };
 
+// src/screens/commands.tsx
+var COMMANDS = {
+  archive: "wizefs create NAME --kind lz",
+  mount: "wizefs mount FOLDER PLACE --read-only",
+  part: "wizefs proof FOLDER/FILE --range 0-999 -o part.proof",
+  sharePart: "wizefs share FOLDER/FILE CONTACT --range 0-999",
+  shareFolder: "wizefs share FOLDER/SUBFOLDER CONTACT",
+  boxes: "wizefs box list",
+  copies: "wizefs bucket copies FOLDER 2",
+  repair: "wizefs repair FOLDER",
+  rebuild: "wizefs stop; wizefs integrity --rebuild",
+  exportKey: "wizefs wallet export default -o default.key",
+  importKey: "wizefs wallet import NAME default.key",
+  stop: "wizefs stop",
+  help: "wizefs --help"
+};
+var Commands = () => /* @__PURE__ */ a("details", { class: "card", children: [
+  /* @__PURE__ */ a("summary", { children: t.inTerminal }),
+  /* @__PURE__ */ a("p", { children: t.inTerminalText }),
+  /* @__PURE__ */ a("dl", { children: Object.entries(COMMANDS).map(([id, text]) => /* @__PURE__ */ a("div", { children: [
+    /* @__PURE__ */ a("dt", { children: t.commands[id] }),
+    /* @__PURE__ */ a("dd", { children: /* @__PURE__ */ a(Command, { text }) })
+  ] }, id)) })
+] });
+
+// src/screens/settings.tsx
+var changeLanguage = (wanted2) => {
+  localStorage.setItem(LANGUAGE, wanted2);
+  location.reload();
+};
+var Look = () => {
+  const [colours, setColours] = s(scheme());
+  const change = (wanted2) => {
+    setScheme(wanted2);
+    setColours(wanted2);
+  };
+  return /* @__PURE__ */ a("section", { class: "card", children: [
+    /* @__PURE__ */ a("h2", { children: t.thisBrowser }),
+    /* @__PURE__ */ a("label", { children: [
+      t.language,
+      /* @__PURE__ */ a("select", { value: language, onChange: (event) => changeLanguage(event.currentTarget.value), children: Object.entries(LANGUAGES).map(([tag, name]) => /* @__PURE__ */ a("option", { value: tag, lang: tag, children: name }, tag)) })
+    ] }),
+    /* @__PURE__ */ a("label", { children: [
+      t.colours,
+      /* @__PURE__ */ a("select", { value: colours, onChange: (event) => change(event.currentTarget.value), children: [
+        /* @__PURE__ */ a("option", { value: "system", children: t.asSystem }),
+        /* @__PURE__ */ a("option", { value: "light", children: t.light }),
+        /* @__PURE__ */ a("option", { value: "dark", children: t.dark })
+      ] })
+    ] })
+  ] });
+};
+var Settings = () => {
+  const { data, failure, reload } = useData(() => ask("/v1/settings"), []);
+  const { busy, failure: unsaved, run } = useWork();
+  const change = (json) => run(async () => {
+    await ask("/v1/settings", { method: "PATCH", json });
+    reload();
+  });
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a(Title, { children: t.screens.settings }),
+    /* @__PURE__ */ a(Look, {}),
+    /* @__PURE__ */ a(Trouble, { failure: failure ?? unsaved, again: reload }),
+    /* @__PURE__ */ a(Witnesses, {}),
+    data && /* @__PURE__ */ a(Start, { settings: data, busy, change }),
+    data && /* @__PURE__ */ a(Addresses, { settings: data }),
+    /* @__PURE__ */ a("section", { class: "card", children: [
+      /* @__PURE__ */ a("h2", { children: t.sessions }),
+      /* @__PURE__ */ a("p", { children: t.sessionsText }),
+      /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: () => run(endAll), children: t.signOutAll })
+    ] }),
+    /* @__PURE__ */ a(Commands, {})
+  ] });
+};
+var Start = ({ settings, busy, change }) => {
+  const { data } = useData(() => ask("/v1/buckets"), []);
+  const connected = settings.mount;
+  const offered = data?.buckets.filter((bucket) => typeof bucket.locked !== "boolean") ?? [];
+  const toggle = (name, wanted2) => {
+    change({ mount: wanted2 ? [...connected, name] : connected.filter((other) => other !== name) });
+  };
+  return /* @__PURE__ */ a("section", { class: "card", children: [
+    /* @__PURE__ */ a("h2", { children: t.whenStarted }),
+    /* @__PURE__ */ a("label", { class: "tick", children: [
+      /* @__PURE__ */ a(
+        "input",
+        {
+          type: "checkbox",
+          checked: settings.login === true,
+          disabled: busy || settings.login === null,
+          onChange: (event) => change({ login: event.currentTarget.checked })
+        }
+      ),
+      t.startAtLogin
+    ] }),
+    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: settings.login === null ? t.noLogin : t.loginWhy }) }),
+    /* @__PURE__ */ a("fieldset", { children: [
+      /* @__PURE__ */ a("legend", { children: t.connectAtStart }),
+      offered.map(({ origin }) => /* @__PURE__ */ a("label", { class: "tick", children: [
+        /* @__PURE__ */ a(
+          "input",
+          {
+            type: "checkbox",
+            checked: connected.includes(origin),
+            disabled: busy,
+            onChange: (event) => toggle(origin, event.currentTarget.checked)
+          }
+        ),
+        origin
+      ] }, origin))
+    ] }),
+    /* @__PURE__ */ a("label", { children: [
+      t.checkEvery,
+      /* @__PURE__ */ a(
+        "select",
+        {
+          value: String(settings.verify_every),
+          disabled: busy,
+          onChange: (event) => change({ verify_every: Number(event.currentTarget.value) }),
+          children: [.../* @__PURE__ */ new Set([0, 1, 7, 30, settings.verify_every])].map((days) => /* @__PURE__ */ a("option", { value: String(days), children: t.everyDays(days) }, days))
+        }
+      )
+    ] })
+  ] });
+};
+var Addresses = ({ settings }) => /* @__PURE__ */ a("section", { class: "card", children: [
+  /* @__PURE__ */ a("h2", { children: t.thisNode }),
+  /* @__PURE__ */ a("dl", { children: [
+    /* @__PURE__ */ a("div", { children: [
+      /* @__PURE__ */ a("dt", { children: t.rootFolder }),
+      /* @__PURE__ */ a("dd", { children: /* @__PURE__ */ a("code", { children: settings.root }) })
+    ] }),
+    /* @__PURE__ */ a("div", { children: [
+      /* @__PURE__ */ a("dt", { children: "REST" }),
+      /* @__PURE__ */ a("dd", { children: /* @__PURE__ */ a("code", { children: settings.rest ?? t.off }) })
+    ] }),
+    /* @__PURE__ */ a("div", { children: [
+      /* @__PURE__ */ a("dt", { children: "gRPC" }),
+      /* @__PURE__ */ a("dd", { children: /* @__PURE__ */ a("code", { children: settings.grpc ?? t.off }) })
+    ] }),
+    /* @__PURE__ */ a("div", { children: [
+      /* @__PURE__ */ a("dt", { children: t.token }),
+      /* @__PURE__ */ a("dd", { children: settings.token ? t.on : t.off })
+    ] }),
+    /* @__PURE__ */ a("div", { children: [
+      /* @__PURE__ */ a("dt", { children: t.users }),
+      /* @__PURE__ */ a("dd", { children: settings.users ? settings.users.join(", ") : t.everybody })
+    ] })
+  ] }),
+  /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: t.changedInConf }) })
+] });
+
 // src/screens/sites.tsx
 var MOST_FILES = 1e5;
 var isHidden = (path) => path.split("/").some((part) => part.startsWith(".") && part !== ".well-known");
@@ -1667,6 +1826,7 @@ export {
   OneToken,
   Past,
   Search,
+  Settings,
   Sites,
   Versions,
   Wallet

@@ -2142,67 +2142,6 @@ var saveAs = (name, content, media = "application/octet-stream") => {
 };
 var download = async (bucket, path, at) => save((await post("/v1/downloads", { bucket, at, ...named(path) })).url, "");
 
-// src/form.tsx
-var Ask = ({ title, action, isFinal, send: send2, close, children }) => {
-  const { busy, failure, run } = useWork();
-  const submit = (event) => {
-    event.preventDefault();
-    const form = new FormData(event.target);
-    run(() => send2((name) => String(form.get(name) ?? "")).then(close));
-  };
-  return /* @__PURE__ */ a4(Dialog, { title, close, children: /* @__PURE__ */ a4("form", { onSubmit: submit, autocomplete: "off", children: [
-    children,
-    /* @__PURE__ */ a4(Trouble, { failure, isOpen: true }),
-    /* @__PURE__ */ a4("div", { class: "row", children: [
-      /* @__PURE__ */ a4("button", { type: "submit", class: isFinal ? "danger" : "main", disabled: busy, children: action }),
-      /* @__PURE__ */ a4("button", { type: "button", onClick: close, children: t4.cancel })
-    ] })
-  ] }) });
-};
-var Tick = ({ label, is, set }) => /* @__PURE__ */ a4("label", { class: "tick", children: [
-  /* @__PURE__ */ a4("input", { type: "checkbox", checked: is, onChange: (event) => set(event.currentTarget.checked) }),
-  label
-] });
-var Until = ({ label, required }) => (
-  // Swedish dates have the form that the field wants.
-  /* @__PURE__ */ a4("label", { children: [
-    label,
-    /* @__PURE__ */ a4(
-      "input",
-      {
-        type: "date",
-        name: "until",
-        min: new Date(now.value).toLocaleDateString("sv"),
-        max: "9998-12-31",
-        required
-      }
-    )
-  ] })
-);
-var untilOf = (field) => field("until") ? (/* @__PURE__ */ new Date(`${field("until")}T23:59:59`)).toISOString() : null;
-var Choose = ({ label, isMain, isFolder, multiple, take }) => {
-  const input = _2(null);
-  const change2 = (field) => {
-    const [first, ...others] = field.files ?? [];
-    field.value = "";
-    if (first) take([first, ...others]);
-  };
-  return /* @__PURE__ */ a4($, { children: [
-    /* @__PURE__ */ a4("button", { type: "button", class: isMain ? "main" : "", onClick: () => input.current?.click(), children: label }),
-    /* @__PURE__ */ a4(
-      "input",
-      {
-        ref: input,
-        type: "file",
-        hidden: true,
-        "aria-label": label,
-        ...{ multiple, webkitdirectory: isFolder },
-        onChange: (event) => change2(event.currentTarget)
-      }
-    )
-  ] });
-};
-
 // src/past.ts
 var routeOf = (bucket, route2, path) => `/v1/buckets/${bucket}/${route2}${path && `/${path}`}`;
 var atQuery = (at) => `at=${encodeURIComponent(at)}`;
@@ -2279,6 +2218,210 @@ var Keeping = ({ folder, done }) => {
       ] })
     ] }),
     state
+  ] });
+};
+
+// src/form.tsx
+var Ask = ({ title, action, isFinal, send: send2, close, children }) => {
+  const { busy, failure, run } = useWork();
+  const submit = (event) => {
+    event.preventDefault();
+    const form = new FormData(event.target);
+    run(() => send2((name) => String(form.get(name) ?? "")).then(close));
+  };
+  return /* @__PURE__ */ a4(Dialog, { title, close, children: /* @__PURE__ */ a4("form", { onSubmit: submit, autocomplete: "off", children: [
+    children,
+    /* @__PURE__ */ a4(Trouble, { failure, isOpen: true }),
+    /* @__PURE__ */ a4("div", { class: "row", children: [
+      /* @__PURE__ */ a4("button", { type: "submit", class: isFinal ? "danger" : "main", disabled: busy, children: action }),
+      /* @__PURE__ */ a4("button", { type: "button", onClick: close, children: t4.cancel })
+    ] })
+  ] }) });
+};
+var Tick = ({ label, is, set }) => /* @__PURE__ */ a4("label", { class: "tick", children: [
+  /* @__PURE__ */ a4("input", { type: "checkbox", checked: is, onChange: (event) => set(event.currentTarget.checked) }),
+  label
+] });
+var Until = ({ label, required }) => (
+  // Swedish dates have the form that the field wants.
+  /* @__PURE__ */ a4("label", { children: [
+    label,
+    /* @__PURE__ */ a4(
+      "input",
+      {
+        type: "date",
+        name: "until",
+        min: new Date(now.value).toLocaleDateString("sv"),
+        max: "9998-12-31",
+        required
+      }
+    )
+  ] })
+);
+var untilOf = (field) => field("until") ? (/* @__PURE__ */ new Date(`${field("until")}T23:59:59`)).toISOString() : null;
+var Choose = ({ label, isMain, isFolder, multiple, take }) => {
+  const input = _2(null);
+  const change2 = (field) => {
+    const [first, ...others] = field.files ?? [];
+    field.value = "";
+    if (first) take([first, ...others]);
+  };
+  return /* @__PURE__ */ a4($, { children: [
+    /* @__PURE__ */ a4("button", { type: "button", class: isMain ? "main" : "", onClick: () => input.current?.click(), children: label }),
+    /* @__PURE__ */ a4(
+      "input",
+      {
+        ref: input,
+        type: "file",
+        hidden: true,
+        "aria-label": label,
+        ...{ multiple, webkitdirectory: isFolder },
+        onChange: (event) => change2(event.currentTarget)
+      }
+    )
+  ] });
+};
+
+// src/proof/text.ts
+var encodingOf = (bytes) => {
+  if (bytes[0] === 255 && bytes[1] === 254) return "utf-16le";
+  if (bytes[0] === 254 && bytes[1] === 255) return "utf-16be";
+  const zeros = (side) => bytes.filter((byte, at) => byte === 0 && at % 2 === side).length;
+  const [even, odd] = [zeros(0), zeros(1)];
+  if (even === 0 && 4 * odd > bytes.length) return "utf-16le";
+  return odd === 0 && 4 * even > bytes.length ? "utf-16be" : "utf-8";
+};
+var decode2 = (bytes) => {
+  const encoding = encodingOf(bytes);
+  try {
+    return new TextDecoder(encoding, { fatal: encoding === "utf-8" }).decode(bytes);
+  } catch {
+    return new TextDecoder("windows-1252").decode(bytes);
+  }
+};
+var MOST_NOTE = 1 << 20;
+var MOST_SAVED_NOTE = 4 * MOST_NOTE;
+
+// src/screens/witnesses.tsx
+var URL2 = "/v1/witnesses";
+var DIGICERT = "digicert";
+var PART = "witnesses";
+var WITNESSES = link("settings", PART);
+var add = (name, json) => ask(`${URL2}/${name}`, { method: "PUT", json });
+var Witnesses = () => {
+  const { data, failure, reload } = useData(() => ask(URL2), []);
+  const { busy, failure: undone, run } = useWork();
+  const [isAdding, setIsAdding] = s2(false);
+  const title = _2(null);
+  const isWanted = data !== null && route.value.rest[0] === PART;
+  y2(() => {
+    if (!isWanted) return;
+    title.current?.focus();
+    title.current?.parentElement?.scrollIntoView({ block: "nearest" });
+  }, [isWanted]);
+  const words = t4.witnesses;
+  const all2 = data?.witnesses ?? [];
+  const offersDigiCert = data && !all2.some(({ name }) => name === DIGICERT);
+  return /* @__PURE__ */ a4("section", { class: "card", children: [
+    /* @__PURE__ */ a4("h2", { ref: title, tabIndex: -1, children: words.title }),
+    /* @__PURE__ */ a4("p", { children: words.explained }),
+    data && all2.length === 0 && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "warn", children: words.none }) }),
+    all2.length > 0 && /* @__PURE__ */ a4("ul", { class: "results", children: all2.map((witness) => /* @__PURE__ */ a4(One, { witness, reload }, witness.name)) }),
+    data && /* @__PURE__ */ a4("p", { children: words.learns(data.every) }),
+    offersDigiCert && /* @__PURE__ */ a4("p", { children: words.aboutDigiCert }),
+    /* @__PURE__ */ a4(Trouble, { failure: undone ?? failure, isOpen: true }),
+    /* @__PURE__ */ a4("div", { class: "row", children: [
+      offersDigiCert && /* @__PURE__ */ a4("button", { type: "button", disabled: busy, onClick: () => run(() => add(DIGICERT, {}).then(reload)), children: words.addDigiCert }),
+      /* @__PURE__ */ a4("button", { type: "button", disabled: busy, onClick: () => setIsAdding(true), children: words.addAnother }),
+      all2.length > 0 && /* @__PURE__ */ a4("button", { type: "button", disabled: busy, onClick: () => run(() => post(URL2).then(reload)), children: words.askNow }),
+      /* @__PURE__ */ a4("span", { role: "status", children: busy && /* @__PURE__ */ a4(Mark, { state: "busy", children: words.asking }) })
+    ] }),
+    isAdding && /* @__PURE__ */ a4(Another, { done: reload, close: () => setIsAdding(false) })
+  ] });
+};
+var Failing = ({ witness }) => /* @__PURE__ */ a4("p", { children: [
+  /* @__PURE__ */ a4("a", { href: WITNESSES, children: witness.name }),
+  ": ",
+  /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.witnesses.failed }),
+  " ",
+  /* @__PURE__ */ a4("small", { children: [
+    "(",
+    safe(witness.problem ?? ""),
+    ")"
+  ] })
+] });
+var One = ({ witness, reload }) => {
+  const { name, url: url2, confirmed_time: time, unconfirmed, problem } = witness;
+  const [isAsked, setIsAsked] = s2(false);
+  const remove = () => ask(`${URL2}/${name}`, { method: "DELETE" }).then(reload);
+  const words = t4.witnesses;
+  return /* @__PURE__ */ a4("li", { children: [
+    /* @__PURE__ */ a4("div", { class: "finding", children: [
+      /* @__PURE__ */ a4("span", { children: [
+        /* @__PURE__ */ a4("b", { children: name }),
+        " ",
+        /* @__PURE__ */ a4("code", { children: safe(url2) })
+      ] }),
+      /* @__PURE__ */ a4("button", { type: "button", "aria-label": words.removeOne(name), onClick: () => setIsAsked(true), children: words.remove })
+    ] }),
+    /* @__PURE__ */ a4("p", { children: [
+      time && unconfirmed === 0 ? /* @__PURE__ */ a4(Mark, { state: "ok", children: words.hasAll }) : /* @__PURE__ */ a4(Mark, { state: "none", children: time ? words.unconfirmed(unconfirmed) : words.hasNothing }),
+      " ",
+      time && /* @__PURE__ */ a4("small", { children: [
+        "(",
+        words.lastSuccess,
+        " ",
+        /* @__PURE__ */ a4(Time, { of: time }),
+        ")"
+      ] })
+    ] }),
+    problem && /* @__PURE__ */ a4("p", { children: [
+      /* @__PURE__ */ a4(Mark, { state: "warn", children: words.failed }),
+      " ",
+      /* @__PURE__ */ a4("small", { children: [
+        "(",
+        safe(problem),
+        ")"
+      ] })
+    ] }),
+    isAsked && /* @__PURE__ */ a4(Ask, { title: words.removeOne(name), action: words.remove, isFinal: true, send: remove, close: () => setIsAsked(false), children: /* @__PURE__ */ a4("p", { children: words.removeText }) })
+  ] });
+};
+var pemOf = async (file) => {
+  const bytes = new Uint8Array(await file.slice(0, 1 << 20).arrayBuffer());
+  if (bytes[0] !== 48 || (bytes[1] ?? 0) < 128) return decode2(bytes);
+  const encoded = btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""));
+  return `-----BEGIN CERTIFICATE-----
+${encoded.replace(/.{1,64}/g, "$&\n")}-----END CERTIFICATE-----
+`;
+};
+var Another = ({ done, close }) => {
+  const root = _2(null);
+  const send2 = async (field) => {
+    const file = root.current?.files?.[0];
+    const key = field("key").trim();
+    await add(field("name"), { url: field("url").trim(), ...file && { ca: await pemOf(file) }, ...key && { key } });
+    done();
+  };
+  const words = t4.witnesses;
+  return /* @__PURE__ */ a4(Ask, { title: words.addAnother, action: words.add, send: send2, close, children: [
+    /* @__PURE__ */ a4("label", { children: [
+      words.name,
+      /* @__PURE__ */ a4("input", { name: "name", required: true, pattern: "[a-z0-9._\\-]{1,64}", autocapitalize: "off", "aria-describedby": "witness-name" })
+    ] }),
+    /* @__PURE__ */ a4("p", { id: "witness-name", children: /* @__PURE__ */ a4("small", { children: words.nameRule }) }),
+    /* @__PURE__ */ a4("label", { children: [
+      words.address,
+      /* @__PURE__ */ a4("input", { name: "url", type: "url", required: true })
+    ] }),
+    /* @__PURE__ */ a4("label", { children: [
+      words.root,
+      /* @__PURE__ */ a4("input", { ref: root, type: "file" })
+    ] }),
+    /* @__PURE__ */ a4("label", { children: [
+      words.key,
+      /* @__PURE__ */ a4("input", { name: "key", spellcheck: false })
+    ] })
   ] });
 };
 
@@ -2703,149 +2846,6 @@ var ByHand = ({
       /* @__PURE__ */ a4(Command, { text: passphrase })
     ] }),
     /* @__PURE__ */ a4(Trouble, { failure })
-  ] });
-};
-
-// src/proof/text.ts
-var encodingOf = (bytes) => {
-  if (bytes[0] === 255 && bytes[1] === 254) return "utf-16le";
-  if (bytes[0] === 254 && bytes[1] === 255) return "utf-16be";
-  const zeros = (side) => bytes.filter((byte, at) => byte === 0 && at % 2 === side).length;
-  const [even, odd] = [zeros(0), zeros(1)];
-  if (even === 0 && 4 * odd > bytes.length) return "utf-16le";
-  return odd === 0 && 4 * even > bytes.length ? "utf-16be" : "utf-8";
-};
-var decode2 = (bytes) => {
-  const encoding = encodingOf(bytes);
-  try {
-    return new TextDecoder(encoding, { fatal: encoding === "utf-8" }).decode(bytes);
-  } catch {
-    return new TextDecoder("windows-1252").decode(bytes);
-  }
-};
-var MOST_NOTE = 1 << 20;
-var MOST_SAVED_NOTE = 4 * MOST_NOTE;
-
-// src/screens/witnesses.tsx
-var URL2 = "/v1/witnesses";
-var DIGICERT = "digicert";
-var PART = "witnesses";
-var WITNESSES = link("settings", PART);
-var add = (name, json) => ask(`${URL2}/${name}`, { method: "PUT", json });
-var Witnesses = () => {
-  const { data, failure, reload } = useData(() => ask(URL2), []);
-  const { busy, failure: undone, run } = useWork();
-  const [isAdding, setIsAdding] = s2(false);
-  const title = _2(null);
-  const isWanted = data !== null && route.value.rest[0] === PART;
-  y2(() => {
-    if (!isWanted) return;
-    title.current?.focus();
-    title.current?.parentElement?.scrollIntoView({ block: "nearest" });
-  }, [isWanted]);
-  const words = t4.witnesses;
-  const all2 = data?.witnesses ?? [];
-  const offersDigiCert = data && !all2.some(({ name }) => name === DIGICERT);
-  return /* @__PURE__ */ a4("section", { class: "card", children: [
-    /* @__PURE__ */ a4("h2", { ref: title, tabIndex: -1, children: words.title }),
-    /* @__PURE__ */ a4("p", { children: words.explained }),
-    data && all2.length === 0 && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "warn", children: words.none }) }),
-    all2.length > 0 && /* @__PURE__ */ a4("ul", { class: "results", children: all2.map((witness) => /* @__PURE__ */ a4(One, { witness, reload }, witness.name)) }),
-    data && /* @__PURE__ */ a4("p", { children: words.learns(data.every) }),
-    offersDigiCert && /* @__PURE__ */ a4("p", { children: words.aboutDigiCert }),
-    /* @__PURE__ */ a4(Trouble, { failure: undone ?? failure, isOpen: true }),
-    /* @__PURE__ */ a4("div", { class: "row", children: [
-      offersDigiCert && /* @__PURE__ */ a4("button", { type: "button", disabled: busy, onClick: () => run(() => add(DIGICERT, {}).then(reload)), children: words.addDigiCert }),
-      /* @__PURE__ */ a4("button", { type: "button", disabled: busy, onClick: () => setIsAdding(true), children: words.addAnother }),
-      all2.length > 0 && /* @__PURE__ */ a4("button", { type: "button", disabled: busy, onClick: () => run(() => post(URL2).then(reload)), children: words.askNow }),
-      /* @__PURE__ */ a4("span", { role: "status", children: busy && /* @__PURE__ */ a4(Mark, { state: "busy", children: words.asking }) })
-    ] }),
-    isAdding && /* @__PURE__ */ a4(Another, { done: reload, close: () => setIsAdding(false) })
-  ] });
-};
-var Failing = ({ witness }) => /* @__PURE__ */ a4("p", { children: [
-  /* @__PURE__ */ a4("a", { href: WITNESSES, children: witness.name }),
-  ": ",
-  /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.witnesses.failed }),
-  " ",
-  /* @__PURE__ */ a4("small", { children: [
-    "(",
-    safe(witness.problem ?? ""),
-    ")"
-  ] })
-] });
-var One = ({ witness, reload }) => {
-  const { name, url: url2, confirmed_time: time, unconfirmed, problem } = witness;
-  const [isAsked, setIsAsked] = s2(false);
-  const remove = () => ask(`${URL2}/${name}`, { method: "DELETE" }).then(reload);
-  const words = t4.witnesses;
-  return /* @__PURE__ */ a4("li", { children: [
-    /* @__PURE__ */ a4("div", { class: "finding", children: [
-      /* @__PURE__ */ a4("span", { children: [
-        /* @__PURE__ */ a4("b", { children: name }),
-        " ",
-        /* @__PURE__ */ a4("code", { children: safe(url2) })
-      ] }),
-      /* @__PURE__ */ a4("button", { type: "button", "aria-label": words.removeOne(name), onClick: () => setIsAsked(true), children: words.remove })
-    ] }),
-    /* @__PURE__ */ a4("p", { children: [
-      time && unconfirmed === 0 ? /* @__PURE__ */ a4(Mark, { state: "ok", children: words.hasAll }) : /* @__PURE__ */ a4(Mark, { state: "none", children: time ? words.unconfirmed(unconfirmed) : words.hasNothing }),
-      " ",
-      time && /* @__PURE__ */ a4("small", { children: [
-        "(",
-        words.lastSuccess,
-        " ",
-        /* @__PURE__ */ a4(Time, { of: time }),
-        ")"
-      ] })
-    ] }),
-    problem && /* @__PURE__ */ a4("p", { children: [
-      /* @__PURE__ */ a4(Mark, { state: "warn", children: words.failed }),
-      " ",
-      /* @__PURE__ */ a4("small", { children: [
-        "(",
-        safe(problem),
-        ")"
-      ] })
-    ] }),
-    isAsked && /* @__PURE__ */ a4(Ask, { title: words.removeOne(name), action: words.remove, isFinal: true, send: remove, close: () => setIsAsked(false), children: /* @__PURE__ */ a4("p", { children: words.removeText }) })
-  ] });
-};
-var pemOf = async (file) => {
-  const bytes = new Uint8Array(await file.slice(0, 1 << 20).arrayBuffer());
-  if (bytes[0] !== 48 || (bytes[1] ?? 0) < 128) return decode2(bytes);
-  const encoded = btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""));
-  return `-----BEGIN CERTIFICATE-----
-${encoded.replace(/.{1,64}/g, "$&\n")}-----END CERTIFICATE-----
-`;
-};
-var Another = ({ done, close }) => {
-  const root = _2(null);
-  const send2 = async (field) => {
-    const file = root.current?.files?.[0];
-    const key = field("key").trim();
-    await add(field("name"), { url: field("url").trim(), ...file && { ca: await pemOf(file) }, ...key && { key } });
-    done();
-  };
-  const words = t4.witnesses;
-  return /* @__PURE__ */ a4(Ask, { title: words.addAnother, action: words.add, send: send2, close, children: [
-    /* @__PURE__ */ a4("label", { children: [
-      words.name,
-      /* @__PURE__ */ a4("input", { name: "name", required: true, pattern: "[a-z0-9._\\-]{1,64}", autocapitalize: "off", "aria-describedby": "witness-name" })
-    ] }),
-    /* @__PURE__ */ a4("p", { id: "witness-name", children: /* @__PURE__ */ a4("small", { children: words.nameRule }) }),
-    /* @__PURE__ */ a4("label", { children: [
-      words.address,
-      /* @__PURE__ */ a4("input", { name: "url", type: "url", required: true })
-    ] }),
-    /* @__PURE__ */ a4("label", { children: [
-      words.root,
-      /* @__PURE__ */ a4("input", { ref: root, type: "file" })
-    ] }),
-    /* @__PURE__ */ a4("label", { children: [
-      words.key,
-      /* @__PURE__ */ a4("input", { name: "key", spellcheck: false })
-    ] })
   ] });
 };
 
@@ -3749,14 +3749,6 @@ export {
   Unlock,
   ChangePassphrase,
   saveAs,
-  Ask,
-  Tick,
-  Until,
-  untilOf,
-  Choose,
-  MOST_SAVED_NOTE,
-  Witnesses,
-  Failing,
   routeOf,
   atQuery,
   pastLink,
@@ -3768,6 +3760,14 @@ export {
   useChange,
   NotKept,
   Keeping,
+  Ask,
+  Tick,
+  Until,
+  untilOf,
+  Choose,
+  MOST_SAVED_NOTE,
+  Witnesses,
+  Failing,
   PAGE,
   arrows,
   Rows,

@@ -15,7 +15,6 @@ import { Findings } from './screens/findings.tsx';
 import { Folders } from './screens/folders.tsx';
 import { Recovery } from './screens/recovery.tsx';
 import { Restore } from './screens/restore.tsx';
-import { Settings } from './screens/settings.tsx';
 import { Status } from './screens/status.tsx';
 import { Tokens } from './screens/tokens.tsx';
 import { access, endAll, goOn } from './session.ts';
@@ -54,6 +53,7 @@ const LATER = new Map<string, (later: typeof import('./later.ts'), first: string
     ({ Past }, bucket, [at = '', ...path]) => <Past bucket={bucket} at={decode(at)} path={path.join('/')} isFile />,
   ],
   ['search', ({ Search }, text, [file = '']) => <Search key={text} text={decode(text)} file={decode(file)} />],
+  ['settings', ({ Settings }) => <Settings />],
   ['sites', ({ Sites }) => <Sites />],
   ['token', ({ OneToken }, id) => <OneToken key={id} id={id} />],
   ['versions', ({ Versions }, bucket) => <Versions key={bucket} bucket={bucket} />],
@@ -90,8 +90,6 @@ const Screen = (): JSX.Element => {
       return <Tokens after={bucket} />;
     case 'status':
       return <Status />;
-    case 'settings':
-      return <Settings />;
     default:
       if (LATER.has(screen)) return <LaterScreen />;
       return bucket ? <Files key={bucket} bucket={bucket} path={path.join('/')} isFile={false} /> : <Folders />;

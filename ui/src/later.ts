@@ -6,6 +6,7 @@ export { Ledger } from './screens/ledger.tsx';
 export { Messages } from './screens/messages.tsx';
 export { Past } from './screens/past.tsx';
 export { Search } from './screens/search.tsx';
+export { Settings } from './screens/settings.tsx';
 export { Sites } from './screens/sites.tsx';
 export { OneToken } from './screens/token.tsx';
 export { Versions } from './screens/versions.tsx';

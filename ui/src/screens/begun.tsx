@@ -1,14 +1,13 @@
 // After the first folder was chosen: files are counted while they are recorded, and what can be done next.
 import type { JSX } from 'preact';
-import type { BucketStatus, BucketsReply, StatusReply } from '../api-types.ts';
+import type { BucketStatus, BucketsReply, Settings, StatusReply } from '../api-types.ts';
 import { ask } from '../api.ts';
 import { number, size } from '../format.ts';
 import { useData, useProgress } from '../live.ts';
-import { Mark, Said, Title, Trouble } from '../parts.tsx';
+import { Mark, Said, Title, Trouble, useWork } from '../parts.tsx';
 import { link } from '../route.ts';
 import { t } from '../texts.ts';
 import { LeftOut, Stopped } from './recording.tsx';
-import { LoginOffer } from './settings.tsx';
 import { Checkpoint } from './status.tsx';
 
 const text = (bucket: BucketStatus): string => {
@@ -63,5 +62,34 @@ export const Begun = ({ bucket: name }: { bucket: string }): JSX.Element => {
       {status && <Checkpoint status={status} done={reload} />}
       <LoginOffer />
     </>
+  );
+};
+
+/** Shown after the first folder was added. */
+const LoginOffer = (): JSX.Element | null => {
+  const { data, reload } = useData(() => ask<Settings>('/v1/settings'), []);
+  const { busy, failure, run } = useWork();
+  if (!data || data.login === null) return null;
+  const change = (login: boolean): void =>
+    run(async () => {
+      await ask('/v1/settings', { method: 'PATCH', json: { login } });
+      reload();
+    });
+  return (
+    <section class="card" aria-label={t.startAtLogin}>
+      <label class="tick">
+        <input
+          type="checkbox"
+          checked={data.login}
+          disabled={busy}
+          onChange={(event) => change(event.currentTarget.checked)}
+        />
+        {t.startAtLogin}
+      </label>
+      <p>
+        <small>{t.loginWhy}</small>
+      </p>
+      <Trouble failure={failure} />
+    </section>
   );
 };

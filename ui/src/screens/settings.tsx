@@ -75,35 +75,6 @@ export const Settings = (): JSX.Element => {
   );
 };
 
-/** Shown after the first folder was added. */
-export const LoginOffer = (): JSX.Element | null => {
-  const { data, reload } = useData(() => ask<NodeSettings>('/v1/settings'), []);
-  const { busy, failure, run } = useWork();
-  if (!data || data.login === null) return null;
-  const change = (login: boolean): void =>
-    run(async () => {
-      await ask('/v1/settings', { method: 'PATCH', json: { login } });
-      reload();
-    });
-  return (
-    <section class="card" aria-label={t.startAtLogin}>
-      <label class="tick">
-        <input
-          type="checkbox"
-          checked={data.login}
-          disabled={busy}
-          onChange={(event) => change(event.currentTarget.checked)}
-        />
-        {t.startAtLogin}
-      </label>
-      <p>
-        <small>{t.loginWhy}</small>
-      </p>
-      <Trouble failure={failure} />
-    </section>
-  );
-};
-
 type StartProps = { settings: NodeSettings; busy: boolean; change: (wanted: Partial<NodeSettings>) => void };
 
 const Start = ({ settings, busy, change }: StartProps): JSX.Element => {
