@@ -306,6 +306,29 @@ var witnesses = {
   proofUnconfirmed: "Niemand sonst bestätigt dieses Datum.",
   inLog: (name, size) => `von ${name}, für ${size} Einträge`
 };
+var witnessing = {
+  title: "Zeuge für andere sein",
+  explained: "Dieser Computer kann dem wizefs eines Freundes die Zeit bestätigen. Einen zweiten Verlauf von dort lehnt er ab. Er erhält keine Namen und keine Inhalte.",
+  begin: "Zeuge werden",
+  beginNow: "Beginnen",
+  forWhom: "Für wen?",
+  noContact: "Jemand, der kein Kontakt ist",
+  keyOfLog: "Der Schlüssel des Protokolls, der mit wizefs.invalid/ beginnt",
+  reachedAt: "Adresse, unter der dieser Computer erreichbar ist",
+  newKey: "Der Eigentümer hat mir gesagt, dass das Protokoll diesen neuen Schlüssel hat",
+  unreachable: "Noch kann niemand diesen Computer erreichen. Starten Sie wizefs mit einem Port für andere:",
+  isWitness: (name) => `Sie sind Zeuge für ${name}`,
+  giveThese: "Geben Sie beides dem Eigentümer des Protokolls. Er trägt es unter Einstellungen, Anderen Zeugen hinzufügen ein.",
+  key: "Schlüssel",
+  signed: (count) => `${count.toLocaleString("de")} ${count === 1 ? "Eintrag" : "Einträge"} bestätigt`,
+  notAsked: "Hat noch nicht gefragt",
+  conflict: "Eine Anfrage setzte diesen Verlauf nicht fort und wurde abgelehnt. Sie liegt in",
+  showKey: "Adresse und Schlüssel",
+  again: "Neu beginnen",
+  againText: "Dieser Computer nimmt dann einen anderen Verlauf an und unterschreibt mit einem neuen Schlüssel. Der Eigentümer des Protokolls muss diesen hinzufügen. Tun Sie das nur, wenn Sie den Grund kennen, etwa weil jemand eine Sicherung zurückgespielt hat.",
+  end: "Beenden",
+  endText: "Dieser Computer antwortet für dieses Protokoll nicht mehr. Was er bestätigt hat, bleibt gültig."
+};
 
 // src/texts/de.ts
 var one2 = (count, single, several) => count === 1 ? single : several;
@@ -424,6 +447,7 @@ var de = {
   sites,
   tokens,
   witnesses,
+  witnessing,
   screens: {
     folders: "Ordner",
     check: "Nachweis prüfen",

@@ -30,6 +30,7 @@ import {
   Said,
   Sentence,
   Standing,
+  Tick,
   Time,
   Title,
   TokenLink,
@@ -1137,6 +1138,118 @@ var Commands = () => /* @__PURE__ */ a("details", { class: "card", children: [
   ] }, id)) })
 ] });
 
+// src/screens/witnessing.tsx
+var witnessFor = (json) => post("/v1/witnessed", json);
+var Witnessing = () => {
+  const { data, failure, reload } = useData(() => ask("/v1/witnesses"), []);
+  const { data: status } = useData(() => ask("/v1/status"), []);
+  const [isAdding, setIsAdding] = s(false);
+  const [shown, setShown] = s(null);
+  const show = (log) => {
+    setShown(log);
+    reload();
+  };
+  const words = t.witnessing;
+  const logs = data?.logs ?? [];
+  const isUnreachable = !!status && !status.node.sites;
+  return /* @__PURE__ */ a("section", { class: "card", children: [
+    /* @__PURE__ */ a("h2", { children: words.title }),
+    /* @__PURE__ */ a("p", { children: words.explained }),
+    logs.length > 0 && isUnreachable && /* @__PURE__ */ a(Unreachable, {}),
+    logs.length > 0 && /* @__PURE__ */ a("ul", { class: "results", children: logs.map((log) => /* @__PURE__ */ a(One, { log, show, reload }, log.log)) }),
+    /* @__PURE__ */ a(Trouble, { failure }),
+    /* @__PURE__ */ a("div", { class: "row", children: /* @__PURE__ */ a("button", { type: "button", onClick: () => setIsAdding(true), children: words.begin }) }),
+    isAdding && /* @__PURE__ */ a(Begin, { isUnreachable, done: show, close: () => setIsAdding(false) }),
+    shown && !isAdding && /* @__PURE__ */ a(
+      ForOwner,
+      {
+        log: shown,
+        close: () => {
+          setShown(null);
+          reload();
+        }
+      }
+    )
+  ] });
+};
+var Unreachable = () => /* @__PURE__ */ a($, { children: [
+  /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: t.witnessing.unreachable }) }),
+  /* @__PURE__ */ a(Command, { text: "wizefs stop; wizefs node --site-listen 0.0.0.0:8080" })
+] });
+var One = ({ log, show, reload }) => {
+  const [asks, setAsks] = s(null);
+  const close = () => setAsks(null);
+  const words = t.witnessing;
+  const name = safe(log.name);
+  const again = async () => {
+    const begun = await witnessFor({ who: log.name, again: true });
+    close();
+    show(begun);
+  };
+  const end = () => witnessFor({ who: log.name, end: true }).then(reload);
+  const action = (label, act) => /* @__PURE__ */ a("button", { type: "button", class: "plain", "aria-label": `${label}: ${name}`, onClick: act, children: label });
+  return /* @__PURE__ */ a("li", { children: [
+    /* @__PURE__ */ a("b", { children: name }),
+    /* @__PURE__ */ a("p", { children: log.size > 0 ? /* @__PURE__ */ a(Mark, { state: "ok", children: words.signed(log.size) }) : /* @__PURE__ */ a(Mark, { state: "none", children: words.notAsked }) }),
+    log.conflict && /* @__PURE__ */ a("p", { children: [
+      /* @__PURE__ */ a(Mark, { state: "warn", children: words.conflict }),
+      " ",
+      /* @__PURE__ */ a("code", { children: safe(log.conflict) })
+    ] }),
+    /* @__PURE__ */ a("div", { class: "actions", children: [
+      action(words.showKey, () => show(log)),
+      action(words.again, () => setAsks("again")),
+      action(words.end, () => setAsks("end"))
+    ] }),
+    asks === "again" && /* @__PURE__ */ a(Ask, { title: `${words.again}: ${name}`, action: words.again, isFinal: true, send: again, close, children: /* @__PURE__ */ a("p", { children: words.againText }) }),
+    asks === "end" && /* @__PURE__ */ a(Ask, { title: `${words.end}: ${name}`, action: words.end, isFinal: true, send: end, close, children: /* @__PURE__ */ a("p", { children: words.endText }) })
+  ] });
+};
+var ForOwner = ({ log, close }) => /* @__PURE__ */ a(Dialog, { title: t.witnessing.isWitness(safe(log.name)), close, children: [
+  /* @__PURE__ */ a("p", { children: t.witnessing.giveThese }),
+  /* @__PURE__ */ a("h3", { children: t.witnesses.address }),
+  /* @__PURE__ */ a(Command, { text: log.url }),
+  /* @__PURE__ */ a("h3", { children: t.witnessing.key }),
+  /* @__PURE__ */ a(Command, { text: log.key })
+] });
+var BY_KEY = "+";
+var Begin = ({ isUnreachable, done, close }) => {
+  const { data } = useData(() => ask("/v1/contacts"), [], false);
+  const [who, setWho] = s("");
+  const [hadOtherKey, setHadOtherKey] = s(false);
+  const [again, setAgain] = s(false);
+  const send = async (field) => {
+    try {
+      done(await witnessFor({ who: field("key") || who, at: field("at").trim() || null, again }));
+    } catch (error) {
+      if (failureOf(error).kind === "refused") setHadOtherKey(true);
+      throw error;
+    }
+  };
+  const contacts = data?.contacts.filter(({ request: request2, address }) => !request2 && address) ?? [];
+  const words = t.witnessing;
+  return /* @__PURE__ */ a(Ask, { title: words.begin, action: words.beginNow, send, close, children: [
+    isUnreachable && /* @__PURE__ */ a(Unreachable, {}),
+    /* @__PURE__ */ a("label", { children: [
+      words.forWhom,
+      /* @__PURE__ */ a("select", { value: who, required: true, onChange: (event) => setWho(event.currentTarget.value), children: [
+        /* @__PURE__ */ a("option", { value: "" }),
+        contacts.map(({ name }) => /* @__PURE__ */ a("option", { value: name, children: safe(name) }, name)),
+        /* @__PURE__ */ a("option", { value: BY_KEY, children: words.noContact })
+      ] })
+    ] }),
+    who === BY_KEY && /* @__PURE__ */ a("label", { children: [
+      words.keyOfLog,
+      /* @__PURE__ */ a("input", { name: "key", required: true, spellcheck: false })
+    ] }),
+    /* @__PURE__ */ a("label", { children: [
+      words.reachedAt,
+      /* @__PURE__ */ a("input", { name: "at", type: "url", placeholder: "https://example.org", required: isUnreachable })
+    ] }),
+    hadOtherKey && /* @__PURE__ */ a(Tick, { label: words.newKey, is: again, set: setAgain })
+  ] });
+};
+
 // src/screens/settings.tsx
 var changeLanguage = (wanted2) => {
   localStorage.setItem(LANGUAGE, wanted2);
@@ -1176,6 +1289,7 @@ var Settings = () => {
     /* @__PURE__ */ a(Look, {}),
     /* @__PURE__ */ a(Trouble, { failure: failure ?? unsaved, again: reload }),
     /* @__PURE__ */ a(Witnesses, {}),
+    /* @__PURE__ */ a(Witnessing, {}),
     data && /* @__PURE__ */ a(Start, { settings: data, busy, change }),
     data && /* @__PURE__ */ a(Addresses, { settings: data }),
     /* @__PURE__ */ a("section", { class: "card", children: [

@@ -75,3 +75,43 @@ test('a certificate that a proof is about is compared, and is not trusted', asyn
   await page.getByText('anybody can have made it').waitFor();
   assert.equal(await page.getByText(/You trust\b[: ]|It existed by/).count(), 0);
 });
+
+test('a node becomes the witness of a contact, begins anew and stops', async (t) => {
+  const [browser, ann, bob] = [await launch(), new Node(), new Node()];
+  t.after(() => browser.close().finally(() => [ann, bob].forEach((node) => node.end())));
+  ann.run('create', 'docs');
+  bob.run('node', '--site-listen', '127.0.0.1:0');
+  bob.run('contact', 'add', 'ann', ann.file('ann.card', ann.json('contact', 'card').card));
+  const page = await open(browser, bob.link());
+  const addBob = async () => {
+    const dialog = page.getByRole('dialog', { name: 'You are a witness for ann' });
+    await dialog.waitFor();
+    const [url, key] = await dialog.locator('code').allTextContents();
+    ann.run('witness', 'add', 'bob', url, '--key', key);
+    return key;
+  };
+
+  await press(page, 'Settings', 'link');
+  await press(page, 'Become a witness');
+  await page.getByLabel('For whom?').selectOption({ label: 'Somebody who is not a contact' });
+  await page.getByLabel('The key of their log').fill('no+key');
+  await press(page, 'Begin');
+  await page.getByText('this is not the verifier key of a log').waitFor();
+  assert.deepEqual(await look(page, 'witnessing-begin'), []);
+  await page.getByLabel('For whom?').selectOption('ann');
+  await press(page, 'Begin');
+  const first = await addBob();
+  assert.deepEqual(await look(page, 'witnessing-key'), []);
+  await press(page, 'Close');
+  await page.getByText(/\d+ entries confirmed/).scrollIntoViewIfNeeded();
+  assert.deepEqual(await look(page, 'witnessing'), []);
+
+  await press(page, 'Begin anew: ann');
+  await press(page, 'Begin anew');
+  assert.notEqual(await addBob(), first);
+  await press(page, 'Close');
+  await press(page, 'Stop: ann');
+  await press(page, 'Stop');
+  await page.getByRole('button', { name: 'Stop: ann' }).waitFor({ state: 'detached' });
+  assert.deepEqual(bob.json('witness', 'list').logs, []);
+});

@@ -10,6 +10,7 @@ import { LANGUAGE, type Scheme, scheme, setScheme } from '../settings.ts';
 import { LANGUAGES, language, t } from '../texts.ts';
 import { Commands } from './commands.tsx';
 import { Witnesses } from './witnesses.tsx';
+import { Witnessing } from './witnessing.tsx';
 
 const changeLanguage = (wanted: string): void => {
   localStorage.setItem(LANGUAGE, wanted);
@@ -61,6 +62,7 @@ export const Settings = (): JSX.Element => {
       <Look />
       <Trouble failure={failure ?? unsaved} again={reload} />
       <Witnesses />
+      <Witnessing />
       {data && <Start settings={data} busy={busy} change={change} />}
       {data && <Addresses settings={data} />}
       <section class="card">

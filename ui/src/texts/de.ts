@@ -1,7 +1,7 @@
 // Alle Texte auf Deutsch.
 import { mail, sites, tokens } from './de-sharing.ts';
 import { keeping, past, restore } from './de-versions.ts';
-import { witnesses } from './de-witnesses.ts';
+import { witnesses, witnessing } from './de-witnesses.ts';
 import type { ProofTexts, Texts } from './en.ts';
 
 const one = (count: number, single: string, several: string): string => (count === 1 ? single : several);
@@ -136,6 +136,7 @@ export const de: Texts = {
   sites,
   tokens,
   witnesses,
+  witnessing,
   screens: {
     folders: 'Ordner',
     check: 'Nachweis prüfen',

@@ -32,3 +32,29 @@ export const witnesses = {
   proofUnconfirmed: 'Nobody else confirms this date.',
   inLog: (name: string, size: string) => `from ${name}, for ${size} entries`,
 };
+
+export const witnessing = {
+  title: 'Be a witness for somebody else',
+  explained:
+    'This computer can confirm the time for the wizefs of a friend. It also refuses a second history from them. It gets no names and no contents.',
+  begin: 'Become a witness',
+  beginNow: 'Begin',
+  forWhom: 'For whom?',
+  noContact: 'Somebody who is not a contact',
+  keyOfLog: 'The key of their log, which begins with wizefs.invalid/',
+  reachedAt: 'Address at which they reach this computer',
+  newKey: 'The owner has told me that the log has this new key',
+  unreachable: 'Nobody can reach this computer yet. Start wizefs with a port for others:',
+  isWitness: (name: string) => `You are a witness for ${name}`,
+  giveThese: 'Give these two to the owner of the log. They enter them under Settings, Add another witness.',
+  key: 'Key',
+  signed: (count: number) => `${count.toLocaleString('en')} ${count === 1 ? 'entry' : 'entries'} confirmed`,
+  notAsked: 'Has not asked yet',
+  conflict: 'A request did not continue this history, and was refused. It is kept in',
+  showKey: 'Address and key',
+  again: 'Begin anew',
+  againText:
+    'This computer then accepts another history, and signs with a new key. The owner of the log must add that key. Do this only if you know why, for example because one of you has restored a backup.',
+  end: 'Stop',
+  endText: 'This computer no longer answers for that log. What it has confirmed stays valid.',
+};

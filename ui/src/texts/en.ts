@@ -1,7 +1,7 @@
 // All texts in English. Another language has the same fields; one that is missing does not compile.
 import { mail, sites, tokens } from './en-sharing.ts';
 import { keeping, past, restore } from './en-versions.ts';
-import { witnesses } from './en-witnesses.ts';
+import { witnesses, witnessing } from './en-witnesses.ts';
 
 const one = (count: number, single: string, several: string): string => (count === 1 ? single : several);
 
@@ -135,6 +135,7 @@ export const en = {
   sites,
   tokens,
   witnesses,
+  witnessing,
   screens: {
     folders: 'Folders',
     check: 'Check a proof',
