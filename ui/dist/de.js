@@ -28,7 +28,7 @@ var tokens = {
   lookUp: "Eigentümer einer Datei finden",
   next: "Nächste Seite",
   yours: (wallet) => wallet === "default" ? "Es gehört Ihnen" : `Es gehört Ihnen, in der Geldbörse ${wallet}`,
-  ownedBy: (who) => `Es gehört ${who}`,
+  ownedBy: (who2) => `Es gehört ${who2}`,
   hasToken: (title) => `Eingetragen als ${title}`,
   none: "Dieser Inhalt hat kein Token",
   noneText: "Eine Datei, die in einem Byte abweicht, ist ein anderer Inhalt.",
@@ -46,8 +46,8 @@ var tokens = {
   proofText: "Jeder kann Nachweis und Datei unter Nachweis prüfen ablegen. Das zeigt, wem das Token in diesem Protokoll gehört, nicht, wer das Werk geschaffen hat.",
   users: "Wer es nutzen darf",
   seatsTaken: (taken, seats) => seats === 0 ? "Es kann nicht verliehen werden" : `Leihen: ${taken} von höchstens ${seats}`,
-  mayUse: (who, until) => `${who} darf es bis ${until} nutzen`,
-  expired: (who, until) => `Die Leihe an ${who} ist am ${until} abgelaufen. Sie zählt, bis sie beendet wird`,
+  mayUse: (who2, until) => `${who2} darf es bis ${until} nutzen`,
+  expired: (who2, until) => `Die Leihe an ${who2} ist am ${until} abgelaufen. Sie zählt, bis sie beendet wird`,
   toWhom: "An wen? Ein Kontakt, eine Geldbörse oder eine Adresse",
   lastDay: "Letzter Tag",
   give: {
@@ -63,10 +63,10 @@ var tokens = {
     title: "Token vernichten",
     text: "Alle Leihen enden, und jeder kann diesen Inhalt neu eintragen. Datei und Verlauf bleiben."
   },
-  wasMinted: (who) => `Eingetragen. Eigentümer: ${who}`,
-  wasGiven: (who) => `Übertragen. Neuer Eigentümer: ${who}`,
-  wasLent: (who, until) => `An ${who} verliehen bis ${until}`,
-  wasEnded: (who) => `Leihe an ${who} beendet`,
+  wasMinted: (who2) => `Eingetragen. Eigentümer: ${who2}`,
+  wasGiven: (who2) => `Übertragen. Neuer Eigentümer: ${who2}`,
+  wasLent: (who2, until) => `An ${who2} verliehen bis ${until}`,
+  wasEnded: (who2) => `Leihe an ${who2} beendet`,
   wasBurnt: "Token vernichtet"
 };
 var mail = {
@@ -103,7 +103,7 @@ var mail = {
   isNew: "Neu",
   you: "Sie",
   older: "Ältere Nachrichten zeigen",
-  write: (who) => `Ihre Nachricht an ${who} (Strg+Enter sendet sie)`,
+  write: (who2) => `Ihre Nachricht an ${who2} (Strg+Enter sendet sie)`,
   attach: "Datei anhängen",
   detach: "Nicht anhängen",
   storeHere: "Andere Datei hier speichern",
@@ -274,6 +274,33 @@ var keeping = {
   goToo: (size) => `Auch seine Fassungen (${size}) werden gelöscht. Aus ihnen lässt sich dann nichts mehr zurückholen.`,
   fileStays: (days) => `Unter Gelöschte Dateien können Sie sie mindestens ${days} ${one(days, "Tag", "Tage")} lang zurückholen.`,
   fileIsLost: "wizefs behält die Geschichte der Datei, wird diesen Inhalt aber nicht aufbewahren. Ohne eine andere Kopie ist er verloren."
+};
+
+// src/texts/de-who.ts
+var who = {
+  by: (names) => `durch ${names}`,
+  account: (uid) => `Benutzer ${uid}`,
+  login: (name) => `angemeldet als ${name}`,
+  somebody: "jemanden",
+  others: "andere",
+  via: {
+    mount: "verbundener Ordner",
+    command: "Befehlszeile",
+    ui: "diese Oberfläche",
+    rest: "REST",
+    dav: "WebDAV",
+    grpc: "gRPC",
+    peer: "anderer Computer"
+  }
+};
+var notes = {
+  field: "Eine Notiz, etwa der Grund einer Änderung",
+  about: "Sie betrifft",
+  isFinal: "Eine Notiz wird unterschrieben und aufgezeichnet und lässt sich nicht bearbeiten. Zum Berichtigen fügen Sie eine weitere hinzu.",
+  tooLong: "Das ist zu lang. Eine Notiz hat höchstens 1.024 Bytes",
+  add: "Notiz hinzufügen",
+  eraseText: "Das löscht den Text dieser Notiz für immer. Dass es eine Notiz gab, bleibt sichtbar.",
+  eraseNamesText: "Das löscht diese Namen für immer. Alle Änderungen, die auf sie verweisen, sagen dann nicht mehr, wer sie gemacht hat."
 };
 
 // src/texts/de-witnesses.ts
@@ -448,6 +475,8 @@ var de = {
   tokens,
   witnesses,
   witnessing,
+  who,
+  notes,
   screens: {
     folders: "Ordner",
     check: "Nachweis prüfen",
@@ -685,7 +714,11 @@ var de = {
     burn: "vernichtete ein Token",
     hold: "begann eine Löschsperre",
     witness: "zeichnete eine Bestätigung der Zeit auf",
-    "hold-end": "beendete eine Löschsperre"
+    "hold-end": "beendete eine Löschsperre",
+    note: "Notiz",
+    who: "zeichnete auf, wer etwas ändert",
+    export: "als Beweismittel exportiert",
+    erase: "löschte einen Namen oder eine Notiz"
   },
   nobody: "niemand",
   thisNodeSigned: "dieser Computer",

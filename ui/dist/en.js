@@ -28,7 +28,7 @@ var tokens = {
   lookUp: "Find the owner of a file",
   next: "Next page",
   yours: (wallet) => wallet === "default" ? "You own it" : `You own it, in the wallet ${wallet}`,
-  ownedBy: (who) => `${who} owns it`,
+  ownedBy: (who2) => `${who2} owns it`,
   hasToken: (title) => `Registered as ${title}`,
   none: "This content has no token",
   noneText: "A file that differs in one byte is another content.",
@@ -46,8 +46,8 @@ var tokens = {
   proofText: "Anybody can drop the proof and the file on Check a proof. It shows who owns the token in this ledger, not who made the work.",
   users: "Who may use it",
   seatsTaken: (taken, seats) => seats === 0 ? "It cannot be lent" : `Loans: ${taken} of at most ${seats}`,
-  mayUse: (who, until) => `${who} may use it until ${until}`,
-  expired: (who, until) => `The loan to ${who} ran out on ${until}. It counts until it is ended`,
+  mayUse: (who2, until) => `${who2} may use it until ${until}`,
+  expired: (who2, until) => `The loan to ${who2} ran out on ${until}. It counts until it is ended`,
   toWhom: "To whom? A contact, a wallet, or an address",
   lastDay: "Last day",
   give: {
@@ -63,10 +63,10 @@ var tokens = {
     title: "Destroy the token",
     text: "All loans end, and anybody can register this content again. The file and the history stay."
   },
-  wasMinted: (who) => `Registered. Owner: ${who}`,
-  wasGiven: (who) => `Given away. New owner: ${who}`,
-  wasLent: (who, until) => `Lent to ${who} until ${until}`,
-  wasEnded: (who) => `Loan to ${who} ended`,
+  wasMinted: (who2) => `Registered. Owner: ${who2}`,
+  wasGiven: (who2) => `Given away. New owner: ${who2}`,
+  wasLent: (who2, until) => `Lent to ${who2} until ${until}`,
+  wasEnded: (who2) => `Loan to ${who2} ended`,
   wasBurnt: "Token destroyed"
 };
 var mail = {
@@ -100,7 +100,7 @@ var mail = {
   isNew: "New",
   you: "You",
   older: "Show older messages",
-  write: (who) => `Your message to ${who} (Ctrl+Enter sends it)`,
+  write: (who2) => `Your message to ${who2} (Ctrl+Enter sends it)`,
   attach: "Attach a file",
   detach: "Do not attach",
   storeHere: "Store another file here",
@@ -271,6 +271,33 @@ var keeping = {
   goToo: (size) => `Its versions (${size}) are erased, too. Nothing can be brought back from them.`,
   fileStays: (days) => `You can bring it back under Deleted files, for at least ${days} ${one(days, "day", "days")}.`,
   fileIsLost: "wizefs keeps the history of the file, but will not keep this content. Without another copy, it is lost."
+};
+
+// src/texts/en-who.ts
+var who = {
+  by: (names) => `by ${names}`,
+  account: (uid) => `user ${uid}`,
+  login: (name) => `login ${name}`,
+  somebody: "somebody",
+  others: "others",
+  via: {
+    mount: "connected folder",
+    command: "command line",
+    ui: "this interface",
+    rest: "REST",
+    dav: "WebDAV",
+    grpc: "gRPC",
+    peer: "another computer"
+  }
+};
+var notes = {
+  field: "A note, such as the reason for a change",
+  about: "It is about",
+  isFinal: "A note is signed and recorded, and cannot be edited. To correct it, add another one.",
+  tooLong: "This is too long. A note has at most 1,024 bytes",
+  add: "Add the note",
+  eraseText: "This erases the text of this note for good. That there was a note remains to be seen.",
+  eraseNamesText: "This erases these names for good. All changes that refer to them then no longer say who made them."
 };
 
 // src/texts/en-witnesses.ts
@@ -445,6 +472,8 @@ var en = {
   tokens,
   witnesses,
   witnessing,
+  who,
+  notes,
   screens: {
     folders: "Folders",
     check: "Check a proof",
@@ -682,7 +711,11 @@ var en = {
     burn: "destroyed a token",
     hold: "began a legal hold",
     witness: "recorded a confirmation of the time",
-    "hold-end": "ended a legal hold"
+    "hold-end": "ended a legal hold",
+    note: "note",
+    who: "recorded who makes changes",
+    export: "exported as evidence",
+    erase: "erased a name or a note"
   },
   nobody: "nobody",
   thisNodeSigned: "this computer",

@@ -775,20 +775,32 @@ var justBefore = (time) => {
 };
 var MOST_OTHERS = 5e3;
 var isWithin = (path, folder) => `${decode(path)}/`.startsWith(`${decode(folder)}/`);
+var changesOf = async function* changesOf2(url) {
+  const reading = new AbortController();
+  try {
+    for await (const line of lines(url, { signal: reading.signal })) {
+      if (line.op !== "note" && line.op !== "export") yield line;
+    }
+  } finally {
+    reading.abort();
+  }
+};
+var lastChange = async (url) => {
+  for await (const line of changesOf(url)) return line;
+  return void 0;
+};
 var beforeEmptied = async (bucket, path) => {
-  const [removal] = await all(`${routeOf(bucket, "log", path)}?n=1`);
+  const removal = await lastChange(routeOf(bucket, "log", path));
   if (typeof removal?.index !== "number") throw new Failure("not-found", "the removal of this folder is not final");
   const folder = pathOf(removal);
-  const reading = new AbortController();
   let [time, others] = [removal.time, 0];
   const url = `${routeOf(bucket, "log", "")}?before=${removal.index}`;
-  for await (const line of lines(url, { signal: reading.signal })) {
+  for await (const line of changesOf(url)) {
     const isInside = isWithin(pathOf(line), folder);
     others += isInside ? 0 : 1;
     if (isInside && ["remove", "rmdir"].includes(line.op)) time = line.time;
     else if (isInside || isWithin(folder, pathOf(line)) || others === MOST_OTHERS) break;
   }
-  reading.abort();
   return pastLink(bucket, justBefore(time), folder);
 };
 var DeletedFolder = ({ bucket, path }) => {
@@ -845,7 +857,7 @@ var Newest = () => {
           needs: [],
           columns: 2,
           load: newest,
-          row: (line) => /* @__PURE__ */ a(LogRow, { line }, line.txid)
+          row: (line) => line.op !== "who" && /* @__PURE__ */ a(LogRow, { line }, line.txid)
         }
       )
     ] })
@@ -909,8 +921,14 @@ var OneBlock = ({ id }) => {
     ] })
   ] });
 };
+var detailsOf = async (id) => {
+  const details = await ask(`/v1/transactions/${id}`);
+  const { index, txid } = details.line;
+  const [entry] = typeof index === "number" ? await all(`/v1/log?before=${index + 1}&n=1`) : [];
+  return entry?.txid === txid ? { ...details, line: { ...details.line, ...entry } } : details;
+};
 var OneTransaction = ({ id }) => {
-  const { data, failure } = useData(() => ask(`/v1/transactions/${id}`), [id]);
+  const { data, failure } = useData(() => detailsOf(id), [id]);
   const line = data?.line;
   return /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a("header", { class: "head", children: /* @__PURE__ */ a("nav", { "aria-label": t.path, class: "crumbs", children: [
@@ -936,14 +954,19 @@ var OneTransaction = ({ id }) => {
         /* @__PURE__ */ a("summary", { children: t.rawBytes }),
         /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("code", { children: data.bytes }) })
       ] }),
-      line.path && line.block !== null && /* @__PURE__ */ a(Forget, { txid: line.txid })
+      line.block !== null && /* @__PURE__ */ a(Forget, { line })
     ] })
   ] });
 };
-var Forget = ({ txid }) => {
+var erasedOf = (line) => {
+  if (line.op === "note") return t.notes.eraseText;
+  if (line.op === "who") return t.notes.eraseNamesText;
+  return line.path ? t.eraseText : null;
+};
+var Forget = ({ line }) => {
   const [isAsked, setIsAsked] = s(false);
   const { busy, failure, run } = useWork();
-  const url = `/v1/transactions/${txid}/forget`;
+  const url = `/v1/transactions/${line.txid}/forget`;
   const look = () => run(async () => {
     await post(`${url}?dry_run=true`);
     setIsAsked(true);
@@ -952,11 +975,13 @@ var Forget = ({ txid }) => {
     await post(url);
     setIsAsked(false);
   });
+  const erased = erasedOf(line);
+  if (!erased) return null;
   return /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: look, children: t.erase }),
     !isAsked && /* @__PURE__ */ a(Trouble, { failure }),
     isAsked && /* @__PURE__ */ a(Dialog, { title: t.erase, close: () => setIsAsked(false), children: [
-      /* @__PURE__ */ a("p", { children: t.eraseText }),
+      /* @__PURE__ */ a("p", { children: erased }),
       /* @__PURE__ */ a(Trouble, { failure }),
       /* @__PURE__ */ a("div", { class: "row", children: [
         /* @__PURE__ */ a("button", { type: "button", class: "danger", disabled: busy, onClick: erase, children: t.eraseNow }),

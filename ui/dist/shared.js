@@ -2688,6 +2688,18 @@ var AsItWas = ({ bucket, folder, label, time }) => {
   ] });
 };
 
+// src/actors.ts
+var account = (name, uid, words) => name ?? (typeof uid === "number" ? words.account(uid) : null);
+var nameOf = (actor, words) => {
+  if (actor.via === "others") return words.others;
+  const user = account(actor.user, actor.uid, words);
+  const login = account(actor.login_user, actor.login === actor.uid ? null : actor.login, words);
+  const way = user ? null : words.via[actor.via] ?? actor.via;
+  const more = [actor.program ?? way, login && words.login(login)].filter(Boolean).join(", ");
+  return `${user ?? words.somebody}${actor.node ? `@${actor.node}` : ""}${more && ` (${more})`}`;
+};
+var namesOf = (actors, words) => [...new Set(actors.map((actor) => nameOf(actor, words)))].join(", ");
+
 // src/sentence.tsx
 var OWN = "default";
 var signer = (line) => {
@@ -2706,6 +2718,10 @@ var What = ({ line }) => /* @__PURE__ */ a4($, { children: [
     ": ",
     safe(line.target ?? "")
   ] }),
+  line.op === "note" && line.target && /* @__PURE__ */ a4($, { children: [
+    ": ",
+    /* @__PURE__ */ a4("q", { children: safe(line.target) })
+  ] }),
   line.op === "witness" && /* @__PURE__ */ a4($, { children: [
     " ",
     t4.witnesses.inLog(safe(line.target ?? ""), number(line.size ?? 0))
@@ -2720,6 +2736,11 @@ var What = ({ line }) => /* @__PURE__ */ a4($, { children: [
     ")"
   ] })
 ] });
+var By = ({ line }) => {
+  if (!line.by?.length) return null;
+  const names = safe(namesOf(line.by, t4.who));
+  return /* @__PURE__ */ a4($, { children: line.op === "who" ? `: ${names}` : `, ${t4.who.by(names)}` });
+};
 var amountOf = (line) => line.to?.length ? line.to.reduce((sum, { amount }) => sum + amount, 0) : line.amount ?? null;
 var Sentence = ({ line }) => {
   const amount = amountOf(line);
@@ -2731,7 +2752,8 @@ var Sentence = ({ line }) => {
       amount !== null && /* @__PURE__ */ a4($, { children: [
         " ",
         t4.coins(amount)
-      ] })
+      ] }),
+      /* @__PURE__ */ a4(By, { line })
     ] });
   return /* @__PURE__ */ a4($, { children: [
     line.path && /* @__PURE__ */ a4($, { children: [
@@ -2743,6 +2765,7 @@ var Sentence = ({ line }) => {
     /* @__PURE__ */ a4("a", { href: link("folders", line.bucket), children: line.bucket }),
     ": ",
     /* @__PURE__ */ a4(What, { line }),
+    /* @__PURE__ */ a4(By, { line }),
     line.wallet !== OWN && /* @__PURE__ */ a4($, { children: [
       ", ",
       signature(line)
@@ -2764,7 +2787,7 @@ var ANYBODY = "passphrase";
 var SEEN = "wizefs-seen-";
 var passphrases = /* @__PURE__ */ new Map();
 var IN_PAGE = 32 << 20;
-var nameOf = (who) => who === ANYBODY ? t4.mail.anybody : safe(who);
+var nameOf2 = (who) => who === ANYBODY ? t4.mail.anybody : safe(who);
 var STATES = { waiting: "busy", posted: "busy", "by-hand": "warn", received: "ok", failed: "bad" };
 var Delivery = ({
   message: { state, ended, removed, until, problem, mine }
@@ -2800,7 +2823,7 @@ var Letter = ({ message, reload }) => {
   const end = () => ask(`/v1/messages/${encodeURIComponent(who)}/${id}`, { method: "DELETE" }).then(reload);
   return /* @__PURE__ */ a4("li", { class: mine ? "card mine" : "card", children: [
     /* @__PURE__ */ a4("p", { class: "where", children: [
-      /* @__PURE__ */ a4("b", { children: mine ? t4.mail.you : nameOf(who) }),
+      /* @__PURE__ */ a4("b", { children: mine ? t4.mail.you : nameOf2(who) }),
       " ",
       /* @__PURE__ */ a4(Moment, { of: message.time })
     ] }),
@@ -3319,6 +3342,59 @@ var Give = ({ bucket, path, close }) => {
   ] });
 };
 
+// src/screens/note.tsx
+var MOST_BYTES = 1024;
+var isNote = (line) => line.op === "note";
+var isAbout = (note, line) => isNote(note) && !isNote(line) && !!note.change && note.change === line.change;
+var OneNote = ({ line }) => /* @__PURE__ */ a4("p", { class: "note", children: [
+  /* @__PURE__ */ a4(What, { line }),
+  /* @__PURE__ */ a4("br", {}),
+  /* @__PURE__ */ a4("small", { children: [
+    /* @__PURE__ */ a4("a", { href: link("ledger", "transaction", line.txid), children: /* @__PURE__ */ a4(Moment, { of: line.time }) }),
+    /* @__PURE__ */ a4(By, { line })
+  ] })
+] });
+var NewNote = ({ bucket, path, changes, done }) => {
+  const [text, setText] = s2("");
+  const [txid, setTxid] = s2();
+  const { busy, failure, run } = useWork();
+  const type = (typed) => {
+    if (!text) setTxid(changes[0]?.txid);
+    setText(typed);
+  };
+  const send2 = (event) => {
+    event.preventDefault();
+    run(async () => {
+      await post(routeOf(bucket, "notes", path), { text: text.trim(), txid });
+      setText("");
+      done();
+    });
+  };
+  const key = (event) => {
+    if (text && event.key === "Escape") event.stopPropagation();
+  };
+  const isTooLong = new TextEncoder().encode(text.trim()).length > MOST_BYTES;
+  return /* @__PURE__ */ a4("form", { onSubmit: send2, onKeyDown: key, autocomplete: "off", children: [
+    /* @__PURE__ */ a4("label", { children: [
+      t4.notes.field,
+      /* @__PURE__ */ a4("input", { value: text, readOnly: busy, onInput: (event) => type(event.currentTarget.value) })
+    ] }),
+    text && /* @__PURE__ */ a4($, { children: [
+      changes.length > 1 && /* @__PURE__ */ a4("label", { children: [
+        t4.notes.about,
+        /* @__PURE__ */ a4("select", { value: txid, onChange: (event) => setTxid(event.currentTarget.value), children: changes.map((line) => /* @__PURE__ */ a4("option", { value: line.txid, children: [
+          local(line.time),
+          ": ",
+          verb(line)
+        ] }, line.txid)) })
+      ] }),
+      /* @__PURE__ */ a4("p", { role: "status", children: isTooLong ? /* @__PURE__ */ a4(Mark, { state: "bad", children: t4.notes.tooLong }) : /* @__PURE__ */ a4("small", { children: t4.notes.isFinal }) }),
+      /* @__PURE__ */ a4(Trouble, { failure, isOpen: true }),
+      /* @__PURE__ */ a4("button", { type: "submit", disabled: busy || isTooLong || !text.trim(), children: t4.notes.add })
+    ] })
+  ] });
+};
+
 // src/screens/file.tsx
 var Panel = ({
   path,
@@ -3457,12 +3533,39 @@ var useVersions = (bucket, path, history2, most) => {
   }, [unknown]);
   return data ?? [];
 };
+var HistoryRows = ({ bucket, path, history: history2, versions, mayRestore, old }) => {
+  const notes = history2.filter(isNote).toReversed();
+  const row = (line) => /* @__PURE__ */ a4("li", { class: old?.versions.includes(line.txid) ? "found" : "", children: [
+    /* @__PURE__ */ a4(Moment, { of: line.time }),
+    /* @__PURE__ */ a4("br", {}),
+    /* @__PURE__ */ a4(What, { line }),
+    /* @__PURE__ */ a4(By, { line }),
+    /* @__PURE__ */ a4("br", {}),
+    /* @__PURE__ */ a4(Standing, { line }),
+    notes.map((note) => isAbout(note, line) && /* @__PURE__ */ a4(OneNote, { line: note }, note.txid)),
+    /* @__PURE__ */ a4(
+      VersionActions,
+      {
+        bucket,
+        path,
+        line,
+        version: versions.find(({ txid }) => txid === line.txid),
+        mayRestore
+      }
+    ),
+    old?.versions.includes(line.txid) && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "ok", children: t4.isThisVersion(safe(old.name)) }) })
+  ] }, line.txid);
+  const lone = (note) => !history2.some((line) => isAbout(note, line)) && /* @__PURE__ */ a4("li", { children: /* @__PURE__ */ a4(OneNote, { line: note }) }, note.txid);
+  return /* @__PURE__ */ a4("ol", { class: "line", children: history2.map((line) => isNote(line) ? lone(line) : row(line)) });
+};
 var History = ({ bucket, path }) => {
   const [most, setMost] = s2(ROWS);
   const url2 = `${routeOf(bucket, "log", path)}?n=${most}`;
-  const { data, failure } = useData(() => all(url2), [url2]);
-  const versions = useVersions(bucket, path, data ?? [], most);
-  const mayRestore = canRestore(useFolder(bucket).folder);
+  const { data, failure, reload } = useData(() => all(url2), [url2]);
+  const changes = data?.filter((line) => !isNote(line)) ?? [];
+  const versions = useVersions(bucket, path, changes, most);
+  const { folder } = useFolder(bucket);
+  const takesNotes = !!folder && typeof folder.locked !== "boolean" && changes.length > 0;
   const [old, setOld] = s2(null);
   const { busy, failure: unread, run } = useWork();
   const input = _2(null);
@@ -3477,24 +3580,18 @@ var History = ({ bucket, path }) => {
   return /* @__PURE__ */ a4("section", { "aria-label": t4.history, onDragOver: (event) => event.preventDefault(), onDrop: drop, children: [
     /* @__PURE__ */ a4("h3", { children: t4.history }),
     /* @__PURE__ */ a4(Trouble, { failure: failure ?? unread }),
-    /* @__PURE__ */ a4("ol", { class: "line", children: data?.map((line) => /* @__PURE__ */ a4("li", { class: old?.versions.includes(line.txid) ? "found" : "", children: [
-      /* @__PURE__ */ a4(Moment, { of: line.time }),
-      /* @__PURE__ */ a4("br", {}),
-      /* @__PURE__ */ a4(What, { line }),
-      /* @__PURE__ */ a4("br", {}),
-      /* @__PURE__ */ a4(Standing, { line }),
-      /* @__PURE__ */ a4(
-        VersionActions,
-        {
-          bucket,
-          path,
-          line,
-          version: versions.find(({ txid }) => txid === line.txid),
-          mayRestore
-        }
-      ),
-      old?.versions.includes(line.txid) && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "ok", children: t4.isThisVersion(safe(old.name)) }) })
-    ] }, line.txid)) }),
+    takesNotes && /* @__PURE__ */ a4(NewNote, { bucket, path, changes, done: reload }),
+    /* @__PURE__ */ a4(
+      HistoryRows,
+      {
+        bucket,
+        path,
+        history: data ?? [],
+        versions,
+        mayRestore: canRestore(folder),
+        old
+      }
+    ),
     data?.length === most && /* @__PURE__ */ a4("button", { type: "button", onClick: () => setMost(most + ROWS), children: t4.past.older }),
     /* @__PURE__ */ a4("p", { role: "status", children: old?.versions.length === 0 && /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.isNoVersion(safe(old.name)) }) }),
     /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4("small", { children: t4.oldCopy }) }),
@@ -3784,7 +3881,7 @@ export {
   Saved,
   ANYBODY,
   SEEN,
-  nameOf,
+  nameOf2 as nameOf,
   Delivery,
   Letter,
   MakeProof,

@@ -1,6 +1,7 @@
 // A transaction as a sentence: "report.txt in case-2291: content recorded, 13 B".
 import type { JSX } from 'preact';
-import type { LogLine } from './api-types.ts';
+import { namesOf } from './actors.ts';
+import type { LogEntry, LogLine } from './api-types.ts';
 import { number, safe, short, size } from './format.ts';
 import { pathOf } from './path.ts';
 import { link } from './route.ts';
@@ -17,7 +18,7 @@ export const signer = (line: LogLine): string => {
 
 const signature = (line: LogLine): string => (line.wallet === OWN ? t.signedHere : t.signedBy(signer(line)));
 
-const verb = (line: LogLine): string => t.ops[line.op as keyof typeof t.ops] ?? line.op;
+export const verb = (line: LogLine): string => t.ops[line.op as keyof typeof t.ops] ?? line.op;
 
 /** What happened to a file, for its own history. */
 export const What = ({ line }: { line: LogLine }): JSX.Element => (
@@ -25,24 +26,37 @@ export const What = ({ line }: { line: LogLine }): JSX.Element => (
     <b>{line.token && line.sha256 ? <a href={link('token', line.sha256)}>{verb(line)}</a> : verb(line)}</b>
     {line.from && <> {t.from(safe(line.from))}</>}
     {line.op === 'hold' && <>: {safe(line.target ?? '')}</>}
+    {line.op === 'note' && line.target && (
+      <>
+        : <q>{safe(line.target)}</q>
+      </>
+    )}
     {line.op === 'witness' && <> {t.witnesses.inLog(safe(line.target ?? ''), number(line.size ?? 0))}</>}
     {line.op !== 'witness' && typeof line.size === 'number' && <>, {size(line.size)}</>}
     {(line.cause === 'foreign' || line.op === 'accept') && <> ({t.causeForeign})</>}
   </>
 );
 
+/** Who did it, if that is recorded. It continues a sentence. */
+export const By = ({ line }: { line: LogEntry }): JSX.Element | null => {
+  if (!line.by?.length) return null;
+  const names = safe(namesOf(line.by, t.who));
+  return <>{line.op === 'who' ? `: ${names}` : `, ${t.who.by(names)}`}</>;
+};
+
 /** Coins that left the wallet; the rest went back to it. */
 const amountOf = (line: LogLine): number | null =>
   line.to?.length ? line.to.reduce((sum, { amount }) => sum + amount, 0) : (line.amount ?? null);
 
 /** The same with the file and its folder, for the whole ledger. What it is about comes first. */
-export const Sentence = ({ line }: { line: LogLine }): JSX.Element => {
+export const Sentence = ({ line }: { line: LogEntry }): JSX.Element => {
   const amount = amountOf(line);
   if (!line.bucket)
     return (
       <span class="aside">
         {signer(line)} <What line={line} />
         {amount !== null && <> {t.coins(amount)}</>}
+        <By line={line} />
       </span>
     );
   return (
@@ -53,6 +67,7 @@ export const Sentence = ({ line }: { line: LogLine }): JSX.Element => {
         </>
       )}
       <a href={link('folders', line.bucket)}>{line.bucket}</a>: <What line={line} />
+      <By line={line} />
       {line.wallet !== OWN && <>, {signature(line)}</>}
     </>
   );

@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import { useEffect } from 'preact/hooks';
 import type { LogLine } from '../api-types.ts';
-import { Failure, all, lines } from '../api.ts';
+import { Failure, lines } from '../api.ts';
 import { useData } from '../live.ts';
 import { Mark, Trouble } from '../parts.tsx';
 import { pastLink, routeOf } from '../past.ts';
@@ -54,22 +54,37 @@ const MOST_OTHERS = 5000;
 
 const isWithin = (path: string, folder: string): boolean => `${decode(path)}/`.startsWith(`${decode(folder)}/`);
 
+/** The changes of a history, the newest first. Its notes and exports change nothing. */
+const changesOf = async function* changesOf(url: string): AsyncGenerator<LogLine, undefined> {
+  const reading = new AbortController();
+  try {
+    for await (const line of lines<LogLine>(url, { signal: reading.signal })) {
+      if (line.op !== 'note' && line.op !== 'export') yield line;
+    }
+  } finally {
+    reading.abort();
+  }
+};
+
+const lastChange = async (url: string): Promise<LogLine | undefined> => {
+  for await (const line of changesOf(url)) return line;
+  return undefined;
+};
+
 /** The place of a deleted folder before the removals that emptied it. A folder above it may have had another name then. */
 const beforeEmptied = async (bucket: string, path: string): Promise<string> => {
-  const [removal] = await all<LogLine>(`${routeOf(bucket, 'log', path)}?n=1`);
+  const removal = await lastChange(routeOf(bucket, 'log', path));
   if (typeof removal?.index !== 'number') throw new Failure('not-found', 'the removal of this folder is not final');
   const folder = pathOf(removal);
-  const reading = new AbortController();
   let [time, others] = [removal.time, 0];
   // The history of a deleted folder lacks its files.
   const url = `${routeOf(bucket, 'log', '')}?before=${removal.index}`;
-  for await (const line of lines<LogLine>(url, { signal: reading.signal })) {
+  for await (const line of changesOf(url)) {
     const isInside = isWithin(pathOf(line), folder);
     others += isInside ? 0 : 1;
     if (isInside && ['remove', 'rmdir'].includes(line.op)) time = line.time;
     else if (isInside || isWithin(folder, pathOf(line)) || others === MOST_OTHERS) break;
   }
-  reading.abort();
   return pastLink(bucket, justBefore(time), folder);
 };
 

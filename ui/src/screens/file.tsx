@@ -1,7 +1,7 @@
 // One file: what is in it, its state, and its history through renames.
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import type { Entries, Entry, Findings, LogLine, Match, VersionLine } from '../api-types.ts';
+import type { Entries, Entry, Findings, LogEntry, Match, VersionLine } from '../api-types.ts';
 import { all, ask, fileUrl, post, request } from '../api.ts';
 import * as dav from '../dav.ts';
 import { safe, size } from '../format.ts';
@@ -12,12 +12,13 @@ import { canRestore, routeOf, useFolder } from '../past.ts';
 import { decode, last, parent, pathOf } from '../path.ts';
 import { go, link } from '../route.ts';
 import { download } from '../save.ts';
-import { Standing, What } from '../sentence.tsx';
+import { By, Standing, What } from '../sentence.tsx';
 import { StateOf } from '../state.tsx';
 import { t } from '../texts.ts';
 import { Damage } from './damage.tsx';
 import { Give } from './give.tsx';
 import { MakeProof } from './make-proof.tsx';
+import { NewNote, OneNote, isAbout, isNote } from './note.tsx';
 import { Preview } from './preview.tsx';
 import { Mint, TokenLink } from './tokens.tsx';
 import { VersionActions } from './version.tsx';
@@ -205,12 +206,12 @@ const Remove = ({ bucket, path, close }: AskProps): JSX.Element => {
 };
 
 /** The transactions of this history that have recorded the content of a copy. */
-const versionsOf = async (bucket: string, history: LogLine[], copy: File): Promise<string[]> => {
+const versionsOf = async (bucket: string, history: LogEntry[], copy: File): Promise<string[]> => {
   const sha256 = await digest(copy);
   // The ledger has no SHA-256 of an encrypted file. The node compares its commitments with the key.
   const isEncrypted = history.some((line) => line.blake3 && !line.sha256);
   const found = isEncrypted ? await all<Match>(`/v1/search?pattern=${sha256}&bucket=${bucket}`) : [];
-  const isSame = (line: LogLine): boolean =>
+  const isSame = (line: LogEntry): boolean =>
     line.sha256 === sha256 || found.some((one) => one.txid === line.txid && !one.path?.includes(sha256));
   return history.filter(isSame).map((line) => line.txid);
 };
@@ -222,10 +223,10 @@ const ROWS = 200;
  * The versions among the rows of a history. Asking for them records a file that is being written, which adds a row.
  * So they are asked for again only if a row needs it.
  */
-const useVersions = (bucket: string, path: string, history: LogLine[], most: number): VersionLine[] => {
+const useVersions = (bucket: string, path: string, history: LogEntry[], most: number): VersionLine[] => {
   const url = `${routeOf(bucket, 'versions', path)}?n=${most}`;
   const { data, failure, reload } = useData(() => all<VersionLine>(url), [url], false);
-  const isKnown = (line: LogLine): boolean => !!data?.some(({ txid }) => txid === line.txid);
+  const isKnown = (line: LogEntry): boolean => !!data?.some(({ txid }) => txid === line.txid);
   const newest = history.find((line) => line.op !== 'put' || !!line.blake3 || !!line.target);
   const unknown = (data ?? failure) && newest && !isKnown(newest) ? newest.txid : null;
   useEffect(() => {
@@ -234,14 +235,64 @@ const useVersions = (bucket: string, path: string, history: LogLine[], most: num
   return data ?? [];
 };
 
+/** A copy that was compared, and the transactions with its content. */
+type OldCopy = { name: string; versions: string[] };
+
+type RowsProps = {
+  bucket: string;
+  path: string;
+  history: LogEntry[];
+  versions: VersionLine[];
+  mayRestore: boolean;
+  old: OldCopy | null;
+};
+
+/** A note stands below the change that it is about. It has a row of its own if that change is not shown. */
+const HistoryRows = ({ bucket, path, history, versions, mayRestore, old }: RowsProps): JSX.Element => {
+  const notes = history.filter(isNote).toReversed();
+  const row = (line: LogEntry): JSX.Element => (
+    <li key={line.txid} class={old?.versions.includes(line.txid) ? 'found' : ''}>
+      <Moment of={line.time} />
+      <br />
+      <What line={line} />
+      <By line={line} />
+      <br />
+      <Standing line={line} />
+      {notes.map((note) => isAbout(note, line) && <OneNote key={note.txid} line={note} />)}
+      <VersionActions
+        bucket={bucket}
+        path={path}
+        line={line}
+        version={versions.find(({ txid }) => txid === line.txid)}
+        mayRestore={mayRestore}
+      />
+      {old?.versions.includes(line.txid) && (
+        <p>
+          <Mark state="ok">{t.isThisVersion(safe(old.name))}</Mark>
+        </p>
+      )}
+    </li>
+  );
+  const lone = (note: LogEntry): JSX.Element | false =>
+    !history.some((line) => isAbout(note, line)) && (
+      <li key={note.txid}>
+        <OneNote line={note} />
+      </li>
+    );
+  return <ol class="line">{history.map((line) => (isNote(line) ? lone(line) : row(line)))}</ol>;
+};
+
 /** What happened to a file, with its versions. An old copy can be compared with them. */
 export const History = ({ bucket, path }: { bucket: string; path: string }): JSX.Element => {
   const [most, setMost] = useState(ROWS);
   const url = `${routeOf(bucket, 'log', path)}?n=${most}`;
-  const { data, failure } = useData(() => all<LogLine>(url), [url]);
-  const versions = useVersions(bucket, path, data ?? [], most);
-  const mayRestore = canRestore(useFolder(bucket).folder);
-  const [old, setOld] = useState<{ name: string; versions: string[] } | null>(null);
+  const { data, failure, reload } = useData(() => all<LogEntry>(url), [url]);
+  const changes = data?.filter((line) => !isNote(line)) ?? [];
+  const versions = useVersions(bucket, path, changes, most);
+  const { folder } = useFolder(bucket);
+  // A note is not encrypted, so an encrypted folder takes none.
+  const takesNotes = !!folder && typeof folder.locked !== 'boolean' && changes.length > 0;
+  const [old, setOld] = useState<OldCopy | null>(null);
   const { busy, failure: unread, run } = useWork();
   const input = useRef<HTMLInputElement>(null);
   const compare = (file: File | undefined): void => {
@@ -256,29 +307,15 @@ export const History = ({ bucket, path }: { bucket: string; path: string }): JSX
     <section aria-label={t.history} onDragOver={(event) => event.preventDefault()} onDrop={drop}>
       <h3>{t.history}</h3>
       <Trouble failure={failure ?? unread} />
-      <ol class="line">
-        {data?.map((line) => (
-          <li key={line.txid} class={old?.versions.includes(line.txid) ? 'found' : ''}>
-            <Moment of={line.time} />
-            <br />
-            <What line={line} />
-            <br />
-            <Standing line={line} />
-            <VersionActions
-              bucket={bucket}
-              path={path}
-              line={line}
-              version={versions.find(({ txid }) => txid === line.txid)}
-              mayRestore={mayRestore}
-            />
-            {old?.versions.includes(line.txid) && (
-              <p>
-                <Mark state="ok">{t.isThisVersion(safe(old.name))}</Mark>
-              </p>
-            )}
-          </li>
-        ))}
-      </ol>
+      {takesNotes && <NewNote bucket={bucket} path={path} changes={changes} done={reload} />}
+      <HistoryRows
+        bucket={bucket}
+        path={path}
+        history={data ?? []}
+        versions={versions}
+        mayRestore={canRestore(folder)}
+        old={old}
+      />
       {data?.length === most && (
         <button type="button" onClick={() => setMost(most + ROWS)}>
           {t.past.older}

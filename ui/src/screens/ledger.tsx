@@ -6,6 +6,7 @@ import type {
   Forgotten,
   Heads,
   Integrity,
+  LogEntry,
   LogLine,
   Replayed,
   StatusReply,
@@ -27,9 +28,9 @@ export const Ledger = ({ kind, id }: { kind: string; id: string }): JSX.Element 
 };
 
 /** Transactions counted from the newest one, which may be another by now. */
-const newest = async (from: number, count: number): Promise<LogLine[]> => {
+const newest = async (from: number, count: number): Promise<LogEntry[]> => {
   const { ledger } = await ask<StatusReply>('/v1/status');
-  return all<LogLine>(`/v1/log?before=${ledger.transactions - from}&n=${count}`);
+  return all<LogEntry>(`/v1/log?before=${ledger.transactions - from}&n=${count}`);
 };
 
 const Newest = (): JSX.Element => {
@@ -72,14 +73,15 @@ const Newest = (): JSX.Element => {
           needs={[]}
           columns={2}
           load={newest}
-          row={(line) => <LogRow key={line.txid} line={line} />}
+          // Each change says who made it, so the records of names would only repeat that.
+          row={(line) => line.op !== 'who' && <LogRow key={line.txid} line={line} />}
         />
       </table>
     </>
   );
 };
 
-const LogRow = ({ line }: { line: LogLine }): JSX.Element => (
+const LogRow = ({ line }: { line: LogEntry }): JSX.Element => (
   <tr>
     <td>
       <Sentence line={line} />
@@ -170,8 +172,16 @@ const OneBlock = ({ id }: { id: string }): JSX.Element => {
   );
 };
 
+/** Only the log says who made a transaction. */
+const detailsOf = async (id: string): Promise<TransactionDetails> => {
+  const details = await ask<TransactionDetails>(`/v1/transactions/${id}`);
+  const { index, txid } = details.line;
+  const [entry] = typeof index === 'number' ? await all<LogEntry>(`/v1/log?before=${index + 1}&n=1`) : [];
+  return entry?.txid === txid ? { ...details, line: { ...details.line, ...entry } } : details;
+};
+
 const OneTransaction = ({ id }: { id: string }): JSX.Element => {
-  const { data, failure } = useData(() => ask<TransactionDetails>(`/v1/transactions/${id}`), [id]);
+  const { data, failure } = useData(() => detailsOf(id), [id]);
   const line = data?.line;
   return (
     <>
@@ -211,18 +221,25 @@ const OneTransaction = ({ id }: { id: string }): JSX.Element => {
               <code>{data.bytes}</code>
             </p>
           </details>
-          {line.path && line.block !== null && <Forget txid={line.txid} />}
+          {line.block !== null && <Forget line={line} />}
         </>
       )}
     </>
   );
 };
 
+/** What erasing a transaction takes away; null if it has nothing to erase. */
+const erasedOf = (line: LogLine): string | null => {
+  if (line.op === 'note') return t.notes.eraseText;
+  if (line.op === 'who') return t.notes.eraseNamesText;
+  return line.path ? t.eraseText : null;
+};
+
 /** Erase what a transaction says, after the node has said that it can be done. */
-const Forget = ({ txid }: { txid: string }): JSX.Element => {
+const Forget = ({ line }: { line: LogLine }): JSX.Element | null => {
   const [isAsked, setIsAsked] = useState(false);
   const { busy, failure, run } = useWork();
-  const url = `/v1/transactions/${txid}/forget`;
+  const url = `/v1/transactions/${line.txid}/forget`;
   const look = (): void =>
     run(async () => {
       await post<Forgotten>(`${url}?dry_run=true`);
@@ -233,6 +250,8 @@ const Forget = ({ txid }: { txid: string }): JSX.Element => {
       await post<Forgotten>(url);
       setIsAsked(false);
     });
+  const erased = erasedOf(line);
+  if (!erased) return null;
   return (
     <>
       <button type="button" disabled={busy} onClick={look}>
@@ -241,7 +260,7 @@ const Forget = ({ txid }: { txid: string }): JSX.Element => {
       {!isAsked && <Trouble failure={failure} />}
       {isAsked && (
         <Dialog title={t.erase} close={() => setIsAsked(false)}>
-          <p>{t.eraseText}</p>
+          <p>{erased}</p>
           <Trouble failure={failure} />
           <div class="row">
             <button type="button" class="danger" disabled={busy} onClick={erase}>

@@ -1,6 +1,7 @@
 // Alle Texte auf Deutsch.
 import { mail, sites, tokens } from './de-sharing.ts';
 import { keeping, past, restore } from './de-versions.ts';
+import { notes, who } from './de-who.ts';
 import { witnesses, witnessing } from './de-witnesses.ts';
 import type { ProofTexts, Texts } from './en.ts';
 
@@ -137,6 +138,8 @@ export const de: Texts = {
   tokens,
   witnesses,
   witnessing,
+  who,
+  notes,
   screens: {
     folders: 'Ordner',
     check: 'Nachweis prüfen',
@@ -415,6 +418,10 @@ export const de: Texts = {
     hold: 'begann eine Löschsperre',
     witness: 'zeichnete eine Bestätigung der Zeit auf',
     'hold-end': 'beendete eine Löschsperre',
+    note: 'Notiz',
+    who: 'zeichnete auf, wer etwas ändert',
+    export: 'als Beweismittel exportiert',
+    erase: 'löschte einen Namen oder eine Notiz',
   },
   nobody: 'niemand',
   thisNodeSigned: 'dieser Computer',

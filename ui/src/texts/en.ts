@@ -1,6 +1,7 @@
 // All texts in English. Another language has the same fields; one that is missing does not compile.
 import { mail, sites, tokens } from './en-sharing.ts';
 import { keeping, past, restore } from './en-versions.ts';
+import { notes, who } from './en-who.ts';
 import { witnesses, witnessing } from './en-witnesses.ts';
 
 const one = (count: number, single: string, several: string): string => (count === 1 ? single : several);
@@ -136,6 +137,8 @@ export const en = {
   tokens,
   witnesses,
   witnessing,
+  who,
+  notes,
   screens: {
     folders: 'Folders',
     check: 'Check a proof',
@@ -404,6 +407,10 @@ export const en = {
     hold: 'began a legal hold',
     witness: 'recorded a confirmation of the time',
     'hold-end': 'ended a legal hold',
+    note: 'note',
+    who: 'recorded who makes changes',
+    export: 'exported as evidence',
+    erase: 'erased a name or a note',
   },
   nobody: 'nobody',
   thisNodeSigned: 'this computer',

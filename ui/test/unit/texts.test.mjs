@@ -5,6 +5,7 @@ import { test } from 'node:test';
 import { load } from '../checker.mjs';
 
 const { en } = await load('texts/en.ts');
+const { namesOf } = await load('actors.ts');
 const { decode, encode, named, pathOf } = await load('path.ts');
 
 test('every kind of failure of the node has a sentence', () => {
@@ -22,4 +23,18 @@ test('paths keep their bytes', () => {
   assert.equal(pathOf({ path: 'a\u{fffd}', path_b64: Buffer.from([0x61, 0xff]).toString('base64') }), 'a%FF');
   for (const path of ['a%FF', 'a%20b']) assert.equal(pathOf(named(path)), path);
   assert.equal(decode('a%FF'), 'a\u{fffd}');
+});
+
+test('who made a change is said in words', () => {
+  const ann = { via: 'mount', uid: 1000, user: 'ann', login: 1000 };
+  const cases = {
+    'ann (soffice.bin)': [{ ...ann, program: 'soffice.bin' }],
+    'root (cp, login ann)': [{ ...ann, uid: 0, user: 'root', login_user: 'ann', program: 'cp' }],
+    scanner: [{ via: 'rest', user: 'scanner' }],
+    'ann@lab': [{ ...ann, node: 'lab' }],
+    'user 0 (login user 7)': [{ via: 'mount', uid: 0, login: 7 }],
+    'somebody (WebDAV)': [{ via: 'dav' }],
+    'ann, others': [ann, { ...ann, via: 'ui' }, { via: 'others' }],
+  };
+  for (const [words, actors] of Object.entries(cases)) assert.equal(namesOf(actors, en.who), words);
 });
