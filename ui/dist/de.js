@@ -302,6 +302,24 @@ var notes = {
   eraseText: "Das löscht den Text dieser Notiz für immer. Dass es eine Notiz gab, bleibt sichtbar.",
   eraseNamesText: "Das löscht diese Namen für immer. Alle Änderungen, die auf sie verweisen, sagen dann nicht mehr, wer sie gemacht hat."
 };
+var people = {
+  title: "Wer etwas ändert",
+  record: "Aufzeichnen, wer jede Änderung macht",
+  recordText: "Der Verlauf nennt dann das Konto und das Programm. Die Namen stehen auch in einem Export, aber nicht im Nachweis einer Datei. Bereits aufgezeichnete Namen bleiben.",
+  users: "Benutzer mit Token",
+  usersText: "Geben Sie jeder Person und jedem Gerät, das wizefs über das Netz verwendet, ein eigenes Token. Die Änderungen tragen dann diesen Namen.",
+  added: "hinzugefügt",
+  removed: "Entfernt",
+  add: "Benutzer hinzufügen",
+  addNow: "Token erstellen",
+  nameText: "Der Verlauf zeigt diesen Namen. Er wird nie ein zweites Mal vergeben, auch nicht, wenn Sie den Benutzer entfernen.",
+  tokenOf: (name) => `Das Token von ${name}`,
+  tokenOnce: "Kopieren Sie es jetzt, denn es wird nur einmal gezeigt",
+  tokenText: "Wer es hat, kann Ihre Ordner unter diesem Namen lesen und ändern. Bei WebDAV ist es das Passwort.",
+  remove: "Entfernen",
+  removeOne: (name) => `Benutzer ${name} entfernen`,
+  removeText: "Das Token gilt dann nicht mehr. Der Name bleibt im Verlauf und kann nicht wieder vergeben werden."
+};
 
 // src/texts/de-witnesses.ts
 var witnesses = {
@@ -477,6 +495,7 @@ var de = {
   witnessing,
   who,
   notes,
+  people,
   screens: {
     folders: "Ordner",
     check: "Nachweis prüfen",
@@ -930,6 +949,7 @@ var de = {
     overloaded: "Es gibt zu viel auf einmal zu tun. Versuchen Sie es gleich noch einmal",
     "bucket-unknown": "Diesen Ordner gibt es nicht",
     "bucket-exists": "Einen Ordner mit diesem Namen gibt es schon",
+    "user-exists": "Ein Benutzer hat diesen Namen oder hatte ihn früher",
     "bucket-name": "Ein Name hat Buchstaben ohne Umlaute, Ziffern, Punkte und Striche",
     "bucket-importing": "Dieser Ordner ist noch nicht ganz aufgezeichnet. Warten Sie so lange",
     "not-mounted": "Der Ordner ist nicht verbunden",

@@ -299,6 +299,24 @@ var notes = {
   eraseText: "This erases the text of this note for good. That there was a note remains to be seen.",
   eraseNamesText: "This erases these names for good. All changes that refer to them then no longer say who made them."
 };
+var people = {
+  title: "Who makes changes",
+  record: "Record who makes each change",
+  recordText: "The history then names the account and the program. The names also stand in an export, but not in the proof of one file. Names that are recorded already stay.",
+  users: "Users with a token",
+  usersText: "Give each person or device that uses wizefs over the network its own token. Its changes then have its name.",
+  added: "added",
+  removed: "Removed",
+  add: "Add a user",
+  addNow: "Make the token",
+  nameText: "The history shows this name. It is never given a second time, not even after you remove the user.",
+  tokenOf: (name) => `The token of ${name}`,
+  tokenOnce: "Copy it now, because it is shown only once",
+  tokenText: "Whoever has it can read and change your folders under this name. In WebDAV, it is the password.",
+  remove: "Remove",
+  removeOne: (name) => `Remove the user ${name}`,
+  removeText: "The token stops working. The name stays in the history, and cannot be given again."
+};
 
 // src/texts/en-witnesses.ts
 var witnesses = {
@@ -474,6 +492,7 @@ var en = {
   witnessing,
   who,
   notes,
+  people,
   screens: {
     folders: "Folders",
     check: "Check a proof",
@@ -928,6 +947,7 @@ var en = {
     overloaded: "There is too much to do at once. Try again in a moment",
     "bucket-unknown": "There is no such folder",
     "bucket-exists": "There is a folder with this name already",
+    "user-exists": "A user has this name, or had it before",
     "bucket-name": "A name has letters, digits, dots, and dashes",
     "bucket-importing": "This folder is not recorded completely yet. Wait until it is",
     "not-mounted": "The folder is not connected",

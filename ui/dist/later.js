@@ -1163,6 +1163,91 @@ var Commands = () => /* @__PURE__ */ a("details", { class: "card", children: [
   ] }, id)) })
 ] });
 
+// src/screens/users.tsx
+var URL = "/v1/users";
+var urlOf = (name) => `${URL}/${encodeURIComponent(name)}`;
+var Users = () => {
+  const { data, failure, reload } = useData(() => ask(URL), []);
+  const { busy, failure: unsaved, run } = useWork();
+  const [isAdding, setIsAdding] = s(false);
+  const [added, setAdded] = s(null);
+  const record = (isWanted) => run(() => ask(URL, { method: "PUT", json: { record_who: isWanted } }).then(reload));
+  const add = async (field) => {
+    const name = field("name");
+    if (data?.users.some((user) => user.name === name)) throw new Failure("user-exists", name);
+    setAdded(await ask(urlOf(name), { method: "PUT" }));
+    reload();
+  };
+  const words = t.people;
+  return /* @__PURE__ */ a("section", { class: "card", children: [
+    /* @__PURE__ */ a("h2", { children: words.title }),
+    /* @__PURE__ */ a("label", { class: "tick", children: [
+      /* @__PURE__ */ a(
+        "input",
+        {
+          type: "checkbox",
+          checked: !!data?.record_who,
+          disabled: busy || !data,
+          onChange: (event) => record(event.currentTarget.checked)
+        }
+      ),
+      words.record
+    ] }),
+    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: words.recordText }) }),
+    /* @__PURE__ */ a(Trouble, { failure: unsaved ?? failure }),
+    /* @__PURE__ */ a("h3", { children: words.users }),
+    /* @__PURE__ */ a("p", { children: words.usersText }),
+    !!data?.users.length && /* @__PURE__ */ a("ul", { class: "results", children: data.users.map((user) => /* @__PURE__ */ a(One, { user, reload }, user.name)) }),
+    /* @__PURE__ */ a("div", { class: "row", children: /* @__PURE__ */ a("button", { type: "button", onClick: () => setIsAdding(true), children: words.add }) }),
+    isAdding && /* @__PURE__ */ a(Ask, { title: words.add, action: words.addNow, send: add, close: () => setIsAdding(false), children: [
+      /* @__PURE__ */ a("label", { children: [
+        t.name,
+        /* @__PURE__ */ a(
+          "input",
+          {
+            name: "name",
+            required: true,
+            pattern: "[a-z0-9_][a-z0-9._\\-]{0,63}",
+            autocapitalize: "off",
+            "aria-describedby": "user-name"
+          }
+        )
+      ] }),
+      /* @__PURE__ */ a("p", { id: "user-name", children: /* @__PURE__ */ a("small", { children: t.witnesses.nameRule }) }),
+      /* @__PURE__ */ a("p", { children: words.nameText })
+    ] }),
+    added && !isAdding && /* @__PURE__ */ a(Token, { user: added, close: () => setAdded(null) })
+  ] });
+};
+var Token = ({ user, close }) => /* @__PURE__ */ a(Dialog, { title: t.people.tokenOf(safe(user.name)), close, children: [
+  /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: t.people.tokenOnce }) }),
+  /* @__PURE__ */ a(Command, { text: user.token }),
+  /* @__PURE__ */ a("p", { children: t.people.tokenText })
+] });
+var One = ({ user, reload }) => {
+  const [isAsked, setIsAsked] = s(false);
+  const remove = () => ask(urlOf(user.name), { method: "DELETE" }).then(reload);
+  const words = t.people;
+  const name = safe(user.name);
+  return /* @__PURE__ */ a("li", { children: [
+    /* @__PURE__ */ a("div", { class: "finding", children: [
+      /* @__PURE__ */ a("span", { children: [
+        /* @__PURE__ */ a("b", { children: name }),
+        " ",
+        /* @__PURE__ */ a("small", { children: [
+          "(",
+          words.added,
+          " ",
+          /* @__PURE__ */ a(Time, { of: user.added }),
+          ")"
+        ] })
+      ] }),
+      user.removed ? /* @__PURE__ */ a(Mark, { state: "none", children: words.removed }) : /* @__PURE__ */ a("button", { type: "button", "aria-label": words.removeOne(name), onClick: () => setIsAsked(true), children: words.remove })
+    ] }),
+    isAsked && /* @__PURE__ */ a(Ask, { title: words.removeOne(name), action: words.remove, isFinal: true, send: remove, close: () => setIsAsked(false), children: /* @__PURE__ */ a("p", { children: words.removeText }) })
+  ] });
+};
+
 // src/screens/witnessing.tsx
 var witnessFor = (json) => post("/v1/witnessed", json);
 var Witnessing = () => {
@@ -1181,7 +1266,7 @@ var Witnessing = () => {
     /* @__PURE__ */ a("h2", { children: words.title }),
     /* @__PURE__ */ a("p", { children: words.explained }),
     logs.length > 0 && isUnreachable && /* @__PURE__ */ a(Unreachable, {}),
-    logs.length > 0 && /* @__PURE__ */ a("ul", { class: "results", children: logs.map((log) => /* @__PURE__ */ a(One, { log, show, reload }, log.log)) }),
+    logs.length > 0 && /* @__PURE__ */ a("ul", { class: "results", children: logs.map((log) => /* @__PURE__ */ a(One2, { log, show, reload }, log.log)) }),
     /* @__PURE__ */ a(Trouble, { failure }),
     /* @__PURE__ */ a("div", { class: "row", children: /* @__PURE__ */ a("button", { type: "button", onClick: () => setIsAdding(true), children: words.begin }) }),
     isAdding && /* @__PURE__ */ a(Begin, { isUnreachable, done: show, close: () => setIsAdding(false) }),
@@ -1201,7 +1286,7 @@ var Unreachable = () => /* @__PURE__ */ a($, { children: [
   /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: t.witnessing.unreachable }) }),
   /* @__PURE__ */ a(Command, { text: "wizefs stop; wizefs node --site-listen 0.0.0.0:8080" })
 ] });
-var One = ({ log, show, reload }) => {
+var One2 = ({ log, show, reload }) => {
   const [asks, setAsks] = s(null);
   const close = () => setAsks(null);
   const words = t.witnessing;
@@ -1315,6 +1400,7 @@ var Settings = () => {
     /* @__PURE__ */ a(Trouble, { failure: failure ?? unsaved, again: reload }),
     /* @__PURE__ */ a(Witnesses, {}),
     /* @__PURE__ */ a(Witnessing, {}),
+    /* @__PURE__ */ a(Users, {}),
     data && /* @__PURE__ */ a(Start, { settings: data, busy, change }),
     data && /* @__PURE__ */ a(Addresses, { settings: data }),
     /* @__PURE__ */ a("section", { class: "card", children: [
@@ -1531,7 +1617,7 @@ var OneToken = ({ id }) => {
     ] }) : /* @__PURE__ */ a(Trouble, { failure, again: reload }),
     token && /* @__PURE__ */ a($, { children: [
       /* @__PURE__ */ a(Facts, { token, begin: setStep }),
-      /* @__PURE__ */ a(Users, { token, begin: setStep })
+      /* @__PURE__ */ a(Users2, { token, begin: setStep })
     ] }),
     /* @__PURE__ */ a(History2, { id, people }),
     token && step && /* @__PURE__ */ a(Change, { token, step, people, close: () => setStep(null), done: reload })
@@ -1578,7 +1664,7 @@ var Facts = ({ token, begin }) => {
     /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: t.tokens.proofText }) })
   ] });
 };
-var Users = ({ token, begin }) => /* @__PURE__ */ a("section", { class: "card", children: [
+var Users2 = ({ token, begin }) => /* @__PURE__ */ a("section", { class: "card", children: [
   /* @__PURE__ */ a("h2", { children: t.tokens.users }),
   /* @__PURE__ */ a("p", { children: t.tokens.seatsTaken(token.users.length, token.seats) }),
   token.users.map(({ address, name, until, expired }) => /* @__PURE__ */ a("p", { class: "command", children: [

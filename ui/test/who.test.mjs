@@ -114,3 +114,39 @@ test('an encrypted folder offers no note', async (t) => {
   await rows(page).first().getByText('Make a proof').waitFor();
   assert.equal(await page.getByLabel('A note, such as').count(), 0);
 });
+
+test('a user gets a token, is named in the history, and is removed', async (t) => {
+  const node = withCase(t);
+  const page = await open(browser, node.link());
+  const store = async (token, name) => {
+    const url = new URL(`/v1/buckets/case/files/${name}`, page.url());
+    return (await fetch(url, { method: 'PUT', headers: { authorization: `Bearer ${token}` }, body: name })).ok;
+  };
+  const add = async () => {
+    await press(page, 'Add a user');
+    await page.getByRole('dialog').getByLabel('Name').fill('scanner');
+    await press(page, 'Make the token');
+  };
+  await follow(page, 'Settings');
+  await add();
+  const token = await page.getByRole('dialog', { name: 'The token of scanner' }).locator('code').textContent();
+  assert.deepEqual(await look(page, 'user-token'), []);
+  await press(page, 'Close');
+  await page.getByRole('button', { name: 'Remove the user scanner' }).scrollIntoViewIfNeeded();
+  assert.deepEqual(await look(page, 'users'), []);
+  assert.ok(await store(token, 'named.txt'));
+  await page.getByRole('checkbox', { name: 'Record who', checked: true }).click();
+  await page.getByRole('checkbox', { name: 'Record who', checked: false, disabled: false }).waitFor();
+  assert.ok(await store(token, 'nameless.txt'));
+
+  await press(page, 'Remove the user scanner');
+  await press(page, 'Remove');
+  await page.getByRole('listitem').filter({ hasText: 'scanner' }).getByText('Removed').waitFor();
+  await add();
+  await page.getByText('A user has this name, or had it before').waitFor();
+  assert.deepEqual(await look(page, 'user-again'), []);
+  await press(page, 'Cancel');
+  await follow(page, 'Ledger');
+  await page.getByText('named.txt in case: content recorded, 9 B, by scanner').waitFor();
+  await page.getByText('nameless.txt in case: content recorded, 12 B', { exact: true }).waitFor();
+});

@@ -9,6 +9,7 @@ import { endAll } from '../session.ts';
 import { LANGUAGE, type Scheme, scheme, setScheme } from '../settings.ts';
 import { LANGUAGES, language, t } from '../texts.ts';
 import { Commands } from './commands.tsx';
+import { Users } from './users.tsx';
 import { Witnesses } from './witnesses.tsx';
 import { Witnessing } from './witnessing.tsx';
 
@@ -63,6 +64,7 @@ export const Settings = (): JSX.Element => {
       <Trouble failure={failure ?? unsaved} again={reload} />
       <Witnesses />
       <Witnessing />
+      <Users />
       {data && <Start settings={data} busy={busy} change={change} />}
       {data && <Addresses settings={data} />}
       <section class="card">

@@ -29,3 +29,25 @@ export const notes: typeof en.notes = {
   eraseNamesText:
     'Das löscht diese Namen für immer. Alle Änderungen, die auf sie verweisen, sagen dann nicht mehr, wer sie gemacht hat.',
 };
+
+export const people: typeof en.people = {
+  title: 'Wer etwas ändert',
+  record: 'Aufzeichnen, wer jede Änderung macht',
+  recordText:
+    'Der Verlauf nennt dann das Konto und das Programm. Die Namen stehen auch in einem Export, aber nicht im Nachweis einer Datei. Bereits aufgezeichnete Namen bleiben.',
+  users: 'Benutzer mit Token',
+  usersText:
+    'Geben Sie jeder Person und jedem Gerät, das wizefs über das Netz verwendet, ein eigenes Token. Die Änderungen tragen dann diesen Namen.',
+  added: 'hinzugefügt',
+  removed: 'Entfernt',
+  add: 'Benutzer hinzufügen',
+  addNow: 'Token erstellen',
+  nameText:
+    'Der Verlauf zeigt diesen Namen. Er wird nie ein zweites Mal vergeben, auch nicht, wenn Sie den Benutzer entfernen.',
+  tokenOf: (name) => `Das Token von ${name}`,
+  tokenOnce: 'Kopieren Sie es jetzt, denn es wird nur einmal gezeigt',
+  tokenText: 'Wer es hat, kann Ihre Ordner unter diesem Namen lesen und ändern. Bei WebDAV ist es das Passwort.',
+  remove: 'Entfernen',
+  removeOne: (name) => `Benutzer ${name} entfernen`,
+  removeText: 'Das Token gilt dann nicht mehr. Der Name bleibt im Verlauf und kann nicht wieder vergeben werden.',
+};

@@ -1,7 +1,7 @@
 // Alle Texte auf Deutsch.
 import { mail, sites, tokens } from './de-sharing.ts';
 import { keeping, past, restore } from './de-versions.ts';
-import { notes, who } from './de-who.ts';
+import { notes, people, who } from './de-who.ts';
 import { witnesses, witnessing } from './de-witnesses.ts';
 import type { ProofTexts, Texts } from './en.ts';
 
@@ -140,6 +140,7 @@ export const de: Texts = {
   witnessing,
   who,
   notes,
+  people,
   screens: {
     folders: 'Ordner',
     check: 'Nachweis prüfen',
@@ -660,6 +661,7 @@ export const de: Texts = {
     overloaded: 'Es gibt zu viel auf einmal zu tun. Versuchen Sie es gleich noch einmal',
     'bucket-unknown': 'Diesen Ordner gibt es nicht',
     'bucket-exists': 'Einen Ordner mit diesem Namen gibt es schon',
+    'user-exists': 'Ein Benutzer hat diesen Namen oder hatte ihn früher',
     'bucket-name': 'Ein Name hat Buchstaben ohne Umlaute, Ziffern, Punkte und Striche',
     'bucket-importing': 'Dieser Ordner ist noch nicht ganz aufgezeichnet. Warten Sie so lange',
     'not-mounted': 'Der Ordner ist nicht verbunden',

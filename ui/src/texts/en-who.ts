@@ -26,3 +26,24 @@ export const notes = {
   eraseText: 'This erases the text of this note for good. That there was a note remains to be seen.',
   eraseNamesText: 'This erases these names for good. All changes that refer to them then no longer say who made them.',
 };
+
+export const people = {
+  title: 'Who makes changes',
+  record: 'Record who makes each change',
+  recordText:
+    'The history then names the account and the program. The names also stand in an export, but not in the proof of one file. Names that are recorded already stay.',
+  users: 'Users with a token',
+  usersText:
+    'Give each person or device that uses wizefs over the network its own token. Its changes then have its name.',
+  added: 'added',
+  removed: 'Removed',
+  add: 'Add a user',
+  addNow: 'Make the token',
+  nameText: 'The history shows this name. It is never given a second time, not even after you remove the user.',
+  tokenOf: (name: string) => `The token of ${name}`,
+  tokenOnce: 'Copy it now, because it is shown only once',
+  tokenText: 'Whoever has it can read and change your folders under this name. In WebDAV, it is the password.',
+  remove: 'Remove',
+  removeOne: (name: string) => `Remove the user ${name}`,
+  removeText: 'The token stops working. The name stays in the history, and cannot be given again.',
+};

@@ -1,7 +1,7 @@
 // All texts in English. Another language has the same fields; one that is missing does not compile.
 import { mail, sites, tokens } from './en-sharing.ts';
 import { keeping, past, restore } from './en-versions.ts';
-import { notes, who } from './en-who.ts';
+import { notes, people, who } from './en-who.ts';
 import { witnesses, witnessing } from './en-witnesses.ts';
 
 const one = (count: number, single: string, several: string): string => (count === 1 ? single : several);
@@ -139,6 +139,7 @@ export const en = {
   witnessing,
   who,
   notes,
+  people,
   screens: {
     folders: 'Folders',
     check: 'Check a proof',
@@ -648,6 +649,7 @@ export const en = {
     overloaded: 'There is too much to do at once. Try again in a moment',
     'bucket-unknown': 'There is no such folder',
     'bucket-exists': 'There is a folder with this name already',
+    'user-exists': 'A user has this name, or had it before',
     'bucket-name': 'A name has letters, digits, dots, and dashes',
     'bucket-importing': 'This folder is not recorded completely yet. Wait until it is',
     'not-mounted': 'The folder is not connected',
