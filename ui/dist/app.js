@@ -4,6 +4,7 @@ import {
   Command,
   Crumbs,
   Dialog,
+  Export,
   Failing,
   Failure,
   Files,
@@ -765,8 +766,8 @@ var FolderState = ({ bucket, isRecording }) => {
 };
 var Card = ({ bucket, stopped, left, bypass, kept, reload }) => {
   const { busy, failure, run } = useWork();
-  const [deletes, setDeletes] = s(false);
-  const [changes, setChanges] = s(false);
+  const [asks, setAsks] = s(null);
+  const close = () => setAsks(null);
   const { origin, kind, state } = bucket;
   const act = (work2) => () => run(() => work2().then(reload));
   const request2 = (what, json) => act(() => post(`/v1/buckets/${origin}/${what}`, json));
@@ -781,15 +782,17 @@ var Card = ({ bucket, stopped, left, bypass, kept, reload }) => {
       /* @__PURE__ */ a(MainAction, { bucket, isStopped: !!stopped, busy, act, reload }),
       /* @__PURE__ */ a(More, { label: t.moreOf(origin), children: [
         isConnected && /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: request2("unmount?not_at_start=true"), children: isEncrypted ? t.lock : t.disconnect }),
-        isEncrypted && /* @__PURE__ */ a("button", { type: "button", onClick: () => setChanges(true), children: t.changePassphrase }),
+        isEncrypted && /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks("passphrase"), children: t.changePassphrase }),
         isEncrypted && /* @__PURE__ */ a("a", { class: "button", href: link("recovery", origin, "folders"), children: t.saveRecovery }),
         /* @__PURE__ */ a("a", { class: "button", href: link("versions", origin), children: t.keeping.title }),
+        !bucket.locked && /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks("export"), children: t.evidence.title }),
         kind === "lz" && /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: request2("compact"), children: t.compact }),
-        !bucket.home && /* @__PURE__ */ a("button", { type: "button", onClick: () => setDeletes(true), children: t.deleteFolder })
+        !bucket.home && /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks("delete"), children: t.deleteFolder })
       ] })
     ] }),
-    changes && /* @__PURE__ */ a(ChangePassphrase, { bucket: origin, close: () => setChanges(false) }),
-    deletes && /* @__PURE__ */ a(Delete, { bucket, versions: kept?.versions, close: () => setDeletes(false), done: reload })
+    asks === "export" && /* @__PURE__ */ a(Export, { bucket: origin, path: "", isEncrypted, close }),
+    asks === "passphrase" && /* @__PURE__ */ a(ChangePassphrase, { bucket: origin, close }),
+    asks === "delete" && /* @__PURE__ */ a(Delete, { bucket, versions: kept?.versions, close, done: reload })
   ] });
 };
 var MainAction = ({ bucket, isStopped, busy, act, reload }) => {

@@ -21,6 +21,7 @@ import {
   Mark,
   Moment,
   More,
+  MoreOfFolder,
   OWN,
   PAGE,
   Panel,
@@ -1011,7 +1012,8 @@ var Past = ({ bucket, at, path, isFile }) => {
       /* @__PURE__ */ a("div", { class: "row", children: [
         moment && mayRestore && /* @__PURE__ */ a("button", { type: "button", class: "main", onClick: bringAllBack, children: t.past.bringAllBack }),
         /* @__PURE__ */ a("a", { class: "button", href: now, children: t.past.backToNow }),
-        /* @__PURE__ */ a(AsItWas, { bucket, folder, label: t.past.otherTime, ...time ? { time } : {} })
+        /* @__PURE__ */ a(AsItWas, { bucket, folder, label: t.past.otherTime, ...time ? { time } : {} }),
+        moment && /* @__PURE__ */ a(MoreOfFolder, { bucket, path: folder, moment })
       ] })
     ] }),
     /* @__PURE__ */ a(Trouble, { failure, again: reload, isOpen: failure?.kind === "before-folder" }),

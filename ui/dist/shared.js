@@ -1916,7 +1916,7 @@ var Said = ({ text, done }) => {
   }, [done, done && text]);
   return /* @__PURE__ */ a4("p", { class: "unseen", role: "status", children: said });
 };
-var Command = ({ text }) => {
+var CopyButton = ({ text, label }) => {
   const [copied, setCopied] = s2(false);
   const copy = () => {
     navigator.clipboard.writeText(text).then(
@@ -1924,12 +1924,13 @@ var Command = ({ text }) => {
       (error) => notice(failureOf(error))
     );
   };
-  return /* @__PURE__ */ a4("p", { class: "command", children: [
-    /* @__PURE__ */ a4("code", { children: safeText(text) }),
-    " ",
-    /* @__PURE__ */ a4("button", { type: "button", onClick: copy, children: copied ? t4.copied : t4.copy })
-  ] });
+  return /* @__PURE__ */ a4("button", { type: "button", onClick: copy, children: copied ? t4.copied : label });
 };
+var Command = ({ text }) => /* @__PURE__ */ a4("p", { class: "command", children: [
+  /* @__PURE__ */ a4("code", { children: safeText(text) }),
+  " ",
+  /* @__PURE__ */ a4(CopyButton, { text, label: t4.copy })
+] });
 var More = ({ label, children }) => {
   const box = _2(null);
   const close = () => {
@@ -1978,6 +1979,13 @@ var join = (folder, name) => folder ? `${folder}/${name}` : name;
 // src/screens/passphrase.tsx
 var base64 = (bytes) => btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""));
 var inBase64 = (passphrase) => base64(new TextEncoder().encode(passphrase.normalize("NFC")));
+var randomPassphrase = () => {
+  const signs = Array.from(
+    crypto.getRandomValues(new Uint8Array(16)),
+    (byte) => "abcdefghijkmnpqrstuvwxyz23456789"[byte % 32]
+  );
+  return signs.join("").replace(/.{4}(?!$)/g, "$&-");
+};
 var PassphraseField = ({ label, value, change: change2, isNew, isShown }) => {
   const common = {
     value,
@@ -2688,9 +2696,115 @@ var AsItWas = ({ bucket, folder, label, time }) => {
   ] });
 };
 
+// src/screens/export.tsx
+var MOST_BYTES = 99;
+var LACKING = /* @__PURE__ */ new Set(["not-kept", "busy", "damaged"]);
+var MoreOfFolder = (place) => {
+  const { folder } = useFolder(place.bucket);
+  const [exports, setExports] = s2(false);
+  if (!folder || folder.locked) return null;
+  return /* @__PURE__ */ a4($, { children: [
+    /* @__PURE__ */ a4(More, { label: t4.moreOf(nameOf(place)), children: /* @__PURE__ */ a4("button", { type: "button", onClick: () => setExports(true), children: t4.evidence.title }) }),
+    exports && /* @__PURE__ */ a4(Export, { ...place, isEncrypted: folder.locked === false, close: () => setExports(false) })
+  ] });
+};
+var nameOf = ({ bucket, path }) => safe(path ? join(bucket, decode(path)) : bucket);
+var Export = ({ close, ...props }) => {
+  const [begun, setBegun] = s2(null);
+  return /* @__PURE__ */ a4(Dialog, { title: t4.evidence.title, close, children: [
+    begun ? /* @__PURE__ */ a4(Saving, { ...begun }) : /* @__PURE__ */ a4(Question, { ...props, done: setBegun }),
+    /* @__PURE__ */ a4(ForRecipient, {})
+  ] });
+};
+var Question = ({ isEncrypted, done, ...place }) => {
+  const { bucket, path, moment } = place;
+  const [encrypts, setEncrypts] = s2(isEncrypted);
+  const [chosen2, setChosen] = s2(randomPassphrase);
+  const { busy, failure, run } = useWork();
+  const [closed] = s2(() => new AbortController());
+  y2(() => () => closed.abort(), []);
+  const passphrase = encrypts ? chosen2.normalize("NFC") : null;
+  const isTooLong = new TextEncoder().encode(passphrase ?? "").length > MOST_BYTES;
+  const send2 = (event) => {
+    event.preventDefault();
+    const partial = event.submitter?.getAttribute("name") === "partial";
+    const json = { bucket, ...named(path), at: moment?.at ?? null, partial, passphrase };
+    run(async () => {
+      const { url: url2 } = await ask("/v1/exports", { method: "POST", json, signal: closed.signal });
+      save(url2, "");
+      done({ passphrase, partial });
+    });
+  };
+  const words = t4.evidence;
+  const lacks = !!failure && LACKING.has(failure.kind);
+  return /* @__PURE__ */ a4("form", { onSubmit: send2, autocomplete: "off", children: [
+    /* @__PURE__ */ a4("p", { children: [
+      words.explained(nameOf(place)),
+      " ",
+      moment && words.asOf(local(moment.time)),
+      " ",
+      path && words.part
+    ] }),
+    /* @__PURE__ */ a4(Confirmed, {}),
+    isEncrypted && /* @__PURE__ */ a4("p", { children: words.plain }),
+    /* @__PURE__ */ a4(Tick, { label: words.encrypt, is: encrypts, set: setEncrypts }),
+    encrypts && /* @__PURE__ */ a4($, { children: [
+      /* @__PURE__ */ a4(PassphraseField, { label: t4.passphrase, value: chosen2, change: setChosen, isNew: true, isShown: true }),
+      /* @__PURE__ */ a4(Weakness, { passphrase: chosen2 }),
+      /* @__PURE__ */ a4("p", { role: "status", children: isTooLong ? /* @__PURE__ */ a4(Mark, { state: "bad", children: words.tooLong }) : /* @__PURE__ */ a4("small", { children: words.encryptText }) })
+    ] }),
+    /* @__PURE__ */ a4(Trouble, { failure: lacks ? new Failure(failure.kind, failure.message) : failure, isOpen: true }),
+    lacks && /* @__PURE__ */ a4("p", { children: words.partialText }),
+    /* @__PURE__ */ a4("div", { class: "row", children: [
+      /* @__PURE__ */ a4("button", { type: "submit", class: "main", disabled: busy || isTooLong, children: words.now }),
+      lacks && /* @__PURE__ */ a4("button", { type: "submit", name: "partial", disabled: isTooLong, children: words.partial }),
+      /* @__PURE__ */ a4("span", { role: "status", children: busy && /* @__PURE__ */ a4(Mark, { state: "busy", children: words.working }) })
+    ] })
+  ] });
+};
+var Confirmed = () => {
+  const { data } = useData(() => ask("/v1/witnesses"), []);
+  if (!data) return null;
+  const working = data.witnesses.filter(({ problem }) => !problem).map(({ name }) => name);
+  if (working.length > 0) return /* @__PURE__ */ a4("p", { children: t4.evidence.asked(working.join(", ")) });
+  return /* @__PURE__ */ a4("p", { children: [
+    /* @__PURE__ */ a4(Mark, { state: "warn", children: data.witnesses.length > 0 ? t4.evidence.witnessesFail : t4.evidence.noWitness }),
+    " ",
+    /* @__PURE__ */ a4("a", { href: WITNESSES, children: t4.witnesses.title })
+  ] });
+};
+var Saving = ({ passphrase, partial }) => {
+  const first = _2(null);
+  y2(() => first.current?.focus(), []);
+  return /* @__PURE__ */ a4($, { children: [
+    /* @__PURE__ */ a4("p", { ref: first, tabIndex: -1, children: /* @__PURE__ */ a4(Mark, { state: partial ? "warn" : "ok", children: partial ? t4.evidence.begunPartial : t4.evidence.begun }) }),
+    /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4("small", { children: t4.evidence.breaksOff }) }),
+    passphrase && /* @__PURE__ */ a4("p", { children: t4.evidence.keepPassphrase }),
+    passphrase && /* @__PURE__ */ a4(Command, { text: passphrase })
+  ] });
+};
+var ForRecipient = () => {
+  const { data, failure, reload } = useData(() => ask("/v1/log/policy"), [], false);
+  const words = t4.evidence;
+  return /* @__PURE__ */ a4($, { children: [
+    /* @__PURE__ */ a4("h3", { children: words.recipient }),
+    /* @__PURE__ */ a4("p", { children: words.keyText }),
+    /* @__PURE__ */ a4(Trouble, { failure, again: reload }),
+    data && /* @__PURE__ */ a4("div", { class: "row", children: [
+      /* @__PURE__ */ a4("button", { type: "button", onClick: () => saveAs("log.policy", data.policy), children: words.saveKey }),
+      /* @__PURE__ */ a4(CopyButton, { text: data.policy, label: words.copyKey })
+    ] }),
+    /* @__PURE__ */ a4("p", { children: [
+      words.checkText,
+      " ",
+      /* @__PURE__ */ a4("a", { href: "/ui/check.html", download: "check.html", children: words.saveChecker })
+    ] })
+  ] });
+};
+
 // src/actors.ts
 var account = (name, uid, words) => name ?? (typeof uid === "number" ? words.account(uid) : null);
-var nameOf = (actor, words) => {
+var nameOf2 = (actor, words) => {
   if (actor.via === "others") return words.others;
   const user = account(actor.user, actor.uid, words);
   const login = account(actor.login_user, actor.login === actor.uid ? null : actor.login, words);
@@ -2698,7 +2812,7 @@ var nameOf = (actor, words) => {
   const more = [actor.program ?? way, login && words.login(login)].filter(Boolean).join(", ");
   return `${user ?? words.somebody}${actor.node ? `@${actor.node}` : ""}${more && ` (${more})`}`;
 };
-var namesOf = (actors, words) => [...new Set(actors.map((actor) => nameOf(actor, words)))].join(", ");
+var namesOf = (actors, words) => [...new Set(actors.map((actor) => nameOf2(actor, words)))].join(", ");
 
 // src/sentence.tsx
 var OWN = "default";
@@ -2787,7 +2901,7 @@ var ANYBODY = "passphrase";
 var SEEN = "wizefs-seen-";
 var passphrases = /* @__PURE__ */ new Map();
 var IN_PAGE = 32 << 20;
-var nameOf2 = (who) => who === ANYBODY ? t4.mail.anybody : safe(who);
+var nameOf3 = (who) => who === ANYBODY ? t4.mail.anybody : safe(who);
 var STATES = { waiting: "busy", posted: "busy", "by-hand": "warn", received: "ok", failed: "bad" };
 var Delivery = ({
   message: { state, ended, removed, until, problem, mine }
@@ -2823,7 +2937,7 @@ var Letter = ({ message, reload }) => {
   const end = () => ask(`/v1/messages/${encodeURIComponent(who)}/${id}`, { method: "DELETE" }).then(reload);
   return /* @__PURE__ */ a4("li", { class: mine ? "card mine" : "card", children: [
     /* @__PURE__ */ a4("p", { class: "where", children: [
-      /* @__PURE__ */ a4("b", { children: mine ? t4.mail.you : nameOf2(who) }),
+      /* @__PURE__ */ a4("b", { children: mine ? t4.mail.you : nameOf3(who) }),
       " ",
       /* @__PURE__ */ a4(Moment, { of: message.time })
     ] }),
@@ -2899,7 +3013,7 @@ var make = async (bucket, path, past) => {
     first: newest.unchanged_since ? await ask(`${url2}&first=true`) : null
   };
 };
-var Confirmed = ({ proof }) => /* @__PURE__ */ a4($, { children: [
+var Confirmed2 = ({ proof }) => /* @__PURE__ */ a4($, { children: [
   proof.confirmed ? /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "ok", children: t4.witnesses.proofConfirmed }) }) : /* @__PURE__ */ a4("p", { children: [
     /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.witnesses.proofUnconfirmed }),
     " ",
@@ -2934,7 +3048,7 @@ var MakeProof = ({ bucket, path, past, close }) => {
     past && !hasState && /* @__PURE__ */ a4("p", { children: t4.past.proofOfVersion }),
     past?.hasState && /* @__PURE__ */ a4(Tick, { label: t4.past.proveState, is: hasState, set: setHasState }),
     data?.time && /* @__PURE__ */ a4("p", { children: t4.proofDate(local(data.time)) }),
-    data && /* @__PURE__ */ a4(Confirmed, { proof: data }),
+    data && /* @__PURE__ */ a4(Confirmed2, { proof: data }),
     data?.open && /* @__PURE__ */ a4("p", { children: t4.proofOpens }),
     /* @__PURE__ */ a4(Trouble, { failure: failure ?? unsaved }),
     /* @__PURE__ */ a4("div", { class: "row", children: [
@@ -3285,17 +3399,10 @@ var Damage = ({ bucket, path, entry }) => {
 };
 
 // src/screens/give.tsx
-var suggestion = () => {
-  const signs = Array.from(
-    crypto.getRandomValues(new Uint8Array(16)),
-    (byte) => "abcdefghijkmnpqrstuvwxyz23456789"[byte % 32]
-  );
-  return signs.join("").replace(/.{4}(?!$)/g, "$&-");
-};
 var Give = ({ bucket, path, close }) => {
   const { data } = useData(() => ask("/v1/contacts"), [], false);
   const [who, setWho] = s2("");
-  const [chosen2, setChosen] = s2(suggestion);
+  const [chosen2, setChosen] = s2(randomPassphrase);
   const send2 = async (field) => {
     const passphrase = field("passphrase");
     const wanted3 = passphrase ? { passphrase: inBase64(passphrase) } : { text: field("text"), until: untilOf(field) };
@@ -3343,7 +3450,7 @@ var Give = ({ bucket, path, close }) => {
 };
 
 // src/screens/note.tsx
-var MOST_BYTES = 1024;
+var MOST_BYTES2 = 1024;
 var isNote = (line) => line.op === "note";
 var isAbout = (note, line) => isNote(note) && !isNote(line) && !!note.change && note.change === line.change;
 var OneNote = ({ line }) => /* @__PURE__ */ a4("p", { class: "note", children: [
@@ -3373,7 +3480,7 @@ var NewNote = ({ bucket, path, changes, done }) => {
   const key = (event) => {
     if (text && event.key === "Escape") event.stopPropagation();
   };
-  const isTooLong = new TextEncoder().encode(text.trim()).length > MOST_BYTES;
+  const isTooLong = new TextEncoder().encode(text.trim()).length > MOST_BYTES2;
   return /* @__PURE__ */ a4("form", { onSubmit: send2, onKeyDown: key, autocomplete: "off", children: [
     /* @__PURE__ */ a4("label", { children: [
       t4.notes.field,
@@ -3716,7 +3823,8 @@ var Head = ({ bucket, folder, done }) => {
     /* @__PURE__ */ a4("div", { class: "row", children: [
       /* @__PURE__ */ a4("button", { type: "button", onClick: () => setNames(true), children: t4.newSubfolder }),
       /* @__PURE__ */ a4(Choose, { label: t4.addFiles, take: add2, isMain: true, multiple: true }),
-      /* @__PURE__ */ a4(Choose, { label: t4.addWholeFolder, take: add2, isFolder: true })
+      /* @__PURE__ */ a4(Choose, { label: t4.addWholeFolder, take: add2, isFolder: true }),
+      /* @__PURE__ */ a4(MoreOfFolder, { bucket, path: folder })
     ] }),
     /* @__PURE__ */ a4(Trouble, { failure }),
     names && /* @__PURE__ */ a4(NewSubfolder, { bucket, folder, close: () => setNames(false), done })
@@ -3874,6 +3982,8 @@ export {
   dropped,
   chosen,
   AsItWas,
+  MoreOfFolder,
+  Export,
   OWN,
   Sentence,
   Standing,
@@ -3881,7 +3991,7 @@ export {
   Saved,
   ANYBODY,
   SEEN,
-  nameOf2 as nameOf,
+  nameOf3 as nameOf,
   Delivery,
   Letter,
   MakeProof,

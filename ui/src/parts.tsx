@@ -134,8 +134,7 @@ export const Said = ({ text, done }: { text: string; done: boolean }): JSX.Eleme
   );
 };
 
-/** A command for those who like to type. */
-export const Command = ({ text }: { text: string }): JSX.Element => {
+export const CopyButton = ({ text, label }: { text: string; label: string }): JSX.Element => {
   const [copied, setCopied] = useState(false);
   const copy = (): void => {
     navigator.clipboard.writeText(text).then(
@@ -144,14 +143,18 @@ export const Command = ({ text }: { text: string }): JSX.Element => {
     );
   };
   return (
-    <p class="command">
-      <code>{safeText(text)}</code>{' '}
-      <button type="button" onClick={copy}>
-        {copied ? t.copied : t.copy}
-      </button>
-    </p>
+    <button type="button" onClick={copy}>
+      {copied ? t.copied : label}
+    </button>
   );
 };
+
+/** A command for those who like to type. */
+export const Command = ({ text }: { text: string }): JSX.Element => (
+  <p class="command">
+    <code>{safeText(text)}</code> <CopyButton text={text} label={t.copy} />
+  </p>
+);
 
 /** A menu of less frequent actions. Escape and a click elsewhere close it. */
 export const More = ({ label, children }: { label: string; children: ComponentChildren }): JSX.Element => {

@@ -3,7 +3,8 @@ import type { DownloadAddress } from './api-types.ts';
 import { post } from './api.ts';
 import { named } from './path.ts';
 
-const save = (url: string, name: string): void => {
+/** What an address gives. With an empty name, the node names the file. */
+export const save = (url: string, name: string): void => {
   const anchor = document.createElement('a');
   anchor.href = url;
   anchor.download = name;

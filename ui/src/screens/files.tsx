@@ -16,6 +16,7 @@ import { StateOf } from '../state.tsx';
 import { t } from '../texts.ts';
 import { chosen, dropped, start } from '../upload.ts';
 import { AsItWas } from './as-it-was.tsx';
+import { MoreOfFolder } from './export.tsx';
 import { OneFile } from './file.tsx';
 import { Keeping } from './keeping.tsx';
 import { Unlock } from './passphrase.tsx';
@@ -190,6 +191,7 @@ const Head = ({ bucket, folder, done }: { bucket: string; folder: string; done: 
         </button>
         <Choose label={t.addFiles} take={add} isMain multiple />
         <Choose label={t.addWholeFolder} take={add} isFolder />
+        <MoreOfFolder bucket={bucket} path={folder} />
       </div>
       <Trouble failure={failure} />
       {names && <NewSubfolder bucket={bucket} folder={folder} close={() => setNames(false)} done={done} />}

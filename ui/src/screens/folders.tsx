@@ -20,6 +20,7 @@ import { Dialog, Mark, More, Time, Title, Trouble, useWork } from '../parts.tsx'
 import { link } from '../route.ts';
 import { t } from '../texts.ts';
 import { AddFolder } from './add-folder.tsx';
+import { Export } from './export.tsx';
 import { Keeping } from './keeping.tsx';
 import { ChangePassphrase, Unlock, inBase64 } from './passphrase.tsx';
 import { LeftOut, LoginQuestion, Stopped, connect } from './recording.tsx';
@@ -120,8 +121,8 @@ type CardProps = Facts & { kept: BucketReply | undefined; reload: () => void };
 
 const Card = ({ bucket, stopped, left, bypass, kept, reload }: CardProps): JSX.Element => {
   const { busy, failure, run } = useWork();
-  const [deletes, setDeletes] = useState(false);
-  const [changes, setChanges] = useState(false);
+  const [asks, setAsks] = useState<'delete' | 'passphrase' | 'export' | null>(null);
+  const close = (): void => setAsks(null);
   const { origin, kind, state } = bucket;
   const act = (work: () => Promise<unknown>) => (): void => run(() => work().then(reload));
   const request = (what: string, json?: unknown) => act(() => post(`/v1/buckets/${origin}/${what}`, json));
@@ -142,7 +143,7 @@ const Card = ({ bucket, stopped, left, bypass, kept, reload }: CardProps): JSX.E
             </button>
           )}
           {isEncrypted && (
-            <button type="button" onClick={() => setChanges(true)}>
+            <button type="button" onClick={() => setAsks('passphrase')}>
               {t.changePassphrase}
             </button>
           )}
@@ -154,20 +155,26 @@ const Card = ({ bucket, stopped, left, bypass, kept, reload }: CardProps): JSX.E
           <a class="button" href={link('versions', origin)}>
             {t.keeping.title}
           </a>
+          {!bucket.locked && (
+            <button type="button" onClick={() => setAsks('export')}>
+              {t.evidence.title}
+            </button>
+          )}
           {kind === 'lz' && (
             <button type="button" disabled={busy} onClick={request('compact')}>
               {t.compact}
             </button>
           )}
           {!bucket.home && (
-            <button type="button" onClick={() => setDeletes(true)}>
+            <button type="button" onClick={() => setAsks('delete')}>
               {t.deleteFolder}
             </button>
           )}
         </More>
       </div>
-      {changes && <ChangePassphrase bucket={origin} close={() => setChanges(false)} />}
-      {deletes && <Delete bucket={bucket} versions={kept?.versions} close={() => setDeletes(false)} done={reload} />}
+      {asks === 'export' && <Export bucket={origin} path="" isEncrypted={isEncrypted} close={close} />}
+      {asks === 'passphrase' && <ChangePassphrase bucket={origin} close={close} />}
+      {asks === 'delete' && <Delete bucket={bucket} versions={kept?.versions} close={close} done={reload} />}
     </li>
   );
 };

@@ -10,21 +10,12 @@ import { decode, last } from '../path.ts';
 import { go } from '../route.ts';
 import { t } from '../texts.ts';
 import { ANYBODY, passphrases } from './letter.tsx';
-import { Weakness, inBase64 } from './passphrase.tsx';
-
-/** 80 random bits that can be read out on the phone: 32 signs, without those that look alike. */
-const suggestion = (): string => {
-  const signs = Array.from(
-    crypto.getRandomValues(new Uint8Array(16)),
-    (byte) => 'abcdefghijkmnpqrstuvwxyz23456789'[byte % 32],
-  );
-  return signs.join('').replace(/.{4}(?!$)/g, '$&-');
-};
+import { Weakness, inBase64, randomPassphrase } from './passphrase.tsx';
 
 export const Give = ({ bucket, path, close }: { bucket: string; path: string; close: () => void }): JSX.Element => {
   const { data } = useData(() => ask<Contacts>('/v1/contacts'), [], false);
   const [who, setWho] = useState('');
-  const [chosen, setChosen] = useState(suggestion);
+  const [chosen, setChosen] = useState(randomPassphrase);
   const send = async (field: Fields): Promise<void> => {
     const passphrase = field('passphrase');
     const wanted = passphrase ? { passphrase: inBase64(passphrase) } : { text: field('text'), until: untilOf(field) };

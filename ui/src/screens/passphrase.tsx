@@ -10,6 +10,15 @@ const base64 = (bytes: Uint8Array): string => btoa(Array.from(bytes, (byte) => S
 /** A passphrase as the node takes it: the same letters are the same bytes, whatever the keyboard makes of them. */
 export const inBase64 = (passphrase: string): string => base64(new TextEncoder().encode(passphrase.normalize('NFC')));
 
+/** 80 random bits that can be read out on the phone: 32 signs, without those that look alike. */
+export const randomPassphrase = (): string => {
+  const signs = Array.from(
+    crypto.getRandomValues(new Uint8Array(16)),
+    (byte) => 'abcdefghijkmnpqrstuvwxyz23456789'[byte % 32],
+  );
+  return signs.join('').replace(/.{4}(?!$)/g, '$&-');
+};
+
 type FieldProps = { label: string; value: string; change: (value: string) => void; isNew?: boolean; isShown?: boolean };
 
 export const PassphraseField = ({ label, value, change, isNew, isShown }: FieldProps): JSX.Element => {

@@ -11,6 +11,7 @@ import { parent, pathOf } from '../path.ts';
 import { link } from '../route.ts';
 import { t } from '../texts.ts';
 import { AsItWas } from './as-it-was.tsx';
+import { MoreOfFolder } from './export.tsx';
 import { Panel } from './file.tsx';
 import { Crumbs } from './files.tsx';
 import { MakeProof } from './make-proof.tsx';
@@ -50,6 +51,7 @@ export const Past = ({ bucket, at, path, isFile }: Props): JSX.Element => {
             {t.past.backToNow}
           </a>
           <AsItWas bucket={bucket} folder={folder} label={t.past.otherTime} {...(time ? { time } : {})} />
+          {moment && <MoreOfFolder bucket={bucket} path={folder} moment={moment} />}
         </div>
       </section>
       <Trouble failure={failure} again={reload} isOpen={failure?.kind === 'before-folder'} />

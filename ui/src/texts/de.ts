@@ -1,4 +1,5 @@
 // Alle Texte auf Deutsch.
+import { evidence } from './de-export.ts';
 import { mail, sites, tokens } from './de-sharing.ts';
 import { keeping, past, restore } from './de-versions.ts';
 import { notes, people, who } from './de-who.ts';
@@ -141,6 +142,7 @@ export const de: Texts = {
   who,
   notes,
   people,
+  evidence,
   screens: {
     folders: 'Ordner',
     check: 'Nachweis prüfen',

@@ -1,4 +1,5 @@
 // All texts in English. Another language has the same fields; one that is missing does not compile.
+import { evidence } from './en-export.ts';
 import { mail, sites, tokens } from './en-sharing.ts';
 import { keeping, past, restore } from './en-versions.ts';
 import { notes, people, who } from './en-who.ts';
@@ -140,6 +141,7 @@ export const en = {
   who,
   notes,
   people,
+  evidence,
   screens: {
     folders: 'Folders',
     check: 'Check a proof',
