@@ -2,21 +2,17 @@ import {
   $,
   ChangePassphrase,
   Command,
-  Crumbs,
   Dialog,
   Export,
   Failing,
   Failure,
-  Files,
   J,
   Keeping,
-  MOST_SAVED_NOTE,
   Mark,
   More,
   NotKept,
   PassphraseField,
   Said,
-  Saved,
   Tick,
   Time,
   Title,
@@ -51,8 +47,6 @@ import {
   number,
   pathOf,
   post,
-  region,
-  repair,
   reply,
   request,
   route,
@@ -503,204 +497,6 @@ var LoginOffer = () => {
   ] });
 };
 
-// src/screens/check.tsx
-var load = () => import("./proof.js");
-var Check = () => {
-  const place2 = _(null);
-  const { failure, run } = useWork();
-  y(
-    () => run(async () => {
-      const { showChecker } = await load();
-      if (place2.current) showChecker(place2.current, t.checker, region);
-    }),
-    []
-  );
-  return /* @__PURE__ */ a($, { children: [
-    /* @__PURE__ */ a("header", { class: "head", children: [
-      /* @__PURE__ */ a(Title, { children: t.screens.check }),
-      /* @__PURE__ */ a("a", { class: "button", href: "/ui/check.html", download: "check.html", children: t.saveChecker })
-    ] }),
-    /* @__PURE__ */ a("p", { children: t.whereProofs }),
-    /* @__PURE__ */ a(Trouble, { failure }),
-    /* @__PURE__ */ a("div", { class: "checker", ref: place2 }),
-    /* @__PURE__ */ a(Kept, {})
-  ] });
-};
-var since = async (size2) => {
-  try {
-    return (await ask(`/v1/log/since/${size2}`)).proof;
-  } catch (error) {
-    if (error instanceof Failure && error.kind === "usage") return null;
-    throw error;
-  }
-};
-var Kept = () => {
-  const input = _(null);
-  const [result, setResult] = s(null);
-  const { busy, failure, run } = useWork();
-  const compare = ({ currentTarget: chooser }) => {
-    const file = chooser.files?.[0];
-    if (!file) return;
-    chooser.value = "";
-    setResult(null);
-    run(async () => {
-      const { compareKept } = await load();
-      const { ledger } = await ask("/v1/status");
-      setResult(
-        await compareKept(new Uint8Array(await file.slice(0, MOST_SAVED_NOTE).arrayBuffer()), ledger.vkey, since)
-      );
-    });
-  };
-  return /* @__PURE__ */ a("section", { class: "card", children: [
-    /* @__PURE__ */ a("h2", { children: t.keptCheckpoint }),
-    /* @__PURE__ */ a("p", { children: t.keptCheckpointText }),
-    /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: () => input.current?.click(), children: t.chooseCheckpoint }),
-    /* @__PURE__ */ a("input", { ref: input, type: "file", hidden: true, "aria-label": t.chooseCheckpoint, onChange: compare }),
-    /* @__PURE__ */ a("p", { role: "status", children: [
-      result?.verdict === "continued" && /* @__PURE__ */ a(Mark, { state: "ok", children: t.onlyGrew(number(result.size)) }),
-      result && result.verdict !== "continued" && /* @__PURE__ */ a(Mark, { state: "bad", children: t.notContinued[result.verdict] })
-    ] }),
-    /* @__PURE__ */ a(Trouble, { failure })
-  ] });
-};
-
-// src/screens/findings.tsx
-var STATES2 = {
-  damaged: ["bad", t.isDamaged],
-  removed: ["bad", t.isMissing],
-  changed: ["warn", t.isForeign],
-  new: ["warn", t.isNew]
-};
-var MOST = 1e3;
-var ORDER = ["removed", "changed", "new"];
-var accept = async (bucket, changes) => {
-  const left = [];
-  const removed = changes.filter(({ change }) => change === "removed").toReversed();
-  const paths = [...removed, ...changes.filter(({ change }) => change !== "removed")].toSorted(
-    (a2, b) => ORDER.indexOf(a2.change) - ORDER.indexOf(b.change)
-  );
-  for (let from = 0; from < paths.length; from += MOST) {
-    const reply2 = await post(`/v1/buckets/${bucket}/accept`, { paths: paths.slice(from, from + MOST) });
-    left.push(...reply2.left.map(({ problem }) => safe(problem)));
-  }
-  if (left.length > 0) throw new Failure("not-accepted", left.join("; "));
-};
-var load2 = async (bucket) => {
-  const found = await ask(`/v1/buckets/${bucket}/findings`);
-  return { ...found, ...await ask(`/v1/buckets/${bucket}/changes`) };
-};
-var Findings2 = ({ bucket }) => {
-  const { data, failure, reload } = useData(() => load2(bucket), [bucket]);
-  const { busy, failure: undone, run } = useWork();
-  useProgress(!!data?.checking, reload);
-  const act = (work2) => run(() => work2().finally(reload));
-  const [saved, setSaved] = s([]);
-  const repairAll = (some) => act(async () => {
-    const failures = [];
-    setSaved([]);
-    for (const one of some) {
-      await repair(bucket, pathOf(one)).then(
-        (place2) => setSaved((old) => [.../* @__PURE__ */ new Set([...old, place2])]),
-        (error) => failures.push(error)
-      );
-    }
-    if (failures.length > 0) throw failures[0];
-  });
-  const changes = data?.changes ?? [];
-  const damaged = changes.filter((one) => one.change === "damaged");
-  const edits = changes.filter((one) => one.change !== "damaged");
-  const checked = data?.checked;
-  const unnamed = checked ? checked.damaged + checked.missing + checked.foreign - changes.length : 0;
-  return /* @__PURE__ */ a($, { children: [
-    /* @__PURE__ */ a("header", { class: "head", children: [
-      /* @__PURE__ */ a(Crumbs, { bucket, folder: "", title: t.findings }),
-      /* @__PURE__ */ a(
-        "button",
-        {
-          type: "button",
-          disabled: busy || !!data?.checking,
-          onClick: () => act(() => post(`/v1/buckets/${bucket}/verify`)),
-          children: t.checkNow
-        }
-      )
-    ] }),
-    /* @__PURE__ */ a(Trouble, { failure: failure ?? undone, again: reload, isOpen: !!undone }),
-    data && /* @__PURE__ */ a(Summary, { found: data, isClean: changes.length === 0 && unnamed <= 0 }),
-    unnamed > 0 && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "bad", children: t.unnamedFindings(number(unnamed)) }) }),
-    damaged.length > 0 && /* @__PURE__ */ a("p", { children: t.whatToDo }),
-    damaged.length > 1 && /* @__PURE__ */ a("button", { type: "button", class: "main", disabled: busy, onClick: () => repairAll(damaged), children: t.restore.repairAll }),
-    saved.map((place2) => /* @__PURE__ */ a("p", { role: "status", children: /* @__PURE__ */ a(Saved, { place: place2 }) }, place2)),
-    /* @__PURE__ */ a(List, { bucket, changes: damaged, busy, act, repairAll }),
-    edits.length > 0 && /* @__PURE__ */ a(AcceptAll, { edits, busy, agree: (seen) => act(() => accept(bucket, seen)) }),
-    /* @__PURE__ */ a(List, { bucket, changes: edits, busy, act, repairAll })
-  ] });
-};
-var Summary = ({ found: { checked, checking }, isClean }) => /* @__PURE__ */ a("p", { children: checking ? /* @__PURE__ */ a(Mark, { state: "busy", children: t.checking(t.files(checking.files, number(checking.files))) }) : checked ? /* @__PURE__ */ a($, { children: [
-  t.checkedEntries(t.entries(checked.files, number(checked.files))),
-  " ",
-  /* @__PURE__ */ a(Time, { of: checked.time }),
-  isClean && /* @__PURE__ */ a($, { children: [
-    ". ",
-    t.nothingOpen
-  ] })
-] }) : /* @__PURE__ */ a(Mark, { state: "none", children: t.neverChecked }) });
-var AcceptAll = ({ edits, busy, agree }) => {
-  const [asked, setAsked] = s(null);
-  const count = (change) => number((asked ?? edits).filter((one) => one.change === change).length);
-  const sum = t.changesSum(count("changed"), count("new"), count("removed"));
-  const close = () => setAsked(null);
-  return /* @__PURE__ */ a("section", { class: "card", "aria-label": t.changesAreMine, children: [
-    /* @__PURE__ */ a("p", { children: sum }),
-    /* @__PURE__ */ a("button", { type: "button", class: "main", disabled: busy, onClick: () => setAsked(edits), children: t.changesAreMine }),
-    asked && /* @__PURE__ */ a(Dialog, { title: t.changesAreMine, close, children: [
-      /* @__PURE__ */ a("p", { children: sum }),
-      /* @__PURE__ */ a("p", { children: t.acceptText }),
-      /* @__PURE__ */ a("div", { class: "row", children: [
-        /* @__PURE__ */ a(
-          "button",
-          {
-            type: "button",
-            class: "main",
-            onClick: () => {
-              close();
-              agree(asked);
-            },
-            children: t.signThem
-          }
-        ),
-        /* @__PURE__ */ a("button", { type: "button", onClick: close, children: t.cancel })
-      ] })
-    ] })
-  ] });
-};
-var List = ({ bucket, changes, busy, act, repairAll }) => /* @__PURE__ */ a("ul", { class: "results", children: [
-  changes.slice(0, MOST).map((one) => {
-    const [state, text2] = STATES2[one.change];
-    const path2 = pathOf(one);
-    const isRemoved = one.change === "removed";
-    return /* @__PURE__ */ a("li", { class: "finding", children: [
-      /* @__PURE__ */ a("span", { children: [
-        /* @__PURE__ */ a(Mark, { state, children: text2 }),
-        " ",
-        isRemoved ? safe(one.path ?? "") : /* @__PURE__ */ a("a", { href: link("file", bucket, path2), children: safe(one.path ?? "") })
-      ] }),
-      (isRemoved || one.change === "damaged") && /* @__PURE__ */ a("button", { type: "button", class: "plain", disabled: busy, onClick: () => repairAll([one]), children: t.restore.repair }),
-      /* @__PURE__ */ a("button", { type: "button", class: "plain", disabled: busy, onClick: () => act(() => accept(bucket, [one])), children: isRemoved ? t.signGone : t.signIt }),
-      /* @__PURE__ */ a(
-        "button",
-        {
-          type: "button",
-          class: "plain",
-          disabled: busy,
-          onClick: () => act(() => post(`/v1/buckets/${bucket}/verify/${path2}`)),
-          children: t.checkAgain
-        }
-      )
-    ] }, path2);
-  }),
-  changes.length > MOST && /* @__PURE__ */ a("li", { children: t.andMore(number(changes.length - MOST)) })
-] });
-
 // src/screens/folders.tsx
 var Folders = () => {
   const { data, failure, reload } = useData(() => ask("/v1/buckets"), []);
@@ -1127,10 +923,14 @@ var MENU = [
   "settings"
 ];
 var LATER = /* @__PURE__ */ new Map([
+  ["check", ({ Check }) => /* @__PURE__ */ a(Check, {})],
   ["computers", ({ Computers }) => /* @__PURE__ */ a(Computers, {})],
   ["deleted", ({ Deleted }, bucket, path2) => /* @__PURE__ */ a(Deleted, { bucket, path: path2.join("/"), isFile: false })],
   ["deleted-file", ({ Deleted }, bucket, path2) => /* @__PURE__ */ a(Deleted, { bucket, path: path2.join("/"), isFile: true })],
   ["deleted-folder", ({ DeletedFolder }, bucket, path2) => /* @__PURE__ */ a(DeletedFolder, { bucket, path: path2.join("/") })],
+  ["file", ({ Files }, bucket, path2) => /* @__PURE__ */ a(Files, { bucket, path: path2.join("/"), isFile: true }, bucket)],
+  ["findings", ({ Findings: Findings2 }, bucket) => /* @__PURE__ */ a(Findings2, { bucket }, bucket)],
+  ["folders", ({ Files }, bucket, path2) => /* @__PURE__ */ a(Files, { bucket, path: path2.join("/"), isFile: false }, bucket)],
   ["ledger", ({ Ledger }, kind, [id = ""]) => /* @__PURE__ */ a(Ledger, { kind, id })],
   ["messages", ({ Conversation, Messages }, who) => who ? /* @__PURE__ */ a(Conversation, { who }, who) : /* @__PURE__ */ a(Messages, {})],
   [
@@ -1160,23 +960,16 @@ var Screen = () => {
   switch (screen) {
     case "add":
       return /* @__PURE__ */ a(AddFolder, {});
-    case "file":
-      return /* @__PURE__ */ a(Files, { bucket, path: path2.join("/"), isFile: true }, bucket);
     case "begun":
       return /* @__PURE__ */ a(Begun, { bucket });
     case "recovery":
       return /* @__PURE__ */ a(Recovery, { bucket, next: path2[0] === "begun" ? "begun" : "folders" });
-    case "findings":
-      return /* @__PURE__ */ a(Findings2, { bucket }, bucket);
-    case "check":
-      return /* @__PURE__ */ a(Check, {});
     case "tokens":
       return /* @__PURE__ */ a(Tokens, { after: bucket });
     case "status":
       return /* @__PURE__ */ a(Status, {});
     default:
-      if (LATER.has(screen)) return /* @__PURE__ */ a(LaterScreen, {});
-      return bucket ? /* @__PURE__ */ a(Files, { bucket, path: path2.join("/"), isFile: false }, bucket) : /* @__PURE__ */ a(Folders, {});
+      return LATER.has(screen) && (bucket || screen !== "folders") ? /* @__PURE__ */ a(LaterScreen, {}) : /* @__PURE__ */ a(Folders, {});
   }
 };
 var Menu = () => {
@@ -1220,15 +1013,15 @@ var SearchField = () => {
   ] });
 };
 var Gone = () => {
-  const since2 = goneSince.value;
-  if (!since2) return null;
+  const since = goneSince.value;
+  if (!since) return null;
   if (awaited.value)
     return /* @__PURE__ */ a("div", { class: "gone", role: "status", children: /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "busy", children: awaited.value }) }) });
   return /* @__PURE__ */ a("div", { class: "gone", role: "alert", children: [
     /* @__PURE__ */ a("p", { children: [
       /* @__PURE__ */ a(Mark, { state: "bad", children: t.nodeGone }),
       " ",
-      /* @__PURE__ */ a(Time, { of: since2.toISOString() })
+      /* @__PURE__ */ a(Time, { of: since.toISOString() })
     ] }),
     /* @__PURE__ */ a("p", { children: t.startIt }),
     /* @__PURE__ */ a(Command, { text: "wizefs ui" })

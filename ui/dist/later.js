@@ -1,63 +1,51 @@
 import {
   $,
   A,
-  ANYBODY,
-  AsItWas,
   Ask,
   Choose,
-  Columns,
   Command,
-  Crumbs,
-  Delivery,
   Dialog,
-  DownloadVersion,
   Failure,
-  Filter,
-  History,
+  Keeping,
   LANGUAGE,
   LANGUAGES,
-  Letter,
-  MakeProof,
+  MOST_SAVED_NOTE,
   Mark,
+  Mint,
   Moment,
   More,
   MoreOfFolder,
-  OWN,
-  PAGE,
-  Panel,
-  Preview,
-  Rows,
-  SEEN,
   Said,
-  Sentence,
-  Standing,
   Tick,
   Time,
   Title,
   TokenLink,
   Trouble,
-  Unlisted,
+  Unlock,
   Until,
+  WITNESSES,
   Weakness,
   Witnesses,
   _,
   a,
   all,
-  arrows,
   ask,
   atQuery,
   awaited,
-  bringBack,
   canRestore,
   chosen,
   decode,
+  digest,
+  download,
   dropped,
   encode,
   endAll,
-  entriesUrl,
+  exact,
   failureOf,
   fileUrl,
   go,
+  inBase64,
+  join,
   language,
   last,
   lines,
@@ -65,23 +53,27 @@ import {
   local,
   minute,
   momentOf,
-  nameOf,
+  notice,
   number,
   ownerOf,
   parent,
   pastLink,
   pathOf,
   post,
+  randomPassphrase,
+  region,
   request,
   routeOf,
   s,
   safe,
+  safeText,
   saveAs,
   scheme,
   setScheme,
   sha256,
   short,
   size,
+  start,
   t,
   titleOf,
   untilOf,
@@ -94,6 +86,67 @@ import {
   wanted,
   y
 } from "./shared.js";
+
+// src/screens/check.tsx
+var load = () => import("./proof.js");
+var Check = () => {
+  const place = _(null);
+  const { failure, run } = useWork();
+  y(
+    () => run(async () => {
+      const { showChecker } = await load();
+      if (place.current) showChecker(place.current, t.checker, region);
+    }),
+    []
+  );
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a("header", { class: "head", children: [
+      /* @__PURE__ */ a(Title, { children: t.screens.check }),
+      /* @__PURE__ */ a("a", { class: "button", href: "/ui/check.html", download: "check.html", children: t.saveChecker })
+    ] }),
+    /* @__PURE__ */ a("p", { children: t.whereProofs }),
+    /* @__PURE__ */ a(Trouble, { failure }),
+    /* @__PURE__ */ a("div", { class: "checker", ref: place }),
+    /* @__PURE__ */ a(Kept, {})
+  ] });
+};
+var since = async (size2) => {
+  try {
+    return (await ask(`/v1/log/since/${size2}`)).proof;
+  } catch (error) {
+    if (error instanceof Failure && error.kind === "usage") return null;
+    throw error;
+  }
+};
+var Kept = () => {
+  const input = _(null);
+  const [result, setResult] = s(null);
+  const { busy, failure, run } = useWork();
+  const compare = ({ currentTarget: chooser }) => {
+    const file = chooser.files?.[0];
+    if (!file) return;
+    chooser.value = "";
+    setResult(null);
+    run(async () => {
+      const { compareKept } = await load();
+      const { ledger } = await ask("/v1/status");
+      setResult(
+        await compareKept(new Uint8Array(await file.slice(0, MOST_SAVED_NOTE).arrayBuffer()), ledger.vkey, since)
+      );
+    });
+  };
+  return /* @__PURE__ */ a("section", { class: "card", children: [
+    /* @__PURE__ */ a("h2", { children: t.keptCheckpoint }),
+    /* @__PURE__ */ a("p", { children: t.keptCheckpointText }),
+    /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: () => input.current?.click(), children: t.chooseCheckpoint }),
+    /* @__PURE__ */ a("input", { ref: input, type: "file", hidden: true, "aria-label": t.chooseCheckpoint, onChange: compare }),
+    /* @__PURE__ */ a("p", { role: "status", children: [
+      result?.verdict === "continued" && /* @__PURE__ */ a(Mark, { state: "ok", children: t.onlyGrew(number(result.size)) }),
+      result && result.verdict !== "continued" && /* @__PURE__ */ a(Mark, { state: "bad", children: t.notContinued[result.verdict] })
+    ] }),
+    /* @__PURE__ */ a(Trouble, { failure })
+  ] });
+};
 
 // src/screens/copies.tsx
 var Copies = ({ nodes }) => {
@@ -482,6 +535,96 @@ var Attach = ({ take, close }) => {
   ] });
 };
 
+// src/screens/letter.tsx
+var ANYBODY = "passphrase";
+var SEEN = "wizefs-seen-";
+var passphrases = /* @__PURE__ */ new Map();
+var IN_PAGE = 32 << 20;
+var nameOf = (who) => who === ANYBODY ? t.mail.anybody : safe(who);
+var STATES = { waiting: "busy", posted: "busy", "by-hand": "warn", received: "ok", failed: "bad" };
+var Delivery = ({
+  message: { state, ended, removed, until, problem, mine }
+}) => {
+  if (ended)
+    return /* @__PURE__ */ a(Mark, { state: "none", children: [
+      t.mail.ended(local(ended)),
+      " ",
+      mine && removed && t.mail.removed
+    ] });
+  return /* @__PURE__ */ a($, { children: [
+    mine && /* @__PURE__ */ a(Mark, { state: STATES[state], children: t.mail.states[state] }),
+    " ",
+    problem && safe(problem),
+    " ",
+    until && t.mail.until(local(until))
+  ] });
+};
+var linkTo = ({ bucket, path }) => link("file", bucket, encode(path));
+var Attached = ({ file: { name, at, range, proven, size: bytes } }) => /* @__PURE__ */ a("p", { class: "attached", children: [
+  at ? /* @__PURE__ */ a("a", { href: linkTo(at), children: safe(name) }) : safe(name),
+  " ",
+  /* @__PURE__ */ a("small", { children: [
+    size(bytes),
+    range && `, ${t.mail.part(number(range[0] ?? 0), number(range[1] ?? 0))}`,
+    at && proven && `, ${t.mail.proven}`,
+    at && !proven && !range && `, ${t.mail.foreign}`
+  ] })
+] });
+var Letter = ({ message, reload }) => {
+  const { id, who, mine, text, files, sealed, state, ended } = message;
+  const [ends, setEnds] = s(false);
+  const end = () => ask(`/v1/messages/${encodeURIComponent(who)}/${id}`, { method: "DELETE" }).then(reload);
+  return /* @__PURE__ */ a("li", { class: mine ? "card mine" : "card", children: [
+    /* @__PURE__ */ a("p", { class: "where", children: [
+      /* @__PURE__ */ a("b", { children: mine ? t.mail.you : nameOf(who) }),
+      " ",
+      /* @__PURE__ */ a(Moment, { of: message.time })
+    ] }),
+    text && /* @__PURE__ */ a("p", { class: "written", dir: "auto", children: safeText(text) }),
+    files.map((file) => /* @__PURE__ */ a(Attached, { file }, file.name)),
+    /* @__PURE__ */ a("p", { class: "where", children: /* @__PURE__ */ a(Delivery, { message }) }),
+    sealed && state === "by-hand" && !ended && /* @__PURE__ */ a(ByHand, { message, sealed }),
+    /* @__PURE__ */ a("p", { class: "command where", children: [
+      /* @__PURE__ */ a("a", { href: linkTo(message.note), children: t.mail.note }),
+      mine && files.length > 0 && !ended && /* @__PURE__ */ a("button", { type: "button", class: "plain", onClick: () => setEnds(true), children: t.mail.end })
+    ] }),
+    ends && /* @__PURE__ */ a(Ask, { title: t.mail.end, action: t.mail.end, isFinal: true, send: end, close: () => setEnds(false), children: /* @__PURE__ */ a("p", { children: state === "by-hand" ? t.mail.endByHand : t.mail.endText }) })
+  ] });
+};
+var inPage = async (name, sealed) => {
+  const bytes = new Uint8Array(await sealed.arrayBuffer());
+  let text = "";
+  for (let at = 0; at < bytes.length; at += 8192) text += String.fromCharCode(...bytes.subarray(at, at + 8192));
+  const page = await (await request("/ui/open.html")).text();
+  return page.replace("<main>", () => `<main data-name="${encodeURIComponent(name)}" data-sealed="${btoa(text)}">`);
+};
+var ByHand = ({
+  message: {
+    id,
+    who,
+    files: [file]
+  },
+  sealed
+}) => {
+  const { busy, failure, run } = useWork();
+  const name = file ? last(file.name) : id;
+  const content = async () => (await request(fileUrl(sealed.bucket, encode(sealed.path)))).blob();
+  const savePage = async () => saveAs(`${name}.html`, await inPage(name, await content()), "text/html");
+  const [fits, passphrase] = [(file?.size ?? 0) <= IN_PAGE, passphrases.get(id)];
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a("div", { class: "row", children: [
+      who === ANYBODY && fits && /* @__PURE__ */ a("button", { type: "button", class: "main", disabled: busy, onClick: () => run(savePage), children: t.proofAsPage }),
+      /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: () => run(async () => saveAs(`${name}.age`, await content())), children: t.mail.saveSealed }),
+      who === ANYBODY && !fits && /* @__PURE__ */ a("a", { class: "button", href: "/ui/open.html", download: "open.html", children: t.mail.saveOpener })
+    ] }),
+    passphrase && /* @__PURE__ */ a($, { children: [
+      /* @__PURE__ */ a("p", { children: t.mail.tellPassphrase }),
+      /* @__PURE__ */ a(Command, { text: passphrase })
+    ] }),
+    /* @__PURE__ */ a(Trouble, { failure })
+  ] });
+};
+
 // src/screens/messages.tsx
 var openSealed = async (file) => {
   const { messages } = JSON.parse(await upload("/v1/letters", file));
@@ -602,9 +745,9 @@ var Box = () => {
 };
 
 // src/screens/conversation.tsx
-var PAGE2 = 50;
+var PAGE = 50;
 var Conversation = ({ who }) => {
-  const [count, setCount] = s(PAGE2);
+  const [count, setCount] = s(PAGE);
   const { data, failure, reload } = useData(() => ask(`/v1/messages/${who}?n=${count}`), [who, count]);
   const contact = useData(() => ask("/v1/contacts"), []).data?.contacts.find(
     ({ name }) => name === decode(who)
@@ -612,7 +755,7 @@ var Conversation = ({ who }) => {
   const newest2 = data?.messages.at(-1);
   y(() => {
     if (newest2 && !newest2.mine) localStorage.setItem(SEEN + newest2.from, newest2.id);
-    if (count === PAGE2) scrollTo(0, document.body.scrollHeight);
+    if (count === PAGE) scrollTo(0, document.body.scrollHeight);
   }, [newest2?.id, contact?.name]);
   return /* @__PURE__ */ a("div", { class: "talk", children: [
     /* @__PURE__ */ a("header", { class: "head", children: /* @__PURE__ */ a("nav", { "aria-label": t.path, class: "crumbs", children: [
@@ -691,6 +834,1043 @@ var Write = ({ who, done }) => {
   ] });
 };
 
+// src/dav.ts
+var url = (bucket, path) => `/dav/${bucket}/${path}`;
+var makeFolder = async (bucket, folder, name) => {
+  await request(url(bucket, join(folder, encode(name))), { method: "MKCOL" });
+};
+var rename = async (bucket, path, name) => {
+  const target = name.startsWith("/") ? encode(name.slice(1)) : join(parent(path), encode(name));
+  const headers = { destination: url(bucket, target), overwrite: "F" };
+  await request(url(bucket, path), { method: "MOVE", headers });
+  return target;
+};
+
+// src/actors.ts
+var account = (name, uid, words) => name ?? (typeof uid === "number" ? words.account(uid) : null);
+var nameOf2 = (actor, words) => {
+  if (actor.via === "others") return words.others;
+  const user = account(actor.user, actor.uid, words);
+  const login = account(actor.login_user, actor.login === actor.uid ? null : actor.login, words);
+  const way = user ? null : words.via[actor.via] ?? actor.via;
+  const more = [actor.program ?? way, login && words.login(login)].filter(Boolean).join(", ");
+  return `${user ?? words.somebody}${actor.node ? `@${actor.node}` : ""}${more && ` (${more})`}`;
+};
+var namesOf = (actors, words) => [...new Set(actors.map((actor) => nameOf2(actor, words)))].join(", ");
+
+// src/sentence.tsx
+var OWN = "default";
+var signer = (line) => {
+  if (line.wallet) return line.wallet === OWN ? t.thisNodeSigned : line.wallet;
+  return line.author ? `${line.author.slice(0, 8)}…` : t.nobody;
+};
+var signature = (line) => line.wallet === OWN ? t.signedHere : t.signedBy(signer(line));
+var verb = (line) => t.ops[line.op] ?? line.op;
+var What = ({ line }) => /* @__PURE__ */ a($, { children: [
+  /* @__PURE__ */ a("b", { children: line.token && line.sha256 ? /* @__PURE__ */ a("a", { href: link("token", line.sha256), children: verb(line) }) : verb(line) }),
+  line.from && /* @__PURE__ */ a($, { children: [
+    " ",
+    t.from(safe(line.from))
+  ] }),
+  line.op === "hold" && /* @__PURE__ */ a($, { children: [
+    ": ",
+    safe(line.target ?? "")
+  ] }),
+  line.op === "note" && line.target && /* @__PURE__ */ a($, { children: [
+    ": ",
+    /* @__PURE__ */ a("q", { children: safe(line.target) })
+  ] }),
+  line.op === "witness" && /* @__PURE__ */ a($, { children: [
+    " ",
+    t.witnesses.inLog(safe(line.target ?? ""), number(line.size ?? 0))
+  ] }),
+  line.op !== "witness" && typeof line.size === "number" && /* @__PURE__ */ a($, { children: [
+    ", ",
+    size(line.size)
+  ] }),
+  (line.cause === "foreign" || line.op === "accept") && /* @__PURE__ */ a($, { children: [
+    " (",
+    t.causeForeign,
+    ")"
+  ] })
+] });
+var By = ({ line }) => {
+  if (!line.by?.length) return null;
+  const names = safe(namesOf(line.by, t.who));
+  return /* @__PURE__ */ a($, { children: line.op === "who" ? `: ${names}` : `, ${t.who.by(names)}` });
+};
+var amountOf = (line) => line.to?.length ? line.to.reduce((sum, { amount }) => sum + amount, 0) : line.amount ?? null;
+var Sentence = ({ line }) => {
+  const amount = amountOf(line);
+  if (!line.bucket)
+    return /* @__PURE__ */ a("span", { class: "aside", children: [
+      signer(line),
+      " ",
+      /* @__PURE__ */ a(What, { line }),
+      amount !== null && /* @__PURE__ */ a($, { children: [
+        " ",
+        t.coins(amount)
+      ] }),
+      /* @__PURE__ */ a(By, { line })
+    ] });
+  return /* @__PURE__ */ a($, { children: [
+    line.path && /* @__PURE__ */ a($, { children: [
+      /* @__PURE__ */ a("a", { href: link("file", line.bucket, pathOf(line)), children: safe(line.path) }),
+      " ",
+      t.inFolder,
+      " "
+    ] }),
+    /* @__PURE__ */ a("a", { href: link("folders", line.bucket), children: line.bucket }),
+    ": ",
+    /* @__PURE__ */ a(What, { line }),
+    /* @__PURE__ */ a(By, { line }),
+    line.wallet !== OWN && /* @__PURE__ */ a($, { children: [
+      ", ",
+      signature(line)
+    ] })
+  ] });
+};
+var Standing = ({ line }) => /* @__PURE__ */ a("small", { children: [
+  line.block === null || line.block === void 0 ? t.notFinal : /* @__PURE__ */ a("a", { href: link("ledger", "block", String(line.block)), children: t.block(line.block) }),
+  ", ",
+  signature(line),
+  line.blake3 && /* @__PURE__ */ a($, { children: [
+    ", ",
+    /* @__PURE__ */ a("code", { title: line.blake3, children: short(line.blake3) })
+  ] })
+] });
+
+// src/state.tsx
+var StateOf2 = ({ entry }) => {
+  if (entry.kind === "directory") return null;
+  if (entry.kind === "special") return /* @__PURE__ */ a(Mark, { state: "none", children: t.notRecordedKind });
+  switch (entry.state) {
+    case "ok":
+      return /* @__PURE__ */ a(Mark, { state: "ok", children: t.matches });
+    case "damaged":
+      return /* @__PURE__ */ a(Mark, { state: "bad", children: t.isDamaged });
+    case "foreign":
+      return /* @__PURE__ */ a(Mark, { state: "warn", children: t.isForeign });
+    case "pending":
+      return /* @__PURE__ */ a(Mark, { state: "busy", children: t.isPending });
+    default:
+      return /* @__PURE__ */ a(Mark, { state: "none", children: t.isRecorded });
+  }
+};
+
+// src/screens/damage.tsx
+var Bar = ({ ranges, size: size2 }) => /* @__PURE__ */ a("svg", { viewBox: "0 0 100 4", preserveAspectRatio: "none", class: "bar", role: "img", "aria-label": t.whereDamaged, children: [
+  /* @__PURE__ */ a("rect", { width: "100", height: "4" }),
+  ranges.map(([first, end]) => {
+    const width = Math.max(1, (end - first + 1) / size2 * 100);
+    return /* @__PURE__ */ a("rect", { class: "hurt", x: Math.min(first / size2 * 100, 100 - width), width, height: "4" }, first);
+  })
+] });
+var Difference = ({ entry }) => {
+  const isForeign2 = entry.state === "foreign";
+  const ranges = entry.ranges ?? [];
+  return /* @__PURE__ */ a($, { children: [
+    !isForeign2 && /* @__PURE__ */ a("p", { children: t.damagedText }),
+    isForeign2 && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: t.foreignText }) }),
+    !isForeign2 && ranges.length === 0 && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "bad", children: t.allDiffers }) }),
+    ranges.slice(0, 3).map(([first, end]) => /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "bad", children: t.bytesDiffer(number(first), number(end), entry.block ?? 0) }) }, first)),
+    ranges.length > 3 && /* @__PURE__ */ a("p", { children: t.moreRanges(ranges.length - 3) }),
+    ranges.length > 0 && /* @__PURE__ */ a(Bar, { ranges, size: entry.size })
+  ] });
+};
+var restoreWith = async (bucket, path, copy) => {
+  try {
+    return JSON.parse(await upload(`/v1/buckets/${bucket}/restore/${path}`, copy)).saved ?? null;
+  } catch (error) {
+    throw failureOf(error).kind === "precondition" ? new Failure("other-copy", copy.name) : error;
+  }
+};
+var repair = async (bucket, path) => (await post(`/v1/buckets/${bucket}/repair/${path}`)).saved ?? null;
+var Saved = ({ place }) => place ? /* @__PURE__ */ a($, { children: [
+  t.replacedSaved,
+  " ",
+  /* @__PURE__ */ a("code", { children: safe(place) })
+] }) : /* @__PURE__ */ a($, { children: t.restore.repaired });
+var Damage = ({ bucket, path, entry }) => {
+  const { busy, failure, run } = useWork();
+  const input = _(null);
+  const [outcome, setOutcome] = s(null);
+  if (entry.state !== "damaged" && entry.state !== "foreign") return outcome && /* @__PURE__ */ a("p", { role: "status", children: outcome });
+  const checkAgain = () => post(`/v1/buckets/${bucket}/verify/${path}`);
+  const accept2 = () => run(async () => {
+    const { warning } = await post(`/v1/buckets/${bucket}/accept/${path}`);
+    setOutcome(warning ? /* @__PURE__ */ a(Mark, { state: "warn", children: safe(warning) }) : null);
+    await checkAgain();
+  });
+  const replace = (work) => run(async () => {
+    setOutcome(/* @__PURE__ */ a(Saved, { place: await work() }));
+    await checkAgain();
+  });
+  const restore = (file) => file && replace(() => restoreWith(bucket, path, file));
+  const isDamaged = entry.state === "damaged";
+  return /* @__PURE__ */ a("section", { class: "damage", "aria-label": t.state, children: [
+    /* @__PURE__ */ a(Difference, { entry }),
+    /* @__PURE__ */ a(Trouble, { failure }),
+    /* @__PURE__ */ a("div", { class: "row", children: [
+      isDamaged && /* @__PURE__ */ a("button", { type: "button", class: "main", disabled: busy, onClick: () => replace(() => repair(bucket, path)), children: t.restore.repair }),
+      entry.blake3 && /* @__PURE__ */ a("button", { type: "button", class: isDamaged ? "" : "main", disabled: busy, onClick: () => input.current?.click(), children: t.haveRightCopy }),
+      /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: accept2, children: t.signIt }),
+      /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: () => run(checkAgain), children: t.checkAgain })
+    ] }),
+    /* @__PURE__ */ a(
+      "input",
+      {
+        ref: input,
+        type: "file",
+        hidden: true,
+        "aria-label": t.haveRightCopy,
+        onChange: (event) => restore(event.currentTarget.files?.[0])
+      }
+    )
+  ] });
+};
+
+// src/screens/give.tsx
+var Give = ({ bucket, path, close }) => {
+  const { data } = useData(() => ask("/v1/contacts"), [], false);
+  const [who, setWho] = s("");
+  const [chosen2, setChosen] = s(randomPassphrase);
+  const send = async (field) => {
+    const passphrase = field("passphrase");
+    const wanted2 = passphrase ? { passphrase: inBase64(passphrase) } : { text: field("text"), until: untilOf(field) };
+    const { messages } = await post(`/v1/messages/${encodeURIComponent(who)}`, {
+      files: [{ bucket, path: decode(path) }],
+      ...wanted2
+    });
+    for (const { id } of messages) passphrases.set(id, passphrase);
+    go("messages", encodeURIComponent(who));
+  };
+  return /* @__PURE__ */ a(Ask, { title: t.mail.giveTitle(safe(decode(last(path)))), action: t.mail.giveNow, send, close, children: [
+    /* @__PURE__ */ a("label", { children: [
+      t.mail.toWhom,
+      /* @__PURE__ */ a("select", { value: who, required: true, onChange: (event) => setWho(event.currentTarget.value), children: [
+        /* @__PURE__ */ a("option", { value: "" }),
+        data?.contacts.filter(({ request: request2 }) => !request2).map(({ name }) => /* @__PURE__ */ a("option", { value: name, children: safe(name) }, name)),
+        /* @__PURE__ */ a("option", { value: ANYBODY, children: t.mail.anybody })
+      ] })
+    ] }),
+    who === ANYBODY && /* @__PURE__ */ a($, { children: [
+      /* @__PURE__ */ a("label", { children: [
+        t.mail.passphrase,
+        /* @__PURE__ */ a(
+          "input",
+          {
+            name: "passphrase",
+            required: true,
+            spellcheck: false,
+            value: chosen2,
+            onInput: (event) => setChosen(event.currentTarget.value)
+          }
+        )
+      ] }),
+      /* @__PURE__ */ a(Weakness, { passphrase: chosen2 })
+    ] }),
+    data?.contacts.some(({ name, address }) => name === who && address) && /* @__PURE__ */ a($, { children: [
+      /* @__PURE__ */ a("label", { children: [
+        t.mail.withText,
+        /* @__PURE__ */ a("textarea", { name: "text", rows: 2 })
+      ] }),
+      /* @__PURE__ */ a(Until, { label: t.mail.lastDay, required: false })
+    ] }),
+    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: t.mail.giveText }) })
+  ] });
+};
+
+// src/screens/make-proof.tsx
+var escape = (text) => text.replace(/[&<>"']/g, (char) => `&#${char.charCodeAt(0)};`);
+var onePage = async (name, proof, vkey) => {
+  const page = await (await request("/ui/check.html")).text();
+  const open = proof.open ? ` data-open="${escape(proof.open)}"` : "";
+  const given = `<div hidden id="given" data-proof="${escape(proof.proof ?? "")}" data-state="${escape(proof.state ?? "")}"${open}></div>`;
+  const facts = [t.proofOf(name), t.proofMade(exact((/* @__PURE__ */ new Date()).toISOString())), t.proofKey(vkey)];
+  const shown = facts.map((fact) => `<p>${escape(fact)}</p>`).join("");
+  return page.replace('<div id="checker">', () => `${given}${shown}<div id="checker">`);
+};
+var ofPast = async (url2, { at, txid, hasState }) => {
+  const proof = await ask(`${url2}&${atQuery(at)}&state=${hasState}`);
+  if (proof.txid !== txid) throw new Failure("internal", `the proof is about ${proof.txid}, and not about ${txid}`);
+  return proof;
+};
+var make = async (bucket, path, past) => {
+  const { ledger, buckets } = await ask("/v1/status");
+  const isEncrypted = buckets.some(({ origin, locked }) => origin === bucket && typeof locked === "boolean");
+  const url2 = `/v1/buckets/${bucket}/proof/${path}?open=${isEncrypted}`;
+  if (past) return { vkey: ledger.vkey, newest: await ofPast(url2, past), first: null };
+  const newest2 = await ask(`${url2}&state=true`);
+  return {
+    vkey: ledger.vkey,
+    newest: newest2,
+    first: newest2.unchanged_since ? await ask(`${url2}&first=true`) : null
+  };
+};
+var Confirmed = ({ proof }) => /* @__PURE__ */ a($, { children: [
+  proof.confirmed ? /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "ok", children: t.witnesses.proofConfirmed }) }) : /* @__PURE__ */ a("p", { children: [
+    /* @__PURE__ */ a(Mark, { state: "warn", children: t.witnesses.proofUnconfirmed }),
+    " ",
+    /* @__PURE__ */ a("a", { href: WITNESSES, children: t.witnesses.title })
+  ] }),
+  proof.warnings?.map((warning) => /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: safe(warning) }) }, warning))
+] });
+var MakeProof = ({ bucket, path, past, close }) => {
+  const [hasState, setHasState] = s(false);
+  const load4 = () => make(bucket, path, past && { ...past, hasState });
+  const { data: made, failure } = useData(load4, [bucket, path, past, hasState], !past);
+  const [wantsFirst, setWantsFirst] = s(false);
+  const data = wantsFirst && made?.first || made?.newest;
+  const { busy, failure: unsaved, run } = useWork();
+  const plain = decode(last(path));
+  const name = safe(plain);
+  const vkey = made?.vkey ?? "";
+  const saveFiles = () => {
+    if (!data?.proof) return;
+    saveAs(`${plain}.tlog-proof`, data.proof);
+    if (data.state) saveAs(`${plain}.tlog-proof.state`, data.state);
+    if (data.open) saveAs(`${plain}.tlog-proof.open`, data.open);
+    saveAs("log.vkey", `${vkey}
+`);
+  };
+  const savePage = () => run(async () => {
+    if (data) saveAs(`${plain}.proof.html`, await onePage(name, data, vkey), "text/html");
+  });
+  return /* @__PURE__ */ a(Dialog, { title: t.makeProof, close, children: [
+    /* @__PURE__ */ a("p", { children: t.proofShows(name) }),
+    made?.first?.time && /* @__PURE__ */ a(Tick, { label: t.proofFirst(local(made.first.time)), is: wantsFirst, set: setWantsFirst }),
+    past && !hasState && /* @__PURE__ */ a("p", { children: t.past.proofOfVersion }),
+    past?.hasState && /* @__PURE__ */ a(Tick, { label: t.past.proveState, is: hasState, set: setHasState }),
+    data?.time && /* @__PURE__ */ a("p", { children: t.proofDate(local(data.time)) }),
+    data && /* @__PURE__ */ a(Confirmed, { proof: data }),
+    data?.open && /* @__PURE__ */ a("p", { children: t.proofOpens }),
+    /* @__PURE__ */ a(Trouble, { failure: failure ?? unsaved }),
+    /* @__PURE__ */ a("div", { class: "row", children: [
+      /* @__PURE__ */ a("button", { type: "button", class: "main", disabled: busy || !data?.proof || !vkey, onClick: savePage, children: t.proofAsPage }),
+      /* @__PURE__ */ a("button", { type: "button", disabled: !data?.proof || !vkey, onClick: saveFiles, children: t.proofAsFiles })
+    ] }),
+    /* @__PURE__ */ a("p", { children: t.proofKeep }),
+    vkey && /* @__PURE__ */ a("details", { children: [
+      /* @__PURE__ */ a("summary", { children: t.ownKey }),
+      /* @__PURE__ */ a("p", { children: t.ownKeyText }),
+      /* @__PURE__ */ a(Command, { text: vkey })
+    ] })
+  ] });
+};
+
+// src/screens/note.tsx
+var MOST_BYTES = 1024;
+var isNote = (line) => line.op === "note";
+var isAbout = (note, line) => isNote(note) && !isNote(line) && !!note.change && note.change === line.change;
+var OneNote = ({ line }) => /* @__PURE__ */ a("p", { class: "note", children: [
+  /* @__PURE__ */ a(What, { line }),
+  /* @__PURE__ */ a("br", {}),
+  /* @__PURE__ */ a("small", { children: [
+    /* @__PURE__ */ a("a", { href: link("ledger", "transaction", line.txid), children: /* @__PURE__ */ a(Moment, { of: line.time }) }),
+    /* @__PURE__ */ a(By, { line })
+  ] })
+] });
+var NewNote = ({ bucket, path, changes, done }) => {
+  const [text, setText] = s("");
+  const [txid, setTxid] = s();
+  const { busy, failure, run } = useWork();
+  const type = (typed) => {
+    if (!text) setTxid(changes[0]?.txid);
+    setText(typed);
+  };
+  const send = (event) => {
+    event.preventDefault();
+    run(async () => {
+      await post(routeOf(bucket, "notes", path), { text: text.trim(), txid });
+      setText("");
+      done();
+    });
+  };
+  const key = (event) => {
+    if (text && event.key === "Escape") event.stopPropagation();
+  };
+  const isTooLong = new TextEncoder().encode(text.trim()).length > MOST_BYTES;
+  return /* @__PURE__ */ a("form", { onSubmit: send, onKeyDown: key, autocomplete: "off", children: [
+    /* @__PURE__ */ a("label", { children: [
+      t.notes.field,
+      /* @__PURE__ */ a("input", { value: text, readOnly: busy, onInput: (event) => type(event.currentTarget.value) })
+    ] }),
+    text && /* @__PURE__ */ a($, { children: [
+      changes.length > 1 && /* @__PURE__ */ a("label", { children: [
+        t.notes.about,
+        /* @__PURE__ */ a("select", { value: txid, onChange: (event) => setTxid(event.currentTarget.value), children: changes.map((line) => /* @__PURE__ */ a("option", { value: line.txid, children: [
+          local(line.time),
+          ": ",
+          verb(line)
+        ] }, line.txid)) })
+      ] }),
+      /* @__PURE__ */ a("p", { role: "status", children: isTooLong ? /* @__PURE__ */ a(Mark, { state: "bad", children: t.notes.tooLong }) : /* @__PURE__ */ a("small", { children: t.notes.isFinal }) }),
+      /* @__PURE__ */ a(Trouble, { failure, isOpen: true }),
+      /* @__PURE__ */ a("button", { type: "submit", disabled: busy || isTooLong || !text.trim(), children: t.notes.add })
+    ] })
+  ] });
+};
+
+// src/screens/preview.tsx
+var TYPES = {
+  png: ["picture", "image/png"],
+  jpg: ["picture", "image/jpeg"],
+  jpeg: ["picture", "image/jpeg"],
+  gif: ["picture", "image/gif"],
+  webp: ["picture", "image/webp"],
+  avif: ["picture", "image/avif"],
+  bmp: ["picture", "image/bmp"],
+  svg: ["picture", "image/svg+xml"],
+  pdf: ["pdf", "application/pdf"],
+  mp3: ["sound", "audio/mpeg"],
+  wav: ["sound", "audio/wav"],
+  ogg: ["sound", "audio/ogg"],
+  flac: ["sound", "audio/flac"],
+  m4a: ["sound", "audio/mp4"],
+  mp4: ["film", "video/mp4"],
+  webm: ["film", "video/webm"]
+};
+var MOST2 = 256 << 20;
+var TEXT = 256 << 10;
+var EDITABLE = 1 << 20;
+var contentOf = (reply) => reply.arrayBuffer().catch((error) => {
+  throw new Failure("broken-off", String(error));
+});
+var load2 = async (bucket, path, bytes, at) => {
+  const name = last(path).toLowerCase();
+  const [kind, media] = TYPES[name.split(".").at(-1) ?? ""] ?? ["text", "text/plain"];
+  const url2 = fileUrl(bucket, path) + (at ? `?${atQuery(at)}` : "");
+  if (kind !== "text") {
+    if (bytes > MOST2 || kind === "pdf" && !navigator.pdfViewerEnabled) return null;
+    const content2 = await contentOf(await request(url2));
+    return { kind, url: URL.createObjectURL(new Blob([content2], { type: media })), text: "", tag: null };
+  }
+  const isWhole = bytes <= EDITABLE;
+  const reply = await request(url2, isWhole ? {} : { headers: { range: `bytes=0-${TEXT - 1}` } });
+  const content = new Uint8Array(await contentOf(reply));
+  if (content.includes(0)) return null;
+  try {
+    const text = new TextDecoder("utf-8", { fatal: true }).decode(content, { stream: !isWhole });
+    return { kind, url: "", text, tag: isWhole && !at ? reply.headers.get("etag") : null };
+  } catch {
+    return null;
+  }
+};
+var Preview = ({ bucket, path, bytes, blake3, at }) => {
+  const [shown, setShown] = s(null);
+  const [failure, setFailure] = s(null);
+  y(() => {
+    let [isWanted, url2] = [true, ""];
+    setFailure(null);
+    load2(bucket, path, bytes, at).then(
+      (found) => {
+        url2 = found?.url ?? "";
+        if (isWanted) setShown(found);
+        else URL.revokeObjectURL(url2);
+      },
+      (error) => isWanted && setFailure(notice(error))
+    );
+    return () => {
+      isWanted = false;
+      URL.revokeObjectURL(url2);
+    };
+  }, [bucket, path, blake3, at]);
+  if (failure) return /* @__PURE__ */ a(Trouble, { failure });
+  if (!shown)
+    return /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: t.noPreview }) });
+  const name = t.previewOf(safe(decode(last(path))));
+  switch (shown.kind) {
+    case "picture":
+      return /* @__PURE__ */ a("img", { class: "preview", src: shown.url, alt: name });
+    case "pdf":
+      return /* @__PURE__ */ a("iframe", { class: "preview", src: shown.url, title: name });
+    case "sound":
+      return /* @__PURE__ */ a("audio", { class: "preview", src: shown.url, controls: true, "aria-label": name });
+    case "film":
+      return /* @__PURE__ */ a("video", { class: "preview", src: shown.url, controls: true, "aria-label": name });
+    default:
+      return /* @__PURE__ */ a(Text, { bucket, path, shown, bytes }, shown.tag);
+  }
+};
+var Text = ({
+  bucket,
+  path,
+  shown,
+  bytes
+}) => {
+  const { busy, failure, run } = useWork();
+  const [draft, setDraft] = s(null);
+  const save = () => run(async () => {
+    const headers = { "if-match": shown.tag ?? "*" };
+    await request(fileUrl(bucket, path), { method: "PUT", body: draft ?? "", headers });
+    setDraft(null);
+  });
+  const label = t.previewOf(safe(decode(last(path))));
+  if (draft !== null) {
+    return /* @__PURE__ */ a("div", { class: "edit", children: [
+      /* @__PURE__ */ a("textarea", { "aria-label": label, value: draft, rows: 12, onInput: (event) => setDraft(event.currentTarget.value) }),
+      /* @__PURE__ */ a(Trouble, { failure }),
+      /* @__PURE__ */ a("div", { class: "row", children: [
+        /* @__PURE__ */ a("button", { type: "button", class: "main", disabled: busy, onClick: save, children: t.save }),
+        /* @__PURE__ */ a("button", { type: "button", onClick: () => setDraft(null), children: t.cancel })
+      ] })
+    ] });
+  }
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a("pre", { class: "preview", role: "region", "aria-label": label, tabIndex: 0, children: safeText(shown.text) }),
+    bytes > EDITABLE && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: t.beginning(size(TEXT)) }) }),
+    shown.tag && /* @__PURE__ */ a("button", { type: "button", onClick: () => setDraft(shown.text), children: t.edit })
+  ] });
+};
+
+// src/screens/version.tsx
+var bringBack = ({ bucket, path }, at, time) => {
+  wanted.value = { bucket, path, at, time, isFolder: false, next: link("file", bucket, path) };
+};
+var DownloadVersion = ({ bucket, path, at }) => {
+  const { busy, failure, run } = useWork();
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: () => run(() => download(bucket, path, at)), children: t.download }),
+    /* @__PURE__ */ a(Trouble, { failure })
+  ] });
+};
+var Note = ({ line, version }) => {
+  if (line.op === "put" && !line.blake3 && !line.target) return /* @__PURE__ */ a("small", { children: t.past.sizeOnly });
+  if (!version) return null;
+  if (version.present) return /* @__PURE__ */ a(Mark, { state: "none", children: t.past.isPresent });
+  if (!version.kept) return /* @__PURE__ */ a(Mark, { state: "warn", children: t.past.isNotKept });
+  return isForeign(line) ? /* @__PURE__ */ a("small", { children: t.past.foreignText }) : null;
+};
+var isForeign = (line) => line.cause === "foreign" && line.op !== "accept";
+var VersionActions = ({ bucket, path, line, version, mayRestore }) => {
+  const [shows, setShows] = s(null);
+  const close = () => setShows(null);
+  const time = local(line.time);
+  const action = (label, act) => /* @__PURE__ */ a("button", { type: "button", class: "plain", "aria-label": t.past.ofVersion(label, time), onClick: act, children: label });
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a("div", { children: /* @__PURE__ */ a(Note, { line, version }) }),
+    /* @__PURE__ */ a("div", { class: "actions", children: [
+      line.blake3 && (version?.kept || version?.present) && action(t.past.open, () => setShows("content")),
+      mayRestore && version?.kept && !version.present && !isForeign(line) && action(t.past.bringBack, () => bringBack({ bucket, path }, line.txid, line.time)),
+      line.blake3 && version && action(t.makeProof, () => setShows("proof")),
+      /* @__PURE__ */ a(
+        "a",
+        {
+          href: pastLink(bucket, line.time, parent(pathOf(line))),
+          "aria-label": t.past.ofVersion(t.past.folderThen, time),
+          children: t.past.folderThen
+        }
+      )
+    ] }),
+    shows === "content" && /* @__PURE__ */ a(Dialog, { title: t.past.versionOf(safe(decode(last(path))), time), close, children: [
+      /* @__PURE__ */ a("p", { children: size(line.size ?? 0) }),
+      /* @__PURE__ */ a(Preview, { bucket, path, bytes: line.size ?? 0, blake3: line.blake3 ?? null, at: line.txid }),
+      /* @__PURE__ */ a("div", { class: "row", children: /* @__PURE__ */ a(DownloadVersion, { bucket, path, at: line.txid }) })
+    ] }),
+    shows === "proof" && /* @__PURE__ */ a(
+      MakeProof,
+      {
+        bucket,
+        path,
+        past: { at: line.txid, txid: line.txid, hasState: false },
+        close
+      }
+    )
+  ] });
+};
+
+// src/screens/file.tsx
+var Panel = ({
+  path,
+  back,
+  children
+}) => {
+  const name = safe(decode(last(path)));
+  const title = _(null);
+  y(() => title.current?.focus({ preventScroll: true }), []);
+  const key = (event) => {
+    const isElsewhere = event.target instanceof HTMLElement && event.target.closest("dialog, textarea");
+    if (event.key === "Escape" && !isElsewhere) location.hash = back;
+  };
+  return /* @__PURE__ */ a("aside", { "aria-label": name, class: "file", onKeyDown: key, children: [
+    /* @__PURE__ */ a("header", { class: "head", children: [
+      /* @__PURE__ */ a("h2", { ref: title, tabIndex: -1, children: name }),
+      /* @__PURE__ */ a("a", { class: "button", href: back, children: t.close })
+    ] }),
+    children
+  ] });
+};
+var OneFile = ({ bucket, path }) => {
+  const { data, failure } = useData(() => ask(`/v1/buckets/${bucket}/entries/${path}`), [bucket, path]);
+  const entry = failure?.kind === "file-missing" ? void 0 : data?.entries[0];
+  return /* @__PURE__ */ a(Panel, { path, back: link("folders", bucket, parent(path)), children: [
+    /* @__PURE__ */ a(Trouble, { failure }),
+    entry && /* @__PURE__ */ a($, { children: [
+      /* @__PURE__ */ a("p", { children: [
+        size(entry.size),
+        ", ",
+        /* @__PURE__ */ a(StateOf2, { entry })
+      ] }),
+      entry.sha256 && /* @__PURE__ */ a(TokenLink, { sha256: entry.sha256 }),
+      /* @__PURE__ */ a(Damage, { bucket, path, entry }),
+      /* @__PURE__ */ a(Actions, { bucket, path, entry }),
+      entry.state !== "damaged" && /* @__PURE__ */ a(Preview, { bucket, path, bytes: entry.size, blake3: entry.blake3 ?? null })
+    ] }),
+    /* @__PURE__ */ a(History, { bucket, path })
+  ] });
+};
+var Actions = ({ bucket, path, entry }) => {
+  const { busy, failure, run } = useWork();
+  const [asks, setAsks] = s(null);
+  const close = () => setAsks(null);
+  const prove = () => run(async () => {
+    const { findings } = await post(`/v1/buckets/${bucket}/verify/${path}`);
+    const found = findings.find((one) => pathOf(one) === pathOf(entry) && one.difference !== "foreign");
+    setAsks(found && found.fields.join() !== "mode" ? "differs" : "proof");
+  });
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a("div", { class: "row", children: [
+      entry.blake3 && /* @__PURE__ */ a("button", { type: "button", class: entry.state === "damaged" ? "" : "main", disabled: busy, onClick: prove, children: t.makeProof }),
+      /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: () => run(() => download(bucket, path)), children: t.download }),
+      entry.blake3 && /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks("give"), children: t.mail.give }),
+      /* @__PURE__ */ a(More, { label: t.moreOf(safe(decode(last(path)))), children: [
+        /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks("mint"), children: t.tokens.mint }),
+        /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks("rename"), children: t.rename }),
+        /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks("delete"), children: t.deleteFile })
+      ] })
+    ] }),
+    /* @__PURE__ */ a(Trouble, { failure }),
+    asks === "mint" && /* @__PURE__ */ a(Mint, { bucket, path, close }),
+    asks === "give" && /* @__PURE__ */ a(Give, { bucket, path, close }),
+    asks === "rename" && /* @__PURE__ */ a(Rename, { bucket, path, close }),
+    asks === "delete" && /* @__PURE__ */ a(Remove, { bucket, path, close }),
+    asks === "differs" && /* @__PURE__ */ a(Dialog, { title: t.makeProof, close, children: [
+      /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "bad", children: t.allDiffers }) }),
+      /* @__PURE__ */ a("p", { children: t.proofOfEarlier }),
+      /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks("proof"), children: t.proveEarlier })
+    ] }),
+    asks === "proof" && /* @__PURE__ */ a(MakeProof, { bucket, path, close })
+  ] });
+};
+var Rename = ({ bucket, path, close }) => {
+  const { busy, failure, run } = useWork();
+  const [name, setName] = s(decode(last(path)));
+  const send = (event) => {
+    event.preventDefault();
+    run(async () => {
+      const target = await rename(bucket, path, name);
+      close();
+      go("file", bucket, target);
+    });
+  };
+  return /* @__PURE__ */ a(Dialog, { title: t.rename, close, children: /* @__PURE__ */ a("form", { onSubmit: send, children: [
+    /* @__PURE__ */ a("label", { children: [
+      t.newName,
+      /* @__PURE__ */ a("input", { value: name, required: true, onInput: (event) => setName(event.currentTarget.value) })
+    ] }),
+    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: t.moveHint }) }),
+    /* @__PURE__ */ a(Trouble, { failure }),
+    /* @__PURE__ */ a("button", { type: "submit", class: "main", disabled: busy, children: t.rename })
+  ] }) });
+};
+var Remove = ({ bucket, path, close }) => {
+  const { busy, failure, run } = useWork();
+  const name = safe(decode(last(path)));
+  const { folder } = useFolder(bucket);
+  const { data, failure: unknown } = useData(
+    () => all(`${routeOf(bucket, "versions", path)}?n=1`),
+    [bucket, path],
+    false
+  );
+  const kept = folder?.versions;
+  const stays = kept?.mode === "on" && data?.[0]?.present && data[0].kept;
+  const remove = () => run(async () => {
+    await request(fileUrl(bucket, path), { method: "DELETE" });
+    close();
+    go("folders", bucket, parent(path));
+  });
+  return /* @__PURE__ */ a(Dialog, { title: t.deleteFileTitle(name), close, children: [
+    /* @__PURE__ */ a("p", { children: !folder || !(data ?? unknown) ? t.loading : stays ? t.keeping.fileStays(kept.days) : t.keeping.fileIsLost }),
+    /* @__PURE__ */ a(Trouble, { failure }),
+    /* @__PURE__ */ a("div", { class: "row", children: [
+      /* @__PURE__ */ a("button", { type: "button", class: "danger", disabled: busy, onClick: remove, children: t.deleteFileTitle(name) }),
+      /* @__PURE__ */ a("button", { type: "button", onClick: close, children: t.cancel })
+    ] })
+  ] });
+};
+var versionsOf = async (bucket, history, copy) => {
+  const sha2562 = await digest(copy);
+  const isEncrypted = history.some((line) => line.blake3 && !line.sha256);
+  const found = isEncrypted ? await all(`/v1/search?pattern=${sha2562}&bucket=${bucket}`) : [];
+  const isSame = (line) => line.sha256 === sha2562 || found.some((one) => one.txid === line.txid && !one.path?.includes(sha2562));
+  return history.filter(isSame).map((line) => line.txid);
+};
+var ROWS = 200;
+var useVersions = (bucket, path, history, most) => {
+  const url2 = `${routeOf(bucket, "versions", path)}?n=${most}`;
+  const { data, failure, reload } = useData(() => all(url2), [url2], false);
+  const isKnown = (line) => !!data?.some(({ txid }) => txid === line.txid);
+  const newest2 = history.find((line) => line.op !== "put" || !!line.blake3 || !!line.target);
+  const unknown = (data ?? failure) && newest2 && !isKnown(newest2) ? newest2.txid : null;
+  y(() => {
+    if (unknown) reload();
+  }, [unknown]);
+  return data ?? [];
+};
+var HistoryRows = ({ bucket, path, history, versions, mayRestore, old }) => {
+  const notes = history.filter(isNote).toReversed();
+  const row = (line) => /* @__PURE__ */ a("li", { class: old?.versions.includes(line.txid) ? "found" : "", children: [
+    /* @__PURE__ */ a(Moment, { of: line.time }),
+    /* @__PURE__ */ a("br", {}),
+    /* @__PURE__ */ a(What, { line }),
+    /* @__PURE__ */ a(By, { line }),
+    /* @__PURE__ */ a("br", {}),
+    /* @__PURE__ */ a(Standing, { line }),
+    notes.map((note) => isAbout(note, line) && /* @__PURE__ */ a(OneNote, { line: note }, note.txid)),
+    /* @__PURE__ */ a(
+      VersionActions,
+      {
+        bucket,
+        path,
+        line,
+        version: versions.find(({ txid }) => txid === line.txid),
+        mayRestore
+      }
+    ),
+    old?.versions.includes(line.txid) && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "ok", children: t.isThisVersion(safe(old.name)) }) })
+  ] }, line.txid);
+  const lone = (note) => !history.some((line) => isAbout(note, line)) && /* @__PURE__ */ a("li", { children: /* @__PURE__ */ a(OneNote, { line: note }) }, note.txid);
+  return /* @__PURE__ */ a("ol", { class: "line", children: history.map((line) => isNote(line) ? lone(line) : row(line)) });
+};
+var History = ({ bucket, path }) => {
+  const [most, setMost] = s(ROWS);
+  const url2 = `${routeOf(bucket, "log", path)}?n=${most}`;
+  const { data, failure, reload } = useData(() => all(url2), [url2]);
+  const changes = data?.filter((line) => !isNote(line)) ?? [];
+  const versions = useVersions(bucket, path, changes, most);
+  const { folder } = useFolder(bucket);
+  const takesNotes = !!folder && typeof folder.locked !== "boolean" && changes.length > 0;
+  const [old, setOld] = s(null);
+  const { busy, failure: unread, run } = useWork();
+  const input = _(null);
+  const compare = (file) => {
+    if (file && data) run(async () => setOld({ name: file.name, versions: await versionsOf(bucket, data, file) }));
+  };
+  const drop = (event) => {
+    event.preventDefault();
+    event.stopPropagation();
+    compare(event.dataTransfer?.files[0]);
+  };
+  return /* @__PURE__ */ a("section", { "aria-label": t.history, onDragOver: (event) => event.preventDefault(), onDrop: drop, children: [
+    /* @__PURE__ */ a("h3", { children: t.history }),
+    /* @__PURE__ */ a(Trouble, { failure: failure ?? unread }),
+    takesNotes && /* @__PURE__ */ a(NewNote, { bucket, path, changes, done: reload }),
+    /* @__PURE__ */ a(
+      HistoryRows,
+      {
+        bucket,
+        path,
+        history: data ?? [],
+        versions,
+        mayRestore: canRestore(folder),
+        old
+      }
+    ),
+    data?.length === most && /* @__PURE__ */ a("button", { type: "button", onClick: () => setMost(most + ROWS), children: t.past.older }),
+    /* @__PURE__ */ a("p", { role: "status", children: old?.versions.length === 0 && /* @__PURE__ */ a(Mark, { state: "warn", children: t.isNoVersion(safe(old.name)) }) }),
+    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: t.oldCopy }) }),
+    /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: () => input.current?.click(), children: t.compareCopy }),
+    /* @__PURE__ */ a(
+      "input",
+      {
+        ref: input,
+        type: "file",
+        hidden: true,
+        "aria-label": t.compareCopy,
+        onChange: (event) => compare(event.currentTarget.files?.[0])
+      }
+    )
+  ] });
+};
+
+// src/rows.tsx
+var PAGE2 = 200;
+var ROW = 41;
+var AROUND = 800;
+var Page = ({ page, load: load4, needs, row, columns, height, isLive }) => {
+  const { data } = useData(load4, needs, isLive);
+  return /* @__PURE__ */ a("tbody", { "data-page": page, children: data ? data.map(row) : /* @__PURE__ */ a(Space, { columns, height }) });
+};
+var Space = ({ columns, height }) => /* @__PURE__ */ a("tr", { "aria-hidden": "true", children: /* @__PURE__ */ a("td", { colSpan: columns, style: { height: `${height}px`, padding: 0, border: 0 } }) });
+var arrows = (event) => {
+  const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
+  const row = event.target instanceof HTMLElement ? event.target.closest("tr") : null;
+  if (!step || !row) return;
+  const rows = row.closest("table")?.rows;
+  const next = rows?.[row.rowIndex + step]?.querySelector("a");
+  if (!next) return;
+  event.preventDefault();
+  next.focus();
+};
+var nearView = (top, pages, heightOf) => {
+  let [at, first] = [top, 0];
+  while (first < pages - 1 && at + heightOf(first) < -AROUND) {
+    at += heightOf(first);
+    first += 1;
+  }
+  let last2 = first;
+  while (last2 < pages - 1 && at + heightOf(last2) < innerHeight + AROUND) {
+    at += heightOf(last2);
+    last2 += 1;
+  }
+  return { first, last: last2 };
+};
+var Rows = ({ total, load: load4, needs, columns, row, first, isLive = true }) => {
+  const pages = Math.ceil(total / PAGE2);
+  const start2 = _(null);
+  const heights = _([]);
+  const [near, setNear] = s({ first: 0, last: 0 });
+  const heightOf = (page) => heights.current[page] ?? Math.min(PAGE2, total - page * PAGE2) * ROW;
+  const between = (from, end) => {
+    let sum = 0;
+    for (let page = from; page < end; page += 1) sum += heightOf(page);
+    return sum;
+  };
+  y(() => {
+    const look = () => {
+      const place = start2.current?.getBoundingClientRect();
+      if (!place?.width) return;
+      const drawn = start2.current?.parentElement?.querySelectorAll("tbody[data-page]") ?? [];
+      for (const body of drawn) heights.current[Number(body.dataset["page"])] = body.offsetHeight;
+      const now = nearView(place.top, pages, heightOf);
+      setNear((old) => old.first === now.first && old.last === now.last ? old : now);
+    };
+    look();
+    addEventListener("scroll", look, { passive: true });
+    addEventListener("resize", look);
+    return () => {
+      removeEventListener("scroll", look);
+      removeEventListener("resize", look);
+    };
+  });
+  const last2 = Math.min(near.last, pages - 1);
+  const shown = Array.from({ length: Math.max(0, last2 - near.first + 1) }, (_2, at) => near.first + at);
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a("tbody", { ref: start2, children: /* @__PURE__ */ a(Space, { columns, height: between(0, near.first) }) }),
+    shown.map((page) => {
+      const from = page * PAGE2;
+      if (page === 0 && first)
+        return /* @__PURE__ */ a("tbody", { "data-page": page, children: first.map(row) }, page);
+      return /* @__PURE__ */ a(
+        Page,
+        {
+          page,
+          load: () => load4(from, PAGE2),
+          needs: [...needs, from],
+          columns,
+          row,
+          height: heightOf(page),
+          isLive
+        },
+        page
+      );
+    }),
+    /* @__PURE__ */ a("tbody", { children: /* @__PURE__ */ a(Space, { columns, height: between(last2 + 1, pages) }) })
+  ] });
+};
+
+// src/screens/as-it-was.tsx
+var forField = (time) => new Date(time ?? Date.now()).toLocaleString("sv").replace(" ", "T").slice(0, 16);
+var AsItWas = ({ bucket, folder, label, time }) => {
+  const [first, setFirst] = s(null);
+  const [read, setRead] = s(0);
+  const show = async (field) => {
+    const at = `${new Date(field("time")).toISOString().slice(0, 16)}Z`;
+    await momentOf(bucket, at, setRead).finally(() => setRead(0));
+    location.hash = pastLink(bucket, at, folder);
+  };
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a("button", { type: "button", onClick: () => setFirst(forField(time)), children: label }),
+    first && /* @__PURE__ */ a(Ask, { title: t.past.asItWas, action: t.past.show, send: show, close: () => setFirst(null), children: [
+      /* @__PURE__ */ a("p", { children: t.past.asItWasText }),
+      /* @__PURE__ */ a("label", { children: [
+        t.past.dateAndTime,
+        /* @__PURE__ */ a("input", { type: "datetime-local", name: "time", defaultValue: first, max: "9998-12-31T23:59", required: true })
+      ] }),
+      read > 0 && /* @__PURE__ */ a(Mark, { state: "busy", children: t.past.reading(number(read)) })
+    ] })
+  ] });
+};
+
+// src/screens/files.tsx
+var entriesUrl = (bucket, folder, name, from, count) => `/v1/buckets/${bucket}/entries/${folder}?skip=${from}&n=${count}&name=${encodeURIComponent(name)}`;
+var Files = ({ bucket, path, isFile }) => {
+  const folder = isFile ? parent(path) : path;
+  const [filter, setFilter] = s("");
+  const load4 = (from, count) => ask(entriesUrl(bucket, folder, filter, from, count));
+  const { data, failure, reload } = useData(() => load4(0, PAGE2), [bucket, folder, filter]);
+  const total = data?.total ?? 0;
+  const list = _(null);
+  const opened = _("");
+  y(() => {
+    if (!isFile && opened.current)
+      list.current?.querySelector(`a[href="${CSS.escape(opened.current)}"]`)?.focus();
+    opened.current = isFile ? link("file", bucket, path) : "";
+  }, [isFile, path]);
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a(Head, { bucket, folder, done: reload }),
+    /* @__PURE__ */ a(AboutVersions, { bucket, folder }),
+    /* @__PURE__ */ a("div", { class: isFile ? "split picked" : "split", children: [
+      /* @__PURE__ */ a(Drop, { bucket, folder, children: [
+        (total > 0 || filter) && /* @__PURE__ */ a(Filter, { text: filter, change: setFilter }),
+        /* @__PURE__ */ a(Unlisted, { bucket, failure, again: reload }),
+        total > 0 && /* @__PURE__ */ a("table", { ref: list, onKeyDown: arrows, children: [
+          /* @__PURE__ */ a(Columns, { time: t.changed }),
+          /* @__PURE__ */ a(
+            Rows,
+            {
+              total,
+              first: data?.entries ?? [],
+              needs: [bucket, folder, filter],
+              load: async (from, count) => (await load4(from, count)).entries,
+              columns: 4,
+              row: (entry) => /* @__PURE__ */ a(Row2, { bucket, entry, picked: isFile ? path : null }, pathOf(entry))
+            }
+          )
+        ] }),
+        data && total === 0 && /* @__PURE__ */ a("p", { class: "empty", children: filter ? t.noMatch : t.emptyFolder }),
+        total > 0 && /* @__PURE__ */ a("p", { class: "sum", children: /* @__PURE__ */ a("small", { children: [
+          t.entries(total, number(total)),
+          ". ",
+          t.statesExplained
+        ] }) })
+      ] }),
+      isFile && /* @__PURE__ */ a(OneFile, { bucket, path }, path)
+    ] })
+  ] });
+};
+var AboutVersions = ({ bucket, folder }) => {
+  const { folder: kept, reload } = useFolder(bucket);
+  return /* @__PURE__ */ a("div", { class: "ways", children: [
+    /* @__PURE__ */ a("div", { class: "row", children: [
+      /* @__PURE__ */ a(AsItWas, { bucket, folder, label: t.past.asItWas }),
+      /* @__PURE__ */ a("a", { class: "button", href: link("deleted", bucket, folder), children: t.past.deletedFiles }),
+      /* @__PURE__ */ a("a", { class: "button", href: link("versions", bucket), children: t.keeping.title })
+    ] }),
+    kept && /* @__PURE__ */ a(Keeping, { folder: kept, done: reload })
+  ] });
+};
+var Filter = ({ text, change }) => /* @__PURE__ */ a("label", { class: "filter", children: [
+  t.filter,
+  /* @__PURE__ */ a("input", { type: "search", value: text, onInput: (event) => change(event.currentTarget.value) })
+] });
+var Unlisted = ({ bucket, failure, again }) => failure?.kind === "passphrase" ? /* @__PURE__ */ a("div", { class: "empty", children: [
+  /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "none", children: t.isLocked }) }),
+  /* @__PURE__ */ a(Unlock, { bucket, done: again })
+] }) : /* @__PURE__ */ a(Trouble, { failure, again });
+var Crumbs = ({ bucket, folder, title, linkTo: linkTo2 }) => {
+  const steps = folder ? folder.split("/") : [];
+  const names = [bucket, ...steps].map((step) => safe(decode(step)));
+  return /* @__PURE__ */ a("nav", { "aria-label": t.path, class: "crumbs", children: [
+    /* @__PURE__ */ a("a", { href: link("folders"), children: t.folders }),
+    (title ? names : names.slice(0, -1)).map((name, at) => {
+      const above = steps.slice(0, at).join("/");
+      return /* @__PURE__ */ a("a", { href: linkTo2?.(above) ?? link("folders", bucket, above), children: name }, above);
+    }),
+    /* @__PURE__ */ a(Title, { children: title ?? names.at(-1) }, folder)
+  ] });
+};
+var Columns = ({ time }) => /* @__PURE__ */ a("thead", { children: /* @__PURE__ */ a("tr", { children: [
+  /* @__PURE__ */ a("th", { scope: "col", children: t.name }),
+  /* @__PURE__ */ a("th", { scope: "col", class: "num", children: t.size }),
+  /* @__PURE__ */ a("th", { scope: "col", class: "wide", children: time }),
+  /* @__PURE__ */ a("th", { scope: "col", children: t.state })
+] }) });
+var Row2 = ({ bucket, entry, picked }) => {
+  const path = pathOf(entry);
+  const isFolder = entry.kind === "directory";
+  const name = safe(decode(last(path)));
+  return /* @__PURE__ */ a("tr", { "aria-current": path === picked ? "true" : void 0, children: [
+    /* @__PURE__ */ a("th", { scope: "row", children: /* @__PURE__ */ a("a", { href: link(isFolder ? "folders" : "file", bucket, path), children: isFolder ? `${name}/` : name }) }),
+    /* @__PURE__ */ a("td", { class: "num", children: isFolder ? "" : size(entry.size) }),
+    /* @__PURE__ */ a("td", { class: "wide", children: /* @__PURE__ */ a(Time, { of: entry.modified }) }),
+    /* @__PURE__ */ a("td", { children: /* @__PURE__ */ a(StateOf2, { entry }) })
+  ] });
+};
+var Head = ({ bucket, folder, done }) => {
+  const { failure, run } = useWork();
+  const [names, setNames] = s(false);
+  const add = (files) => run(async () => {
+    await start(bucket, folder, chosen(files));
+    done();
+  });
+  return /* @__PURE__ */ a("header", { class: "head", children: [
+    /* @__PURE__ */ a(Crumbs, { bucket, folder }),
+    /* @__PURE__ */ a("div", { class: "row", children: [
+      /* @__PURE__ */ a("button", { type: "button", onClick: () => setNames(true), children: t.newSubfolder }),
+      /* @__PURE__ */ a(Choose, { label: t.addFiles, take: add, isMain: true, multiple: true }),
+      /* @__PURE__ */ a(Choose, { label: t.addWholeFolder, take: add, isFolder: true }),
+      /* @__PURE__ */ a(MoreOfFolder, { bucket, path: folder })
+    ] }),
+    /* @__PURE__ */ a(Trouble, { failure }),
+    names && /* @__PURE__ */ a(NewSubfolder, { bucket, folder, close: () => setNames(false), done })
+  ] });
+};
+var NewSubfolder = ({ bucket, folder, close, done }) => {
+  const { busy, failure, run } = useWork();
+  const [name, setName] = s("");
+  const send = (event) => {
+    event.preventDefault();
+    run(async () => {
+      await makeFolder(bucket, folder, name);
+      close();
+      done();
+    });
+  };
+  return /* @__PURE__ */ a(Dialog, { title: t.newSubfolder, close, children: /* @__PURE__ */ a("form", { onSubmit: send, children: [
+    /* @__PURE__ */ a("label", { children: [
+      t.name,
+      /* @__PURE__ */ a("input", { value: name, required: true, onInput: (event) => setName(event.currentTarget.value) })
+    ] }),
+    /* @__PURE__ */ a(Trouble, { failure }),
+    /* @__PURE__ */ a("button", { type: "submit", class: "main", disabled: busy, children: t.makeFolder })
+  ] }) });
+};
+var Drop = ({
+  bucket,
+  folder,
+  children
+}) => {
+  const [isOver, setIsOver] = s(false);
+  const { failure, run } = useWork();
+  const over = (event) => {
+    event.preventDefault();
+    setIsOver(true);
+  };
+  const drop = (event) => {
+    event.preventDefault();
+    setIsOver(false);
+    const files = event.dataTransfer && dropped(event.dataTransfer);
+    if (files) run(async () => start(bucket, folder, await files));
+  };
+  return /* @__PURE__ */ a(
+    "section",
+    {
+      class: "drop",
+      "aria-label": t.files0,
+      "data-over": isOver,
+      onDragOver: over,
+      onDragLeave: () => setIsOver(false),
+      onDrop: drop,
+      children: [
+        /* @__PURE__ */ a(Trouble, { failure }),
+        children
+      ]
+    }
+  );
+};
+
 // src/screens/past-list.tsx
 var DELETED = "deleted=true";
 var PastState = ({ entry }) => {
@@ -699,11 +1879,11 @@ var PastState = ({ entry }) => {
   if (entry.state === "foreign") return /* @__PURE__ */ a(Mark, { state: "warn", children: t.isForeign });
   return entry.was_open ? /* @__PURE__ */ a(Mark, { state: "warn", children: t.past.wasOpen }) : /* @__PURE__ */ a(Mark, { state: "none", children: t.past.isKept });
 };
-var PastList = ({ bucket, folder, query, picked, linkTo }) => {
+var PastList = ({ bucket, folder, query, picked, linkTo: linkTo2 }) => {
   const [filter, setFilter] = s("");
-  const load = (from, count) => ask(`${entriesUrl(bucket, folder, filter, from, count)}&${query}`);
+  const load4 = (from, count) => ask(`${entriesUrl(bucket, folder, filter, from, count)}&${query}`);
   const needs = [bucket, folder, query, filter];
-  const { data, failure, reload } = useData(() => load(0, PAGE), needs, false);
+  const { data, failure, reload } = useData(() => load4(0, PAGE2), needs, false);
   const isDeleted = query === DELETED;
   const isAbsent = failure?.kind === "file-missing" && !isDeleted;
   const total = data?.total ?? 0;
@@ -711,7 +1891,7 @@ var PastList = ({ bucket, folder, query, picked, linkTo }) => {
     const path = pathOf(entry);
     const isFolder = entry.kind === "directory";
     return /* @__PURE__ */ a("tr", { "aria-current": path === picked ? "true" : void 0, children: [
-      /* @__PURE__ */ a("th", { scope: "row", children: /* @__PURE__ */ a("a", { href: linkTo(entry), children: safe(decode(last(path))) + (isFolder ? "/" : "") }) }),
+      /* @__PURE__ */ a("th", { scope: "row", children: /* @__PURE__ */ a("a", { href: linkTo2(entry), children: safe(decode(last(path))) + (isFolder ? "/" : "") }) }),
       /* @__PURE__ */ a("td", { class: "num", children: isFolder ? "" : size(entry.size) }),
       /* @__PURE__ */ a("td", { class: "wide", children: /* @__PURE__ */ a(Time, { of: entry.deleted ?? entry.modified }) }),
       /* @__PURE__ */ a("td", { children: /* @__PURE__ */ a(PastState, { entry }) })
@@ -737,7 +1917,7 @@ var PastList = ({ bucket, folder, query, picked, linkTo }) => {
           first: data?.entries ?? [],
           needs,
           isLive: false,
-          load: async (from, count) => (await load(from, count)).entries,
+          load: async (from, count) => (await load4(from, count)).entries,
           columns: 4,
           row
         }
@@ -771,23 +1951,23 @@ var Deleted = ({ bucket, path, isFile }) => {
 };
 var justBefore = (time) => {
   const micro = Number((/\.(\d+)/.exec(time)?.[1] ?? "").padEnd(6, "0").slice(3, 6));
-  const start = new Date(Date.parse(time) - (micro === 0 ? 1 : 0)).toISOString();
-  return start.replace("Z", `${String((micro + 999) % 1e3).padStart(3, "0")}Z`);
+  const start2 = new Date(Date.parse(time) - (micro === 0 ? 1 : 0)).toISOString();
+  return start2.replace("Z", `${String((micro + 999) % 1e3).padStart(3, "0")}Z`);
 };
 var MOST_OTHERS = 5e3;
 var isWithin = (path, folder) => `${decode(path)}/`.startsWith(`${decode(folder)}/`);
-var changesOf = async function* changesOf2(url) {
+var changesOf = async function* changesOf2(url2) {
   const reading = new AbortController();
   try {
-    for await (const line of lines(url, { signal: reading.signal })) {
+    for await (const line of lines(url2, { signal: reading.signal })) {
       if (line.op !== "note" && line.op !== "export") yield line;
     }
   } finally {
     reading.abort();
   }
 };
-var lastChange = async (url) => {
-  for await (const line of changesOf(url)) return line;
+var lastChange = async (url2) => {
+  for await (const line of changesOf(url2)) return line;
   return void 0;
 };
 var beforeEmptied = async (bucket, path) => {
@@ -795,8 +1975,8 @@ var beforeEmptied = async (bucket, path) => {
   if (typeof removal?.index !== "number") throw new Failure("not-found", "the removal of this folder is not final");
   const folder = pathOf(removal);
   let [time, others] = [removal.time, 0];
-  const url = `${routeOf(bucket, "log", "")}?before=${removal.index}`;
-  for await (const line of changesOf(url)) {
+  const url2 = `${routeOf(bucket, "log", "")}?before=${removal.index}`;
+  for await (const line of changesOf(url2)) {
     const isInside = isWithin(pathOf(line), folder);
     others += isInside ? 0 : 1;
     if (isInside && ["remove", "rmdir"].includes(line.op)) time = line.time;
@@ -814,6 +1994,143 @@ var DeletedFolder = ({ bucket, path }) => {
     failure ? /* @__PURE__ */ a(Trouble, { failure, again: reload }) : /* @__PURE__ */ a(Mark, { state: "busy", children: t.loading })
   ] });
 };
+
+// src/screens/findings.tsx
+var STATES2 = {
+  damaged: ["bad", t.isDamaged],
+  removed: ["bad", t.isMissing],
+  changed: ["warn", t.isForeign],
+  new: ["warn", t.isNew]
+};
+var MOST3 = 1e3;
+var ORDER = ["removed", "changed", "new"];
+var accept = async (bucket, changes) => {
+  const left = [];
+  const removed = changes.filter(({ change }) => change === "removed").toReversed();
+  const paths = [...removed, ...changes.filter(({ change }) => change !== "removed")].toSorted(
+    (a2, b) => ORDER.indexOf(a2.change) - ORDER.indexOf(b.change)
+  );
+  for (let from = 0; from < paths.length; from += MOST3) {
+    const reply = await post(`/v1/buckets/${bucket}/accept`, { paths: paths.slice(from, from + MOST3) });
+    left.push(...reply.left.map(({ problem }) => safe(problem)));
+  }
+  if (left.length > 0) throw new Failure("not-accepted", left.join("; "));
+};
+var load3 = async (bucket) => {
+  const found = await ask(`/v1/buckets/${bucket}/findings`);
+  return { ...found, ...await ask(`/v1/buckets/${bucket}/changes`) };
+};
+var Findings = ({ bucket }) => {
+  const { data, failure, reload } = useData(() => load3(bucket), [bucket]);
+  const { busy, failure: undone, run } = useWork();
+  useProgress(!!data?.checking, reload);
+  const act = (work) => run(() => work().finally(reload));
+  const [saved, setSaved] = s([]);
+  const repairAll = (some) => act(async () => {
+    const failures = [];
+    setSaved([]);
+    for (const one of some) {
+      await repair(bucket, pathOf(one)).then(
+        (place) => setSaved((old) => [.../* @__PURE__ */ new Set([...old, place])]),
+        (error) => failures.push(error)
+      );
+    }
+    if (failures.length > 0) throw failures[0];
+  });
+  const changes = data?.changes ?? [];
+  const damaged = changes.filter((one) => one.change === "damaged");
+  const edits = changes.filter((one) => one.change !== "damaged");
+  const checked = data?.checked;
+  const unnamed = checked ? checked.damaged + checked.missing + checked.foreign - changes.length : 0;
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a("header", { class: "head", children: [
+      /* @__PURE__ */ a(Crumbs, { bucket, folder: "", title: t.findings }),
+      /* @__PURE__ */ a(
+        "button",
+        {
+          type: "button",
+          disabled: busy || !!data?.checking,
+          onClick: () => act(() => post(`/v1/buckets/${bucket}/verify`)),
+          children: t.checkNow
+        }
+      )
+    ] }),
+    /* @__PURE__ */ a(Trouble, { failure: failure ?? undone, again: reload, isOpen: !!undone }),
+    data && /* @__PURE__ */ a(Summary, { found: data, isClean: changes.length === 0 && unnamed <= 0 }),
+    unnamed > 0 && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "bad", children: t.unnamedFindings(number(unnamed)) }) }),
+    damaged.length > 0 && /* @__PURE__ */ a("p", { children: t.whatToDo }),
+    damaged.length > 1 && /* @__PURE__ */ a("button", { type: "button", class: "main", disabled: busy, onClick: () => repairAll(damaged), children: t.restore.repairAll }),
+    saved.map((place) => /* @__PURE__ */ a("p", { role: "status", children: /* @__PURE__ */ a(Saved, { place }) }, place)),
+    /* @__PURE__ */ a(List, { bucket, changes: damaged, busy, act, repairAll }),
+    edits.length > 0 && /* @__PURE__ */ a(AcceptAll, { edits, busy, agree: (seen) => act(() => accept(bucket, seen)) }),
+    /* @__PURE__ */ a(List, { bucket, changes: edits, busy, act, repairAll })
+  ] });
+};
+var Summary = ({ found: { checked, checking }, isClean }) => /* @__PURE__ */ a("p", { children: checking ? /* @__PURE__ */ a(Mark, { state: "busy", children: t.checking(t.files(checking.files, number(checking.files))) }) : checked ? /* @__PURE__ */ a($, { children: [
+  t.checkedEntries(t.entries(checked.files, number(checked.files))),
+  " ",
+  /* @__PURE__ */ a(Time, { of: checked.time }),
+  isClean && /* @__PURE__ */ a($, { children: [
+    ". ",
+    t.nothingOpen
+  ] })
+] }) : /* @__PURE__ */ a(Mark, { state: "none", children: t.neverChecked }) });
+var AcceptAll = ({ edits, busy, agree }) => {
+  const [asked, setAsked] = s(null);
+  const count = (change) => number((asked ?? edits).filter((one) => one.change === change).length);
+  const sum = t.changesSum(count("changed"), count("new"), count("removed"));
+  const close = () => setAsked(null);
+  return /* @__PURE__ */ a("section", { class: "card", "aria-label": t.changesAreMine, children: [
+    /* @__PURE__ */ a("p", { children: sum }),
+    /* @__PURE__ */ a("button", { type: "button", class: "main", disabled: busy, onClick: () => setAsked(edits), children: t.changesAreMine }),
+    asked && /* @__PURE__ */ a(Dialog, { title: t.changesAreMine, close, children: [
+      /* @__PURE__ */ a("p", { children: sum }),
+      /* @__PURE__ */ a("p", { children: t.acceptText }),
+      /* @__PURE__ */ a("div", { class: "row", children: [
+        /* @__PURE__ */ a(
+          "button",
+          {
+            type: "button",
+            class: "main",
+            onClick: () => {
+              close();
+              agree(asked);
+            },
+            children: t.signThem
+          }
+        ),
+        /* @__PURE__ */ a("button", { type: "button", onClick: close, children: t.cancel })
+      ] })
+    ] })
+  ] });
+};
+var List = ({ bucket, changes, busy, act, repairAll }) => /* @__PURE__ */ a("ul", { class: "results", children: [
+  changes.slice(0, MOST3).map((one) => {
+    const [state, text] = STATES2[one.change];
+    const path = pathOf(one);
+    const isRemoved = one.change === "removed";
+    return /* @__PURE__ */ a("li", { class: "finding", children: [
+      /* @__PURE__ */ a("span", { children: [
+        /* @__PURE__ */ a(Mark, { state, children: text }),
+        " ",
+        isRemoved ? safe(one.path ?? "") : /* @__PURE__ */ a("a", { href: link("file", bucket, path), children: safe(one.path ?? "") })
+      ] }),
+      (isRemoved || one.change === "damaged") && /* @__PURE__ */ a("button", { type: "button", class: "plain", disabled: busy, onClick: () => repairAll([one]), children: t.restore.repair }),
+      /* @__PURE__ */ a("button", { type: "button", class: "plain", disabled: busy, onClick: () => act(() => accept(bucket, [one])), children: isRemoved ? t.signGone : t.signIt }),
+      /* @__PURE__ */ a(
+        "button",
+        {
+          type: "button",
+          class: "plain",
+          disabled: busy,
+          onClick: () => act(() => post(`/v1/buckets/${bucket}/verify/${path}`)),
+          children: t.checkAgain
+        }
+      )
+    ] }, path);
+  }),
+  changes.length > MOST3 && /* @__PURE__ */ a("li", { children: t.andMore(number(changes.length - MOST3)) })
+] });
 
 // src/screens/ledger.tsx
 var Ledger = ({ kind, id }) => {
@@ -967,13 +2284,13 @@ var erasedOf = (line) => {
 var Forget = ({ line }) => {
   const [isAsked, setIsAsked] = s(false);
   const { busy, failure, run } = useWork();
-  const url = `/v1/transactions/${line.txid}/forget`;
+  const url2 = `/v1/transactions/${line.txid}/forget`;
   const look = () => run(async () => {
-    await post(`${url}?dry_run=true`);
+    await post(`${url2}?dry_run=true`);
     setIsAsked(true);
   });
   const erase = () => run(async () => {
-    await post(url);
+    await post(url2);
     setIsAsked(false);
   });
   const erased = erasedOf(line);
@@ -1047,8 +2364,8 @@ var remarkOn = (entry) => {
 };
 var PastFile = ({ bucket, path, moment, mayRestore }) => {
   const { at } = moment;
-  const url = `${routeOf(bucket, "entries", path)}?n=1&${atQuery(at)}`;
-  const { data, failure } = useData(() => ask(url), [url], false);
+  const url2 = `${routeOf(bucket, "entries", path)}?n=1&${atQuery(at)}`;
+  const { data, failure } = useData(() => ask(url2), [url2], false);
   const [proves, setProves] = s(false);
   const entry = data?.entries[0];
   if (!entry) return /* @__PURE__ */ a(Trouble, { failure });
@@ -1074,7 +2391,7 @@ var PastFile = ({ bucket, path, moment, mayRestore }) => {
 };
 
 // src/screens/search.tsx
-var MOST2 = 500;
+var MOST4 = 500;
 var isHash = (text) => /^[0-9a-f]{64}$/i.test(text);
 var blockOf = async (text) => {
   if (!/^\d{1,15}$/.test(text) && !isHash(text)) return null;
@@ -1107,8 +2424,8 @@ var Search = ({ text, file }) => {
     data?.hasLocked && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: t.lockedNotSearched }) }),
     data?.matches.length === 0 && !data.hasLocked && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "none", children: isHash(text) ? t.contentUnknown : t.noMatch }) }),
     /* @__PURE__ */ a("ul", { class: "results", children: [
-      data?.matches.slice(0, MOST2).map((found) => /* @__PURE__ */ a(Result, { found }, found.txid + pathOf(found))),
-      data && data.matches.length > MOST2 && /* @__PURE__ */ a("li", { children: t.andMore(number(data.matches.length - MOST2)) })
+      data?.matches.slice(0, MOST4).map((found) => /* @__PURE__ */ a(Result, { found }, found.txid + pathOf(found))),
+      data && data.matches.length > MOST4 && /* @__PURE__ */ a("li", { children: t.andMore(number(data.matches.length - MOST4)) })
     ] })
   ] });
 };
@@ -1166,14 +2483,14 @@ var Commands = () => /* @__PURE__ */ a("details", { class: "card", children: [
 ] });
 
 // src/screens/users.tsx
-var URL = "/v1/users";
-var urlOf = (name) => `${URL}/${encodeURIComponent(name)}`;
+var URL2 = "/v1/users";
+var urlOf = (name) => `${URL2}/${encodeURIComponent(name)}`;
 var Users = () => {
-  const { data, failure, reload } = useData(() => ask(URL), []);
+  const { data, failure, reload } = useData(() => ask(URL2), []);
   const { busy, failure: unsaved, run } = useWork();
   const [isAdding, setIsAdding] = s(false);
   const [added, setAdded] = s(null);
-  const record = (isWanted) => run(() => ask(URL, { method: "PUT", json: { record_who: isWanted } }).then(reload));
+  const record = (isWanted) => run(() => ask(URL2, { method: "PUT", json: { record_who: isWanted } }).then(reload));
   const add = async (field) => {
     const name = field("name");
     if (data?.users.some((user) => user.name === name)) throw new Failure("user-exists", name);
@@ -1571,8 +2888,8 @@ var Publish = ({
   const send = async () => {
     const form = new FormData();
     for (const { file, path } of items) form.append("filename", file, encode(path));
-    const url = `/v1/sites/${name}${base ? `?base=${encodeURIComponent(base)}` : ""}`;
-    const reply = await upload(url, form, { sent: setSent, signal: stop.signal }).finally(() => setSent(0));
+    const url2 = `/v1/sites/${name}${base ? `?base=${encodeURIComponent(base)}` : ""}`;
+    const reply = await upload(url2, form, { sent: setSent, signal: stop.signal }).finally(() => setSent(0));
     done({ name, items, hidden, base: JSON.parse(reply).links_to ?? null });
   };
   const title = t.sites.publishTitle(t.files(items.length, number(items.length)), size(bytes));
@@ -1740,13 +3057,13 @@ var Versions = ({ bucket }) => {
     /* @__PURE__ */ a("p", { children: t.keeping.explained }),
     /* @__PURE__ */ a(Trouble, { failure, again: reload }),
     data && /* @__PURE__ */ a("div", { class: "narrow", children: [
-      /* @__PURE__ */ a(Summary, { kept: data }),
+      /* @__PURE__ */ a(Summary2, { kept: data }),
       /* @__PURE__ */ a(Limits, { kept: data, reload }),
       /* @__PURE__ */ a(Hold, { kept: data, reload })
     ] })
   ] });
 };
-var Summary = ({ kept }) => {
+var Summary2 = ({ kept }) => {
   const promise = { on: t.keeping.promise(kept.days), present: t.keeping.onlyPresent, off: t.keeping.none }[kept.mode];
   return /* @__PURE__ */ a("div", { class: "card", children: [
     /* @__PURE__ */ a("p", { children: kept.problem ? /* @__PURE__ */ a(Mark, { state: "warn", children: t.keeping.problem }) : /* @__PURE__ */ a(Mark, { state: kept.mode === "on" ? "ok" : "none", children: promise }) }),
@@ -1830,9 +3147,9 @@ var Warning = ({ about, agree, close }) => {
 var Hold = ({ kept: { bucket, hold, mode }, reload }) => {
   const [asks, setAsks] = s(null);
   const close = () => setAsks(null);
-  const url = `/v1/buckets/${bucket}/hold`;
-  const begin = (reason) => ask(url, { method: "PUT", json: { reason } }).then(reload);
-  const end = () => ask(url, { method: "DELETE" }).then(reload);
+  const url2 = `/v1/buckets/${bucket}/hold`;
+  const begin = (reason) => ask(url2, { method: "PUT", json: { reason } }).then(reload);
+  const end = () => ask(url2, { method: "DELETE" }).then(reload);
   const { beginHold, endHold } = t.keeping;
   return /* @__PURE__ */ a("section", { "aria-label": t.keeping.hold, children: [
     /* @__PURE__ */ a("h2", { children: t.keeping.hold }),
@@ -1994,7 +3311,7 @@ var NewWallet = ({ close, done }) => {
   const [name, setName] = s("");
   const [passphrase, setPassphrase] = s("");
   const { busy, failure, run } = useWork();
-  const make = (event) => {
+  const make2 = (event) => {
     event.preventDefault();
     run(async () => {
       await post("/v1/wallets", { name, ...passphrase ? { passphrase } : {} });
@@ -2002,7 +3319,7 @@ var NewWallet = ({ close, done }) => {
       done();
     });
   };
-  return /* @__PURE__ */ a(Dialog, { title: t.newWallet, close, children: /* @__PURE__ */ a("form", { onSubmit: make, children: [
+  return /* @__PURE__ */ a(Dialog, { title: t.newWallet, close, children: /* @__PURE__ */ a("form", { onSubmit: make2, children: [
     /* @__PURE__ */ a("label", { children: [
       t.name,
       /* @__PURE__ */ a("input", { value: name, required: true, autocomplete: "off", onInput: (event) => setName(event.currentTarget.value) })
@@ -2044,10 +3361,13 @@ var Came = ({ name, coins }) => {
   ] });
 };
 export {
+  Check,
   Computers,
   Conversation,
   Deleted,
   DeletedFolder,
+  Files,
+  Findings,
   Ledger,
   Messages,
   OneToken,

@@ -1271,13 +1271,13 @@ var useProgress = (isGoing, reload) => {
 };
 var REST = 3;
 var MOST_REST = 5e3;
-var keepFresh = async (loader, load2, show) => {
+var keepFresh = async (loader, load, show) => {
   loader.isLoading = true;
   while (loader.isStale && !loader.isOver) {
     await inView();
     loader.isStale = false;
     const began = performance.now();
-    const [data, failure] = await load2().then(
+    const [data, failure] = await load().then(
       (found) => [found, null],
       (error) => [null, notice(error)]
     );
@@ -1286,7 +1286,7 @@ var keepFresh = async (loader, load2, show) => {
   }
   loader.isLoading = false;
 };
-var useData = (load2, needs, isLive = true) => {
+var useData = (load, needs, isLive = true) => {
   const [state, setState] = s2({ loader: null, data: null, failure: null });
   const [again, setAgain] = s2(0);
   const loader = A2(() => ({ isLoading: false, isStale: false, isOver: false }), [JSON.stringify(needs)]);
@@ -1299,7 +1299,7 @@ var useData = (load2, needs, isLive = true) => {
   y2(() => {
     loader.isStale = true;
     if (loader.isLoading) return;
-    void keepFresh(loader, load2, (data, failure) => {
+    void keepFresh(loader, load, (data, failure) => {
       setState((old) => ({ loader, data: failure && old.loader === loader ? old.data : data, failure }));
     });
   }, [loader, again, isLive ? news.value : 0]);
@@ -1780,9 +1780,9 @@ var digest = async (file, progress = () => {
 };
 
 // src/format.ts
-var later = (make2) => {
+var later = (make) => {
   let made;
-  return () => made ??= make2();
+  return () => made ??= make();
 };
 var numbers = later(() => new Intl.NumberFormat(region));
 var tenths = later(() => new Intl.NumberFormat(region, { maximumFractionDigits: 1 }));
@@ -2137,16 +2137,16 @@ var ChangePassphrase = ({ bucket, close }) => {
 };
 
 // src/save.ts
-var save = (url2, name) => {
+var save = (url, name) => {
   const anchor = document.createElement("a");
-  anchor.href = url2;
+  anchor.href = url;
   anchor.download = name;
   anchor.click();
 };
 var saveAs = (name, content, media = "application/octet-stream") => {
-  const url2 = URL.createObjectURL(new Blob([content], { type: media }));
-  save(url2, name);
-  setTimeout(() => URL.revokeObjectURL(url2), 6e4);
+  const url = URL.createObjectURL(new Blob([content], { type: media }));
+  save(url, name);
+  setTimeout(() => URL.revokeObjectURL(url), 6e4);
 };
 var download = async (bucket, path, at) => save((await post("/v1/downloads", { bucket, at, ...named(path) })).url, "");
 
@@ -2185,8 +2185,8 @@ var useChange = (bucket, done) => {
   const [progress, setProgress] = s2({ files: 0, bytes: 0 });
   const change2 = (json) => run(async () => {
     setProgress({ files: 0, bytes: 0 });
-    const url2 = `/v1/buckets/${bucket}/versions`;
-    await work(url2, { method: "PUT", json }, (line) => setProgress(line.progress));
+    const url = `/v1/buckets/${bucket}/versions`;
+    await work(url, { method: "PUT", json }, (line) => setProgress(line.progress));
     done();
   });
   const text = t4.keeping.storing(progress.files, size(progress.bytes));
@@ -2359,7 +2359,7 @@ var Failing = ({ witness }) => /* @__PURE__ */ a4("p", { children: [
   ] })
 ] });
 var One = ({ witness, reload }) => {
-  const { name, url: url2, confirmed_time: time, unconfirmed, problem } = witness;
+  const { name, url, confirmed_time: time, unconfirmed, problem } = witness;
   const [isAsked, setIsAsked] = s2(false);
   const remove = () => ask(`${URL2}/${name}`, { method: "DELETE" }).then(reload);
   const words = t4.witnesses;
@@ -2368,7 +2368,7 @@ var One = ({ witness, reload }) => {
       /* @__PURE__ */ a4("span", { children: [
         /* @__PURE__ */ a4("b", { children: name }),
         " ",
-        /* @__PURE__ */ a4("code", { children: safe(url2) })
+        /* @__PURE__ */ a4("code", { children: safe(url) })
       ] }),
       /* @__PURE__ */ a4("button", { type: "button", "aria-label": words.removeOne(name), onClick: () => setIsAsked(true), children: words.remove })
     ] }),
@@ -2433,89 +2433,173 @@ var Another = ({ done, close }) => {
   ] });
 };
 
-// src/rows.tsx
-var PAGE = 200;
-var ROW = 41;
-var AROUND = 800;
-var Page = ({ page, load: load2, needs, row, columns, height, isLive }) => {
-  const { data } = useData(load2, needs, isLive);
-  return /* @__PURE__ */ a4("tbody", { "data-page": page, children: data ? data.map(row) : /* @__PURE__ */ a4(Space, { columns, height }) });
-};
-var Space = ({ columns, height }) => /* @__PURE__ */ a4("tr", { "aria-hidden": "true", children: /* @__PURE__ */ a4("td", { colSpan: columns, style: { height: `${height}px`, padding: 0, border: 0 } }) });
-var arrows = (event) => {
-  const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
-  const row = event.target instanceof HTMLElement ? event.target.closest("tr") : null;
-  if (!step || !row) return;
-  const rows = row.closest("table")?.rows;
-  const next = rows?.[row.rowIndex + step]?.querySelector("a");
-  if (!next) return;
-  event.preventDefault();
-  next.focus();
-};
-var nearView = (top, pages, heightOf) => {
-  let [at, first] = [top, 0];
-  while (first < pages - 1 && at + heightOf(first) < -AROUND) {
-    at += heightOf(first);
-    first += 1;
-  }
-  let last2 = first;
-  while (last2 < pages - 1 && at + heightOf(last2) < innerHeight + AROUND) {
-    at += heightOf(last2);
-    last2 += 1;
-  }
-  return { first, last: last2 };
-};
-var Rows = ({ total, load: load2, needs, columns, row, first, isLive = true }) => {
-  const pages = Math.ceil(total / PAGE);
-  const start2 = _2(null);
-  const heights = _2([]);
-  const [near, setNear] = s2({ first: 0, last: 0 });
-  const heightOf = (page) => heights.current[page] ?? Math.min(PAGE, total - page * PAGE) * ROW;
-  const between = (from, end) => {
-    let sum = 0;
-    for (let page = from; page < end; page += 1) sum += heightOf(page);
-    return sum;
-  };
-  y2(() => {
-    const look2 = () => {
-      const place = start2.current?.getBoundingClientRect();
-      if (!place?.width) return;
-      const drawn = start2.current?.parentElement?.querySelectorAll("tbody[data-page]") ?? [];
-      for (const body of drawn) heights.current[Number(body.dataset["page"])] = body.offsetHeight;
-      const now2 = nearView(place.top, pages, heightOf);
-      setNear((old) => old.first === now2.first && old.last === now2.last ? old : now2);
-    };
-    look2();
-    addEventListener("scroll", look2, { passive: true });
-    addEventListener("resize", look2);
-    return () => {
-      removeEventListener("scroll", look2);
-      removeEventListener("resize", look2);
-    };
-  });
-  const last2 = Math.min(near.last, pages - 1);
-  const shown = Array.from({ length: Math.max(0, last2 - near.first + 1) }, (_5, at) => near.first + at);
+// src/screens/export.tsx
+var MOST_BYTES = 99;
+var LACKING = /* @__PURE__ */ new Set(["not-kept", "busy", "damaged"]);
+var MoreOfFolder = (place) => {
+  const { folder } = useFolder(place.bucket);
+  const [exports, setExports] = s2(false);
+  if (!folder || folder.locked) return null;
   return /* @__PURE__ */ a4($, { children: [
-    /* @__PURE__ */ a4("tbody", { ref: start2, children: /* @__PURE__ */ a4(Space, { columns, height: between(0, near.first) }) }),
-    shown.map((page) => {
-      const from = page * PAGE;
-      if (page === 0 && first)
-        return /* @__PURE__ */ a4("tbody", { "data-page": page, children: first.map(row) }, page);
-      return /* @__PURE__ */ a4(
-        Page,
-        {
-          page,
-          load: () => load2(from, PAGE),
-          needs: [...needs, from],
-          columns,
-          row,
-          height: heightOf(page),
-          isLive
-        },
-        page
-      );
-    }),
-    /* @__PURE__ */ a4("tbody", { children: /* @__PURE__ */ a4(Space, { columns, height: between(last2 + 1, pages) }) })
+    /* @__PURE__ */ a4(More, { label: t4.moreOf(nameOf(place)), children: /* @__PURE__ */ a4("button", { type: "button", onClick: () => setExports(true), children: t4.evidence.title }) }),
+    exports && /* @__PURE__ */ a4(Export, { ...place, isEncrypted: folder.locked === false, close: () => setExports(false) })
+  ] });
+};
+var nameOf = ({ bucket, path }) => safe(path ? join(bucket, decode(path)) : bucket);
+var Export = ({ close, ...props }) => {
+  const [begun, setBegun] = s2(null);
+  return /* @__PURE__ */ a4(Dialog, { title: t4.evidence.title, close, children: [
+    begun ? /* @__PURE__ */ a4(Saving, { ...begun }) : /* @__PURE__ */ a4(Question, { ...props, done: setBegun }),
+    /* @__PURE__ */ a4(ForRecipient, {})
+  ] });
+};
+var Question = ({ isEncrypted, done, ...place }) => {
+  const { bucket, path, moment } = place;
+  const [encrypts, setEncrypts] = s2(isEncrypted);
+  const [chosen2, setChosen] = s2(randomPassphrase);
+  const { busy, failure, run } = useWork();
+  const [closed] = s2(() => new AbortController());
+  y2(() => () => closed.abort(), []);
+  const passphrase = encrypts ? chosen2.normalize("NFC") : null;
+  const isTooLong = new TextEncoder().encode(passphrase ?? "").length > MOST_BYTES;
+  const send2 = (event) => {
+    event.preventDefault();
+    const partial = event.submitter?.getAttribute("name") === "partial";
+    const json = { bucket, ...named(path), at: moment?.at ?? null, partial, passphrase };
+    run(async () => {
+      const { url } = await ask("/v1/exports", { method: "POST", json, signal: closed.signal });
+      save(url, "");
+      done({ passphrase, partial });
+    });
+  };
+  const words = t4.evidence;
+  const lacks = !!failure && LACKING.has(failure.kind);
+  return /* @__PURE__ */ a4("form", { onSubmit: send2, autocomplete: "off", children: [
+    /* @__PURE__ */ a4("p", { children: [
+      words.explained(nameOf(place)),
+      " ",
+      moment && words.asOf(local(moment.time)),
+      " ",
+      path && words.part
+    ] }),
+    /* @__PURE__ */ a4(Confirmed, {}),
+    isEncrypted && /* @__PURE__ */ a4("p", { children: words.plain }),
+    /* @__PURE__ */ a4(Tick, { label: words.encrypt, is: encrypts, set: setEncrypts }),
+    encrypts && /* @__PURE__ */ a4($, { children: [
+      /* @__PURE__ */ a4(PassphraseField, { label: t4.passphrase, value: chosen2, change: setChosen, isNew: true, isShown: true }),
+      /* @__PURE__ */ a4(Weakness, { passphrase: chosen2 }),
+      /* @__PURE__ */ a4("p", { role: "status", children: isTooLong ? /* @__PURE__ */ a4(Mark, { state: "bad", children: words.tooLong }) : /* @__PURE__ */ a4("small", { children: words.encryptText }) })
+    ] }),
+    /* @__PURE__ */ a4(Trouble, { failure: lacks ? new Failure(failure.kind, failure.message) : failure, isOpen: true }),
+    lacks && /* @__PURE__ */ a4("p", { children: words.partialText }),
+    /* @__PURE__ */ a4("div", { class: "row", children: [
+      /* @__PURE__ */ a4("button", { type: "submit", class: "main", disabled: busy || isTooLong, children: words.now }),
+      lacks && /* @__PURE__ */ a4("button", { type: "submit", name: "partial", disabled: isTooLong, children: words.partial }),
+      /* @__PURE__ */ a4("span", { role: "status", children: busy && /* @__PURE__ */ a4(Mark, { state: "busy", children: words.working }) })
+    ] })
+  ] });
+};
+var Confirmed = () => {
+  const { data } = useData(() => ask("/v1/witnesses"), []);
+  if (!data) return null;
+  const working = data.witnesses.filter(({ problem }) => !problem).map(({ name }) => name);
+  if (working.length > 0) return /* @__PURE__ */ a4("p", { children: t4.evidence.asked(working.join(", ")) });
+  return /* @__PURE__ */ a4("p", { children: [
+    /* @__PURE__ */ a4(Mark, { state: "warn", children: data.witnesses.length > 0 ? t4.evidence.witnessesFail : t4.evidence.noWitness }),
+    " ",
+    /* @__PURE__ */ a4("a", { href: WITNESSES, children: t4.witnesses.title })
+  ] });
+};
+var Saving = ({ passphrase, partial }) => {
+  const first = _2(null);
+  y2(() => first.current?.focus(), []);
+  return /* @__PURE__ */ a4($, { children: [
+    /* @__PURE__ */ a4("p", { ref: first, tabIndex: -1, children: /* @__PURE__ */ a4(Mark, { state: partial ? "warn" : "ok", children: partial ? t4.evidence.begunPartial : t4.evidence.begun }) }),
+    /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4("small", { children: t4.evidence.breaksOff }) }),
+    passphrase && /* @__PURE__ */ a4("p", { children: t4.evidence.keepPassphrase }),
+    passphrase && /* @__PURE__ */ a4(Command, { text: passphrase })
+  ] });
+};
+var ForRecipient = () => {
+  const { data, failure, reload } = useData(() => ask("/v1/log/policy"), [], false);
+  const words = t4.evidence;
+  return /* @__PURE__ */ a4($, { children: [
+    /* @__PURE__ */ a4("h3", { children: words.recipient }),
+    /* @__PURE__ */ a4("p", { children: words.keyText }),
+    /* @__PURE__ */ a4(Trouble, { failure, again: reload }),
+    data && /* @__PURE__ */ a4("div", { class: "row", children: [
+      /* @__PURE__ */ a4("button", { type: "button", onClick: () => saveAs("log.policy", data.policy), children: words.saveKey }),
+      /* @__PURE__ */ a4(CopyButton, { text: data.policy, label: words.copyKey })
+    ] }),
+    /* @__PURE__ */ a4("p", { children: [
+      words.checkText,
+      " ",
+      /* @__PURE__ */ a4("a", { href: "/ui/check.html", download: "check.html", children: words.saveChecker })
+    ] })
+  ] });
+};
+
+// src/screens/tokens.tsx
+var titleOf = (token2) => safe(token2.name) || short(token2.sha256);
+var ownerOf = (token2) => token2.wallet ? t4.tokens.yours(token2.wallet) : t4.tokens.ownedBy(safe(token2.owner_name ?? token2.owner));
+var Tokens = ({ after }) => {
+  const { data, failure, reload } = useData(() => ask(`/v1/tokens?n=120${after && `&after=${after}`}`), [after]);
+  const { busy, failure: unread, run } = useWork();
+  return /* @__PURE__ */ a4($, { children: [
+    /* @__PURE__ */ a4("header", { class: "head", children: [
+      /* @__PURE__ */ a4(Title, { children: t4.screens.tokens }),
+      /* @__PURE__ */ a4(Choose, { label: t4.tokens.lookUp, take: ([file]) => run(async () => go("token", await digest(file))) })
+    ] }),
+    /* @__PURE__ */ a4("p", { children: t4.tokens.explained }),
+    busy && /* @__PURE__ */ a4(Mark, { state: "busy", children: t4.hashing }),
+    /* @__PURE__ */ a4(Trouble, { failure: failure ?? unread, again: reload }),
+    data?.tokens.length === 0 && /* @__PURE__ */ a4("div", { class: "empty", children: [
+      /* @__PURE__ */ a4("p", { children: t4.tokens.howTo }),
+      /* @__PURE__ */ a4("a", { class: "button", href: link("folders"), children: t4.chooseInFolders })
+    ] }),
+    /* @__PURE__ */ a4("ul", { class: "cards", children: data?.tokens.map((token2) => /* @__PURE__ */ a4("li", { class: "card", children: [
+      /* @__PURE__ */ a4("h2", { children: /* @__PURE__ */ a4("a", { href: link("token", token2.sha256), children: titleOf(token2) }) }),
+      /* @__PURE__ */ a4("p", { children: ownerOf(token2) }),
+      /* @__PURE__ */ a4("p", { class: "where", children: t4.tokens.seatsTaken(token2.users.length, token2.seats) })
+    ] }, token2.sha256)) }),
+    data?.next && /* @__PURE__ */ a4("a", { class: "button", href: link("tokens", data.next), children: t4.tokens.next })
+  ] });
+};
+var TokenLink = ({ sha256: sha2562 }) => {
+  const { data } = useData(() => ask(`/v1/tokens/${sha2562}`), [sha2562], false);
+  return data && /* @__PURE__ */ a4("p", { children: [
+    /* @__PURE__ */ a4("a", { href: link("token", sha2562), children: t4.tokens.hasToken(titleOf(data)) }),
+    ". ",
+    ownerOf(data)
+  ] });
+};
+var Mint = ({ bucket, path, close }) => {
+  const { data } = useData(() => ask("/v1/buckets"), [], false);
+  const isEncrypted = data?.buckets.some(({ origin, locked }) => origin === bucket && typeof locked === "boolean");
+  const send2 = async (field) => {
+    const wanted3 = {
+      bucket,
+      ...named(path),
+      title: field("title"),
+      seats: Number(field("seats")),
+      open: field("open") !== ""
+    };
+    go("token", (await post("/v1/tokens", wanted3)).sha256);
+  };
+  return /* @__PURE__ */ a4(Ask, { title: t4.tokens.mint, action: t4.tokens.mintNow, send: send2, close, children: [
+    /* @__PURE__ */ a4("p", { children: t4.tokens.mintText }),
+    /* @__PURE__ */ a4("label", { children: [
+      t4.tokens.title,
+      /* @__PURE__ */ a4("input", { name: "title", required: true, defaultValue: decode(last(path)) })
+    ] }),
+    /* @__PURE__ */ a4("label", { children: [
+      t4.tokens.seats,
+      /* @__PURE__ */ a4("input", { name: "seats", type: "number", required: true, min: 0, max: 64, defaultValue: "1" })
+    ] }),
+    isEncrypted && /* @__PURE__ */ a4("label", { class: "tick", children: [
+      /* @__PURE__ */ a4("input", { type: "checkbox", name: "open", required: true }),
+      t4.tokens.reveals
+    ] })
   ] });
 };
 
@@ -2673,1217 +2757,6 @@ addEventListener("beforeunload", (event) => {
   if (now2 && now2.done < now2.files) event.preventDefault();
 });
 
-// src/screens/as-it-was.tsx
-var forField = (time) => new Date(time ?? Date.now()).toLocaleString("sv").replace(" ", "T").slice(0, 16);
-var AsItWas = ({ bucket, folder, label, time }) => {
-  const [first, setFirst] = s2(null);
-  const [read2, setRead] = s2(0);
-  const show = async (field) => {
-    const at = `${new Date(field("time")).toISOString().slice(0, 16)}Z`;
-    await momentOf(bucket, at, setRead).finally(() => setRead(0));
-    location.hash = pastLink(bucket, at, folder);
-  };
-  return /* @__PURE__ */ a4($, { children: [
-    /* @__PURE__ */ a4("button", { type: "button", onClick: () => setFirst(forField(time)), children: label }),
-    first && /* @__PURE__ */ a4(Ask, { title: t4.past.asItWas, action: t4.past.show, send: show, close: () => setFirst(null), children: [
-      /* @__PURE__ */ a4("p", { children: t4.past.asItWasText }),
-      /* @__PURE__ */ a4("label", { children: [
-        t4.past.dateAndTime,
-        /* @__PURE__ */ a4("input", { type: "datetime-local", name: "time", defaultValue: first, max: "9998-12-31T23:59", required: true })
-      ] }),
-      read2 > 0 && /* @__PURE__ */ a4(Mark, { state: "busy", children: t4.past.reading(number(read2)) })
-    ] })
-  ] });
-};
-
-// src/screens/export.tsx
-var MOST_BYTES = 99;
-var LACKING = /* @__PURE__ */ new Set(["not-kept", "busy", "damaged"]);
-var MoreOfFolder = (place) => {
-  const { folder } = useFolder(place.bucket);
-  const [exports, setExports] = s2(false);
-  if (!folder || folder.locked) return null;
-  return /* @__PURE__ */ a4($, { children: [
-    /* @__PURE__ */ a4(More, { label: t4.moreOf(nameOf(place)), children: /* @__PURE__ */ a4("button", { type: "button", onClick: () => setExports(true), children: t4.evidence.title }) }),
-    exports && /* @__PURE__ */ a4(Export, { ...place, isEncrypted: folder.locked === false, close: () => setExports(false) })
-  ] });
-};
-var nameOf = ({ bucket, path }) => safe(path ? join(bucket, decode(path)) : bucket);
-var Export = ({ close, ...props }) => {
-  const [begun, setBegun] = s2(null);
-  return /* @__PURE__ */ a4(Dialog, { title: t4.evidence.title, close, children: [
-    begun ? /* @__PURE__ */ a4(Saving, { ...begun }) : /* @__PURE__ */ a4(Question, { ...props, done: setBegun }),
-    /* @__PURE__ */ a4(ForRecipient, {})
-  ] });
-};
-var Question = ({ isEncrypted, done, ...place }) => {
-  const { bucket, path, moment } = place;
-  const [encrypts, setEncrypts] = s2(isEncrypted);
-  const [chosen2, setChosen] = s2(randomPassphrase);
-  const { busy, failure, run } = useWork();
-  const [closed] = s2(() => new AbortController());
-  y2(() => () => closed.abort(), []);
-  const passphrase = encrypts ? chosen2.normalize("NFC") : null;
-  const isTooLong = new TextEncoder().encode(passphrase ?? "").length > MOST_BYTES;
-  const send2 = (event) => {
-    event.preventDefault();
-    const partial = event.submitter?.getAttribute("name") === "partial";
-    const json = { bucket, ...named(path), at: moment?.at ?? null, partial, passphrase };
-    run(async () => {
-      const { url: url2 } = await ask("/v1/exports", { method: "POST", json, signal: closed.signal });
-      save(url2, "");
-      done({ passphrase, partial });
-    });
-  };
-  const words = t4.evidence;
-  const lacks = !!failure && LACKING.has(failure.kind);
-  return /* @__PURE__ */ a4("form", { onSubmit: send2, autocomplete: "off", children: [
-    /* @__PURE__ */ a4("p", { children: [
-      words.explained(nameOf(place)),
-      " ",
-      moment && words.asOf(local(moment.time)),
-      " ",
-      path && words.part
-    ] }),
-    /* @__PURE__ */ a4(Confirmed, {}),
-    isEncrypted && /* @__PURE__ */ a4("p", { children: words.plain }),
-    /* @__PURE__ */ a4(Tick, { label: words.encrypt, is: encrypts, set: setEncrypts }),
-    encrypts && /* @__PURE__ */ a4($, { children: [
-      /* @__PURE__ */ a4(PassphraseField, { label: t4.passphrase, value: chosen2, change: setChosen, isNew: true, isShown: true }),
-      /* @__PURE__ */ a4(Weakness, { passphrase: chosen2 }),
-      /* @__PURE__ */ a4("p", { role: "status", children: isTooLong ? /* @__PURE__ */ a4(Mark, { state: "bad", children: words.tooLong }) : /* @__PURE__ */ a4("small", { children: words.encryptText }) })
-    ] }),
-    /* @__PURE__ */ a4(Trouble, { failure: lacks ? new Failure(failure.kind, failure.message) : failure, isOpen: true }),
-    lacks && /* @__PURE__ */ a4("p", { children: words.partialText }),
-    /* @__PURE__ */ a4("div", { class: "row", children: [
-      /* @__PURE__ */ a4("button", { type: "submit", class: "main", disabled: busy || isTooLong, children: words.now }),
-      lacks && /* @__PURE__ */ a4("button", { type: "submit", name: "partial", disabled: isTooLong, children: words.partial }),
-      /* @__PURE__ */ a4("span", { role: "status", children: busy && /* @__PURE__ */ a4(Mark, { state: "busy", children: words.working }) })
-    ] })
-  ] });
-};
-var Confirmed = () => {
-  const { data } = useData(() => ask("/v1/witnesses"), []);
-  if (!data) return null;
-  const working = data.witnesses.filter(({ problem }) => !problem).map(({ name }) => name);
-  if (working.length > 0) return /* @__PURE__ */ a4("p", { children: t4.evidence.asked(working.join(", ")) });
-  return /* @__PURE__ */ a4("p", { children: [
-    /* @__PURE__ */ a4(Mark, { state: "warn", children: data.witnesses.length > 0 ? t4.evidence.witnessesFail : t4.evidence.noWitness }),
-    " ",
-    /* @__PURE__ */ a4("a", { href: WITNESSES, children: t4.witnesses.title })
-  ] });
-};
-var Saving = ({ passphrase, partial }) => {
-  const first = _2(null);
-  y2(() => first.current?.focus(), []);
-  return /* @__PURE__ */ a4($, { children: [
-    /* @__PURE__ */ a4("p", { ref: first, tabIndex: -1, children: /* @__PURE__ */ a4(Mark, { state: partial ? "warn" : "ok", children: partial ? t4.evidence.begunPartial : t4.evidence.begun }) }),
-    /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4("small", { children: t4.evidence.breaksOff }) }),
-    passphrase && /* @__PURE__ */ a4("p", { children: t4.evidence.keepPassphrase }),
-    passphrase && /* @__PURE__ */ a4(Command, { text: passphrase })
-  ] });
-};
-var ForRecipient = () => {
-  const { data, failure, reload } = useData(() => ask("/v1/log/policy"), [], false);
-  const words = t4.evidence;
-  return /* @__PURE__ */ a4($, { children: [
-    /* @__PURE__ */ a4("h3", { children: words.recipient }),
-    /* @__PURE__ */ a4("p", { children: words.keyText }),
-    /* @__PURE__ */ a4(Trouble, { failure, again: reload }),
-    data && /* @__PURE__ */ a4("div", { class: "row", children: [
-      /* @__PURE__ */ a4("button", { type: "button", onClick: () => saveAs("log.policy", data.policy), children: words.saveKey }),
-      /* @__PURE__ */ a4(CopyButton, { text: data.policy, label: words.copyKey })
-    ] }),
-    /* @__PURE__ */ a4("p", { children: [
-      words.checkText,
-      " ",
-      /* @__PURE__ */ a4("a", { href: "/ui/check.html", download: "check.html", children: words.saveChecker })
-    ] })
-  ] });
-};
-
-// src/actors.ts
-var account = (name, uid, words) => name ?? (typeof uid === "number" ? words.account(uid) : null);
-var nameOf2 = (actor, words) => {
-  if (actor.via === "others") return words.others;
-  const user = account(actor.user, actor.uid, words);
-  const login = account(actor.login_user, actor.login === actor.uid ? null : actor.login, words);
-  const way = user ? null : words.via[actor.via] ?? actor.via;
-  const more = [actor.program ?? way, login && words.login(login)].filter(Boolean).join(", ");
-  return `${user ?? words.somebody}${actor.node ? `@${actor.node}` : ""}${more && ` (${more})`}`;
-};
-var namesOf = (actors, words) => [...new Set(actors.map((actor) => nameOf2(actor, words)))].join(", ");
-
-// src/sentence.tsx
-var OWN = "default";
-var signer = (line) => {
-  if (line.wallet) return line.wallet === OWN ? t4.thisNodeSigned : line.wallet;
-  return line.author ? `${line.author.slice(0, 8)}…` : t4.nobody;
-};
-var signature = (line) => line.wallet === OWN ? t4.signedHere : t4.signedBy(signer(line));
-var verb = (line) => t4.ops[line.op] ?? line.op;
-var What = ({ line }) => /* @__PURE__ */ a4($, { children: [
-  /* @__PURE__ */ a4("b", { children: line.token && line.sha256 ? /* @__PURE__ */ a4("a", { href: link("token", line.sha256), children: verb(line) }) : verb(line) }),
-  line.from && /* @__PURE__ */ a4($, { children: [
-    " ",
-    t4.from(safe(line.from))
-  ] }),
-  line.op === "hold" && /* @__PURE__ */ a4($, { children: [
-    ": ",
-    safe(line.target ?? "")
-  ] }),
-  line.op === "note" && line.target && /* @__PURE__ */ a4($, { children: [
-    ": ",
-    /* @__PURE__ */ a4("q", { children: safe(line.target) })
-  ] }),
-  line.op === "witness" && /* @__PURE__ */ a4($, { children: [
-    " ",
-    t4.witnesses.inLog(safe(line.target ?? ""), number(line.size ?? 0))
-  ] }),
-  line.op !== "witness" && typeof line.size === "number" && /* @__PURE__ */ a4($, { children: [
-    ", ",
-    size(line.size)
-  ] }),
-  (line.cause === "foreign" || line.op === "accept") && /* @__PURE__ */ a4($, { children: [
-    " (",
-    t4.causeForeign,
-    ")"
-  ] })
-] });
-var By = ({ line }) => {
-  if (!line.by?.length) return null;
-  const names = safe(namesOf(line.by, t4.who));
-  return /* @__PURE__ */ a4($, { children: line.op === "who" ? `: ${names}` : `, ${t4.who.by(names)}` });
-};
-var amountOf = (line) => line.to?.length ? line.to.reduce((sum, { amount }) => sum + amount, 0) : line.amount ?? null;
-var Sentence = ({ line }) => {
-  const amount = amountOf(line);
-  if (!line.bucket)
-    return /* @__PURE__ */ a4("span", { class: "aside", children: [
-      signer(line),
-      " ",
-      /* @__PURE__ */ a4(What, { line }),
-      amount !== null && /* @__PURE__ */ a4($, { children: [
-        " ",
-        t4.coins(amount)
-      ] }),
-      /* @__PURE__ */ a4(By, { line })
-    ] });
-  return /* @__PURE__ */ a4($, { children: [
-    line.path && /* @__PURE__ */ a4($, { children: [
-      /* @__PURE__ */ a4("a", { href: link("file", line.bucket, pathOf(line)), children: safe(line.path) }),
-      " ",
-      t4.inFolder,
-      " "
-    ] }),
-    /* @__PURE__ */ a4("a", { href: link("folders", line.bucket), children: line.bucket }),
-    ": ",
-    /* @__PURE__ */ a4(What, { line }),
-    /* @__PURE__ */ a4(By, { line }),
-    line.wallet !== OWN && /* @__PURE__ */ a4($, { children: [
-      ", ",
-      signature(line)
-    ] })
-  ] });
-};
-var Standing = ({ line }) => /* @__PURE__ */ a4("small", { children: [
-  line.block === null || line.block === void 0 ? t4.notFinal : /* @__PURE__ */ a4("a", { href: link("ledger", "block", String(line.block)), children: t4.block(line.block) }),
-  ", ",
-  signature(line),
-  line.blake3 && /* @__PURE__ */ a4($, { children: [
-    ", ",
-    /* @__PURE__ */ a4("code", { title: line.blake3, children: short(line.blake3) })
-  ] })
-] });
-
-// src/screens/letter.tsx
-var ANYBODY = "passphrase";
-var SEEN = "wizefs-seen-";
-var passphrases = /* @__PURE__ */ new Map();
-var IN_PAGE = 32 << 20;
-var nameOf3 = (who) => who === ANYBODY ? t4.mail.anybody : safe(who);
-var STATES = { waiting: "busy", posted: "busy", "by-hand": "warn", received: "ok", failed: "bad" };
-var Delivery = ({
-  message: { state, ended, removed, until, problem, mine }
-}) => {
-  if (ended)
-    return /* @__PURE__ */ a4(Mark, { state: "none", children: [
-      t4.mail.ended(local(ended)),
-      " ",
-      mine && removed && t4.mail.removed
-    ] });
-  return /* @__PURE__ */ a4($, { children: [
-    mine && /* @__PURE__ */ a4(Mark, { state: STATES[state], children: t4.mail.states[state] }),
-    " ",
-    problem && safe(problem),
-    " ",
-    until && t4.mail.until(local(until))
-  ] });
-};
-var linkTo = ({ bucket, path }) => link("file", bucket, encode(path));
-var Attached = ({ file: { name, at, range, proven, size: bytes } }) => /* @__PURE__ */ a4("p", { class: "attached", children: [
-  at ? /* @__PURE__ */ a4("a", { href: linkTo(at), children: safe(name) }) : safe(name),
-  " ",
-  /* @__PURE__ */ a4("small", { children: [
-    size(bytes),
-    range && `, ${t4.mail.part(number(range[0] ?? 0), number(range[1] ?? 0))}`,
-    at && proven && `, ${t4.mail.proven}`,
-    at && !proven && !range && `, ${t4.mail.foreign}`
-  ] })
-] });
-var Letter = ({ message, reload }) => {
-  const { id, who, mine, text, files, sealed, state, ended } = message;
-  const [ends, setEnds] = s2(false);
-  const end = () => ask(`/v1/messages/${encodeURIComponent(who)}/${id}`, { method: "DELETE" }).then(reload);
-  return /* @__PURE__ */ a4("li", { class: mine ? "card mine" : "card", children: [
-    /* @__PURE__ */ a4("p", { class: "where", children: [
-      /* @__PURE__ */ a4("b", { children: mine ? t4.mail.you : nameOf3(who) }),
-      " ",
-      /* @__PURE__ */ a4(Moment, { of: message.time })
-    ] }),
-    text && /* @__PURE__ */ a4("p", { class: "written", dir: "auto", children: safeText(text) }),
-    files.map((file) => /* @__PURE__ */ a4(Attached, { file }, file.name)),
-    /* @__PURE__ */ a4("p", { class: "where", children: /* @__PURE__ */ a4(Delivery, { message }) }),
-    sealed && state === "by-hand" && !ended && /* @__PURE__ */ a4(ByHand, { message, sealed }),
-    /* @__PURE__ */ a4("p", { class: "command where", children: [
-      /* @__PURE__ */ a4("a", { href: linkTo(message.note), children: t4.mail.note }),
-      mine && files.length > 0 && !ended && /* @__PURE__ */ a4("button", { type: "button", class: "plain", onClick: () => setEnds(true), children: t4.mail.end })
-    ] }),
-    ends && /* @__PURE__ */ a4(Ask, { title: t4.mail.end, action: t4.mail.end, isFinal: true, send: end, close: () => setEnds(false), children: /* @__PURE__ */ a4("p", { children: state === "by-hand" ? t4.mail.endByHand : t4.mail.endText }) })
-  ] });
-};
-var inPage = async (name, sealed) => {
-  const bytes = new Uint8Array(await sealed.arrayBuffer());
-  let text = "";
-  for (let at = 0; at < bytes.length; at += 8192) text += String.fromCharCode(...bytes.subarray(at, at + 8192));
-  const page = await (await request("/ui/open.html")).text();
-  return page.replace("<main>", () => `<main data-name="${encodeURIComponent(name)}" data-sealed="${btoa(text)}">`);
-};
-var ByHand = ({
-  message: {
-    id,
-    who,
-    files: [file]
-  },
-  sealed
-}) => {
-  const { busy, failure, run } = useWork();
-  const name = file ? last(file.name) : id;
-  const content = async () => (await request(fileUrl(sealed.bucket, encode(sealed.path)))).blob();
-  const savePage = async () => saveAs(`${name}.html`, await inPage(name, await content()), "text/html");
-  const [fits, passphrase] = [(file?.size ?? 0) <= IN_PAGE, passphrases.get(id)];
-  return /* @__PURE__ */ a4($, { children: [
-    /* @__PURE__ */ a4("div", { class: "row", children: [
-      who === ANYBODY && fits && /* @__PURE__ */ a4("button", { type: "button", class: "main", disabled: busy, onClick: () => run(savePage), children: t4.proofAsPage }),
-      /* @__PURE__ */ a4("button", { type: "button", disabled: busy, onClick: () => run(async () => saveAs(`${name}.age`, await content())), children: t4.mail.saveSealed }),
-      who === ANYBODY && !fits && /* @__PURE__ */ a4("a", { class: "button", href: "/ui/open.html", download: "open.html", children: t4.mail.saveOpener })
-    ] }),
-    passphrase && /* @__PURE__ */ a4($, { children: [
-      /* @__PURE__ */ a4("p", { children: t4.mail.tellPassphrase }),
-      /* @__PURE__ */ a4(Command, { text: passphrase })
-    ] }),
-    /* @__PURE__ */ a4(Trouble, { failure })
-  ] });
-};
-
-// src/screens/make-proof.tsx
-var escape = (text) => text.replace(/[&<>"']/g, (char) => `&#${char.charCodeAt(0)};`);
-var onePage = async (name, proof, vkey) => {
-  const page = await (await request("/ui/check.html")).text();
-  const open = proof.open ? ` data-open="${escape(proof.open)}"` : "";
-  const given = `<div hidden id="given" data-proof="${escape(proof.proof ?? "")}" data-state="${escape(proof.state ?? "")}"${open}></div>`;
-  const facts = [t4.proofOf(name), t4.proofMade(exact((/* @__PURE__ */ new Date()).toISOString())), t4.proofKey(vkey)];
-  const shown = facts.map((fact) => `<p>${escape(fact)}</p>`).join("");
-  return page.replace('<div id="checker">', () => `${given}${shown}<div id="checker">`);
-};
-var ofPast = async (url2, { at, txid, hasState }) => {
-  const proof = await ask(`${url2}&${atQuery(at)}&state=${hasState}`);
-  if (proof.txid !== txid) throw new Failure("internal", `the proof is about ${proof.txid}, and not about ${txid}`);
-  return proof;
-};
-var make = async (bucket, path, past) => {
-  const { ledger, buckets } = await ask("/v1/status");
-  const isEncrypted = buckets.some(({ origin, locked }) => origin === bucket && typeof locked === "boolean");
-  const url2 = `/v1/buckets/${bucket}/proof/${path}?open=${isEncrypted}`;
-  if (past) return { vkey: ledger.vkey, newest: await ofPast(url2, past), first: null };
-  const newest = await ask(`${url2}&state=true`);
-  return {
-    vkey: ledger.vkey,
-    newest,
-    first: newest.unchanged_since ? await ask(`${url2}&first=true`) : null
-  };
-};
-var Confirmed2 = ({ proof }) => /* @__PURE__ */ a4($, { children: [
-  proof.confirmed ? /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "ok", children: t4.witnesses.proofConfirmed }) }) : /* @__PURE__ */ a4("p", { children: [
-    /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.witnesses.proofUnconfirmed }),
-    " ",
-    /* @__PURE__ */ a4("a", { href: WITNESSES, children: t4.witnesses.title })
-  ] }),
-  proof.warnings?.map((warning) => /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "warn", children: safe(warning) }) }, warning))
-] });
-var MakeProof = ({ bucket, path, past, close }) => {
-  const [hasState, setHasState] = s2(false);
-  const load2 = () => make(bucket, path, past && { ...past, hasState });
-  const { data: made, failure } = useData(load2, [bucket, path, past, hasState], !past);
-  const [wantsFirst, setWantsFirst] = s2(false);
-  const data = wantsFirst && made?.first || made?.newest;
-  const { busy, failure: unsaved, run } = useWork();
-  const plain = decode(last(path));
-  const name = safe(plain);
-  const vkey = made?.vkey ?? "";
-  const saveFiles = () => {
-    if (!data?.proof) return;
-    saveAs(`${plain}.tlog-proof`, data.proof);
-    if (data.state) saveAs(`${plain}.tlog-proof.state`, data.state);
-    if (data.open) saveAs(`${plain}.tlog-proof.open`, data.open);
-    saveAs("log.vkey", `${vkey}
-`);
-  };
-  const savePage = () => run(async () => {
-    if (data) saveAs(`${plain}.proof.html`, await onePage(name, data, vkey), "text/html");
-  });
-  return /* @__PURE__ */ a4(Dialog, { title: t4.makeProof, close, children: [
-    /* @__PURE__ */ a4("p", { children: t4.proofShows(name) }),
-    made?.first?.time && /* @__PURE__ */ a4(Tick, { label: t4.proofFirst(local(made.first.time)), is: wantsFirst, set: setWantsFirst }),
-    past && !hasState && /* @__PURE__ */ a4("p", { children: t4.past.proofOfVersion }),
-    past?.hasState && /* @__PURE__ */ a4(Tick, { label: t4.past.proveState, is: hasState, set: setHasState }),
-    data?.time && /* @__PURE__ */ a4("p", { children: t4.proofDate(local(data.time)) }),
-    data && /* @__PURE__ */ a4(Confirmed2, { proof: data }),
-    data?.open && /* @__PURE__ */ a4("p", { children: t4.proofOpens }),
-    /* @__PURE__ */ a4(Trouble, { failure: failure ?? unsaved }),
-    /* @__PURE__ */ a4("div", { class: "row", children: [
-      /* @__PURE__ */ a4("button", { type: "button", class: "main", disabled: busy || !data?.proof || !vkey, onClick: savePage, children: t4.proofAsPage }),
-      /* @__PURE__ */ a4("button", { type: "button", disabled: !data?.proof || !vkey, onClick: saveFiles, children: t4.proofAsFiles })
-    ] }),
-    /* @__PURE__ */ a4("p", { children: t4.proofKeep }),
-    vkey && /* @__PURE__ */ a4("details", { children: [
-      /* @__PURE__ */ a4("summary", { children: t4.ownKey }),
-      /* @__PURE__ */ a4("p", { children: t4.ownKeyText }),
-      /* @__PURE__ */ a4(Command, { text: vkey })
-    ] })
-  ] });
-};
-
-// src/screens/preview.tsx
-var TYPES = {
-  png: ["picture", "image/png"],
-  jpg: ["picture", "image/jpeg"],
-  jpeg: ["picture", "image/jpeg"],
-  gif: ["picture", "image/gif"],
-  webp: ["picture", "image/webp"],
-  avif: ["picture", "image/avif"],
-  bmp: ["picture", "image/bmp"],
-  svg: ["picture", "image/svg+xml"],
-  pdf: ["pdf", "application/pdf"],
-  mp3: ["sound", "audio/mpeg"],
-  wav: ["sound", "audio/wav"],
-  ogg: ["sound", "audio/ogg"],
-  flac: ["sound", "audio/flac"],
-  m4a: ["sound", "audio/mp4"],
-  mp4: ["film", "video/mp4"],
-  webm: ["film", "video/webm"]
-};
-var MOST = 256 << 20;
-var TEXT = 256 << 10;
-var EDITABLE = 1 << 20;
-var contentOf = (reply2) => reply2.arrayBuffer().catch((error) => {
-  throw new Failure("broken-off", String(error));
-});
-var load = async (bucket, path, bytes, at) => {
-  const name = last(path).toLowerCase();
-  const [kind, media] = TYPES[name.split(".").at(-1) ?? ""] ?? ["text", "text/plain"];
-  const url2 = fileUrl(bucket, path) + (at ? `?${atQuery(at)}` : "");
-  if (kind !== "text") {
-    if (bytes > MOST || kind === "pdf" && !navigator.pdfViewerEnabled) return null;
-    const content2 = await contentOf(await request(url2));
-    return { kind, url: URL.createObjectURL(new Blob([content2], { type: media })), text: "", tag: null };
-  }
-  const isWhole = bytes <= EDITABLE;
-  const reply2 = await request(url2, isWhole ? {} : { headers: { range: `bytes=0-${TEXT - 1}` } });
-  const content = new Uint8Array(await contentOf(reply2));
-  if (content.includes(0)) return null;
-  try {
-    const text = new TextDecoder("utf-8", { fatal: true }).decode(content, { stream: !isWhole });
-    return { kind, url: "", text, tag: isWhole && !at ? reply2.headers.get("etag") : null };
-  } catch {
-    return null;
-  }
-};
-var Preview = ({ bucket, path, bytes, blake3, at }) => {
-  const [shown, setShown] = s2(null);
-  const [failure, setFailure] = s2(null);
-  y2(() => {
-    let [isWanted, url2] = [true, ""];
-    setFailure(null);
-    load(bucket, path, bytes, at).then(
-      (found) => {
-        url2 = found?.url ?? "";
-        if (isWanted) setShown(found);
-        else URL.revokeObjectURL(url2);
-      },
-      (error) => isWanted && setFailure(notice(error))
-    );
-    return () => {
-      isWanted = false;
-      URL.revokeObjectURL(url2);
-    };
-  }, [bucket, path, blake3, at]);
-  if (failure) return /* @__PURE__ */ a4(Trouble, { failure });
-  if (!shown)
-    return /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4("small", { children: t4.noPreview }) });
-  const name = t4.previewOf(safe(decode(last(path))));
-  switch (shown.kind) {
-    case "picture":
-      return /* @__PURE__ */ a4("img", { class: "preview", src: shown.url, alt: name });
-    case "pdf":
-      return /* @__PURE__ */ a4("iframe", { class: "preview", src: shown.url, title: name });
-    case "sound":
-      return /* @__PURE__ */ a4("audio", { class: "preview", src: shown.url, controls: true, "aria-label": name });
-    case "film":
-      return /* @__PURE__ */ a4("video", { class: "preview", src: shown.url, controls: true, "aria-label": name });
-    default:
-      return /* @__PURE__ */ a4(Text, { bucket, path, shown, bytes }, shown.tag);
-  }
-};
-var Text = ({
-  bucket,
-  path,
-  shown,
-  bytes
-}) => {
-  const { busy, failure, run } = useWork();
-  const [draft, setDraft] = s2(null);
-  const save2 = () => run(async () => {
-    const headers = { "if-match": shown.tag ?? "*" };
-    await request(fileUrl(bucket, path), { method: "PUT", body: draft ?? "", headers });
-    setDraft(null);
-  });
-  const label = t4.previewOf(safe(decode(last(path))));
-  if (draft !== null) {
-    return /* @__PURE__ */ a4("div", { class: "edit", children: [
-      /* @__PURE__ */ a4("textarea", { "aria-label": label, value: draft, rows: 12, onInput: (event) => setDraft(event.currentTarget.value) }),
-      /* @__PURE__ */ a4(Trouble, { failure }),
-      /* @__PURE__ */ a4("div", { class: "row", children: [
-        /* @__PURE__ */ a4("button", { type: "button", class: "main", disabled: busy, onClick: save2, children: t4.save }),
-        /* @__PURE__ */ a4("button", { type: "button", onClick: () => setDraft(null), children: t4.cancel })
-      ] })
-    ] });
-  }
-  return /* @__PURE__ */ a4($, { children: [
-    /* @__PURE__ */ a4("pre", { class: "preview", role: "region", "aria-label": label, tabIndex: 0, children: safeText(shown.text) }),
-    bytes > EDITABLE && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4("small", { children: t4.beginning(size(TEXT)) }) }),
-    shown.tag && /* @__PURE__ */ a4("button", { type: "button", onClick: () => setDraft(shown.text), children: t4.edit })
-  ] });
-};
-
-// src/screens/tokens.tsx
-var titleOf = (token2) => safe(token2.name) || short(token2.sha256);
-var ownerOf = (token2) => token2.wallet ? t4.tokens.yours(token2.wallet) : t4.tokens.ownedBy(safe(token2.owner_name ?? token2.owner));
-var Tokens = ({ after }) => {
-  const { data, failure, reload } = useData(() => ask(`/v1/tokens?n=120${after && `&after=${after}`}`), [after]);
-  const { busy, failure: unread, run } = useWork();
-  return /* @__PURE__ */ a4($, { children: [
-    /* @__PURE__ */ a4("header", { class: "head", children: [
-      /* @__PURE__ */ a4(Title, { children: t4.screens.tokens }),
-      /* @__PURE__ */ a4(Choose, { label: t4.tokens.lookUp, take: ([file]) => run(async () => go("token", await digest(file))) })
-    ] }),
-    /* @__PURE__ */ a4("p", { children: t4.tokens.explained }),
-    busy && /* @__PURE__ */ a4(Mark, { state: "busy", children: t4.hashing }),
-    /* @__PURE__ */ a4(Trouble, { failure: failure ?? unread, again: reload }),
-    data?.tokens.length === 0 && /* @__PURE__ */ a4("div", { class: "empty", children: [
-      /* @__PURE__ */ a4("p", { children: t4.tokens.howTo }),
-      /* @__PURE__ */ a4("a", { class: "button", href: link("folders"), children: t4.chooseInFolders })
-    ] }),
-    /* @__PURE__ */ a4("ul", { class: "cards", children: data?.tokens.map((token2) => /* @__PURE__ */ a4("li", { class: "card", children: [
-      /* @__PURE__ */ a4("h2", { children: /* @__PURE__ */ a4("a", { href: link("token", token2.sha256), children: titleOf(token2) }) }),
-      /* @__PURE__ */ a4("p", { children: ownerOf(token2) }),
-      /* @__PURE__ */ a4("p", { class: "where", children: t4.tokens.seatsTaken(token2.users.length, token2.seats) })
-    ] }, token2.sha256)) }),
-    data?.next && /* @__PURE__ */ a4("a", { class: "button", href: link("tokens", data.next), children: t4.tokens.next })
-  ] });
-};
-var TokenLink = ({ sha256: sha2562 }) => {
-  const { data } = useData(() => ask(`/v1/tokens/${sha2562}`), [sha2562], false);
-  return data && /* @__PURE__ */ a4("p", { children: [
-    /* @__PURE__ */ a4("a", { href: link("token", sha2562), children: t4.tokens.hasToken(titleOf(data)) }),
-    ". ",
-    ownerOf(data)
-  ] });
-};
-var Mint = ({ bucket, path, close }) => {
-  const { data } = useData(() => ask("/v1/buckets"), [], false);
-  const isEncrypted = data?.buckets.some(({ origin, locked }) => origin === bucket && typeof locked === "boolean");
-  const send2 = async (field) => {
-    const wanted3 = {
-      bucket,
-      ...named(path),
-      title: field("title"),
-      seats: Number(field("seats")),
-      open: field("open") !== ""
-    };
-    go("token", (await post("/v1/tokens", wanted3)).sha256);
-  };
-  return /* @__PURE__ */ a4(Ask, { title: t4.tokens.mint, action: t4.tokens.mintNow, send: send2, close, children: [
-    /* @__PURE__ */ a4("p", { children: t4.tokens.mintText }),
-    /* @__PURE__ */ a4("label", { children: [
-      t4.tokens.title,
-      /* @__PURE__ */ a4("input", { name: "title", required: true, defaultValue: decode(last(path)) })
-    ] }),
-    /* @__PURE__ */ a4("label", { children: [
-      t4.tokens.seats,
-      /* @__PURE__ */ a4("input", { name: "seats", type: "number", required: true, min: 0, max: 64, defaultValue: "1" })
-    ] }),
-    isEncrypted && /* @__PURE__ */ a4("label", { class: "tick", children: [
-      /* @__PURE__ */ a4("input", { type: "checkbox", name: "open", required: true }),
-      t4.tokens.reveals
-    ] })
-  ] });
-};
-
-// src/screens/version.tsx
-var bringBack = ({ bucket, path }, at, time) => {
-  wanted2.value = { bucket, path, at, time, isFolder: false, next: link("file", bucket, path) };
-};
-var DownloadVersion = ({ bucket, path, at }) => {
-  const { busy, failure, run } = useWork();
-  return /* @__PURE__ */ a4($, { children: [
-    /* @__PURE__ */ a4("button", { type: "button", disabled: busy, onClick: () => run(() => download(bucket, path, at)), children: t4.download }),
-    /* @__PURE__ */ a4(Trouble, { failure })
-  ] });
-};
-var Note = ({ line, version }) => {
-  if (line.op === "put" && !line.blake3 && !line.target) return /* @__PURE__ */ a4("small", { children: t4.past.sizeOnly });
-  if (!version) return null;
-  if (version.present) return /* @__PURE__ */ a4(Mark, { state: "none", children: t4.past.isPresent });
-  if (!version.kept) return /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.past.isNotKept });
-  return isForeign(line) ? /* @__PURE__ */ a4("small", { children: t4.past.foreignText }) : null;
-};
-var isForeign = (line) => line.cause === "foreign" && line.op !== "accept";
-var VersionActions = ({ bucket, path, line, version, mayRestore }) => {
-  const [shows, setShows] = s2(null);
-  const close = () => setShows(null);
-  const time = local(line.time);
-  const action = (label, act) => /* @__PURE__ */ a4("button", { type: "button", class: "plain", "aria-label": t4.past.ofVersion(label, time), onClick: act, children: label });
-  return /* @__PURE__ */ a4($, { children: [
-    /* @__PURE__ */ a4("div", { children: /* @__PURE__ */ a4(Note, { line, version }) }),
-    /* @__PURE__ */ a4("div", { class: "actions", children: [
-      line.blake3 && (version?.kept || version?.present) && action(t4.past.open, () => setShows("content")),
-      mayRestore && version?.kept && !version.present && !isForeign(line) && action(t4.past.bringBack, () => bringBack({ bucket, path }, line.txid, line.time)),
-      line.blake3 && version && action(t4.makeProof, () => setShows("proof")),
-      /* @__PURE__ */ a4(
-        "a",
-        {
-          href: pastLink(bucket, line.time, parent(pathOf(line))),
-          "aria-label": t4.past.ofVersion(t4.past.folderThen, time),
-          children: t4.past.folderThen
-        }
-      )
-    ] }),
-    shows === "content" && /* @__PURE__ */ a4(Dialog, { title: t4.past.versionOf(safe(decode(last(path))), time), close, children: [
-      /* @__PURE__ */ a4("p", { children: size(line.size ?? 0) }),
-      /* @__PURE__ */ a4(Preview, { bucket, path, bytes: line.size ?? 0, blake3: line.blake3 ?? null, at: line.txid }),
-      /* @__PURE__ */ a4("div", { class: "row", children: /* @__PURE__ */ a4(DownloadVersion, { bucket, path, at: line.txid }) })
-    ] }),
-    shows === "proof" && /* @__PURE__ */ a4(
-      MakeProof,
-      {
-        bucket,
-        path,
-        past: { at: line.txid, txid: line.txid, hasState: false },
-        close
-      }
-    )
-  ] });
-};
-
-// src/dav.ts
-var url = (bucket, path) => `/dav/${bucket}/${path}`;
-var makeFolder = async (bucket, folder, name) => {
-  await request(url(bucket, join(folder, encode(name))), { method: "MKCOL" });
-};
-var rename = async (bucket, path, name) => {
-  const target = name.startsWith("/") ? encode(name.slice(1)) : join(parent(path), encode(name));
-  const headers = { destination: url(bucket, target), overwrite: "F" };
-  await request(url(bucket, path), { method: "MOVE", headers });
-  return target;
-};
-
-// src/state.tsx
-var StateOf = ({ entry }) => {
-  if (entry.kind === "directory") return null;
-  if (entry.kind === "special") return /* @__PURE__ */ a4(Mark, { state: "none", children: t4.notRecordedKind });
-  switch (entry.state) {
-    case "ok":
-      return /* @__PURE__ */ a4(Mark, { state: "ok", children: t4.matches });
-    case "damaged":
-      return /* @__PURE__ */ a4(Mark, { state: "bad", children: t4.isDamaged });
-    case "foreign":
-      return /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.isForeign });
-    case "pending":
-      return /* @__PURE__ */ a4(Mark, { state: "busy", children: t4.isPending });
-    default:
-      return /* @__PURE__ */ a4(Mark, { state: "none", children: t4.isRecorded });
-  }
-};
-
-// src/screens/damage.tsx
-var Bar = ({ ranges, size: size2 }) => /* @__PURE__ */ a4("svg", { viewBox: "0 0 100 4", preserveAspectRatio: "none", class: "bar", role: "img", "aria-label": t4.whereDamaged, children: [
-  /* @__PURE__ */ a4("rect", { width: "100", height: "4" }),
-  ranges.map(([first, end]) => {
-    const width = Math.max(1, (end - first + 1) / size2 * 100);
-    return /* @__PURE__ */ a4("rect", { class: "hurt", x: Math.min(first / size2 * 100, 100 - width), width, height: "4" }, first);
-  })
-] });
-var Difference = ({ entry }) => {
-  const isForeign2 = entry.state === "foreign";
-  const ranges = entry.ranges ?? [];
-  return /* @__PURE__ */ a4($, { children: [
-    !isForeign2 && /* @__PURE__ */ a4("p", { children: t4.damagedText }),
-    isForeign2 && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.foreignText }) }),
-    !isForeign2 && ranges.length === 0 && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "bad", children: t4.allDiffers }) }),
-    ranges.slice(0, 3).map(([first, end]) => /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "bad", children: t4.bytesDiffer(number(first), number(end), entry.block ?? 0) }) }, first)),
-    ranges.length > 3 && /* @__PURE__ */ a4("p", { children: t4.moreRanges(ranges.length - 3) }),
-    ranges.length > 0 && /* @__PURE__ */ a4(Bar, { ranges, size: entry.size })
-  ] });
-};
-var restoreWith = async (bucket, path, copy) => {
-  try {
-    return JSON.parse(await upload(`/v1/buckets/${bucket}/restore/${path}`, copy)).saved ?? null;
-  } catch (error) {
-    throw failureOf(error).kind === "precondition" ? new Failure("other-copy", copy.name) : error;
-  }
-};
-var repair = async (bucket, path) => (await post(`/v1/buckets/${bucket}/repair/${path}`)).saved ?? null;
-var Saved = ({ place }) => place ? /* @__PURE__ */ a4($, { children: [
-  t4.replacedSaved,
-  " ",
-  /* @__PURE__ */ a4("code", { children: safe(place) })
-] }) : /* @__PURE__ */ a4($, { children: t4.restore.repaired });
-var Damage = ({ bucket, path, entry }) => {
-  const { busy, failure, run } = useWork();
-  const input = _2(null);
-  const [outcome, setOutcome] = s2(null);
-  if (entry.state !== "damaged" && entry.state !== "foreign") return outcome && /* @__PURE__ */ a4("p", { role: "status", children: outcome });
-  const checkAgain = () => post(`/v1/buckets/${bucket}/verify/${path}`);
-  const accept = () => run(async () => {
-    const { warning } = await post(`/v1/buckets/${bucket}/accept/${path}`);
-    setOutcome(warning ? /* @__PURE__ */ a4(Mark, { state: "warn", children: safe(warning) }) : null);
-    await checkAgain();
-  });
-  const replace = (work3) => run(async () => {
-    setOutcome(/* @__PURE__ */ a4(Saved, { place: await work3() }));
-    await checkAgain();
-  });
-  const restore = (file) => file && replace(() => restoreWith(bucket, path, file));
-  const isDamaged = entry.state === "damaged";
-  return /* @__PURE__ */ a4("section", { class: "damage", "aria-label": t4.state, children: [
-    /* @__PURE__ */ a4(Difference, { entry }),
-    /* @__PURE__ */ a4(Trouble, { failure }),
-    /* @__PURE__ */ a4("div", { class: "row", children: [
-      isDamaged && /* @__PURE__ */ a4("button", { type: "button", class: "main", disabled: busy, onClick: () => replace(() => repair(bucket, path)), children: t4.restore.repair }),
-      entry.blake3 && /* @__PURE__ */ a4("button", { type: "button", class: isDamaged ? "" : "main", disabled: busy, onClick: () => input.current?.click(), children: t4.haveRightCopy }),
-      /* @__PURE__ */ a4("button", { type: "button", disabled: busy, onClick: accept, children: t4.signIt }),
-      /* @__PURE__ */ a4("button", { type: "button", disabled: busy, onClick: () => run(checkAgain), children: t4.checkAgain })
-    ] }),
-    /* @__PURE__ */ a4(
-      "input",
-      {
-        ref: input,
-        type: "file",
-        hidden: true,
-        "aria-label": t4.haveRightCopy,
-        onChange: (event) => restore(event.currentTarget.files?.[0])
-      }
-    )
-  ] });
-};
-
-// src/screens/give.tsx
-var Give = ({ bucket, path, close }) => {
-  const { data } = useData(() => ask("/v1/contacts"), [], false);
-  const [who, setWho] = s2("");
-  const [chosen2, setChosen] = s2(randomPassphrase);
-  const send2 = async (field) => {
-    const passphrase = field("passphrase");
-    const wanted3 = passphrase ? { passphrase: inBase64(passphrase) } : { text: field("text"), until: untilOf(field) };
-    const { messages } = await post(`/v1/messages/${encodeURIComponent(who)}`, {
-      files: [{ bucket, path: decode(path) }],
-      ...wanted3
-    });
-    for (const { id } of messages) passphrases.set(id, passphrase);
-    go("messages", encodeURIComponent(who));
-  };
-  return /* @__PURE__ */ a4(Ask, { title: t4.mail.giveTitle(safe(decode(last(path)))), action: t4.mail.giveNow, send: send2, close, children: [
-    /* @__PURE__ */ a4("label", { children: [
-      t4.mail.toWhom,
-      /* @__PURE__ */ a4("select", { value: who, required: true, onChange: (event) => setWho(event.currentTarget.value), children: [
-        /* @__PURE__ */ a4("option", { value: "" }),
-        data?.contacts.filter(({ request: request2 }) => !request2).map(({ name }) => /* @__PURE__ */ a4("option", { value: name, children: safe(name) }, name)),
-        /* @__PURE__ */ a4("option", { value: ANYBODY, children: t4.mail.anybody })
-      ] })
-    ] }),
-    who === ANYBODY && /* @__PURE__ */ a4($, { children: [
-      /* @__PURE__ */ a4("label", { children: [
-        t4.mail.passphrase,
-        /* @__PURE__ */ a4(
-          "input",
-          {
-            name: "passphrase",
-            required: true,
-            spellcheck: false,
-            value: chosen2,
-            onInput: (event) => setChosen(event.currentTarget.value)
-          }
-        )
-      ] }),
-      /* @__PURE__ */ a4(Weakness, { passphrase: chosen2 })
-    ] }),
-    data?.contacts.some(({ name, address }) => name === who && address) && /* @__PURE__ */ a4($, { children: [
-      /* @__PURE__ */ a4("label", { children: [
-        t4.mail.withText,
-        /* @__PURE__ */ a4("textarea", { name: "text", rows: 2 })
-      ] }),
-      /* @__PURE__ */ a4(Until, { label: t4.mail.lastDay, required: false })
-    ] }),
-    /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4("small", { children: t4.mail.giveText }) })
-  ] });
-};
-
-// src/screens/note.tsx
-var MOST_BYTES2 = 1024;
-var isNote = (line) => line.op === "note";
-var isAbout = (note, line) => isNote(note) && !isNote(line) && !!note.change && note.change === line.change;
-var OneNote = ({ line }) => /* @__PURE__ */ a4("p", { class: "note", children: [
-  /* @__PURE__ */ a4(What, { line }),
-  /* @__PURE__ */ a4("br", {}),
-  /* @__PURE__ */ a4("small", { children: [
-    /* @__PURE__ */ a4("a", { href: link("ledger", "transaction", line.txid), children: /* @__PURE__ */ a4(Moment, { of: line.time }) }),
-    /* @__PURE__ */ a4(By, { line })
-  ] })
-] });
-var NewNote = ({ bucket, path, changes, done }) => {
-  const [text, setText] = s2("");
-  const [txid, setTxid] = s2();
-  const { busy, failure, run } = useWork();
-  const type = (typed) => {
-    if (!text) setTxid(changes[0]?.txid);
-    setText(typed);
-  };
-  const send2 = (event) => {
-    event.preventDefault();
-    run(async () => {
-      await post(routeOf(bucket, "notes", path), { text: text.trim(), txid });
-      setText("");
-      done();
-    });
-  };
-  const key = (event) => {
-    if (text && event.key === "Escape") event.stopPropagation();
-  };
-  const isTooLong = new TextEncoder().encode(text.trim()).length > MOST_BYTES2;
-  return /* @__PURE__ */ a4("form", { onSubmit: send2, onKeyDown: key, autocomplete: "off", children: [
-    /* @__PURE__ */ a4("label", { children: [
-      t4.notes.field,
-      /* @__PURE__ */ a4("input", { value: text, readOnly: busy, onInput: (event) => type(event.currentTarget.value) })
-    ] }),
-    text && /* @__PURE__ */ a4($, { children: [
-      changes.length > 1 && /* @__PURE__ */ a4("label", { children: [
-        t4.notes.about,
-        /* @__PURE__ */ a4("select", { value: txid, onChange: (event) => setTxid(event.currentTarget.value), children: changes.map((line) => /* @__PURE__ */ a4("option", { value: line.txid, children: [
-          local(line.time),
-          ": ",
-          verb(line)
-        ] }, line.txid)) })
-      ] }),
-      /* @__PURE__ */ a4("p", { role: "status", children: isTooLong ? /* @__PURE__ */ a4(Mark, { state: "bad", children: t4.notes.tooLong }) : /* @__PURE__ */ a4("small", { children: t4.notes.isFinal }) }),
-      /* @__PURE__ */ a4(Trouble, { failure, isOpen: true }),
-      /* @__PURE__ */ a4("button", { type: "submit", disabled: busy || isTooLong || !text.trim(), children: t4.notes.add })
-    ] })
-  ] });
-};
-
-// src/screens/file.tsx
-var Panel = ({
-  path,
-  back,
-  children
-}) => {
-  const name = safe(decode(last(path)));
-  const title = _2(null);
-  y2(() => title.current?.focus({ preventScroll: true }), []);
-  const key = (event) => {
-    const isElsewhere = event.target instanceof HTMLElement && event.target.closest("dialog, textarea");
-    if (event.key === "Escape" && !isElsewhere) location.hash = back;
-  };
-  return /* @__PURE__ */ a4("aside", { "aria-label": name, class: "file", onKeyDown: key, children: [
-    /* @__PURE__ */ a4("header", { class: "head", children: [
-      /* @__PURE__ */ a4("h2", { ref: title, tabIndex: -1, children: name }),
-      /* @__PURE__ */ a4("a", { class: "button", href: back, children: t4.close })
-    ] }),
-    children
-  ] });
-};
-var OneFile = ({ bucket, path }) => {
-  const { data, failure } = useData(() => ask(`/v1/buckets/${bucket}/entries/${path}`), [bucket, path]);
-  const entry = failure?.kind === "file-missing" ? void 0 : data?.entries[0];
-  return /* @__PURE__ */ a4(Panel, { path, back: link("folders", bucket, parent(path)), children: [
-    /* @__PURE__ */ a4(Trouble, { failure }),
-    entry && /* @__PURE__ */ a4($, { children: [
-      /* @__PURE__ */ a4("p", { children: [
-        size(entry.size),
-        ", ",
-        /* @__PURE__ */ a4(StateOf, { entry })
-      ] }),
-      entry.sha256 && /* @__PURE__ */ a4(TokenLink, { sha256: entry.sha256 }),
-      /* @__PURE__ */ a4(Damage, { bucket, path, entry }),
-      /* @__PURE__ */ a4(Actions, { bucket, path, entry }),
-      entry.state !== "damaged" && /* @__PURE__ */ a4(Preview, { bucket, path, bytes: entry.size, blake3: entry.blake3 ?? null })
-    ] }),
-    /* @__PURE__ */ a4(History, { bucket, path })
-  ] });
-};
-var Actions = ({ bucket, path, entry }) => {
-  const { busy, failure, run } = useWork();
-  const [asks, setAsks] = s2(null);
-  const close = () => setAsks(null);
-  const prove = () => run(async () => {
-    const { findings } = await post(`/v1/buckets/${bucket}/verify/${path}`);
-    const found = findings.find((one) => pathOf(one) === pathOf(entry) && one.difference !== "foreign");
-    setAsks(found && found.fields.join() !== "mode" ? "differs" : "proof");
-  });
-  return /* @__PURE__ */ a4($, { children: [
-    /* @__PURE__ */ a4("div", { class: "row", children: [
-      entry.blake3 && /* @__PURE__ */ a4("button", { type: "button", class: entry.state === "damaged" ? "" : "main", disabled: busy, onClick: prove, children: t4.makeProof }),
-      /* @__PURE__ */ a4("button", { type: "button", disabled: busy, onClick: () => run(() => download(bucket, path)), children: t4.download }),
-      entry.blake3 && /* @__PURE__ */ a4("button", { type: "button", onClick: () => setAsks("give"), children: t4.mail.give }),
-      /* @__PURE__ */ a4(More, { label: t4.moreOf(safe(decode(last(path)))), children: [
-        /* @__PURE__ */ a4("button", { type: "button", onClick: () => setAsks("mint"), children: t4.tokens.mint }),
-        /* @__PURE__ */ a4("button", { type: "button", onClick: () => setAsks("rename"), children: t4.rename }),
-        /* @__PURE__ */ a4("button", { type: "button", onClick: () => setAsks("delete"), children: t4.deleteFile })
-      ] })
-    ] }),
-    /* @__PURE__ */ a4(Trouble, { failure }),
-    asks === "mint" && /* @__PURE__ */ a4(Mint, { bucket, path, close }),
-    asks === "give" && /* @__PURE__ */ a4(Give, { bucket, path, close }),
-    asks === "rename" && /* @__PURE__ */ a4(Rename, { bucket, path, close }),
-    asks === "delete" && /* @__PURE__ */ a4(Remove, { bucket, path, close }),
-    asks === "differs" && /* @__PURE__ */ a4(Dialog, { title: t4.makeProof, close, children: [
-      /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "bad", children: t4.allDiffers }) }),
-      /* @__PURE__ */ a4("p", { children: t4.proofOfEarlier }),
-      /* @__PURE__ */ a4("button", { type: "button", onClick: () => setAsks("proof"), children: t4.proveEarlier })
-    ] }),
-    asks === "proof" && /* @__PURE__ */ a4(MakeProof, { bucket, path, close })
-  ] });
-};
-var Rename = ({ bucket, path, close }) => {
-  const { busy, failure, run } = useWork();
-  const [name, setName] = s2(decode(last(path)));
-  const send2 = (event) => {
-    event.preventDefault();
-    run(async () => {
-      const target = await rename(bucket, path, name);
-      close();
-      go("file", bucket, target);
-    });
-  };
-  return /* @__PURE__ */ a4(Dialog, { title: t4.rename, close, children: /* @__PURE__ */ a4("form", { onSubmit: send2, children: [
-    /* @__PURE__ */ a4("label", { children: [
-      t4.newName,
-      /* @__PURE__ */ a4("input", { value: name, required: true, onInput: (event) => setName(event.currentTarget.value) })
-    ] }),
-    /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4("small", { children: t4.moveHint }) }),
-    /* @__PURE__ */ a4(Trouble, { failure }),
-    /* @__PURE__ */ a4("button", { type: "submit", class: "main", disabled: busy, children: t4.rename })
-  ] }) });
-};
-var Remove = ({ bucket, path, close }) => {
-  const { busy, failure, run } = useWork();
-  const name = safe(decode(last(path)));
-  const { folder } = useFolder(bucket);
-  const { data, failure: unknown } = useData(
-    () => all(`${routeOf(bucket, "versions", path)}?n=1`),
-    [bucket, path],
-    false
-  );
-  const kept = folder?.versions;
-  const stays = kept?.mode === "on" && data?.[0]?.present && data[0].kept;
-  const remove = () => run(async () => {
-    await request(fileUrl(bucket, path), { method: "DELETE" });
-    close();
-    go("folders", bucket, parent(path));
-  });
-  return /* @__PURE__ */ a4(Dialog, { title: t4.deleteFileTitle(name), close, children: [
-    /* @__PURE__ */ a4("p", { children: !folder || !(data ?? unknown) ? t4.loading : stays ? t4.keeping.fileStays(kept.days) : t4.keeping.fileIsLost }),
-    /* @__PURE__ */ a4(Trouble, { failure }),
-    /* @__PURE__ */ a4("div", { class: "row", children: [
-      /* @__PURE__ */ a4("button", { type: "button", class: "danger", disabled: busy, onClick: remove, children: t4.deleteFileTitle(name) }),
-      /* @__PURE__ */ a4("button", { type: "button", onClick: close, children: t4.cancel })
-    ] })
-  ] });
-};
-var versionsOf = async (bucket, history2, copy) => {
-  const sha2562 = await digest(copy);
-  const isEncrypted = history2.some((line) => line.blake3 && !line.sha256);
-  const found = isEncrypted ? await all(`/v1/search?pattern=${sha2562}&bucket=${bucket}`) : [];
-  const isSame = (line) => line.sha256 === sha2562 || found.some((one) => one.txid === line.txid && !one.path?.includes(sha2562));
-  return history2.filter(isSame).map((line) => line.txid);
-};
-var ROWS = 200;
-var useVersions = (bucket, path, history2, most) => {
-  const url2 = `${routeOf(bucket, "versions", path)}?n=${most}`;
-  const { data, failure, reload } = useData(() => all(url2), [url2], false);
-  const isKnown = (line) => !!data?.some(({ txid }) => txid === line.txid);
-  const newest = history2.find((line) => line.op !== "put" || !!line.blake3 || !!line.target);
-  const unknown = (data ?? failure) && newest && !isKnown(newest) ? newest.txid : null;
-  y2(() => {
-    if (unknown) reload();
-  }, [unknown]);
-  return data ?? [];
-};
-var HistoryRows = ({ bucket, path, history: history2, versions, mayRestore, old }) => {
-  const notes = history2.filter(isNote).toReversed();
-  const row = (line) => /* @__PURE__ */ a4("li", { class: old?.versions.includes(line.txid) ? "found" : "", children: [
-    /* @__PURE__ */ a4(Moment, { of: line.time }),
-    /* @__PURE__ */ a4("br", {}),
-    /* @__PURE__ */ a4(What, { line }),
-    /* @__PURE__ */ a4(By, { line }),
-    /* @__PURE__ */ a4("br", {}),
-    /* @__PURE__ */ a4(Standing, { line }),
-    notes.map((note) => isAbout(note, line) && /* @__PURE__ */ a4(OneNote, { line: note }, note.txid)),
-    /* @__PURE__ */ a4(
-      VersionActions,
-      {
-        bucket,
-        path,
-        line,
-        version: versions.find(({ txid }) => txid === line.txid),
-        mayRestore
-      }
-    ),
-    old?.versions.includes(line.txid) && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "ok", children: t4.isThisVersion(safe(old.name)) }) })
-  ] }, line.txid);
-  const lone = (note) => !history2.some((line) => isAbout(note, line)) && /* @__PURE__ */ a4("li", { children: /* @__PURE__ */ a4(OneNote, { line: note }) }, note.txid);
-  return /* @__PURE__ */ a4("ol", { class: "line", children: history2.map((line) => isNote(line) ? lone(line) : row(line)) });
-};
-var History = ({ bucket, path }) => {
-  const [most, setMost] = s2(ROWS);
-  const url2 = `${routeOf(bucket, "log", path)}?n=${most}`;
-  const { data, failure, reload } = useData(() => all(url2), [url2]);
-  const changes = data?.filter((line) => !isNote(line)) ?? [];
-  const versions = useVersions(bucket, path, changes, most);
-  const { folder } = useFolder(bucket);
-  const takesNotes = !!folder && typeof folder.locked !== "boolean" && changes.length > 0;
-  const [old, setOld] = s2(null);
-  const { busy, failure: unread, run } = useWork();
-  const input = _2(null);
-  const compare = (file) => {
-    if (file && data) run(async () => setOld({ name: file.name, versions: await versionsOf(bucket, data, file) }));
-  };
-  const drop = (event) => {
-    event.preventDefault();
-    event.stopPropagation();
-    compare(event.dataTransfer?.files[0]);
-  };
-  return /* @__PURE__ */ a4("section", { "aria-label": t4.history, onDragOver: (event) => event.preventDefault(), onDrop: drop, children: [
-    /* @__PURE__ */ a4("h3", { children: t4.history }),
-    /* @__PURE__ */ a4(Trouble, { failure: failure ?? unread }),
-    takesNotes && /* @__PURE__ */ a4(NewNote, { bucket, path, changes, done: reload }),
-    /* @__PURE__ */ a4(
-      HistoryRows,
-      {
-        bucket,
-        path,
-        history: data ?? [],
-        versions,
-        mayRestore: canRestore(folder),
-        old
-      }
-    ),
-    data?.length === most && /* @__PURE__ */ a4("button", { type: "button", onClick: () => setMost(most + ROWS), children: t4.past.older }),
-    /* @__PURE__ */ a4("p", { role: "status", children: old?.versions.length === 0 && /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.isNoVersion(safe(old.name)) }) }),
-    /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4("small", { children: t4.oldCopy }) }),
-    /* @__PURE__ */ a4("button", { type: "button", disabled: busy, onClick: () => input.current?.click(), children: t4.compareCopy }),
-    /* @__PURE__ */ a4(
-      "input",
-      {
-        ref: input,
-        type: "file",
-        hidden: true,
-        "aria-label": t4.compareCopy,
-        onChange: (event) => compare(event.currentTarget.files?.[0])
-      }
-    )
-  ] });
-};
-
-// src/screens/files.tsx
-var entriesUrl = (bucket, folder, name, from, count) => `/v1/buckets/${bucket}/entries/${folder}?skip=${from}&n=${count}&name=${encodeURIComponent(name)}`;
-var Files = ({ bucket, path, isFile }) => {
-  const folder = isFile ? parent(path) : path;
-  const [filter, setFilter] = s2("");
-  const load2 = (from, count) => ask(entriesUrl(bucket, folder, filter, from, count));
-  const { data, failure, reload } = useData(() => load2(0, PAGE), [bucket, folder, filter]);
-  const total = data?.total ?? 0;
-  const list = _2(null);
-  const opened = _2("");
-  y2(() => {
-    if (!isFile && opened.current)
-      list.current?.querySelector(`a[href="${CSS.escape(opened.current)}"]`)?.focus();
-    opened.current = isFile ? link("file", bucket, path) : "";
-  }, [isFile, path]);
-  return /* @__PURE__ */ a4($, { children: [
-    /* @__PURE__ */ a4(Head, { bucket, folder, done: reload }),
-    /* @__PURE__ */ a4(AboutVersions, { bucket, folder }),
-    /* @__PURE__ */ a4("div", { class: isFile ? "split picked" : "split", children: [
-      /* @__PURE__ */ a4(Drop, { bucket, folder, children: [
-        (total > 0 || filter) && /* @__PURE__ */ a4(Filter, { text: filter, change: setFilter }),
-        /* @__PURE__ */ a4(Unlisted, { bucket, failure, again: reload }),
-        total > 0 && /* @__PURE__ */ a4("table", { ref: list, onKeyDown: arrows, children: [
-          /* @__PURE__ */ a4(Columns, { time: t4.changed }),
-          /* @__PURE__ */ a4(
-            Rows,
-            {
-              total,
-              first: data?.entries ?? [],
-              needs: [bucket, folder, filter],
-              load: async (from, count) => (await load2(from, count)).entries,
-              columns: 4,
-              row: (entry) => /* @__PURE__ */ a4(Row, { bucket, entry, picked: isFile ? path : null }, pathOf(entry))
-            }
-          )
-        ] }),
-        data && total === 0 && /* @__PURE__ */ a4("p", { class: "empty", children: filter ? t4.noMatch : t4.emptyFolder }),
-        total > 0 && /* @__PURE__ */ a4("p", { class: "sum", children: /* @__PURE__ */ a4("small", { children: [
-          t4.entries(total, number(total)),
-          ". ",
-          t4.statesExplained
-        ] }) })
-      ] }),
-      isFile && /* @__PURE__ */ a4(OneFile, { bucket, path }, path)
-    ] })
-  ] });
-};
-var AboutVersions = ({ bucket, folder }) => {
-  const { folder: kept, reload } = useFolder(bucket);
-  return /* @__PURE__ */ a4("div", { class: "ways", children: [
-    /* @__PURE__ */ a4("div", { class: "row", children: [
-      /* @__PURE__ */ a4(AsItWas, { bucket, folder, label: t4.past.asItWas }),
-      /* @__PURE__ */ a4("a", { class: "button", href: link("deleted", bucket, folder), children: t4.past.deletedFiles }),
-      /* @__PURE__ */ a4("a", { class: "button", href: link("versions", bucket), children: t4.keeping.title })
-    ] }),
-    kept && /* @__PURE__ */ a4(Keeping, { folder: kept, done: reload })
-  ] });
-};
-var Filter = ({ text, change: change2 }) => /* @__PURE__ */ a4("label", { class: "filter", children: [
-  t4.filter,
-  /* @__PURE__ */ a4("input", { type: "search", value: text, onInput: (event) => change2(event.currentTarget.value) })
-] });
-var Unlisted = ({ bucket, failure, again }) => failure?.kind === "passphrase" ? /* @__PURE__ */ a4("div", { class: "empty", children: [
-  /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "none", children: t4.isLocked }) }),
-  /* @__PURE__ */ a4(Unlock, { bucket, done: again })
-] }) : /* @__PURE__ */ a4(Trouble, { failure, again });
-var Crumbs = ({ bucket, folder, title, linkTo: linkTo2 }) => {
-  const steps = folder ? folder.split("/") : [];
-  const names = [bucket, ...steps].map((step) => safe(decode(step)));
-  return /* @__PURE__ */ a4("nav", { "aria-label": t4.path, class: "crumbs", children: [
-    /* @__PURE__ */ a4("a", { href: link("folders"), children: t4.folders }),
-    (title ? names : names.slice(0, -1)).map((name, at) => {
-      const above = steps.slice(0, at).join("/");
-      return /* @__PURE__ */ a4("a", { href: linkTo2?.(above) ?? link("folders", bucket, above), children: name }, above);
-    }),
-    /* @__PURE__ */ a4(Title, { children: title ?? names.at(-1) }, folder)
-  ] });
-};
-var Columns = ({ time }) => /* @__PURE__ */ a4("thead", { children: /* @__PURE__ */ a4("tr", { children: [
-  /* @__PURE__ */ a4("th", { scope: "col", children: t4.name }),
-  /* @__PURE__ */ a4("th", { scope: "col", class: "num", children: t4.size }),
-  /* @__PURE__ */ a4("th", { scope: "col", class: "wide", children: time }),
-  /* @__PURE__ */ a4("th", { scope: "col", children: t4.state })
-] }) });
-var Row = ({ bucket, entry, picked }) => {
-  const path = pathOf(entry);
-  const isFolder = entry.kind === "directory";
-  const name = safe(decode(last(path)));
-  return /* @__PURE__ */ a4("tr", { "aria-current": path === picked ? "true" : void 0, children: [
-    /* @__PURE__ */ a4("th", { scope: "row", children: /* @__PURE__ */ a4("a", { href: link(isFolder ? "folders" : "file", bucket, path), children: isFolder ? `${name}/` : name }) }),
-    /* @__PURE__ */ a4("td", { class: "num", children: isFolder ? "" : size(entry.size) }),
-    /* @__PURE__ */ a4("td", { class: "wide", children: /* @__PURE__ */ a4(Time, { of: entry.modified }) }),
-    /* @__PURE__ */ a4("td", { children: /* @__PURE__ */ a4(StateOf, { entry }) })
-  ] });
-};
-var Head = ({ bucket, folder, done }) => {
-  const { failure, run } = useWork();
-  const [names, setNames] = s2(false);
-  const add2 = (files) => run(async () => {
-    await start(bucket, folder, chosen(files));
-    done();
-  });
-  return /* @__PURE__ */ a4("header", { class: "head", children: [
-    /* @__PURE__ */ a4(Crumbs, { bucket, folder }),
-    /* @__PURE__ */ a4("div", { class: "row", children: [
-      /* @__PURE__ */ a4("button", { type: "button", onClick: () => setNames(true), children: t4.newSubfolder }),
-      /* @__PURE__ */ a4(Choose, { label: t4.addFiles, take: add2, isMain: true, multiple: true }),
-      /* @__PURE__ */ a4(Choose, { label: t4.addWholeFolder, take: add2, isFolder: true }),
-      /* @__PURE__ */ a4(MoreOfFolder, { bucket, path: folder })
-    ] }),
-    /* @__PURE__ */ a4(Trouble, { failure }),
-    names && /* @__PURE__ */ a4(NewSubfolder, { bucket, folder, close: () => setNames(false), done })
-  ] });
-};
-var NewSubfolder = ({ bucket, folder, close, done }) => {
-  const { busy, failure, run } = useWork();
-  const [name, setName] = s2("");
-  const send2 = (event) => {
-    event.preventDefault();
-    run(async () => {
-      await makeFolder(bucket, folder, name);
-      close();
-      done();
-    });
-  };
-  return /* @__PURE__ */ a4(Dialog, { title: t4.newSubfolder, close, children: /* @__PURE__ */ a4("form", { onSubmit: send2, children: [
-    /* @__PURE__ */ a4("label", { children: [
-      t4.name,
-      /* @__PURE__ */ a4("input", { value: name, required: true, onInput: (event) => setName(event.currentTarget.value) })
-    ] }),
-    /* @__PURE__ */ a4(Trouble, { failure }),
-    /* @__PURE__ */ a4("button", { type: "submit", class: "main", disabled: busy, children: t4.makeFolder })
-  ] }) });
-};
-var Drop = ({
-  bucket,
-  folder,
-  children
-}) => {
-  const [isOver, setIsOver] = s2(false);
-  const { failure, run } = useWork();
-  const over = (event) => {
-    event.preventDefault();
-    setIsOver(true);
-  };
-  const drop = (event) => {
-    event.preventDefault();
-    setIsOver(false);
-    const files = event.dataTransfer && dropped(event.dataTransfer);
-    if (files) run(async () => start(bucket, folder, await files));
-  };
-  return /* @__PURE__ */ a4(
-    "section",
-    {
-      class: "drop",
-      "aria-label": t4.files0,
-      "data-over": isOver,
-      onDragOver: over,
-      onDragLeave: () => setIsOver(false),
-      onDrop: drop,
-      children: [
-        /* @__PURE__ */ a4(Trouble, { failure }),
-        children
-      ]
-    }
-  );
-};
-
 export {
   $,
   J,
@@ -3926,6 +2799,7 @@ export {
   minute,
   exact,
   safe,
+  safeText,
   short,
   a4 as a,
   Time,
@@ -3943,17 +2817,20 @@ export {
   decode,
   parent,
   last,
+  join,
   route,
   link,
   go,
   followAddress,
   inBase64,
+  randomPassphrase,
   PassphraseField,
   Weakness,
   useNewPassphrase,
   Unlock,
   ChangePassphrase,
   saveAs,
+  download,
   routeOf,
   atQuery,
   pastLink,
@@ -3971,43 +2848,20 @@ export {
   untilOf,
   Choose,
   MOST_SAVED_NOTE,
+  WITNESSES,
   Witnesses,
   Failing,
-  PAGE,
-  arrows,
-  Rows,
-  uploading,
-  reply,
-  cancel,
-  dropped,
-  chosen,
-  AsItWas,
   MoreOfFolder,
   Export,
-  OWN,
-  Sentence,
-  Standing,
-  repair,
-  Saved,
-  ANYBODY,
-  SEEN,
-  nameOf3 as nameOf,
-  Delivery,
-  Letter,
-  MakeProof,
-  Preview,
   titleOf,
   ownerOf,
   Tokens,
   TokenLink,
-  bringBack,
-  DownloadVersion,
-  Panel,
-  History,
-  entriesUrl,
-  Files,
-  Filter,
-  Unlisted,
-  Crumbs,
-  Columns
+  Mint,
+  uploading,
+  reply,
+  start,
+  cancel,
+  dropped,
+  chosen
 };

@@ -9,9 +9,6 @@ import { decode } from './path.ts';
 import { go, link, route } from './route.ts';
 import { AddFolder } from './screens/add-folder.tsx';
 import { Begun } from './screens/begun.tsx';
-import { Check } from './screens/check.tsx';
-import { Files } from './screens/files.tsx';
-import { Findings } from './screens/findings.tsx';
 import { Folders } from './screens/folders.tsx';
 import { Recovery } from './screens/recovery.tsx';
 import { Restore } from './screens/restore.tsx';
@@ -36,10 +33,14 @@ const MENU = [
 
 /** The screens of later.js, each with the parts of its address. */
 const LATER = new Map<string, (later: typeof import('./later.ts'), first: string, rest: string[]) => JSX.Element>([
+  ['check', ({ Check }) => <Check />],
   ['computers', ({ Computers }) => <Computers />],
   ['deleted', ({ Deleted }, bucket, path) => <Deleted bucket={bucket} path={path.join('/')} isFile={false} />],
   ['deleted-file', ({ Deleted }, bucket, path) => <Deleted bucket={bucket} path={path.join('/')} isFile />],
   ['deleted-folder', ({ DeletedFolder }, bucket, path) => <DeletedFolder bucket={bucket} path={path.join('/')} />],
+  ['file', ({ Files }, bucket, path) => <Files key={bucket} bucket={bucket} path={path.join('/')} isFile />],
+  ['findings', ({ Findings }, bucket) => <Findings key={bucket} bucket={bucket} />],
+  ['folders', ({ Files }, bucket, path) => <Files key={bucket} bucket={bucket} path={path.join('/')} isFile={false} />],
   ['ledger', ({ Ledger }, kind, [id = '']) => <Ledger kind={kind} id={id} />],
   ['messages', ({ Conversation, Messages }, who) => (who ? <Conversation key={who} who={who} /> : <Messages />)],
   [
@@ -76,23 +77,16 @@ const Screen = (): JSX.Element => {
   switch (screen) {
     case 'add':
       return <AddFolder />;
-    case 'file':
-      return <Files key={bucket} bucket={bucket} path={path.join('/')} isFile />;
     case 'begun':
       return <Begun bucket={bucket} />;
     case 'recovery':
       return <Recovery bucket={bucket} next={path[0] === 'begun' ? 'begun' : 'folders'} />;
-    case 'findings':
-      return <Findings key={bucket} bucket={bucket} />;
-    case 'check':
-      return <Check />;
     case 'tokens':
       return <Tokens after={bucket} />;
     case 'status':
       return <Status />;
     default:
-      if (LATER.has(screen)) return <LaterScreen />;
-      return bucket ? <Files key={bucket} bucket={bucket} path={path.join('/')} isFile={false} /> : <Folders />;
+      return LATER.has(screen) && (bucket || screen !== 'folders') ? <LaterScreen /> : <Folders />;
   }
 };
 

@@ -1,7 +1,10 @@
 // The screens that the first load does without: later.js.
+export { Check } from './screens/check.tsx';
 export { Computers } from './screens/computers.tsx';
 export { Conversation } from './screens/conversation.tsx';
 export { Deleted, DeletedFolder } from './screens/deleted.tsx';
+export { Files } from './screens/files.tsx';
+export { Findings } from './screens/findings.tsx';
 export { Ledger } from './screens/ledger.tsx';
 export { Messages } from './screens/messages.tsx';
 export { Past } from './screens/past.tsx';
