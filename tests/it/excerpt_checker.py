@@ -248,7 +248,7 @@ class Excerpt:
         path, source = said["moves"][0] if said["moves"] else (said["path"], None)
         event = self.event(entry, said["op"], said["number"], path)
         event.source, event.cause = source, said["cause"]
-        self.priors_fit &= self.folder.apply(said, event)
+        self.priors_fit &= self.folder.apply(said, event) and event.number > self.highest
         self.passed_over += max(0, event.number - self.highest - 1)
         self.highest = max(self.highest, event.number)
         self.last = self.size, entry

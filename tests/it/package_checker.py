@@ -64,8 +64,12 @@ def table(columns: list[str], rows: list[dict]) -> bytes:
 def is_name_of(file: str, path: bytes) -> bool:
     """Section 14, "The name in the bag"."""
     def fits(given: str, name: bytes) -> bool:
-        whole, cut = escaped(name, f'[{HIDDEN}%~<>:"|?*]|[. ]\\Z', "~"), re.fullmatch("(.*?)~~[0-9]+(.*)", given)
-        return given == whole or bool(cut and whole.startswith(cut[1]) and whole.endswith(cut[2]))
+        whole, cut = escaped(name, f'[{HIDDEN}%~<>:"|?*]|[. ]\\Z', "~"), re.fullmatch("(.*?)~~([0-9]+)(.*)", given)
+        if not cut:
+            return given == whole
+        if len(whole.encode()) > 200:
+            return whole.startswith(cut[1]) and whole.endswith(cut[3])
+        return any(cut[1] + cut[2][digits:] + cut[3] == whole for digits in range(1, len(cut[2]) + 1))
 
     (top, *given), names = file.split("/"), path.split(b"/")
     return top == "data" and len(given) == len(names) and all(map(fits, given, names))
@@ -211,8 +215,8 @@ class Tables:
         return row | {"file": given["file"]}
 
 
-def rows_of(tables: Tables, given: bytes, is_complete: bool) -> list[dict]:
-    """The rows of files.csv, once they are known to be the derived ones."""
+def rows_of(tables: Tables, given: bytes, is_complete: bool) -> tuple[list[dict], list[str]]:
+    """The rows of files.csv, once they are known to be the derived ones, and the files and links that have none."""
     entries, rows = tables.entries(), []
     csv.field_size_limit(1 << 20)
     try:
@@ -224,7 +228,7 @@ def rows_of(tables: Tables, given: bytes, is_complete: bool) -> list[dict]:
         rows.append(tables.file_row(row, *entries.pop(row["path"])))
     need(table(FILES, rows) == given, "files.csv is not the derived table")
     need(not (is_complete and entries), "files.csv lacks an entry")
-    return rows
+    return rows, sorted(cell.removeprefix("'") for cell, (_, entry) in entries.items() if entry.content)
 
 
 def check_evidence(excerpt: Excerpt, tags: dict[str, Path]) -> None:
@@ -291,7 +295,7 @@ def check(package: str, policy: Policy, roots: list[bytes]) -> dict:
     tables = Tables(excerpt, names_in(tags[NAMES]) if NAMES in tags else {})
     audit = table(AUDIT, [tables.audit_row(event) for event in excerpt.events])
     need(tags["audit.csv"].read_bytes() == audit, "audit.csv is not the derived table")
-    rows = rows_of(tables, tags["files.csv"].read_bytes(), is_complete)
+    rows, unlisted = rows_of(tables, tags["files.csv"].read_bytes(), is_complete)
     files = [row for row in rows if "file" in row]
     listed = "".join(f"{row['sha256']}  {row['file']}\n" for row in files)
     need(tags["manifest-sha256.txt"].read_bytes() == listed.encode(), "manifest-sha256.txt is not the derived one")
@@ -313,6 +317,7 @@ def check(package: str, policy: Policy, roots: list[bytes]) -> dict:
         "files": len(files),
         "bytes": sum(row["size"] for row in files),
         "missing": missing,
+        "unlisted": [] if record.get("part") else unlisted,
         "withheld": withheld,
         "withheld_notes": withheld_notes,
         **{cause: sum(row.get("cause") == cause for row in rows) for cause in ("foreign", "recovered")},
@@ -343,6 +348,7 @@ def show(found: dict) -> None:
         (found["withheld"], f"! changes that are erased or withheld: {found['withheld']}"),
         (found["withheld_notes"], f"! notes that are erased or withheld: {found['withheld_notes']}"),
         *((True, f"! missing: {path}") for path in found["missing"]),
+        *((True, f"! in the history, but not in the package: {path}") for path in found["unlisted"]),
         (found["foreign"], f"! files that came from outside wizefs: {found['foreign']}"),
         (found["recovered"], f"! files that were found after a crash: {found['recovered']}"),
         (found["encrypted"], "! the plain names are the owner's word"),

@@ -309,6 +309,7 @@ var keeping = {
 var who = {
   by: (names) => `durch ${names}`,
   account: (uid) => `Benutzer ${uid}`,
+  token: "Token",
   login: (name) => `angemeldet als ${name}`,
   somebody: "jemanden",
   others: "andere",

@@ -306,6 +306,7 @@ var keeping = {
 var who = {
   by: (names) => `by ${names}`,
   account: (uid) => `user ${uid}`,
+  token: "token",
   login: (name) => `login ${name}`,
   somebody: "somebody",
   others: "others",

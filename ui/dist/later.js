@@ -853,7 +853,8 @@ var nameOf2 = (actor, words) => {
   const user = account(actor.user, actor.uid, words);
   const login = account(actor.login_user, actor.login === actor.uid ? null : actor.login, words);
   const way = user ? null : words.via[actor.via] ?? actor.via;
-  const more = [actor.program ?? way, login && words.login(login)].filter(Boolean).join(", ");
+  const token = actor.user && typeof actor.uid !== "number" && words.token;
+  const more = [actor.program ?? way, login && words.login(login), token].filter(Boolean).join(", ");
   return `${user ?? words.somebody}${actor.node ? `@${actor.node}` : ""}${more && ` (${more})`}`;
 };
 var namesOf = (actors, words) => [...new Set(actors.map((actor) => nameOf2(actor, words)))].join(", ");

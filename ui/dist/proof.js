@@ -4237,6 +4237,7 @@ var de = {
   recorded: (name, files) => `Das Paket enthält ${files}, genau wie im Ordner ${name} aufgezeichnet`,
   tables: "files.csv und audit.csv sagen, was das Protokoll sagt",
   missing: (count) => `Dateien, die aufgezeichnet wurden, aber nicht im Paket sind: ${count}`,
+  unlisted: (count) => `Dateien, die der Verlauf hat, die aber im Paket fehlen: ${count}`,
   part: "Das ist nur ein Teil des Ordners. Nur der Besitzer sagt, dass keine Datei oder Änderung dieses Teils fehlt.",
   withheld: (count) => `Gelöschte oder zurückgehaltene Änderungen: mindestens ${count}. Der Ordner kann also andere Dateien oder andere Fassungen gehabt haben.`,
   withheldNotes: (count) => `Gelöschte oder zurückgehaltene Notizen: ${count}`,
@@ -4295,6 +4296,7 @@ var en = {
   recorded: (name, files) => `The package has ${files}, exactly as recorded in the folder ${name}`,
   tables: "files.csv and audit.csv say what the log says",
   missing: (count) => `Files that were recorded, but are not in the package: ${count}`,
+  unlisted: (count) => `Files that the history has, but the package lacks: ${count}`,
   part: "This is only a part of the folder. Only the owner says that no file or change of this part is left out.",
   withheld: (count) => `Changes that are erased or withheld: at least ${count}. So the folder may have had other files, or other versions.`,
   withheldNotes: (count) => `Notes that are erased or withheld: ${count}`,
@@ -7500,7 +7502,7 @@ var identityOf = (content) => {
 };
 var Folder = class {
   #top = /* @__PURE__ */ new Map();
-  /** Whether each `prior` and `source` was the entry that was there. */
+  /** Whether each number was above all before it, and each `prior` and `source` the entry that was there. */
   priorsFit = true;
   #at(path) {
     let found = { txid: "", names: this.#top };
@@ -7674,6 +7676,7 @@ ${btoa(charsOf(root))}
       if (change.bucket !== this.#bucket) return;
       const event = this.#event(signed, change);
       this.folder.apply(change, event);
+      this.folder.priorsFit &&= change.number > this.highest;
       this.passedOver += Math.max(0, change.number - this.highest - 1);
       this.highest = Math.max(this.highest, change.number);
       this.last = event;
@@ -7726,8 +7729,11 @@ var cellsOf = (row) => Array.from(
 var fits2 = (given, name) => {
   const allowed = name.replace(/[%~<>:"|?*]|[. ]$/g, (char) => inHex(bytesOf(char), "~"));
   const whole = visible(allowed, "~");
-  const [cut, beginning = "", end = ""] = /^(.*?)~~\d+(.*)$/.exec(given) ?? [];
-  return cut ? whole.startsWith(beginning) && whole.endsWith(end) : given === whole;
+  const [cut, beginning = "", digits = "", end = ""] = /^(.*?)~~(\d+)(.*)$/.exec(given) ?? [];
+  if (!cut) return given === whole;
+  const rest = whole.slice(beginning.length);
+  const isInserted = rest.endsWith(end) && (digits.slice(1) + end).endsWith(rest);
+  return whole.startsWith(beginning) && (text.encode(whole).length > 200 ? whole.endsWith(end) : isInserted);
 };
 var isNameOf = (file, path) => {
   const [[top, ...given], names] = [file.split("/"), path.split("/")];
@@ -7835,6 +7841,7 @@ var Tables = class {
     const isOpened = unlessRefused(() => commitmentOf(fromHex(salt), sha2562)) === content.hashes?.sha256;
     return isOpened ? [...first, sha2562, "", salt, ...end] : null;
   }
+  /** Returns the rows, and the files and links that have none. */
   async compareFiles(table, isComplete, step) {
     const entries = this.#entries();
     const listed = [];
@@ -7848,7 +7855,7 @@ var Tables = class {
       listed.push({ path: path.replace(/^'/, ""), file, kind, size, sha256: sha2562, cause: given.at(-1) ?? "" });
     }
     demand(!isComplete || entries.size === 0, "untrue", "files.csv");
-    return listed;
+    return [listed, [...entries].flatMap(([cell, [, { leaf }]]) => leaf ? cell.replace(/^'/, "") : []).toSorted()];
   }
 };
 
@@ -7973,7 +7980,11 @@ var readPackage = async (files, step) => {
   const names = await blaming(NAMES, "malformed", () => namesIn(tags.find((one) => one.name === NAMES)?.file));
   const tables = new Tables(excerpt, names);
   await tables.compareAudit(tag("audit.csv"), step);
-  const listed = await blaming(LOG2, "malformed", () => tables.compareFiles(tag("files.csv"), isComplete, step));
+  const [listed, unlisted] = await blaming(
+    LOG2,
+    "malformed",
+    () => tables.compareFiles(tag("files.csv"), isComplete, step)
+  );
   const inBag = listed.filter(({ file }) => file);
   demand(inBag.length === data.length, "untrue", MANIFEST);
   inBag.forEach(({ file, sha256: sha2562, size }, at) => {
@@ -7984,7 +7995,19 @@ var readPackage = async (files, step) => {
   await compareHashes(data, step);
   const stamp = reply && { reply: await bytesIn(reply.slice(0, SMALL)), stamped: await bytesIn(manifest) };
   const statements2 = [...excerpt.statements.values()];
-  return { ...signed, stamp, name, isEncrypted, last, statements: statements2, withheld, withheldNotes, isComplete, listed };
+  return {
+    ...signed,
+    stamp,
+    name,
+    isEncrypted,
+    last,
+    statements: statements2,
+    withheld,
+    withheldNotes,
+    isComplete,
+    listed,
+    unlisted
+  };
 };
 
 // src/proof/package/judge.ts
@@ -8038,6 +8061,7 @@ var ofContents = (read2, { verdict, missing }, words) => {
     ...verdict === "match" ? [ok(p.tables)] : [],
     ...record.part ? [warn2(p.part)] : [],
     ...withheld > 0 ? [warn2(p.withheld(number(withheld)))] : [],
+    ...about(record.part ? [] : read2.unlisted, p.unlisted, words),
     ...withheldNotes > 0 ? [warn2(p.withheldNotes(number(withheldNotes)))] : [],
     ...about(caused("foreign"), p.foreign, words),
     ...about(caused("accepted"), p.accepted, words),

@@ -1,4 +1,4 @@
-// Who made a change, in words: "ann (soffice.bin)", "root (cp, login ann)", "scanner", "ann@lab".
+// Who made a change, in words: "ann (soffice.bin)", "root (cp, login ann)", "scanner (token)", "ann@lab".
 import type { Actor } from './api-types.ts';
 import type { who } from './texts/en-who.ts';
 
@@ -13,7 +13,8 @@ const nameOf = (actor: Actor, words: Words): string => {
   const login = account(actor.login_user, actor.login === actor.uid ? null : actor.login, words);
   // The way in is all that is known of somebody without a name.
   const way = user ? null : (words.via[actor.via as keyof Words['via']] ?? actor.via);
-  const more = [actor.program ?? way, login && words.login(login)].filter(Boolean).join(', ');
+  const token = actor.user && typeof actor.uid !== 'number' && words.token;
+  const more = [actor.program ?? way, login && words.login(login), token].filter(Boolean).join(', ');
   return `${user ?? words.somebody}${actor.node ? `@${actor.node}` : ''}${more && ` (${more})`}`;
 };
 

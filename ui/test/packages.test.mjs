@@ -30,6 +30,7 @@ const USUAL = {
   withheld: 0,
   withheldNotes: 0,
   missing: [],
+  unlisted: [],
   foreign: 0,
   recovered: 0,
   isConfirmed: false,

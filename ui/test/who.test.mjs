@@ -147,6 +147,6 @@ test('a user gets a token, is named in the history, and is removed', async (t) =
   assert.deepEqual(await look(page, 'user-again'), []);
   await press(page, 'Cancel');
   await follow(page, 'Ledger');
-  await page.getByText('named.txt in case: content recorded, 9 B, by scanner').waitFor();
+  await page.getByText('named.txt in case: content recorded, 9 B, by scanner (token)').waitFor();
   await page.getByText('nameless.txt in case: content recorded, 12 B', { exact: true }).waitFor();
 });

@@ -40,6 +40,7 @@ export const de: PackageTexts = {
   recorded: (name, files) => `Das Paket enthält ${files}, genau wie im Ordner ${name} aufgezeichnet`,
   tables: 'files.csv und audit.csv sagen, was das Protokoll sagt',
   missing: (count) => `Dateien, die aufgezeichnet wurden, aber nicht im Paket sind: ${count}`,
+  unlisted: (count) => `Dateien, die der Verlauf hat, die aber im Paket fehlen: ${count}`,
   part: 'Das ist nur ein Teil des Ordners. Nur der Besitzer sagt, dass keine Datei oder Änderung dieses Teils fehlt.',
   withheld: (count) =>
     `Gelöschte oder zurückgehaltene Änderungen: mindestens ${count}. Der Ordner kann also andere Dateien oder andere Fassungen gehabt haben.`,

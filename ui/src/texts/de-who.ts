@@ -4,6 +4,7 @@ import type * as en from './en-who.ts';
 export const who: typeof en.who = {
   by: (names) => `durch ${names}`,
   account: (uid) => `Benutzer ${uid}`,
+  token: 'Token',
   login: (name) => `angemeldet als ${name}`,
   somebody: 'jemanden',
   others: 'andere',

@@ -39,6 +39,7 @@ export const en = {
   recorded: (name: string, files: string) => `The package has ${files}, exactly as recorded in the folder ${name}`,
   tables: 'files.csv and audit.csv say what the log says',
   missing: (count: string) => `Files that were recorded, but are not in the package: ${count}`,
+  unlisted: (count: string) => `Files that the history has, but the package lacks: ${count}`,
   part: 'This is only a part of the folder. Only the owner says that no file or change of this part is left out.',
   withheld: (count: string) =>
     `Changes that are erased or withheld: at least ${count}. So the folder may have had other files, or other versions.`,

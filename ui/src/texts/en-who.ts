@@ -3,6 +3,7 @@
 export const who = {
   by: (names: string) => `by ${names}`,
   account: (uid: number) => `user ${uid}`,
+  token: 'token',
   login: (name: string) => `login ${name}`,
   somebody: 'somebody',
   others: 'others',

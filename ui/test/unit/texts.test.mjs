@@ -30,7 +30,7 @@ test('who made a change is said in words', () => {
   const cases = {
     'ann (soffice.bin)': [{ ...ann, program: 'soffice.bin' }],
     'root (cp, login ann)': [{ ...ann, uid: 0, user: 'root', login_user: 'ann', program: 'cp' }],
-    scanner: [{ via: 'rest', user: 'scanner' }],
+    'scanner (token)': [{ via: 'rest', user: 'scanner' }],
     'ann@lab': [{ ...ann, node: 'lab' }],
     'user 0 (login user 7)': [{ via: 'mount', uid: 0, login: 7 }],
     'somebody (WebDAV)': [{ via: 'dav' }],

@@ -16,6 +16,7 @@ const ofJson = (verdict, found) => ({
   withheld: found.withheld,
   withheldNotes: found.withheld_notes,
   missing: found.missing,
+  unlisted: found.unlisted,
   foreign: found.foreign,
   recovered: found.recovered,
   confirmed: found.confirmed?.trusted ? found.confirmed.time : null,
@@ -59,7 +60,10 @@ const ofText = ({ verdict, signer, text }) => {
     count(/Changes that are erased or withheld: at least (\d+)/),
   ];
   const isComplete = verdict === 'match' ? text.includes('exactly the folder') : !isPart && !withheld;
-  const [, missing, rest] = text.match(/not in the package: (\d+)\n+(.*)/s) ?? [];
+  const paths = (words) => {
+    const [, many, rest] = text.match(new RegExp(`${words}: (\\d+)\n+(.*)`, 's')) ?? [];
+    return rest?.split('\n').slice(0, many) ?? [];
+  };
   return {
     verdict,
     signer,
@@ -69,7 +73,8 @@ const ofText = ({ verdict, signer, text }) => {
     isEncrypted: text.includes("names are only the owner's word"),
     withheld,
     withheldNotes: count(/Notes that are erased or withheld: (\d+)/),
-    missing: rest?.split('\n').slice(0, missing) ?? [],
+    missing: paths('not in the package'),
+    unlisted: paths('the package lacks'),
     foreign: count(/nobody vouches: (\d+)/),
     recovered: count(/after a crash: (\d+)/),
     confirmed: text.match(/It existed by (\S+), says/)?.[1] ?? null,

@@ -47,8 +47,12 @@ export const cellsOf = (row: string): string[] =>
 const fits = (given: string, name: string): boolean => {
   const allowed = name.replace(/[%~<>:"|?*]|[. ]$/g, (char) => inHex(bytesOf(char), '~'));
   const whole = visible(allowed, '~');
-  const [cut, beginning = '', end = ''] = /^(.*?)~~\d+(.*)$/.exec(given) ?? [];
-  return cut ? whole.startsWith(beginning) && whole.endsWith(end) : given === whole;
+  const [cut, beginning = '', digits = '', end = ''] = /^(.*?)~~(\d+)(.*)$/.exec(given) ?? [];
+  if (!cut) return given === whole;
+  const rest = whole.slice(beginning.length);
+  // The last digits may belong to the name.
+  const isInserted = rest.endsWith(end) && (digits.slice(1) + end).endsWith(rest);
+  return whole.startsWith(beginning) && (text.encode(whole).length > 200 ? whole.endsWith(end) : isInserted);
 };
 
 export const isNameOf = (file: string, path: string): boolean => {

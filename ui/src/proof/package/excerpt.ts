@@ -88,6 +88,7 @@ export class Excerpt {
       if (change.bucket !== this.#bucket) return;
       const event = this.#event(signed, change);
       this.folder.apply(change, event);
+      this.folder.priorsFit &&= change.number > this.highest;
       this.passedOver += Math.max(0, change.number - this.highest - 1);
       this.highest = Math.max(this.highest, change.number);
       this.last = event;

@@ -37,7 +37,7 @@ const identityOf = (content: Content): string | null => {
 
 export class Folder {
   readonly #top = new Map<string, Entry>();
-  /** Whether each `prior` and `source` was the entry that was there. */
+  /** Whether each number was above all before it, and each `prior` and `source` the entry that was there. */
   priorsFit = true;
 
   #at(path: string): Entry | undefined {

@@ -29,6 +29,8 @@ export type Package = {
   withheldNotes: number;
   isComplete: boolean;
   listed: Listed[];
+  /** The files of the folder that have no row. */
+  unlisted: string[];
 };
 
 export const LOG = 'evidence/log.txt';
@@ -178,7 +180,9 @@ export const readPackage = async (files: [string, File][], step: Step): Promise<
   const names = await blaming(NAMES, 'malformed', () => namesIn(tags.find((one) => one.name === NAMES)?.file));
   const tables = new Tables(excerpt, names);
   await tables.compareAudit(tag('audit.csv'), step);
-  const listed = await blaming(LOG, 'malformed', () => tables.compareFiles(tag('files.csv'), isComplete, step));
+  const [listed, unlisted] = await blaming(LOG, 'malformed', () =>
+    tables.compareFiles(tag('files.csv'), isComplete, step),
+  );
   const inBag = listed.filter(({ file }) => file);
   demand(inBag.length === data.length, 'untrue', MANIFEST);
   inBag.forEach(({ file, sha256, size }, at) => {
@@ -190,5 +194,17 @@ export const readPackage = async (files: [string, File][], step: Step): Promise<
 
   const stamp = reply && { reply: await bytesIn(reply.slice(0, SMALL)), stamped: await bytesIn(manifest) };
   const statements = [...excerpt.statements.values()];
-  return { ...signed, stamp, name, isEncrypted, last, statements, withheld, withheldNotes, isComplete, listed };
+  return {
+    ...signed,
+    stamp,
+    name,
+    isEncrypted,
+    last,
+    statements,
+    withheld,
+    withheldNotes,
+    isComplete,
+    listed,
+    unlisted,
+  };
 };

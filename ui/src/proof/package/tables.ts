@@ -128,7 +128,8 @@ export class Tables {
     return isOpened ? [...first, sha256, '', salt, ...end] : null;
   }
 
-  async compareFiles(table: File, isComplete: boolean, step: Step): Promise<Listed[]> {
+  /** Returns the rows, and the files and links that have none. */
+  async compareFiles(table: File, isComplete: boolean, step: Step): Promise<[Listed[], string[]]> {
     const entries = this.#entries();
     const listed: Listed[] = [];
     for await (const [row, place] of rowsIn(table, 'files.csv', FILES, step)) {
@@ -141,6 +142,6 @@ export class Tables {
       listed.push({ path: path.replace(/^'/, ''), file, kind, size, sha256, cause: given.at(-1) ?? '' });
     }
     demand(!isComplete || entries.size === 0, 'untrue', 'files.csv');
-    return listed;
+    return [listed, [...entries].flatMap(([cell, [, { leaf }]]) => (leaf ? cell.replace(/^'/, '') : [])).toSorted()];
   }
 }

@@ -47,6 +47,7 @@ const ofContents = (read: Package, { verdict, missing }: Judged, words: All): HT
     ...(verdict === 'match' ? [ok(p.tables)] : []),
     ...(record.part ? [warn(p.part)] : []),
     ...(withheld > 0 ? [warn(p.withheld(number(withheld)))] : []),
+    ...about(record.part ? [] : read.unlisted, p.unlisted, words),
     ...(withheldNotes > 0 ? [warn(p.withheldNotes(number(withheldNotes)))] : []),
     ...about(caused('foreign'), p.foreign, words),
     ...about(caused('accepted'), p.accepted, words),
