@@ -49,6 +49,13 @@ fn a_change_in_a_mount_names_its_account_and_program_and_a_foreign_one_nobody() 
 }
 
 #[test]
+fn a_link_to_an_open_file_names_who_has_made_it() {
+    let Some(root) = mounted("") else { return };
+    root.shell("exec 3>docs/open; echo a >&3; ln docs/open docs/link 3>&-; exec 3>&-; wizefs sync");
+    assert!(by(&root, "docs/link", "program").as_array().unwrap().contains(&json!("ln")));
+}
+
+#[test]
 fn two_users_of_a_shared_file_are_both_named_also_after_a_kill() {
     if own_uid() != 0 {
         return eprintln!("SKIPPED, this test works as two users");

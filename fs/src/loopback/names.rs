@@ -146,6 +146,8 @@ impl LoopbackFs {
             self.recorder.emit(names, cause, Op::Put(put), rows, vec![*id]);
         } else if inode.kind == Kind::File {
             self.recorder.mark_dirty(inode, writing, vec![*id], cause, after);
+            // The content may be that of a writer, whose puts then make this name too.
+            self.recorder.add_actors(inode, &self.recorder.acting(Cause::Mount));
             self.recorder.queue.push_locked(inode, writing);
         } else {
             // Special files are not recorded. A link that was created behind the mount is foreign under its other names too.
