@@ -460,7 +460,7 @@ impl Node {
         let bucket = match self.bucket(name) {
             Err(error) if error.kind == Kind::Passphrase && !self.has_unrecorded(name)? => return Ok(()),
             Err(error) if error.kind == Kind::Passphrase => {
-                let text = format!("{name} is locked, and has changes that a killed node has not recorded");
+                let text = format!("{name} is locked, and may have changes that a killed node has not recorded");
                 let hint = format!("wizefs mount {name}; wizefs unmount {name}");
                 return Err(Error::new(Kind::Passphrase, text).hint(hint));
             }
