@@ -93,6 +93,8 @@ pub(crate) struct PackageFacts {
     pub(crate) complete: bool,
     /// The number of the last change.
     pub(crate) change: u64,
+    /// When the bucket was created, by the owner's clock. One of the same name before that has a history of its own.
+    pub(crate) created: String,
     /// The time of the last change that it shows, by the owner's clock.
     pub(crate) time: String,
     pub(crate) files: u64,

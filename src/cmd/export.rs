@@ -10,6 +10,7 @@ use crate::package::sink::{Archive, Folder, Sink, check_passphrase};
 use crate::passphrase::{PassArgs, Secret};
 use crate::terminal::{Measure, Progress, Terminal, count, talk};
 use clap_complete::engine::ArgValueCompleter;
+use std::cell::OnceCell;
 use std::ffi::OsString;
 use std::fs::{DirBuilder, File};
 use std::io;
@@ -70,11 +71,16 @@ fn cannot_write(path: &Path, error: &io::Error) -> Error {
 }
 
 impl<'a> Unfinished<'a> {
-    /// Returns it open. Only its owner may read it, because the files of the bucket may be private.
-    fn create(wanted: &'a Path, is_archive: bool) -> io::Result<(Unfinished<'a>, File)> {
+    /// Fail early, and without a trace in a folder that is mounted.
+    fn check(wanted: &Path) -> io::Result<()> {
         if wanted.symlink_metadata().is_ok() {
             return Err(io::ErrorKind::AlreadyExists.into());
         }
+        Ok(rustix::fs::access(std::path::absolute(wanted)?.with_file_name(""), rustix::fs::Access::WRITE_OK)?)
+    }
+
+    /// Returns it open. Only its owner may read it, because the files of the bucket may be private.
+    fn create(wanted: &'a Path, is_archive: bool) -> io::Result<(Unfinished<'a>, File)> {
         let path = wanted.with_file_name(format!(".wizefs-export-{}", crate::who::random_text()?));
         let file = match is_archive {
             true => File::options().write(true).create_new(true).mode(0o600).open(&path),
@@ -112,26 +118,25 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     if args.aes && !is_archive {
         return Err(Error::new(Kind::Usage, "only an archive can be encrypted").hint("end its name with .zip"));
     }
-    // Fail before the question, during which a signal would leave the file.
-    drop(Unfinished::create(&args.file, is_archive).map_err(failed)?);
+    Unfinished::check(&args.file).map_err(failed)?;
     let passphrase = args.aes.then(|| passphrase(out, args)).transpose()?;
     let top = crate::package::names::top_folder(args.file.file_stem().unwrap_or_default().as_encoded_bytes());
     let exported = context.with_node(|client| {
         let at = args.at.as_deref().map(|when| moment::choose(out, client, &bucket, when)).transpose()?;
         let at = at.map(|at| format!("&at={}", moment::query(&at))).unwrap_or_default();
         let uri = format!("{}?lines=true&partial={}{at}", route(&bucket, "export", &path), args.partial);
-        let (unfinished, file) = Unfinished::create(&args.file, is_archive).map_err(failed)?;
         let progress = Progress::start(out, format!("exporting {bucket}"), Measure::Bytes, None);
-        let exported = match is_archive {
-            true => fetch(
-                client,
-                &uri,
-                &mut Archive::new(&file, &top, passphrase.as_ref().map(|it| &it[..])),
-                &progress,
-                &failed,
-            ),
-            false => fetch(client, &uri, &mut Folder::new(&unfinished.path), &progress, &failed),
-        }?;
+        let created = OnceCell::new();
+        let open = || -> io::Result<Box<dyn Sink + '_>> {
+            let new = Unfinished::create(&args.file, is_archive)?;
+            let (unfinished, file) = created.get_or_init(|| new);
+            Ok(match is_archive {
+                true => Box::new(Archive::new(file, &top, passphrase.as_ref().map(|it| &it[..]))),
+                false => Box::new(Folder::new(&unfinished.path)),
+            })
+        };
+        let exported = fetch(client, &uri, &open, &progress, &failed)?;
+        let (unfinished, file) = created.into_inner().ok_or_else(ended_early)?;
         unfinished.commit(&file).map_err(failed).map(|()| exported)
     })?;
     show(out, &args.file, &exported)
@@ -155,16 +160,22 @@ fn passphrase(out: &Terminal, args: &Args) -> Result<Secret> {
     check_passphrase(&secret).map(|()| secret)
 }
 
-fn fetch(
+/// The sink is opened only when the node has fixed the moment, because it may be in the exported folder.
+fn fetch<'a>(
     client: &Client,
     uri: &str,
-    sink: &mut dyn Sink,
+    open: &dyn Fn() -> io::Result<Box<dyn Sink + 'a>>,
     progress: &Progress,
     failed: &dyn Fn(io::Error) -> Error,
 ) -> Result<Exported> {
     let (mut exported, mut is_content) = (None, false);
+    let mut sink: Option<Box<dyn Sink + 'a>> = None;
     let announces = |line: &PackageLine| if let PackageLine::Data { size } = line { *size } else { 0 };
     client.mixed(uri, announces, |part| {
+        let sink = match &mut sink {
+            Some(sink) => sink,
+            None => sink.insert(open().map_err(failed)?),
+        };
         match part {
             Part::Line(PackageLine::Start { bytes }) => progress.set_total(bytes),
             Part::Line(PackageLine::File(file)) => {
@@ -180,7 +191,7 @@ fn fetch(
         }
         Ok(())
     })?;
-    let exported = exported.ok_or_else(ended_early)?;
+    let (exported, mut sink) = exported.zip(sink).ok_or_else(ended_early)?;
     sink.finish().map_err(failed).map(|()| exported)
 }
 
@@ -203,8 +214,8 @@ fn show(out: &Terminal, file: &Path, exported: &Exported) -> Result<()> {
         count(*changes, "change")
     ));
     super::verify::package::limits(facts).for_each(|limit| out.warn(&limit));
-    if confirmed_by.is_empty() && warnings.is_empty() {
-        out.warn("no witness confirms the times; wizefs witness --help says how to add one");
+    if confirmed_by.is_empty() {
+        out.warn("no witness confirms the last change; see wizefs witness --help");
     }
     out.hint("the recipient needs the key of your log: wizefs witness list --policy >keys");
     out.id(txid)

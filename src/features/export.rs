@@ -20,6 +20,7 @@ use crate::node::past::{PastFound, PastTree};
 use crate::node::versions::{Protection, Versions};
 use crate::node::{Node, errors};
 use crate::package::sink::Sink;
+use crate::terminal::count;
 use choice::Choice;
 use std::ops::ControlFlow;
 use std::sync::Arc;
@@ -66,6 +67,19 @@ impl Export {
 
     fn is_part(&self) -> bool {
         !self.top.stored_path.is_root()
+    }
+
+    /// A package shows what is recorded, and the owner may take that for what the folder has.
+    fn differences(&self) -> Option<String> {
+        let found = self.node.findings(&self.then.name);
+        let counted = found.checked.map_or(0, |all| all.damaged + all.missing + all.foreign);
+        let (number, name) = (counted.max(found.findings.len() as u64), &self.then.name);
+        let paths = count(number, "path");
+        (number > 0).then(|| {
+            format!(
+                "the package has what is recorded, but {name} differs from that at {paths}: see wizefs verify {name}"
+            )
+        })
     }
 
     /// Write the whole package. After an error, what the sink has is of no use.

@@ -41,7 +41,21 @@ pub(super) fn text(bytes: &[u8]) -> String {
     let text = shown(bytes);
     let is_number = text.contains(|c: char| c.is_ascii_digit())
         && text.chars().all(|c| c.is_ascii_digit() || " .,:/+-%$()eE".contains(c));
-    if is_number || text.starts_with([' ', '=', '+', '-', '@', '\'']) { format!("'{text}") } else { text }
+    if is_number || is_date_or_truth(&text) || text.starts_with([' ', '=', '+', '-', '@', '\'']) {
+        format!("'{text}")
+    } else {
+        text
+    }
+}
+
+/// Whether a spreadsheet reads it as it reads `March 2026`, `1-Sept` or `true`.
+fn is_date_or_truth(text: &str) -> bool {
+    const MONTHS: [&str; 12] = ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"];
+    let word = text.trim_matches(|c: char| c.is_ascii_digit() || " .,/-".contains(c));
+    let is_month = word.get(..3).is_some_and(|start| MONTHS.iter().any(|month| month.eq_ignore_ascii_case(start)))
+        && word.bytes().all(|byte| byte.is_ascii_alphabetic());
+    is_month && text.contains(|c: char| c.is_ascii_digit())
+        || ["true", "false"].iter().any(|truth| truth.eq_ignore_ascii_case(text))
 }
 
 /// A time of the ledger, cut to seconds.

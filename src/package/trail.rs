@@ -102,6 +102,7 @@ impl<'a> Trail<'a> {
             Some(Body::CreateBucket { name, kind }) if txid == self.bucket => {
                 (self.facts.bucket, self.facts.encrypted) = (name.to_string(), *kind == BucketKind::Sealed);
                 (self.facts.time, self.last_index) = (table::time(time_us), index);
+                self.facts.created = self.facts.time.clone();
                 None
             }
             Some(Body::File(change)) if change.bucket == self.bucket => {

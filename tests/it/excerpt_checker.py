@@ -174,6 +174,7 @@ class Excerpt:
         self.ends: dict[int, Subtree] = {}
         self.name: str | None = None
         self.is_encrypted = False
+        self.created = 0
         self.last: tuple[int, Signed] | None = None
         self.who: dict[tuple[bytes, bytes], list[dict]] = {}
         self.statements: dict[tuple[str, int], Statement] = {}
@@ -221,7 +222,7 @@ class Excerpt:
             need(entry.tag == CREATE and not self.last, "the id of the bucket is not that of one create")
             self.name, self.is_encrypted = entry.body.bytes().decode(errors="replace"), entry.body.uint(1) == ENCRYPTED
             entry.body.end()
-            self.last = self.size, entry
+            self.created, self.last = entry.time, (self.size, entry)
         elif entry.tag == FILE:
             self.take_change(entry)
         elif key.startswith(b"\xfftime/") and value:

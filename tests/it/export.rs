@@ -13,7 +13,7 @@ use std::path::PathBuf;
 
 /// Names that other programs for bags, Windows or a spreadsheet get wrong.
 const ODD_NAMES: &str = r#"set +x; for name in '50%25' 'end ' 'dot.' $'new\n\n\nline' $'sep\u2028' $'\xff\xfe' 'a\b' 'q:"<>|?*' CON aux.tar.gz \
-    Case case $'e\u0301' $'\u00e9' $'wide\u3000' '=1+1' 001 '~$draft' '<b>' "$(printf '%%%.0s' {1..255})"
+    Case case $'e\u0301' $'\u00e9' $'wide\u3000' '=1+1' 001 'March 2026' '~$draft' '<b>' "$(printf '%%%.0s' {1..255})"
 do echo "$name" >"docs/$name"; done
 mkdir -p docs/Sub docs/sub docs/empty; echo 1 >docs/Sub/f; echo 2 >docs/sub/f; : >docs/nothing; ln -s nowhere docs/link"#;
 
@@ -105,13 +105,16 @@ fn other_programs_unpack_and_accept_a_package_with_odd_names() {
     for package in ["plain", "open", "open.zip", "locked", "locked.zip --passfile pass"] {
         assert_eq!(
             json!([verdict(&root, package, 0)["files"], verdict(&root, package, 0)["complete"]]),
-            json!([23, true])
+            json!([24, true])
         );
     }
     root.run("verify locked.zip --export --passfile keys").expect(12);
     let (paths, names) =
         (column(&root, "plain/files.csv", "path"), column(&root, "plain/files.csv", "file").to_lowercase());
-    assert!(["'=1+1", "'001", "new\\x0A", "\\xFF\\xFE"].iter().all(|cell| paths.contains(cell)), "{paths}");
+    assert!(
+        ["'=1+1", "'001", "'March 2026", "new\\x0A", "\\xFF\\xFE"].iter().all(|cell| paths.contains(cell)),
+        "{paths}"
+    );
     assert!(
         ["data/case ", "data/case~~", "data/con~~", "data/sub/f", "data/sub~~"].iter().all(|name| names.contains(name)),
         "{names}"
@@ -250,7 +253,7 @@ fn an_encrypted_bucket_is_exported_with_plain_files_only_while_it_is_unlocked() 
     let whole = verdict(&root, "whole", 0);
     assert_eq!(
         json!([whole["encrypted"], whole["complete"], whole["files"], verdict(&root, "part", 0)["files"]]),
-        json!([true, true, 24, 2])
+        json!([true, true, 25, 2])
     );
     root.shell("cmp docs/sub/long part/data/sub/long; grep ,rename,sub/long,gone, whole/audit.csv; grep ^link,,link,,,nowhere, whole/files.csv");
     root.run("stop").expect(0);
@@ -294,4 +297,23 @@ fn a_browser_fetches_an_encrypted_package_once_without_a_token() {
     let (status, said) = offer(json!({"bucket": "docs"}));
     assert!(status != 200 && said.contains("damaged"), "{said}");
     assert_eq!(offer(json!({"bucket": "docs", "partial": true})).0, 200);
+}
+
+#[test]
+fn a_package_in_the_exported_folder_does_not_have_itself() {
+    let Some(root) = mounted("") else { return };
+    root.shell("cp keys docs; wizefs export docs docs/case; cp -r docs/case .");
+    assert_eq!(column(&root, "case/audit.csv", "path"), "keys");
+}
+
+#[test]
+fn the_owner_hears_of_known_differences_and_the_auditor_of_a_new_beginning() {
+    let root = quick_root();
+    root.shell(
+        "wizefs create docs; wizefs witness list --policy >keys; wizefs put keys docs; wizefs export docs old; wizefs delete docs --yes
+        sleep 1; wizefs create docs; wizefs put keys docs; wizefs export docs new 2>said; never grep differs said
+        echo late >root/buckets/docs/data/late; never wizefs verify docs",
+    );
+    assert!(verdict(&root, "old", 0)["created"].as_str() < verdict(&root, "new", 0)["created"].as_str());
+    assert!(root.run("export docs late").expect(0).stderr.contains("differs from that at 1 path"));
 }

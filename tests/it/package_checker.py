@@ -33,6 +33,7 @@ AUDIT = "change time confirmed_by_time witness user uid program via operation pa
 FILES = "path file kind size sha256 target salt change time confirmed_by_time witness cause".split()
 # Bytes that are not UTF-8 are decoded as the surrogates in this class.
 HIDDEN = r"\\\x00-\x1f\x7f-\x9f\u2028-\u202e\u2066-\u2069\udc80-\udcff"
+DATE_OR_TRUTH = "(?ai)true|false|(?=.*[0-9])[0-9 .,/-]*(jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*[0-9 .,/-]*"
 # 9999-12-30T22:00:00Z
 LATEST = 253_402_207_200
 
@@ -52,7 +53,8 @@ def visible(data: bytes) -> str:
 
 def text(data: bytes) -> str:
     shown = visible(data)
-    return "'" + shown if re.fullmatch(r"[ =+\-@'].*|(?=.*[0-9])[0-9 .,:/+\-%$()eE]*", shown) else shown
+    is_number = re.fullmatch(r"[ =+\-@'].*|(?=.*[0-9])[0-9 .,:/+\-%$()eE]*", shown)
+    return "'" + shown if is_number or re.fullmatch(DATE_OR_TRUTH, shown) else shown
 
 
 def table(columns: list[str], rows: list[dict]) -> bytes:
@@ -314,6 +316,7 @@ def check(package: str, policy: Policy, roots: list[bytes]) -> dict:
         "part": bool(record.get("part")),
         "complete": is_complete,
         "change": record["change"],
+        "created": utc(excerpt.created),
         "files": len(files),
         "bytes": sum(row["size"] for row in files),
         "missing": missing,
@@ -344,6 +347,7 @@ def show(found: dict) -> None:
     confirmed = found["confirmed"]
     remarks = [
         (found["complete"] and not found["why"], f"exactly the folder {found['bucket']!r} after change {found['change']}"),
+        (True, f"the folder was created on {found['created']}; an earlier one of that name is not covered"),
         (found["part"], "! this is a part of the folder, and only the owner says that nothing of it is left out"),
         (found["withheld"], f"! changes that are erased or withheld: {found['withheld']}"),
         (found["withheld_notes"], f"! notes that are erased or withheld: {found['withheld_notes']}"),

@@ -4245,6 +4245,7 @@ var de = {
   accepted: (count) => `Dateien von außerhalb von wizefs, die der Besitzer bestätigt hat: ${count}`,
   recovered: (count) => `Dateien, die nach einem Absturz gefunden wurden: ${count}`,
   encrypted: "Der Ordner ist verschlüsselt. Die Inhalte sind nachgewiesen, aber die Namen sind nur Angaben des Besitzers.",
+  created: (time) => `Der Ordner wurde am ${time} angelegt. Ein früherer dieses Namens ist nicht erfasst`,
   lastChange: (time) => `Die letzte Änderung wurde am ${time} aufgezeichnet, nach der Uhr des Besitzers`,
   witness: (name, by) => `Der Zeuge „${name}“ in den Tabellen ist ${by}`,
   unchecked: (name, count, all) => `Verlassen Sie sich nicht auf die Zeiten des Zeugen „${name}“ in den Tabellen. Ungeprüfte Aussagen: ${count} von ${all}`,
@@ -4304,6 +4305,7 @@ var en = {
   accepted: (count) => `Files from outside wizefs, which the owner has accepted: ${count}`,
   recovered: (count) => `Files that were found after a crash: ${count}`,
   encrypted: "The folder is encrypted. The contents are proven, but the names are only the owner's word.",
+  created: (time) => `The folder was created ${time}. An earlier one of that name is not covered`,
   lastChange: (time) => `The last change was recorded ${time}, by the owner's clock`,
   witness: (name, by) => `The witness "${name}" in the tables is ${by}`,
   unchecked: (name, count, all) => `Do not rely on the times of the witness "${name}" in the tables. Unchecked statements: ${count} of ${all}`,
@@ -7620,6 +7622,7 @@ var Excerpt = class {
   name = "";
   isEncrypted = false;
   /** The last change, or else the creation. */
+  created = /* @__PURE__ */ new Date(0);
   last = null;
   statements = /* @__PURE__ */ new Map();
   events = [];
@@ -7669,6 +7672,7 @@ ${btoa(charsOf(root))}
       this.name = readable(charsOf(body.bytes()));
       this.isEncrypted = body.u8() === ENCRYPTED;
       body.end();
+      this.created = time;
       this.last = { index: this.size, time };
     } else if (tag === FILE) {
       const change = changeOf(body);
@@ -7717,7 +7721,8 @@ var visible = (path, mark) => path.replace(CHARACTER, (chars) => {
     return inHex(bytes, mark);
   }
 });
-var guarded = (shown2) => /^[ =+\-@']|^(?=.*\d)[\d .,:/+\-%$()eE]*$/.test(shown2) ? `'${shown2}` : shown2;
+var DATE_OR_TRUTH = /^(true|false|(?=.*\d)[\d .,/-]*(jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*[\d .,/-]*)$/i;
+var guarded = (shown2) => /^[ =+\-@']|^(?=.*\d)[\d .,:/+\-%$()eE]*$/.test(shown2) || DATE_OR_TRUTH.test(shown2) ? `'${shown2}` : shown2;
 var pathCell = (path) => guarded(visible(path, "\\x"));
 var textCell = (said) => guarded(said.replace(new RegExp(HIDDEN, "gu"), (character) => inHex(text.encode(character), "\\x")));
 var timeCell = (seconds) => utc(Math.min(Math.floor(seconds), LATEST3));
@@ -7971,7 +7976,7 @@ var readPackage = async (files, step) => {
   const data = await namedIn(bag, tag(MANIFEST), MANIFEST, step);
   bag.end();
   const excerpt = await blaming(LOG2, "malformed", () => excerptIn(tag(LOG2), head.origin, bucket, step));
-  const { name, isEncrypted, last } = excerpt;
+  const { name, isEncrypted, created, last } = excerpt;
   demand(last, "malformed", LOG2);
   demand(await blaming(GROWTH, "malformed", () => isBeginning(excerpt, growth, head)), "notInLog", LOG2);
   compareTags(tags, excerpt);
@@ -8000,6 +8005,7 @@ var readPackage = async (files, step) => {
     stamp,
     name,
     isEncrypted,
+    created,
     last,
     statements: statements2,
     withheld,
@@ -8086,6 +8092,7 @@ var ofTimes = (read2, { verdict, confirmed, witnesses, sealed }, words) => {
   } = words;
   const said = confirmed && t.existed(utc(confirmed.time), nameOf2(confirmed.by, t));
   return [
+    plain(p.created(times(read2.created, words))),
     plain(p.lastChange(times(read2.last.time, words))),
     ...said ? [(verdict === "match" ? ok : plain)(said)] : [],
     ...confirmed?.source ? [element("p", {}, element("small", {}, t.source(safe(confirmed.source))))] : [],

@@ -38,7 +38,7 @@ pub(super) fn run(context: &Context, args: &Args, path: &Path) -> Result<u8> {
 }
 
 fn show(out: &Terminal, verdict: &PackageVerdict, confirmed: Option<jiff::Timestamp>) -> Result<()> {
-    let PackageFacts { bucket, change, complete, files, missing, time, .. } = &verdict.facts;
+    let PackageFacts { bucket, change, complete, created, files, missing, time, .. } = &verdict.facts;
     let (files, are) = (count(*files, "file"), if *files == 1 { "is" } else { "are" });
     // Anybody can make a package that is valid under a key of their own.
     let mark = if verdict.signer == "trusted" && missing.is_empty() { out.mark(true) } else { "!" };
@@ -48,6 +48,7 @@ fn show(out: &Terminal, verdict: &PackageVerdict, confirmed: Option<jiff::Timest
         ),
         false => format!("{mark} {files} {are} as recorded in the folder {bucket}, up to change {change}"),
     })?;
+    out.line(&format!("  the folder was created on {created}; an earlier one of that name is not covered"))?;
     out.line(&format!("  last changed on {time} and exported on {}, by the owner's clock", verdict.exported))?;
     missing.iter().try_for_each(|path| out.line(&format!("{} left out: {path}", out.mark(false))))?;
     limits(&verdict.facts).try_for_each(|limit| out.line(&format!("! {limit}")))?;

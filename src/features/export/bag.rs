@@ -278,8 +278,12 @@ impl Bag<'_> {
             self.write(&bytes)?;
         }
         self.sink.finish().map_err(unwritten)?;
-        let warnings: BTreeSet<String> =
-            signed.warnings.into_iter().chain(self.choice.warnings.iter().cloned()).collect();
+        let warnings: BTreeSet<String> = signed
+            .warnings
+            .into_iter()
+            .chain(self.choice.warnings.iter().cloned())
+            .chain(self.export.differences())
+            .collect();
         Ok((signed.txid, warnings.into_iter().collect()))
     }
 }

@@ -172,7 +172,8 @@ impl<'a> Report<'a> {
         let (then, top) = (&self.export.then, &self.export.top.stored_path);
         let part = shown(then.opened_path(top).as_bytes());
         let by = crate::who::describe(&wizefs_fs::Actors::current());
-        let stamp = choice.statements.iter().rfind(|one| one.said.kind == WitnessKind::Authority);
+        let stamp =
+            choice.statements.iter().filter(|one| one.said.kind == WitnessKind::Authority).max_by_key(|one| one.size);
         let openssl = |Judged { name, size, said }: &Judged| {
             let at = said.time.parse().map_or(0, jiff::Timestamp::as_second);
             format!(
@@ -187,6 +188,7 @@ impl<'a> Report<'a> {
                 "changes",
                 format!("{}{}", if facts.complete { "all " } else { "" }, count(choice.changes.len() as u64, "change")),
             ),
+            ("created", facts.created.clone()),
             ("time", facts.time.clone()),
             ("exported", table::time(api::now_us())),
             ("by", if by.is_empty() { "an unknown user".to_owned() } else { shown(Actor::list(&by).as_bytes()) }),

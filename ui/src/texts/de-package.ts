@@ -50,6 +50,7 @@ export const de: PackageTexts = {
   recovered: (count) => `Dateien, die nach einem Absturz gefunden wurden: ${count}`,
   encrypted:
     'Der Ordner ist verschlüsselt. Die Inhalte sind nachgewiesen, aber die Namen sind nur Angaben des Besitzers.',
+  created: (time) => `Der Ordner wurde am ${time} angelegt. Ein früherer dieses Namens ist nicht erfasst`,
   lastChange: (time) => `Die letzte Änderung wurde am ${time} aufgezeichnet, nach der Uhr des Besitzers`,
   witness: (name, by) => `Der Zeuge „${name}“ in den Tabellen ist ${by}`,
   unchecked: (name, count, all) =>

@@ -48,6 +48,7 @@ export const en = {
   accepted: (count: string) => `Files from outside wizefs, which the owner has accepted: ${count}`,
   recovered: (count: string) => `Files that were found after a crash: ${count}`,
   encrypted: "The folder is encrypted. The contents are proven, but the names are only the owner's word.",
+  created: (time: string) => `The folder was created ${time}. An earlier one of that name is not covered`,
   lastChange: (time: string) => `The last change was recorded ${time}, by the owner's clock`,
   witness: (name: string, by: string) => `The witness "${name}" in the tables is ${by}`,
   unchecked: (name: string, count: number, all: number) =>

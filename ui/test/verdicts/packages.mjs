@@ -21,6 +21,7 @@ const ODD_NAMES = [
   ['blank ', ' blank', 'dot.', 'wide\xc2\xa0', 'nul', 'CON.txt', 'x'.repeat(255), '%'.repeat(200), 'desktop.lnk'],
   ['Case', 'case', 'caf\xc3\xa9', 'cafe\xcc\x81', 'only\xcc\x81', '\xf0\x9f\x98\x80', 'Dir/a', 'dir/a', 'end./a'],
   ['=cmd', '+1', '-x', '@a', "'quoted", '001', '1e5', '1 2', '12:30', '(1)', 'e', '...'],
+  ['True', 'true 1', 'March 2026', '1-SEPT', 'may.', 'mar1x'],
 ].flat();
 
 const EXCHANGE =

@@ -23,9 +23,12 @@ const visible = (path: string, mark: string): string =>
     }
   });
 
-/** So that a spreadsheet takes it for neither a formula nor a number. */
+const DATE_OR_TRUTH =
+  /^(true|false|(?=.*\d)[\d .,/-]*(jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*[\d .,/-]*)$/i;
+
+/** So that a spreadsheet takes it for text. */
 const guarded = (shown: string): string =>
-  /^[ =+\-@']|^(?=.*\d)[\d .,:/+\-%$()eE]*$/.test(shown) ? `'${shown}` : shown;
+  /^[ =+\-@']|^(?=.*\d)[\d .,:/+\-%$()eE]*$/.test(shown) || DATE_OR_TRUTH.test(shown) ? `'${shown}` : shown;
 
 export const pathCell = (path: string): string => guarded(visible(path, '\\x'));
 

@@ -31,6 +31,7 @@ export class Excerpt {
   name = '';
   isEncrypted = false;
   /** The last change, or else the creation. */
+  created = new Date(0);
   last: { index: number; time: Date } | null = null;
   readonly statements = new Map<string, Statement>();
   readonly events: Event[] = [];
@@ -81,6 +82,7 @@ export class Excerpt {
       this.name = readable(charsOf(body.bytes()));
       this.isEncrypted = body.u8() === ENCRYPTED;
       body.end();
+      this.created = time;
       this.last = { index: this.size, time };
     } else if (tag === FILE) {
       const change = changeOf(body);

@@ -23,6 +23,7 @@ export type Package = {
   stamp: { reply: Uint8Array; stamped: Uint8Array } | null;
   name: string;
   isEncrypted: boolean;
+  created: Date;
   last: { index: number; time: Date };
   statements: Statement[];
   withheld: number;
@@ -170,7 +171,7 @@ export const readPackage = async (files: [string, File][], step: Step): Promise<
   bag.end();
 
   const excerpt = await blaming(LOG, 'malformed', () => excerptIn(tag(LOG), head.origin, bucket, step));
-  const { name, isEncrypted, last } = excerpt;
+  const { name, isEncrypted, created, last } = excerpt;
   demand(last, 'malformed', LOG);
   demand(await blaming(GROWTH, 'malformed', () => isBeginning(excerpt, growth, head)), 'notInLog', LOG);
   compareTags(tags, excerpt);
@@ -199,6 +200,7 @@ export const readPackage = async (files: [string, File][], step: Step): Promise<
     stamp,
     name,
     isEncrypted,
+    created,
     last,
     statements,
     withheld,

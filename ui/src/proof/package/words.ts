@@ -76,6 +76,7 @@ const ofTimes = (read: Package, { verdict, confirmed, witnesses, sealed }: Judge
   } = words;
   const said = confirmed && t.existed(utc(confirmed.time), nameOf(confirmed.by, t));
   return [
+    plain(p.created(times(read.created, words))),
     plain(p.lastChange(times(read.last.time, words))),
     ...(said ? [(verdict === 'match' ? ok : plain)(said)] : []),
     ...(confirmed?.source ? [element('p', {}, element('small', {}, t.source(safe(confirmed.source))))] : []),
