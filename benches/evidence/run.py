@@ -14,6 +14,7 @@ import sys
 import tempfile
 import time
 from collections import defaultdict
+from functools import partial
 from pathlib import Path
 
 FILES = int(os.environ.get("WIZEFS_FILES", "100000"))
@@ -101,8 +102,11 @@ def who(work: Path) -> None:
 
 def main() -> None:
     parts = sys.argv[2:] or ["package", "who"]
-    jobs = [lambda work: package(work, FILES, 1024), lambda work: package(work, 8, (MIB << 20) // 8)] if "package" in parts else []
-    for job in jobs + ([who] if "who" in parts else []):
+    jobs = {
+        "package": [partial(package, files=FILES, size=1024), partial(package, files=8, size=(MIB << 20) // 8)],
+        "who": [partial(who)],
+    }
+    for job in (job for part in parts for job in jobs[part]):
         work = Path(tempfile.mkdtemp(prefix="wizefs-bench-"))
         try:
             job(work)
