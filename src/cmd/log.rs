@@ -137,10 +137,14 @@ fn cells(out: &Terminal, LogEntry { line, by, .. }: &LogEntry, whole_chain: bool
         (None, _, None) => line.target.clone().filter(|_| line.op == "note").unwrap_or_else(dash),
     };
     let signer = line.node.as_deref().or(line.wallet.as_deref()).or(line.author.as_deref().map(short));
+    // Each machine has accounts of its own.
+    let on_its_machine =
+        |actor: &Actor| Actor { node: actor.node.clone().or_else(|| line.node.clone()), ..actor.clone() };
+    let by: Vec<Actor> = by.iter().map(on_its_machine).collect();
     vec![
         line.block.map_or("pending".to_owned(), |block| block.to_string()),
         out.time(&line.time),
-        if by.is_empty() { signer.map_or_else(dash, str::to_owned) } else { Actor::list(by) },
+        if by.is_empty() { signer.map_or_else(dash, str::to_owned) } else { Actor::list(&by) },
         op,
         what,
         line.size.filter(|_| line.op != "witness").map_or_else(dash, size),

@@ -157,7 +157,7 @@ fn a_wrong_answer_stores_nothing_and_is_reported_until_a_right_one() {
     let (root, authority) = with_authority();
     put(&root, "a");
     for (behaviour, why) in [
-        ("html", "no time stamp"),
+        ("html", "not a time stamp"),
         ("nonce", "another request"),
         ("imprint", "about something else"),
         ("refuse", "refused by the authority"),
