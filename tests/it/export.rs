@@ -276,7 +276,7 @@ fn a_copy_exports_the_history_of_two_homes_and_a_new_key_with_the_signatures_of_
 #[test]
 fn a_browser_fetches_an_encrypted_package_once_without_a_token() {
     let root = quick_root();
-    root.shell("wizefs create docs; wizefs witness list --policy >keys; wizefs put keys docs; echo pässword >pass; wizefs user add ann >token");
+    root.shell("wizefs create docs --versions off; wizefs witness list --policy >keys; wizefs put keys docs; echo pässword >pass; wizefs user add ann >token");
     let rest = Service::start(root);
     let head =
         format!("Authorization: Bearer {}\r\n", fs::read_to_string(rest.root.outside().join("token")).unwrap().trim());

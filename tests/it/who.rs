@@ -116,7 +116,7 @@ fn an_older_root_records_names_only_when_its_owner_says_so() {
 #[test]
 fn a_token_names_its_user_on_each_way_and_cannot_make_another_name() {
     let root = quick_root();
-    root.shell("wizefs create docs; echo 'the token of the node, long enough' >token; chmod 600 token");
+    root.shell("wizefs create docs; echo 'the-token-of-the-node' >token; chmod 600 token");
     let [ann, scanner] =
         ["Ann", "scanner"].map(|name| root.run(&format!("user add {name}")).expect(0).stdout.trim().to_owned());
     let rest = Service::start_with(root, "--token-file token");
@@ -132,7 +132,7 @@ fn a_token_names_its_user_on_each_way_and_cannot_make_another_name() {
     for (path, via, user) in [("a", "rest", "ann"), ("b", "dav", "scanner"), ("c", "ui", "ann")] {
         assert_eq!(log(root, &format!("docs/{path}"))[0]["by"], json!([{"via": via, "user": user}]));
     }
-    for head in [&session, &bearer(&ann), &bearer("the token of the node, long enough")] {
+    for head in [&session, &bearer(&ann), &bearer("the-token-of-the-node")] {
         assert_eq!(rest.ask("PUT", "/v1/users/bob", head, "").0, 403);
         assert_eq!(rest.ask("DELETE", "/v1/witnesses/office", head, "").0, 403);
     }
