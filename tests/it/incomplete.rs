@@ -40,8 +40,8 @@ fn search_and_sync_name_a_locked_bucket() {
     expect_said(&root, "sync", 0, "safe/open is still being written");
     root.kill_node();
     drop(open);
-    expect_said(&root, "sync", 12, "safe is locked, and has changes");
-    expect_said(&root, "sync safe", 12, "safe is locked, and has changes");
+    expect_said(&root, "sync", 12, "safe is locked, and may have changes");
+    expect_said(&root, "sync safe", 12, "safe is locked, and may have changes");
     root.run("mount safe --passfile pass").expect(0);
     root.run("unmount safe").expect(0);
     root.run("sync").expect(0);
