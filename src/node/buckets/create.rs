@@ -15,7 +15,7 @@ use crate::registry::{BucketConf, text_of};
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 use wizefs_fs::{AnyBucket, ImportProgress};
-use wizefs_ledger::{BucketId, BucketKey, Label, Standing, Statement};
+use wizefs_ledger::{BucketId, BucketKey, Label, Statement};
 
 /// The command that continues an unfinished import.
 pub(in crate::node) fn continuing(conf: &BucketConf) -> String {
@@ -141,11 +141,10 @@ impl Node {
         conf.site.clone_from(&request.site);
         conf.role = request.role;
         // Do not hold the registry's lock here. If the mempool is full, this waits for the sealer, which reads the registry.
-        let id = self.register_on_ledger(name, kind, key.is_some())?;
-        request.copies.map_or(Ok(()), |copies| Copies::of(self).state_copies(id, copies))?;
-        if self.ledger.standing() == Standing::Together {
-            Cluster::of(self).expect_own(name, &id)?;
-        }
+        let id = Cluster::of(self).claim_name(name, || {
+            let id = self.register_on_ledger(name, kind, key.is_some())?;
+            request.copies.map_or(Ok(id), |copies| Copies::of(self).state_copies(id, copies).map(|()| id))
+        })?;
         conf.id = id.to_string();
         Versions::of(self).create(&conf, versions)?;
         if let (Some(key), Some(passphrase)) = (key, &request.passphrase) {

@@ -278,15 +278,28 @@ impl Cluster<'_> {
         api::NodeList { v: api::V, nodes: nodes.iter().map(line).collect() }
     }
 
-    /// Wait until a new bucket is final, because another node may have created one with the same name.
-    pub(in crate::node) fn expect_own(&self, name: &BucketName, id: &BucketId) -> Result<()> {
-        self.node.seal()?;
-        if self.node.ledger.bucket(id).map_err(errors::ledger)?.is_some() {
-            return Ok(());
+    /// State a new bucket with `create`, and wait until it is final. Another node may take the name at any moment until then.
+    pub(in crate::node) fn claim_name(
+        &self,
+        name: &BucketName,
+        create: impl FnOnce() -> Result<BucketId>,
+    ) -> Result<BucketId> {
+        let other = || -> Result<Option<String>> {
+            let other = self.node.ledger.bucket_named(name.as_str()).map_err(errors::ledger)?;
+            Ok(other.and_then(|other| self.other_node(&other.record.owner)))
+        };
+        let id = match create() {
+            Err(error) if error.kind == Kind::Refused => return Err(other()?.map_or(error, |node| taken(name, &node))),
+            created => created?,
+        };
+        if !self.has_others() {
+            return Ok(id);
         }
-        let other = self.node.ledger.bucket_named(name.as_str()).map_err(errors::ledger)?;
-        let other = other.and_then(|other| self.other_node(&other.record.owner));
-        Err(taken(name, &other.unwrap_or_else(|| "another node".to_owned())))
+        self.node.seal()?;
+        match self.node.ledger.bucket(&id).map_err(errors::ledger)? {
+            Some(_) => Ok(id),
+            None => Err(taken(name, &other()?.unwrap_or_else(|| "another node".to_owned()))),
+        }
     }
 
     /// Whether the chain has other nodes, and this one takes part.
