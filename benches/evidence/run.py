@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
 """Compares packages with bagit-python, and a mount that records names with one that does not: benches/evidence/run.py WIZEFS [PART...]
 
-The parts are package and who. Without one, both are measured. TMPDIR chooses the disk, which needs 8 GiB. Needs bagit.py in PATH
+The parts are small, large and who. Without one, all are measured. TMPDIR chooses the disk, which needs 8 GiB. Needs bagit.py in PATH
 (pip install bagit). WIZEFS_FILES (100000), WIZEFS_LOAD_MIB (1024) and WIZEFS_LOAD_ROUNDS (3) change how long it takes.
 """
 
+import math
 import os
 import random
 import shutil
@@ -42,7 +43,9 @@ def fill(folder: Path, files: int, size: int) -> None:
     for number in range(files):
         path = folder / f"folder-{number // 100:04}" / f"document-{number:06}.bin"
         path.parent.mkdir(parents=True, exist_ok=True)
-        path.write_bytes(RANDOM.randbytes(size))
+        # In pieces, because a child process inherits the peak of this one's memory.
+        with path.open("wb") as file:
+            file.writelines(RANDOM.randbytes(min(size - at, 1 << 20)) for at in range(0, size, 1 << 20))
 
 
 def show(name: str, ours: list[float], theirs: list[float], rest: str = "") -> None:
@@ -75,38 +78,48 @@ def package(work: Path, files: int, size: int) -> None:
         show(name, seconds[name], seconds["bag" if name.startswith("export") else "validate"], f"{max(megabytes[name]):.0f} MB")
 
 
+def show_pairs(name: str, ours: list[float], theirs: list[float]) -> None:
+    """The median of many ratios, and the interval that has the true median with a confidence of 95 %."""
+    ratios = sorted(one / other for one, other in zip(ours, theirs, strict=True))
+    rank = max(0, math.floor((len(ratios) - 1.96 * math.sqrt(len(ratios))) / 2) - 1)
+    interval = f"{ratios[rank]:.3f} to {ratios[-1 - rank]:.3f}"
+    seconds = f"{statistics.median(ours):.2f} s beside {statistics.median(theirs):.2f} s"
+    print(f"  {name:22} {statistics.median(ratios):.3f} ({interval})  {seconds}", flush=True)
+
+
 def who(work: Path) -> None:
-    """Both mounts do the same in turns, and each time includes that the changes are final."""
-    files = FILES // 10
+    """One mount does the same with names and without them in turns. Each time includes that the changes are final."""
+    files = FILES // 100
     fill(work / "docs", files, 1024)
     measure("tar cf docs.tar docs", work)
     works = {
         f"unpack {files} files": "tar xf ../../../../docs.tar",
         f"{files // 10} programs": f"for n in $(seq {files // 10}); do mkdir $n; done",
     }
-    print("time of a mount that records names, beside one that does not")
+    print("time of a mount that records names, beside the same mount without them")
     try:
-        for root in ("on", "off"):
-            measure(f"$w --root {root} create docs; $w --root {root} user record {root}; $w --root {root} mount docs", work)
+        measure("$w --root root create docs --versions off; $w --root root mount docs", work)
         for number, (name, script) in enumerate(works.items()):
             seconds = defaultdict(list)
-            for turn in range(5 * ROUNDS):
-                for root in ("on", "off") if turn % 2 else ("off", "on"):
-                    folder = work / root / "mnt/docs" / f"{number}-{turn}"
+            for turn in range(50 * ROUNDS):
+                for setting in ("on", "off") if turn % 2 else ("off", "on"):
+                    folder = work / "root/mnt/docs" / f"{number}-{turn}-{setting}"
                     folder.mkdir()
-                    seconds[root].append(measure(f"{script}; $w --root {work / root} sync", folder)[0])
-            show(name, seconds["on"], seconds["off"])
+                    measure(f"$w --root root user record {setting}; $w --root root sync", work)
+                    seconds[setting].append(measure(f"{script}; $w --root {work / 'root'} sync", folder)[0])
+            show_pairs(name, seconds["on"], seconds["off"])
     finally:
-        measure("$w --root on stop; $w --root off stop", work)
+        measure("$w --root root stop", work)
 
 
 def main() -> None:
-    parts = sys.argv[2:] or ["package", "who"]
+    parts = sys.argv[2:] or ["small", "large", "who"]
     jobs = {
-        "package": [partial(package, files=FILES, size=1024), partial(package, files=8, size=(MIB << 20) // 8)],
-        "who": [partial(who)],
+        "small": partial(package, files=FILES, size=1024),
+        "large": partial(package, files=8, size=(MIB << 20) // 8),
+        "who": partial(who),
     }
-    for job in (job for part in parts for job in jobs[part]):
+    for job in (jobs[part] for part in parts):
         work = Path(tempfile.mkdtemp(prefix="wizefs-bench-"))
         try:
             job(work)
