@@ -30,6 +30,7 @@ pub mod passphrase;
 pub mod peer;
 mod port;
 pub mod proof_check;
+mod random;
 mod recovery_key;
 pub mod registry;
 pub mod rest;

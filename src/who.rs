@@ -71,13 +71,6 @@ fn without_programs(by: &[api::Actor]) -> Vec<api::Actor> {
     rest
 }
 
-/// 128 random bits in hex.
-pub(crate) fn random_text() -> std::io::Result<String> {
-    let mut random = [0; 16];
-    rustix::rand::getrandom(&mut random, rustix::rand::GetRandomFlags::empty())?;
-    Ok(api::hex(&random))
-}
-
 impl Attribution {
     pub(crate) fn new(ledger: Arc<Ledger>, is_on: bool) -> Attribution {
         Attribution { ledger, is_on: is_on.into(), stating: Mutex::default() }
@@ -143,7 +136,7 @@ impl Attribution {
             }
             batch.rows.insert(count_row, (count + 1).to_be_bytes().to_vec());
         }
-        let blind = random_text().map_err(|error| LedgerError::Store(error.into()))?;
+        let blind = crate::random::text().map_err(|error| LedgerError::Store(error.into()))?;
         let value = serde_json::to_vec(&WhoRecord { blind, by }).unwrap_or_default();
         let id = WhoRecord::id(&value);
         let pairs =

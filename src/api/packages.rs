@@ -54,6 +54,17 @@ pub(crate) struct NewExport {
     pub(crate) passphrase: Option<String>,
 }
 
+/// Where a package can be fetched once, within a minute.
+#[derive(Debug, Serialize, utoipa::ToSchema)]
+pub(crate) struct ExportAddress {
+    /// [`super::V`].
+    pub(crate) v: u32,
+    /// The path of the address.
+    pub(crate) url: String,
+    /// A path at which the folder differs from what is recorded, if there is one. The package has what is recorded.
+    pub(crate) differs: Option<String>,
+}
+
 /// A file of a package, before its bytes.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct PackageFile {

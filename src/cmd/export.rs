@@ -81,7 +81,7 @@ impl<'a> Unfinished<'a> {
 
     /// Returns it open. Only its owner may read it, because the files of the bucket may be private.
     fn create(wanted: &'a Path, is_archive: bool) -> io::Result<(Unfinished<'a>, File)> {
-        let path = wanted.with_file_name(format!(".wizefs-export-{}", crate::who::random_text()?));
+        let path = wanted.with_file_name(format!(".wizefs-export-{}", crate::random::text()?));
         let file = match is_archive {
             true => File::options().write(true).create_new(true).mode(0o600).open(&path),
             false => DirBuilder::new().mode(0o700).create(&path).and_then(|()| File::open(&path)),
@@ -148,8 +148,7 @@ fn passphrase(out: &Terminal, args: &Args) -> Result<Secret> {
         && out.is_interactive()
         && out.confirm("This format makes guessing cheap. Use a random passphrase?")?
     {
-        let random =
-            crate::who::random_text().map_err(|e| Error::io(Kind::Internal, "cannot make a passphrase", &e))?;
+        let random = crate::random::text().map_err(|e| Error::io(Kind::Internal, "cannot make a passphrase", &e))?;
         talk(&format!("The passphrase is {random}. Pass it on by another way than the archive."));
         return Ok(Secret::new(random.into_bytes()));
     }

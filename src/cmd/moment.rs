@@ -31,8 +31,9 @@ pub(super) fn find(out: &Terminal, client: &Client, bucket: &BucketName, when: &
 
 /// As [`find`] for a WHEN as it was typed, and say which moment that is.
 pub(super) fn choose(out: &Terminal, client: &Client, bucket: &BucketName, typed: &str) -> Result<Moment> {
-    find(out, client, bucket, &When::parse(typed)?)
-        .inspect(|moment| out.caption(&format!("{typed} is {}", describe(moment))))
+    let when = When::parse(typed)?;
+    let means = if matches!(when, When::Block(_)) { "means the moment" } else { "is" };
+    find(out, client, bucket, &when).inspect(|moment| out.caption(&format!("{typed} {means} {}", describe(moment))))
 }
 
 /// The moment as the value of a query.

@@ -89,6 +89,10 @@ pub fn run(context: &Context, args: &Args) -> Result<u8> {
     if let Some(file) = args.target.as_ref().filter(|_| args.export) {
         return package::run(context, args, Path::new(file));
     }
+    compare_buckets(context, args).map_err(|error| package::suggest(error, args))
+}
+
+fn compare_buckets(context: &Context, args: &Args) -> Result<u8> {
     let target = args.target.as_deref().map(Target::parse).transpose()?;
     let scope = match &target {
         None => "/v1/verify".to_owned(),

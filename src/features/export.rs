@@ -18,9 +18,8 @@ use crate::name::BucketName;
 use crate::node::cluster::Cluster;
 use crate::node::past::{PastFound, PastTree};
 use crate::node::versions::{Protection, Versions};
-use crate::node::{Node, errors};
+use crate::node::{Foreign, Node, errors};
 use crate::package::sink::Sink;
-use crate::terminal::count;
 use choice::Choice;
 use std::ops::ControlFlow;
 use std::sync::Arc;
@@ -33,6 +32,8 @@ pub(crate) struct Export {
     then: PastTree,
     top: PastFound,
     is_partial: bool,
+    /// Whether no moment was named.
+    is_present: bool,
     /// The bytes of all contents.
     bytes: u64,
     /// No version is dropped meanwhile.
@@ -56,12 +57,13 @@ impl Export {
         Cluster::of(&node).try_for_newest();
         let then = PastTree::at(&node, name, query.at.as_deref().unwrap_or("now"), &mut |_| ControlFlow::Continue(()))?;
         // Changes that cannot become final would be missing without a word.
-        if query.at.is_none() && crate::node::past::has_pending(&node, &then.id) {
+        let is_present = query.at.is_none();
+        if is_present && crate::node::past::has_pending(&node, &then.id) {
             node.seal()?;
         }
         let _protection = Versions::of(&node).protect(&then.id);
         let top = then.existing(&node, path)?;
-        let export = Export { node, then, top, is_partial: query.partial, bytes: 0, _protection };
+        let export = Export { node, then, top, is_partial: query.partial, is_present, bytes: 0, _protection };
         Ok(Export { bytes: export.check_contents()?, ..export })
     }
 
@@ -69,17 +71,17 @@ impl Export {
         !self.top.stored_path.is_root()
     }
 
-    /// A package shows what is recorded, and the owner may take that for what the folder has.
-    fn differences(&self) -> Option<String> {
-        let found = self.node.findings(&self.then.name);
-        let counted = found.checked.map_or(0, |all| all.damaged + all.missing + all.foreign);
-        let (number, name) = (counted.max(found.findings.len() as u64), &self.then.name);
-        let paths = count(number, "path");
-        (number > 0).then(|| {
-            format!(
-                "the package has what is recorded, but {name} differs from that at {paths}: see wizefs verify {name}"
-            )
-        })
+    /// A path at which the folder differs from the ledger. A package shows what is recorded, and the owner may take that for what the
+    /// folder has. Only sizes, times and the last check are compared.
+    fn differs(&self) -> Option<String> {
+        let (name, top) = (&self.then.name, self.then.opened_path(&self.top.stored_path));
+        if !self.is_present || !self.then.is_here(&self.node) {
+            return None;
+        }
+        let known = self.node.findings(name).below(&top).first().map(|finding| finding.path.text().to_owned());
+        // A folder that cannot be read may differ.
+        let look = || Foreign::of(&self.node, name)?.first_difference(&top);
+        known.or_else(|| look().unwrap_or_else(|_| Some(top.clone())).map(|path| path.to_string()))
     }
 
     /// Write the whole package. After an error, what the sink has is of no use.

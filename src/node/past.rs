@@ -208,7 +208,7 @@ impl PastTree {
     fn missing(&self, path: &BucketPath) -> Error {
         let PastTree { name, moment, .. } = self;
         let erased = if moment.may_hide_files { ", or its changes are erased" } else { "" };
-        let error = Error::new(Kind::FileMissing, format!("there was no {path} in {name} {moment}{erased}"));
+        let error = Error::new(Kind::FileMissing, format!("{name}/{path} did not exist {moment}{erased}"));
         error.hint(format!("wizefs versions {} shows its versions", pasted(format!("{name}/{path}"))))
     }
 

@@ -57,7 +57,7 @@ impl Kept {
 
 /// 128 random bits in hex, and their hash.
 fn secret() -> Result<(String, blake3::Hash)> {
-    let text = crate::who::random_text().map_err(|e| Error::io(Kind::Internal, "cannot make a random number", &e))?;
+    let text = crate::random::text().map_err(|e| Error::io(Kind::Internal, "cannot make a random number", &e))?;
     let hash = blake3::hash(text.as_bytes());
     Ok((text, hash))
 }

@@ -9,7 +9,7 @@ use super::trail::{Stored, Trail};
 use super::{AUDIT, BAG_INFO, BAGIT, FILES, GROWTH, LOG, MANIFEST, NAMES, PROOF, REPORT, STAMP, TAG_MANIFEST};
 use super::{Source, invalid, names};
 use crate::api::{self, EXPORT_KEY, ExportRecord, PackageVerdict, PackageWitness};
-use crate::error::{Kind, Result};
+use crate::error::{Error, Kind, Result};
 use crate::proof_check;
 use crate::time_stamp::{MAX_REPLY, Roots};
 use base64::Engine;
@@ -47,8 +47,9 @@ pub(crate) fn check(
     progress: &(dyn Fn(u64) + Sync),
 ) -> Result<PackageVerdict> {
     let proof = source.proof()?;
-    let (proven, signed) = proof_check::logged(&proof, policy)?;
-    proof_check::confirmations(&proof, policy, roots)?;
+    let named = |error: Error| Error { message: format!("{PROOF}: {error}"), ..error };
+    let (proven, signed) = proof_check::logged(&proof, policy).map_err(named)?;
+    proof_check::confirmations(&proof, policy, roots).map_err(named)?;
     let (bucket, record) =
         record_of(&proven.transaction).ok_or_else(|| invalid(format!("{PROOF} is not about an export")))?;
     let package = Package { source, tags: tag_manifest(source, &record)?, policy, roots, progress };
@@ -112,7 +113,7 @@ fn tag_manifest(source: &Source, record: &ExportRecord) -> Result<BTreeMap<Strin
     if api::hex(&sha256) == record.sha256 { Ok(tags) } else { Err(changed(TAG_MANIFEST)) }
 }
 
-fn changed(name: &str) -> crate::error::Error {
+fn changed(name: &str) -> Error {
     invalid(format!("{name} was changed after the export"))
 }
 

@@ -3,6 +3,8 @@
 use super::names::DATA;
 use crate::api::PackageFile;
 use crate::error::{Error, Kind, Result};
+use flate2::Compression;
+use flate2::write::DeflateEncoder;
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use std::cell::Cell;
@@ -18,6 +20,11 @@ const MAX_PASSPHRASE: usize = 99;
 /// From this size on, a member needs the fields of Zip64. Deflate may make it a little larger.
 const LARGE: u64 = 4_000_000_000;
 const BUFFER_BYTES: usize = 256 * 1024;
+/// The bytes of a file that are seen before its method is chosen. The head of a picture or film says little about the rest.
+const HEAD_BYTES: usize = 256 * 1024;
+/// The end of those bytes, which is compressed as a trial.
+const SAMPLE_BYTES: usize = 16 * 1024;
+const LEVEL: u8 = 2;
 
 /// Takes the files of a package, one after the other.
 pub(crate) trait Sink {
@@ -64,13 +71,43 @@ pub(crate) struct Archive<'a, W: Write> {
     top: &'a str,
     passphrase: Option<&'a [u8]>,
     zone: TimeZone,
+    /// A file whose member has not begun, and its first bytes.
+    head: Option<(PackageFile, Vec<u8>)>,
+}
+
+/// Whether deflate saves a thirty-second of these bytes. On others it takes ten times as long as the rest of an export.
+fn is_compressible(sample: &[u8]) -> bool {
+    let mut encoder = DeflateEncoder::new(Vec::new(), Compression::new(LEVEL.into()));
+    let packed = encoder.write_all(sample).and_then(|()| encoder.finish());
+    packed.is_ok_and(|packed| packed.len() < sample.len() - sample.len() / 32)
 }
 
 impl<'a, W: Write> Archive<'a, W> {
     pub(crate) fn new(inner: W, top: &'a str, passphrase: Option<&'a [u8]>) -> Archive<'a, W> {
         let is_closed = Rc::default();
         let out = BufWriter::with_capacity(BUFFER_BYTES, Closable { inner, is_closed: Rc::clone(&is_closed) });
-        Archive { zip: Some(ZipWriter::new_stream(out)), is_closed, top, passphrase, zone: TimeZone::system() }
+        let zip = Some(ZipWriter::new_stream(out));
+        Archive { zip, is_closed, top, passphrase, zone: TimeZone::system(), head: None }
+    }
+
+    /// Begin the member of the file whose first bytes wait, if there is one.
+    fn start_member(&mut self) -> io::Result<()> {
+        let Some((file, head)) = self.head.take() else { return Ok(()) };
+        let options = match head.last_chunk::<SAMPLE_BYTES>().filter(|_| head.len() >= HEAD_BYTES) {
+            Some(sample) if !is_compressible(sample) => {
+                FileOptions::<()>::default().compression_method(CompressionMethod::Stored)
+            }
+            _ => FileOptions::default()
+                .compression_method(CompressionMethod::Deflated)
+                .compression_level(Some(LEVEL.into())),
+        };
+        let mut options = options.last_modified_time(self.time(file.mtime_ns)).large_file(file.max_size >= LARGE);
+        if let Some(passphrase) = self.passphrase {
+            options = options.with_aes_encryption_bytes(AesMode::Aes256, passphrase);
+        }
+        let name = format!("{}/{}", self.top, file.name);
+        self.zip()?.start_file(name, options)?;
+        self.zip()?.write_all(&head)
     }
 
     fn zip(&mut self) -> io::Result<&mut ZipWriter<StreamWriter<BufWriter<Closable<W>>>>> {
@@ -95,23 +132,19 @@ impl<W: Write> Drop for Archive<'_, W> {
 
 impl<W: Write> Sink for Archive<'_, W> {
     fn begin(&mut self, file: &PackageFile) -> io::Result<()> {
-        let mut options = FileOptions::<()>::default()
-            .compression_method(CompressionMethod::Deflated)
-            .compression_level(Some(2))
-            .last_modified_time(self.time(file.mtime_ns))
-            .large_file(file.max_size >= LARGE);
-        if let Some(passphrase) = self.passphrase {
-            options = options.with_aes_encryption_bytes(AesMode::Aes256, passphrase);
-        }
-        let name = format!("{}/{}", self.top, file.name);
-        Ok(self.zip()?.start_file(name, options)?)
+        self.start_member()?;
+        self.head = Some((file.clone(), Vec::new()));
+        Ok(())
     }
 
     fn write(&mut self, bytes: &[u8]) -> io::Result<()> {
-        self.zip()?.write_all(bytes)
+        let Some((_, head)) = &mut self.head else { return self.zip()?.write_all(bytes) };
+        head.extend_from_slice(bytes);
+        if head.len() < HEAD_BYTES { Ok(()) } else { self.start_member() }
     }
 
     fn finish(&mut self) -> io::Result<()> {
+        self.start_member()?;
         // A bag has this folder even if it has no files.
         let (data, options) =
             (format!("{}/{DATA}", self.top), FileOptions::<()>::default().last_modified_time(self.time(None)));

@@ -60,7 +60,7 @@ impl Users {
             let text = format!("a user cannot be called {name:?}: use up to 64 of a-z, 0-9, '.', '_' and '-'");
             return Err(Error::new(Kind::Usage, text).without_hint());
         }
-        let token = super::random_text().map_err(|e| Error::io(Kind::Internal, "cannot make a token", &e))?;
+        let token = crate::random::text().map_err(|e| Error::io(Kind::Internal, "cannot make a token", &e))?;
         self.change(|all| {
             if all.iter().any(|user| user.name == name) {
                 let error = Error::new(Kind::Refused, format!("the name {name} is taken"));

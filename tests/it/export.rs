@@ -296,13 +296,14 @@ fn a_browser_fetches_an_encrypted_package_once_without_a_token() {
     rest.root.shell("printf '?' | dd of=root/buckets/docs/data/keys conv=notrunc");
     let (status, said) = offer(json!({"bucket": "docs"}));
     assert!(status != 200 && said.contains("damaged"), "{said}");
-    assert_eq!(offer(json!({"bucket": "docs", "partial": true})).0, 200);
+    let (status, said) = offer(json!({"bucket": "docs", "partial": true}));
+    assert!(status == 200 && said.contains(r#""differs":"keys""#), "{said}");
 }
 
 #[test]
 fn a_package_in_the_exported_folder_does_not_have_itself() {
     let Some(root) = mounted("") else { return };
-    root.shell("cp keys docs; wizefs export docs docs/case; cp -r docs/case .");
+    root.shell("cp keys docs; wizefs export docs docs/case 2>said; never grep differs said; cp -r docs/case .");
     assert_eq!(column(&root, "case/audit.csv", "path"), "keys");
 }
 
@@ -315,5 +316,65 @@ fn the_owner_hears_of_known_differences_and_the_auditor_of_a_new_beginning() {
         echo late >root/buckets/docs/data/late; never wizefs verify docs",
     );
     assert!(verdict(&root, "old", 0)["created"].as_str() < verdict(&root, "new", 0)["created"].as_str());
-    assert!(root.run("export docs late").expect(0).stderr.contains("differs from that at 1 path"));
+    assert!(root.run("export docs late").expect(0).stderr.contains("docs/late differs from that"));
+}
+
+// docs: EVIDENCE#what-a-package-has
+#[test]
+fn the_owner_hears_of_changes_that_no_check_has_seen() {
+    for (change, path) in
+        [("echo more >>own/sub/a", "sub/a"), ("rm own/sub/a", "sub/a"), ("echo 1 >own/sub/new", "sub/new")]
+    {
+        let root = quick_root();
+        root.shell(&format!(
+            "mkdir -p own/sub own/other; echo 1 >own/sub/a; wizefs create docs --from own; wizefs sync
+            wizefs export docs before 2>said; {change}
+            wizefs export docs/other part --partial 2>>said; wizefs export docs past --partial --at now 2>>said; never grep differs said"
+        ));
+        for (number, target) in ["docs", "docs/sub"].iter().enumerate() {
+            let said = root.run(&format!("export {target} case{number} --partial")).expect(0).stderr;
+            assert!(said.contains(&format!("docs/{path} differs from that")), "{change}: {said}");
+        }
+    }
+}
+
+#[test]
+fn an_archive_compresses_only_what_becomes_smaller() {
+    let root = quick_root();
+    root.shell(
+        "mkdir own; seq 200000 >own/text; (head -c 100000 /dev/zero; head -c 900000 /dev/urandom) >own/film; echo secret >pass
+        wizefs create docs --from own; wizefs witness list --policy >keys
+        wizefs export docs open.zip; wizefs export docs locked.zip --aes --passfile pass
+        unzip -v open.zip >listing; grep 'Stored.*data/film' listing; grep 'Defl.*data/text' listing
+        unzip -q open.zip; diff -r own open/data; 7z x -psecret locked.zip; diff -r own locked/data",
+    );
+    for package in ["open.zip", "locked.zip --passfile pass"] {
+        assert_eq!(verdict(&root, package, 0)["files"], 2);
+    }
+    assert!(root.run("verify open.zip").stderr.contains("wizefs verify open.zip --export"));
+}
+
+#[test]
+fn a_file_that_is_damaged_in_its_middle_is_exported_while_one_source_has_it() {
+    let (pack, file) = ("root/versions/*/0000*", "root/buckets/docs/data/a");
+    for (damaged, exit) in [(pack, 0), (file, 0), (&format!("{pack} {file}"), 26)] {
+        let root = quick_root();
+        root.shell(&format!(
+            "head -c 3000000 /dev/urandom >a; wizefs create docs; wizefs put a docs; wizefs sync
+            for one in {damaged}; do test -f $one; printf damage | dd of=$one bs=1 seek=2000000 conv=notrunc; done"
+        ));
+        let said = root.run("export docs case").expect(exit).stderr;
+        match exit {
+            0 => drop(root.shell("cmp a case/data/a")),
+            _ => assert!(said.contains("nothing is exported") && is_nothing_left(&root), "{said}"),
+        }
+    }
+}
+
+#[test]
+fn the_commands_in_the_report_accept_a_package_without_files() {
+    quick_root().shell(
+        "wizefs create docs; wizefs export docs case; cd case
+        sed -n '/<pre>/,/<.pre>/p' report.html | sed 's/<[^>]*>//g; /^bagit/d' >../commands; bash -e ../commands | grep 'audit.csv: OK'",
+    );
 }

@@ -17,6 +17,7 @@ var evidence = {
   partialText: "You can leave out the files whose content is not available. The package lists them, and its check says that they are missing.",
   begun: "Your browser is saving the package",
   begunPartial: "Your browser is saving the package, without some files",
+  differs: (path) => `The package has what is recorded, but ${path} differs from that. Choose Check now on the card of the folder.`,
   breaksOff: "If that breaks off, a file may be damaged. Then choose Check now on the card of the folder.",
   keepPassphrase: "Copy the passphrase now, and send it apart from the package:",
   recipient: "For the recipient",
@@ -396,7 +397,7 @@ var witnessing = {
   notAsked: "Has not asked yet",
   conflict: "A request did not continue this history, and was refused. It is kept in",
   showKey: "Address and key",
-  again: "Begin anew",
+  again: "Start again",
   againText: "This computer then accepts another history, and signs with a new key. The owner of the log must add that key. Do this only if you know why, for example because one of you has restored a backup.",
   end: "Stop",
   endText: "This computer no longer answers for that log. What it has confirmed stays valid."

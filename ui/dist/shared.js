@@ -2467,9 +2467,13 @@ var Question = ({ isEncrypted, done, ...place }) => {
     const partial = event.submitter?.getAttribute("name") === "partial";
     const json = { bucket, ...named(path), at: moment?.at ?? null, partial, passphrase };
     run(async () => {
-      const { url } = await ask("/v1/exports", { method: "POST", json, signal: closed.signal });
+      const { url, differs = null } = await ask("/v1/exports", {
+        method: "POST",
+        json,
+        signal: closed.signal
+      });
       save(url, "");
-      done({ passphrase, partial });
+      done({ passphrase, partial, differs });
     });
   };
   const words = t4.evidence;
@@ -2510,11 +2514,12 @@ var Confirmed = () => {
     /* @__PURE__ */ a4("a", { href: WITNESSES, children: t4.witnesses.title })
   ] });
 };
-var Saving = ({ passphrase, partial }) => {
+var Saving = ({ passphrase, partial, differs }) => {
   const first = _2(null);
   y2(() => first.current?.focus(), []);
   return /* @__PURE__ */ a4($, { children: [
     /* @__PURE__ */ a4("p", { ref: first, tabIndex: -1, children: /* @__PURE__ */ a4(Mark, { state: partial ? "warn" : "ok", children: partial ? t4.evidence.begunPartial : t4.evidence.begun }) }),
+    differs !== null && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.evidence.differs(safe(differs) || "/") }) }),
     /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4("small", { children: t4.evidence.breaksOff }) }),
     passphrase && /* @__PURE__ */ a4("p", { children: t4.evidence.keepPassphrase }),
     passphrase && /* @__PURE__ */ a4(Command, { text: passphrase })

@@ -56,6 +56,7 @@ export type EntryState = "ok" | "recorded" | "pending" | "damaged" | "foreign";
 export type ErrorBody = { error: ErrorFields };
 export type ErrorFields = { exit: number; hint?: string | null; kind: string; message: string };
 export type Event = BlockEvent | LogLine | MountEvent | UnmountEvent | VerifyEvent | ImportEvent | MessageEvent;
+export type ExportAddress = { differs?: string | null; url: string; v: number };
 export type Failed = { data: Failure };
 export type Failure = { error: string; exitcode: number; message: string; status: number };
 export type FileAt = { bucket: BucketName; path: string; range?: (number)[] | null };

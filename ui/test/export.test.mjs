@@ -115,3 +115,14 @@ test('the package of an encrypted folder is encrypted unless that is unticked', 
   await page.getByText('Locked: only its passphrase').waitFor();
   assert.equal(await page.getByText('Export as evidence').count(), 0);
 });
+
+test('the owner hears that the folder has a change which the package lacks', async (t) => {
+  const node = withCase(t);
+  node.file('own/letters/late.txt', 'written past the mount');
+  const page = await open(browser, node.link());
+  await ask(page, 'case');
+  const bag = unpack(node, await saved(page, node, 'Export'));
+  await page.getByText('but letters/late.txt differs from that').waitFor();
+  assert.deepEqual(await look(page, 'export-differs'), []);
+  assert.ok(!existsSync(join(bag, 'data/letters/late.txt')));
+});

@@ -76,7 +76,7 @@ test('a certificate that a proof is about is compared, and is not trusted', asyn
   assert.equal(await page.getByText(/You trust\b[: ]|It existed by/).count(), 0);
 });
 
-test('a node becomes the witness of a contact, begins anew and stops', async (t) => {
+test('a node becomes the witness of a contact, starts again and stops', async (t) => {
   const [browser, ann, bob] = [await launch(), new Node(), new Node()];
   t.after(() => browser.close().finally(() => [ann, bob].forEach((node) => node.end())));
   ann.run('create', 'docs');
@@ -106,8 +106,8 @@ test('a node becomes the witness of a contact, begins anew and stops', async (t)
   await page.getByText(/\d+ entries confirmed/).scrollIntoViewIfNeeded();
   assert.deepEqual(await look(page, 'witnessing'), []);
 
-  await press(page, 'Begin anew: ann');
-  await press(page, 'Begin anew');
+  await press(page, 'Start again: ann');
+  await press(page, 'Start again');
   assert.notEqual(await addBob(), first);
   await press(page, 'Close');
   await press(page, 'Stop: ann');

@@ -4,7 +4,8 @@ use super::offline::{Trusted, trusted, warn_of_signer};
 use super::{Args, times};
 use crate::api::{Confirmation, PackageFacts, PackageVerdict, PackageWitness};
 use crate::cmd::Context;
-use crate::error::{Kind, Result, listed};
+use crate::error::{Error, Kind, Result, listed};
+use crate::name::pasted;
 use crate::package::{self, Source};
 use crate::terminal::{Measure, Progress, Terminal, count};
 use crate::when::When;
@@ -35,6 +36,19 @@ pub(super) fn run(context: &Context, args: &Args, path: &Path) -> Result<u8> {
         out.alert(&format!("no trusted witness confirms the last change before {before}"));
     }
     Ok(verdict.exit)
+}
+
+/// The error of a `verify` without `--export`, whose target is no bucket, but may be a package.
+pub(super) fn suggest(error: Error, args: &Args) -> Error {
+    let is_package = |path: &&Path| match path.extension() {
+        Some(extension) if extension.eq_ignore_ascii_case("zip") && path.is_file() => true,
+        _ => path.join(package::PROOF).is_file(),
+    };
+    let is_no_bucket = matches!(error.kind, Kind::BucketUnknown | Kind::BucketName);
+    match args.target.as_deref().map(Path::new).filter(|_| is_no_bucket).filter(is_package) {
+        Some(path) => error.hint(format!("if it is a package: wizefs verify {} --export --policy KEYS", pasted(path))),
+        None => error,
+    }
 }
 
 fn show(out: &Terminal, verdict: &PackageVerdict, confirmed: Option<jiff::Timestamp>) -> Result<()> {

@@ -1,7 +1,7 @@
 //! Writes the files of a package. Each is streamed, and the signed ones come last, because they cover the others.
 
 use super::Export;
-use super::choice::{Choice, checkpoint_at};
+use super::choice::{Choice, checkpoint_at, expect_hash};
 use super::report::Report;
 use crate::api::{self, ExportRecord, PackageFacts, PackageFile};
 use crate::error::{Error, Kind, Result};
@@ -19,6 +19,7 @@ use base64::engine::general_purpose::STANDARD;
 use sha2::{Digest, Sha256};
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
+use wizefs_fs::Verified;
 use wizefs_ledger::{Entry, Logged, Transaction, TreePath, TxId};
 
 /// No text of a package is this many times as large as the entries of the log that it comes from.
@@ -155,10 +156,7 @@ impl Bag<'_> {
             bag.write(excerpt::FIRST_LINE.as_bytes())?;
             for (index, skipped) in excerpt::plan(&choice.entries, &choice.sizes) {
                 let line = match skipped {
-                    Some(count) => Line::Skip(
-                        count,
-                        ledger.subtree_root(index, count).map_err(errors::ledger)?.unwrap_or_default(),
-                    ),
+                    Some(count) => Line::Skip(count, expect_hash(ledger.subtree_root(index, count))?),
                     None => {
                         let (_, transaction) = bag.entry(index)?;
                         statements.extend(Statement::of(index, &transaction)?.map(|_| index));
@@ -211,7 +209,9 @@ impl Bag<'_> {
                 return Ok(());
             }
             let payload = match content.and_then(|content| content.file()).map(|_| export.open(path, entry)) {
-                Some(Ok(content)) => Some(self.content(namer.name(&trail.plain_path(path)), entry, &content)?),
+                Some(Ok(content)) => {
+                    Some(self.content(namer.name(&trail.plain_path(path)), (path, entry), &content)?)
+                }
                 Some(Err(error)) => {
                     report.leave_out(shown(), export.leave_out(error)?);
                     None
@@ -224,17 +224,14 @@ impl Bag<'_> {
         Ok(listed)
     }
 
-    fn content(&mut self, name: String, entry: &Entry, content: &wizefs_fs::Verified) -> Result<Payload> {
+    fn content(&mut self, name: String, (path, entry): (&TreePath, &Entry), content: &Verified) -> Result<Payload> {
         let recorded = entry.leaf().and_then(wizefs_ledger::Leaf::sha256);
         self.begin(&name, content.size(), entry.leaf().map(|leaf| leaf.mtime_ns))?;
-        let mut pieces = content.all();
-        let unread = |error| {
-            Error { message: format!("{name} changed during the export"), ..errors::fs(error) }.hint("export it again")
-        };
-        while let Some(piece) = pieces.next_piece().map_err(unread)? {
+        let export = self.export;
+        export.read(path, entry, content, &mut |piece| {
             // Only the SHA-256 of an encrypted file is not in the ledger.
-            if recorded.is_some() { self.sink.write(&piece).map_err(unwritten) } else { self.write(&piece) }?;
-        }
+            if recorded.is_some() { self.sink.write(piece).map_err(unwritten) } else { self.write(piece) }
+        })?;
         let salt = self.export.then.keys.as_ref().zip(entry.hashed()).map(|(keys, (_, blake3))| keys.salt(&blake3));
         Ok(Payload { name, sha256: recorded.unwrap_or_else(|| self.hash.finalize_reset().into()), salt })
     }
@@ -278,12 +275,12 @@ impl Bag<'_> {
             self.write(&bytes)?;
         }
         self.sink.finish().map_err(unwritten)?;
-        let warnings: BTreeSet<String> = signed
-            .warnings
-            .into_iter()
-            .chain(self.choice.warnings.iter().cloned())
-            .chain(self.export.differences())
-            .collect();
+        let name = &self.export.then.name;
+        let differs = self.export.differs().map(|path| {
+            format!("the package has what is recorded, but {name}/{path} differs from that: see wizefs verify {name}")
+        });
+        let warnings: BTreeSet<String> =
+            signed.warnings.into_iter().chain(self.choice.warnings.iter().cloned()).chain(differs).collect();
         Ok((signed.txid, warnings.into_iter().collect()))
     }
 }

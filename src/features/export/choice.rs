@@ -13,7 +13,9 @@ use crate::time_stamp::Roots;
 use crate::who::Records;
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::ops::ControlFlow;
-use wizefs_ledger::{Body, Checkpoint, History, Ledger, Logged, Order, Policy, PublicKey, Standing, Transaction};
+use wizefs_ledger::{
+    Body, Checkpoint, Hash, History, Ledger, LedgerError, Logged, Order, Policy, PublicKey, Standing, Transaction,
+};
 
 /// The excerpt of a package.
 #[derive(Default)]
@@ -35,9 +37,14 @@ pub(super) struct Choice {
     records: Records,
 }
 
+/// A hash of the log, which the ledger must have.
+pub(super) fn expect_hash(found: std::result::Result<Option<Hash>, LedgerError>) -> Result<Hash> {
+    found.map_err(errors::ledger)?.ok_or_else(|| Error::new(Kind::LedgerDamaged, "the ledger lacks a hash of its log"))
+}
+
 /// The log as it was at this size.
 pub(super) fn checkpoint_at(ledger: &Ledger, size: u64) -> Result<Checkpoint> {
-    let root = ledger.log_root(size).map_err(errors::ledger)?.unwrap_or_default();
+    let root = expect_hash(ledger.log_root(size))?;
     Ok(Checkpoint { origin: wizefs_ledger::checkpoint::origin(&ledger.chain_id()), size, root })
 }
 
@@ -166,6 +173,7 @@ impl Choice {
         let last = ledger.transaction_at(self.entries.last().copied().unwrap_or_default()).map_err(errors::ledger)?;
         let proof = last.map(|last| ledger.prove(&last.txid)).transpose().map_err(errors::ledger)?.flatten();
         self.warnings = witnesses.confirm(&mut proof.map(|proof| proof.to_text()))?.warnings;
+        let roots = Roots::built_in();
         for txid in witnesses.first_statements(&self.entries)? {
             let Some(Logged { index: Some(index), transaction: Some(transaction), .. }) = export.node.logged(&txid)?
             else {
@@ -173,9 +181,7 @@ impl Choice {
             };
             // A wrong statement, which any node can record, would make the whole package invalid.
             let Ok(Some(Statement { name, size, bytes })) = Statement::of(index, &transaction) else { continue };
-            if let Ok(said) =
-                proof_check::judge(&checkpoint_at(ledger, size)?, bytes, &Policy::default(), &Roots::built_in())
-            {
+            if let Ok(said) = proof_check::judge(&checkpoint_at(ledger, size)?, bytes, &Policy::default(), &roots) {
                 self.statements.push(Judged { name: name.to_owned(), size, said });
                 self.entries.insert(index);
                 self.sizes.insert(size);

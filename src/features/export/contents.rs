@@ -51,7 +51,7 @@ impl Export {
             ([], []) => Ok(bytes),
             ([], _) => Err(Error::new(
                 Kind::Busy,
-                format!("nothing is exported, because these were still being written or hashed: {}", listed(&open)),
+                format!("nothing is exported, because these were still being written, or have too many holes for a hash: {}", listed(&open)),
             )
             .hint(PARTIAL)),
             _ => {
@@ -66,7 +66,7 @@ impl Export {
 
     /// Read all contents. Unless the export may be partial, it is refused if one is damaged.
     pub(super) fn read_contents(&self) -> Result<()> {
-        self.walk(&mut |path, entry| match self.has_to_be_there(path, entry).then(|| self.open(path, entry)) {
+        self.walk(&mut |path, entry| match self.has_to_be_there(path, entry).then(|| self.open_whole(path, entry)) {
             Some(Err(error)) => self.leave_out(error).map(drop),
             _ => Ok(()),
         })
@@ -77,20 +77,60 @@ impl Export {
         !self.is_partial && !is_key && entry.leaf().is_some_and(|leaf| leaf.content.file().is_some())
     }
 
-    /// The content of a file. It is compared before it is sent, because a file cannot be taken out of an archive again.
+    /// The content of a file. One that may be left out is compared first, because it cannot be taken out of an archive again.
     pub(super) fn open(&self, path: &TreePath, entry: &Entry) -> Result<Verified> {
+        if self.is_partial { self.open_whole(path, entry) } else { self.then.open(&self.node, &found(path, entry)) }
+    }
+
+    /// The content of a file, from a source that has all of it.
+    fn open_whole(&self, path: &TreePath, entry: &Entry) -> Result<Verified> {
         self.then.open_checked(&self.node, &found(path, entry), &mut Verified::check)
+    }
+
+    /// Pass a content to `each`. If its source fails on the way, the rest comes from another one.
+    pub(super) fn read(
+        &self,
+        path: &TreePath,
+        entry: &Entry,
+        content: &Verified,
+        each: &mut dyn FnMut(&[u8]) -> Result<()>,
+    ) -> Result<()> {
+        let (mut pieces, mut sent, mut has_changed_source) = (content.all(), 0, false);
+        loop {
+            match pieces.next_piece() {
+                Ok(None) => return Ok(()),
+                Ok(Some(piece)) => {
+                    each(&piece)?;
+                    sent += piece.len() as u64;
+                }
+                Err(_) if !has_changed_source => {
+                    let other = self.open_whole(path, entry).map_err(refusal)?;
+                    (pieces, has_changed_source) = (other.pieces(sent, other.size().saturating_sub(1)), true);
+                }
+                Err(error) => {
+                    let message = format!("{} changed during the export", self.then.opened_path(path));
+                    return Err(Error { message, ..errors::fs(error) }.hint("export it again"));
+                }
+            }
+        }
     }
 
     /// Leave out a content that cannot be had, if the export may be partial. Returns the reason.
     pub(super) fn leave_out(&self, error: Error) -> Result<String> {
         match error.kind {
             Kind::NOT_KEPT | Kind::Damaged if self.is_partial => Ok(error.message),
-            Kind::NOT_KEPT | Kind::Damaged => {
-                Err(Error { message: format!("nothing is exported: {error}"), ..error }.hint(PARTIAL))
-            }
-            _ => Err(error),
+            _ => Err(refusal(error)),
         }
+    }
+}
+
+/// The failure of the whole export because of one content.
+fn refusal(error: Error) -> Error {
+    match error.kind {
+        Kind::NOT_KEPT | Kind::Damaged => {
+            Error { message: format!("nothing is exported: {error}"), ..error }.hint(PARTIAL)
+        }
+        _ => error,
     }
 }
 

@@ -12,7 +12,7 @@ use crate::name::{BucketName, bucket_path};
 use crate::node::Node;
 use crate::package::sink::{Archive, Sink, check_passphrase};
 use crate::passphrase::Secret;
-use crate::{acting, who};
+use crate::{acting, random};
 use axum::extract;
 use axum::http::{HeaderValue, Uri, header};
 use axum::response::{IntoResponse, Response};
@@ -60,12 +60,7 @@ pub(crate) fn routes() -> Routes {
     Routes::new()
         .get("/v1/buckets/{bucket}/export", export, exported())
         .get("/v1/buckets/{bucket}/export/{*path}", export, exported())
-        .post(
-            "/v1/exports",
-            Changes::NoBucket,
-            offer,
-            offering.body::<api::NewExport>().reply::<api::DownloadAddress>(),
-        )
+        .post("/v1/exports", Changes::NoBucket, offer, offering.body::<api::NewExport>().reply::<api::ExportAddress>())
         .get("/v1/downloads/exports/{id}", download, about("Fetch a package from such an address").media(ZIP))
 }
 
@@ -109,8 +104,9 @@ async fn offer(extract::State(node): Shared, sent: Sent) -> Response {
         passphrase.iter().try_for_each(|secret| check_passphrase(secret))?;
         let query = ExportQuery { at, partial, lines: false };
         let request = Request { name: bucket, path: bucket_path(&path.bytes())?, query, passphrase };
-        request.export(Arc::clone(&node))?.read_contents()?;
-        let id = who::random_text().map_err(|e| Error::io(Kind::Internal, "cannot make an address", &e))?;
+        let export = request.export(Arc::clone(&node))?;
+        export.read_contents()?;
+        let id = random::text().map_err(|e| Error::io(Kind::Internal, "cannot make an address", &e))?;
         let mut offers = node.features().export.offers.lock();
         offers.retain(|offer| offer.since.elapsed() < LIFETIME);
         if offers.len() >= MAX_OFFERS {
@@ -122,7 +118,7 @@ async fn offer(extract::State(node): Shared, sent: Sent) -> Response {
             client: Actors::current(),
             request,
         });
-        Ok(api::DownloadAddress { v: api::V, url: format!("/v1/downloads/exports/{id}") })
+        Ok(api::ExportAddress { v: api::V, url: format!("/v1/downloads/exports/{id}"), differs: export.differs() })
     })
     .await
 }

@@ -6,7 +6,8 @@ use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, bucket_path};
 use crate::node::copies::Copies;
 use crate::node::{Node, OpenBucket, errors};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt;
 use std::sync::Arc;
 use wizefs_fs::{AnyBucket, BucketPath, Found, FoundKind};
@@ -85,22 +86,41 @@ impl<'n> Foreign<'n> {
     /// # Errors
     /// A folder or the ledger cannot be read.
     pub(crate) fn exist(&self) -> Result<bool> {
-        let mut folders = vec![BucketPath::ROOT];
-        while let Some(folder) = folders.pop().filter(|_| !self.node.is_stopping()) {
-            let fs = self.bucket.fs()?;
-            let recorded = self.node.recorded_in(&self.bucket, &folder)?;
-            let mut found = fs.list(&folder).map_err(errors::fs)?;
-            found.retain(|one| one.kind != FoundKind::Special);
-            let is_unchanged = |(one, (name, entry)): (&Found, &(Vec<u8>, Entry))| {
-                one.path.components().last().is_some_and(|own| own.as_bytes() == name)
-                    && compare(&self.bucket, &fs, one, entry) == Metadata::Unchanged
-            };
-            if found.len() != recorded.len() || !found.iter().zip(&recorded).all(is_unchanged) {
-                return Ok(true);
-            }
-            folders.extend(found.into_iter().filter(|one| one.kind == FoundKind::Directory).map(|one| one.path));
+        self.find_touched(&BucketPath::ROOT, &|_| true).map(|path| path.is_some())
+    }
+
+    /// A path at or below `top` that has a [`Foreign::difference`]. What a program is changing through wizefs has none.
+    ///
+    /// # Errors
+    /// As [`Foreign::exist`].
+    pub(crate) fn first_difference(&self, top: &BucketPath) -> Result<Option<BucketPath>> {
+        let differs = |path: &BucketPath| self.difference(path).is_some();
+        match self.node.kind_at(&self.bucket.name, top)? {
+            Some(FoundKind::Directory) => self.find_touched(top, &differs),
+            _ => Ok(differs(top).then(|| top.clone())),
         }
-        Ok(false)
+    }
+
+    /// The first wanted path below `top` that was added, removed or touched.
+    fn find_touched(&self, top: &BucketPath, is_wanted: &dyn Fn(&BucketPath) -> bool) -> Result<Option<BucketPath>> {
+        let mut folders = vec![top.clone()];
+        while let Some(folder) = folders.pop().filter(|_| !self.node.is_stopping()) {
+            let (fs, mut touched) = (self.bucket.fs()?, Vec::new());
+            let mut recorded: BTreeMap<_, _> = self.node.recorded_in(&self.bucket, &folder)?.into_iter().collect();
+            for one in fs.list(&folder).map_err(errors::fs)?.into_iter().filter(|one| one.kind != FoundKind::Special) {
+                let entry = one.path.components().last().and_then(|name| recorded.remove(name.as_bytes()));
+                folders.extend((one.kind == FoundKind::Directory).then(|| one.path.clone()));
+                if entry.is_none_or(|entry| compare(&self.bucket, &fs, &one, &entry) != Metadata::Unchanged) {
+                    touched.push(one.path);
+                }
+            }
+            drop(fs);
+            touched.extend(recorded.keys().filter_map(|name| folder.join(OsStr::from_bytes(name)).ok()));
+            if let Some(path) = touched.into_iter().find(is_wanted) {
+                return Ok(Some(path));
+            }
+        }
+        Ok(None)
     }
 
     /// How a path differs from the ledger, as far as its size, its times and the last check say. No content is read.

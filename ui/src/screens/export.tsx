@@ -1,7 +1,7 @@
 // "Export as evidence": a folder with its history as one package, and what its recipient needs.
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import type { DownloadAddress, Moment, NewExport, NodePolicy, Witnesses } from '../api-types.ts';
+import type { ExportAddress, Moment, NewExport, NodePolicy, Witnesses } from '../api-types.ts';
 import { Failure, ask } from '../api.ts';
 import { Tick } from '../form.tsx';
 import { local, safe } from '../format.ts';
@@ -41,7 +41,7 @@ export const MoreOfFolder = (place: Place): JSX.Element | null => {
 
 const nameOf = ({ bucket, path }: Place): string => safe(path ? join(bucket, decode(path)) : bucket);
 
-type Begun = { passphrase: string | null; partial: boolean };
+type Begun = { passphrase: string | null; partial: boolean; differs: string | null };
 type Props = Place & { isEncrypted: boolean };
 
 export const Export = ({ close, ...props }: Props & { close: () => void }): JSX.Element => {
@@ -69,9 +69,13 @@ const Question = ({ isEncrypted, done, ...place }: Props & { done: (begun: Begun
     const partial = event.submitter?.getAttribute('name') === 'partial';
     const json: NewExport = { bucket, ...named(path), at: moment?.at ?? null, partial, passphrase };
     run(async () => {
-      const { url } = await ask<DownloadAddress>('/v1/exports', { method: 'POST', json, signal: closed.signal });
+      const { url, differs = null } = await ask<ExportAddress>('/v1/exports', {
+        method: 'POST',
+        json,
+        signal: closed.signal,
+      });
       save(url, '');
-      done({ passphrase, partial });
+      done({ passphrase, partial, differs });
     });
   };
   const words = t.evidence;
@@ -125,7 +129,7 @@ const Confirmed = (): JSX.Element | null => {
   );
 };
 
-const Saving = ({ passphrase, partial }: Begun): JSX.Element => {
+const Saving = ({ passphrase, partial, differs }: Begun): JSX.Element => {
   // The button that had the focus is gone.
   const first = useRef<HTMLParagraphElement>(null);
   useEffect(() => first.current?.focus(), []);
@@ -134,6 +138,11 @@ const Saving = ({ passphrase, partial }: Begun): JSX.Element => {
       <p ref={first} tabIndex={-1}>
         <Mark state={partial ? 'warn' : 'ok'}>{partial ? t.evidence.begunPartial : t.evidence.begun}</Mark>
       </p>
+      {differs !== null && (
+        <p>
+          <Mark state="warn">{t.evidence.differs(safe(differs) || '/')}</Mark>
+        </p>
+      )}
       <p>
         <small>{t.evidence.breaksOff}</small>
       </p>

@@ -22,6 +22,8 @@ export const evidence: typeof en.evidence = {
     'Sie können die Dateien weglassen, deren Inhalt nicht verfügbar ist. Das Paket nennt sie, und seine Prüfung sagt, dass sie fehlen.',
   begun: 'Ihr Browser speichert das Paket',
   begunPartial: 'Ihr Browser speichert das Paket, ohne einige Dateien',
+  differs: (path: string) =>
+    `Das Paket enthält den aufgezeichneten Stand, aber ${path} weicht davon ab. Wählen Sie Jetzt prüfen auf der Karte des Ordners.`,
   breaksOff:
     'Bricht das ab, ist vielleicht eine Datei beschädigt. Wählen Sie dann Jetzt prüfen auf der Karte des Ordners.',
   keepPassphrase: 'Kopieren Sie die Passphrase jetzt, und senden Sie sie getrennt vom Paket:',

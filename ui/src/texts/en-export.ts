@@ -21,6 +21,8 @@ export const evidence = {
     'You can leave out the files whose content is not available. The package lists them, and its check says that they are missing.',
   begun: 'Your browser is saving the package',
   begunPartial: 'Your browser is saving the package, without some files',
+  differs: (path: string) =>
+    `The package has what is recorded, but ${path} differs from that. Choose Check now on the card of the folder.`,
   breaksOff: 'If that breaks off, a file may be damaged. Then choose Check now on the card of the folder.',
   keepPassphrase: 'Copy the passphrase now, and send it apart from the package:',
   recipient: 'For the recipient',

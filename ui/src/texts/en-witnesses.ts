@@ -52,7 +52,7 @@ export const witnessing = {
   notAsked: 'Has not asked yet',
   conflict: 'A request did not continue this history, and was refused. It is kept in',
   showKey: 'Address and key',
-  again: 'Begin anew',
+  again: 'Start again',
   againText:
     'This computer then accepts another history, and signs with a new key. The owner of the log must add that key. Do this only if you know why, for example because one of you has restored a backup.',
   end: 'Stop',
