@@ -1,8 +1,10 @@
 //! Blocks, and the parameters of a chain. FORMAT.md sections 3 and 4 describe their bytes.
 
+use std::io::{self, Read, Write};
+
 use borsh::{BorshDeserialize, BorshSerialize};
 
-use crate::codec::{DecodeError, decode_versioned, encode};
+use crate::codec::{DecodeError, decode_versioned, encode, invalid};
 use crate::hash::{BlockHash, Hash};
 use crate::wallet::{PublicKey, Signature, Wallet};
 
@@ -56,7 +58,7 @@ impl Genesis {
 }
 
 /// A block's header, 239 bytes. The nonce is last, so that a stamp search hashes all but the last 47 bytes once.
-#[derive(Debug, Clone, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Header {
     /// Format version.
     pub version: HeaderVersion,
@@ -97,17 +99,91 @@ pub enum HeaderVersion {
     V1 = 1,
 }
 
-/// What makes a block final. 3 is reserved for bft-2/3.
+/// What makes a block final.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 #[borsh(use_discriminant = true)]
 pub enum CertificateKind {
     /// One sealer's signature.
     Solo = 1,
-    /// A majority of the voting nodes has it on the disk.
+    /// A majority of the voting nodes has it on the disk; or they have voted on it by stake, see [`Header::is_staked`].
     Raft = 2,
 }
 
+/// The certificate kind in the bytes of a header.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+#[borsh(use_discriminant = true)]
+pub(crate) enum Finality {
+    Solo = 1,
+    Raft = 2,
+    /// More than two thirds of the stake have signed it. It has no stamp, and the nonce 0.
+    Stake = 3,
+}
+
+/// Programs match [`CertificateKind`] exhaustively, so it gets no further variant. In memory, a header of kind 3 is one of kind 2
+/// without a stamp and with this nonce, which no other bytes decode to.
+const STAKE_NONCE: u64 = u64::MAX;
+
+impl Finality {
+    /// The fields `stamp_bits`, `certificate` and `nonce` of a new header.
+    pub(crate) fn fields(self, stamp_bits: u8) -> (u8, CertificateKind, u64) {
+        match self {
+            Finality::Solo => (stamp_bits, CertificateKind::Solo, 0),
+            Finality::Raft => (stamp_bits, CertificateKind::Raft, 0),
+            Finality::Stake => (0, CertificateKind::Raft, STAKE_NONCE),
+        }
+    }
+}
+
+impl BorshSerialize for Header {
+    fn serialize<W: Write>(&self, writer: &mut W) -> io::Result<()> {
+        (self.version, self.chain, self.height, self.previous, self.time_us, self.sealer).serialize(writer)?;
+        (self.first_index, self.count, self.log_size, self.log_root, self.state_root).serialize(writer)?;
+        (self.stamp_bits, self.finality(), if self.is_staked() { 0 } else { self.nonce }).serialize(writer)
+    }
+}
+
+impl BorshDeserialize for Header {
+    fn deserialize_reader<R: Read>(reader: &mut R) -> io::Result<Header> {
+        let (version, chain, height, previous, time_us, sealer) = BorshDeserialize::deserialize_reader(reader)?;
+        let (first_index, count, log_size, log_root, state_root) = BorshDeserialize::deserialize_reader(reader)?;
+        let (stamp_bits, certificate, nonce) = match BorshDeserialize::deserialize_reader(reader)? {
+            (0, Finality::Stake, 0) => Finality::Stake.fields(0),
+            (_, Finality::Stake, _) | (0, Finality::Raft, STAKE_NONCE) => return Err(invalid("a stamp is misplaced")),
+            (bits, finality, nonce) => (bits, finality.fields(bits).1, nonce),
+        };
+        Ok(Header {
+            version,
+            chain,
+            height,
+            previous,
+            time_us,
+            sealer,
+            first_index,
+            count,
+            log_size,
+            log_root,
+            state_root,
+            stamp_bits,
+            certificate,
+            nonce,
+        })
+    }
+}
+
 impl Header {
+    /// Whether it has the certificate kind 3: the machines vote on it by stake.
+    pub fn is_staked(&self) -> bool {
+        (self.stamp_bits, self.certificate, self.nonce) == Finality::Stake.fields(0)
+    }
+
+    pub(crate) fn finality(&self) -> Finality {
+        match self.certificate {
+            CertificateKind::Solo => Finality::Solo,
+            CertificateKind::Raft if self.is_staked() => Finality::Stake,
+            CertificateKind::Raft => Finality::Raft,
+        }
+    }
+
     /// The canonical bytes.
     pub fn to_bytes(&self) -> Vec<u8> {
         encode(self)

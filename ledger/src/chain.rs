@@ -28,6 +28,7 @@ use crate::transaction::{Nodes, Transaction};
 use crate::wallet::{KeyError, Wallet};
 
 mod adopt;
+pub(crate) mod certified;
 mod coins;
 mod copy;
 mod find;
@@ -44,6 +45,7 @@ mod query;
 mod restate;
 mod rules;
 mod seal;
+pub(crate) mod stake;
 mod submit;
 #[cfg(test)]
 pub(crate) mod tests;
@@ -198,8 +200,8 @@ pub struct Ledger {
     writer: Mutex<()>,
     sealer: Mutex<()>,
     live: Mutex<Live>,
-    /// The block that this node proposed last, so that adopting it does not repeat the work.
-    proposed: Mutex<Option<(Block, adopt::Checked)>>,
+    /// The block that this node has proposed or checked last, so that adopting it does not repeat the work.
+    checked: Mutex<Option<(Block, adopt::Checked)>>,
     pasts: past::Indexes,
     /// Height of the last block that is known to be on the disk.
     synced: AtomicU64,
@@ -234,6 +236,8 @@ struct Live {
     edge: Edge,
     /// None until the chain states its nodes.
     nodes: Option<Nodes>,
+    /// None until the machines first vote by stake.
+    voters: Option<crate::stake::Voters>,
     mempool: Mempool,
     /// Damage found while serving. It stays until the ledger is opened again.
     poisoned: Option<String>,

@@ -58,6 +58,11 @@ impl LogKey {
         self.0.verifying_key().to_bytes()
     }
 
+    /// Sign bytes that begin with their purpose.
+    pub(crate) fn sign(&self, bytes: &[u8]) -> [u8; 64] {
+        self.0.sign(bytes).to_bytes()
+    }
+
     /// Read a key file.
     ///
     /// # Errors
@@ -114,10 +119,15 @@ impl Vkey {
 
     /// Whether `signature` is the signature of this key over `text`.
     pub(crate) fn verify(&self, text: &[u8], signature: &[u8]) -> bool {
-        let Ok(key) = VerifyingKey::from_bytes(&self.key) else { return false };
-        let Ok(signature) = ed25519_dalek::Signature::from_slice(signature) else { return false };
-        key.verify_strict(text, &signature).is_ok()
+        verify_ed25519(&self.key, text, signature)
     }
+}
+
+/// Whether `signature` is the signature of `key` over `text`.
+pub(crate) fn verify_ed25519(key: &[u8; 32], text: &[u8], signature: &[u8]) -> bool {
+    let Ok(key) = VerifyingKey::from_bytes(key) else { return false };
+    let Ok(signature) = ed25519_dalek::Signature::from_slice(signature) else { return false };
+    key.verify_strict(text, &signature).is_ok()
 }
 
 impl fmt::Display for Vkey {

@@ -19,6 +19,7 @@ use crate::store::{Column, Read, StoreError, scan_prefix};
 use crate::transaction::StateUpdate;
 use watched::Watched;
 
+mod certificates;
 mod derived;
 mod earlier;
 mod rebuild;

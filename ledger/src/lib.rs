@@ -21,6 +21,7 @@ mod mine;
 mod parallel;
 pub mod proof;
 mod reserve;
+pub mod stake;
 pub mod state;
 pub mod store;
 pub mod transaction;

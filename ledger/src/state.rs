@@ -19,6 +19,7 @@ mod leaf;
 pub(crate) mod map;
 mod node;
 mod proof;
+pub(crate) mod stake;
 mod token;
 
 pub(crate) use keys::KeyRecord;
@@ -198,6 +199,7 @@ pub(crate) mod row {
     pub(crate) const BUCKET: u8 = b'b';
     pub(crate) const NODES: u8 = b'm';
     pub(crate) const KEY: u8 = b'w';
+    pub(crate) const STAKE: u8 = b's';
 
     /// Prefix of the keys of all entries of a bucket.
     pub(crate) fn entry_prefix(bucket: &BucketId) -> Vec<u8> {
@@ -264,6 +266,27 @@ pub(crate) mod row {
         [&[KEY], &address.0[..]].concat()
     }
 
+    pub(crate) fn stake(wallet: &PublicKey) -> Vec<u8> {
+        [&[STAKE], &wallet.0[..]].concat()
+    }
+
+    pub(crate) fn agreements(wallet: &PublicKey) -> Vec<u8> {
+        [b"g", &wallet.0[..]].concat()
+    }
+
+    pub(crate) fn readers(bucket: &BucketId) -> Vec<u8> {
+        [b"d", &bucket.0[..]].concat()
+    }
+
+    pub(crate) fn allowance() -> Vec<u8> {
+        b"l".to_vec()
+    }
+
+    /// Row with what a node has used of its allowance.
+    pub(crate) fn used(number: u64) -> Vec<u8> {
+        [b"q", &number.to_be_bytes()[..]].concat()
+    }
+
     pub(crate) fn counts(bucket: &BucketId) -> Vec<u8> {
         [b"c", &bucket.0[..]].concat()
     }
@@ -288,7 +311,7 @@ pub(crate) mod row {
 
     /// The row's key in the state map; none for counts and names, which only repeat other rows.
     pub(crate) fn map_key(row: &[u8]) -> Option<Hash> {
-        let hashed = matches!(row.first(), Some(b'e' | b'b' | b'a' | b'o' | b'm' | b'k' | b'r' | b't' | b'h' | b'w'));
+        let hashed = row.first().is_some_and(|tag| b"eabomkrthwsgdlq".contains(tag));
         hashed.then(|| Hash::of(&[STATE_DOMAIN, row]))
     }
 }

@@ -10,16 +10,17 @@ use crate::wallet::{PublicKey, Signature, Wallet};
 
 mod coins;
 mod content;
+mod later;
 mod nodes;
 mod pair;
 mod rules;
-mod skip;
 mod token;
 
 pub use coins::{Output, OutputRef, Transfer};
 pub use content::{Content, Hashes};
 pub use nodes::{FIRST_RULES, MAX_NODES, NodeRecord, Nodes, RULES, Role};
 pub use pair::{MAX_KEY, MAX_VALUE, Pair, Part};
+pub(crate) use rules::check_inputs;
 pub use token::{MAX_SEATS, MAX_TITLE, Mint, TokenId, TokenOp};
 
 /// Prefix of the bytes that the author of a transaction signs.
@@ -72,14 +73,14 @@ pub struct Authored {
     /// Random bytes that make the leaf hash unguessable.
     pub salt: [u8; 16],
     /// What is stated.
-    #[borsh(serialize_with = "skip::write_body", deserialize_with = "skip::read_body")]
+    #[borsh(serialize_with = "later::write_body", deserialize_with = "later::read_body")]
     pub body: Body,
     /// Signature over [`TRANSACTION_DOMAIN`] and all canonical bytes before it; always the last 64 bytes.
     pub signature: Signature,
 }
 
-/// What an author states. Tag 6 is [`Body::is_skip`]. Tags 17, 19, 20, 22 and 24 are reserved for: stake, grant, name, message,
-/// rotation of the log key.
+/// What an author states. Tag 6 is [`Body::is_skip`], and tags 7, 17 and 25 are [`Body::action`]. Tags 19, 20, 22 and 24 are
+/// reserved for: grant, name, message, rotation of the log key.
 #[derive(Debug, Clone, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 #[borsh(use_discriminant = true)]
 #[repr(u8)]
@@ -344,7 +345,7 @@ impl Transaction {
 
     /// The value that it sets or removes, if it is one.
     pub fn pair(&self) -> Option<&Pair> {
-        match self.body().filter(|body| !body.is_skip())? {
+        match self.body().filter(|body| body.later_body().is_none())? {
             Body::KeyValue(pair) => Some(pair),
             _ => None,
         }
@@ -442,8 +443,7 @@ impl Body {
             Body::Copies { .. } => [5, 0],
             Body::Nodes(_) => [16, 0],
             Body::Token(_) => [18, 0],
-            Body::KeyValue(_) if self.is_skip() => [skip::TAG, 0],
-            Body::KeyValue(_) => [21, 0],
+            Body::KeyValue(pair) => [pair.later_body().and_then(<[u8]>::first).map_or(21, |tag| *tag), 0],
             Body::Rotate(_) => [23, 0],
         }
     }

@@ -4,6 +4,7 @@ use crate::api::{
     BlockEvent, EXPORT_KEY, HOLD_KEY, LogLine, NOTE_KEY, NoteRecord, Receiver, TxStatus, V, WHO_KEY, WirePath, hex,
     text_and_bytes, time, time_key_parts,
 };
+use wizefs_ledger::stake::{Action, records};
 use wizefs_ledger::{
     Authored, Block, Body, BucketId, Cause, Content, Envelope, Evidence, FileBody, FileOp, Logged, Pair, Put, TokenOp,
     Transaction, TreePath,
@@ -30,18 +31,10 @@ pub(crate) fn bucket_id(logged: &Logged) -> Option<BucketId> {
             Body::DeleteBucket { bucket } | Body::Hand { bucket, .. } | Body::Copies { bucket, .. } => *bucket,
             Body::File(file) => file.bucket,
             Body::Token(op) => op.mint()?.bucket,
-            Body::KeyValue(pair) => bucket_in(&pair.key)?,
+            Body::KeyValue(pair) => records::bucket_in(&pair.key)?,
             Body::Nodes(_) | Body::Rotate(_) => return None,
         }),
         Envelope::Transfer(_) | Envelope::Coinbase(_) => None,
-    }
-}
-
-/// The bucket in the key of a hold, a note or an export.
-fn bucket_in(key: &[u8]) -> Option<BucketId> {
-    match key.strip_prefix(NOTE_KEY).or(key.strip_prefix(EXPORT_KEY)) {
-        Some(rest) => rest.first_chunk().copied().map(wizefs_ledger::Hash),
-        None => str::from_utf8(key.strip_prefix(HOLD_KEY)?).ok()?.parse().ok(),
     }
 }
 
@@ -112,10 +105,21 @@ pub(crate) fn line(logged: &Logged, bucket: Option<String>) -> LogLine {
             Body::Token(TokenOp::Burn { .. }) => "burn".clone_into(&mut line.op),
             Body::Rotate(_) => "rotate".clone_into(&mut line.op),
             Body::KeyValue(_) if body.is_skip() => "skip".clone_into(&mut line.op),
-            Body::KeyValue(pair) => fill_pair(&mut line, pair),
+            Body::KeyValue(pair) => match body.action() {
+                Some(action) => action_name(&action).clone_into(&mut line.op),
+                None => fill_pair(&mut line, pair),
+            },
         },
     }
     line
+}
+
+fn action_name(action: &Action) -> &'static str {
+    match action {
+        Action::Readers { .. } => "readers",
+        Action::Agree(_) => "agree",
+        _ => "stake",
+    }
 }
 
 fn fill_pair(line: &mut LogLine, pair: &Pair) {

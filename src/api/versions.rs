@@ -126,7 +126,7 @@ impl<T: ToSchema> ToSchema for Working<T> {
 }
 
 /// Begins the key of the value that is a hold. The bucket's id follows, in hex. No text begins with this byte.
-pub(crate) const HOLD_KEY: &[u8] = b"\xFFhold/";
+pub(crate) const HOLD_KEY: &[u8] = wizefs_ledger::stake::records::HOLD;
 
 /// A legal hold: no recorded content of the bucket may be dropped or erased.
 #[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]

@@ -6,9 +6,9 @@ use serde::{Deserialize, Serialize};
 use wizefs_ledger::{BucketId, Hash, Pair};
 
 /// Begins the key of a record of actors. Its id follows.
-pub(crate) const WHO_KEY: &[u8] = b"\xFFwho/";
+pub(crate) const WHO_KEY: &[u8] = wizefs_ledger::stake::records::WHO;
 /// Begins the key of a note. Its bucket and its number follow.
-pub(crate) const NOTE_KEY: &[u8] = b"\xFFnote/";
+pub(crate) const NOTE_KEY: &[u8] = wizefs_ledger::stake::records::NOTE;
 /// The field of a request that has a note about its change.
 pub(crate) const NOTE_FIELD: &str = "wizefs-note";
 

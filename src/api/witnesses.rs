@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 /// Begins the key of the value that is the statement of a witness. Its name, a slash and the size of the log follow.
-pub(crate) const TIME_KEY: &[u8] = b"\xFFtime/";
+pub(crate) const TIME_KEY: &[u8] = wizefs_ledger::stake::records::TIME;
 
 /// The name of the witness and the size of the log in such a key.
 pub(crate) fn time_key_parts(key: &[u8]) -> Option<(&str, u64)> {

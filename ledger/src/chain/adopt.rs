@@ -8,9 +8,10 @@ use super::merge::MOST_MERGED;
 use super::seal::{Laid, Parent, lay};
 use super::submit::local_batch;
 use super::*;
-use crate::block::{CertificateKind, Header};
+use crate::block::{Finality, Header};
 use crate::parallel::in_parallel;
-use crate::state::apply::apply_or_void;
+use crate::stake::{Certificate, FinalBlock, MAX_BLOCK_COST, MAX_BLOCK_ROWS, cost_of};
+use crate::state::apply::{At, apply_or_void};
 use crate::state::{Look, Memo, Overlay, cover};
 use crate::store::SyncMode;
 use crate::transaction::Body;
@@ -23,7 +24,10 @@ const AHEAD: usize = 64;
 type Stated<'a> = (TxId, Transaction, &'a [u8]);
 
 /// The transactions of a block whose signatures are all valid. The error is the broken rule.
-type Signed<'a> = std::result::Result<Vec<Stated<'a>>, &'static str>;
+pub(super) type Signed<'a> = std::result::Result<Vec<Stated<'a>>, &'static str>;
+
+/// A block, and its certificate.
+type Offered<'a> = (&'a MergedBlock, Option<&'a Certificate>);
 
 /// What a node changes because of a transaction. A power cut must not leave those changes without their block.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -38,15 +42,23 @@ enum Reach {
 }
 
 /// Transactions that apply one after the other to the state after the last block.
-#[derive(Default)]
 pub(super) struct Applied {
     pub(super) taken: Vec<Waiting>,
     /// Their combined effects.
-    over: Overlay,
+    pub(super) over: Overlay,
+    /// Their block.
+    pub(super) at: At,
+    /// How many more rows they may change.
+    pub(super) rows_left: usize,
     reach: Reach,
 }
 
 impl Applied {
+    pub(super) fn new(at: At) -> Applied {
+        let rows_left = if at.time_us.is_some() { MAX_BLOCK_ROWS } else { usize::MAX };
+        Applied { taken: Vec::new(), over: Overlay::new(), at, rows_left, reach: Reach::default() }
+    }
+
     /// Add a transaction if it applies. `sealed` is the state after the last block.
     pub(super) fn add(
         &mut self,
@@ -55,12 +67,14 @@ impl Applied {
         transaction: &Transaction,
         bytes: &[u8],
     ) -> std::result::Result<(), ApplyError> {
-        let effects = apply_or_void(&Layered { over: &self.over, base: sealed }, txid, transaction)?;
+        let effects = apply_or_void(&Layered { over: &self.over, base: sealed }, self.at, txid, transaction)?;
+        let rows_left = self.rows_left.checked_sub(effects.len());
+        self.rows_left = rows_left.ok_or(ApplyError::Early("the block changes too many rows"))?;
         cover(&mut self.over, &effects);
         self.taken.push(Waiting::new(txid, transaction, bytes.to_vec(), effects));
         self.reach = self.reach.max(match transaction.body() {
-            Some(Body::KeyValue(_)) if !transaction.is_skip() => Reach::Ledger,
-            Some(Body::KeyValue(_) | Body::File(_)) => Reach::Files,
+            _ if transaction.pair().is_some() => Reach::Ledger,
+            Some(body) if body.is_skip() || matches!(body, Body::File(_)) => Reach::Files,
             _ => Reach::Node,
         });
         Ok(())
@@ -78,6 +92,11 @@ impl Checked {
     pub(super) fn header(&self) -> Header {
         self.laid.header.clone()
     }
+
+    /// What the voters vote on if the block has this header. None in a chain that never had any.
+    pub(super) fn value_of(&self, header: &Header) -> Option<Hash> {
+        self.laid.voters.as_ref().map(|voters| voters.value_of(&header.hash()))
+    }
 }
 
 impl Ledger {
@@ -88,7 +107,7 @@ impl Ledger {
     /// [`LedgerError::Refused`] if the block is invalid. Then nothing is written, and this node disagrees with the others. For
     /// the rest see [`LedgerError`].
     pub fn adopt(&self, merged: &MergedBlock, rows: &[Row]) -> Result<Adopted> {
-        self.adopt_with(merged, None, rows, Reach::Ledger)
+        self.adopt_with((merged, None), None, rows, Reach::Ledger)
     }
 
     /// As [`Ledger::adopt`], for a block that a majority has on its disks, so that this node gets it again after a power cut. If
@@ -98,7 +117,15 @@ impl Ledger {
     /// # Errors
     /// As [`Ledger::adopt`].
     pub fn adopt_logged(&self, merged: &MergedBlock, rows: &[Row]) -> Result<Adopted> {
-        self.adopt_with(merged, None, rows, Reach::Files)
+        self.adopt_with((merged, None), None, rows, Reach::Files)
+    }
+
+    /// As [`Ledger::adopt_logged`], for a block with its certificate. Its voters have synced it before they have signed.
+    ///
+    /// # Errors
+    /// As [`Ledger::adopt`].
+    pub fn adopt_certified(&self, merged: &MergedBlock, certificate: &Certificate, rows: &[Row]) -> Result<Adopted> {
+        self.adopt_with((merged, Some(certificate)), None, rows, Reach::Files)
     }
 
     /// Adopt final blocks that this node has missed, oldest first. They are synced together, and the signatures of the next ones
@@ -107,16 +134,28 @@ impl Ledger {
     /// # Errors
     /// As [`Ledger::adopt`]. [`LedgerError::Refused`] only if no block was written.
     pub fn adopt_all(&self, blocks: &[MergedBlock]) -> Result<Adopted> {
+        self.adopt_each(blocks.iter().map(|merged| (merged, None)))
+    }
+
+    /// As [`Ledger::adopt_all`], also for blocks that need a certificate.
+    ///
+    /// # Errors
+    /// As there.
+    pub fn adopt_final(&self, blocks: &[FinalBlock]) -> Result<Adopted> {
+        self.adopt_each(blocks.iter().map(|block| (&block.merged, block.certificate.as_ref())))
+    }
+
+    fn adopt_each<'a>(&self, blocks: impl Iterator<Item = Offered<'a>> + Send) -> Result<Adopted> {
         let last = self.tip().header.height;
-        let blocks = blocks.iter().skip_while(|merged| merged.block.header.height <= last);
+        let blocks = blocks.skip_while(|(merged, _)| merged.block.header.height <= last);
         let mut changes: Option<BTreeMap<BucketId, u64>> = None;
         let adopted = thread::scope(|scope| {
             let (sender, receiver) = sync_channel(AHEAD);
             scope.spawn(move || {
-                blocks.map(|merged| (merged, self.signed(merged))).all(|next| sender.send(next).is_ok())
+                blocks.map(|offered| (offered, self.signed(offered.0))).all(|next| sender.send(next).is_ok())
             });
-            for (merged, signed) in receiver {
-                if let Adopted::Written(own) = self.adopt_with(merged, Some(signed), &[], Reach::Node)? {
+            for (offered, signed) in receiver {
+                if let Adopted::Written(own) = self.adopt_with(offered, Some(signed), &[], Reach::Node)? {
                     changes.get_or_insert_default().extend(own);
                 }
             }
@@ -133,7 +172,7 @@ impl Ledger {
     /// Adopt a block, and sync it if it has a transaction of the reach `synced_from` or more.
     fn adopt_with(
         &self,
-        merged: &MergedBlock,
+        (merged, certificate): Offered<'_>,
         signed: Option<Signed<'_>>,
         rows: &[Row],
         synced_from: Reach,
@@ -147,33 +186,58 @@ impl Ledger {
             self.store.write(local_batch(rows), mode(Reach::Ledger)).map_err(|error| self.failed(error))?;
             return Ok(Adopted::PassedOver);
         }
-        let Checked { applied, laid } = match self.own_proposal(merged) {
-            Some(checked) => checked,
-            None => self.check(&merged.block.header, signed.unwrap_or_else(|| self.signed(merged)))?,
-        };
-        let first_left = self.first_left(&applied.taken, &applied.over)?;
+        let checked = self.check_once(merged, signed)?;
+        let certificate = self.check_certificate(&merged.block.header, &checked, certificate)?;
+        let Checked { applied, laid } = checked;
+        let first_left = self.first_left(&applied)?;
         let changes = self.pending_changes(first_left);
         let mut made = laid.finish(merged.block.clone(), &self.log_key);
+        certificate.inspect(|certificate| made.certify(certificate));
         made.batch.rows.extend(local_batch(rows).rows);
         self.write_block(made, first_left, mode(applied.reach))?;
         Ok(Adopted::Written(changes))
     }
 
-    /// What this node found out when it proposed exactly this block. A node that may not seal gets nothing.
-    fn own_proposal(&self, merged: &MergedBlock) -> Option<Checked> {
-        let (block, checked) = self.proposed.lock().take()?;
-        let is_same = block == merged.block
-            && checked.applied.taken.iter().map(|waiting| &waiting.bytes).eq(&merged.transactions);
-        (is_same && self.may_be_sealed_by(self.wallet.public(), &block.header)).then_some(checked)
+    /// Returns the certificate if the block needs one.
+    fn check_certificate<'a>(
+        &self,
+        header: &Header,
+        checked: &Checked,
+        certificate: Option<&'a Certificate>,
+    ) -> Result<Option<&'a Certificate>> {
+        let Some((voters, value)) = self.voters().zip(checked.value_of(header)) else { return Ok(None) };
+        let certificate = certificate.ok_or("it has no certificate");
+        let valid = certificate.and_then(|certificate| certificate.check(&voters, header, value).map(|()| certificate));
+        valid.map(Some).map_err(|why| LedgerError::Refused(format!("block {}: {why}", header.height)))
     }
 
-    fn may_be_sealed_by(&self, sealer: &PublicKey, header: &Header) -> bool {
-        may_seal(&self.genesis, self.live.lock().nodes.as_ref(), sealer, header.certificate)
+    /// Check a block that follows the last one, unless this node has just proposed or checked exactly this one.
+    pub(super) fn check_once(&self, merged: &MergedBlock, signed: Option<Signed<'_>>) -> Result<Checked> {
+        let header = &merged.block.header;
+        let refused = |why: &str| LedgerError::Refused(format!("block {}: {why}", header.height));
+        let sealer = self.read(Look(&Sealed(&*self.store)).signs_for(&header.sealer))?;
+        let sealer = sealer.ok_or_else(|| refused("the key of its sealer is retired"))?;
+        if !self.may_be_sealed_by(&sealer, header.finality()) {
+            return Err(refused("its sealer may not seal it"));
+        }
+        let known = self.checked.lock().take_if(|(block, checked)| {
+            *block == merged.block
+                && checked.applied.taken.iter().map(|waiting| &waiting.bytes).eq(&merged.transactions)
+        });
+        known.map_or_else(
+            || self.check(header, signed.unwrap_or_else(|| self.signed(merged))),
+            |(_, checked)| Ok(checked),
+        )
+    }
+
+    pub(super) fn may_be_sealed_by(&self, sealer: &PublicKey, kind: Finality) -> bool {
+        may_seal(&self.genesis, self.live.lock().nodes.as_ref(), sealer, kind)
     }
 
     /// Check what needs no state: the signatures of a block and of its transactions.
     fn signed<'a>(&self, merged: &'a MergedBlock) -> Signed<'a> {
-        if merged.transactions.len() > MOST_MERGED {
+        let is_too_costly = merged.block.header.is_staked() && cost_of(&merged.transactions) > MAX_BLOCK_COST;
+        if merged.transactions.len() > MOST_MERGED || is_too_costly {
             return Err("it has more transactions than a block may have");
         }
         if !merged.block.signature_holds() {
@@ -189,24 +253,19 @@ impl Ledger {
     /// Check the rest of a block that follows the last one.
     fn check(&self, header: &Header, signed: Signed<'_>) -> Result<Checked> {
         let refused = |why: &str| LedgerError::Refused(format!("block {}: {why}", header.height));
-        let sealer = self.read(Look(&Sealed(&*self.store)).signs_for(&header.sealer))?;
-        let sealer = sealer.ok_or_else(|| refused("the key of its sealer is retired"))?;
-        if !self.may_be_sealed_by(&sealer, header) {
-            return Err(refused("its sealer may not seal it"));
-        }
-        if let Some(broken) = self.header_rules(header.certificate).broken_by(header).next() {
+        if let Some(broken) = self.header_rules(header.finality()).broken_by(header).next() {
             return Err(refused(broken));
         }
         let sealed = Sealed(&*self.store);
         let sealed = Memo::new(&sealed);
-        let mut applied = Applied::default();
+        let mut applied = Applied::new(At::of(header));
         for (txid, transaction, bytes) in signed.map_err(refused)? {
             applied.add(&sealed, txid, &transaction, bytes).map_err(|error| match error {
                 ApplyError::Store(error) => self.unread(error),
                 why => refused(&format!("a transaction does not apply: {why}")),
             })?;
         }
-        let checked = self.lay_out(applied, &header.sealer, header.certificate)?;
+        let checked = self.lay_out(applied, &header.sealer, header.finality())?;
         let Header { time_us, stamp_bits, nonce, .. } = *header;
         if *header != (Header { time_us, stamp_bits, nonce, ..checked.header() }) {
             return Err(refused("its header does not match its transactions"));
@@ -215,9 +274,9 @@ impl Ledger {
     }
 
     /// The rules for the header of the next block.
-    pub(super) fn header_rules(&self, kind: CertificateKind) -> HeaderRules {
+    pub(super) fn header_rules(&self, kind: Finality) -> HeaderRules {
         let live = self.live.lock();
-        HeaderRules::new(&self.genesis, live.nodes.as_ref(), live.tip.header.time_us, kind)
+        HeaderRules::new(&self.genesis, live.nodes.as_ref(), Some(&live.tip.header), kind)
     }
 
     /// Decode transactions and check their signatures on all processors, up to the first invalid one. Those that are pending here
@@ -239,12 +298,12 @@ impl Ledger {
     }
 
     /// Build the header and the rows of the next block.
-    pub(super) fn lay_out(&self, applied: Applied, sealer: &PublicKey, kind: CertificateKind) -> Result<Checked> {
-        let (tip, edge) = {
+    pub(super) fn lay_out(&self, applied: Applied, sealer: &PublicKey, kind: Finality) -> Result<Checked> {
+        let (tip, edge, voters) = {
             let live = self.live.lock();
-            (live.tip.clone(), live.edge.clone())
+            (live.tip.clone(), live.edge.clone(), live.voters.clone())
         };
-        let parent = Parent { genesis: &self.genesis, tip: Some(&tip), edge };
+        let parent = Parent { genesis: &self.genesis, tip: Some(&tip), edge, voters };
         let taken: Vec<&Waiting> = applied.taken.iter().collect();
         let laid = self.read(lay(&*self.store, parent, &taken, sealer, kind))?;
         Ok(Checked { applied, laid })

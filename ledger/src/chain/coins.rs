@@ -4,9 +4,10 @@ use std::collections::HashMap;
 
 use super::*;
 use crate::address::AddressHash;
+use crate::stake::{Action, StakeOp};
 use crate::state::stored;
 use crate::store::{Batch, SyncMode};
-use crate::transaction::{Envelope, MAX_COINS, Output, OutputRef, Transfer, Version};
+use crate::transaction::{Body, Envelope, MAX_COINS, Output, OutputRef, Transfer, Version};
 use crate::wallet::{PublicKey, Signature};
 
 impl Ledger {
@@ -79,6 +80,19 @@ impl Ledger {
     /// # Errors
     /// The amount is 0, or there are not enough coins; or see [`LedgerError`].
     pub fn draft_transfer(&self, author: &PublicKey, to: AddressHash, amount: u64) -> Result<Transaction> {
+        let (inputs, change) = self.choose_inputs(author, amount)?;
+        let mut outputs = vec![Output { amount, address: to }];
+        if change > 0 {
+            outputs.push(Output { amount: change, address: author.address() });
+        }
+        let salt = random().map_err(|error| LedgerError::Store(StoreError::Io(error.to_string())))?;
+        let transfer =
+            Transfer { author: *author, time_us: now_us(), salt, inputs, outputs, signature: Signature::UNSIGNED };
+        Ok(Transaction { version: Version::V1, chain: self.chain, envelope: Envelope::Transfer(transfer) })
+    }
+
+    /// The largest outputs of a wallet that together have `amount` coins, and what they have beyond that.
+    pub(super) fn choose_inputs(&self, author: &PublicKey, amount: u64) -> Result<(Vec<OutputRef>, u64)> {
         let refuse = |why: String| Err(LedgerError::Refused(why));
         if amount == 0 {
             return refuse("the amount is 0".into());
@@ -104,14 +118,7 @@ impl Ledger {
             ));
         };
         let change = u64::try_from(change).map_err(|_| LedgerError::Refused("more change than coins".into()))?;
-        let mut outputs = vec![Output { amount, address: to }];
-        if change > 0 {
-            outputs.push(Output { amount: change, address: author.address() });
-        }
-        let salt = random().map_err(|error| LedgerError::Store(StoreError::Io(error.to_string())))?;
-        let transfer =
-            Transfer { author: *author, time_us: now_us(), salt, inputs, outputs, signature: Signature::UNSIGNED };
-        Ok(Transaction { version: Version::V1, chain: self.chain, envelope: Envelope::Transfer(transfer) })
+        Ok((inputs, change))
     }
 
     /// Accept a signed transfer of coins, or change of a token, in a write that is not synced. Waits while the mempool is full. One
@@ -123,7 +130,9 @@ impl Ledger {
     pub fn submit_transfer(&self, bytes: Vec<u8>) -> Result<TxId> {
         let transaction = Transaction::from_bytes(&bytes).map_err(|error| LedgerError::Refused(error.to_string()))?;
         let refuse = |why: &str| Err(LedgerError::Refused(why.into()));
-        if !matches!(transaction.envelope, Envelope::Transfer(_)) && transaction.token().is_none() {
+        // A machine that has left the chain has no lane, and fetches its coins through another one.
+        let is_fetch = transaction.body().and_then(Body::action) == Some(Action::Stake(StakeOp::Fetch));
+        if !matches!(transaction.envelope, Envelope::Transfer(_)) && transaction.token().is_none() && !is_fetch {
             return refuse("only transfers and changes of tokens can be submitted");
         }
         if transaction.chain != self.chain {
@@ -147,6 +156,10 @@ impl Ledger {
             return Err(LedgerError::Full);
         }
         self.make_room()?;
+        let at = self.next_at(self.is_staked().then(|| self.tip().header.time_us.max(now_us())));
+        if self.lacks_shared_allowance(&Sealed(&*self.store), at, &transaction, &bytes)? {
+            return refuse("the wallets that belong to no node have used up their allowance for today");
+        }
         let effects = match apply(&Current(self), txid, &transaction) {
             Ok(effects) => effects,
             Err(ApplyError::Store(error)) => return Err(self.unread(error)),

@@ -7,6 +7,7 @@ use std::ops::ControlFlow;
 use crate::block::Block;
 use crate::codec::{TreePath, encode};
 use crate::hash::{BlockHash, BucketId, Hash, TxId};
+use crate::stake::Action;
 use crate::state::stored;
 use crate::store::{Column, Direction, Read, StoreError};
 use crate::transaction::{Authored, Body, Envelope, Transaction};
@@ -66,7 +67,11 @@ pub(crate) fn bucket_of(txid: &TxId, transaction: &Transaction) -> Option<Bucket
         Body::DeleteBucket { bucket } | Body::Hand { bucket, .. } | Body::Copies { bucket, .. } => *bucket,
         Body::File(file) => file.bucket,
         Body::Token(op) => op.mint()?.bucket,
-        Body::Nodes(_) | Body::KeyValue(_) | Body::Rotate(_) => return None,
+        Body::KeyValue(_) => match body.action()? {
+            Action::Readers { bucket, .. } => bucket,
+            _ => return None,
+        },
+        Body::Nodes(_) | Body::Rotate(_) => return None,
     })
 }
 

@@ -2,8 +2,11 @@
 //!
 //! A node must use each of its sequence numbers, so it replaces its own late statements by skips. All others are dropped.
 
+use std::collections::HashSet;
+
+use super::adopt::Applied;
 use super::*;
-use crate::state::apply::{apply_or_void, apply_pending};
+use crate::state::apply::{At, apply_or_void, apply_pending};
 use crate::state::{Effect, Overlay, cover};
 use crate::store::{Batch, SyncMode};
 use crate::transaction::{Body, Envelope};
@@ -75,28 +78,48 @@ impl Ledger {
         Ok(taken)
     }
 
-    /// Number of the first own transaction that stays pending when `taken` is sealed, which leads to the state `over`.
-    pub(super) fn first_left(&self, taken: &[Waiting], over: &Overlay) -> Result<u64> {
-        let mut first = {
+    /// Number of the first own transaction that stays pending when a block with these is sealed.
+    pub(super) fn first_left(&self, applied: &Applied) -> Result<u64> {
+        let (taken, mut first) = {
             let live = self.live.lock();
-            let sealed = taken.iter().filter_map(|waiting| live.mempool.number(&waiting.txid)).max();
-            sealed.map_or(live.mempool.span().first, |last| last + 1)
+            let taken: HashSet<u64> = applied.taken.iter().filter_map(|one| live.mempool.number(&one.txid)).collect();
+            (taken, live.mempool.span().first)
         };
+        // Under stake, a proposer may take a transfer and leave out the statements before it. Those must not be lost.
+        if applied.at.time_us.is_none() {
+            first = taken.iter().max().map_or(first, |last| last + 1);
+        }
         let sealed = Sealed(&*self.store);
+        let after = Layered { over: &applied.over, base: &sealed };
         loop {
             let Some((_, waiting)) = self.live.lock().mempool.range(first, first + 1).pop() else { return Ok(first) };
-            let transaction = waiting.transaction();
-            // A skip is not needed any more if its statement took effect after all.
-            if !transaction.is_skip() && self.is_of_node(&transaction)? {
+            if !taken.contains(&first) && self.is_still_wanted(&after, applied.at, &waiting)? {
                 return Ok(first);
             }
-            match apply_pending(&Layered { over, base: &sealed }, waiting.txid, &transaction) {
-                // Its wallet was faster through another node, so it would stay pending forever.
-                Ok(effects) if effects.is_empty() => first += 1,
-                Err(ApplyError::Store(error)) => return Err(self.unread(error)),
-                _ => return Ok(first),
-            }
+            first += 1;
         }
+    }
+
+    /// Whether a pending transaction must stay after a block that has not taken it, and leads to the state `view`.
+    fn is_still_wanted(&self, view: &dyn View, at: At, waiting: &Waiting) -> Result<bool> {
+        let transaction = waiting.transaction();
+        // A skip is not needed any more if its statement took effect after all.
+        if !transaction.is_skip() && self.is_of_node(&transaction)? {
+            return Ok(at.time_us.is_none() || !self.is_logged(&waiting.txid)?);
+        }
+        match apply_pending(view, waiting.txid, &transaction) {
+            // Its wallet was faster through another node, so it would stay pending forever.
+            Ok(effects) if effects.is_empty() => Ok(false),
+            Err(ApplyError::Store(error)) => Err(self.unread(error)),
+            // Any member can use up the allowance of the other wallets, and must not hold up this node by that.
+            _ => Ok(!self.lacks_shared_allowance(view, at, &transaction, &waiting.bytes)?),
+        }
+    }
+
+    /// Whether a block has this transaction.
+    pub(super) fn is_logged(&self, txid: &TxId) -> Result<bool> {
+        let Some(index) = self.indexed(&index::txid_key(txid))? else { return Ok(false) };
+        Ok(self.transaction_at(index)?.is_some_and(|logged| logged.txid == *txid))
     }
 
     /// Whether this is a statement of a node's wallet. Those are never dropped, because they record files.
@@ -108,7 +131,7 @@ impl Ledger {
 
     fn outlook(&self, view: &dyn View, waiting: &Waiting) -> Result<Outlook> {
         let transaction = waiting.transaction();
-        let outlook = match apply_or_void(view, waiting.txid, &transaction) {
+        let outlook = match apply_or_void(view, At::default(), waiting.txid, &transaction) {
             Ok(effects) => Ok(Outlook { effects, needs_skip: false }),
             Err(error @ ApplyError::Store(_)) => Err(error),
             Err(_) => apply_pending(view, waiting.txid, &transaction)

@@ -4,11 +4,12 @@ use borsh::{BorshDeserialize, BorshSerialize};
 
 use super::adopt::Applied;
 use super::*;
-use crate::block::{CertificateKind, Header};
+use crate::block::{Finality, Header};
 use crate::mempool::{Draft, Statement};
 use crate::mine::stamp_soon;
+use crate::stake::{MAX_BLOCK_COST, cost};
 use crate::state::{Look, Memo};
-use crate::transaction::{Envelope, Role};
+use crate::transaction::{Envelope, NodeRecord, Role};
 
 /// Maximum number of transactions in a merged block, without the coinbase.
 pub(super) const MOST_MERGED: usize = 8_192;
@@ -87,7 +88,8 @@ impl Ledger {
         let own = own.ok_or_else(|| refused("this node does not seal blocks of the chain"))?;
         // A pending statement may have raised the rules, or given a number.
         let newest = self.read(Look(&Current(self)).nodes())?.unwrap_or(nodes);
-        let statement = Statement::Nodes(Nodes { epoch: newest.epoch + 1, list: vec![own], ..newest });
+        let statement =
+            Statement::Nodes(Nodes { epoch: newest.epoch + 1, list: vec![NodeRecord { stake: 0, ..own }], ..newest });
         self.submit_own(vec![Draft { time_us, statement }], &[])?;
         let sealer = self.sealer.lock();
         self.check_health()?;
@@ -100,13 +102,20 @@ impl Ledger {
         if let Err(error) = self.skip_late() {
             tracing::warn!(%error, "cannot replace the statements that came too late");
         }
+        let is_staked = self.is_staked();
+        let most = if is_staked { MAX_BLOCK_COST / cost(0) } else { MOST_MERGED as u64 };
+        let cut = cut.min(self.pending().first + most);
         let waiting = self.live.lock().mempool.range(0, cut);
         let mut room = MOST_BYTES;
-        let fitting = waiting.into_iter().take(MOST_MERGED).map_while(|(_, waiting)| {
+        let fitting = waiting.into_iter().map_while(|(_, waiting)| {
             room = room.checked_sub(waiting.bytes.len())?;
             Some(waiting.bytes.clone())
         });
-        fitting.collect()
+        let mut lane: Vec<Vec<u8>> = fitting.collect();
+        if is_staked {
+            lane.truncate(certified::within(&lane, MAX_BLOCK_COST).len());
+        }
+        lane
     }
 
     /// Build and sign a block from the transactions in these lanes that apply, without writing it. None if none applies, unless
@@ -120,7 +129,7 @@ impl Ledger {
         self.check_health()?;
         let sealed = Sealed(&*self.store);
         let sealed = Memo::new(&sealed);
-        let mut applied = Applied::default();
+        let mut applied = Applied::new(self.next_at(None));
         let mut room = MOST_BYTES;
         let mut wants_stamp = is_always;
         for lane in lanes {
@@ -145,12 +154,12 @@ impl Ledger {
         }
         let signer = self.final_signer()?;
         let transactions = applied.taken.iter().map(|waiting| waiting.bytes.clone()).collect();
-        let checked = self.lay_out(applied, signer.public(), CertificateKind::Raft)?;
-        let rules = self.header_rules(CertificateKind::Raft);
+        let checked = self.lay_out(applied, signer.public(), Finality::Raft)?;
+        let rules = self.header_rules(Finality::Raft);
         let header =
             Header { time_us: rules.time_us(now_us()), stamp_bits: rules.stamp_bits(wants_stamp), ..checked.header() };
         let block = Block::sign(stamp_soon(header), &signer);
-        *self.proposed.lock() = Some((block.clone(), checked));
+        *self.checked.lock() = Some((block.clone(), checked));
         Ok(Some(MergedBlock { block, transactions }))
     }
 

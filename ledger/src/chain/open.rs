@@ -4,6 +4,7 @@ use super::*;
 use crate::fsck::Problem;
 use crate::parallel::in_parallel;
 use crate::reserve::free_space;
+use crate::stake::Voters;
 use crate::state::Look;
 use crate::state::apply::apply_pending;
 
@@ -166,7 +167,7 @@ impl Ledger {
             // Opening a store writes what its write-ahead log has to the disk.
             synced: AtomicU64::new(live.tip.header.height),
             tip_file: Mutex::new(()),
-            proposed: Mutex::new(None),
+            checked: Mutex::new(None),
             pasts: past::Indexes::default(),
             live: Mutex::new(live),
             arrived: Condvar::new(),
@@ -205,7 +206,7 @@ pub(super) fn load(store: &dyn Store, genesis: &Genesis) -> std::result::Result<
     let checkpoint = String::from_utf8_lossy(&checkpoint).into_owned();
     let first = store.get(Column::Meta, FIRST_PENDING)?.map(|bytes| <[u8; 8]>::try_from(bytes.as_slice()));
     let (edge, mempool) = (Edge::default(), Mempool::default());
-    let mut live = Live { tip, checkpoint, edge, nodes: None, mempool, poisoned: None, found: None };
+    let mut live = Live { tip, checkpoint, edge, nodes: None, voters: None, mempool, poisoned: None, found: None };
     let checked = check_tip(store, genesis, height, &mut live).and_then(|()| match first {
         Some(Ok(first)) => load_pending(store, genesis, u64::from_be_bytes(first), &mut live),
         _ => Err(corrupt("the number of the first pending transaction is missing or malformed".into())),
@@ -228,6 +229,11 @@ fn check_tip(
     live.nodes = Look(&Sealed(store)).nodes()?;
     live.nodes.as_ref().map_or(Ok(()), Nodes::check_rules).map_err(StoreError::Corrupt)?;
     let header = &live.tip.header;
+    live.voters = certified::last_voters(store)?;
+    if live.nodes.as_ref().is_some_and(|nodes| Voters::changed(live.voters.as_ref(), nodes, header.log_size).is_some())
+    {
+        return corrupt("the stored voters do not follow from the nodes");
+    }
     let is_sealer = live.nodes.is_some() || Look(&Sealed(store)).first_key(&header.sealer)? == genesis.wallet;
     if header.height != height || header.chain != genesis.chain_id() || !is_sealer {
         return corrupt("its header belongs to another chain or height");

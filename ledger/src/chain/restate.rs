@@ -28,6 +28,7 @@ impl Ledger {
             let mut transaction = waiting.transaction();
             if let Envelope::Authored(authored) = &mut transaction.envelope
                 && self.first_key(&authored.author)? == *self.wallet.public()
+                && !self.is_logged(&waiting.txid)?
             {
                 let signer = self.signer_in(&view)?;
                 authored.author = *signer.public();
@@ -59,6 +60,7 @@ impl Ledger {
         for (_, waiting) in pending {
             if let Envelope::Authored(first) = waiting.transaction().envelope
                 && self.first_key(&first.author)? == *self.wallet.public()
+                && !self.is_logged(&waiting.txid)?
             {
                 return Ok(first.author != key || first.sequence != self.read(Look(&sealed).sequence(&key))?);
             }

@@ -4,11 +4,12 @@ use std::collections::BTreeMap;
 
 use super::index::index_rows;
 use super::*;
-use crate::block::{CertificateKind, Header, HeaderVersion};
+use crate::block::{Finality, Header, HeaderVersion};
 use crate::log::put_tile;
 use parking_lot::MutexGuard;
 
 use crate::mine::stamp;
+use crate::stake::{Certificate, Voters};
 use crate::state::{Look, row, stored_nodes};
 use crate::store::{Batch, Read, SyncMode};
 use crate::transaction::{Coinbase, Envelope, Nodes, Version};
@@ -20,6 +21,8 @@ pub(super) struct Parent<'a> {
     /// None for genesis.
     pub(super) tip: Option<&'a Block>,
     pub(super) edge: Edge,
+    /// Those who vote on the block.
+    pub(super) voters: Option<Voters>,
 }
 
 /// A block and everything that is written with it.
@@ -29,7 +32,16 @@ pub(super) struct Sealing {
     edge: Edge,
     /// The nodes, if this block states them.
     nodes: Option<Nodes>,
+    /// The voters after it.
+    voters: Option<Voters>,
     pub(super) batch: Batch,
+}
+
+impl Sealing {
+    /// Write the certificate with its block.
+    pub(super) fn certify(&mut self, certificate: &Certificate) {
+        self.batch.put(Column::Meta, certified::certificate_key(self.block.header.height), encode(certificate));
+    }
 }
 
 impl Ledger {
@@ -69,14 +81,20 @@ impl Ledger {
     /// As [`Ledger::seal_locked`], even if the chain has other nodes.
     pub(super) fn seal_now(&self, _sealer: &MutexGuard<'_, ()>, cut: u64) -> Result<Block> {
         self.make_room()?;
-        let (sealed, tip, edge, first) = {
+        let (sealed, tip, edge, voters, first) = {
             let live = self.live.lock();
-            (live.mempool.range(0, cut), live.tip.clone(), live.edge.clone(), live.mempool.span().first)
+            (
+                live.mempool.range(0, cut),
+                live.tip.clone(),
+                live.edge.clone(),
+                live.voters.clone(),
+                live.mempool.span().first,
+            )
         };
         let first_pending = sealed.last().map_or(first, |(last, _)| last + 1);
         let sealed = self.still_true(sealed.into_iter().map(|(_, waiting)| waiting).collect())?;
         let waiting: Vec<&Waiting> = sealed.iter().map(|waiting| &**waiting).collect();
-        let parent = Parent { genesis: &self.genesis, tip: Some(&tip), edge };
+        let parent = Parent { genesis: &self.genesis, tip: Some(&tip), edge, voters };
         let made = assemble(&*self.store, parent, &waiting, &self.final_signer()?, &self.log_key);
         self.write_block(made.map_err(|error| self.unread(error))?, first_pending, SyncMode::Synced)
     }
@@ -105,6 +123,7 @@ impl Ledger {
         live.checkpoint = made.checkpoint;
         live.edge = made.edge;
         live.nodes = made.nodes.or(live.nodes.take());
+        live.voters = made.voters;
         live.mempool.sealed(first_pending);
         self.revised();
         self.room.notify_all();
@@ -138,7 +157,7 @@ pub(super) fn genesis_block(
     wallet: &Wallet,
     log_key: &LogKey,
 ) -> std::result::Result<Batch, StoreError> {
-    let parent = Parent { genesis, tip: None, edge: Edge::default() };
+    let parent = Parent { genesis, tip: None, edge: Edge::default(), voters: None };
     let mut made = assemble(read, parent, &[], wallet, log_key)?;
     made.batch.put(Column::Meta, GENESIS, encode(genesis));
     made.batch.put(Column::Meta, FIRST_PENDING, 0u64.to_be_bytes());
@@ -146,13 +165,17 @@ pub(super) fn genesis_block(
 }
 
 /// The coinbase of a block on this parent. `sealer` is the first key of the sealer's wallet.
-pub(crate) fn coinbase(genesis: &Genesis, tip: Option<&Block>, sealer: &PublicKey) -> Transaction {
+pub(crate) fn coinbase(genesis: &Genesis, tip: Option<&Block>, sealer: &PublicKey, kind: Finality) -> Transaction {
     let coinbase = Coinbase {
         height: tip.map_or(0, |tip| tip.header.height + 1),
         previous_block: tip.map_or(Hash::ZERO, Block::hash),
         previous_state: tip.map_or(map::EMPTY_ROOT, |tip| tip.header.state_root),
         address: sealer.address(),
-        reward: if tip.is_none() { genesis.emission } else { genesis.reward },
+        reward: match (tip, kind) {
+            (None, _) => genesis.emission,
+            (_, Finality::Stake) => 0,
+            _ => genesis.reward,
+        },
     };
     Transaction { version: Version::V1, chain: genesis.chain_id(), envelope: Envelope::Coinbase(coinbase) }
 }
@@ -164,7 +187,7 @@ fn assemble(
     wallet: &Wallet,
     log_key: &LogKey,
 ) -> std::result::Result<Sealing, StoreError> {
-    let laid = lay(read, parent, waiting, wallet.public(), CertificateKind::Solo)?;
+    let laid = lay(read, parent, waiting, wallet.public(), Finality::Solo)?;
     let block = Block::sign(stamp(laid.header.clone()), wallet);
     Ok(laid.finish(block, log_key))
 }
@@ -174,6 +197,8 @@ pub(super) struct Laid {
     pub(super) header: Header,
     edge: Edge,
     nodes: Option<Nodes>,
+    /// The voters after it.
+    pub(super) voters: Option<Voters>,
     batch: Batch,
 }
 
@@ -189,7 +214,7 @@ impl Laid {
         }
         self.batch.put(Column::Meta, TIP, header.height.to_be_bytes());
         self.batch.put(Column::Meta, LATEST_CHECKPOINT, checkpoint.clone());
-        Sealing { block, checkpoint, edge: self.edge, nodes: self.nodes, batch: self.batch }
+        Sealing { block, checkpoint, edge: self.edge, nodes: self.nodes, voters: self.voters, batch: self.batch }
     }
 }
 
@@ -199,10 +224,10 @@ pub(super) fn lay(
     mut parent: Parent<'_>,
     waiting: &[&Waiting],
     sealer: &PublicKey,
-    certificate: CertificateKind,
+    kind: Finality,
 ) -> std::result::Result<Laid, StoreError> {
     let mut batch = Batch::default();
-    let coinbase = coinbase(parent.genesis, parent.tip, &Look(&Sealed(read)).first_key(sealer)?);
+    let coinbase = coinbase(parent.genesis, parent.tip, &Look(&Sealed(read)).first_key(sealer)?, kind);
     let height = parent.tip.map_or(0, |tip| tip.header.height + 1);
     let bytes = coinbase.to_bytes();
     let txid = Transaction::id(&bytes);
@@ -224,7 +249,12 @@ pub(super) fn lay(
     let nodes = stated_nodes(&leaves)?;
     if let Some(nodes) = &nodes {
         rules::put_marker(&mut batch, nodes);
+        if let Some(voters) = Voters::changed(parent.voters.as_ref(), nodes, parent.edge.size()) {
+            batch.put(Column::Meta, certified::voters_key(height), encode(&voters));
+            parent.voters = Some(voters);
+        }
     }
+    let (stamp_bits, certificate, nonce) = kind.fields(parent.genesis.stamp_bits);
     let header = Header {
         version: HeaderVersion::V1,
         chain: parent.genesis.chain_id(),
@@ -237,11 +267,11 @@ pub(super) fn lay(
         log_size: parent.edge.size(),
         log_root: parent.edge.root(),
         state_root,
-        stamp_bits: parent.genesis.stamp_bits,
+        stamp_bits,
         certificate,
-        nonce: 0,
+        nonce,
     };
-    Ok(Laid { header, edge: parent.edge, nodes, batch })
+    Ok(Laid { header, edge: parent.edge, nodes, voters: parent.voters, batch })
 }
 
 /// The nodes as the last of these transactions states them; none if no transaction does.

@@ -151,9 +151,6 @@ impl Ledger {
         match apply(view, txid, &transaction) {
             Ok(effects) => Ok(Waiting::new(txid, &transaction, bytes, effects)),
             Err(ApplyError::Store(error)) => Err(self.unread(error)),
-            Err(error @ (ApplyError::Refused(_) | ApplyError::Spent(_) | ApplyError::Rules(_))) => {
-                Err(LedgerError::Refused(error.to_string()))
-            }
             Err(ApplyError::Prior) => {
                 let mut transaction = self.with_priors(&Look(view), transaction)?;
                 let bytes = transaction.sign(author);
@@ -164,6 +161,7 @@ impl Ledger {
                     Err(other) => Err(LedgerError::Refused(other.to_string())),
                 }
             }
+            Err(other) => Err(LedgerError::Refused(other.to_string())),
         }
     }
 
@@ -175,7 +173,7 @@ impl Ledger {
             Statement::Hand { bucket, owner } => Body::Hand { bucket, owner },
             Statement::Copies { bucket, copies } => Body::Copies { bucket, copies },
             Statement::KeyValue(pair) => {
-                pair.check_shape().map_err(|what| LedgerError::Refused(what.into()))?;
+                pair.check_body().map_err(|what| LedgerError::Refused(what.into()))?;
                 Body::KeyValue(pair)
             }
             Statement::Token(op) => {

@@ -22,6 +22,7 @@ mod paths;
 mod proofs;
 mod rotations;
 mod rules;
+mod stake;
 mod tokens;
 
 pub(crate) fn options() -> OpenOptions {

@@ -218,6 +218,10 @@ fn kind_of(row: &[u8]) -> &'static str {
         Some(b't') => "a token",
         Some(b'h') => "a token's history",
         Some(b'w') => "a wallet's key",
+        Some(b's') => "locked coins",
+        Some(b'g') => "a node's agreements",
+        Some(b'd') => "a bucket's readers",
+        Some(b'l' | b'q') => "an allowance",
         _ => "an unknown row",
     }
 }

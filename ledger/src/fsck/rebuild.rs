@@ -13,7 +13,7 @@ use crate::codec::encode;
 use crate::hash::{Hash, TxId};
 use crate::log::{Edge, put_tile};
 use crate::mempool::Waiting;
-use crate::state::apply::apply_or_void;
+use crate::state::apply::{At, apply_or_void};
 use crate::state::{Layered, Overlay, Sealed};
 use crate::store::rocks::RocksStore;
 use crate::store::{Batch, Column, Read, Store, StoreError, SyncMode};
@@ -168,7 +168,8 @@ impl Rebuild<'_> {
             hashes.push(txid);
             if self.with_state {
                 let view = Layered { over: &over, base: &Sealed(self.store) };
-                let effects = apply_or_void(&view, txid, &transaction).map_err(|error| corrupt(error.to_string()))?;
+                let effects = apply_or_void(&view, At::of(&block.header), txid, &transaction)
+                    .map_err(|error| corrupt(error.to_string()))?;
                 over.extend(effects.iter().map(|(row, value)| (row.clone(), (value.clone(), index))));
                 leaves.push(Waiting::new(txid, &transaction, bytes, effects));
             }

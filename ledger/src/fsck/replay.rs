@@ -5,18 +5,19 @@ use std::ops::ControlFlow;
 use std::path::Path;
 use std::thread;
 
+use super::certificates::Certificates;
 use super::rows::Rows;
 use super::sealers::Sealers;
 use super::signatures::{Signatures, Signed, queue};
 use super::trie::Trie;
 use super::{Progress, Report, erased_leaf};
-use crate::block::{Block, Genesis};
+use crate::block::{Block, Finality, Genesis};
 use crate::chain::index::{block_rows, index_rows, txid_key};
 use crate::chain::{HeaderRules, TIP, coinbase, may_recover, may_seal};
 use crate::codec::encode;
 use crate::hash::Hash;
 use crate::log::{Edge, TILE, read_tile};
-use crate::state::apply::apply_or_void;
+use crate::state::apply::{At, apply_or_void};
 use crate::state::{Effect, Look, row};
 use crate::store::{Column, Direction, Read, StoreError};
 use crate::transaction::{Envelope, Erased, Transaction};
@@ -90,7 +91,10 @@ impl Run<'_> {
                 report,
                 signatures: Signatures::start(scope, sender, &receiver),
                 sealers: Sealers::default(),
+                certificates: Certificates::default(),
                 sealer: self.genesis.wallet,
+                finality: Finality::Solo,
+                at: At::default(),
                 done: Replayed {
                     tip: None,
                     edge: Edge::default(),
@@ -115,13 +119,16 @@ impl Run<'_> {
                     break;
                 }
             }
-            let Replay { signatures, done, report, .. } = replay;
+            let Replay { signatures, certificates, done, report, .. } = replay;
             for (block, index) in signatures.finish() {
                 report.add(Some(block), Some(index), "the signature is not valid");
             }
             report.height = done.tip.as_ref().map_or(0, |tip| tip.header.height);
             report.transactions = done.edge.size();
             let complete = done.tip.as_ref().is_some_and(|tip| tip.header.height == last);
+            if complete && self.wanted.is_none() {
+                certificates.finish(self.read, report);
+            }
             Replayed { complete, ..done }
         })
     }
@@ -177,8 +184,11 @@ struct Replay<'s, 'a> {
     report: &'a mut Report,
     signatures: Signatures<'s>,
     sealers: Sealers,
+    certificates: Certificates,
     /// The first key of the wallet that sealed this block.
     sealer: PublicKey,
+    finality: Finality,
+    at: At,
     done: Replayed,
 }
 
@@ -218,12 +228,13 @@ impl Replay<'_, '_> {
         for problem in self.header_problems(height, &block) {
             self.report.add(Some(height), None, problem);
         }
-        let (epoch, nodes, kind) = (self.sealers.epoch(), self.sealers.nodes.as_ref(), block.header.certificate);
+        let (epoch, nodes, kind) = (self.sealers.epoch(), self.sealers.nodes.as_ref(), block.header.finality());
         let sealer = self.sealers.signs_for(&block.header.sealer);
         let is_regular = sealer.is_some_and(|sealer| may_seal(self.genesis, nodes, &sealer, kind));
         let may_go_on_alone = sealer.is_some_and(|sealer| may_recover(nodes, &sealer, kind));
         // A chain of one node has one sealer, whatever a damaged header says.
         self.sealer = nodes.and(sealer).unwrap_or(self.genesis.wallet);
+        (self.finality, self.at) = (kind, At::of(&block.header));
         let first = self.done.edge.size();
         let count = block.header.count;
         if block.header.first_index != first || count == 0 || block.header.log_size != first + u64::from(count) {
@@ -236,6 +247,9 @@ impl Replay<'_, '_> {
             self.report.add(Some(height), None, NOT_ITS_SEALER);
         }
         self.advance_log(height, &block, leaves);
+        if self.wanted.is_none() {
+            self.certificates.check(self.read, &block.header, self.sealers.nodes.as_ref(), self.report);
+        }
         if self.done.state_known && self.done.trie.root() != block.header.state_root {
             self.report.add(Some(height), None, "the state root does not match the transactions");
             self.done.state_known = false;
@@ -255,8 +269,8 @@ impl Replay<'_, '_> {
             (header.height == height, "the header has the wrong height"),
             (header.previous == tip.map_or(Hash::ZERO, Block::hash), "the hash of the previous block is wrong"),
         ];
-        let parent_time_us = tip.map_or(0, |tip| tip.header.time_us);
-        let of_chain = HeaderRules::new(self.genesis, self.sealers.nodes.as_ref(), parent_time_us, header.certificate);
+        let parent = tip.map(|tip| &tip.header);
+        let of_chain = HeaderRules::new(self.genesis, self.sealers.nodes.as_ref(), parent, header.finality());
         let broken = rules.into_iter().filter(|(holds, _)| !holds).map(|(_, problem)| problem);
         let unsigned = (!block.signature_holds()).then_some("the block's signature is not valid");
         broken.chain(of_chain.broken_by(header)).chain(unsigned).collect()
@@ -364,7 +378,9 @@ impl Replay<'_, '_> {
                 Some(index),
                 "the first transaction of a block, and no other, must be a coinbase",
             );
-        } else if is_coinbase && transaction != coinbase(self.genesis, self.done.tip.as_ref(), &self.sealer) {
+        } else if is_coinbase
+            && transaction != coinbase(self.genesis, self.done.tip.as_ref(), &self.sealer, self.finality)
+        {
             self.report.add(Some(height), Some(index), "the coinbase does not match the previous block");
         }
         if self.done.state_known {
@@ -381,7 +397,7 @@ impl Replay<'_, '_> {
     }
 
     fn apply(&mut self, height: u64, index: u64, txid: Hash, transaction: &Transaction) {
-        let effects = match apply_or_void(&self.done.rows, txid, transaction) {
+        let effects = match apply_or_void(&self.done.rows, self.at, txid, transaction) {
             Ok(effects) => effects,
             Err(_) if self.done.rows.took_fog() => {
                 self.done.state_known = false;

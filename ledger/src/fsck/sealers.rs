@@ -2,8 +2,9 @@
 
 use std::collections::HashMap;
 
+use crate::stake::{Action, StakeOp};
 use crate::state::{Effect, row};
-use crate::transaction::{Body, Nodes, Transaction};
+use crate::transaction::{Body, NodeRecord, Nodes, Transaction};
 use crate::wallet::PublicKey;
 
 /// The nodes and the rotated keys, as stated so far.
@@ -36,7 +37,18 @@ impl Sealers {
                 self.keys.entry(handover.new).or_insert(first);
                 self.keys.insert(handover.old, None);
             }
-            _ => {}
+            body => match body.and_then(Body::action) {
+                Some(Action::Stake(StakeOp::Back)) => {
+                    let wallet = transaction.author().and_then(|key| self.signs_for(key));
+                    self.end_vote(|node| Some(node.wallet) == wallet);
+                }
+                Some(Action::Stake(StakeOp::Evidence(double))) => self.end_vote(|node| node.cosigner_key == double.key),
+                _ => {}
+            },
         }
+    }
+
+    fn end_vote(&mut self, is_meant: impl Fn(&NodeRecord) -> bool) {
+        self.nodes = self.nodes.take().map(|nodes| nodes.without_vote(is_meant).unwrap_or(nodes));
     }
 }

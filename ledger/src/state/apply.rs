@@ -12,17 +12,40 @@ use super::{
     BucketRecord, Counts, DirectoryId, Effect, Entry, EntryNode, EntryVersion, KeyRecord, Leaf, Look, Place,
     StoredValue, View, directory_id, row,
 };
+use crate::block::{Finality, Header};
 use crate::codec::{Label, TreePath, encode};
 use crate::handover::Handover;
 use crate::hash::{BucketId, Hash, TxId};
+use crate::stake::MAX_ROWS;
 use crate::store::{StoreError, Visitor};
 use crate::transaction::{
-    Authored, Body, BucketKind, Coinbase, Envelope, FileBody, FileOp, Output, OutputRef, Pair, Put, Transaction,
+    Authored, Body, BucketKind, Coinbase, Envelope, FileBody, FileOp, Nodes, Output, OutputRef, Pair, Put, Transaction,
     Transfer,
 };
 use crate::wallet::PublicKey;
 
+mod requests;
+mod rights;
+mod stake;
 mod tokens;
+
+/// The block that takes a transaction, as far as the rules need it. The default is for a pending transaction, and for a block that
+/// one node seals alone, because that takes the effects of the pending one.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct At {
+    pub(crate) height: u64,
+    /// Only of a block on which the machines vote by stake, because only they check its time.
+    pub(crate) time_us: Option<u64>,
+}
+
+impl At {
+    pub(crate) fn of(header: &Header) -> At {
+        match header.finality() {
+            Finality::Solo => At::default(),
+            _ => At { height: header.height, time_us: header.is_staked().then_some(header.time_us) },
+        }
+    }
+}
 
 /// Why a transaction does not apply.
 #[derive(Debug, thiserror::Error)]
@@ -39,6 +62,9 @@ pub(crate) enum ApplyError {
     /// It needs other rules than those that the chain has, or than this program knows.
     #[error("{0}")]
     Rules(String),
+    /// A later block can take it. A pending transaction never gets this error.
+    #[error("{0}")]
+    Early(&'static str),
     /// The state cannot be read.
     #[error(transparent)]
     Store(#[from] StoreError),
@@ -48,21 +74,35 @@ fn refuse<T>(why: impl Into<String>) -> Result<T, ApplyError> {
     Err(ApplyError::Refused(why.into()))
 }
 
-/// What `transaction` does to the state that `view` shows. This does not check signatures, nor the fields of a coinbase.
+/// What a pending `transaction` does to the state that `view` shows. This does not check its signature, nor the fields of a coinbase.
 pub(crate) fn apply(view: &dyn View, txid: TxId, transaction: &Transaction) -> Result<Vec<Effect>, ApplyError> {
-    let mut step = Step { view, txid, rows: BTreeMap::new() };
+    apply_at(view, At::default(), txid, transaction)
+}
+
+fn apply_at(view: &dyn View, at: At, txid: TxId, transaction: &Transaction) -> Result<Vec<Effect>, ApplyError> {
+    let mut step = Step { view, at, chain: transaction.chain, txid, rows: BTreeMap::new(), max_rows: usize::MAX };
     match &transaction.envelope {
         Envelope::Authored(authored) => step.authored(authored)?,
         Envelope::Transfer(transfer) => step.transfer(transfer)?,
         Envelope::Coinbase(coinbase) => step.coinbase(coinbase),
+    }
+    step.check_rows(0)?;
+    if let Some((time_us, author)) = at.time_us.zip(transaction.author()) {
+        let before = Look(view);
+        step.charge(transaction, &before.nodes()?.unwrap_or_default(), &before.first_key(author)?, time_us)?;
     }
     Ok(step.rows.into_iter().collect())
 }
 
 /// As [`apply`], for a transaction of a block. Under rules 1, a statement that came too late is void: it uses up its sequence
 /// number and changes nothing else. Later rules refuse it, and its author states a skip.
-pub(crate) fn apply_or_void(view: &dyn View, txid: TxId, transaction: &Transaction) -> Result<Vec<Effect>, ApplyError> {
-    let refused = match apply(view, txid, transaction) {
+pub(crate) fn apply_or_void(
+    view: &dyn View,
+    at: At,
+    txid: TxId,
+    transaction: &Transaction,
+) -> Result<Vec<Effect>, ApplyError> {
+    let refused = match apply_at(view, at, txid, transaction) {
         Err(refused @ (ApplyError::Refused(_) | ApplyError::Prior)) => refused,
         applied => return applied,
     };
@@ -86,7 +126,7 @@ pub(crate) fn apply_or_void(view: &dyn View, txid: TxId, transaction: &Transacti
 /// ledger was replaced by an older copy. Under rules 2 the same is true of a late statement of another wallet, for which no node
 /// can sign a skip.
 pub(crate) fn apply_pending(view: &dyn View, txid: TxId, transaction: &Transaction) -> Result<Vec<Effect>, ApplyError> {
-    let refused = match apply_or_void(view, txid, transaction) {
+    let refused = match apply_or_void(view, At::default(), txid, transaction) {
         Err(refused @ (ApplyError::Spent(_) | ApplyError::Refused(_) | ApplyError::Prior)) => refused,
         applied => return applied,
     };
@@ -114,8 +154,11 @@ fn void(authored: &Authored) -> Vec<Effect> {
 /// One transaction being applied: reads see its own writes.
 struct Step<'a> {
     view: &'a dyn View,
+    at: At,
+    chain: Hash,
     txid: TxId,
     rows: BTreeMap<Vec<u8>, Option<Vec<u8>>>,
+    max_rows: usize,
 }
 
 impl View for Step<'_> {
@@ -126,8 +169,7 @@ impl View for Step<'_> {
         }
     }
 
-    /// Scans the state before the transaction. That is enough, because only subtrees that are about to be dropped are scanned,
-    /// before anything in them is written.
+    /// Scans the state before the transaction. That is enough, because rows are scanned only before any of them is written.
     fn scan(&self, prefix: &[u8], from: &[u8], visit: &mut Visitor<'_>) -> Result<(), StoreError> {
         self.view.scan(prefix, from, visit)
     }
@@ -146,9 +188,19 @@ impl Step<'_> {
         self.rows.insert(row, None);
     }
 
+    /// Refuse a transaction that would change too many rows with `more` further ones.
+    fn check_rows(&self, more: usize) -> Result<(), ApplyError> {
+        match self.rows.len() + more <= self.max_rows {
+            true => Ok(()),
+            false => refuse(format!("under stake, one change makes or removes fewer than {MAX_ROWS} entries")),
+        }
+    }
+
     fn authored(&mut self, authored: &Authored) -> Result<(), ApplyError> {
-        if authored.body.is_skip() && !self.look().nodes()?.is_some_and(|nodes| nodes.has_rules_2()) {
-            return Err(ApplyError::Rules("a skip needs rules 2".into()));
+        let nodes = self.look().nodes()?.unwrap_or_default();
+        if authored.body.later_body().is_some() && !nodes.has_rules_2() {
+            let what = if authored.body.is_skip() { "a skip" } else { "this statement" };
+            return Err(ApplyError::Rules(format!("{what} needs rules 2")));
         }
         let author = &self.wallet_of(&authored.author)?;
         let next = self.look().sequence(&authored.author)?;
@@ -156,8 +208,14 @@ impl Step<'_> {
             return refuse(format!("sequence number {} instead of {next}", authored.sequence));
         }
         self.set(row::author(&authored.author), encode(&(next + 1)));
+        if nodes.is_staked() {
+            self.max_rows = MAX_ROWS;
+            self.check_right(&authored.body, &nodes, author)?;
+        }
         match &authored.body {
-            body if body.is_skip() => Ok(()),
+            body if body.later_body().is_some() => {
+                body.action().map_or(Ok(()), |action| self.action(action, &nodes, authored, author))
+            }
             Body::CreateBucket { name, kind } => self.create_bucket(name, *kind, author),
             Body::DeleteBucket { bucket } => {
                 let mut record = self.open_bucket(bucket, author)?;
@@ -179,19 +237,26 @@ impl Step<'_> {
             Body::KeyValue(pair) => self.set_pair(pair, author),
             Body::Token(op) => self.token(op, author),
             Body::Rotate(handover) => self.rotate(handover, author),
-            Body::Nodes(nodes) => {
-                for node in &nodes.list {
-                    if self.look().first_key(&node.wallet)? != node.wallet {
-                        return refuse(format!("node {} has a key of another wallet", node.name));
-                    }
-                }
-                let before = self.look().nodes()?;
-                nodes.check_follows(before.as_ref(), author).map_err(ApplyError::Refused)?;
-                nodes.check_rules().map_err(ApplyError::Rules)?;
-                self.set(row::nodes(), encode(&(EntryVersion::V1, nodes)));
-                Ok(())
+            Body::Nodes(after) => self.set_nodes(after, authored, author),
+        }
+    }
+
+    fn set_nodes(&mut self, after: &Nodes, authored: &Authored, author: &PublicKey) -> Result<(), ApplyError> {
+        for node in &after.list {
+            if self.look().first_key(&node.wallet)? != node.wallet {
+                return refuse(format!("node {} has a key of another wallet", node.name));
             }
         }
+        match self.look().nodes()? {
+            Some(before) if before.is_staked() || after.is_staked() => {
+                self.check_staked_nodes((&before, after), authored, author)?;
+            }
+            None if after.is_staked() => return refuse("the first nodes of a chain have no weights"),
+            before => after.check_follows(before.as_ref(), author).map_err(ApplyError::Refused)?,
+        }
+        after.check_rules().map_err(ApplyError::Rules)?;
+        self.set(row::nodes(), encode(&(EntryVersion::V1, after)));
+        Ok(())
     }
 
     /// The first key of the wallet for which `key` signs.
@@ -306,10 +371,10 @@ impl Step<'_> {
         Ok(())
     }
 
-    fn transfer(&mut self, transfer: &Transfer) -> Result<(), ApplyError> {
-        let owner = self.wallet_of(&transfer.author)?.address();
-        let mut spent: u128 = 0;
-        for input in &transfer.inputs {
+    /// Remove outputs of a wallet, and return their sum.
+    fn spend(&mut self, inputs: &[OutputRef], wallet: &PublicKey) -> Result<u128, ApplyError> {
+        let (owner, mut spent) = (wallet.address(), 0);
+        for input in inputs {
             match self.look().row::<Output>(&row::output(input))? {
                 None => return Err(ApplyError::Spent(*input)),
                 Some(output) if self.look().first_address(&output.address)? != owner => {
@@ -319,6 +384,11 @@ impl Step<'_> {
             }
             self.remove(row::output(input));
         }
+        Ok(spent)
+    }
+
+    fn transfer(&mut self, transfer: &Transfer) -> Result<(), ApplyError> {
+        let spent = self.spend(&transfer.inputs, &self.wallet_of(&transfer.author)?)?;
         let made: u128 = transfer.outputs.iter().map(|output| u128::from(output.amount)).sum();
         if made != spent {
             return refuse(format!("inputs hold {spent} coins, outputs {made}"));
@@ -352,7 +422,7 @@ impl Tree<'_, '_> {
     }
 
     /// Remove an entry. A directory is removed with everything below it.
-    fn drop_entry(&mut self, directory: &DirectoryId, name: &[u8], entry: &Entry) -> Result<(), StoreError> {
+    fn drop_entry(&mut self, directory: &DirectoryId, name: &[u8], entry: &Entry) -> Result<(), ApplyError> {
         self.detach(directory, name, entry);
         let EntryNode::Directory { id, .. } = entry.node else { return Ok(()) };
         let mut below = vec![id];
@@ -360,8 +430,9 @@ impl Tree<'_, '_> {
             let mut children = Vec::new();
             self.step.look().children(&self.bucket, &id, b"", &mut |name, entry| {
                 children.push((name.to_vec(), entry));
-                ControlFlow::Continue(())
+                if children.len() > self.step.max_rows { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
             })?;
+            self.step.check_rows(children.len())?;
             for (name, entry) in children {
                 self.detach(&id, &name, &entry);
                 if let EntryNode::Directory { id, .. } = entry.node {

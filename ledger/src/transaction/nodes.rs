@@ -40,7 +40,7 @@ pub struct NodeRecord {
     pub cosigner_key: [u8; 32],
     /// Its role.
     pub role: Role,
-    /// Coins that count as votes; reserved for chains that need them.
+    /// Its weight if the machines vote by stake, and else 0.
     pub stake: u64,
 }
 

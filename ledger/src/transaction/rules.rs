@@ -1,5 +1,8 @@
 //! Rules that the types cannot express. Decoding and submitting both check them.
 
+use std::collections::BTreeSet;
+
+use super::OutputRef;
 use super::{Authored, Body, Content, Envelope, Evidence, FileBody, FileOp, MAX_COINS, Put, Transaction, Transfer};
 use crate::codec::{MAX_TARGET, TreePath};
 
@@ -9,10 +12,9 @@ type Broken = &'static str;
 impl Transaction {
     pub(super) fn check_shape(&self) -> Result<(), Broken> {
         match &self.envelope {
-            _ if self.is_skip() => Ok(()),
             Envelope::Authored(Authored { body: Body::File(file), .. }) => file.check_shape(),
             Envelope::Authored(Authored { body: Body::Nodes(nodes), .. }) => nodes.check_shape(),
-            Envelope::Authored(Authored { body: Body::KeyValue(pair), .. }) => pair.check_shape(),
+            Envelope::Authored(Authored { body: Body::KeyValue(pair), .. }) => pair.check_body(),
             Envelope::Authored(Authored { body: Body::Token(op), .. }) => op.check_shape(),
             Envelope::Transfer(transfer) => transfer.check_shape(),
             _ => Ok(()),
@@ -75,12 +77,14 @@ impl Transfer {
         if self.outputs.iter().any(|output| output.amount == 0) {
             return Err("an output has no coins");
         }
-        let mut inputs = self.inputs.clone();
-        inputs.sort_unstable();
-        inputs.dedup();
-        if inputs.len() != self.inputs.len() {
-            return Err("an output is spent twice");
-        }
-        Ok(())
+        check_inputs(&self.inputs)
     }
+}
+
+/// Check the outputs that one transaction spends.
+pub(crate) fn check_inputs(inputs: &[OutputRef]) -> Result<(), Broken> {
+    if !(1..=MAX_COINS).contains(&inputs.len()) {
+        return Err("a transaction spends 1 to 256 outputs");
+    }
+    if inputs.iter().collect::<BTreeSet<_>>().len() == inputs.len() { Ok(()) } else { Err("an output is spent twice") }
 }

@@ -15,7 +15,7 @@ use crate::hash::TxId;
 use crate::state::apply::{ApplyError, apply};
 use crate::state::{Effect, EntryVersion, KeyRecord, Sealed, View, row, stored};
 use crate::store::{Column, Direction, Read, StoreError, Visitor};
-use crate::transaction::{Body, Envelope, Erased, Nodes, Transaction};
+use crate::transaction::{Body, Envelope, Erased, NodeRecord, Nodes, Transaction};
 
 /// An erased change of some bucket.
 #[derive(Clone, Copy, BorshSerialize, BorshDeserialize)]
@@ -144,7 +144,11 @@ impl View for Then<'_> {
     fn get(&self, row: &[u8]) -> StoreResult<Option<Vec<u8>>> {
         match row.first() {
             Some(&row::AUTHOR) => Ok(Some(encode(&self.sequence))),
-            Some(&row::NODES) => Ok(self.nodes.map(|nodes| encode(&(EntryVersion::V1, nodes)))),
+            // The agreements of that time are unknown, but a block has checked them. So the rules without stake judge it.
+            Some(&row::NODES) => Ok(self.nodes.map(|nodes| {
+                let list = nodes.list.iter().map(|node| NodeRecord { stake: 0, ..node.clone() }).collect();
+                encode(&(EntryVersion::V1, Nodes { list, ..nodes.clone() }))
+            })),
             Some(&row::KEY) => {
                 let record = Sealed(self.read).get(row)?.as_deref().map(stored::<KeyRecord>).transpose()?;
                 Ok(record.map(|record| encode(&KeyRecord { retired: None, ..record })))

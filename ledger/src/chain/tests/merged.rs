@@ -12,13 +12,17 @@ pub(super) fn wallet(number: u64) -> Wallet {
     Wallet::from_secret(&[number as u8; 32]).unwrap()
 }
 
+pub(super) fn cosigner(number: u64) -> LogKey {
+    LogKey::from_seed(&[number as u8 + 100; 32])
+}
+
 pub(super) fn nodes(numbers: &[u64]) -> Nodes {
     let record = |number: &u64| NodeRecord {
         number: *number,
         name: Label::new(format!("node{number}")).unwrap(),
         wallet: *wallet(*number).public(),
         peer_key: [*number as u8; 32],
-        cosigner_key: [*number as u8 + 100; 32],
+        cosigner_key: cosigner(*number).public(),
         role: Role::Miner,
         stake: 0,
     };
@@ -199,7 +203,8 @@ fn altered(good: &MergedBlock, genesis: &Genesis) -> Vec<(&'static str, MergedBl
         change(&mut other);
         other
     };
-    let coinbase = seal::coinbase(genesis, Some(&good.block), wallet(3).public()).to_bytes();
+    let coinbase =
+        seal::coinbase(genesis, Some(&good.block), wallet(3).public(), crate::block::Finality::Raft).to_bytes();
     vec![
         ("chain", sealed_again(&|other| other.block.header.chain = Hash([1; 32]))),
         ("height", sealed_again(&|other| other.block.header.height += 1)),

@@ -160,7 +160,7 @@ fn a_wrong_date_ends_with_the_next_block_once_the_rules_are_raised() {
         let wrong = with_header(&wrong, |header| header.time_us += ahead_us);
         cluster.nodes.iter().for_each(|(ledger, _)| drop(ledger.adopt(&wrong, &[]).unwrap()));
         let clock_us = wrong.block.header.time_us - ahead_us;
-        let header_rules = cluster.ledger(1).header_rules(crate::block::CertificateKind::Raft);
+        let header_rules = cluster.ledger(1).header_rules(crate::block::Finality::Raft);
         assert_eq!(header_rules.time_us(clock_us) == clock_us, ends, "{rules} {ahead_us}");
         let next = with_header(&cluster.ledger(1).propose(&[], true).unwrap().unwrap(), |next| next.time_us = clock_us);
         for (ledger, _) in &cluster.nodes {
