@@ -19,6 +19,7 @@ mod message;
 mod network;
 mod position;
 mod runtime;
+pub mod stake;
 #[cfg(test)]
 mod tests;
 mod to_master;

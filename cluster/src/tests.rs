@@ -28,6 +28,7 @@ mod costs;
 mod faulty_store;
 mod mishaps;
 mod power_cuts;
+mod stake;
 
 use faulty_store::{Faults, FaultyStore};
 
@@ -38,13 +39,17 @@ fn wallet(number: u64) -> Wallet {
     Wallet::from_secret(&[number as u8; 32]).unwrap()
 }
 
+fn cosigner(number: u64) -> LogKey {
+    LogKey::from_seed(&[number as u8 + 100; 32])
+}
+
 fn nodes(numbers: impl IntoIterator<Item = u64>) -> Nodes {
     let record = |number: u64| NodeRecord {
         number,
         name: Label::new(format!("node{number}")).unwrap(),
         wallet: *wallet(number).public(),
         peer_key: [number as u8; 32],
-        cosigner_key: [number as u8; 32],
+        cosigner_key: cosigner(number).public(),
         role: Role::Miner,
         stake: 0,
     };
@@ -348,20 +353,25 @@ async fn life(seed: u64) {
     trial.settle(&stated).await;
 }
 
-#[test]
-fn whatever_fails_nothing_final_is_lost_and_all_nodes_have_one_chain() {
+/// Run `life` with each seed. `WIZEFS_SEEDS` says how many there are, and `WIZEFS_SEED` chooses one.
+fn for_each_seed(life: impl Fn(u64) + std::panic::RefUnwindSafe) {
     let wanted = |name: &str| std::env::var(name).ok().and_then(|number| number.parse::<u64>().ok());
     let seeds = match wanted("WIZEFS_SEED") {
         Some(seed) => seed..seed + 1,
         None => 0..wanted("WIZEFS_SEEDS").unwrap_or(40),
     };
     for seed in seeds {
-        let lived = std::panic::catch_unwind(|| simulate(seed, || life(seed)));
+        let lived = std::panic::catch_unwind(|| life(seed));
         if let Err(panic) = lived {
             eprintln!("WIZEFS_SEED={seed} repeats it");
             std::panic::resume_unwind(panic);
         }
     }
+}
+
+#[test]
+fn whatever_fails_nothing_final_is_lost_and_all_nodes_have_one_chain() {
+    for_each_seed(|seed| simulate(seed, || life(seed)));
 }
 
 #[test]
