@@ -102,7 +102,11 @@ impl Attribution {
         };
         let _stating = self.stating.lock();
         let (mut batch, mut ids, key) = (Batch::default(), HashMap::new(), *self.ledger.signer()?.public());
-        for (actors, found) in described {
+        let machine = self.own_name();
+        for (actors, mut found) in described {
+            for actor in found.iter_mut().filter(|actor| actor.node.is_none() && actor.via != "others") {
+                actor.node.clone_from(&machine);
+            }
             let found = if has_programs { found } else { without_programs(&found) };
             ids.insert(actors, self.id_of(found, &key, time_us, &mut batch)?);
         }
@@ -112,6 +116,12 @@ impl Attribution {
         let rows: Vec<Row> = rows.iter().cloned().chain(new_rows).collect();
         batch.drafts.extend(drafts);
         Ok(self.ledger.submit_marked(batch.drafts, &marks.collect::<Vec<_>>(), &rows)?.split_off(records))
+    }
+
+    /// The name of this machine, if the chain has others. Each has its own accounts, and a bucket may change its home.
+    fn own_name(&self) -> Option<String> {
+        let nodes = self.ledger.nodes().filter(|nodes| nodes.list.len() > 1)?;
+        nodes.of(self.ledger.own().public()).map(|own| own.name.to_string())
     }
 
     /// The id of the record of these actors. If `key` has not stated one, it is added to `batch`.

@@ -5,7 +5,7 @@ use crate::name::BucketName;
 use serde::{Deserialize, Serialize};
 
 /// Begins the key of the record of a bucket's last export. The bucket follows.
-pub(crate) const EXPORT_KEY: &[u8] = b"\xFFexport/";
+pub(crate) const EXPORT_KEY: &[u8] = wizefs_ledger::stake::records::EXPORT;
 
 /// The value of an `export/` record.
 #[derive(Debug, Serialize, Deserialize)]
@@ -63,6 +63,8 @@ pub(crate) struct ExportAddress {
     pub(crate) url: String,
     /// A path at which the folder differs from what is recorded, if there is one. The package has what is recorded.
     pub(crate) differs: Option<String>,
+    /// The home of the bucket, if that is another machine. The package lacks what is not recorded there yet.
+    pub(crate) home: Option<String>,
 }
 
 /// A file of a package, before its bytes.

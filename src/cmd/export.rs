@@ -9,6 +9,7 @@ use crate::name::Target;
 use crate::package::sink::{Archive, Folder, Sink, check_passphrase};
 use crate::passphrase::{PassArgs, Secret};
 use crate::terminal::{Measure, Progress, Terminal, count, talk};
+use crate::when::When;
 use clap_complete::engine::ArgValueCompleter;
 use std::cell::OnceCell;
 use std::ffi::OsString;
@@ -122,7 +123,9 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     let passphrase = args.aes.then(|| passphrase(out, args)).transpose()?;
     let top = crate::package::names::top_folder(args.file.file_stem().unwrap_or_default().as_encoded_bytes());
     let exported = context.with_node(|client| {
-        let at = args.at.as_deref().map(|when| moment::choose(out, client, &bucket, when)).transpose()?;
+        // The present gets the warnings about changes that are not recorded.
+        let at = args.at.as_deref().filter(|when| !matches!(When::parse(when), Ok(When::Now)));
+        let at = at.map(|when| moment::choose(out, client, &bucket, when)).transpose()?;
         let at = at.map(|at| format!("&at={}", moment::query(&at))).unwrap_or_default();
         let uri = format!("{}?lines=true&partial={}{at}", route(&bucket, "export", &path), args.partial);
         let progress = Progress::start(out, format!("exporting {bucket}"), Measure::Bytes, None);

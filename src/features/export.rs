@@ -48,18 +48,27 @@ struct Signed {
     warnings: Vec<String>,
 }
 
+/// The failure of an export whose record cannot become final. Unlike a put, it does not complete by itself.
+fn unsigned(error: Error) -> Error {
+    match error.kind {
+        Kind::NotFinal => Error::new(error.kind, "nothing is exported, because a majority of the machines is away")
+            .hint("export it again when they are back; wizefs nodes shows which are missing"),
+        _ => error,
+    }
+}
+
 impl Export {
     /// Find the moment, and refuse it if a content is not there.
     ///
     /// # Errors
     /// As [`PastTree::at`]; [`Kind::NOT_KEPT`] or [`Kind::Busy`] unless the export may be partial.
     fn new(node: Arc<Node>, (name, path): (&BucketName, &BucketPath), query: &ExportQuery) -> Result<Export> {
-        Cluster::of(&node).try_for_newest();
+        Cluster::of(&node).have_newest().map_err(unsigned)?;
         let then = PastTree::at(&node, name, query.at.as_deref().unwrap_or("now"), &mut |_| ControlFlow::Continue(()))?;
         // Changes that cannot become final would be missing without a word.
         let is_present = query.at.is_none();
         if is_present && crate::node::past::has_pending(&node, &then.id) {
-            node.seal()?;
+            node.seal().map_err(unsigned)?;
         }
         let _protection = Versions::of(&node).protect(&then.id);
         let top = then.existing(&node, path)?;
@@ -84,6 +93,16 @@ impl Export {
         known.or_else(|| look().unwrap_or_else(|_| Some(top.clone())).map(|path| path.to_string()))
     }
 
+    /// The bucket's home, if that is another machine.
+    fn home(&self) -> Option<String> {
+        Cluster::of(&self.node).home_elsewhere(&self.then.name).ok().flatten().map(|(_, name)| name)
+    }
+
+    /// The machine that may have changes which it has not recorded yet. This one cannot see them.
+    fn unasked_home(&self) -> Option<String> {
+        self.home().filter(|_| self.is_present)
+    }
+
     /// Write the whole package. After an error, what the sink has is of no use.
     fn write(&self, sink: &mut dyn Sink) -> Result<api::Exported> {
         bag::write(self, &Choice::of(self)?, sink)
@@ -97,7 +116,7 @@ impl Export {
         let draft = |pair| Draft { time_us: api::now_us(), statement: Statement::KeyValue(pair) };
         let drafts = pairs.map_err(|why| Error::new(Kind::Internal, why))?.into_iter().map(draft).collect();
         let txid = node.state_all(drafts)?.pop().unwrap_or_default();
-        node.seal()?;
+        node.seal().map_err(unsigned)?;
         let not_final =
             || Error::new(Kind::NotFinal, "the export is not signed, because its record has not become final");
         let mut proof = ledger.prove(&txid).map_err(errors::ledger)?.ok_or_else(not_final)?;

@@ -268,9 +268,18 @@ fn a_copy_exports_the_history_of_two_homes_and_a_new_key_with_the_signatures_of_
     office.shell("wizefs create docs --copies 2; echo 1 >a; wizefs put a docs; wizefs wallet rotate; wizefs put a docs/b; wizefs sync --copies 2");
     office.shell("wizefs hand docs lab; wizefs put a docs/c -m handed; wizefs sync --copies 2");
     expect_one_history(&[office, lab]);
-    office.shell("wizefs witness list --policy >keys; wizefs export docs case");
+    office.shell("wizefs witness list --policy >keys; wizefs export docs case 2>said; grep 'is changed on lab' said");
+    lab.shell("wizefs export docs case 2>said; never grep 'is changed on' said");
+    let users = column(office, "case/audit.csv", "user");
+    assert!(users.split(' ').all(|user| user.contains('@') && !user.ends_with("@lab")), "{users}");
     assert_eq!(json!([verdict(office, "case", 0)["files"], verdict(office, "case", 0)["complete"]]), json!([3, true]));
     assert_eq!(column(office, "case/audit.csv", "via"), "command command command command");
+    lab.run("stop").expect(0);
+    assert!(office.run_long("export docs alone").expect(62).stderr.contains("nothing is exported"));
+    assert_eq!(
+        office.shell("wizefs log docs --json").json_lines().iter().filter(|line| line["status"] == "pending").count(),
+        0
+    );
 }
 
 #[test]
@@ -316,7 +325,7 @@ fn the_owner_hears_of_known_differences_and_the_auditor_of_a_new_beginning() {
         echo late >root/buckets/docs/data/late; never wizefs verify docs",
     );
     assert!(verdict(&root, "old", 0)["created"].as_str() < verdict(&root, "new", 0)["created"].as_str());
-    assert!(root.run("export docs late").expect(0).stderr.contains("docs/late differs from that"));
+    assert!(root.run("export docs late").expect(0).stderr.contains("for example at late:"));
 }
 
 // docs: EVIDENCE#what-a-package-has
@@ -328,12 +337,12 @@ fn the_owner_hears_of_changes_that_no_check_has_seen() {
         let root = quick_root();
         root.shell(&format!(
             "mkdir -p own/sub own/other; echo 1 >own/sub/a; wizefs create docs --from own; wizefs sync
-            wizefs export docs before 2>said; {change}
-            wizefs export docs/other part --partial 2>>said; wizefs export docs past --partial --at now 2>>said; never grep differs said"
+            wizefs export docs before >first 2>said; {change}
+            wizefs export docs/other part --partial 2>>said; wizefs export docs past --partial --at $(head -1 first) 2>>said; never grep differs said"
         ));
-        for (number, target) in ["docs", "docs/sub"].iter().enumerate() {
+        for (number, target) in ["docs", "docs/sub", "docs --at now"].iter().enumerate() {
             let said = root.run(&format!("export {target} case{number} --partial")).expect(0).stderr;
-            assert!(said.contains(&format!("docs/{path} differs from that")), "{change}: {said}");
+            assert!(said.contains(&format!("for example at {path}:")), "{change}: {said}");
         }
     }
 }
@@ -377,4 +386,15 @@ fn the_commands_in_the_report_accept_a_package_without_files() {
         "wizefs create docs; wizefs export docs case; cd case
         sed -n '/<pre>/,/<.pre>/p' report.html | sed 's/<[^>]*>//g; /^bagit/d' >../commands; bash -e ../commands | grep 'audit.csv: OK'",
     );
+}
+
+#[test]
+fn a_part_has_the_notes_about_its_folders_under_their_former_names_and_no_others() {
+    let Some(root) = mounted("") else { return };
+    root.shell(
+        "mkdir docs/draft; echo 1 >docs/draft/a; wizefs sync; wizefs note docs/draft before; mv docs/draft docs/final
+        mkdir docs/draft; wizefs sync; wizefs note docs/draft other; wizefs note docs/final after; wizefs export docs/final case",
+    );
+    assert_eq!(column(&root, "case/audit.csv", "note").split_whitespace().collect::<Vec<_>>(), ["before", "after"]);
+    verdict(&root, "case", 0);
 }

@@ -2467,13 +2467,17 @@ var Question = ({ isEncrypted, done, ...place }) => {
     const partial = event.submitter?.getAttribute("name") === "partial";
     const json = { bucket, ...named(path), at: moment?.at ?? null, partial, passphrase };
     run(async () => {
-      const { url, differs = null } = await ask("/v1/exports", {
+      const {
+        url,
+        differs = null,
+        home = null
+      } = await ask("/v1/exports", {
         method: "POST",
         json,
         signal: closed.signal
       });
       save(url, "");
-      done({ passphrase, partial, differs });
+      done({ passphrase, partial, differs, home });
     });
   };
   const words = t4.evidence;
@@ -2514,12 +2518,13 @@ var Confirmed = () => {
     /* @__PURE__ */ a4("a", { href: WITNESSES, children: t4.witnesses.title })
   ] });
 };
-var Saving = ({ passphrase, partial, differs }) => {
+var Saving = ({ passphrase, partial, differs, home }) => {
   const first = _2(null);
   y2(() => first.current?.focus(), []);
   return /* @__PURE__ */ a4($, { children: [
     /* @__PURE__ */ a4("p", { ref: first, tabIndex: -1, children: /* @__PURE__ */ a4(Mark, { state: partial ? "warn" : "ok", children: partial ? t4.evidence.begunPartial : t4.evidence.begun }) }),
     differs !== null && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.evidence.differs(safe(differs) || "/") }) }),
+    home && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.evidence.home(home) }) }),
     /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4("small", { children: t4.evidence.breaksOff }) }),
     passphrase && /* @__PURE__ */ a4("p", { children: t4.evidence.keepPassphrase }),
     passphrase && /* @__PURE__ */ a4(Command, { text: passphrase })

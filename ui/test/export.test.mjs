@@ -122,7 +122,7 @@ test('the owner hears that the folder has a change which the package lacks', asy
   const page = await open(browser, node.link());
   await ask(page, 'case');
   const bag = unpack(node, await saved(page, node, 'Export'));
-  await page.getByText('but letters/late.txt differs from that').waitFor();
+  await page.getByText('for example at letters/late.txt').waitFor();
   assert.deepEqual(await look(page, 'export-differs'), []);
   assert.ok(!existsSync(join(bag, 'data/letters/late.txt')));
 });

@@ -277,10 +277,15 @@ impl Bag<'_> {
         self.sink.finish().map_err(unwritten)?;
         let name = &self.export.then.name;
         let differs = self.export.differs().map(|path| {
-            format!("the package has what is recorded, but {name}/{path} differs from that: see wizefs verify {name}")
+            format!("the package has what is recorded, but {name} differs from that, for example at {path}: see wizefs verify {name}")
         });
-        let warnings: BTreeSet<String> =
-            signed.warnings.into_iter().chain(self.choice.warnings.iter().cloned()).chain(differs).collect();
+        let home = self.export.unasked_home().map(|home| {
+            format!("{name} is changed on {home}, and the package lacks what is not recorded there yet: export it there to be sure")
+        });
+        let of_witnesses = signed.warnings.into_iter().chain(self.choice.warnings.iter().cloned());
+        // The result says who confirms the last change.
+        let of_witnesses = of_witnesses.filter(|warning| warning != Witnesses::NONE_ASKED);
+        let warnings: BTreeSet<String> = of_witnesses.chain(differs).chain(home).collect();
         Ok((signed.txid, warnings.into_iter().collect()))
     }
 }

@@ -15,6 +15,7 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 use std::ops::ControlFlow;
 use wizefs_ledger::{
     Body, Checkpoint, Hash, History, Ledger, LedgerError, Logged, Order, Policy, PublicKey, Standing, Transaction,
+    TreePath,
 };
 
 /// The excerpt of a package.
@@ -99,7 +100,17 @@ impl Choice {
     pub(super) fn of(export: &Export) -> Result<Choice> {
         let (mut choice, void) = (Choice::default(), void_changes(export)?);
         let mut part = export.is_part().then(|| Part::new(&export.top));
+        let mut notes =
+            Notes::of(&export.node).all(export.then.id).map(|note| Ok((note?, false))).collect::<Result<Vec<_>>>()?;
+        let mut later_notes = notes.iter_mut().peekable();
         visit(export, Order::NewestFirst, export.then.end.saturating_sub(1), &mut |logged, transaction| {
+            // A note has the path of its own time, and the part knows only now what was there.
+            while let Some((note, is_in_part)) =
+                later_notes.next_if(|(note, _)| note.record.is_none() || note.logged.index > logged.index)
+            {
+                let path = note.record.as_ref().and_then(|record| TreePath::new(record.path.bytes()).ok());
+                *is_in_part = path.is_some_and(|path| part.as_ref().is_none_or(|part| part.has(&path)));
+            }
             let change = transaction.file().filter(|_| logged.index.is_some_and(|index| !void.contains(&index)));
             choice.change = choice.change.max(change.map_or(0, |change| change.change));
             let change = change.filter(|change| part.as_mut().is_none_or(|part| part.needs(&logged.txid, change)));
@@ -110,7 +121,7 @@ impl Choice {
             Ok(ControlFlow::Continue(()))
         })?;
         let end = choice.count_erased(export, &void)?;
-        choice.add_notes(export, end)?;
+        choice.add_notes(export, notes, end)?;
         choice.add_statements(export)?;
         choice.sizes.insert(export.node.ledger().size());
         Ok(choice)
@@ -149,18 +160,13 @@ impl Choice {
         Ok(end)
     }
 
-    /// Add the notes that were made before the folder changed again.
-    fn add_notes(&mut self, export: &Export, end: u64) -> Result<()> {
-        for note in Notes::of(&export.node).all(export.then.id) {
-            let Note { number, logged, record } = note?;
+    /// Add the notes that were made before the folder changed again. Each comes with whether its path was in the part.
+    fn add_notes(&mut self, export: &Export, notes: Vec<(Note, bool)>, end: u64) -> Result<()> {
+        for (Note { number, logged, record }, is_in_part) in notes {
             if logged.index.is_some_and(|index| index < end) {
                 self.note = self.note.max(number);
             }
-            let is_wanted = record.is_some_and(|record| {
-                let path = wizefs_ledger::TreePath::new(record.path.bytes());
-                self.changes.contains(&record.change)
-                    || path.is_ok_and(|path| path.below(&export.top.stored_path).is_some())
-            });
+            let is_wanted = is_in_part || record.is_some_and(|record| self.changes.contains(&record.change));
             if is_wanted && number <= self.note {
                 self.add(export, &logged)?;
             }

@@ -59,7 +59,8 @@ impl Export {
                     "nothing is exported, because the contents that these had {moment} are not kept: {}",
                     listed(&gone)
                 );
-                Err(Error::new(Kind::NOT_KEPT, text).hint(PARTIAL))
+                let hint = self.home().map_or_else(|| PARTIAL.to_owned(), |home| format!("try it on {home}; or {PARTIAL}"));
+                Err(Error::new(Kind::NOT_KEPT, text).hint(hint))
             }
         }
     }

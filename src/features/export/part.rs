@@ -20,7 +20,7 @@ impl Part {
     }
 
     /// Whether `path` is in the part, or in something that is followed.
-    fn has(&self, path: &TreePath) -> bool {
+    pub(super) fn has(&self, path: &TreePath) -> bool {
         let bytes = path.as_bytes();
         let mut ends = (0..=bytes.len()).filter(|end| bytes.get(*end).is_none_or(|byte| *byte == b'/'));
         path.below(&self.top).is_some() || ends.any(|end| self.followed.contains_key(&bytes[..end]))

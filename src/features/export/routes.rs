@@ -118,7 +118,12 @@ async fn offer(extract::State(node): Shared, sent: Sent) -> Response {
             client: Actors::current(),
             request,
         });
-        Ok(api::ExportAddress { v: api::V, url: format!("/v1/downloads/exports/{id}"), differs: export.differs() })
+        Ok(api::ExportAddress {
+            v: api::V,
+            url: format!("/v1/downloads/exports/{id}"),
+            differs: export.differs(),
+            home: export.unasked_home(),
+        })
     })
     .await
 }

@@ -27,6 +27,10 @@ pub(crate) struct Confirmed {
 }
 
 impl Witnesses<'_> {
+    /// The warning on a machine without witnesses, if other machines have some.
+    pub(crate) const NONE_ASKED: &'static str =
+        "no witness confirms the time of this proof yet, and this machine asks none";
+
     /// Add the witnesses to a proof and its state proof, or to one alone. They have one checkpoint. A witness that has not confirmed
     /// their entries is asked now, and each cosigner is asked for the checkpoint.
     ///
@@ -73,7 +77,7 @@ impl Witnesses<'_> {
         }
         let is_confirmed = confirmed.first() == Some(&true);
         if !is_confirmed && warnings.is_empty() && !self.statements_for(0, &[])?.is_empty() {
-            warnings.push("no witness confirms the time of this proof yet, and this machine asks none".to_owned());
+            warnings.push(Witnesses::NONE_ASKED.to_owned());
         }
         warnings.sort();
         warnings.dedup();

@@ -41,7 +41,7 @@ export const MoreOfFolder = (place: Place): JSX.Element | null => {
 
 const nameOf = ({ bucket, path }: Place): string => safe(path ? join(bucket, decode(path)) : bucket);
 
-type Begun = { passphrase: string | null; partial: boolean; differs: string | null };
+type Begun = { passphrase: string | null; partial: boolean; differs: string | null; home: string | null };
 type Props = Place & { isEncrypted: boolean };
 
 export const Export = ({ close, ...props }: Props & { close: () => void }): JSX.Element => {
@@ -69,13 +69,17 @@ const Question = ({ isEncrypted, done, ...place }: Props & { done: (begun: Begun
     const partial = event.submitter?.getAttribute('name') === 'partial';
     const json: NewExport = { bucket, ...named(path), at: moment?.at ?? null, partial, passphrase };
     run(async () => {
-      const { url, differs = null } = await ask<ExportAddress>('/v1/exports', {
+      const {
+        url,
+        differs = null,
+        home = null,
+      } = await ask<ExportAddress>('/v1/exports', {
         method: 'POST',
         json,
         signal: closed.signal,
       });
       save(url, '');
-      done({ passphrase, partial, differs });
+      done({ passphrase, partial, differs, home });
     });
   };
   const words = t.evidence;
@@ -129,7 +133,7 @@ const Confirmed = (): JSX.Element | null => {
   );
 };
 
-const Saving = ({ passphrase, partial, differs }: Begun): JSX.Element => {
+const Saving = ({ passphrase, partial, differs, home }: Begun): JSX.Element => {
   // The button that had the focus is gone.
   const first = useRef<HTMLParagraphElement>(null);
   useEffect(() => first.current?.focus(), []);
@@ -141,6 +145,11 @@ const Saving = ({ passphrase, partial, differs }: Begun): JSX.Element => {
       {differs !== null && (
         <p>
           <Mark state="warn">{t.evidence.differs(safe(differs) || '/')}</Mark>
+        </p>
+      )}
+      {home && (
+        <p>
+          <Mark state="warn">{t.evidence.home(home)}</Mark>
         </p>
       )}
       <p>
