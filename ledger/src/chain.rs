@@ -237,7 +237,7 @@ struct Live {
     /// None until the chain states its nodes.
     nodes: Option<Nodes>,
     /// None until the machines first vote by stake.
-    voters: Option<crate::stake::Voters>,
+    voters: Option<crate::voters::Voters>,
     mempool: Mempool,
     /// Damage found while serving. It stays until the ledger is opened again.
     poisoned: Option<String>,

@@ -27,6 +27,8 @@ pub mod store;
 pub mod transaction;
 #[cfg(test)]
 mod vectors;
+mod voters;
+mod voting;
 #[cfg(test)]
 mod wait;
 pub mod wallet;

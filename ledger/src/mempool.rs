@@ -7,6 +7,7 @@ use crate::codec::Label;
 use crate::handover::Handover;
 use crate::hash::{BucketId, TxId};
 use crate::state::{Effect, Overlay};
+use crate::transaction::action::{Action, Request};
 use crate::transaction::{BucketKind, Cause, FileOp, Nodes, Pair, TokenOp, Transaction};
 use crate::wallet::PublicKey;
 
@@ -67,6 +68,28 @@ pub enum Statement {
     Token(TokenOp),
     /// A wallet gets a new key.
     Rotate(Handover),
+}
+
+impl From<Action> for Statement {
+    fn from(action: Action) -> Statement {
+        Statement::KeyValue(action.into())
+    }
+}
+
+impl Statement {
+    /// The statement that changes nothing. It needs rules 2.
+    pub const SKIP: Statement = Statement::KeyValue(Pair::SKIP);
+}
+
+impl From<Request> for Statement {
+    fn from(request: Request) -> Statement {
+        match request {
+            Request::Hand { bucket, owner } => Statement::Hand { bucket, owner },
+            Request::Nodes(nodes) => Statement::Nodes(nodes),
+            Request::Stake(op) => Action::Stake(op).into(),
+            Request::Value(pair) => Statement::KeyValue(pair),
+        }
+    }
 }
 
 /// Which transactions are pending: numbers `first..next`. A number belongs to one pending transaction until that is sealed or

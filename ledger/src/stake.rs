@@ -2,66 +2,9 @@
 //!
 //! Nothing here depends on the engine that collects the votes, so a verifier needs only this crate.
 
-mod action;
-mod certificate;
-mod message;
-mod voters;
-
-pub use action::{Action, Agreement, DoubleSignature, Request, StakeOp};
-pub use certificate::{Certificate, FinalBlock};
-pub use message::{Message, MessageKind, SignedMessage};
-pub use voters::{Voter, Voters};
-
+pub use crate::chain::certified::FinalBlock;
 pub use crate::chain::stake::OpenRequest;
 pub use crate::state::stake::Stake;
-
-/// A day, in microseconds.
-pub(crate) const DAY_US: u64 = 86_400_000_000;
-/// How long coins stay locked after their vote has ended, in microseconds. A double signature still burns them.
-pub const UNBONDING_US: u64 = 21 * DAY_US;
-/// The bytes that a machine may add to the log in a day, until the voters agree on another number.
-pub const DEFAULT_ALLOWANCE: u64 = 1 << 30;
-/// The smallest allowance. Every transaction fits into it.
-pub const MIN_ALLOWANCE: u64 = 1 << 20;
-/// The fewest machines that can begin to vote by stake, because one of them may then fail.
-pub const MIN_VOTERS: usize = 4;
-/// The most requests to which a machine has agreed at one time.
-pub const MAX_AGREEMENTS: usize = 16;
-/// The most that the transactions of one block may [`cost`] together.
-pub const MAX_BLOCK_COST: u64 = 1 << 20;
-/// The most rows of the state that one transaction may change. A few bytes can imply or remove very many entries.
-pub(crate) const MAX_ROWS: usize = 4_096;
-/// The most that all transactions of a block may change.
-pub(crate) const MAX_BLOCK_ROWS: usize = 4 * MAX_ROWS;
-
-/// What a transaction of this many bytes counts in a block and in an allowance. A small one needs as much work as one of 1 KiB.
-pub fn cost(bytes: usize) -> u64 {
-    (bytes as u64).max(1024)
-}
-
-/// What these transactions cost together.
-pub fn cost_of(transactions: &[Vec<u8>]) -> u64 {
-    transactions.iter().map(|bytes| cost(bytes.len())).sum()
-}
-
-/// How the keys begin of the values that wizefs keeps for itself.
-pub mod records {
-    /// The actors of transactions. An id follows.
-    pub const WHO: &[u8] = b"\xFFwho/";
-    /// A note. The id of its bucket follows.
-    pub const NOTE: &[u8] = b"\xFFnote/";
-    /// An export. The id of its bucket follows.
-    pub const EXPORT: &[u8] = b"\xFFexport/";
-    /// A hold. The id of its bucket follows, in hex.
-    pub const HOLD: &[u8] = b"\xFFhold/";
-    /// The statement of a witness. Its name follows.
-    pub const TIME: &[u8] = b"\xFFtime/";
-
-    /// The bucket in the key of a hold, a note or an export.
-    pub fn bucket_in(key: &[u8]) -> Option<crate::BucketId> {
-        match key.strip_prefix(NOTE).or(key.strip_prefix(EXPORT)) {
-            Some(rest) => rest.first_chunk().copied().map(crate::Hash),
-            None => str::from_utf8(key.strip_prefix(HOLD)?).ok()?.parse().ok(),
-        }
-    }
-}
+pub use crate::transaction::action::{Action, Agreement, DoubleSignature, Request, StakeOp};
+pub use crate::voters::{Certificate, Voter, Voters};
+pub use crate::voting::*;

@@ -8,6 +8,7 @@ use crate::handover::Handover;
 use crate::hash::{BlockHash, BucketId, Hash, TxId};
 use crate::wallet::{PublicKey, Signature, Wallet};
 
+pub(crate) mod action;
 mod coins;
 mod content;
 mod later;
@@ -20,7 +21,6 @@ pub use coins::{Output, OutputRef, Transfer};
 pub use content::{Content, Hashes};
 pub use nodes::{FIRST_RULES, MAX_NODES, NodeRecord, Nodes, RULES, Role};
 pub use pair::{MAX_KEY, MAX_VALUE, Pair, Part};
-pub(crate) use rules::check_inputs;
 pub use token::{MAX_SEATS, MAX_TITLE, Mint, TokenId, TokenOp};
 
 /// Prefix of the bytes that the author of a transaction signs.

@@ -9,12 +9,14 @@ use super::seal::{Laid, Parent, lay};
 use super::submit::local_batch;
 use super::*;
 use crate::block::{Finality, Header};
+use crate::chain::certified::FinalBlock;
 use crate::parallel::in_parallel;
-use crate::stake::{Certificate, FinalBlock, MAX_BLOCK_COST, MAX_BLOCK_ROWS, cost_of};
 use crate::state::apply::{At, apply_or_void};
 use crate::state::{Look, Memo, Overlay, cover};
 use crate::store::SyncMode;
 use crate::transaction::Body;
+use crate::voters::Certificate;
+use crate::voting::{MAX_BLOCK_COST, MAX_BLOCK_ROWS, cost_of};
 use crate::wallet::PublicKey;
 
 /// The signatures of at most this many blocks are checked before their turn.

@@ -1,13 +1,18 @@
 //! Blocks on which the machines vote by stake: one proposes, all check it, and a certificate makes it final.
 
+use std::io;
+
+use borsh::{BorshDeserialize, BorshSerialize};
+
 use super::adopt::Applied;
 use super::*;
 use crate::block::{Finality, Header};
-use crate::stake::{Certificate, FinalBlock, MAX_BLOCK_COST, Voters, cost, cost_of};
 use crate::state::apply::{At, apply_or_void};
 use crate::state::{Look, Memo, stored};
 use crate::store::Read;
 use crate::transaction::Envelope;
+use crate::voters::{Certificate, Voters};
+use crate::voting::{MAX_BLOCK_COST, cost, cost_of};
 
 /// The rows of a block that stay free for each further lane, however many one transaction changes.
 const RESERVED_ROWS: usize = 256;
@@ -38,6 +43,39 @@ pub(super) fn last_voters(read: &dyn Read) -> std::result::Result<Option<Voters>
 pub(super) fn within(lane: &[Vec<u8>], mut room: u64) -> &[Vec<u8>] {
     let fits = |bytes: &&Vec<u8>| room.checked_sub(cost(bytes.len())).map(|left| room = left).is_some();
     &lane[..lane.iter().take_while(fits).count()]
+}
+
+/// A final block for a machine that has missed it. Without a certificate, it has the bytes of a [`MergedBlock`].
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct FinalBlock {
+    /// The block.
+    pub merged: MergedBlock,
+    /// It has one if the machines have voted on it by stake.
+    pub certificate: Option<Certificate>,
+}
+
+impl FinalBlock {
+    /// A block on which the machines have voted by stake.
+    pub fn new(merged: MergedBlock, certificate: Certificate) -> FinalBlock {
+        FinalBlock { merged, certificate: Some(certificate) }
+    }
+}
+
+impl BorshSerialize for FinalBlock {
+    fn serialize<W: io::Write>(&self, writer: &mut W) -> io::Result<()> {
+        self.merged.serialize(writer)?;
+        self.certificate.iter().try_for_each(|certificate| certificate.serialize(writer))
+    }
+}
+
+impl BorshDeserialize for FinalBlock {
+    fn deserialize_reader<R: io::Read>(reader: &mut R) -> io::Result<FinalBlock> {
+        let merged = MergedBlock::deserialize_reader(reader)?;
+        let certificate =
+            merged.block.header.is_staked().then(|| Certificate::deserialize_reader(reader)).transpose()?;
+        Ok(FinalBlock { merged, certificate })
+    }
 }
 
 impl Ledger {

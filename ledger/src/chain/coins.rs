@@ -4,9 +4,9 @@ use std::collections::HashMap;
 
 use super::*;
 use crate::address::AddressHash;
-use crate::stake::{Action, StakeOp};
 use crate::state::stored;
 use crate::store::{Batch, SyncMode};
+use crate::transaction::action::{Action, StakeOp};
 use crate::transaction::{Body, Envelope, MAX_COINS, Output, OutputRef, Transfer, Version};
 use crate::wallet::{PublicKey, Signature};
 

@@ -7,9 +7,9 @@ use std::ops::ControlFlow;
 use crate::block::Block;
 use crate::codec::{TreePath, encode};
 use crate::hash::{BlockHash, BucketId, Hash, TxId};
-use crate::stake::Action;
 use crate::state::stored;
 use crate::store::{Column, Direction, Read, StoreError};
+use crate::transaction::action::Action;
 use crate::transaction::{Authored, Body, Envelope, Transaction};
 
 /// Bytes of a hash kept in a key.

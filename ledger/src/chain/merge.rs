@@ -7,9 +7,9 @@ use super::*;
 use crate::block::{Finality, Header};
 use crate::mempool::{Draft, Statement};
 use crate::mine::stamp_soon;
-use crate::stake::{MAX_BLOCK_COST, cost};
 use crate::state::{Look, Memo};
 use crate::transaction::{Envelope, NodeRecord, Role};
+use crate::voting::{MAX_BLOCK_COST, cost};
 
 /// Maximum number of transactions in a merged block, without the coinbase.
 pub(super) const MOST_MERGED: usize = 8_192;

@@ -4,9 +4,9 @@ use super::*;
 use crate::fsck::Problem;
 use crate::parallel::in_parallel;
 use crate::reserve::free_space;
-use crate::stake::Voters;
 use crate::state::Look;
 use crate::state::apply::apply_pending;
+use crate::voters::Voters;
 
 /// Rows of [`Column::Meta`].
 pub(crate) const GENESIS: &[u8] = b"genesis";

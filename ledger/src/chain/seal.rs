@@ -9,10 +9,10 @@ use crate::log::put_tile;
 use parking_lot::MutexGuard;
 
 use crate::mine::stamp;
-use crate::stake::{Certificate, Voters};
 use crate::state::{Look, row, stored_nodes};
 use crate::store::{Batch, Read, SyncMode};
 use crate::transaction::{Coinbase, Envelope, Nodes, Version};
+use crate::voters::{Certificate, Voters};
 use crate::wallet::PublicKey;
 
 /// What a block is built on, besides its transactions.

@@ -1,10 +1,12 @@
 //! Questions about stake and requests, and the statements that change them.
 
 use super::*;
-use crate::stake::{Action, Agreement, Request, Stake, StakeOp, Voters};
 use crate::state::Look;
+use crate::state::stake::Stake;
 use crate::state::stake::are_enough;
 use crate::transaction::Body;
+use crate::transaction::action::{Action, Agreement, Request, StakeOp};
+use crate::voters::Voters;
 use crate::wallet::PublicKey;
 
 /// A request to which a machine has agreed, and that is not stated yet.

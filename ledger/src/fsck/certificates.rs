@@ -6,9 +6,9 @@ use super::Report;
 use crate::block::Header;
 use crate::chain::certified::{VOTERS, certificate_key, voters_key};
 use crate::codec::{decode, encode};
-use crate::stake::{Certificate, Voters};
 use crate::store::{Column, Read, scan_prefix};
 use crate::transaction::Nodes;
+use crate::voters::{Certificate, Voters};
 
 #[derive(Default)]
 pub(super) struct Certificates {

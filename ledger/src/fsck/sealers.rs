@@ -2,8 +2,8 @@
 
 use std::collections::HashMap;
 
-use crate::stake::{Action, StakeOp};
 use crate::state::{Effect, row};
+use crate::transaction::action::{Action, StakeOp};
 use crate::transaction::{Body, NodeRecord, Nodes, Transaction};
 use crate::wallet::PublicKey;
 

@@ -16,12 +16,12 @@ use crate::block::{Finality, Header};
 use crate::codec::{Label, TreePath, encode};
 use crate::handover::Handover;
 use crate::hash::{BucketId, Hash, TxId};
-use crate::stake::MAX_ROWS;
 use crate::store::{StoreError, Visitor};
 use crate::transaction::{
     Authored, Body, BucketKind, Coinbase, Envelope, FileBody, FileOp, Nodes, Output, OutputRef, Pair, Put, Transaction,
     Transfer,
 };
+use crate::voting::MAX_ROWS;
 use crate::wallet::PublicKey;
 
 mod requests;

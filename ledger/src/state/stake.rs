@@ -6,9 +6,9 @@ use borsh::{BorshDeserialize, BorshSerialize};
 
 use super::{EntryVersion, Look, row, stored};
 use crate::hash::{BucketId, Hash, TxId};
-use crate::stake::{DAY_US, DEFAULT_ALLOWANCE};
 use crate::store::StoreError;
 use crate::transaction::{NodeRecord, Nodes, Role};
+use crate::voting::{DAY_US, DEFAULT_ALLOWANCE};
 use crate::wallet::PublicKey;
 
 /// The locked coins of a wallet.

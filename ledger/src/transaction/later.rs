@@ -1,6 +1,6 @@
 //! The bodies of rules 2: `skip`, which only uses up a sequence number, and an [`Action`].
 //!
-//! Programs match [`Body`] and [`Statement`] exhaustively, so these get no further variants. In memory, such a body is a pair with the
+//! Programs match [`Body`] and `Statement` exhaustively, so these get no further variants. In memory, such a body is a pair with the
 //! empty key, which no other bytes decode to. A skip has no value, and an action has its bytes as the value. In a transaction, each
 //! has its own tag.
 
@@ -9,16 +9,17 @@ use std::io::{self, Read, Write};
 use borsh::de::EnumExt;
 use borsh::{BorshDeserialize, BorshSerialize};
 
+use super::action::Action;
 use super::{Body, Pair, Part};
 use crate::codec::{decode, encode};
-use crate::mempool::Statement;
-use crate::stake::Action;
 
 /// The tag of a skip, which has no fields.
 const SKIP_TAG: u8 = 6;
-const SKIP: Pair = Pair { key: Vec::new(), left: 0, before: 0, value: None };
 
 impl Pair {
+    /// What stands for a skip.
+    pub(crate) const SKIP: Pair = Pair { key: Vec::new(), left: 0, before: 0, value: None };
+
     /// The bytes of the body of rules 2 for which this pair stands, if it does.
     pub(crate) fn later_body(&self) -> Option<&[u8]> {
         let bytes = self.value.as_ref().map_or(&[SKIP_TAG][..], |part| &part.0);
@@ -37,24 +38,13 @@ impl Pair {
 
 impl From<Action> for Pair {
     fn from(action: Action) -> Pair {
-        Pair { value: Some(Part(encode(&action))), ..SKIP }
+        Pair { value: Some(Part(encode(&action))), ..Pair::SKIP }
     }
-}
-
-impl From<Action> for Statement {
-    fn from(action: Action) -> Statement {
-        Statement::KeyValue(action.into())
-    }
-}
-
-impl Statement {
-    /// The statement that changes nothing. It needs rules 2.
-    pub const SKIP: Statement = Statement::KeyValue(SKIP);
 }
 
 impl Body {
     /// The statement that changes nothing.
-    pub(crate) const SKIP: Body = Body::KeyValue(SKIP);
+    pub(crate) const SKIP: Body = Body::KeyValue(Pair::SKIP);
 
     /// Whether it states nothing, in place of a statement that came too late.
     pub fn is_skip(&self) -> bool {

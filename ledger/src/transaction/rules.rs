@@ -82,7 +82,7 @@ impl Transfer {
 }
 
 /// Check the outputs that one transaction spends.
-pub(crate) fn check_inputs(inputs: &[OutputRef]) -> Result<(), Broken> {
+pub(super) fn check_inputs(inputs: &[OutputRef]) -> Result<(), Broken> {
     if !(1..=MAX_COINS).contains(&inputs.len()) {
         return Err("a transaction spends 1 to 256 outputs");
     }

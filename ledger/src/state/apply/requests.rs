@@ -5,10 +5,11 @@
 use super::{ApplyError, Step, refuse};
 use crate::codec::encode;
 use crate::hash::BucketId;
-use crate::stake::{Agreement, MAX_AGREEMENTS, MIN_VOTERS, Request};
 use crate::state::row;
 use crate::state::stake::are_enough;
+use crate::transaction::action::{Agreement, Request};
 use crate::transaction::{Authored, Nodes, Role};
+use crate::voting::{MAX_AGREEMENTS, MIN_VOTERS};
 use crate::wallet::PublicKey;
 
 impl Step<'_> {

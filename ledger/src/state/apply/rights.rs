@@ -2,9 +2,10 @@
 
 use super::{ApplyError, Step, refuse};
 use crate::codec::encode;
-use crate::stake::{Action, DAY_US, Request, StakeOp, cost, records};
 use crate::state::{EntryVersion, row};
+use crate::transaction::action::{Action, Request, StakeOp};
 use crate::transaction::{Body, NodeRecord, Nodes, Transaction};
+use crate::voting::{DAY_US, cost, records};
 use crate::wallet::PublicKey;
 
 /// The bytes by which `agree` and `stake` may exceed the allowance, so that the voters can still raise it.

@@ -2,10 +2,11 @@
 
 use super::{ApplyError, Step, refuse};
 use crate::codec::encode;
-use crate::stake::{Action, DoubleSignature, Request, StakeOp, UNBONDING_US};
 use crate::state::stake::Stake;
 use crate::state::{EntryVersion, row};
+use crate::transaction::action::{Action, DoubleSignature, Request, StakeOp};
 use crate::transaction::{Authored, NodeRecord, Nodes, Output, OutputRef, Role};
+use crate::voting::UNBONDING_US;
 use crate::wallet::PublicKey;
 
 /// The engine multiplies sums of weights, which must not overflow.

@@ -2,10 +2,14 @@
 
 use borsh::{BorshDeserialize, BorshSerialize};
 
-use super::{MIN_VOTERS, Message, MessageKind};
 use crate::codec::encode;
 use crate::hash::{BlockHash, Hash};
 use crate::transaction::{NodeRecord, Nodes};
+use crate::voting::{MIN_VOTERS, Message, MessageKind};
+
+mod certificate;
+
+pub use certificate::Certificate;
 
 /// Prefix of what a value is the hash of.
 const VALUE_DOMAIN: &[u8] = b"wizefs value v1\0";

@@ -1,13 +1,11 @@
 //! The signatures that make a block final.
 
-use std::io::{self, Read, Write};
-
 use borsh::{BorshDeserialize, BorshSerialize};
 
-use super::{MessageKind, Voters};
+use super::Voters;
 use crate::block::Header;
-use crate::chain::MergedBlock;
 use crate::hash::Hash;
+use crate::voting::MessageKind;
 
 /// The precommits for one block. Machines may have different ones for the same block, so no hash covers it.
 #[derive(Debug, Clone, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
@@ -40,38 +38,5 @@ impl Certificate {
             voter.is_some_and(|voter| message.with_signature(*signature).is_signed_by(&voter.key))
         };
         if self.signatures.iter().all(is_valid) { Ok(()) } else { Err("a signature in its certificate is not valid") }
-    }
-}
-
-/// A final block for a machine that has missed it. Without a certificate, it has the bytes of a [`MergedBlock`].
-#[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct FinalBlock {
-    /// The block.
-    pub merged: MergedBlock,
-    /// It has one if the machines have voted on it by stake.
-    pub certificate: Option<Certificate>,
-}
-
-impl FinalBlock {
-    /// A block on which the machines have voted by stake.
-    pub fn new(merged: MergedBlock, certificate: Certificate) -> FinalBlock {
-        FinalBlock { merged, certificate: Some(certificate) }
-    }
-}
-
-impl BorshSerialize for FinalBlock {
-    fn serialize<W: Write>(&self, writer: &mut W) -> io::Result<()> {
-        self.merged.serialize(writer)?;
-        self.certificate.iter().try_for_each(|certificate| certificate.serialize(writer))
-    }
-}
-
-impl BorshDeserialize for FinalBlock {
-    fn deserialize_reader<R: Read>(reader: &mut R) -> io::Result<FinalBlock> {
-        let merged = MergedBlock::deserialize_reader(reader)?;
-        let certificate =
-            merged.block.header.is_staked().then(|| Certificate::deserialize_reader(reader)).transpose()?;
-        Ok(FinalBlock { merged, certificate })
     }
 }

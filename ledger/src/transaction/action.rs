@@ -2,17 +2,17 @@
 
 use borsh::{BorshDeserialize, BorshSerialize};
 
-use super::{MIN_ALLOWANCE, SignedMessage};
+use super::rules::check_inputs;
+use super::{MAX_NODES, Nodes, OutputRef, Pair};
 use crate::codec::encode;
 use crate::hash::{BucketId, Hash};
-use crate::mempool::Statement;
-use crate::transaction::{MAX_NODES, Nodes, OutputRef, Pair, check_inputs};
+use crate::voting::{MIN_ALLOWANCE, SignedMessage};
 use crate::wallet::PublicKey;
 
 /// Prefix of what the id of a request is the hash of.
 const REQUEST_DOMAIN: &[u8] = b"wizefs request v1\0";
 
-/// The body of a transaction. It needs rules 2. [`crate::Body::action`] finds it, and [`Statement::from`] states it.
+/// The body of a transaction. It needs rules 2. [`crate::Body::action`] finds it, and [`crate::Statement::from`] states it.
 #[derive(Debug, Clone, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 #[borsh(use_discriminant = true)]
 #[repr(u8)]
@@ -46,7 +46,7 @@ pub enum StakeOp {
     } = 0,
     /// The author gives up its vote.
     Back = 1,
-    /// The author gets its coins as output 0, [`super::UNBONDING_US`] after that.
+    /// The author gets its coins as output 0, [`crate::stake::UNBONDING_US`] after that.
     Fetch = 2,
     /// A voter has signed twice, so its coins burn and its vote ends.
     Evidence(Box<DoubleSignature>) = 3,
@@ -118,17 +118,6 @@ impl Request {
             Request::Stake(_) => Err("coins need no request"),
             Request::Value(pair) if pair.left == 0 && pair.before == 0 => pair.check_shape(),
             Request::Value(_) => Err("a requested value has only one part"),
-        }
-    }
-}
-
-impl From<Request> for Statement {
-    fn from(request: Request) -> Statement {
-        match request {
-            Request::Hand { bucket, owner } => Statement::Hand { bucket, owner },
-            Request::Nodes(nodes) => Statement::Nodes(nodes),
-            Request::Stake(op) => Action::Stake(op).into(),
-            Request::Value(pair) => Statement::KeyValue(pair),
         }
     }
 }

@@ -36,7 +36,7 @@ pub struct Message {
     pub round: u32,
     /// The step.
     pub kind: MessageKind,
-    /// See [`super::Voters::value_of`]. None is a vote for no block.
+    /// The value of a block, see `Voters::value_of`. None is a vote for no block.
     pub value: Option<Hash>,
     /// Of a proposal that repeats a block: the round in which that got enough prevotes.
     pub valid_round: Option<u32>,
