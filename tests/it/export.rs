@@ -274,10 +274,11 @@ fn a_copy_exports_the_history_of_two_homes_and_a_new_key_with_the_signatures_of_
     assert!(users.split(' ').all(|user| user.contains('@') && !user.ends_with("@lab")), "{users}");
     assert_eq!(json!([verdict(office, "case", 0)["files"], verdict(office, "case", 0)["complete"]]), json!([3, true]));
     assert_eq!(column(office, "case/audit.csv", "via"), "command command command command");
-    lab.run("stop").expect(0);
-    assert!(office.run_long("export docs alone").expect(62).stderr.contains("nothing is exported"));
+    // Of two machines, only the first has a vote.
+    office.run("stop").expect(0);
+    assert!(lab.run_long("export docs alone").expect(62).stderr.contains("nothing is exported"));
     assert_eq!(
-        office.shell("wizefs log docs --json").json_lines().iter().filter(|line| line["status"] == "pending").count(),
+        lab.shell("wizefs log docs --json").json_lines().iter().filter(|line| line["status"] == "pending").count(),
         0
     );
 }
