@@ -120,7 +120,11 @@ fn a_master_with_a_full_disk_is_replaced_until_it_has_space() {
         others_only.iter().any(|root| is_master(root))
     });
     assert!(!is_master(all[full]));
-    assert!(problem(all[full]).ends_with("is full"), "{}", problem(all[full]));
+    // The node may have given up its reserve only after the last filling. Then its disk is merely almost full.
+    eventually("it to say that its disk is full", || {
+        fill_up(&all[full].path(""));
+        problem(all[full]).ends_with("is full")
+    });
     assert_ne!(put(all[full], NAMES[full], "refused").code, 0);
     for other in others(full) {
         put_finally(all[other], NAMES[other], "without-it");
