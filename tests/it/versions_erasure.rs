@@ -20,6 +20,17 @@ fn filled(line: &str, bucket: &str, version: &Version) -> String {
     line.replace("BUCKET", bucket).replace("TXID", &version.txid)
 }
 
+/// The pieces in these records of a pack, without their ids, because the ledger has those too.
+fn pieces_in(mut records: &[u8]) -> Vec<u8> {
+    let mut pieces = Vec::new();
+    while let Some((head, rest)) = records.split_first_chunk::<45>() {
+        let (body, next) = rest.split_at(u32::from_le_bytes(head[37..41].try_into().unwrap()) as usize);
+        pieces.extend(if head[4] == 0 { body } else { &[] });
+        records = next;
+    }
+    pieces
+}
+
 // docs: VERSIONS#erasing
 #[test]
 fn no_file_of_the_root_has_an_erased_content() {
@@ -30,9 +41,9 @@ fn no_file_of_the_root_has_an_erased_content() {
             root.run("bucket versions b on").expect(0);
             let before = packs(&root).iter().flat_map(|pack| fs::read(pack).unwrap()).count();
             let secret = Version::put(&root, "b/a", seed, 150_000);
-            // An encrypted bucket stores other bytes. They are in the middle of what the packs have got.
+            // An encrypted bucket stores other bytes. They are in the records that the packs have got.
             let all: Vec<u8> = packs(&root).iter().flat_map(|pack| fs::read(pack).unwrap()).collect();
-            let stored = if flags.contains("pass") { &all[before + 100..all.len() - 2000] } else { &secret.content };
+            let stored = if flags.contains("pass") { &pieces_in(&all[before..]) } else { &secret.content };
             let other = Version::put(&root, "b/other", seed + 1, 3000);
             Version::put(&root, "b/other", seed + 2, 3000);
             Version::put(&root, "b/a", seed + 3, 3000);

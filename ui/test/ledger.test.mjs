@@ -46,7 +46,7 @@ test('coins go to a second wallet, and mistakes are said before they happen', as
   const card = page.getByRole('listitem').filter({ hasText: 'default' });
   await card.getByRole('button', { name: 'Send' }).click();
   const dialog = page.getByRole('dialog');
-  await dialog.getByLabel('Address').fill(`${address.slice(0, -1)}x`);
+  await dialog.getByLabel('Address').fill(`${address.slice(0, -1)}${address.endsWith('x') ? 'y' : 'x'}`);
   await dialog.getByText('This is not an address').waitFor();
   await dialog.getByLabel('Address').fill(address);
   await dialog.getByLabel('Coins').fill('99999999');
