@@ -46,6 +46,7 @@ mod restate;
 mod rules;
 mod seal;
 pub(crate) mod stake;
+mod stake_line;
 mod submit;
 #[cfg(test)]
 pub(crate) mod tests;

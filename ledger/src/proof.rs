@@ -4,6 +4,7 @@ use crate::hash::Hash;
 
 mod file;
 mod policy;
+pub(crate) mod stake;
 mod state;
 mod time;
 mod token;

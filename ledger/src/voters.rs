@@ -52,7 +52,12 @@ impl Voters {
 
     /// What is voted on for a block after which these are the voters. So a certificate also proves who votes next.
     pub fn value_of(&self, block: &BlockHash) -> Hash {
-        Hash::of(&[VALUE_DOMAIN, &block.0, &self.hash().0])
+        Voters::value(block, &self.hash())
+    }
+
+    /// As [`Voters::value_of`], from their hash.
+    pub(crate) fn value(block: &BlockHash, voters: &Hash) -> Hash {
+        Hash::of(&[VALUE_DOMAIN, &block.0, &voters.0])
     }
 
     /// A message of one of them, which repeats no block.
@@ -73,6 +78,18 @@ impl Voters {
     /// Whether they have more than a third of the weight, so that one of them is honest.
     pub fn include_honest(&self, is_counted: impl Fn(usize) -> bool) -> bool {
         3 * self.weight(is_counted) > self.weight(|_| true)
+    }
+
+    /// Their share of the weight, rounded down.
+    pub(crate) fn percent(&self, is_counted: impl Fn(usize) -> bool) -> u8 {
+        (100 * self.weight(is_counted)).checked_div(self.weight(|_| true)).unwrap_or_default() as u8
+    }
+
+    /// How many of them may fail, whichever they are.
+    pub fn may_fail(&self) -> usize {
+        let mut places: Vec<usize> = (0..self.list.len()).collect();
+        places.sort_by_key(|at| self.list[*at].weight);
+        (1..places.len()).take_while(|lost| self.are_quorum(|at| places[..places.len() - lost].contains(&at))).count()
     }
 
     fn weight(&self, is_counted: impl Fn(usize) -> bool) -> u128 {

@@ -209,7 +209,8 @@ impl Ledger {
     ) -> Result<Option<&'a Certificate>> {
         let Some((voters, value)) = self.voters().zip(checked.value_of(header)) else { return Ok(None) };
         let certificate = certificate.ok_or("it has no certificate");
-        let valid = certificate.and_then(|certificate| certificate.check(&voters, header, value).map(|()| certificate));
+        let place = (header.chain, header.height);
+        let valid = certificate.and_then(|certificate| certificate.check(&voters, place, value).map(|()| certificate));
         valid.map(Some).map_err(|why| LedgerError::Refused(format!("block {}: {why}", header.height)))
     }
 

@@ -127,6 +127,10 @@ impl Ledger {
         self.revive()?;
         let _sealer = self.sealer.lock();
         self.check_health()?;
+        // The master may not have noticed yet that its last block was the switch.
+        if self.is_staked() {
+            return Ok(None);
+        }
         let sealed = Sealed(&*self.store);
         let sealed = Memo::new(&sealed);
         let mut applied = Applied::new(self.next_at(None));

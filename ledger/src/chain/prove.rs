@@ -54,8 +54,23 @@ impl Ledger {
     /// # Errors
     /// It is erased; or see [`LedgerError`].
     pub fn prove(&self, txid: &TxId) -> Result<Option<ProofFile>> {
-        let (checkpoint, size) = self.newest_checkpoint();
+        let (checkpoint, size) = self.newest_checkpoint()?;
         self.prove_at(txid, checkpoint, size)
+    }
+
+    /// As [`Ledger::prove`]. Under stake, the checkpoint is that of the first block with a certificate whose log has the transaction.
+    /// So the proof shows the earliest time that the voters have signed.
+    ///
+    /// # Errors
+    /// As there.
+    pub fn prove_earliest(&self, txid: &TxId) -> Result<Option<ProofFile>> {
+        let index = self.transaction(txid)?.and_then(|logged| logged.index);
+        let Some(block) = index.map(|index| self.first_certified(index)).transpose()?.flatten() else {
+            return self.prove(txid);
+        };
+        let (size, root) = (block.header.log_size, block.header.log_root);
+        let note = Checkpoint { origin: crate::checkpoint::origin(&self.chain), size, root }.sign(&self.log_key);
+        self.prove_at(txid, note + &self.stake_line(&block)?, size)
     }
 
     /// As [`Ledger::prove`], for a checkpoint of `size` entries.
@@ -209,7 +224,7 @@ impl Ledger {
     /// Prove the coinbase that repeats the state root after a block.
     fn prove_next_coinbase(&self, block: u64) -> Result<ProofFile> {
         // A block is in the store a moment before it is the last one.
-        let (checkpoint, size) = self.newest_checkpoint();
+        let (checkpoint, size) = self.newest_checkpoint()?;
         let next = self.block(block + 1)?.filter(|next| next.header.log_size <= size);
         let next = next.ok_or_else(|| LedgerError::Refused("the chain's nodes seal blocks together".into()))?;
         let coinbase = self.transaction_at(next.header.first_index)?;
@@ -264,7 +279,7 @@ impl Ledger {
     /// # Errors
     /// The log is not that long; or see [`LedgerError`].
     pub fn prove_since(&self, old: u64) -> Result<ConsistencyFile> {
-        let (checkpoint, size) = self.newest_checkpoint();
+        let (checkpoint, size) = self.newest_checkpoint()?;
         let path = self.consistency_proof(old, size)?.path;
         Ok(ConsistencyFile { old, path, checkpoint })
     }
@@ -294,9 +309,12 @@ impl Ledger {
     }
 
     /// The newest checkpoint, and the size of its log.
-    fn newest_checkpoint(&self) -> (String, u64) {
-        let live = self.live.lock();
-        (live.checkpoint.clone(), live.tip.header.log_size)
+    fn newest_checkpoint(&self) -> Result<(String, u64)> {
+        let (note, tip) = {
+            let live = self.live.lock();
+            (live.checkpoint.clone(), live.tip.clone())
+        };
+        Ok((note + &self.stake_line(&tip)?, tip.header.log_size))
     }
 
     /// The first `width` hashes of a tile, in the format of C2SP `tlog-tiles`. None if there is no such tile.

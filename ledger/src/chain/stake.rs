@@ -4,9 +4,10 @@ use super::*;
 use crate::state::Look;
 use crate::state::stake::Stake;
 use crate::state::stake::are_enough;
-use crate::transaction::Body;
 use crate::transaction::action::{Action, Agreement, Request, StakeOp};
+use crate::transaction::{Body, Role};
 use crate::voters::Voters;
+use crate::voting::MIN_VOTERS;
 use crate::wallet::PublicKey;
 
 /// A request to which a machine has agreed, and that is not stated yet.
@@ -104,6 +105,35 @@ impl Ledger {
         }
         for one in &mut open {
             one.is_decided = are_enough(&nodes, |node| one.agreed.contains(&node.number));
+        }
+        Ok(open)
+    }
+
+    /// The weights that nodes have asked for by locking coins, as requests to which nobody has agreed. Each node has its own, so that
+    /// none can hold up another's. One more has them all, because a weight may be too large without the others.
+    ///
+    /// # Errors
+    /// See [`LedgerError`].
+    pub fn requested_weights(&self) -> Result<Vec<OpenRequest>> {
+        let _sealer = self.sealer.lock();
+        let (sealed, nodes) = (Sealed(&*self.store), self.nodes().unwrap_or_default());
+        let (mut together, mut wanted) = (nodes.clone(), Vec::new());
+        for at in (0..nodes.list.len()).filter(|at| nodes.list[*at].role == Role::Miner) {
+            let stake = self.read(Look(&sealed).stake(&nodes.list[at].wallet))?.filter(|stake| stake.back_us.is_none());
+            let mut single = nodes.clone();
+            single.list[at].stake = stake.map_or(0, |stake| stake.coins);
+            together.list[at].stake = single.list[at].stake;
+            wanted.extend(nodes.is_staked().then(|| single.balanced()));
+        }
+        let have_all_locked = together.list.iter().all(|node| node.role != Role::Miner || node.stake > 0);
+        if nodes.is_staked() || have_all_locked && together.voters().count() >= MIN_VOTERS {
+            wanted.push(together.balanced());
+        }
+        let (hash, mut open) = (self.read(Look(&sealed).nodes_hash())?, Vec::<OpenRequest>::new());
+        for request in wanted.into_iter().filter(|wanted| *wanted != nodes).map(Request::Nodes) {
+            if open.iter().all(|known| known.request != request) {
+                open.push(OpenRequest { id: request.id(&hash), request, agreed: Vec::new(), is_decided: false });
+            }
         }
         Ok(open)
     }

@@ -28,7 +28,11 @@ impl Certificates {
             let value = changed.as_ref().unwrap_or(voters).value_of(&header.hash());
             let certificate = row(certificate_key(header.height)).and_then(|bytes| decode::<Certificate>(&bytes).ok());
             let certificate = certificate.ok_or("its certificate is missing or malformed");
-            problems.extend(certificate.and_then(|certificate| certificate.check(voters, header, value)).err());
+            problems.extend(
+                certificate
+                    .and_then(|certificate| certificate.check(voters, (header.chain, header.height), value))
+                    .err(),
+            );
         }
         if let Some(changed) = changed {
             let is_stored = row(voters_key(header.height)) == Some(encode(&changed));

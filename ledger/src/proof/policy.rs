@@ -2,6 +2,7 @@
 
 use std::collections::{HashMap, HashSet};
 
+use super::stake::{Certified, StakeKey, StakeLine};
 use super::witness::{Cosignature, Cosigner, Witness};
 use crate::checkpoint::{Checkpoint, CheckpointError, ED25519, NoteLine, Vkey, hex4};
 
@@ -9,6 +10,8 @@ use crate::checkpoint::{Checkpoint, CheckpointError, ED25519, NoteLine, Vkey, he
 #[derive(Debug, Clone, Default)]
 pub struct Policy {
     logs: Vec<Vkey>,
+    /// For their logs, no other key counts, because every member has the log's key.
+    stakes: Vec<StakeKey>,
     /// By name, in the order of the file. A group may name only entries above it.
     members: HashMap<String, Member>,
     quorum: Option<String>,
@@ -44,7 +47,7 @@ pub struct BadPolicy {
 /// The verdict of a policy about a checkpoint with valid signatures.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Trust {
-    /// A trusted log and enough witnesses have signed it.
+    /// A trusted log and enough witnesses have signed it. Of a stake key, this has the hash of the first voters.
     Trusted(Vkey),
     /// No signature of its log has a trusted key. Contains the ids of the keys in hex.
     NoTrustedKey(Vec<String>),
@@ -56,6 +59,17 @@ impl Policy {
     /// Trust these logs, without witnesses.
     pub fn of_logs(logs: Vec<Vkey>) -> Policy {
         Policy { logs, ..Policy::default() }
+    }
+
+    /// Trust the log with this verifier key or stake key. None if the text is neither.
+    pub fn of_key(key: &str) -> Option<Policy> {
+        let mut policy = Policy::default();
+        policy.add_unique(key, &mut Taken::default()).ok().map(|()| policy)
+    }
+
+    /// Trust one more chain under stake.
+    pub fn add_stake(&mut self, key: StakeKey) {
+        self.stakes.push(key);
     }
 
     /// Trust one more log.
@@ -145,11 +159,13 @@ impl Policy {
     }
 
     fn add_unique(&mut self, key: &str, taken: &mut Taken) -> Result<(), &'static str> {
-        let key = Vkey::parse(key).ok_or("not the verifier key of a log")?;
-        if !taken.logs.insert(key.key) {
+        let (log, stake) = (Vkey::parse(key), StakeKey::parse(key));
+        let bytes = log.as_ref().map(|log| log.key).or(stake.as_ref().map(|stake| stake.voters.0));
+        if !taken.logs.insert(bytes.ok_or("not the verifier key of a log")?) {
             return Err("the key of a log appears twice");
         }
-        self.logs.push(key);
+        self.logs.extend(log);
+        self.stakes.extend(stake);
         Ok(())
     }
 
@@ -206,14 +222,38 @@ impl Policy {
         let (checkpoint, text, signatures) = Checkpoint::parse(note).ok_or(CheckpointError::Malformed)?;
         let lines: Vec<NoteLine<'_>> = signatures.lines().filter_map(NoteLine::parse).collect();
         let of_log = |log: &&Vkey| log.name == checkpoint.origin && lines.iter().any(|line| line.is_of(log, ED25519));
-        let Some(log) = self.logs.iter().find(of_log) else {
+        let log = match self.stakes.iter().any(|stake| stake.origin == checkpoint.origin) {
+            true => self.certified(note)?.map(|Certified { key, .. }| Vkey { name: key.origin, key: key.voters.0 }),
+            false => self
+                .logs
+                .iter()
+                .find(of_log)
+                .map(|log| Checkpoint::verify(note, log).map(|_| log.clone()))
+                .transpose()?,
+        };
+        let Some(log) = log else {
             let of_origin = lines.iter().filter(|line| line.name == checkpoint.origin);
             return Ok(Trust::NoTrustedKey(of_origin.map(|line| hex4(&line.id)).collect()));
         };
-        Checkpoint::verify(note, log)?;
         let quorum = self.quorum.as_deref().unwrap_or("none");
         let enough = quorum == "none" || self.has_seen(quorum, &checkpoint, text, &lines)?;
-        Ok(if enough { Trust::Trusted(log.clone()) } else { Trust::TooFewWitnesses(log.clone()) })
+        Ok(if enough { Trust::Trusted(log) } else { Trust::TooFewWitnesses(log) })
+    }
+
+    /// The block of a checkpoint, if the note shows that the voters of a stake key in this policy have signed it.
+    ///
+    /// # Errors
+    /// As [`Policy::judge`].
+    pub fn certified(&self, note: &str) -> Result<Option<Certified>, CheckpointError> {
+        let (checkpoint, _, signatures) = Checkpoint::parse(note).ok_or(CheckpointError::Malformed)?;
+        let mut first = None;
+        for line in signatures.lines().filter_map(NoteLine::parse).filter(|line| line.name == checkpoint.origin) {
+            if let Some(key) = self.stakes.iter().find(|key| key.has_made(&line)) {
+                let certified = StakeLine::check(&line.signature, key, &checkpoint);
+                first = first.or(Some(certified.ok_or(CheckpointError::Signature)?));
+            }
+        }
+        Ok(first)
     }
 
     fn has_seen(

@@ -83,6 +83,13 @@ pub struct Agreement {
     pub request: Request,
 }
 
+impl Agreement {
+    /// The id of its request.
+    pub fn id(&self) -> Hash {
+        self.request.id(&self.nodes)
+    }
+}
+
 /// A statement that is valid under stake only after others have agreed to it. It has the bytes of that statement's body.
 #[derive(Debug, Clone, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 #[borsh(use_discriminant = true)]

@@ -3,7 +3,6 @@
 use borsh::{BorshDeserialize, BorshSerialize};
 
 use super::Voters;
-use crate::block::Header;
 use crate::hash::Hash;
 use crate::voting::MessageKind;
 
@@ -24,15 +23,19 @@ impl Certificate {
         Certificate { round, signatures }
     }
 
-    /// Check that more than two thirds of `voters` have precommitted this value for the block. The error is the broken rule.
-    pub(crate) fn check(&self, voters: &Voters, header: &Header, value: Hash) -> Result<(), &'static str> {
+    pub(crate) fn has_signer(&self, at: usize) -> bool {
+        self.signatures.iter().any(|(place, _)| usize::from(*place) == at)
+    }
+
+    /// Check that more than two thirds of `voters` have precommitted this value at a height. The error is the broken rule.
+    pub(crate) fn check(&self, voters: &Voters, (chain, height): (Hash, u64), value: Hash) -> Result<(), &'static str> {
         if !self.signatures.is_sorted_by(|(one, _), (next, _)| one < next) {
             return Err("its certificate does not name each voter once, in order");
         }
-        if !voters.are_quorum(|at| self.signatures.iter().any(|(place, _)| usize::from(*place) == at)) {
+        if !voters.are_quorum(|at| self.has_signer(at)) {
             return Err("its certificate needs more than two thirds of the stake");
         }
-        let message = voters.message(header.chain, header.height, self.round, MessageKind::Precommit, Some(value));
+        let message = voters.message(chain, height, self.round, MessageKind::Precommit, Some(value));
         let is_valid = |(place, signature): &(u8, [u8; 64])| {
             let voter = voters.list.get(usize::from(*place));
             voter.is_some_and(|voter| message.with_signature(*signature).is_signed_by(&voter.key))
