@@ -322,7 +322,8 @@ fn has_sealed_alone(me: u64, ledger: &Ledger) -> Result<bool, LedgerError> {
 pub fn blocks_after(ledger: &Ledger, after: u64) -> Result<Reply, LedgerError> {
     let (mut blocks, mut size) = (Vec::new(), 0);
     for height in after.saturating_add(1)..=ledger.tip().header.height {
-        let Some(block) = ledger.merged_at(height)? else { break };
+        // A block under stake is worth nothing without its certificate, so the engine sends those.
+        let Some(block) = ledger.merged_at(height)?.filter(|merged| !merged.block.header.is_staked()) else { break };
         size += block.transactions.iter().map(Vec::len).sum::<usize>();
         blocks.push(block);
         if size >= BLOCKS_AT_ONCE {

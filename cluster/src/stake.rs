@@ -11,6 +11,7 @@ mod height;
 mod host;
 pub(crate) mod journal;
 mod lanes;
+mod newest;
 pub(crate) mod packet;
 mod seen;
 

@@ -12,6 +12,7 @@ use super::context::Context;
 use super::height::Height;
 use super::journal::{Entry, Journal};
 use super::lanes::Lanes;
+use super::newest::Question;
 use super::packet::{Content, Packet};
 use super::seen::Seen;
 use super::{Now, Result};
@@ -37,6 +38,8 @@ pub enum Event {
     Adopted(Vec<(BucketId, u64)>),
     /// A voter has signed twice. State that as evidence, but not on this thread, because a full mempool waits for the engine.
     DoubleSignature(Box<DoubleSignature>),
+    /// This node has every block that was final anywhere when [`Engine::ask_newest`] first got this number.
+    Newest(u64),
 }
 
 /// Who takes part in the next block.
@@ -85,6 +88,9 @@ pub struct Engine {
     instance: u64,
     /// The heights that the others have had since this start. None once this node has the blocks of enough of them.
     reported: Option<BTreeMap<u64, u64>>,
+    /// Whether this node signs nothing, because it may have forgotten its votes.
+    abstains: bool,
+    question: Option<Question>,
     /// Whether a write was broken off, by an error or by the end of the last process.
     must_recover: bool,
     /// Whether the disk may have votes for the next block that are not in memory.
@@ -113,6 +119,8 @@ impl Engine {
             down: BTreeSet::new(),
             instance,
             reported: Some(BTreeMap::new()),
+            abstains: false,
+            question: None,
             must_recover: true,
             must_load: true,
             failure: None,
@@ -124,6 +132,20 @@ impl Engine {
     /// Let the pending transactions below `cut` be sent. They and their data must be on the disk.
     pub fn hand_in_below(&mut self, cut: u64) {
         self.lanes.hand_in_below(cut);
+    }
+
+    /// Follow the others without voting, or end that. It does not take back a vote that has begun.
+    pub fn abstain(&mut self, abstains: bool) {
+        self.abstains = abstains;
+    }
+
+    /// Ask the voters for their newest blocks, until [`Event::Newest`]. With the same number, only those are asked again that have
+    /// not answered. No other start may have used the number.
+    pub fn ask_newest(&mut self, number: u64) {
+        let question = self.question.take().filter(|open| open.number == number).unwrap_or(Question::new(number));
+        let silent = self.roster.voters.iter().copied().filter(|node| !question.has_answered(*node)).collect();
+        self.send(silent, Content::GetNewest(number));
+        self.question = Some(question);
     }
 
     /// Note that a node cannot be reached. Its next packet ends that.
@@ -198,6 +220,16 @@ impl Engine {
                     reported.entry(from).and_modify(|lowest| *lowest = height.min(*lowest)).or_insert(height);
                 }
             }
+            Content::GetNewest(number) => {
+                self.is_voting()
+                    .into_iter()
+                    .for_each(|is_voting| self.send(vec![from], Content::Newest(number, is_voting)));
+            }
+            Content::Newest(number, is_voting) => {
+                if let Some(question) = self.question.as_mut().filter(|open| open.number == number) {
+                    question.note_answer(from, height.saturating_add(is_voting.into()));
+                }
+            }
             Content::Lane(lane) => self.lanes.replace(from, lane, now),
             Content::Waking(bytes) => self.wake(&[bytes], now)?,
             Content::GetProposal(value) => self.voting.iter_mut().for_each(|voting| voting.serve(from, value)),
@@ -254,7 +286,24 @@ impl Engine {
             let blocks = self.requests.answer(&self.ledger, to, now.elapsed)?;
             self.send(vec![to], Content::Blocks(blocks));
         }
+        self.judge_question();
         Ok(())
+    }
+
+    /// Whether this node has signed anything about the next block. None while it does not know that.
+    fn is_voting(&self) -> Option<bool> {
+        let is_unknown = self.roster.voters.contains(&self.me) && (self.abstains || self.must_load);
+        (!is_unknown).then_some(self.voting.is_some())
+    }
+
+    fn judge_question(&mut self) {
+        let (own, Roster { tip, context, voters, .. }) = (self.is_voting(), &self.roster);
+        let answered = self.question.take_if(|question| {
+            own.into_iter().for_each(|is_voting| question.note_answer(self.me, tip + u64::from(is_voting)));
+            let is_covered = |place: usize| question.is_covered(voters[place], *tip);
+            context.as_ref().is_none_or(|context| context.voters.are_quorum(is_covered))
+        });
+        self.events.extend(answered.map(|question| Event::Newest(question.number)));
     }
 
     /// Send the height and the lane of this node, if they are due.
@@ -292,7 +341,7 @@ impl Engine {
     /// The next height and the place of this node in it, if it may begin to vote.
     fn seat(&mut self) -> Option<(Context, u8)> {
         let place = self.roster.voters.iter().position(|node| *node == self.me)?;
-        (self.voting.is_none() && self.is_up_to_date())
+        (self.voting.is_none() && !self.abstains && self.is_up_to_date())
             .then(|| self.roster.context.clone())
             .flatten()
             .zip(place.try_into().ok())

@@ -56,6 +56,10 @@ pub(crate) enum Content {
     /// Send the final blocks above the height.
     GetBlocks,
     Blocks(Vec<FinalBlock>),
+    /// Name the highest block that may be final somewhere. The number is that of the question.
+    GetNewest(u64),
+    /// That number, and whether the sender votes on the block above its height.
+    Newest(u64, bool),
 }
 
 impl Content {

@@ -232,7 +232,7 @@ impl World {
         for event in events {
             match event {
                 Event::Send(numbers, packet) => self.send(place, &numbers, &packet),
-                Event::Adopted(_) => {}
+                Event::Adopted(_) | Event::Newest(_) => {}
                 Event::DoubleSignature(double) => {
                     assert_eq!(
                         Some(double.key),
