@@ -1,6 +1,6 @@
 // Forms that are read only when they are sent, and the button that chooses files.
 import type { ComponentChildren, JSX } from 'preact';
-import { useRef } from 'preact/hooks';
+import { useRef, useState } from 'preact/hooks';
 import { now } from './live.ts';
 import { Dialog, Trouble, useWork } from './parts.tsx';
 import { t } from './texts.ts';
@@ -41,6 +41,21 @@ export const Ask = ({ title, action, isFinal, send, close, children }: AskProps)
         </div>
       </form>
     </Dialog>
+  );
+};
+
+type AskButtonProps = Omit<AskProps, 'close'> & { label?: string; disabled?: boolean };
+
+/** A button that opens such a dialog. Without a label, it says the title. */
+export const AskButton = ({ label, disabled, ...dialog }: AskButtonProps): JSX.Element => {
+  const [asks, setAsks] = useState(false);
+  return (
+    <>
+      <button type="button" disabled={disabled} onClick={() => setAsks(true)}>
+        {label ?? dialog.title}
+      </button>
+      {asks && <Ask {...dialog} close={() => setAsks(false)} />}
+    </>
   );
 };
 

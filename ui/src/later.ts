@@ -11,6 +11,7 @@ export { Past } from './screens/past.tsx';
 export { Search } from './screens/search.tsx';
 export { Settings } from './screens/settings.tsx';
 export { Sites } from './screens/sites.tsx';
+export { StakeNotices } from './screens/stake-notices.tsx';
 export { OneToken } from './screens/token.tsx';
 export { Versions } from './screens/versions.tsx';
 export { Wallet } from './screens/wallet.tsx';

@@ -5,6 +5,7 @@ import type { Place, Places } from '../api-types.ts';
 import { ask, post } from '../api.ts';
 import { safe } from '../format.ts';
 import { useData } from '../live.ts';
+import { FromOthers, useOthers } from '../others.tsx';
 import { Mark, Title, Trouble, useWork } from '../parts.tsx';
 import { go } from '../route.ts';
 import { t } from '../texts.ts';
@@ -45,6 +46,7 @@ export const AddFolder = (): JSX.Element => {
   const [isNew, setIsNew] = useState(false);
   const [encrypts, setEncrypts] = useState(false);
   const { fields, chosen } = useNewPassphrase();
+  useOthers();
   const wanted = { encrypts, passphrase: chosen };
   const encryption = (
     <>
@@ -65,6 +67,7 @@ export const AddFolder = (): JSX.Element => {
       <Title>{t.whichFolder}</Title>
       <p>{t.whichFolderWhy}</p>
       <p>{t.keeping.takesSpace}</p>
+      <FromOthers addsFolder />
       <div class="tabs" role="group" aria-label={t.whichFolder}>
         <button type="button" aria-pressed={!isNew} onClick={() => setIsNew(false)}>
           {t.oneOfMine}

@@ -1,14 +1,17 @@
 // The computers that keep one history together: which there are, whether they can be reached, and how one is added.
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
-import type { Invited, NodeLine, NodeList, StatusReply } from '../api-types.ts';
+import { useEffect, useState } from 'preact/hooks';
+import type { Invited, NodeLine, NodeList, StakeReply, StatusReply } from '../api-types.ts';
 import { ask, post } from '../api.ts';
 import { number } from '../format.ts';
-import { useData, useProgress } from '../live.ts';
+import { type Loaded, useData, useProgress } from '../live.ts';
 import { Command, Dialog, Mark, More, Time, Title, Trouble, useWork } from '../parts.tsx';
 import { t } from '../texts.ts';
+import { words } from '../texts/stake.ts';
 import { Copies } from './copies.tsx';
 import { Join } from './join.tsx';
+import { Requested, Requests, requestIn } from './requests.tsx';
+import { Abstains, Stake, StandsStill } from './stake.tsx';
 
 export const Computers = (): JSX.Element => {
   const { data, failure, reload } = useData(() => ask<NodeList>('/v1/nodes'), []);
@@ -17,6 +20,7 @@ export const Computers = (): JSX.Element => {
   // Nothing tells the page that a computer was switched off.
   useProgress(true, reload);
   const nodes = data?.nodes ?? [];
+  const stake = useStake(nodes);
   return (
     <>
       <header class="head">
@@ -32,33 +36,58 @@ export const Computers = (): JSX.Element => {
           <Join />
         </>
       )}
-      {nodes.length > 1 && (
-        <>
-          <p class="big">
-            <Agreement nodes={nodes} pending={status?.ledger.pending ?? 0} />
-          </p>
-          <ul class="cards">
-            {nodes.map((node) => (
-              <Card key={node.number} node={node} done={reload} />
-            ))}
-          </ul>
-          <Copies nodes={nodes} />
-          {!hasMajority(nodes) && <GoOnAlone done={reload} />}
-        </>
-      )}
-      {invites && <Invite close={() => setInvites(false)} />}
+      {nodes.length > 1 && <Several nodes={nodes} loaded={stake} pending={status?.ledger.pending ?? 0} done={reload} />}
+      {invites && <Invite isStaked={!!stake.data?.is_staked} close={() => setInvites(false)} />}
     </>
   );
 };
 
-/** A change is final when most of the computers with a vote have it. */
+/** The stake, loaded again when a computer comes or goes. A lone node asks nothing. */
+const useStake = (nodes: NodeLine[]): Loaded<StakeReply | null> => {
+  const isShared = nodes.length > 1;
+  const loaded = useData(async () => (isShared ? ask<StakeReply>('/v1/stake') : null), [isShared]);
+  useEffect(() => {
+    if (loaded.data) loaded.reload();
+  }, [nodes.map((node) => node.reachable).join()]);
+  return loaded;
+};
+
+type SeveralProps = { nodes: NodeLine[]; loaded: Loaded<StakeReply | null>; pending: number; done: () => void };
+
+const Several = ({ nodes, loaded, pending, done }: SeveralProps): JSX.Element | null => {
+  const { data: stake, failure, reload } = loaded;
+  if (!stake && !failure) return null;
+  const isStaked = !!stake?.is_staked;
+  const moves = stake?.is_staked ? stake.has_quorum : hasMajority(nodes);
+  return (
+    <>
+      <p class="big">{moves ? <Finality pending={pending} /> : <TooFew stake={stake} />}</p>
+      {isStaked && !moves && <p>{words.stake.keptHere}</p>}
+      {stake?.abstains && <Abstains stake={stake} reload={reload} />}
+      <Requests own={nodes.find((node) => node.own)?.name ?? ''} />
+      <ul class="cards">
+        {nodes.map((node) => (
+          <Card key={node.number} node={node} done={done} />
+        ))}
+      </ul>
+      <Copies nodes={nodes} isStaked={isStaked} />
+      <Trouble failure={failure} again={reload} />
+      {stake && <Stake stake={stake} nodes={nodes} reload={reload} />}
+      {!moves && <GoOnAlone isStaked={isStaked} done={done} />}
+    </>
+  );
+};
+
+/** Before the switch to stake, a change is final when most of the computers with a vote have it. */
 const hasMajority = (nodes: NodeLine[]): boolean => {
   const voters = nodes.filter((node) => node.role !== 'follower' && node.role !== 'wallet');
   return voters.filter((node) => node.reachable).length * 2 > voters.length;
 };
 
-const Agreement = ({ nodes, pending }: { nodes: NodeLine[]; pending: number }): JSX.Element => {
-  if (!hasMajority(nodes)) return <Mark state="warn">{t.tooFewComputers}</Mark>;
+const TooFew = ({ stake }: { stake: StakeReply | null }): JSX.Element =>
+  stake?.is_staked ? <StandsStill stake={stake} /> : <Mark state="warn">{t.tooFewComputers}</Mark>;
+
+const Finality = ({ pending }: { pending: number }): JSX.Element => {
   if (pending > 0) return <Mark state="busy">{t.notFinalYet(pending, number(pending))}</Mark>;
   return <Mark state="ok">{t.allFinal}</Mark>;
 };
@@ -101,6 +130,8 @@ const TakeAway = ({ node, close, done }: TakeAwayProps): JSX.Element => {
       close();
       done();
     });
+  const shortId = requestIn(failure);
+  if (shortId) return <Requested title={t.takeAwayTitle(node.name)} shortId={shortId} close={close} />;
   return (
     <Dialog title={t.takeAwayTitle(node.name)} close={close}>
       <p>{t.takeAwayText(node.name)}</p>
@@ -118,7 +149,7 @@ const TakeAway = ({ node, close, done }: TakeAwayProps): JSX.Element => {
 };
 
 /** The line that the other computer needs. Each is for one computer. */
-const Invite = ({ close }: { close: () => void }): JSX.Element => {
+const Invite = ({ isStaked, close }: { isStaked: boolean; close: () => void }): JSX.Element => {
   const { busy, failure, run } = useWork();
   const [at, setAt] = useState('');
   const [made, setMade] = useState<Invited | null>(null);
@@ -136,7 +167,7 @@ const Invite = ({ close }: { close: () => void }): JSX.Element => {
             {t.inviteOnce} <Time of={made.until} />.
           </p>
           <p>
-            <small>{t.inviteSees}</small>
+            <small>{isStaked ? words.stake.inviteSees : t.inviteSees}</small>
           </p>
         </>
       ) : (
@@ -168,7 +199,7 @@ const Invite = ({ close }: { close: () => void }): JSX.Element => {
 };
 
 /** When most computers are lost for good, this one can continue with the history that it has. */
-const GoOnAlone = ({ done }: { done: () => void }): JSX.Element => {
+const GoOnAlone = ({ isStaked, done }: { isStaked: boolean; done: () => void }): JSX.Element => {
   const { busy, failure, run } = useWork();
   const [asks, setAsks] = useState(false);
   const recover = (): void =>
@@ -187,6 +218,7 @@ const GoOnAlone = ({ done }: { done: () => void }): JSX.Element => {
       {asks && (
         <Dialog title={t.goOnAlone} close={() => setAsks(false)}>
           <p>{t.goOnAloneText}</p>
+          {isStaked && <p>{words.stake.endsVoting}</p>}
           <Trouble failure={failure} />
           <div class="row">
             <button type="button" class="danger" disabled={busy} onClick={recover}>

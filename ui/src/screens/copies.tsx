@@ -7,8 +7,11 @@ import { safe } from '../format.ts';
 import { useData, useProgress } from '../live.ts';
 import { Dialog, Mark, Trouble, useWork } from '../parts.tsx';
 import { t } from '../texts.ts';
+import { words } from '../texts/stake.ts';
+import { Readers } from './readers.tsx';
+import { Requested, requestIn } from './requests.tsx';
 
-export const Copies = ({ nodes }: { nodes: NodeLine[] }): JSX.Element => {
+export const Copies = ({ nodes, isStaked }: { nodes: NodeLine[]; isStaked: boolean }): JSX.Element => {
   const { data, failure, reload } = useData(
     () => ask<CopyList>('/v1/nodes/copies'),
     [nodes.map((node) => [node.name, node.reachable])],
@@ -23,13 +26,14 @@ export const Copies = ({ nodes }: { nodes: NodeLine[] }): JSX.Element => {
       <h2>{t.whichWhere}</h2>
       <Trouble failure={failure} again={reload} />
       {data && buckets.length === 0 && <p>{t.noSharedFolder}</p>}
+      {isStaked && buckets.length > 0 && <p>{words.readers.explained}</p>}
       {buckets.length > 0 && (
-        <table class="boxed">
+        <table class="boxed tight">
           <thead>
             <tr>
               <th scope="col">{t.folder}</th>
               <th scope="col">{t.changedOn}</th>
-              <th scope="col">{t.copiesOn}</th>
+              <th scope="col">{isStaked ? words.readers.column : t.copiesOn}</th>
               <th scope="col">
                 <span class="unseen">{t.more}</span>
               </th>
@@ -37,7 +41,7 @@ export const Copies = ({ nodes }: { nodes: NodeLine[] }): JSX.Element => {
           </thead>
           <tbody>
             {buckets.map((bucket) => (
-              <Row key={bucket.bucket} bucket={bucket} nodes={nodes} done={reload} />
+              <Row key={bucket.bucket} bucket={bucket} nodes={nodes} isStaked={isStaked} done={reload} />
             ))}
           </tbody>
         </table>
@@ -57,13 +61,26 @@ const CopyState = ({ copy }: { copy: CopyLine }): JSX.Element => {
   }
 };
 
-type RowProps = { bucket: BucketCopies; nodes: NodeLine[]; done: () => void };
+const Holders = ({ copies }: { copies: CopyLine[] }): JSX.Element => (
+  <>
+    {copies.length === 0 && t.noCopy}
+    {copies.map((copy) => (
+      <div key={copy.node}>
+        <CopyState copy={copy} />
+      </div>
+    ))}
+  </>
+);
 
-const Row = ({ bucket, nodes, done }: RowProps): JSX.Element => {
+type RowProps = { bucket: BucketCopies; nodes: NodeLine[]; isStaked: boolean; done: () => void };
+
+const Row = ({ bucket, nodes, isStaked, done }: RowProps): JSX.Element => {
   const [hands, setHands] = useState(false);
   const [taken, setTaken] = useState<HandedReply | null>(null);
   const home = nodes.find((node) => node.name === bucket.home);
   const others = nodes.filter((node) => node !== home && node.reachable);
+  // Under stake, a folder is taken only from a computer that was removed.
+  const isOrphan = isStaked ? !home : !home?.reachable;
   return (
     <tr>
       <th scope="row">{bucket.bucket}</th>
@@ -72,13 +89,11 @@ const Row = ({ bucket, nodes, done }: RowProps): JSX.Element => {
         {home?.own && <small> {t.thatIsHere}</small>}
       </td>
       <td>
-        {bucket.copies.length === 0
-          ? t.noCopy
-          : bucket.copies.map((copy) => (
-              <div key={copy.node}>
-                <CopyState copy={copy} />
-              </div>
-            ))}
+        {isStaked ? (
+          <Readers bucket={bucket} nodes={nodes} show={(copy) => <CopyState copy={copy} />} done={done} />
+        ) : (
+          <Holders copies={bucket.copies} />
+        )}
       </td>
       <td class="num">
         {home?.own && others.length > 0 && (
@@ -86,7 +101,7 @@ const Row = ({ bucket, nodes, done }: RowProps): JSX.Element => {
             {t.handOver}
           </button>
         )}
-        {!home?.reachable && (
+        {isOrphan && (
           <button type="button" onClick={() => setHands(true)}>
             {t.takeOver}
           </button>
@@ -134,6 +149,8 @@ const HandOver = ({ bucket, others, close, done }: HandOverProps): JSX.Element =
       done();
     });
   };
+  const shortId = requestIn(failure);
+  if (shortId) return <Requested title={t.handOverTitle(bucket.bucket)} shortId={shortId} close={close} />;
   return (
     <Dialog title={t.handOverTitle(bucket.bucket)} close={close}>
       <form onSubmit={send}>
@@ -174,6 +191,8 @@ const TakeOver = ({ bucket, own, close, done }: TakeOverProps): JSX.Element => {
       close();
       done(reply);
     });
+  const shortId = requestIn(failure);
+  if (shortId) return <Requested title={t.takeOverTitle(bucket.bucket)} shortId={shortId} close={close} />;
   return (
     <Dialog title={t.takeOverTitle(bucket.bucket)} close={close}>
       <p>{t.takeOverText(bucket.home ?? t.hasLeft)}</p>

@@ -10,12 +10,12 @@ import type {
   NotImported,
   NotRecording,
   Review,
-  StatusReply,
   VersionsState,
 } from '../api-types.ts';
 import { ask, post } from '../api.ts';
 import { number, safe, size } from '../format.ts';
 import { useData, useProgress } from '../live.ts';
+import { FromOthers, loadStatus } from '../others.tsx';
 import { Dialog, Mark, More, Time, Title, Trouble, useWork } from '../parts.tsx';
 import { link } from '../route.ts';
 import { t } from '../texts.ts';
@@ -27,7 +27,7 @@ import { LeftOut, LoginQuestion, Stopped, connect } from './recording.tsx';
 
 export const Folders = (): JSX.Element => {
   const { data, failure, reload } = useData(() => ask<BucketsReply>('/v1/buckets'), []);
-  const status = useData(() => ask<StatusReply>('/v1/status'), []);
+  const status = useData(loadStatus, []);
   useProgress(!!data?.buckets.some((bucket) => bucket.checking || bucket.importing?.progress), reload);
   if (data?.buckets.length === 0) return <AddFolder />;
   return (
@@ -39,6 +39,7 @@ export const Folders = (): JSX.Element => {
         </a>
       </header>
       <Trouble failure={failure} again={reload} />
+      {data && <FromOthers />}
       {data && <p>{t.checkExplained}</p>}
       <ul class="cards">
         {data?.buckets.map((bucket) => (

@@ -2,11 +2,13 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Buckets, JoinBegun, StatusReply } from '../api-types.ts';
-import { ask, awaited, post } from '../api.ts';
+import { type Failure, ask, awaited, post } from '../api.ts';
 import { useData } from '../live.ts';
 import { Command, Mark, Trouble, useWork } from '../parts.tsx';
 import { link } from '../route.ts';
 import { t } from '../texts.ts';
+import { words } from '../texts/stake.ts';
+import { requestIn } from './requests.tsx';
 
 /** HOST:PORT/TOKEN, alone or in the command. Nothing else gets into a line that somebody pastes into a terminal. */
 const LINE = /^(?:wizefs join )?((?:[\w.-]+|\[[\da-f:.]+\]):\d{1,5}\/[1-9A-HJ-NP-Za-km-z]{40,60})$/i;
@@ -42,6 +44,17 @@ export const Join = (): JSX.Element => {
       )}
       {data?.buckets.length === 0 && (!begun || hasFailed) && <Line begun={(host) => setBegun({ host, pid })} />}
     </section>
+  );
+};
+
+/** Under stake, the first try makes a request to which the others must agree. */
+const NotJoined = ({ failure }: { failure: Failure | null }): JSX.Element => {
+  const shortId = requestIn(failure);
+  if (!shortId) return <Trouble failure={failure} />;
+  return (
+    <p class="banner" role="status">
+      {words.requests.made(shortId)}. {words.requests.joinAgain}
+    </p>
   );
 };
 
@@ -91,7 +104,7 @@ const Line = ({ begun }: { begun: (host: string) => void }): JSX.Element => {
           <Command text={`wizefs join ${invitation}`} />
         </>
       ) : (
-        <Trouble failure={failure} />
+        <NotJoined failure={failure} />
       )}
       <p>
         <small>{t.joinMeans}</small>

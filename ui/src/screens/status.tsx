@@ -4,6 +4,7 @@ import type { Doctor, DoctorCheck, Sample, Samples, StatusReply } from '../api-t
 import { ask, post, request } from '../api.ts';
 import { number, safe, size } from '../format.ts';
 import { useData } from '../live.ts';
+import { FromOthers, loadStatus } from '../others.tsx';
 import { Mark, type State, Time, Title, Trouble, useWork } from '../parts.tsx';
 import { link } from '../route.ts';
 import { saveAs } from '../save.ts';
@@ -14,7 +15,7 @@ import { Stopped } from './recording.tsx';
 import { Failing } from './witnesses.tsx';
 
 export const Status = (): JSX.Element => {
-  const { data, failure, reload } = useData(() => ask<StatusReply>('/v1/status'), []);
+  const { data, failure, reload } = useData(loadStatus, []);
   const node = data?.node;
   const ledger = data?.ledger;
   const stopped = data?.not_recording ?? [];
@@ -39,6 +40,7 @@ export const Status = (): JSX.Element => {
           )}
         </p>
       )}
+      <FromOthers />
       {stopped.map((why) => (
         <p key={why.bucket}>
           <a href={link('folders')}>{why.bucket}</a>: <Stopped why={why} />
