@@ -23,6 +23,12 @@ compare_packages() {
     WIZEFS_FILES=1000 WIZEFS_LOAD_MIB=16 WIZEFS_LOAD_ROUNDS=1 benches/evidence/run.py "$wizefs"
 }
 
+compare_stake() {
+    { has wrk && has etcd && has strace; } || tool_is_missing "wrk, etcd and strace are missing (apt-get install wrk etcd-server strace)"
+    build
+    WIZEFS_LOAD_SECONDS=1 WIZEFS_LOAD_ROUNDS=1 WIZEFS_PAUSE_SECONDS=1 WIZEFS_IDLE_SECONDS=1 benches/cluster/run.py "$wizefs" stake
+}
+
 prepare test
 step "benchmark, a quick round" cargo bench --locked --bench against_native -- --quick
 step "benchmark of recording, a quick round" cargo bench --locked --bench recording -- --files 2000
@@ -34,4 +40,5 @@ step "benchmark of archives, a quick round" env WIZEFS_BENCH_MEMBERS=1000 WIZEFS
 step "REST beside nginx, a quick round" load_quickly
 step "versions beside restic and borg, a quick round" compare_versions
 step "packages beside bagit-python, a quick round" compare_packages
+step "stake beside Raft and etcd, a quick round" compare_stake
 report

@@ -1,251 +1,79 @@
 #!/usr/bin/env python3
 """Compares three wizefs nodes with three members of etcd, all on this machine: benches/cluster/run.py [WIZEFS [PART...]]
 
-The parts are alone, writes, growth, kills and files. Without one, all are measured. TMPDIR chooses the disk.
+The parts are alone, writes, growth, kills and files. Without one, all of these are measured. TMPDIR chooses the disk.
+The part stake compares four voters with our Raft and with etcd. It also needs strace, and stake.py has its method and its settings.
 Needs wrk and etcd (Debian: apt-get install wrk etcd-server; or micromamba create -p DIR -c conda-forge etcd, with DIR/bin in PATH).
 WIZEFS_LOAD_SECONDS (10), WIZEFS_KILLS (100), WIZEFS_WRITES (10000), WIZEFS_FILES (5000) and WIZEFS_LOAD_MIB (512) change how
-long it takes. Everything stays below one temporary directory and on loopback.
+long it takes. Everything stays below temporary directories and on loopback.
 """
-import json
 import os
 import shutil
-import signal
-import socket
 import statistics
-import subprocess
 import sys
-import tempfile
 import time
-import urllib.request
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
+
+import stake
+from clusters import NAMES, Cluster, Etcd, Wizefs, running, until
+from load import Load, write
 
 SECONDS = int(os.environ.get("WIZEFS_LOAD_SECONDS", "10"))
 KILLS = int(os.environ.get("WIZEFS_KILLS", "100"))
 WRITES = int(os.environ.get("WIZEFS_WRITES", "10000"))
 FILES = int(os.environ.get("WIZEFS_FILES", "5000"))
 MIB = int(os.environ.get("WIZEFS_LOAD_MIB", "512"))
-NAMES = ["office", "lab", "vault"]
-# Each request has a key of its own. As base64, which etcd expects, every text of 12 digits is valid.
-LOAD = """
-local threads = 0
-function setup(thread) threads = threads + 1; thread:set("id", threads) end
-local count = 0
-function request()
-  count = count + 1
-  local key = string.format("%02d%010d", id, count + START)
-  return wrk.format("POST", nil, nil, string.format(BODY, key, string.rep("x", 64)))
-end
-function done(summary, latency)
-  local errors = summary.errors.status + summary.errors.timeout + summary.errors.read + summary.errors.connect
-  print(string.format("RESULT %.0f %.1f %.1f %d", summary.requests * 1e6 / summary.duration, latency:percentile(50) / 1000,
-    latency:percentile(99) / 1000, errors))
-end
-"""
 
 
-def free_port():
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return probe.getsockname()[1]
-
-
-def until(what, is_so, patience=300):
-    """Wait until something is true, and return how many seconds that took."""
-    begun = time.monotonic()
-    while not is_so():
-        if time.monotonic() - begun > patience:
-            sys.exit(f"waited in vain for {what}")
-        time.sleep(0.02)
-    return time.monotonic() - begun
-
-
-def post(url, body, timeout=15):
-    """Whether the request succeeds."""
-    try:
-        with urllib.request.urlopen(urllib.request.Request(url, body.encode(), method="POST"), timeout=timeout) as reply:
-            reply.read()
-            return reply.status == 200
-    except OSError:
-        return False
-
-
-def resident(pid):
+def resident(pid: int) -> float:
     """Resident memory in MiB."""
     with open(f"/proc/{pid}/status", encoding="ascii") as status:
         return next(int(line.split()[1]) for line in status if line.startswith("VmRSS")) / 1024
 
 
-class Wizefs:
-    """Three nodes, each with a root."""
-
-    name, body, path = "wizefs", '{"k%s": "%s"}', "/key"
-    retry_after = 15
-
-    def __init__(self, folder, program):
-        self.folder, self.program = folder, program
-        self.ports = [free_port() for _ in NAMES]
-
-    def begin(self):
-        for at in [1, 2]:
-            self.run(at, "join", self.run(0, "invite", "--at", "127.0.0.1:0").split()[-1], "--as", NAMES[at])
-        until("three votes", lambda: [node["role"] for node in self.nodes(0)].count("voter") == 2)
-
-    def run(self, at, *line):
-        ports = {"WIZEFS_LISTEN": "off", "WIZEFS_GRPC_LISTEN": "off", "WIZEFS_KEY_LISTEN": f"127.0.0.1:{self.ports[at]}"}
-        command = [self.program, "--root", f"{self.folder}/{NAMES[at]}", *line]
-        return subprocess.run(command, env=os.environ | ports, check=True, capture_output=True, text=True).stdout
-
-    def nodes(self, at):
-        return json.loads(self.run(at, "nodes", "--json"))["nodes"]
-
-    def url(self, at):
-        return f"http://127.0.0.1:{self.ports[at]}"
-
-    def put(self, at, key, timeout=15):
-        return post(self.url(at) + "/key", json.dumps({key: "x" * 1024}), timeout)
-
-    def pid(self, at):
-        with open(f"{self.folder}/{NAMES[at]}/node.lock", encoding="ascii") as lock:
-            return int(lock.read())
-
-    def leader(self):
-        return next(at for at in range(3) if any(n["own"] and n["role"] == "master" for n in self.nodes(at)))
-
-    def kill(self, at):
-        pid = self.pid(at)
-        os.kill(pid, signal.SIGKILL)
-        until("its end", lambda: not os.path.exists(f"/proc/{pid}/fd/0"))
-
-    def start(self, at):
-        self.run(at, "node")
-
-    def position(self, at):
-        return json.loads(self.run(at, "status", "--json"))["ledger"]["transactions"]
-
-    def end(self):
-        for at in range(3):
-            if os.path.exists(f"{self.folder}/{NAMES[at]}"):
-                self.run(at, "stop")
-
-
-class Etcd:
-    """Three members."""
-
-    name, body, path = "etcd", '{"key": "%s", "value": "%s"}', "/v3/kv/put"
-    # A request that was passed to a dead leader waits for seconds, so the client asks again.
-    retry_after = 0.25
-
-    def __init__(self, folder, program):
-        self.folder, self.program = folder, program
-        self.ports, self.peers = [free_port() for _ in NAMES], [free_port() for _ in NAMES]
-        self.running = [None] * 3
-
-    def begin(self):
-        for at in range(3):
-            self.start(at)
-        until("etcd", lambda: self.put(0, "first"))
-
-    def start(self, at):
-        def local(port):
-            return f"http://127.0.0.1:{port}"
-        members = ",".join(f"{name}={local(port)}" for name, port in zip(NAMES, self.peers))
-        flags = {
-            "name": NAMES[at], "data-dir": f"{self.folder}/etcd-{NAMES[at]}", "initial-cluster": members,
-            "listen-client-urls": local(self.ports[at]), "advertise-client-urls": local(self.ports[at]),
-            "listen-peer-urls": local(self.peers[at]), "initial-advertise-peer-urls": local(self.peers[at]),
-        }
-        line = [self.program, "--logger=zap", "--log-level=error", *(f"--{name}={value}" for name, value in flags.items())]
-        with open(f"{self.folder}/etcd.log", "a", encoding="utf-8") as log:
-            self.running[at] = subprocess.Popen(line, stdout=log, stderr=log)
-
-    def url(self, at):
-        return f"http://127.0.0.1:{self.ports[at]}"
-
-    def put(self, at, key, timeout=15):
-        # Any text whose length is a multiple of four is valid base64.
-        return post(self.url(at) + self.path, json.dumps({"key": key.ljust(12, "0"), "value": "x" * 1368}), timeout)
-
-    def pid(self, at):
-        return self.running[at].pid
-
-    def status(self, at):
-        request = urllib.request.Request(self.url(at) + "/v3/maintenance/status", b"{}", method="POST")
-        with urllib.request.urlopen(request, timeout=5) as reply:
-            return json.load(reply)
-
-    def leader(self):
-        status = self.status(0)
-        return next(at for at in range(3) if self.status(at)["header"]["member_id"] == status["leader"])
-
-    def kill(self, at):
-        self.running[at].kill()
-        self.running[at].wait()
-
-    def position(self, at):
-        try:
-            return int(self.status(at)["header"].get("revision", 0))
-        except OSError:
-            return 0
-
-    def end(self):
-        for member in self.running:
-            member.terminate()
-            member.wait()
-
-
-def load(cluster, leader, connections, start):
-    """Requests per second, median and 99th percentile in ms, and errors, of writes to the leader."""
-    script = f"{cluster.folder}/load.lua"
-    with open(script, "w", encoding="ascii") as file:
-        file.write(f"START = {start}\nBODY = '{cluster.body}'\n{LOAD}")
-    threads = "2" if connections > 1 else "1"
-    line = ["wrk", "-t", threads, "-c", str(connections), "-d", f"{SECONDS}s", "--timeout", "30s", "-s", script]
-    done = subprocess.run([*line, cluster.url(leader) + cluster.path], check=True, capture_output=True, text=True).stdout
-    return done.split("RESULT ")[1].strip()
-
-
-def outages(cluster):
+def outages(cluster: Cluster) -> list[float]:
     """Seconds from kill -9 of the leader until a write on another member succeeds."""
     found = []
     for round_ in range(KILLS):
         leader = cluster.leader()
         other = (leader + 1) % 3
         cluster.kill(leader)
-        found.append(until("the next leader", lambda: cluster.put(other, f"kill{round_}", cluster.retry_after)))
+        found.append(write(cluster, other, f"kill{round_}", cluster.retry_after))
         cluster.start(leader)
-        until("it to be back", lambda: cluster.put(leader, "back", cluster.retry_after))
+        write(cluster, leader, "back", cluster.retry_after)
     return sorted(found)
 
 
-def catching_up(cluster, leader):
+def catching_up(cluster: Cluster, leader: int) -> tuple[float, int]:
     """Transactions per second that a member gets which was away, from the start of its process."""
     away = (leader + 1) % 3
     before = cluster.position(away)
     cluster.kill(away)
-    load(cluster, leader, 256, 1 << 30)
+    Load(cluster, leader, 256, SECONDS).result()
     missing, begun = cluster.position(leader) - before, time.monotonic()
     cluster.start(away)
     until("it to catch up", lambda: cluster.position(away) >= before + missing)
     return missing / (time.monotonic() - begun), missing
 
 
-def latency(work):
+def latency(work: Callable[[int], bool]) -> str:
     """Median and 99th percentile of 200 calls, as text."""
     found = sorted(until("a write", lambda: work(number)) * 1000 for number in range(200))
     return f"median {found[100]:.1f} ms, 99 % {found[197]:.1f} ms"
 
 
-def memory(cluster, when):
+def memory(cluster: Cluster, when: str) -> None:
     print(f"{cluster.name}: memory of each {when}: {[round(resident(cluster.pid(at))) for at in range(3)]} MiB")
 
 
-def clients(cluster, leader):
-    for number, connections in enumerate([1, 16, 64, 256]):
+def clients(cluster: Cluster, leader: int) -> None:
+    for connections in [1, 16, 64, 256]:
         print(f"{cluster.name}: {connections} clients: writes/s, median ms, 99 % ms, errors: "
-              f"{load(cluster, leader, connections, number * 10_000_000)}")
+              f"{Load(cluster, leader, connections, SECONDS).result()}")
 
 
-def writes(cluster):
+def writes(cluster: Cluster) -> None:
     memory(cluster, "at the start")
     leader = cluster.leader()
     print(f"{cluster.name}: a value of 1 KiB through a follower: {latency(lambda n: cluster.put((leader + 1) % 3, f'one{n}'))}")
@@ -255,16 +83,16 @@ def writes(cluster):
     print(f"{cluster.name}: catching up with {missing} transactions: {rate:.0f}/s")
 
 
-def growth(cluster: Wizefs | Etcd) -> None:
+def growth(cluster: Cluster) -> None:
     """Whether writes get slower: the median of the 200 writes around number 100, and around number WRITES."""
     follower = (cluster.leader() + 1) % 3
-    took = [until("a write", lambda: cluster.put(follower, f"grow{number:08}")) * 1000 for number in range(WRITES + 100)]
+    took = [write(cluster, follower, f"grow{number:08}") * 1000 for number in range(WRITES + 100)]
     early = statistics.median(took[:200])
     late = statistics.median(took[-200:])
     print(f"{cluster.name}: write 100 takes {early:.2f} ms, write {WRITES} takes {late:.2f} ms: {late / early:.2f} times")
 
 
-def alone(cluster):
+def alone(cluster: Wizefs) -> None:
     """A node that has invited nobody, for comparison."""
     cluster.start(0)
     cluster.put(0, "first")
@@ -273,20 +101,20 @@ def alone(cluster):
     print(f"wizefs alone: memory after these writes: {resident(cluster.pid(0)):.0f} MiB")
 
 
-def kills(cluster):
+def kills(cluster: Cluster) -> None:
     found = outages(cluster)
     print(f"{cluster.name}: next write after kill -9 of the leader, {KILLS} times: median {statistics.median(found):.1f} s, "
           f"longest {found[-1]:.1f} s, {sum(seconds > 5 for seconds in found)} over 5 s")
 
 
-def files(cluster):
+def files(cluster: Wizefs) -> None:
     """What etcd has no counterpart for: files until they are final, and until they are copied."""
     small, large = f"{cluster.folder}/small", f"{cluster.folder}/large"
     with open(small, "wb") as file:
         file.write(os.urandom(1024))
     cluster.run(1, "create", "docs")
     print("wizefs: the command put with 1 KiB on a follower:",
-          latency(lambda n: json.loads(cluster.run(1, "put", small, f"docs/{n}", "--json"))["status"] == "final"))
+          latency(lambda n: cluster.ask(1, "put", small, f"docs/{n}")["status"] == "final"))
     with open(large, "wb") as file:
         file.writelines(os.urandom(1 << 20) for _ in range(MIB))
     cluster.run(1, "put", large, "docs")
@@ -297,7 +125,7 @@ def files(cluster):
     many_files(cluster)
 
 
-def many_files(cluster):
+def many_files(cluster: Wizefs) -> None:
     """Each node adopts a folder of small files at the same time."""
     tree = f"{cluster.folder}/tree"
     os.mkdir(tree)
@@ -315,22 +143,37 @@ def many_files(cluster):
     print(f"wizefs: until each is on the two other nodes: {6 * FILES / (time.monotonic() - begun):.0f} copied files/s")
 
 
-def main():
+def beside_etcd(part: Callable[[Cluster], None], program: str) -> None:
+    kinds: list[type[Cluster]] = [Wizefs, Etcd]
+    for kind in kinds:
+        with running(kind, program, 3) as cluster:
+            part(cluster)
+
+
+def only_wizefs(part: Callable[[Wizefs], None], program: str, size: int) -> None:
+    with running(Wizefs, program, size) as cluster:
+        part(cluster)
+
+
+def main() -> None:
     program = sys.argv[1] if len(sys.argv) > 1 else f"{os.environ['CARGO_TARGET_DIR']}/release/wizefs"
-    parts = {"alone": alone, "writes": writes, "growth": growth, "kills": kills, "files": files}
-    for needed in ["wrk", "etcd", program]:
-        shutil.which(needed) or sys.exit(f"missing: {needed}")
+    parts: dict[str, Callable[[], None]] = {
+        "alone": lambda: only_wizefs(alone, program, 1),
+        "writes": lambda: beside_etcd(writes, program),
+        "growth": lambda: beside_etcd(growth, program),
+        "kills": lambda: beside_etcd(kills, program),
+        "files": lambda: only_wizefs(files, program, 3),
+        "stake": lambda: stake.compare(program),
+    }
+    names = sys.argv[2:] or [name for name in parts if name != "stake"]
+    if not parts.keys() >= set(names):
+        sys.exit(__doc__)
+    for needed in ["wrk", "etcd", program] + (["strace"] if "stake" in names else []):
+        if not shutil.which(needed):
+            sys.exit(f"missing: {needed}")
     print(f"{os.cpu_count()} processors, load {os.getloadavg()[0]:.1f} before")
-    for part in [parts.get(name) or sys.exit(__doc__) for name in sys.argv[2:] or parts]:
-        for make, binary in [(Wizefs, program)] + ([] if part in [alone, files] else [(Etcd, "etcd")]):
-            with tempfile.TemporaryDirectory(prefix="wizefs-cluster-") as folder:
-                cluster = make(folder, binary)
-                try:
-                    if part is not alone:
-                        cluster.begin()
-                    part(cluster)
-                finally:
-                    cluster.end()
+    for name in names:
+        parts[name]()
 
 
 if __name__ == "__main__":

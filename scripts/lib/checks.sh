@@ -16,7 +16,8 @@ check_python() {
     install_python lint ruff==0.17.8 mypy==2.5.0 || return
     "$tools/lint/bin/ruff" check --quiet --no-cache . &&
         "$tools/lint/bin/mypy" --strict --no-error-summary --cache-dir /dev/null benches/versions/run.py tests/it/authority.py &&
-        "$tools/lint/bin/mypy" --strict --no-error-summary --cache-dir /dev/null benches/evidence/run.py
+        "$tools/lint/bin/mypy" --strict --no-error-summary --cache-dir /dev/null benches/evidence/run.py &&
+        "$tools/lint/bin/mypy" --strict --no-error-summary --cache-dir /dev/null benches/cluster
 }
 
 lint() {
