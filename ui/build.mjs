@@ -60,9 +60,13 @@ const hash = (text) => `'sha256-${createHash('sha256').update(text).digest('base
 /** The bundler keeps the comments in classes and objects, which take several KiB. It indents the names of the files less. */
 const withoutComments = (script) => script.replace(/^ {4,}(\/\/.*|\/\*\*([^*]|\*(?!\/))*\*\/)\n/gm, '');
 
+/** The bundler moves the statement of an `if` or `else` to a line of its own. Certificates need no line ends in their base64. */
+const withFewerLines = (script) =>
+  script.replace(/^( *(if \(.*\)|else))\n +/gm, '$1 ').replace(/([A-Za-z0-9+/]{64})\\n(?!-)/g, '$1');
+
 /** Tabs are as easy to read, and save 2 KiB together with the notes for other bundlers. */
 const compact = (script) =>
-  withoutComments(script)
+  withFewerLines(withoutComments(script))
     .replaceAll('/* @__PURE__ */ ', '')
     .replace(/^( {2})+/gm, (blanks) => '\t'.repeat(blanks.length / 2 - 1));
 
