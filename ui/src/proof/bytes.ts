@@ -129,6 +129,15 @@ export class Reader {
     return tag === 1 ? read() : null;
   }
 
+  list<T>(read: () => T): T[] {
+    return Array.from({ length: this.u32() }, read);
+  }
+
+  /** What is not read yet. */
+  rest(): Uint8Array {
+    return this.#bytes.subarray(this.#at);
+  }
+
   end(): void {
     need(this.#at === this.#bytes.length, 'malformed');
   }

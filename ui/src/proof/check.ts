@@ -13,11 +13,11 @@ import {
   proofsIn,
 } from './evidence.ts';
 import type { Head } from './log.ts';
-import { type Signer, signerOf } from './policy.ts';
+import { type Judgement, judgementOf } from './policy.ts';
 import { type Believed, type Witnessed, witnessesOf } from './witnesses.ts';
 
-/** `by` are the keys and policies that name the log. */
-export type Trust = { signer: Signer; by: Trusted[]; hasPolicy: boolean };
+/** `by` are the keys and policies that name the log. Only a trusted log is `certified`. */
+export type Trust = Judgement & { by: Trusted[]; hasPolicy: boolean };
 
 /** What one proof says. `items` are the proof and its parts. */
 export type Finding =
@@ -29,14 +29,22 @@ export type Row =
   | { file: Item; lone: 'noProof' | 'noneMatches' | 'slice' | 'opening' | 'unreadable' | 'badRoots' }
   | { file: Item; lone: 'badPolicy'; line: number };
 
-/** Each policy that names the log must be met. One that cannot be read may ask for more, so nothing is trusted then. */
+/**
+ * Each policy that names the log must be met. One that cannot be read may ask for more, so nothing is trusted then.
+ * A stake key in one policy also overrules a log key in another.
+ */
 const trustOf = (policies: Trusted[], head: Head): Trust => {
-  const signers = policies.map(({ policy }) => (policy ? signerOf(policy, head) : null));
-  const by = policies.filter((_, at) => signers[at] !== 'unchecked');
-  const hasPolicy = policies.length > 0;
-  if (by.length === 0 || signers.includes(null)) return { signer: 'unchecked', by, hasPolicy };
-  return { signer: signers.includes('too-few-witnesses') ? 'too-few-witnesses' : 'trusted', by, hasPolicy };
+  const all = policies.map(({ policy }) => policy && judgementOf(policy, head));
+  const by = policies.filter((_, at) => all[at]?.signer !== 'unchecked');
+  const certified = all.find((one) => one?.certified)?.certified;
+  const needsStake = !certified && all.some((one) => one?.needsStake);
+  const trust = { by, hasPolicy: policies.length > 0, needsStake };
+  if (by.length === 0 || all.includes(null) || needsStake) return { ...trust, signer: 'unchecked' };
+  if (all.some((one) => one?.signer === 'too-few-witnesses')) return { ...trust, signer: 'too-few-witnesses' };
+  return { ...trust, signer: 'trusted', certified };
 };
+
+const isUnmet = ({ signer, needsStake = false }: Judgement): boolean => needsStake || signer === 'too-few-witnesses';
 
 /** Null if a statement is wrong. */
 const witnessed = async ({ times, timesOfState = [] }: Claim, believed: Believed): Promise<Witnessed[] | null> => {
@@ -75,7 +83,7 @@ export class Evidence {
   }
 
   trustOf(head: Head): Trust {
-    const unmet = this.compared.filter(({ policy }) => !policy || signerOf(policy, head) === 'too-few-witnesses');
+    const unmet = this.compared.filter(({ policy }) => !policy || isUnmet(judgementOf(policy, head)));
     return trustOf([...this.policies, ...unmet], head);
   }
 

@@ -1,5 +1,5 @@
 // What one proof claims, and the verdict on one file (docs/FORMAT.md, "Verdicts"). A new kind of proof is added here.
-import { Refused, need, same } from './bytes.ts';
+import { need, same, unlessRefused } from './bytes.ts';
 import type { Cause, Content, Measured } from './content.ts';
 import { type Growth, continues, growthOf, isGrowth } from './growth.ts';
 import { type Head, checkpoint, isLogProof, logProof } from './log.ts';
@@ -49,20 +49,20 @@ export const claimOf = (proof: string): Claim => {
     return {
       head: owned.head,
       subject: { kind: 'token', sha256: owned.sha256 },
-      times: timeLinesOf(owned.head, owned.index),
+      times: timeLinesOf(owned.head),
       owned,
     };
   }
   if (isStateProof(proof)) {
     const standing = stateProof(proof);
-    const { head, entry, index } = standing;
-    const times = timeLinesOf(head, index);
+    const { head, entry } = standing;
+    const times = timeLinesOf(head);
     if (entry && 'content' in entry) return { head, subject: entry.content, times, cause: entry.cause, standing };
     return { head, subject: { kind: entry ? 'folder' : 'nothing' }, times, standing };
   }
   const entry = logProof(proof);
   const recorded = fileOf(entry);
-  const times = timeLinesOf(entry.head, entry.index);
+  const times = timeLinesOf(entry.head);
   if (!recorded) return { head: entry.head, subject: { kind: 'unknown' }, times };
   return { head: entry.head, subject: subjectOf(recorded), times, cause: recorded.cause, recorded };
 };
@@ -91,14 +91,13 @@ export const withState = (claim: Claim, state: Claim): Claim => {
 
 /** `vouch` refuses a checkpoint with a wrong signature. */
 const isContinued = async (growth: Growth, file: File, vouch: (head: Head) => unknown): Promise<boolean> => {
-  try {
-    const old = checkpoint(tidy(decode(new Uint8Array(await file.slice(0, MOST_SAVED_NOTE).arrayBuffer()))));
+  const saved = new Uint8Array(await file.slice(0, MOST_SAVED_NOTE).arrayBuffer());
+  const found = unlessRefused(() => {
+    const old = checkpoint(tidy(decode(saved)));
     vouch(old);
     return continues(growth, old);
-  } catch (error) {
-    if (error instanceof Refused) return false;
-    throw error;
-  }
+  });
+  return found ?? false;
 };
 
 /** What else decides a comparison: the salts that may open a commitment, and the check of a kept checkpoint's signatures. */

@@ -2,7 +2,7 @@
 import { unlessRefused } from './bytes.ts';
 import { continues, growthOf } from './growth.ts';
 import { type Head, checkpoint } from './log.ts';
-import { policyOf, signerOf } from './policy.ts';
+import { judgementOf, policyOf } from './policy.ts';
 import { decode, tidy } from './text.ts';
 
 export type Kept =
@@ -13,7 +13,7 @@ export type Kept =
 const accusation = (old: Head, vkey: string, verdict: 'shorter' | 'rewritten'): Kept => {
   const policy = policyOf(vkey);
   if (policy.logs[0]?.name !== old.origin) return { verdict: 'otherLog' };
-  return { verdict: unlessRefused(() => signerOf(policy, old)) === 'trusted' ? verdict : 'altered' };
+  return { verdict: unlessRefused(() => judgementOf(policy, old).signer) === 'trusted' ? verdict : 'altered' };
 };
 
 /** `since` asks the node for the proof of growth. It returns null if the log has fewer entries. */

@@ -1,13 +1,24 @@
 // The log: where an entry stands, and the head that is signed (docs/FORMAT.md, sections 5 and 8).
-import { Refused, base64, decimal, hash, hex, need, same, text } from './bytes.ts';
+import { type Reader, base64, decimal, hash, hex, need, same, text, unlessRefused } from './bytes.ts';
 import { MOST_NOTE } from './text.ts';
 
 export type Signature = { name: string; id: string; signature: Uint8Array };
-/** `body` is the text that the signatures cover. A policy judges them. */
-export type Head = { origin: string; size: number; root: Uint8Array; body: string; signatures: Signature[] };
-export type Entry = { bytes: Uint8Array; txid: string; index: number; head: Head };
+/** `body` is the text that the signatures cover. A policy judges them. `index` is that of the proven entry, if there is one. */
+export type Head = {
+  origin: string;
+  size: number;
+  root: Uint8Array;
+  body: string;
+  signatures: Signature[];
+  index?: number;
+};
+export type Entry = { bytes: Uint8Array; txid: string; head: Head & { index: number } };
 
 export const node = (left: Uint8Array, right: Uint8Array): Uint8Array => hash(Uint8Array.of(1), left, right);
+
+/** Whether the next bytes are the id of the chain with this origin. */
+export const isChainOf = (reader: Reader, origin: string): boolean =>
+  `wizefs.invalid/${hex(reader.take(32))}` === origin;
 
 /** RFC 9162, section 2.1.3.2. */
 export const rootFromPath = (index: number, size: number, leaf: Uint8Array, path: Uint8Array[]): Uint8Array => {
@@ -31,13 +42,8 @@ export const rootFromPath = (index: number, size: number, leaf: Uint8Array, path
 export const signatureOf = (line: string): Signature[] => {
   need(line.startsWith('\u2014 '), 'malformed');
   const [, name = '', ...encoded] = line.split(' ');
-  try {
-    const raw = base64(encoded.join(' '));
-    return raw.length < 4 ? [] : [{ name, id: hex(raw.subarray(0, 4)), signature: raw.subarray(4) }];
-  } catch (error) {
-    if (error instanceof Refused) return [];
-    throw error;
-  }
+  const raw = unlessRefused(() => base64(encoded.join(' ')));
+  return raw && raw.length >= 4 ? [{ name, id: hex(raw.subarray(0, 4)), signature: raw.subarray(4) }] : [];
 };
 
 export const hashOf = (line: string): Uint8Array => {
@@ -78,8 +84,8 @@ export const logProof = (proof: string): Entry => {
   need(extra.startsWith('extra ') && place.startsWith('index '), 'malformed');
   const bytes = base64(extra.slice(6));
   const index = decimal(place.slice(6));
-  const head = checkpoint(note);
+  const head = { ...checkpoint(note), index };
   const leaf = hash(Uint8Array.of(0), bytes);
   need(same(rootFromPath(index, head.size, leaf, path.map(hashOf)), head.root), 'notInLog');
-  return { bytes, txid: hex(leaf), index, head };
+  return { bytes, txid: hex(leaf), head };
 };

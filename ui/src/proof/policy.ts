@@ -1,7 +1,8 @@
 // Whom somebody trusts: verifier keys or a C2SP tlog-policy, and what they say of a checkpoint (docs/FORMAT.md, section 8).
 import { ed25519 } from '@noble/curves/ed25519.js';
-import { Refused, base64, hash, hex, need, text } from './bytes.ts';
+import { Refused, base64, hash, hex, need, same, text, unlessRefused } from './bytes.ts';
 import type { Head, Signature } from './log.ts';
+import { type Certified, STAKE_PREFIX, certifiedBy } from './stake.ts';
 import { linesOf } from './text.ts';
 
 type Key = { name: string; id: string; type: number; key: Uint8Array };
@@ -11,12 +12,15 @@ type Member = Key | Group;
 /** `witnesses` has each key under the name that the policy gives it. */
 export type Policy = { logs: Key[]; witnesses: [string, Key][]; quorum: Member | null; hasOtherWitnesses: boolean };
 export type Signer = 'trusted' | 'unchecked' | 'too-few-witnesses';
+/** `certified` is what the line of a stake key says. With `needsStake`, there is such a key for the log, but no line. */
+export type Judgement = { signer: Signer; needsStake?: boolean; certified?: Certified | undefined };
 
 /** The types of keys, and their lengths. This page cannot check signatures of ML-DSA-44, so they do not count. */
 const LOG = 1;
 const COSIGNER = 4;
 const ML_DSA = 6;
-const LENGTHS: Record<number, number> = { [LOG]: 32, [COSIGNER]: 32, [ML_DSA]: 1312 };
+const STAKE = 255;
+const LENGTHS: Record<number, number> = { [LOG]: 32, [COSIGNER]: 32, [ML_DSA]: 1312, [STAKE]: 48 };
 const MOST_DEPTH = 16;
 const KEYWORD = /^(log|witness|group|quorum)$/i;
 
@@ -35,6 +39,7 @@ const keyOf = (line: string, types: number[]): Key => {
   const typed = base64(rest.join('+'));
   const type = typed[0] ?? 0;
   need(/^\S+$/.test(name) && types.includes(type) && typed.length - 1 === LENGTHS[type], 'malformed');
+  need(type !== STAKE || same(typed.subarray(1, -32), STAKE_PREFIX), 'malformed');
   need(hex(hash(text.encode(`${name}\n`), typed).subarray(0, 4)) === id, 'malformed');
   return { name, id, type, key: typed.subarray(1) };
 };
@@ -89,7 +94,7 @@ class Reading {
     const [name = '', ...rest] = words;
     this.needsQuorum = !isBare;
     if (isBare || (keyword === 'log' && rest.length <= 1)) {
-      const key = keyOf(isBare ? first : name, [LOG]);
+      const key = keyOf(isBare ? first : name, [LOG, STAKE]);
       this.#once(`log ${hex(key.key)}`);
       this.logs.push(key);
     } else if (keyword === 'witness' && rest.length <= 2) {
@@ -163,7 +168,21 @@ const hasSeen = (member: Member, head: Head): boolean =>
     ? member.members.filter((one) => hasSeen(one, head)).length >= member.needed
     : hasSigned(member, head);
 
-export const signerOf = ({ logs, quorum }: Policy, head: Head): Signer => {
-  if (!logs.some((log) => log.name === head.origin && hasSigned(log, head))) return 'unchecked';
-  return !quorum || hasSeen(quorum, head) ? 'trusted' : 'too-few-witnesses';
+/** What the lines of these stake keys say. If one of them is not valid, the checkpoint is refused. */
+const stakeLinesOf = (keys: Key[], head: Head): Certified[] =>
+  head.signatures.flatMap(({ name, id, signature }) => {
+    const own = keys.find((key) => key.name === name && key.id === id);
+    const certified = own ? unlessRefused(() => certifiedBy(own.key, signature, head)) : [];
+    need(certified, 'badLogSignature');
+    return certified;
+  });
+
+/** Beside a stake key, the key of the log counts for nothing, because every node has it. */
+export const judgementOf = ({ logs, quorum }: Policy, head: Head): Judgement => {
+  const keys = logs.filter(({ name }) => name === head.origin);
+  const stakeKeys = keys.filter(({ type }) => type === STAKE);
+  const [certified] = stakeLinesOf(stakeKeys, head);
+  if (!certified && stakeKeys.length > 0) return { signer: 'unchecked', needsStake: true };
+  if (!certified && !keys.some((key) => hasSigned(key, head))) return { signer: 'unchecked' };
+  return { signer: !quorum || hasSeen(quorum, head) ? 'trusted' : 'too-few-witnesses', certified };
 };

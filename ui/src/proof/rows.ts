@@ -5,7 +5,7 @@ import type { Finding, Row, Trust } from './check.ts';
 import { type Claim, type Verdict, refusesOpening } from './claim.ts';
 import type { Item } from './evidence.ts';
 import { readable } from './path.ts';
-import { showTimes } from './times.ts';
+import { showTimes, utc } from './times.ts';
 
 export type Words = { t: ProofTexts; language: string };
 
@@ -80,13 +80,19 @@ const facts = (claim: Claim, isMatch: boolean, words: Words): HTMLElement[] => {
 };
 
 export const signer = (
-  { signer: found, by, hasPolicy }: Trust,
+  { signer: found, by, hasPolicy, needsStake, certified }: Trust,
   { head }: Pick<Claim, 'head'>,
   isMatch: boolean,
   t: ProofTexts,
 ): HTMLElement => {
   const names = namesOf(by.map(({ item }) => item));
-  if (found === 'trusted') return (isMatch ? ok : plain)(t.trusted(names));
+  const say = isMatch ? ok : plain;
+  if (certified) {
+    const { entry, block, time, percent } = certified;
+    return say(`${t.certified(block, utc(Math.floor(time.getTime() / 1000)), percent, names)} ${t.entry[entry]}`);
+  }
+  if (found === 'trusted') return say(t.trusted(names));
+  if (needsStake) return warn(t.needsStake);
   if (found === 'unchecked') {
     const ids = head.signatures.filter(({ name }) => name === head.origin).map(({ id }) => id);
     return warn(hasPolicy ? t.otherKey : t.untrusted(ids.join(', ')));
@@ -104,7 +110,7 @@ const ofFinding = (finding: Finding, file: Item | null, words: Words): HTMLEleme
   }
   const { verdict, claim, trust, witnesses } = finding;
   const isMatch = verdict === 'match';
-  const confirmed = showTimes(witnesses, claim, isMatch, t.times);
+  const confirmed = showTimes(witnesses, claim, trust, isMatch, t.times);
   const lines = [...headline(verdict, claim, file, words), ...facts(claim, isMatch, words), ...confirmed];
   if (refusesOpening(claim.subject) && finding.items.some(({ role }) => role === 'opening'))
     lines.push(warn(t.notEncrypted));

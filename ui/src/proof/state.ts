@@ -1,14 +1,14 @@
 // A proof of the state: what was at a path after a block (docs/FORMAT.md, sections 6 and 8).
 import { Reader, base64, decimal, fromHex, hash, hex, join, need, same, text } from './bytes.ts';
 import { type Cause, type Content, causeOf, contentOf } from './content.ts';
-import { type Entry, type Head, hashOf, logProof, split } from './log.ts';
+import { type Entry, type Head, hashOf, isChainOf, logProof, split } from './log.ts';
 import { bytesOf, pathOf } from './path.ts';
 
 /** What is at a path. `txid` recorded the content, or last set or moved the folder. An implied folder has no mode. */
 type Found = { txid: string } & ({ content: Content; cause: Cause } | { folder: Uint8Array; hasMode: boolean });
 
-/** `index` is the place of the coinbase in the log. */
-export type Standing = { block: number; bucket: string; path: string; entry: Found | null; head: Head; index: number };
+/** The entry of `head` is the coinbase. */
+export type Standing = { block: number; bucket: string; path: string; entry: Found | null; head: Head };
 
 type Row = { row: Uint8Array; value: Uint8Array | null; leaf: [Uint8Array, Uint8Array] | null; siblings: Uint8Array[] };
 
@@ -75,7 +75,7 @@ const rowsOf = (lines: string[]): Row[] => {
 /** The state root before a block, which its coinbase repeats. */
 const stateBefore = (entry: Entry, block: number): Uint8Array => {
   const reader = new Reader(entry.bytes);
-  need(reader.u8() === 1 && `wizefs.invalid/${hex(reader.take(32))}` === entry.head.origin, 'otherLog');
+  need(reader.u8() === 1 && isChainOf(reader, entry.head.origin), 'otherLog');
   need(reader.u8() === 2 && reader.u64() === BigInt(block) + 1n, 'badState');
   reader.take(32);
   const root = reader.take(32);
@@ -116,7 +116,7 @@ const entryOf = (value: Uint8Array): Found => {
 /** Later versions are proofs too, and are refused. */
 export const isStateProof = (proof: string): boolean => proof.startsWith('wizefs.invalid/state-proof@');
 
-type Parts = { block: number; subject: string[]; rows: Row[]; root: Uint8Array; head: Head; index: number };
+type Parts = { block: number; subject: string[]; rows: Row[]; root: Uint8Array; head: Head };
 
 /** What all proofs of the state have. `words` begin the lines that say what the proof is about. */
 export const partsOf = (proof: string, words: string[]): Parts => {
@@ -135,12 +135,11 @@ export const partsOf = (proof: string, words: string[]): Parts => {
     rows: rowsOf(lines),
     root: stateBefore(coinbase, block),
     head: coinbase.head,
-    index: coinbase.index,
   };
 };
 
 export const stateProof = (proof: string): Standing => {
-  const { block, subject, rows, root, head, index } = partsOf(proof, ['bucket', 'path']);
+  const { block, subject, rows, root, head } = partsOf(proof, ['bucket', 'path']);
   const [bucket = '', encoded = ''] = subject;
   const id = fromHex(bucket);
   const path = pathOf(base64(encoded));
@@ -155,5 +154,5 @@ export const stateProof = (proof: string): Standing => {
     entry = value && entryOf(value);
   }
   need(rows.length === 0, 'badState');
-  return { block, bucket, path, entry, head, index };
+  return { block, bucket, path, entry, head };
 };

@@ -10,7 +10,7 @@ const MOST_LINES = 8;
 /** `confirmed` is the checkpoint that the statement is about. */
 export type TimeLine = { confirmed: Head; statement: Uint8Array };
 
-const lineOf = (bytes: Uint8Array, head: Head, index: number): TimeLine => {
+const lineOf = (bytes: Uint8Array, head: Head): TimeLine => {
   let statement = bytes;
   const [origin = '', size = '', root = '', joined = ''] = Array.from({ length: 4 }, () => {
     const end = statement.indexOf(10);
@@ -22,18 +22,18 @@ const lineOf = (bytes: Uint8Array, head: Head, index: number): TimeLine => {
   const body = `${origin}\n${size}\n${root}\n`;
   const confirmed = { origin, size: decimal(size), root: hashOf(root), body, signatures: [] };
   const hashes = base64(joined);
-  need(hashes.length % 32 === 0 && index < confirmed.size, 'badTime');
+  need(hashes.length % 32 === 0 && (head.index ?? Infinity) < confirmed.size, 'badTime');
   const path = Array.from({ length: hashes.length / 32 }, (_, at) => hashes.subarray(32 * at, 32 * at + 32));
   need(continues({ old: confirmed.size, path, head }, confirmed), 'badTime');
   return { confirmed, statement };
 };
 
-/** The lines under this head. Each must cover the entry with this index. Their statements are not checked yet. */
-export const timeLinesOf = (head: Head, index: number): TimeLine[] => {
+/** The lines under this head. Each must cover its entry. Their statements are not checked yet. */
+export const timeLinesOf = (head: Head): TimeLine[] => {
   const own = head.signatures.filter(({ name, id }) => name === NAME && id === ID);
   need(own.length <= MOST_LINES, 'badTime');
   return own.map(({ signature }) => {
-    const line = unlessRefused(() => lineOf(signature, head, index));
+    const line = unlessRefused(() => lineOf(signature, head));
     need(line, 'badTime');
     return line;
   });

@@ -1,6 +1,7 @@
 // What witnesses confirm, in words. Only a trusted witness of a file that matches gets a tick.
 import { element, line, safe } from '../dom.ts';
 import type { ProofTexts } from '../texts/en.ts';
+import type { Trust } from './check.ts';
 import type { Claim } from './claim.ts';
 import type { Confirmation, Witnessed } from './witnesses.ts';
 
@@ -20,9 +21,9 @@ const spanOf = (seconds: number, t: Texts): string => {
   return seconds >= 2 * DAY ? t.days(Math.floor(seconds / DAY)) : t.hours(Math.floor(seconds / HOUR));
 };
 
-/** How the time by the owner's clock stands to the earliest confirmed one. */
-export const ofClock = (owners: Date, earliest: Confirmation | undefined, t: Texts): HTMLElement[] => {
-  if (!earliest) return [warn(t.onlyOwner)];
+/** How the time by the owner's clock stands to the earliest confirmed one. Voters confirm a time too. */
+export const ofClock = (owners: Date, earliest: Confirmation | undefined, trust: Trust, t: Texts): HTMLElement[] => {
+  if (!earliest) return trust.certified ? [] : [warn(t.onlyOwner)];
   const between = earliest.time - Math.floor(owners.getTime() / 1000);
   if (between > DAY) return [warn(t.between(spanOf(between, t)))];
   return between < -DAY ? [warn(t.wrongClock)] : [];
@@ -37,10 +38,16 @@ const ofWitness = (one: Witnessed, { subject }: Claim, isMatch: boolean, t: Text
   return [isMatch ? line('ok', '✓', said) : element('p', {}, said), ...source];
 };
 
-export const showTimes = (witnesses: Witnessed[], claim: Claim, isMatch: boolean, t: Texts): HTMLElement[] => {
+export const showTimes = (
+  witnesses: Witnessed[],
+  claim: Claim,
+  trust: Trust,
+  isMatch: boolean,
+  t: Texts,
+): HTMLElement[] => {
   const earliest = witnesses.find((one) => one.doubt === null);
   return [
     ...witnesses.flatMap((one) => ofWitness(one, claim, isMatch, t)),
-    ...(claim.recorded ? ofClock(claim.recorded.time, earliest, t) : []),
+    ...(claim.recorded ? ofClock(claim.recorded.time, earliest, trust, t) : []),
   ];
 };

@@ -10,7 +10,6 @@ export type Owned = {
   owner: string;
   lent: { user: string; until: Date }[];
   head: Head;
-  index: number;
 };
 
 export const isTokenProof = (proof: string): boolean => isStateProof(proof) && /^.*\n.*\ntoken /.test(proof);
@@ -31,7 +30,6 @@ export const tokenProof = (proof: string): Owned => {
     rows,
     root,
     head,
-    index,
   } = partsOf(proof, ['token']);
   const value = prove(rows.shift(), join(text.encode('t'), fromHex(sha256)), root);
   need(value, 'badState');
@@ -41,17 +39,14 @@ export const tokenProof = (proof: string): Owned => {
   const owner = reader.take(64);
   reader.take(8 + 32);
   const title = new TextDecoder().decode(reader.bytes());
-  const [seats, length] = [reader.u8(), reader.u32()];
-  need(length <= seats, 'malformed');
-  const lent = Array.from({ length }, () => ({
-    user: addressOf(reader.take(20)),
-    until: reader.time(),
-  }));
+  const seats = reader.u8();
+  const lent = reader.list(() => ({ user: addressOf(reader.take(20)), until: reader.time() }));
+  need(lent.length <= seats, 'malformed');
   reader.end();
   for (let key: Uint8Array | null = owner; key;) {
     const record = prove(rows.shift(), join(text.encode('w'), keyHash(key)), root);
     key = record && successor(record);
   }
   need(rows.length === 0, 'badState');
-  return { block, sha256, title, owner: address(owner), lent, head, index };
+  return { block, sha256, title, owner: address(owner), lent, head };
 };

@@ -2,7 +2,7 @@
 import { secp256k1 } from '@noble/curves/secp256k1.js';
 import { Reader, Refused, address, hex, join, need, text } from './bytes.ts';
 import { type Cause, type Content, causeOf, contentOf, skipMode } from './content.ts';
-import type { Entry } from './log.ts';
+import { type Entry, isChainOf } from './log.ts';
 import { isBelow, pathOf } from './path.ts';
 
 const OPS = ['put', 'remove', 'rename', 'exchange', 'mkdir', 'rmdir', 'accept'] as const;
@@ -50,10 +50,10 @@ export const changeOf = (reader: Reader): Change => {
   return { op, cause, bucket, number, prior, source, path, from, content };
 };
 
-const read = ({ bytes, txid, index, head }: Entry): Recorded => {
+const read = ({ bytes, txid, head }: Entry): Recorded => {
   const reader = new Reader(bytes);
   need(reader.u8() === 1, 'malformed');
-  need(`wizefs.invalid/${hex(reader.take(32))}` === head.origin, 'otherLog');
+  need(isChainOf(reader, head.origin), 'otherLog');
   need(reader.u8() === 0, 'malformed');
   const author = reader.take(64);
   reader.u64();
@@ -64,7 +64,7 @@ const read = ({ bytes, txid, index, head }: Entry): Recorded => {
   reader.take(64);
   reader.end();
   need(signatureHolds(bytes, author), 'badAuthor');
-  return { txid, index, author: address(author), time, ...change };
+  return { txid, index: head.index, author: address(author), time, ...change };
 };
 
 /** A transaction about a file in this log, signed by its author. Null if the entry is of another kind, or of an unknown one. */

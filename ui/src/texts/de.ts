@@ -92,13 +92,21 @@ export const checker: ProofTexts = {
     `Nach Block ${block} gehörte das Token ${title} der Adresse ${owner}. Das kann sich seitdem geändert haben.`,
   lent: (user, until) => `An ${user} verliehen bis ${until}`,
   trusted: (names) => `Das Protokoll ist mit dem Schlüssel unterschrieben, den Sie angegeben haben (${names})`,
+  certified: (block, time, percent, names) =>
+    `Block ${block} vom ${time} ist von ${percent} % des Einsatzes unterschrieben (${names}).`,
+  entry: {
+    in: 'Der Eintrag ist in diesem Block.',
+    earlier: 'Der Eintrag ist in einem früheren Block.',
+    'before-switch': 'Der Eintrag ist älter als die Umstellung auf Einsätze.',
+  },
+  needsStake: 'Die Unterschriften für Ihren Einsatzschlüssel fehlen. Der Schlüssel des Protokolls genügt nicht.',
   otherKey: 'Wessen Protokoll ist das? Keiner Ihrer Schlüssel zeigt das.',
   tooFewWitnesses: (names) => `Zu wenige der Zeugen in ${names} haben das Protokoll unterschrieben.`,
   otherWitnesses: 'Zeugen mit ML-DSA-Schlüsseln kann diese Seite nicht zählen, wizefs verify aber schon.',
   untrusted: (keys) =>
     `Wessen Protokoll ist das? Sie haben noch keinen Schlüssel dafür angegeben. Unterschrieben ist es mit ${keys}.`,
   haveKey: 'Ich habe einen Schlüssel vom Besitzer des Protokolls',
-  keyOfLog: 'Schlüssel des Protokolls oder eine Richtlinie. Ein Schlüssel beginnt mit wizefs.invalid/',
+  keyOfLog: 'Schlüssel des Protokolls, Einsatzschlüssel oder Richtlinie. Ein Schlüssel beginnt mit wizefs.invalid/',
   takeKey: 'Diesen Schlüssel verwenden',
   limits:
     'Das zeigt nicht, wer die Datei geschrieben hat, dass die Uhr des Besitzers richtig ging oder dass sie nicht auch anderswo aufgezeichnet wurde.',

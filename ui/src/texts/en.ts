@@ -90,12 +90,20 @@ export const checker = {
     `After block ${block}, the token ${title} belonged to ${owner}. That may have changed since.`,
   lent: (user: string, until: string) => `Lent to ${user} until ${until}`,
   trusted: (names: string) => `The log is signed with the key that you gave (${names})`,
+  certified: (block: bigint, time: string, percent: bigint, names: string) =>
+    `Block ${block} of ${time} is signed by ${percent} % of the stake (${names}).`,
+  entry: {
+    in: 'The entry is in that block.',
+    earlier: 'The entry is in an earlier block.',
+    'before-switch': 'The entry is from before the switch to stake.',
+  },
+  needsStake: 'The voters of your stake key have not signed this. The key of the log is not enough.',
   otherKey: 'Whose log is it? No key that you gave shows that.',
   tooFewWitnesses: (names: string) => `Too few of the witnesses in ${names} have signed the log.`,
   otherWitnesses: 'This page cannot count witnesses with ML-DSA keys, but wizefs verify can.',
   untrusted: (keys: string) => `Whose log is it? You have given no key for it yet. It is signed with ${keys}.`,
   haveKey: 'I have a key from the owner of the log',
-  keyOfLog: 'Key of the log, or a policy. A key begins with wizefs.invalid/',
+  keyOfLog: 'Key of the log, stake key, or policy. A key begins with wizefs.invalid/',
   takeKey: 'Use this key',
   limits:
     "This does not show who wrote the file, that the owner's clock was right, or that it was not recorded elsewhere, too.",

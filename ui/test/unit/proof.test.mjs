@@ -23,7 +23,7 @@ const entry = (name) => {
     size: 1,
     root: new Uint8Array(32),
   };
-  return { bytes: bytes(name), txid: '', index: 0, head };
+  return { bytes: bytes(name), txid: '', head: { ...head, index: 0 } };
 };
 
 /** An entry is refused, or is of no known kind. */

@@ -137,10 +137,10 @@ const withheldIn = (
 const exportIn = async (
   file: File,
 ): Promise<Pick<Package, 'head' | 'times' | 'record' | 'author' | 'exported'> & { bucket: string }> => {
-  const { bytes, head, index } = logProof(await proofIn(file));
+  const { bytes, head } = logProof(await proofIn(file));
   const { key, value, author, time } = signedOf(bytes, head.origin);
   need(key.slice(0, -32) === '\xffexport/', 'malformed');
-  const [times, record, bucket] = [timeLinesOf(head, index), exportOf(value), hex(bytesOf(key.slice(-32)))];
+  const [times, record, bucket] = [timeLinesOf(head), exportOf(value), hex(bytesOf(key.slice(-32)))];
   return { head, times, record, bucket, author: address(author), exported: time };
 };
 

@@ -1,5 +1,6 @@
 // The signed entries of an excerpt, and the records of who and why in them (docs/FORMAT.md, sections 2 and 13).
 import { Reader, base64, hash, hex, need, text } from '../bytes.ts';
+import { isChainOf } from '../log.ts';
 import { charsOf } from '../path.ts';
 import { signatureHolds } from '../transaction.ts';
 
@@ -20,7 +21,7 @@ const BODIES = new Set([1, 2, 3, 4, 5, 6, 16, 18, VALUE, 23]);
 
 export const signedOf = (bytes: Uint8Array, origin: string): Signed => {
   const body = new Reader(bytes.subarray(0, -64));
-  need(bytes.length <= 65_535 && body.u8() === 1 && `wizefs.invalid/${hex(body.take(32))}` === origin, 'otherLog');
+  need(bytes.length <= 65_535 && body.u8() === 1 && isChainOf(body, origin), 'otherLog');
   const [envelope, author] = [body.u8(), body.take(64)];
   need(envelope <= 1 && signatureHolds(bytes, author), 'badAuthor');
   if (envelope === 0) body.u64();

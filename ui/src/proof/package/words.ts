@@ -69,7 +69,11 @@ const ofWitness = ([name, found]: [string, Witnessed[]], { t: { times: t }, p }:
   return [warn(p.unchecked(name, doubted.length, found.length)), plain(why)];
 };
 
-const ofTimes = (read: Package, { verdict, confirmed, witnesses, sealed }: Judged, words: All): HTMLElement[] => {
+const ofTimes = (
+  read: Package,
+  { verdict, trust, confirmed, witnesses, sealed }: Judged,
+  words: All,
+): HTMLElement[] => {
   const {
     t: { times: t },
     p,
@@ -80,7 +84,7 @@ const ofTimes = (read: Package, { verdict, confirmed, witnesses, sealed }: Judge
     plain(p.lastChange(times(read.last.time, words))),
     ...(said ? [(verdict === 'match' ? ok : plain)(said)] : []),
     ...(confirmed?.source ? [element('p', {}, element('small', {}, t.source(safe(confirmed.source))))] : []),
-    ...ofClock(read.last.time, confirmed, t),
+    ...ofClock(read.last.time, confirmed, trust, t),
     ...[...witnesses].flatMap((one) => ofWitness(one, words)),
     plain(p.exported(times(read.exported, words), read.author)),
     ...(sealed
