@@ -1,4 +1,4 @@
-"""Whom somebody trusts, written from c2sp.org/tlog-policy, /tlog-cosignature and /signed-note, and section 8 of docs/FORMAT.md."""
+"""Whom somebody trusts, written from c2sp.org/tlog-policy, /tlog-cosignature and /signed-note, and sections 8 and 15 of docs/FORMAT.md."""
 import hashlib
 import re
 from typing import NamedTuple
@@ -6,9 +6,10 @@ from typing import NamedTuple
 from c2sp_log import Checkpoint, b64, need, number
 from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PublicKey
+from stake_checker import STAKE_PREFIX, Certified, certified
 
-LOG, COSIGNER, ML_DSA = 1, 4, 6
-LENGTHS = {LOG: 32, COSIGNER: 32, ML_DSA: 1312}
+LOG, COSIGNER, ML_DSA, STAKE = 1, 4, 6, 255
+LENGTHS = {LOG: 32, COSIGNER: 32, ML_DSA: 1312, STAKE: 48}
 
 
 class Key(NamedTuple):
@@ -48,8 +49,18 @@ def key_of(line: str, types: tuple[int, ...]) -> Key:
     name, key_id, encoded = line.split("+", 2)
     typed = b64(encoded)
     need(name and typed and typed[0] in types and len(typed) - 1 == LENGTHS[typed[0]], "type of a key")
+    need(typed[0] != STAKE or typed[1:].startswith(STAKE_PREFIX), "not a stake key")
     need(hashlib.sha256(name.encode() + b"\n" + typed).digest()[:4].hex() == key_id, "key id")
     return Key(name, bytes.fromhex(key_id), typed[0], typed[1:])
+
+
+class Judgement(NamedTuple):
+    signer: str
+    certified: Certified | None = None
+    """What the voters say, if a stake key makes the signer trusted."""
+
+    def shown(self) -> dict:
+        return {"signer": self.signer, **({"certified": self.certified._asdict()} if self.certified else {})}
 
 
 class Policy:
@@ -77,7 +88,7 @@ class Policy:
     def add(self, words: list[str]) -> None:
         match words:
             case ["log", key] | ["log", key, _]:
-                self.logs.append(key_of(key, (LOG,)))
+                self.logs.append(key_of(key, (LOG, STAKE)))
                 self.once("log", self.logs[-1].key)
             case ["witness", name, key] | ["witness", name, key, _]:
                 witness = key_of(key, (COSIGNER, ML_DSA))
@@ -97,8 +108,14 @@ class Policy:
             case _:
                 need(False, "not a line of a policy")
 
-    def signer(self, log: Checkpoint) -> str:
-        if not any(key.name == log.origin and key.has_signed(log) for key in self.logs):
-            return "unchecked"
+    def judge(self, log: Checkpoint) -> Judgement:
+        """Beside a stake key, the key of the log counts for nothing. One wrong line of a stake key refuses the checkpoint."""
+        keys = [key for key in self.logs if key.name == log.origin]
+        staked = {key[:2]: key.key for key in keys if key.type == STAKE}
+        lines = [certified(staked[name, raw[:4]], raw[4:], log) for name, raw in log.signatures if (name, raw[:4]) in staked]
+        if not (lines if staked else any(key.has_signed(log) for key in keys)):
+            return Judgement("unchecked")
         quorum = self.members.get(self.quorum or "none")
-        return "trusted" if quorum is None or quorum.has_signed(log) else "too-few-witnesses"
+        if quorum is not None and not quorum.has_signed(log):
+            return Judgement("too-few-witnesses")
+        return Judgement("trusted", lines[0] if lines else None)

@@ -24,6 +24,7 @@ from c2sp_policy import Policy
 from excerpt_checker import Entry, Event, Excerpt, Statement, json_of, record_of, signed
 from format_checker import id_of, sha256
 from proof_checker import read, roots_in
+from stake_checker import in_words
 from stamp_checker import Lacking, check_stamp, claimed_time
 from time_checker import Witnessed, cosigned, witnesses
 
@@ -283,7 +284,7 @@ def check(package: str, policy: Policy, roots: list[bytes]) -> dict:
     key, value = record_of(exported)
     need(key[:-32] == b"\xffexport/", "the proof is not that of an export")
     record = json_of(value, {"change": int, "note": int, "sha256": str, "stamp": str, "part": bool}, "change", "note", "sha256")
-    signer = policy.signer(log)
+    trust = policy.judge(log)
     witnesses(log, policy, roots)
     manifest = bag.take(TAG_MANIFEST, record["sha256"])
     if "stamp" in record:
@@ -306,11 +307,12 @@ def check(package: str, policy: Policy, roots: list[bytes]) -> dict:
     need(not bag.left, f"{next(iter(bag.left), '')!r} is no file of the package")
 
     missing = [row["path"].removeprefix("'") for row in rows if row["kind"] == "file" and "file" not in row]
+    signer = trust.signer
     why = f"signer {signer}" if signer != "trusted" else f"{len(missing)} files are missing" if missing else None
     return {
         "verdict": "untrusted" if signer != "trusted" else "partial" if missing else "match",
         "why": why,
-        "signer": signer,
+        **trust.shown(),
         "bucket": excerpt.name,
         "encrypted": excerpt.is_encrypted,
         "part": bool(record.get("part")),
@@ -344,7 +346,7 @@ def show(found: dict) -> None:
     print(f"refused: {found['why']}" if found["why"] else "ok")
     if "signer" not in found:
         return
-    confirmed = found["confirmed"]
+    confirmed, certified = found["confirmed"], found.get("certified")
     remarks = [
         (found["complete"] and not found["why"], f"exactly the folder {found['bucket']!r} after change {found['change']}"),
         (True, f"the folder was created on {found['created']}; an earlier one of that name is not covered"),
@@ -357,7 +359,9 @@ def show(found: dict) -> None:
         (found["recovered"], f"! files that were found after a crash: {found['recovered']}"),
         (found["encrypted"], "! the plain names are the owner's word"),
         *((not one["trusted"], f"! the witness {one['name']} is unchecked") for one in found["witnesses"]),
-        (True, f"it existed by {confirmed['time']}, says {confirmed['by']!r}" if confirmed else "! only the owner's clock says when"),
+        (certified, certified and in_words(**certified)),
+        (confirmed, confirmed and f"it existed by {confirmed['time']}, says {confirmed['by']!r}"),
+        (not (confirmed or certified), "! only the owner's clock says when"),
     ]
     print("\n".join(remark for applies, remark in remarks if applies), file=sys.stderr)
 

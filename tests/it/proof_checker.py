@@ -19,6 +19,7 @@ from blake3_hash import blake3
 from c2sp_log import Checkpoint, Refused, b64, checkpoint, continues, growth, included, need
 from c2sp_policy import Policy
 from format_checker import is_stated, sha256, standing, transaction
+from stake_checker import in_words
 from stamp_checker import certificates_in
 from time_checker import times_of, witnesses
 from token_checker import ownership
@@ -107,7 +108,7 @@ def is_content(claim: Claim, data: bytes, salt: bytes | None, policy: Policy) ->
     if subject["kind"] == "checkpoint":
         try:
             old = checkpoint(tidy(decoded(data)))
-            policy.signer(old)
+            policy.judge(old)
         except Refused:
             return False
         return old.size == subject["size"] and continues(old, claim.log, subject["path"])
@@ -163,18 +164,19 @@ def verdict(args: argparse.Namespace, path: str) -> dict:
         proof, state, opening = texts(path)
         opening = read(args.open) if args.open else opening
         claim = claim_of(proof, state)
-        signer = policy.signer(claim.log)
+        trust = policy.judge(claim.log)
         roots = roots_in(args.ca)
         if claim.state_log:
             witnesses(claim.state_log, policy, roots)
-        times = times_of(witnesses(claim.log, policy, roots), claim.facts.get("time_by_the_owners_clock"))
+        owners_time = claim.facts.get("time_by_the_owners_clock")
+        times = times_of(witnesses(claim.log, policy, roots), owners_time, trust.certified is not None)
         found = compare(claim, args.file, salt_of(opening) if opening else None, policy)
     except Refused as why:
         return {"verdict": "invalid", "why": str(why)}
     except OSError as why:
         return {"verdict": "missing", "why": str(why)}
-    why = REFUSALS.get(found, None if signer == "trusted" else f"signer {signer}")
-    return {"verdict": found, "why": why, "signer": signer, "kind": claim.subject["kind"], **claim.facts, **times}
+    why = REFUSALS.get(found, None if trust.signer == "trusted" else f"signer {trust.signer}")
+    return {"verdict": found, "why": why, **trust.shown(), "kind": claim.subject["kind"], **claim.facts, **times}
 
 
 def show(found: dict) -> None:
@@ -186,6 +188,8 @@ def show(found: dict) -> None:
         print("! foreign: this came from outside wizefs", file=sys.stderr)
     if found.get("cause") == "recovered":
         print("! this was found after a crash", file=sys.stderr)
+    if "certified" in found:
+        print(in_words(**found["certified"]), file=sys.stderr)
     what = "this was recorded" if found["kind"] in ("nothing", "moved") else "it existed"
     for one in found["witnesses"]:
         said = f"{what} by {one['time']}, says {one['by']!r}" if one["trusted"] else "! a witness is unchecked"
