@@ -9,6 +9,7 @@ import { Copy } from './verdicts/copy.mjs';
 import { ofFalseTimes, ofOwners, ofStrangers } from './verdicts/false-packages.mjs';
 import { packageVerifiers, verdictAfter } from './verdicts/package-verifiers.mjs';
 import { madePackages, witnessedPackages } from './verdicts/packages.mjs';
+import { ofStakedPackages } from './verdicts/stake.mjs';
 import { checkerPage, startOver } from './verdicts/verifiers.mjs';
 
 let browser;
@@ -24,6 +25,7 @@ after(() => browser.close().finally(() => node.end()));
 const USUAL = {
   verdict: 'match',
   signer: 'trusted',
+  certified: undefined,
   isComplete: true,
   isPart: false,
   isEncrypted: false,
@@ -48,7 +50,7 @@ const mistakesIn = (answer, { says, flaw }, first) => {
   const keys = found.verdict === wanted.verdict ? Object.keys(wanted) : ['verdict'];
   return keys
     .filter((key) => !isDeepStrictEqual(found[key], wanted[key]))
-    .map((key) => `${key} is ${found[key]}, not ${wanted[key]}`);
+    .map((key) => `${key} is ${JSON.stringify(found[key])}, not ${JSON.stringify(wanted[key])}`);
 };
 
 const expectAgreement = async (t, cases) => {
@@ -70,6 +72,7 @@ const expectAgreement = async (t, cases) => {
 test('all verifiers agree on each package that wizefs makes', (t) => expectAgreement(t, Object.values(made)));
 test('all verifiers refuse a package that a stranger has changed', (t) => expectAgreement(t, ofStrangers(node, made)));
 test('all verifiers see through a dishonest owner', (t) => expectAgreement(t, ofOwners(node, made)));
+test('all verifiers agree on the stake line of a package', (t) => expectAgreement(t, ofStakedPackages(node, made)));
 test('all verifiers agree on the witnesses of a package', async (t) => {
   const [own, friend] = [new Node(), new Node()];
   t.after(() => [own, friend].forEach((one) => one.end()));

@@ -5,8 +5,10 @@ import { isDeepStrictEqual } from 'node:util';
 import { Node, authorityIn, launch, test } from './node.mjs';
 import { ofDamage, ofForms, ofKinds, ofPolicies } from './verdicts/cases.mjs';
 import { forgedKinds, madeKinds } from './verdicts/kinds.mjs';
+import { ofStakeLines, ofStakePolicies, ofStakedKinds } from './verdicts/stake.mjs';
 import { ofForgedTimes, ofStampedKinds, ofWitnessed } from './verdicts/times.mjs';
-import { laidOut, verifiers } from './verdicts/verifiers.mjs';
+import { checkerPage, laidOut, rowsAfter, verifiers } from './verdicts/verifiers.mjs';
+import { stakeKey } from './verdicts/voters.mjs';
 
 let browser;
 let node;
@@ -19,8 +21,12 @@ before(async () => {
 after(() => browser.close().finally(() => node.end()));
 
 /** What a verifier must answer. If it lacks what the case needs, it must only give no tick. */
-const expected = ({ verdict, signer, needs, file, isForeign = false, isRecovered = false, times }, lacks) => {
+const expected = (
+  { verdict, signer, needs, file, isForeign = false, isRecovered = false, times, isStaked, voters },
+  lacks,
+) => {
   if (lacks.includes(needs) && (needs !== 'links and folders' || file?.link)) return { hasTick: false };
+  if (verdict === 'match' && isStaked) return { verdict, signer, hasTick: true, ...voters };
   if (verdict === 'match' && times) return { verdict, signer, hasTick: true, isRemoval: false, ...times };
   return verdict === 'match'
     ? { verdict, signer, hasTick: true, isForeign, isRecovered, hidesClock: false, confirmed: null }
@@ -52,6 +58,20 @@ test('all verifiers refuse a damaged proof', (t) => expectAgreement(t, ofDamage(
 test('all verifiers read texts as people save them', (t) => expectAgreement(t, ofForms(kinds)));
 test('all verifiers agree on time stamps and cosigned times', (t) => expectAgreement(t, ofForgedTimes()));
 test('all verifiers agree on the time of each kind of proof', (t) => expectAgreement(t, ofStampedKinds(kinds)));
+test('all verifiers agree on the line of a stake key', (t) => expectAgreement(t, ofStakeLines(kinds)));
+test('all verifiers agree on policies with a stake key', (t) => expectAgreement(t, ofStakePolicies(kinds)));
+test('all verifiers agree on the stake line of each kind of proof', (t) => expectAgreement(t, ofStakedKinds(kinds)));
+test('on the page, a typed stake key overrules a log key in a file', async () => {
+  const { key, texts, right } = kinds.file;
+  const paths = laidOut(node.home, { texts: { proof: texts.proof, policy: key }, file: right });
+  const page = await checkerPage(browser, node);
+  assert.equal((await rowsAfter(page, Object.values(paths)))[0].signer, 'trusted');
+  await page.getByText('I have a key').click();
+  await page.getByLabel('stake key').fill(stakeKey(key));
+  await page.getByRole('button', { name: 'Use this key' }).click();
+  await page.locator('[data-signer=unchecked]').getByText('The key of the log is not enough').waitFor();
+  await page.context().close();
+});
 test('all verifiers agree on what an authority has confirmed to a node', async (t) => {
   const own = new Node();
   t.after(() => own.end());

@@ -52,8 +52,8 @@ export const linkTo = (target) => join(1, counted(target), uint(4, 0o777), Buffe
 export const put = (state, { cause = 0, op = 1, path = 'a.txt' } = {}) =>
   join(3, BUCKET, uint(8, 1), cause, 0, 0, op, counted(path), state);
 
-const keyId = (name, type, key) => sha256(name, '\n', type, key).subarray(0, 4);
-const keyLine = (name, type, key) => `${name}+${keyId(name, type, key).toString('hex')}+${base64(type, key)}`;
+export const keyId = (name, type, key) => sha256(name, '\n', type, key).subarray(0, 4);
+export const keyLine = (name, type, key) => `${name}+${keyId(name, type, key).toString('hex')}+${base64(type, key)}`;
 
 /** The first entries of a tree that make its left half, and the others. */
 const halvesOf = (entries) => {
@@ -130,7 +130,7 @@ export const stateProofOf = (state) => {
   return `${[...head, ...proven].join('\n')}\n\n${proofOf(coinbase)}`;
 };
 
-const seedOf = (name) => sha256(name);
+export const seedOf = (name) => sha256(name);
 export const witnessKey = (name) => keyLine(name, 4, ed25519.getPublicKey(seedOf(name)));
 /** Another key for the log of this key. */
 export const strangerFor = (key) => keyLine(key.split('+')[0], 1, ed25519.getPublicKey(seedOf('stranger')));

@@ -3,12 +3,13 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { program } from '../node.mjs';
-import { askPython, checkerPage, startOver } from './verifiers.mjs';
+import { askPython, certifiedIn, checkerPage, startOver } from './verifiers.mjs';
 
 /** The command and the Python checker use the same names. */
 const ofJson = (verdict, found) => ({
   verdict,
   signer: found.signer,
+  certified: found.certified,
   files: found.files,
   isComplete: found.complete,
   isPart: found.part,
@@ -67,6 +68,7 @@ const ofText = ({ verdict, signer, text }) => {
   return {
     verdict,
     signer,
+    certified: certifiedIn(text),
     files: count(/(\d+) files?\b/),
     isComplete,
     isPart,

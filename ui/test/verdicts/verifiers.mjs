@@ -42,6 +42,15 @@ const timesIn = (text) => {
   return { confirmed: time ? `${time} ${by}` : null, isRemoval: /recorded/.test(what), clock: clockIn(text) };
 };
 
+const ENTRIES = { in: 'in that block', earlier: 'in an earlier block', 'before-switch': 'from before the switch' };
+
+/** What the page says of the voters, in the form of the JSON of the other verifiers. */
+export const certifiedIn = (text) => {
+  const [, block, time, percent] = text.match(/Block (\d+) of (\S+) is signed by (\d+) % of the stake/) ?? [];
+  const entry = Object.keys(ENTRIES).find((name) => text.includes(`The entry is ${ENTRIES[name]}`));
+  return block && { block: Number(block), time, percent: Number(percent), entry };
+};
+
 /** What a text for people says beside its verdict. */
 const warnings = (text) => ({
   hasTick: text.includes('✓'),
@@ -60,7 +69,7 @@ const COMMAND_FAILURES = [
   [2, /keys: line \d+/, 'bad-policy'],
 ];
 
-const byCommand = (node, { range, paths }) => {
+const byCommand = (node, { range, paths, isStaked }) => {
   const options = Object.entries({
     proof: proofIn(paths),
     policy: paths.policy,
@@ -70,11 +79,13 @@ const byCommand = (node, { range, paths }) => {
   });
   const words = options.flatMap(([name, value]) => (value ? [`--${name}`, value] : []));
   const env = { ...node.env, WIZEFS_ROOT: join(node.home, 'no root') };
-  const { status, stdout, stderr } = spawnSync(program, ['verify', paths.file, ...words], { env, encoding: 'utf8' });
+  const verify = (...more) => spawnSync(program, ['verify', paths.file, ...words, ...more], { env, encoding: 'utf8' });
+  const { status, stdout, stderr } = verify();
+  const { certified } = JSON.parse((isStaked && verify('--json').stdout) || '{}');
   const failure = COMMAND_FAILURES.find(([code, text]) => code === status && text.test(stderr));
   const verdict = status === 0 || status === 27 ? 'match' : (failure?.[2] ?? `${status}: ${stderr}`);
   const untrusted = stderr.includes('too few witnesses') ? 'too-few-witnesses' : 'unchecked';
-  return { verdict, signer: status === 0 ? 'trusted' : untrusted, ...warnings(stdout) };
+  return { verdict, signer: status === 0 ? 'trusted' : untrusted, certified, ...warnings(stdout) };
 };
 
 /** One process answers all calls of a checker, because Python starts slowly. */
@@ -102,10 +113,11 @@ const byPython = (cases) => {
     paths.file,
     proofIn(paths),
   ]);
-  return askPython('proof_checker', calls).map(({ verdict, signer, cause, op, kind, confirmed, clock }) => {
+  return askPython('proof_checker', calls).map(({ verdict, signer, cause, op, kind, confirmed, clock, certified }) => {
     return {
       verdict,
       signer,
+      certified,
       hasTick: verdict === 'match',
       isForeign: cause === 'foreign' || op === 'accept',
       isRecovered: cause === 'recovered',
@@ -135,7 +147,8 @@ export const startOver = (page) => page.evaluate(() => document.querySelector('#
 const byPage = async (page, { file, paths: { file: path, ...parts } }) => {
   await startOver(page);
   const rows = await rowsAfter(page, [...(file === null ? [] : [path]), ...Object.values(parts)]);
-  const said = warnings(rows.map(({ text }) => text).join('\n'));
+  const shown = rows.map(({ text }) => text).join('\n');
+  const said = { ...warnings(shown), certified: certifiedIn(shown) };
   // A policy that cannot be read has a row of its own. The file is still compared, but nobody is trusted.
   const isBadPolicy =
     rows.some(({ verdict }) => verdict === 'badPolicy') && rows.every(({ signer }) => signer !== 'trusted');
