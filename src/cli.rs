@@ -195,6 +195,10 @@ pub enum AnyCommand {
     Note(cmd::note::Args),
     /// Manage the names that the history records
     User(cmd::user::Args),
+    /// Lock coins for a vote, among machines that do not trust one another
+    Stake(cmd::stake::Args),
+    /// List the open requests of the machines, or agree to one
+    Agree(cmd::agree::Args),
 }
 
 impl AnyCommand {

@@ -1,6 +1,7 @@
 //! The commands. Each has one file with its arguments, its requests to the node, and what it prints.
 
 pub mod accept;
+pub mod agree;
 pub mod block;
 pub mod boxes;
 pub mod bucket;
@@ -44,6 +45,7 @@ pub mod search;
 pub mod send;
 mod sending;
 pub mod share;
+pub mod stake;
 pub mod status;
 pub mod stop;
 pub mod sync;
@@ -195,6 +197,8 @@ pub fn run_any(context: &Context, command: &AnyCommand) -> Result<u8> {
         AnyCommand::Restore(args) => in_root(&|| restore::run(context, args)),
         AnyCommand::Note(args) => in_root(&|| note::run(context, args)),
         AnyCommand::User(args) => in_root(&|| user::run(context, args)),
+        AnyCommand::Stake(args) => in_root(&|| stake::run(context, args)),
+        AnyCommand::Agree(args) => in_root(&|| agree::run(context, args)),
     }
 }
 

@@ -15,6 +15,7 @@ mod mounts;
 pub(crate) mod past;
 mod sessions;
 mod settings;
+pub(crate) mod stake;
 pub(crate) mod versions;
 pub(crate) mod wallets;
 

@@ -16,6 +16,7 @@ mod names;
 mod pacing;
 mod rejoin;
 pub(crate) mod root_marker;
+mod votes;
 mod voting_rights;
 
 pub(crate) use address::bind;
@@ -30,6 +31,7 @@ pub(crate) use keys::key_in;
 pub use keys::{Expected, PeerKeys};
 pub(crate) use link::{CopyPositions, Links, Undelivered, Ways};
 pub(crate) use pacing::Paced;
+pub(crate) use votes::{Outbox, VOTES_ROUTE, packets_in};
 pub(crate) use voting_rights::Progress;
 
 use crate::error::{Error, Kind};

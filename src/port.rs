@@ -1,5 +1,6 @@
 //! Serves the port for the other nodes of a chain, with TLS and HTTP/2. The port is open from the first invitation on.
 
+mod guards;
 mod routes;
 
 use crate::error::{Error, Kind, Result};
@@ -7,10 +8,11 @@ use crate::http::connections::reached;
 use crate::node::{Node, Opening};
 use crate::peer::{Paced, PeerKeys, Port, Traffic, bind, key_in};
 use axum::Extension;
+use guards::Caller;
 use hyper::server::conn::http2;
 use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
 use hyper_util::service::TowerToHyperService;
-use routes::{Caller, router};
+use routes::router;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;

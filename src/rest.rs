@@ -15,6 +15,7 @@ mod past;
 mod proofs;
 mod restore;
 mod sessions;
+mod stake;
 mod users;
 mod v0;
 mod v0_put;
@@ -66,6 +67,7 @@ fn routes() -> Routes {
         .merge(sessions::routes())
         .merge(v0::routes())
         .merge(nodes::routes())
+        .merge(stake::routes())
         .merge(features::routes())
         .merge(proofs::routes())
         .merge(chain::routes())

@@ -65,9 +65,9 @@ pub fn start(default: &str) {
         None => Box::new(lines),
     };
     // Drop openraft's messages by default, because it logs an error for each unreachable node twice a second.
-    // `wizefs nodes` shows which nodes are away.
-    let wants_raft = first.contains("openraft");
-    let output = output.with_filter(filter_fn(move |about| wants_raft || !about.target().starts_with("openraft")));
+    // `wizefs nodes` shows which nodes are away. Malachite logs several lines for each block.
+    let muted: Vec<&str> = ["openraft", "arc_malachitebft"].into_iter().filter(|name| !first.contains(name)).collect();
+    let output = output.with_filter(filter_fn(move |about| !muted.iter().any(|name| about.target().starts_with(name))));
     if tracing_subscriber::registry().with(filter).with(Unneeded).with(output).try_init().is_ok() {
         drop(SETTING.set(Setting { handle, first, step: Mutex::new(0) }));
     }

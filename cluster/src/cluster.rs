@@ -97,7 +97,7 @@ pub struct Cluster {
     pub(crate) is_stuck: AtomicBool,
     /// A node through which this one reaches the master, and since when.
     pub(crate) detour: Mutex<Option<(u64, Instant)>>,
-    ended: watch::Sender<bool>,
+    pub(crate) ended: watch::Sender<bool>,
     /// The runtime of its tasks.
     pub(crate) runtime: Handle,
 }

@@ -63,7 +63,13 @@ impl Cluster {
     /// Wait for at most `patience` until this node has every block that was final on any node before the call. Returns
     /// whether it has. Tasks of the runtime must not call this, because it blocks.
     pub fn wait_for_all(&self, patience: Duration) -> bool {
-        self.runtime.block_on(async { timeout(patience, self.have_all()).await.is_ok() })
+        let mut ended = self.ended.subscribe();
+        self.runtime.block_on(async {
+            tokio::select! {
+                had = timeout(patience, self.have_all()) => had.is_ok(),
+                _ = ended.wait_for(|ended| *ended) => false,
+            }
+        })
     }
 
     async fn have_all(&self) {

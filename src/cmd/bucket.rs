@@ -3,7 +3,10 @@
 pub(super) mod versions;
 
 use super::{Context, complete};
-use crate::api::{CopiesReply, CopiesRequest, NewPassphrase, Passphrase, PassphraseChanged, Recovery, RecoveryRequest};
+use crate::api::{
+    CopiesReply, CopiesRequest, NewPassphrase, NewReaders, Passphrase, PassphraseChanged, Readers, Recovery,
+    RecoveryRequest,
+};
 use crate::client::segment;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
@@ -22,6 +25,7 @@ use wizefs_ledger::BucketKey;
 Examples:
   wizefs bucket copies docs               the machines that have the files
   wizefs bucket copies docs 2             from now on, two machines must have them
+  wizefs bucket readers docs lab vault    under stake, only these two get the files
   wizefs bucket versions docs             the old contents that this machine keeps
   wizefs bucket hold docs \"Case 17\"       nothing may be dropped or erased
   wizefs bucket passwd safe               change the passphrase of the bucket safe
@@ -43,6 +47,18 @@ enum What {
         /// Number of machines, with the one where the bucket is changed
         #[arg(value_name = "N", value_parser = clap::value_parser!(u8).range(1..))]
         copies: Option<u8>,
+    },
+    /// Under stake, show or name the other machines that may have the files
+    Readers {
+        /// The bucket
+        #[arg(value_name = "ORIGIN", add = ArgValueCompleter::new(complete::buckets))]
+        origin: String,
+        /// Names of nodes. They replace the present readers
+        #[arg(value_name = "NODE")]
+        readers: Vec<String>,
+        /// No other machine gets further files
+        #[arg(long, conflicts_with = "readers")]
+        none: bool,
     },
     /// Show or choose which contents this machine keeps
     Versions(versions::VersionsArgs),
@@ -79,6 +95,9 @@ enum What {
 pub fn run(context: &Context, args: &Args) -> Result<()> {
     match &args.what {
         What::Copies { origin, copies } => show_copies(context, &BucketName::new(origin)?, *copies),
+        What::Readers { origin, readers, none } => {
+            show_readers(context, &BucketName::new(origin)?, (*none || !readers.is_empty()).then_some(readers))
+        }
         What::Versions(args) => versions::versions(context, args),
         What::Hold(args) => versions::hold(context, args),
         What::Passwd { origin, old, new_passfile, recovery } => {
@@ -118,6 +137,24 @@ fn show_copies(context: &Context, name: &BucketName, wanted: Option<u8>) -> Resu
     if missing > 0 {
         let missing = count(missing, "more machine");
         context.out.hint(&format!("{name} will also be copied to {missing}, once the chain has them: wizefs invite"));
+    }
+    Ok(())
+}
+
+fn show_readers(context: &Context, name: &BucketName, wanted: Option<&[String]>) -> Result<()> {
+    let uri = format!("/v1/buckets/{}/readers", segment(name.as_str().as_bytes()));
+    let reply: Readers = context.with_node(|client| match wanted {
+        Some(readers) => client.call(Method::PUT, &uri, Some(&NewReaders { readers: readers.to_vec() })),
+        None => client.get(&format!("{uri}?newest=true")),
+    })?;
+    if context.out.json {
+        return context.out.document(&reply);
+    }
+    reply.readers.iter().try_for_each(|reader| context.out.line(reader))?;
+    if reply.readers.is_empty() {
+        context.out.hint(&format!("no other machine gets the files of {name}"));
+    } else if wanted.is_some() {
+        context.out.hint(&format!("a reader keeps a copy from its first mount on: wizefs mount {name}"));
     }
     Ok(())
 }

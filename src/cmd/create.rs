@@ -98,10 +98,11 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     } else {
         request.passfile = args.passfile.as_deref().map(absolute).transpose()?;
     }
-    let (created, versions) = context.with_node(|client| {
+    let (created, versions, is_staked) = context.with_node(|client| {
         let created = create(context, client, &request, args.versions)?;
         let uri = format!("/v1/buckets/{}/versions", segment(created.bucket.as_str().as_bytes()));
-        Ok((created, client.get::<VersionsReply>(&uri)))
+        let is_staked = client.get::<crate::api::StakeReply>("/v1/stake").is_ok_and(|reply| reply.is_staked);
+        Ok((created, client.get::<VersionsReply>(&uri), is_staked))
     })?;
     let copied = request.from.as_deref().filter(|_| encrypts);
     if !created.unread.is_empty() {
@@ -109,6 +110,11 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     }
     print_result(context, &created, copied);
     print_versions(context, versions);
+    if is_staked && !encrypts {
+        context.out.warn(
+            "all members see the names, sizes and hashes of its files for ever; --encrypt hides the names and contents",
+        );
+    }
     if rescue.is_some() && !encrypts {
         context.out.alert("these are the files of an encrypted bucket: --encrypt makes a bucket that can read them");
     }

@@ -1,6 +1,6 @@
 //! `wizefs nodes`.
 
-use super::Context;
+use super::{Context, stake};
 use crate::api::{AddressReply, AddressRequest, CopyList, CopyState, NodeLine, NodeList, NodePolicy};
 use crate::client::segment;
 use crate::error::Result;
@@ -11,7 +11,8 @@ use axum::http::Method;
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 The master merges what all nodes record into blocks. A block is final when a majority of the nodes with a vote has it. \
-COPIES says how many copies of other machines' buckets are complete.
+COPIES says how many copies of other machines' buckets are complete. Under stake there is no master: STAKE is the weight of \
+a vote, and TODAY what the machine has used of its daily allowance.
 
 Examples:
   wizefs nodes
@@ -28,6 +29,9 @@ pub struct Args {
     /// Print the keys of the machines, for wizefs verify --policy
     #[arg(long)]
     policy: bool,
+    /// Under stake, print a policy for other C2SP tools in place of the stake key
+    #[arg(long, requires = "policy")]
+    c2sp: bool,
 }
 
 /// Get the nodes, and print a table.
@@ -36,7 +40,8 @@ pub struct Args {
 /// No node answers.
 pub fn run(context: &Context, args: &Args) -> Result<()> {
     if args.policy {
-        let found: NodePolicy = context.with_node(|client| client.get("/v1/nodes/policy"))?;
+        let uri = if args.c2sp { "/v1/nodes/policy?c2sp=true" } else { "/v1/nodes/policy" };
+        let found: NodePolicy = context.with_node(|client| client.get(uri))?;
         return if context.out.json { context.out.document(&found) } else { context.out.raw(found.policy.as_bytes()) };
     }
     let list: NodeList = match args.node.as_ref().zip(args.at.as_ref()) {
@@ -52,22 +57,29 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         return Ok(());
     }
     let copies: CopyList = context.with_node(|client| client.get("/v1/nodes/copies"))?;
-    let heads = ["NODE", "ROLE", "STATE", "BLOCK", "BEHIND", "COPIES", "ADDRESS"];
-    let mut table = Table::new(&heads, &[false, false, false, true, true, true]);
+    let staked = stake::if_staked(context);
+    let numbers = &["BLOCK", "BEHIND", "COPIES", "STAKE", "TODAY"][..if staked.is_some() { 5 } else { 3 }];
+    let heads = [&["NODE", "ROLE", "STATE"], numbers, &["ADDRESS"]].concat();
+    let mut table = Table::new(&heads, &[false, false, false, true, true, true, true, true][..heads.len() - 1]);
     for node in &list.nodes {
         let number = |number: Option<u64>| number.map_or_else(|| out.dash().to_owned(), |number| number.to_string());
-        let cells = vec![
+        let mut cells = vec![
             node.name.clone(),
             node.role.as_str().to_owned(),
             state(node).to_owned(),
             number(node.height),
             number(node.behind),
             copies_on(node, &copies).unwrap_or_else(|| out.dash().to_owned()),
-            node.address.clone().unwrap_or_else(|| out.dash().to_owned()),
         ];
+        if let Some(reply) = &staked {
+            cells.extend(stake::cells(out, reply, &node.name));
+        }
+        cells.push(node.address.clone().unwrap_or_else(|| out.dash().to_owned()));
         table.row(out, cells)?;
     }
-    table.flush(out)
+    table.flush(out)?;
+    staked.inspect(|reply| stake::say_tolerance(out, reply));
+    Ok(())
 }
 
 fn add_address(context: &Context, name: &str, at: &str) -> Result<NodeList> {

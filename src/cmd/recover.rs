@@ -1,7 +1,7 @@
 //! `wizefs recover`.
 
 use super::Context;
-use crate::api::{NodeList, Recovered};
+use crate::api::{NodeList, Recovered, StakeReply};
 use crate::error::{Error, Kind, Result};
 use axum::http::Method;
 
@@ -19,6 +19,10 @@ pub struct Args {
     /// Do not ask for confirmation (without a terminal, wizefs never asks)
     #[arg(short, long)]
     yes: bool,
+    /// Under stake: give up nobody, but let this machine vote although its root folder is a copy. If it has forgotten a vote, it
+    /// may lose its stake
+    #[arg(long)]
+    vote: bool,
 }
 
 /// Ask for confirmation on a terminal, then continue alone.
@@ -26,6 +30,9 @@ pub struct Args {
 /// # Errors
 /// As `Node::recover`.
 pub fn run(context: &Context, args: &Args) -> Result<()> {
+    if args.vote {
+        return vote_again(context, args);
+    }
     if !args.yes && context.out.is_interactive() {
         let list: NodeList = context.with_node(|client| client.get("/v1/nodes"))?;
         let others: Vec<_> = list.nodes.iter().filter(|node| !node.own).map(|node| node.name.as_str()).collect();
@@ -44,4 +51,14 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     ));
     context.out.hint("to continue with the buckets of a lost machine: wizefs hand ORIGIN NODE --force");
     Ok(())
+}
+
+fn vote_again(context: &Context, args: &Args) -> Result<()> {
+    let question = "vote again? If the original of this root folder still runs, the stake of this machine burns";
+    if !args.yes && context.out.is_interactive() && !context.out.confirm(question)? {
+        return Err(Error::new(Kind::Failed, "nothing was changed"));
+    }
+    let reply: StakeReply = context.with_node(|client| client.call(Method::POST, "/v1/stake/vote", None::<&()>))?;
+    context.out.done("this machine votes again");
+    if context.out.json { context.out.document(&reply) } else { Ok(()) }
 }

@@ -2,7 +2,8 @@
 
 use super::wallet::known;
 use super::{Context, complete, standing};
-use crate::api::{Sent, TransferBytes, TransferRequest};
+use crate::api::{NodeList, Sent, TransferBytes, TransferRequest};
+use crate::client::Client;
 use crate::error::{Error, Kind, Result};
 use crate::passphrase::PassArgs;
 use crate::root::Root;
@@ -19,13 +20,14 @@ use wizefs_ledger::{AddressHash, Envelope, Transaction, Wallet};
 #[command(after_help = "\
 Examples:
   wizefs send default savings 5           between wallets here
+  wizefs send default lab 1000            to another machine, which can then lock them
   wizefs send default ADDRESS 5 --minenow sealed in a block when this returns
 The transaction id is printed on standard output.")]
 pub struct Args {
     /// The wallet that pays: its name or address
     #[arg(value_name = "FROM", add = ArgValueCompleter::new(complete::wallets))]
     from: String,
-    /// The receiver: an address, or the name of a wallet here
+    /// The receiver: an address, or the name of a wallet here or of a machine
     #[arg(value_name = "TO", add = ArgValueCompleter::new(complete::wallets))]
     to: String,
     /// Coins
@@ -43,14 +45,16 @@ pub struct Args {
 /// # Errors
 /// [`Kind::Refused`] if there are not enough coins; [`Kind::Passphrase`].
 pub fn run(context: &Context, args: &Args) -> Result<()> {
+    let mut minenow = args.minenow;
     let sent: Sent = context.with_node(|client| {
         let root = Root::new(&context.config()?.root);
         let from = known(client, &args.from)?;
         let to = match args.to.parse::<AddressHash>() {
             Ok(address) => address,
             Err(_) => {
-                let address = known(client, &args.to)?.address.parse();
-                address.map_err(|_| Error::new(Kind::Internal, "the node gave an address that is not valid"))?
+                let (address, is_machine) = receiver(client, &args.to)?;
+                minenow |= is_machine;
+                address.parse().map_err(|_| Error::new(Kind::Internal, "the node gave an address that is not valid"))?
             }
         };
         if from.address == to.to_string() {
@@ -69,10 +73,10 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
                 )
             })?;
             let bytes = STANDARD.encode(transaction.signed_by(&wallet));
-            client.call(Method::POST, "/v1/transfers", Some(&TransferBytes { bytes, minenow: args.minenow }))
+            client.call(Method::POST, "/v1/transfers", Some(&TransferBytes { bytes, minenow }))
         })
     })?;
-    if args.minenow && sent.block.is_none() {
+    if minenow && sent.block.is_none() {
         context.out.alert("the transfer is accepted, but no block can be sealed for now: wizefs sync says why");
     }
     if context.out.json {
@@ -81,6 +85,15 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     let coins = count(args.amount, "coin");
     context.out.done(&format!("{coins} sent to {}: {}", args.to, standing(sent.block)));
     context.out.id(&sent.txid)
+}
+
+/// The address of a wallet here or of a machine, and whether it is a machine. A transfer to one is sealed at once, because the next
+/// command may be typed there.
+fn receiver(client: &Client, name: &str) -> Result<(String, bool)> {
+    known(client, name).map(|wallet| (wallet.address, false)).or_else(|error| {
+        let machine = client.get::<NodeList>("/v1/nodes")?.nodes.into_iter().find(|node| node.name == name);
+        machine.map(|machine| (machine.wallet, true)).ok_or(error)
+    })
 }
 
 /// Whether a prepared transfer pays exactly the amount to the receiver, and returns everything else to the sender.

@@ -1,9 +1,9 @@
 //! `wizefs status`.
 
-use super::Context;
+use super::{Context, agree, stake};
 use crate::api::{
     BucketReply, BucketStatus, CopyLine, CopyList, CopyState, MountState, NodeLine, NodeRole, NotRecording,
-    StatusReply, Witness,
+    RequestList, StatusReply, Witness,
 };
 use crate::error::{Result, listed};
 use crate::terminal::{Table, Terminal, count, short, size};
@@ -25,8 +25,10 @@ pub fn run(context: &Context, _args: &Args) -> Result<()> {
     if context.out.json {
         return context.out.document(&reply);
     }
-    show(&context.out, &reply)?;
+    let staked = (reply.nodes.len() > 1).then(|| stake::if_staked(context)).flatten();
+    show(&context.out, &reply, staked.is_some())?;
     if reply.nodes.len() > 1 {
+        show_requests(context)?;
         let list: CopyList = context.with_node(|client| client.get("/v1/nodes/copies"))?;
         let is_complete = |copy: &CopyLine| copy.state == CopyState::Complete;
         for bucket in list.buckets.iter().filter(|one| !one.copies.is_empty() && !one.copies.iter().any(is_complete)) {
@@ -37,15 +39,24 @@ pub fn run(context: &Context, _args: &Args) -> Result<()> {
     Ok(())
 }
 
+fn show_requests(context: &Context) -> Result<()> {
+    // A node of an earlier version has no such route.
+    let list = context.with_node(|client| client.get::<RequestList>("/v1/requests")).ok();
+    let Some(list) = list.filter(|list| !list.requests.is_empty()) else { return Ok(()) };
+    context.out.line("")?;
+    agree::table(&context.out, &list.requests)
+}
+
 /// Describe the machines in one line.
-fn nodes_line(nodes: &[NodeLine]) -> String {
+fn nodes_line(nodes: &[NodeLine], is_staked: bool) -> String {
     let away: Vec<&str> = nodes.iter().filter(|node| !node.reachable).map(|node| node.name.as_str()).collect();
     let master = nodes.iter().find(|node| node.role == NodeRole::Master).map_or("not elected", |node| &node.name);
-    let line = format!("nodes   {} of {} reachable   master {master}", nodes.len() - away.len(), nodes.len());
+    let order = if is_staked { "vote by stake".to_owned() } else { format!("master {master}") };
+    let line = format!("nodes   {} of {} reachable   {order}", nodes.len() - away.len(), nodes.len());
     if away.is_empty() { line } else { format!("{line}   away: {}", away.join(", ")) }
 }
 
-fn show(out: &Terminal, status: &StatusReply) -> Result<()> {
+fn show(out: &Terminal, status: &StatusReply, is_staked: bool) -> Result<()> {
     let node = &status.node;
     match node.pid {
         Some(pid) => {
@@ -59,7 +70,7 @@ fn show(out: &Terminal, status: &StatusReply) -> Result<()> {
         None => out.line(&format!("node    not running   v{}", node.version))?,
     }
     if status.nodes.len() > 1 {
-        out.line(&nodes_line(&status.nodes))?;
+        out.line(&nodes_line(&status.nodes, is_staked))?;
     }
     let ledger = &status.ledger;
     let sealed = ledger.head_time.as_deref().map(|time| out.time(time)).unwrap_or_default();

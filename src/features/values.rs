@@ -5,10 +5,13 @@ mod routes;
 pub(crate) use routes::{listener_routes, routes};
 
 use crate::error::{Error, Kind, Result};
+use crate::http::blocking;
 use crate::node::cluster::Cluster;
+use crate::node::stake::Requests;
 use crate::node::{Node, errors};
 use parking_lot::Mutex;
 use tokio::sync::oneshot;
+use wizefs_ledger::stake::Request;
 use wizefs_ledger::{Draft, Pair, Statement};
 
 /// Changes of values that wait for the next block. One thread writes all of them, so that they share its syncs.
@@ -60,6 +63,12 @@ impl<'a> Values<'a> {
             let parts = Pair::setting(key, *value).map_err(|what| Error::new(Kind::Usage, what))?;
             drafts.extend(parts.into_iter().map(|pair| Draft { time_us, statement: Statement::KeyValue(pair) }));
         }
+        if let Some(prefix) =
+            self.own_prefix().filter(|it| pairs.iter().any(|(key, _)| !key.starts_with(it.as_bytes())))
+        {
+            let node = self.node.to_arc();
+            return blocking(move || Values::of(&node).request(drafts, &prefix)).await;
+        }
         let (reply, written) = oneshot::channel();
         let is_first = {
             let mut waiting = self.state.waiting.lock();
@@ -72,6 +81,24 @@ impl<'a> Values<'a> {
             tokio::task::spawn_blocking(move || Values::of(&node).write_values());
         }
         written.await.map_err(|_| Error::new(Kind::Internal, "writing the values ended early"))?
+    }
+
+    /// Under stake, how the keys begin that this node writes alone.
+    fn own_prefix(&self) -> Option<String> {
+        let ledger = self.node.ledger();
+        let nodes = ledger.is_staked().then(|| ledger.nodes()).flatten()?;
+        Some(format!("{}/", nodes.of(ledger.own().public())?.name))
+    }
+
+    /// Ask the other machines for a change of a key that does not begin with `prefix`.
+    fn request(&self, mut drafts: Vec<Draft>, prefix: &str) -> Result<()> {
+        let (Some(Draft { statement: Statement::KeyValue(pair), .. }), None) = (drafts.pop(), drafts.pop()) else {
+            let text =
+                format!("a key that does not begin with {prefix} needs a request, which has one key and a short value");
+            return Err(Error::new(Kind::Refused, text));
+        };
+        Requests::of(self.node)
+            .make_instead(Request::Value(pair), &format!("; a key that begins with {prefix} needs no request"))
     }
 
     /// Write all changes that have arrived until the earlier ones are final.

@@ -72,6 +72,9 @@ impl Home {
         let bucket = bucket.clone();
         blocking(move || {
             let home = Cluster::of(&node).home_elsewhere(&bucket)?;
+            if home.is_some() {
+                Cluster::of(&node).expect_home(&Copies::of(&node).known(&bucket)?)?;
+            }
             Ok(home.map(|(number, name)| Home { node, bucket, number, name }))
         })
         .await

@@ -5,24 +5,27 @@ pub(super) mod membership;
 mod recovery;
 pub(super) mod rollback;
 mod rules;
+mod voting;
 
 use super::copies::Copies;
+use super::stake::{self, Stake};
 use super::{Node, errors};
 use crate::config;
 use crate::config::Listen;
 use crate::config::file::Setting;
 use crate::error::{Error, Kind, Result};
-use crate::peer::{Invitations, Links, PeerKeys, Port, Ways, root_marker};
+use crate::peer::{Invitations, Links, PeerKeys, Port, Ways};
 use crate::root::Root;
 use parking_lot::{Mutex, RwLock};
 use std::net::SocketAddr;
 use std::pin::Pin;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::{Duration, Instant};
 use tokio::runtime::Handle;
+use voting::{Voting, seat};
 use wizefs_cluster::{Cluster as Consensus, Listener, Timing};
-use wizefs_ledger::{BucketId, Ledger, Space, Standing};
+use wizefs_ledger::{BucketId, Draft, Ledger, Space, Standing, Statement};
 
 /// How long a command waits for the other nodes.
 pub(super) const PATIENCE: Duration = Duration::from_secs(10);
@@ -40,6 +43,8 @@ const FIRST_CALL: Duration = Duration::from_secs(2);
 const RESTART: Duration = Duration::from_secs(5);
 /// How long a node waits for the others to confirm that it has left.
 const FAREWELL: Duration = Duration::from_secs(30);
+/// How long the engine still runs after this node has left, or is the last one. The others may need its last block.
+const LINGER: Duration = Duration::from_secs(3);
 
 /// The port for the other nodes while it is being opened.
 pub(crate) type Opening = Pin<Box<dyn Future<Output = Result<Port>> + Send>>;
@@ -62,6 +67,10 @@ pub(super) struct State {
     links: Arc<Links>,
     invitations: Invitations,
     consensus: RwLock<Option<Arc<Consensus>>>,
+    /// Takes the place of raft under stake.
+    voting: RwLock<Option<Arc<Voting>>>,
+    /// The pending transactions below this number were handed in. It outlasts the switch from raft to stake.
+    ready: AtomicU64,
     port: Mutex<Option<Port>>,
     /// The address of the port, or the one on which it will be opened.
     listen: Mutex<Listen>,
@@ -88,6 +97,8 @@ impl State {
             links: Links::new(root.clone(), Arc::clone(ledger)),
             invitations: Invitations::default(),
             consensus: RwLock::default(),
+            voting: RwLock::default(),
+            ready: AtomicU64::new(0),
             port: Mutex::default(),
             listen: Mutex::new(listen),
             is_behind: AtomicBool::new(false),
@@ -167,21 +178,30 @@ impl<'a> Cluster<'a> {
                     it prints here, with --again";
         let trouble = self.state.trouble.lock().clone();
         let set_back = self.state.links.is_set_back().then(|| rollback::TROUBLE.to_owned());
-        trouble.or(set_back).or_else(|| is_refused.then(|| text.to_owned())).or_else(|| self.raft_trouble())
+        trouble.or(set_back).or_else(|| is_refused.then(|| text.to_owned())).or_else(|| self.sealing_trouble())
     }
 
-    /// Get the reason why raft does not run or cannot write, although this node should take part.
-    fn raft_trouble(&self) -> Option<String> {
-        match self.consensus() {
-            Some(cluster) => cluster.trouble(),
-            None => self.state.start_error.lock().clone().filter(|_| self.has_others()),
+    /// Get the reason why neither raft nor the voting runs, or why it cannot write, although this node should take part.
+    fn sealing_trouble(&self) -> Option<String> {
+        match (self.consensus(), self.voting()) {
+            (Some(cluster), _) => cluster.trouble(),
+            (_, Some(voting)) => voting.trouble(),
+            _ => self.state.start_error.lock().clone().filter(|_| self.has_others()),
         }
     }
 
     /// Say that nothing becomes final, if this node has not heard of a master with a majority for some time.
     pub(super) fn missing_majority(&self) -> Option<String> {
+        if self.is_staked() {
+            return Stake::of(self.node).obstacle().map(|why| format!("changes stay pending: {why}"));
+        }
         let is_missing = self.has_others() && self.consensus()?.lacks_majority();
         is_missing.then(|| "a majority of the machines is away or cannot write, so changes stay pending".to_owned())
+    }
+
+    /// Whether this node is one of several that vote by stake.
+    pub(crate) fn is_staked(&self) -> bool {
+        self.node.ledger.is_staked() && self.has_others()
     }
 
     /// Wait a moment until the master is connected with this node. A node that leaves learns of its last block only over a
@@ -189,6 +209,7 @@ impl<'a> Cluster<'a> {
     fn wait_for_master(&self) {
         let until = Instant::now() + SHORT_PATIENCE;
         while self.has_others()
+            && !self.is_staked()
             && self.consensus().and_then(|cluster| cluster.master()).is_none()
             && Instant::now() < until
         {
@@ -201,14 +222,19 @@ impl<'a> Cluster<'a> {
         self.state.port.lock().as_ref().map(|port| port.address)
     }
 
-    /// Whether the pending transactions below `cut` were given to the master already.
+    /// Whether the pending transactions below `cut` were given to the master or the voters already.
     pub(super) fn is_handed_in(&self, cut: u64) -> bool {
-        self.has_others() && self.consensus().is_some_and(|consensus| consensus.is_handed_in(cut))
+        let is_voted_on = || self.voting().is_some() && self.state.ready.load(Ordering::Acquire) >= cut;
+        self.has_others() && self.consensus().map_or_else(is_voted_on, |consensus| consensus.is_handed_in(cut))
     }
 
-    /// Give the pending transactions below `cut` to the master. They and their data must already be on disk.
+    /// Give the pending transactions below `cut` to the master or the voters. They and their data must already be on disk.
     pub(super) fn hand_in_below(&self, cut: u64) {
         self.consensus().inspect(|consensus| consensus.hand_in_below(cut));
+        if !self.state.links.is_set_back() {
+            self.state.ready.fetch_max(cut, Ordering::AcqRel);
+            self.voting().inspect(|voting| voting.hand_in_below(cut));
+        }
     }
 
     /// Wait until the pending transactions below `cut` are final. They and their data must already be on disk.
@@ -217,8 +243,9 @@ impl<'a> Cluster<'a> {
     /// [`Kind::NotFinal`] if a majority is not reachable. The transactions stay pending, and become final once it is.
     pub(super) fn order(&self, cut: u64, patience: Duration) -> Result<()> {
         let until = Instant::now() + patience;
-        let is_final = self.cluster_by(until).is_some_and(|cluster| cluster.order(cut, left_until(until)));
-        if is_final {
+        self.wait_for_start(until);
+        self.hand_in_below(cut);
+        if self.node.ledger.wait_sealed(cut, left_until(until)) {
             return Ok(());
         }
         // The chain may have used the numbers of these statements, if this node was set back and nobody noticed it.
@@ -228,14 +255,25 @@ impl<'a> Cluster<'a> {
         Err(self.not_final())
     }
 
-    /// Get this node's part in the cluster. While it is starting, wait for it.
-    fn cluster_by(&self, until: Instant) -> Option<Arc<Consensus>> {
-        loop {
-            match self.consensus() {
-                None if !left_until(until).is_zero() => std::thread::sleep(Duration::from_millis(20)),
-                cluster => return cluster,
+    /// Wait until raft or the voting runs, whichever the chain needs.
+    fn wait_for_start(&self, until: Instant) {
+        let runs = || if self.is_staked() { self.voting().is_some() } else { self.consensus().is_some() };
+        while !runs() && Instant::now() < until {
+            std::thread::sleep(Duration::from_millis(20));
+        }
+    }
+
+    /// Wait until this node has every block that was final anywhere before the call. Returns whether it has in time.
+    fn wait_for_all(&self, until: Instant) -> bool {
+        if !self.is_staked() {
+            let has_all = self.consensus().is_some_and(|cluster| cluster.wait_for_all(left_until(until)));
+            // One of these blocks may have been the switch.
+            if !self.is_staked() {
+                return has_all;
             }
         }
+        self.wait_for_start(until);
+        self.voting().is_some_and(|voting| voting.wait_for_all(until))
     }
 
     /// Wait until this node has every block that was final on any node before the call.
@@ -247,8 +285,8 @@ impl<'a> Cluster<'a> {
             return Ok(());
         }
         let until = Instant::now() + PATIENCE;
-        let has_all = self.cluster_by(until).is_some_and(|cluster| cluster.wait_for_all(left_until(until)));
-        if has_all {
+        self.wait_for_start(until);
+        if self.wait_for_all(until) {
             return Ok(());
         }
         let hint = "try again when more nodes are reachable; wizefs nodes shows which are missing";
@@ -260,11 +298,22 @@ impl<'a> Cluster<'a> {
     /// # Errors
     /// [`Kind::NotFinal`].
     pub(super) fn order_block(&self) -> Result<()> {
+        if self.is_staked() {
+            // Without a quorum, the statement would stay pending.
+            return self.have_newest().and_then(|()| self.state_skip());
+        }
         let before = self.node.ledger.tip().header.height;
         if let Some(cluster) = self.consensus() {
             cluster.wait_for_block(PATIENCE);
         }
         if self.node.ledger.tip().header.height > before { Ok(()) } else { Err(self.not_final()) }
+    }
+
+    /// Make a block under stake, where none is empty.
+    pub(super) fn state_skip(&self) -> Result<()> {
+        let draft = Draft { time_us: crate::api::now_us(), statement: Statement::SKIP };
+        self.node.ledger.submit_own(vec![draft], &[]).map_err(errors::ledger)?;
+        self.node.seal().inspect_err(|_| self.node.sealer.notice())
     }
 
     fn not_final(&self) -> Error {
@@ -279,7 +328,11 @@ impl<'a> Cluster<'a> {
         let reachable = nodes.iter().filter(|node| node.wallet == *own || is_there(node.number)).count();
         let text = format!("{error}: {reachable} of {} nodes reachable", nodes.len());
         if links.is_set_back() {
-            return Error::new(Kind::NotFinal, format!("{text}: {}", rollback::TROUBLE)).hint(rollback::HINT);
+            let hint = if self.is_staked() { seat::HINT } else { rollback::HINT };
+            return Error::new(Kind::NotFinal, format!("{text}: {}", rollback::TROUBLE)).hint(hint);
+        }
+        if let Some(why) = self.is_staked().then(|| Stake::of(self.node).obstacle()).flatten() {
+            return Error::new(Kind::NotFinal, format!("{text}; {why}")).hint("wizefs nodes shows the voters");
         }
         match nodes.iter().find(|node| links.has_no_voice(node.number)) {
             Some(node) => {
@@ -325,6 +378,7 @@ impl<'a> Cluster<'a> {
             self.state.runtime.get_or_init(Handle::current);
             tokio::spawn(tend(Weak::clone(&self.node.weak)));
             tokio::spawn(rules::raise_when_known(Weak::clone(&self.node.weak)));
+            tokio::spawn(stake::do_duties(Weak::clone(&self.node.weak)));
             Copies::of(self.node).start_copying();
         }
     }
@@ -379,14 +433,15 @@ impl<'a> Cluster<'a> {
     /// Wait a moment for what other machines have just made final. Without a majority, readers get what this one has.
     /// Returns whether it has arrived.
     pub(crate) fn try_for_newest(&self) -> bool {
-        self.consensus().is_some_and(|consensus| consensus.wait_for_all(SHORT_PATIENCE))
+        self.wait_for_all(Instant::now() + SHORT_PATIENCE)
     }
 
     /// Whether this node is the master, which merges the transactions of all nodes, and a majority follows it. A node that
-    /// is alone always is the master.
+    /// is alone always is the master. Under stake, every node is as good as one, while its changes become final.
     pub(crate) fn is_master(&self) -> bool {
         match self.node.ledger.standing() {
             Standing::Alone => true,
+            Standing::Together if self.is_staked() => self.voting().is_some() && self.missing_majority().is_none(),
             Standing::Together => self.consensus().is_some_and(|cluster| cluster.master() == Some(cluster.number())),
             Standing::Gone => false,
         }
@@ -398,6 +453,7 @@ impl<'a> Cluster<'a> {
         if let Some(cluster) = cluster {
             cluster.stop().await;
         }
+        self.end_voting().await;
         self.state.links.set_returning(None);
     }
 }
@@ -411,17 +467,26 @@ async fn tend(node: Weak<Node>) {
     loop {
         tokio::time::sleep(std::mem::replace(&mut pause, LOOK)).await;
         let Some(node) = node.upgrade().filter(|node| !node.is_stopping()) else { return };
+        if Cluster::of(&node).is_staked() {
+            note_start(&node, seat::take_seat(&node).await);
+            greet_in_turn(&node, &mut greeted);
+            since = Instant::now();
+            continue;
+        }
         let standing = node.ledger.standing();
+        if Cluster::of(&node).voting().is_some() {
+            if since.elapsed() > LINGER {
+                part(&node, standing).await;
+            }
+            continue;
+        }
         let cluster = Cluster::of(&node).consensus();
         if (standing == Standing::Together) == cluster.is_some() {
             since = Instant::now();
         }
         match (standing, cluster) {
             (Standing::Together, None) => {
-                let error = take_part(&node).await.err();
-                let error = error.map(|error| format!("this node cannot seal with the others: {error}"));
-                error.iter().for_each(|error| tracing::error!("{error}"));
-                *node.cluster.start_error.lock() = error;
+                note_start(&node, take_part(&node).await);
                 started = Instant::now();
                 greet_in_turn(&node, &mut greeted);
             }
@@ -462,6 +527,12 @@ async fn tend(node: Weak<Node>) {
     }
 }
 
+fn note_start(node: &Node, started: Result<()>) {
+    let error = started.err().map(|error| format!("this node cannot seal with the others: {error}"));
+    error.iter().for_each(|error| tracing::error!("{error}"));
+    *node.cluster.start_error.lock() = error;
+}
+
 /// Whether raft has ended for a reason that a new start may cure. A block that this node refuses, or damage, would end it
 /// again.
 fn needs_restart(node: &Node, cluster: &Consensus) -> bool {
@@ -470,7 +541,7 @@ fn needs_restart(node: &Node, cluster: &Consensus) -> bool {
 
 async fn take_part(node: &Arc<Node>) -> Result<()> {
     Cluster::of(node).open_port(None).await?;
-    if !Cluster::of(node).may_take_part().await? {
+    if !Cluster::of(node).may_take_part().await? || node.ledger.is_staked() {
         return Ok(());
     }
     let number = Cluster::of(node).own_number().unwrap_or_default();
@@ -487,10 +558,11 @@ async fn take_part(node: &Arc<Node>) -> Result<()> {
 async fn part(node: &Arc<Node>, standing: Standing) {
     Cluster::of(node).end_sealing_together().await;
     *node.cluster.refused.lock() = None;
+    node.cluster.ready.store(0, Ordering::Release);
     if let Err(error) = Consensus::clear(&node.ledger) {
         tracing::warn!(%error, "cannot delete raft's rows from the ledger");
     }
-    if let Err(error) = root_marker::forget(&node.ledger).and_then(|()| Cluster::of(node).forget_set_back()) {
+    if let Err(error) = Cluster::of(node).forget_place() {
         tracing::warn!(%error, "cannot delete a row from the ledger");
     }
     if standing == Standing::Gone

@@ -18,6 +18,7 @@ mod waiting;
 
 use super::buckets::conf::bucket_id;
 use super::cluster::Cluster;
+use super::stake::Readers;
 use super::versions::Versions;
 use super::{Node, errors};
 use crate::error::{Error, Kind, Result};
@@ -26,7 +27,6 @@ use crate::notary::Notary;
 use crate::peer::Links;
 use crate::peer::copying::Lack;
 use crate::registry::BucketConf;
-use holders::holders;
 use mirror::{Pass, Problems};
 use parking_lot::Mutex;
 use sink::{Follower, seen_row};
@@ -152,7 +152,8 @@ impl<'a> Copies<'a> {
             }
             is_done &= self.note_outcome(bucket, self.follow_bucket(&nodes, &bucket.id));
         }
-        Ok(self.drop_deleted(&buckets)? && is_done)
+        // Under stake, no other machine deletes anything here.
+        Ok((nodes.is_staked() || self.drop_deleted(&buckets)?) && is_done)
     }
 
     /// Keep the error that stops all work on a bucket, and log it if it is new. Returns whether the work is done.
@@ -178,9 +179,17 @@ impl<'a> Copies<'a> {
             let is_handed = !is_here && !bucket.record.closed && bucket.counts.files > 0 && !self.was_home(id)?;
             return if is_handed || self.is_behind(id)? { self.bring_up_to_date(&name, &bucket) } else { Ok(true) };
         }
-        let wanted = holders(nodes, &bucket, self.copies_wanted(&bucket)?);
+        let wanted = self.holders(nodes, &bucket)?;
         let is_wanted = Cluster::of(self.node).own_number().is_some_and(|own| wanted.contains(&own));
-        if is_here || is_wanted { self.follow_home(&name, &bucket) } else { Ok(true) }
+        // Under stake, no other machine makes this one store anything.
+        let follows = if nodes.is_staked() { is_wanted && self.has_files_of(&bucket) } else { is_here || is_wanted };
+        if follows { self.follow_home(&name, &bucket) } else { Ok(true) }
+    }
+
+    /// Whether this machine has a folder for a bucket. An earlier bucket of the same name does not count.
+    pub(super) fn has_files_of(&self, bucket: &Bucket) -> bool {
+        let conf = BucketName::new(bucket.record.name.as_str()).and_then(|name| self.node.conf(&name));
+        conf.is_ok_and(|conf| conf.id == bucket.id.to_string())
     }
 
     fn bucket_by_id(&self, id: &BucketId) -> Result<(BucketName, Bucket)> {
@@ -191,7 +200,9 @@ impl<'a> Copies<'a> {
 
     /// Make the files of a bucket what the chain says. Returns whether all of them are.
     pub(super) fn follow_home(&self, name: &BucketName, bucket: &Bucket) -> Result<bool> {
-        self.make_copy(name, bucket)?;
+        if !self.node.ledger.is_staked() || bucket.record.owner == *self.node.wallet.public() {
+            self.make_copy(name, bucket)?;
+        }
         Versions::of(self.node).begin_copy(&bucket.id, || self.ask_for_keeping(bucket))?;
         let is_leaving = self.was_home(&bucket.id)? || !self.is_copy(&bucket.id)?;
         if !is_leaving {
@@ -326,9 +337,13 @@ impl<'a> Copies<'a> {
         Ok(known.and_then(|known| Cluster::of(self.node).other_node(&known.record.owner)))
     }
 
-    /// Refuse to delete a copy, because a bucket is deleted at its home.
-    pub(super) fn refuse_copy(&self, conf: &BucketConf) -> Result<()> {
-        let Some(home) = self.home_of(conf)? else { return Ok(()) };
+    /// Whether deleting a bucket deletes only the copy on this machine. That is so under stake. Otherwise a bucket is deleted at its
+    /// home.
+    pub(super) fn deletes_only_copy(&self, conf: &BucketConf) -> Result<bool> {
+        let Some(home) = self.home_of(conf)? else { return Ok(false) };
+        if self.node.ledger.is_staked() && self.node.registry.lock().contains(&conf.origin) {
+            return Ok(true);
+        }
         let error = Error::new(Kind::Refused, format!("{} is a copy: its home is {home}", conf.origin));
         Err(error.hint(format!("delete it there: wizefs delete {}", conf.origin)))
     }
@@ -339,9 +354,17 @@ impl<'a> Copies<'a> {
         if self.node.ledger.nodes().is_none() {
             return Ok(());
         }
+        if self.node.ledger.is_staked() && !self.node.registry.lock().contains(name) {
+            Cluster::of(self.node).try_for_newest();
+        }
         let Some(bucket) = self.node.ledger.bucket_named(name.as_str()).map_err(errors::ledger)? else { return Ok(()) };
         if Cluster::of(self.node).other_node(&bucket.record.owner).is_none() {
             return self.wait_until_writable(name);
+        }
+        let own = Cluster::of(self.node).own_number().unwrap_or_default();
+        if let Err(error) = Readers::of(self.node).expect(&bucket.id, own) {
+            // A former reader keeps what it has.
+            return if self.node.registry.lock().contains(name) { Ok(()) } else { Err(error) };
         }
         self.make_copy(name, &bucket)?;
         let size = self.node.ledger.size();

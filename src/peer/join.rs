@@ -19,10 +19,13 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fs::DirBuilder;
 use std::net::SocketAddr;
+use std::ops::ControlFlow;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::Path;
 use wizefs_cluster::unpack_blocks;
-use wizefs_ledger::{Arrival, Block, Label, Ledger, LedgerError, LogKey, OpenOptions, RULES, Standing, Wallet};
+use wizefs_ledger::{
+    Arrival, Block, Label, Ledger, LedgerError, LogKey, OpenOptions, RULES, Standing, Wallet, fsck_dir,
+};
 
 /// Folder in the root folder for the chain while it is being received.
 const ARRIVING: &str = "joining";
@@ -139,12 +142,25 @@ pub async fn join(config: &Config, invitation: &Invitation, joining: &Joining, b
     if joining.again {
         rejoin::note_buckets(&root, &arrived)?;
     }
+    let is_staked = arrived.is_staked();
     drop(arrived);
+    if is_staked {
+        check(&folder)?;
+    }
     take_over(&root, &folder, &log_key)?;
     if joining.again {
         rejoin::use_new_keys(&root)?;
     }
     Ok(Joined { name: admitted.name, host: admitted.host, height: block.header.height.max(admitted.height) })
+}
+
+/// Check a chain under stake from its first block, because the inviting node may lie about its rows.
+fn check(folder: &Path) -> Result<()> {
+    let report = fsck_dir(folder, &mut |_| ControlFlow::Continue(())).map_err(|e| failed(LedgerError::Store(e)))?;
+    let Some(found) = report.problems.first() else { return Ok(()) };
+    let error =
+        Error::new(Kind::LedgerDamaged, format!("the inviting machine has sent a false chain: {}", found.problem));
+    Err(error.hint("run wizefs invite on another machine, and the line that it prints here"))
 }
 
 /// The inviting node may have added this machine, although its answer is lost, or says that this is not final yet.

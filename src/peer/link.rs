@@ -19,6 +19,7 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::timeout;
 use wizefs_cluster::{LongestLog, Message, PeerError, Peers, Reply};
 use wizefs_ledger::{BucketId, Ledger, RULES};
@@ -96,6 +97,17 @@ pub(super) async fn ask<T: serde::de::DeserializeOwned>(
         .map_err(|e| Error::new(Kind::Failed, format!("the other node's answer cannot be understood: {e}")))
 }
 
+/// The most requests of one node that are served at a time under stake.
+const MAX_SERVED: usize = 16;
+
+struct Serving(Arc<Semaphore>);
+
+impl Default for Serving {
+    fn default() -> Serving {
+        Serving(Arc::new(Semaphore::new(MAX_SERVED)))
+    }
+}
+
 /// One other node.
 #[derive(Default)]
 pub(super) struct Link {
@@ -119,7 +131,11 @@ pub(super) struct Link {
     pub(super) saving_height: Mutex<()>,
     /// Whether it reported that it was set back to an old copy of its root.
     pub(super) is_set_back: AtomicBool,
+    /// Whether it remembers a block of this node that this node does not have.
+    pub(super) has_warned: AtomicBool,
     pub(super) instances: Mutex<Instances>,
+    /// Held by each of its requests under stake, while that is served.
+    serving: Serving,
     /// When the node last did not send a file that it was asked for.
     doubted: Mutex<Option<Instant>>,
 }
@@ -194,6 +210,11 @@ impl Links {
         Arc::clone(self.links.lock().entry(number).or_default())
     }
 
+    /// Wait until a further request of a node may be served, so that it cannot take all threads of this one.
+    pub(crate) async fn wait_for_turn(&self, number: u64) -> Option<OwnedSemaphorePermit> {
+        Arc::clone(&self.link(number).serving.0).acquire_owned().await.ok()
+    }
+
     /// Whether a node answered lately, and the height that it last reported.
     pub(crate) fn heard(&self, number: u64) -> (bool, Option<u64>) {
         let link = self.link(number);
@@ -253,7 +274,7 @@ impl Links {
         }
         self.expect_single(number)?;
         if version.known_height > self.ledger.tip().header.height {
-            self.set_back(true);
+            self.note_warning(number);
         }
         link.is_set_back.store(version.set_back, Ordering::Release);
         // What a copy of a root has does not show that the original was set back.

@@ -99,6 +99,18 @@ impl Links {
 
     pub(crate) fn set_back(&self, is_set_back: bool) {
         self.is_set_back.store(is_set_back, Ordering::Release);
+        self.links.lock().values().for_each(|link| link.has_warned.store(false, Ordering::Release));
+    }
+
+    /// Note that a node says that this root was set back. Under stake, that counts only if one of those who say so must be honest.
+    pub(super) fn note_warning(&self, from: u64) {
+        self.link(from).has_warned.store(true, Ordering::Release);
+        let nodes = self.ledger.nodes().unwrap_or_default();
+        let warned: Vec<bool> =
+            nodes.voters().map(|it| self.link(it.number).has_warned.load(Ordering::Acquire)).collect();
+        if self.ledger.voters().is_none_or(|voters| voters.include_honest(|place| warned.get(place) == Some(&true))) {
+            self.set_back(true);
+        }
     }
 
     /// Whether this node votes although it was set back.

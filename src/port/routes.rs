@@ -1,5 +1,6 @@
 //! The requests of other nodes. A node is identified by the key that TLS has verified.
 
+use super::guards::{self, Caller, hash_in};
 use crate::error::{Error, Kind, Result};
 use crate::http::{blocking, rest_of, segment};
 use crate::node::cluster::Cluster;
@@ -7,11 +8,12 @@ use crate::node::copies::Copies;
 use crate::node::versions::Versions;
 use crate::node::{Node, errors};
 use crate::peer::copying::{Outline, decode, encode};
-use crate::peer::{Admitted, Asking, PART_BYTES, PROTOCOL, Part, Version, Wanted};
+use crate::peer::{Admitted, Asking, PART_BYTES, PROTOCOL, Part, VOTES_ROUTE, Version, Wanted};
 use crate::rest::home_router;
 use axum::body::{Body, Bytes};
 use axum::extract::{DefaultBodyLimit, Path, Query, Request, State};
 use axum::http::Uri;
+use axum::middleware::from_fn_with_state;
 use axum::response::{IntoResponse, Response};
 use axum::routing::{any, get, post};
 use axum::{Extension, Json, Router};
@@ -20,6 +22,7 @@ use std::convert::Infallible;
 use std::net::SocketAddr;
 use std::ops::ControlFlow;
 use std::sync::{Arc, OnceLock};
+use std::time::Duration;
 use tokio::sync::mpsc;
 use tower::ServiceExt;
 use wizefs_cluster::{Message, PeerError, blocks_after, unpack_lane};
@@ -28,6 +31,10 @@ use wizefs_ledger::{Hash, TreePath};
 
 /// Maximum size of a request from another node, in bytes. The largest ones contain a block.
 const MOST: usize = 32 << 20;
+/// Maximum size of a request for the metadata of paths, in bytes.
+const MAX_PATHS: usize = 9 << 20;
+/// How long a node that has left is still heard, so that it can fetch its last block.
+const FAREWELL: Duration = Duration::from_secs(15);
 /// Maximum size of a request from a machine that is not on the chain, in bytes.
 const MOST_OF_STRANGERS: usize = 16 << 10;
 /// Maximum number of hashes in one inventory.
@@ -35,54 +42,18 @@ const MOST_HASHES: usize = 500;
 /// Maximum number of pieces of the chain that wait for the network.
 const AHEAD: usize = 4;
 
-/// The machine that sent a request.
-#[derive(Debug, Clone, Copy)]
-pub(super) struct Caller {
-    /// Its key.
-    pub(super) key: [u8; 32],
-    /// The address from which it connects.
-    pub(super) from: SocketAddr,
-}
-
-impl Caller {
-    /// Get its number, if it is one of the chain's nodes, and only one copy of it runs.
-    fn number(&self, node: &Node) -> Result<u64> {
-        let number = self.known(node)?;
-        Cluster::of(node).links().expect_single(number).map(|()| number)
-    }
-
-    fn known(&self, node: &Node) -> Result<u64> {
-        let nodes = node.ledger().nodes();
-        let known =
-            nodes.and_then(|nodes| nodes.list.iter().find(|known| known.peer_key == self.key).map(|n| n.number));
-        known.ok_or_else(|| Error::new(Kind::Unauthorised, "this key is not on the chain").without_hint())
-    }
-}
-
 pub(super) fn router(node: Arc<Node>) -> Router {
     // Most connections pass no request on, and need no such routes.
     let home = Arc::new(OnceLock::new());
-    let members = Router::new()
-        .route("/peer/version", post(version))
+    let without_stake = Router::new()
         .route("/peer/raft/append", post(append))
         .route("/peer/raft/vote", post(vote))
         .route("/peer/raft/catch-up", post(catch_up))
         .route("/peer/tx", post(lane))
-        .route("/peer/tx/{id}", get(transaction))
-        .route("/peer/inv", get(inventory))
         .route("/peer/block", post(new_block))
         .route("/peer/block/{hash}", get(block))
-        .route("/peer/blocks", get(blocks))
-        .route("/peer/content/{bucket}/{*path}", get(content))
-        .route("/peer/outline/{bucket}/{*path}", get(outline))
-        .route("/peer/metadata/{bucket}", post(metadata))
-        .route("/peer/compare/{bucket}/{number}", post(compare))
         .route("/peer/mine", post(mine))
-        .route("/peer/copied/{bucket}", get(copied).post(copy))
-        .route("/peer/lacking/{bucket}/{contents_only}", get(lacking))
-        .route("/peer/keeping/{bucket}", get(keeping))
-        .route("/peer/copies", get(copies))
-        .route("/peer/cosign", post(cosign))
+        .route("/peer/copied/{bucket}", post(copy))
         .route("/peer/newest", get(newest))
         .route("/peer/leave", post(leave))
         .route("/peer/renumber", post(renumber))
@@ -95,7 +66,28 @@ pub(super) fn router(node: Arc<Node>) -> Router {
             any(move |State(node): Shared, Extension(caller): Extension<Caller>, request| {
                 at_home(node, caller, Arc::clone(&home), request)
             }),
-        );
+        )
+        .route_layer(from_fn_with_state(Arc::clone(&node), guards::without_stake));
+    let readers = Router::new()
+        .route("/peer/content/{bucket}/{*path}", get(content))
+        .route("/peer/outline/{bucket}/{*path}", get(outline))
+        .route("/peer/metadata/{bucket}", post(metadata).layer(DefaultBodyLimit::max(MAX_PATHS)))
+        .route("/peer/compare/{bucket}/{number}", post(compare))
+        .route("/peer/copied/{bucket}", get(copied))
+        .route("/peer/lacking/{bucket}/{contents_only}", get(lacking))
+        .route("/peer/keeping/{bucket}", get(keeping))
+        .route_layer(from_fn_with_state(Arc::clone(&node), guards::reader));
+    let members = Router::new()
+        .route("/peer/version", post(version))
+        .route("/peer/tx/{id}", get(transaction))
+        .route("/peer/inv", get(inventory))
+        .route("/peer/blocks", get(blocks))
+        .route("/peer/copies", get(copies))
+        .route("/peer/cosign", post(cosign))
+        .route(VOTES_ROUTE, post(votes))
+        .merge(without_stake)
+        .merge(readers)
+        .route_layer(from_fn_with_state(Arc::clone(&node), guards::member));
     let strangers = Router::new()
         .route("/peer/join", post(join))
         .route("/peer/join/chain", post(chain))
@@ -116,6 +108,26 @@ async fn version(State(node): Shared, Extension(caller): Extension<Caller>, Json
         Ok(Json(links.version(number)))
     });
     met.into_response()
+}
+
+/// Take the packets of the voting by stake, until their sender ends, or is no node any more.
+async fn votes(State(node): Shared, Extension(caller): Extension<Caller>, body: Body) -> Result<()> {
+    let (number, cluster) = (caller.number(&node)?, Cluster::of(&node));
+    let Some(voting) = cluster.voting() else {
+        // This node may have missed the switch.
+        cluster.look_for_blocks();
+        return Err(Error::new(Kind::Stopping, "this node does not vote at the moment"));
+    };
+    let has_left = async {
+        while caller.known(&node).is_ok() {
+            tokio::time::sleep(FAREWELL).await;
+        }
+        tokio::time::sleep(FAREWELL).await;
+    };
+    tokio::select! {
+        () = voting.receive(number, body, || cluster.links().expect_single(number).is_ok()) => Ok(()),
+        () = has_left => Ok(()),
+    }
 }
 
 async fn append(State(node): Shared, Extension(caller): Extension<Caller>, body: Bytes) -> Response {
@@ -151,10 +163,6 @@ impl Author {
 
 async fn mine(State(node): Shared, Extension(caller): Extension<Caller>, Query(author): Query<Author>) -> Response {
     answer(&node, caller, author.of(Message::Mine)).await
-}
-
-fn hash_in(text: &str) -> Result<Hash> {
-    text.parse().map_err(|_| Error::new(Kind::Usage, "an id has 64 hexadecimal digits"))
 }
 
 async fn copied(State(node): Shared, Extension(caller): Extension<Caller>, Path(bucket): Path<String>) -> Response {
@@ -358,7 +366,12 @@ async fn compare(
     Extension(caller): Extension<Caller>,
     Path((bucket, number)): Path<(String, u64)>,
 ) -> Response {
-    caller.number(&node).and_then(|_| encode(&Copies::of(&node).compare(&hash_in(&bucket)?, number))).into_response()
+    let compared = caller.number(&node).and_then(|_| {
+        let bucket = hash_in(&bucket)?;
+        caller.expect_home(&node, &bucket)?;
+        encode(&Copies::of(&node).compare(&bucket, number))
+    });
+    compared.into_response()
 }
 
 /// Serve a client of another node, because this node is the home of the bucket.
@@ -385,11 +398,7 @@ async fn at_home(node: Arc<Node>, caller: Caller, home: Arc<OnceLock<Router>>, m
 async fn answer(node: &Arc<Node>, caller: Caller, message: Message) -> Response {
     let number = match caller.number(node) {
         Ok(number) => number,
-        Err(error) => {
-            // The sender may have joined the chain after the last block that this node has.
-            Cluster::of(node).look_for_blocks();
-            return error.into_response();
-        }
+        Err(error) => return error.into_response(),
     };
     if let Err(error) = Cluster::of(node).links().expect_voice(&message) {
         return error.into_response();

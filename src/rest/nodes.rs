@@ -1,7 +1,7 @@
 //! `/v1/nodes`: the chain's nodes.
 
 use crate::api;
-use crate::http::body::Sent;
+use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{answer, bucket_at, json, segment};
 use crate::node::Node;
@@ -17,7 +17,11 @@ pub(super) fn routes() -> Routes {
     Routes::new()
         .get("/v1/nodes", list, about("The chain's nodes").reply::<api::NodeList>())
         .get("/v1/nodes/copies", copies, about("Which nodes have which bucket").reply::<api::CopyList>())
-        .get("/v1/nodes/policy", policy, about("The nodes' keys, as a C2SP tlog-policy").reply::<api::NodePolicy>())
+        .get(
+            "/v1/nodes/policy",
+            policy,
+            about("The nodes' keys, for verify --policy").query::<PolicyForm>().reply::<api::NodePolicy>(),
+        )
         .post(
             "/v1/nodes/invite",
             Changes::NoBucket,
@@ -71,8 +75,19 @@ async fn copies(State(node): State<Arc<Node>>) -> Response {
     answer(move || Copies::of(&node).copy_list()).await
 }
 
-async fn policy(State(node): State<Arc<Node>>) -> Response {
-    answer(move || Ok(api::NodePolicy { v: api::V, policy: Cluster::of(&node).policy()? })).await
+#[derive(Debug, Default, serde::Deserialize, utoipa::IntoParams)]
+#[serde(default)]
+struct PolicyForm {
+    /// A C2SP `tlog-policy`, also under stake.
+    c2sp: bool,
+}
+
+async fn policy(State(node): State<Arc<Node>>, QueryParams(form): QueryParams<PolicyForm>) -> Response {
+    answer(move || {
+        let cluster = Cluster::of(&node);
+        Ok(api::NodePolicy { v: api::V, policy: if form.c2sp { cluster.policy()? } else { cluster.policy()? } })
+    })
+    .await
 }
 
 async fn invite(State(node): State<Arc<Node>>, sent: Sent) -> Response {

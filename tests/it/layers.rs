@@ -5,7 +5,8 @@ use crate::structure::{expect_none, sources};
 use std::collections::BTreeSet;
 
 /// The folders of the core.
-const CORE: [&str; 9] = ["buckets", "chain", "cluster", "copies", "files", "mounts", "past", "versions", "wallets"];
+const CORE: [&str; 10] =
+    ["buckets", "chain", "cluster", "copies", "files", "mounts", "past", "stake", "versions", "wallets"];
 
 /// The features that may use another one, with their reasons.
 const BETWEEN_FEATURES: [(&str, &str, &str); 5] = [

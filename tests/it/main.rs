@@ -103,6 +103,7 @@ mod search;
 mod share;
 mod sites;
 mod soak;
+mod stake;
 mod startup_errors;
 mod structure;
 mod suites;

@@ -46,7 +46,8 @@ impl Lanes {
     /// The lane of this node, if the voters must get it now.
     pub(super) fn own_to_send(&mut self, ledger: &Ledger, now: Now) -> Result<Option<Vec<Vec<u8>>>> {
         let is_due = self.deadline().is_some_and(|due| due <= now.elapsed);
-        if !std::mem::take(&mut self.is_stale) && !is_due {
+        // Making a lane may replace pending statements, which a root that was set back must first compare with the chain.
+        if self.ready == 0 || !std::mem::take(&mut self.is_stale) && !is_due {
             return Ok(None);
         }
         let lane = ledger.lane(self.ready);

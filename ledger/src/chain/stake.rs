@@ -24,6 +24,13 @@ pub struct OpenRequest {
     pub is_decided: bool,
 }
 
+impl OpenRequest {
+    /// A request to which nobody has agreed.
+    pub fn new(id: Hash, request: Request) -> OpenRequest {
+        OpenRequest { id, request, agreed: Vec::new(), is_decided: false }
+    }
+}
+
 impl Ledger {
     /// Those who vote on the next block. None unless the machines vote by stake.
     pub fn voters(&self) -> Option<Voters> {
@@ -132,7 +139,7 @@ impl Ledger {
         let (hash, mut open) = (self.read(Look(&sealed).nodes_hash())?, Vec::<OpenRequest>::new());
         for request in wanted.into_iter().filter(|wanted| *wanted != nodes).map(Request::Nodes) {
             if open.iter().all(|known| known.request != request) {
-                open.push(OpenRequest { id: request.id(&hash), request, agreed: Vec::new(), is_decided: false });
+                open.push(OpenRequest::new(request.id(&hash), request));
             }
         }
         Ok(open)

@@ -32,9 +32,9 @@ pub(crate) fn routes() -> Routes {
         .post("/key", Changes::NoBucket, store, about("Give keys new values; final on reply").body::<Pairs>())
         .get("/key/", no_key, about("Refused: name a key").reply::<Pairs>())
         .post("/key/", Changes::NoBucket, store, about(ignored).body::<Pairs>())
-        .post("/key/{key}", Changes::NoBucket, store, about(ignored).body::<Pairs>())
-        .get("/key/{key}", fetch, about(newest).query::<Level>().reply::<Pairs>())
-        .delete("/key/{key}", Changes::NoBucket, remove, about("Remove a key").reply::<()>())
+        .post("/key/{*key}", Changes::NoBucket, store, about(ignored).body::<Pairs>())
+        .get("/key/{*key}", fetch, about(newest).query::<Level>().reply::<Pairs>())
+        .delete("/key/{*key}", Changes::NoBucket, remove, about("Remove a key").reply::<()>())
         .post("/join", Changes::NoBucket, join, about("Refused: machines join by wizefs invite").body::<Joining>())
         .get(
             "/check",

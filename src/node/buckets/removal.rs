@@ -26,9 +26,10 @@ impl Node {
     pub fn delete(&self, name: &BucketName, unmount: bool) -> Result<api::Deleted> {
         let _one_at_a_time = self.lifecycle.lock();
         let conf = self.conf_or_known(name)?.0;
-        Copies::of(self).refuse_copy(&conf)?;
-        let id = bucket_id(&conf)?;
-        Holds::of(self).refuse(&id)?;
+        let (is_copy, id) = (Copies::of(self).deletes_only_copy(&conf)?, bucket_id(&conf)?);
+        if !is_copy {
+            Holds::of(self).refuse(&id)?;
+        }
         let node_ends = match self.mount_state(name) {
             (api::MountState::Unmounted, _) => false,
             (api::MountState::Mounted, mountpoint) if !unmount => {
@@ -43,7 +44,7 @@ impl Node {
         self.complete_archive(&conf)?;
         let record = || {
             let txid = match self.ledger.bucket(&id).map_err(errors::ledger)? {
-                Some(bucket) if !bucket.record.closed => {
+                Some(bucket) if !bucket.record.closed && !is_copy => {
                     self.state_on_ledger(Statement::DeleteBucket { bucket: id })?
                 }
                 _ => id,

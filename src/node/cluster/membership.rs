@@ -5,9 +5,13 @@ use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::errors;
+use crate::node::stake::Requests;
 use crate::peer::{self, Admitted, Asking, Undelivered};
 use std::net::{Ipv4Addr, SocketAddr};
-use wizefs_ledger::{BucketId, Draft, FIRST_RULES, Label, LogKey, NodeRecord, Nodes, Role, Standing, Statement};
+use wizefs_ledger::stake::Request;
+use wizefs_ledger::{
+    Bucket, BucketId, Draft, FIRST_RULES, Label, LogKey, NodeRecord, Nodes, Role, Standing, Statement,
+};
 
 /// How often a change to the list of nodes is tried, if other nodes change it at the same time.
 const TRIES: usize = 5;
@@ -110,6 +114,10 @@ impl Cluster<'_> {
             }
         }
         rules::with_newcomer(&nodes, asking)?;
+        // Under stake, it gets the chain only after the others have agreed.
+        if nodes.is_staked() {
+            self.enlist(asking, key)?;
+        }
         // The chain must list its nodes before the new machine copies it, because the copy must say who may seal
         // blocks.
         let nodes = if self.node.ledger.nodes().is_none() { self.change_nodes(|_| Ok(true))? } else { nodes };
@@ -127,22 +135,7 @@ impl Cluster<'_> {
     /// Add a machine that has received the chain to its nodes. The change is final when this returns.
     pub(crate) fn add_node(&self, asking: &Asking, key: &[u8; 32]) -> Result<Admitted> {
         let admitted = self.admit(asking, key)?;
-        let malformed = || Error::new(Kind::Usage, "the request of the other machine is malformed");
-        let wallet = asking.wallet.parse().map_err(|_| malformed())?;
-        let wanted = Label::new(&asking.name).map_err(|_| malformed())?;
-        let is_wallet = self.state.invitations.is_for_wallet(&self.node.ledger, &asking.secret)?;
-        let role = if is_wallet { Role::Wallet } else { Role::Miner };
-        let nodes = self.change_nodes(|nodes| {
-            if nodes.list.iter().any(|node| node.peer_key == *key) {
-                return Ok(false);
-            }
-            nodes.rules = rules::with_newcomer(nodes, asking)?;
-            nodes.last += 1;
-            let (number, name) = (nodes.last, free_name(nodes, &wanted)?);
-            let cosigner_key = asking.cosigner;
-            nodes.list.push(NodeRecord { number, name, wallet, peer_key: *key, cosigner_key, role, stake: 0 });
-            Ok(true)
-        })?;
+        let nodes = self.enlist(asking, key)?;
         let node = nodes.list.iter().find(|node| node.peer_key == *key);
         let node = node.ok_or_else(|| Error::new(Kind::Internal, "the new node is not on the chain"))?;
         // The log key is sent last, because its owner can sign for the log.
@@ -156,12 +149,32 @@ impl Cluster<'_> {
         })
     }
 
+    /// Put a machine on the list of nodes, unless it is there.
+    fn enlist(&self, asking: &Asking, key: &[u8; 32]) -> Result<Nodes> {
+        let malformed = || Error::new(Kind::Usage, "the request of the other machine is malformed");
+        let wallet = asking.wallet.parse().map_err(|_| malformed())?;
+        let wanted = Label::new(&asking.name).map_err(|_| malformed())?;
+        let is_wallet = self.state.invitations.is_for_wallet(&self.node.ledger, &asking.secret)?;
+        let role = if is_wallet { Role::Wallet } else { Role::Miner };
+        self.change_nodes(|nodes| {
+            if nodes.list.iter().any(|node| node.peer_key == *key) {
+                return Ok(false);
+            }
+            nodes.rules = rules::with_newcomer(nodes, asking)?;
+            nodes.last += 1;
+            let (number, name) = (nodes.last, free_name(nodes, &wanted)?);
+            let cosigner_key = asking.cosigner;
+            nodes.list.push(NodeRecord { number, name, wallet, peer_key: *key, cosigner_key, role, stake: 0 });
+            Ok(true)
+        })
+    }
+
     /// Remove this node or another one from the chain. The change is final when this returns.
     ///
     /// # Errors
     /// [`Kind::NotFound`]; [`Kind::Refused`] for the only one; [`Kind::NotFinal`] without a majority.
     pub(crate) fn remove_node(&self, name: &str) -> Result<api::LeftNode> {
-        if self.is_wallet_node() {
+        if self.is_wallet_node() && !self.is_staked() {
             return self.leave_through_others(name);
         }
         self.wait_for_master();
@@ -171,7 +184,9 @@ impl Cluster<'_> {
             if nodes.list.len() == 1 {
                 return Err(Error::new(Kind::Refused, format!("{name} is the only node, so it cannot leave")));
             }
-            is_own = nodes.list.remove(at).wallet == *self.node.wallet.public();
+            is_own = nodes.list[at].wallet == *self.node.wallet.public();
+            let last_voter = || Error::new(Kind::Refused, format!("{name} is the last voter, so it cannot leave"));
+            *nodes = nodes.without(nodes.list[at].number).ok_or_else(last_voter)?;
             Ok(true)
         });
         match removed {
@@ -226,12 +241,21 @@ impl Cluster<'_> {
     }
 
     /// Change the list of nodes. If another node changed it first, try again. `change` returns whether there is
-    /// anything to change.
+    /// anything to change. Under stake, all but leaving is a request.
     pub(super) fn change_nodes(&self, mut change: impl FnMut(&mut Nodes) -> Result<bool>) -> Result<Nodes> {
         for _ in 0..TRIES {
+            if self.is_staked() {
+                self.try_for_newest();
+            }
             let mut nodes = self.nodes_now()?;
+            let is_staked = nodes.is_staked();
             if !change(&mut nodes)? {
                 return Ok(nodes);
+            }
+            if is_staked && nodes.of(self.node.wallet.public()).is_some() {
+                let is_joining = nodes.last > self.nodes_now()?.last;
+                let then = if is_joining { "; then run the same line here again" } else { "" };
+                return Requests::of(self.node).make_instead(Request::Nodes(nodes.clone()), then).map(|()| nodes);
             }
             let time_us = api::now_us();
             let draft = Draft { time_us, statement: Statement::Nodes(nodes.clone()) };
@@ -264,7 +288,7 @@ impl Cluster<'_> {
                     // A node that is alone needs no votes.
                     () if master == Some(node.number) || nodes.len() == 1 => api::NodeRole::Master,
                     () if node.role == Role::Wallet => api::NodeRole::Wallet,
-                    () if voters.contains(&node.number) => api::NodeRole::Voter,
+                    () if voters.contains(&node.number) || node.stake > 0 => api::NodeRole::Voter,
                     () => api::NodeRole::Follower,
                 },
                 own: is_own,
@@ -317,6 +341,18 @@ impl Cluster<'_> {
         Ok(home.map(|home| (home.number, home.name.to_string())))
     }
 
+    /// Refuse to change a bucket of another node under stake.
+    ///
+    /// # Errors
+    /// [`Kind::Unauthorised`].
+    pub(crate) fn expect_home(&self, bucket: &Bucket) -> Result<()> {
+        let Some(home) = self.other_node(&bucket.record.owner).filter(|_| self.node.ledger.is_staked()) else {
+            return Ok(());
+        };
+        let error = Error::new(Kind::Unauthorised, format!("{} is changed only on {home}", bucket.record.name));
+        Err(error.hint("under stake, no machine changes the bucket of another one"))
+    }
+
     /// Get the name of the node with this wallet, if it is another one. `None` if the chain does not list any nodes.
     pub(crate) fn other_node(&self, wallet: &wizefs_ledger::PublicKey) -> Option<String> {
         if wallet == self.node.wallet.public() {
@@ -331,7 +367,7 @@ fn host_and_port(at: &str) -> Result<String> {
     peer::with_port(at).ok_or_else(|| Error::new(Kind::Usage, format!("{at:?} is not HOST or HOST:PORT")))
 }
 
-fn no_node(name: &str) -> Error {
+pub(in crate::node) fn no_node(name: &str) -> Error {
     Error::new(Kind::NotFound, format!("the chain has no node {name}")).hint("wizefs nodes lists them")
 }
 

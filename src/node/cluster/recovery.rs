@@ -4,7 +4,7 @@ use super::{Cluster, beside};
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::node::errors;
-use crate::peer::root_marker;
+use crate::node::stake::Stake;
 use wizefs_cluster::Cluster as Consensus;
 
 impl Cluster<'_> {
@@ -17,7 +17,10 @@ impl Cluster<'_> {
         let others: Vec<_> = nodes.nodes.iter().filter(|node| !node.own).collect();
         let links = self.links();
         let away = others.iter().filter(|node| !node.reachable || links.has_no_voice(node.number)).count();
-        let are_most_there = 2 * (away + usize::from(links.is_set_back())) < nodes.nodes.len();
+        let are_most_there = match self.is_staked() {
+            true => Stake::of(self.node).has_quorum(),
+            false => 2 * (away + usize::from(links.is_set_back())) < nodes.nodes.len(),
+        };
         // Those that are there may be the ones without a vote.
         let node = self.node.to_arc();
         if are_most_there && (links.is_set_back() || beside(move || Cluster::of(&node).have_newest()).await.is_ok()) {
@@ -33,8 +36,7 @@ impl Cluster<'_> {
             Cluster::of(&node).end_set_back()?;
             node.ledger.restate().map_err(errors::ledger)?;
             let block = node.ledger.recover(time_us).map_err(errors::ledger)?;
-            Cluster::of(&node).forget_set_back()?;
-            root_marker::forget(&node.ledger)?;
+            Cluster::of(&node).forget_place()?;
             node.sealer.announce(&node);
             Ok(block.header.height)
         });

@@ -192,8 +192,15 @@ impl Cluster<'_> {
         Copies::of(self.node).reopen(&name, &|| self.node.ledger.write_local(&rows).map_err(errors::ledger))
     }
 
+    /// Forget where the root folder was, because this node seals with nobody. Then a copy of it does no harm.
+    pub(super) fn forget_place(&self) -> Result<()> {
+        root_marker::forget(&self.node.ledger)?;
+        self.save_abstention(false)?;
+        self.forget_set_back()
+    }
+
     /// Forget that this machine was set back.
-    pub(super) fn forget_set_back(&self) -> Result<()> {
+    fn forget_set_back(&self) -> Result<()> {
         self.node
             .ledger
             .write_local(&[(ROW.to_vec(), None)])

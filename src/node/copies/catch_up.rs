@@ -2,7 +2,6 @@
 //!
 //! Such a bucket is treated as a copy until it has all files that the other nodes can send. Only then can it be changed.
 
-use super::holders::holders;
 use super::{Copies, mirror, sink};
 use crate::api;
 use crate::error::Result;
@@ -61,8 +60,7 @@ impl Copies<'_> {
 
     /// Fetch what a bucket of this node lacks, and then let it be changed. Returns whether that is done.
     pub(super) fn bring_up_to_date(&self, name: &BucketName, bucket: &Bucket) -> Result<bool> {
-        let has_copies =
-            !holders(&self.node.ledger.nodes().unwrap_or_default(), bucket, self.copies_wanted(bucket)?).is_empty();
+        let has_copies = !self.holders(&self.node.ledger.nodes().unwrap_or_default(), bucket)?.is_empty();
         if !has_copies && self.was_home(&bucket.id)? {
             // A file that was renamed later exists only here, so nothing may be removed.
             tracing::warn!(bucket = %name, "no other machine has its newer files: wizefs verify names them");

@@ -6,8 +6,10 @@ use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::cluster::Cluster;
+use crate::node::stake::{Readers, Requests};
 use crate::peer::copying::Lacking;
 use std::time::Duration;
+use wizefs_ledger::stake::Request;
 use wizefs_ledger::{Bucket, Draft, NodeRecord, Statement};
 
 /// How long a new home may make no progress before it gets a bucket by force.
@@ -38,6 +40,11 @@ impl Copies<'_> {
             return Ok(handed(0, Vec::new()));
         }
         self.node.refuse_private(name)?;
+        if self.node.ledger.is_staked() && self.request_hand(&bucket, new, force)? {
+            self.wait_until_writable(name)?;
+            let lacking = self.fetch_for(&self.known(name)?, new)?;
+            return Ok(handed(lacking.count, self.lines(&bucket, new, &lacking)?));
+        }
         match Cluster::of(self.node).other_node(&bucket.record.owner) {
             Some(home) if !force => {
                 let error = Error::new(Kind::Refused, format!("{name} is changed on {home}"));
@@ -68,6 +75,28 @@ impl Copies<'_> {
         drop(_one_at_a_time);
         self.wait_until_writable(name)?;
         Ok(handed(lacking.count, lines))
+    }
+
+    /// Get the agreements that a change of the home needs under stake. Returns whether the bucket is handed over already.
+    fn request_hand(&self, bucket: &Bucket, new: &NodeRecord, force: bool) -> Result<bool> {
+        let (name, requests) = (&bucket.record.name, Requests::of(self.node));
+        let request = Request::Hand { bucket: bucket.id, owner: new.wallet };
+        match self.node.ledger.nodes().unwrap_or_default().of(&bucket.record.owner) {
+            Some(home) if home.wallet == *self.node.wallet.public() => {
+                Readers::of(self.node).add_new_home(bucket, new)?;
+                if !requests.make(request.clone())?.request.waiting.is_empty() {
+                    requests.make_instead(request, "; then run this command again")?;
+                }
+                Ok(false)
+            }
+            Some(NodeRecord { name: home, .. }) if force => {
+                let error =
+                    Error::new(Kind::Unauthorised, format!("{name} is changed on {home}, which is still a node"));
+                Err(error.hint(format!("if {home} is gone for good, the others first agree to: wizefs leave {home}")))
+            }
+            None if force => requests.make_instead(request, "").map(|()| true),
+            _ => Ok(false),
+        }
     }
 
     /// Wait until the new home has all files of a bucket of this node. The bucket must not be mounted.
@@ -104,7 +133,8 @@ impl Copies<'_> {
     fn copy_to(&self, bucket: &Bucket, node: &NodeRecord, timeout: Duration) -> Result<Option<Lacking>> {
         if node.wallet == *self.node.wallet.public() {
             self.keep_copy(&bucket.id)?;
-        } else {
+        } else if !self.node.ledger.is_staked() {
+            // Under stake, it has begun by itself when it agreed.
             Cluster::of(self.node).runtime()?.block_on(self.links().ask_to_copy(node.number, &bucket.id))?;
         }
         self.wait_for_node(node, bucket, timeout)

@@ -8,6 +8,7 @@ use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::cluster::Cluster;
 use crate::node::errors;
+use crate::node::stake::Readers;
 use crate::peer::copying::{Lack, Lacking};
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
@@ -20,7 +21,7 @@ const COPIES: u8 = 3;
 const AWAY_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Get the nodes that must have a copy of a bucket, if `copies` nodes must have its files.
-pub(super) fn holders(nodes: &Nodes, bucket: &Bucket, copies: u8) -> Vec<u64> {
+fn chosen(nodes: &Nodes, bucket: &Bucket, copies: u8) -> Vec<u64> {
     let others = nodes.list.iter().filter(|node| node.role == Role::Miner && node.wallet != bucket.record.owner);
     let mut others: Vec<u64> = others.map(|node| node.number).collect();
     // The order differs between buckets, but is the same on all nodes.
@@ -30,13 +31,24 @@ pub(super) fn holders(nodes: &Nodes, bucket: &Bucket, copies: u8) -> Vec<u64> {
 }
 
 impl Copies<'_> {
+    /// Get the nodes that must have a copy of a bucket. Under stake, these are its readers.
+    pub(super) fn holders(&self, nodes: &Nodes, bucket: &Bucket) -> Result<Vec<u64>> {
+        match nodes.is_staked() {
+            true => Ok(Readers::of(self.node).all(nodes, bucket)?.iter().map(|node| node.number).collect()),
+            false => Ok(chosen(nodes, bucket, self.copies_wanted(bucket)?)),
+        }
+    }
+
     /// Get the number of machines that must have the files of a bucket.
-    pub(super) fn copies_wanted(&self, bucket: &Bucket) -> Result<u8> {
+    fn copies_wanted(&self, bucket: &Bucket) -> Result<u8> {
+        if let Some(nodes) = self.node.ledger.nodes().filter(Nodes::is_staked) {
+            return Ok(self.holders(&nodes, bucket)?.len() as u8 + 1);
+        }
         Ok(self.node.ledger.copies(&bucket.id).map_err(errors::ledger)?.unwrap_or(COPIES))
     }
 
     /// Get the bucket that has this name on the chain.
-    pub(super) fn known(&self, name: &BucketName) -> Result<Bucket> {
+    pub(crate) fn known(&self, name: &BucketName) -> Result<Bucket> {
         let known = self.node.ledger.bucket_named(name.as_str()).map_err(errors::ledger)?;
         known.ok_or_else(|| Error::new(Kind::BucketUnknown, format!("there is no bucket {name}")))
     }
@@ -44,7 +56,7 @@ impl Copies<'_> {
     /// Get the home of a bucket, and the machines that must have a copy.
     fn machines_of(&self, bucket: &Bucket) -> Result<Vec<NodeRecord>> {
         let nodes = self.node.ledger.nodes().unwrap_or_default();
-        let numbers = holders(&nodes, bucket, self.copies_wanted(bucket)?);
+        let numbers = self.holders(&nodes, bucket)?;
         let is_one = |node: &NodeRecord| node.wallet == bucket.record.owner || numbers.contains(&node.number);
         Ok(nodes.list.into_iter().filter(is_one).collect())
     }
@@ -107,6 +119,10 @@ impl Copies<'_> {
     /// [`Kind::BucketUnknown`]; [`Kind::Refused`] for a copy; [`Kind::Usage`] for 0; [`Kind::NotFinal`].
     pub(crate) fn set_copies(&self, name: &BucketName, copies: u8) -> Result<api::CopiesReply> {
         let bucket = self.known(name)?;
+        if self.node.ledger.is_staked() {
+            let error = Error::new(Kind::Refused, "under stake, only the readers of a bucket keep its files");
+            return Err(error.hint(format!("wizefs bucket readers {name} NODE...")));
+        }
         if copies == 0 {
             return Err(Error::new(Kind::Usage, "at least one machine has the files of a bucket"));
         }
@@ -150,9 +166,10 @@ impl Copies<'_> {
         let most = machines.iter().filter(|node| node.wallet != bucket.record.owner).count() + 1;
         if wanted > most {
             let error = Error::new(Kind::Usage, format!("{name} is kept on {most} machines only"));
-            return Err(
-                error.hint(format!("wizefs bucket copies {name} {copies}, and wizefs invite for more machines"))
-            );
+            return Err(error.hint(match self.node.ledger.is_staked() {
+                true => format!("wizefs bucket readers {name} NODE..."),
+                false => format!("wizefs bucket copies {name} {copies}, and wizefs invite for more machines"),
+            }));
         }
         let mut open: Vec<_> = machines.iter().map(|node| (node, Watch::new(TIMEOUT), Instant::now())).collect();
         loop {

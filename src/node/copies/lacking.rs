@@ -39,7 +39,9 @@ impl Copies<'_> {
         if contents_only {
             paths.retain(|lack| !self.has_content(id, lack).unwrap_or(false));
         }
-        let failure = self.state.failures.lock().get(id).cloned();
+        let is_unwanted = self.node.ledger.is_staked() && !self.has_files_of(&self.bucket_by_id(id)?.1);
+        let unwanted = is_unwanted.then(|| "it copies the bucket only after it has mounted it once".to_owned());
+        let failure = self.state.failures.lock().get(id).cloned().or(unwanted);
         if is_unmarked && failure.is_none() && self.copied(id)? < Some(self.end_of(id)?) {
             // It has not looked at the newest changes yet.
             paths.push(Lack { path: TreePath::root(), problem: None });

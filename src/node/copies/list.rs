@@ -1,7 +1,6 @@
 //! Which nodes have the files of which bucket.
 
 use super::Copies;
-use super::holders::holders;
 use crate::api::{self, BucketCopies, CopyLine, CopyState};
 use crate::error::Result;
 use crate::name::BucketName;
@@ -48,7 +47,7 @@ impl Copies<'_> {
             reported.insert(own.number, self.own_copies()?);
         }
         let line = |(bucket, position): (&Bucket, u64)| {
-            let line = copies_of(&nodes, (bucket, position), self.copies_wanted(bucket)?, &reported)?;
+            let line = copies_of(&nodes, (bucket, position), &self.holders(&nodes, bucket)?, &reported)?;
             if line.copies.iter().any(|copy| copy.state == CopyState::Complete) {
                 self.note_copied(bucket, position)?;
             }
@@ -77,16 +76,18 @@ impl Copies<'_> {
 fn copies_of(
     nodes: &Nodes,
     (bucket, position): (&Bucket, u64),
-    wanted: u8,
+    expected: &[u64],
     reported: &BTreeMap<u64, CopyPositions>,
 ) -> Result<BucketCopies> {
-    let (id, expected) = (bucket.id.to_string(), holders(nodes, bucket, wanted));
+    let id = bucket.id.to_string();
     let home = nodes.of(&bucket.record.owner);
     let is_all_sent = home.and_then(|home| reported.get(&home.number)?.get(&id)).is_none();
     let others = nodes.list.iter().filter(|node| node.wallet != bucket.record.owner);
     let copies = others.filter_map(|node| {
         let is_expected = expected.contains(&node.number);
         let state = match reported.get(&node.number).map(|copies| copies.get(&id)) {
+            // Whoever is no reader has no claim to be a copy.
+            _ if nodes.is_staked() && !is_expected => return None,
             Some(Some(Some(copied))) if is_all_sent && *copied >= position => CopyState::Complete,
             Some(Some(_)) => CopyState::Copying,
             Some(None) if is_expected => CopyState::Copying,

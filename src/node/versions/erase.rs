@@ -11,6 +11,7 @@ use crate::api::lines::Watch;
 use crate::api::{self, VersionsMode};
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, bucket_path};
+use crate::node::copies::Copies;
 use crate::node::past::PastTree;
 use crate::node::{PastMounts, errors};
 use std::collections::HashMap;
@@ -105,13 +106,19 @@ impl Job<'_> {
     }
 
     /// Remove what is left of a deleted bucket: at its home at once, and on other machines after their number of days.
+    /// Under stake, it goes with the copy of that machine.
     pub(super) fn expire(&self) -> Result<()> {
-        if !self.bucket.record.closed || Holds::of(self.node).get(&self.bucket.id)?.is_some() {
+        let is_home = self.bucket.record.owner == *self.node.wallet.public();
+        let decides_itself = !is_home && self.ledger.is_staked();
+        let is_kept = match decides_itself {
+            true => Copies::of(self.node).has_files_of(&self.bucket),
+            false => !self.bucket.record.closed || Holds::of(self.node).get(&self.bucket.id)?.is_some(),
+        };
+        if is_kept {
             return Ok(());
         }
         let settings = self.repository.settings();
-        let is_home = self.bucket.record.owner == *self.node.wallet.public();
-        if !is_home && settings.mode != VersionsMode::Off {
+        if !is_home && !decides_itself && settings.mode != VersionsMode::Off {
             match settings.deleted_us {
                 _ if self.is_frozen()? => return Ok(()),
                 None => return self.repository.save_settings(Settings { deleted_us: Some(api::now_us()), ..settings }),

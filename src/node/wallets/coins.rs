@@ -196,12 +196,18 @@ impl Node {
     /// # Errors
     /// As [`Node::seal`].
     pub fn mine(&self) -> Result<api::Block> {
+        if Cluster::of(self).is_staked() {
+            // No block has a stamp or a reward there.
+            return self.seal_empty_block().and_then(|()| self.block(None));
+        }
         let mut height = self.ledger.tip().header.height + 1;
         self.seal()?;
         // Blocks of other nodes may come first, and need no stamp.
         loop {
             match self.ledger.block(height).map_err(errors::ledger)? {
-                Some(block) if block.header.stamp_bits == self.ledger.genesis().stamp_bits => {
+                Some(block)
+                    if block.header.stamp_bits == self.ledger.genesis().stamp_bits || block.header.is_staked() =>
+                {
                     return self.block(Some(&height.to_string()));
                 }
                 Some(_) => height += 1,

@@ -1,0 +1,116 @@
+//! `wizefs agree`.
+
+use super::{Context, parse_size, stake};
+use crate::api::{Agreed, NewAllowance, RequestLine, RequestList, StakeReply};
+use crate::client::segment;
+use crate::error::{Error, Kind, Result};
+use crate::terminal::{Table, Terminal};
+use axum::http::Method;
+
+/// List the open requests, or agree to one.
+#[derive(Debug, clap::Args)]
+#[command(after_help = "\
+Under stake, no machine decides alone who belongs to the chain, or who votes. A request takes effect when more than two thirds of \
+the stake agree. Read what it says, and compare its id with the others, for example by telephone.
+
+Examples:
+  wizefs agree
+  wizefs agree 7f3a91c2
+  wizefs agree 7f3a91c2 --undo            while the request is open
+  wizefs agree --allowance 4G             what each machine may add to the history in a day")]
+pub struct Args {
+    /// The id of a request, or its first eight digits
+    #[arg(value_name = "ID")]
+    id: Option<String>,
+    /// Take the agreement of this machine back
+    #[arg(long, requires = "id")]
+    undo: bool,
+    /// Request another daily allowance for each machine
+    #[arg(long, value_name = "SIZE", value_parser = parse_size, conflicts_with = "id")]
+    allowance: Option<u64>,
+    /// Do not ask for confirmation (without a terminal, wizefs never asks)
+    #[arg(short, long)]
+    yes: bool,
+}
+
+pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
+    let agreed: Agreed = match (&args.id, args.allowance) {
+        (Some(id), _) => {
+            let asks = !args.undo && !args.yes && context.out.is_interactive();
+            let id = if asks { confirmed(context, id)? } else { id.clone() };
+            let method = if args.undo { Method::DELETE } else { Method::PUT };
+            let uri = format!("/v1/requests/{}", segment(id.as_bytes()));
+            context.with_node(|client| client.call(method, &uri, None::<&()>))?
+        }
+        (None, Some(allowance)) => {
+            context.with_node(|client| client.call(Method::POST, "/v1/requests", Some(&NewAllowance { allowance })))?
+        }
+        (None, None) => return list(context),
+    };
+    if context.out.json { context.out.document(&agreed) } else { print_result(context, &agreed) }
+}
+
+fn open_requests(context: &Context) -> Result<RequestList> {
+    context.with_node(|client| client.get("/v1/requests?newest=true"))
+}
+
+/// Show a request to a person, and ask. Returns its whole id, so that no other request can take its place.
+fn confirmed(context: &Context, id: &str) -> Result<String> {
+    let (list, wanted) = (open_requests(context)?, id.trim().to_ascii_lowercase());
+    let found: Vec<&RequestLine> = list.requests.iter().filter(|one| one.id.starts_with(&wanted)).collect();
+    let [request] = found[..] else {
+        let error = Error::new(Kind::NotFound, format!("{id} does not name one open request"));
+        return Err(error.hint("wizefs agree lists the open requests"));
+    };
+    let warning = if request.kind == "switch" { " There is no way back." } else { "" };
+    match context.out.confirm(&format!("{}.{warning} Agree?", request.text))? {
+        true => Ok(request.id.clone()),
+        false => Err(Error::new(Kind::Failed, "nothing was changed")),
+    }
+}
+
+fn list(context: &Context) -> Result<()> {
+    let list = open_requests(context)?;
+    match &list.requests[..] {
+        _ if context.out.json => return context.out.document(&list),
+        [] => context.out.hint("there is no open request"),
+        requests => table(&context.out, requests)?,
+    }
+    Ok(())
+}
+
+/// The requests as `agree` and `status` show them.
+pub(super) fn table(out: &Terminal, requests: &[RequestLine]) -> Result<()> {
+    let mut table = Table::new(&["ID", "REQUEST", "AGREED"], &[]);
+    for RequestLine { short_id, text, agreed, waiting, .. } in requests {
+        let names = if agreed.is_empty() { String::new() } else { format!(": {}", agreed.join(", ")) };
+        let agreed = format!("{} of {}{names}", agreed.len(), agreed.len() + waiting.len());
+        table.row(out, vec![short_id.clone(), text.clone(), agreed])?;
+    }
+    table.flush(out)
+}
+
+fn print_result(context: &Context, Agreed { request, is_done, .. }: &Agreed) -> Result<()> {
+    let (out, RequestLine { short_id, text, waiting, .. }) = (&context.out, request);
+    if *is_done && request.kind == "switch" {
+        out.done(&stake::tolerance(&context.with_node(|client| client.get::<StakeReply>("/v1/stake"))?));
+    } else if *is_done {
+        out.done(&format!("request {short_id} has taken effect: {text}"));
+    } else if !request.own {
+        out.done(&format!("this machine does not agree to request {short_id}: {text}"));
+        return Ok(());
+    } else {
+        out.done(&format!("this machine agrees to request {short_id}: {text}"));
+        match waiting.is_empty() {
+            true if request.kind == "hand" => out.hint("its present home runs wizefs hand again"),
+            true => {}
+            false => out.hint(&format!("on {}: wizefs agree {short_id}", waiting.join(", "))),
+        }
+    }
+    if request.kind == "switch" {
+        out.warn(
+            "after the switch, give auditors the new line of wizefs nodes --policy: one member can fool the old keys",
+        );
+    }
+    Ok(())
+}

@@ -1,0 +1,116 @@
+//! When this node takes part in the voting, and when it abstains.
+//!
+//! A root folder that was copied may have forgotten votes, and would lose its stake by casting them again. So it only follows until a
+//! statement that it has made afterwards is final. That block is at least as high as any on which it has voted before.
+
+use super::Voting;
+use super::driver::Input;
+use crate::error::{Error, Kind, Result};
+use crate::node::cluster::{Cluster, SHORT_PATIENCE, beside};
+use crate::node::{Node, errors};
+use crate::peer::root_marker;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+use wizefs_cluster::Cluster as Consensus;
+
+/// The private row of a node that abstains.
+const ABSTAINS: &[u8] = b"peer/abstains";
+/// How long a copy waits before it does anything. If its original still runs, the others refuse both by then.
+const COPY_DELAY: Duration = Duration::from_secs(15);
+
+/// What to do on a machine that abstains.
+pub(in crate::node::cluster) const HINT: &str = "start the other machines, and it continues by itself. If they cannot go on without its vote: wizefs recover --vote";
+
+/// Make sure that the engine runs, and raft does not.
+pub(in crate::node::cluster) async fn take_seat(node: &Arc<Node>) -> Result<()> {
+    let cluster = Cluster::of(node);
+    let is_newly_set_back = cluster.links().is_set_back() && !cluster.abstains()?;
+    if cluster.voting().is_some_and(|voting| !voting.has_ended() && !is_newly_set_back) {
+        return Ok(());
+    }
+    cluster.end_sealing_together().await;
+    cluster.open_port(None).await?;
+    // The others may know that this root was set back. That shows only as long as it lacks their blocks.
+    let (others, links) = (cluster.others(), cluster.links());
+    let greeted = others.iter().map(|other| tokio::time::timeout(SHORT_PATIENCE, links.greet(other.number)));
+    futures_util::future::join_all(greeted).await;
+    let own = Arc::clone(node);
+    let abstains = beside(move || Cluster::of(&own).prepare_seat()).await?;
+    if node.is_stopping() {
+        return Ok(());
+    }
+    let voting = Arc::new(Voting::start(node, abstains)?);
+    *node.cluster.voting.write() = Some(Arc::clone(&voting));
+    voting.hand_in_below(node.cluster.ready.load(Ordering::Acquire));
+    tracing::info!(abstains, "voting by stake");
+    Ok(())
+}
+
+impl Cluster<'_> {
+    /// Get the engine, while the chain is under stake and this node takes part.
+    pub(crate) fn voting(&self) -> Option<Arc<Voting>> {
+        self.state.voting.read().clone()
+    }
+
+    pub(in crate::node::cluster) async fn end_voting(&self) {
+        let Some(voting) = self.state.voting.write().take() else { return };
+        if let Err(error) = tokio::task::spawn_blocking(move || voting.stop()).await {
+            tracing::warn!(%error, "the voting has ended badly");
+        }
+    }
+
+    /// Returns whether this node abstains.
+    fn prepare_seat(&self) -> Result<bool> {
+        Consensus::clear(&self.node.ledger).map_err(errors::ledger)?;
+        if self.notice_set_back()? {
+            self.state.ready.store(0, Ordering::Release);
+            self.save_abstention(true)?;
+        } else {
+            root_marker::renew(&self.node.root, &self.node.ledger)?;
+        }
+        self.abstains()
+    }
+
+    /// Whether this node does not use its vote, because its root folder is a copy.
+    pub(in crate::node) fn abstains(&self) -> Result<bool> {
+        Ok(self.node.ledger.local(ABSTAINS).map_err(errors::ledger)?.is_some())
+    }
+
+    pub(in crate::node::cluster) fn save_abstention(&self, abstains: bool) -> Result<()> {
+        let written = self.node.ledger.write_local(&[(ABSTAINS.to_vec(), abstains.then(Vec::new))]);
+        written.and_then(|()| self.node.ledger.sync()).map_err(errors::ledger)
+    }
+
+    /// End an abstention if that is safe now.
+    pub(in crate::node) fn try_to_return(&self) -> Result<()> {
+        if !self.abstains()? || self.voting().is_none_or(|voting| voting.started.elapsed() < COPY_DELAY) {
+            return Ok(());
+        }
+        // Without a quorum, each try would leave a pending statement.
+        self.have_newest()?;
+        self.end_set_back()?;
+        self.state_skip()?;
+        self.vote_again()
+    }
+
+    /// End an abstention although this node may have forgotten votes, because the others cannot go on without it.
+    ///
+    /// # Errors
+    /// [`Kind::Refused`] if it does not abstain.
+    pub(crate) fn vote_again(&self) -> Result<()> {
+        let Some(voting) = self.voting().filter(|_| self.abstains().unwrap_or(false)) else {
+            return Err(Error::new(Kind::Refused, "this machine does not abstain from a vote"));
+        };
+        // It must have the blocks that the others have, before it decides which of its files are old.
+        let newest = self.others().iter().filter_map(|other| self.links().heard(other.number).1).min();
+        if self.links().is_set_back() && newest > Some(self.node.ledger.tip().header.height) {
+            return Err(Error::new(Kind::Busy, "this machine still fetches blocks").hint("try again in a moment"));
+        }
+        self.end_set_back()?;
+        self.save_abstention(false)?;
+        voting.tell(Input::EndAbstention);
+        tracing::info!("this machine votes again");
+        Ok(())
+    }
+}

@@ -1,0 +1,180 @@
+//! Locked coins, and what follows from them: votes, requests, and readers of buckets.
+
+mod duties;
+mod readers;
+mod requests;
+mod wording;
+
+pub(super) use duties::do_duties;
+pub(crate) use readers::Readers;
+pub(crate) use requests::Requests;
+
+use super::cluster::Cluster;
+use super::{Node, errors};
+use crate::api;
+use crate::error::{Error, Kind, Result, listed};
+use crate::terminal::size;
+use std::time::Duration;
+use wizefs_ledger::stake::{Action, StakeOp, UNBONDING_US};
+use wizefs_ledger::{Draft, NodeRecord, Nodes, RULES, Role, Statement};
+
+/// A node that has waited this long for a block says that the chain stands still.
+const STALL: Duration = Duration::from_secs(10);
+
+/// The stake of this node and of the others.
+pub(crate) struct Stake<'a> {
+    node: &'a Node,
+}
+
+/// Record statements of this node, and wait until they are final.
+fn state(node: &Node, statements: impl IntoIterator<Item = Statement>) -> Result<()> {
+    node.record_and_seal(statements.into_iter().map(|statement| Draft { time_us: api::now_us(), statement }).collect())
+}
+
+/// The nodes of a chain that has several, after the newest block.
+fn newest_nodes(node: &Node) -> Result<Nodes> {
+    Cluster::of(node).ready_to_decide()?;
+    let alone =
+        || Error::new(Kind::Refused, "only this machine keeps the history").hint("wizefs invite adds another one");
+    node.ledger.nodes().ok_or_else(alone)
+}
+
+impl<'a> Stake<'a> {
+    pub(crate) fn of(node: &'a Node) -> Stake<'a> {
+        Stake { node }
+    }
+
+    pub(crate) fn show(&self) -> Result<api::StakeReply> {
+        let (ledger, cluster) = (&self.node.ledger, Cluster::of(self.node));
+        let nodes = ledger.nodes().unwrap_or_default();
+        Ok(api::StakeReply {
+            v: api::V,
+            is_staked: nodes.is_staked(),
+            key: ledger.stake_key().map_err(errors::ledger)?.map(|key| key.to_string()),
+            allowance: ledger.allowance().map_err(errors::ledger)?,
+            may_fail: ledger.voters().map_or(0, |voters| voters.may_fail()),
+            has_quorum: self.has_quorum(),
+            abstains: cluster.abstains()?,
+            coins: self.node.balance(&self.node.wallet.address())?,
+            nodes: nodes.list.iter().map(|node| self.line(node)).collect::<Result<_>>()?,
+        })
+    }
+
+    fn line(&self, node: &NodeRecord) -> Result<api::StakeLine> {
+        let stake = self.node.ledger.stake_of(&node.wallet).map_err(errors::ledger)?;
+        let own = node.wallet == *self.node.wallet.public();
+        Ok(api::StakeLine {
+            name: node.name.to_string(),
+            own,
+            reachable: own || Cluster::of(self.node).links().heard(node.number).0,
+            may_vote: node.role == Role::Miner,
+            weight: node.stake,
+            locked: stake.as_ref().map_or(0, |stake| stake.coins),
+            returns: stake.and_then(|stake| stake.back_us).map(|back_us| api::time_of(back_us + UNBONDING_US)),
+            today: self.node.ledger.used_allowance(node.number, api::now_us()).map_err(errors::ledger)?,
+        })
+    }
+
+    /// Lock coins of this node. That is final when this returns.
+    ///
+    /// # Errors
+    /// [`Kind::Refused`] without enough coins; [`Kind::Unsupported`] while a machine has an older program; [`Kind::NotFinal`].
+    pub(crate) fn lock(&self, amount: u64) -> Result<api::StakeReply> {
+        let nodes = newest_nodes(self.node)?;
+        self.expect_rules(&nodes)?;
+        let coins = self.node.balance(&self.node.wallet.address())?;
+        if coins < amount {
+            let name = nodes.of(self.node.wallet.public()).map_or("NODE", |own| own.name.as_str());
+            let error = Error::new(Kind::Refused, format!("this machine has {coins} coins, not {amount}"));
+            return Err(error.hint(format!("on a machine with coins: wizefs send default {name} {}", amount - coins)));
+        }
+        let before = self.locked()?;
+        state(self.node, [self.node.ledger.locking(amount).map_err(errors::ledger)?.into()])?;
+        if self.locked()? <= before {
+            return Err(Error::new(Kind::Spent, "nothing was locked, because the coins were spent at the same time"));
+        }
+        self.show()
+    }
+
+    fn locked(&self) -> Result<u64> {
+        let stake = self.node.ledger.stake_of(self.node.wallet.public()).map_err(errors::ledger)?;
+        Ok(stake.map_or(0, |stake| stake.coins))
+    }
+
+    fn expect_rules(&self, nodes: &Nodes) -> Result<()> {
+        if nodes.rules >= RULES {
+            return Ok(());
+        }
+        let cluster = Cluster::of(self.node);
+        let old = cluster.others().into_iter().filter(|other| cluster.links().rules_of(other.number) < RULES);
+        let old: Vec<String> = old.map(|other| other.name.to_string()).collect();
+        Err(match old.is_empty() {
+            true => {
+                Error::new(Kind::Busy, "the chain is about to get the rules for stake").hint("try again in a moment")
+            }
+            false => Error::new(Kind::Unsupported, format!("stake needs a newer wizefs on {}", listed(&old)))
+                .hint("update wizefs there, and start it"),
+        })
+    }
+
+    /// Give up the vote of this node. Before the switch, its coins return at once.
+    ///
+    /// # Errors
+    /// [`Kind::Refused`] without locked coins, and for the last voter; [`Kind::NotFinal`].
+    pub(crate) fn give_up(&self) -> Result<api::StakeReply> {
+        let nodes = newest_nodes(self.node)?;
+        let fetch = (!nodes.is_staked()).then_some(StakeOp::Fetch);
+        state(self.node, [StakeOp::Back].into_iter().chain(fetch).map(|op| Action::Stake(op).into()))?;
+        self.show()
+    }
+
+    /// Whether the voters that answer can make a block final.
+    pub(super) fn has_quorum(&self) -> bool {
+        self.missing_voters().is_none()
+    }
+
+    /// The voters that are away or abstain, if the others cannot make a block final.
+    fn missing_voters(&self) -> Option<Vec<String>> {
+        let (cluster, voters) = (Cluster::of(self.node), self.node.ledger.voters()?);
+        let nodes = self.node.ledger.nodes()?;
+        let votes = |node: &NodeRecord| match node.wallet == *self.node.wallet.public() {
+            true => !cluster.abstains().unwrap_or(true),
+            false => cluster.links().heard(node.number).0 && !cluster.links().has_no_voice(node.number),
+        };
+        let present: Vec<bool> = nodes.voters().map(votes).collect();
+        let missing = nodes.voters().zip(&present).filter(|(_, is_there)| !**is_there);
+        let has_quorum = voters.are_quorum(|place| present.get(place) == Some(&true));
+        (!has_quorum).then(|| missing.map(|(node, _)| node.name.to_string()).collect())
+    }
+
+    /// Why the changes of this node do not become final under stake, if they do not.
+    pub(super) fn obstacle(&self) -> Option<String> {
+        let waited = Cluster::of(self.node).voting()?.waited();
+        if let Some(missing) = self.missing_voters() {
+            return Some(format!(
+                "a block needs more than two thirds of the stake, and no vote comes from {}",
+                listed(&missing)
+            ));
+        }
+        if let Some(allowance) = self.used_up_allowance() {
+            return Some(format!(
+                "this machine has used its allowance of {} for today (UTC). To ask for more: wizefs agree --allowance SIZE",
+                size(allowance)
+            ));
+        }
+        let text =
+            "no block has come for some time, although enough voters answer. Their clocks must agree within 30 seconds";
+        (waited > STALL).then(|| text.to_owned())
+    }
+
+    /// The allowance, if the oldest pending transaction does not fit into it.
+    fn used_up_allowance(&self) -> Option<u64> {
+        let (ledger, now_us) = (&self.node.ledger, api::now_us());
+        let used = ledger.used_allowance(Cluster::of(self.node).own_number()?, now_us).ok()?;
+        // No transaction costs more than half of an allowance.
+        let allowance = ledger.allowance().ok().filter(|allowance| used > allowance / 2)?;
+        let oldest = ledger.lane(ledger.pending().first + 1);
+        let is_stuck = !oldest.is_empty() && ledger.first_applicable(&oldest, now_us).ok()?.is_none();
+        is_stuck.then_some(allowance)
+    }
+}

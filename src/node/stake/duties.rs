@@ -1,0 +1,89 @@
+//! What a node states without a command: evidence, decided requests, and the return of its coins.
+
+use super::{Requests, state};
+use crate::api::now_us;
+use crate::error::{Kind, Result};
+use crate::node::cluster::{Cluster, beside};
+use crate::node::{Node, errors};
+use std::sync::Weak;
+use std::time::{Duration, Instant};
+use wizefs_ledger::stake::{Action, StakeOp, UNBONDING_US};
+use wizefs_ledger::{Draft, Hash, Standing};
+
+/// Interval between checks for something to do.
+const INTERVAL: Duration = Duration::from_millis(500);
+/// How long a decided request is left to the node whose agreement has decided it.
+const GRACE: Duration = Duration::from_secs(2);
+/// Coins are fetched this much later than allowed, because the clock of a proposer may be behind.
+const FETCH_DELAY_US: u64 = 60_000_000;
+
+/// The decided requests, each with the time at which this node states it.
+type Decided = Vec<(Hash, Instant)>;
+
+/// Do the duties of a node, until it stops.
+pub(in crate::node) async fn do_duties(node: Weak<Node>) {
+    let mut decided = Decided::new();
+    loop {
+        tokio::time::sleep(INTERVAL).await;
+        let Some(node) = node.upgrade().filter(|node| !node.is_stopping()) else { return };
+        if node.ledger.standing() == Standing::Gone {
+            continue;
+        }
+        let before = std::mem::take(&mut decided);
+        match beside(move || do_due(&node, &before)).await {
+            Ok(still) => decided = still,
+            Err(error) => tracing::debug!(%error, "a statement about stake has to wait"),
+        }
+    }
+}
+
+fn do_due(node: &Node, before: &Decided) -> Result<Decided> {
+    let cluster = Cluster::of(node);
+    cluster.try_to_return()?;
+    if cluster.links().is_set_back() {
+        return Ok(Decided::new());
+    }
+    if let Some(voting) = cluster.voting() {
+        for double in voting.take_evidence() {
+            tracing::error!(key = crate::api::hex(&double.key), "a voter has signed twice");
+            state_once(node, Action::Stake(StakeOp::Evidence(Box::new(double))))?;
+        }
+        // A proof of what came before the switch needs a block with a certificate.
+        if !node.ledger.tip().header.is_staked() && node.ledger.pending().count() == 0 {
+            cluster.state_skip()?;
+        }
+    }
+    let stake = node.ledger.stake_of(node.wallet.public()).map_err(errors::ledger)?;
+    let wait_us = if node.ledger.is_staked() { UNBONDING_US + FETCH_DELAY_US } else { 0 };
+    if stake.and_then(|stake| stake.back_us).is_some_and(|back_us| back_us.saturating_add(wait_us) <= now_us()) {
+        state_once(node, Action::Stake(StakeOp::Fetch))?;
+    }
+    state_decided(node, before)
+}
+
+/// State something, unless the chain or a pending statement has it already.
+fn state_once(node: &Node, action: Action) -> Result<()> {
+    match node.state_all(vec![Draft { time_us: now_us(), statement: action.into() }]) {
+        Err(error) if error.kind == Kind::Refused => Ok(()),
+        stated => stated.map(|_| node.sealer.notice()),
+    }
+}
+
+fn state_decided(node: &Node, before: &Decided) -> Result<Decided> {
+    let (nodes, mut decided) = (node.ledger.nodes().unwrap_or_default(), Decided::new());
+    for one in node.ledger.requests().map_err(errors::ledger)? {
+        if !Requests::of(node).is_ready(&one, &nodes)? {
+            continue;
+        }
+        match before.iter().find(|(id, _)| *id == one.id).map(|(_, due)| *due) {
+            Some(due) if due > Instant::now() => decided.push((one.id, due)),
+            Some(_) => {
+                if let Err(error) = state(node, [one.request.into()]) {
+                    tracing::debug!(%error, id = %one.id, "a decided request is not stated");
+                }
+            }
+            None => decided.push((one.id, Instant::now() + GRACE)),
+        }
+    }
+    Ok(decided)
+}

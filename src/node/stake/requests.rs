@@ -1,0 +1,244 @@
+//! Requests: what no machine decides alone under stake.
+
+use super::wording::{kind_of, text_of};
+use super::{Readers, newest_nodes, state};
+use crate::api;
+use crate::error::{Error, Kind, Result};
+use crate::node::cluster::{Cluster, PATIENCE, SHORT_PATIENCE};
+use crate::node::copies::Copies;
+use crate::node::{Node, errors};
+use std::time::{Duration, Instant};
+use wizefs_ledger::stake::{Action, OpenRequest, Request, StakeOp};
+use wizefs_ledger::{NodeRecord, Nodes, Role, Statement};
+
+/// The fewest digits by which a request is named.
+const SHORT_ID: usize = 8;
+/// A machine that lacks more blocks than this gets no weight.
+const MAX_BEHIND: u64 = 100;
+
+/// The requests on the chain of a node.
+pub(crate) struct Requests<'a> {
+    node: &'a Node,
+}
+
+impl<'a> Requests<'a> {
+    pub(crate) fn of(node: &'a Node) -> Requests<'a> {
+        Requests { node }
+    }
+
+    /// Those to which a machine has agreed, and those that locked coins make.
+    fn open(&self) -> Result<Vec<OpenRequest>> {
+        let mut open = self.node.ledger.requests().map_err(errors::ledger)?;
+        let mut weights = self.node.ledger.requested_weights().map_err(errors::ledger)?;
+        weights.retain(|wanted| open.iter().all(|known| known.id != wanted.id));
+        open.append(&mut weights);
+        Ok(open)
+    }
+
+    pub(crate) fn list(&self) -> Result<api::RequestList> {
+        let (open, nodes) = (self.open()?, self.node.ledger.nodes().unwrap_or_default());
+        let requests = open.iter().map(|one| self.line(one, &open, &nodes)).collect::<Result<_>>()?;
+        Ok(api::RequestList { v: api::V, requests })
+    }
+
+    fn line(&self, one: &OpenRequest, open: &[OpenRequest], nodes: &Nodes) -> Result<api::RequestLine> {
+        let id = one.id.to_string();
+        let others: Vec<String> = open.iter().filter(|it| it.id != one.id).map(|it| it.id.to_string()).collect();
+        let is_unique = |digits: &usize| others.iter().all(|other| other[..*digits] != id[..*digits]);
+        let is_by_home = self.is_stated_by_home(&one.request, nodes)?;
+        let counts = |node: &&NodeRecord| match &one.request {
+            Request::Hand { owner, .. } if is_by_home || *owner == node.wallet => *owner == node.wallet,
+            _ if nodes.is_staked() => node.stake > 0,
+            _ => node.role == Role::Miner,
+        };
+        let names = |has_agreed: bool| {
+            let chosen = nodes.list.iter().filter(counts).filter(|it| one.agreed.contains(&it.number) == has_agreed);
+            chosen.map(|node| node.name.to_string()).collect()
+        };
+        Ok(api::RequestLine {
+            short_id: id[..(SHORT_ID..id.len()).find(is_unique).unwrap_or(id.len())].to_owned(),
+            kind: kind_of(&one.request, nodes).to_owned(),
+            text: text_of(&one.request, nodes, &self.node.ledger)?,
+            agreed: names(true),
+            waiting: names(false),
+            own: self.has_agreed(one),
+            id,
+        })
+    }
+
+    fn has_agreed(&self, one: &OpenRequest) -> bool {
+        Cluster::of(self.node).own_number().is_some_and(|own| one.agreed.contains(&own))
+    }
+
+    /// Whether it moves a bucket whose home is still a node. Then only the new home must agree, and only the present one states it.
+    pub(super) fn is_stated_by_home(&self, request: &Request, nodes: &Nodes) -> Result<bool> {
+        let Request::Hand { bucket, .. } = request else { return Ok(false) };
+        let bucket = self.node.ledger.bucket(bucket).map_err(errors::ledger)?;
+        Ok(bucket.is_some_and(|bucket| nodes.of(&bucket.record.owner).is_some()))
+    }
+
+    fn find(&self, id: &str) -> Result<OpenRequest> {
+        let id = id.trim().to_ascii_lowercase();
+        let hint = "wizefs agree lists the open requests";
+        if id.len() < SHORT_ID {
+            return Err(
+                Error::new(Kind::Usage, format!("the id of a request has at least {SHORT_ID} digits")).hint(hint)
+            );
+        }
+        let mut found = self.open()?.into_iter().filter(|one| one.id.to_string().starts_with(&id));
+        match (found.next(), found.next()) {
+            (Some(one), None) => Ok(one),
+            (Some(_), _) => Err(Error::new(Kind::Usage, format!("several requests begin with {id}")).hint(hint)),
+            _ => Err(Error::new(Kind::NotFound, format!("there is no open request {id}")).hint(hint)),
+        }
+    }
+
+    /// Agree to the request whose id begins so, or take that back. The answer is final when this returns.
+    ///
+    /// # Errors
+    /// [`Kind::NotFound`]; [`Kind::Refused`] for a weight of a machine that is away or behind; [`Kind::NotFinal`].
+    pub(crate) fn answer(&self, id: &str, yes: bool) -> Result<api::Agreed> {
+        let nodes = newest_nodes(self.node)?;
+        let one = self.find(id)?;
+        if self.has_agreed(&one) == yes {
+            return self.outcome(one, &nodes);
+        }
+        let preparation = if yes { self.prepare(&one.request, &nodes)? } else { Vec::new() };
+        let action = self.node.ledger.agreement(one.request.clone(), yes).map_err(errors::ledger)?;
+        if !matches!(&action, Action::Agree(agreement) if agreement.id() == one.id) {
+            return Err(ended());
+        }
+        state(self.node, preparation.into_iter().chain([action.into()]))?;
+        self.outcome(one, &nodes)
+    }
+
+    /// Make a request, to which this node agrees.
+    ///
+    /// # Errors
+    /// [`Kind::Refused`] before the switch; [`Kind::NotFinal`].
+    pub(crate) fn make(&self, request: Request) -> Result<api::Agreed> {
+        let nodes = newest_nodes(self.node)?;
+        if !nodes.is_staked() {
+            let error = Error::new(Kind::Refused, "the machines do not vote by stake, so nothing needs a request");
+            return Err(error.hint("wizefs stake --help says how they begin"));
+        }
+        let action = self.node.ledger.agreement(request.clone(), true).map_err(errors::ledger)?;
+        let Action::Agree(agreement) = &action else { return Err(ended()) };
+        let one = OpenRequest::new(agreement.id(), request);
+        if !self.open()?.iter().any(|known| known.id == one.id && self.has_agreed(known)) {
+            state(self.node, [action.into()])?;
+        }
+        self.outcome(one, &nodes)
+    }
+
+    /// As [`Requests::make`], for a command that fails unless the request takes effect at once. `then` says what the user does next.
+    pub(crate) fn make_instead(&self, request: Request, then: &str) -> Result<()> {
+        let api::Agreed { request, is_done, .. } = self.make(request)?;
+        let api::RequestLine { short_id, text, waiting, .. } = request;
+        let error = Error::new(Kind::NotFinal, format!("request {short_id} waits for the others: {text}"));
+        let hint = format!("on {}: wizefs agree {short_id}{then}", waiting.join(", "));
+        if is_done { Ok(()) } else { Err(error.hint(hint)) }
+    }
+
+    /// Check what this node is about to agree to. Returns the statements that come first.
+    fn prepare(&self, request: &Request, nodes: &Nodes) -> Result<Vec<Statement>> {
+        match request {
+            Request::Nodes(after) => {
+                let gains = |node: &&NodeRecord| nodes.get(node.number).map_or(0, |known| known.stake) < node.stake;
+                after.list.iter().filter(gains).try_for_each(|node| self.expect_fit(node))?;
+                if !nodes.is_staked() {
+                    return Readers::of(self.node).naming_holders();
+                }
+            }
+            Request::Hand { bucket, owner } if owner == self.node.wallet.public() => {
+                Copies::of(self.node).keep_copy(bucket)?;
+            }
+            _ => {}
+        }
+        Ok(Vec::new())
+    }
+
+    /// Refuse a weight for a machine that would not vote, because the chain could stand still then.
+    fn expect_fit(&self, node: &NodeRecord) -> Result<()> {
+        if node.wallet == *self.node.wallet.public() {
+            return Ok(());
+        }
+        let (cluster, tip) = (Cluster::of(self.node), self.node.ledger.tip().header.height);
+        let greeted = async { tokio::time::timeout(SHORT_PATIENCE, cluster.links().greet(node.number)).await };
+        let why = match (cluster.runtime()?.block_on(greeted), cluster.links().heard(node.number).1) {
+            (Ok(Ok(())), Some(height)) if height.saturating_add(MAX_BEHIND) < tip => "is behind",
+            (Ok(Ok(())), _) if cluster.links().has_no_voice(node.number) => "was set back",
+            (Ok(Ok(())), _) => return Ok(()),
+            _ => "is away",
+        };
+        let error = Error::new(Kind::Refused, format!("{} {why}, so it gets no weight now", node.name));
+        Err(error.hint("try again when wizefs nodes shows that it has all blocks"))
+    }
+
+    /// State a request if it is decided, and say where it stands. `nodes` are those before the answer of this node.
+    fn outcome(&self, mut one: OpenRequest, nodes: &Nodes) -> Result<api::Agreed> {
+        let mut open = self.open()?;
+        match open.iter().find(|known| known.id == one.id) {
+            Some(known) => one = known.clone(),
+            None => one.agreed.retain(|number| Some(*number) != Cluster::of(self.node).own_number()),
+        }
+        let line = self.line(&one, &open, nodes)?;
+        if self.is_ready(&one, nodes)? {
+            match state(self.node, [one.request.clone().into()]) {
+                // Another node may have stated it.
+                Err(error) if error.kind == Kind::Refused && self.has_effect(&one.request)? => {}
+                stated => stated?,
+            }
+            open = self.open()?;
+        }
+        let is_done = open.iter().all(|known| known.id != one.id) && self.has_effect(&one.request)?;
+        if !is_done && self.node.ledger.nodes().as_ref() != Some(nodes) {
+            return Err(ended());
+        }
+        if is_done && !nodes.is_staked() {
+            self.wait_for_first_vote();
+        }
+        Ok(api::Agreed { v: api::V, request: line, is_done })
+    }
+
+    /// Whether this node may state a request now.
+    pub(super) fn is_ready(&self, one: &OpenRequest, nodes: &Nodes) -> Result<bool> {
+        let has_new_home = match &one.request {
+            Request::Hand { owner, .. } => nodes.of(owner).is_some_and(|new| one.agreed.contains(&new.number)),
+            _ => true,
+        };
+        let is_miner = nodes.of(self.node.wallet.public()).is_some_and(|own| own.role == Role::Miner);
+        Ok(one.is_decided && has_new_home && is_miner && !self.is_stated_by_home(&one.request, nodes)?)
+    }
+
+    /// Whether the chain is as a request wants it.
+    fn has_effect(&self, request: &Request) -> Result<bool> {
+        let ledger = &self.node.ledger;
+        let has_effect = match request {
+            Request::Nodes(wanted) => Ok(ledger.nodes().as_ref() == Some(wanted)),
+            Request::Hand { bucket, owner } => {
+                ledger.bucket(bucket).map(|found| found.is_some_and(|found| found.record.owner == *owner))
+            }
+            Request::Stake(StakeOp::Allowance(bytes)) => ledger.allowance().map(|allowance| allowance == *bytes),
+            Request::Value(pair) => {
+                let wanted = pair.value.as_ref().map(|value| &value.0);
+                ledger.value(&pair.key).map(|found| found.as_ref().map(|found| &found.value) == wanted)
+            }
+            _ => Ok(false),
+        };
+        has_effect.map_err(errors::ledger)
+    }
+
+    /// Wait a moment for the first block with a certificate, because no proof has the stake line before.
+    fn wait_for_first_vote(&self) {
+        let until = Instant::now() + PATIENCE;
+        while !self.node.ledger.tip().header.is_staked() && Instant::now() < until {
+            std::thread::sleep(Duration::from_millis(20));
+        }
+    }
+}
+
+fn ended() -> Error {
+    Error::new(Kind::Refused, "the request has ended, because the nodes have changed")
+        .hint("wizefs agree lists the open requests")
+}

@@ -1,0 +1,93 @@
+//! Who may use a route of the port. The guards decide before the body of a request is read.
+
+use crate::error::{Error, Kind, Result};
+use crate::http::{blocking, segment};
+use crate::node::cluster::Cluster;
+use crate::node::stake::Readers;
+use crate::node::{Node, errors};
+use crate::peer::VOTES_ROUTE;
+use axum::Extension;
+use axum::extract::{Request, State};
+use axum::middleware::Next;
+use axum::response::Response;
+use std::net::SocketAddr;
+use std::sync::Arc;
+use wizefs_ledger::{BucketId, Hash};
+
+/// The machine that sent a request.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Caller {
+    /// Its key.
+    pub(super) key: [u8; 32],
+    /// The address from which it connects.
+    pub(super) from: SocketAddr,
+}
+
+impl Caller {
+    /// Get its number, if it is one of the chain's nodes, and only one copy of it runs.
+    pub(super) fn number(&self, node: &Node) -> Result<u64> {
+        let number = self.known(node)?;
+        Cluster::of(node).links().expect_single(number).map(|()| number)
+    }
+
+    pub(super) fn known(&self, node: &Node) -> Result<u64> {
+        let nodes = node.ledger().nodes();
+        let known =
+            nodes.and_then(|nodes| nodes.list.iter().find(|known| known.peer_key == self.key).map(|n| n.number));
+        known.ok_or_else(|| Error::new(Kind::Unauthorised, "this key is not on the chain").without_hint())
+    }
+
+    /// Under stake, refuse all but the home of a bucket.
+    pub(super) fn expect_home(&self, node: &Node, bucket: &BucketId) -> Result<()> {
+        let Some(nodes) = node.ledger().nodes().filter(|nodes| nodes.is_staked()) else { return Ok(()) };
+        let bucket = node.ledger().bucket(bucket).map_err(errors::ledger)?;
+        let is_home = bucket.and_then(|it| nodes.of(&it.record.owner)).is_some_and(|home| home.peer_key == self.key);
+        if is_home { Ok(()) } else { Err(Error::new(Kind::Unauthorised, "only the home of a bucket asks for that")) }
+    }
+}
+
+pub(super) fn hash_in(text: &str) -> Result<Hash> {
+    text.parse().map_err(|_| Error::new(Kind::Usage, "an id has 64 hexadecimal digits"))
+}
+
+type Shared = State<Arc<Node>>;
+
+/// Let only the nodes of the chain pass.
+pub(super) async fn member(
+    State(node): Shared,
+    Extension(caller): Extension<Caller>,
+    request: Request,
+    next: Next,
+) -> Result<Response> {
+    // The sender may have joined the chain after the last block that this node has.
+    let number = caller.known(&node).inspect_err(|_| Cluster::of(&node).look_for_blocks())?;
+    if !node.ledger().is_staked() || request.uri().path() == VOTES_ROUTE {
+        return Ok(next.run(request).await);
+    }
+    let turn = Cluster::of(&node).links().wait_for_turn(number).await;
+    // A request that is cancelled keeps its turn until its work has ended.
+    let served = tokio::spawn(async move { (next.run(request).await, turn).0 });
+    served.await.map_err(|e| Error::new(Kind::Internal, format!("it ended early: {e}")))
+}
+
+/// Close a route under stake, because it trusts the caller.
+pub(super) async fn without_stake(State(node): Shared, request: Request, next: Next) -> Result<Response> {
+    if node.ledger().is_staked() {
+        return Err(Error::new(Kind::Unauthorised, "under stake, no machine does that for another one").without_hint());
+    }
+    Ok(next.run(request).await)
+}
+
+/// Under stake, let only the home and the readers of a bucket pass. Its id follows the name of the route.
+pub(super) async fn reader(
+    State(node): Shared,
+    Extension(caller): Extension<Caller>,
+    request: Request,
+    next: Next,
+) -> Result<Response> {
+    if node.ledger().is_staked() {
+        let bucket = hash_in(&String::from_utf8_lossy(&segment(request.uri(), 2)))?;
+        blocking(move || Readers::of(&node).expect(&bucket, caller.number(&node)?)).await?;
+    }
+    Ok(next.run(request).await)
+}
