@@ -101,8 +101,8 @@ fn rows(root: &TestRoot) -> BTreeMap<(String, Vec<u8>), Vec<u8>> {
     let mut rows = BTreeMap::new();
     for column in Column::ALL.into_iter().filter(|column| !matches!(column, Column::Mempool | Column::Local)) {
         let mut keep = |key: &[u8], value: &[u8]| {
-            // The number of the first pending transaction is this node's own.
-            if column != Column::Meta || key != b"pending" {
+            // The number of the first pending transaction is this node's own, and so is the choice of signatures for a block.
+            if column != Column::Meta || key != b"pending" && !key.starts_with(b"certificate") {
                 rows.insert((format!("{column:?}"), key.to_vec()), value.to_vec());
             }
             ControlFlow::Continue(())

@@ -15,9 +15,9 @@ use std::process::{Child, Command, Stdio};
 /// The nodes, each with a bucket of this name.
 const NAMES: [&str; 3] = ["office", "lab", "vault"];
 /// Number of files in the folder that is copied.
-const FILES: usize = 40;
+pub(crate) const FILES: usize = 40;
 
-fn make_tree(tree: &Path, random: &mut Random) {
+pub(crate) fn make_tree(tree: &Path, random: &mut Random) {
     for number in 0..FILES {
         let folder = tree.join(format!("{}/{}", number % 5, number % 3));
         fs::create_dir_all(&folder).unwrap();
@@ -25,11 +25,11 @@ fn make_tree(tree: &Path, random: &mut Random) {
     }
 }
 
-fn copy(tree: &Path, to: &Path) -> Child {
+pub(crate) fn copy(tree: &Path, to: &Path) -> Child {
     Command::new("cp").arg("-r").args([tree, to]).stderr(Stdio::null()).spawn().unwrap()
 }
 
-fn count(folder: &Path) -> usize {
+pub(crate) fn count(folder: &Path) -> usize {
     let found = Command::new("find").arg(folder).args(["-type", "f"]).stderr(Stdio::null()).output().unwrap();
     found.stdout.iter().filter(|byte| **byte == b'\n').count()
 }

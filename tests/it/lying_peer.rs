@@ -34,9 +34,9 @@ enum Lie {
 }
 
 /// A node that was replaced.
-struct Liar {
-    runtime: Runtime,
-    keys: PeerKeys,
+pub(crate) struct Liar {
+    pub(crate) runtime: Runtime,
+    pub(crate) keys: PeerKeys,
     address: SocketAddr,
     /// Requests that it got.
     asked: Arc<AtomicUsize>,
@@ -44,7 +44,7 @@ struct Liar {
 
 impl Liar {
     /// Take the place of a node, which is stopped.
-    fn instead_of(root: &TestRoot) -> Liar {
+    pub(crate) fn instead_of(root: &TestRoot) -> Liar {
         root.run_long("stop").expect(0);
         let conf: serde_json::Value = serde_json::from_slice(&fs::read(root.path("node.conf")).unwrap()).unwrap();
         let address = conf["peer-listen"].as_str().unwrap().parse().unwrap();
@@ -72,7 +72,7 @@ impl Liar {
     }
 
     /// Connect to a node.
-    async fn connect(&self, to: SocketAddr, key: [u8; 32]) -> SendRequest<Full<Bytes>> {
+    pub(crate) async fn connect(&self, to: SocketAddr, key: [u8; 32]) -> SendRequest<Full<Bytes>> {
         let connector = self.keys.connector(Expected::Key(key)).unwrap();
         let stream = TcpStream::connect(to).await.unwrap();
         let stream = connector.connect("wizefs.invalid".try_into().unwrap(), stream).await.unwrap();
@@ -103,7 +103,12 @@ async fn reply(
 }
 
 /// Send a request, and return status and body.
-async fn ask(sender: &mut SendRequest<Full<Bytes>>, method: &str, path: &str, body: Vec<u8>) -> (u16, Vec<u8>) {
+pub(crate) async fn ask(
+    sender: &mut SendRequest<Full<Bytes>>,
+    method: &str,
+    path: &str,
+    body: Vec<u8>,
+) -> (u16, Vec<u8>) {
     let request = Request::builder().method(method).uri(format!("https://wizefs.invalid{path}"));
     let reply = sender.send_request(request.body(Full::new(body.into())).unwrap()).await.unwrap();
     let status = reply.status().as_u16();
@@ -121,7 +126,7 @@ fn altered(good: &[u8], random: &mut Random) -> Vec<u8> {
 }
 
 /// Address and key of a node, as the chain and the node itself say.
-fn place(root: &TestRoot) -> (SocketAddr, [u8; 32]) {
+pub(crate) fn place(root: &TestRoot) -> (SocketAddr, [u8; 32]) {
     let conf: serde_json::Value = serde_json::from_slice(&fs::read(root.path("node.conf")).unwrap()).unwrap();
     let key = PeerKeys::of(&Root::new(&root.path(""))).unwrap().public();
     (conf["peer-listen"].as_str().unwrap().parse().unwrap(), key)

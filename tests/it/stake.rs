@@ -1,8 +1,13 @@
 //! Four organisations switch to voting by stake, and then agree to what none of them decides alone.
 
 use crate::cluster::{expect_one_history, expect_votes, invite, put};
+use crate::cluster_kills::{copy, make_tree};
+use crate::fold::walk;
+use crate::load::Random;
 use crate::root::{Ran, TestRoot};
+use crate::structure::top;
 use serde_json::{Value, json};
+use std::fs;
 
 pub(crate) const NAMES: [&str; 4] = ["office", "lab", "vault", "court"];
 
@@ -102,6 +107,7 @@ pub(crate) fn expect_final(root: &TestRoot, bucket: &str, name: &str) {
     assert_eq!(put(root, bucket, name).expect(0).json()["status"], "final");
 }
 
+// docs: STAKE#when-the-chain-stands-still
 #[test]
 fn any_one_voter_may_fail_and_two_stop_the_chain_until_one_returns() {
     let all = Consortium::new();
@@ -122,6 +128,7 @@ fn any_one_voter_may_fail_and_two_stop_the_chain_until_one_returns() {
     court.kill_node();
     assert_eq!(put(office, "office", "late").expect(0).json()["status"], "pending");
     assert!(office.run("status").expect(0).stderr.contains("no vote comes from vault"));
+    assert!(office.run_long("agree --allowance 2G").expect(62).stderr.contains("nothing was changed"));
     court.run("node").expect(0);
     office.wait_for("a block", || office.run_long("sync").code == 0);
     vault.run("node").expect(0);
@@ -130,4 +137,56 @@ fn any_one_voter_may_fail_and_two_stop_the_chain_until_one_returns() {
     for root in &all.roots {
         root.run_long("integrity").expect(0);
     }
+}
+
+/// Run a command of the manual in `folder`, and compare what it prints. An ellipsis stands for any text.
+#[track_caller]
+fn run_line(root: &TestRoot, folder: &std::path::Path, command: &str, expected: &str) {
+    let printed = root.shell(&format!("set +x; cd {}; exec 2>&1; {command}", folder.display())).stdout;
+    let words = |text: &str| text.split_whitespace().collect::<Vec<_>>().join(" ");
+    let (printed, expected) = (words(&printed), words(expected));
+    let found = expected.split('…').try_fold(&*printed, |rest, piece| Some(rest.split_once(piece)?.1));
+    assert!(found.is_some(), "{command}\nprints {printed}\nand not {expected}");
+}
+
+// docs: STAKE#the-switch
+#[test]
+fn the_switch_of_the_manual_runs_while_folders_are_copied_into_a_mount() {
+    let Some(auditor) = TestRoot::with_fuse() else { return };
+    let all = Consortium::under_raft();
+    let (office, tree) = (&all.roots[0], auditor.outside().join("tree"));
+    office.run("create docs --mount").expect(0);
+    make_tree(&tree, &mut Random::new(1));
+    fs::write(auditor.outside().join("report.pdf"), "the report").unwrap();
+    let page = fs::read_to_string(top().join("docs/STAKE.md")).unwrap();
+    let mut steps: Vec<(&str, &str, String)> = Vec::new();
+    for line in page.split("```").nth(1).unwrap().lines().skip(1) {
+        match line.split_once("$ ") {
+            Some((name, command)) => steps.push((name, command, String::new())),
+            None => steps.last_mut().unwrap().2 += &format!("{line}\n"),
+        }
+    }
+    let (mut id, mut copies) = (String::new(), 0);
+    for (name, command, expected) in steps {
+        if command == "wizefs agree" {
+            id = request(office, "vote by stake");
+        }
+        let named = NAMES.iter().position(|it| *it == name).map_or(&auditor, |at| &all.roots[at]);
+        let roots = if command.contains("on all four") { all.all() } else { vec![named] };
+        for (at, root) in roots.iter().enumerate() {
+            copies += 1;
+            let mut copying = copy(&tree, &office.mnt("docs", &copies.to_string()));
+            let expected = if at + 1 == roots.len() { expected.replace("7f3a91c2", &id) } else { String::new() };
+            run_line(root, auditor.outside(), &command.replace("7f3a91c2", &id), &expected);
+            assert!(copying.wait().unwrap().success(), "{command}");
+        }
+    }
+    office.wait_for("all to be final", || office.run_long("sync").code == 0);
+    assert!((1..=copies).all(|number| walk(&office.mnt("docs", &number.to_string())) == walk(&tree)));
+    office.expect_log_is_backing("docs");
+    let keys = fs::read_to_string(auditor.outside().join("keys")).unwrap();
+    assert!(keys.lines().count() == 1 && all.roots.iter().all(|root| root.run("nodes --policy").stdout == keys));
+    // Those that had copies are readers, and go on.
+    assert_eq!(office.run("bucket readers docs").expect(0).stdout.lines().count(), 2);
+    office.run_long("sync docs --copies 3").expect(0);
 }

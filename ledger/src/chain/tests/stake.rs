@@ -184,7 +184,7 @@ fn the_switch_needs_all_of_at_least_four_miners_and_their_coins() {
     chain.decide(&request, &[5]).unwrap();
     assert!(chain.ledger(2).is_staked() && !chain.ledger(2).tip().header.is_staked());
     assert_eq!(chain.ledger(2).requests().unwrap(), []);
-    assert_refused(chain.ledger(2).adopt(&chain.ledger(1).propose(&[], true).unwrap().unwrap(), &[]), "may not seal");
+    assert_eq!(chain.ledger(1).propose(&[], true).unwrap(), None, "the master makes no further block");
     create_as(chain.ledger(2), &wallet(2), "after");
     let balance = chain.ledger(1).balance(&wallet(1).address()).unwrap();
     chain.settle();

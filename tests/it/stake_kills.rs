@@ -1,0 +1,147 @@
+//! Voters are killed, restored and lost. No final block changes, and no honest voter loses its stake.
+//!
+//! `WIZEFS_TEST_ROUNDS` changes the number of kills, and `WIZEFS_TEST_SEED` repeats the choices of a run.
+
+use crate::agreement::{Finals, eventually, expect_agreement};
+use crate::cluster::{expect_one_history, invite, put};
+use crate::cluster_kills::{FILES, copy, count, make_tree};
+use crate::crash::{parameter, seed};
+use crate::fold::walk;
+use crate::load::Random;
+use crate::root::{TestRoot, finish};
+use crate::stake::{Consortium, NAMES, expect_final, stakes};
+use crate::wait::pause;
+use serde_json::json;
+use std::process::Child;
+use std::time::Duration;
+
+/// Kill the nodes at these places, and mount their buckets again.
+fn kill_and_mount(all: &Consortium, victims: &[usize], meanwhile: impl FnOnce()) {
+    victims.iter().for_each(|at| all.roots[*at].kill_node());
+    meanwhile();
+    let mounting: Vec<Child> =
+        victims.iter().map(|at| all.roots[*at].start(&format!("mount {}", NAMES[*at]))).collect();
+    mounting.into_iter().for_each(|mount| drop(finish(mount).expect(0)));
+}
+
+/// Switch, and kill some nodes just after the last agreement is typed.
+fn switch_with_kills(all: &Consortium, random: &mut Random) {
+    let line = format!("agree {}", all.lock());
+    all.roots[..3].iter().for_each(|root| drop(root.run_long(&line).expect(0)));
+    let (last, chosen) = (all.roots[3].start(&line), 1 + random.below(15));
+    pause(Duration::from_millis(random.below(300)));
+    kill_and_mount(all, &(0..4).filter(|at| chosen >> at & 1 == 1).collect::<Vec<_>>(), || {});
+    finish(last);
+    eventually("the switch", || {
+        all.roots[3].run_long(&line);
+        all.roots.iter().all(|root| root.run("stake --json").json()["is_staked"] == true)
+    });
+}
+
+// docs: STAKE#weights
+#[test]
+fn voters_are_killed_during_the_switch_in_turn_and_all_at_once_while_folders_are_copied() {
+    let Some(outside) = TestRoot::with_fuse() else { return };
+    let (mut random, tree) = (Random::new(seed()), outside.outside().join("tree"));
+    make_tree(&tree, &mut random);
+    let rounds: Vec<u64> = (0..parameter("WIZEFS_TEST_ROUNDS").unwrap_or(4)).collect();
+    // A long run has several switches.
+    for rounds in rounds.chunks(20) {
+        let (all, mut finals, mut whole) = (Consortium::under_raft(), Finals::default(), Vec::new());
+        for (root, bucket) in all.roots.iter().zip(NAMES) {
+            root.run_long(&format!("create {bucket} --copies 2 --mount")).expect(0);
+        }
+        eventually("the copies", || all.roots.iter().all(|root| root.run_long("sync --copies 2").code == 0));
+        switch_with_kills(&all, &mut random);
+        for round in rounds {
+            let victims = if round % 4 == 3 { vec![0, 1, 2, 3] } else { vec![random.below(4) as usize] };
+            let folder = |at: usize| format!("buckets/{}/data/round{round}", NAMES[at]);
+            let copy_to = |at: usize| copy(&tree, &all.roots[at].mnt(NAMES[at], &format!("round{round}")));
+            let (copies, enough) = ([0, 1, 2, 3].map(copy_to), random.below(FILES as u64) as usize);
+            // These keep the voters busy, so that a kill finds one between its votes.
+            let busy = all.roots.each_ref().map(|root| root.start("mine"));
+            eventually("the copy to get on", || count(&all.roots[victims[0]].path(folder(victims[0]))) >= enough);
+            kill_and_mount(&all, &victims, || {
+                for (at, mut copy) in copies.into_iter().enumerate() {
+                    let is_whole = copy.wait().unwrap().success();
+                    assert!(is_whole || victims.contains(&at), "round {round}: {} refused a file", NAMES[at]);
+                    whole.extend(is_whole.then(|| all.roots[at].path(folder(at))));
+                }
+                for root in (0..4).filter(|at| !victims.contains(at)).map(|at| &all.roots[at]) {
+                    eventually("three of four to go on", || root.run_long("sync").code == 0);
+                    finals.notice(root);
+                }
+            });
+            busy.into_iter().for_each(|mine| drop(finish(mine)));
+            all.roots.iter().for_each(|root| finals.notice(root));
+            eprintln!("round {round}: {victims:?} were killed after {enough} files");
+        }
+        assert!(whole.iter().all(|folder| walk(folder) == walk(&tree)));
+        for (root, bucket) in all.roots.iter().zip(NAMES) {
+            eventually("everything to be final", || root.run_long("sync").code == 0);
+            root.expect_log_is_backing(bucket);
+            assert_eq!(stakes(root, "locked"), json!([1000, 1000, 1000, 1000]));
+        }
+        expect_agreement(&all.all(), &finals);
+    }
+}
+
+fn abstains(root: &TestRoot) -> bool {
+    root.run("stake --json").expect(0).json()["abstains"] == true
+}
+
+// docs: STAKE#when-the-chain-stands-still
+#[test]
+fn a_restored_root_abstains_until_a_newer_block_and_gets_its_files_from_a_reader() {
+    let Some(_) = TestRoot::with_fuse() else { return };
+    let all = Consortium::new();
+    let [office, lab, vault, court] = &all.roots;
+    office.run("create docs").expect(0);
+    office.run("bucket readers docs lab").expect(0);
+    lab.run_long("mount docs").expect(0);
+    expect_final(office, "docs", "a");
+    office.shell("wizefs stop; cp -a root backup");
+    expect_final(office, "docs", "b");
+    office.run_long("sync docs --copies 2").expect(0);
+    vault.kill_node();
+    office.shell("wizefs stop; rm -r root; mv backup root; wizefs node");
+    eventually("the notice", || abstains(office));
+    lab.run_long("mine").expect(62);
+    assert!(put(office, "docs", "c").code != 0);
+    vault.run("node").expect(0);
+    eventually("its vote", || !abstains(office));
+    eventually("its newer file", || office.run("get b docs -").stdout == "b");
+    court.kill_node();
+    expect_final(office, "docs", "c");
+    office.run("recover --vote").expect(1);
+
+    // The chain cannot go on without this one.
+    expect_one_history(&[office, lab, vault]);
+    vault.shell("wizefs stop; cp -a root moved; rm -r root; mv moved root; wizefs node");
+    eventually("the notice", || abstains(vault));
+    eventually("the risk to be taken", || vault.run_long("recover --vote").code == 0);
+    expect_final(office, "docs", "d");
+    assert_eq!(stakes(lab, "locked"), json!([1000, 1000, 1000, 1000]));
+    office.run_long("verify docs").expect(0);
+}
+
+// docs: STAKE#when-the-chain-stands-still
+#[test]
+fn recovering_is_a_fork_that_the_others_do_not_follow() {
+    let all = Consortium::new();
+    let [office, lab, vault, court] = &all.roots;
+    office.run("create docs").expect(0);
+    lab.run("create notes").expect(0);
+    office.run_long("recover").expect(1);
+    expect_one_history(&all.all());
+    [lab, vault, court].iter().for_each(|root| root.kill_node());
+    office.run_long("recover").expect(0);
+    expect_final(office, "docs", "alone");
+    assert_eq!(office.run("stake --json").json()["key"], json!(null));
+    [vault, court, lab].iter().for_each(|root| drop(root.run("node").expect(0)));
+    expect_final(lab, "notes", "together");
+    assert!(!lab.run("log").expect(0).stdout.contains("alone"));
+    vault.run_long(&format!("{} --as vault --again", invite(office))).expect(0);
+    expect_one_history(&[office, vault]);
+    office.run_long("integrity").expect(0);
+}
