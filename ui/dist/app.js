@@ -63,8 +63,28 @@ import {
   useWork,
   wanted,
   work,
-  y
+  y,
+  y2
 } from "./shared.js";
+
+// src/others.tsx
+var hasOthers = y2(false);
+var isAsked = false;
+var loadStatus = async () => {
+  isAsked = true;
+  const status = await ask("/v1/status");
+  hasOthers.value = (status.nodes?.length ?? 0) > 1;
+  return status;
+};
+var useOthers = () => {
+  useData(async () => isAsked || loadStatus(), [], false);
+};
+var Loaded = ({ addsFolder = false }) => {
+  const { data, failure } = useData(() => import("./later.js"), [], false);
+  if (!data) return /* @__PURE__ */ a(Trouble, { failure, again: () => location.reload() });
+  return /* @__PURE__ */ a(data.StakeNotices, { addsFolder });
+};
+var FromOthers = (props) => hasOthers.value ? /* @__PURE__ */ a(Loaded, { ...props }) : null;
 
 // src/screens/recording.tsx
 var connect = (bucket, key = {}) => post(`/v1/buckets/${bucket}/mount?at_start=true`, key);
@@ -175,6 +195,7 @@ var AddFolder = () => {
   const [isNew, setIsNew] = s(false);
   const [encrypts, setEncrypts] = s(false);
   const { fields, chosen } = useNewPassphrase();
+  useOthers();
   const wanted2 = { encrypts, passphrase: chosen };
   const encryption = /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a("label", { class: "tick", children: [
@@ -190,6 +211,7 @@ var AddFolder = () => {
     /* @__PURE__ */ a(Title, { children: t.whichFolder }),
     /* @__PURE__ */ a("p", { children: t.whichFolderWhy }),
     /* @__PURE__ */ a("p", { children: t.keeping.takesSpace }),
+    /* @__PURE__ */ a(FromOthers, { addsFolder: true }),
     /* @__PURE__ */ a("div", { class: "tabs", role: "group", "aria-label": t.whichFolder, children: [
       /* @__PURE__ */ a("button", { type: "button", "aria-pressed": !isNew, onClick: () => setIsNew(false), children: t.oneOfMine }),
       /* @__PURE__ */ a("button", { type: "button", "aria-pressed": isNew, onClick: () => setIsNew(true), children: t.aNewOne })
@@ -280,8 +302,8 @@ var path = (points, least, most) => {
   const span = Date.parse(points.at(-1)?.time ?? "") - first || 1;
   const at = ({ time, value }) => {
     const x = (Date.parse(time) - first) / span * WIDTH;
-    const y2 = HEIGHT - (value - least) / (most - least || 1) * (HEIGHT - 4) - 2;
-    return `${x.toFixed(1)} ${y2.toFixed(1)}`;
+    const y3 = HEIGHT - (value - least) / (most - least || 1) * (HEIGHT - 4) - 2;
+    return `${x.toFixed(1)} ${y3.toFixed(1)}`;
   };
   return `M${points.map(at).join("L")}`;
 };
@@ -318,7 +340,7 @@ var Chart = ({ title, points, show }) => {
 
 // src/screens/status.tsx
 var Status = () => {
-  const { data, failure, reload } = useData(() => ask("/v1/status"), []);
+  const { data, failure, reload } = useData(loadStatus, []);
   const node = data?.node;
   const ledger = data?.ledger;
   const stopped = data?.not_recording ?? [];
@@ -328,6 +350,7 @@ var Status = () => {
     /* @__PURE__ */ a(Title, { children: t.screens.status }),
     /* @__PURE__ */ a(Trouble, { failure, again: reload }),
     node && /* @__PURE__ */ a("p", { class: "big", children: node.problem ? /* @__PURE__ */ a(Mark, { state: "bad", children: safe(node.problem) }) : stopped.length > 0 ? /* @__PURE__ */ a(Mark, { state: "warn", children: t.foldersNotRecording(stopped.length) }) : lacking.length > 0 ? /* @__PURE__ */ a(Mark, { state: "warn", children: t.keeping.problem }) : failing.length > 0 ? /* @__PURE__ */ a(Mark, { state: "warn", children: t.witnesses.problem }) : /* @__PURE__ */ a(Mark, { state: "ok", children: t.nodeWorks }) }),
+    /* @__PURE__ */ a(FromOthers, {}),
     stopped.map((why) => /* @__PURE__ */ a("p", { children: [
       /* @__PURE__ */ a("a", { href: link("folders"), children: why.bucket }),
       ": ",
@@ -500,7 +523,7 @@ var LoginOffer = () => {
 // src/screens/folders.tsx
 var Folders = () => {
   const { data, failure, reload } = useData(() => ask("/v1/buckets"), []);
-  const status = useData(() => ask("/v1/status"), []);
+  const status = useData(loadStatus, []);
   useProgress(!!data?.buckets.some((bucket) => bucket.checking || bucket.importing?.progress), reload);
   if (data?.buckets.length === 0) return /* @__PURE__ */ a(AddFolder, {});
   return /* @__PURE__ */ a($, { children: [
@@ -509,6 +532,7 @@ var Folders = () => {
       /* @__PURE__ */ a("a", { class: "button", href: link("add"), children: t.addFolder })
     ] }),
     /* @__PURE__ */ a(Trouble, { failure, again: reload }),
+    data && /* @__PURE__ */ a(FromOthers, {}),
     data && /* @__PURE__ */ a("p", { children: t.checkExplained }),
     /* @__PURE__ */ a("ul", { class: "cards", children: data?.buckets.map((bucket) => /* @__PURE__ */ a(
       Card,

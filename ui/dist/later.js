@@ -2,8 +2,10 @@ import {
   $,
   A,
   Ask,
+  AskButton,
   Choose,
   Command,
+  CopyButton,
   Dialog,
   Failure,
   Keeping,
@@ -27,6 +29,7 @@ import {
   Weakness,
   Witnesses,
   _,
+  __export,
   a,
   all,
   ask,
@@ -54,6 +57,7 @@ import {
   minute,
   momentOf,
   notice,
+  now,
   number,
   ownerOf,
   parent,
@@ -63,6 +67,7 @@ import {
   randomPassphrase,
   region,
   request,
+  route,
   routeOf,
   s,
   safe,
@@ -148,8 +153,354 @@ var Kept = () => {
   ] });
 };
 
+// src/texts/de-stake.ts
+var de_stake_exports = {};
+__export(de_stake_exports, {
+  abstaining: () => abstaining,
+  allowance: () => allowance,
+  coins: () => coins,
+  key: () => key,
+  newFolder: () => newFolder,
+  readers: () => readers,
+  requests: () => requests,
+  stake: () => stake
+});
+var stake = {
+  title: "Abstimmen nach Einsatz",
+  why: "Jetzt vertrauen diese Computer einander, und jeder kann alle Ordner lesen. Das passt zu einem einzigen Besitzer. Gehören sie Organisationen, die einander nicht vertrauen, lassen Sie sie nach Einsatz abstimmen. Dann kann keiner die Geschichte umschreiben oder die Ordner eines anderen ändern.",
+  how: "So stellen Sie um",
+  needs: "Sie brauchen mindestens vier Computer. Die Geschichte bleibt, aber es gibt keinen Weg zurück. Ein Ordner, den ein Computer kopiert hat, bleibt dort lesbar.",
+  tooFew: (count) => `Bisher können nur ${count} abstimmen. Fügen Sie zuerst weitere Computer hinzu`,
+  giveStep: "Geben Sie jedem Computer Münzen. Am Anfang hat der erste Computer alle. Sie kosten nichts.",
+  lockStep: "Setzen Sie auf jedem Computer Münzen ein, am besten gleich viele. Sie werden zum Gewicht seiner Stimme.",
+  agreeStep: "Dann erscheint oben auf dieser Seite ein Antrag. Stimmen Sie ihm auf jedem Computer zu.",
+  notLocked: "noch nichts",
+  tooHeavy: (name) => `${name} hätte ein Drittel der Stimmen oder mehr. Setzen Sie auf den anderen Computern mehr Münzen ein`,
+  rule: "Eine Änderung ist endgültig, wenn Computer mit mehr als zwei Dritteln des Gewichts sie signiert haben.",
+  mayFail: (count) => count === 1 ? "Ein beliebiger Computer darf ausfallen oder lügen" : `${count} beliebige Computer dürfen ausfallen oder lügen`,
+  noneMayFail: "Fällt ein Computer aus, kann die Geschichte stillstehen. Lassen Sie weitere Computer Münzen einsetzen",
+  standsStill: (names) => `Die Geschichte steht still. Diese Computer fehlen: ${names}`,
+  keptHere: "Änderungen bleiben hier und werden endgültig, wenn genug Computer wieder da sind.",
+  show: "Computer zeigen",
+  computer: "Computer",
+  weight: "Gewicht",
+  today: "Heute verbraucht",
+  noVote: "keine Stimme",
+  returns: "Die Münzen kommen zurück:",
+  notCounted: (amount) => `${amount} mehr eingesetzt, noch ohne Zustimmung`,
+  inviteSees: "Die anderen Computer müssen zuerst zustimmen. Der neue sieht dann Namen, Größen und Hashes aller Dateien, Inhalte aber nur als Leser.",
+  endsVoting: "Damit endet auch das Abstimmen nach Einsatz. Sie müssen danach neu umstellen und Prüfern den neuen Schlüssel geben. Alte Nachweise bleiben gültig."
+};
+var coins = {
+  free: (amount) => `Dieser Computer hat ${amount} zum Senden oder Einsetzen.`,
+  give: "Münzen an einen Computer senden",
+  lock: "Münzen einsetzen",
+  lockMore: "Mehr Münzen einsetzen",
+  lockText: "Die Münzen zählen als Ihre Stimme, sobald die anderen zustimmen. Kein Computer darf ein Drittel der Stimmen oder mehr haben. Signiert dieser Computer zwei verschiedene Geschichten, verliert er die Münzen.",
+  giveUp: "Stimme aufgeben",
+  giveUpText: "Dieser Computer stimmt ab sofort nicht mehr ab und bekommt seine Münzen nach 21 Tagen zurück. Er behält seine Ordner. Mit weniger Stimmen steht die Geschichte leichter still.",
+  unlock: "Münzen zurücknehmen",
+  unlockText: "Dieser Computer bekommt seine Münzen nach 21 Tagen zurück. Die Computer können erst umstellen, wenn er wieder Münzen einsetzt."
+};
+var abstaining = {
+  title: "Dieser Computer stimmt nicht ab",
+  why: "Seine Daten wurden kopiert oder wiederhergestellt, also kann er eine Stimme vergessen haben. Er stimmt von selbst wieder ab, wenn die anderen eine seiner Änderungen endgültig gemacht haben.",
+  vote: "Trotzdem abstimmen",
+  risk: "Dieser Computer kann dann doppelt signieren und seine Münzen und seine Stimme verlieren. Tun Sie das nur, wenn die Geschichte ohne ihn nicht weitergeht. Stellen Sie vorher sicher, dass das Original dieser Kopie ausgeschaltet ist."
+};
+var allowance = {
+  title: "Tageskontingent",
+  text: (size2) => `Jeder Computer darf der Geschichte ${size2} am Tag hinzufügen. Mehr wartet auf den nächsten Tag. Der Inhalt von Dateien zählt nicht.`,
+  request: "Anderes Kontingent beantragen",
+  send: "Antrag stellen",
+  field: "MiB am Tag, für jeden Computer",
+  needsOthers: "Es gilt, sobald genug Computer zugestimmt haben."
+};
+var key = {
+  title: "Der Schlüssel für Prüfer",
+  text: "Diese Zeile prüft die Nachweise aller dieser Computer. Geben Sie sie allen, die Ihre Nachweise prüfen, auch wenn sie einen älteren Schlüssel haben. Den älteren könnte ein einzelner unehrlicher Computer täuschen.",
+  copy: "Schlüssel kopieren"
+};
+var requests = {
+  title: "Offene Anträge",
+  kinds: {
+    switch: "Auf Abstimmen nach Einsatz umstellen",
+    nodes: "Die Computer oder ihre Gewichte ändern",
+    hand: "Einen Ordner an einen anderen Computer übergeben",
+    allowance: "Das Tageskontingent ändern",
+    value: "Einen gemeinsamen Wert ändern"
+  },
+  otherKind: "Eine andere Änderung",
+  code: "Kennung",
+  agreed: (names) => `Zugestimmt: ${names}`,
+  nobody: "noch niemand",
+  waiting: (names) => `Noch nicht: ${names}`,
+  ownAgreed: "Dieser Computer hat zugestimmt",
+  agree: "Zustimmen",
+  takeBack: "Zurücknehmen",
+  compare: "Rufen Sie die Leute an den anderen Computern an, und lesen Sie einander diese Kennung vor. Dieselbe Kennung heißt, dass Sie alle demselben zustimmen.",
+  compared: "Ich habe die Kennung verglichen",
+  isFinal: "Sobald genug Computer zugestimmt haben, gilt das, und Sie können Ihre Zustimmung nicht mehr zurücknehmen.",
+  switchIsFinal: "Sobald alle Computer zugestimmt haben, stimmen sie für immer nach Einsatz ab.",
+  isDone: (code) => `Der Antrag ${code} ist in Kraft`,
+  waitsForYou: "Ein Antrag wartet auf Ihre Antwort",
+  made: (code) => `Dafür müssen andere Computer zustimmen. Der Antrag hat die Kennung ${code}`,
+  show: "Antrag zeigen",
+  joinAgain: "Die Leute dort stimmen ihm auf ihrer Seite Computer zu. Wählen Sie danach noch einmal Beitreten."
+};
+var readers = {
+  column: "Leser",
+  explained: "Nur Leser dürfen die Dateien eines Ordners haben. Ein Leser beginnt zu kopieren, nachdem der Ordner dort einmal verbunden wurde, auf der Seite Ordner.",
+  none: "Keine Leser, also keine Kopie",
+  noCopy: (name) => `${name}: noch keine Kopie`,
+  choose: "Leser wählen",
+  title: (folder) => `Leser von ${folder}`,
+  text: "Diese Computer dürfen alle Dateien des Ordners kopieren und lesen. Ändern können sie ihn nicht.",
+  keeps: "Ein Computer, den Sie von der Liste nehmen, kann behalten, was er kopiert hat.",
+  save: "Leser speichern"
+};
+var newFolder = {
+  isSeen: "Alle Computer dieser Geschichte sehen für immer den Namen des Ordners und die Pfade, Größen und Hashes seiner Dateien",
+  encrypt: "Um die Namen der Dateien zu verbergen, wählen Sie „Verschlüsseln“. Andere Computer bekommen die Dateien nur, wenn Sie sie zu Lesern machen."
+};
+
+// src/texts/en-stake.ts
+var en_stake_exports = {};
+__export(en_stake_exports, {
+  abstaining: () => abstaining2,
+  allowance: () => allowance2,
+  coins: () => coins2,
+  key: () => key2,
+  newFolder: () => newFolder2,
+  readers: () => readers2,
+  requests: () => requests2,
+  stake: () => stake2
+});
+var stake2 = {
+  title: "Voting by stake",
+  why: "Now these computers trust one another, and each can read all folders. That suits one owner. If they belong to organisations that do not trust one another, let them vote by stake. Then none of them can rewrite the history, or change the folders of another.",
+  how: "How to switch",
+  needs: "You need at least four computers. The history stays, but there is no way back. A folder that a computer has copied stays readable there.",
+  tooFew: (count) => `Only ${count} can vote so far. Add more computers first`,
+  giveStep: "Give each computer coins. The first computer has all of them at the beginning. They cost nothing.",
+  lockStep: "Lock coins on each computer, best the same number. They become the weight of its vote.",
+  agreeStep: "A request then appears at the top of this page. Agree to it on each computer.",
+  notLocked: "nothing yet",
+  tooHeavy: (name) => `${name} would have a third of the votes or more. Lock more coins on the other computers`,
+  rule: "A change is final when computers with more than two thirds of the weight have signed it.",
+  mayFail: (count) => count === 1 ? "Any one computer may fail or lie" : `Any ${count} computers may fail or lie`,
+  noneMayFail: "If one computer fails, the history can stand still. Let more computers lock coins",
+  standsStill: (names) => `The history stands still. These computers are missing: ${names}`,
+  keptHere: "Changes are kept here, and become final when enough computers are back.",
+  show: "Show the computers",
+  computer: "Computer",
+  weight: "Weight",
+  today: "Used today",
+  noVote: "no vote",
+  returns: "The coins return",
+  notCounted: (coins3) => `${coins3} more locked, not agreed yet`,
+  inviteSees: "The other computers must agree first. The new one then sees the names, sizes and hashes of all files, but contents only as a reader.",
+  endsVoting: "This also ends the voting by stake. You must switch again afterwards, and give auditors the new key. Old proofs stay valid."
+};
+var coins2 = {
+  free: (amount) => `This computer has ${amount} to send or to lock.`,
+  give: "Send coins to a computer",
+  lock: "Lock coins",
+  lockMore: "Lock more coins",
+  lockText: "The coins count as your vote once the others agree. No computer may have a third of the votes or more. If this computer signs two different histories, it loses the coins.",
+  giveUp: "Give up the vote",
+  giveUpText: "This computer stops voting at once, and gets its coins back after 21 days. It keeps its folders. With fewer voters, the history stands still more easily.",
+  unlock: "Take the coins back",
+  unlockText: "This computer gets its coins back after 21 days. The computers cannot switch until it locks coins again."
+};
+var abstaining2 = {
+  title: "This computer does not vote",
+  why: "Its data was copied or restored, so it may have forgotten a vote. It votes again by itself when the others have made one of its changes final.",
+  vote: "Vote anyway",
+  risk: "This computer may then sign twice, and lose its coins and its vote. Do this only if the history cannot move without it. First make sure that the original of this copy is switched off."
+};
+var allowance2 = {
+  title: "Daily allowance",
+  text: (size2) => `Each computer may add ${size2} to the history in a day. More waits for the next day. The contents of files do not count.`,
+  request: "Request another allowance",
+  send: "Make the request",
+  field: "MiB in a day, for each computer",
+  needsOthers: "It takes effect when enough computers have agreed."
+};
+var key2 = {
+  title: "The key for auditors",
+  text: "This line checks the proofs of all these computers. Give it to everybody who checks your proofs, also if they have an older key. One dishonest computer could fool that older key.",
+  copy: "Copy the key"
+};
+var requests2 = {
+  title: "Open requests",
+  kinds: {
+    switch: "Switch to voting by stake",
+    nodes: "Change the computers or their weights",
+    hand: "Move a folder to another computer",
+    allowance: "Change the daily allowance",
+    value: "Change a shared value"
+  },
+  otherKind: "Another change",
+  code: "Code",
+  agreed: (names) => `Agreed: ${names}`,
+  nobody: "nobody yet",
+  waiting: (names) => `Not yet: ${names}`,
+  ownAgreed: "This computer has agreed",
+  agree: "Agree",
+  takeBack: "Take back",
+  compare: "Call the people at the other computers, and read this code to one another. The same code means that you all agree to the same thing.",
+  compared: "I have compared the code",
+  isFinal: "Once enough computers have agreed, this takes effect, and you cannot take your agreement back.",
+  switchIsFinal: "Once all computers have agreed, they vote by stake for good.",
+  isDone: (code) => `The request ${code} has taken effect`,
+  waitsForYou: "A request waits for your answer",
+  made: (code) => `This needs the agreement of other computers. The request has the code ${code}`,
+  show: "Show the request",
+  joinAgain: "The people there agree to it on their page Computers. After that, choose Join it again."
+};
+var readers2 = {
+  column: "Readers",
+  explained: "Only readers may have the files of a folder. A reader begins to copy after the folder was connected there once, on the page Folders.",
+  none: "No readers, so there is no copy",
+  noCopy: (name) => `${name}: no copy yet`,
+  choose: "Choose readers",
+  title: (folder) => `Readers of ${folder}`,
+  text: "These computers may copy and read all files of the folder. They cannot change it.",
+  keeps: "A computer that you take off the list may keep what it has copied.",
+  save: "Save the readers"
+};
+var newFolder2 = {
+  isSeen: "All computers of this history see the name of the folder, and the paths, sizes and hashes of its files, for ever",
+  encrypt: "To hide the names of the files, tick “Encrypt it”. Other computers get the files only if you make them readers."
+};
+
+// src/texts/stake.ts
+var words = language === "de" ? de_stake_exports : en_stake_exports;
+
+// src/screens/readers.tsx
+var Readers = ({ bucket, nodes, show, done }) => {
+  const path = `/v1/buckets/${bucket.bucket}/readers`;
+  const holders = bucket.copies.map((copy) => copy.node);
+  const { data, failure, reload } = useData(() => ask(path), [path, bucket.home, holders], false);
+  const save = async (readers3) => {
+    await ask(path, { method: "PUT", json: { readers: readers3 } });
+    reload();
+    done();
+  };
+  const isHome = nodes.some((node) => node.own && node.name === bucket.home);
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a(Trouble, { failure, again: reload }),
+    data?.readers.length === 0 && /* @__PURE__ */ a("div", { children: words.readers.none }),
+    data?.readers.map((name) => {
+      const copy = bucket.copies.find(({ node }) => node === name);
+      return /* @__PURE__ */ a("div", { children: copy ? show(copy) : /* @__PURE__ */ a(Mark, { state: "none", children: words.readers.noCopy(name) }) }, name);
+    }),
+    data && isHome && /* @__PURE__ */ a(Choose2, { now: data, others: nodes.filter((node) => !node.own), save })
+  ] });
+};
+var Choose2 = ({ now: now2, others, save }) => {
+  const send = (field) => save(others.filter((node) => field(`reader-${node.number}`)).map((node) => node.name));
+  return /* @__PURE__ */ a(
+    AskButton,
+    {
+      label: words.readers.choose,
+      title: words.readers.title(now2.bucket),
+      action: words.readers.save,
+      send,
+      children: [
+        /* @__PURE__ */ a("fieldset", { children: [
+          /* @__PURE__ */ a("legend", { children: words.readers.text }),
+          others.map((node) => /* @__PURE__ */ a("label", { class: "tick", children: [
+            /* @__PURE__ */ a("input", { type: "checkbox", name: `reader-${node.number}`, defaultChecked: now2.readers.includes(node.name) }),
+            node.name
+          ] }, node.number))
+        ] }),
+        /* @__PURE__ */ a("p", { children: words.readers.keeps })
+      ]
+    }
+  );
+};
+
+// src/screens/requests.tsx
+var titleOf2 = ({ kind }) => words.requests.kinds[kind] ?? words.requests.otherKind;
+var linkTo = (shortId) => link("computers", "request", shortId);
+var requestIn = (failure) => failure?.kind === "not-final" ? /\brequest ([\da-f]{8,})\b/.exec(failure.message)?.[1] ?? null : null;
+var Requested = ({ title, shortId, close }) => /* @__PURE__ */ a(Dialog, { title, close, children: [
+  /* @__PURE__ */ a("p", { role: "status", children: [
+    words.requests.made(shortId),
+    "."
+  ] }),
+  /* @__PURE__ */ a("a", { class: "button main", href: linkTo(shortId), onClick: close, children: words.requests.show })
+] });
+var Requests = ({ own }) => {
+  const { data, failure, reload } = useData(() => ask("/v1/requests"), []);
+  const [last2, setLast] = s(null);
+  const answered = (reply) => {
+    setLast(reply);
+    reload();
+  };
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a(Trouble, { failure, again: reload }),
+    /* @__PURE__ */ a("p", { role: "status", children: last2?.is_done && /* @__PURE__ */ a(Mark, { state: "ok", children: words.requests.isDone(last2.request.short_id) }) }),
+    !!data?.requests.length && /* @__PURE__ */ a("section", { "aria-label": words.requests.title, children: [
+      /* @__PURE__ */ a("h2", { children: words.requests.title }),
+      /* @__PURE__ */ a("ul", { class: "requests", children: data.requests.map((request2) => /* @__PURE__ */ a(Card, { request: request2, mayAgree: request2.waiting.includes(own), answered }, request2.id)) })
+    ] })
+  ] });
+};
+var Wording = ({ request: request2 }) => /* @__PURE__ */ a($, { children: [
+  /* @__PURE__ */ a("p", { class: "note written", lang: "en", children: safe(request2.text) }),
+  /* @__PURE__ */ a("p", { class: "big", children: [
+    words.requests.code,
+    ": ",
+    /* @__PURE__ */ a("code", { children: request2.short_id })
+  ] })
+] });
+var answer = (request2, method) => ask(`/v1/requests/${request2.id}`, { method });
+var Card = ({ request: request2, mayAgree, answered }) => {
+  const { busy, failure, run } = useWork();
+  const [asks, setAsks] = s(false);
+  const heading = _(null);
+  const isWanted = route.value.rest[1] === request2.short_id;
+  y(() => {
+    if (isWanted) heading.current?.focus();
+  }, [isWanted]);
+  return /* @__PURE__ */ a("li", { class: "card", children: [
+    /* @__PURE__ */ a("h3", { ref: heading, tabIndex: -1, children: titleOf2(request2) }),
+    /* @__PURE__ */ a(Wording, { request: request2 }),
+    /* @__PURE__ */ a("p", { children: words.requests.agreed(request2.agreed.join(", ") || words.requests.nobody) }),
+    /* @__PURE__ */ a("p", { children: words.requests.waiting(request2.waiting.join(", ")) }),
+    /* @__PURE__ */ a(Trouble, { failure, isOpen: true }),
+    /* @__PURE__ */ a("div", { class: "row", children: [
+      request2.own && /* @__PURE__ */ a(Mark, { state: "ok", children: words.requests.ownAgreed }),
+      request2.own && /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: () => run(() => answer(request2, "DELETE").then(answered)), children: words.requests.takeBack }),
+      !request2.own && mayAgree && /* @__PURE__ */ a("button", { type: "button", class: "main", onClick: () => setAsks(true), children: words.requests.agree })
+    ] }),
+    asks && /* @__PURE__ */ a(Agree, { request: request2, answered, close: () => setAsks(false) })
+  ] });
+};
+var Agree = ({ request: request2, answered, close }) => /* @__PURE__ */ a(
+  Ask,
+  {
+    title: titleOf2(request2),
+    action: words.requests.agree,
+    send: () => answer(request2, "PUT").then(answered),
+    close,
+    children: [
+      /* @__PURE__ */ a(Wording, { request: request2 }),
+      /* @__PURE__ */ a("p", { children: words.requests.compare }),
+      /* @__PURE__ */ a("p", { children: request2.kind === "switch" ? words.requests.switchIsFinal : words.requests.isFinal }),
+      /* @__PURE__ */ a("label", { class: "tick", children: [
+        /* @__PURE__ */ a("input", { type: "checkbox", required: true }),
+        words.requests.compared
+      ] })
+    ]
+  }
+);
+
 // src/screens/copies.tsx
-var Copies = ({ nodes }) => {
+var Copies = ({ nodes, isStaked }) => {
   const { data, failure, reload } = useData(
     () => ask("/v1/nodes/copies"),
     [nodes.map((node) => [node.name, node.reachable])]
@@ -163,14 +514,15 @@ var Copies = ({ nodes }) => {
     /* @__PURE__ */ a("h2", { children: t.whichWhere }),
     /* @__PURE__ */ a(Trouble, { failure, again: reload }),
     data && buckets.length === 0 && /* @__PURE__ */ a("p", { children: t.noSharedFolder }),
-    buckets.length > 0 && /* @__PURE__ */ a("table", { class: "boxed", children: [
+    isStaked && buckets.length > 0 && /* @__PURE__ */ a("p", { children: words.readers.explained }),
+    buckets.length > 0 && /* @__PURE__ */ a("table", { class: "boxed tight", children: [
       /* @__PURE__ */ a("thead", { children: /* @__PURE__ */ a("tr", { children: [
         /* @__PURE__ */ a("th", { scope: "col", children: t.folder }),
         /* @__PURE__ */ a("th", { scope: "col", children: t.changedOn }),
-        /* @__PURE__ */ a("th", { scope: "col", children: t.copiesOn }),
+        /* @__PURE__ */ a("th", { scope: "col", children: isStaked ? words.readers.column : t.copiesOn }),
         /* @__PURE__ */ a("th", { scope: "col", children: /* @__PURE__ */ a("span", { class: "unseen", children: t.more }) })
       ] }) }),
-      /* @__PURE__ */ a("tbody", { children: buckets.map((bucket) => /* @__PURE__ */ a(Row, { bucket, nodes, done: reload }, bucket.bucket)) })
+      /* @__PURE__ */ a("tbody", { children: buckets.map((bucket) => /* @__PURE__ */ a(Row, { bucket, nodes, isStaked, done: reload }, bucket.bucket)) })
     ] })
   ] });
 };
@@ -184,11 +536,16 @@ var CopyState = ({ copy }) => {
       return /* @__PURE__ */ a(Mark, { state: "none", children: t.notAsked(copy.node) });
   }
 };
-var Row = ({ bucket, nodes, done }) => {
+var Holders = ({ copies }) => /* @__PURE__ */ a($, { children: [
+  copies.length === 0 && t.noCopy,
+  copies.map((copy) => /* @__PURE__ */ a("div", { children: /* @__PURE__ */ a(CopyState, { copy }) }, copy.node))
+] });
+var Row = ({ bucket, nodes, isStaked, done }) => {
   const [hands, setHands] = s(false);
   const [taken, setTaken] = s(null);
   const home = nodes.find((node) => node.name === bucket.home);
   const others = nodes.filter((node) => node !== home && node.reachable);
+  const isOrphan = isStaked ? !home : !home?.reachable;
   return /* @__PURE__ */ a("tr", { children: [
     /* @__PURE__ */ a("th", { scope: "row", children: bucket.bucket }),
     /* @__PURE__ */ a("td", { children: [
@@ -198,10 +555,10 @@ var Row = ({ bucket, nodes, done }) => {
         t.thatIsHere
       ] })
     ] }),
-    /* @__PURE__ */ a("td", { children: bucket.copies.length === 0 ? t.noCopy : bucket.copies.map((copy) => /* @__PURE__ */ a("div", { children: /* @__PURE__ */ a(CopyState, { copy }) }, copy.node)) }),
+    /* @__PURE__ */ a("td", { children: isStaked ? /* @__PURE__ */ a(Readers, { bucket, nodes, show: (copy) => /* @__PURE__ */ a(CopyState, { copy }), done }) : /* @__PURE__ */ a(Holders, { copies: bucket.copies }) }),
     /* @__PURE__ */ a("td", { class: "num", children: [
       home?.own && others.length > 0 && /* @__PURE__ */ a("button", { type: "button", onClick: () => setHands(true), children: t.handOver }),
-      !home?.reachable && /* @__PURE__ */ a("button", { type: "button", onClick: () => setHands(true), children: t.takeOver }),
+      isOrphan && /* @__PURE__ */ a("button", { type: "button", onClick: () => setHands(true), children: t.takeOver }),
       hands && home?.own && /* @__PURE__ */ a(HandOver, { bucket, others, close: () => setHands(false), done }),
       hands && !home?.own && /* @__PURE__ */ a(
         TakeOver,
@@ -240,6 +597,8 @@ var HandOver = ({ bucket, others, close, done }) => {
       done();
     });
   };
+  const shortId = requestIn(failure);
+  if (shortId) return /* @__PURE__ */ a(Requested, { title: t.handOverTitle(bucket.bucket), shortId, close });
   return /* @__PURE__ */ a(Dialog, { title: t.handOverTitle(bucket.bucket), close, children: /* @__PURE__ */ a("form", { onSubmit: send, children: [
     /* @__PURE__ */ a("label", { children: [
       t.handTo,
@@ -261,6 +620,8 @@ var TakeOver = ({ bucket, own, close, done }) => {
     close();
     done(reply);
   });
+  const shortId = requestIn(failure);
+  if (shortId) return /* @__PURE__ */ a(Requested, { title: t.takeOverTitle(bucket.bucket), shortId, close });
   return /* @__PURE__ */ a(Dialog, { title: t.takeOverTitle(bucket.bucket), close, children: [
     /* @__PURE__ */ a("p", { children: t.takeOverText(bucket.home ?? t.hasLeft) }),
     /* @__PURE__ */ a(Trouble, { failure }),
@@ -291,6 +652,15 @@ var Join = () => {
       /* @__PURE__ */ a("a", { href: link("folders"), children: t.folders })
     ] }),
     data?.buckets.length === 0 && (!begun || hasFailed) && /* @__PURE__ */ a(Line, { begun: (host) => setBegun({ host, pid }) })
+  ] });
+};
+var NotJoined = ({ failure }) => {
+  const shortId = requestIn(failure);
+  if (!shortId) return /* @__PURE__ */ a(Trouble, { failure });
+  return /* @__PURE__ */ a("p", { class: "banner", role: "status", children: [
+    words.requests.made(shortId),
+    ". ",
+    words.requests.joinAgain
   ] });
 };
 var Line = ({ begun }) => {
@@ -341,11 +711,290 @@ var Line = ({ begun }) => {
     isByHand ? /* @__PURE__ */ a($, { children: [
       /* @__PURE__ */ a("p", { children: t.joinByHand }),
       /* @__PURE__ */ a(Command, { text: `wizefs join ${invitation}` })
-    ] }) : /* @__PURE__ */ a(Trouble, { failure }),
+    ] }) : /* @__PURE__ */ a(NotJoined, { failure }),
     /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: t.joinMeans }) }),
     /* @__PURE__ */ a("button", { type: "submit", class: "main", disabled: busy || !invitation, children: t.join })
   ] });
 };
+
+// src/actors.ts
+var account = (name, uid, words2) => name ?? (typeof uid === "number" ? words2.account(uid) : null);
+var nameOf = (actor, words2) => {
+  if (actor.via === "others") return words2.others;
+  const user = account(actor.user, actor.uid, words2);
+  const login = account(actor.login_user, actor.login === actor.uid ? null : actor.login, words2);
+  const way = user ? null : words2.via[actor.via] ?? actor.via;
+  const token = actor.user && typeof actor.uid !== "number" && words2.token;
+  const more = [actor.program ?? way, login && words2.login(login), token].filter(Boolean).join(", ");
+  return `${user ?? words2.somebody}${actor.node ? `@${actor.node}` : ""}${more && ` (${more})`}`;
+};
+var namesOf = (actors, words2) => [...new Set(actors.map((actor) => nameOf(actor, words2)))].join(", ");
+
+// src/sentence.tsx
+var OWN = "default";
+var signer = (line) => {
+  if (line.wallet) return line.wallet === OWN ? t.thisNodeSigned : line.wallet;
+  return line.author ? `${line.author.slice(0, 8)}…` : t.nobody;
+};
+var signature = (line) => line.wallet === OWN ? t.signedHere : t.signedBy(signer(line));
+var verb = (line) => t.ops[line.op] ?? line.op;
+var What = ({ line }) => /* @__PURE__ */ a($, { children: [
+  /* @__PURE__ */ a("b", { children: line.token && line.sha256 ? /* @__PURE__ */ a("a", { href: link("token", line.sha256), children: verb(line) }) : verb(line) }),
+  line.from && /* @__PURE__ */ a($, { children: [
+    " ",
+    t.from(safe(line.from))
+  ] }),
+  line.op === "hold" && /* @__PURE__ */ a($, { children: [
+    ": ",
+    safe(line.target ?? "")
+  ] }),
+  line.op === "note" && line.target && /* @__PURE__ */ a($, { children: [
+    ": ",
+    /* @__PURE__ */ a("q", { children: safe(line.target) })
+  ] }),
+  line.op === "witness" && /* @__PURE__ */ a($, { children: [
+    " ",
+    t.witnesses.inLog(safe(line.target ?? ""), number(line.size ?? 0))
+  ] }),
+  line.op !== "witness" && typeof line.size === "number" && /* @__PURE__ */ a($, { children: [
+    ", ",
+    size(line.size)
+  ] }),
+  (line.cause === "foreign" || line.op === "accept") && /* @__PURE__ */ a($, { children: [
+    " (",
+    t.causeForeign,
+    ")"
+  ] })
+] });
+var By = ({ line }) => {
+  if (!line.by?.length) return null;
+  const names = safe(namesOf(line.by, t.who));
+  return /* @__PURE__ */ a($, { children: line.op === "who" ? `: ${names}` : `, ${t.who.by(names)}` });
+};
+var amountOf = (line) => line.to?.length ? line.to.reduce((sum, { amount }) => sum + amount, 0) : line.amount ?? null;
+var Sentence = ({ line }) => {
+  const amount = amountOf(line);
+  if (!line.bucket)
+    return /* @__PURE__ */ a("span", { class: "aside", children: [
+      signer(line),
+      " ",
+      /* @__PURE__ */ a(What, { line }),
+      amount !== null && /* @__PURE__ */ a($, { children: [
+        " ",
+        t.coins(amount)
+      ] }),
+      /* @__PURE__ */ a(By, { line })
+    ] });
+  return /* @__PURE__ */ a($, { children: [
+    line.path && /* @__PURE__ */ a($, { children: [
+      /* @__PURE__ */ a("a", { href: link("file", line.bucket, pathOf(line)), children: safe(line.path) }),
+      " ",
+      t.inFolder,
+      " "
+    ] }),
+    /* @__PURE__ */ a("a", { href: link("folders", line.bucket), children: line.bucket }),
+    ": ",
+    /* @__PURE__ */ a(What, { line }),
+    /* @__PURE__ */ a(By, { line }),
+    line.wallet !== OWN && /* @__PURE__ */ a($, { children: [
+      ", ",
+      signature(line)
+    ] })
+  ] });
+};
+var Standing = ({ line }) => /* @__PURE__ */ a("small", { children: [
+  line.block === null || line.block === void 0 ? t.notFinal : /* @__PURE__ */ a("a", { href: link("ledger", "block", String(line.block)), children: t.block(line.block) }),
+  ", ",
+  signature(line),
+  line.blake3 && /* @__PURE__ */ a($, { children: [
+    ", ",
+    /* @__PURE__ */ a("code", { title: line.blake3, children: short(line.blake3) })
+  ] })
+] });
+
+// src/screens/stake-coins.tsx
+var USUAL = 1e3;
+var Amount = ({ most }) => /* @__PURE__ */ a($, { children: [
+  /* @__PURE__ */ a("label", { children: [
+    t.amount,
+    /* @__PURE__ */ a("input", { name: "amount", type: "number", min: 1, max: most, defaultValue: String(Math.min(USUAL, most)), required: true })
+  ] }),
+  /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: words.coins.free(t.coins(most)) }) })
+] });
+var GiveCoins = ({ stake: stake3, nodes, reload }) => {
+  const send = (field) => post(`/v1/wallets/${OWN}/send`, { to: field("to"), amount: Number(field("amount")) }).then(reload);
+  return /* @__PURE__ */ a(AskButton, { title: words.coins.give, action: t.send, disabled: stake3.coins === 0, send, children: [
+    /* @__PURE__ */ a("label", { children: [
+      t.handTo,
+      /* @__PURE__ */ a("select", { name: "to", children: nodes.filter((node) => !node.own).map((node) => /* @__PURE__ */ a("option", { value: node.wallet, children: node.name }, node.number)) })
+    ] }),
+    /* @__PURE__ */ a(Amount, { most: stake3.coins })
+  ] });
+};
+var LockCoins = ({ stake: stake3, reload }) => {
+  const own = stake3.nodes.find((node) => node.own);
+  if (!own?.may_vote) return null;
+  const title = own.locked > 0 ? words.coins.lockMore : words.coins.lock;
+  const send = (field) => post("/v1/stake", { amount: Number(field("amount")) }).then(reload);
+  return /* @__PURE__ */ a(AskButton, { title, action: words.coins.lock, disabled: stake3.coins === 0, send, children: [
+    /* @__PURE__ */ a("p", { children: words.coins.lockText }),
+    /* @__PURE__ */ a(Amount, { most: stake3.coins })
+  ] });
+};
+var GiveUp = ({ stake: stake3, reload }) => {
+  const own = stake3.nodes.find((node) => node.own);
+  if (!own?.locked || own.returns) return null;
+  const { giveUp, giveUpText, unlock, unlockText } = words.coins;
+  const [title, text] = stake3.is_staked ? [giveUp, giveUpText] : [unlock, unlockText];
+  return /* @__PURE__ */ a(AskButton, { title, action: title, isFinal: true, send: () => ask("/v1/stake", { method: "DELETE" }).then(reload), children: /* @__PURE__ */ a("p", { children: text }) });
+};
+
+// src/screens/stake-steps.tsx
+var FEWEST = 4;
+var stakeOf = (node) => node.returns ? 0 : node.locked;
+var Steps = ({ stake: stake3, nodes, reload }) => {
+  const voters = stake3.nodes.filter((node) => node.may_vote);
+  const [hasBegun] = s(voters.some((node) => node.locked > 0));
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a("p", { children: words.stake.why }),
+    /* @__PURE__ */ a("details", { open: hasBegun, children: [
+      /* @__PURE__ */ a("summary", { children: words.stake.how }),
+      /* @__PURE__ */ a("p", { children: words.stake.needs }),
+      voters.length < FEWEST ? /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "none", children: words.stake.tooFew(voters.length) }) }) : /* @__PURE__ */ a("ol", { class: "steps", children: [
+        /* @__PURE__ */ a("li", { children: [
+          /* @__PURE__ */ a("p", { children: words.stake.giveStep }),
+          /* @__PURE__ */ a("p", { children: words.coins.free(t.coins(stake3.coins)) }),
+          /* @__PURE__ */ a(GiveCoins, { stake: stake3, nodes, reload })
+        ] }),
+        /* @__PURE__ */ a("li", { children: [
+          /* @__PURE__ */ a("p", { children: words.stake.lockStep }),
+          /* @__PURE__ */ a(Locked, { voters }),
+          /* @__PURE__ */ a("div", { class: "row", children: [
+            /* @__PURE__ */ a(LockCoins, { stake: stake3, reload }),
+            /* @__PURE__ */ a(GiveUp, { stake: stake3, reload })
+          ] })
+        ] }),
+        /* @__PURE__ */ a("li", { children: /* @__PURE__ */ a("p", { children: words.stake.agreeStep }) })
+      ] })
+    ] })
+  ] });
+};
+var Locked = ({ voters }) => {
+  const total = voters.reduce((sum, node) => sum + stakeOf(node), 0);
+  const heavy = voters.every(stakeOf) ? voters.find((node) => stakeOf(node) * 3 >= total) : void 0;
+  return /* @__PURE__ */ a($, { children: [
+    voters.map((node) => /* @__PURE__ */ a("div", { children: /* @__PURE__ */ a(Mark, { state: stakeOf(node) > 0 ? "ok" : "none", children: [
+      node.name,
+      ": ",
+      stakeOf(node) > 0 ? t.coins(node.locked) : words.stake.notLocked
+    ] }) }, node.name)),
+    heavy && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words.stake.tooHeavy(heavy.name) }) })
+  ] });
+};
+
+// src/screens/stake.tsx
+var MIB = 1024 * 1024;
+var Stake = (props) => /* @__PURE__ */ a("section", { class: "card", "aria-label": words.stake.title, children: [
+  /* @__PURE__ */ a("h2", { children: words.stake.title }),
+  props.stake.is_staked ? /* @__PURE__ */ a(Voting, { ...props }) : /* @__PURE__ */ a(Steps, { ...props })
+] });
+var StandsStill = ({ stake: stake3 }) => {
+  const missing = stake3.nodes.filter((node) => node.weight > 0 && (node.own ? stake3.abstains : !node.reachable));
+  return /* @__PURE__ */ a(Mark, { state: "warn", children: words.stake.standsStill(missing.map((node) => node.name).join(", ")) });
+};
+var Voting = ({ stake: stake3, nodes, reload }) => /* @__PURE__ */ a($, { children: [
+  /* @__PURE__ */ a("p", { children: words.stake.rule }),
+  /* @__PURE__ */ a("p", { children: stake3.may_fail > 0 ? /* @__PURE__ */ a(Mark, { state: "ok", children: words.stake.mayFail(stake3.may_fail) }) : /* @__PURE__ */ a(Mark, { state: "warn", children: words.stake.noneMayFail }) }),
+  /* @__PURE__ */ a(Weights, { stake: stake3 }),
+  /* @__PURE__ */ a("p", { children: words.coins.free(t.coins(stake3.coins)) }),
+  /* @__PURE__ */ a("div", { class: "row", children: [
+    /* @__PURE__ */ a(GiveCoins, { stake: stake3, nodes, reload }),
+    /* @__PURE__ */ a(LockCoins, { stake: stake3, reload }),
+    /* @__PURE__ */ a(GiveUp, { stake: stake3, reload })
+  ] }),
+  /* @__PURE__ */ a(Allowance, { allowance: stake3.allowance }),
+  stake3.key && /* @__PURE__ */ a(Key, { line: stake3.key })
+] });
+var Weights = ({ stake: stake3 }) => {
+  const total = stake3.nodes.reduce((sum, node) => sum + node.weight, 0);
+  return /* @__PURE__ */ a("table", { class: "tight", children: [
+    /* @__PURE__ */ a("thead", { children: /* @__PURE__ */ a("tr", { children: [
+      /* @__PURE__ */ a("th", { scope: "col", children: words.stake.computer }),
+      /* @__PURE__ */ a("th", { scope: "col", children: words.stake.weight }),
+      /* @__PURE__ */ a("th", { scope: "col", children: words.stake.today })
+    ] }) }),
+    /* @__PURE__ */ a("tbody", { children: stake3.nodes.map((node) => /* @__PURE__ */ a("tr", { children: [
+      /* @__PURE__ */ a("th", { scope: "row", children: [
+        node.name,
+        node.own && /* @__PURE__ */ a("small", { children: [
+          " ",
+          t.thatIsHere
+        ] })
+      ] }),
+      /* @__PURE__ */ a("td", { children: [
+        node.weight > 0 ? `${number(node.weight)} (${Math.round(node.weight * 100 / total)} %)` : words.stake.noVote,
+        /* @__PURE__ */ a(Uncounted, { node })
+      ] }),
+      /* @__PURE__ */ a("td", { children: node.today < stake3.allowance ? size(node.today) : /* @__PURE__ */ a(Mark, { state: "warn", children: size(node.today) }) })
+    ] }, node.name)) })
+  ] });
+};
+var Uncounted = ({ node }) => {
+  if (node.locked <= node.weight) return null;
+  return /* @__PURE__ */ a("div", { children: /* @__PURE__ */ a("small", { children: node.returns ? /* @__PURE__ */ a($, { children: [
+    words.stake.returns,
+    " ",
+    /* @__PURE__ */ a(Time, { of: node.returns })
+  ] }) : words.stake.notCounted(number(node.locked - node.weight)) }) });
+};
+var requestAllowance = async (field) => {
+  const { request: request2 } = await post("/v1/requests", { allowance: Number(field("allowance")) * MIB });
+  location.hash = linkTo(request2.short_id);
+};
+var Allowance = ({ allowance: allowance3 }) => /* @__PURE__ */ a($, { children: [
+  /* @__PURE__ */ a("h3", { children: words.allowance.title }),
+  /* @__PURE__ */ a("p", { children: words.allowance.text(size(allowance3)) }),
+  /* @__PURE__ */ a(AskButton, { title: words.allowance.request, action: words.allowance.send, send: requestAllowance, children: [
+    /* @__PURE__ */ a("label", { children: [
+      words.allowance.field,
+      /* @__PURE__ */ a(
+        "input",
+        {
+          name: "allowance",
+          type: "number",
+          min: 1,
+          max: 2 ** 30,
+          defaultValue: String(Math.ceil(allowance3 / MIB)),
+          required: true
+        }
+      )
+    ] }),
+    /* @__PURE__ */ a("p", { children: words.allowance.needsOthers })
+  ] })
+] });
+var Key = ({ line }) => /* @__PURE__ */ a($, { children: [
+  /* @__PURE__ */ a("h3", { children: words.key.title }),
+  /* @__PURE__ */ a("p", { children: words.key.text }),
+  /* @__PURE__ */ a("p", { class: "command", children: [
+    /* @__PURE__ */ a("code", { children: line }),
+    " ",
+    /* @__PURE__ */ a(CopyButton, { text: line, label: words.key.copy })
+  ] })
+] });
+var Abstains = ({ stake: stake3, reload }) => /* @__PURE__ */ a("section", { class: "card", "aria-label": words.abstaining.title, children: [
+  /* @__PURE__ */ a("h2", { children: words.abstaining.title }),
+  /* @__PURE__ */ a("p", { children: words.abstaining.why }),
+  !stake3.has_quorum && /* @__PURE__ */ a(
+    AskButton,
+    {
+      title: words.abstaining.vote,
+      action: words.abstaining.vote,
+      isFinal: true,
+      send: () => post("/v1/stake/vote").then(reload),
+      children: /* @__PURE__ */ a("p", { children: words.abstaining.risk })
+    }
+  )
+] });
 
 // src/screens/computers.tsx
 var Computers = () => {
@@ -354,6 +1003,7 @@ var Computers = () => {
   const [invites, setInvites] = s(false);
   useProgress(true, reload);
   const nodes = data?.nodes ?? [];
+  const stake3 = useStake(nodes);
   return /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a("header", { class: "head", children: [
       /* @__PURE__ */ a(Title, { children: t.screens.computers }),
@@ -364,21 +1014,41 @@ var Computers = () => {
       /* @__PURE__ */ a("p", { class: "empty", children: t.onlyThisComputer }),
       /* @__PURE__ */ a(Join, {})
     ] }),
-    nodes.length > 1 && /* @__PURE__ */ a($, { children: [
-      /* @__PURE__ */ a("p", { class: "big", children: /* @__PURE__ */ a(Agreement, { nodes, pending: status?.ledger.pending ?? 0 }) }),
-      /* @__PURE__ */ a("ul", { class: "cards", children: nodes.map((node) => /* @__PURE__ */ a(Card, { node, done: reload }, node.number)) }),
-      /* @__PURE__ */ a(Copies, { nodes }),
-      !hasMajority(nodes) && /* @__PURE__ */ a(GoOnAlone, { done: reload })
-    ] }),
-    invites && /* @__PURE__ */ a(Invite, { close: () => setInvites(false) })
+    nodes.length > 1 && /* @__PURE__ */ a(Several, { nodes, loaded: stake3, pending: status?.ledger.pending ?? 0, done: reload }),
+    invites && /* @__PURE__ */ a(Invite, { isStaked: !!stake3.data?.is_staked, close: () => setInvites(false) })
+  ] });
+};
+var useStake = (nodes) => {
+  const isShared = nodes.length > 1;
+  const loaded = useData(async () => isShared ? ask("/v1/stake") : null, [isShared]);
+  y(() => {
+    if (loaded.data) loaded.reload();
+  }, [nodes.map((node) => node.reachable).join()]);
+  return loaded;
+};
+var Several = ({ nodes, loaded, pending, done }) => {
+  const { data: stake3, failure, reload } = loaded;
+  if (!stake3 && !failure) return null;
+  const isStaked = !!stake3?.is_staked;
+  const moves = stake3?.is_staked ? stake3.has_quorum : hasMajority(nodes);
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a("p", { class: "big", children: moves ? /* @__PURE__ */ a(Finality, { pending }) : /* @__PURE__ */ a(TooFew, { stake: stake3 }) }),
+    isStaked && !moves && /* @__PURE__ */ a("p", { children: words.stake.keptHere }),
+    stake3?.abstains && /* @__PURE__ */ a(Abstains, { stake: stake3, reload }),
+    /* @__PURE__ */ a(Requests, { own: nodes.find((node) => node.own)?.name ?? "" }),
+    /* @__PURE__ */ a("ul", { class: "cards", children: nodes.map((node) => /* @__PURE__ */ a(Card2, { node, done }, node.number)) }),
+    /* @__PURE__ */ a(Copies, { nodes, isStaked }),
+    /* @__PURE__ */ a(Trouble, { failure, again: reload }),
+    stake3 && /* @__PURE__ */ a(Stake, { stake: stake3, nodes, reload }),
+    !moves && /* @__PURE__ */ a(GoOnAlone, { isStaked, done })
   ] });
 };
 var hasMajority = (nodes) => {
   const voters = nodes.filter((node) => node.role !== "follower" && node.role !== "wallet");
   return voters.filter((node) => node.reachable).length * 2 > voters.length;
 };
-var Agreement = ({ nodes, pending }) => {
-  if (!hasMajority(nodes)) return /* @__PURE__ */ a(Mark, { state: "warn", children: t.tooFewComputers });
+var TooFew = ({ stake: stake3 }) => stake3?.is_staked ? /* @__PURE__ */ a(StandsStill, { stake: stake3 }) : /* @__PURE__ */ a(Mark, { state: "warn", children: t.tooFewComputers });
+var Finality = ({ pending }) => {
   if (pending > 0) return /* @__PURE__ */ a(Mark, { state: "busy", children: t.notFinalYet(pending, number(pending)) });
   return /* @__PURE__ */ a(Mark, { state: "ok", children: t.allFinal });
 };
@@ -388,7 +1058,7 @@ var StateOf = ({ node }) => {
   if (node.behind) return /* @__PURE__ */ a(Mark, { state: "busy", children: t.isBehind(node.behind, number(node.behind)) });
   return /* @__PURE__ */ a(Mark, { state: "ok", children: t.hasHistory });
 };
-var Card = ({ node, done }) => {
+var Card2 = ({ node, done }) => {
   const [leaves, setLeaves] = s(false);
   return /* @__PURE__ */ a("li", { class: "card", children: [
     /* @__PURE__ */ a("h2", { children: node.name }),
@@ -405,6 +1075,8 @@ var TakeAway = ({ node, close, done }) => {
     close();
     done();
   });
+  const shortId = requestIn(failure);
+  if (shortId) return /* @__PURE__ */ a(Requested, { title: t.takeAwayTitle(node.name), shortId, close });
   return /* @__PURE__ */ a(Dialog, { title: t.takeAwayTitle(node.name), close, children: [
     /* @__PURE__ */ a("p", { children: t.takeAwayText(node.name) }),
     /* @__PURE__ */ a(Trouble, { failure }),
@@ -414,7 +1086,7 @@ var TakeAway = ({ node, close, done }) => {
     ] })
   ] });
 };
-var Invite = ({ close }) => {
+var Invite = ({ isStaked, close }) => {
   const { busy, failure, run } = useWork();
   const [at, setAt] = s("");
   const [made, setMade] = s(null);
@@ -431,7 +1103,7 @@ var Invite = ({ close }) => {
       /* @__PURE__ */ a(Time, { of: made.until }),
       "."
     ] }),
-    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: t.inviteSees }) })
+    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: isStaked ? words.stake.inviteSees : t.inviteSees }) })
   ] }) : /* @__PURE__ */ a("form", { onSubmit: invite, children: [
     /* @__PURE__ */ a("p", { children: t.inviteText }),
     /* @__PURE__ */ a("details", { children: [
@@ -454,7 +1126,7 @@ var Invite = ({ close }) => {
     /* @__PURE__ */ a("div", { class: "row", children: /* @__PURE__ */ a("button", { type: "submit", class: "main", disabled: busy, children: t.makeInvitation }) })
   ] }) });
 };
-var GoOnAlone = ({ done }) => {
+var GoOnAlone = ({ isStaked, done }) => {
   const { busy, failure, run } = useWork();
   const [asks, setAsks] = s(false);
   const recover = () => run(async () => {
@@ -468,6 +1140,7 @@ var GoOnAlone = ({ done }) => {
     /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks(true), children: t.goOnAlone }),
     asks && /* @__PURE__ */ a(Dialog, { title: t.goOnAlone, close: () => setAsks(false), children: [
       /* @__PURE__ */ a("p", { children: t.goOnAloneText }),
+      isStaked && /* @__PURE__ */ a("p", { children: words.stake.endsVoting }),
       /* @__PURE__ */ a(Trouble, { failure }),
       /* @__PURE__ */ a("div", { class: "row", children: [
         /* @__PURE__ */ a("button", { type: "button", class: "danger", disabled: busy, onClick: recover, children: t.goOnAlone }),
@@ -540,7 +1213,7 @@ var ANYBODY = "passphrase";
 var SEEN = "wizefs-seen-";
 var passphrases = /* @__PURE__ */ new Map();
 var IN_PAGE = 32 << 20;
-var nameOf = (who) => who === ANYBODY ? t.mail.anybody : safe(who);
+var nameOf2 = (who) => who === ANYBODY ? t.mail.anybody : safe(who);
 var STATES = { waiting: "busy", posted: "busy", "by-hand": "warn", received: "ok", failed: "bad" };
 var Delivery = ({
   message: { state, ended, removed, until, problem, mine }
@@ -559,9 +1232,9 @@ var Delivery = ({
     until && t.mail.until(local(until))
   ] });
 };
-var linkTo = ({ bucket, path }) => link("file", bucket, encode(path));
+var linkTo2 = ({ bucket, path }) => link("file", bucket, encode(path));
 var Attached = ({ file: { name, at, range, proven, size: bytes } }) => /* @__PURE__ */ a("p", { class: "attached", children: [
-  at ? /* @__PURE__ */ a("a", { href: linkTo(at), children: safe(name) }) : safe(name),
+  at ? /* @__PURE__ */ a("a", { href: linkTo2(at), children: safe(name) }) : safe(name),
   " ",
   /* @__PURE__ */ a("small", { children: [
     size(bytes),
@@ -576,7 +1249,7 @@ var Letter = ({ message, reload }) => {
   const end = () => ask(`/v1/messages/${encodeURIComponent(who)}/${id}`, { method: "DELETE" }).then(reload);
   return /* @__PURE__ */ a("li", { class: mine ? "card mine" : "card", children: [
     /* @__PURE__ */ a("p", { class: "where", children: [
-      /* @__PURE__ */ a("b", { children: mine ? t.mail.you : nameOf(who) }),
+      /* @__PURE__ */ a("b", { children: mine ? t.mail.you : nameOf2(who) }),
       " ",
       /* @__PURE__ */ a(Moment, { of: message.time })
     ] }),
@@ -585,7 +1258,7 @@ var Letter = ({ message, reload }) => {
     /* @__PURE__ */ a("p", { class: "where", children: /* @__PURE__ */ a(Delivery, { message }) }),
     sealed && state === "by-hand" && !ended && /* @__PURE__ */ a(ByHand, { message, sealed }),
     /* @__PURE__ */ a("p", { class: "command where", children: [
-      /* @__PURE__ */ a("a", { href: linkTo(message.note), children: t.mail.note }),
+      /* @__PURE__ */ a("a", { href: linkTo2(message.note), children: t.mail.note }),
       mine && files.length > 0 && !ended && /* @__PURE__ */ a("button", { type: "button", class: "plain", onClick: () => setEnds(true), children: t.mail.end })
     ] }),
     ends && /* @__PURE__ */ a(Ask, { title: t.mail.end, action: t.mail.end, isFinal: true, send: end, close: () => setEnds(false), children: /* @__PURE__ */ a("p", { children: state === "by-hand" ? t.mail.endByHand : t.mail.endText }) })
@@ -709,7 +1382,7 @@ var Shares = () => {
     /* @__PURE__ */ a("h2", { children: t.mail.given }),
     /* @__PURE__ */ a("ul", { class: "results", children: data.messages.toReversed().map((message) => /* @__PURE__ */ a("li", { children: [
       /* @__PURE__ */ a("a", { href: link("messages", encodeURIComponent(message.who)), children: [
-        nameOf(message.who),
+        nameOf2(message.who),
         ": ",
         t.mail.andMore(safe(message.files[0]?.name ?? ""), message.files.length - 1)
       ] }),
@@ -760,7 +1433,7 @@ var Conversation = ({ who }) => {
   return /* @__PURE__ */ a("div", { class: "talk", children: [
     /* @__PURE__ */ a("header", { class: "head", children: /* @__PURE__ */ a("nav", { "aria-label": t.path, class: "crumbs", children: [
       /* @__PURE__ */ a("a", { href: link("messages"), children: t.screens.messages }),
-      /* @__PURE__ */ a(Title, { children: nameOf(decode(who)) })
+      /* @__PURE__ */ a(Title, { children: nameOf2(decode(who)) })
     ] }) }),
     who === ANYBODY && /* @__PURE__ */ a("p", { children: t.mail.anybodyText }),
     contact && /* @__PURE__ */ a(About, { who, contact }),
@@ -808,7 +1481,7 @@ var Write = ({ who, done }) => {
   });
   return /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a("label", { children: [
-      t.mail.write(nameOf(decode(who))),
+      t.mail.write(nameOf2(decode(who))),
       /* @__PURE__ */ a(
         "textarea",
         {
@@ -845,101 +1518,6 @@ var rename = async (bucket, path, name) => {
   await request(url(bucket, path), { method: "MOVE", headers });
   return target;
 };
-
-// src/actors.ts
-var account = (name, uid, words) => name ?? (typeof uid === "number" ? words.account(uid) : null);
-var nameOf2 = (actor, words) => {
-  if (actor.via === "others") return words.others;
-  const user = account(actor.user, actor.uid, words);
-  const login = account(actor.login_user, actor.login === actor.uid ? null : actor.login, words);
-  const way = user ? null : words.via[actor.via] ?? actor.via;
-  const token = actor.user && typeof actor.uid !== "number" && words.token;
-  const more = [actor.program ?? way, login && words.login(login), token].filter(Boolean).join(", ");
-  return `${user ?? words.somebody}${actor.node ? `@${actor.node}` : ""}${more && ` (${more})`}`;
-};
-var namesOf = (actors, words) => [...new Set(actors.map((actor) => nameOf2(actor, words)))].join(", ");
-
-// src/sentence.tsx
-var OWN = "default";
-var signer = (line) => {
-  if (line.wallet) return line.wallet === OWN ? t.thisNodeSigned : line.wallet;
-  return line.author ? `${line.author.slice(0, 8)}…` : t.nobody;
-};
-var signature = (line) => line.wallet === OWN ? t.signedHere : t.signedBy(signer(line));
-var verb = (line) => t.ops[line.op] ?? line.op;
-var What = ({ line }) => /* @__PURE__ */ a($, { children: [
-  /* @__PURE__ */ a("b", { children: line.token && line.sha256 ? /* @__PURE__ */ a("a", { href: link("token", line.sha256), children: verb(line) }) : verb(line) }),
-  line.from && /* @__PURE__ */ a($, { children: [
-    " ",
-    t.from(safe(line.from))
-  ] }),
-  line.op === "hold" && /* @__PURE__ */ a($, { children: [
-    ": ",
-    safe(line.target ?? "")
-  ] }),
-  line.op === "note" && line.target && /* @__PURE__ */ a($, { children: [
-    ": ",
-    /* @__PURE__ */ a("q", { children: safe(line.target) })
-  ] }),
-  line.op === "witness" && /* @__PURE__ */ a($, { children: [
-    " ",
-    t.witnesses.inLog(safe(line.target ?? ""), number(line.size ?? 0))
-  ] }),
-  line.op !== "witness" && typeof line.size === "number" && /* @__PURE__ */ a($, { children: [
-    ", ",
-    size(line.size)
-  ] }),
-  (line.cause === "foreign" || line.op === "accept") && /* @__PURE__ */ a($, { children: [
-    " (",
-    t.causeForeign,
-    ")"
-  ] })
-] });
-var By = ({ line }) => {
-  if (!line.by?.length) return null;
-  const names = safe(namesOf(line.by, t.who));
-  return /* @__PURE__ */ a($, { children: line.op === "who" ? `: ${names}` : `, ${t.who.by(names)}` });
-};
-var amountOf = (line) => line.to?.length ? line.to.reduce((sum, { amount }) => sum + amount, 0) : line.amount ?? null;
-var Sentence = ({ line }) => {
-  const amount = amountOf(line);
-  if (!line.bucket)
-    return /* @__PURE__ */ a("span", { class: "aside", children: [
-      signer(line),
-      " ",
-      /* @__PURE__ */ a(What, { line }),
-      amount !== null && /* @__PURE__ */ a($, { children: [
-        " ",
-        t.coins(amount)
-      ] }),
-      /* @__PURE__ */ a(By, { line })
-    ] });
-  return /* @__PURE__ */ a($, { children: [
-    line.path && /* @__PURE__ */ a($, { children: [
-      /* @__PURE__ */ a("a", { href: link("file", line.bucket, pathOf(line)), children: safe(line.path) }),
-      " ",
-      t.inFolder,
-      " "
-    ] }),
-    /* @__PURE__ */ a("a", { href: link("folders", line.bucket), children: line.bucket }),
-    ": ",
-    /* @__PURE__ */ a(What, { line }),
-    /* @__PURE__ */ a(By, { line }),
-    line.wallet !== OWN && /* @__PURE__ */ a($, { children: [
-      ", ",
-      signature(line)
-    ] })
-  ] });
-};
-var Standing = ({ line }) => /* @__PURE__ */ a("small", { children: [
-  line.block === null || line.block === void 0 ? t.notFinal : /* @__PURE__ */ a("a", { href: link("ledger", "block", String(line.block)), children: t.block(line.block) }),
-  ", ",
-  signature(line),
-  line.blake3 && /* @__PURE__ */ a($, { children: [
-    ", ",
-    /* @__PURE__ */ a("code", { title: line.blake3, children: short(line.blake3) })
-  ] })
-] });
 
 // src/state.tsx
 var StateOf2 = ({ entry }) => {
@@ -1188,11 +1766,11 @@ var NewNote = ({ bucket, path, changes, done }) => {
       done();
     });
   };
-  const key = (event) => {
+  const key3 = (event) => {
     if (text && event.key === "Escape") event.stopPropagation();
   };
   const isTooLong = new TextEncoder().encode(text.trim()).length > MOST_BYTES;
-  return /* @__PURE__ */ a("form", { onSubmit: send, onKeyDown: key, autocomplete: "off", children: [
+  return /* @__PURE__ */ a("form", { onSubmit: send, onKeyDown: key3, autocomplete: "off", children: [
     /* @__PURE__ */ a("label", { children: [
       t.notes.field,
       /* @__PURE__ */ a("input", { value: text, readOnly: busy, onInput: (event) => type(event.currentTarget.value) })
@@ -1390,11 +1968,11 @@ var Panel = ({
   const name = safe(decode(last(path)));
   const title = _(null);
   y(() => title.current?.focus({ preventScroll: true }), []);
-  const key = (event) => {
+  const key3 = (event) => {
     const isElsewhere = event.target instanceof HTMLElement && event.target.closest("dialog, textarea");
     if (event.key === "Escape" && !isElsewhere) location.hash = back;
   };
-  return /* @__PURE__ */ a("aside", { "aria-label": name, class: "file", onKeyDown: key, children: [
+  return /* @__PURE__ */ a("aside", { "aria-label": name, class: "file", onKeyDown: key3, children: [
     /* @__PURE__ */ a("header", { class: "head", children: [
       /* @__PURE__ */ a("h2", { ref: title, tabIndex: -1, children: name }),
       /* @__PURE__ */ a("a", { class: "button", href: back, children: t.close })
@@ -1644,8 +2222,8 @@ var Rows = ({ total, load: load4, needs, columns, row, first, isLive = true }) =
       if (!place?.width) return;
       const drawn = start2.current?.parentElement?.querySelectorAll("tbody[data-page]") ?? [];
       for (const body of drawn) heights.current[Number(body.dataset["page"])] = body.offsetHeight;
-      const now = nearView(place.top, pages, heightOf);
-      setNear((old) => old.first === now.first && old.last === now.last ? old : now);
+      const now2 = nearView(place.top, pages, heightOf);
+      setNear((old) => old.first === now2.first && old.last === now2.last ? old : now2);
     };
     look();
     addEventListener("scroll", look, { passive: true });
@@ -1770,14 +2348,14 @@ var Unlisted = ({ bucket, failure, again }) => failure?.kind === "passphrase" ? 
   /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "none", children: t.isLocked }) }),
   /* @__PURE__ */ a(Unlock, { bucket, done: again })
 ] }) : /* @__PURE__ */ a(Trouble, { failure, again });
-var Crumbs = ({ bucket, folder, title, linkTo: linkTo2 }) => {
+var Crumbs = ({ bucket, folder, title, linkTo: linkTo3 }) => {
   const steps = folder ? folder.split("/") : [];
   const names = [bucket, ...steps].map((step) => safe(decode(step)));
   return /* @__PURE__ */ a("nav", { "aria-label": t.path, class: "crumbs", children: [
     /* @__PURE__ */ a("a", { href: link("folders"), children: t.folders }),
     (title ? names : names.slice(0, -1)).map((name, at) => {
       const above = steps.slice(0, at).join("/");
-      return /* @__PURE__ */ a("a", { href: linkTo2?.(above) ?? link("folders", bucket, above), children: name }, above);
+      return /* @__PURE__ */ a("a", { href: linkTo3?.(above) ?? link("folders", bucket, above), children: name }, above);
     }),
     /* @__PURE__ */ a(Title, { children: title ?? names.at(-1) }, folder)
   ] });
@@ -1880,7 +2458,7 @@ var PastState = ({ entry }) => {
   if (entry.state === "foreign") return /* @__PURE__ */ a(Mark, { state: "warn", children: t.isForeign });
   return entry.was_open ? /* @__PURE__ */ a(Mark, { state: "warn", children: t.past.wasOpen }) : /* @__PURE__ */ a(Mark, { state: "none", children: t.past.isKept });
 };
-var PastList = ({ bucket, folder, query, picked, linkTo: linkTo2 }) => {
+var PastList = ({ bucket, folder, query, picked, linkTo: linkTo3 }) => {
   const [filter, setFilter] = s("");
   const load4 = (from, count) => ask(`${entriesUrl(bucket, folder, filter, from, count)}&${query}`);
   const needs = [bucket, folder, query, filter];
@@ -1892,7 +2470,7 @@ var PastList = ({ bucket, folder, query, picked, linkTo: linkTo2 }) => {
     const path = pathOf(entry);
     const isFolder = entry.kind === "directory";
     return /* @__PURE__ */ a("tr", { "aria-current": path === picked ? "true" : void 0, children: [
-      /* @__PURE__ */ a("th", { scope: "row", children: /* @__PURE__ */ a("a", { href: linkTo2(entry), children: safe(decode(last(path))) + (isFolder ? "/" : "") }) }),
+      /* @__PURE__ */ a("th", { scope: "row", children: /* @__PURE__ */ a("a", { href: linkTo3(entry), children: safe(decode(last(path))) + (isFolder ? "/" : "") }) }),
       /* @__PURE__ */ a("td", { class: "num", children: isFolder ? "" : size(entry.size) }),
       /* @__PURE__ */ a("td", { class: "wide", children: /* @__PURE__ */ a(Time, { of: entry.deleted ?? entry.modified }) }),
       /* @__PURE__ */ a("td", { children: /* @__PURE__ */ a(PastState, { entry }) })
@@ -2318,9 +2896,9 @@ var Past = ({ bucket, at, path, isFile }) => {
   const mayRestore = canRestore(useFolder(bucket).folder);
   const asked = /^\d{4}-\d\d-\d\dT/.test(at) && !Number.isNaN(Date.parse(at)) ? at : void 0;
   const time = asked ?? moment?.time;
-  const now = link("folders", bucket, folder);
+  const now2 = link("folders", bucket, folder);
   const bringAllBack = () => {
-    if (moment) wanted.value = { bucket, path: folder, at: moment.at, time: moment.time, isFolder: true, next: now };
+    if (moment) wanted.value = { bucket, path: folder, at: moment.at, time: moment.time, isFolder: true, next: now2 };
   };
   return /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a("header", { class: "head", children: /* @__PURE__ */ a(Crumbs, { bucket, folder, linkTo: (above) => pastLink(bucket, at, above) }) }),
@@ -2329,7 +2907,7 @@ var Past = ({ bucket, at, path, isFile }) => {
       !moment && !failure && /* @__PURE__ */ a(Mark, { state: "busy", children: read > 0 ? t.past.reading(number(read)) : t.loading }),
       /* @__PURE__ */ a("div", { class: "row", children: [
         moment && mayRestore && /* @__PURE__ */ a("button", { type: "button", class: "main", onClick: bringAllBack, children: t.past.bringAllBack }),
-        /* @__PURE__ */ a("a", { class: "button", href: now, children: t.past.backToNow }),
+        /* @__PURE__ */ a("a", { class: "button", href: now2, children: t.past.backToNow }),
         /* @__PURE__ */ a(AsItWas, { bucket, folder, label: t.past.otherTime, ...time ? { time } : {} }),
         moment && /* @__PURE__ */ a(MoreOfFolder, { bucket, path: folder, moment })
       ] })
@@ -2498,9 +3076,9 @@ var Users = () => {
     setAdded(await ask(urlOf(name), { method: "PUT" }));
     reload();
   };
-  const words = t.people;
+  const words2 = t.people;
   return /* @__PURE__ */ a("section", { class: "card", children: [
-    /* @__PURE__ */ a("h2", { children: words.title }),
+    /* @__PURE__ */ a("h2", { children: words2.title }),
     /* @__PURE__ */ a("label", { class: "tick", children: [
       /* @__PURE__ */ a(
         "input",
@@ -2511,15 +3089,15 @@ var Users = () => {
           onChange: (event) => record(event.currentTarget.checked)
         }
       ),
-      words.record
+      words2.record
     ] }),
-    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: words.recordText }) }),
+    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: words2.recordText }) }),
     /* @__PURE__ */ a(Trouble, { failure: unsaved ?? failure }),
-    /* @__PURE__ */ a("h3", { children: words.users }),
-    /* @__PURE__ */ a("p", { children: words.usersText }),
+    /* @__PURE__ */ a("h3", { children: words2.users }),
+    /* @__PURE__ */ a("p", { children: words2.usersText }),
     !!data?.users.length && /* @__PURE__ */ a("ul", { class: "results", children: data.users.map((user) => /* @__PURE__ */ a(One, { user, reload }, user.name)) }),
-    /* @__PURE__ */ a("div", { class: "row", children: /* @__PURE__ */ a("button", { type: "button", onClick: () => setIsAdding(true), children: words.add }) }),
-    isAdding && /* @__PURE__ */ a(Ask, { title: words.add, action: words.addNow, send: add, close: () => setIsAdding(false), children: [
+    /* @__PURE__ */ a("div", { class: "row", children: /* @__PURE__ */ a("button", { type: "button", onClick: () => setIsAdding(true), children: words2.add }) }),
+    isAdding && /* @__PURE__ */ a(Ask, { title: words2.add, action: words2.addNow, send: add, close: () => setIsAdding(false), children: [
       /* @__PURE__ */ a("label", { children: [
         t.name,
         /* @__PURE__ */ a(
@@ -2534,7 +3112,7 @@ var Users = () => {
         )
       ] }),
       /* @__PURE__ */ a("p", { id: "user-name", children: /* @__PURE__ */ a("small", { children: t.witnesses.nameRule }) }),
-      /* @__PURE__ */ a("p", { children: words.nameText })
+      /* @__PURE__ */ a("p", { children: words2.nameText })
     ] }),
     added && !isAdding && /* @__PURE__ */ a(Token, { user: added, close: () => setAdded(null) })
   ] });
@@ -2547,7 +3125,7 @@ var Token = ({ user, close }) => /* @__PURE__ */ a(Dialog, { title: t.people.tok
 var One = ({ user, reload }) => {
   const [isAsked, setIsAsked] = s(false);
   const remove = () => ask(urlOf(user.name), { method: "DELETE" }).then(reload);
-  const words = t.people;
+  const words2 = t.people;
   const name = safe(user.name);
   return /* @__PURE__ */ a("li", { children: [
     /* @__PURE__ */ a("div", { class: "finding", children: [
@@ -2556,15 +3134,15 @@ var One = ({ user, reload }) => {
         " ",
         /* @__PURE__ */ a("small", { children: [
           "(",
-          words.added,
+          words2.added,
           " ",
           /* @__PURE__ */ a(Time, { of: user.added }),
           ")"
         ] })
       ] }),
-      user.removed ? /* @__PURE__ */ a(Mark, { state: "none", children: words.removed }) : /* @__PURE__ */ a("button", { type: "button", "aria-label": words.removeOne(name), onClick: () => setIsAsked(true), children: words.remove })
+      user.removed ? /* @__PURE__ */ a(Mark, { state: "none", children: words2.removed }) : /* @__PURE__ */ a("button", { type: "button", "aria-label": words2.removeOne(name), onClick: () => setIsAsked(true), children: words2.remove })
     ] }),
-    isAsked && /* @__PURE__ */ a(Ask, { title: words.removeOne(name), action: words.remove, isFinal: true, send: remove, close: () => setIsAsked(false), children: /* @__PURE__ */ a("p", { children: words.removeText }) })
+    isAsked && /* @__PURE__ */ a(Ask, { title: words2.removeOne(name), action: words2.remove, isFinal: true, send: remove, close: () => setIsAsked(false), children: /* @__PURE__ */ a("p", { children: words2.removeText }) })
   ] });
 };
 
@@ -2579,16 +3157,16 @@ var Witnessing = () => {
     setShown(log);
     reload();
   };
-  const words = t.witnessing;
+  const words2 = t.witnessing;
   const logs = data?.logs ?? [];
   const isUnreachable = !!status && !status.node.sites;
   return /* @__PURE__ */ a("section", { class: "card", children: [
-    /* @__PURE__ */ a("h2", { children: words.title }),
-    /* @__PURE__ */ a("p", { children: words.explained }),
+    /* @__PURE__ */ a("h2", { children: words2.title }),
+    /* @__PURE__ */ a("p", { children: words2.explained }),
     logs.length > 0 && isUnreachable && /* @__PURE__ */ a(Unreachable, {}),
     logs.length > 0 && /* @__PURE__ */ a("ul", { class: "results", children: logs.map((log) => /* @__PURE__ */ a(One2, { log, show, reload }, log.log)) }),
     /* @__PURE__ */ a(Trouble, { failure }),
-    /* @__PURE__ */ a("div", { class: "row", children: /* @__PURE__ */ a("button", { type: "button", onClick: () => setIsAdding(true), children: words.begin }) }),
+    /* @__PURE__ */ a("div", { class: "row", children: /* @__PURE__ */ a("button", { type: "button", onClick: () => setIsAdding(true), children: words2.begin }) }),
     isAdding && /* @__PURE__ */ a(Begin, { isUnreachable, done: show, close: () => setIsAdding(false) }),
     shown && !isAdding && /* @__PURE__ */ a(
       ForOwner,
@@ -2609,7 +3187,7 @@ var Unreachable = () => /* @__PURE__ */ a($, { children: [
 var One2 = ({ log, show, reload }) => {
   const [asks, setAsks] = s(null);
   const close = () => setAsks(null);
-  const words = t.witnessing;
+  const words2 = t.witnessing;
   const name = safe(log.name);
   const again = async () => {
     const begun = await witnessFor({ who: log.name, again: true });
@@ -2620,19 +3198,19 @@ var One2 = ({ log, show, reload }) => {
   const action = (label, act) => /* @__PURE__ */ a("button", { type: "button", class: "plain", "aria-label": `${label}: ${name}`, onClick: act, children: label });
   return /* @__PURE__ */ a("li", { children: [
     /* @__PURE__ */ a("b", { children: name }),
-    /* @__PURE__ */ a("p", { children: log.size > 0 ? /* @__PURE__ */ a(Mark, { state: "ok", children: words.signed(log.size) }) : /* @__PURE__ */ a(Mark, { state: "none", children: words.notAsked }) }),
+    /* @__PURE__ */ a("p", { children: log.size > 0 ? /* @__PURE__ */ a(Mark, { state: "ok", children: words2.signed(log.size) }) : /* @__PURE__ */ a(Mark, { state: "none", children: words2.notAsked }) }),
     log.conflict && /* @__PURE__ */ a("p", { children: [
-      /* @__PURE__ */ a(Mark, { state: "warn", children: words.conflict }),
+      /* @__PURE__ */ a(Mark, { state: "warn", children: words2.conflict }),
       " ",
       /* @__PURE__ */ a("code", { children: safe(log.conflict) })
     ] }),
     /* @__PURE__ */ a("div", { class: "actions", children: [
-      action(words.showKey, () => show(log)),
-      action(words.again, () => setAsks("again")),
-      action(words.end, () => setAsks("end"))
+      action(words2.showKey, () => show(log)),
+      action(words2.again, () => setAsks("again")),
+      action(words2.end, () => setAsks("end"))
     ] }),
-    asks === "again" && /* @__PURE__ */ a(Ask, { title: `${words.again}: ${name}`, action: words.again, isFinal: true, send: again, close, children: /* @__PURE__ */ a("p", { children: words.againText }) }),
-    asks === "end" && /* @__PURE__ */ a(Ask, { title: `${words.end}: ${name}`, action: words.end, isFinal: true, send: end, close, children: /* @__PURE__ */ a("p", { children: words.endText }) })
+    asks === "again" && /* @__PURE__ */ a(Ask, { title: `${words2.again}: ${name}`, action: words2.again, isFinal: true, send: again, close, children: /* @__PURE__ */ a("p", { children: words2.againText }) }),
+    asks === "end" && /* @__PURE__ */ a(Ask, { title: `${words2.end}: ${name}`, action: words2.end, isFinal: true, send: end, close, children: /* @__PURE__ */ a("p", { children: words2.endText }) })
   ] });
 };
 var ForOwner = ({ log, close }) => /* @__PURE__ */ a(Dialog, { title: t.witnessing.isWitness(safe(log.name)), close, children: [
@@ -2657,26 +3235,26 @@ var Begin = ({ isUnreachable, done, close }) => {
     }
   };
   const contacts = data?.contacts.filter(({ request: request2, address }) => !request2 && address) ?? [];
-  const words = t.witnessing;
-  return /* @__PURE__ */ a(Ask, { title: words.begin, action: words.beginNow, send, close, children: [
+  const words2 = t.witnessing;
+  return /* @__PURE__ */ a(Ask, { title: words2.begin, action: words2.beginNow, send, close, children: [
     isUnreachable && /* @__PURE__ */ a(Unreachable, {}),
     /* @__PURE__ */ a("label", { children: [
-      words.forWhom,
+      words2.forWhom,
       /* @__PURE__ */ a("select", { value: who, required: true, onChange: (event) => setWho(event.currentTarget.value), children: [
         /* @__PURE__ */ a("option", { value: "" }),
         contacts.map(({ name }) => /* @__PURE__ */ a("option", { value: name, children: safe(name) }, name)),
-        /* @__PURE__ */ a("option", { value: BY_KEY, children: words.noContact })
+        /* @__PURE__ */ a("option", { value: BY_KEY, children: words2.noContact })
       ] })
     ] }),
     who === BY_KEY && /* @__PURE__ */ a("label", { children: [
-      words.keyOfLog,
+      words2.keyOfLog,
       /* @__PURE__ */ a("input", { name: "key", required: true, spellcheck: false })
     ] }),
     /* @__PURE__ */ a("label", { children: [
-      words.reachedAt,
+      words2.reachedAt,
       /* @__PURE__ */ a("input", { name: "at", type: "url", placeholder: "https://example.org", required: isUnreachable })
     ] }),
-    hadOtherKey && /* @__PURE__ */ a(Tick, { label: words.newKey, is: again, set: setAgain })
+    hadOtherKey && /* @__PURE__ */ a(Tick, { label: words2.newKey, is: again, set: setAgain })
   ] });
 };
 
@@ -2818,8 +3396,8 @@ var draftOf = (given) => {
   const items = given.map(({ file, path }) => ({ file, path: path.slice(top.length) })).filter(({ path }) => !isHidden(path));
   if (items.length === 0) throw new Failure("no-files", "there is no file to publish");
   if (items.length > MOST_FILES) throw new Failure("too-large", "a site has at most 100,000 files");
-  const words = top.toLowerCase().normalize("NFD").replace(/\p{M}/gu, "").match(/[a-z0-9]+/g) ?? [];
-  return { name: words.join("-"), items, hidden: given.length - items.length, base: null };
+  const words2 = top.toLowerCase().normalize("NFD").replace(/\p{M}/gu, "").match(/[a-z0-9]+/g) ?? [];
+  return { name: words2.join("-"), items, hidden: given.length - items.length, base: null };
 };
 var Sites = () => {
   const { data, failure, reload } = useData(() => ask("/v1/sites"), []);
@@ -2849,7 +3427,7 @@ var Sites = () => {
       last2?.base && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: t.sites.linksLeave(safe(last2.base)) }) })
     ] }),
     last2?.base && /* @__PURE__ */ a("button", { type: "button", onClick: () => setDraft(last2), children: t.sites.keepLinks }),
-    /* @__PURE__ */ a("ul", { class: "cards", children: data?.sites.map((site) => /* @__PURE__ */ a(Card2, { site, reload }, site.name)) }),
+    /* @__PURE__ */ a("ul", { class: "cards", children: data?.sites.map((site) => /* @__PURE__ */ a(Card3, { site, reload }, site.name)) }),
     /* @__PURE__ */ a("details", { children: [
       /* @__PURE__ */ a("summary", { children: t.sites.forOthers }),
       /* @__PURE__ */ a("p", { children: t.sites.forOthersText }),
@@ -2860,7 +3438,7 @@ var Sites = () => {
     draft && data && /* @__PURE__ */ a(Publish, { draft, sites: data.sites, close: () => setDraft(null), done })
   ] });
 };
-var Card2 = ({ site, reload }) => {
+var Card3 = ({ site, reload }) => {
   const { failure, run } = useWork();
   const change = site.served ? { method: "DELETE" } : { method: "PUT", json: { serve: true } };
   return /* @__PURE__ */ a("li", { class: "card", children: [
@@ -2912,6 +3490,42 @@ var Publish = ({
     sent > 0 && /* @__PURE__ */ a("progress", { max: bytes, value: sent, "aria-label": t.upload })
   ] });
 };
+
+// src/screens/stake-notices.tsx
+var StakeNotices = ({ addsFolder }) => {
+  const { data: stake3, reload } = useData(() => ask("/v1/stake"), [], false);
+  const { data } = useData(() => ask("/v1/requests"), []);
+  y(() => {
+    if (stake3) reload();
+  }, [now.value]);
+  const own = stake3?.nodes.find((node) => node.own)?.name ?? "";
+  return /* @__PURE__ */ a($, { children: [
+    stake3 && (!stake3.has_quorum || stake3.abstains) && /* @__PURE__ */ a(Halted, { stake: stake3 }),
+    data?.requests.filter((request2) => !request2.own && request2.waiting.includes(own)).map((request2) => /* @__PURE__ */ a(Waiting, { request: request2 }, request2.id)),
+    addsFolder && stake3?.is_staked && /* @__PURE__ */ a(SeenByAll, {})
+  ] });
+};
+var Halted = ({ stake: stake3 }) => /* @__PURE__ */ a("div", { class: "banner", children: [
+  /* @__PURE__ */ a("p", { children: stake3.has_quorum ? /* @__PURE__ */ a(Mark, { state: "warn", children: words.abstaining.title }) : /* @__PURE__ */ a(StandsStill, { stake: stake3 }) }),
+  /* @__PURE__ */ a("p", { children: [
+    !stake3.has_quorum && words.stake.keptHere,
+    " ",
+    /* @__PURE__ */ a("a", { href: link("computers"), children: words.stake.show })
+  ] })
+] });
+var Waiting = ({ request: request2 }) => /* @__PURE__ */ a("div", { class: "banner", children: [
+  /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words.requests.waitsForYou }) }),
+  /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("a", { href: linkTo(request2.short_id), children: [
+    titleOf2(request2),
+    " (",
+    request2.short_id,
+    ")"
+  ] }) })
+] });
+var SeenByAll = () => /* @__PURE__ */ a("div", { class: "banner", children: [
+  /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words.newFolder.isSeen }) }),
+  /* @__PURE__ */ a("p", { children: words.newFolder.encrypt })
+] });
 
 // src/screens/token.tsx
 var loadPeople = async () => {
@@ -3209,12 +3823,12 @@ var Wallet = ({ name }) => {
     ] }),
     /* @__PURE__ */ a("p", { children: t.coinsExplained }),
     /* @__PURE__ */ a(Trouble, { failure: failure ?? unsealed, again: reload }),
-    /* @__PURE__ */ a("ul", { class: "cards", children: data?.wallets.map((wallet) => /* @__PURE__ */ a(Card3, { wallet, done: reload }, wallet.name)) }),
+    /* @__PURE__ */ a("ul", { class: "cards", children: data?.wallets.map((wallet) => /* @__PURE__ */ a(Card4, { wallet, done: reload }, wallet.name)) }),
     shown && /* @__PURE__ */ a(Came, { name: shown, coins: data?.wallets.map((wallet) => wallet.balance) ?? [] }, shown),
     makes && /* @__PURE__ */ a(NewWallet, { close: () => setMakes(false), done: reload })
   ] });
 };
-var Card3 = ({ wallet, done }) => {
+var Card4 = ({ wallet, done }) => {
   const [sends, setSends] = s(false);
   const [rotates, setRotates] = s(false);
   const [isRotated, setRotated] = s(false);
@@ -3246,14 +3860,14 @@ var Send = ({ wallet, close, done }) => {
   const [amount, setAmount] = s("");
   const [passphrase, setPassphrase] = s("");
   const { busy, failure, run } = useWork();
-  const coins = /^[1-9]\d{0,14}$/.test(amount) ? Number(amount) : 0;
-  const rest = wallet.balance - coins;
-  const isValid = isAddress(to) && coins > 0 && rest >= 0;
+  const coins3 = /^[1-9]\d{0,14}$/.test(amount) ? Number(amount) : 0;
+  const rest = wallet.balance - coins3;
+  const isValid = isAddress(to) && coins3 > 0 && rest >= 0;
   const send = (event) => {
     event.preventDefault();
     run(async () => {
       const given = wallet.sealed ? { passphrase } : {};
-      await post(`/v1/wallets/${wallet.name}/send`, { to, amount: coins, ...given });
+      await post(`/v1/wallets/${wallet.name}/send`, { to, amount: coins3, ...given });
       close();
       done();
     });
@@ -3284,10 +3898,10 @@ var Send = ({ wallet, close, done }) => {
         }
       )
     ] }),
-    /* @__PURE__ */ a("p", { role: "status", children: coins > 0 && (rest < 0 ? /* @__PURE__ */ a(Mark, { state: "bad", children: t.tooMuch(number(wallet.balance)) }) : t.remains(number(coins), number(rest))) }),
+    /* @__PURE__ */ a("p", { role: "status", children: coins3 > 0 && (rest < 0 ? /* @__PURE__ */ a(Mark, { state: "bad", children: t.tooMuch(number(wallet.balance)) }) : t.remains(number(coins3), number(rest))) }),
     /* @__PURE__ */ a(Trouble, { failure }),
     /* @__PURE__ */ a("div", { class: "row", children: [
-      /* @__PURE__ */ a("button", { type: "submit", class: "main", disabled: busy || !isValid, children: t.sendCoins(number(coins)) }),
+      /* @__PURE__ */ a("button", { type: "submit", class: "main", disabled: busy || !isValid, children: t.sendCoins(number(coins3)) }),
       /* @__PURE__ */ a("button", { type: "button", onClick: close, children: t.cancel })
     ] })
   ] }) });
@@ -3343,8 +3957,8 @@ var NewWallet = ({ close, done }) => {
     /* @__PURE__ */ a("button", { type: "submit", class: "main", disabled: busy, children: t.newWallet })
   ] }) });
 };
-var Came = ({ name, coins }) => {
-  const { data, failure } = useData(() => all(`/v1/wallets/${name}/log?n=100`), [name, coins], false);
+var Came = ({ name, coins: coins3 }) => {
+  const { data, failure } = useData(() => all(`/v1/wallets/${name}/log?n=100`), [name, coins3], false);
   return /* @__PURE__ */ a("section", { "aria-label": t.cameAndWent, children: [
     /* @__PURE__ */ a("h2", { children: t.cameAndWentOf(name) }),
     /* @__PURE__ */ a(Trouble, { failure }),
@@ -3376,6 +3990,7 @@ export {
   Search,
   Settings,
   Sites,
+  StakeNotices,
   Versions,
   Wallet
 };

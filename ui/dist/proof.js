@@ -2270,6 +2270,13 @@ var Reader = class {
     need(tag < 2, "malformed");
     return tag === 1 ? read2() : null;
   }
+  list(read2) {
+    return Array.from({ length: this.u32() }, read2);
+  }
+  /** What is not read yet. */
+  rest() {
+    return this.#bytes.subarray(this.#at);
+  }
   end() {
     need(this.#at === this.#bytes.length, "malformed");
   }
@@ -2338,6 +2345,7 @@ var MOST_SAVED_NOTE = 4 * MOST_NOTE;
 
 // src/proof/log.ts
 var node = (left, right) => hash(Uint8Array.of(1), left, right);
+var isChainOf = (reader, origin) => `wizefs.invalid/${hex(reader.take(32))}` === origin;
 var rootFromPath = (index, size, leaf, path) => {
   need(index < size, "notInLog");
   let [first, last, root] = [BigInt(index), BigInt(size) - 1n, leaf];
@@ -2357,13 +2365,8 @@ var rootFromPath = (index, size, leaf, path) => {
 var signatureOf = (line2) => {
   need(line2.startsWith("— "), "malformed");
   const [, name = "", ...encoded] = line2.split(" ");
-  try {
-    const raw = base64(encoded.join(" "));
-    return raw.length < 4 ? [] : [{ name, id: hex(raw.subarray(0, 4)), signature: raw.subarray(4) }];
-  } catch (error) {
-    if (error instanceof Refused) return [];
-    throw error;
-  }
+  const raw = unlessRefused(() => base64(encoded.join(" ")));
+  return raw && raw.length >= 4 ? [{ name, id: hex(raw.subarray(0, 4)), signature: raw.subarray(4) }] : [];
 };
 var hashOf = (line2) => {
   const found = base64(line2);
@@ -2392,10 +2395,10 @@ var logProof = (proof) => {
   need(extra.startsWith("extra ") && place.startsWith("index "), "malformed");
   const bytes = base64(extra.slice(6));
   const index = decimal(place.slice(6));
-  const head = checkpoint(note);
+  const head = { ...checkpoint(note), index };
   const leaf = hash(Uint8Array.of(0), bytes);
   need(same(rootFromPath(index, head.size, leaf, path.map(hashOf)), head.root), "notInLog");
-  return { bytes, txid: hex(leaf), index, head };
+  return { bytes, txid: hex(leaf), head };
 };
 
 // src/proof/growth.ts
@@ -4043,11 +4046,75 @@ function ed(opts) {
 }
 var ed25519 = /* @__PURE__ */ ed({});
 
+// src/proof/stake.ts
+var STAKE_PREFIX = text.encode("wizefs stake v1\0");
+var PRECOMMIT = 3;
+var STAKED = 3;
+var votersOf = (reader) => {
+  const start = reader.rest();
+  reader.u64();
+  const since = reader.u64();
+  const list2 = reader.list(() => [reader.take(32), reader.u64()]);
+  return { id: hash(start.subarray(0, 20 + 40 * list2.length)), since, list: list2 };
+};
+var votesOf = (reader) => ({
+  round: reader.take(4),
+  signatures: reader.list(() => [reader.u8(), reader.take(64)])
+});
+var shareOf = (voters, { round, signatures }, { chain, height, id, next }) => {
+  const value = hash(text.encode("wizefs value v1\0"), id, next);
+  const step = join(chain, voters.id, height, round, Uint8Array.of(PRECOMMIT));
+  const message = join(text.encode("wizefs vote v1\0"), step, Uint8Array.of(1), value, Uint8Array.of(0));
+  let [last, signed] = [-1, 0n];
+  for (const [place, signature] of signatures) {
+    const voter = voters.list[place];
+    need(place > last && voter && ed25519.verify(signature, message, voter[0], { zip215: false }), "malformed");
+    [last, signed] = [place, signed + voter[1]];
+  }
+  const total = voters.list.reduce((sum, [, weight]) => sum + weight, 0n);
+  need(3n * signed > 2n * total, "malformed");
+  return 100n * signed / total;
+};
+var headerOf = (bytes, head) => {
+  const reader = new Reader(bytes);
+  need(reader.u8() === 1 && isChainOf(reader, head.origin), "otherLog");
+  const height = reader.take(8);
+  reader.take(32);
+  const time = reader.time();
+  reader.take(64);
+  const first = reader.u64();
+  reader.u32();
+  need(reader.u64() === BigInt(head.size) && same(reader.take(32), head.root), "otherLog");
+  reader.take(32 + 1);
+  need(reader.u8() === STAKED, "malformed");
+  return { height, time, first };
+};
+var certifiedBy = (key, line2, head) => {
+  const reader = new Reader(line2);
+  const chain = fromHex(head.origin.slice(-64));
+  let voters = votersOf(reader);
+  const { since } = voters;
+  need(same(join(STAKE_PREFIX, voters.id), key), "malformed");
+  for (let changes = reader.u32(); changes > 0; changes -= 1) {
+    const [height2, id, votes, after] = [reader.take(8), reader.take(32), votesOf(reader), votersOf(reader)];
+    shareOf(voters, votes, { chain, height: height2, id, next: after.id });
+    voters = after;
+  }
+  const [header, next] = [reader.take(239), reader.take(32)];
+  const { height, time, first } = headerOf(header, head);
+  const percent = shareOf(voters, votesOf(reader), { chain, height, id: hash(header), next });
+  reader.end();
+  const { index } = head;
+  const entry = index === void 0 ? "earlier" : index < since ? "before-switch" : index < first ? "earlier" : "in";
+  return { block: new Reader(height).u64(), time, percent, entry };
+};
+
 // src/proof/policy.ts
 var LOG = 1;
 var COSIGNER = 4;
 var ML_DSA = 6;
-var LENGTHS = { [LOG]: 32, [COSIGNER]: 32, [ML_DSA]: 1312 };
+var STAKE = 255;
+var LENGTHS = { [LOG]: 32, [COSIGNER]: 32, [ML_DSA]: 1312, [STAKE]: 48 };
 var MOST_DEPTH = 16;
 var KEYWORD = /^(log|witness|group|quorum)$/i;
 var BadPolicy = class extends Error {
@@ -4063,6 +4130,7 @@ var keyOf = (line2, types) => {
   const typed = base64(rest.join("+"));
   const type = typed[0] ?? 0;
   need(/^\S+$/.test(name) && types.includes(type) && typed.length - 1 === LENGTHS[type], "malformed");
+  need(type !== STAKE || same(typed.subarray(1, -32), STAKE_PREFIX), "malformed");
   need(hex(hash(text.encode(`${name}
 `), typed).subarray(0, 4)) === id, "malformed");
   return { name, id, type, key: typed.subarray(1) };
@@ -4107,7 +4175,7 @@ var Reading = class {
     const [name = "", ...rest] = words;
     this.needsQuorum = !isBare;
     if (isBare || keyword === "log" && rest.length <= 1) {
-      const key = keyOf(isBare ? first : name, [LOG]);
+      const key = keyOf(isBare ? first : name, [LOG, STAKE]);
       this.#once(`log ${hex(key.key)}`);
       this.logs.push(key);
     } else if (keyword === "witness" && rest.length <= 2) {
@@ -4165,16 +4233,26 @@ var cosignerOf = ({ witnesses }, { name, id, signature }, body) => {
   return { name: called, isChecked };
 };
 var hasSeen = (member, head) => "members" in member ? member.members.filter((one) => hasSeen(one, head)).length >= member.needed : hasSigned(member, head);
-var signerOf = ({ logs, quorum }, head) => {
-  if (!logs.some((log) => log.name === head.origin && hasSigned(log, head))) return "unchecked";
-  return !quorum || hasSeen(quorum, head) ? "trusted" : "too-few-witnesses";
+var stakeLinesOf = (keys, head) => head.signatures.flatMap(({ name, id, signature }) => {
+  const own = keys.find((key) => key.name === name && key.id === id);
+  const certified = own ? unlessRefused(() => certifiedBy(own.key, signature, head)) : [];
+  need(certified, "badLogSignature");
+  return certified;
+});
+var judgementOf = ({ logs, quorum }, head) => {
+  const keys = logs.filter(({ name }) => name === head.origin);
+  const stakeKeys = keys.filter(({ type }) => type === STAKE);
+  const [certified] = stakeLinesOf(stakeKeys, head);
+  if (!certified && stakeKeys.length > 0) return { signer: "unchecked", needsStake: true };
+  if (!certified && !keys.some((key) => hasSigned(key, head))) return { signer: "unchecked" };
+  return { signer: !quorum || hasSeen(quorum, head) ? "trusted" : "too-few-witnesses", certified };
 };
 
 // src/proof/kept.ts
 var accusation = (old, vkey, verdict) => {
   const policy = policyOf(vkey);
   if (policy.logs[0]?.name !== old.origin) return { verdict: "otherLog" };
-  return { verdict: unlessRefused(() => signerOf(policy, old)) === "trusted" ? verdict : "altered" };
+  return { verdict: unlessRefused(() => judgementOf(policy, old).signer) === "trusted" ? verdict : "altered" };
 };
 var compareKept = async (saved, vkey, since) => {
   const old = unlessRefused(() => checkpoint(tidy(decode(saved))));
@@ -5107,7 +5185,7 @@ var rowsOf = (lines) => {
 };
 var stateBefore = (entry, block) => {
   const reader = new Reader(entry.bytes);
-  need(reader.u8() === 1 && `wizefs.invalid/${hex(reader.take(32))}` === entry.head.origin, "otherLog");
+  need(reader.u8() === 1 && isChainOf(reader, entry.head.origin), "otherLog");
   need(reader.u8() === 2 && reader.u64() === BigInt(block) + 1n, "badState");
   reader.take(32);
   const root = reader.take(32);
@@ -5157,12 +5235,11 @@ var partsOf = (proof, words) => {
     subject,
     rows: rowsOf(lines),
     root: stateBefore(coinbase, block),
-    head: coinbase.head,
-    index: coinbase.index
+    head: coinbase.head
   };
 };
 var stateProof = (proof) => {
-  const { block, subject, rows, root, head, index } = partsOf(proof, ["bucket", "path"]);
+  const { block, subject, rows, root, head } = partsOf(proof, ["bucket", "path"]);
   const [bucket = "", encoded = ""] = subject;
   const id = fromHex(bucket);
   const path = pathOf(base64(encoded));
@@ -5176,14 +5253,14 @@ var stateProof = (proof) => {
     entry = value && entryOf(value);
   }
   need(rows.length === 0, "badState");
-  return { block, bucket, path, entry, head, index };
+  return { block, bucket, path, entry, head };
 };
 
 // src/proof/time-line.ts
 var NAME = "wizefs.invalid/time@v1";
 var ID = "7818053a";
 var MOST_LINES = 8;
-var lineOf = (bytes, head, index) => {
+var lineOf = (bytes, head) => {
   let statement = bytes;
   const [origin = "", size = "", root = "", joined = ""] = Array.from({ length: 4 }, () => {
     const end = statement.indexOf(10);
@@ -5198,16 +5275,16 @@ ${root}
 `;
   const confirmed = { origin, size: decimal(size), root: hashOf(root), body, signatures: [] };
   const hashes = base64(joined);
-  need(hashes.length % 32 === 0 && index < confirmed.size, "badTime");
+  need(hashes.length % 32 === 0 && (head.index ?? Infinity) < confirmed.size, "badTime");
   const path = Array.from({ length: hashes.length / 32 }, (_, at) => hashes.subarray(32 * at, 32 * at + 32));
   need(continues({ old: confirmed.size, path, head }, confirmed), "badTime");
   return { confirmed, statement };
 };
-var timeLinesOf = (head, index) => {
+var timeLinesOf = (head) => {
   const own = head.signatures.filter(({ name, id }) => name === NAME && id === ID);
   need(own.length <= MOST_LINES, "badTime");
   return own.map(({ signature }) => {
-    const line2 = unlessRefused(() => lineOf(signature, head, index));
+    const line2 = unlessRefused(() => lineOf(signature, head));
     need(line2, "badTime");
     return line2;
   });
@@ -5227,8 +5304,7 @@ var tokenProof = (proof) => {
     subject: [sha2562 = ""],
     rows,
     root,
-    head,
-    index
+    head
   } = partsOf(proof, ["token"]);
   const value = prove(rows.shift(), join(text.encode("t"), fromHex(sha2562)), root);
   need(value, "badState");
@@ -5238,19 +5314,16 @@ var tokenProof = (proof) => {
   const owner = reader.take(64);
   reader.take(8 + 32);
   const title = new TextDecoder().decode(reader.bytes());
-  const [seats, length] = [reader.u8(), reader.u32()];
-  need(length <= seats, "malformed");
-  const lent = Array.from({ length }, () => ({
-    user: addressOf(reader.take(20)),
-    until: reader.time()
-  }));
+  const seats = reader.u8();
+  const lent = reader.list(() => ({ user: addressOf(reader.take(20)), until: reader.time() }));
+  need(lent.length <= seats, "malformed");
   reader.end();
   for (let key = owner; key; ) {
     const record = prove(rows.shift(), join(text.encode("w"), keyHash(key)), root);
     key = record && successor(record);
   }
   need(rows.length === 0, "badState");
-  return { block, sha256: sha2562, title, owner: address(owner), lent, head, index };
+  return { block, sha256: sha2562, title, owner: address(owner), lent, head };
 };
 
 // node_modules/@noble/hashes/hmac.js
@@ -6509,10 +6582,10 @@ var changeOf = (reader) => {
   if (op === "mkdir") skipMode(reader);
   return { op, cause, bucket, number, prior, source, path, from, content };
 };
-var read = ({ bytes, txid, index, head }) => {
+var read = ({ bytes, txid, head }) => {
   const reader = new Reader(bytes);
   need(reader.u8() === 1, "malformed");
-  need(`wizefs.invalid/${hex(reader.take(32))}` === head.origin, "otherLog");
+  need(isChainOf(reader, head.origin), "otherLog");
   need(reader.u8() === 0, "malformed");
   const author = reader.take(64);
   reader.u64();
@@ -6523,7 +6596,7 @@ var read = ({ bytes, txid, index, head }) => {
   reader.take(64);
   reader.end();
   need(signatureHolds(bytes, author), "badAuthor");
-  return { txid, index, author: address(author), time, ...change };
+  return { txid, index: head.index, author: address(author), time, ...change };
 };
 var fileOf = (entry) => {
   try {
@@ -6558,20 +6631,20 @@ var claimOf = (proof) => {
     return {
       head: owned.head,
       subject: { kind: "token", sha256: owned.sha256 },
-      times: timeLinesOf(owned.head, owned.index),
+      times: timeLinesOf(owned.head),
       owned
     };
   }
   if (isStateProof(proof)) {
     const standing = stateProof(proof);
-    const { head, entry: entry2, index } = standing;
-    const times3 = timeLinesOf(head, index);
+    const { head, entry: entry2 } = standing;
+    const times3 = timeLinesOf(head);
     if (entry2 && "content" in entry2) return { head, subject: entry2.content, times: times3, cause: entry2.cause, standing };
     return { head, subject: { kind: entry2 ? "folder" : "nothing" }, times: times3, standing };
   }
   const entry = logProof(proof);
   const recorded = fileOf(entry);
-  const times2 = timeLinesOf(entry.head, entry.index);
+  const times2 = timeLinesOf(entry.head);
   if (!recorded) return { head: entry.head, subject: { kind: "unknown" }, times: times2 };
   return { head: entry.head, subject: subjectOf(recorded), times: times2, cause: recorded.cause, recorded };
 };
@@ -6593,14 +6666,13 @@ var withState = (claim, state) => {
   return { ...claim, subject: content ?? state.subject, standing: state.standing, timesOfState: state.times };
 };
 var isContinued = async (growth, file, vouch) => {
-  try {
-    const old = checkpoint(tidy(decode(new Uint8Array(await file.slice(0, MOST_SAVED_NOTE).arrayBuffer()))));
+  const saved = new Uint8Array(await file.slice(0, MOST_SAVED_NOTE).arrayBuffer());
+  const found = unlessRefused(() => {
+    const old = checkpoint(tidy(decode(saved)));
     vouch(old);
     return continues(growth, old);
-  } catch (error) {
-    if (error instanceof Refused) return false;
-    throw error;
-  }
+  });
+  return found ?? false;
 };
 var isIt = async (subject, given, { salts, vouch }) => {
   if (subject.kind === "token") return await given.sha256() === subject.sha256;
@@ -7103,7 +7175,7 @@ var signerAmong = (certificates, attributes) => {
   need(hashes.length > 0 && found, "badTime");
   return certificateOf(found.all);
 };
-var signerOf2 = async ({ info, certificates, signer: signer2 }) => {
+var signerOf = async ({ info, certificates, signer: signer2 }) => {
   const fields = new Fields(signer2.body);
   fields.take(INTEGER);
   fields.take();
@@ -7124,7 +7196,7 @@ var timeInStamp = (reply) => timesOf(tokenOf(reply).info, null).latest;
 var checkStamp = async (reply, stamped, roots) => {
   const token = tokenOf(reply);
   const { made, latest } = timesOf(token.info, stamped);
-  const signer2 = await signerOf2(token);
+  const signer2 = await signerOf(token);
   const others = token.certificates.flatMap(({ all }) => unlessRefused(() => certificateOf(all)) ?? []);
   return { time: latest, by: commonName(signer2), root: await rootOf2(signer2, others, roots, made) };
 };
@@ -7170,12 +7242,16 @@ var witnessesOf = async (lines, believed) => {
 
 // src/proof/check.ts
 var trustOf = (policies, head) => {
-  const signers = policies.map(({ policy }) => policy ? signerOf(policy, head) : null);
-  const by = policies.filter((_, at) => signers[at] !== "unchecked");
-  const hasPolicy = policies.length > 0;
-  if (by.length === 0 || signers.includes(null)) return { signer: "unchecked", by, hasPolicy };
-  return { signer: signers.includes("too-few-witnesses") ? "too-few-witnesses" : "trusted", by, hasPolicy };
+  const all = policies.map(({ policy }) => policy && judgementOf(policy, head));
+  const by = policies.filter((_, at) => all[at]?.signer !== "unchecked");
+  const certified = all.find((one) => one?.certified)?.certified;
+  const needsStake = !certified && all.some((one) => one?.needsStake);
+  const trust = { by, hasPolicy: policies.length > 0, needsStake };
+  if (by.length === 0 || all.includes(null) || needsStake) return { ...trust, signer: "unchecked" };
+  if (all.some((one) => one?.signer === "too-few-witnesses")) return { ...trust, signer: "too-few-witnesses" };
+  return { ...trust, signer: "trusted", certified };
 };
+var isUnmet = ({ signer: signer2, needsStake = false }) => needsStake || signer2 === "too-few-witnesses";
 var witnessed = async ({ times: times2, timesOfState = [] }, believed) => {
   try {
     await witnessesOf(timesOfState, believed);
@@ -7208,7 +7284,7 @@ var Evidence = class {
     );
   }
   trustOf(head) {
-    const unmet = this.compared.filter(({ policy }) => !policy || signerOf(policy, head) === "too-few-witnesses");
+    const unmet = this.compared.filter(({ policy }) => !policy || isUnmet(judgementOf(policy, head)));
     return trustOf([...this.policies, ...unmet], head);
   }
   async find(proof, file) {
@@ -7366,8 +7442,8 @@ var spanOf = (seconds, t) => {
   if (seconds >= 2 * YEAR) return t.years(Math.floor(seconds / YEAR));
   return seconds >= 2 * DAY ? t.days(Math.floor(seconds / DAY)) : t.hours(Math.floor(seconds / HOUR));
 };
-var ofClock = (owners, earliest, t) => {
-  if (!earliest) return [warn(t.onlyOwner)];
+var ofClock = (owners, earliest, trust, t) => {
+  if (!earliest) return trust.certified ? [] : [warn(t.onlyOwner)];
   const between = earliest.time - Math.floor(owners.getTime() / 1e3);
   if (between > DAY) return [warn(t.between(spanOf(between, t)))];
   return between < -DAY ? [warn(t.wrongClock)] : [];
@@ -7380,11 +7456,11 @@ var ofWitness = (one, { subject }, isMatch, t) => {
   const source = one.source === null ? [] : [element("p", {}, element("small", {}, t.source(safe(one.source))))];
   return [isMatch ? line("ok", "✓", said) : element("p", {}, said), ...source];
 };
-var showTimes = (witnesses, claim, isMatch, t) => {
+var showTimes = (witnesses, claim, trust, isMatch, t) => {
   const earliest = witnesses.find((one) => one.doubt === null);
   return [
     ...witnesses.flatMap((one) => ofWitness(one, claim, isMatch, t)),
-    ...claim.recorded ? ofClock(claim.recorded.time, earliest, t) : []
+    ...claim.recorded ? ofClock(claim.recorded.time, earliest, trust, t) : []
   ];
 };
 
@@ -7450,9 +7526,15 @@ var facts = (claim, isMatch, words) => {
   }
   return found;
 };
-var signer = ({ signer: found, by, hasPolicy }, { head }, isMatch, t) => {
+var signer = ({ signer: found, by, hasPolicy, needsStake, certified }, { head }, isMatch, t) => {
   const names = namesOf(by.map(({ item }) => item));
-  if (found === "trusted") return (isMatch ? ok : plain)(t.trusted(names));
+  const say = isMatch ? ok : plain;
+  if (certified) {
+    const { entry, block, time, percent } = certified;
+    return say(`${t.certified(block, utc(Math.floor(time.getTime() / 1e3)), percent, names)} ${t.entry[entry]}`);
+  }
+  if (found === "trusted") return say(t.trusted(names));
+  if (needsStake) return warn2(t.needsStake);
   if (found === "unchecked") {
     const ids = head.signatures.filter(({ name }) => name === head.origin).map(({ id }) => id);
     return warn2(hasPolicy ? t.otherKey : t.untrusted(ids.join(", ")));
@@ -7469,7 +7551,7 @@ var ofFinding = (finding, file, words) => {
   }
   const { verdict, claim, trust, witnesses } = finding;
   const isMatch = verdict === "match";
-  const confirmed = showTimes(witnesses, claim, isMatch, t.times);
+  const confirmed = showTimes(witnesses, claim, trust, isMatch, t.times);
   const lines = [...headline(verdict, claim, file, words), ...facts(claim, isMatch, words), ...confirmed];
   if (refusesOpening(claim.subject) && finding.items.some(({ role }) => role === "opening"))
     lines.push(warn2(t.notEncrypted));
@@ -7558,7 +7640,7 @@ var VALUE = 21;
 var BODIES = /* @__PURE__ */ new Set([1, 2, 3, 4, 5, 6, 16, 18, VALUE, 23]);
 var signedOf = (bytes, origin) => {
   const body = new Reader(bytes.subarray(0, -64));
-  need(bytes.length <= 65535 && body.u8() === 1 && `wizefs.invalid/${hex(body.take(32))}` === origin, "otherLog");
+  need(bytes.length <= 65535 && body.u8() === 1 && isChainOf(body, origin), "otherLog");
   const [envelope, author] = [body.u8(), body.take(64)];
   need(envelope <= 1 && signatureHolds(bytes, author), "badAuthor");
   if (envelope === 0) body.u64();
@@ -7946,10 +8028,10 @@ var withheldIn = ({ highest, passedOver, notes, folder }, { change, note, part }
   return [Math.max(passedOver + change - highest, folder.priorsFit ? 0 : 1), note - present.length];
 };
 var exportIn = async (file) => {
-  const { bytes, head, index } = logProof(await proofIn(file));
+  const { bytes, head } = logProof(await proofIn(file));
   const { key, value, author, time } = signedOf(bytes, head.origin);
   need(key.slice(0, -32) === "ÿexport/", "malformed");
-  const [times2, record, bucket] = [timeLinesOf(head, index), exportOf(value), hex(bytesOf(key.slice(-32)))];
+  const [times2, record, bucket] = [timeLinesOf(head), exportOf(value), hex(bytesOf(key.slice(-32)))];
   return { head, times: times2, record, bucket, author: address(author), exported: time };
 };
 var isBeginning = async (excerpt, file, head) => {
@@ -8085,7 +8167,7 @@ var ofWitness2 = ([name, found], { t: { times: t }, p }) => {
   const why = first.time === null ? t.unchecked[first.doubt] : t.unknown[first.doubt](utc(first.time), nameOf2(first.by, t));
   return [warn2(p.unchecked(name, doubted.length, found.length)), plain(why)];
 };
-var ofTimes = (read2, { verdict, confirmed, witnesses, sealed }, words) => {
+var ofTimes = (read2, { verdict, trust, confirmed, witnesses, sealed }, words) => {
   const {
     t: { times: t },
     p
@@ -8096,7 +8178,7 @@ var ofTimes = (read2, { verdict, confirmed, witnesses, sealed }, words) => {
     plain(p.lastChange(times(read2.last.time, words))),
     ...said ? [(verdict === "match" ? ok : plain)(said)] : [],
     ...confirmed?.source ? [element("p", {}, element("small", {}, t.source(safe(confirmed.source))))] : [],
-    ...ofClock(read2.last.time, confirmed, t),
+    ...ofClock(read2.last.time, confirmed, trust, t),
     ...[...witnesses].flatMap((one) => ofWitness2(one, words)),
     plain(p.exported(times(read2.exported, words), read2.author)),
     ...sealed ? [sealed.doubt === null ? plain(p.sealed(utc(sealed.time), nameOf2(sealed.by, t))) : warn2(p.unsealed)] : []

@@ -1,3 +1,9 @@
+var __defProp = Object.defineProperty;
+var __export = (target, all2) => {
+  for (var name in all2)
+    __defProp(target, name, { get: all2[name], enumerable: true });
+};
+
 // node_modules/preact/dist/preact.mjs
 var n;
 var t;
@@ -1976,6 +1982,137 @@ var parent = (path) => path.split("/").slice(0, -1).join("/");
 var last = (path) => path.split("/").at(-1) ?? "";
 var join = (folder, name) => folder ? `${folder}/${name}` : name;
 
+// src/proof/text.ts
+var encodingOf = (bytes) => {
+  if (bytes[0] === 255 && bytes[1] === 254) return "utf-16le";
+  if (bytes[0] === 254 && bytes[1] === 255) return "utf-16be";
+  const zeros = (side) => bytes.filter((byte, at) => byte === 0 && at % 2 === side).length;
+  const [even, odd] = [zeros(0), zeros(1)];
+  if (even === 0 && 4 * odd > bytes.length) return "utf-16le";
+  return odd === 0 && 4 * even > bytes.length ? "utf-16be" : "utf-8";
+};
+var decode2 = (bytes) => {
+  const encoding = encodingOf(bytes);
+  try {
+    return new TextDecoder(encoding, { fatal: encoding === "utf-8" }).decode(bytes);
+  } catch {
+    return new TextDecoder("windows-1252").decode(bytes);
+  }
+};
+var MOST_NOTE = 1 << 20;
+var MOST_SAVED_NOTE = 4 * MOST_NOTE;
+
+// src/form.tsx
+var Ask = ({ title, action, isFinal, send: send2, close, children }) => {
+  const { busy, failure, run } = useWork();
+  const submit = (event) => {
+    event.preventDefault();
+    const form = new FormData(event.target);
+    run(() => send2((name) => String(form.get(name) ?? "")).then(close));
+  };
+  return /* @__PURE__ */ a4(Dialog, { title, close, children: /* @__PURE__ */ a4("form", { onSubmit: submit, autocomplete: "off", children: [
+    children,
+    /* @__PURE__ */ a4(Trouble, { failure, isOpen: true }),
+    /* @__PURE__ */ a4("div", { class: "row", children: [
+      /* @__PURE__ */ a4("button", { type: "submit", class: isFinal ? "danger" : "main", disabled: busy, children: action }),
+      /* @__PURE__ */ a4("button", { type: "button", onClick: close, children: t4.cancel })
+    ] })
+  ] }) });
+};
+var AskButton = ({ label, disabled, ...dialog }) => {
+  const [asks, setAsks] = s2(false);
+  return /* @__PURE__ */ a4($, { children: [
+    /* @__PURE__ */ a4("button", { type: "button", disabled, onClick: () => setAsks(true), children: label ?? dialog.title }),
+    asks && /* @__PURE__ */ a4(Ask, { ...dialog, close: () => setAsks(false) })
+  ] });
+};
+var Tick = ({ label, is, set }) => /* @__PURE__ */ a4("label", { class: "tick", children: [
+  /* @__PURE__ */ a4("input", { type: "checkbox", checked: is, onChange: (event) => set(event.currentTarget.checked) }),
+  label
+] });
+var Until = ({ label, required }) => (
+  // Swedish dates have the form that the field wants.
+  /* @__PURE__ */ a4("label", { children: [
+    label,
+    /* @__PURE__ */ a4(
+      "input",
+      {
+        type: "date",
+        name: "until",
+        min: new Date(now.value).toLocaleDateString("sv"),
+        max: "9998-12-31",
+        required
+      }
+    )
+  ] })
+);
+var untilOf = (field) => field("until") ? (/* @__PURE__ */ new Date(`${field("until")}T23:59:59`)).toISOString() : null;
+var Choose = ({ label, isMain, isFolder, multiple, take }) => {
+  const input = _2(null);
+  const change2 = (field) => {
+    const [first, ...others] = field.files ?? [];
+    field.value = "";
+    if (first) take([first, ...others]);
+  };
+  return /* @__PURE__ */ a4($, { children: [
+    /* @__PURE__ */ a4("button", { type: "button", class: isMain ? "main" : "", onClick: () => input.current?.click(), children: label }),
+    /* @__PURE__ */ a4(
+      "input",
+      {
+        ref: input,
+        type: "file",
+        hidden: true,
+        "aria-label": label,
+        ...{ multiple, webkitdirectory: isFolder },
+        onChange: (event) => change2(event.currentTarget)
+      }
+    )
+  ] });
+};
+
+// src/save.ts
+var save = (url, name) => {
+  const anchor = document.createElement("a");
+  anchor.href = url;
+  anchor.download = name;
+  anchor.click();
+};
+var saveAs = (name, content, media = "application/octet-stream") => {
+  const url = URL.createObjectURL(new Blob([content], { type: media }));
+  save(url, name);
+  setTimeout(() => URL.revokeObjectURL(url), 6e4);
+};
+var download = async (bucket, path, at) => save((await post("/v1/downloads", { bucket, at, ...named(path) })).url, "");
+
+// src/past.ts
+var routeOf = (bucket, route2, path) => `/v1/buckets/${bucket}/${route2}${path && `/${path}`}`;
+var atQuery = (at) => `at=${encodeURIComponent(at)}`;
+var pastLink = (bucket, at, path, isFile = false) => link(isFile ? "past-file" : "past", bucket, encodeURIComponent(at).replaceAll("%3A", ":"), path);
+var work = async (path, options, watch) => {
+  for await (const line of lines(path, options)) {
+    if ("progress" in line) watch(line);
+    else return line;
+  }
+  throw new Failure("interrupted", "the reply ended before its result");
+};
+var explained = (failure) => {
+  if (failure.kind !== "usage") return failure;
+  if (failure.message.includes("is in the future")) return new Failure("in-future", failure.message);
+  const created = /was created, in block \d+ at (\S+)$/.exec(failure.message)?.[1];
+  return created ? new Failure("before-folder", t4.past.begins(local(created))) : failure;
+};
+var momentOf = (bucket, at, watch) => work(`/v1/buckets/${bucket}/moment?${atQuery(at)}`, {}, ({ progress }) => watch(progress.files)).catch(
+  (error) => {
+    throw explained(failureOf(error));
+  }
+);
+var useFolder = (bucket) => {
+  const { data, reload } = useData(() => ask("/v1/status"), []);
+  return { folder: data?.buckets.find(({ origin }) => origin === bucket) ?? null, reload };
+};
+var canRestore = (folder) => !!folder && folder.kind !== "zip";
+var wanted2 = y3(null);
+
 // src/screens/passphrase.tsx
 var base64 = (bytes) => btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""));
 var inBase64 = (passphrase) => base64(new TextEncoder().encode(passphrase.normalize("NFC")));
@@ -2136,180 +2273,6 @@ var ChangePassphrase = ({ bucket, close }) => {
   ] }) });
 };
 
-// src/save.ts
-var save = (url, name) => {
-  const anchor = document.createElement("a");
-  anchor.href = url;
-  anchor.download = name;
-  anchor.click();
-};
-var saveAs = (name, content, media = "application/octet-stream") => {
-  const url = URL.createObjectURL(new Blob([content], { type: media }));
-  save(url, name);
-  setTimeout(() => URL.revokeObjectURL(url), 6e4);
-};
-var download = async (bucket, path, at) => save((await post("/v1/downloads", { bucket, at, ...named(path) })).url, "");
-
-// src/past.ts
-var routeOf = (bucket, route2, path) => `/v1/buckets/${bucket}/${route2}${path && `/${path}`}`;
-var atQuery = (at) => `at=${encodeURIComponent(at)}`;
-var pastLink = (bucket, at, path, isFile = false) => link(isFile ? "past-file" : "past", bucket, encodeURIComponent(at).replaceAll("%3A", ":"), path);
-var work = async (path, options, watch) => {
-  for await (const line of lines(path, options)) {
-    if ("progress" in line) watch(line);
-    else return line;
-  }
-  throw new Failure("interrupted", "the reply ended before its result");
-};
-var explained = (failure) => {
-  if (failure.kind !== "usage") return failure;
-  if (failure.message.includes("is in the future")) return new Failure("in-future", failure.message);
-  const created = /was created, in block \d+ at (\S+)$/.exec(failure.message)?.[1];
-  return created ? new Failure("before-folder", t4.past.begins(local(created))) : failure;
-};
-var momentOf = (bucket, at, watch) => work(`/v1/buckets/${bucket}/moment?${atQuery(at)}`, {}, ({ progress }) => watch(progress.files)).catch(
-  (error) => {
-    throw explained(failureOf(error));
-  }
-);
-var useFolder = (bucket) => {
-  const { data, reload } = useData(() => ask("/v1/status"), []);
-  return { folder: data?.buckets.find(({ origin }) => origin === bucket) ?? null, reload };
-};
-var canRestore = (folder) => !!folder && folder.kind !== "zip";
-var wanted2 = y3(null);
-
-// src/screens/keeping.tsx
-var useChange = (bucket, done) => {
-  const { busy, failure, run } = useWork();
-  const [progress, setProgress] = s2({ files: 0, bytes: 0 });
-  const change2 = (json) => run(async () => {
-    setProgress({ files: 0, bytes: 0 });
-    const url = `/v1/buckets/${bucket}/versions`;
-    await work(url, { method: "PUT", json }, (line) => setProgress(line.progress));
-    done();
-  });
-  const text = t4.keeping.storing(progress.files, size(progress.bytes));
-  const state = busy ? /* @__PURE__ */ a4($, { children: [
-    /* @__PURE__ */ a4(Said, { text, done: false }),
-    /* @__PURE__ */ a4("p", { "aria-hidden": "true", children: /* @__PURE__ */ a4(Mark, { state: "busy", children: text }) })
-  ] }) : /* @__PURE__ */ a4(Trouble, { failure, isOpen: true });
-  return { busy, state, change: change2 };
-};
-var NotKept = ({ bucket, problem }) => /* @__PURE__ */ a4($, { children: [
-  /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.keeping.problem }),
-  " ",
-  /* @__PURE__ */ a4("small", { children: [
-    "(",
-    safe(problem),
-    ")"
-  ] }),
-  " ",
-  /* @__PURE__ */ a4("a", { href: link("versions", bucket), children: t4.seeIt })
-] });
-var Keeping = ({ folder, done }) => {
-  const { origin, versions } = folder;
-  const { busy, state, change: change2 } = useChange(origin, done);
-  const invites = versions?.is_undecided && folder.kind !== "zip" && !folder.importing && !busy;
-  return /* @__PURE__ */ a4($, { children: [
-    versions?.problem && !busy && !folder.importing && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(NotKept, { bucket: origin, problem: versions.problem }) }),
-    versions?.hold && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "none", children: t4.keeping.isHeld(safe(versions.hold.reason)) }) }),
-    invites && /* @__PURE__ */ a4("div", { class: "banner", children: [
-      /* @__PURE__ */ a4("p", { children: [
-        t4.keeping.invitation,
-        " ",
-        /* @__PURE__ */ a4("small", { children: t4.keeping.switchOnTakes(size(folder.bytes)) })
-      ] }),
-      /* @__PURE__ */ a4("div", { class: "row", children: [
-        /* @__PURE__ */ a4("button", { type: "button", onClick: () => change2({ mode: "on" }), children: t4.keeping.switchOn }),
-        !versions.hold && /* @__PURE__ */ a4("button", { type: "button", class: "plain", onClick: () => change2({ mode: "off" }), children: t4.noThanks })
-      ] })
-    ] }),
-    state
-  ] });
-};
-
-// src/form.tsx
-var Ask = ({ title, action, isFinal, send: send2, close, children }) => {
-  const { busy, failure, run } = useWork();
-  const submit = (event) => {
-    event.preventDefault();
-    const form = new FormData(event.target);
-    run(() => send2((name) => String(form.get(name) ?? "")).then(close));
-  };
-  return /* @__PURE__ */ a4(Dialog, { title, close, children: /* @__PURE__ */ a4("form", { onSubmit: submit, autocomplete: "off", children: [
-    children,
-    /* @__PURE__ */ a4(Trouble, { failure, isOpen: true }),
-    /* @__PURE__ */ a4("div", { class: "row", children: [
-      /* @__PURE__ */ a4("button", { type: "submit", class: isFinal ? "danger" : "main", disabled: busy, children: action }),
-      /* @__PURE__ */ a4("button", { type: "button", onClick: close, children: t4.cancel })
-    ] })
-  ] }) });
-};
-var Tick = ({ label, is, set }) => /* @__PURE__ */ a4("label", { class: "tick", children: [
-  /* @__PURE__ */ a4("input", { type: "checkbox", checked: is, onChange: (event) => set(event.currentTarget.checked) }),
-  label
-] });
-var Until = ({ label, required }) => (
-  // Swedish dates have the form that the field wants.
-  /* @__PURE__ */ a4("label", { children: [
-    label,
-    /* @__PURE__ */ a4(
-      "input",
-      {
-        type: "date",
-        name: "until",
-        min: new Date(now.value).toLocaleDateString("sv"),
-        max: "9998-12-31",
-        required
-      }
-    )
-  ] })
-);
-var untilOf = (field) => field("until") ? (/* @__PURE__ */ new Date(`${field("until")}T23:59:59`)).toISOString() : null;
-var Choose = ({ label, isMain, isFolder, multiple, take }) => {
-  const input = _2(null);
-  const change2 = (field) => {
-    const [first, ...others] = field.files ?? [];
-    field.value = "";
-    if (first) take([first, ...others]);
-  };
-  return /* @__PURE__ */ a4($, { children: [
-    /* @__PURE__ */ a4("button", { type: "button", class: isMain ? "main" : "", onClick: () => input.current?.click(), children: label }),
-    /* @__PURE__ */ a4(
-      "input",
-      {
-        ref: input,
-        type: "file",
-        hidden: true,
-        "aria-label": label,
-        ...{ multiple, webkitdirectory: isFolder },
-        onChange: (event) => change2(event.currentTarget)
-      }
-    )
-  ] });
-};
-
-// src/proof/text.ts
-var encodingOf = (bytes) => {
-  if (bytes[0] === 255 && bytes[1] === 254) return "utf-16le";
-  if (bytes[0] === 254 && bytes[1] === 255) return "utf-16be";
-  const zeros = (side) => bytes.filter((byte, at) => byte === 0 && at % 2 === side).length;
-  const [even, odd] = [zeros(0), zeros(1)];
-  if (even === 0 && 4 * odd > bytes.length) return "utf-16le";
-  return odd === 0 && 4 * even > bytes.length ? "utf-16be" : "utf-8";
-};
-var decode2 = (bytes) => {
-  const encoding = encodingOf(bytes);
-  try {
-    return new TextDecoder(encoding, { fatal: encoding === "utf-8" }).decode(bytes);
-  } catch {
-    return new TextDecoder("windows-1252").decode(bytes);
-  }
-};
-var MOST_NOTE = 1 << 20;
-var MOST_SAVED_NOTE = 4 * MOST_NOTE;
-
 // src/screens/witnesses.tsx
 var URL2 = "/v1/witnesses";
 var DIGICERT = "digicert";
@@ -2429,122 +2392,6 @@ var Another = ({ done, close }) => {
     /* @__PURE__ */ a4("label", { children: [
       words.key,
       /* @__PURE__ */ a4("input", { name: "key", spellcheck: false })
-    ] })
-  ] });
-};
-
-// src/screens/export.tsx
-var MOST_BYTES = 99;
-var LACKING = /* @__PURE__ */ new Set(["not-kept", "busy", "damaged"]);
-var MoreOfFolder = (place) => {
-  const { folder } = useFolder(place.bucket);
-  const [exports, setExports] = s2(false);
-  if (!folder || folder.locked) return null;
-  return /* @__PURE__ */ a4($, { children: [
-    /* @__PURE__ */ a4(More, { label: t4.moreOf(nameOf(place)), children: /* @__PURE__ */ a4("button", { type: "button", onClick: () => setExports(true), children: t4.evidence.title }) }),
-    exports && /* @__PURE__ */ a4(Export, { ...place, isEncrypted: folder.locked === false, close: () => setExports(false) })
-  ] });
-};
-var nameOf = ({ bucket, path }) => safe(path ? join(bucket, decode(path)) : bucket);
-var Export = ({ close, ...props }) => {
-  const [begun, setBegun] = s2(null);
-  return /* @__PURE__ */ a4(Dialog, { title: t4.evidence.title, close, children: [
-    begun ? /* @__PURE__ */ a4(Saving, { ...begun }) : /* @__PURE__ */ a4(Question, { ...props, done: setBegun }),
-    /* @__PURE__ */ a4(ForRecipient, {})
-  ] });
-};
-var Question = ({ isEncrypted, done, ...place }) => {
-  const { bucket, path, moment } = place;
-  const [encrypts, setEncrypts] = s2(isEncrypted);
-  const [chosen2, setChosen] = s2(randomPassphrase);
-  const { busy, failure, run } = useWork();
-  const [closed] = s2(() => new AbortController());
-  y2(() => () => closed.abort(), []);
-  const passphrase = encrypts ? chosen2.normalize("NFC") : null;
-  const isTooLong = new TextEncoder().encode(passphrase ?? "").length > MOST_BYTES;
-  const send2 = (event) => {
-    event.preventDefault();
-    const partial = event.submitter?.getAttribute("name") === "partial";
-    const json = { bucket, ...named(path), at: moment?.at ?? null, partial, passphrase };
-    run(async () => {
-      const {
-        url,
-        differs = null,
-        home = null
-      } = await ask("/v1/exports", {
-        method: "POST",
-        json,
-        signal: closed.signal
-      });
-      save(url, "");
-      done({ passphrase, partial, differs, home });
-    });
-  };
-  const words = t4.evidence;
-  const lacks = !!failure && LACKING.has(failure.kind);
-  return /* @__PURE__ */ a4("form", { onSubmit: send2, autocomplete: "off", children: [
-    /* @__PURE__ */ a4("p", { children: [
-      words.explained(nameOf(place)),
-      " ",
-      moment && words.asOf(local(moment.time)),
-      " ",
-      path && words.part
-    ] }),
-    /* @__PURE__ */ a4(Confirmed, {}),
-    isEncrypted && /* @__PURE__ */ a4("p", { children: words.plain }),
-    /* @__PURE__ */ a4(Tick, { label: words.encrypt, is: encrypts, set: setEncrypts }),
-    encrypts && /* @__PURE__ */ a4($, { children: [
-      /* @__PURE__ */ a4(PassphraseField, { label: t4.passphrase, value: chosen2, change: setChosen, isNew: true, isShown: true }),
-      /* @__PURE__ */ a4(Weakness, { passphrase: chosen2 }),
-      /* @__PURE__ */ a4("p", { role: "status", children: isTooLong ? /* @__PURE__ */ a4(Mark, { state: "bad", children: words.tooLong }) : /* @__PURE__ */ a4("small", { children: words.encryptText }) })
-    ] }),
-    /* @__PURE__ */ a4(Trouble, { failure: lacks ? new Failure(failure.kind, failure.message) : failure, isOpen: true }),
-    lacks && /* @__PURE__ */ a4("p", { children: words.partialText }),
-    /* @__PURE__ */ a4("div", { class: "row", children: [
-      /* @__PURE__ */ a4("button", { type: "submit", class: "main", disabled: busy || isTooLong, children: words.now }),
-      lacks && /* @__PURE__ */ a4("button", { type: "submit", name: "partial", disabled: isTooLong, children: words.partial }),
-      /* @__PURE__ */ a4("span", { role: "status", children: busy && /* @__PURE__ */ a4(Mark, { state: "busy", children: words.working }) })
-    ] })
-  ] });
-};
-var Confirmed = () => {
-  const { data } = useData(() => ask("/v1/witnesses"), []);
-  if (!data) return null;
-  const working = data.witnesses.filter(({ problem }) => !problem).map(({ name }) => name);
-  if (working.length > 0) return /* @__PURE__ */ a4("p", { children: t4.evidence.asked(working.join(", ")) });
-  return /* @__PURE__ */ a4("p", { children: [
-    /* @__PURE__ */ a4(Mark, { state: "warn", children: data.witnesses.length > 0 ? t4.evidence.witnessesFail : t4.evidence.noWitness }),
-    " ",
-    /* @__PURE__ */ a4("a", { href: WITNESSES, children: t4.witnesses.title })
-  ] });
-};
-var Saving = ({ passphrase, partial, differs, home }) => {
-  const first = _2(null);
-  y2(() => first.current?.focus(), []);
-  return /* @__PURE__ */ a4($, { children: [
-    /* @__PURE__ */ a4("p", { ref: first, tabIndex: -1, children: /* @__PURE__ */ a4(Mark, { state: partial ? "warn" : "ok", children: partial ? t4.evidence.begunPartial : t4.evidence.begun }) }),
-    differs !== null && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.evidence.differs(safe(differs) || "/") }) }),
-    home && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.evidence.home(home) }) }),
-    /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4("small", { children: t4.evidence.breaksOff }) }),
-    passphrase && /* @__PURE__ */ a4("p", { children: t4.evidence.keepPassphrase }),
-    passphrase && /* @__PURE__ */ a4(Command, { text: passphrase })
-  ] });
-};
-var ForRecipient = () => {
-  const { data, failure, reload } = useData(() => ask("/v1/log/policy"), [], false);
-  const words = t4.evidence;
-  return /* @__PURE__ */ a4($, { children: [
-    /* @__PURE__ */ a4("h3", { children: words.recipient }),
-    /* @__PURE__ */ a4("p", { children: words.keyText }),
-    /* @__PURE__ */ a4(Trouble, { failure, again: reload }),
-    data && /* @__PURE__ */ a4("div", { class: "row", children: [
-      /* @__PURE__ */ a4("button", { type: "button", onClick: () => saveAs("log.policy", data.policy), children: words.saveKey }),
-      /* @__PURE__ */ a4(CopyButton, { text: data.policy, label: words.copyKey })
-    ] }),
-    /* @__PURE__ */ a4("p", { children: [
-      words.checkText,
-      " ",
-      /* @__PURE__ */ a4("a", { href: "/ui/check.html", download: "check.html", children: words.saveChecker })
     ] })
   ] });
 };
@@ -2767,13 +2614,181 @@ addEventListener("beforeunload", (event) => {
   if (now2 && now2.done < now2.files) event.preventDefault();
 });
 
+// src/screens/export.tsx
+var MOST_BYTES = 99;
+var LACKING = /* @__PURE__ */ new Set(["not-kept", "busy", "damaged"]);
+var MoreOfFolder = (place) => {
+  const { folder } = useFolder(place.bucket);
+  const [exports, setExports] = s2(false);
+  if (!folder || folder.locked) return null;
+  return /* @__PURE__ */ a4($, { children: [
+    /* @__PURE__ */ a4(More, { label: t4.moreOf(nameOf(place)), children: /* @__PURE__ */ a4("button", { type: "button", onClick: () => setExports(true), children: t4.evidence.title }) }),
+    exports && /* @__PURE__ */ a4(Export, { ...place, isEncrypted: folder.locked === false, close: () => setExports(false) })
+  ] });
+};
+var nameOf = ({ bucket, path }) => safe(path ? join(bucket, decode(path)) : bucket);
+var Export = ({ close, ...props }) => {
+  const [begun, setBegun] = s2(null);
+  return /* @__PURE__ */ a4(Dialog, { title: t4.evidence.title, close, children: [
+    begun ? /* @__PURE__ */ a4(Saving, { ...begun }) : /* @__PURE__ */ a4(Question, { ...props, done: setBegun }),
+    /* @__PURE__ */ a4(ForRecipient, {})
+  ] });
+};
+var Question = ({ isEncrypted, done, ...place }) => {
+  const { bucket, path, moment } = place;
+  const [encrypts, setEncrypts] = s2(isEncrypted);
+  const [chosen2, setChosen] = s2(randomPassphrase);
+  const { busy, failure, run } = useWork();
+  const [closed] = s2(() => new AbortController());
+  y2(() => () => closed.abort(), []);
+  const passphrase = encrypts ? chosen2.normalize("NFC") : null;
+  const isTooLong = new TextEncoder().encode(passphrase ?? "").length > MOST_BYTES;
+  const send2 = (event) => {
+    event.preventDefault();
+    const partial = event.submitter?.getAttribute("name") === "partial";
+    const json = { bucket, ...named(path), at: moment?.at ?? null, partial, passphrase };
+    run(async () => {
+      const {
+        url,
+        differs = null,
+        home = null
+      } = await ask("/v1/exports", {
+        method: "POST",
+        json,
+        signal: closed.signal
+      });
+      save(url, "");
+      done({ passphrase, partial, differs, home });
+    });
+  };
+  const words = t4.evidence;
+  const lacks = !!failure && LACKING.has(failure.kind);
+  return /* @__PURE__ */ a4("form", { onSubmit: send2, autocomplete: "off", children: [
+    /* @__PURE__ */ a4("p", { children: [
+      words.explained(nameOf(place)),
+      " ",
+      moment && words.asOf(local(moment.time)),
+      " ",
+      path && words.part
+    ] }),
+    /* @__PURE__ */ a4(Confirmed, {}),
+    isEncrypted && /* @__PURE__ */ a4("p", { children: words.plain }),
+    /* @__PURE__ */ a4(Tick, { label: words.encrypt, is: encrypts, set: setEncrypts }),
+    encrypts && /* @__PURE__ */ a4($, { children: [
+      /* @__PURE__ */ a4(PassphraseField, { label: t4.passphrase, value: chosen2, change: setChosen, isNew: true, isShown: true }),
+      /* @__PURE__ */ a4(Weakness, { passphrase: chosen2 }),
+      /* @__PURE__ */ a4("p", { role: "status", children: isTooLong ? /* @__PURE__ */ a4(Mark, { state: "bad", children: words.tooLong }) : /* @__PURE__ */ a4("small", { children: words.encryptText }) })
+    ] }),
+    /* @__PURE__ */ a4(Trouble, { failure: lacks ? new Failure(failure.kind, failure.message) : failure, isOpen: true }),
+    lacks && /* @__PURE__ */ a4("p", { children: words.partialText }),
+    /* @__PURE__ */ a4("div", { class: "row", children: [
+      /* @__PURE__ */ a4("button", { type: "submit", class: "main", disabled: busy || isTooLong, children: words.now }),
+      lacks && /* @__PURE__ */ a4("button", { type: "submit", name: "partial", disabled: isTooLong, children: words.partial }),
+      /* @__PURE__ */ a4("span", { role: "status", children: busy && /* @__PURE__ */ a4(Mark, { state: "busy", children: words.working }) })
+    ] })
+  ] });
+};
+var Confirmed = () => {
+  const { data } = useData(() => ask("/v1/witnesses"), []);
+  if (!data) return null;
+  const working = data.witnesses.filter(({ problem }) => !problem).map(({ name }) => name);
+  if (working.length > 0) return /* @__PURE__ */ a4("p", { children: t4.evidence.asked(working.join(", ")) });
+  return /* @__PURE__ */ a4("p", { children: [
+    /* @__PURE__ */ a4(Mark, { state: "warn", children: data.witnesses.length > 0 ? t4.evidence.witnessesFail : t4.evidence.noWitness }),
+    " ",
+    /* @__PURE__ */ a4("a", { href: WITNESSES, children: t4.witnesses.title })
+  ] });
+};
+var Saving = ({ passphrase, partial, differs, home }) => {
+  const first = _2(null);
+  y2(() => first.current?.focus(), []);
+  return /* @__PURE__ */ a4($, { children: [
+    /* @__PURE__ */ a4("p", { ref: first, tabIndex: -1, children: /* @__PURE__ */ a4(Mark, { state: partial ? "warn" : "ok", children: partial ? t4.evidence.begunPartial : t4.evidence.begun }) }),
+    differs !== null && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.evidence.differs(safe(differs) || "/") }) }),
+    home && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.evidence.home(home) }) }),
+    /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4("small", { children: t4.evidence.breaksOff }) }),
+    passphrase && /* @__PURE__ */ a4("p", { children: t4.evidence.keepPassphrase }),
+    passphrase && /* @__PURE__ */ a4(Command, { text: passphrase })
+  ] });
+};
+var ForRecipient = () => {
+  const { data, failure, reload } = useData(() => ask("/v1/log/policy"), [], false);
+  const words = t4.evidence;
+  return /* @__PURE__ */ a4($, { children: [
+    /* @__PURE__ */ a4("h3", { children: words.recipient }),
+    /* @__PURE__ */ a4("p", { children: words.keyText }),
+    /* @__PURE__ */ a4(Trouble, { failure, again: reload }),
+    data && /* @__PURE__ */ a4("div", { class: "row", children: [
+      /* @__PURE__ */ a4("button", { type: "button", onClick: () => saveAs("log.policy", data.policy), children: words.saveKey }),
+      /* @__PURE__ */ a4(CopyButton, { text: data.policy, label: words.copyKey })
+    ] }),
+    /* @__PURE__ */ a4("p", { children: [
+      words.checkText,
+      " ",
+      /* @__PURE__ */ a4("a", { href: "/ui/check.html", download: "check.html", children: words.saveChecker })
+    ] })
+  ] });
+};
+
+// src/screens/keeping.tsx
+var useChange = (bucket, done) => {
+  const { busy, failure, run } = useWork();
+  const [progress, setProgress] = s2({ files: 0, bytes: 0 });
+  const change2 = (json) => run(async () => {
+    setProgress({ files: 0, bytes: 0 });
+    const url = `/v1/buckets/${bucket}/versions`;
+    await work(url, { method: "PUT", json }, (line) => setProgress(line.progress));
+    done();
+  });
+  const text = t4.keeping.storing(progress.files, size(progress.bytes));
+  const state = busy ? /* @__PURE__ */ a4($, { children: [
+    /* @__PURE__ */ a4(Said, { text, done: false }),
+    /* @__PURE__ */ a4("p", { "aria-hidden": "true", children: /* @__PURE__ */ a4(Mark, { state: "busy", children: text }) })
+  ] }) : /* @__PURE__ */ a4(Trouble, { failure, isOpen: true });
+  return { busy, state, change: change2 };
+};
+var NotKept = ({ bucket, problem }) => /* @__PURE__ */ a4($, { children: [
+  /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.keeping.problem }),
+  " ",
+  /* @__PURE__ */ a4("small", { children: [
+    "(",
+    safe(problem),
+    ")"
+  ] }),
+  " ",
+  /* @__PURE__ */ a4("a", { href: link("versions", bucket), children: t4.seeIt })
+] });
+var Keeping = ({ folder, done }) => {
+  const { origin, versions } = folder;
+  const { busy, state, change: change2 } = useChange(origin, done);
+  const invites = versions?.is_undecided && folder.kind !== "zip" && !folder.importing && !busy;
+  return /* @__PURE__ */ a4($, { children: [
+    versions?.problem && !busy && !folder.importing && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(NotKept, { bucket: origin, problem: versions.problem }) }),
+    versions?.hold && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "none", children: t4.keeping.isHeld(safe(versions.hold.reason)) }) }),
+    invites && /* @__PURE__ */ a4("div", { class: "banner", children: [
+      /* @__PURE__ */ a4("p", { children: [
+        t4.keeping.invitation,
+        " ",
+        /* @__PURE__ */ a4("small", { children: t4.keeping.switchOnTakes(size(folder.bytes)) })
+      ] }),
+      /* @__PURE__ */ a4("div", { class: "row", children: [
+        /* @__PURE__ */ a4("button", { type: "button", onClick: () => change2({ mode: "on" }), children: t4.keeping.switchOn }),
+        !versions.hold && /* @__PURE__ */ a4("button", { type: "button", class: "plain", onClick: () => change2({ mode: "off" }), children: t4.noThanks })
+      ] })
+    ] }),
+    state
+  ] });
+};
+
 export {
+  __export,
   $,
   J,
   s2 as s,
   y2 as y,
   _2 as _,
   A2 as A,
+  y3 as y2,
   Failure,
   failureOf,
   goneSince,
@@ -2792,6 +2807,7 @@ export {
   goOn,
   endAll,
   notice,
+  now,
   followNode,
   useProgress,
   useData,
@@ -2820,6 +2836,7 @@ export {
   useWork,
   Dialog,
   Said,
+  CopyButton,
   Command,
   More,
   encode,
@@ -2832,13 +2849,13 @@ export {
   link,
   go,
   followAddress,
-  inBase64,
-  randomPassphrase,
-  PassphraseField,
-  Weakness,
-  useNewPassphrase,
-  Unlock,
-  ChangePassphrase,
+  MOST_SAVED_NOTE,
+  Ask,
+  AskButton,
+  Tick,
+  Until,
+  untilOf,
+  Choose,
   saveAs,
   download,
   routeOf,
@@ -2849,20 +2866,16 @@ export {
   useFolder,
   canRestore,
   wanted2 as wanted,
-  useChange,
-  NotKept,
-  Keeping,
-  Ask,
-  Tick,
-  Until,
-  untilOf,
-  Choose,
-  MOST_SAVED_NOTE,
+  inBase64,
+  randomPassphrase,
+  PassphraseField,
+  Weakness,
+  useNewPassphrase,
+  Unlock,
+  ChangePassphrase,
   WITNESSES,
   Witnesses,
   Failing,
-  MoreOfFolder,
-  Export,
   titleOf,
   ownerOf,
   Tokens,
@@ -2873,5 +2886,10 @@ export {
   start,
   cancel,
   dropped,
-  chosen
+  chosen,
+  MoreOfFolder,
+  Export,
+  useChange,
+  NotKept,
+  Keeping
 };
