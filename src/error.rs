@@ -187,7 +187,7 @@ pub const EXIT_CODES: &[(u8, &str)] = &[
     (50, "internal: a bug in wizefs"),
     (60, "node unreachable"),
     (61, "not authorised"),
-    (62, "stored, not final: too few nodes reachable"),
+    (62, "stored, not final: too few nodes reachable, or a request waits for the others"),
 ];
 
 /// The meaning of exit codes above [`EXIT_CODES`].

@@ -63,9 +63,7 @@ impl<'a> Values<'a> {
             let parts = Pair::setting(key, *value).map_err(|what| Error::new(Kind::Usage, what))?;
             drafts.extend(parts.into_iter().map(|pair| Draft { time_us, statement: Statement::KeyValue(pair) }));
         }
-        if let Some(prefix) =
-            self.own_prefix().filter(|it| pairs.iter().any(|(key, _)| !key.starts_with(it.as_bytes())))
-        {
+        if let Some(prefix) = self.missed_prefix(pairs) {
             let node = self.node.to_arc();
             return blocking(move || Values::of(&node).request(drafts, &prefix)).await;
         }
@@ -80,14 +78,22 @@ impl<'a> Values<'a> {
             let node = self.node.to_arc();
             tokio::task::spawn_blocking(move || Values::of(&node).write_values());
         }
-        written.await.map_err(|_| Error::new(Kind::Internal, "writing the values ended early"))?
+        written.await.map_err(|_| Error::new(Kind::Internal, "writing the values ended early"))??;
+        // A block may have refused them.
+        self.missed_prefix(pairs).map_or(Ok(()), |prefix| {
+            let text = format!(
+                "the result is unknown, because this machine has just been limited to keys that begin with {prefix}"
+            );
+            Err(Error::new(Kind::Refused, text))
+        })
     }
 
-    /// Under stake, how the keys begin that this node writes alone.
-    fn own_prefix(&self) -> Option<String> {
+    /// Under stake, how the keys begin that this node writes alone, if one of these does not.
+    fn missed_prefix(&self, pairs: &[(&[u8], Option<&[u8]>)]) -> Option<String> {
         let ledger = self.node.ledger();
         let nodes = ledger.is_staked().then(|| ledger.nodes()).flatten()?;
-        Some(format!("{}/", nodes.of(ledger.own().public())?.name))
+        let prefix = format!("{}/", nodes.of(ledger.own().public())?.name);
+        pairs.iter().any(|(key, _)| !key.starts_with(prefix.as_bytes())).then_some(prefix)
     }
 
     /// Ask the other machines for a change of a key that does not begin with `prefix`.

@@ -362,7 +362,7 @@ impl<'a> Copies<'a> {
             return self.wait_until_writable(name);
         }
         let own = Cluster::of(self.node).own_number().unwrap_or_default();
-        if let Err(error) = Readers::of(self.node).expect(&bucket.id, own) {
+        if let Err(error) = Readers::of(self.node).expect_reader(&bucket.id, own) {
             // A former reader keeps what it has.
             return if self.node.registry.lock().contains(name) { Ok(()) } else { Err(error) };
         }

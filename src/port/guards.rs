@@ -87,7 +87,7 @@ pub(super) async fn reader(
 ) -> Result<Response> {
     if node.ledger().is_staked() {
         let bucket = hash_in(&String::from_utf8_lossy(&segment(request.uri(), 2)))?;
-        blocking(move || Readers::of(&node).expect(&bucket, caller.number(&node)?)).await?;
+        blocking(move || Readers::of(&node).expect_reader(&bucket, caller.number(&node)?)).await?;
     }
     Ok(next.run(request).await)
 }

@@ -51,7 +51,7 @@ impl<'a> Readers<'a> {
     ///
     /// # Errors
     /// [`Kind::Unauthorised`].
-    pub(crate) fn expect(&self, id: &BucketId, number: u64) -> Result<()> {
+    pub(crate) fn expect_reader(&self, id: &BucketId, number: u64) -> Result<()> {
         // The block that names it may not be here yet.
         let is_named_now = || Ok::<_, Error>(Cluster::of(self.node).try_for_newest() && self.includes(id, number)?);
         if !self.node.ledger.is_staked() || self.includes(id, number)? || is_named_now()? {
