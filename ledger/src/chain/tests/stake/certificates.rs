@@ -19,6 +19,10 @@ fn only_more_than_two_thirds_for_exactly_this_block_make_it_final() {
     let adopt = |certificate| chain.ledger(2).adopt_certified(&merged, &certificate, &[]);
     assert_refused(chain.ledger(2).adopt(&merged, &[]), "no certificate");
     assert_refused(chain.ledger(2).adopt_all(std::slice::from_ref(&merged)), "no certificate");
+    let by_master =
+        with_header(&merged, 1, |one| (one.certificate, one.nonce) = (crate::block::CertificateKind::Raft, 0));
+    assert!(!by_master.block.header.is_staked());
+    assert_refused(chain.ledger(2).adopt(&by_master, &[]), "may not seal");
     assert_refused(adopt(chain.certificate(good, &five[..4])), "more than two thirds");
     assert_refused(adopt(chain.certificate(good, &[0, 1, 2, 3, 3])), "each voter once");
     let mut stranger = chain.certificate(good, &five);
