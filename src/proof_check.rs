@@ -3,10 +3,12 @@
 mod compare;
 mod page;
 pub mod slice;
+mod stake;
 mod time;
 
 pub(crate) use compare::{hashed, missing};
 pub(crate) use page::Page;
+pub(crate) use stake::{certified, claims_stake};
 pub(crate) use time::{confirmations, cosignature_in, dated_part, judge, stamped};
 
 use crate::api::log_line;
@@ -24,7 +26,7 @@ use std::path::Path;
 use wizefs_ledger::proof::{self, Logged};
 use wizefs_ledger::{
     Checkpoint, ConsistencyFile, Content, Entry, FileOp, InclusionProof, Policy, ProofError, ProofFile, Put,
-    StateProof, TokenProof, Transaction, Trust,
+    StateProof, TokenProof, Transaction, Trust, Vkey,
 };
 
 /// The standing of a file that is the current version.
@@ -222,10 +224,12 @@ pub(crate) fn current_verdict(content: &[u8], proof: &str, state: &str, policy: 
 /// Whether the policy trusts the signers of a checkpoint.
 fn judged(kind: &'static str, policy: &Policy, note: &str) -> Result<Verified> {
     let stated = Checkpoint::unchecked(note).map_err(|e| damaged(e.to_string()))?;
+    let stake_key = policy.certified(note).map_err(|e| damaged(e.to_string()))?.map(|block| block.key.to_string());
+    let named = |key: Vkey| vec![stake_key.unwrap_or_else(|| key.to_string())];
     let (signer, keys) = match policy.judge(note).map_err(|e| damaged(e.to_string()))? {
-        Trust::Trusted(key) => ("trusted", vec![key.to_string()]),
+        Trust::Trusted(key) => ("trusted", named(key)),
         Trust::NoTrustedKey(ids) => ("unchecked", ids.iter().map(|id| format!("{}+{id}", stated.origin)).collect()),
-        Trust::TooFewWitnesses(key) => ("too-few-witnesses", vec![key.to_string()]),
+        Trust::TooFewWitnesses(key) => ("too-few-witnesses", named(key)),
     };
     Ok(Verified {
         v: api::V,

@@ -67,6 +67,11 @@ impl Root {
         self.wallets().join("log.key")
     }
 
+    /// The stake key, for `verify` without a policy. It exists only while the chain votes by stake.
+    pub(crate) fn stake_keys(&self) -> PathBuf {
+        self.0.join("stake.keys")
+    }
+
     /// The keys that open letters.
     pub fn sealing_key(&self) -> PathBuf {
         self.wallets().join("sealing.key")

@@ -169,5 +169,8 @@ pub(crate) struct PackageVerdict {
     /// The earliest time that a trusted witness confirms for its last change.
     pub(crate) confirmed: Option<Confirmation>,
     pub(crate) witnesses: Vec<PackageWitness>,
+    /// The block that vouches for the record of the export, if the signer is trusted because of a stake key.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) certified: Option<super::CertifiedBlock>,
     pub(crate) exit: u8,
 }

@@ -156,6 +156,31 @@ pub(crate) struct DatedVerdict {
     pub(crate) confirmed: Option<super::Confirmation>,
     /// All, oldest first.
     pub(crate) witnesses: Vec<super::Confirmation>,
+    /// Only if the signer is trusted because of a stake key.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) certified: Option<CertifiedBlock>,
+}
+
+/// The block that ends the log of a proof, and that more than two thirds of the stake have signed.
+#[derive(Debug, Clone, Serialize)]
+pub(crate) struct CertifiedBlock {
+    /// Its height.
+    pub(crate) block: u64,
+    /// The voters have compared it with their clocks.
+    pub(crate) time: String,
+    /// The signers' share of the stake, rounded down.
+    pub(crate) percent: u8,
+    pub(crate) entry: EntryPlace,
+}
+
+/// Where the proven entry is, seen from a [`CertifiedBlock`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum EntryPlace {
+    In,
+    Earlier,
+    /// No voter has checked it.
+    BeforeSwitch,
 }
 
 /// The state after a block.

@@ -26,7 +26,7 @@ that did not come through wizefs. Files that are still being written count as pe
 With --proof, a file is compared with a proof instead, without a node or a root folder. PROOF may be a page from \
 the interface. If PROOF.state exists, it is checked too. \
 Exit code 27 means that the proof is valid, but signed by nobody you trust: give --policy a file with the verifier key of the \
-log, which its owner finds in `wizefs status --json`. With --range, FILE contains only those bytes.
+log, which its owner finds in `wizefs status --json`. Under stake, give it the line of `wizefs nodes --policy` instead. With --range, FILE contains only those bytes.
 
 With --export, a whole package is checked in the same way. Exit code 1 means that it leaves out contents.
 
@@ -46,13 +46,13 @@ pub struct Args {
     /// FILE is a package of wizefs export: an archive, or a folder
     #[arg(long, group = "evidence", requires = "target", conflicts_with_all = ["verbose", "versions", "range", "open"])]
     export: bool,
-    /// Signers that you trust: one C2SP verifier key in each line, or a C2SP tlog-policy; its witnesses can confirm times
+    /// Signers that you trust: one C2SP verifier key or stake key in each line, or a C2SP tlog-policy; its witnesses can confirm times
     #[arg(long, value_name = "KEYS", requires = "evidence")]
     policy: Option<PathBuf>,
     /// Also trust time stamps under the root certificates in this file
     #[arg(long, value_name = "FILE", requires = "evidence")]
     ca: Vec<PathBuf>,
-    /// End with 27 unless a trusted witness confirms that the proven entry existed before TIME; a day means its beginning
+    /// End with 27 unless a trusted witness or the voters confirm that the proven entry existed before TIME; a day means its beginning
     #[arg(long, value_name = "TIME", requires = "evidence")]
     before: Option<String>,
     /// FILE contains only the bytes FIRST to LAST, which PROOF.slice proves

@@ -87,6 +87,7 @@ pub(crate) fn check(
         exported: table::time(proven.transaction.time_us().unwrap_or_default()),
         confirmed: trusted.of(trail.last_index).map(|one| one.said.clone()),
         witnesses: witnesses(&statements.judged),
+        certified: proof_check::certified(&proof, policy).map_err(named)?,
     })
 }
 

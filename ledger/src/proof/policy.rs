@@ -72,6 +72,11 @@ impl Policy {
         self.stakes.push(key);
     }
 
+    /// Whether it has a stake key for the log with this origin. Then the key of that log counts for nothing.
+    pub fn has_stake_for(&self, origin: &str) -> bool {
+        self.stakes.iter().any(|stake| stake.origin == origin)
+    }
+
     /// Trust one more log.
     pub fn add_log(&mut self, log: Vkey) {
         self.logs.push(log);
@@ -222,7 +227,7 @@ impl Policy {
         let (checkpoint, text, signatures) = Checkpoint::parse(note).ok_or(CheckpointError::Malformed)?;
         let lines: Vec<NoteLine<'_>> = signatures.lines().filter_map(NoteLine::parse).collect();
         let of_log = |log: &&Vkey| log.name == checkpoint.origin && lines.iter().any(|line| line.is_of(log, ED25519));
-        let log = match self.stakes.iter().any(|stake| stake.origin == checkpoint.origin) {
+        let log = match self.has_stake_for(&checkpoint.origin) {
             true => self.certified(note)?.map(|Certified { key, .. }| Vkey { name: key.origin, key: key.voters.0 }),
             false => self
                 .logs

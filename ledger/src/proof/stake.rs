@@ -34,6 +34,13 @@ impl StakeKey {
         (kind == NOTE_TYPE).then_some(StakeKey { origin, voters })
     }
 
+    /// Whether a signed note has something like the line of a stake key. Nothing in that line is checked.
+    pub fn is_claimed_in(note: &str) -> bool {
+        let Some((checkpoint, _, signatures)) = Checkpoint::parse(note) else { return false };
+        let mut lines = signatures.lines().filter_map(NoteLine::parse);
+        lines.any(|line| line.name == checkpoint.origin && decode::<StakeLine>(&line.signature).is_ok())
+    }
+
     fn id(&self) -> [u8; 4] {
         key_id(&self.origin, NOTE_TYPE, &[DOMAIN, &self.voters.0].concat())
     }

@@ -1,7 +1,7 @@
 //! `wizefs verify --proof`: reads the files of a proof, and prints the verdict.
 
 use super::{Args, times};
-use crate::api::{DatedVerdict, Verdict};
+use crate::api::{CertifiedBlock, DatedVerdict, EntryPlace, Verdict};
 use crate::cmd::proof::beside;
 use crate::cmd::{Context, token};
 use crate::config::file;
@@ -34,8 +34,9 @@ pub(super) fn run(context: &Context, args: &Args, file: &Path, path: &Path) -> R
     let opening = open.as_deref().map(proof_check::opening_of).transpose()?;
     let claim = Claim { file, proof: &proof, state: state.as_deref(), slice, opening, policy: &policy };
     let confirmed = witnesses.iter().find(|one| one.trusted).or(witnesses.first()).cloned();
-    let mut dated = DatedVerdict { verdict: proof_check::verdict(&claim)?, confirmed, witnesses };
-    let unmet = before.filter(|before| times::confirmed(&dated).is_none_or(|confirmed| confirmed > *before));
+    let (verdict, certified) = (proof_check::verdict(&claim)?, proof_check::certified(&proof, &policy)?);
+    let mut dated = DatedVerdict { verdict, confirmed, witnesses, certified };
+    let unmet = before.filter(|before| !times::is_before(*before, times::confirmed(&dated), dated.certified.as_ref()));
     if unmet.is_some() {
         dated.verdict.verified.ok = false;
         dated.verdict.verified.exit = Kind::Untrusted.exit();
@@ -44,6 +45,7 @@ pub(super) fn run(context: &Context, args: &Args, file: &Path, path: &Path) -> R
         context.out.document(&dated)?;
     } else if !context.out.quiet {
         show(&context.out, file, &dated)?;
+        warn_of_log_key(&context.out, &proof, &policy, (dated.verdict.verified.signer, &dated.verdict.verified.log));
     }
     if let Some(before) = unmet.filter(|_| !context.out.json) {
         context.out.alert(&format!("no trusted witness confirms a time before {before}"));
@@ -66,7 +68,7 @@ pub(super) fn trusted(context: &Context, args: &Args, proof: &str) -> Result<Tru
     if let Some(keys) = &args.policy {
         return Ok(Trusted { policy: read_policy(&context.out, keys)?, roots });
     }
-    let mut policy = own_policy(context, proof);
+    let mut policy = own_policy(context, proof)?;
     let own = context.config().and_then(|config| file::witnesses(&config.root));
     for witness in own.map(|own| own.all).unwrap_or_default() {
         // `witness list` reports settings that cannot be used.
@@ -103,13 +105,17 @@ fn read_policy(out: &Terminal, path: &Path) -> Result<Policy> {
     Policy::parse(&text).map_err(|e| Error::new(Kind::Usage, format!("{}: {e}", path.display())))
 }
 
-/// Inside a root folder, the key of its log is trusted.
-fn own_policy(context: &Context, proof: &str) -> Policy {
+/// Inside a root folder, the key of its log is trusted. Under stake every member has that key, so only the stake key is.
+fn own_policy(context: &Context, proof: &str) -> Result<Policy> {
+    let Ok(root) = context.config().map(|config| Root::new(&config.root)) else { return Ok(Policy::default()) };
+    if root.stake_keys().exists() {
+        return read_policy(&context.out, &root.stake_keys());
+    }
     // A verifier key contains the name of its log, which is the first line of the checkpoint. The last block has the signatures.
     let origin = proof.rsplit("\n\n").nth(1).and_then(|body| body.lines().next());
-    let key = context.config().ok().and_then(|config| LogKey::load(&Root::new(&config.root).log_key()).ok());
+    let key = LogKey::load(&root.log_key()).ok();
     let own = origin.zip(key).map(|(origin, key)| Vkey { name: origin.to_owned(), key: key.public() });
-    Policy::of_logs(own.into_iter().collect())
+    Ok(Policy::of_logs(own.into_iter().collect()))
 }
 
 fn read(path: &Path) -> Result<Vec<u8>> {
@@ -129,7 +135,7 @@ fn read_text(path: &Path) -> Result<String> {
 fn show(out: &Terminal, file: &Path, dated: &DatedVerdict) -> Result<()> {
     let verdict = &dated.verdict;
     let verified = &verdict.verified;
-    out.line(&format!("{} {}: {}", out.mark(true), file.display(), finding(verdict)))?;
+    out.line(&format!("{} {}: {}", out.mark(true), file.display(), finding(dated)))?;
     if let Some(token) = &verified.token {
         out.line(&format!("  owned by {} at block {}", token.owner, token.block))?;
         token.users.iter().try_for_each(|user| out.line(&format!("  lent to {}", token::loan(user))))?;
@@ -143,6 +149,9 @@ fn show(out: &Terminal, file: &Path, dated: &DatedVerdict) -> Result<()> {
         out.line(&format!("  {is} {}/{} at block {}", state.bucket, state.path.text(), state.block))?;
     }
     limits(verdict).try_for_each(|limit| out.line(&format!("! {limit}")))?;
+    if dated.certified.as_ref().is_some_and(|block| block.entry == EntryPlace::BeforeSwitch) {
+        out.line("! this is from before the switch to stake, when the machines still trusted one another")?;
+    }
     times::show(out, dated)?;
     warn_of_signer(out, verified.signer, &verified.keys);
     Ok(())
@@ -157,17 +166,38 @@ pub(super) fn warn_of_signer(out: &Terminal, signer: &str, keys: &[String]) {
     }
 }
 
+/// Warn if only one of the proof and the policy is of a chain under stake.
+pub(super) fn warn_of_log_key(out: &Terminal, proof: &str, policy: &Policy, (signer, log): (&str, &str)) {
+    match policy.has_stake_for(log) {
+        true if signer == "unchecked" => {
+            out.warn("the voters of the stake key have not signed this, and the key of the log is not enough");
+            out.hint("if the proof is from before the switch to stake, ask for a new one");
+        }
+        false if signer == "trusted" && proof_check::claims_stake(proof) => {
+            out.warn("this log votes by stake, and one member can fool a policy that has only the key of the log");
+            out.hint("get the stake key from its members: wizefs nodes --policy prints it");
+        }
+        _ => {}
+    }
+}
+
 /// What the tick stands for.
-fn finding(Verdict { verified, compared, .. }: &Verdict) -> String {
+fn finding(DatedVerdict { verdict: Verdict { verified, compared, .. }, certified, .. }: &DatedVerdict) -> String {
+    let up_to = certified.as_ref().map_or_else(String::new, |block| format!(", up to {}", times::signed(block)));
     let start = match (*compared, verified.range) {
-        ("checkpoint", _) => return format!("the log of {} entries continues it", verified.log_size),
+        ("checkpoint", _) => return format!("the log of {} entries continues it{up_to}", verified.log_size),
         ("absence", _) => "does not exist; ".to_owned(),
         (_, Some((first, last))) => format!("bytes {first}-{last} of "),
         _ => String::new(),
     };
-    match verified.op.as_ref().zip(verified.time.as_ref()) {
-        Some((op, time)) => format!("{start}{op} {} on {time}, by the owner's clock", verified.path.text()),
-        None => format!("{start}as recorded in the log of {} entries", verified.log_size),
+    let path = verified.path.text();
+    match (verified.op.as_ref().zip(verified.time.as_ref()), certified.as_ref().zip(verified.author.as_ref())) {
+        (Some((op, _)), Some((block @ CertifiedBlock { entry, .. }, author))) => {
+            let place = if *entry == EntryPlace::In { "in" } else { "before" };
+            format!("{start}{op} {path} by {author}, {place} {}", times::signed(block))
+        }
+        (Some((op, time)), None) => format!("{start}{op} {path} on {time}, by the owner's clock"),
+        (None, _) => format!("{start}as recorded in the log of {} entries{up_to}", verified.log_size),
     }
 }
 

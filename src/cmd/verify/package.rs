@@ -1,6 +1,6 @@
 //! `wizefs verify --export`: checks a package of evidence, and prints the verdict.
 
-use super::offline::{Trusted, trusted, warn_of_signer};
+use super::offline::{Trusted, trusted, warn_of_log_key, warn_of_signer};
 use super::{Args, times};
 use crate::api::{Confirmation, PackageFacts, PackageVerdict, PackageWitness};
 use crate::cmd::Context;
@@ -16,13 +16,14 @@ pub(super) fn run(context: &Context, args: &Args, path: &Path) -> Result<u8> {
     let out = &context.out;
     let before = args.before.as_deref().map(When::parse_start).transpose()?;
     let source = Source::open(path, &|| args.pass.read(&path.display().to_string()))?;
-    let Trusted { policy, roots } = trusted(context, args, &source.proof()?)?;
+    let proof = source.proof()?;
+    let Trusted { policy, roots } = trusted(context, args, &proof)?;
     let progress = Progress::start(out, format!("checking {}", path.display()), Measure::Bytes, None);
     let counter = progress.counter();
     let mut verdict = package::check(&source, &policy, &roots, &counter)?;
     drop(progress);
     let confirmed = verdict.confirmed.as_ref().and_then(|one| one.time.parse().ok());
-    let unmet = before.filter(|before| confirmed.is_none_or(|confirmed: jiff::Timestamp| confirmed > *before));
+    let unmet = before.filter(|before| !times::is_before(*before, confirmed, verdict.certified.as_ref()));
     if unmet.is_some() {
         (verdict.ok, verdict.exit) = (false, Kind::Untrusted.exit());
     }
@@ -31,6 +32,7 @@ pub(super) fn run(context: &Context, args: &Args, path: &Path) -> Result<u8> {
     }
     if !out.quiet {
         show(out, &verdict, confirmed)?;
+        warn_of_log_key(out, &proof, &policy, (verdict.signer, &verdict.log));
     }
     if let Some(before) = unmet {
         out.alert(&format!("no trusted witness confirms the last change before {before}"));
@@ -66,6 +68,9 @@ fn show(out: &Terminal, verdict: &PackageVerdict, confirmed: Option<jiff::Timest
     out.line(&format!("  last changed on {time} and exported on {}, by the owner's clock", verdict.exported))?;
     missing.iter().try_for_each(|path| out.line(&format!("{} left out: {path}", out.mark(false))))?;
     limits(&verdict.facts).try_for_each(|limit| out.line(&format!("! {limit}")))?;
+    if let Some(block) = &verdict.certified {
+        out.line(&format!("{} these files existed by {}", out.mark(true), times::signed(block)))?;
+    }
     if let Some(one) = &verdict.confirmed {
         out.line(&format!("{} these files existed by {}, says {}", out.mark(true), one.time, times::name_of(one)))?;
     }
@@ -79,6 +84,7 @@ fn show(out: &Terminal, verdict: &PackageVerdict, confirmed: Option<jiff::Timest
     }
     time.parse()
         .ok()
+        .filter(|_| confirmed.is_some() || verdict.certified.is_none())
         .and_then(|own| times::doubt(own, confirmed))
         .map_or(Ok(()), |doubt| out.line(&format!("! {doubt}")))?;
     warn_of_signer(out, verdict.signer, &verdict.keys);

@@ -1,11 +1,24 @@
-//! Prints what witnesses say about the time of a proof.
+//! Prints what witnesses and voters say about the time of a proof.
 
-use crate::api::{Confirmation, DatedVerdict};
+use crate::api::{CertifiedBlock, Confirmation, DatedVerdict};
 use crate::error::Result;
 use crate::terminal::{Terminal, count};
-use jiff::Timestamp;
+use jiff::{SignedDuration, Timestamp};
 
 const DAY_SECONDS: i64 = 86_400;
+/// A voter refuses a block whose time is further than this from its clock.
+const VOTER_TOLERANCE: SignedDuration = SignedDuration::from_secs(30);
+
+/// Whether a trusted witness or the voters say that the entry existed at the time `before`.
+pub(super) fn is_before(before: Timestamp, confirmed: Option<Timestamp>, block: Option<&CertifiedBlock>) -> bool {
+    let voted = block.and_then(|block| block.time.parse::<Timestamp>().ok()?.checked_add(VOTER_TOLERANCE).ok());
+    confirmed.into_iter().chain(voted).any(|time| time <= before)
+}
+
+/// A block and its signers, as a part of a sentence.
+pub(super) fn signed(CertifiedBlock { block, time, percent, .. }: &CertifiedBlock) -> String {
+    format!("block {block} of {time}, signed by {percent} % of the stake")
+}
 
 /// The earliest time that a trusted witness confirms.
 pub(super) fn confirmed(dated: &DatedVerdict) -> Option<Timestamp> {
@@ -23,7 +36,9 @@ pub(super) fn show(out: &Terminal, dated: &DatedVerdict) -> Result<()> {
             }
         })?;
     }
-    let own = dated.verdict.verified.time.as_deref().and_then(|time| time.parse().ok());
+    // The time of a certified block is printed instead of the owner's.
+    let own = dated.verdict.verified.time.as_deref().filter(|_| dated.certified.is_none());
+    let own = own.and_then(|time| time.parse().ok());
     own.and_then(|own| doubt(own, confirmed(dated))).map_or(Ok(()), |doubt| out.line(&format!("! {doubt}")))
 }
 
@@ -48,6 +63,17 @@ pub(super) fn doubt(own: Timestamp, confirmed: Option<Timestamp>) -> Option<Stri
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_certified_block_counts_thirty_seconds_later() {
+        let time = "2026-12-25T09:00:00Z".to_owned();
+        let block = CertifiedBlock { block: 1, time, percent: 75, entry: crate::api::EntryPlace::In };
+        let check =
+            |before: &str, witness: &str| is_before(before.parse().unwrap(), witness.parse().ok(), Some(&block));
+        assert!(check("2026-12-25T09:00:30Z", "") && !check("2026-12-25T09:00:29Z", ""));
+        assert!(check("2026-12-25T09:00:30Z", "2027-01-01T00:00:00Z"));
+        assert!(check("2026-01-01T00:00:00Z", "2025-01-01T00:00:00Z"));
+    }
 
     #[test]
     fn more_than_a_day_between_the_two_times_is_named() {

@@ -1,0 +1,40 @@
+//! Finds what the voters of a chain under stake have signed in a proof.
+
+use super::{damaged, dated_part};
+use crate::api::{self, CertifiedBlock, EntryPlace};
+use crate::error::Result;
+use wizefs_ledger::stake::{Certified, StakeKey};
+use wizefs_ledger::{ConsistencyFile, Policy, Trust};
+
+/// The signed checkpoint in a proof of any kind, and the index of its entry. A proof of growth has no entry.
+fn note_in(proof: &str) -> Option<(String, Option<u64>)> {
+    match ConsistencyFile::is_one(proof) {
+        true => ConsistencyFile::parse(proof).ok().map(|growth| (growth.checkpoint, None)),
+        false => dated_part(proof).map(|dated| (dated.checkpoint, Some(dated.index))),
+    }
+}
+
+/// Whether a proof says that it comes from a chain under stake.
+pub(crate) fn claims_stake(proof: &str) -> bool {
+    note_in(proof).is_some_and(|(note, _)| StakeKey::is_claimed_in(&note))
+}
+
+/// The block of a proof, if the policy trusts it because of a stake key. It says nothing unless the rest of the proof is valid.
+///
+/// # Errors
+/// [`crate::error::Kind::Damaged`] if the line of that key is wrong.
+pub(crate) fn certified(proof: &str, policy: &Policy) -> Result<Option<CertifiedBlock>> {
+    let is_trusted = |(note, _): &(String, _)| matches!(policy.judge(note), Ok(Trust::Trusted(_)));
+    let Some((note, index)) = note_in(proof).filter(is_trusted) else { return Ok(None) };
+    let describe = |Certified { header, percent, switched_at, .. }| CertifiedBlock {
+        block: header.height,
+        time: api::time_of(header.time_us / 1_000_000 * 1_000_000),
+        percent,
+        entry: match index {
+            Some(index) if index < switched_at => EntryPlace::BeforeSwitch,
+            Some(index) if index >= header.first_index => EntryPlace::In,
+            _ => EntryPlace::Earlier,
+        },
+    };
+    Ok(policy.certified(&note).map_err(|e| damaged(e.to_string()))?.map(describe))
+}
