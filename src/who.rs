@@ -146,14 +146,28 @@ impl Attribution {
             }
             batch.rows.insert(count_row, (count + 1).to_be_bytes().to_vec());
         }
-        let blind = crate::random::text().map_err(|error| LedgerError::Store(error.into()))?;
-        let value = serde_json::to_vec(&WhoRecord { blind, by }).unwrap_or_default();
-        let id = WhoRecord::id(&value);
+        let (id, value) = self.new_record(by)?;
         let pairs =
             Pair::setting(&[WHO_KEY, &id].concat(), Some(&value)).map_err(|why| LedgerError::Refused(why.into()))?;
         batch.drafts.extend(pairs.into_iter().map(|pair| Draft { time_us, statement: Statement::KeyValue(pair) }));
         batch.rows.insert(id_row, id.to_vec());
         Ok(id)
+    }
+
+    /// The id and the value of a new record. Under stake, an id must begin with the low byte of the node's number. That holds from
+    /// rules 2 on, because a record may be pending at the switch.
+    fn new_record(&self, by: Vec<api::Actor>) -> Result<([u8; 8], Vec<u8>)> {
+        let nodes = self.ledger.nodes().filter(|nodes| nodes.list.len() > 1 && nodes.rules >= 2);
+        let start = nodes.and_then(|nodes| Some(nodes.of(self.ledger.own().public())?.number.to_le_bytes()[0]));
+        let mut record = WhoRecord { blind: String::new(), by };
+        loop {
+            record.blind = crate::random::text().map_err(|error| LedgerError::Store(error.into()))?;
+            let value = serde_json::to_vec(&record).map_err(|error| LedgerError::Refused(error.to_string()))?;
+            let id = WhoRecord::id(&value);
+            if start.is_none_or(|start| id[0] == start) {
+                return Ok((id, value));
+            }
+        }
     }
 
     /// The transaction of the record with this id, unless that is erased.

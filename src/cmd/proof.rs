@@ -21,6 +21,7 @@ use wizefs_ledger::{Policy, ProofFile, StateProof, Transaction, Trust};
 #[command(after_help = format!("\
 A proof is a C2SP tlog-proof: the signed transaction, its place in the log, and a signed checkpoint. To check it, somebody needs the \
 file, the proof and the verifier key of the log (wizefs status --json): wizefs verify FILE --proof PROOF --policy KEYS
+Under stake, KEYS must have the stake key instead (wizefs nodes --policy).
 
 {}
 

@@ -195,12 +195,15 @@ impl<'a> Witnesses<'a> {
         self.list()
     }
 
-    /// A C2SP `tlog-policy` that demands the key of the log, a majority of its nodes, and a majority of its cosigners.
+    /// A C2SP `tlog-policy` that demands the key of the log, a majority of its nodes, and a majority of its cosigners. Under stake,
+    /// the stake key takes the place of the first two.
     fn policy(&self) -> Result<String> {
-        let mut groups = Vec::from_iter(Cluster::of(self.node).cosigners().map(|nodes| ("group:nodes", nodes)));
+        let cluster = Cluster::of(self.node);
+        let nodes = cluster.cosigners().filter(|_| !self.node.ledger().is_staked());
+        let mut groups = Vec::from_iter(nodes.map(|nodes| ("group:nodes", nodes)));
         let cosigners: Vec<_> = self.all()?.into_iter().filter_map(|one| Some((one.name, one.key?))).collect();
         groups.extend((!cosigners.is_empty()).then_some(("group:cosigners", cosigners)));
-        let mut text = format!("log {}\n", self.node.ledger().vkey());
+        let mut text = format!("log {}\n", cluster.proof_key()?);
         text.extend(groups.iter().map(|(group, members)| majority_group(group, members)));
         Ok(match &groups[..] {
             [] => text + "quorum none\n",

@@ -449,6 +449,12 @@ impl Node {
         Ok(api::Synced { v: api::V, height, transactions, open_writers, hashing })
     }
 
+    /// Record the last changes of a bucket, and leave them pending. Returns the files that are still being written.
+    pub(super) fn sync_unsealed(&self, name: &BucketName) -> Result<Vec<String>> {
+        let mut unhashed = Unhashed::default();
+        self.sync_bucket(name, &mut unhashed).map(|()| unhashed.open_writers)
+    }
+
     /// The name of a bucket, if another node is its home now.
     fn taken_over(&self, id: &wizefs_ledger::BucketId) -> Result<Option<String>> {
         let known = self.ledger.bucket(id).map_err(errors::ledger)?;

@@ -68,8 +68,8 @@ struct ProofQuery {
 
 async fn prove(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): QueryParams<ProofQuery>) -> Response {
     let ProofQuery { state, open, first, at } = query;
-    let request = ProofRequest { state, open, first };
     answer(move || {
+        let request = ProofRequest { state, open, first, newest: Witnesses::of(&node).are_used()? };
         let (name, path) = target(&uri)?;
         let mut dated = match at {
             Some(when) => PastProof::of(&node, &tree_at(&node, &name, &when)?, &path).answer(request),

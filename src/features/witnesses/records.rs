@@ -12,6 +12,8 @@ use wizefs_ledger::{Body, Draft, Envelope, Logged, Pair, Standing, Statement, St
 
 /// The most entries that are read to count the changes among them.
 const MAX_READ: u64 = 1000;
+/// The longest name in the key of a statement. A package with a longer one is invalid.
+const MAX_NAME: usize = 64;
 
 /// The newest statement of a witness.
 #[derive(Debug, Clone, Copy, Default)]
@@ -50,16 +52,43 @@ fn key(name: &str, size: u64) -> Vec<u8> {
     [&prefix(name)[..], &size.to_be_bytes()].concat()
 }
 
-/// Rewards and statements of witnesses are no changes, or a node would never stop asking.
+/// Rewards, skips and statements of witnesses are no changes, or a node would never stop asking.
 fn is_change(logged: &Logged) -> bool {
     let Some(transaction) = &logged.transaction else { return true };
     match transaction.body() {
         Some(Body::KeyValue(pair)) => !pair.key.starts_with(TIME_KEY),
-        _ => !matches!(transaction.envelope, Envelope::Coinbase(_)),
+        Some(body) => !body.is_skip(),
+        None => !matches!(transaction.envelope, Envelope::Coinbase(_)),
     }
 }
 
 impl Witnesses<'_> {
+    /// The name under which the statements of a witness are stored. Under stake, each node has the names that begin with its number.
+    fn stored_name(&self, name: &str) -> String {
+        match Cluster::of(self.node).own_number().filter(|_| self.node.ledger().is_staked()) {
+            Some(number) => format!("{number}.{name}").chars().take(MAX_NAME).collect(),
+            None => name.to_owned(),
+        }
+    }
+
+    /// Whether another node has stated a value under stake. It may have made it up, to spoil the proofs of this one.
+    fn is_of_other_member(&self, stored: &StoredValue) -> Result<bool> {
+        let ledger = self.node.ledger();
+        let Some(Logged { block: Some(height), transaction: Some(stated), .. }) = self.node.logged(&stored.txid)?
+        else {
+            return Ok(false);
+        };
+        let is_staked = ledger.block(height).map_err(errors::ledger)?.is_some_and(|block| block.header.is_staked());
+        let wallet = stated.author().filter(|_| is_staked).map(|key| ledger.first_key(key));
+        Ok(wallet.transpose().map_err(errors::ledger)?.is_some_and(|wallet| wallet != *ledger.own().public()))
+    }
+
+    /// Whether this node asks witnesses, or has stored statements of its own.
+    pub(crate) fn are_used(&self) -> Result<bool> {
+        let own = [TIME_KEY, self.stored_name("").as_bytes()].concat();
+        Ok(self.all().is_ok_and(|all| !all.is_empty()) || self.nearest(&own, &own, Direction::Forward)?.is_some())
+    }
+
     /// The nearest value from a key on whose key has this prefix.
     fn nearest(&self, prefix: &[u8], from: &[u8], direction: Direction) -> Result<Option<(Vec<u8>, StoredValue)>> {
         let found = self.node.ledger().nearest_value(from, direction).map_err(errors::ledger)?;
@@ -67,7 +96,10 @@ impl Witnesses<'_> {
     }
 
     pub(super) fn last_statement(&self, name: &str) -> Result<Option<Last>> {
-        let Some((key, stored)) = self.nearest(&prefix(name), &key(name, u64::MAX), Direction::Backward)? else {
+        let stored_name = self.stored_name(name);
+        let Some((key, stored)) =
+            self.nearest(&prefix(&stored_name), &key(&stored_name, u64::MAX), Direction::Backward)?
+        else {
             return Ok(None);
         };
         let time_us = self.node.logged(&stored.txid)?.map_or(0, |logged| logged.time_us);
@@ -75,10 +107,12 @@ impl Witnesses<'_> {
         Ok(time_key_parts(&key).map(|(_, size)| Last { size, time_us }).filter(|last| last.size >= added_at))
     }
 
-    /// The oldest statement under a name about a log of at least this size.
+    /// The oldest statement about a log of at least this size: of a current witness, or else under a stored name.
     fn statement_from(&self, name: &str, size: u64, is_current: bool) -> Result<Option<Record>> {
-        let Some((key, stored)) = self.nearest(&prefix(name), &key(name, size), Direction::Forward)? else {
-            return Ok(None);
+        let stored_name = if is_current { self.stored_name(name) } else { name.to_owned() };
+        let (key, stored) = match self.nearest(&prefix(&stored_name), &key(&stored_name, size), Direction::Forward)? {
+            Some((key, stored)) if !self.is_of_other_member(&stored)? => (key, stored),
+            _ => return Ok(None),
         };
         let record = |(_, size)| Record {
             name: name.to_owned(),
@@ -97,13 +131,19 @@ impl Witnesses<'_> {
             found.extend(self.statement_from(name, self.contact(name)?.added_at.max(index + 1), true)?);
         }
         let mut from = TIME_KEY.to_vec();
-        while let Some((first, _)) = self.nearest(TIME_KEY, &from, Direction::Forward)? {
+        while let Some((first, stored)) = self.nearest(TIME_KEY, &from, Direction::Forward)? {
+            // Another member may have stored any number of names. They all begin with its number and a dot, and '/' follows '.'.
+            if let Some(dot) = first.iter().position(|byte| *byte == b'.')
+                && self.is_of_other_member(&stored)?
+            {
+                from = [&first[..dot], b"/"].concat();
+                continue;
+            }
             let Some((name, _)) = time_key_parts(&first) else {
                 from = [&first[..], b"\0"].concat();
                 continue;
             };
-            let is_new =
-                |record: &Record| found.iter().all(|other| (&other.name, other.size) != (&record.name, record.size));
+            let is_new = |record: &Record| found.iter().all(|other| other.txid != record.txid);
             found.extend(self.statement_from(name, index + 1, false)?.filter(is_new));
             from = [&key(name, u64::MAX)[..], b"\0"].concat();
         }
@@ -145,7 +185,7 @@ impl Witnesses<'_> {
     /// Record a statement, unless this witness has one for this size. Without a majority of the nodes it is given up, because
     /// all later proofs would wait for it.
     pub(super) fn record(&self, name: &str, size: u64, statement: &[u8]) -> Result<()> {
-        let (ledger, key) = (self.node.ledger(), key(name, size));
+        let (ledger, key) = (self.node.ledger(), key(&self.stored_name(name), size));
         if ledger.standing() == Standing::Together && !Cluster::of(self.node).try_for_newest() {
             return Err(Error::new(
                 Kind::NotFinal,

@@ -36,7 +36,7 @@ pub struct LastWitnessed {
 impl Node {
     /// Make a proof of the state, which needs the next block. `prove` gets the function that waits for a block of several nodes.
     pub(crate) fn with_next_block<T>(&self, prove: impl FnOnce(&dyn Fn(u64)) -> Result<T, LedgerError>) -> Result<T> {
-        Cluster::of(self).try_for_newest();
+        self.have_certified_block()?;
         let failed = Cell::new(None);
         let proven = prove(&|height| {
             if self.ledger.tip().header.height < height {
@@ -46,6 +46,14 @@ impl Node {
         // A node that is alone may have sealed the block itself.
         self.sealer.announce(self);
         proven.map_err(|error| failed.take().unwrap_or_else(|| errors::ledger(error)))
+    }
+
+    /// The block of the switch to stake has no certificate, so proofs need one more.
+    fn have_certified_block(&self) -> Result<()> {
+        if self.ledger.is_staked() && !self.ledger.tip().header.is_staked() {
+            self.seal_empty_block()?;
+        }
+        Ok(())
     }
 }
 
@@ -76,6 +84,8 @@ pub(crate) struct ProofRequest {
     pub(crate) open: bool,
     /// Prove the oldest put since which the content is unchanged.
     pub(crate) first: bool,
+    /// Use the newest checkpoint also under stake, because witnesses confirm only a later one than that of the transaction.
+    pub(crate) newest: bool,
 }
 
 /// A transaction that is to be proven, and the state proof that goes with it. One of them is there.
@@ -150,11 +160,18 @@ impl ProofRequest {
     fn subject(self, node: &Node, name: &BucketName, path: &BucketPath) -> Result<Subject> {
         let bucket = node.bucket(name)?;
         self.check(name, path, bucket.keys.is_some())?;
-        if node.sync(Some(name), false)?.open_writers.contains(&format!("{name}/{path}")) {
+        // Under stake, no other member can prevent the proof of a final change, so other changes may stay pending.
+        let may_leave_pending = node.ledger.is_staked() && !self.state;
+        let open_writers =
+            if may_leave_pending { node.sync_unsealed(name)? } else { node.sync(Some(name), false)?.open_writers };
+        if open_writers.contains(&format!("{name}/{path}")) {
             return Err(unhashed(name, path));
         }
         let (id, path_there) = (bucket.id, bucket.tree_path(path)?);
-        let prove_state = || node.with_next_block(|wait| node.ledger.prove_state_waiting(&id, &path_there, wait));
+        let prove_state = || {
+            Cluster::of(node).try_for_newest();
+            node.with_next_block(|wait| node.ledger.prove_state_waiting(&id, &path_there, wait))
+        };
         let state = self.state.then(prove_state).transpose()?;
         let entry = match &state {
             Some(state) => state.check().map_err(|e| Error::new(Kind::LedgerDamaged, e.to_string()))?.entry,
@@ -170,15 +187,21 @@ impl ProofRequest {
         if txid.is_none() && state.is_none() {
             return Err(unproven(name, path, entry.is_some()));
         }
+        let logged = txid.filter(|_| may_leave_pending).map(|txid| node.logged(&txid)).transpose()?.flatten();
+        if logged.is_some_and(|logged| logged.index.is_none()) {
+            node.seal()?;
+        }
         Ok(Subject { txid, state, entry, stored_path: path_there, keys: bucket.keys.clone() })
     }
 
     fn prove(self, node: &Node, name: &BucketName, path: &BucketPath, subject: Subject) -> Result<api::Proof> {
         let Subject { txid, state, keys, .. } = subject;
         let open = self.open.then(|| opening(node, name, path, txid, keys.as_deref())).transpose()?;
+        node.have_certified_block()?;
         let made = txid.map(|txid| match &state {
             Some(state) => node.ledger.prove_beside(&txid, state),
-            None => node.ledger.prove(&txid),
+            None if self.newest => node.ledger.prove(&txid),
+            None => node.ledger.prove_earliest(&txid),
         });
         let pending = || Error::new(Kind::Busy, format!("the last change of {name}/{path} is still pending"));
         let proof = made.map(|made| made.map_err(errors::ledger)?.ok_or_else(pending)).transpose()?;
@@ -320,7 +343,7 @@ impl Node {
     /// # Errors
     /// As there; [`Kind::Unsupported`] if the file is not encrypted.
     pub fn prove_opened(&self, name: &BucketName, path: &BucketPath, state: bool) -> Result<api::Proof> {
-        let request = ProofRequest { state, open: true, first: false };
+        let request = ProofRequest { state, open: true, ..ProofRequest::default() };
         request.prove(self, name, path, request.subject(self, name, path)?)
     }
 
@@ -368,6 +391,7 @@ impl Node {
         if old > size {
             return Err(Error::new(Kind::Usage, format!("the log has {size} entries, not {old}")));
         }
+        self.have_certified_block()?;
         let proof = self.ledger.prove_since(old).map_err(errors::ledger)?;
         Ok(api::Consistency { v: api::V, old, proof: proof.to_text() })
     }

@@ -1,12 +1,14 @@
 //! Cosignatures: each node signs checkpoints that match its own log, so that no node can rewrite the log unnoticed.
 
 use super::Cluster;
+use crate::config;
 use crate::error::{Error, Kind, Result};
 use crate::node::errors;
 use crate::peer::PeerKeys;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use tokio::task::JoinSet;
 use wizefs_ledger::checkpoint::cosigner_key;
+use wizefs_ledger::stake::StakeKey;
 use wizefs_ledger::{Checkpoint, NodeRecord, Nodes};
 
 /// How long a proof waits for the other nodes.
@@ -46,7 +48,8 @@ impl Cluster<'_> {
         let own = self.cosign(&note);
         let lines = self.runtime().map(|runtime| runtime.block_on(self.ask_to_cosign(&nodes, &note)));
         let lines: Vec<String> = own.into_iter().chain(lines.unwrap_or_default()).collect();
-        if lines.len() < majority(&nodes) {
+        // Under stake, only other tools need these lines.
+        if lines.len() < majority(&nodes) && !nodes.is_staked() {
             tracing::warn!(
                 signed = lines.len(),
                 nodes = nodes.list.len(),
@@ -87,32 +90,73 @@ impl Cluster<'_> {
         lines
     }
 
-    /// The names of the nodes in a policy, with the keys of their cosignatures. `None` on a node that is alone.
+    /// The names of the nodes in a policy, with the keys of their cosignatures. Under stake, these are the voters. `None` on a node
+    /// that is alone.
     pub(crate) fn cosigners(&self) -> Option<Vec<(String, String)>> {
         let nodes = self.node.ledger.nodes().filter(|nodes| nodes.list.len() > 1)?;
         let origin = wizefs_ledger::checkpoint::origin(&self.node.ledger.chain_id());
         let key = |node: &NodeRecord| cosigner_key(&witness_name(&origin, node), &node.cosigner_key);
-        Some(nodes.list.iter().map(|node| (format!("node:{}", node.name), key(node))).collect())
+        let counted = nodes.list.iter().filter(|node| node.stake > 0 || !nodes.is_staked());
+        Some(counted.map(|node| (format!("node:{}", node.name), key(node))).collect())
     }
 
-    /// Get a C2SP `tlog-policy` with the log's key, and a majority of the nodes as witnesses.
+    /// Get the key that checks all proofs, if the chain votes by stake.
+    pub(crate) fn stake_key(&self) -> Result<Option<StakeKey>> {
+        self.node.ledger.stake_key().map_err(errors::ledger)
+    }
+
+    /// Get the key that others need for the proofs of this chain: the stake key, or else that of the log.
+    pub(crate) fn proof_key(&self) -> Result<String> {
+        Ok(self.stake_key()?.map_or_else(|| self.node.ledger.vkey(), |key| key.to_string()))
+    }
+
+    /// Keep the stake key in the root folder, where `verify` finds it without a node. Remove it if the chain has none.
+    pub(crate) fn save_stake_key(&self) -> Result<()> {
+        let path = self.node.root.stake_keys();
+        match self.stake_key()?.map(|key| format!("{key}\n")) {
+            Some(line) if std::fs::read(&path).is_ok_and(|saved| saved == line.as_bytes()) => Ok(()),
+            Some(line) => config::save(&path, line.as_bytes(), 0o644),
+            None if !path.exists() => Ok(()),
+            None => std::fs::remove_file(&path)
+                .map_err(|e| Error::io(Kind::ConfigSave, format!("cannot remove {}", path.display()), &e)),
+        }
+    }
+
+    /// Get the policy for the proofs of this chain: the line of the stake key, or else [`Cluster::c2sp_policy`].
+    ///
+    /// # Errors
+    /// As there.
+    pub(crate) fn policy(&self) -> Result<String> {
+        self.stake_key()?.map_or_else(|| self.c2sp_policy(), |key| Ok(format!("{key}\n")))
+    }
+
+    /// Get a C2SP `tlog-policy` with the log's key, and a majority of the nodes as witnesses. Under stake it needs so many voters that
+    /// they have more than two thirds of the stake, whichever they are.
     ///
     /// # Errors
     /// [`Kind::Refused`] on a node that is alone.
-    pub(crate) fn policy(&self) -> Result<String> {
+    pub(crate) fn c2sp_policy(&self) -> Result<String> {
         let nodes = self.cosigners().ok_or_else(|| {
             let error = Error::new(Kind::Refused, "only this machine keeps the history, so nobody cosigns it");
             error.hint("its verifier key is a policy: wizefs status --json shows it as vkey")
         })?;
-        Ok(format!("log {}\n{}quorum majority\n", self.node.ledger.vkey(), majority_group("majority", &nodes)))
+        let group = match self.node.ledger.voters() {
+            Some(voters) => group_of("majority", voters.list.len() - voters.may_fail(), &nodes),
+            None => majority_group("majority", &nodes),
+        };
+        Ok(format!("log {}\n{group}quorum majority\n", self.node.ledger.vkey()))
     }
 }
 
 /// The lines of a policy that define these witnesses, and a group that needs most of them.
 pub(crate) fn majority_group(group: &str, witnesses: &[(String, String)]) -> String {
+    group_of(group, witnesses.len() / 2 + 1, witnesses)
+}
+
+fn group_of(group: &str, needed: usize, witnesses: &[(String, String)]) -> String {
     let lines: String = witnesses.iter().map(|(name, key)| format!("witness {name} {key}\n")).collect();
     let names: Vec<&str> = witnesses.iter().map(|(name, _)| name.as_str()).collect();
-    format!("{lines}group {group} {} {}\n", names.len() / 2 + 1, names.join(" "))
+    format!("{lines}group {group} {needed} {}\n", names.join(" "))
 }
 
 /// The number of cosignatures that the policy requires.

@@ -4,6 +4,7 @@ use super::{PastFound, PastTree, is_unhashed};
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::node::chain::proofs::{ProofRequest, Subject, check_range, unproven};
+use crate::node::cluster::Cluster;
 use crate::node::{Node, errors};
 use wizefs_fs::BucketPath;
 use wizefs_ledger::{Entry, LedgerError, StateProof, Transaction, TreePath, TxId};
@@ -115,6 +116,9 @@ impl<'a> PastProof<'a> {
     fn state_after(&self, stored: &TreePath, height: u64) -> Result<StateProof> {
         let PastProof { node, tree, .. } = *self;
         let has_next_block = height < node.ledger.tip().header.height;
+        if !has_next_block {
+            Cluster::of(node).try_for_newest();
+        }
         // With the next block at hand, a refusal is final: waiting for other nodes would not help.
         node.with_next_block(|wait| match node.ledger.prove_state_at(&tree.id, stored, height, wait) {
             Err(LedgerError::Refused(why)) if has_next_block => {
