@@ -1,7 +1,7 @@
 //! Folders as web sites: what `wizefs publish` and `wizefs follow` share.
 //!
 //! A site is the folder that a generator writes, with four more files at the top: `SHA256SUMS` names every other file, the next two
-//! prove it, and the last one has the key of the log.
+//! prove it, and the last one has the key that checks these proofs.
 
 pub mod base;
 pub mod fetch;
@@ -16,7 +16,7 @@ pub const SUMS: &str = "SHA256SUMS";
 pub const PROOF: &str = "SHA256SUMS.proof";
 /// The proof that it was the current version.
 pub const STATE: &str = "SHA256SUMS.proof.state";
-/// The verifier key of the log.
+/// The verifier key of the log, or its stake key.
 pub const KEY: &str = "SHA256SUMS.key";
 
 /// Whether the file at this path is one that wizefs adds to a site.

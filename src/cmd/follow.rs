@@ -1,8 +1,8 @@
 //! `wizefs follow`.
 
 use super::{Context, complete};
-use crate::api::{Buckets, Site, SiteChange, Sites, Standing, V, hex, unhex};
-use crate::client::Client;
+use crate::api::{Buckets, Site, SiteChange, SiteNote, Sites, Standing, V, hex, unhex};
+use crate::client::{Client, segment};
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, escape};
 use crate::proof_check;
@@ -17,7 +17,7 @@ use clap_complete::engine::ArgValueCompleter;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 use std::io::Cursor;
-use wizefs_ledger::{Policy, Vkey};
+use wizefs_ledger::{Checkpoint, Policy, StateProof};
 
 /// The largest site, in bytes.
 const MOST_BYTES: u64 = 1 << 30;
@@ -30,7 +30,8 @@ const MOST_SUMS: usize = MOST_FILES * 256;
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 Everything is fetched and checked before the copy changes. The first key of a site is kept, and later versions must be signed with \
-it. Exit code 26 means that the site is damaged, or older than the copy; 27 that another key has signed it.
+it. Exit code 26 means that the site is damaged, or older than the copy; 27 that another key has signed it, or that it comes \
+from another bucket.
 
 Examples:
   wizefs follow https://blog.example.org/          a copy in the bucket blog
@@ -43,7 +44,7 @@ pub struct Args {
     /// The name of the copy [default: the first part of the host name]
     #[arg(value_name = "NAME", add = ArgValueCompleter::new(complete::buckets))]
     name: Option<String>,
-    /// The verifier key of the site's log, if its owner gave it to you
+    /// The verifier key or stake key of the site's log, if its owner gave it to you
     #[arg(long, value_name = "VKEY", requires = "url")]
     key: Option<String>,
 }
@@ -63,7 +64,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     if let Some(url) = &args.url {
         let fetcher = Fetcher::new(url)?;
         let name = name_of(args, &fetcher)?;
-        let key = args.key.as_deref().map(vkey).transpose()?;
+        let key = args.key.as_deref().map(given_key).transpose()?;
         let done = context.with_node(|client| follow(context, client, fetcher, &name, key, true))?;
         return print_result(context, &done);
     }
@@ -107,8 +108,13 @@ fn name_of(args: &Args, fetcher: &Fetcher) -> Result<BucketName> {
     })
 }
 
-fn vkey(text: &str) -> Result<Vkey> {
-    Vkey::parse(text.trim()).ok_or_else(|| {
+/// The text, if it is the verifier key of a log or a stake key.
+fn key_in(text: &str) -> Option<String> {
+    Policy::of_key(text.trim()).map(|_| text.trim().to_owned())
+}
+
+fn given_key(text: &str) -> Result<String> {
+    key_in(text).ok_or_else(|| {
         let error = Error::new(Kind::Usage, "that is not the verifier key of a log");
         error.hint("its owner finds it in wizefs status --json, and at the top of the site in SHA256SUMS.key")
     })
@@ -162,12 +168,61 @@ struct Version {
     sums: Sums,
     /// The files that prove it, by their names.
     added: [(&'static str, Vec<u8>); 4],
-    key: Vkey,
+    key: String,
+    /// The name of its log.
+    log: String,
+    /// The id of the bucket from which it was published.
+    bucket_id: Option<String>,
+    /// Whether it comes from a chain under stake, but `key` is only that of the log.
+    lacks_stake_key: bool,
     size: u64,
     txid: String,
     time: Option<String>,
     standing: Option<Standing>,
     is_foreign: bool,
+}
+
+impl Version {
+    /// Refuse what does not follow the copy. Under stake, each member can prove a bucket of its own, and an earlier version with the
+    /// newest checkpoint. So the key and the size of the log are not enough.
+    fn expect_after(&self, note: &SiteNote, copied: Option<&StateProof>, from: &str, name: &BucketName) -> Result<()> {
+        let is_of_log = |old: &&StateProof| {
+            Checkpoint::unchecked(&old.coinbase.checkpoint).is_ok_and(|checkpoint| checkpoint.origin == self.log)
+        };
+        let copied = copied.filter(is_of_log);
+        if copied.is_some_and(|old| Some(old.bucket.to_string()) != self.bucket_id) {
+            let text = format!("{from} comes from another bucket than the copy {name}");
+            return Err(Error::new(Kind::Untrusted, text)
+                .hint("ask the owner of the site; if it has a new bucket, follow it under a new name"));
+        }
+        let is_older = note.size.is_some_and(|size| self.size < size)
+            || copied.zip(self.standing.as_ref()).is_some_and(|(old, new)| new.block < old.block);
+        if is_older && note.key.as_ref() == Some(&self.key) {
+            let text = format!("{from} shows an older version than the copy {name} has");
+            return Err(Error::new(Kind::Damaged, text)
+                .hint("the copy stays as it is; ask the owner of the site what happened"));
+        }
+        Ok(())
+    }
+
+    fn warn(&self, context: &Context, from: &str, name: &BucketName) {
+        if self.is_foreign {
+            context.out.alert(&format!("{from}{SUMS} came from outside wizefs, and nobody vouches for it"));
+        }
+        // The key that the site shows does not replace the kept one, because any mirror can make up voters.
+        if self.lacks_stake_key {
+            context.out.alert(&format!("the log of {from} votes by stake, so one member can fool its old key"));
+            context.out.hint(&format!("get the stake key from the owner, then: wizefs follow {from} {name} --key KEY"));
+        }
+    }
+}
+
+/// The state proof of the version that a copy has. It names the bucket and the block of that version.
+fn copied_state(client: &Client, name: &BucketName) -> Result<Option<StateProof>> {
+    match client.text(&format!("/v1/buckets/{}/files/{STATE}", segment(name.as_str().as_bytes()))) {
+        Err(error) if matches!(error.kind, Kind::FileMissing | Kind::Damaged) => Ok(None),
+        text => Ok(StateProof::parse(&text_file::tidy(&text?)).ok()),
+    }
 }
 
 /// With `check_all`, a site without a new version is compared with its sums completely.
@@ -176,23 +231,17 @@ fn follow(
     client: &Client,
     mut fetcher: Fetcher,
     name: &BucketName,
-    key: Option<Vkey>,
+    key: Option<String>,
     check_all: bool,
 ) -> Result<Done> {
     let before = known(client, name)?;
     refuse_other(client, name, before.as_ref())?;
     let note = before.map(|site| site.note).unwrap_or_default();
-    let kept = note.key.as_deref().and_then(Vkey::parse);
+    let kept = note.key.as_deref().and_then(key_in);
     let version = version(&mut fetcher, key.or(kept.clone()))?;
-    if note.size.is_some_and(|size| version.size < size) && kept.as_ref().is_some_and(|kept| *kept == version.key) {
-        let text = format!("{} shows an older version than the copy {name} has", fetcher.address());
-        return Err(
-            Error::new(Kind::Damaged, text).hint("the copy stays as it is; ask the owner of the site what happened")
-        );
-    }
-    if version.is_foreign {
-        context.out.alert(&format!("{}{SUMS} came from outside wizefs, and nobody vouches for it", fetcher.address()));
-    }
+    let copied = if note.filled { copied_state(client, name)? } else { None };
+    version.expect_after(&note, copied.as_ref(), &fetcher.address(), name)?;
+    version.warn(context, &fetcher.address(), name);
     let there = if note.filled { Listing::read(client, name, b"")? } else { Listing::default() };
     let root = context.config()?.root;
     let mut spool = Spool::new(&root)?;
@@ -217,7 +266,7 @@ fn follow(
     }
     filling.sync()?;
     let around = version.standing.and_then(|standing| around(&fetcher, &standing.bucket));
-    let (new_key, size) = (version.key.to_string(), Some(version.size));
+    let (new_key, size) = (version.key.clone(), Some(version.size));
     let noted =
         SiteChange { serve: true, from: Some(from.clone()), key: Some(new_key.clone()), size, around, fill: false };
     change(client, name, &noted)?;
@@ -238,7 +287,7 @@ fn refuse_other(client: &Client, name: &BucketName, site: Option<&Site>) -> Resu
 }
 
 /// Fetch and check what the site says about itself. Without a key, the first one is taken.
-fn version(fetcher: &mut Fetcher, key: Option<Vkey>) -> Result<Version> {
+fn version(fetcher: &mut Fetcher, key: Option<String>) -> Result<Version> {
     let address = fetcher.address();
     let mut text = |path: &str, most: usize| -> Result<Vec<u8>> {
         fetcher.small(path, most)?.ok_or_else(|| {
@@ -250,13 +299,11 @@ fn version(fetcher: &mut Fetcher, key: Option<Vkey>) -> Result<Version> {
     };
     let (sums, proof, state) = (text(SUMS, MOST_SUMS)?, text(PROOF, MOST_PROOF)?, text(STATE, MOST_PROOF)?);
     let shown = text(KEY, MOST_PROOF)?;
-    let key = match key {
-        Some(key) => key,
-        None => Vkey::parse(text_file::tidy(&shown).trim())
-            .ok_or_else(|| Error::new(Kind::Damaged, format!("{address}{KEY} is not a verifier key")).without_hint())?,
-    };
-    let policy = Policy::of_logs(vec![key.clone()]);
-    let verdict = proof_check::current_verdict(&sums, &text_file::tidy(&proof), &text_file::tidy(&state), &policy)
+    let key = key.unwrap_or_else(|| text_file::tidy(&shown).trim().to_owned());
+    let policy = Policy::of_key(&key)
+        .ok_or_else(|| Error::new(Kind::Damaged, format!("{address}{KEY} is not a verifier key")).without_hint())?;
+    let proof_text = text_file::tidy(&proof);
+    let verdict = proof_check::current_verdict(&sums, &proof_text, &text_file::tidy(&state), &policy)
         .map_err(|error| Error::new(error.kind, format!("{address}{SUMS}: {}", error.message)).hint(AGAIN))?;
     let verified = verdict.verified;
     if verified.exit != 0 {
@@ -268,6 +315,9 @@ fn version(fetcher: &mut Fetcher, key: Option<Vkey>) -> Result<Version> {
         sums: sums::parse(&sums)?,
         added: [(PROOF, proof), (STATE, state), (KEY, format!("{key}\n").into_bytes()), (SUMS, sums)],
         key,
+        lacks_stake_key: proof_check::claims_stake(&proof_text) && !policy.has_stake_for(&verified.log),
+        log: verified.log,
+        bucket_id: verified.bucket_id,
         size: verified.log_size,
         txid: verified.txid.unwrap_or_default(),
         time: verified.time,

@@ -1,7 +1,7 @@
 //! `wizefs publish`.
 
 use super::{Context, complete};
-use crate::api::{Proof, Published, Site, SiteChange, SiteChanged, Status, Staying, Stored, V, unhex};
+use crate::api::{NodePolicy, Proof, Published, Site, SiteChange, SiteChanged, Status, Staying, Stored, V, unhex};
 use crate::client::{Client, segment};
 use crate::config::ListenArgs;
 use crate::error::{Error, Kind, Result, listed};
@@ -23,7 +23,8 @@ use std::ffi::OsString;
 use std::io::Cursor;
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Component, Path, PathBuf};
-use wizefs_ledger::{Policy, Vkey};
+use wizefs_ledger::Policy;
+use wizefs_ledger::stake::StakeKey;
 
 /// Serve a folder as a web site, and prove all its pages.
 #[derive(Debug, clap::Args)]
@@ -289,7 +290,7 @@ fn by_half(error: Error, name: &BucketName) -> Error {
 /// Store the sums and their proofs, unless they are there. Returns the transaction of the sums.
 fn prove(client: &Client, filling: &mut Filling<'_>, sums: &Sums) -> Result<String> {
     let (text, name) = (sums::to_text(sums), segment(filling.name().as_str().as_bytes()));
-    let key = client.get::<Status>("/v1/status")?.ledger.vkey;
+    let key = proof_key(client)?;
     let files = format!("/v1/buckets/{name}/files");
     if let Some(txid) = proven(client, &files, &text, &key) {
         filling.sync()?;
@@ -308,11 +309,20 @@ fn prove(client: &Client, filling: &mut Filling<'_>, sums: &Sums) -> Result<Stri
     stored.txid.ok_or_else(missing)
 }
 
+/// The key that checks the proofs of this chain. Under stake, it is the whole policy of the nodes.
+fn proof_key(client: &Client) -> Result<String> {
+    let status: Status = client.get("/v1/status")?;
+    let of_nodes: Option<NodePolicy> = (status.nodes.len() > 1).then(|| client.get("/v1/nodes/policy")).transpose()?;
+    let stake_key = of_nodes.and_then(|of_nodes| StakeKey::parse(of_nodes.policy.trim()));
+    Ok(stake_key.map_or(status.ledger.vkey, |key| key.to_string()))
+}
+
 /// The transaction of these sums, if the bucket has them with valid proofs.
 fn proven(client: &Client, files: &str, text: &[u8], key: &str) -> Option<String> {
     let read = |path: &str| client.text(&format!("{files}/{path}")).ok().and_then(|text| String::from_utf8(text).ok());
-    let policy = Policy::of_logs(vec![Vkey::parse(key)?]);
-    let verified = proof_check::check_current(text, &read(PROOF)?, &read(STATE)?, &policy).ok()?;
+    let policy = Policy::of_key(key)?;
+    let verified =
+        proof_check::check_current(text, &read(PROOF)?, &read(STATE)?, &policy).ok().filter(|it| it.exit == 0)?;
     let is_there = client.text(&format!("{files}/{SUMS}")).is_ok_and(|there| there == text);
     verified.txid.filter(|_| is_there && read(KEY).is_some_and(|there| there.trim_end() == key))
 }

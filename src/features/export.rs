@@ -36,6 +36,8 @@ pub(crate) struct Export {
     is_present: bool,
     /// The bytes of all contents.
     bytes: u64,
+    /// The key that checks the package.
+    key: String,
     /// No version is dropped meanwhile.
     _protection: Protection,
 }
@@ -57,6 +59,21 @@ fn unsigned(error: Error) -> Error {
     }
 }
 
+/// Under stake, only the home and the readers of a bucket may record its export.
+fn expect_right(node: &Node, PastTree { id, name, .. }: &PastTree) -> Result<()> {
+    let (ledger, own) = (node.ledger(), node.ledger().own().public());
+    let is_home = || ledger.bucket(id).map(|bucket| bucket.is_some_and(|bucket| bucket.record.owner == *own));
+    if !ledger.is_staked()
+        || is_home().map_err(errors::ledger)?
+        || ledger.readers(id).map_err(errors::ledger)?.contains(own)
+    {
+        return Ok(());
+    }
+    let error =
+        Error::new(Kind::Refused, format!("under stake, only the home and the readers of {name} can export it"));
+    Err(error.hint(format!("its home names them: wizefs bucket readers {name} NODE")))
+}
+
 impl Export {
     /// Find the moment, and refuse it if a content is not there.
     ///
@@ -65,6 +82,7 @@ impl Export {
     fn new(node: Arc<Node>, (name, path): (&BucketName, &BucketPath), query: &ExportQuery) -> Result<Export> {
         Cluster::of(&node).have_newest().map_err(unsigned)?;
         let then = PastTree::at(&node, name, query.at.as_deref().unwrap_or("now"), &mut |_| ControlFlow::Continue(()))?;
+        expect_right(&node, &then)?;
         // Changes that cannot become final would be missing without a word.
         let is_present = query.at.is_none();
         if is_present && crate::node::past::has_pending(&node, &then.id) {
@@ -72,7 +90,8 @@ impl Export {
         }
         let _protection = Versions::of(&node).protect(&then.id);
         let top = then.existing(&node, path)?;
-        let export = Export { node, then, top, is_partial: query.partial, is_present, bytes: 0, _protection };
+        let key = Cluster::of(&node).proof_key()?;
+        let export = Export { node, then, top, is_partial: query.partial, is_present, bytes: 0, key, _protection };
         Ok(Export { bytes: export.check_contents()?, ..export })
     }
 

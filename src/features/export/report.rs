@@ -193,7 +193,7 @@ impl<'a> Report<'a> {
             ("exported", table::time(api::now_us())),
             ("by", if by.is_empty() { "an unknown user".to_owned() } else { shown(Actor::list(&by).as_bytes()) }),
             ("version", env!("CARGO_PKG_VERSION").to_owned()),
-            ("key", self.export.node.ledger().vkey()),
+            ("key", self.export.key.clone()),
             ("bucket", facts.bucket_id.clone()),
             ("openssl", stamp.map(openssl).unwrap_or_default()),
             (

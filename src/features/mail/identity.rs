@@ -11,6 +11,7 @@ use crate::features::mail::format::keys::Keys;
 use crate::features::mail::format::letter::{Note, NoteKind};
 use crate::features::mail::format::signed::Signed;
 use crate::features::mail::format::{json_line, now, random};
+use crate::node::cluster::Cluster;
 use crate::node::{errors, own_name};
 use jiff::{SignedDuration, Timestamp};
 use wizefs_ledger::Wallet;
@@ -108,6 +109,7 @@ impl Mail<'_> {
             monthly,
             r#box: used.map(|(address, _)| address.to_string()),
             log: self.node.ledger().vkey(),
+            stake: Cluster::of(self.node).stake_key()?.map(|key| key.to_string()),
             time: old.as_ref().map(|old| old.time.clone()).unwrap_or_default(),
         };
         if let Some(old) = old.filter(|old| **old == card) {

@@ -114,7 +114,7 @@ impl Me<'_> {
             store.write(&format!("{DUE}/{end}_{}", note.id), "")?;
         }
         for file in &note.files {
-            let mut content = file.read(&mut letter.files, &letter.card.log).map_err(Refusal::Invalid)?;
+            let mut content = file.read(&mut letter.files, letter.card.proof_key()).map_err(Refusal::Invalid)?;
             let stored = match keeps {
                 true => store.put_pending(&format!("{}/{}", files_of(person, &note.id), file.name), &mut content),
                 false => {

@@ -7,6 +7,7 @@ use crate::error::Result;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha512};
+use wizefs_ledger::stake::StakeKey;
 use wizefs_ledger::{Handover, PublicKey, Vkey};
 
 /// The longest card, in bytes. It has room for more than 400 changes of the key.
@@ -36,6 +37,9 @@ pub(crate) struct Card {
     pub(crate) r#box: Option<String>,
     /// The verifier key of the log.
     pub(crate) log: String,
+    /// The stake key, if the chain votes by stake. `log` is then only for cosigners, because every member has that key.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) stake: Option<String>,
     pub(crate) time: String,
 }
 
@@ -56,11 +60,12 @@ impl Document for Card {
 
     fn fault(&self) -> Option<&'static str> {
         let are_recipients = [&self.age, &self.monthly.age].iter().all(|key| sealing::recipient(key).is_ok());
+        let are_keys = Vkey::parse(&self.log).is_some() && self.stake.iter().all(|key| StakeKey::parse(key).is_some());
         let rules = [
             (self.v == 1, "it needs a newer wizefs"),
             (self.name.len() <= NAME_BYTES, "its name is too long"),
             (self.owns_address() == Some(true), "its key does not belong to its address"),
-            (are_recipients && Vkey::parse(&self.log).is_some(), "one of its keys is malformed"),
+            (are_recipients && are_keys, "one of its keys is malformed"),
             (self.r#box.is_none() || self.box_address().is_some(), "the address of its box is malformed"),
             (self.time.parse::<Timestamp>().is_ok(), "its time is malformed"),
         ];
@@ -69,6 +74,11 @@ impl Document for Card {
 }
 
 impl Card {
+    /// The key that checks the proofs of this person.
+    pub(crate) fn proof_key(&self) -> &str {
+        self.stake.as_ref().unwrap_or(&self.log)
+    }
+
     pub(crate) fn handovers(&self) -> Vec<Handover> {
         self.handovers.iter().map_while(|text| text.parse().ok()).collect()
     }

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use std::io::{self, Cursor, Read};
 use wizefs_fs::{BucketPath, cipher};
-use wizefs_ledger::{Cause, Content, FileOp, Hashes, Policy, ProofFile, Transaction, Trust, Vkey};
+use wizefs_ledger::{Cause, Content, FileOp, Hashes, Policy, ProofFile, Transaction, Trust};
 
 /// The longest name with its folders, in bytes.
 const NAME_BYTES: usize = 1024;
@@ -42,10 +42,10 @@ impl FileNote {
             && self.slice.is_none_or(|length| length <= slice::MOST + (1 << 20))
     }
 
-    /// The size and the hashes in the proof, if the log with this verifier key has signed it.
-    fn recorded(&self, log: &str) -> Option<(u64, Hashes)> {
+    /// The size and the hashes in the proof, if it is valid for this verifier key or stake key.
+    fn recorded(&self, key: &str) -> Option<(u64, Hashes)> {
         let proof = ProofFile::parse(self.proof.as_ref()?).ok()?;
-        let trust = Policy::of_logs(vec![Vkey::parse(log)?]).judge(&proof.checkpoint).ok()?;
+        let trust = Policy::of_key(key)?.judge(&proof.checkpoint).ok()?;
         let proven = proof.check().ok().filter(|_| matches!(trust, Trust::Trusted(_)))?;
         let change = proven.transaction.file().filter(|change| change.is_sealed == self.open.is_some())?;
         let (FileOp::Put(put) | FileOp::Accept(put)) = &change.op else { return None };
@@ -67,10 +67,10 @@ impl FileNote {
         Some(cipher::commitment(&proof_check::opening_of(open).ok()?, &sha256))
     }
 
-    /// Read this file from a letter. `log` is the verifier key of the sender.
-    pub(crate) fn read<'a>(&'a self, letter: &'a mut dyn Read, log: &str) -> Result<Checked<'a>> {
+    /// Read this file from a letter. `key` checks the proofs of the sender.
+    pub(crate) fn read<'a>(&'a self, letter: &'a mut dyn Read, key: &str) -> Result<Checked<'a>> {
         let unproven = || invalid(format!("{} is not what its sender's ledger has recorded", self.name));
-        let recorded = self.proof.as_ref().map(|_| self.recorded(log).ok_or_else(unproven)).transpose()?;
+        let recorded = self.proof.as_ref().map(|_| self.recorded(key).ok_or_else(unproven)).transpose()?;
         let content: Box<dyn Read> = match (recorded, self.range.zip(self.slice)) {
             (Some((size, hashes)), Some(([first, last], length))) => {
                 let mut encoded = Vec::new();

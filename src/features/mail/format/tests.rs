@@ -27,8 +27,20 @@ fn somebody() -> Somebody {
     let (age, age_x25519, monthly) = keys.renew(wallet.public(), now()).unwrap();
     let (address, public_key) = (wallet.address().to_string(), wallet.public().to_string());
     let (name, log, time) = ("x".into(), LOG.into(), TIME.into());
-    let card =
-        Card { v: 1, name, address, public_key, handovers: vec![], age, age_x25519, monthly, r#box: None, log, time };
+    let card = Card {
+        v: 1,
+        name,
+        address,
+        public_key,
+        handovers: vec![],
+        age,
+        age_x25519,
+        monthly,
+        r#box: None,
+        log,
+        stake: None,
+        time,
+    };
     Somebody { card: Signed::sign(card, &wallet).unwrap(), wallet, keys }
 }
 
