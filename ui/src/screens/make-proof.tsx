@@ -1,7 +1,7 @@
 // "Make a proof": files for anybody who has wizefs or the page that checks proofs, or one page that holds everything.
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import type { DatedProof, Proof, StatusReply } from '../api-types.ts';
+import type { DatedProof, Proof, StakeReply, StatusReply } from '../api-types.ts';
 import { Failure, ask, request } from '../api.ts';
 import { Tick } from '../form.tsx';
 import { exact, local, safe } from '../format.ts';
@@ -39,13 +39,15 @@ const ofPast = async (url: string, { at, txid, hasState }: Past): Promise<DatedP
 
 /** The proof of the current or an earlier version, and that of an older date if there is one. In an encrypted folder, each has its opening. */
 const make = async (bucket: string, path: string, past: Past | undefined): Promise<Made> => {
-  const { ledger, buckets } = await ask<StatusReply>('/v1/status');
+  const { ledger, buckets, nodes = [] } = await ask<StatusReply>('/v1/status');
+  // Under stake, every member has the key of the log.
+  const vkey = (nodes.length > 1 && (await ask<StakeReply>('/v1/stake')).key) || ledger.vkey;
   const isEncrypted = buckets.some(({ origin, locked }) => origin === bucket && typeof locked === 'boolean');
   const url = `/v1/buckets/${bucket}/proof/${path}?open=${isEncrypted}`;
-  if (past) return { vkey: ledger.vkey, newest: await ofPast(url, past), first: null };
+  if (past) return { vkey, newest: await ofPast(url, past), first: null };
   const newest = await ask<DatedProof>(`${url}&state=true`);
   return {
-    vkey: ledger.vkey,
+    vkey,
     newest,
     first: newest.unchanged_since ? await ask<DatedProof>(`${url}&first=true`) : null,
   };
