@@ -17,6 +17,7 @@ use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::cluster::Cluster;
 use crate::node::past::{PastFound, PastTree};
+use crate::node::stake::Readers;
 use crate::node::versions::{Protection, Versions};
 use crate::node::{Foreign, Node, errors};
 use crate::package::sink::Sink;
@@ -59,21 +60,6 @@ fn unsigned(error: Error) -> Error {
     }
 }
 
-/// Under stake, only the home and the readers of a bucket may record its export.
-fn expect_right(node: &Node, PastTree { id, name, .. }: &PastTree) -> Result<()> {
-    let (ledger, own) = (node.ledger(), node.ledger().own().public());
-    let is_home = || ledger.bucket(id).map(|bucket| bucket.is_some_and(|bucket| bucket.record.owner == *own));
-    if !ledger.is_staked()
-        || is_home().map_err(errors::ledger)?
-        || ledger.readers(id).map_err(errors::ledger)?.contains(own)
-    {
-        return Ok(());
-    }
-    let error =
-        Error::new(Kind::Refused, format!("under stake, only the home and the readers of {name} can export it"));
-    Err(error.hint(format!("its home names them: wizefs bucket readers {name} NODE")))
-}
-
 impl Export {
     /// Find the moment, and refuse it if a content is not there.
     ///
@@ -82,7 +68,8 @@ impl Export {
     fn new(node: Arc<Node>, (name, path): (&BucketName, &BucketPath), query: &ExportQuery) -> Result<Export> {
         Cluster::of(&node).have_newest().map_err(unsigned)?;
         let then = PastTree::at(&node, name, query.at.as_deref().unwrap_or("now"), &mut |_| ControlFlow::Continue(()))?;
-        expect_right(&node, &then)?;
+        // Under stake, no other node may record the export.
+        Readers::of(&node).expect(&then.id, Cluster::of(&node).own_number().unwrap_or_default())?;
         // Changes that cannot become final would be missing without a word.
         let is_present = query.at.is_none();
         if is_present && crate::node::past::has_pending(&node, &then.id) {

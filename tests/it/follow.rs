@@ -24,13 +24,13 @@ enum Reply {
 type Replies = Arc<Mutex<BTreeMap<String, Reply>>>;
 
 /// A plain web server with a copy of a folder, which a test changes.
-struct Server {
-    address: String,
+pub(crate) struct Server {
+    pub(crate) address: String,
     replies: Replies,
 }
 
 impl Server {
-    fn start(folder: &Path) -> Server {
+    pub(crate) fn start(folder: &Path) -> Server {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let address = format!("http://mirror.localhost:{}/", listener.local_addr().unwrap().port());
         let server = Server { address, replies: Replies::default() };
@@ -42,7 +42,7 @@ impl Server {
     }
 
     /// Serve the files of a folder as they are now.
-    fn copy(&self, folder: &Path) {
+    pub(crate) fn copy(&self, folder: &Path) {
         let mut replies = self.replies.lock().unwrap();
         replies.clear();
         for entry in fs::read_dir(folder).unwrap() {

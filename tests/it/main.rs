@@ -107,6 +107,7 @@ mod stake;
 mod stake_files;
 mod stake_kills;
 mod stake_liars;
+mod stake_proofs;
 mod stake_requests;
 mod startup_errors;
 mod structure;

@@ -56,9 +56,9 @@ fn key(name: &str, size: u64) -> Vec<u8> {
 fn is_change(logged: &Logged) -> bool {
     let Some(transaction) = &logged.transaction else { return true };
     match transaction.body() {
+        Some(body) if body.is_skip() => false,
         Some(Body::KeyValue(pair)) => !pair.key.starts_with(TIME_KEY),
-        Some(body) => !body.is_skip(),
-        None => !matches!(transaction.envelope, Envelope::Coinbase(_)),
+        _ => !matches!(transaction.envelope, Envelope::Coinbase(_)),
     }
 }
 
