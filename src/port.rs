@@ -1,6 +1,7 @@
 //! Serves the port for the other nodes of a chain, with TLS and HTTP/2. The port is open from the first invitation on.
 
 mod guards;
+mod places;
 mod routes;
 
 use crate::error::{Error, Kind, Result};
@@ -8,21 +9,25 @@ use crate::http::connections::reached;
 use crate::node::{Node, Opening};
 use crate::peer::{Paced, PeerKeys, Port, Traffic, bind, key_in};
 use axum::Extension;
+use axum::extract::Request;
 use guards::Caller;
+use hyper::body::Incoming;
 use hyper::server::conn::http2;
 use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
 use hyper_util::service::TowerToHyperService;
+use places::{Holder, Place, Places};
 use routes::router;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::net::{TcpListener, TcpStream};
-use tokio::sync::{Semaphore, watch};
+use tokio::sync::watch;
 use tokio::time::timeout;
 use tokio_rustls::TlsAcceptor;
+use tower::ServiceExt;
 
-/// Maximum number of connections. Each other node has one for messages and one for files.
-const PLACES: usize = 64;
+/// Maximum number of requests at once on a connection. Its other requests wait.
+const MOST_STREAMS: u32 = 200;
 /// Timeout for the TLS handshake.
 const PATIENCE: Duration = Duration::from_secs(10);
 /// Interval between keep-alive pings on a connection.
@@ -57,7 +62,7 @@ async fn accept(
     node: std::sync::Weak<Node>,
     mut ended: watch::Receiver<bool>,
 ) {
-    let places = Arc::new(Semaphore::new(PLACES));
+    let places = Places::default();
     loop {
         let accepted = tokio::select! {
             accepted = listener.accept() => accepted,
@@ -72,19 +77,26 @@ async fn accept(
                 continue;
             }
         };
-        let (Some(node), Ok(place)) = (node.upgrade(), Arc::clone(&places).try_acquire_owned()) else { continue };
+        let Some(node) = node.upgrade() else { continue };
+        let (place, lost) = places.take(Holder::stranger(from.ip()));
         let (tls, mut ended) = (tls.clone(), ended.clone());
         tokio::spawn(async move {
             tokio::select! {
-                () = serve(stream, from, &tls, node) => {}
+                () = serve(stream, from, &tls, node, place) => {}
+                _ = lost => tracing::debug!(%from, "a connection gives way to a newer one"),
                 () = reached(&mut ended) => {}
             }
-            drop(place);
         });
     }
 }
 
-async fn serve(stream: TcpStream, from: SocketAddr, tls: &TlsAcceptor, node: Arc<Node>) {
+/// Count a connection for its node, or among the strangers.
+fn seat(node: &Node, caller: Caller, place: &Place) {
+    let is_node = caller.known(node).is_ok();
+    place.pass_to(if is_node { Holder::Node(caller.key) } else { Holder::stranger(caller.from.ip()) });
+}
+
+async fn serve(stream: TcpStream, from: SocketAddr, tls: &TlsAcceptor, node: Arc<Node>, place: Place) {
     if let Err(error) = stream.set_nodelay(true) {
         tracing::debug!(%error, "cannot set TCP_NODELAY");
     }
@@ -98,9 +110,17 @@ async fn serve(stream: TcpStream, from: SocketAddr, tls: &TlsAcceptor, node: Arc
     if stream.get_ref().1.server_name() == Some(Traffic::Files.server_name()) {
         stream.get_mut().0.start_pacing();
     }
-    let service = TowerToHyperService::new(router(node).layer(Extension(Caller { key, from })));
+    let (caller, place) = (Caller { key, from }, Arc::new(place));
+    seat(&node, caller, &place);
+    let routes = router(Arc::clone(&node)).layer(Extension(caller));
+    // A machine may join or leave while it is connected.
+    let service = TowerToHyperService::new(routes.map_request(move |request: Request<Incoming>| {
+        seat(&node, caller, &place);
+        request
+    }));
     let mut http = http2::Builder::new(TokioExecutor::new());
     http.timer(TokioTimer::new()).keep_alive_interval(KEEP_ALIVE).adaptive_window(true);
+    http.max_concurrent_streams(MOST_STREAMS);
     if let Err(error) = http.serve_connection(TokioIo::new(stream), service).await {
         tracing::debug!(%error, %from, "a connection of another node ended early");
     }
