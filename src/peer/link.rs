@@ -1,7 +1,7 @@
 //! Connections to other nodes. Each node has one for messages and one for files, which are opened when they are needed.
 
 use super::connection::{Sender, Shared, Traffic};
-use super::discovery::unknown_address;
+use super::discovery::{Candidates, unknown_address};
 use super::instances::Instances;
 use super::names::Names;
 use super::{PROTOCOL, PeerKeys, Version};
@@ -113,10 +113,9 @@ impl Default for Serving {
 pub(super) struct Link {
     pub(super) messages: Arc<Shared>,
     pub(super) files: Arc<Shared>,
-    /// Where connections are opened.
+    /// Where it has last proven its key.
     pub(super) address: Mutex<Option<SocketAddr>>,
-    /// Where else the node may be, newest first.
-    pub(super) candidates: Mutex<Vec<SocketAddr>>,
+    pub(super) candidates: Mutex<Candidates>,
     /// Locked while the node is searched for.
     pub(super) searching: tokio::sync::Mutex<()>,
     /// When the node last answered.
@@ -330,7 +329,7 @@ impl Links {
             return Ok(sender);
         }
         let links = Arc::clone(self);
-        link.messages.open(async move { links.reach_at(number, &[links.address_of(number)?].into()).await }).await
+        link.messages.open(async move { links.reach_at(number, &links.likely_addresses(number)).await }).await
     }
 
     /// Get the connection for the contents of files, and for other large transfers.

@@ -12,6 +12,8 @@ use wizefs_ledger::Ledger;
 const ROW: &[u8] = b"peer/names";
 /// Maximum number of names of a node. The newest ones stay.
 const MOST: usize = 4;
+/// No host name with a port has more bytes.
+const LONGEST: usize = 260;
 
 /// For the key of each node, in hex: each `HOST:PORT`, and a number that is higher for newer ones.
 pub(crate) type NameList = BTreeMap<String, BTreeMap<String, u64>>;
@@ -42,11 +44,14 @@ impl Names {
         ledger.sync().map_err(failed)
     }
 
-    /// Add what another node knows about the nodes of the chain.
-    pub(super) fn learn(&self, ledger: &Ledger, theirs: &NameList) -> Result<()> {
-        let keys: Vec<String> =
-            ledger.nodes().into_iter().flat_map(|nodes| nodes.list).map(|node| hex(&node.peer_key)).collect();
-        self.save(ledger, theirs.iter().filter(|(key, _)| keys.contains(key)))
+    /// Add what another node knows about the nodes with these keys.
+    pub(super) fn learn<'a>(
+        &self,
+        ledger: &Ledger,
+        keys: impl Iterator<Item = &'a [u8; 32]>,
+        theirs: &NameList,
+    ) -> Result<()> {
+        self.save(ledger, keys.filter_map(|key| theirs.get_key_value(&hex(key))))
     }
 
     fn save<'a>(
@@ -70,7 +75,8 @@ impl Names {
 
 /// Add names to those of a node. The result does not depend on the order in which they arrive.
 fn merge(known: &mut BTreeMap<String, u64>, more: &BTreeMap<String, u64>) {
-    for (name, order) in more.iter().filter(|(name, _)| with_port(name).as_ref() == Some(name)) {
+    for (name, order) in more.iter().filter(|(name, _)| name.len() <= LONGEST && with_port(name).as_ref() == Some(name))
+    {
         let newest = known.entry(name.clone()).or_default();
         *newest = (*newest).max(*order);
     }
@@ -87,7 +93,8 @@ mod tests {
     fn nodes_agree_on_the_newest_names() {
         let list = |names: &[(&str, u64)]| names.iter().map(|(name, order)| ((*name).to_owned(), *order)).collect();
         let one: BTreeMap<_, _> = list(&[("a:1", 1), ("b:1", 2), ("c:1", 3), ("d:1", 4)]);
-        let other: BTreeMap<_, _> = list(&[("a:1", 6), ("e:1", 5), ("no name", 9)]);
+        let other: BTreeMap<_, _> =
+            list(&[("a:1", 6), ("e:1", 5), ("no name", 9), (&format!("{}:1", "x".repeat(LONGEST)), 9)]);
         for order in [[&one, &other], [&other, &one]] {
             let mut known = BTreeMap::new();
             order.into_iter().for_each(|more| merge(&mut known, more));
