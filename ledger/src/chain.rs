@@ -40,6 +40,7 @@ mod late;
 mod merge;
 mod open;
 mod past;
+mod pieces;
 mod prove;
 mod query;
 mod restate;

@@ -110,6 +110,14 @@ impl Entry {
         }
     }
 
+    /// Its permission bits. None for a directory that is only implied.
+    pub fn mode(&self) -> Option<u32> {
+        match &self.node {
+            EntryNode::Leaf(leaf) => Some(leaf.mode),
+            EntryNode::Directory { mode, .. } => *mode,
+        }
+    }
+
     /// Whether this is a directory.
     pub fn is_directory(&self) -> bool {
         self.leaf().is_none()

@@ -1,5 +1,6 @@
 //! Accepts drafts: signs them and stores them as pending transactions, in one write.
 
+use super::pieces::pieces_before;
 use super::*;
 use crate::mempool::{Draft, Statement};
 use crate::parallel::in_parallel;
@@ -14,9 +15,13 @@ const MOST_WAITING: u64 = 65_536;
 /// Private rows removed in one write.
 const CLEARED: usize = 4_096;
 
+/// The transactions for some drafts, and the txid of each draft.
+type Prepared = (Vec<Waiting>, Vec<TxId>);
+
 impl Ledger {
     /// Sign and accept drafts, and write private rows with them, in one atomic write that is not synced. Waits while the mempool
-    /// is full. Returns the txids in order.
+    /// is full. Returns the txids in order. Under stake, a very large change of files comes after pieces of it, whose txids are not
+    /// returned.
     ///
     /// # Errors
     /// See [`LedgerError`].
@@ -70,7 +75,7 @@ impl Ledger {
         let _writer = self.wait_for_room()?;
         self.check_health()?;
         self.make_room()?;
-        let accepted = match author {
+        let (accepted, txids) = match author {
             Some(author) => self.prepare(author, drafts, marks)?,
             None => self.prepare(&self.signer()?, drafts, marks)?,
         };
@@ -80,7 +85,6 @@ impl Ledger {
             batch.put(Column::Mempool, number.to_be_bytes(), waiting.bytes.clone());
         }
         self.store.write(batch, SyncMode::Buffered).map_err(|error| self.failed(error))?;
-        let txids = accepted.iter().map(|waiting| waiting.txid).collect();
         let mut live = self.live.lock();
         accepted.into_iter().for_each(|waiting| live.mempool.push(waiting));
         self.revised();
@@ -114,7 +118,7 @@ impl Ledger {
     /// Complete, sign and apply drafts. A signature covers `prior`, which may name a transaction of the same batch that is not
     /// signed yet. So all are first signed on all processors as if they were independent, and the few that are not are signed
     /// again.
-    fn prepare(&self, author: &Wallet, drafts: Vec<Draft>, marks: &[Option<[u8; 8]>]) -> Result<Vec<Waiting>> {
+    fn prepare(&self, author: &Wallet, drafts: Vec<Draft>, marks: &[Option<[u8; 8]>]) -> Result<Prepared> {
         // No other thread accepts transactions now. Sealing moves rows, but does not change them.
         let current = Current(self);
         let current = Memo::new(&current);
@@ -138,11 +142,46 @@ impl Ledger {
         let mut over = Overlay::new();
         let mut accepted = Vec::with_capacity(signed.len());
         for (number, (transaction, bytes)) in (0..).zip(signed) {
-            let waiting = self.accept(&Layered { over: &over, base: &current }, author, transaction, bytes)?;
+            let waiting = match self.accept(&Layered { over: &over, base: &current }, author, transaction, bytes) {
+                Err(LedgerError::Refused(_)) if self.read(look.nodes())?.is_some_and(|nodes| nodes.is_staked()) => {
+                    return self.prepare_in_pieces(&current, author, guesses);
+                }
+                waiting => waiting?,
+            };
             over.extend(waiting.effects.iter().map(|(row, value)| (row.clone(), (value.clone(), number))));
             accepted.push(waiting);
         }
-        Ok(accepted)
+        let txids = accepted.iter().map(|waiting| waiting.txid).collect();
+        Ok((accepted, txids))
+    }
+
+    /// Sign and apply transactions one after the other, each after the pieces that it needs.
+    fn prepare_in_pieces(&self, base: &dyn View, author: &Wallet, wholes: Vec<Transaction>) -> Result<Prepared> {
+        let (mut over, mut accepted, mut txids) = (Overlay::new(), Vec::<Waiting>::new(), Vec::new());
+        let first = self.read(Look(base).sequence(author.public()))?;
+        for whole in wholes {
+            let Envelope::Authored(whole) = whole.envelope else { continue };
+            let mut bodies = Vec::new();
+            if let Body::File(file) = &whole.body {
+                let pieces = pieces_before(&Look(&Layered { over: &over, base }), &file.bucket, &file.op);
+                bodies.extend(self.read(pieces)?.into_iter().map(|op| Body::File(FileBody { op, ..file.clone() })));
+            }
+            for body in bodies.into_iter().chain([whole.body]) {
+                let (view, number) = (Layered { over: &over, base }, accepted.len() as u64);
+                let mut transaction = self.unsigned(author.public(), first + number, whole.time_us, body)?;
+                if let Envelope::Authored(authored) = &mut transaction.envelope {
+                    // It may have a mark.
+                    authored.salt[8..].copy_from_slice(&whole.salt[8..]);
+                }
+                let mut transaction = self.with_priors(&Look(&view), transaction)?;
+                let bytes = transaction.sign(author);
+                let waiting = self.accept(&view, author, transaction, bytes)?;
+                over.extend(waiting.effects.iter().map(|(row, value)| (row.clone(), (value.clone(), number))));
+                accepted.push(waiting);
+            }
+            txids.extend(accepted.last().map(|waiting| waiting.txid));
+        }
+        Ok((accepted, txids))
     }
 
     /// Apply one transaction. Complete and sign it again if an earlier one of its batch changed what it replaces.

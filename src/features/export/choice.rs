@@ -14,8 +14,8 @@ use crate::who::Records;
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::ops::ControlFlow;
 use wizefs_ledger::{
-    Body, Checkpoint, Hash, History, Ledger, LedgerError, Logged, Order, Policy, PublicKey, Standing, Transaction,
-    TreePath,
+    Body, Checkpoint, FileBody, Hash, History, Ledger, LedgerError, Logged, Order, Policy, PublicKey, Standing,
+    Transaction, TreePath,
 };
 
 /// The excerpt of a package.
@@ -102,6 +102,7 @@ impl Choice {
         let mut part = export.is_part().then(|| Part::new(&export.top));
         let mut notes =
             Notes::of(&export.node).all(export.then.id).map(|note| Ok((note?, false))).collect::<Result<Vec<_>>>()?;
+        let mut later_change = None;
         let mut later_notes = notes.iter_mut().peekable();
         visit(export, Order::NewestFirst, export.then.end.saturating_sub(1), &mut |logged, transaction| {
             // A note has the path of its own time, and the part knows only now what was there.
@@ -112,6 +113,10 @@ impl Choice {
                 *is_in_part = path.is_some_and(|path| part.as_ref().is_none_or(|part| part.has(&path)));
             }
             let change = transaction.file().filter(|_| logged.index.is_some_and(|index| !void.contains(&index)));
+            // A large change comes after pieces with its number and time. It says all that they do.
+            let is_piece = |change: &FileBody| Some((change.change, logged.time_us)) == later_change;
+            let change = change.filter(|change| !is_piece(change));
+            later_change = change.map(|change| (change.change, logged.time_us)).or(later_change);
             choice.change = choice.change.max(change.map_or(0, |change| change.change));
             let change = change.filter(|change| part.as_mut().is_none_or(|part| part.needs(&logged.txid, change)));
             choice.changes.extend(change.map(|change| change.change));

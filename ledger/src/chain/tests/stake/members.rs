@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::codec::Label;
-use crate::transaction::{MAX_VALUE, NodeRecord};
+use crate::transaction::{FileBody, MAX_VALUE, NodeRecord};
 
 fn pair(key: &[u8]) -> Pair {
     Pair::setting(key, Some(b"value")).unwrap().remove(0)
@@ -211,10 +211,15 @@ fn few_bytes_cannot_make_the_voters_change_very_many_rows() {
     let bucket = create_as(chain.ledger(4), &wallet(4), "deep");
     let write = |op| chain.ledger(4).submit_own(vec![drafted(bucket, 1, op)], &[]);
     let deep = |top: usize, depth| put(&format!("all/{top}/{}f", "a/".repeat(depth)), 1);
-    assert_refused(write(deep(0, MAX_ROWS)), "fewer than 4096");
+    let unsplit = |op| {
+        let prior = crate::state::Look(&Sealed(&*chain.nodes[0].1)).priors(&bucket, &op).unwrap().0;
+        let file = FileBody { bucket, change: 1, cause: Cause::Mount, prior, source: None, op, is_sealed: false };
+        chain.forged(4, Body::File(file))
+    };
+    chain.settle();
+    chain.assert_invalid(unsplit(deep(0, MAX_ROWS)), "fewer than 4096");
     (0..6).for_each(|top| drop(write(deep(top, MAX_ROWS - 10)).unwrap()));
     (0..20).for_each(|_| _ = chain.state(1, Statement::SKIP).unwrap());
-    assert_refused(write(FileOp::Rmdir { path: path("all") }), "fewer than 4096");
     let lanes = chain.lanes();
     let (mut greedy, _) = chain.propose(&lanes[3..]).unwrap();
     greedy.transactions = lanes[3].clone();
@@ -222,6 +227,7 @@ fn few_bytes_cannot_make_the_voters_change_very_many_rows() {
     chain.vote_on(&[lanes[3][..5].to_vec(), [&lanes[0][..], &vec![lanes[0][0].clone(); 100]].concat()]).unwrap();
     assert_eq!([1, 4].map(|number| chain.ledger(number).pending().count()), [0, 3]);
     assert!(chain.ledger(1).used_allowance(4, chain.now_us.get()).unwrap() > 3 * 500_000);
+    chain.assert_invalid(unsplit(FileOp::Rmdir { path: path("all") }), "fewer than 4096");
 }
 
 #[test]
