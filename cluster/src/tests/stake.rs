@@ -2,6 +2,8 @@
 
 mod liars;
 mod mishaps;
+mod newest;
+mod packets;
 mod world;
 
 use std::time::Duration;
@@ -139,7 +141,4 @@ fn a_changed_packet_is_refused_or_does_no_harm() {
     }
     world.expect_rest(&ALL, MINUTE);
     assert!(packets.borrow().contains(&true) && packets.borrow().contains(&false));
-    for lane in [vec![Vec::new(); 1025], vec![vec![0; 65_536]], vec![vec![0; 65_535]; 17]] {
-        assert_eq!(Packet::from_bytes(&Packet { height: 0, content: Content::Lane(lane) }.to_bytes()), None);
-    }
 }

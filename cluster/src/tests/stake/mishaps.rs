@@ -8,11 +8,11 @@ fn cut_all(world: &mut World) {
     world.filter = Box::new(|_| false);
 }
 
-fn mend(world: &mut World) {
+pub(super) fn mend(world: &mut World) {
     world.filter = Box::new(|_| true);
 }
 
-fn has_signed(world: &World, place: usize, height: u64) -> bool {
+pub(super) fn has_signed(world: &World, place: usize, height: u64) -> bool {
     world.signatures.keys().any(|key| (key.0, key.1) == (height, place as u64 + 1))
 }
 

@@ -99,6 +99,8 @@ pub(super) struct World {
     pub(super) evidence: Vec<DoubleSignature>,
     /// Whether the nodes state that evidence.
     pub(super) slashes: bool,
+    /// For the place of a machine and the number of its question, its height when it knew that it had the newest block.
+    pub(super) answered: BTreeMap<(usize, u64), u64>,
 }
 
 impl World {
@@ -122,6 +124,7 @@ impl World {
             voters: BTreeMap::new(),
             evidence: Vec::new(),
             slashes: true,
+            answered: BTreeMap::new(),
         };
         (1..=5).for_each(|number| _ = world.add(number, SWITCHED.clone()));
         world.start_us = world.ledger(0).tip().header.time_us;
@@ -225,14 +228,15 @@ impl World {
         self.poll(to);
     }
 
-    fn poll(&mut self, place: usize) {
+    pub(super) fn poll(&mut self, place: usize) {
         let now = self.clock(place);
         let events = self.machines[place].engine.as_mut().map(|engine| engine.poll(now)).unwrap_or_default();
         self.note_blocks(place);
         for event in events {
             match event {
                 Event::Send(numbers, packet) => self.send(place, &numbers, &packet),
-                Event::Adopted(_) | Event::Newest(_) => {}
+                Event::Adopted(_) => {}
+                Event::Newest(number) => drop(self.answered.insert((place, number), self.height(place))),
                 Event::DoubleSignature(double) => {
                     assert_eq!(
                         Some(double.key),

@@ -2,7 +2,9 @@
 
 mod certificates;
 mod coins;
+mod lines;
 mod members;
+mod pieces;
 
 use std::cell::Cell;
 
