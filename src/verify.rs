@@ -334,9 +334,10 @@ impl Check<'_> {
             }
             (Some(entry), Some(found)) => (entry, found),
         };
+        let has_mode = Copies::of(self.node).has_mode(&self.bucket.id, entry, found.mode);
         match (&entry.node, found.kind) {
             (EntryNode::Directory { mode, .. }, FoundKind::Directory) => Ok(match mode {
-                Some(mode) if *mode != found.mode => mode_differs(*mode, found.mode),
+                Some(mode) if !has_mode => mode_differs(*mode, found.mode),
                 _ => Verdict::Ok,
             }),
             (EntryNode::Leaf(leaf), FoundKind::Symlink) => {
@@ -346,7 +347,7 @@ impl Check<'_> {
                 }
                 Ok(verdict)
             }
-            (EntryNode::Leaf(leaf), FoundKind::File) => self.file(path, leaf, found),
+            (EntryNode::Leaf(leaf), FoundKind::File) => self.file(path, leaf, found, has_mode),
             (node, kind) => Ok(Verdict::Damaged {
                 fields: vec!["kind"],
                 expected: if matches!(node, EntryNode::Directory { .. }) { "directory" } else { "file" }.to_owned(),
@@ -407,7 +408,7 @@ impl Check<'_> {
         }
     }
 
-    fn file(&mut self, path: &BucketPath, leaf: &Leaf, found: &Found) -> Result<Verdict> {
+    fn file(&mut self, path: &BucketPath, leaf: &Leaf, found: &Found, has_mode: bool) -> Result<Verdict> {
         if let Some(verdict) = self.unreported(path) {
             return Ok(verdict);
         }
@@ -443,11 +444,11 @@ impl Check<'_> {
         if checked.size != *size {
             fields.push("size");
         }
-        if fields.is_empty() && leaf.mode != found.mode {
+        if fields.is_empty() && !has_mode {
             return Ok(mode_differs(leaf.mode, found.mode));
         }
         if !fields.is_empty() {
-            if leaf.mode != found.mode {
+            if !has_mode {
                 fields.push("mode");
             }
             return Ok(Verdict::Damaged {

@@ -4,6 +4,7 @@ mod catch_up;
 mod change_home;
 mod compare;
 mod deleted;
+mod distrust;
 mod download;
 mod former_home;
 mod holders;

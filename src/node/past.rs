@@ -269,10 +269,7 @@ fn is_foreign(entry: &Entry) -> bool {
 }
 
 fn mode_of(entry: &Entry) -> u32 {
-    match &entry.node {
-        EntryNode::Leaf(leaf) => leaf.mode,
-        EntryNode::Directory { mode, .. } => mode.unwrap_or(FOLDER_MODE),
-    }
+    entry.mode().unwrap_or(FOLDER_MODE)
 }
 
 fn kind_name(entry: &Entry) -> &'static str {

@@ -8,6 +8,7 @@ use crate::api::url::segments;
 use crate::error::{Error, Kind, Result};
 use axum::http::Method;
 use borsh::{BorshDeserialize, BorshSerialize};
+use std::io;
 use std::ops::Range;
 use std::sync::Arc;
 use tokio::time::timeout;
@@ -20,6 +21,18 @@ pub(crate) const GROUP_BYTES: u64 = 16 << 10;
 const MOST_HASHES: u64 = 4096;
 /// The most ranges in an outline.
 const MOST_RANGES: usize = 1 << 16;
+/// The most items in a list of paths or sentences.
+pub(crate) const MOST_LISTED: usize = 4096;
+/// Maximum size of an answer under stake, in bytes.
+const MOST_UNDER_STAKE: usize = 8 << 20;
+
+/// Read a list of at most [`MOST_LISTED`] items, because each needs many times its bytes in memory.
+fn short_list<T: BorshDeserialize, R: io::Read>(reader: &mut R) -> io::Result<Vec<T>> {
+    match u32::deserialize_reader(reader)? as usize {
+        count @ ..=MOST_LISTED => (0..count).map(|_| T::deserialize_reader(reader)).collect(),
+        _ => Err(io::Error::new(io::ErrorKind::InvalidData, "a list is too long")),
+    }
+}
 
 /// Where a file has data, and the hashes by which a node can find the parts that it has already.
 #[derive(Debug, BorshSerialize, BorshDeserialize)]
@@ -74,6 +87,7 @@ pub(crate) enum Answer {
 pub(crate) struct Answers {
     /// The user and the group as which the node runs.
     pub(crate) user: (u32, u32),
+    #[borsh(deserialize_with = "short_list")]
     pub(crate) paths: Vec<Answer>,
 }
 
@@ -84,6 +98,7 @@ pub(crate) struct Comparison {
     pub(crate) paths: u64,
     pub(crate) is_done: bool,
     /// The first things that it cannot keep, as sentences.
+    #[borsh(deserialize_with = "short_list")]
     pub(crate) losses: Vec<String>,
 }
 
@@ -106,10 +121,12 @@ pub(crate) struct Lacking {
     /// The number of paths that it lacks. All are counted only if it was asked for contents alone.
     pub(crate) count: u64,
     /// The first of them.
+    #[borsh(deserialize_with = "short_list")]
     pub(crate) paths: Vec<Lack>,
     /// Why it cannot work on the bucket at all.
     pub(crate) failure: Option<String>,
     /// Of the home: the first paths whose changes are in no block yet.
+    #[borsh(deserialize_with = "short_list")]
     pub(crate) unsent: Vec<TreePath>,
 }
 
@@ -163,11 +180,26 @@ impl Source<'_> {
     async fn ask<T: BorshDeserialize>(&self, method: Method, uri: &str, body: Vec<u8>) -> Result<T> {
         let asked = async { read(send(&mut self.links.file_sender(self.node).await?, method, uri, body).await?).await };
         match timeout(SILENCE, asked).await {
+            Ok(Ok(reply)) if reply.len() > MOST_UNDER_STAKE && self.links.ledger.is_staked() => {
+                Err(Error::new(Kind::Failed, "the answer of another node is too long"))
+            }
             Ok(Ok(reply)) => decode(&reply),
             // A route that does not exist has no message.
             Ok(Err(error)) if error.message.is_empty() => Err(Error::new(Kind::Unsupported, "the node is too old")),
             Ok(Err(error)) => Err(error),
             Err(_) => Err(Error::new(Kind::Unreachable, "the node does not answer").without_hint()),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_answer_with_a_very_long_list_is_refused() {
+        let answers = |count| encode(&Answers { user: (0, 0), paths: vec![Answer::Unknown; count] }).unwrap();
+        assert_eq!(decode::<Answers>(&answers(MOST_LISTED)).unwrap().paths.len(), MOST_LISTED);
+        assert!(decode::<Answers>(&answers(MOST_LISTED + 1)).is_err());
     }
 }

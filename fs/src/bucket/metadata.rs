@@ -51,15 +51,19 @@ impl Metadata {
     }
 }
 
-/// The names of the extended attributes that belong to a file. The labels of security modules, and our own, belong to the machine.
+/// Whether an extended attribute belongs to its file. The labels of security modules, and our own, belong to the machine.
+fn is_of_file(name: &[u8]) -> bool {
+    let is_label = name.starts_with(b"security.") && name != b"security.capability";
+    !name.is_empty() && !is_label && !name.starts_with(OWN_XATTRS.as_bytes())
+}
+
+/// The names of the extended attributes that belong to a file.
 fn names_of(fd: impl AsFd) -> FsResult<Vec<Vec<u8>>> {
     let names = match through_procfs(fd, |path| grow(|buffer| rustix::fs::listxattr(path, buffer))) {
         Err(error) if error.errno() == Errno::OPNOTSUPP => Vec::new(),
         names => names?,
     };
-    let is_label = |name: &[u8]| name.starts_with(b"security.") && name != b"security.capability";
-    let is_its = |name: &&[u8]| !name.is_empty() && !is_label(name) && !name.starts_with(OWN_XATTRS.as_bytes());
-    Ok(names.split(|byte| *byte == 0).filter(is_its).map(<[u8]>::to_vec).collect())
+    Ok(names.split(|byte| *byte == 0).filter(|name| is_of_file(name)).map(<[u8]>::to_vec).collect())
 }
 
 /// Ignore that the node's user may not do something, or that the file system cannot.
@@ -111,7 +115,8 @@ impl LoopbackBucket {
         for name in found.xattrs.keys().filter(|name| !wanted.xattrs.contains_key(*name)) {
             if_possible(self.fs.removexattr(inode.ino, OsStr::from_bytes(name)))?;
         }
-        for (name, value) in wanted.xattrs.iter().filter(|(name, value)| found.xattrs.get(*name) != Some(value)) {
+        let is_new = |(name, value): &(&Vec<u8>, &Vec<u8>)| is_of_file(name) && found.xattrs.get(*name) != Some(value);
+        for (name, value) in wanted.xattrs.iter().filter(is_new) {
             if_possible(self.fs.setxattr(inode.ino, OsStr::from_bytes(name), value, XattrFlags::empty()))?;
         }
         let found = if has_xattrs { read()? } else { found };

@@ -14,8 +14,8 @@ use std::ops::Range;
 use std::os::unix::fs::{MetadataExt, OpenOptionsExt};
 use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
-use wizefs_fs::{Attributes, FsError, sparse};
-use wizefs_ledger::{Bucket, Leaf, NodeRecord, TreePath};
+use wizefs_fs::{FsError, sparse};
+use wizefs_ledger::{Bucket, NodeRecord, TreePath};
 
 /// A content below this size is fetched whole, into memory.
 pub(super) const SMALL_BYTES: u64 = 256 << 10;
@@ -48,14 +48,14 @@ impl<'a> Room<'a> {
     pub(super) fn take(&self, bytes: u64) -> Result<Taken<'_>> {
         let others = self.taken.fetch_add(bytes, Ordering::Relaxed);
         let taken = Taken(&self.taken, bytes);
-        self.check(others + bytes, bytes).map(|()| taken)
+        self.check(others.saturating_add(bytes), bytes).map(|()| taken)
     }
 
     fn check(&self, all_bytes: u64, own_bytes: u64) -> Result<()> {
         let disk = rustix::fs::statvfs(self.folder).map_err(|errno| errors::fs(errno.into()))?;
         let free = disk.f_bavail.saturating_mul(disk.f_frsize);
         // The inner hashes need space, too. Some file systems do not count their blocks.
-        if disk.f_blocks == 0 || free >= all_bytes + all_bytes / 128 + MARGIN_BYTES {
+        if disk.f_blocks == 0 || free >= all_bytes.saturating_add(all_bytes / 128 + MARGIN_BYTES) {
             return Ok(());
         }
         let text = format!("there is no room for its {} on the disk", size(own_bytes));
@@ -110,6 +110,10 @@ impl<'a> Download<'a> {
     /// As [`Download::large`], into an open file.
     pub(super) fn assemble(&self, part: &File, old: Option<&File>, room: &Room<'_>) -> Result<Option<u64>> {
         let kept_bytes = part.metadata().map_err(failed)?.blocks() * 512;
+        if self.copies.node.ledger.is_staked() {
+            // Holes cost their sender nothing, but they are hashed here.
+            room.check(self.wanted.size.saturating_sub(kept_bytes), self.wanted.size)?;
+        }
         let (node, outline) = self.outline(kept_bytes > 0 || old.is_some())?;
         let data = whole_groups(&outline.data, self.wanted.size);
         let data_bytes: u64 = data.iter().map(|range| range.end - range.start).sum();
@@ -217,7 +221,7 @@ fn add(ranges: &mut Vec<Range<u64>>, range: Range<u64>) {
 fn whole_groups(ranges: &[Range<u64>], size: u64) -> Vec<Range<u64>> {
     let mut groups = Vec::new();
     for range in ranges {
-        let end = range.end.min(size).next_multiple_of(GROUP_BYTES).min(size);
+        let end = range.end.checked_next_multiple_of(GROUP_BYTES).map_or(size, |end| end.min(size));
         add(&mut groups, range.start / GROUP_BYTES * GROUP_BYTES..end);
     }
     groups
@@ -241,10 +245,6 @@ pub(super) fn unless_full(error: FsError, arriving: &Arriving<'_>) -> Error {
     if error.kind == Kind::NoSpace { error } else { arriving.why() }
 }
 
-pub(super) fn attributes(leaf: &Leaf) -> Attributes {
-    Attributes { mode: leaf.mode, uid: leaf.uid, gid: leaf.gid, mtime_ns: leaf.mtime_ns }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -254,6 +254,7 @@ mod tests {
         const G: u64 = GROUP_BYTES;
         let data = whole_groups(&[5..9, G + 1..G + 2, 4 * G..5 * G + 1, 9 * G..u64::MAX, 3..4], 9 * G + 7);
         assert_eq!(data, [0..2 * G, 4 * G..6 * G, 9 * G..9 * G + 7]);
+        assert_eq!(whole_groups(&[0..1, 2 * G..u64::MAX], u64::MAX), [0..G, 2 * G..u64::MAX]);
         let missing = [G..5 * G, 7 * G..9 * G + 7];
         assert_eq!(intersection(&missing, &data), [G..2 * G, 4 * G..5 * G, 9 * G..9 * G + 7]);
     }

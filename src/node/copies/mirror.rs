@@ -49,6 +49,8 @@ struct Mirror<'a> {
     folder: &'a Path,
     /// For an adopted folder, in which people may have left files of their own.
     replaced: Option<&'a Replaced>,
+    /// Whether the home is not trusted with owners and rights.
+    is_staked: bool,
 }
 
 /// One pass over a copy.
@@ -100,7 +102,8 @@ impl<'a> Pass<'a> {
             return Err(Error::new(Kind::Unsupported, format!("the copy of {name} is not a folder")));
         };
         let (ledger, replaced) = (&*copies.node.ledger, replaced.as_ref());
-        step(&Mirror { copies, ledger, bucket, fs: &fs, copy, index: Index::new(ledger, bucket.id), folder, replaced })
+        let (index, is_staked) = (Index::new(ledger, bucket.id), ledger.is_staked());
+        step(&Mirror { copies, ledger, bucket, fs: &fs, copy, index, folder, replaced, is_staked })
     }
 }
 

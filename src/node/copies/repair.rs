@@ -1,7 +1,7 @@
 //! Repairs damaged files with the recorded content, which the packs or other nodes of the chain have.
 
 use super::Copies;
-use super::download::{Download, attributes, unless_full};
+use super::download::{Download, unless_full};
 use super::mirror::FOLDER_MODE;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, pasted};
@@ -108,15 +108,15 @@ impl Copies<'_> {
         let fs = used.stored();
         let failed = |error| errors::cannot("repair", name, path, error);
         let there = fs.inspect(&stored).map_err(failed)?.map(|found| found.kind);
-        let leaf = match (entry.node, &fs) {
+        let leaf = match (&entry.node, &fs) {
             (EntryNode::Leaf(leaf), _) => leaf,
             (EntryNode::Directory { mode: Some(mode), .. }, AnyBucket::Loopback(files))
                 if there == Some(FoundKind::Directory) =>
             {
-                return files.set_mode(&stored, mode).map_err(failed);
+                return files.set_mode(&stored, self.mode_to_give(&entry, *mode)).map_err(failed);
             }
             (EntryNode::Directory { mode, .. }, _) => {
-                return fs.make_dir(&stored, mode.unwrap_or(FOLDER_MODE)).map_err(failed);
+                return fs.make_dir(&stored, self.mode_to_give(&entry, mode.unwrap_or(FOLDER_MODE))).map_err(failed);
             }
         };
         match (&leaf.content, &fs) {
@@ -126,7 +126,7 @@ impl Copies<'_> {
                     // This comes when all has arrived, so that it includes what a program has written in the meantime.
                     let mut save = || replaced.save(&fs, &stored);
                     let mut content = Conditional { content, wanted: &mut save, refused: None };
-                    let put = fs.put(&stored, Some(leaf.mode), &mut content);
+                    let put = fs.put(&stored, Some(self.mode_to_give(&entry, leaf.mode)), &mut content);
                     content.refused.map_or(Ok(put), Err)
                 };
                 let kept = Versions::of(self.node).open(&bucket.id, wanted.size, &wanted.blake3);
@@ -138,8 +138,8 @@ impl Copies<'_> {
                         put(&mut arriving)?.map_err(|error| unless_full(error, &arriving))?;
                     }
                 }
-                if let AnyBucket::Loopback(files) = &fs {
-                    files.set_attributes(&stored, attributes(&leaf)).map_err(failed)?;
+                if let (AnyBucket::Loopback(files), Some(attributes)) = (&fs, self.attributes_to_give(&entry)) {
+                    files.set_attributes(&stored, attributes).map_err(failed)?;
                 }
             }
             (Content::File { hashes: None, .. }, _) => {

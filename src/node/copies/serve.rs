@@ -1,6 +1,7 @@
 //! Answers the copies on other nodes: with contents, and with metadata.
 
 use super::Copies;
+use super::distrust::own_user;
 use super::mirror::bucket_path;
 use super::sink::HasMetadata;
 use crate::error::{Error, Kind, Result};
@@ -9,7 +10,7 @@ use crate::node::files::ledger_paths::tree_path;
 use crate::node::files::stored::StoredFiles;
 use crate::node::versions::Versions;
 use crate::peer::Wanted;
-use crate::peer::copying::{Answer, Answers};
+use crate::peer::copying::{Answer, Answers, MOST_LISTED};
 use rustix::io::Errno;
 use std::sync::atomic::Ordering;
 use wizefs_fs::sealed::stored_metadata;
@@ -82,9 +83,8 @@ impl Copies<'_> {
             Some(AnyBucket::Loopback(files)) => files.metadata(path).map(Some),
             Some(_) => Ok(None),
         };
-        let user = (rustix::process::geteuid().as_raw(), rustix::process::getegid().as_raw());
-        let (mut answers, mut bytes) = (Answers { user, paths: Vec::new() }, 0);
-        for path in paths {
+        let (mut answers, mut bytes) = (Answers { user: own_user(), paths: Vec::new() }, 0);
+        for path in paths.iter().take(MOST_LISTED) {
             let at = bucket_path(path)?;
             let is_known = is_home || has_some && !self.is_awaited(id, &at)?;
             let is_outdated = || {

@@ -2,6 +2,7 @@
 
 use super::Copies;
 use super::download::{Download, Room, SMALL_BYTES};
+use crate::api::VersionsMode;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::cluster::Cluster;
@@ -14,8 +15,12 @@ use std::io::{Cursor, Read, Seek};
 use wizefs_ledger::{Bucket, TreePath};
 
 impl Copies<'_> {
-    /// Ask the home of a bucket what it keeps, or another machine if the home is away. An older program keeps nothing.
+    /// Ask the home of a bucket what it keeps, or another machine if the home is away. An older program keeps nothing. Under stake,
+    /// nobody is asked, and a copy keeps all that it can get.
     pub(super) fn ask_for_keeping(&self, bucket: &Bucket) -> Result<Option<Keeping>> {
+        if self.node.ledger.is_staked() {
+            return Ok(Some(Keeping { mode: VersionsMode::On, complete_from: 0 }));
+        }
         let runtime = Cluster::of(self.node).runtime()?;
         for node in self.sources(bucket)? {
             let is_home = node.wallet == bucket.record.owner;

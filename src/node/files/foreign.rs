@@ -28,16 +28,15 @@ pub(super) enum Metadata {
 }
 
 /// Compare what is on the disk with the entry of the ledger, without reading it.
-pub(super) fn compare(bucket: &OpenBucket, fs: &AnyBucket, found: &Found, entry: &Entry) -> Metadata {
+pub(super) fn compare(node: &Node, bucket: &OpenBucket, fs: &AnyBucket, found: &Found, entry: &Entry) -> Metadata {
+    let has_mode = Copies::of(node).has_mode(&bucket.id, entry, found.mode);
     let is_same = match (&entry.node, found.kind) {
-        (EntryNode::Directory { mode, .. }, FoundKind::Directory) => mode.is_none_or(|mode| mode == found.mode),
+        (EntryNode::Directory { .. }, FoundKind::Directory) => has_mode,
         (EntryNode::Leaf(leaf), kind) => {
             let content =
                 bucket.keys().map_or_else(|| leaf.content.clone(), |keys| opened_content(keys, &leaf.content));
             match content {
-                Content::File { size, .. }
-                    if kind == FoundKind::File && size == found.size && leaf.mode == found.mode =>
-                {
+                Content::File { size, .. } if kind == FoundKind::File && size == found.size && has_mode => {
                     return compare_times(bucket, fs, found, leaf);
                 }
                 Content::File { .. } => false,
@@ -110,7 +109,8 @@ impl<'n> Foreign<'n> {
             for one in fs.list(&folder).map_err(errors::fs)?.into_iter().filter(|one| one.kind != FoundKind::Special) {
                 let entry = one.path.components().last().and_then(|name| recorded.remove(name.as_bytes()));
                 folders.extend((one.kind == FoundKind::Directory).then(|| one.path.clone()));
-                if entry.is_none_or(|entry| compare(&self.bucket, &fs, &one, &entry) != Metadata::Unchanged) {
+                if entry.is_none_or(|entry| compare(self.node, &self.bucket, &fs, &one, &entry) != Metadata::Unchanged)
+                {
                     touched.push(one.path);
                 }
             }

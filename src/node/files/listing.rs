@@ -67,7 +67,8 @@ impl Node {
         for (entry, found) in entries.iter_mut().zip(&found) {
             if matches!(found.kind, FoundKind::File | FoundKind::Symlink) {
                 let (checked, ranges) = verdicts.state(entry);
-                entry.state = Some(present_state((&bucket, &fs), found, entry_of(found, &recorded), checked, is_copy));
+                entry.state =
+                    Some(present_state((self, &bucket, &fs), found, entry_of(found, &recorded), checked, is_copy));
                 entry.ranges = ranges;
             }
         }
@@ -121,14 +122,14 @@ fn entry_of<'a>(found: &Found, recorded: &'a [(Vec<u8>, Entry)]) -> Option<&'a E
 
 /// The state of a file now, of which the last check says `checked`. It matches only as long as nothing has touched it.
 fn present_state(
-    (bucket, fs): (&OpenBucket, &AnyBucket),
+    (node, bucket, fs): (&Node, &OpenBucket, &AnyBucket),
     found: &Found,
     entry: Option<&Entry>,
     checked: EntryState,
     is_copy: bool,
 ) -> EntryState {
     let leaf = entry.and_then(Entry::leaf);
-    let metadata = entry.map_or(Metadata::Changed, |entry| compare(bucket, fs, found, entry));
+    let metadata = entry.map_or(Metadata::Changed, |entry| compare(node, bucket, fs, found, entry));
     let is_open = leaf.and_then(|leaf| leaf.content.file()).is_some_and(|(_, blake3)| blake3.is_none());
     let is_open = is_open
         || (leaf.is_some_and(|leaf| leaf.evidence == wizefs_ledger::Evidence::Stat) && fs.is_pending(&found.path));

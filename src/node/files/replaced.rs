@@ -79,6 +79,10 @@ impl Replaced {
     /// Create something with the folders above it, and sync those.
     fn create(&self, path: &Path, make: impl FnOnce(&Path) -> io::Result<()>) -> io::Result<()> {
         let parent = path.parent().unwrap_or(&self.folder);
+        // A saved link may lead anywhere.
+        if parent.ancestors().take_while(|above| above.starts_with(&self.folder)).any(Path::is_symlink) {
+            return Err(io::ErrorKind::NotADirectory.into());
+        }
         DirBuilder::new().recursive(true).mode(0o700).create(parent)?;
         make(path).inspect_err(|_| drop(std::fs::remove_file(path)))?;
         parent

@@ -27,7 +27,7 @@ use std::ops::ControlFlow;
 use std::os::unix::ffi::OsStrExt;
 use wizefs_fs::cipher::is_carrier;
 use wizefs_fs::sealed::KEY_FILE;
-use wizefs_fs::{AnyBucket, Attributes, BucketPath, FoundKind, Restoring};
+use wizefs_fs::{AnyBucket, BucketPath, FoundKind, Restoring};
 use wizefs_ledger::state::EntryVersion;
 use wizefs_ledger::{Content, Entry, EntryNode};
 use workers::Meter;
@@ -347,10 +347,6 @@ fn unavailable(node: &Node, then: &PastTree, wanted: &PastFound) -> Result<Optio
 
 fn content_of(entry: &Entry) -> Option<&Content> {
     entry.leaf().map(|leaf| &leaf.content)
-}
-
-fn attributes_of(entry: &Entry) -> Option<Attributes> {
-    entry.leaf().map(|leaf| Attributes { mode: leaf.mode, uid: leaf.uid, gid: leaf.gid, mtime_ns: leaf.mtime_ns })
 }
 
 /// An old key file would bring back an old passphrase.

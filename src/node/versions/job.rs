@@ -150,9 +150,11 @@ impl<'a> Job<'a> {
         self.repository.packs.is_kept(size, blake3).map_err(errors::fs)
     }
 
-    /// A replaced key file is never kept, because the old passphrase would still open it.
+    /// A replaced key file is not kept, because the old passphrase would still open it. But under stake a copy keeps it, or its home
+    /// could make all versions unreadable.
     pub(super) fn is_key_file(&self, path: &TreePath) -> bool {
-        self.bucket.record.kind == BucketKind::Sealed && path.as_bytes() == KEY_FILE.as_bytes()
+        let is_home_trusted = || !self.ledger.is_staked() || self.bucket.record.owner == *self.node.wallet.public();
+        self.bucket.record.kind == BucketKind::Sealed && path.as_bytes() == KEY_FILE.as_bytes() && is_home_trusted()
     }
 
     /// Visit the contents that the tree has at a position of the log.

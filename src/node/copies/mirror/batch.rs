@@ -7,6 +7,7 @@ use super::{Mirror, Problems, bucket_path};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::chain::first_put::last_vouched_put;
+use crate::node::copies::distrust::without_set_id;
 use crate::node::copies::download::Room;
 use crate::node::copies::sink::{self, Marks, ToDo};
 use crate::node::{Replaced, errors};
@@ -16,7 +17,7 @@ use std::sync::atomic::Ordering;
 use wizefs_fs::{BucketPath, FoundKind};
 use wizefs_ledger::{Cause, Content, EntryNode, Leaf, TreePath};
 
-/// What the chain has at a path.
+/// What the chain has at a path. Under stake, this lacks the set-id bits.
 pub(super) enum Recorded {
     Nothing,
     /// With its permission bits, unless it is only implied.
@@ -96,15 +97,16 @@ impl Mirror<'_> {
     fn items(&self, paths: &[(TreePath, ToDo)]) -> Result<Vec<Item>> {
         let folders = paths.iter().filter_map(|(path, _)| Some((path.split()?.0, None)));
         let all: BTreeMap<_, _> = folders.chain(paths.iter().map(|(path, what)| (path.clone(), Some(*what)))).collect();
+        let taken = |mode| if self.is_staked { without_set_id(mode) } else { mode };
         let mut items = Vec::with_capacity(all.len());
         for (path, what) in all {
             let recorded = match self.entry(&path)?.map(|entry| entry.node) {
                 _ if path.is_root() => {
                     let bucket = self.ledger.bucket(&self.bucket.id).map_err(errors::ledger)?;
-                    Recorded::Folder(bucket.and_then(|bucket| bucket.record.mode))
+                    Recorded::Folder(bucket.and_then(|bucket| bucket.record.mode).map(taken))
                 }
-                Some(EntryNode::Directory { mode, .. }) => Recorded::Folder(mode),
-                Some(EntryNode::Leaf(leaf)) => Recorded::Leaf(Box::new(leaf)),
+                Some(EntryNode::Directory { mode, .. }) => Recorded::Folder(mode.map(taken)),
+                Some(EntryNode::Leaf(leaf)) => Recorded::Leaf(Box::new(Leaf { mode: taken(leaf.mode), ..leaf })),
                 None => Recorded::Nothing,
             };
             let old_mode =

@@ -5,7 +5,7 @@ use super::Mirror;
 use super::batch::{Item, Recorded};
 use crate::error::{Error, Kind, Result};
 use crate::node::cluster::Cluster;
-use crate::node::copies::download::attributes;
+use crate::node::copies::distrust::{keep_rights, keep_user_xattrs, own_user};
 use crate::node::copies::sink::HasMetadata;
 use crate::node::errors;
 use crate::peer::copying::{Answer, Source};
@@ -74,7 +74,10 @@ impl Mirror<'_> {
                     Answer::Nothing => open.remove(unknown).given = None,
                     Answer::Outdated => open.remove(unknown).is_outdated = true,
                     Answer::Unreadable => self.note_loss(open.remove(unknown), "attributes", "they cannot be read"),
-                    Answer::Known(metadata) => {
+                    Answer::Known(mut metadata) => {
+                        if self.is_staked && !keep_user_xattrs(&mut metadata) {
+                            self.note_loss(open[unknown], "extended attributes", "they are too large");
+                        }
                         let origin = metadata.inode ^ node.number.reverse_bits();
                         open.remove(unknown).given = Some(Given { metadata, origin, user: answers.user, is_of_home });
                     }
@@ -99,6 +102,9 @@ impl Mirror<'_> {
         };
         let mut wanted = if given.is_of_home { given.metadata.clone() } else { self.merged(item, given, leaf) };
         wanted.mode = mode.unwrap_or(wanted.mode);
+        if self.is_staked {
+            keep_rights(&mut wanted, self.copy.metadata(&item.at).ok());
+        }
         let has = self.copy.set_metadata(&item.at, &wanted).map_err(errors::fs)?;
         // What belongs to the user of one node may belong to the user of the other.
         if (has.uid != wanted.uid && wanted.uid != given.user.0)
@@ -117,7 +123,11 @@ impl Mirror<'_> {
     fn apply_recorded(&self, item: &Item, leaf: &Leaf, asked: &Asked) -> Result<()> {
         let of_group_alone = leaf.mode & 0o070 & !(leaf.mode << 3);
         let withheld = item.old_mode.filter(|_| !matches!(asked, Asked::Done)).map_or(0, |old| of_group_alone & !old);
-        let attributes = Attributes { mode: leaf.mode & !withheld, ..attributes(leaf) };
+        let (uid, gid) = match self.is_staked {
+            true => self.copy.metadata(&item.at).map_or_else(|_| own_user(), |present| (present.uid, present.gid)),
+            false => (leaf.uid, leaf.gid),
+        };
+        let attributes = Attributes { mode: leaf.mode & !withheld, uid, gid, mtime_ns: leaf.mtime_ns };
         self.copy.set_attributes(&item.at, attributes).map_err(errors::fs)?;
         let unknown = || Error::new(Kind::Unreachable, "no machine has sent its access control list").without_hint();
         if withheld == 0 { Ok(()) } else { Err(unknown()) }

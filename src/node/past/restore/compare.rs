@@ -6,6 +6,7 @@ use super::workers::{Meter, in_parallel};
 use super::{Job, content_of, is_key_file};
 use crate::error::{Error, Kind, Result};
 use crate::name::bucket_path;
+use crate::node::copies::Copies;
 use crate::node::errors;
 use crate::node::files::ledger_paths::tree_path;
 use crate::node::past::{FOLDER_MODE, PastFound, PastTree, is_foreign};
@@ -14,7 +15,7 @@ use std::collections::BTreeMap;
 use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt;
 use wizefs_fs::{BucketPath, Found, FoundKind, FsError, Observed};
-use wizefs_ledger::{Content, Entry, EntryNode};
+use wizefs_ledger::{Content, Entry};
 
 /// The number of paths that the threads examine together.
 const BATCH: usize = 1024;
@@ -40,14 +41,6 @@ pub(super) struct Difference {
     pub(super) has_recorded: bool,
     /// Why the disk cannot be compared.
     pub(super) problem: Option<Error>,
-}
-
-/// `None` for a folder that is only implied by its files.
-fn recorded_mode(entry: &Entry) -> Option<u32> {
-    match &entry.node {
-        EntryNode::Leaf(leaf) => Some(leaf.mode),
-        EntryNode::Directory { mode, .. } => *mode,
-    }
 }
 
 impl From<Place> for Difference {
@@ -190,8 +183,9 @@ impl Job<'_> {
         let found = it.present.as_ref()?.found();
         // In an adopted folder, another program may have made such a folder with any bits.
         let was_implied =
-            !it.path.is_root() && !self.is_adopted && it.recorded.as_ref().and_then(recorded_mode).is_some();
-        let wanted = recorded_mode(&it.wanted.as_ref()?.entry).or(was_implied.then_some(FOLDER_MODE))?;
+            !it.path.is_root() && !self.is_adopted && it.recorded.as_ref().and_then(Entry::mode).is_some();
+        let entry = &it.wanted.as_ref()?.entry;
+        let wanted = Copies::of(self.node).mode_to_give(entry, entry.mode().or(was_implied.then_some(FOLDER_MODE))?);
         (found.kind != FoundKind::Symlink && found.mode != wanted).then_some(wanted)
     }
 

@@ -1,12 +1,13 @@
 //! Sends a tree of the past to a client, which writes it into a folder with its own rights.
 
 use super::workers::stopped;
-use super::{Restore, attributes_of, content_of, empty_result, is_key_file, is_long_name_folder};
+use super::{Restore, content_of, empty_result, is_key_file, is_long_name_folder};
 use super::{refuse, unavailable};
 use crate::api::lines::Lines;
 use crate::api::{self, TreeEntry, TreeLine};
 use crate::error::{Error, Result};
 use crate::name::bucket_path;
+use crate::node::copies::Copies;
 use crate::node::errors;
 use crate::node::past::{PastFound, PastTree, mode_of};
 use crate::node::versions::Versions;
@@ -125,14 +126,15 @@ impl<'a> Export<'a> {
             Some(Content::File { .. }) => api::TreeKind::File,
             Some(Content::Symlink { .. }) => api::TreeKind::Symlink,
         };
-        let attributes = attributes_of(&found.entry);
+        let copies = Copies::of(self.request.node);
+        let attributes = copies.attributes_to_give(&found.entry);
         TreeEntry {
             path: api::path_of(&below.join(&b'/')),
             kind,
             size: self.then.size_of(&found.entry),
             target: self.then.target_of(&found.entry).map(|target| api::path_of(&target)),
-            mode: mode_of(&found.entry),
-            owner: attributes.map(|it| (it.uid, it.gid)),
+            mode: copies.mode_to_give(&found.entry, mode_of(&found.entry)),
+            owner: attributes.filter(|_| copies.trusts(&found.entry)).map(|it| (it.uid, it.gid)),
             mtime_ns: attributes.map(|it| it.mtime_ns),
             is_foreign: found.is_foreign(),
         }

@@ -3,9 +3,10 @@
 use super::compare::Difference;
 use super::steps::{Step, Steps};
 use super::workers::{Meter, in_parallel};
-use super::{Job, attributes_of, content_of, is_long_name_folder, unavailable};
+use super::{Job, content_of, is_long_name_folder, unavailable};
 use crate::api;
 use crate::error::{Error, Kind, Result};
+use crate::node::copies::Copies;
 use crate::node::errors;
 use crate::node::files::ledger_paths::tree_path;
 use crate::node::past::{FOLDER_MODE, PastFound, is_foreign, is_unhashed, mode_of};
@@ -220,7 +221,8 @@ impl Planner<'_> {
         let is_alone = |file: &&Observed| !file.has_other_names() && file.reported_blake3().is_some();
         if let Some(file) = it.present.as_ref().filter(is_alone).filter(|_| it.has_right_content()) {
             self.expect_unchanged(&it.path, it.recorded.as_ref(), file)?;
-            self.plan.steps.put.extend(attributes_of(&wanted.entry).map(|new| Step::SetAttributes(file.clone(), new)));
+            let attributes = Copies::of(self.job.node).attributes_to_give(&wanted.entry);
+            self.plan.steps.put.extend(attributes.map(|new| Step::SetAttributes(file.clone(), new)));
             return Ok(());
         }
         if let Some(problem) = unavailable(self.job.node, &self.job.then, &wanted)? {

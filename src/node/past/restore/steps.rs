@@ -1,9 +1,10 @@
 //! Carries out the steps of a plan. Each leaves a tree from which the same restore can continue.
 
 use super::workers::{Meter, in_parallel};
-use super::{Job, attributes_of, content_of, is_long_name_folder};
+use super::{Job, content_of, is_long_name_folder};
 use crate::api;
 use crate::error::{Error, Kind, Result};
+use crate::node::copies::Copies;
 use crate::node::errors;
 use crate::node::past::PastFound;
 use std::collections::HashMap;
@@ -163,8 +164,9 @@ impl Job<'_> {
         replaced: Option<&Observed>,
         meter: &Meter,
     ) -> Result<()> {
-        let attributes =
-            attributes_of(&wanted.entry).ok_or_else(|| Error::new(Kind::Internal, "a folder is no file"))?;
+        let attributes = Copies::of(self.node)
+            .attributes_to_give(&wanted.entry)
+            .ok_or_else(|| Error::new(Kind::Internal, "a folder is no file"))?;
         if let Some(Content::Symlink { target }) = content_of(&wanted.entry) {
             replaced.map_or(Ok(()), |old| self.files.remove(old)).map_err(errors::fs)?;
             return self.files.make_symlink(path, target, attributes).map_err(errors::fs);

@@ -1,0 +1,76 @@
+//! Under stake, no machine gives a file the owner, the set-id bits or the privileged attributes that another one has stated.
+
+use super::Copies;
+use rustix::process::{getegid, geteuid};
+use wizefs_fs::{Attributes, Metadata};
+use wizefs_ledger::{BucketId, Entry};
+
+/// The permission bits without set-user-id and set-group-id.
+const HARMLESS_BITS: u32 = 0o1777;
+/// The most memory that the extended attributes of one path may need, in bytes.
+const MOST_XATTR_BYTES: usize = 128 << 10;
+/// What one of them needs beside its name and its value.
+const BYTES_PER_XATTR: usize = 64;
+
+pub(super) fn without_set_id(mode: u32) -> u32 {
+    mode & HARMLESS_BITS
+}
+
+/// The user and the group as which this node runs.
+pub(super) fn own_user() -> (u32, u32) {
+    (geteuid().as_raw(), getegid().as_raw())
+}
+
+/// Drop the extended attributes that a copy does not take. Returns false if that includes those of `user.`, because they are too large.
+pub(super) fn keep_user_xattrs(sent: &mut Metadata) -> bool {
+    sent.xattrs.retain(|name, _| name.starts_with(b"user."));
+    let bytes: usize = sent.xattrs.iter().map(|(name, value)| BYTES_PER_XATTR + name.len() + value.len()).sum();
+    if bytes > MOST_XATTR_BYTES {
+        sent.xattrs.clear();
+    }
+    bytes <= MOST_XATTR_BYTES
+}
+
+/// Let a path keep the owner and the access control lists that it has here.
+pub(super) fn keep_rights(wanted: &mut Metadata, present: Option<Metadata>) {
+    (wanted.uid, wanted.gid) = present.as_ref().map_or_else(own_user, |present| (present.uid, present.gid));
+    wanted.mode = without_set_id(wanted.mode);
+    wanted.xattrs.retain(|name, _| name.starts_with(b"user."));
+    let xattrs = present.into_iter().flat_map(|present| present.xattrs);
+    wanted.xattrs.extend(xattrs.filter(|(name, _)| name.starts_with(b"system.")));
+}
+
+impl Copies<'_> {
+    /// Whether the owner and the set-id bits of an entry may be given to a file. Under stake, this machine must have stated them.
+    pub(in crate::node) fn trusts(&self, entry: &Entry) -> bool {
+        let ledger = &self.node.ledger;
+        let author = || {
+            let transaction = ledger.transaction(&entry.content_txid()).ok()??.transaction?;
+            ledger.first_key(transaction.author()?).ok()
+        };
+        !ledger.is_staked() || author() == Some(*self.node.wallet.public())
+    }
+
+    /// The permission bits that something gets for which an entry has `mode`.
+    pub(in crate::node) fn mode_to_give(&self, entry: &Entry, mode: u32) -> u32 {
+        if self.trusts(entry) { mode } else { without_set_id(mode) }
+    }
+
+    /// The attributes that the file of an entry gets when it is repaired or restored. `None` for a folder.
+    pub(in crate::node) fn attributes_to_give(&self, entry: &Entry) -> Option<Attributes> {
+        let leaf = entry.leaf()?;
+        let (mode, (uid, gid)) = match self.trusts(entry) {
+            true => (leaf.mode, (leaf.uid, leaf.gid)),
+            false => (without_set_id(leaf.mode), own_user()),
+        };
+        Some(Attributes { mode, uid, gid, mtime_ns: leaf.mtime_ns })
+    }
+
+    /// Whether the permission bits `found` agree with those of an entry. Set-id bits may be missing where a copy has not taken them.
+    pub(crate) fn has_mode(&self, bucket: &BucketId, entry: &Entry, found: u32) -> bool {
+        let Some(recorded) = entry.mode().filter(|recorded| *recorded != found) else { return true };
+        // The entry of a folder does not say who has stated its bits.
+        let was_copied = || entry.is_directory() || !self.trusts(entry) || self.is_copy(bucket).unwrap_or(false);
+        found == without_set_id(recorded) && self.node.ledger.is_staked() && was_copied()
+    }
+}
