@@ -42,7 +42,7 @@ pub(super) fn keep_rights(wanted: &mut Metadata, present: Option<Metadata>) {
 
 impl Copies<'_> {
     /// Whether the owner and the set-id bits of an entry may be given to a file. Under stake, this machine must have stated them.
-    pub(in crate::node) fn trusts(&self, entry: &Entry) -> bool {
+    fn trusts(&self, entry: &Entry) -> bool {
         let ledger = &self.node.ledger;
         let author = || {
             let transaction = ledger.transaction(&entry.content_txid()).ok()??.transaction?;

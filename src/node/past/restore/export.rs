@@ -134,7 +134,7 @@ impl<'a> Export<'a> {
             size: self.then.size_of(&found.entry),
             target: self.then.target_of(&found.entry).map(|target| api::path_of(&target)),
             mode: copies.mode_to_give(&found.entry, mode_of(&found.entry)),
-            owner: attributes.filter(|_| copies.trusts(&found.entry)).map(|it| (it.uid, it.gid)),
+            owner: attributes.map(|it| (it.uid, it.gid)),
             mtime_ns: attributes.map(|it| it.mtime_ns),
             is_foreign: found.is_foreign(),
         }
