@@ -115,3 +115,18 @@ fn copy(from: &File, to: &Path) -> io::Result<()> {
     to.set_len(size)?;
     to.sync_all()
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn nothing_is_saved_through_a_saved_link() {
+        let [root, elsewhere] = [(); 2].map(|()| tempfile::tempdir().unwrap());
+        let (root, folder) = (root.path().to_owned(), root.path().join("replaced"));
+        let replaced = Replaced { bucket: BucketName::new("docs").unwrap(), backing: PathBuf::new(), root, folder };
+        replaced.create(&replaced.folder.join("a"), |to| symlink(elsewhere.path(), to)).unwrap();
+        assert!(replaced.create(&replaced.folder.join("a/b/c"), |to| std::fs::write(to, "c")).is_err());
+        assert_eq!(std::fs::read_dir(elsewhere.path()).unwrap().count(), 0);
+    }
+}

@@ -9,6 +9,7 @@ use crate::config;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::buckets::encryption::open_key;
+use crate::node::copies::Copies;
 use crate::node::past::{PastFs, PastTree};
 use crate::node::versions::unwatched;
 use crate::node::{Node, errors};
@@ -23,7 +24,7 @@ use wizefs_fs::cipher::BucketKeys;
 use wizefs_fs::fuse::mount_immutable;
 use wizefs_fs::sealed::KEY_FILE;
 use wizefs_fs::{BucketPath, Mount, MountOptions, UnmountError, clear_stale_mount};
-use wizefs_ledger::BucketId;
+use wizefs_ledger::{BucketId, BucketKey};
 
 /// The mounts of the past that a node has.
 #[derive(Default)]
@@ -147,28 +148,32 @@ impl<'n> PastMounts<'n> {
         let is_encrypted = node.is_encrypted(&tree.id)?;
         let key = match &request.passphrase {
             _ if !is_encrypted => return Ok(None),
-            _ if tree.is_here(node) => {
-                node.unlock_to_mount(node.conf(name)?, request)?;
+            _ if tree.is_here(node) => node.unlock_to_mount(node.conf(name)?, request).and_then(|_| {
                 node.keys_changed.send_replace(());
-                node.key(name)?
-            }
-            Some(passphrase) => open_key(name, &tree.id, &self.last_key_file(tree)?, passphrase)?,
+                node.key(name)
+            }),
+            Some(passphrase) => self.key_at(&tree.latest(node)?, passphrase),
             None => {
                 let error = Error::new(Kind::Passphrase, format!("{name} was encrypted, and needs its passphrase"));
                 return Err(error.hint("give it with --passfile FILE or --extpass COMMAND"));
             }
         };
+        // Under stake, a copy keeps earlier key files, because its home may have spoilt the last one.
+        let may_have_earlier = node.ledger.is_staked() && Copies::of(node).is_copy(&tree.id)?;
+        let key = match (key, request.passphrase.as_ref().filter(|_| may_have_earlier)) {
+            (Err(error), Some(passphrase)) => self.key_at(tree, passphrase).map_err(|_| error)?,
+            (key, _) => key?,
+        };
         Ok(Some(Arc::new(BucketKeys::new(key.secret()))))
     }
 
-    /// The key file of a bucket of which only the packs are here. Earlier ones are not kept, because of their old passphrases.
-    fn last_key_file(&self, tree: &PastTree) -> Result<Vec<u8>> {
-        let last = tree.latest(self.node)?;
+    /// Open the key file of a moment. Usually only the last one is kept, because earlier ones have old passphrases.
+    fn key_at(&self, tree: &PastTree, passphrase: &api::Passphrase) -> Result<BucketKey> {
         let path = BucketPath::new(KEY_FILE).expect("invariant: the name of the key file is a path");
         let mut bytes = Vec::new();
-        let read = last.open_stored(self.node, &last.existing(self.node, &path)?)?.reader().read_to_end(&mut bytes);
-        read.map(|_| bytes)
-            .map_err(|e| Error::io(Kind::Damaged, format!("cannot read the key file of {}", tree.name), &e))
+        let read = tree.open_stored(self.node, &tree.existing(self.node, &path)?)?.reader().read_to_end(&mut bytes);
+        read.map_err(|e| Error::io(Kind::Damaged, format!("cannot read the key file of {}", tree.name), &e))?;
+        open_key(&tree.name, &tree.id, &bytes, passphrase)
     }
 
     fn show(&self, tree: PastTree, request: &api::MountRequest) -> Result<api::MountReply> {
