@@ -17,7 +17,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
-use tokio::net::{TcpListener, TcpStream};
+use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::runtime::Runtime;
 use wizefs::peer::{Expected, PeerKeys};
 use wizefs::root::Root;
@@ -73,14 +73,26 @@ impl Liar {
 
     /// Connect to a node.
     pub(crate) async fn connect(&self, to: SocketAddr, key: [u8; 32]) -> SendRequest<Full<Bytes>> {
-        let connector = self.keys.connector(Expected::Key(key)).unwrap();
-        let stream = TcpStream::connect(to).await.unwrap();
-        let stream = connector.connect("wizefs.invalid".try_into().unwrap(), stream).await.unwrap();
-        let http = hyper::client::conn::http2::Builder::new(TokioExecutor::new());
-        let (sender, connection) = http.handshake(TokioIo::new(stream)).await.unwrap();
-        tokio::spawn(connection);
-        sender
+        connect(&self.keys, to, key).await
     }
+}
+
+/// Connect to a node with these keys.
+pub(crate) async fn connect(keys: &PeerKeys, to: SocketAddr, key: [u8; 32]) -> SendRequest<Full<Bytes>> {
+    let connector = keys.connector(Expected::Key(key)).unwrap();
+    let stream = TcpStream::connect(to).await.unwrap();
+    let stream = connector.connect("wizefs.invalid".try_into().unwrap(), stream).await.unwrap();
+    let http = hyper::client::conn::http2::Builder::new(TokioExecutor::new());
+    let (sender, connection) = http.handshake(TokioIo::new(stream)).await.unwrap();
+    tokio::spawn(connection);
+    sender
+}
+
+/// Connect to a node from another address of loopback, and say nothing.
+pub(crate) async fn connect_silently(to: SocketAddr) -> TcpStream {
+    let socket = TcpSocket::new_v4().unwrap();
+    socket.bind("127.0.0.2:0".parse().unwrap()).unwrap();
+    socket.connect(to).await.unwrap()
 }
 
 async fn reply(
@@ -110,6 +122,7 @@ pub(crate) async fn ask(
     body: Vec<u8>,
 ) -> (u16, Vec<u8>) {
     let request = Request::builder().method(method).uri(format!("https://wizefs.invalid{path}"));
+    let request = request.header("content-type", "application/json");
     let reply = sender.send_request(request.body(Full::new(body.into())).unwrap()).await.unwrap();
     let status = reply.status().as_u16();
     (status, reply.into_body().collect().await.unwrap().to_bytes().to_vec())

@@ -105,6 +105,7 @@ mod sites;
 mod soak;
 mod stake;
 mod stake_files;
+mod stake_guards;
 mod stake_kills;
 mod stake_liars;
 mod stake_proofs;
