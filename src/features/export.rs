@@ -69,7 +69,7 @@ impl Export {
         Cluster::of(&node).have_newest().map_err(unsigned)?;
         let then = PastTree::at(&node, name, query.at.as_deref().unwrap_or("now"), &mut |_| ControlFlow::Continue(()))?;
         // Under stake, no other node may record the export.
-        Readers::of(&node).expect(&then.id, Cluster::of(&node).own_number().unwrap_or_default())?;
+        Readers::of(&node).expect_reader(&then.id, Cluster::of(&node).own_number().unwrap_or_default())?;
         // Changes that cannot become final would be missing without a word.
         let is_present = query.at.is_none();
         if is_present && crate::node::past::has_pending(&node, &then.id) {

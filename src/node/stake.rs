@@ -50,7 +50,7 @@ impl<'a> Stake<'a> {
         Ok(api::StakeReply {
             v: api::V,
             is_staked: nodes.is_staked(),
-            key: ledger.stake_key().map_err(errors::ledger)?.map(|key| key.to_string()),
+            key: cluster.stake_key()?.map(|key| key.to_string()),
             allowance: ledger.allowance().map_err(errors::ledger)?,
             may_fail: ledger.voters().map_or(0, |voters| voters.may_fail()),
             has_quorum: self.has_quorum(),

@@ -85,7 +85,7 @@ struct PolicyForm {
 async fn policy(State(node): State<Arc<Node>>, QueryParams(form): QueryParams<PolicyForm>) -> Response {
     answer(move || {
         let cluster = Cluster::of(&node);
-        Ok(api::NodePolicy { v: api::V, policy: if form.c2sp { cluster.policy()? } else { cluster.policy()? } })
+        Ok(api::NodePolicy { v: api::V, policy: if form.c2sp { cluster.c2sp_policy()? } else { cluster.policy()? } })
     })
     .await
 }

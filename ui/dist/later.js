@@ -1676,13 +1676,14 @@ var ofPast = async (url2, { at, txid, hasState }) => {
   return proof;
 };
 var make = async (bucket, path, past) => {
-  const { ledger, buckets } = await ask("/v1/status");
+  const { ledger, buckets, nodes = [] } = await ask("/v1/status");
+  const vkey = nodes.length > 1 && (await ask("/v1/stake")).key || ledger.vkey;
   const isEncrypted = buckets.some(({ origin, locked }) => origin === bucket && typeof locked === "boolean");
   const url2 = `/v1/buckets/${bucket}/proof/${path}?open=${isEncrypted}`;
-  if (past) return { vkey: ledger.vkey, newest: await ofPast(url2, past), first: null };
+  if (past) return { vkey, newest: await ofPast(url2, past), first: null };
   const newest2 = await ask(`${url2}&state=true`);
   return {
-    vkey: ledger.vkey,
+    vkey,
     newest: newest2,
     first: newest2.unchanged_since ? await ask(`${url2}&first=true`) : null
   };

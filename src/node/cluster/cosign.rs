@@ -111,7 +111,6 @@ impl Cluster<'_> {
     }
 
     /// Keep the stake key in the root folder, where `verify` finds it without a node. Remove it if the chain has none.
-    #[expect(dead_code, reason = "the voting does not call it yet")]
     pub(crate) fn save_stake_key(&self) -> Result<()> {
         let path = self.node.root.stake_keys();
         match self.stake_key()?.map(|key| format!("{key}\n")) {

@@ -192,10 +192,11 @@ impl Cluster<'_> {
         Copies::of(self.node).reopen(&name, &|| self.node.ledger.write_local(&rows).map_err(errors::ledger))
     }
 
-    /// Forget where the root folder was, because this node seals with nobody. Then a copy of it does no harm.
+    /// Forget what only a node needs that seals with others. A copy of its root folder does no harm then.
     pub(super) fn forget_place(&self) -> Result<()> {
         root_marker::forget(&self.node.ledger)?;
         self.save_abstention(false)?;
+        self.save_stake_key()?;
         self.forget_set_back()
     }
 

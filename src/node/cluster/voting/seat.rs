@@ -63,6 +63,7 @@ impl Cluster<'_> {
     /// Returns whether this node abstains.
     fn prepare_seat(&self) -> Result<bool> {
         Consensus::clear(&self.node.ledger).map_err(errors::ledger)?;
+        self.save_stake_key()?;
         if self.notice_set_back()? {
             self.state.ready.store(0, Ordering::Release);
             self.save_abstention(true)?;
