@@ -99,7 +99,13 @@ impl Notary {
     fn submit_singly(&self, changes: &[Change], by: &[Actors], rows: &[Row]) -> Result<(), SinkError> {
         for (at, change) in changes.iter().enumerate() {
             let by = by.get(at..=at).unwrap_or_default();
-            match self.state(vec![self.draft(change)?], by, &self.rows(Some(change.number), &[])) {
+            let (draft, rows) = (self.draft(change)?, self.rows(Some(change.number), &[]));
+            let stated = match self.state(vec![draft.clone()], by, &rows) {
+                // A record of its actors that is refused must not cost the change.
+                Err(LedgerError::Refused(_)) if !by.is_empty() => self.state(vec![draft], &[], &rows),
+                stated => stated,
+            };
+            match stated {
                 Ok(_) => {}
                 Err(LedgerError::Refused(why)) => {
                     tracing::error!(change = change.number, op = ?change.op, %why, "the ledger refuses a change");
