@@ -25,7 +25,7 @@ fn only_the_home_changes_a_bucket_and_only_its_readers_get_the_files() {
     {
         assert_eq!(lab.run_long(line).code, 61, "{line}");
     }
-    lab.run("delete docs -y").expect(1);
+    assert!(lab.run("delete docs -y").expect(6).stderr.contains("a bucket of office"));
     office.run("bucket copies docs 3").expect(1);
     office.run("bucket readers docs nobody").expect(1);
 

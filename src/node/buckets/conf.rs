@@ -6,6 +6,7 @@
 use crate::api::{self, BucketRole};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
+use crate::node::cluster::Cluster;
 use crate::node::copies::Copies;
 use crate::node::{Node, errors};
 use crate::registry::BucketConf;
@@ -80,6 +81,7 @@ impl Node {
         let error = match written {
             Ok(conf) => return Ok((conf, None)),
             Err(error) if matches!(error.kind, Kind::ConfigOpen | Kind::ConfigParse) => error,
+            Err(error) if error.kind == Kind::BucketUnknown => return Err(self.naming_home(name, error)),
             Err(error) => return Err(error),
         };
         let on_ledger = self.ledger.bucket_named(name.as_str()).map_err(errors::ledger)?;
@@ -127,6 +129,19 @@ impl Node {
     /// The bucket with this role, if there is one.
     pub(crate) fn bucket_for(&self, role: BucketRole) -> Option<BucketName> {
         self.with_confs(|confs| confs.iter().rfind(|(_, conf)| conf.role == Some(role)).map(|(name, _)| name.clone()))
+    }
+
+    /// Add to the error about a bucket that is not here where it is, if another machine has it.
+    fn naming_home(&self, name: &BucketName, error: Error) -> Error {
+        let cluster = Cluster::of(self);
+        match cluster.has_others().then(|| cluster.home_elsewhere(name)) {
+            Some(Ok(Some((_, home)))) => {
+                let error =
+                    Error::new(error.kind, format!("{name} is a bucket of {home}, and this machine has no copy"));
+                error.hint(format!("wizefs mount {name} makes one"))
+            }
+            _ => error,
+        }
     }
 
     /// Refuse to let another machine read or change the messages of this one.
