@@ -4,7 +4,7 @@ use crate::api::{
     BlockEvent, EXPORT_KEY, HOLD_KEY, LogLine, NOTE_KEY, NoteRecord, Receiver, TxStatus, V, WHO_KEY, WirePath, hex,
     text_and_bytes, time, time_key_parts,
 };
-use wizefs_ledger::stake::{Action, records};
+use wizefs_ledger::stake::{Action, StakeOp, records};
 use wizefs_ledger::{
     Authored, Block, Body, BucketId, Cause, Content, Envelope, Evidence, FileBody, FileOp, Logged, Pair, Put, TokenOp,
     Transaction, TreePath,
@@ -31,7 +31,10 @@ pub(crate) fn bucket_id(logged: &Logged) -> Option<BucketId> {
             Body::DeleteBucket { bucket } | Body::Hand { bucket, .. } | Body::Copies { bucket, .. } => *bucket,
             Body::File(file) => file.bucket,
             Body::Token(op) => op.mint()?.bucket,
-            Body::KeyValue(pair) => records::bucket_in(&pair.key)?,
+            Body::KeyValue(pair) => match body.action() {
+                Some(Action::Readers { bucket, .. }) => bucket,
+                _ => records::bucket_in(&pair.key)?,
+            },
             Body::Nodes(_) | Body::Rotate(_) => return None,
         }),
         Envelope::Transfer(_) | Envelope::Coinbase(_) => None,
@@ -106,7 +109,7 @@ pub(crate) fn line(logged: &Logged, bucket: Option<String>) -> LogLine {
             Body::Rotate(_) => "rotate".clone_into(&mut line.op),
             Body::KeyValue(_) if body.is_skip() => "skip".clone_into(&mut line.op),
             Body::KeyValue(pair) => match body.action() {
-                Some(action) => action_name(&action).clone_into(&mut line.op),
+                Some(action) => fill_action(&mut line, &action),
                 None => fill_pair(&mut line, pair),
             },
         },
@@ -114,12 +117,30 @@ pub(crate) fn line(logged: &Logged, bucket: Option<String>) -> LogLine {
     line
 }
 
-fn action_name(action: &Action) -> &'static str {
-    match action {
+fn fill_action(line: &mut LogLine, action: &Action) {
+    let op = match action {
         Action::Readers { .. } => "readers",
-        Action::Agree(_) => "agree",
+        Action::Agree(agreement) => {
+            line.target = Some(agreement.id().to_string());
+            if agreement.yes { "agree" } else { "agree-undo" }
+        }
+        Action::Stake(StakeOp::Lock { amount, .. }) => {
+            line.amount = Some(*amount);
+            "stake"
+        }
+        Action::Stake(StakeOp::Back) => "stake-back",
+        Action::Stake(StakeOp::Fetch) => "stake-fetch",
+        Action::Stake(StakeOp::Evidence(double)) => {
+            line.target = Some(super::hex(&double.key));
+            "slash"
+        }
+        Action::Stake(StakeOp::Allowance(bytes)) => {
+            line.size = Some(*bytes);
+            "allowance"
+        }
         _ => "stake",
-    }
+    };
+    op.clone_into(&mut line.op);
 }
 
 fn fill_pair(line: &mut LogLine, pair: &Pair) {

@@ -115,6 +115,7 @@ fn cells(out: &Terminal, LogEntry { line, by, .. }: &LogEntry, whole_chain: bool
         (Some(name), Some(entries)) if line.op == "witness" => what = format!("{name} confirms {entries} entries"),
         (Some(_), _) if line.op == "note" && what.is_empty() => what = bucket.to_owned(),
         (Some(_), _) if line.op == "note" => {}
+        (Some(id), _) if line.op.starts_with("agree") => what = format!("request {}", short(id)),
         (Some(target), _) => what = format!("{what} -> {target}"),
         (None, _) => {}
     }

@@ -63,7 +63,7 @@ impl Fold {
     fn apply(&mut self, line: &Value) -> Result<(), &'static str> {
         let path = bytes(line, "path");
         match line["op"].as_str().unwrap_or_default() {
-            "create" => Ok(()),
+            "create" | "copies" | "readers" => Ok(()),
             "put" | "accept" => self.put(path, line),
             "remove" => match &self.take(&path)[..] {
                 [(_, Item::Directory { .. }), ..] => Err("remove of a directory"),

@@ -117,7 +117,7 @@ fn a_machine_writes_its_own_keys_within_its_allowance() {
 
     lab.run("agree --allowance 1000").expect(2);
     lab.run_long("agree --allowance 1M").expect(0);
-    agree(&[&vault, &court], &request(&lab, "1 MiB"));
+    agree(&[&vault, &court], &request(&lab, "1.0 MiB"));
     office.run("create docs").expect(0);
     let long = format!(r#"{{"office/long": "{}"}}"#, "0".repeat(1 << 20));
     let (code, refusal) = service.ask("POST", "/key", "", &long);
@@ -126,7 +126,7 @@ fn a_machine_writes_its_own_keys_within_its_allowance() {
     assert_eq!(put(office, "docs", "a").expect(0).json()["status"], "pending");
     lab.run("create other").expect(0);
     lab.run_long("agree --allowance 10M").expect(0);
-    agree(&[&vault, &court], &request(&lab, "10 MiB"));
+    agree(&[&vault, &court], &request(&lab, "allow each"));
     office.wait_for("its changes", || office.run_long("sync").code == 0);
     assert_eq!(service.ask("GET", "/key/office/long", "", "").1.len(), long.len() - 1);
 }
