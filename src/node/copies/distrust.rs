@@ -31,13 +31,13 @@ pub(super) fn keep_user_xattrs(sent: &mut Metadata) -> bool {
     bytes <= MOST_XATTR_BYTES
 }
 
-/// Let a path keep the owner and the access control lists that it has here.
+/// Let a path keep the owner and the privileged attributes that it has here.
 pub(super) fn keep_rights(wanted: &mut Metadata, present: Option<Metadata>) {
     (wanted.uid, wanted.gid) = present.as_ref().map_or_else(own_user, |present| (present.uid, present.gid));
     wanted.mode = without_set_id(wanted.mode);
     wanted.xattrs.retain(|name, _| name.starts_with(b"user."));
     let xattrs = present.into_iter().flat_map(|present| present.xattrs);
-    wanted.xattrs.extend(xattrs.filter(|(name, _)| name.starts_with(b"system.")));
+    wanted.xattrs.extend(xattrs.filter(|(name, _)| !name.starts_with(b"user.")));
 }
 
 impl Copies<'_> {
@@ -49,6 +49,11 @@ impl Copies<'_> {
             ledger.first_key(transaction.author()?).ok()
         };
         !ledger.is_staked() || author() == Some(*self.node.wallet.public())
+    }
+
+    /// Whether an entry is a file or link that [`Copies::trusts`].
+    pub(super) fn has_stated_leaf(&self, entry: &Entry) -> bool {
+        !entry.is_directory() && self.trusts(entry)
     }
 
     /// The permission bits that something gets for which an entry has `mode`.

@@ -17,7 +17,7 @@ use std::sync::atomic::Ordering;
 use wizefs_fs::{BucketPath, FoundKind};
 use wizefs_ledger::{Cause, Content, EntryNode, Leaf, TreePath};
 
-/// What the chain has at a path. Under stake, this lacks the set-id bits.
+/// What the chain has at a path. Under stake, this lacks the set-id bits that another machine has stated.
 pub(super) enum Recorded {
     Nothing,
     /// With its permission bits, unless it is only implied.
@@ -36,6 +36,8 @@ pub(super) struct Item {
     pub(super) given: Option<Given>,
     /// Whether its home has moved or removed it, in a change that is not final yet.
     pub(super) is_outdated: bool,
+    /// Whether it gets its recorded owner and set-id bits.
+    pub(super) is_trusted: bool,
     /// The permission bits of the file that the copy had there.
     pub(super) old_mode: Option<u32>,
 }
@@ -97,20 +99,24 @@ impl Mirror<'_> {
     fn items(&self, paths: &[(TreePath, ToDo)]) -> Result<Vec<Item>> {
         let folders = paths.iter().filter_map(|(path, _)| Some((path.split()?.0, None)));
         let all: BTreeMap<_, _> = folders.chain(paths.iter().map(|(path, what)| (path.clone(), Some(*what)))).collect();
-        let taken = |mode| if self.is_staked { without_set_id(mode) } else { mode };
         let mut items = Vec::with_capacity(all.len());
         for (path, what) in all {
-            let recorded = match self.entry(&path)?.map(|entry| entry.node) {
+            let (entry, old) = (self.entry(&path)?, self.found(&path).ok().flatten());
+            let is_trusted = !self.is_staked || entry.as_ref().is_some_and(|it| self.copies.has_stated_leaf(it));
+            let taken = |mode| if is_trusted { mode } else { without_set_id(mode) };
+            // A folder keeps the bits that it has, because its entry does not say who has stated them.
+            let present = old.as_ref().filter(|old| old.kind == FoundKind::Directory).map_or(0, |old| old.mode);
+            let of_folder = |mode: u32| taken(mode) | mode & present;
+            let recorded = match entry.map(|entry| entry.node) {
                 _ if path.is_root() => {
                     let bucket = self.ledger.bucket(&self.bucket.id).map_err(errors::ledger)?;
-                    Recorded::Folder(bucket.and_then(|bucket| bucket.record.mode).map(taken))
+                    Recorded::Folder(bucket.and_then(|bucket| bucket.record.mode).map(of_folder))
                 }
-                Some(EntryNode::Directory { mode, .. }) => Recorded::Folder(mode.map(taken)),
+                Some(EntryNode::Directory { mode, .. }) => Recorded::Folder(mode.map(of_folder)),
                 Some(EntryNode::Leaf(leaf)) => Recorded::Leaf(Box::new(Leaf { mode: taken(leaf.mode), ..leaf })),
                 None => Recorded::Nothing,
             };
-            let old_mode =
-                self.found(&path).ok().flatten().filter(|old| old.kind == FoundKind::File).map(|old| old.mode);
+            let old_mode = old.filter(|old| old.kind == FoundKind::File).map(|old| old.mode);
             items.push(Item {
                 at: bucket_path(&path)?,
                 path,
@@ -118,6 +124,7 @@ impl Mirror<'_> {
                 recorded,
                 given: None,
                 is_outdated: false,
+                is_trusted,
                 old_mode,
             });
         }

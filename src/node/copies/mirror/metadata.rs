@@ -101,10 +101,13 @@ impl Mirror<'_> {
             (None, ..) => return Ok(()),
         };
         let mut wanted = if given.is_of_home { given.metadata.clone() } else { self.merged(item, given, leaf) };
-        wanted.mode = mode.unwrap_or(wanted.mode);
         if self.is_staked {
             keep_rights(&mut wanted, self.copy.metadata(&item.at).ok());
+            if let Some(own) = leaf.filter(|_| item.is_trusted) {
+                (wanted.uid, wanted.gid) = (own.uid, own.gid);
+            }
         }
+        wanted.mode = mode.unwrap_or(wanted.mode);
         let has = self.copy.set_metadata(&item.at, &wanted).map_err(errors::fs)?;
         // What belongs to the user of one node may belong to the user of the other.
         if (has.uid != wanted.uid && wanted.uid != given.user.0)
@@ -123,9 +126,9 @@ impl Mirror<'_> {
     fn apply_recorded(&self, item: &Item, leaf: &Leaf, asked: &Asked) -> Result<()> {
         let of_group_alone = leaf.mode & 0o070 & !(leaf.mode << 3);
         let withheld = item.old_mode.filter(|_| !matches!(asked, Asked::Done)).map_or(0, |old| of_group_alone & !old);
-        let (uid, gid) = match self.is_staked {
-            true => self.copy.metadata(&item.at).map_or_else(|_| own_user(), |present| (present.uid, present.gid)),
-            false => (leaf.uid, leaf.gid),
+        let (uid, gid) = match item.is_trusted {
+            true => (leaf.uid, leaf.gid),
+            false => self.copy.metadata(&item.at).map_or_else(|_| own_user(), |present| (present.uid, present.gid)),
         };
         let attributes = Attributes { mode: leaf.mode & !withheld, uid, gid, mtime_ns: leaf.mtime_ns };
         self.copy.set_attributes(&item.at, attributes).map_err(errors::fs)?;
