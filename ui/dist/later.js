@@ -383,6 +383,7 @@ var Readers = ({ bucket, nodes, show, done }) => {
   const path = `/v1/buckets/${bucket.bucket}/readers`;
   const holders = bucket.copies.map((copy) => copy.node);
   const { data, failure, reload } = useData(() => ask(path), [path, bucket.home, holders], false);
+  useProgress(!!data?.readers.some((name) => !holders.includes(name)), done);
   const save = async (readers3) => {
     await ask(path, { method: "PUT", json: { readers: readers3 } });
     reload();

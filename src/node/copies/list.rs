@@ -88,6 +88,8 @@ fn copies_of(
         let state = match reported.get(&node.number).map(|copies| copies.get(&id)) {
             // Whoever is no reader has no claim to be a copy.
             _ if nodes.is_staked() && !is_expected => return None,
+            // A reader has no copy until it mounts the bucket.
+            Some(None) if nodes.is_staked() => return None,
             Some(Some(Some(copied))) if is_all_sent && *copied >= position => CopyState::Complete,
             Some(Some(_)) => CopyState::Copying,
             Some(None) if is_expected => CopyState::Copying,

@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import type { BucketCopies, CopyLine, NodeLine, Readers as Reply } from '../api-types.ts';
 import { ask } from '../api.ts';
 import { AskButton, type Fields } from '../form.tsx';
-import { useData } from '../live.ts';
+import { useData, useProgress } from '../live.ts';
 import { Mark, Trouble } from '../parts.tsx';
 import { words } from '../texts/stake.ts';
 
@@ -20,6 +20,8 @@ export const Readers = ({ bucket, nodes, show, done }: Props): JSX.Element => {
   const holders = bucket.copies.map((copy) => copy.node);
   // Each folder takes a request, so this does not follow every event.
   const { data, failure, reload } = useData(() => ask<Reply>(path), [path, bucket.home, holders], false);
+  // No event says that a reader has begun to copy.
+  useProgress(!!data?.readers.some((name) => !holders.includes(name)), done);
   const save = async (readers: string[]): Promise<void> => {
     await ask(path, { method: 'PUT', json: { readers } });
     reload();
