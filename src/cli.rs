@@ -27,7 +27,7 @@ Coins:    wallet       send         token
 Node:     ui           node         stop          status        doctor
           login
 Nodes:    invite       join         leave         nodes
-          hand         recover      repair
+          hand         recover      repair        stake         agree
 Help:     help         completions  man";
 
 /// The examples below the help.

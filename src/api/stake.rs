@@ -20,6 +20,8 @@ pub(crate) struct StakeReply {
     pub(crate) has_quorum: bool,
     /// Whether this machine does not use its vote, because its root folder is a copy.
     pub(crate) abstains: bool,
+    /// The copies on this machine that no longer follow their homes.
+    pub(crate) frozen: Vec<BucketName>,
     /// The coins of this machine that are not locked.
     pub(crate) coins: u64,
     /// The chain's nodes by number.
@@ -35,6 +37,8 @@ pub(crate) struct StakeLine {
     pub(crate) own: bool,
     /// Whether it answered within the last seconds.
     pub(crate) reachable: bool,
+    /// Whether it says that it does not use its vote, because its root folder is a copy.
+    pub(crate) abstains: bool,
     /// Whether it may lock coins and get a vote.
     pub(crate) may_vote: bool,
     /// The coins that count as its vote.

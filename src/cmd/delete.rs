@@ -1,7 +1,7 @@
 //! `wizefs delete`.
 
 use super::{Context, complete};
-use crate::api::{Checked, Deleted, HoldReply, MountState, V};
+use crate::api::{Buckets, Checked, Deleted, HoldReply, MountState, V};
 use crate::client::segment;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
@@ -54,7 +54,10 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         let checked: Checked = context.with_node(|client| client.get(&check))?;
         confirm(context, &checked)?;
     }
+    let mut home = None;
     let deleted: Deleted = context.with_node(|client| {
+        let buckets = client.get::<Buckets>("/v1/buckets").map(|all| all.buckets).unwrap_or_default();
+        home = buckets.into_iter().find(|bucket| bucket.origin == name).and_then(|bucket| bucket.home);
         let uri = format!("/v1/buckets/{}?unmount={}", segment(args.origin.as_bytes()), args.unmount);
         let deleted: Deleted = client.call(Method::DELETE, &uri, None::<&()>)?;
         if deleted.node_ends {
@@ -66,6 +69,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         return context.out.document(&deleted);
     }
     context.out.done(&match &deleted.released {
+        None if home.is_some() => format!("the copy of {name} on this machine is deleted, with its old versions"),
         None => format!("bucket {name} deleted with its files; the ledger keeps its history"),
         Some(backing) if backing.symlink_metadata().is_err() => {
             format!("bucket {name} deleted; {} is not there", backing.display())

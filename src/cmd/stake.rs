@@ -3,6 +3,7 @@
 use super::Context;
 use crate::api::{NewStake, RequestList, StakeReply};
 use crate::error::{Error, Kind, Result};
+use crate::name::BucketName;
 use crate::terminal::{Table, Terminal, count, size};
 use axum::http::Method;
 use wizefs_ledger::stake::MIN_VOTERS;
@@ -105,6 +106,22 @@ pub(super) fn say_tolerance(out: &Terminal, reply: &StakeReply) {
         0 => out.alert(&tolerance(reply)),
         _ => out.caption(&tolerance(reply)),
     }
+    warn_of_abstention(out, reply);
+}
+
+pub(super) fn warn_of_abstention(out: &Terminal, reply: &StakeReply) {
+    for node in reply.nodes.iter().filter(|node| node.abstains && node.weight > 0) {
+        out.alert(&format!(
+            "{} does not vote now, because its root folder is a copy: wizefs status there says more",
+            node.name
+        ));
+    }
+}
+
+pub(super) fn warn_of_frozen(out: &Terminal, name: &BucketName) {
+    out.alert(&format!(
+        "the copy of {name} stays as it was, because its home has deleted it, or has not named this machine as a reader"
+    ));
 }
 
 /// Say what comes next.

@@ -27,6 +27,13 @@ pub fn run(context: &Context, _args: &Args) -> Result<()> {
     }
     let staked = (reply.nodes.len() > 1).then(|| stake::if_staked(context)).flatten();
     show(&context.out, &reply, staked.is_some())?;
+    if let Some(staked) = &staked {
+        stake::warn_of_abstention(&context.out, staked);
+        staked.frozen.iter().for_each(|name| stake::warn_of_frozen(&context.out, name));
+    }
+    if !reply.nodes.is_empty() && !reply.nodes.iter().any(|node| node.own) {
+        context.out.alert("this machine is no longer a node of the chain: it gets no blocks, and accepts no changes");
+    }
     if reply.nodes.len() > 1 {
         show_requests(context)?;
         let list: CopyList = context.with_node(|client| client.get("/v1/nodes/copies"))?;

@@ -185,7 +185,7 @@ impl<'a> Cluster<'a> {
     fn sealing_trouble(&self) -> Option<String> {
         match (self.consensus(), self.voting()) {
             (Some(cluster), _) => cluster.trouble(),
-            (_, Some(voting)) => voting.trouble(),
+            (_, Some(voting)) => voting.trouble().or_else(|| self.abstention()),
             _ => self.state.start_error.lock().clone().filter(|_| self.has_others()),
         }
     }
@@ -425,8 +425,8 @@ impl<'a> Cluster<'a> {
         if self.node.ledger.space() != Space::Ample {
             return Err(errors::ledger(wizefs_ledger::LedgerError::Full));
         }
-        let away =
-            |error: Error| Error::new(error.kind, "nothing was changed, because a majority of the machines is away");
+        let who = if self.is_staked() { "too many voters are" } else { "a majority of the machines is" };
+        let away = |error: Error| Error::new(error.kind, format!("nothing was changed, because {who} away"));
         self.have_newest().map_err(|error| away(error).hint("wizefs nodes shows which"))
     }
 
@@ -544,6 +544,8 @@ async fn take_part(node: &Arc<Node>) -> Result<()> {
     if !Cluster::of(node).may_take_part().await? || node.ledger.is_staked() {
         return Ok(());
     }
+    // This root may have voted by stake before it joined again.
+    Cluster::of(node).save_stake_key()?;
     let number = Cluster::of(node).own_number().unwrap_or_default();
     let ways = Arc::new(Ways(Arc::clone(&node.cluster.links)));
     let heard = Arc::new(Heard(Arc::downgrade(node)));

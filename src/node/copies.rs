@@ -193,6 +193,23 @@ impl<'a> Copies<'a> {
         conf.is_ok_and(|conf| conf.id == bucket.id.to_string())
     }
 
+    /// The copies that no longer follow under stake, because their bucket is deleted, or this machine is not among its readers.
+    pub(super) fn frozen(&self, nodes: &Nodes) -> Result<Vec<BucketName>> {
+        let (own, mut frozen) = (Cluster::of(self.node).own_number().filter(|_| nodes.is_staked()), Vec::new());
+        let Some(own) = own else { return Ok(frozen) };
+        for name in self.node.bucket_names() {
+            let Ok(id) = self.node.conf(&name).and_then(|conf| bucket_id(&conf)) else { continue };
+            let bucket = self.node.ledger.bucket(&id).map_err(errors::ledger)?;
+            let Some(bucket) = bucket.filter(|bucket| bucket.record.owner != *self.node.wallet.public()) else {
+                continue;
+            };
+            if bucket.record.closed || !self.holders(nodes, &bucket)?.contains(&own) {
+                frozen.push(name);
+            }
+        }
+        Ok(frozen)
+    }
+
     fn bucket_by_id(&self, id: &BucketId) -> Result<(BucketName, Bucket)> {
         let bucket = self.node.ledger.bucket(id).map_err(errors::ledger)?;
         let bucket = bucket.ok_or_else(|| Error::new(Kind::BucketUnknown, "there is no such bucket"))?;

@@ -10,6 +10,7 @@ pub(crate) use readers::Readers;
 pub(crate) use requests::Requests;
 
 use super::cluster::Cluster;
+use super::copies::Copies;
 use super::{Node, errors};
 use crate::api;
 use crate::error::{Error, Kind, Result, listed};
@@ -54,7 +55,8 @@ impl<'a> Stake<'a> {
             allowance: ledger.allowance().map_err(errors::ledger)?,
             may_fail: ledger.voters().map_or(0, |voters| voters.may_fail()),
             has_quorum: self.has_quorum(),
-            abstains: cluster.abstains()?,
+            abstains: cluster.abstains(),
+            frozen: Copies::of(self.node).frozen(&nodes)?,
             coins: self.node.balance(&self.node.wallet.address())?,
             nodes: nodes.list.iter().map(|node| self.line(node)).collect::<Result<_>>()?,
         })
@@ -67,6 +69,7 @@ impl<'a> Stake<'a> {
             name: node.name.to_string(),
             own,
             reachable: own || Cluster::of(self.node).links().heard(node.number).0,
+            abstains: self.abstains(node),
             may_vote: node.role == Role::Miner,
             weight: node.stake,
             locked: stake.as_ref().map_or(0, |stake| stake.coins),
@@ -128,6 +131,15 @@ impl<'a> Stake<'a> {
         self.show()
     }
 
+    fn abstains(&self, node: &NodeRecord) -> bool {
+        let cluster = Cluster::of(self.node);
+        if node.wallet == *self.node.wallet.public() {
+            cluster.abstains()
+        } else {
+            cluster.links().has_no_voice(node.number)
+        }
+    }
+
     /// Whether the voters that answer can make a block final.
     pub(super) fn has_quorum(&self) -> bool {
         self.missing_voters().is_none()
@@ -137,10 +149,9 @@ impl<'a> Stake<'a> {
     fn missing_voters(&self) -> Option<Vec<String>> {
         let (cluster, voters) = (Cluster::of(self.node), self.node.ledger.voters()?);
         let nodes = self.node.ledger.nodes()?;
-        let votes = |node: &NodeRecord| match node.wallet == *self.node.wallet.public() {
-            true => !cluster.abstains().unwrap_or(true),
-            false => cluster.links().heard(node.number).0 && !cluster.links().has_no_voice(node.number),
-        };
+        let is_there =
+            |node: &NodeRecord| node.wallet == *self.node.wallet.public() || cluster.links().heard(node.number).0;
+        let votes = |node: &NodeRecord| is_there(node) && !self.abstains(node);
         let present: Vec<bool> = nodes.voters().map(votes).collect();
         let missing = nodes.voters().zip(&present).filter(|(_, is_there)| !**is_there);
         let has_quorum = voters.are_quorum(|place| present.get(place) == Some(&true));

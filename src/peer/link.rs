@@ -155,6 +155,8 @@ pub(crate) struct Links {
     instance: u64,
     /// Whether this root was replaced by an old copy. Then this node neither votes nor confirms blocks.
     pub(super) is_set_back: AtomicBool,
+    /// Whether this node does not use its vote under stake, because it was set back.
+    pub(crate) abstains: AtomicBool,
     /// Set while this node votes although it was set back, because the others have no majority without it.
     pub(super) longest_log: Mutex<Option<LongestLog>>,
 }
@@ -172,6 +174,7 @@ impl Links {
             received: AtomicU64::new(0),
             instance: now_us(),
             is_set_back: AtomicBool::new(false),
+            abstains: AtomicBool::new(false),
             longest_log: Mutex::default(),
         });
         links.load_addresses();
@@ -251,7 +254,7 @@ impl Links {
             names: self.names.all(),
             instance: self.instance,
             known_height: self.highest(to),
-            set_back: self.is_set_back(),
+            set_back: self.is_set_back() || self.abstains.load(Ordering::Acquire),
         }
     }
 

@@ -52,6 +52,10 @@ fn only_the_home_changes_a_bucket_and_only_its_readers_get_the_files() {
     expect_final(office, "docs", "d");
     office.run_long("sync docs --copies 2").expect(0);
     assert_eq!((stored(lab, "c"), stored(lab, "d")), (Some("c".to_owned()), None));
+    assert!(lab.run_long("sync docs --copies 2").expect(61).stderr.contains("not a reader"));
+    for (line, code) in [("verify docs", 1), ("status", 0)] {
+        assert!(lab.run_long(line).expect(code).stderr.contains("stays as it was"), "{line}");
+    }
 
     // Neither a deletion nor another bucket of the same name touches a copy.
     office.run("bucket hold docs --end").expect(0);

@@ -99,6 +99,7 @@ fn a_restored_root_abstains_until_a_newer_block_and_gets_its_files_from_a_reader
     office.run("create docs").expect(0);
     office.run("bucket readers docs lab").expect(0);
     lab.run_long("mount docs").expect(0);
+    office.shell("wizefs mount docs; cd root/mnt/docs; mkdir team; echo x > team/tool; chmod 2770 team team/tool; cd -; wizefs unmount docs");
     expect_final(office, "docs", "a");
     office.shell("wizefs stop; cp -a root backup");
     expect_final(office, "docs", "b");
@@ -119,10 +120,12 @@ fn a_restored_root_abstains_until_a_newer_block_and_gets_its_files_from_a_reader
     expect_one_history(&[office, lab, vault]);
     vault.shell("wizefs stop; cp -a root moved; rm -r root; mv moved root; wizefs node");
     eventually("the notice", || abstains(vault));
+    eventually("the others to know", || lab.run("nodes").expect(0).stderr.contains("vault does not vote"));
     eventually("the risk to be taken", || vault.run_long("recover --vote").code == 0);
     expect_final(office, "docs", "d");
     assert_eq!(stakes(lab, "locked"), json!([1000, 1000, 1000, 1000]));
     office.run_long("verify docs").expect(0);
+    assert_eq!(office.shell("cd root/buckets/docs/data; stat -c %a team team/tool").stdout, "2770\n2770\n");
 }
 
 // docs: STAKE#when-the-chain-stands-still

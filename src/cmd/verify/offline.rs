@@ -44,7 +44,7 @@ pub(super) fn run(context: &Context, args: &Args, file: &Path, path: &Path) -> R
     if context.out.json {
         context.out.document(&dated)?;
     } else if !context.out.quiet {
-        show(&context.out, file, &dated)?;
+        show(&context.out, file, &dated, &policy)?;
         warn_of_log_key(&context.out, &proof, &policy, (dated.verdict.verified.signer, &dated.verdict.verified.log));
     }
     if let Some(before) = unmet.filter(|_| !context.out.json) {
@@ -132,10 +132,13 @@ fn read_text(path: &Path) -> Result<String> {
     read(path).map(|bytes| text_file::tidy(&bytes))
 }
 
-fn show(out: &Terminal, file: &Path, dated: &DatedVerdict) -> Result<()> {
+fn show(out: &Terminal, file: &Path, dated: &DatedVerdict, policy: &Policy) -> Result<()> {
     let verdict = &dated.verdict;
     let verified = &verdict.verified;
-    out.line(&format!("{} {}: {}", out.mark(true), file.display(), finding(dated)))?;
+    // Any member could have made it.
+    let is_unsigned = verified.signer == "unchecked" && policy.has_stake_for(&verified.log);
+    let mark = if is_unsigned { "!" } else { out.mark(true) };
+    out.line(&format!("{mark} {}: {}", file.display(), finding(dated)))?;
     if let Some(token) = &verified.token {
         out.line(&format!("  owned by {} at block {}", token.owner, token.block))?;
         token.users.iter().try_for_each(|user| out.line(&format!("  lent to {}", token::loan(user))))?;

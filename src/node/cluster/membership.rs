@@ -319,7 +319,11 @@ impl Cluster<'_> {
         if !self.has_others() {
             return Ok(id);
         }
-        self.node.seal()?;
+        // The bucket gets its folder only when its name is final.
+        self.node.seal().map_err(|error| match (error.kind, error.hint.clone()) {
+            (Kind::NotFinal, Some(hint)) => error.hint(format!("{hint}. Then run this command again")),
+            _ => error,
+        })?;
         match self.node.ledger.bucket(&id).map_err(errors::ledger)? {
             Some(_) => Ok(id),
             None => Err(taken(name, &other()?.unwrap_or_else(|| "another node".to_owned()))),

@@ -55,6 +55,8 @@ pub(crate) struct Voting {
     asked: AtomicU64,
     thread: Mutex<Option<JoinHandle<()>>>,
     started: Instant,
+    /// Why the last try to end an abstention has failed.
+    hindrance: Mutex<Option<String>>,
 }
 
 impl Voting {
@@ -65,7 +67,15 @@ impl Voting {
         let thread = std::thread::Builder::new().name("voting".to_owned()).spawn(move || driver.run(&received));
         let thread = thread.map_err(|e| Error::io(Kind::Failed, "cannot start a thread", &e))?;
         let (asked, thread) = (AtomicU64::new(crate::api::now_us()), Mutex::new(Some(thread)));
-        Ok(Voting { inputs, reports, sources: Mutex::default(), asked, thread, started: Instant::now() })
+        Ok(Voting {
+            inputs,
+            reports,
+            sources: Mutex::default(),
+            asked,
+            thread,
+            started: Instant::now(),
+            hindrance: Mutex::default(),
+        })
     }
 
     /// End the thread, and wait for that.

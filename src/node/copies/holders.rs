@@ -157,6 +157,12 @@ impl Copies<'_> {
                 all.into_iter().filter(|bucket| bucket.record.owner == *self.node.wallet.public()).collect()
             }
         };
+        if buckets.iter().any(|bucket| bucket.record.owner != *self.node.wallet.public()) {
+            // This node may lack the newest changes, for example because its disk is full.
+            Cluster::of(self.node).have_newest()?;
+            let own = Cluster::of(self.node).own_number().unwrap_or_default();
+            buckets.iter().try_for_each(|bucket| Readers::of(self.node).expect_reader(&bucket.id, own))?;
+        }
         let positions = buckets.iter().map(|bucket| self.end_of(&bucket.id)).collect::<Result<Vec<_>>>()?;
         buckets.iter().zip(positions).try_for_each(|(bucket, position)| self.expect_copies_of(bucket, copies, position))
     }

@@ -25,7 +25,7 @@ pub(in crate::node::cluster) const HINT: &str = "start the other machines, and i
 /// Make sure that the engine runs, and raft does not.
 pub(in crate::node::cluster) async fn take_seat(node: &Arc<Node>) -> Result<()> {
     let cluster = Cluster::of(node);
-    let is_newly_set_back = cluster.links().is_set_back() && !cluster.abstains()?;
+    let is_newly_set_back = cluster.links().is_set_back() && !cluster.abstains();
     if cluster.voting().is_some_and(|voting| !voting.has_ended() && !is_newly_set_back) {
         return Ok(());
     }
@@ -70,29 +70,41 @@ impl Cluster<'_> {
         } else {
             root_marker::renew(&self.node.root, &self.node.ledger)?;
         }
-        self.abstains()
+        let abstains = self.node.ledger.local(ABSTAINS).map_err(errors::ledger)?.is_some();
+        self.links().abstains.store(abstains, Ordering::Release);
+        Ok(abstains)
     }
 
     /// Whether this node does not use its vote, because its root folder is a copy.
-    pub(in crate::node) fn abstains(&self) -> Result<bool> {
-        Ok(self.node.ledger.local(ABSTAINS).map_err(errors::ledger)?.is_some())
+    pub(in crate::node) fn abstains(&self) -> bool {
+        self.links().abstains.load(Ordering::Acquire)
+    }
+
+    /// Say that this node abstains, and why that has not ended.
+    pub(in crate::node::cluster) fn abstention(&self) -> Option<String> {
+        let voting = self.voting().filter(|_| self.abstains())?;
+        let why = voting.hindrance.lock().clone().unwrap_or_else(|| "it waits for a new block".to_owned());
+        Some(format!(
+            "this machine does not vote, because its root folder is a copy: {why}. To take the risk: wizefs recover --vote"
+        ))
     }
 
     pub(in crate::node::cluster) fn save_abstention(&self, abstains: bool) -> Result<()> {
         let written = self.node.ledger.write_local(&[(ABSTAINS.to_vec(), abstains.then(Vec::new))]);
-        written.and_then(|()| self.node.ledger.sync()).map_err(errors::ledger)
+        written.and_then(|()| self.node.ledger.sync()).map_err(errors::ledger)?;
+        self.links().abstains.store(abstains, Ordering::Release);
+        Ok(())
     }
 
     /// End an abstention if that is safe now.
     pub(in crate::node) fn try_to_return(&self) -> Result<()> {
-        if !self.abstains()? || self.voting().is_none_or(|voting| voting.started.elapsed() < COPY_DELAY) {
+        let Some(voting) = self.voting().filter(|it| self.abstains() && it.started.elapsed() > COPY_DELAY) else {
             return Ok(());
-        }
+        };
         // Without a quorum, each try would leave a pending statement.
-        self.have_newest()?;
-        self.end_set_back()?;
-        self.state_skip()?;
-        self.vote_again()
+        let followed = self.have_newest().and_then(|()| self.end_set_back()).and_then(|()| self.state_skip());
+        *voting.hindrance.lock() = followed.as_ref().err().map(ToString::to_string);
+        followed.and_then(|()| self.vote_again())
     }
 
     /// End an abstention although this node may have forgotten votes, because the others cannot go on without it.
@@ -100,7 +112,7 @@ impl Cluster<'_> {
     /// # Errors
     /// [`Kind::Refused`] if it does not abstain.
     pub(crate) fn vote_again(&self) -> Result<()> {
-        let Some(voting) = self.voting().filter(|_| self.abstains().unwrap_or(false)) else {
+        let Some(voting) = self.voting().filter(|_| self.abstains()) else {
             return Err(Error::new(Kind::Refused, "this machine does not abstain from a vote"));
         };
         // It must have the blocks that the others have, before it decides which of its files are old.
