@@ -7483,16 +7483,18 @@ var limitOf = ({ subject }, t) => {
   if ("hashes" in subject && !subject.hashes) return t.about.unhashed;
   return subject.kind in t.about ? t.about[subject.kind] : null;
 };
-var headline = (verdict, claim, file, { t, language }) => {
+var sayerOf = ({ needsStake }) => needsStake ? warn2 : ok;
+var headline = ({ verdict, claim, trust }, file, { t, language }) => {
   const { subject, recorded, standing, head } = claim;
+  const say = sayerOf(trust);
   const name = safe(file?.name ?? "");
   const limit = limitOf(claim, t);
   const isFile = limit === null || subject.kind === "encrypted";
   const isLog = subject.kind === "checkpoint";
   switch (verdict) {
     case "match":
-      if (file) return [ok(isLog ? t.continued(name, head.size.toLocaleString(language)) : t.matches(name))];
-      return recorded && !standing ? [ok(t.fact(t.ops[recorded.op], shown(recorded.path)))] : [];
+      if (file) return [say(isLog ? t.continued(name, head.size.toLocaleString(language)) : t.matches(name))];
+      return recorded && !standing ? [say(t.fact(t.ops[recorded.op], shown(recorded.path)))] : [];
     case "differs":
       if (isFile) return [bad(isLog ? t.notContinued(name) : t.other(name))];
       return [bad(t.otherKind(name)), plain(limit)];
@@ -7502,7 +7504,8 @@ var headline = (verdict, claim, file, { t, language }) => {
       return [warn2(file ? t.uncompared(name) : t.nothingCompared), ...limit ? [plain(limit)] : []];
   }
 };
-var facts = (claim, isMatch, words) => {
+var facts = ({ verdict, claim, trust }, words) => {
+  const isMatch = verdict === "match";
   const { t, language } = words;
   const { recorded, owned, standing, cause, head, subject } = claim;
   const found = [];
@@ -7521,7 +7524,7 @@ var facts = (claim, isMatch, words) => {
   }
   if (standing) {
     const { entry, path, block } = standing;
-    if (isMatch) found.push(ok((entry ? t.wasCurrent : t.wasAbsent)(pathOf2(path), block)));
+    if (isMatch) found.push(sayerOf(trust)((entry ? t.wasCurrent : t.wasAbsent)(pathOf2(path), block)));
     else found.push(plain(t.stateOf(pathOf2(path), block)));
   }
   return found;
@@ -7552,7 +7555,7 @@ var ofFinding = (finding, file, words) => {
   const { verdict, claim, trust, witnesses } = finding;
   const isMatch = verdict === "match";
   const confirmed = showTimes(witnesses, claim, trust, isMatch, t.times);
-  const lines = [...headline(verdict, claim, file, words), ...facts(claim, isMatch, words), ...confirmed];
+  const lines = [...headline(finding, file, words), ...facts(finding, words), ...confirmed];
   if (refusesOpening(claim.subject) && finding.items.some(({ role }) => role === "opening"))
     lines.push(warn2(t.notEncrypted));
   const marks = { "data-verdict": verdict, "data-signer": trust.signer };
@@ -7566,7 +7569,7 @@ var ofRow = (row, words) => {
   const isBad = ["badPolicy", "badRoots", "noneMatches", "unreadable"].includes(row.lone);
   return element("li", { "data-verdict": row.lone }, isBad ? bad(text2) : warn2(text2));
 };
-var isConfirmed = (row) => "findings" in row && row.findings.every(({ verdict }) => verdict === "match");
+var isConfirmed = (row) => "findings" in row && row.findings.every((one) => one.verdict === "match" && !one.trust.needsStake);
 var showRows = (rows, words) => {
   if (rows.length === 0) return [];
   const confirmed = rows.filter(isConfirmed);

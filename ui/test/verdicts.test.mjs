@@ -22,11 +22,11 @@ after(() => browser.close().finally(() => node.end()));
 
 /** What a verifier must answer. If it lacks what the case needs, it must only give no tick. */
 const expected = (
-  { verdict, signer, needs, file, isForeign = false, isRecovered = false, times, isStaked, voters },
+  { verdict, signer, needs, file, isForeign = false, isRecovered = false, times, isStaked, needsStake = false, voters },
   lacks,
 ) => {
   if (lacks.includes(needs) && (needs !== 'links and folders' || file?.link)) return { hasTick: false };
-  if (verdict === 'match' && isStaked) return { verdict, signer, hasTick: true, ...voters };
+  if (verdict === 'match' && isStaked) return { verdict, signer, hasTick: !needsStake, ...voters };
   if (verdict === 'match' && times) return { verdict, signer, hasTick: true, isRemoval: false, ...times };
   return verdict === 'match'
     ? { verdict, signer, hasTick: true, isForeign, isRecovered, hidesClock: false, confirmed: null }

@@ -2,12 +2,13 @@
 import { type Child, element, line, safe } from '../dom.ts';
 import type { ProofTexts } from '../texts/en.ts';
 import type { Finding, Row, Trust } from './check.ts';
-import { type Claim, type Verdict, refusesOpening } from './claim.ts';
+import { type Claim, refusesOpening } from './claim.ts';
 import type { Item } from './evidence.ts';
 import { readable } from './path.ts';
 import { showTimes, utc } from './times.ts';
 
 export type Words = { t: ProofTexts; language: string };
+type Judged = Exclude<Finding, { verdict: 'invalid' }>;
 
 export const plain = (text: string): HTMLElement => element('p', {}, text);
 export const ok = (text: string): HTMLElement => line('ok', '✓', text);
@@ -34,16 +35,20 @@ const limitOf = ({ subject }: Claim, t: ProofTexts): string | null => {
   return subject.kind in t.about ? t.about[subject.kind as keyof typeof t.about] : null;
 };
 
-const headline = (verdict: Verdict, claim: Claim, file: Item | null, { t, language }: Words): HTMLElement[] => {
+/** Any member of a chain under stake can make a proof that its voters have not signed, so that gets no tick. */
+const sayerOf = ({ needsStake }: Trust): typeof ok => (needsStake ? warn : ok);
+
+const headline = ({ verdict, claim, trust }: Judged, file: Item | null, { t, language }: Words): HTMLElement[] => {
   const { subject, recorded, standing, head } = claim;
+  const say = sayerOf(trust);
   const name = safe(file?.name ?? '');
   const limit = limitOf(claim, t);
   const isFile = limit === null || subject.kind === 'encrypted';
   const isLog = subject.kind === 'checkpoint';
   switch (verdict) {
     case 'match':
-      if (file) return [ok(isLog ? t.continued(name, head.size.toLocaleString(language)) : t.matches(name))];
-      return recorded && !standing ? [ok(t.fact(t.ops[recorded.op], shown(recorded.path)))] : [];
+      if (file) return [say(isLog ? t.continued(name, head.size.toLocaleString(language)) : t.matches(name))];
+      return recorded && !standing ? [say(t.fact(t.ops[recorded.op], shown(recorded.path)))] : [];
     case 'differs':
       if (isFile) return [bad(isLog ? t.notContinued(name) : t.other(name))];
       return [bad(t.otherKind(name)), plain(limit)];
@@ -54,7 +59,8 @@ const headline = (verdict: Verdict, claim: Claim, file: Item | null, { t, langua
   }
 };
 
-const facts = (claim: Claim, isMatch: boolean, words: Words): HTMLElement[] => {
+const facts = ({ verdict, claim, trust }: Judged, words: Words): HTMLElement[] => {
+  const isMatch = verdict === 'match';
   const { t, language } = words;
   const { recorded, owned, standing, cause, head, subject } = claim;
   const found: HTMLElement[] = [];
@@ -73,7 +79,7 @@ const facts = (claim: Claim, isMatch: boolean, words: Words): HTMLElement[] => {
   }
   if (standing) {
     const { entry, path, block } = standing;
-    if (isMatch) found.push(ok((entry ? t.wasCurrent : t.wasAbsent)(pathOf(path), block)));
+    if (isMatch) found.push(sayerOf(trust)((entry ? t.wasCurrent : t.wasAbsent)(pathOf(path), block)));
     else found.push(plain(t.stateOf(pathOf(path), block)));
   }
   return found;
@@ -111,7 +117,7 @@ const ofFinding = (finding: Finding, file: Item | null, words: Words): HTMLEleme
   const { verdict, claim, trust, witnesses } = finding;
   const isMatch = verdict === 'match';
   const confirmed = showTimes(witnesses, claim, trust, isMatch, t.times);
-  const lines = [...headline(verdict, claim, file, words), ...facts(claim, isMatch, words), ...confirmed];
+  const lines = [...headline(finding, file, words), ...facts(finding, words), ...confirmed];
   if (refusesOpening(claim.subject) && finding.items.some(({ role }) => role === 'opening'))
     lines.push(warn(t.notEncrypted));
   const marks = { 'data-verdict': verdict, 'data-signer': trust.signer };
@@ -128,7 +134,7 @@ const ofRow = (row: Row, words: Words): HTMLElement => {
 };
 
 export const isConfirmed = (row: Row): boolean =>
-  'findings' in row && row.findings.every(({ verdict }) => verdict === 'match');
+  'findings' in row && row.findings.every((one) => one.verdict === 'match' && !one.trust.needsStake);
 
 /** A sum first, then the rows that need attention, then the others. */
 export const showRows = (rows: Row[], words: Words): Child[] => {

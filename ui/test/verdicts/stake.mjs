@@ -1,6 +1,7 @@
 // The cases of the stake key: real proofs of a lone node, with lines that made-up voters have signed.
 //
-// `voters` is what a verifier must say of a match: what is `certified`, and the warning about the `clock`.
+// `voters` is what a verifier must say of a match: what is `certified`, and the warning about the `clock`. A match that
+// `needsStake` lacks the line that its policy asks for, and gets no tick.
 import { caseOf } from './cases.mjs';
 import { Copy } from './copy.mjs';
 import { KEY, cosigned, join, strangerFor, uint, witnessKey } from './forged.mjs';
@@ -109,24 +110,25 @@ export const ofStakePolicies = ({ file: { key, ...kind } }) => {
   const badlySigned = proof.replace(/(.)(.{20}\n)$/, (_, char, rest) => (char === 'A' ? 'B' : 'A') + rest);
   const quorum = `log ${stake}\nwitness a ${witnessKey('a')}\nquorum a\n`;
   const [unchecked, bad] = [uncertified('unchecked'), { verdict: 'bad-policy' }];
+  const needsStake = { ...unchecked, needsStake: true };
   const policies = {
-    'stake key, and no line': [stake, proof, unchecked],
+    'stake key, and no line': [stake, proof, needsStake],
     'stake key, and no signature of the log': [stake, unsigned + line, valid()],
-    'stake key, and the line of another one': [stake, proof + secondLine, unchecked],
+    'stake key, and the line of another one': [stake, proof + secondLine, needsStake],
     'stake key of another log': [stakeKey(KEY), proof + line, unchecked],
     'no key, and a line': [undefined, proof + line, unchecked],
     'log key, and a line': [key, proof + line, uncertified('trusted')],
     'log key, and a wrong line': [key, proof + wrong, uncertified('trusted')],
     'log key beside the stake key of another log': [`${stakeKey(KEY)}\n${key}`, proof, uncertified('trusted')],
-    'both keys, and only the signature of the log': [`${key}\n${stake}`, proof, unchecked],
-    'both keys in the other order': [`${stake}\n${key}`, proof, unchecked],
+    'both keys, and only the signature of the log': [`${key}\n${stake}`, proof, needsStake],
+    'both keys in the other order': [`${stake}\n${key}`, proof, needsStake],
     'both keys, and both signatures': [`${key}\n${stake}`, proof + line, valid()],
     'both keys, and a wrong line': [`${key}\n${stake}`, proof + wrong, INVALID],
     'both keys, and a wrong signature of the log': [`${key}\n${stake}`, badlySigned + line, valid()],
     'stake key beside a stranger': [`${strangerFor(key)}\n${stake}`, proof + line, valid()],
     'stake key with its witness': [quorum, cosigned(proof, ['a']) + line, valid()],
     'stake key without its witness': [quorum, proof + line, uncertified('too-few-witnesses')],
-    'witness without the line': [quorum, cosigned(proof, ['a']), unchecked],
+    'witness without the line': [quorum, cosigned(proof, ['a']), needsStake],
     'two stake keys, and the line of the second': [`${stake}\n${second}`, proof + secondLine, valid({ percent: 80 })],
     'two stake keys, and the first line counts': [
       `${stake}\n${second}`,
@@ -166,7 +168,7 @@ export const ofStakedKinds = (kinds) =>
       withLine('valid line', {}, valid({ entry: usual })),
       withLine('later switch', switched, valid({ entry: early })),
       withLine('wrong line', { votes: { places: [0, 1] } }, INVALID),
-      withLine('no line', null, { signer: 'unchecked', voters: { certified: undefined } }),
+      withLine('no line', null, { signer: 'unchecked', needsStake: true, voters: { certified: undefined } }),
     ];
   });
 

@@ -113,12 +113,14 @@ const byPython = (cases) => {
     paths.file,
     proofIn(paths),
   ]);
-  return askPython('proof_checker', calls).map(({ verdict, signer, cause, op, kind, confirmed, clock, certified }) => {
+  return askPython('proof_checker', calls).map((answer, at) => {
+    const { verdict, signer, why, cause, op, kind, confirmed, clock, certified } = answer;
     return {
       verdict,
       signer,
       certified,
-      hasTick: verdict === 'match',
+      // It prints no ticks, and refuses each signer that is not trusted.
+      hasTick: cases[at].needsStake ? !why : verdict === 'match',
       isForeign: cause === 'foreign' || op === 'accept',
       isRecovered: cause === 'recovered',
       hidesClock: false,
