@@ -70,6 +70,17 @@ pub(super) async fn member(
     served.await.map_err(|e| Error::new(Kind::Internal, format!("it ended early: {e}")))
 }
 
+/// Refuse a node of which two copies run.
+pub(super) async fn single(
+    State(node): Shared,
+    Extension(caller): Extension<Caller>,
+    request: Request,
+    next: Next,
+) -> Result<Response> {
+    caller.number(&node)?;
+    Ok(next.run(request).await)
+}
+
 /// Close a route under stake, because it trusts the caller.
 pub(super) async fn without_stake(State(node): Shared, request: Request, next: Next) -> Result<Response> {
     if node.ledger().is_staked() {

@@ -78,7 +78,6 @@ pub(super) fn router(node: Arc<Node>) -> Router {
         .route("/peer/keeping/{bucket}", get(keeping))
         .route_layer(from_fn_with_state(Arc::clone(&node), guards::reader));
     let members = Router::new()
-        .route("/peer/version", post(version))
         .route("/peer/tx/{id}", get(transaction))
         .route("/peer/inv", get(inventory))
         .route("/peer/blocks", get(blocks))
@@ -87,6 +86,8 @@ pub(super) fn router(node: Arc<Node>) -> Router {
         .route(VOTES_ROUTE, post(votes))
         .merge(without_stake)
         .merge(readers)
+        .route_layer(from_fn_with_state(Arc::clone(&node), guards::single))
+        .route("/peer/version", post(version))
         .route_layer(from_fn_with_state(Arc::clone(&node), guards::member));
     let strangers = Router::new()
         .route("/peer/join", post(join))
@@ -165,48 +166,28 @@ async fn mine(State(node): Shared, Extension(caller): Extension<Caller>, Query(a
     answer(&node, caller, author.of(Message::Mine)).await
 }
 
-async fn copied(State(node): Shared, Extension(caller): Extension<Caller>, Path(bucket): Path<String>) -> Response {
-    blocking(move || caller.number(&node).and_then(|_| Copies::of(&node).copied(&hash_in(&bucket)?)))
-        .await
-        .map(Json)
-        .into_response()
+async fn copied(State(node): Shared, Path(bucket): Path<String>) -> Response {
+    blocking(move || Copies::of(&node).copied(&hash_in(&bucket)?)).await.map(Json).into_response()
 }
 
-async fn lacking(
-    State(node): Shared,
-    Extension(caller): Extension<Caller>,
-    Path((bucket, contents_only)): Path<(String, bool)>,
-) -> Response {
-    let found = blocking(move || {
-        caller.number(&node)?;
-        encode(&Copies::of(&node).own_lacking(&hash_in(&bucket)?, contents_only)?)
-    });
+async fn lacking(State(node): Shared, Path((bucket, contents_only)): Path<(String, bool)>) -> Response {
+    let found = blocking(move || encode(&Copies::of(&node).own_lacking(&hash_in(&bucket)?, contents_only)?));
     found.await.into_response()
 }
 
-async fn keeping(State(node): Shared, Extension(caller): Extension<Caller>, Path(bucket): Path<String>) -> Response {
-    blocking(move || caller.number(&node).and_then(|_| encode(&Versions::of(&node).keeping(&hash_in(&bucket)?)?)))
-        .await
-        .into_response()
+async fn keeping(State(node): Shared, Path(bucket): Path<String>) -> Response {
+    blocking(move || encode(&Versions::of(&node).keeping(&hash_in(&bucket)?)?)).await.into_response()
 }
 
-async fn copy(State(node): Shared, Extension(caller): Extension<Caller>, Path(bucket): Path<String>) -> Response {
-    blocking(move || caller.number(&node).and_then(|_| Copies::of(&node).keep_copy(&hash_in(&bucket)?)))
-        .await
-        .into_response()
+async fn copy(State(node): Shared, Path(bucket): Path<String>) -> Response {
+    blocking(move || Copies::of(&node).keep_copy(&hash_in(&bucket)?)).await.into_response()
 }
 
-async fn copies(State(node): Shared, Extension(caller): Extension<Caller>) -> Response {
-    if let Err(error) = caller.number(&node) {
-        return error.into_response();
-    }
+async fn copies(State(node): Shared) -> Response {
     blocking(move || Copies::of(&node).own_copies()).await.map(Json).into_response()
 }
 
-async fn cosign(State(node): Shared, Extension(caller): Extension<Caller>, note: String) -> Response {
-    if let Err(error) = caller.number(&node) {
-        return error.into_response();
-    }
+async fn cosign(State(node): Shared, note: String) -> Response {
     blocking(move || Cluster::of(&node).cosign(&note)).await.into_response()
 }
 
@@ -223,9 +204,8 @@ async fn renumber(State(node): Shared, Extension(caller): Extension<Caller>) -> 
     blocking(move || Cluster::of(&node).renumber(caller.number(&node)?)).await.into_response()
 }
 
-async fn progress(State(node): Shared, Extension(caller): Extension<Caller>) -> Response {
+async fn progress(State(node): Shared) -> Response {
     let progress = blocking(move || {
-        caller.number(&node)?;
         let cluster = Cluster::of(&node);
         cluster.links().own_progress(cluster.own_number().unwrap_or_default())
     });
@@ -268,19 +248,15 @@ struct After {
     after: u64,
 }
 
-async fn blocks(State(node): Shared, Extension(caller): Extension<Caller>, Query(query): Query<After>) -> Response {
-    if let Err(error) = caller.number(&node) {
-        return error.into_response();
-    }
+async fn blocks(State(node): Shared, Query(query): Query<After>) -> Response {
     // This also works while this node does not take part in sealing.
     let blocks = blocking(move || blocks_after(node.ledger(), query.after).map_err(errors::ledger));
     blocks.await.into_response()
 }
 
 /// List the hashes of the blocks above a height.
-async fn inventory(State(node): Shared, Extension(caller): Extension<Caller>, Query(query): Query<After>) -> Response {
+async fn inventory(State(node): Shared, Query(query): Query<After>) -> Response {
     let hashes = blocking(move || {
-        caller.number(&node)?;
         let heights = (query.after.saturating_add(1)..=node.ledger().tip().header.height).take(MOST_HASHES);
         let blocks = heights.filter_map(|height| node.ledger().block(height).transpose());
         blocks.map(|block| Ok(block.map_err(errors::ledger)?.hash().to_string())).collect::<Result<Vec<_>>>()
@@ -289,9 +265,8 @@ async fn inventory(State(node): Shared, Extension(caller): Extension<Caller>, Qu
 }
 
 /// Send a final transaction.
-async fn transaction(State(node): Shared, Extension(caller): Extension<Caller>, Path(id): Path<String>) -> Response {
+async fn transaction(State(node): Shared, Path(id): Path<String>) -> Response {
     let found = blocking(move || {
-        caller.number(&node)?;
         let logged = node.ledger().transaction(&hash_in(&id)?).map_err(errors::ledger)?;
         let found = logged.filter(|logged| logged.block.is_some()).and_then(|logged| logged.transaction);
         found.map(|found| found.to_bytes()).ok_or_else(|| Error::new(Kind::NotFound, "there is no such transaction"))
@@ -300,15 +275,7 @@ async fn transaction(State(node): Shared, Extension(caller): Extension<Caller>, 
 }
 
 /// Send a part of a file as a bao slice, if this node has the requested content.
-async fn content(
-    State(node): Shared,
-    Extension(caller): Extension<Caller>,
-    uri: Uri,
-    Query(part): Query<Part>,
-) -> Response {
-    if let Err(error) = caller.number(&node) {
-        return error.into_response();
-    }
+async fn content(State(node): Shared, uri: Uri, Query(part): Query<Part>) -> Response {
     let made = blocking(move || {
         let (bucket, path) = file_in(&uri)?;
         let Part { size, blake3, first, last } = part;
@@ -335,29 +302,20 @@ struct Hashes {
 /// Describe a file, so that another node can leave out its holes and the parts that it has.
 async fn outline(
     State(node): Shared,
-    Extension(caller): Extension<Caller>,
     uri: Uri,
     Query(wanted): Query<Wanted>,
     Query(Hashes { hashes }): Query<Hashes>,
 ) -> Response {
     let made = blocking(move || {
-        caller.number(&node)?;
         let (bucket, path) = file_in(&uri)?;
         encode(&Copies::of(&node).with_content(&bucket, &path, wanted, |content| Outline::of(content, hashes))?)
     });
     made.await.into_response()
 }
 
-async fn metadata(
-    State(node): Shared,
-    Extension(caller): Extension<Caller>,
-    Path(bucket): Path<String>,
-    paths: Bytes,
-) -> Response {
-    let found = blocking(move || {
-        caller.number(&node)?;
-        encode(&Copies::of(&node).metadata(&hash_in(&bucket)?, &decode::<Vec<TreePath>>(&paths)?)?)
-    });
+async fn metadata(State(node): Shared, Path(bucket): Path<String>, paths: Bytes) -> Response {
+    let found =
+        blocking(move || encode(&Copies::of(&node).metadata(&hash_in(&bucket)?, &decode::<Vec<TreePath>>(&paths)?)?));
     found.await.into_response()
 }
 
@@ -366,8 +324,7 @@ async fn compare(
     Extension(caller): Extension<Caller>,
     Path((bucket, number)): Path<(String, u64)>,
 ) -> Response {
-    let compared = caller.number(&node).and_then(|_| {
-        let bucket = hash_in(&bucket)?;
+    let compared = hash_in(&bucket).and_then(|bucket| {
         caller.expect_home(&node, &bucket)?;
         encode(&Copies::of(&node).compare(&bucket, number))
     });
