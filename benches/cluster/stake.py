@@ -3,8 +3,8 @@
 Each round makes a new cluster of each kind, one after the other, and begins with another kind. A figure is the median of the
 rounds. A ratio is taken within each round, and printed as the median with its range. A write counts when it is final.
 
-- One value: the median of 50 writes of 1 KiB, through a follower and through the leader. Stake has no leader, so it gains
-  nothing in the second case.
+- One value: the median of 100 writes of 1 KiB, through a follower and through the leader. Stake has no leader, so it gains
+  nothing in the second case. All three clusters run, and take turns after ten writes, because a shared host changes its speed.
 - The rate: 256 clients write values of 64 letters, first 64 to each member, and then all to the leader.
 - Kills: each member in turn gets kill -9, and a survivor writes eight values. The figures are those of the worst member. The
   slowest of the eight is the one to judge by, because a dead voter may be missed only when its turn comes. Then the 256 clients
@@ -91,12 +91,21 @@ def settle(cluster: Cluster) -> None:
         write(cluster, at, "settle")
 
 
-def one_value(cluster: Cluster) -> Figures:
-    settle(cluster)
+def places(cluster: Cluster) -> dict[str, int]:
     leader = cluster.leader()
-    for place, at in [("a follower", other_voters(cluster, leader)[0]), ("the leader", leader)]:
-        took = [write(cluster, at, f"one{at}x{count}") for count in range(50)]
-        yield f"one value through {place}, ms", statistics.median(took) * 1000
+    return {"a follower": other_voters(cluster, leader)[0], "the leader": leader}
+
+
+def one_value(clusters: list[Cluster], round_: int, table: Table) -> None:
+    members = [places(cluster) for cluster in clusters]
+    for place in members[0]:
+        took: list[list[float]] = [[] for _ in clusters]
+        for turn in range(10):
+            for cluster, member, times in zip(clusters, members, took):
+                at = member[place]
+                times += [write(cluster, at, f"r{round_}a{at}t{turn}x{count}") for count in range(10)]
+        for cluster, times in zip(clusters, took):
+            table.add(cluster, iter([(f"one value through {place}, ms", statistics.median(times) * 1000)]))
 
 
 def many_clients(cluster: Cluster, members: list[int]) -> list[Result]:
@@ -122,6 +131,7 @@ def kill_and_return(cluster: Cluster, victim: int) -> tuple[list[float], Result]
 
 
 def rates_and_kills(cluster: Cluster) -> Figures:
+    settle(cluster)
     spread = many_clients(cluster, cluster.alive())
     yield "values a second, 64 clients at each member", sum(result.rate for result in spread)
     # The full rate comes second, because a cold cluster would flatter the share after a kill.
@@ -250,13 +260,15 @@ def under_load(wizefs: str, round_: int, table: Table) -> None:
     first = round_ % len(KINDS)
     for kind in KINDS[first:] + KINDS[:first]:
         with running(kind, wizefs, 4) as cluster:
-            for measure in [one_value, rates_and_kills, flood]:
+            for measure in [rates_and_kills, flood]:
                 table.add(cluster, measure(cluster))
 
 
 def at_rest(wizefs: str, table: Table) -> None:
     with ExitStack() as stack:
         clusters = [stack.enter_context(running(kind, wizefs, 4)) for kind in KINDS]
+        for round_ in range(ROUNDS):
+            one_value(clusters, round_, table)
         for _ in range(ROUNDS):
             for cluster in clusters:
                 lose_two(cluster)
