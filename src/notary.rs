@@ -1,13 +1,18 @@
 //! The notary turns the changes of a bucket into signed transactions. No other code makes transactions about files.
 
 use crate::who::Attribution;
+use std::ops::ControlFlow;
 use std::sync::Arc;
 use wizefs_fs::{Actors, BucketPath, Change, ChangeSink, Op, Row, RowVisitor, SinkError};
 use wizefs_ledger::store::StoreError;
-use wizefs_ledger::{BucketId, Draft, FileOp, Ledger, LedgerError, Space, Standing, Statement, TreePath, TxId, Wallet};
+use wizefs_ledger::{
+    BucketId, Draft, FileOp, Hash, Label, Ledger, LedgerError, Space, Standing, Statement, TreePath, TxId, Wallet,
+};
 
 /// Changes that may wait for the other nodes of a chain.
 const MOST_PENDING: u64 = 60_000;
+/// Before the id of a bucket, the key of a row that says that the ledger has refused one of its changes.
+const REFUSED: &[u8] = b"refused/";
 
 /// Takes the changes of one bucket.
 pub struct Notary {
@@ -65,6 +70,23 @@ impl Notary {
         number.map(u64::from_be_bytes).map_err(|_| SinkError::Broken("the number of the last change is damaged".into()))
     }
 
+    /// Name a bucket of which the ledger has refused a change. Each is named once, as `fsync` reports a failed write once.
+    pub(crate) fn take_refusal(ledger: &Ledger, wanted: Option<&str>) -> Result<Option<Label>, LedgerError> {
+        let mut buckets = Vec::new();
+        ledger.local_scan(REFUSED, &mut |key, _| {
+            buckets.extend(key[REFUSED.len()..].try_into().map(Hash));
+            ControlFlow::Continue(())
+        })?;
+        for id in buckets {
+            let name = ledger.bucket(&id)?.filter(|bucket| !bucket.record.closed).map(|bucket| bucket.record.name);
+            if let Some(name) = name.filter(|name| wanted.is_none_or(|wanted| wanted == name.as_str())) {
+                ledger.write_local(&[([REFUSED, &id.0].concat(), None)])?;
+                return Ok(Some(name));
+            }
+        }
+        Ok(None)
+    }
+
     /// Refuse changes if the ledger would refuse each of them, because they would be recorded nowhere.
     fn check_known(&self) -> Result<(), SinkError> {
         self.unknown.map_or(Ok(()), |why| Err(SinkError::Broken(why.into())))
@@ -95,7 +117,7 @@ impl Notary {
     }
 
     /// Submit changes one by one. If the ledger refuses one, the bucket's table and the ledger contradict each other, which is a
-    /// bug. The other changes are still recorded, and `verify` names the files that differ.
+    /// bug. The other changes are still recorded, the next `sync` fails, and `verify` names the files that differ.
     fn submit_singly(&self, changes: &[Change], by: &[Actors], rows: &[Row]) -> Result<(), SinkError> {
         for (at, change) in changes.iter().enumerate() {
             let by = by.get(at..=at).unwrap_or_default();
@@ -109,6 +131,8 @@ impl Notary {
                 Ok(_) => {}
                 Err(LedgerError::Refused(why)) => {
                     tracing::error!(change = change.number, op = ?change.op, %why, "the ledger refuses a change");
+                    let row = ([REFUSED, &self.bucket.0].concat(), Some(Vec::new()));
+                    self.ledger.write_local(&[row]).map_err(trouble)?;
                 }
                 Err(error) => return Err(trouble(error)),
             }

@@ -10,7 +10,8 @@ use crate::http::{IF_WEAK, answer, blocking, bucket_at, json, warn_if_weak};
 use crate::name::BucketName;
 use crate::node::copies::Copies;
 use crate::node::versions::Versions;
-use crate::node::{AtStart, Node, Started};
+use crate::node::{AtStart, Node, Started, errors};
+use crate::notary::Notary;
 use crate::verify;
 use axum::extract::State;
 use axum::http::Uri;
@@ -247,6 +248,10 @@ struct SyncQuery {
 impl SyncQuery {
     fn work(&self, node: &Node, name: Option<&BucketName>) -> Result<api::SyncReply> {
         let synced = node.sync(name, self.strict)?;
+        if let Some(name) = Notary::take_refusal(node.ledger(), name.map(BucketName::as_str)).map_err(errors::ledger)? {
+            let error = Error::new(Kind::Refused, format!("the ledger has refused a change in {name}"));
+            return Err(error.hint(format!("wizefs verify {name} names the files that are not recorded")));
+        }
         self.copies.map_or(Ok(()), |copies| Copies::of(node).expect_copies(name, copies))?;
         let not_kept = Versions::of(node).sync(name)?;
         if let Some(first) = not_kept.first().filter(|_| self.strict) {

@@ -6,6 +6,10 @@ use serde_json::Value;
 use std::fs::{self, OpenOptions, Permissions};
 use std::io::Write;
 use std::os::unix::fs::PermissionsExt;
+use std::sync::Arc;
+use wizefs::notary::Notary;
+use wizefs_fs::{BucketPath, Cause, Change, ChangeSink, Op};
+use wizefs_ledger::{Ledger, LogKey, Wallet};
 
 /// A root with the mounted bucket `docs`.
 fn mounted(options: &str) -> Option<TestRoot> {
@@ -182,4 +186,22 @@ fn no_command_prints_the_controls_in_a_name() {
             "{said:?}"
         );
     }
+}
+
+#[test]
+fn sync_fails_once_after_the_ledger_has_refused_a_change() {
+    let root = TestRoot::new();
+    root.shell("wizefs create docs; wizefs create other");
+    {
+        let wallet = Wallet::load(&root.path("wallets/default")).unwrap();
+        let options = wizefs_ledger::OpenOptions::new(wallet, LogKey::load(&root.path("wallets/log.key")).unwrap());
+        let ledger = Arc::new(Ledger::open(&root.path("ledger"), options).unwrap());
+        let notary = Notary::own(Arc::clone(&ledger), ledger.bucket_named("docs").unwrap().unwrap().id).unwrap();
+        let op = Op::Rename { from: BucketPath::new("never-there").unwrap(), to: BucketPath::new("b").unwrap() };
+        notary.submit(&[Change { number: 1, time_us: 1, cause: Cause::Mount, op }], &[]).unwrap();
+        ledger.sync().unwrap();
+    }
+    root.run("sync other").expect(0);
+    assert!(root.run("sync").expect(1).stderr.contains("has refused a change in docs"));
+    root.run("sync").expect(0);
 }
