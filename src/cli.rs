@@ -109,8 +109,11 @@ pub struct Cli {
 }
 
 impl CommandLine {
-    /// Add this flag to each wizefs command in a text.
+    /// Add this flag to each wizefs command in a text, unless the text sends the reader to another machine.
     pub(crate) fn with_flag(text: &str, flag: &str) -> String {
+        if text.starts_with("on ") || text.contains(" there: ") {
+            return text.to_owned();
+        }
         let program = CommandLine::command();
         let mut words = text.split(' ').peekable();
         let mut typed = Vec::new();
@@ -379,6 +382,8 @@ mod tests {
         }
         check("wizefs mount docs", "wizefs --root /r mount docs");
         check("x: wizefs d a, or wizefs ls", "x: wizefs --root /r d a, or wizefs --root /r ls");
+        check("on lab: wizefs agree 1", "on lab: wizefs agree 1");
+        check("delete it there: wizefs delete a", "delete it there: wizefs delete a");
         check("wizefs adopts archives", "wizefs adopts archives");
         check("wizefs --help", "wizefs --help");
         check("wizefs", "wizefs");

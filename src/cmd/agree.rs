@@ -62,7 +62,7 @@ fn confirmed(context: &Context, id: &str) -> Result<String> {
         let error = Error::new(Kind::NotFound, format!("{id} does not name one open request"));
         return Err(error.hint("wizefs agree lists the open requests"));
     };
-    let warning = if request.kind == "switch" { " There is no way back." } else { "" };
+    let warning = if request.kind == "switch" { " This cannot be undone." } else { "" };
     match context.out.confirm(&format!("{}.{warning} Agree?", request.text))? {
         true => Ok(request.id.clone()),
         false => Err(Error::new(Kind::Failed, "nothing was changed")),
@@ -73,7 +73,7 @@ fn list(context: &Context) -> Result<()> {
     let list = open_requests(context)?;
     match &list.requests[..] {
         _ if context.out.json => return context.out.document(&list),
-        [] => context.out.hint("there is no open request"),
+        [] => context.out.hint("no request is open"),
         requests => table(&context.out, requests)?,
     }
     Ok(())

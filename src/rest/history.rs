@@ -9,6 +9,7 @@ use crate::http::openapi::{About, Changes, Routes, about};
 use crate::http::{answer, bucket_at, rest_of, segment};
 use crate::name::{BucketName, bucket_path};
 use crate::node::chain::notes::Notes;
+use crate::node::copies::Copies;
 use crate::node::{LogQuery, Node, SearchQuery};
 use crate::verify::{self, Tell};
 use axum::extract::State;
@@ -78,18 +79,20 @@ fn found() -> About {
     about("Find files by name, content hash or transaction").query::<SearchQuery>().lines::<api::Match>()
 }
 
-/// The bucket and path of `/v1/buckets/BUCKET/WHAT[/PATH]`; none for `/v1/WHAT`. The bucket exists.
-fn scope(node: &Node, uri: &Uri) -> Result<Option<(BucketName, BucketPath)>> {
+/// The bucket and path of `/v1/buckets/BUCKET/WHAT[/PATH]`; none for `/v1/WHAT`. `expect` refuses the bucket.
+fn scope(uri: &Uri, expect: impl Fn(&BucketName) -> Result<()>) -> Result<Option<(BucketName, BucketPath)>> {
     if !uri.path().starts_with("/v1/buckets/") {
         return Ok(None);
     }
     let name = bucket_at(uri, 2)?;
-    node.bucket_status(&name)?;
+    expect(&name)?;
     Ok(Some((name, bucket_path(&rest_of(uri, 4))?)))
 }
 
 async fn log(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): QueryParams<LogQuery>) -> Response {
-    match scope(&node, &uri) {
+    // The log needs no copy of the files.
+    let is_known = |name: &BucketName| Copies::of(&node).known(name).is_ok();
+    match scope(&uri, |name| if is_known(name) { Ok(()) } else { node.bucket_status(name).map(drop) }) {
         Ok(scope) => lines::lines(move |lines| {
             let scope = scope.as_ref().map(|(name, path)| (name, path));
             node.log(scope, query, lines)
@@ -99,7 +102,7 @@ async fn log(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): QueryP
 }
 
 async fn verify_bytes(State(node): State<Arc<Node>>, uri: Uri, QueryParams(detail): QueryParams<Tell>) -> Response {
-    match scope(&node, &uri) {
+    match scope(&uri, |name| node.bucket_status(name).map(drop)) {
         Ok(scope) => lines::lines(move |lines| {
             let scope = scope.as_ref().map(|(name, path)| (name, path));
             verify::run(&node, scope, detail, &mut |line| {

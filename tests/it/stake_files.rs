@@ -26,6 +26,7 @@ fn only_the_home_changes_a_bucket_and_only_its_readers_get_the_files() {
         assert_eq!(lab.run_long(line).code, 61, "{line}");
     }
     assert!(lab.run("delete docs -y").expect(6).stderr.contains("a bucket of office"));
+    assert!(lab.run("log docs/a").expect(0).stdout.contains("put"));
     office.run("bucket copies docs 3").expect(1);
     office.run("bucket readers docs nobody").expect(1);
 
@@ -65,6 +66,9 @@ fn only_the_home_changes_a_bucket_and_only_its_readers_get_the_files() {
     expect_final(office, "docs", "e");
     expect_one_history(&all.all());
     assert_eq!(["a", "d", "e"].map(|file| stored(vault, file).is_some()), [true, true, false]);
+    let said = vault.run_long("export docs -o package").expect(1).stderr;
+    let moment = said.split_once("--at ").unwrap().1.split(' ').next().unwrap();
+    assert!(vault.run_long(&format!("list docs --at {moment}")).expect(0).stdout.contains("d\n"), "{said}");
     vault.run_long("delete docs -y --unmount").expect(0);
     vault.run_long("mount docs").expect(0);
     assert_eq!(["a", "e"].map(|file| stored(vault, file).is_some()), [false, true]);

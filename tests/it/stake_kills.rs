@@ -130,6 +130,27 @@ fn a_restored_root_abstains_until_a_newer_block_and_gets_its_files_from_a_reader
 
 // docs: STAKE#when-the-chain-stands-still
 #[test]
+fn a_copy_from_before_a_new_key_returns_with_the_newer_wallets() {
+    let all = Consortium::new();
+    let [office, lab, ..] = &all.roots;
+    office.run("create docs").expect(0);
+    expect_final(office, "docs", "a");
+    office.shell("wizefs stop; cp -a root backup; wizefs node");
+    eventually("a quorum", || office.run_long("mine").code == 0);
+    office.run_long("wallet rotate").expect(0);
+    expect_one_history(&all.all());
+    office.shell("wizefs stop; mv root newer; mv backup root; wizefs node");
+    eventually("the notice", || put(office, "docs", "refused").stderr.contains("retired"));
+    office.kill_node();
+    office.shell("cp -a newer/wallets root; wizefs node");
+    eventually("its vote", || !abstains(office) && office.run_long("mine").code == 0);
+    expect_final(office, "docs", "b");
+    office.run_long("verify docs").expect(0);
+    assert_eq!(stakes(lab, "locked"), json!([1000, 1000, 1000, 1000]));
+}
+
+// docs: STAKE#when-the-chain-stands-still
+#[test]
 fn recovering_is_a_fork_that_the_others_do_not_follow() {
     let all = Consortium::new();
     let [office, lab, vault, court] = &all.roots;

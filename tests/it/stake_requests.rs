@@ -1,8 +1,10 @@
 //! Under stake, no machine decides alone who belongs to the chain, who votes, or what a shared key says.
 
+use crate::agreement::eventually;
 use crate::cluster::{expect_one_history, invite, nodes, put, status};
+use crate::failing_disk::library;
 use crate::pairs::keys;
-use crate::root::TestRoot;
+use crate::root::{TestRoot, finish};
 use crate::stake::{Consortium, agree, expect_final, request, requested, requests, stakes};
 use serde_json::json;
 use wizefs_ledger::store::rocks::RocksStore;
@@ -129,4 +131,27 @@ fn a_machine_writes_its_own_keys_within_its_allowance() {
     agree(&[&vault, &court], &request(&lab, "allow each"));
     office.wait_for("its changes", || office.run_long("sync").code == 0);
     assert_eq!(service.ask("GET", "/key/office/long", "", "").1.len(), long.len() - 1);
+}
+
+// docs: STAKE#weights
+#[test]
+fn a_node_fetches_its_coins_after_21_days() {
+    let all = Consortium::new();
+    let court = &all.roots[3];
+    let coins = court.run_long("stake --back --json").expect(0).json()["coins"].as_u64().unwrap();
+    expect_one_history(&all.all());
+    let restart_after = |days: u64| {
+        all.roots.iter().for_each(|root| drop(root.run_long("stop").expect(0)));
+        for root in &all.roots {
+            let mut node = root.command(&["node"]);
+            node.env("LD_PRELOAD", library(root, "wrong_clock.c")).env("CLOCK_OFF", (days * 86_400).to_string());
+            finish(node.spawn().unwrap()).expect(0);
+        }
+        eventually("a block", || court.run_long("mine").code == 0);
+    };
+    restart_after(20);
+    assert_eq!(stakes(court, "locked"), json!([1000, 1000, 1000, 1000]));
+    restart_after(22);
+    eventually("the coins", || stakes(court, "locked") == json!([1000, 1000, 1000, 0]));
+    assert_eq!(court.run("stake --json").expect(0).json()["coins"], coins + 1000);
 }

@@ -133,6 +133,7 @@ fn the_released_program_joins_a_new_chain_and_the_rules_wait_for_it() {
     office.run_long("create docs").expect(0);
     assert_eq!(stamp_of_a_put(&office, "docs"), 16);
     eventually("the file on the other machine", || run(&old, &lab, "get stamped docs -").stdout == "stamped");
+    assert!(office.run_long("stake 5").expect(9).stderr.contains("a newer wizefs on lab"));
     run(&old, &lab, "stop").expect(0);
     lab.expect_no_node();
     lab.run("node").expect(0);

@@ -17,7 +17,7 @@ const NOTE_TYPE: u8 = 0xff;
 /// Follows that type in a key.
 const DOMAIN: &[u8] = b"wizefs stake v1\0";
 
-/// Checks all proofs of a chain under stake, whoever votes later.
+/// Checks all proofs of a chain under stake, also after its voters have changed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct StakeKey {
     /// The name of the log.

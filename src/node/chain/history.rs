@@ -286,6 +286,13 @@ impl Node {
         let (id, path) = match self.bucket(name) {
             Ok(bucket) => (bucket.id, bucket.tree_path(path)?),
             Err(locked) if locked.kind == Kind::Passphrase => return Err(locked),
+            Err(absent) if absent.kind == Kind::BucketUnknown => {
+                match self.ledger.bucket_named(name.as_str()).map_err(errors::ledger)? {
+                    // Without the keys, the name of a path in the ledger is unknown.
+                    Some(known) if path.is_root() || !self.is_encrypted(&known.id)? => (known.id, tree_path(path)?),
+                    _ => return Err(absent),
+                }
+            }
             Err(_) => (bucket_id(&self.conf(name)?)?, tree_path(path)?),
         };
         Ok(if path.is_root() { History::Bucket(id) } else { History::Path(id, path) })

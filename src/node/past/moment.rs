@@ -75,8 +75,23 @@ struct Search<'a, 'p> {
 impl Search<'_, '_> {
     fn now(&mut self) -> Result<PastTree> {
         let past = self.bucket(|_| Ok(true))?;
+        self.refuse_namesake(&past)?;
         let last = self.logged(self.last_before(&past, past.end())?)?;
         self.tree_after(past, &last)
+    }
+
+    /// Under stake, a copy outlasts its bucket, and any member may take the name. Its files must not pass for those of the copy.
+    fn refuse_namesake(&mut self, present: &Past) -> Result<()> {
+        let (node, name) = (self.node, self.name);
+        if !node.ledger.is_staked() || is_here(node, name, &present.bucket()) {
+            return Ok(());
+        }
+        let copied = lifetimes(node, name)?.into_iter().find(|lifetime| is_here(node, name, &lifetime.id));
+        let Some(Lifetime { id, deleted: Some(deletion), .. }) = copied else { return Ok(()) };
+        let past = self.index(&id)?;
+        let text = format!("{name} is another bucket now, and this machine has a copy of the deleted one");
+        let hint = format!("add --at {} for the copy, or delete it first", self.last_moment(&past, deletion)?);
+        Err(Error::new(Kind::Refused, text).hint(hint))
     }
 
     fn after_block(&mut self, height: u64) -> Result<PastTree> {
@@ -169,10 +184,15 @@ impl Search<'_, '_> {
 
     fn deleted(&self, past: &Past, deletion: u64) -> Result<Error> {
         let (name, time) = (self.name, time_of(self.logged(deletion)?.time_us));
-        let last = self.tree_after(past.clone(), &self.logged(self.last_before(past, deletion)?)?)?.moment.at;
+        let last = self.last_moment(past, deletion)?;
         let error =
             Error::new(Kind::BucketUnknown, format!("no bucket was called {name} then: it was deleted at {time}"));
         Ok(error.hint(format!("its last state: wizefs list {name} --at {last}")))
+    }
+
+    /// The WHEN of the last state of a deleted bucket.
+    fn last_moment(&self, past: &Past, deletion: u64) -> Result<String> {
+        Ok(self.tree_after(past.clone(), &self.logged(self.last_before(past, deletion)?)?)?.moment.at)
     }
 
     /// The moment after a final transaction.

@@ -62,7 +62,7 @@ impl<'a> Readers<'a> {
         let node = self.node.ledger.nodes().and_then(|nodes| Some(nodes.get(number)?.name.to_string()));
         let node = node.unwrap_or_else(|| "this machine".to_owned());
         let error = Error::new(Kind::Unauthorised, format!("{node} is not a reader of {name}"));
-        Err(error.hint(format!("its home names the readers: wizefs bucket readers {name} NODE...")))
+        Err(error.hint(format!("on its home: wizefs bucket readers {name} NODE...")))
     }
 
     /// # Errors

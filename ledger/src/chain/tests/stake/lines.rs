@@ -1,4 +1,4 @@
-//! The stake key checks a proof, whoever votes later.
+//! The stake key checks a proof, also after the voters have changed.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
