@@ -31,10 +31,12 @@ impl Cluster<'_> {
         let wanted = request.at.as_deref().map(host_and_port).transpose()?;
         let open = self.open_port(wanted.as_deref()).await?;
         let address = match wanted {
-            // Port 0 means any free port. Its number is known now.
-            Some(wanted) => match wanted.strip_suffix(":0") {
-                Some(host) => format!("{host}:{}", open.port()),
-                None => wanted,
+            // Port 0 means any free port, and no port means the open one. Its number is known now.
+            Some(wanted) => match wanted.rsplit_once(':') {
+                Some((host, port)) if port == "0" || request.at.as_ref() != Some(&wanted) => {
+                    format!("{host}:{}", open.port())
+                }
+                _ => wanted,
             },
             None if !open.ip().is_unspecified() => open.to_string(),
             None => {
