@@ -48,7 +48,7 @@ pub struct Tell {
 /// last.
 ///
 /// # Errors
-/// Those that prevent the comparison; differences are lines.
+/// Those that prevent the comparison, also of a part: a locked bucket, or a copy that cannot be updated. Differences are lines.
 pub fn run(
     node: &Node,
     scope: Option<(&BucketName, &BucketPath)>,
@@ -62,13 +62,13 @@ pub fn run(
         Some((name, path)) => vec![(name.clone(), path.clone())],
         None => node.bucket_names().into_iter().map(|name| (name, BucketPath::ROOT)).collect(),
     };
-    let mut locked = None;
+    let mut left_out = None;
     for (name, path) in scopes {
         // Nobody needs a key to compare the copy of another machine's bucket.
         let bucket = match node.stored_bucket(&name) {
             // The others are compared all the same.
             Err(error) if scope.is_none() && error.kind == Kind::Passphrase => {
-                locked = Some(error);
+                left_out = Some(error);
                 continue;
             }
             bucket => bucket?,
@@ -84,10 +84,12 @@ pub fn run(
         let stored = place_on_disk(&used, &path)?;
         fs.drain().map_err(errors::fs)?;
         let (emit, reported_at) = (&mut emit, &mut reported_at);
-        let mut check = Check { node, bucket: &bucket, fs: &fs, detail, reported_at, emit, summary: &mut summary };
+        let mut check =
+            Check { node, bucket: &bucket, fs: &fs, detail, reported_at, emit, summary: &mut summary, stuck: None };
         if check.start(&stored)?.is_break() {
             return Ok(());
         }
+        left_out = left_out.or(check.stuck);
         let files = summary.files - before;
         let differing = findings.iter().map(|finding| {
             let path = BucketPath::new(finding.path.bytes()).map_err(|e| Error::new(Kind::BadPath, e.to_string()))?;
@@ -95,16 +97,19 @@ pub fn run(
         });
         let differing = differing.collect::<Result<Vec<_>>>()?;
         node.keep_findings(Finished { bucket: &name, path: &path, time: time.clone(), files, findings });
+        if path.is_root() {
+            Copies::of(node).note_checked(&bucket.id)?;
+        }
         Copies::of(node).fetch_again(&bucket.id, &differing)?;
     }
     let bad = summary.damaged + summary.missing + summary.foreign > 0;
-    let failure = if bad { Some(Kind::Damaged) } else { locked.as_ref().map(|error| error.kind) };
+    let failure = if bad { Some(Kind::Damaged) } else { left_out.as_ref().map(|error| error.kind) };
     summary.exit = failure.map_or(0, Kind::exit);
     summary.seconds = start.elapsed().as_secs_f64();
     node.counters.verified(&summary);
     // At the end, it makes no difference whether the reader is still there.
     let _ended = emit(&VerifyLine::Summary(summary));
-    locked.filter(|_| !bad).map_or(Ok(()), Err)
+    left_out.filter(|_| !bad).map_or(Ok(()), Err)
 }
 
 fn place_on_disk(fs: &AnyBucket, path: &BucketPath) -> Result<BucketPath> {
@@ -123,6 +128,8 @@ struct Check<'a> {
     reported_at: &'a mut Instant,
     emit: &'a mut dyn FnMut(&VerifyLine) -> ControlFlow<()>,
     summary: &'a mut VerifySummary,
+    /// Why a copy does not get the first path that it cannot update.
+    stuck: Option<Error>,
 }
 
 /// The names of a folder that are still to be compared.

@@ -6,7 +6,7 @@ mod times;
 pub(super) mod versions;
 
 use super::{Context, complete};
-use crate::api::{Buckets, StakeReply, VerifyLine, VerifyPath, VerifySummary};
+use crate::api::{Buckets, VerifyLine, VerifyPath, VerifySummary};
 use crate::client::{Client, route};
 use crate::error::{Error, Kind, Result};
 use crate::name::{Target, escape, pasted};
@@ -109,31 +109,17 @@ fn compare_buckets(context: &Context, args: &Args) -> Result<u8> {
     let check_packs = |client: &Client| versions::check(&out, client, target.as_ref().map(|target| &target.bucket));
     let of_packs = if args.versions { context.with_node(check_packs)? } else { None };
     let progress = Progress::start(&out, format!("verifying {subject}"), Measure::Bytes, None);
-    let (mut exit, mut stale) = (None, std::collections::BTreeSet::new());
+    let mut exit = None;
     context.with_node(|client| {
-        // A node of an earlier version has no such route.
-        let frozen = client.get::<StakeReply>("/v1/stake").map(|reply| reply.frozen).unwrap_or_default();
         progress.set_total(total(client, target.as_ref())?);
         let uri = format!("{scope}?verbose={}&progress=true", args.verbose);
         client.lines(Method::GET, &uri, None::<&()>, |line: VerifyLine, raw| {
             match &line {
                 VerifyLine::Summary(summary) => {
                     let worse = of_packs.filter(|kind| *kind == Kind::Damaged || summary.exit == 0).map(Kind::exit);
-                    let worse = worse.or((summary.exit == 0 && !stale.is_empty()).then(|| Kind::Failed.exit()));
                     exit = worse.or(Some(summary.exit));
                     if let (Some(exit), true) = (worse, out.json) {
                         return out.document(&VerifyLine::Summary(VerifySummary { exit, ..summary.clone() }));
-                    }
-                }
-                VerifyLine::Pending(path) if frozen.contains(&path.bucket) => {
-                    stale.insert(path.bucket.clone());
-                    if !out.json {
-                        let text = format!(
-                            "{}/{} has changed on its home, and is not compared",
-                            path.bucket,
-                            path.path.text()
-                        );
-                        return progress.above(|| out.line(&format!("! {text}")));
                     }
                 }
                 VerifyLine::Progress(so_far) => {
@@ -149,7 +135,6 @@ fn compare_buckets(context: &Context, args: &Args) -> Result<u8> {
         })
     })?;
     drop(progress);
-    stale.iter().for_each(|name| super::stake::warn_of_frozen(&out, name));
     exit.ok_or_else(|| Error::new(Kind::Unreachable, "the check ended early"))
 }
 
@@ -180,7 +165,10 @@ fn show(out: &Terminal, subject: &str, line: &VerifyLine) -> Result<()> {
             Ok(())
         }
         VerifyLine::Pending(path) => {
-            out.warn(&format!("{} is still being written or settled, or has too many holes for a hash", at(path)));
+            out.warn(&format!(
+                "{} is still being written, settled or copied, or has too many holes for a hash",
+                at(path)
+            ));
             Ok(())
         }
         VerifyLine::Summary(summary) => summarise(out, subject, summary),

@@ -6,6 +6,7 @@ mod compare;
 mod deleted;
 mod distrust;
 mod download;
+mod flaws;
 mod former_home;
 mod holders;
 mod lacking;
@@ -195,19 +196,23 @@ impl<'a> Copies<'a> {
 
     /// The copies that no longer follow under stake, because their bucket is deleted, or this machine is not among its readers.
     pub(super) fn frozen(&self, nodes: &Nodes) -> Result<Vec<BucketName>> {
-        let (own, mut frozen) = (Cluster::of(self.node).own_number().filter(|_| nodes.is_staked()), Vec::new());
-        let Some(own) = own else { return Ok(frozen) };
+        let mut frozen = Vec::new();
         for name in self.node.bucket_names() {
             let Ok(id) = self.node.conf(&name).and_then(|conf| bucket_id(&conf)) else { continue };
-            let bucket = self.node.ledger.bucket(&id).map_err(errors::ledger)?;
-            let Some(bucket) = bucket.filter(|bucket| bucket.record.owner != *self.node.wallet.public()) else {
-                continue;
-            };
-            if bucket.record.closed || !self.holders(nodes, &bucket)?.contains(&own) {
+            if self.is_frozen(nodes, &id)? {
                 frozen.push(name);
             }
         }
         Ok(frozen)
+    }
+
+    fn is_frozen(&self, nodes: &Nodes, id: &BucketId) -> Result<bool> {
+        let Some(own) = Cluster::of(self.node).own_number().filter(|_| nodes.is_staked()) else { return Ok(false) };
+        let bucket = self.node.ledger.bucket(id).map_err(errors::ledger)?;
+        let Some(bucket) = bucket.filter(|bucket| bucket.record.owner != *self.node.wallet.public()) else {
+            return Ok(false);
+        };
+        Ok(bucket.record.closed || !self.holders(nodes, &bucket)?.contains(&own))
     }
 
     fn bucket_by_id(&self, id: &BucketId) -> Result<(BucketName, Bucket)> {
@@ -430,8 +435,10 @@ impl<'a> Copies<'a> {
     /// Get the position in the log up to which this node has all files of a bucket. `None` while some are missing.
     pub(crate) fn copied(&self, bucket: &BucketId) -> Result<Option<u64>> {
         let known = self.node.ledger.bucket(bucket).map_err(errors::ledger)?;
-        if known.is_some_and(|known| known.record.owner == *self.node.wallet.public()) && !self.is_behind(bucket)? {
-            return Ok(Some(self.node.ledger.size()));
+        if let Some(own) = known.filter(|known| known.record.owner == *self.node.wallet.public())
+            && !self.is_behind(bucket)?
+        {
+            return Ok(self.flaw_of_home(&own)?.is_none().then(|| self.node.ledger.size()));
         }
         if !self.is_copy(bucket)? {
             return Ok(None);

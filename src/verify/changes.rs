@@ -105,6 +105,7 @@ fn own_differences(node: &Node, name: &BucketName, path: &BucketPath) -> Result<
             ControlFlow::Continue(())
         },
         summary: &mut VerifySummary::default(),
+        stuck: None,
     };
     let (entry, found) = (check.entry(&stored)?, check.fs.inspect(&stored).map_err(errors::fs)?);
     let _has_contents = check.path(&stored, entry, found)?;

@@ -86,8 +86,16 @@ fn incomplete(reply: &api::RepairReply, failures: &[Error]) -> Option<Error> {
 
 impl Check<'_> {
     /// Judge a difference in a copy of another node's bucket: a path that is not updated yet is not damaged.
-    pub(super) fn in_copy(&self, path: &BucketPath, verdict: Verdict) -> Result<Verdict> {
-        let differs = !matches!(verdict, Verdict::Ok | Verdict::Pending);
-        Ok(if differs && Copies::of(self.node).is_awaited(&self.bucket.id, path)? { Verdict::Pending } else { verdict })
+    pub(super) fn in_copy(&mut self, path: &BucketPath, verdict: Verdict) -> Result<Verdict> {
+        let copies = Copies::of(self.node);
+        if matches!(verdict, Verdict::Ok | Verdict::Pending) || !copies.is_awaited(&self.bucket.id, path)? {
+            return Ok(verdict);
+        }
+        if self.stuck.is_none() {
+            let lacks = |why: String| format!("the copy of {} lacks changes: {why}", self.bucket.name);
+            let why = copies.obstacle(&self.bucket.id, path)?;
+            self.stuck = why.map(|why| Error::new(Kind::Failed, lacks(why)).without_hint());
+        }
+        Ok(Verdict::Pending)
     }
 }

@@ -91,6 +91,9 @@ fn a_file_that_is_too_large_for_a_copy_stops_nothing_else() {
     roots[0].shell("echo text > note; wizefs put note docs; wizefs sync");
     roots[1].wait_for("the small file", || roots[1].path("buckets/docs/data/note").exists());
     assert!(received(&roots[1]) < 1000);
+    let said = roots[1].run_long("verify docs").expect(1).stderr;
+    assert!(said.contains("the copy of docs lacks changes") && said.contains("no room for its"), "{said}");
+    roots[1].run_long("verify docs/note").expect(0);
     roots[1].shell("wizefs create own; echo text > note; wizefs put note own");
     roots[0].shell("wizefs remove film docs; wizefs sync docs --copies 3");
 }

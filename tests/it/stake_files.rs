@@ -66,7 +66,7 @@ fn only_the_home_changes_a_bucket_and_only_its_readers_get_the_files() {
     expect_final(office, "docs", "e");
     expect_one_history(&all.all());
     assert_eq!(["a", "d", "e"].map(|file| stored(vault, file).is_some()), [true, true, false]);
-    let said = vault.run_long("export docs -o package").expect(1).stderr;
+    let said = vault.run_long("export docs package").expect(1).stderr;
     let moment = said.split_once("--at ").unwrap().1.split(' ').next().unwrap();
     assert!(vault.run_long(&format!("list docs --at {moment}")).expect(0).stdout.contains("d\n"), "{said}");
     vault.run_long("delete docs -y --unmount").expect(0);

@@ -169,3 +169,25 @@ fn recovering_is_a_fork_that_the_others_do_not_follow() {
     expect_one_history(&[office, vault]);
     office.run_long("integrity").expect(0);
 }
+
+// docs: CLUSTER#damaged-files
+#[test]
+fn a_restored_home_that_lacks_files_does_not_count_as_complete() {
+    let all = Consortium::new();
+    let [office, lab, ..] = &all.roots;
+    office.run("create docs").expect(0);
+    expect_final(office, "docs", "a");
+    office.shell("wizefs stop; cp -a root backup");
+    expect_final(office, "docs", "b");
+    office.shell("wizefs stop; rm -r root; mv backup root; wizefs node");
+    eventually("its vote", || lab.run_long("mine").code == 0 && !abstains(office));
+    expect_final(office, "docs", "c");
+    let is_complete = |root: &TestRoot| root.run("bucket copies docs --json").json()["nodes"][0]["complete"] == true;
+    assert!(!is_complete(office) && !is_complete(lab));
+    assert!(office.run("bucket copies docs").stdout.contains("could not fetch all files"));
+    office.run_long("verify docs").expect(26);
+    assert!(office.run_long("sync docs --copies 1").expect(62).stderr.contains("damaged or missing files"));
+    office.run_long("accept docs/b").expect(0);
+    office.run_long("sync docs --copies 1").expect(0);
+    assert!(is_complete(office));
+}

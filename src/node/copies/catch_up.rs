@@ -64,6 +64,7 @@ impl Copies<'_> {
         if !has_copies && self.was_home(&bucket.id)? {
             // A file that was renamed later exists only here, so nothing may be removed.
             tracing::warn!(bucket = %name, "no other machine has its newer files: wizefs verify names them");
+            self.note_unchecked(&bucket.id)?;
             return self.reopen(name, &|| self.end_copy(name, &bucket.id)).map(|()| true);
         }
         let mut is_whole = self.follow_home(name, bucket)?;
@@ -76,6 +77,9 @@ impl Copies<'_> {
         }
         if self.node.is_stopping() {
             return Ok(false);
+        }
+        if !is_whole {
+            self.note_unchecked(&bucket.id)?;
         }
         self.reopen(name, &|| self.end_copy(name, &bucket.id))?;
         tracing::info!(bucket = %name, is_whole, "changed on this node from now on");

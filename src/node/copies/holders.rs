@@ -199,7 +199,7 @@ impl Copies<'_> {
             });
             let complete = machines.len() - open.len();
             // A node that is alone has no list.
-            if complete.max(1) >= wanted {
+            if machines.is_empty() || complete >= wanted {
                 return Ok(());
             }
             if self.node.is_stopping() || machines.len() - hopeless.len() < wanted {

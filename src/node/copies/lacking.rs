@@ -39,9 +39,16 @@ impl Copies<'_> {
         if contents_only {
             paths.retain(|lack| !self.has_content(id, lack).unwrap_or(false));
         }
-        let is_unwanted = self.node.ledger.is_staked() && !self.has_files_of(&self.bucket_by_id(id)?.1);
+        let bucket = self.bucket_by_id(id)?.1;
+        let is_unwanted = self.node.ledger.is_staked() && !self.has_files_of(&bucket);
         let unwanted = is_unwanted.then(|| "it copies the bucket only after it has mounted it once".to_owned());
-        let failure = self.state.failures.lock().get(id).cloned().or(unwanted);
+        let is_home = bucket.record.owner == *self.node.wallet.public() && !self.is_behind(id)?;
+        let lasting = if is_home { self.flaw_of_home(&bucket)? } else { unwanted };
+        if lasting.is_some() {
+            // Whoever waits gives up only after more rounds, and an idle node makes none.
+            self.wake_copying();
+        }
+        let failure = self.state.failures.lock().get(id).cloned().or(lasting);
         if is_unmarked && failure.is_none() && self.copied(id)? < Some(self.end_of(id)?) {
             // It has not looked at the newest changes yet.
             paths.push(Lack { path: TreePath::root(), problem: None });
