@@ -46,6 +46,7 @@ mod query;
 mod restate;
 mod rules;
 mod seal;
+mod shards;
 pub(crate) mod stake;
 mod stake_line;
 mod submit;

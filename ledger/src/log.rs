@@ -7,7 +7,7 @@ use std::cell::RefCell;
 use std::collections::HashMap;
 
 use crate::hash::Hash;
-use crate::proof::{ConsistencyProof, InclusionProof, split};
+use crate::merkle::{ConsistencyProof, InclusionProof, split};
 use crate::store::{Batch, Column, Read, StoreError};
 
 /// The number of hashes in a full tile.

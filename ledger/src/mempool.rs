@@ -88,6 +88,7 @@ impl From<Request> for Statement {
             Request::Nodes(nodes) => Statement::Nodes(nodes),
             Request::Stake(op) => Action::Stake(op).into(),
             Request::Value(pair) => Statement::KeyValue(pair),
+            Request::Shard(statement) => Action::Shard(statement).into(),
         }
     }
 }

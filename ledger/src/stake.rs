@@ -4,7 +4,7 @@
 
 pub use crate::chain::certified::FinalBlock;
 pub use crate::chain::stake::OpenRequest;
-pub use crate::proof::stake::{Certified, StakeKey};
+pub use crate::stake_key::{Certified, StakeKey};
 pub use crate::state::stake::Stake;
 pub use crate::transaction::action::{Action, Agreement, DoubleSignature, Request, StakeOp};
 pub use crate::voters::{Certificate, Voter, Voters};

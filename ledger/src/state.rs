@@ -19,6 +19,7 @@ mod leaf;
 pub(crate) mod map;
 mod node;
 mod proof;
+pub(crate) mod shard;
 pub(crate) mod stake;
 mod token;
 
@@ -208,6 +209,7 @@ pub(crate) mod row {
     pub(crate) const NODES: u8 = b'm';
     pub(crate) const KEY: u8 = b'w';
     pub(crate) const STAKE: u8 = b's';
+    pub(crate) const SHARD: u8 = b'z';
 
     /// Prefix of the keys of all entries of a bucket.
     pub(crate) fn entry_prefix(bucket: &BucketId) -> Vec<u8> {
@@ -295,6 +297,15 @@ pub(crate) mod row {
         [b"q", &number.to_be_bytes()[..]].concat()
     }
 
+    pub(crate) fn shard(name: &Label) -> Vec<u8> {
+        [&[SHARD], name.as_str().as_bytes()].concat()
+    }
+
+    /// Row with the name of the shard that has this log.
+    pub(crate) fn shard_name(origin: &str) -> Vec<u8> {
+        [b"y", origin.as_bytes()].concat()
+    }
+
     pub(crate) fn counts(bucket: &BucketId) -> Vec<u8> {
         [b"c", &bucket.0[..]].concat()
     }
@@ -319,7 +330,7 @@ pub(crate) mod row {
 
     /// The row's key in the state map; none for counts and names, which only repeat other rows.
     pub(crate) fn map_key(row: &[u8]) -> Option<Hash> {
-        let hashed = row.first().is_some_and(|tag| b"eabomkrthwsgdlq".contains(tag));
+        let hashed = row.first().is_some_and(|tag| b"eabomkrthwsgdlqz".contains(tag));
         hashed.then(|| Hash::of(&[STATE_DOMAIN, row]))
     }
 }

@@ -15,6 +15,7 @@ mod later;
 mod nodes;
 mod pair;
 mod rules;
+pub(crate) mod shard;
 mod token;
 
 pub use coins::{Output, OutputRef, Transfer};
@@ -79,7 +80,7 @@ pub struct Authored {
     pub signature: Signature,
 }
 
-/// What an author states. Tag 6 is [`Body::is_skip`], and tags 7, 17 and 25 are [`Body::action`]. Tags 19, 20, 22 and 24 are
+/// What an author states. Tag 6 is [`Body::is_skip`], and tags 7, 17, 25 and 26 are [`Body::action`]. Tags 19, 20, 22 and 24 are
 /// reserved for: grant, name, message, rotation of the log key.
 #[derive(Debug, Clone, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 #[borsh(use_discriminant = true)]

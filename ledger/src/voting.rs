@@ -45,6 +45,8 @@ pub mod records {
     pub const HOLD: &[u8] = b"\xFFhold/";
     /// The statement of a witness. Its name follows.
     pub const TIME: &[u8] = b"\xFFtime/";
+    /// The main chain of a shard.
+    pub const MAIN: &[u8] = b"\xFFmain";
 
     /// The bucket in the key of a hold, a note or an export.
     pub fn bucket_in(key: &[u8]) -> Option<crate::hash::BucketId> {

@@ -26,7 +26,7 @@ impl Ledger {
     }
 
     /// Visit every unspent output, including those of pending transfers.
-    fn outputs(&self, visit: &mut dyn FnMut(OutputRef, Output)) -> Result<()> {
+    pub(super) fn outputs(&self, visit: &mut dyn FnMut(OutputRef, Output)) -> Result<()> {
         let mut damage = None;
         let scanned = Current(self).scan(b"o", b"o", &mut |row, value| {
             let place = row.get(1..).and_then(|rest| rest.split_at_checked(32));

@@ -5,11 +5,13 @@
 use std::ops::ControlFlow;
 
 use crate::block::Block;
-use crate::codec::{TreePath, encode};
+use crate::checkpoint::Checkpoint;
+use crate::codec::{Label, TreePath, encode};
 use crate::hash::{BlockHash, BucketId, Hash, TxId};
 use crate::state::stored;
 use crate::store::{Column, Direction, Read, StoreError};
 use crate::transaction::action::Action;
+use crate::transaction::shard::{ShardOp, ShardStatement};
 use crate::transaction::{Authored, Body, Envelope, Transaction};
 
 /// Bytes of a hash kept in a key.
@@ -37,6 +39,11 @@ pub(crate) fn bucket_prefix(bucket: &BucketId) -> Vec<u8> {
 /// Prefix of the rows of the transactions that name a path; their log indexes follow.
 pub(crate) fn path_prefix(bucket: &BucketId, path: &TreePath) -> Vec<u8> {
     key(b'p', &Hash::of(&[&bucket.0, path.as_bytes()]))
+}
+
+/// Key of the row with the log index of the anchor of a shard, by its restarts and the size of its log.
+pub(crate) fn anchor_key(name: &Label, restarts: u32, size: u64) -> Vec<u8> {
+    key_at([&key(b's', &Hash::of(&[name.as_str().as_bytes()]))[..], &restarts.to_be_bytes()].concat(), size)
 }
 
 /// Key of the row with the height of a block, by the hash of the block.
@@ -80,6 +87,11 @@ pub(crate) fn index_rows(index: u64, txid: &TxId, transaction: &Transaction, put
     put(txid_key(txid), encode(&index));
     if let Some(bucket) = bucket_of(txid, transaction) {
         put(key_at(bucket_prefix(&bucket), index), Vec::new());
+    }
+    if let Some(ShardStatement { name, op: ShardOp::Anchor(anchor) }) = transaction.body().and_then(Body::shard)
+        && let Ok(checkpoint) = Checkpoint::unchecked(&anchor.checkpoint)
+    {
+        put(anchor_key(&name, anchor.restarts, checkpoint.size), encode(&index));
     }
     if let Some(file) = transaction.file() {
         let (path, other) = file.op.paths();

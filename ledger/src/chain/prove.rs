@@ -1,15 +1,20 @@
 //! Creates proofs of transactions, of the state at a path, and that one log continues another; and reads the tiles of the log.
 
 use std::cell::RefCell;
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap, HashSet};
 
 use super::query::unmade;
 use super::*;
+use crate::address::AddressHash;
 use crate::log::{Stored, TILE, read_tile};
+use crate::proof::coins::CoinProof;
 use crate::proof::{ConsistencyFile, ConsistencyProof, InclusionProof, ProofFile, RowProof, StateProof, TokenProof};
 use crate::state::{Entry, EntryNode, Look, Token, row, stored};
 use crate::store::{Batch, Read};
 use crate::transaction::{Envelope, OutputRef, TokenId};
+
+/// Sealing waits while outputs are proven.
+const MAX_PROVEN_OUTPUTS: usize = 4_096;
 
 /// Proves one row of the state.
 type Prover<'a> = dyn Fn(Vec<u8>) -> Result<RowProof> + 'a;
@@ -68,9 +73,34 @@ impl Ledger {
         let Some(block) = index.map(|index| self.first_certified(index)).transpose()?.flatten() else {
             return self.prove(txid);
         };
-        let (size, root) = (block.header.log_size, block.header.log_root);
-        let note = Checkpoint { origin: crate::checkpoint::origin(&self.chain), size, root }.sign(&self.log_key);
-        self.prove_at(txid, note + &self.stake_line(&block)?, size)
+        self.prove_at(txid, self.note_of(&block)?, block.header.log_size)
+    }
+
+    /// Prove sealed transactions with one checkpoint. Returns its note, and proofs that lack it.
+    ///
+    /// # Errors
+    /// As [`Ledger::prove`].
+    pub fn prove_all(&self, txids: &[TxId]) -> Result<(String, Vec<ProofFile>)> {
+        let (note, size) = self.newest_checkpoint()?;
+        let proofs = txids.iter().filter_map(|txid| self.prove_at(txid, String::new(), size).transpose());
+        Ok((note, proofs.collect::<Result<_>>()?))
+    }
+
+    /// The signed checkpoint of the block that has ended at this size of the log, if one has.
+    ///
+    /// # Errors
+    /// See [`LedgerError`].
+    pub fn note_at(&self, size: u64) -> Result<Option<String>> {
+        let block = self.block_of(size.saturating_sub(1))?.filter(|block| block.header.log_size == size);
+        block.map(|block| self.note_of(&block)).transpose()
+    }
+
+    fn note_of(&self, block: &Block) -> Result<String> {
+        Ok(self.checkpoint_of(block).sign(&self.log_key) + &self.stake_line(block)?)
+    }
+
+    pub(super) fn checkpoint_of(&self, Block { header, .. }: &Block) -> Checkpoint {
+        Checkpoint { origin: origin(&self.chain), size: header.log_size, root: header.log_root }
     }
 
     /// As [`Ledger::prove`], for a checkpoint of `size` entries.
@@ -192,6 +222,26 @@ impl Ledger {
             [row::token(id), row::key(&owner)].into_iter().chain(later).map(prove).collect()
         })?;
         Ok(TokenProof { block, token: *id, rows, coinbase })
+    }
+
+    /// Prove the unspent outputs of these addresses after the last block, and the handovers of their keys. This needs the next block,
+    /// as [`Ledger::prove_state_waiting`] does.
+    ///
+    /// # Errors
+    /// [`LedgerError::Refused`] for more than 4,096 outputs; as there.
+    pub fn prove_coins_waiting(&self, addresses: &[AddressHash], wait: &dyn Fn(u64)) -> Result<CoinProof> {
+        let addresses: HashSet<&AddressHash> = addresses.iter().collect();
+        let mut wanted: BTreeSet<Vec<u8>> = addresses.iter().copied().map(row::key).collect();
+        self.outputs(&mut |place, output| {
+            wanted.extend(addresses.contains(&output.address).then(|| row::output(&place)))
+        })?;
+        if wanted.len() > MAX_PROVEN_OUTPUTS + addresses.len() {
+            return Err(LedgerError::Refused("these wallets have more than 4,096 outputs: spend some of them".into()));
+        }
+        let (block, mut rows, coinbase) =
+            self.prove_rows(wait, None, &|prove| wanted.iter().cloned().map(prove).collect())?;
+        rows.retain(|one| one.proof.leaf.map(|(key, _)| key) == row::map_key(&one.row));
+        Ok(CoinProof { block, rows, coinbase })
     }
 
     /// Prove the rows that `choose` asks for. Returns the block after which they hold, and the proof of the next coinbase. An

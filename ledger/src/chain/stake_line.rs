@@ -3,7 +3,7 @@
 use super::certified::{VOTERS, voters_key};
 use super::*;
 use crate::checkpoint::origin;
-use crate::proof::stake::{Change, StakeKey, StakeLine};
+use crate::stake_key::{Change, StakeKey, StakeLine};
 use crate::state::stored;
 use crate::voters::Voters;
 
@@ -46,9 +46,24 @@ impl Ledger {
         if !block.header.is_staked() {
             return Ok(String::new());
         }
+        self.line_from(block, self.voters_until(block.header.height.saturating_sub(1))?)
+    }
+
+    /// As [`Ledger::stake_line`], for somebody who knows the voters with this hash. It has only the changes since then.
+    pub(super) fn stake_line_since(&self, block: &Block, known: Hash) -> Result<String> {
+        let mut all = self.voters_until(block.header.height.saturating_sub(1))?;
+        match all.iter().position(|(_, voters)| voters.hash() == known).filter(|_| block.header.is_staked()) {
+            Some(at) => self.line_from(block, all.split_off(at)),
+            None => {
+                Err(LedgerError::Refused("the voters that the main chain knows have not signed the last block".into()))
+            }
+        }
+    }
+
+    fn line_from(&self, block: &Block, voters: Vec<(u64, Voters)>) -> Result<String> {
         let height = block.header.height;
         let missing = || self.unread(StoreError::Corrupt(format!("the voters of block {height} cannot be proven")));
-        let mut before = self.voters_until(height.saturating_sub(1))?.into_iter();
+        let mut before = voters.into_iter();
         let (_, first) = before.next().ok_or_else(missing)?;
         let change = |(height, voters): (u64, Voters)| {
             let (block, certificate) = self.block(height)?.zip(self.certificate(height)?).ok_or_else(missing)?;

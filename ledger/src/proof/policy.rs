@@ -2,9 +2,10 @@
 
 use std::collections::{HashMap, HashSet};
 
-use super::stake::{Certified, StakeKey, StakeLine};
+use super::anchor::{Anchored, ProvenAnchor};
 use super::witness::{Cosignature, Cosigner, Witness};
 use crate::checkpoint::{Checkpoint, CheckpointError, ED25519, NoteLine, Vkey, hex4};
+use crate::stake_key::{Certified, StakeKey, StakeLine};
 
 /// Which logs are trusted, and how many witnesses must have seen a checkpoint.
 #[derive(Debug, Clone, Default)]
@@ -15,6 +16,8 @@ pub struct Policy {
     /// By name, in the order of the file. A group may name only entries above it.
     members: HashMap<String, Member>,
     quorum: Option<String>,
+    /// Whether a log that it trusts vouches for its shards.
+    accepts_shards: bool,
 }
 
 #[derive(Debug, Clone)]
@@ -75,6 +78,17 @@ impl Policy {
     /// Whether it has a stake key for the log with this origin. Then the key of that log counts for nothing.
     pub fn has_stake_for(&self, origin: &str) -> bool {
         self.stakes.iter().any(|stake| stake.origin == origin)
+    }
+
+    /// Also trust a checkpoint that a trusted log has anchored. Whoever shows the verdict must then name the shard.
+    #[must_use]
+    pub fn with_shards(self) -> Policy {
+        Policy { accepts_shards: true, ..self }
+    }
+
+    /// Whether it has any key for the log with this origin.
+    pub fn names(&self, origin: &str) -> bool {
+        self.has_stake_for(origin) || self.logs.iter().any(|log| log.name == origin)
     }
 
     /// Trust one more log.
@@ -224,6 +238,37 @@ impl Policy {
     /// # Errors
     /// It is malformed, or a signature with a key of the policy is not valid.
     pub fn judge(&self, note: &str) -> Result<Trust, CheckpointError> {
+        let own = self.judge_signatures(note)?;
+        Ok(match self.first_anchor(note)? {
+            Some((anchor, trust)) if !self.names(&anchor.checkpoint.origin) => trust,
+            _ => own,
+        })
+    }
+
+    /// The anchor of a checkpoint, if this policy accepts shards, and trusts the main chain that has recorded it.
+    ///
+    /// # Errors
+    /// As [`Policy::judge`].
+    pub fn anchored(&self, note: &str) -> Result<Option<Anchored>, CheckpointError> {
+        let Some((anchor, Trust::Trusted(_))) = self.first_anchor(note)? else { return Ok(None) };
+        Ok(Some(Anchored { certified: self.certified(&anchor.proof.checkpoint)?, anchor }))
+    }
+
+    /// The first anchor in a log that this policy names, and the verdict on that log. Each such line must be valid.
+    fn first_anchor(&self, note: &str) -> Result<Option<(ProvenAnchor, Trust)>, CheckpointError> {
+        let (checkpoint, _, signatures) = Checkpoint::parse(note).ok_or(CheckpointError::Malformed)?;
+        let lines = signatures.lines().filter(|_| self.accepts_shards).filter_map(NoteLine::parse);
+        let mut first = None;
+        for line in lines.filter(|line| self.names(line.name) && ProvenAnchor::is_one(line)) {
+            let anchor = ProvenAnchor::in_line(&line, &checkpoint).ok_or(CheckpointError::Signature)?;
+            let trust = self.judge_signatures(&anchor.proof.checkpoint)?;
+            first.get_or_insert((anchor, trust));
+        }
+        Ok(first)
+    }
+
+    /// As [`Policy::judge`], without anchors.
+    fn judge_signatures(&self, note: &str) -> Result<Trust, CheckpointError> {
         let (checkpoint, text, signatures) = Checkpoint::parse(note).ok_or(CheckpointError::Malformed)?;
         let lines: Vec<NoteLine<'_>> = signatures.lines().filter_map(NoteLine::parse).collect();
         let of_log = |log: &&Vkey| log.name == checkpoint.origin && lines.iter().any(|line| line.is_of(log, ED25519));

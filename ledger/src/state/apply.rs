@@ -26,6 +26,7 @@ use crate::wallet::PublicKey;
 
 mod requests;
 mod rights;
+mod shards;
 mod stake;
 mod tokens;
 

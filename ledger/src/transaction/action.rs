@@ -1,8 +1,9 @@
-//! The statements about stake, requests and readers.
+//! The statements about stake, requests, readers and shards.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 
 use super::rules::check_inputs;
+use super::shard::ShardStatement;
 use super::{MAX_NODES, Nodes, OutputRef, Pair};
 use crate::codec::encode;
 use crate::hash::{BucketId, Hash};
@@ -29,6 +30,8 @@ pub enum Action {
     Stake(StakeOp) = 17,
     /// A machine agrees to a request, or takes that back.
     Agree(Agreement) = 25,
+    /// A statement about another chain, whose checkpoints this one records.
+    Shard(ShardStatement) = 26,
 }
 
 /// A change of locked coins, or of the allowance.
@@ -109,6 +112,8 @@ pub enum Request {
     Stake(StakeOp) = 17,
     /// A value of one part, under a key that does not belong to the machine that states it.
     Value(Pair) = 21,
+    /// A shard is admitted, or is removed.
+    Shard(ShardStatement) = 26,
 }
 
 impl Request {
@@ -125,6 +130,8 @@ impl Request {
             Request::Stake(_) => Err("coins need no request"),
             Request::Value(pair) if pair.left == 0 && pair.before == 0 => pair.check_shape(),
             Request::Value(_) => Err("a requested value has only one part"),
+            Request::Shard(statement) if statement.is_decision() => statement.check_shape(),
+            Request::Shard(_) => Err("what a shard has signed needs no request"),
         }
     }
 }
@@ -153,6 +160,7 @@ impl Action {
             Action::Readers { .. } => Err("a bucket has at most 16 readers, which are listed once and in order"),
             Action::Stake(op) => op.check_shape(),
             Action::Agree(agreement) => agreement.request.check_shape(),
+            Action::Shard(statement) => statement.check_shape(),
         }
     }
 }

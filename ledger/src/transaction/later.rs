@@ -10,6 +10,7 @@ use borsh::de::EnumExt;
 use borsh::{BorshDeserialize, BorshSerialize};
 
 use super::action::Action;
+use super::shard::ShardStatement;
 use super::{Body, Pair, Part};
 use crate::codec::{decode, encode};
 
@@ -51,9 +52,14 @@ impl Body {
         *self == Body::SKIP
     }
 
-    /// What it states about stake, a request or readers, if it does.
+    /// What it states about stake, a request, readers or a shard, if it does.
     pub fn action(&self) -> Option<Action> {
         decode(self.later_body()?).ok()
+    }
+
+    /// What it states about a shard, if it does.
+    pub fn shard(&self) -> Option<ShardStatement> {
+        if let Action::Shard(statement) = self.action()? { Some(statement) } else { None }
     }
 
     /// Its bytes, if it is a body of rules 2.
@@ -72,7 +78,9 @@ pub(super) fn write_body<W: Write>(body: &Body, writer: &mut W) -> io::Result<()
 pub(super) fn read_body<R: Read>(reader: &mut R) -> io::Result<Body> {
     match u8::deserialize_reader(reader)? {
         SKIP_TAG => Ok(Body::SKIP),
-        tag @ (7 | 17 | 25) => Action::deserialize_variant(reader, tag).map(|action| Body::KeyValue(action.into())),
+        tag @ (7 | 17 | 25 | 26) => {
+            Action::deserialize_variant(reader, tag).map(|action| Body::KeyValue(action.into()))
+        }
         tag => Body::deserialize_variant(reader, tag),
     }
 }

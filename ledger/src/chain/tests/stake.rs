@@ -5,6 +5,7 @@ mod coins;
 mod lines;
 mod members;
 mod pieces;
+mod shards;
 
 use std::cell::Cell;
 

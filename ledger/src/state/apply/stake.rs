@@ -31,6 +31,7 @@ impl Step<'_> {
                 Ok(())
             }
             Action::Agree(agreement) => self.agree(&agreement, nodes, author),
+            Action::Shard(statement) => self.shard(statement, nodes, author),
             Action::Stake(StakeOp::Lock { amount, inputs }) => self.lock(amount, &inputs, nodes, author),
             Action::Stake(StakeOp::Back) => {
                 if !self.begin_unbonding(author, authored)? {

@@ -6,8 +6,8 @@ use base64::engine::general_purpose::STANDARD;
 use super::*;
 use crate::checkpoint::CheckpointError;
 use crate::codec::decode;
-use crate::proof::stake::StakeLine;
 use crate::proof::{Policy, ProofFile, Trust};
+use crate::stake_key::StakeLine;
 
 /// A chain whose voters have changed twice, the policy from before that, and the proof of a later value.
 fn after_two_changes() -> (Staked, Policy, ProofFile) {

@@ -13,7 +13,7 @@ use crate::hash::{BlockHash, Hash};
 use crate::voters::{Certificate, Voters};
 
 /// The note type that is reserved for signatures without a number of their own.
-const NOTE_TYPE: u8 = 0xff;
+pub(crate) const NOTE_TYPE: u8 = 0xff;
 /// Follows that type in a key.
 const DOMAIN: &[u8] = b"wizefs stake v1\0";
 
@@ -46,7 +46,7 @@ impl StakeKey {
     }
 
     /// Whether a line claims to be from this key.
-    pub(super) fn has_made(&self, line: &NoteLine<'_>) -> bool {
+    pub(crate) fn has_made(&self, line: &NoteLine<'_>) -> bool {
         line.name == self.origin && line.id == self.id()
     }
 }
@@ -99,8 +99,16 @@ impl StakeLine {
         format!("\u{2014} {} {}\n", key.origin, STANDARD.encode([&key.id()[..], &encode(self)].concat()))
     }
 
+    /// The hashes of the voters with whom a valid line begins, and of those who vote after its checkpoint.
+    pub(crate) fn ends(line: &NoteLine<'_>, checkpoint: &Checkpoint) -> Option<(Hash, Hash)> {
+        let StakeLine { first, next_voters, .. } = decode(&line.signature).ok()?;
+        let key = StakeKey { origin: checkpoint.origin.clone(), voters: first.hash() };
+        StakeLine::check(&line.signature, &key, checkpoint).filter(|_| key.has_made(line))?;
+        Some((key.voters, next_voters))
+    }
+
     /// Follow the voters from the key to the checkpoint. None if anything on that way is wrong.
-    pub(super) fn check(bytes: &[u8], key: &StakeKey, checkpoint: &Checkpoint) -> Option<Certified> {
+    pub(crate) fn check(bytes: &[u8], key: &StakeKey, checkpoint: &Checkpoint) -> Option<Certified> {
         let StakeLine { first, changes, header, next_voters, certificate } = decode(bytes).ok()?;
         let stated = Checkpoint { origin: origin(&header.chain), size: header.log_size, root: header.log_root };
         if first.hash() != key.voters || !header.is_staked() || stated != *checkpoint {
