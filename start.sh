@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Builds wizefs, and runs it, its tests or its benchmarks: ./start.sh [JOB]
 #   ./start.sh          builds wizefs, creates and mounts the bucket `docs`, and prints where it is
-#   ./start.sh cluster  three nodes with one history on this machine, and what to try; with --stake, four that vote by stake
+#   ./start.sh cluster  three nodes with one history on this machine, and what to try; with --stake, four that vote by stake;
+#                       with --shards, a main chain and two shards
 #   ./start.sh check    checks format and lints, and runs the tests that need neither a mount nor RocksDB
 #   ./start.sh test     runs all checks, as CI does; with a word, only the tests whose names contain it
 #   ./start.sh env      prints the settings for cargo by hand: eval "$(./start.sh env)"

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# Starts three nodes that reach one another on loopback, or with --stake four that vote by stake.
-# Their roots are below $WIZEFS_CLUSTER. Each kind has its own default folder and ports, so both can run at once.
+# Starts three nodes that reach one another on loopback, with --stake four that vote by stake, or with --shards a main chain
+# and two shards.
+# Their roots are below $WIZEFS_CLUSTER. Each kind has its own default folder and ports, so all can run at once.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 source scripts/lib/build.sh
@@ -17,12 +18,13 @@ wait_until() {
     done
 }
 
-# Only a cluster with stake has the root `court`.
+# Only a cluster with stake has the root `court`, and only shards have the root `archive`.
 refuse_other_kind() {
     local found=raft
     [ -d "$top/office" ] || return 0
     [ ! -d "$top/court" ] || found=stake
-    [ $found = "$kind" ] || die "$top has a cluster of the other kind: set WIZEFS_CLUSTER to another folder"
+    [ ! -d "$top/archive" ] || found=shards
+    [ $found = "$kind" ] || die "$top has a cluster of another kind: set WIZEFS_CLUSTER to another folder"
 }
 
 # The addresses are in node.conf, so that a node has them again when a later command starts it.
@@ -86,6 +88,21 @@ start_stake() {
     done
 }
 
+start_shards() {
+    local name line
+    for name in "${names[@]:1}"; do
+        line=$(on office invite --shard --as office --at 127.0.0.1:0 --quiet)
+        on "$name" join "${line#wizefs join }" --as "$name" --quiet
+    done
+}
+
+try_shards() {
+    say "         lab create docs; lab put README.md docs; lab proof docs/README.md -o $top/proof"
+    say "         archive shards --policy > $top/keys; archive verify README.md --proof $top/proof --policy $top/keys"
+    say "         office send default lab 10; lab send default archive 5 --main; archive wallet list --main"
+    say "         office stop; lab put Cargo.toml docs; lab status; office log; lab sync --main"
+}
+
 try_raft() {
     say "         office create docs; office put README.md docs; lab log"
     say "         curl -XPOST localhost:11000/key -d '{\"user1\": \"batman\"}'; curl 'localhost:11001/key/user1?level=linearizable'"
@@ -108,23 +125,27 @@ print_what_to_try() {
         stops+="$name stop; "
     done
     say ""
-    on office nodes
+    if [ "$kind" = shards ]; then on office shards; else on office nodes; fi
     say ""
     say "try:     alias$aliases"
-    if [ "$kind" = stake ]; then try_stake; else try_raft; fi
+    "try_$kind"
     say "to end:  ${stops}rm -r $top"
 }
 
 case "$*" in
 "") kind=raft folder=cluster first_port=11000 names=(office lab vault) ;;
 --stake) kind=stake folder=cluster-stake first_port=11010 names=(office lab vault court) ;;
-*) die "usage: ./start.sh cluster [--stake]" ;;
+--shards) kind=shards folder=shards first_port=11020 names=(office lab archive) ;;
+*) die "usage: ./start.sh cluster [--stake | --shards]" ;;
 esac
 top="${WIZEFS_CLUSTER:-$HOME/.local/share/wize/$folder}"
 refuse_other_kind
 prepare build
 build
 create_roots
-start_nodes
-if [ "$kind" = stake ]; then start_stake; else wait_until "the nodes do not find one another" three_vote; fi
+case $kind in
+raft) start_nodes; wait_until "the nodes do not find one another" three_vote ;;
+stake) start_nodes; start_stake ;;
+shards) start_shards ;;
+esac
 print_what_to_try

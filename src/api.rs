@@ -21,6 +21,7 @@ mod recording;
 mod restore;
 mod search;
 mod sessions;
+mod shards;
 mod sites;
 mod stake;
 mod status;
@@ -47,6 +48,7 @@ pub(crate) use recording::*;
 pub(crate) use restore::*;
 pub use search::*;
 pub use sessions::*;
+pub(crate) use shards::*;
 pub use sites::*;
 pub(crate) use stake::*;
 pub use status::*;
@@ -74,7 +76,7 @@ pub struct ErrorBody {
 }
 
 /// The fields of a failure.
-#[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct ErrorFields {
     /// Exit code of the command.
     pub exit: u8,

@@ -27,7 +27,7 @@ Coins:    wallet       send         token
 Node:     ui           node         stop          status        doctor
           login
 Nodes:    invite       join         leave         nodes
-          hand         recover      repair        stake         agree
+          hand         recover      repair        stake         agree        shards
 Help:     help         completions  man";
 
 /// The examples below the help.
@@ -202,6 +202,8 @@ pub enum AnyCommand {
     Stake(cmd::stake::Args),
     /// List the open requests of the machines, or agree to one
     Agree(cmd::agree::Args),
+    /// List the histories that one main chain vouches for
+    Shards(cmd::shards::Args),
 }
 
 impl AnyCommand {

@@ -44,6 +44,7 @@ pub mod restore;
 pub mod search;
 pub mod send;
 mod sending;
+pub mod shards;
 pub mod share;
 pub mod stake;
 pub mod status;
@@ -199,6 +200,7 @@ pub fn run_any(context: &Context, command: &AnyCommand) -> Result<u8> {
         AnyCommand::User(args) => in_root(&|| user::run(context, args)),
         AnyCommand::Stake(args) => in_root(&|| stake::run(context, args)),
         AnyCommand::Agree(args) => in_root(&|| agree::run(context, args)),
+        AnyCommand::Shards(args) => in_root(&|| shards::run(context, args)),
     }
 }
 

@@ -190,7 +190,7 @@ impl Node {
     }
 
     pub async fn invite(self: &Arc<Node>, request: &api::InviteRequest) -> Result<api::Invited> {
-        Cluster::of(self).invite(request).await
+        Cluster::of(self).invite(request, crate::peer::Guest::Node).await
     }
 
     pub fn remove_node(&self, name: &str) -> Result<api::LeftNode> {

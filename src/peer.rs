@@ -3,6 +3,7 @@
 //! The port is closed until the first invitation. A machine whose key is not on the chain can only ask to join.
 
 mod address;
+mod call;
 mod connection;
 mod content;
 pub(crate) mod copying;
@@ -21,11 +22,12 @@ mod voting_rights;
 
 pub(crate) use address::bind;
 pub use address::reachable_address;
+pub(crate) use call::Call;
 pub(crate) use connection::Traffic;
 pub(crate) use content::{Arriving, Holder, PART_BYTES, Part, Wanted};
 pub use invitation::Invitation;
-pub(crate) use invitation::{GOOD_FOR, Invitations, with_port};
-pub(crate) use join::{Admitted, Asking, greet};
+pub(crate) use invitation::{GOOD_FOR, Guest, Invitations, with_port};
+pub(crate) use join::{Admitted, Asking, expect_no_anchors, expect_no_buckets, greet};
 pub use join::{Joined, Joining, join};
 pub(crate) use keys::key_in;
 pub use keys::{Expected, PeerKeys};

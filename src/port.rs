@@ -3,6 +3,7 @@
 mod guards;
 mod places;
 mod routes;
+mod shards;
 
 use crate::error::{Error, Kind, Result};
 use crate::http::connections::reached;

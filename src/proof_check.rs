@@ -1,11 +1,13 @@
 //! Compares files with proofs: without a node, a root folder or a network.
 
+mod anchor;
 mod compare;
 mod page;
 pub mod slice;
 mod stake;
 mod time;
 
+pub(crate) use anchor::{anchored, claims_anchor};
 pub(crate) use compare::{hashed, missing};
 pub(crate) use page::Page;
 pub(crate) use stake::{certified, claims_stake};

@@ -4,10 +4,11 @@ use crate::api::{
     BlockEvent, EXPORT_KEY, HOLD_KEY, LogLine, NOTE_KEY, NoteRecord, Receiver, TxStatus, V, WHO_KEY, WirePath, hex,
     text_and_bytes, time, time_key_parts,
 };
+use wizefs_ledger::shard::{ShardOp, ShardStatement};
 use wizefs_ledger::stake::{Action, StakeOp, records};
 use wizefs_ledger::{
-    Authored, Block, Body, BucketId, Cause, Content, Envelope, Evidence, FileBody, FileOp, Logged, Pair, Put, TokenOp,
-    Transaction, TreePath,
+    Authored, Block, Body, BucketId, Cause, Checkpoint, Content, Envelope, Evidence, FileBody, FileOp, Logged, Pair,
+    Put, TokenOp, Transaction, TreePath,
 };
 
 /// The head of a block.
@@ -138,6 +139,18 @@ fn fill_action(line: &mut LogLine, action: &Action) {
             line.size = Some(*bytes);
             "allowance"
         }
+        Action::Shard(ShardStatement { name, op, .. }) => {
+            line.target = Some(name.to_string());
+            match op {
+                ShardOp::Admit(_) => "shard",
+                ShardOp::Anchor(anchor) => {
+                    line.size = Checkpoint::unchecked(&anchor.checkpoint).ok().map(|stated| stated.size);
+                    "anchor"
+                }
+                ShardOp::Show(_) => "shard-show",
+                _ => "shard-end",
+            }
+        }
         _ => "stake",
     };
     op.clone_into(&mut line.op);
@@ -152,6 +165,8 @@ fn fill_pair(line: &mut LogLine, pair: &Pair) {
         if value.as_ref().is_some_and(|value| !value.0.is_empty()) { "who" } else { "erase" }.clone_into(&mut line.op);
     } else if key.starts_with(EXPORT_KEY) {
         "export".clone_into(&mut line.op);
+    } else if key == records::MAIN {
+        if value.is_some() { "main" } else { "main-end" }.clone_into(&mut line.op);
     } else if key.starts_with(HOLD_KEY) {
         if value.is_some() { "hold" } else { "hold-end" }.clone_into(&mut line.op);
         line.target = value.as_ref().map(|reason| String::from_utf8_lossy(&reason.0).into_owned());

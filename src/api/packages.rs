@@ -172,5 +172,8 @@ pub(crate) struct PackageVerdict {
     /// The block that vouches for the record of the export, if the signer is trusted because of a stake key.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) certified: Option<super::CertifiedBlock>,
+    /// Only if the signer is trusted, and so is a main chain that has anchored it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) anchor: Option<super::AnchorVerdict>,
     pub(crate) exit: u8,
 }

@@ -159,6 +159,9 @@ pub(crate) struct DatedVerdict {
     /// Only if the signer is trusted because of a stake key.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) certified: Option<CertifiedBlock>,
+    /// Only if the signer is trusted, and so is a main chain that has anchored it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) anchor: Option<super::AnchorVerdict>,
 }
 
 /// The block that ends the log of a proof, and that more than two thirds of the stake have signed.

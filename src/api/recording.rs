@@ -74,6 +74,9 @@ pub(crate) struct StatusReply {
     /// Those who are asked to confirm the time.
     #[serde(default)]
     pub(crate) witnesses: Vec<super::Witness>,
+    /// Only if this history is a shard.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) shard: Option<super::ShardStatus>,
 }
 
 /// `wizefs sync`.

@@ -4,6 +4,7 @@
 
 mod machine;
 mod places;
+mod shard;
 mod versions;
 mod witnesses;
 

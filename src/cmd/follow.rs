@@ -1,5 +1,7 @@
 //! `wizefs follow`.
 
+mod listed;
+
 use super::{Context, complete};
 use crate::api::{Buckets, Site, SiteChange, SiteNote, Sites, Standing, V, hex, unhex};
 use crate::client::{Client, segment};
@@ -17,6 +19,7 @@ use clap_complete::engine::ArgValueCompleter;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 use std::io::Cursor;
+use wizefs_ledger::stake::StakeKey;
 use wizefs_ledger::{Checkpoint, Policy, StateProof};
 
 /// The largest site, in bytes.
@@ -36,9 +39,10 @@ from another bucket.
 Examples:
   wizefs follow https://blog.example.org/          a copy in the bucket blog
   wizefs follow https://example.org/blog/ news     another name for it
+  wizefs follow vault:maps                         a bucket that the shard vault shows
   wizefs follow                                    bring all copies up to date")]
 pub struct Args {
-    /// The address of a site that was made with wizefs publish, or of any copy of it [default: every site that is followed]
+    /// The address of a site that was made with wizefs publish, or of any copy of it; or SHARD:BUCKET [default: every site that is followed]
     #[arg(value_name = "URL")]
     url: Option<String>,
     /// The name of the copy [default: the first part of the host name]
@@ -61,11 +65,21 @@ impl Args {
 /// # Errors
 /// [`Kind::Damaged`], [`Kind::Untrusted`], [`Kind::Unreachable`]; as `Node::change_site`. Of several, the first failure.
 pub fn run(context: &Context, args: &Args) -> Result<()> {
+    if let Some((shard, bucket)) = args.url.as_deref().and_then(listed::parse) {
+        let name = args.name.as_deref().map_or_else(|| Ok(bucket.clone()), BucketName::new)?;
+        let done = context.with_node(|client| {
+            let (fetcher, pinned) =
+                listed::find(client, shard, &bucket, args.key.as_deref().map(given_key).transpose()?)?;
+            follow(context, client, fetcher, &name, pinned, true)
+        })?;
+        return print_result(context, &done);
+    }
     if let Some(url) = &args.url {
         let fetcher = Fetcher::new(url)?;
         let name = name_of(args, &fetcher)?;
         let key = args.key.as_deref().map(given_key).transpose()?;
-        let done = context.with_node(|client| follow(context, client, fetcher, &name, key, true))?;
+        let done = context
+            .with_node(|client| follow(context, client, fetcher, &name, Pinned { key, ..Pinned::default() }, true))?;
         return print_result(context, &done);
     }
     context.with_node(|client| {
@@ -73,7 +87,9 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         let (mut done, mut failed) = (Vec::new(), None);
         for Site { name, note, .. } in all.sites {
             let Some(from) = &note.from else { continue };
-            match Fetcher::new(from).and_then(|fetcher| follow(context, client, fetcher, &name, None, false)) {
+            match Fetcher::new(from)
+                .and_then(|fetcher| follow(context, client, fetcher, &name, Pinned::default(), false))
+            {
                 Ok(one) => done.push(one),
                 Err(error) if error.kind.signal().is_some() => return Err(error),
                 // The others are followed all the same.
@@ -118,6 +134,28 @@ fn given_key(text: &str) -> Result<String> {
         let error = Error::new(Kind::Usage, "that is not the verifier key of a log");
         error.hint("its owner finds it in wizefs status --json, and at the top of the site in SHA256SUMS.key")
     })
+}
+
+/// What is known of a site from elsewhere.
+#[derive(Default)]
+struct Pinned {
+    /// From the user.
+    key: Option<String>,
+    /// From the list of shards.
+    listed_key: Option<String>,
+    bucket_id: Option<String>,
+}
+
+impl Pinned {
+    /// The list does not give a copy to another log, and does not take its stake key away.
+    fn key_after(&self, kept: Option<&String>) -> Option<String> {
+        let gives_way = |listed: &&String| {
+            kept.is_none_or(|kept| {
+                StakeKey::parse(kept).is_none() && kept.split('+').next() == listed.split('+').next()
+            })
+        };
+        self.key.as_ref().or(self.listed_key.as_ref().filter(gives_way)).or(kept).cloned()
+    }
 }
 
 /// A copy after this command.
@@ -231,14 +269,18 @@ fn follow(
     client: &Client,
     mut fetcher: Fetcher,
     name: &BucketName,
-    key: Option<String>,
+    pinned: Pinned,
     check_all: bool,
 ) -> Result<Done> {
     let before = known(client, name)?;
     refuse_other(client, name, before.as_ref())?;
     let note = before.map(|site| site.note).unwrap_or_default();
     let kept = note.key.as_deref().and_then(key_in);
-    let version = version(&mut fetcher, key.or(kept.clone()))?;
+    let version = version(&mut fetcher, pinned.key_after(kept.as_ref()))?;
+    if pinned.bucket_id.is_some_and(|id| version.bucket_id != Some(id)) {
+        let text = format!("{} comes from another bucket than the one that its shard shows", fetcher.address());
+        return Err(Error::new(Kind::Untrusted, text).hint("its owner runs wizefs shards --show again"));
+    }
     let copied = if note.filled { copied_state(client, name)? } else { None };
     version.expect_after(&note, copied.as_ref(), &fetcher.address(), name)?;
     version.warn(context, &fetcher.address(), name);

@@ -15,6 +15,7 @@ listens for other nodes, by default on port 12000, and continues to run without 
 
 Examples:
   wizefs invite
+  wizefs invite --shard                   the other machine keeps its own history, and this one vouches for it
   wizefs invite --at office.example       how the other machine reaches this one, when wizefs cannot know")]
 pub struct Args {
     /// How the other machine reaches this one: HOST or HOST:PORT
@@ -26,6 +27,9 @@ pub struct Args {
     /// The other machine never gets a vote: for a laptop that is often away
     #[arg(long)]
     wallet: bool,
+    /// The other machine keeps its buckets and its own history, and this chain records only how far that has grown
+    #[arg(long, conflicts_with = "wallet")]
+    shard: bool,
     #[command(flatten)]
     listen: ListenArgs,
 }
@@ -37,8 +41,9 @@ pub struct Args {
 pub fn run(context: &Context, args: &Args) -> Result<()> {
     let request =
         InviteRequest { at: args.at.clone(), name: args.name.as_ref().map(Label::to_string), wallet: args.wallet };
-    let invited: Invited = context
-        .with_lasting_node(&args.listen, |client| client.call(Method::POST, "/v1/nodes/invite", Some(&request)))?;
+    let uri = if args.shard { "/v1/shards" } else { "/v1/nodes/invite" };
+    let invited: Invited =
+        context.with_lasting_node(&args.listen, |client| client.call(Method::POST, uri, Some(&request)))?;
     if context.out.json {
         return context.out.document(&invited);
     }

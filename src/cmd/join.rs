@@ -1,7 +1,7 @@
 //! `wizefs join`.
 
 use super::Context;
-use crate::api::{Buckets, JoinedNode, NodeList, Stopping, V};
+use crate::api::{Buckets, JoinMain, JoinedNode, NodeList, ShardStatus, Stopping, V};
 use crate::client::Client;
 use crate::config;
 use crate::config::file::Setting;
@@ -14,12 +14,15 @@ use crate::terminal::{self, Measure, count};
 use axum::http::Method;
 use std::net::SocketAddr;
 use wizefs_ledger::Label;
+use wizefs_ledger::stake::StakeKey;
 
 /// Keep the history of the machine that invited this one.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 INVITATION is what wizefs invite prints on the other machine; the whole line may be pasted. When this returns, all of the history \
 is here, and the node of this machine continues to run. If this is interrupted, run the same line again.
+
+With the line of wizefs invite --shard, this machine keeps its own history, buckets and mounts, and becomes a shard.
 
 Examples:
   wizefs join 203.0.113.7:12000/3yZe7dQv...
@@ -33,7 +36,7 @@ pub struct Args {
     #[arg(long = "as", value_name = "NAME", value_parser = label)]
     name: Option<Label>,
     /// This machine was a node of the same chain, and the others continued without it. Files that only it has are stored in
-    /// separate buckets
+    /// separate buckets. For a shard: this history takes the place of the anchored one
     #[arg(long)]
     again: bool,
     #[command(flatten)]
@@ -49,6 +52,9 @@ pub(super) fn label(text: &str) -> Result<Label, String> {
 /// # Errors
 /// As `peer::join`.
 pub fn run(context: &Context, args: &Args) -> Result<()> {
+    if args.invitation.is_for_shard {
+        return join_as_shard(context, args);
+    }
     let config = context.serving_config(&args.listen)?;
     let had_node = end_running_node(&config, args.again)?;
     let joined = match join(context, args, &config) {
@@ -67,6 +73,36 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     print_result(context, &joined)
 }
 
+/// Have the inviting chain anchor this one. The node continues to run, because it sends the later anchors.
+fn join_as_shard(context: &Context, args: &Args) -> Result<()> {
+    let (invitation, name) = (args.invitation.to_string(), given_name(args).map(|name| name.to_string()));
+    let request = JoinMain { invitation, name, again: args.again };
+    let status: ShardStatus =
+        context.with_lasting_node(&args.listen, |client| client.call(Method::PUT, "/v1/main", Some(&request)))?;
+    if context.out.json {
+        return context.out.document(&status);
+    }
+    let ShardStatus { name, main, transactions, restarts, .. } = &status;
+    let transactions = count(*transactions, "transaction");
+    context.out.done(&format!("{name} is a shard of {main}: its {transactions} are anchored, and stay here"));
+    if args.name.as_ref().is_some_and(|wanted| wanted.as_str() != name) {
+        context.out.warn(&format!("this history was admitted as {name} before, and keeps that name"));
+    }
+    if *restarts > 0 {
+        context.out.warn(&format!("its proofs say that it has had {}", count((*restarts).into(), "restart")));
+    }
+    if StakeKey::parse(&status.key).is_some() {
+        context.out.line(&status.key)?;
+        context.out.warn("compare this stake key with what wizefs shards --policy prints at two other members");
+    }
+    super::login::advise_start_at_boot(context)
+}
+
+fn given_name(args: &Args) -> Option<Label> {
+    let host = args.listen.names.first().and_then(|host| label(host.split('.').next()?).ok());
+    args.name.clone().or(host)
+}
+
 /// Replace the chain of this root, which no node uses now.
 fn join(context: &Context, args: &Args, config: &Config) -> Result<Joined> {
     let root = Root::new(&config.root);
@@ -75,9 +111,7 @@ fn join(context: &Context, args: &Args, config: &Config) -> Result<Joined> {
     let _lock = RootLock::wait(&root, || true)?;
     let listen = free_address(config.peer_listen, &args.invitation)?;
     let is_new = !root.log_key().exists();
-    let host = args.listen.names.first().and_then(|host| label(host.split('.').next()?).ok());
-    let name = args.name.clone().or(host).unwrap_or_else(crate::node::own_name);
-    let joining = Joining { name, listen, again: args.again };
+    let joining = Joining { name: given_name(args).unwrap_or_else(crate::node::own_name), listen, again: args.again };
     let bar = terminal::Progress::start(&context.out, "fetching the chain", Measure::Bytes, None);
     let heard = |bytes| bar.set(bytes, 0);
     let work = peer::join(config, &args.invitation, &joining, &heard);
@@ -99,12 +133,12 @@ fn join(context: &Context, args: &Args, config: &Config) -> Result<Joined> {
 fn end_running_node(config: &Config, again: bool) -> Result<bool> {
     let Some(client) = Client::running(config)? else { return Ok(false) };
     let buckets: Buckets = client.get("/v1/buckets")?;
-    if again || buckets.buckets.is_empty() {
-        let _stopping: Stopping = client.call(Method::POST, "/v1/stop", None::<&()>)?;
-        client.wait_for_end()?;
-        return Ok(true);
+    if !again {
+        let names: Vec<String> = buckets.buckets.iter().map(|bucket| bucket.origin.to_string()).collect();
+        peer::expect_no_buckets(&Root::new(&config.root), &names)?;
     }
-    Ok(false)
+    let _stopping: Stopping = client.call(Method::POST, "/v1/stop", None::<&()>)?;
+    client.wait_for_end().map(|()| true)
 }
 
 /// Choose where this machine listens for the others. Two nodes on one machine need different ports.

@@ -1,7 +1,7 @@
 //! `wizefs leave`.
 
 use super::Context;
-use crate::api::{Buckets, LeftNode, NodeList};
+use crate::api::{Buckets, LeftNode, LeftShard, NodeList, StatusReply};
 use crate::client::segment;
 use crate::error::{Error, Kind, Result};
 use axum::http::Method;
@@ -13,11 +13,16 @@ The others continue without it. On a machine that left, buckets and history can 
 
 Examples:
   wizefs leave                            this machine
-  wizefs leave lab --yes                  a machine that is gone, without a question")]
+  wizefs leave lab --yes                  a machine that is gone, without a question
+  wizefs leave --shard                    this history is anchored no more
+  wizefs leave --shard lab                the same for a shard of this main chain")]
 pub struct Args {
     /// Name of a node, as wizefs nodes shows it [default: this one]
     #[arg(value_name = "NODE")]
     node: Option<String>,
+    /// End the anchoring of this shard, or of the shard NODE. Its history and its proofs stay valid
+    #[arg(long)]
+    shard: bool,
     /// Do not ask for confirmation (without a terminal, wizefs never asks)
     #[arg(short, long)]
     yes: bool,
@@ -28,6 +33,9 @@ pub struct Args {
 /// # Errors
 /// As `Node::remove_node`.
 pub fn run(context: &Context, args: &Args) -> Result<()> {
+    if args.shard {
+        return end_shard(context, args);
+    }
     let (list, buckets) = context
         .with_node(|client| Ok((client.get::<NodeList>("/v1/nodes")?, client.get::<Buckets>("/v1/buckets")?)))?;
     let own = list.nodes.iter().find(|node| node.own).map(|node| node.name.clone());
@@ -59,6 +67,26 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         context.out.hint(
             "to continue with its files in a root without the others: wizefs --root DIR create NAME --from FOLDER",
         );
+    }
+    Ok(())
+}
+
+fn end_shard(context: &Context, args: &Args) -> Result<()> {
+    let own = context.with_node(|client| client.get::<StatusReply>("/v1/status"))?.shard.map(|shard| shard.name);
+    let other = args.node.as_ref().filter(|name| own.as_ref() != Some(name));
+    let question = format!("end the anchoring of {}?", other.map_or("this history", String::as_str));
+    if !args.yes && context.out.is_interactive() && !context.out.confirm(&question)? {
+        return Err(Error::new(Kind::Failed, "nothing was changed"));
+    }
+    let uri = other.map_or_else(|| "/v1/main".to_owned(), |name| format!("/v1/shards/{}", segment(name.as_bytes())));
+    let left: LeftShard = context.with_node(|client| client.call(Method::DELETE, &uri, None::<&()>))?;
+    left.warning.iter().for_each(|warning| context.out.alert(warning));
+    if context.out.json {
+        return context.out.document(&left);
+    }
+    context.out.done(&format!("{} gets no more anchors; the proofs that it has made stay valid", left.name));
+    if left.own {
+        context.out.warn("new proofs have no anchor, so the policy of the main chain refuses them");
     }
     Ok(())
 }

@@ -113,6 +113,8 @@ fn cells(out: &Terminal, LogEntry { line, by, .. }: &LogEntry, whole_chain: bool
     }
     match (&line.target, line.size) {
         (Some(name), Some(entries)) if line.op == "witness" => what = format!("{name} confirms {entries} entries"),
+        (Some(name), Some(entries)) if line.op == "anchor" => what = format!("{name} has {entries} entries"),
+        (Some(name), _) if line.op.starts_with("shard") => name.clone_into(&mut what),
         (Some(_), _) if line.op == "note" && what.is_empty() => what = bucket.to_owned(),
         (Some(_), _) if line.op == "note" => {}
         (Some(id), _) if line.op.starts_with("agree") => what = format!("request {}", short(id)),
@@ -148,7 +150,7 @@ fn cells(out: &Terminal, LogEntry { line, by, .. }: &LogEntry, whole_chain: bool
         if by.is_empty() { signer.map_or_else(dash, str::to_owned) } else { Actor::list(&by) },
         op,
         what,
-        line.size.filter(|_| line.op != "witness").map_or_else(dash, size),
+        line.size.filter(|_| !["witness", "anchor"].contains(&line.op.as_str())).map_or_else(dash, size),
         content,
     ]
 }

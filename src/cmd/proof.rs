@@ -1,7 +1,7 @@
 //! `wizefs proof`.
 
 use super::{Context, complete, moment};
-use crate::api::{Consistency, DatedProof, Difference, NodePolicy, Proof, ProvenPast};
+use crate::api::{ConsistencyReply, DatedProof, Difference, NodePolicy, Proof, ProvenPast};
 use crate::atomic_file::Replacement;
 use crate::client::{Client, segment, segments};
 use crate::error::{Error, Kind, Result};
@@ -21,7 +21,8 @@ use wizefs_ledger::{Policy, ProofFile, StateProof, Transaction, Trust};
 #[command(after_help = format!("\
 A proof is a C2SP tlog-proof: the signed transaction, its place in the log, and a signed checkpoint. To check it, somebody needs the \
 file, the proof and the verifier key of the log (wizefs status --json): wizefs verify FILE --proof PROOF --policy KEYS
-Under stake, KEYS must have the stake key instead (wizefs nodes --policy).
+Under stake, KEYS must have the stake key instead (wizefs nodes --policy). For a shard, the key of its main chain will do, too \
+(wizefs shards --policy).
 
 {}
 
@@ -85,12 +86,15 @@ pub(super) fn beside(proof: &Path, ending: &str) -> PathBuf {
 /// As `Node::prove` and `Node::slice`; [`Kind::FileExists`] for a file that is not a proof.
 pub fn run(context: &Context, args: &Args) -> Result<()> {
     if let Some(size) = args.since {
-        let proof: Consistency = context.with_node(|client| client.get(&format!("/v1/log/since/{size}")))?;
+        let reply: ConsistencyReply =
+            context.with_node(|client| client.get(&format!("/v1/log/since/{size}?anchor=true")))?;
+        reply.warning.iter().for_each(|warning| context.out.alert(warning));
+        let proof = &reply.made;
         if let Some(path) = &args.output {
             replace(path, proof.proof.as_bytes(), "old ")?;
         }
         return match &args.output {
-            _ if context.out.json => context.out.document(&proof),
+            _ if context.out.json => context.out.document(&reply),
             Some(path) => {
                 context.out.done(&format!(
                     "proof that the log has only grown since it had {size} entries: {}",

@@ -298,7 +298,7 @@ fn prove(client: &Client, filling: &mut Filling<'_>, sums: &Sums) -> Result<Stri
     }
     let stored: Stored = client.upload(&format!("{files}/{SUMS}?mode=420"), Cursor::new(text), |_| ())?;
     filling.sync()?;
-    let proof: Proof = client.get(&format!("/v1/buckets/{name}/proof/{SUMS}?state=true"))?;
+    let proof: Proof = client.get(&format!("/v1/buckets/{name}/proof/{SUMS}?state=true&anchor=false"))?;
     let missing = || Error::new(Kind::Internal, "the node did not prove the sums");
     let texts = [(PROOF, proof.proof), (STATE, proof.state), (KEY, Some(key + "\n"))];
     for (path, text) in texts {

@@ -1,8 +1,8 @@
 //! `wizefs send`.
 
 use super::wallet::known;
-use super::{Context, complete, standing};
-use crate::api::{NodeList, Sent, TransferBytes, TransferRequest};
+use super::{Context, complete, shards, standing};
+use crate::api::{NodeList, Sent, StatusReply, TransferBytes, TransferRequest};
 use crate::client::Client;
 use crate::error::{Error, Kind, Result};
 use crate::passphrase::PassArgs;
@@ -22,12 +22,13 @@ Examples:
   wizefs send default savings 5           between wallets here
   wizefs send default lab 1000            to another machine, which can then lock them
   wizefs send default ADDRESS 5 --minenow sealed in a block when this returns
+  wizefs send default vault 5 --main      coins on the main chain, to another shard
 The transaction id is printed on standard output.")]
 pub struct Args {
     /// The wallet that pays: its name or address
     #[arg(value_name = "FROM", add = ArgValueCompleter::new(complete::wallets))]
     from: String,
-    /// The receiver: an address, or the name of a wallet here or of a machine
+    /// The receiver: an address, or the name of a wallet here or of a machine; with --main, of a wallet here or of a shard
     #[arg(value_name = "TO", add = ArgValueCompleter::new(complete::wallets))]
     to: String,
     /// Coins
@@ -36,6 +37,9 @@ pub struct Args {
     /// Seal a block immediately, instead of within a second
     #[arg(long, alias = "mineNow")]
     minenow: bool,
+    /// On a shard, send the coins that the wallet has on the main chain. The transfer is final when this returns
+    #[arg(long)]
+    main: bool,
     #[command(flatten)]
     pass: PassArgs,
 }
@@ -52,7 +56,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         let to = match args.to.parse::<AddressHash>() {
             Ok(address) => address,
             Err(_) => {
-                let (address, is_machine) = receiver(client, &args.to)?;
+                let (address, is_machine) = receiver(client, &args.to, args.main)?;
                 minenow |= is_machine;
                 address.parse().map_err(|_| Error::new(Kind::Internal, "the node gave an address that is not valid"))?
             }
@@ -62,8 +66,9 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         }
         let wallet = wallets::find(&root, &from.name)?.open(&args.pass)?;
         let request = TransferRequest { from: wallet.public().to_string(), to: to.to_string(), amount: args.amount };
-        wallets::until_unspent(|| {
-            let draft: TransferBytes = client.call(Method::POST, "/v1/transfers/draft", Some(&request))?;
+        let route = if args.main { "/v1/main/transfers" } else { "/v1/transfers" };
+        let pay = || {
+            let draft: TransferBytes = client.call(Method::POST, &format!("{route}/draft"), Some(&request))?;
             let transaction = STANDARD.decode(&draft.bytes).ok().and_then(|bytes| Transaction::from_bytes(&bytes).ok());
             let transaction = transaction.filter(|transaction| is_as_asked(transaction, &wallet, to, args.amount));
             let transaction = transaction.ok_or_else(|| {
@@ -73,8 +78,10 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
                 )
             })?;
             let bytes = STANDARD.encode(transaction.signed_by(&wallet));
-            client.call(Method::POST, "/v1/transfers", Some(&TransferBytes { bytes, minenow }))
-        })
+            client.call(Method::POST, route, Some(&TransferBytes { bytes, minenow }))
+        };
+        // A node of the main chain could call the coins spent, and keep the transfer.
+        if args.main { pay() } else { wallets::until_unspent(pay) }
     })?;
     if minenow && sent.block.is_none() {
         context.out.alert("the transfer is accepted, but no block can be sealed for now: wizefs sync says why");
@@ -83,16 +90,25 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         return context.out.document(&sent);
     }
     let coins = count(args.amount, "coin");
-    context.out.done(&format!("{coins} sent to {}: {}", args.to, standing(sent.block)));
+    let chain = if args.main { " of the main chain" } else { "" };
+    context.out.done(&format!("{coins} sent to {}: {}{chain}", args.to, standing(sent.block)));
     context.out.id(&sent.txid)
 }
 
-/// The address of a wallet here or of a machine, and whether it is a machine. A transfer to one is sealed at once, because the next
-/// command may be typed there.
-fn receiver(client: &Client, name: &str) -> Result<(String, bool)> {
+/// The address of a wallet here, of a machine or of a shard, and whether it is elsewhere. A transfer is then sealed at once, because the
+/// next command may be typed there. A shard gets only coins of the main chain.
+fn receiver(client: &Client, name: &str, is_on_main: bool) -> Result<(String, bool)> {
     known(client, name).map(|wallet| (wallet.address, false)).or_else(|error| {
-        let machine = client.get::<NodeList>("/v1/nodes")?.nodes.into_iter().find(|node| node.name == name);
-        machine.map(|machine| (machine.wallet, true)).ok_or(error)
+        if let Some(machine) = client.get::<NodeList>("/v1/nodes")?.nodes.into_iter().find(|node| node.name == name) {
+            return Ok((machine.wallet, true));
+        }
+        if !is_on_main && client.get::<StatusReply>("/v1/status")?.shard.is_some() {
+            return Err(error.hint("to pay another shard, add --main"));
+        }
+        match shards::named(client, name) {
+            Ok(shard) => Ok((shard.wallet, true)),
+            Err(other) => Err(if other.kind == Kind::NotFinal { other } else { error }),
+        }
     })
 }
 

@@ -1,6 +1,6 @@
 //! `wizefs status`.
 
-use super::{Context, agree, stake};
+use super::{Context, agree, shards, stake};
 use crate::api::{
     BucketReply, BucketStatus, CopyLine, CopyList, CopyState, MountState, NodeLine, NodeRole, NotRecording,
     RequestList, StatusReply, Witness,
@@ -100,6 +100,7 @@ fn show(out: &Terminal, status: &StatusReply, is_staked: bool) -> Result<()> {
         None => out.hint("wizefs witness -o FILE saves a checkpoint, so that a rewritten history can be detected"),
     }
     show_witnesses(out, &status.witnesses)?;
+    status.shard.iter().try_for_each(|shard| shards::show_status(out, shard))?;
     if let Some(problem) = &node.problem {
         out.alert(problem);
     }

@@ -1,7 +1,7 @@
 //! `wizefs sync`.
 
 use super::{Context, complete};
-use crate::api::SyncReply;
+use crate::api::{ShardStatus, SyncReply};
 use crate::client::segment;
 use crate::error::Result;
 use crate::name::BucketName;
@@ -18,7 +18,8 @@ overwritten meanwhile. Also prints large files that are almost all holes while t
 Examples:
   wizefs sync                             all buckets
   wizefs sync docs --strict               fail with exit code 13 if a file is still being written
-  wizefs sync docs --copies 2             wait until two machines have all files")]
+  wizefs sync docs --copies 2             wait until two machines have all files
+  wizefs sync --main                      on a shard: wait until the main chain has anchored everything")]
 pub struct Args {
     /// Wait only for this bucket [default: all buckets]
     #[arg(value_name = "ORIGIN", add = ArgValueCompleter::new(complete::buckets))]
@@ -29,6 +30,18 @@ pub struct Args {
     /// Also wait until this number of machines have all files
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(1..))]
     copies: Option<u8>,
+    /// On a shard, also wait for an anchor; exit code 62 if the main chain is away
+    #[arg(long)]
+    main: bool,
+}
+
+/// What `--json` prints.
+#[derive(serde::Serialize)]
+struct Anchored<'r> {
+    #[serde(flatten)]
+    reply: &'r SyncReply,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    shard: Option<ShardStatus>,
 }
 
 /// Sync, and print the files that are still being written.
@@ -40,7 +53,10 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     let scope = bucket.map_or_else(String::new, |name| format!("/buckets/{}", segment(name.as_str().as_bytes())));
     let copies = args.copies.map_or_else(String::new, |copies| format!("&copies={copies}"));
     let uri = format!("/v1{scope}/sync?strict={}{copies}", args.strict);
-    let reply: SyncReply = context.with_node(|client| client.call(Method::POST, &uri, None::<&()>))?;
+    let (reply, shard): (SyncReply, Option<ShardStatus>) = context.with_node(|client| {
+        let reply = client.call(Method::POST, &uri, None::<&()>)?;
+        Ok((reply, args.main.then(|| client.call(Method::POST, "/v1/main/anchor", None::<&()>)).transpose()?))
+    })?;
     let SyncReply { synced, not_recording, not_kept } = &reply;
     not_kept.iter().for_each(|bucket| context.out.alert(&bucket.to_string()));
     not_recording.iter().for_each(|stopped| context.out.alert(&stopped.to_string()));
@@ -51,11 +67,12 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         context.out.alert(&format!("{path} is still being hashed, because most of it is holes; its size is recorded"));
     }
     if context.out.json {
-        return context.out.document(&reply);
+        return context.out.document(&Anchored { reply: &reply, shard });
     }
     let transactions = count(synced.transactions, "transaction");
     let is_all = synced.open_writers.is_empty() && synced.hashing.is_empty() && not_recording.is_empty();
     let rest = if is_all { "" } else { " else" };
-    context.out.done(&format!("everything{rest} up to block {} is final ({transactions})", synced.height));
+    let anchored = shard.map(|shard| format!(", and {} has anchored it", shard.main)).unwrap_or_default();
+    context.out.done(&format!("everything{rest} up to block {} is final ({transactions}){anchored}", synced.height));
     Ok(())
 }

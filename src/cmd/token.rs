@@ -276,6 +276,7 @@ fn list(out: &Terminal, client: &Client, owner: Option<&str>) -> Result<()> {
 fn prove(out: &Terminal, client: &Client, token: &Token, output: Option<&Path>) -> Result<()> {
     let proof = client.text(&format!("/v1/tokens/{}/proof", token.sha256))?;
     super::proof::warn_of_few_signatures(out, client, &String::from_utf8_lossy(&proof));
+    super::shards::warn_if_unanchored(out, client, &String::from_utf8_lossy(&proof));
     // The reply is only the proof, so it cannot say which witness is missing. An older node has none.
     let witnesses = client.get::<api::Witnesses>("/v1/witnesses").map(|all| all.witnesses).unwrap_or_default();
     witnesses.iter().filter_map(api::Witness::trouble).for_each(|trouble| out.alert(&trouble));

@@ -1,5 +1,6 @@
 //! `wizefs verify`.
 
+mod anchor;
 mod offline;
 pub(super) mod package;
 mod times;
@@ -26,7 +27,8 @@ that did not come through wizefs. Files that are still being written count as pe
 With --proof, a file is compared with a proof instead, without a node or a root folder. PROOF may be a page from \
 the interface. If PROOF.state exists, it is checked too. \
 Exit code 27 means that the proof is valid, but signed by nobody you trust: give --policy a file with the verifier key of the \
-log, which its owner finds in `wizefs status --json`. Under stake, give it the line of `wizefs nodes --policy` instead. With --range, FILE contains only those bytes.
+log, which its owner finds in `wizefs status --json`. Under stake, give it the line of `wizefs nodes --policy` instead. \
+The line of `wizefs shards --policy` accepts every shard of a main chain, so read the name, or give --shard. With --range, FILE contains only those bytes.
 
 With --export, a whole package is checked in the same way. Exit code 1 means that it leaves out contents.
 
@@ -55,6 +57,9 @@ pub struct Args {
     /// End with 27 unless a trusted witness or the voters confirm that the proven entry existed before TIME; a day means its beginning
     #[arg(long, value_name = "TIME", requires = "evidence")]
     before: Option<String>,
+    /// End with 27 unless a trusted main chain says that the proof comes from the shard NAME
+    #[arg(long, value_name = "NAME", requires = "evidence")]
+    shard: Option<String>,
     /// FILE contains only the bytes FIRST to LAST, which PROOF.slice proves
     #[arg(long, value_name = "FIRST-LAST", requires = "proof", value_parser = super::proof::range)]
     range: Option<(u64, u64)>,

@@ -48,7 +48,11 @@ enum What {
         pass: PassArgs,
     },
     /// List the wallets and their coins
-    List {},
+    List {
+        /// On a shard, list the coins that they have on the main chain
+        #[arg(long)]
+        main: bool,
+    },
     /// Show one wallet
     Show {
         /// Name or address
@@ -113,7 +117,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
             let wallet = Wallet::generate().map_err(wallets::failed)?;
             keep(context, name, &wallet, new_passphrase(name, *passphrase, pass)?)
         }
-        What::List {} => list(context),
+        What::List { main } => list(context, if *main { "/v1/main/wallets" } else { "/v1/wallets" }),
         What::Show { wallet } => show(context, &context.with_node(|client| known(client, wallet))?),
         What::Rotate { wallet, pass } => rotate(context, wallet, pass),
         What::Import { name, file, passphrase, pass } => {
@@ -143,16 +147,17 @@ pub(super) fn passphrase_of(context: &Context, name: &str, pass: &PassArgs) -> R
 }
 
 fn rotate(context: &Context, wallet: &str, pass: &PassArgs) -> Result<()> {
-    let rotated: api::Rotated = context.with_node(|client| {
+    let reply: api::RotatedReply = context.with_node(|client| {
         let name = known(client, wallet)?.name;
         client.call(Method::POST, &format!("/v1/wallets/{name}/rotate"), Some(&passphrase_of(context, &name, pass)?))
     })?;
-    let (out, api::Rotated { sent, wallet: Line { name, .. } }) = (&context.out, &rotated);
+    let (out, api::Rotated { sent, wallet: Line { name, .. } }) = (&context.out, &reply.rotated);
+    reply.warning.iter().for_each(|warning| out.alert(warning));
     if sent.block.is_none() {
         out.alert("the old key is valid until the change is final: wizefs sync says why it is not");
     }
     if out.json {
-        return out.document(&rotated);
+        return out.document(&reply);
     }
     out.done(&format!("the wallet {name} has a new key and the same address: {}", standing(sent.block)));
     out.hint(&format!("your backups have only the old key: wizefs wallet export {name} -o FILE"));
@@ -194,8 +199,8 @@ fn keep(context: &Context, name: &str, wallet: &Wallet, passphrase: Option<Secre
     context.out.id(&address)
 }
 
-fn list(context: &Context) -> Result<()> {
-    let wallets: Wallets = context.with_node(|client| client.get("/v1/wallets"))?;
+fn list(context: &Context, route: &str) -> Result<()> {
+    let wallets: Wallets = context.with_node(|client| client.get(route))?;
     let unread = wallets::unread(&root(context)?)?;
     let complete =
         super::expect_complete(&unread.iter().map(|problem| format!("not listed: {problem}")).collect::<Vec<_>>());

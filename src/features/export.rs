@@ -11,6 +11,7 @@ mod routes;
 
 pub(crate) use routes::{State, routes};
 
+use super::shards::Shards;
 use super::witnesses::Witnesses;
 use crate::api::{self, EXPORT_KEY, ExportQuery, ExportRecord};
 use crate::error::{Error, Kind, Result};
@@ -21,11 +22,12 @@ use crate::node::stake::Readers;
 use crate::node::versions::{Protection, Versions};
 use crate::node::{Foreign, Node, errors};
 use crate::package::sink::Sink;
+use crate::proof_check::dated_part;
 use choice::Choice;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 use wizefs_fs::BucketPath;
-use wizefs_ledger::{ConsistencyFile, Draft, Pair, Statement, TxId};
+use wizefs_ledger::{Checkpoint, ConsistencyFile, Draft, Pair, Statement, TxId};
 
 /// A bucket or a part of it, at one moment. Later changes do not reach it, because contents are found by their hashes.
 pub(crate) struct Export {
@@ -126,13 +128,15 @@ impl Export {
         let not_final =
             || Error::new(Kind::NotFinal, "the export is not signed, because its record has not become final");
         let mut proof = ledger.prove(&txid).map_err(errors::ledger)?.ok_or_else(not_final)?;
-        let signed = wizefs_ledger::Checkpoint::unchecked(&proof.checkpoint);
-        let signed = signed.map_err(|e| Error::new(Kind::LedgerDamaged, e.to_string()))?;
-        let path = ledger.consistency_proof(size, signed.size).map_err(errors::ledger)?.path;
-        let growth = ConsistencyFile { old: size, path, checkpoint: proof.checkpoint.clone() }.to_text();
         proof.checkpoint = Cluster::of(node).cosigned(&proof.checkpoint);
         let mut proof = proof.to_text();
-        let warnings = Witnesses::of(node).confirm([&mut proof])?.warnings;
+        let mut warnings = Vec::from_iter(Shards::of(node).anchor_proofs([&mut proof], true)?);
+        let signed =
+            dated_part(&proof).and_then(|dated| Checkpoint::unchecked(&dated.checkpoint).ok()).ok_or_else(not_final)?;
+        let path = ledger.consistency_proof(size, signed.size).map_err(errors::ledger)?.path;
+        let checkpoint = ledger.note_at(signed.size).map_err(errors::ledger)?.ok_or_else(not_final)?;
+        let growth = ConsistencyFile { old: size, path, checkpoint }.to_text();
+        warnings.extend(Witnesses::of(node).confirm([&mut proof])?.warnings);
         Ok(Signed { txid, proof, growth, warnings })
     }
 }

@@ -12,7 +12,6 @@ mod rounds;
 mod routes;
 
 pub(crate) use public::{is_public, serve_public};
-pub(crate) use rounds::ask_until_stopped;
 pub(crate) use routes::routes;
 
 use crate::api::{self, WitnessKind};
@@ -20,6 +19,7 @@ use crate::config::file::{self, Setting, Witness};
 use crate::error::{Error, Kind, Result};
 use crate::http::client::web_url;
 use crate::node::Node;
+use crate::node::chain::changes::changes_since;
 use crate::node::cluster::Cluster;
 use crate::node::cluster::cosign::majority_group;
 use crate::time_stamp::Roots;
@@ -139,7 +139,7 @@ impl<'a> Witnesses<'a> {
                 kind: if witness.key.is_some() { WitnessKind::Cosigner } else { WitnessKind::Authority },
                 confirmed_size: last.map(|last| last.size),
                 confirmed_time: last.map(|last| api::time_of(last.time_us)),
-                unconfirmed: self.changes_since(last.map_or(0, |last| last.size))?.count,
+                unconfirmed: changes_since(self.node.ledger(), last.map_or(0, |last| last.size))?.count,
                 problem: self.contact(&witness.name)?.failure.map(|failure| failure.message),
                 name: witness.name,
                 url: witness.url,

@@ -1,5 +1,6 @@
 //! The chain of this node: recording statements, sealing them, and reading and proving the history.
 
+pub(crate) mod changes;
 pub(super) mod events;
 pub(super) mod first_put;
 pub(crate) mod history;

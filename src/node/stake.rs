@@ -17,7 +17,7 @@ use crate::error::{Error, Kind, Result, listed};
 use crate::terminal::size;
 use std::time::Duration;
 use wizefs_ledger::stake::{Action, StakeOp, UNBONDING_US};
-use wizefs_ledger::{Draft, NodeRecord, Nodes, RULES, Role, Statement};
+use wizefs_ledger::{Draft, NodeRecord, Nodes, Role, Statement};
 
 /// A node that has waited this long for a block says that the chain stands still.
 const STALL: Duration = Duration::from_secs(10);
@@ -84,7 +84,8 @@ impl<'a> Stake<'a> {
     /// [`Kind::Refused`] without enough coins; [`Kind::Unsupported`] while a machine has an older program; [`Kind::NotFinal`].
     pub(crate) fn lock(&self, amount: u64) -> Result<api::StakeReply> {
         let nodes = newest_nodes(self.node)?;
-        self.expect_rules(&nodes)?;
+        Cluster::of(self.node).expect_rules("stake")?;
+        Cluster::of(self.node).raise_own_rules()?;
         let coins = self.node.balance(&self.node.wallet.address())?;
         if coins < amount {
             let name = nodes.of(self.node.wallet.public()).map_or("NODE", |own| own.name.as_str());
@@ -102,22 +103,6 @@ impl<'a> Stake<'a> {
     fn locked(&self) -> Result<u64> {
         let stake = self.node.ledger.stake_of(self.node.wallet.public()).map_err(errors::ledger)?;
         Ok(stake.map_or(0, |stake| stake.coins))
-    }
-
-    fn expect_rules(&self, nodes: &Nodes) -> Result<()> {
-        if nodes.rules >= RULES {
-            return Ok(());
-        }
-        let cluster = Cluster::of(self.node);
-        let old = cluster.others().into_iter().filter(|other| cluster.links().rules_of(other.number) < RULES);
-        let old: Vec<String> = old.map(|other| other.name.to_string()).collect();
-        Err(match old.is_empty() {
-            true => {
-                Error::new(Kind::Busy, "the chain is about to get the rules for stake").hint("try again in a moment")
-            }
-            false => Error::new(Kind::Unsupported, format!("stake needs a newer wizefs on {}", listed(&old)))
-                .hint("update wizefs there, and start it"),
-        })
     }
 
     /// Give up the vote of this node. Before the switch, its coins return at once.

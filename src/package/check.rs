@@ -88,6 +88,7 @@ pub(crate) fn check(
         confirmed: trusted.of(trail.last_index).map(|one| one.said.clone()),
         witnesses: witnesses(&statements.judged),
         certified: proof_check::certified(&proof, policy).map_err(named)?,
+        anchor: proof_check::anchored(&proof, policy).map_err(named)?,
     })
 }
 

@@ -92,7 +92,7 @@ async fn connect_to(
     }
     let name = ServerName::try_from(traffic.server_name()).map_err(|e| failed(&e.to_string()))?;
     let spoken = timeout(CONNECT, keys.connector(expected)?.connect(name, stream)).await;
-    let stream = spoken.map_err(|_| failed("does not speak TLS"))?;
+    let stream = spoken.map_err(|_| failed("does not answer, or does not speak TLS"))?;
     let stream = stream.map_err(|e| failed(&format!("is not the expected node: {e}")))?;
     let mut http = http2::Builder::new(TokioExecutor::new());
     http.timer(TokioTimer::new()).keep_alive_interval(KEEP_ALIVE).keep_alive_timeout(KEEP_ALIVE_TIMEOUT);

@@ -19,7 +19,19 @@ pub(crate) const GOOD_FOR: Duration = Duration::from_secs(3600);
 /// Maximum number of wrong secrets in a minute. After that, all requests are refused.
 const TRIES: u32 = 10;
 const VERSION: u8 = 1;
+/// An earlier program refuses the invitation of a shard, because it would give up its history for it.
+const SHARD_VERSION: u8 = 2;
 const ROWS: &[u8] = b"peer/invitation/";
+const SHARD_ROWS: &[u8] = b"peer/shard-invitation/";
+
+/// Whom an invitation is for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Guest {
+    /// A machine that becomes a node of this chain.
+    Node,
+    /// Another chain, whose checkpoints this one records.
+    Shard,
+}
 
 /// What `wizefs join` takes: `HOST:PORT/TOKEN`.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -30,11 +42,13 @@ pub struct Invitation {
     pub(crate) digest: [u8; 16],
     /// Proves that the new machine is invited.
     pub(crate) secret: [u8; 16],
+    pub(crate) is_for_shard: bool,
 }
 
 impl fmt::Display for Invitation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let token = [&[VERSION][..], &self.digest, &self.secret].concat();
+        let version = if self.is_for_shard { SHARD_VERSION } else { VERSION };
+        let token = [&[version][..], &self.digest, &self.secret].concat();
         write!(f, "{}/{}", self.address, bs58::encode(token).into_string())
     }
 }
@@ -49,12 +63,13 @@ impl FromStr for Invitation {
         let (address, token) = text.rsplit_once('/').ok_or_else(malformed)?;
         let token = bs58::decode(token).into_vec().map_err(|_| malformed())?;
         let (version, rest) = token.split_first().ok_or_else(malformed)?;
-        if *version != VERSION {
+        if ![VERSION, SHARD_VERSION].contains(version) {
             return Err(format!("the invitation has version {version}: it is from a newer wizefs, or mistyped"));
         }
         let (digest, secret) = rest.split_first_chunk::<16>().ok_or_else(malformed)?;
         let secret = secret.try_into().map_err(|_| malformed())?;
-        Ok(Invitation { address: with_port(address).ok_or_else(malformed)?, digest: *digest, secret })
+        let address = with_port(address).ok_or_else(malformed)?;
+        Ok(Invitation { address, digest: *digest, secret, is_for_shard: *version == SHARD_VERSION })
     }
 }
 
@@ -92,8 +107,8 @@ pub(crate) struct Invitations {
     wrong: Mutex<Option<(Instant, u32)>>,
 }
 
-fn row(secret: &[u8; 16]) -> Vec<u8> {
-    [ROWS, &Sha256::digest(secret)[..]].concat()
+fn row(guest: Guest, secret: &[u8; 16]) -> Vec<u8> {
+    [if guest == Guest::Shard { SHARD_ROWS } else { ROWS }, &Sha256::digest(secret)[..]].concat()
 }
 
 fn now() -> u64 {
@@ -102,44 +117,50 @@ fn now() -> u64 {
 
 impl Invitations {
     /// Create an invitation.
-    pub(crate) fn make(&self, ledger: &Ledger, keys: &PeerKeys, address: String, wallet: bool) -> Result<Invitation> {
+    pub(crate) fn make(
+        &self,
+        ledger: &Ledger,
+        keys: &PeerKeys,
+        address: String,
+        (guest, wallet): (Guest, bool),
+    ) -> Result<Invitation> {
         let mut secret = [0; 16];
         rustix::rand::getrandom(&mut secret, rustix::rand::GetRandomFlags::empty())
             .map_err(|e| Error::io(Kind::Internal, "cannot make an invitation", &e.into()))?;
-        self.keep(ledger, &secret, &Kept { until: now() + GOOD_FOR.as_secs(), used_by: None, wallet })?;
-        Ok(Invitation { address, digest: digest(&keys.public()), secret })
+        self.keep(ledger, row(guest, &secret), &Kept { until: now() + GOOD_FOR.as_secs(), used_by: None, wallet })?;
+        Ok(Invitation { address, digest: digest(&keys.public()), secret, is_for_shard: guest == Guest::Shard })
     }
 
-    fn keep(&self, ledger: &Ledger, secret: &[u8; 16], kept: &Kept) -> Result<()> {
+    fn keep(&self, ledger: &Ledger, row: Vec<u8>, kept: &Kept) -> Result<()> {
         let text = serde_json::to_vec(kept).map_err(|e| Error::new(Kind::Internal, e.to_string()))?;
-        let written = ledger.write_local(&[(row(secret), Some(text))]).and_then(|()| ledger.sync());
+        let written = ledger.write_local(&[(row, Some(text))]).and_then(|()| ledger.sync());
         written.map_err(failed)
     }
 
-    fn kept(ledger: &Ledger, secret: &[u8; 16]) -> Result<Option<Kept>> {
-        let kept = ledger.local(&row(secret)).map_err(failed)?;
+    fn kept(ledger: &Ledger, row: &[u8]) -> Result<Option<Kept>> {
+        let kept = ledger.local(row).map_err(failed)?;
         Ok(kept.and_then(|text| serde_json::from_slice(&text).ok()))
     }
 
     /// Whether the invited machine never gets a vote.
     pub(crate) fn is_for_wallet(&self, ledger: &Ledger, secret: &[u8; 16]) -> Result<bool> {
-        Ok(Invitations::kept(ledger, secret)?.is_some_and(|kept| kept.wallet))
+        Ok(Invitations::kept(ledger, &row(Guest::Node, secret))?.is_some_and(|kept| kept.wallet))
     }
 
     /// Check whether the machine with this key may join. It may use the same invitation again, but no other machine
     /// may.
-    pub(crate) fn admit(&self, ledger: &Ledger, secret: &[u8; 16], key: &[u8; 32]) -> Result<()> {
+    pub(crate) fn admit(&self, ledger: &Ledger, guest: Guest, secret: &[u8; 16], key: &[u8; 32]) -> Result<()> {
         let mut wrong = self.wrong.lock();
         let (since, count) =
             wrong.filter(|(since, _)| since.elapsed() < Duration::from_secs(60)).unwrap_or((Instant::now(), 0));
         if count >= TRIES {
             return Err(Error::new(Kind::Overloaded, "too many wrong invitations: try again in a minute"));
         }
-        let kept = Invitations::kept(ledger, secret)?;
+        let kept = Invitations::kept(ledger, &row(guest, secret))?;
         let key = crate::api::hex(key);
         match kept {
             Some(kept) if kept.until >= now() && kept.used_by.as_ref().is_none_or(|used| *used == key) => {
-                self.keep(ledger, secret, &Kept { used_by: Some(key), ..kept })
+                self.keep(ledger, row(guest, secret), &Kept { used_by: Some(key), ..kept })
             }
             _ => {
                 *wrong = Some((since, count + 1));
@@ -147,8 +168,18 @@ impl Invitations {
                     Kind::Unauthorised,
                     "the invitation is wrong, was already used, or is older than an hour",
                 );
-                Err(error.hint("run wizefs invite on a node of the chain for a new one"))
+                let flag = if guest == Guest::Shard { " --shard" } else { "" };
+                Err(error.hint(format!("on a node of the chain, wizefs invite{flag} prints a new one")))
             }
+        }
+    }
+
+    /// End an invitation that this key has used.
+    pub(crate) fn withdraw(&self, ledger: &Ledger, guest: Guest, secret: &[u8; 16], key: &[u8; 32]) -> Result<()> {
+        let (row, key) = (row(guest, secret), crate::api::hex(key));
+        match Invitations::kept(ledger, &row)? {
+            Some(kept) if kept.used_by == Some(key) => ledger.write_local(&[(row, None)]).map_err(failed),
+            _ => Ok(()),
         }
     }
 }
@@ -159,7 +190,10 @@ mod tests {
 
     #[test]
     fn an_invitation_is_one_line_that_can_be_pasted() {
-        let invitation = Invitation { address: "203.0.113.7:12000".into(), digest: [7; 16], secret: [9; 16] };
+        let address = "203.0.113.7:12000".to_owned();
+        let invitation = Invitation { address, digest: [7; 16], secret: [9; 16], is_for_shard: false };
+        let other = Invitation { is_for_shard: true, ..invitation.clone() };
+        assert_eq!(other.to_string().parse(), Ok(other));
         let text = invitation.to_string();
         assert!(text.len() < 70, "{text}");
         assert_eq!(text.parse(), Ok(invitation.clone()));

@@ -23,6 +23,7 @@ use std::ops::ControlFlow;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::Path;
 use wizefs_cluster::unpack_blocks;
+use wizefs_ledger::stake::records;
 use wizefs_ledger::{
     Arrival, Block, Label, Ledger, LedgerError, LogKey, OpenOptions, RULES, Standing, Wallet, fsck_dir,
 };
@@ -117,12 +118,17 @@ pub struct Joining {
 /// [`Kind::ConfigChange`] if the root has buckets, unless it joins again; [`Kind::Unreachable`]; [`Kind::Unauthorised`] for an invalid
 /// invitation.
 pub async fn join(config: &Config, invitation: &Invitation, joining: &Joining, bytes: &dyn Fn(u64)) -> Result<Joined> {
+    if invitation.is_for_shard {
+        return Err(Error::new(Kind::Usage, "this invitation is for a shard, which keeps its own history"));
+    }
     let root = Root::new(&config.root);
     let (wallet, keys) = if joining.again {
         rejoin::new_keys(&root)?
     } else {
         refuse_buckets(&root)?;
-        (wallet_at(&root.wallets().join(wallets::DEFAULT))?, PeerKeys::of(&root)?)
+        let wallet = wallet_at(&root.wallets().join(wallets::DEFAULT))?;
+        refuse_anchors(&root, &wallet)?;
+        (wallet, PeerKeys::of(&root)?)
     };
     let asking = Asking::new(invitation, joining, &wallet, &keys);
     let (mut sender, host) =
@@ -190,17 +196,41 @@ pub(crate) async fn greet(root: &Root, invitation: &Invitation, joining: &Joinin
 }
 
 fn refuse_buckets(root: &Root) -> Result<()> {
-    let registry = Registry::open(root.path())?;
-    let names: Vec<String> = registry.names().map(ToString::to_string).collect();
+    expect_no_buckets(root, &Registry::open(root.path())?.names().map(ToString::to_string).collect::<Vec<_>>())
+}
+
+/// Refuse to replace the chain of a root that has buckets with these names.
+pub(crate) fn expect_no_buckets(root: &Root, names: &[String]) -> Result<()> {
     if names.is_empty() {
         return Ok(());
     }
     let text = format!("{} has buckets of its own: {}", root.path().display(), names.join(", "));
     let error = Error::new(Kind::ConfigChange, text);
     Err(error.hint(
-        "join with another root: wizefs --root DIR join INVITATION. Both roots can be used at the same time. If this root was \
-         a node of the same chain: wizefs join INVITATION --again",
+        "to keep them and their history, ask for the line of wizefs invite --shard. Or join with another root: wizefs --root DIR \
+         join INVITATION. If this root was a node of the same chain: wizefs join INVITATION --again",
     ))
+}
+
+/// A chain that cannot be opened is no reason to refuse, because joining replaces it.
+fn refuse_anchors(root: &Root, wallet: &Wallet) -> Result<()> {
+    let open = |key| Ledger::open(&root.ledger(), OpenOptions::new(wallet.clone(), key)).ok();
+    LogKey::load(&root.log_key()).ok().and_then(open).map_or(Ok(()), |ledger| expect_no_anchors(&ledger))
+}
+
+/// Refuse to replace a main chain or a shard that no other machine has.
+pub(crate) fn expect_no_anchors(ledger: &Ledger) -> Result<()> {
+    let (text, end) = if ledger.standing() != Standing::Alone {
+        return Ok(());
+    } else if ledger.value(records::MAIN).map_err(failed)?.is_some() {
+        ("this history is a shard, and joining would replace it", "wizefs leave --shard")
+    } else if ledger.shards().map_err(failed)?.iter().any(|shard| shard.ended.is_none()) {
+        ("this history is the main chain of shards, and joining would replace it", "wizefs leave --shard NAME")
+    } else {
+        return Ok(());
+    };
+    let hint = format!("join with another root: wizefs --root DIR join INVITATION. Or end the anchoring first: {end}");
+    Err(Error::new(Kind::ConfigChange, text).hint(hint))
 }
 
 /// Load a wallet, or create it if it is missing.

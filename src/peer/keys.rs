@@ -74,6 +74,11 @@ impl PeerKeys {
         Ok(PeerKeys { peer: seed.derived("peer"), cosigner: seed.derived("cosigner") })
     }
 
+    /// Get the keys with which a shard connects to its main chain.
+    pub(super) fn of_link(link: LogKey) -> PeerKeys {
+        PeerKeys { cosigner: link.derived("cosigner"), peer: link }
+    }
+
     /// Get the public key by which other nodes recognize this one.
     pub fn public(&self) -> [u8; 32] {
         self.peer.public()

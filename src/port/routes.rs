@@ -94,7 +94,7 @@ pub(super) fn router(node: Arc<Node>) -> Router {
         .route("/peer/join/chain", post(chain))
         .route("/peer/join/end", post(joined))
         .layer(DefaultBodyLimit::max(MOST_OF_STRANGERS));
-    members.merge(strangers).with_state(node)
+    members.merge(strangers).merge(super::shards::router()).with_state(node)
 }
 
 type Shared = State<Arc<Node>>;

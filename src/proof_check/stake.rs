@@ -7,7 +7,7 @@ use wizefs_ledger::stake::{Certified, StakeKey};
 use wizefs_ledger::{ConsistencyFile, Policy, Trust};
 
 /// The signed checkpoint in a proof of any kind, and the index of its entry. A proof of growth has no entry.
-fn note_in(proof: &str) -> Option<(String, Option<u64>)> {
+pub(super) fn note_in(proof: &str) -> Option<(String, Option<u64>)> {
     match ConsistencyFile::is_one(proof) {
         true => ConsistencyFile::parse(proof).ok().map(|growth| (growth.checkpoint, None)),
         false => dated_part(proof).map(|dated| (dated.checkpoint, Some(dated.index))),

@@ -3,6 +3,7 @@
 use crate::api;
 use crate::api::lines;
 use crate::error::{Error, Kind, Result, listed};
+use crate::features::shards::Shards;
 use crate::features::witnesses::Witnesses;
 use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{Changes, Routes, about};
@@ -91,6 +92,10 @@ async fn status(State(node): State<Arc<Node>>) -> Response {
         match Witnesses::of(&node).standings() {
             Ok(witnesses) => status.witnesses = witnesses,
             Err(error) => _ = status.node.problem.get_or_insert(format!("no witness is asked: {error}")),
+        }
+        match Shards::of(&node).status() {
+            Ok(shard) => status.shard = shard,
+            Err(error) => _ = status.node.problem.get_or_insert(format!("nothing is anchored: {error}")),
         }
         Ok(status)
     })

@@ -7,6 +7,7 @@ use crate::http::{answer, bucket_at, json, segment};
 use crate::node::Node;
 use crate::node::cluster::Cluster;
 use crate::node::copies::Copies;
+use crate::peer::Guest;
 use axum::extract::State;
 use axum::http::Uri;
 use axum::response::{IntoResponse, Response};
@@ -95,7 +96,7 @@ async fn invite(State(node): State<Arc<Node>>, sent: Sent) -> Response {
         Ok(request) => request,
         Err(error) => return error.into_response(),
     };
-    match Cluster::of(&node).invite(&request).await {
+    match Cluster::of(&node).invite(&request, Guest::Node).await {
         Ok(invited) => json(&invited),
         Err(error) => error.into_response(),
     }

@@ -3,6 +3,7 @@
 use super::past::tree_at;
 use crate::api;
 use crate::error::{Error, Kind, Result};
+use crate::features::shards::Shards;
 use crate::features::witnesses::Witnesses;
 use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{Changes, Routes, about};
@@ -10,6 +11,7 @@ use crate::http::{answer, blocking, segment, target};
 use crate::node::chain::proofs::ProofRequest;
 use crate::node::past::PastProof;
 use crate::node::{Node, errors};
+use crate::proof_check::dated_part;
 use crate::text_file;
 use axum::extract::{Path, State};
 use axum::http::{StatusCode, Uri, header};
@@ -41,7 +43,9 @@ pub(super) fn routes() -> Routes {
         .get(
             "/v1/log/since/{size}",
             since,
-            about("A proof that the current log continues the one of this size").reply::<api::Consistency>(),
+            about("A proof that the current log continues the one of this size")
+                .query::<SinceQuery>()
+                .reply::<api::ConsistencyReply>(),
         )
         .post(
             "/v1/log/witnessed",
@@ -64,10 +68,12 @@ struct ProofQuery {
     first: bool,
     /// WHEN: prove what was there then. `state` is then the state after the block of that moment.
     at: Option<String>,
+    /// On a shard, whether the proof gets its anchor. The default is true.
+    anchor: Option<bool>,
 }
 
 async fn prove(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): QueryParams<ProofQuery>) -> Response {
-    let ProofQuery { state, open, first, at } = query;
+    let ProofQuery { state, open, first, at, anchor } = query;
     answer(move || {
         let request = ProofRequest { state, open, first, newest: Witnesses::of(&node).are_used()? };
         let (name, path) = target(&uri)?;
@@ -76,8 +82,16 @@ async fn prove(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): Quer
             None => request.answer(&node, &name, &path),
         }?;
         let api::Proof { proof, state, .. } = &mut dated.made;
-        let confirmed = Witnesses::of(&node).confirm(proof.iter_mut().chain(state))?;
-        Ok(api::DatedProof { confirmed: confirmed.is_confirmed, warnings: confirmed.warnings, ..dated })
+        let mut warnings = Vec::new();
+        if anchor != Some(false) {
+            warnings.extend(Shards::of(&node).anchor_proofs(proof.iter_mut().chain(&mut *state), request.newest)?);
+        }
+        let confirmed = Witnesses::of(&node).confirm(proof.iter_mut().chain(&mut *state))?;
+        warnings.extend(confirmed.warnings);
+        let last =
+            proof.iter().chain(&*state).find_map(|text| Checkpoint::unchecked(&dated_part(text)?.checkpoint).ok());
+        dated.made.log_size = last.map_or(dated.made.log_size, |stated| stated.size);
+        Ok(api::DatedProof { confirmed: confirmed.is_confirmed, warnings, ..dated })
     })
     .await
 }
@@ -106,10 +120,22 @@ async fn slice(State(node): State<Arc<Node>>, uri: Uri, QueryParams(range): Quer
     }
 }
 
-async fn since(State(node): State<Arc<Node>>, uri: Uri) -> Response {
+#[derive(Debug, Default, Deserialize, IntoParams)]
+#[serde(default)]
+struct SinceQuery {
+    /// On a shard, anchor the current log, and add the proof of that.
+    anchor: bool,
+}
+
+async fn since(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): QueryParams<SinceQuery>) -> Response {
     let size = String::from_utf8_lossy(&segment(&uri, 3)).parse();
-    answer(move || node.prove_since(size.map_err(|_| Error::new(Kind::Usage, "the size of a log must be a number"))?))
-        .await
+    answer(move || {
+        let mut made =
+            node.prove_since(size.map_err(|_| Error::new(Kind::Usage, "the size of a log must be a number"))?)?;
+        let warning = if query.anchor { Shards::of(&node).anchor_growth(&mut made.proof)? } else { None };
+        Ok(api::ConsistencyReply { made, warning })
+    })
+    .await
 }
 
 async fn witnessed(State(node): State<Arc<Node>>, sent: Sent) -> Response {

@@ -3,6 +3,7 @@
 use crate::api;
 use crate::api::lines;
 use crate::error::{Error, Kind};
+use crate::features::shards::Shards;
 use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{answer, segment};
@@ -42,7 +43,7 @@ pub(super) fn routes() -> Routes {
             "/v1/wallets/{name}/rotate",
             Changes::NoBucket,
             rotate,
-            about("Give a wallet a new key").body::<api::WalletPassphrase>().reply::<api::Rotated>(),
+            about("Give a wallet a new key").body::<api::WalletPassphrase>().reply::<api::RotatedReply>(),
         )
 }
 
@@ -93,7 +94,11 @@ async fn send(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response {
 }
 
 async fn rotate(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response {
-    answer(move || node.rotate(&name_in(&uri), &sent.json_or_default()?)).await
+    answer(move || {
+        let rotated = node.rotate(&name_in(&uri), &sent.json_or_default()?)?;
+        Ok(api::RotatedReply { rotated, warning: Shards::of(&node).pass_handovers() })
+    })
+    .await
 }
 
 async fn log(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): QueryParams<WalletLogQuery>) -> Response {

@@ -9,10 +9,12 @@ const CORE: [&str; 10] =
     ["buckets", "chain", "cluster", "copies", "files", "mounts", "past", "stake", "versions", "wallets"];
 
 /// The features that may use another one, with their reasons.
-const BETWEEN_FEATURES: [(&str, &str, &str); 5] = [
+const BETWEEN_FEATURES: [(&str, &str, &str); 7] = [
+    ("export", "shards", "a package carries its anchor"),
     ("export", "witnesses", "they confirm the times in a package"),
     ("sites", "tokens", "strangers ask for a token at the address of sites"),
     ("tokens", "mail", "a token can be given to a contact"),
+    ("tokens", "shards", "a proof of ownership carries its anchor"),
     ("tokens", "witnesses", "they confirm the time of a proof of ownership"),
     ("witnesses", "mail", "a contact's card has the key of a log, and both are reached at the address of boxes"),
 ];

@@ -48,7 +48,7 @@ impl Liar {
         root.run_long("stop").expect(0);
         let conf: serde_json::Value = serde_json::from_slice(&fs::read(root.path("node.conf")).unwrap()).unwrap();
         let address = conf["peer-listen"].as_str().unwrap().parse().unwrap();
-        let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
+        let runtime = runtime();
         Liar { runtime, keys: PeerKeys::of(&Root::new(&root.path(""))).unwrap(), address, asked: Arc::default() }
     }
 
@@ -75,6 +75,10 @@ impl Liar {
     pub(crate) async fn connect(&self, to: SocketAddr, key: [u8; 32]) -> SendRequest<Full<Bytes>> {
         connect(&self.keys, to, key).await
     }
+}
+
+pub(crate) fn runtime() -> Runtime {
+    tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap()
 }
 
 /// Connect to a node with these keys.

@@ -100,6 +100,7 @@ mod rotation;
 mod rules;
 mod same_names;
 mod search;
+mod shards;
 mod share;
 mod sites;
 mod soak;

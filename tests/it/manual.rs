@@ -9,13 +9,14 @@ use std::fs;
 use std::path::PathBuf;
 
 /// The pages with promises, and the sections of each that no test here can check.
-const PROMISES: [(&str, &[&str]); 9] = [
+const PROMISES: [(&str, &[&str]); 10] = [
     ("ARCHIVES", &[]),
     ("EVIDENCE", &[]),
     ("MESSAGES", &[]),
     ("OPERATIONS", &["container"]),
     ("SECURITY", &["what-is-not-proven", "reporting-a-problem"]),
     ("SEMANTICS", &[]),
+    ("SHARDS", &[]),
     ("STAKE", &["what-to-choose"]),
     ("VERSIONS", &[]),
     ("WITNESSES", &[]),

@@ -124,6 +124,8 @@ fn schemathesis_finds_no_failure_of_the_server() {
             "/v1/events",
             "--exclude-path",
             "/v1/nodes/invite",
+            "--exclude-path",
+            "/v1/shards",
             "--phases",
             "examples,coverage,fuzzing",
         ])

@@ -115,7 +115,8 @@ fn units_are_as_systemd_wants_them() {
         return;
     }
     // The units use the path at which the package installs the program.
-    for unit in ["wizefs-node.service", "wizefs@.service"] {
+    let units = ["wizefs-node.service", "wizefs@.service", "wizefs-main.service"];
+    for unit in units {
         let text = fs::read_to_string(top().join("packaging/systemd").join(unit)).unwrap();
         assert!(text.contains("=/usr/bin/wizefs "), "{unit}");
         // With %I, wizefs@my-docs would mean a bucket called my/docs.
@@ -123,7 +124,7 @@ fn units_are_as_systemd_wants_them() {
         let here = text.replace("/usr/bin/wizefs", env!("CARGO_BIN_EXE_wizefs"));
         fs::write(root.path().join(unit), here).unwrap();
     }
-    let units = [root.path().join("wizefs-node.service"), root.path().join("wizefs@.service")];
+    let units = units.map(|unit| root.path().join(unit));
     let ran = Command::new("systemd-analyze").args(["verify", "--man=no"]).args(units).output().unwrap();
     let said = String::from_utf8_lossy(&ran.stderr).into_owned();
     assert!(ran.status.success() && !said.contains("wizefs"), "{said}");

@@ -30,7 +30,7 @@ const ROOMS: [(&str, &[&str]); 7] = [
     ("serde_json::", &["src/", "desktop/", "tests/it/", "benches/", "examples/"]),
     ("axum::", &["src/", "examples/"]),
     ("tonic::", &["src/", "examples/"]),
-    ("tokio::", &["src/", "cluster/", "examples/", "tests/it/lying_peer.rs"]),
+    ("tokio::", &["src/", "cluster/", "examples/", "benches/shards/", "tests/it/lying_peer.rs"]),
 ];
 
 /// Names that do not say what is inside.

@@ -68,7 +68,7 @@ pub(crate) fn confirmed_sizes(root: &TestRoot) -> Vec<u64> {
 }
 
 /// A root with the bucket `docs`, the witness `office`, and the key of its log in `keys`.
-fn with_authority() -> (TestRoot, Authority) {
+pub(crate) fn with_authority() -> (TestRoot, Authority) {
     let root = quick_root();
     let authority = Authority::start(&root);
     root.run("create docs").expect(0);
@@ -77,7 +77,7 @@ fn with_authority() -> (TestRoot, Authority) {
     (root, authority)
 }
 
-fn with_clock(root: &TestRoot, seconds: i64, line: &str) -> Ran {
+pub(crate) fn with_clock(root: &TestRoot, seconds: i64, line: &str) -> Ran {
     let mut command = root.command(&line.split(' ').collect::<Vec<_>>());
     command.env("LD_PRELOAD", library(root, "wrong_clock.c")).env("CLOCK_OFF", seconds.to_string());
     finish(command.spawn().unwrap())

@@ -1,6 +1,6 @@
 //! The root folder: its folders, permissions and free space; ports, the node, the ledger and the buckets.
 
-use super::{Context, Finding, versions, witnesses};
+use super::{Context, Finding, shard, versions, witnesses};
 use crate::api::{Checked, Status};
 use crate::client::{Client, segment};
 use crate::cmd::status::last_findings;
@@ -162,7 +162,7 @@ fn served(client: Client, root: &Root) -> Vec<Finding> {
             found.extend(ledger(&status));
             found.extend(buckets(&client, &status));
             found.extend(versions::check(&client).unwrap_or_else(|error| vec![Finding::failed("versions", &error)]));
-            found.extend(witnesses::check(&client).unwrap_or_else(|error| vec![Finding::failed("witness", &error)]));
+            found.extend(outsiders(&client));
             found
         });
         sender.send(found)
@@ -217,9 +217,16 @@ fn unserved(context: &Context) -> Result<Vec<Finding>> {
         let mut found = ledger(&status);
         found.extend(buckets(client, &status));
         found.extend(versions::check(client)?);
-        found.extend(witnesses::check(client).unwrap_or_else(|error| vec![Finding::failed("witness", &error)]));
+        found.extend(outsiders(client));
         Ok(found)
     })
+}
+
+/// The findings about those who vouch for this history.
+fn outsiders(client: &Client) -> Vec<Finding> {
+    let witnesses = witnesses::check(client).unwrap_or_else(|error| vec![Finding::failed("witness", &error)]);
+    let shard = shard::check(client).unwrap_or_else(|error| vec![Finding::failed("shard", &error)]);
+    witnesses.into_iter().chain(shard).collect()
 }
 
 fn node(status: &Status) -> Finding {

@@ -1,6 +1,6 @@
 //! `wizefs verify --proof`: reads the files of a proof, and prints the verdict.
 
-use super::{Args, times};
+use super::{Args, anchor, times};
 use crate::api::{CertifiedBlock, DatedVerdict, EntryPlace, Verdict};
 use crate::cmd::proof::beside;
 use crate::cmd::{Context, token};
@@ -35,18 +35,22 @@ pub(super) fn run(context: &Context, args: &Args, file: &Path, path: &Path) -> R
     let claim = Claim { file, proof: &proof, state: state.as_deref(), slice, opening, policy: &policy };
     let confirmed = witnesses.iter().find(|one| one.trusted).or(witnesses.first()).cloned();
     let (verdict, certified) = (proof_check::verdict(&claim)?, proof_check::certified(&proof, &policy)?);
-    let mut dated = DatedVerdict { verdict, confirmed, witnesses, certified };
-    let unmet = before.filter(|before| !times::is_before(*before, times::confirmed(&dated), dated.certified.as_ref()));
-    if unmet.is_some() {
+    let anchor = proof_check::anchored(&proof, &policy)?;
+    let mut dated = DatedVerdict { verdict, confirmed, witnesses, certified, anchor };
+    let block = times::first_block(dated.certified.as_ref(), dated.anchor.as_ref());
+    let unmet = before.filter(|before| !times::is_before(*before, times::confirmed(&dated), block));
+    let mismatch = anchor::mismatch(args.shard.as_deref(), dated.anchor.as_ref());
+    if unmet.is_some() || mismatch.is_some() {
         dated.verdict.verified.ok = false;
         dated.verdict.verified.exit = Kind::Untrusted.exit();
     }
     if context.out.json {
         context.out.document(&dated)?;
     } else if !context.out.quiet {
-        show(&context.out, file, &dated, &policy)?;
+        show(&context.out, file, &dated, &policy, mismatch.is_some())?;
         warn_of_log_key(&context.out, &proof, &policy, (dated.verdict.verified.signer, &dated.verdict.verified.log));
     }
+    mismatch.iter().filter(|_| !context.out.json).for_each(|mismatch| context.out.alert(mismatch));
     if let Some(before) = unmet.filter(|_| !context.out.json) {
         context.out.alert(&format!("no trusted witness confirms a time before {before}"));
     }
@@ -66,7 +70,7 @@ pub(super) fn trusted(context: &Context, args: &Args, proof: &str) -> Result<Tru
         roots.add(&read(path)?).map_err(|why| Error::new(Kind::Usage, format!("{}: {why}", path.display())))?;
     }
     if let Some(keys) = &args.policy {
-        return Ok(Trusted { policy: read_policy(&context.out, keys)?, roots });
+        return Ok(Trusted { policy: read_policy(&context.out, keys)?.with_shards(), roots });
     }
     let mut policy = own_policy(context, proof)?;
     let own = context.config().and_then(|config| file::witnesses(&config.root));
@@ -132,12 +136,12 @@ fn read_text(path: &Path) -> Result<String> {
     read(path).map(|bytes| text_file::tidy(&bytes))
 }
 
-fn show(out: &Terminal, file: &Path, dated: &DatedVerdict, policy: &Policy) -> Result<()> {
+fn show(out: &Terminal, file: &Path, dated: &DatedVerdict, policy: &Policy, is_other: bool) -> Result<()> {
     let verdict = &dated.verdict;
     let verified = &verdict.verified;
     // Any member could have made it.
     let is_unsigned = verified.signer == "unchecked" && policy.has_stake_for(&verified.log);
-    let mark = if is_unsigned { "!" } else { out.mark(true) };
+    let mark = if is_unsigned || is_other { "!" } else { out.mark(true) };
     out.line(&format!("{mark} {}: {}", file.display(), finding(dated)))?;
     if let Some(token) = &verified.token {
         out.line(&format!("  owned by {} at block {}", token.owner, token.block))?;
@@ -150,6 +154,10 @@ fn show(out: &Terminal, file: &Path, dated: &DatedVerdict, policy: &Policy) -> R
             _ => "the current version of",
         };
         out.line(&format!("  {is} {}/{} at block {}", state.bucket, state.path.text(), state.block))?;
+    }
+    if let Some(anchor) = &dated.anchor {
+        verified.time.iter().try_for_each(|time| out.line(&format!("  recorded on {time}, by the owner's clock")))?;
+        anchor::show(out, anchor)?;
     }
     limits(verdict).try_for_each(|limit| out.line(&format!("! {limit}")))?;
     if dated.certified.as_ref().is_some_and(|block| block.entry == EntryPlace::BeforeSwitch) {
@@ -171,12 +179,13 @@ pub(super) fn warn_of_signer(out: &Terminal, signer: &str, keys: &[String]) {
 
 /// Warn if only one of the proof and the policy is of a chain under stake.
 pub(super) fn warn_of_log_key(out: &Terminal, proof: &str, policy: &Policy, (signer, log): (&str, &str)) {
+    anchor::advise(out, proof, signer);
     match policy.has_stake_for(log) {
         true if signer == "unchecked" => {
             out.warn("the voters of the stake key have not signed this, and the key of the log is not enough");
             out.hint("if the proof is from before the switch to stake, ask for a new one");
         }
-        false if signer == "trusted" && proof_check::claims_stake(proof) => {
+        false if signer == "trusted" && policy.names(log) && proof_check::claims_stake(proof) => {
             out.warn("this log votes by stake, and one member can fool a policy that has only the key of the log");
             out.hint("get the stake key from its members: wizefs nodes --policy prints it");
         }
@@ -185,8 +194,11 @@ pub(super) fn warn_of_log_key(out: &Terminal, proof: &str, policy: &Policy, (sig
 }
 
 /// What the tick stands for.
-fn finding(DatedVerdict { verdict: Verdict { verified, compared, .. }, certified, .. }: &DatedVerdict) -> String {
-    let up_to = certified.as_ref().map_or_else(String::new, |block| format!(", up to {}", times::signed(block)));
+fn finding(
+    DatedVerdict { verdict: Verdict { verified, compared, .. }, certified, anchor, .. }: &DatedVerdict,
+) -> String {
+    let mut up_to = certified.as_ref().map_or_else(String::new, |block| format!(", up to {}", times::signed(block)));
+    up_to.extend(anchor.as_ref().map(|anchor| format!(", {}", anchor::place(anchor))));
     let start = match (*compared, verified.range) {
         ("checkpoint", _) => return format!("the log of {} entries continues it{up_to}", verified.log_size),
         ("absence", _) => "does not exist; ".to_owned(),
@@ -194,6 +206,9 @@ fn finding(DatedVerdict { verdict: Verdict { verified, compared, .. }, certified
         _ => String::new(),
     };
     let path = verified.path.text();
+    if let Some((op, anchor)) = verified.op.as_ref().zip(anchor.as_ref()) {
+        return format!("{start}{op} {path} {}", anchor::place(anchor));
+    }
     match (verified.op.as_ref().zip(verified.time.as_ref()), certified.as_ref().zip(verified.author.as_ref())) {
         (Some((op, _)), Some((block @ CertifiedBlock { entry, .. }, author))) => {
             let place = if *entry == EntryPlace::In { "in" } else { "before" };

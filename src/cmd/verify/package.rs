@@ -1,7 +1,7 @@
 //! `wizefs verify --export`: checks a package of evidence, and prints the verdict.
 
 use super::offline::{Trusted, trusted, warn_of_log_key, warn_of_signer};
-use super::{Args, times};
+use super::{Args, anchor, times};
 use crate::api::{Confirmation, PackageFacts, PackageVerdict, PackageWitness};
 use crate::cmd::Context;
 use crate::error::{Error, Kind, Result, listed};
@@ -23,17 +23,20 @@ pub(super) fn run(context: &Context, args: &Args, path: &Path) -> Result<u8> {
     let mut verdict = package::check(&source, &policy, &roots, &counter)?;
     drop(progress);
     let confirmed = verdict.confirmed.as_ref().and_then(|one| one.time.parse().ok());
-    let unmet = before.filter(|before| !times::is_before(*before, confirmed, verdict.certified.as_ref()));
-    if unmet.is_some() {
+    let block = times::first_block(verdict.certified.as_ref(), verdict.anchor.as_ref());
+    let unmet = before.filter(|before| !times::is_before(*before, confirmed, block));
+    let mismatch = anchor::mismatch(args.shard.as_deref(), verdict.anchor.as_ref());
+    if unmet.is_some() || mismatch.is_some() {
         (verdict.ok, verdict.exit) = (false, Kind::Untrusted.exit());
     }
     if out.json {
         return out.document(&verdict).map(|()| verdict.exit);
     }
     if !out.quiet {
-        show(out, &verdict, confirmed)?;
+        show(out, &verdict, times::earliest(confirmed, verdict.anchor.as_ref()), mismatch.is_some())?;
         warn_of_log_key(out, &proof, &policy, (verdict.signer, &verdict.log));
     }
+    mismatch.iter().for_each(|mismatch| out.alert(mismatch));
     if let Some(before) = unmet {
         out.alert(&format!("no trusted witness confirms the last change before {before}"));
     }
@@ -53,11 +56,11 @@ pub(super) fn suggest(error: Error, args: &Args) -> Error {
     }
 }
 
-fn show(out: &Terminal, verdict: &PackageVerdict, confirmed: Option<jiff::Timestamp>) -> Result<()> {
+fn show(out: &Terminal, verdict: &PackageVerdict, confirmed: Option<jiff::Timestamp>, is_other: bool) -> Result<()> {
     let PackageFacts { bucket, change, complete, created, files, missing, time, .. } = &verdict.facts;
     let (files, are) = (count(*files, "file"), if *files == 1 { "is" } else { "are" });
     // Anybody can make a package that is valid under a key of their own.
-    let mark = if verdict.signer == "trusted" && missing.is_empty() { out.mark(true) } else { "!" };
+    let mark = if verdict.signer == "trusted" && missing.is_empty() && !is_other { out.mark(true) } else { "!" };
     out.line(&match *complete && missing.is_empty() {
         true => format!(
             "{mark} {files} {are} exactly the folder {bucket} after change {change}; no earlier change is missing"
@@ -66,6 +69,10 @@ fn show(out: &Terminal, verdict: &PackageVerdict, confirmed: Option<jiff::Timest
     })?;
     out.line(&format!("  the folder was created on {created}; an earlier one of that name is not covered"))?;
     out.line(&format!("  last changed on {time} and exported on {}, by the owner's clock", verdict.exported))?;
+    if let Some(anchor) = &verdict.anchor {
+        out.line(&format!("  the folder is {}", anchor::place(anchor)))?;
+        anchor::show(out, anchor)?;
+    }
     missing.iter().try_for_each(|path| out.line(&format!("{} left out: {path}", out.mark(false))))?;
     limits(&verdict.facts).try_for_each(|limit| out.line(&format!("! {limit}")))?;
     if let Some(block) = &verdict.certified {

@@ -1,6 +1,6 @@
 //! Prints what witnesses and voters say about the time of a proof.
 
-use crate::api::{CertifiedBlock, Confirmation, DatedVerdict};
+use crate::api::{AnchorVerdict, CertifiedBlock, Confirmation, DatedVerdict};
 use crate::error::Result;
 use crate::terminal::{Terminal, count};
 use jiff::{SignedDuration, Timestamp};
@@ -13,6 +13,14 @@ const VOTER_TOLERANCE: SignedDuration = SignedDuration::from_secs(30);
 pub(super) fn is_before(before: Timestamp, confirmed: Option<Timestamp>, block: Option<&CertifiedBlock>) -> bool {
     let voted = block.and_then(|block| block.time.parse::<Timestamp>().ok()?.checked_add(VOTER_TOLERANCE).ok());
     confirmed.into_iter().chain(voted).any(|time| time <= before)
+}
+
+/// The earlier one of the blocks that voters have signed: in the chain of a proof, and in its main chain.
+pub(super) fn first_block<'v>(
+    own: Option<&'v CertifiedBlock>,
+    anchor: Option<&'v AnchorVerdict>,
+) -> Option<&'v CertifiedBlock> {
+    own.into_iter().chain(anchor.and_then(|anchor| anchor.certified.as_ref())).min_by_key(|block| &block.time)
 }
 
 /// A block and its signers, as a part of a sentence.
@@ -37,9 +45,14 @@ pub(super) fn show(out: &Terminal, dated: &DatedVerdict) -> Result<()> {
         })?;
     }
     // The time of a certified block is printed instead of the owner's.
-    let own = dated.verdict.verified.time.as_deref().filter(|_| dated.certified.is_none());
-    let own = own.and_then(|time| time.parse().ok());
-    own.and_then(|own| doubt(own, confirmed(dated))).map_or(Ok(()), |doubt| out.line(&format!("! {doubt}")))
+    let own = dated.verdict.verified.time.as_deref().filter(|_| dated.certified.is_none() || dated.anchor.is_some());
+    let (own, other) = (own.and_then(|time| time.parse().ok()), earliest(confirmed(dated), dated.anchor.as_ref()));
+    own.and_then(|own| doubt(own, other)).map_or(Ok(()), |doubt| out.line(&format!("! {doubt}")))
+}
+
+/// The earliest time from a clock other than the owner's.
+pub(super) fn earliest(confirmed: Option<Timestamp>, anchor: Option<&AnchorVerdict>) -> Option<Timestamp> {
+    confirmed.into_iter().chain(anchor.and_then(|anchor| anchor.time.parse().ok())).min()
 }
 
 /// Whoever wrote the policy has chosen the name of a cosigner, so its key is added.

@@ -28,6 +28,10 @@ impl Ui<'_> {
             None => own_name(),
         };
         let by_hand = format!("wizefs join {invitation} --as {name}");
+        if invitation.is_for_shard {
+            let error = Error::new(Kind::Usage, "this invitation is for a shard, which keeps its own history");
+            return Err(error.hint(by_hand));
+        }
         self.may_join().map_err(|error| error.hint(by_hand))?;
         let joining = Joining { name, listen: peer::listen_for(Some(&invitation.address)), again: false };
         let host = peer::greet(self.node.root(), &invitation, &joining).await?;
@@ -44,6 +48,7 @@ impl Ui<'_> {
         if !self.node.bucket_names().is_empty() {
             return Err(Error::new(Kind::ConfigChange, "this machine has buckets of its own"));
         }
+        peer::expect_no_anchors(self.node.ledger())?;
         // The manager would end the other process together with this one.
         if std::env::var_os("NOTIFY_SOCKET").is_some() {
             return Err(Error::new(Kind::Unsupported, "this node was started by a service manager"));

@@ -8,10 +8,8 @@ use crate::node::cluster::Cluster;
 use crate::node::errors;
 use std::collections::BTreeSet;
 use wizefs_ledger::store::Direction;
-use wizefs_ledger::{Body, Draft, Envelope, Logged, Pair, Standing, Statement, StoredValue, TxId};
+use wizefs_ledger::{Body, Draft, Logged, Pair, Standing, Statement, StoredValue, TxId};
 
-/// The most entries that are read to count the changes among them.
-const MAX_READ: u64 = 1000;
 /// The longest name in the key of a statement. A package with a longer one is invalid.
 const MAX_NAME: usize = 64;
 
@@ -22,14 +20,6 @@ pub(super) struct Last {
     pub(super) size: u64,
     /// When it was recorded.
     pub(super) time_us: u64,
-}
-
-/// The changes that a witness has not confirmed.
-#[derive(Debug, Clone, Copy, Default)]
-pub(super) struct Changes {
-    pub(super) count: u64,
-    /// The time of the first one.
-    pub(super) since_us: u64,
 }
 
 /// A statement, with the name of its witness and the size of the log that it confirms.
@@ -50,16 +40,6 @@ fn prefix(name: &str) -> Vec<u8> {
 
 fn key(name: &str, size: u64) -> Vec<u8> {
     [&prefix(name)[..], &size.to_be_bytes()].concat()
-}
-
-/// Rewards, skips and statements of witnesses are no changes, or a node would never stop asking.
-fn is_change(logged: &Logged) -> bool {
-    let Some(transaction) = &logged.transaction else { return true };
-    match transaction.body() {
-        Some(body) if body.is_skip() => false,
-        Some(Body::KeyValue(pair)) => !pair.key.starts_with(TIME_KEY),
-        _ => !matches!(transaction.envelope, Envelope::Coinbase(_)),
-    }
 }
 
 impl Witnesses<'_> {
@@ -161,25 +141,6 @@ impl Witnesses<'_> {
             from = size;
         }
         Ok(found)
-    }
-
-    /// The changes after a log of this size. Far behind it, every entry but the rewards counts.
-    pub(super) fn changes_since(&self, size: u64) -> Result<Changes> {
-        let ledger = self.node.ledger();
-        let tip = ledger.tip().header;
-        let read_until = tip.log_size.min(size.saturating_add(MAX_READ));
-        let mut changes = Changes::default();
-        for index in (size..read_until).rev() {
-            if let Some(logged) = ledger.transaction_at(index).map_err(errors::ledger)?.filter(is_change) {
-                changes = Changes { count: changes.count + 1, since_us: logged.time_us };
-            }
-        }
-        if read_until < tip.log_size {
-            let height =
-                ledger.block_of(read_until - 1).map_err(errors::ledger)?.map_or(0, |block| block.header.height);
-            changes.count += (tip.log_size - read_until).saturating_sub(tip.height - height);
-        }
-        Ok(changes)
     }
 
     /// Record a statement, unless this witness has one for this size. Without a majority of the nodes it is given up, because

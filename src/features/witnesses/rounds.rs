@@ -2,13 +2,11 @@
 
 use super::Witnesses;
 use super::ask::{Failure, at_once};
-use super::records::Changes;
 use crate::api;
 use crate::config::file::{self, Witness};
 use crate::error::{Error, Kind, Result};
-use crate::http::blocking;
-use crate::node::{Node, Role};
-use std::sync::Arc;
+use crate::node::Role;
+use crate::node::chain::changes::{Changes, changes_since};
 use std::time::Duration;
 use wizefs_ledger::Space;
 
@@ -17,8 +15,6 @@ const MINUTE_US: u64 = 60_000_000;
 const RENEWAL_US: u64 = 90 * 24 * 60 * MINUTE_US;
 /// The pause after failures doubles up to this.
 const MAX_BACKOFF_US: u64 = 60 * MINUTE_US;
-/// How often a node looks whether a witness is due.
-const TICK: Duration = Duration::from_secs(5);
 const TIMEOUT: Duration = Duration::from_secs(15);
 /// The timeout of the round when the node stops.
 const LAST_TIMEOUT: Duration = Duration::from_secs(4);
@@ -75,10 +71,16 @@ impl Witnesses<'_> {
         let mut chosen = Vec::new();
         for witness in all {
             let last = self.last_statement(&witness.name)?.unwrap_or_default();
-            let (changes, failure) = (self.changes_since(last.size)?, self.contact(&witness.name)?.failure);
+            let (changes, failure) =
+                (changes_since(self.node.ledger(), last.size)?, self.contact(&witness.name)?.failure);
             chosen.extend(is_chosen(every, last.time_us, changes, failure.as_ref()).then_some(witness));
         }
         self.ask_all(&chosen, timeout)
+    }
+
+    /// Ask the witnesses that are due.
+    pub(crate) fn due_round(&self) -> Result<()> {
+        self.round(TIMEOUT, |every, last_us, changes, failure| is_due(api::now_us(), every, last_us, changes, failure))
     }
 
     /// Have the last changes confirmed before a node ends.
@@ -90,21 +92,6 @@ impl Witnesses<'_> {
             && let Err(error) = self.round(LAST_TIMEOUT, has_changes)
         {
             tracing::warn!(%error, "the witnesses were not asked");
-        }
-    }
-}
-
-/// Ask the witnesses when they are due, until the node stops.
-pub(crate) async fn ask_until_stopped(node: Arc<Node>) {
-    let mut stopping = node.stopping();
-    while tokio::time::timeout(TICK, stopping.wait_for(|is_stopping| *is_stopping)).await.is_err() {
-        let node = Arc::clone(&node);
-        let due = |every, last_us, changes, failure: Option<&Failure>| {
-            is_due(api::now_us(), every, last_us, changes, failure)
-        };
-        if let Err(error) = blocking(move || Witnesses::of(&node).round(TIMEOUT, due)).await {
-            // `status` reports this too, and it would fill the log.
-            tracing::debug!(%error, "the witnesses were not asked");
         }
     }
 }

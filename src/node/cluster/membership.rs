@@ -6,7 +6,7 @@ use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::errors;
 use crate::node::stake::Requests;
-use crate::peer::{self, Admitted, Asking, Undelivered};
+use crate::peer::{self, Admitted, Asking, Guest, Invitations, Undelivered};
 use std::net::{Ipv4Addr, SocketAddr};
 use wizefs_ledger::stake::Request;
 use wizefs_ledger::{
@@ -17,11 +17,11 @@ use wizefs_ledger::{
 const TRIES: usize = 5;
 
 impl Cluster<'_> {
-    /// Invite a machine. From then on, the port for other nodes is open.
+    /// Invite a machine or a shard. From then on, the port for other nodes is open.
     ///
     /// # Errors
     /// [`Kind::PortTaken`]; [`Kind::Refused`] on a node that left, or never gets a vote.
-    pub(crate) async fn invite(&self, request: &api::InviteRequest) -> Result<api::Invited> {
+    pub(crate) async fn invite(&self, request: &api::InviteRequest, guest: Guest) -> Result<api::Invited> {
         if self.node.ledger.standing() == Standing::Gone {
             return Err(Error::new(Kind::Refused, "this node has left the chain: another one has to invite"));
         }
@@ -60,10 +60,15 @@ impl Cluster<'_> {
             if is_given {
                 Cluster::of(&node).links().add_name(&keys.public(), &address)?;
             }
-            node.cluster.invitations.make(&node.ledger, &keys, address, wallet)
+            node.cluster.invitations.make(&node.ledger, &keys, address, (guest, wallet))
         });
         let until = jiff::Timestamp::now() + peer::GOOD_FOR;
         Ok(api::Invited { v: api::V, invitation: invitation.await?.to_string(), until: until.to_string() })
+    }
+
+    /// Get the invitations that this node has made.
+    pub(crate) fn invitations(&self) -> &Invitations {
+        &self.state.invitations
     }
 
     /// Remember where a node can be reached, and try to reach it there. The other nodes learn it from this one.
@@ -108,7 +113,7 @@ impl Cluster<'_> {
         // A machine that is already on the chain did not receive the last answer, so its invitation is not checked
         // again.
         if !nodes.list.iter().any(|node| node.peer_key == *key) {
-            self.state.invitations.admit(&self.node.ledger, &asking.secret, key)?;
+            self.state.invitations.admit(&self.node.ledger, Guest::Node, &asking.secret, key)?;
             if nodes.list.iter().any(|node| node.wallet.to_string() == asking.wallet) {
                 let error =
                     Error::new(Kind::Refused, "another node has the same wallet: this root is a copy of that one's");

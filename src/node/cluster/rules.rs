@@ -1,7 +1,7 @@
 //! The rules of the chain: the master raises them once every node has a program that knows them.
 
 use super::{Cluster, beside};
-use crate::error::{Error, Kind, Result};
+use crate::error::{Error, Kind, Result, listed};
 use crate::node::Node;
 use crate::peer::Asking;
 use std::sync::Weak;
@@ -28,6 +28,36 @@ pub(super) async fn raise_when_known(node: Weak<Node>) {
         {
             tracing::warn!(%error, "cannot raise the rules of the chain yet");
         }
+    }
+}
+
+impl Cluster<'_> {
+    /// Refuse `what` while several machines do not have the rules of this program.
+    ///
+    /// # Errors
+    /// [`Kind::Unsupported`] names those with an older program; [`Kind::Busy`] while the rules are being raised.
+    pub(crate) fn expect_rules(&self, what: &str) -> Result<()> {
+        if self.node.ledger.nodes().is_none_or(|nodes| nodes.rules >= RULES || nodes.list.len() == 1) {
+            return Ok(());
+        }
+        let old = self.others().into_iter().filter(|other| self.links().rules_of(other.number) < RULES);
+        let old: Vec<String> = old.map(|other| other.name.to_string()).collect();
+        Err(match old.is_empty() {
+            true => Error::new(Kind::Busy, format!("the chain is about to get the rules for {what}"))
+                .hint("try again in a moment"),
+            false => Error::new(Kind::Unsupported, format!("{what} needs a newer wizefs on {}", listed(&old)))
+                .hint("update wizefs there, and start it"),
+        })
+    }
+
+    /// Give a chain of one machine the rules of this program. An earlier program cannot open it afterwards.
+    pub(crate) fn raise_own_rules(&self) -> Result<()> {
+        let raise = |nodes: &mut Nodes| {
+            let is_due = nodes.rules < RULES && nodes.list.len() == 1;
+            nodes.rules = if is_due { RULES } else { nodes.rules };
+            Ok(is_due)
+        };
+        self.change_nodes(raise).map(drop)
     }
 }
 

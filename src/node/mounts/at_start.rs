@@ -269,7 +269,17 @@ impl<'n> AtStart<'n> {
             status,
         };
         let buckets = buckets.into_iter().map(with_versions).collect();
-        Ok(api::StatusReply { v, node, ledger, buckets, nodes, requests, not_recording, witnesses: Vec::new() })
+        Ok(api::StatusReply {
+            v,
+            node,
+            ledger,
+            buckets,
+            nodes,
+            requests,
+            not_recording,
+            witnesses: Vec::new(),
+            shard: None,
+        })
     }
 
     /// The buckets of the node, with what it does not record.

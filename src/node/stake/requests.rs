@@ -8,6 +8,7 @@ use crate::node::cluster::{Cluster, PATIENCE, SHORT_PATIENCE};
 use crate::node::copies::Copies;
 use crate::node::{Node, errors};
 use std::time::{Duration, Instant};
+use wizefs_ledger::shard::{ShardOp, ShardStatement};
 use wizefs_ledger::stake::{Action, OpenRequest, Request, StakeOp};
 use wizefs_ledger::{NodeRecord, Nodes, Role, Statement};
 
@@ -224,6 +225,12 @@ impl<'a> Requests<'a> {
                 let wanted = pair.value.as_ref().map(|value| &value.0);
                 ledger.value(&pair.key).map(|found| found.as_ref().map(|found| &found.value) == wanted)
             }
+            Request::Shard(ShardStatement { name, op, .. }) => ledger.shard(name).map(|found| match (op, found) {
+                (ShardOp::Admit(new), Some(shard)) => {
+                    shard.admission == *new && shard.ended.is_none() && (shard.may_restart || shard.size == 0)
+                }
+                (_, shard) => shard.is_some_and(|shard| shard.ended.is_some()),
+            }),
             _ => Ok(false),
         };
         has_effect.map_err(errors::ledger)

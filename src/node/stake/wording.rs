@@ -3,6 +3,7 @@
 use crate::error::Result;
 use crate::node::errors;
 use crate::terminal::size;
+use wizefs_ledger::shard::{ShardOp, ShardStatement};
 use wizefs_ledger::stake::{Request, StakeOp};
 use wizefs_ledger::{Ledger, NodeRecord, Nodes, Role};
 
@@ -12,6 +13,7 @@ pub(super) fn kind_of(request: &Request, nodes: &Nodes) -> &'static str {
         Request::Hand { .. } => "hand",
         Request::Stake(_) => "allowance",
         Request::Value(_) => "value",
+        Request::Shard(_) => "shard",
         _ => "nodes",
     }
 }
@@ -30,6 +32,12 @@ pub(super) fn text_of(request: &Request, nodes: &Nodes, ledger: &Ledger) -> Resu
             Some(value) => format!("set the key {} to {}", quoted(&pair.key), quoted(&value.0)),
             None => format!("remove the key {}", quoted(&pair.key)),
         },
+        Request::Shard(ShardStatement { name, op: ShardOp::Admit(new), .. }) => {
+            let known = ledger.shard(name).map_err(errors::ledger)?.filter(|known| known.size > 0);
+            let again = if known.is_some() { " again, and let it begin another history" } else { "" };
+            format!("admit the shard {name}{again}, with the key {} and the wallet {}", new.key, new.wallet)
+        }
+        Request::Shard(ShardStatement { name, .. }) => format!("end the shard {name}"),
         _ => "something that this program does not know".to_owned(),
     })
 }

@@ -1,0 +1,104 @@
+//! Moves the proofs of a shard to an anchored checkpoint, which then carries the proof of its anchor.
+
+use super::Shards;
+use super::anchors::Goal;
+use super::uplink::{TIMEOUT, Uplink};
+use crate::error::{Error, Kind, Result};
+use crate::node::cluster::Cluster;
+use crate::node::errors;
+use crate::proof_check::dated_part;
+use std::time::Instant;
+use wizefs_ledger::shard::ProvenAnchor;
+use wizefs_ledger::stake::StakeKey;
+use wizefs_ledger::{Checkpoint, ConsistencyFile, ProofFile};
+
+fn size_of(note: &str) -> Result<u64> {
+    Ok(Checkpoint::unchecked(note).map_err(|e| Error::new(Kind::LedgerDamaged, e.to_string()))?.size)
+}
+
+fn warning(error: &Error) -> String {
+    format!("this proof has no anchor, so the policy of the main chain refuses it: {error}")
+}
+
+impl Shards<'_> {
+    /// Add an anchor to a proof and its state proof, or to one alone. They have one checkpoint. With `newest`, no earlier checkpoint is
+    /// taken while the main chain answers. If there is no anchor, they stay as they are, and this returns a warning.
+    ///
+    /// # Errors
+    /// The ledger cannot be read.
+    pub(crate) fn anchor_proofs<'t>(
+        &self,
+        texts: impl IntoIterator<Item = &'t mut String>,
+        newest: bool,
+    ) -> Result<Option<String>> {
+        let Some(uplink) = Uplink::of(*self)? else { return Ok(None) };
+        let texts: Vec<_> = texts.into_iter().filter_map(|text| Some((dated_part(text)?, text))).collect();
+        let Some((last, _)) = texts.iter().max_by_key(|(dated, _)| dated.index) else { return Ok(None) };
+        let (needed, own) = (last.index + 1, size_of(&last.checkpoint)?);
+        let note = match uplink.anchored_note(needed, own, newest) {
+            Ok(note) => note,
+            Err(error) => return Ok(Some(warning(&error))),
+        };
+        let size = size_of(&note)?;
+        for (dated, text) in texts {
+            let start = text.strip_suffix(&dated.to_text()).map(str::len);
+            let start = start.ok_or_else(|| Error::new(Kind::Internal, "a proof does not end with its checkpoint"))?;
+            let path = self.node.ledger().inclusion_proof(dated.index, size).map_err(errors::ledger)?.path;
+            text.replace_range(start.., &ProofFile { path, checkpoint: note.clone(), ..dated }.to_text());
+        }
+        Ok(None)
+    }
+
+    /// As [`Shards::anchor_proofs`], for the proof that this log has only grown.
+    pub(crate) fn anchor_growth(&self, text: &mut String) -> Result<Option<String>> {
+        let (Some(uplink), Ok(growth)) = (Uplink::of(*self)?, ConsistencyFile::parse(text)) else { return Ok(None) };
+        let own = size_of(&growth.checkpoint)?;
+        let checkpoint = match uplink.anchored_note(own, own, true) {
+            Ok(note) => note,
+            Err(error) => return Ok(Some(warning(&error))),
+        };
+        let path =
+            self.node.ledger().consistency_proof(growth.old, size_of(&checkpoint)?).map_err(errors::ledger)?.path;
+        *text = ConsistencyFile { path, checkpoint, ..growth }.to_text();
+        Ok(None)
+    }
+}
+
+impl Uplink<'_> {
+    /// A signed checkpoint with its anchor. It has `needed` entries or more. `own` is the size that the proof has without an anchor.
+    fn anchored_note(&self, needed: u64, own: u64, newest: bool) -> Result<String> {
+        let until = Instant::now() + TIMEOUT;
+        let first = self.first_anchor(if newest { own } else { needed }, until).or_else(|error| {
+            let last = self.stored(self.contact()?.last.unwrap_or_default().size.max(needed))?;
+            last.map(|(anchor, _)| anchor).ok_or(error)
+        })?;
+        let note = self.note_of(&first)?;
+        // The shard's own stake key refuses a checkpoint from before its switch.
+        if self.node.ledger().is_staked() && !StakeKey::is_claimed_in(&note) {
+            return self.note_of(&self.first_anchor(own, until)?);
+        }
+        Ok(note)
+    }
+
+    fn note_of(&self, anchor: &ProvenAnchor) -> Result<String> {
+        let note = self.node.ledger().note_at(anchor.checkpoint.size).map_err(errors::ledger)?;
+        let note =
+            note.ok_or_else(|| Error::new(Kind::Failed, "no block ends where the main chain has anchored this log"))?;
+        Ok(Cluster::of(self.node).cosigned(&note) + &anchor.to_line())
+    }
+
+    /// The first anchor with at least this size. It is made if there is none. If the main chain is away, a later one will do.
+    fn first_anchor(&self, size: u64, until: Instant) -> Result<ProvenAnchor> {
+        if self.stored(size)?.is_none() {
+            self.anchor(Goal { is_met: &|anchored| Ok(anchored >= size), may_restart: false, until })?;
+        }
+        let stored = match self.stored(size)? {
+            Some((anchor, previous)) if previous < size => return Ok(anchor),
+            stored => stored.map(|(anchor, _)| anchor),
+        };
+        // Another machine of this shard has offered it, or the main chain has a new key.
+        let restarts = self.contact()?.last.unwrap_or_default().restarts;
+        let restarts = stored.as_ref().map_or(restarts, |anchor| anchor.restarts);
+        self.exchange(until, |session| self.fetch(session, restarts, size)).or_else(|error| stored.ok_or(error))
+    }
+}

@@ -1,0 +1,94 @@
+//! Routes for shards: `/v1/shards` on both sides, and `/v1/main` on a shard.
+
+use super::{MainChain, Shards, name_of};
+use crate::api;
+use crate::error::Result;
+use crate::http::auth::InPerson;
+use crate::http::body::Sent;
+use crate::http::openapi::{Changes, Routes, about};
+use crate::http::{answer, blocking, segment};
+use crate::node::Node;
+use crate::node::cluster::Cluster;
+use crate::peer::Guest;
+use axum::Json;
+use axum::extract::State;
+use axum::http::Uri;
+use axum::response::Response;
+use std::sync::Arc;
+
+pub(crate) fn routes() -> Routes {
+    let inviting = about("Invite another history to be a shard").body::<api::InviteRequest>().reply::<api::Invited>();
+    let joining = about("Become a shard of the inviting chain").body::<api::JoinMain>().reply::<api::ShardStatus>();
+    let showing = about("Name buckets in the list of shards").body::<api::ShowBuckets>().reply::<api::ShardList>();
+    let drafting = about("Prepare a transfer on the main chain").body::<api::TransferRequest>();
+    let paying = about("Hand a signed transfer to the main chain").body::<api::TransferBytes>().reply::<api::Sent>();
+    let ending = |summary| about(summary).reply::<api::LeftShard>();
+    Routes::new()
+        .get("/v1/shards", list, about("The shards of the main chain, or of this one").reply::<api::ShardList>())
+        .post("/v1/shards", Changes::NoBucket, invite, inviting)
+        .delete("/v1/shards/{name}", Changes::NoBucket, remove, ending("End the anchoring of a shard of this chain"))
+        .get(
+            "/v1/main/policy",
+            policy,
+            about("The key that checks the proofs of all shards").reply::<api::NodePolicy>(),
+        )
+        .put("/v1/main", Changes::NoBucket, join, joining)
+        .delete("/v1/main", Changes::NoBucket, leave, ending("End the anchoring of this chain"))
+        .post("/v1/main/anchor", Changes::NoBucket, sync, about("Anchor all that is final").reply::<api::ShardStatus>())
+        .put("/v1/main/buckets", Changes::NoBucket, show, showing)
+        .get(
+            "/v1/main/wallets",
+            wallets,
+            about("The wallets, with their coins on the main chain").reply::<api::Wallets>(),
+        )
+        .post("/v1/main/transfers/draft", Changes::NoBucket, draft, drafting.reply::<api::TransferBytes>())
+        .post("/v1/main/transfers", Changes::NoBucket, transfer, paying)
+}
+
+type Shared = State<Arc<Node>>;
+
+async fn list(State(node): Shared) -> Response {
+    answer(move || Shards::of(&node).list()).await
+}
+
+async fn policy(State(node): Shared) -> Response {
+    answer(move || Shards::of(&node).policy()).await
+}
+
+async fn invite(State(node): Shared, sent: Sent) -> Result<Json<api::Invited>> {
+    let (request, main) = (sent.json::<api::InviteRequest>()?, Arc::clone(&node));
+    blocking(move || MainChain::of(&main).expect_fit()).await?;
+    Cluster::of(&node).invite(&request, Guest::Shard).await.map(Json)
+}
+
+async fn remove(State(node): Shared, uri: Uri) -> Response {
+    answer(move || MainChain::of(&node).remove(&name_of(&String::from_utf8_lossy(&segment(&uri, 2)))?)).await
+}
+
+async fn join(State(node): Shared, _: InPerson, sent: Sent) -> Response {
+    answer(move || Shards::of(&node).join(&sent.json()?)).await
+}
+
+async fn leave(State(node): Shared, _: InPerson) -> Response {
+    answer(move || Shards::of(&node).leave()).await
+}
+
+async fn sync(State(node): Shared) -> Response {
+    answer(move || Shards::of(&node).sync()).await
+}
+
+async fn show(State(node): Shared, sent: Sent) -> Response {
+    answer(move || Shards::of(&node).show(&sent.json()?)).await
+}
+
+async fn wallets(State(node): Shared) -> Response {
+    answer(move || Shards::of(&node).wallets()).await
+}
+
+async fn draft(State(node): Shared, sent: Sent) -> Response {
+    answer(move || Shards::of(&node).draft(sent.json()?)).await
+}
+
+async fn transfer(State(node): Shared, sent: Sent) -> Response {
+    answer(move || Shards::of(&node).transfer(sent.json()?)).await
+}

@@ -1,0 +1,236 @@
+//! The way from a shard to its main chain. No node of that chain is believed: each answer that counts has a proof.
+
+use super::wire::{About, Peer, Position, Proven, ProvenList, Question, Reply, route_of};
+use super::{Shards, State, listing, name_of};
+use crate::api;
+use crate::error::{Error, Kind, Result};
+use crate::name::escape;
+use crate::node::{Node, errors};
+use crate::peer::{Call, Expected};
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use std::sync::atomic::Ordering;
+use std::time::{Duration, Instant};
+use wizefs_ledger::shard::ShardStatement;
+use wizefs_ledger::stake::{StakeKey, records};
+use wizefs_ledger::{Body, Label, Policy, ProofFile, Standing, Transaction, Trust};
+
+/// How long a command waits for the main chain.
+pub(super) const TIMEOUT: Duration = Duration::from_secs(10);
+/// How long one of several nodes may take, until the next one is asked.
+const NODE_TIMEOUT: Duration = Duration::from_secs(3);
+/// The most addresses that are taken from one answer.
+pub(super) const MAX_PEERS: usize = 16;
+/// The longest proof of a statement, in bytes.
+const MAX_PROOF: usize = 256 << 10;
+
+/// The value on the chain of a shard that names its main chain.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Membership {
+    /// The name of the shard.
+    pub(super) name: String,
+    /// The name of the inviting node. Users know the main chain by it.
+    pub(super) host: String,
+    /// The key that checks the proofs of the main chain.
+    pub(super) key: String,
+    pub(super) peers: Vec<Peer>,
+}
+
+/// What this machine has learned of the main chain. It is no part of the log, because each anchor would then cause the next.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Contact {
+    /// The stake key, if the main chain has switched to stake after this one had joined.
+    pub(super) key: Option<String>,
+    pub(super) peers: Vec<Peer>,
+    /// The newest anchor.
+    pub(super) last: Option<LastAnchor>,
+    /// Why the last attempt to anchor has failed.
+    pub(super) problem: Option<api::ErrorFields>,
+}
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct LastAnchor {
+    pub(super) restarts: u32,
+    pub(super) size: u64,
+    pub(super) time_us: u64,
+}
+
+/// This chain as a shard.
+pub(super) struct Uplink<'a> {
+    pub(super) node: &'a Node,
+    pub(super) state: &'a State,
+    pub(super) name: Label,
+    pub(super) host: String,
+    /// The name of the main chain's log.
+    pub(super) origin: String,
+    pub(super) key: String,
+    peers: Vec<Peer>,
+}
+
+/// A connection with one node of the main chain.
+pub(super) struct Session {
+    call: Call,
+    route: String,
+    host: String,
+    about: Option<About>,
+}
+
+/// An error of the main chain as one of this node. All that may pass by waiting is [`Kind::NotFinal`].
+pub(super) fn passed_on(host: &str, error: &Error) -> Error {
+    let (message, hint) = (escape(&error.message), error.hint.as_deref().map(escape));
+    match error.kind {
+        Kind::Refused | Kind::Unauthorised | Kind::Usage | Kind::Spent | Kind::Unsupported => {
+            Error { message: format!("{host} refuses: {message}"), hint, ..Error::new(error.kind, "") }
+        }
+        _ => Error::new(Kind::NotFinal, format!("the main chain of {host} is away: {message}")).hint("try again later"),
+    }
+}
+
+/// The name of the log that has this key.
+pub(super) fn origin_in(key: &str) -> &str {
+    key.split('+').next().unwrap_or_default()
+}
+
+impl Session {
+    pub(super) fn ask<T: DeserializeOwned>(&mut self, question: &Question) -> Result<T> {
+        let reply = self.call.ask::<Reply<T>>(&self.route, question).map_err(|error| passed_on(&self.host, &error))?;
+        self.about = Some(reply.about);
+        Ok(reply.answer)
+    }
+
+    pub(super) fn position(&mut self) -> Result<Position> {
+        self.ask(&Question::Position)
+    }
+
+    pub(super) fn state(&mut self, statement: &ShardStatement) -> Result<Proven> {
+        self.ask(&Question::State { statement: STANDARD.encode(statement.to_bytes()) })
+    }
+}
+
+impl<'a> Uplink<'a> {
+    /// What the chain says about its main chain. A machine that has left the chain speaks for it no more.
+    pub(super) fn membership(node: &Node) -> Result<Option<Membership>> {
+        let stored = node.ledger().value(records::MAIN).map_err(errors::ledger)?;
+        let stored = stored.filter(|_| node.ledger().standing() != Standing::Gone);
+        Ok(stored.and_then(|stored| serde_json::from_slice(&stored.value).ok()))
+    }
+
+    /// `None` unless this chain is a shard.
+    pub(super) fn of(shards: Shards<'a>) -> Result<Option<Uplink<'a>>> {
+        let Some(Membership { name, host, key, peers }) = Uplink::membership(shards.node)? else { return Ok(None) };
+        let (Shards { node, state }, origin) = (shards, origin_in(&key).to_owned());
+        let mut uplink = Uplink { node, state, name: name_of(&name)?, host, origin, key, peers };
+        let contact = uplink.contact()?;
+        let learned: Vec<Peer> = contact.peers.into_iter().filter(|peer| !uplink.peers.contains(peer)).collect();
+        uplink.peers.extend(learned);
+        uplink.key = contact.key.unwrap_or(uplink.key);
+        Ok(Some(uplink))
+    }
+
+    /// The key of a private row about this main chain.
+    pub(super) fn row(&self, kind: &str, rest: &[u8]) -> Vec<u8> {
+        [format!("main/{}/{kind}/", self.origin).as_bytes(), rest].concat()
+    }
+
+    pub(super) fn contact(&self) -> Result<Contact> {
+        let row = self.node.ledger().local(&self.row("contact", &[])).map_err(errors::ledger)?;
+        Ok(row.and_then(|text| serde_json::from_slice(&text).ok()).unwrap_or_default())
+    }
+
+    pub(super) fn note(&self, change: impl FnOnce(&mut Contact)) -> Result<()> {
+        let _noting = self.state.noting.lock();
+        let before = self.contact()?;
+        let mut contact = before.clone();
+        change(&mut contact);
+        if contact == before {
+            return Ok(());
+        }
+        let row = (self.row("contact", &[]), serde_json::to_vec(&contact).ok());
+        self.node.ledger().write_local(&[row]).map_err(errors::ledger)
+    }
+
+    /// Do `work` with one node after the other, until it succeeds. A refusal says more than a node that is away.
+    pub(super) fn exchange<T>(&self, until: Instant, mut work: impl FnMut(&mut Session) -> Result<T>) -> Result<T> {
+        let (first, count) = (self.state.first_peer.load(Ordering::Relaxed), self.peers.len());
+        let mut failure: Option<Error> = None;
+        for turn in (0..count).take_while(|_| Instant::now() < until) {
+            let at = (first + turn) % count;
+            let limit = if turn + 1 == count { until } else { until.min(Instant::now() + NODE_TIMEOUT) };
+            let done = self.open(&self.peers[at], limit).and_then(|mut it| Ok((work(&mut it)?, it.about)));
+            self.state.first_peer.store(at + usize::from(done.is_err()), Ordering::Relaxed);
+            match done {
+                Ok((value, about)) => {
+                    about.into_iter().for_each(|about| self.learn(about));
+                    return Ok(value);
+                }
+                Err(error) => failure = failure.filter(|first| first.kind != Kind::NotFinal).or(Some(error)),
+            }
+        }
+        Err(failure.unwrap_or_else(|| passed_on(&self.host, &Error::new(Kind::Unreachable, "no node has answered"))))
+    }
+
+    fn open(&self, peer: &Peer, until: Instant) -> Result<Session> {
+        let expected = Expected::Key(api::unhex(&peer.key).unwrap_or_default());
+        let call = Call::open(&peer.address, self.node.ledger().link_key(), expected, until);
+        let call = call.map_err(|error| passed_on(&self.host, &error))?;
+        Ok(Session { call, route: route_of(self.name.as_str()), host: self.host.clone(), about: None })
+    }
+
+    /// Keep the addresses of the other nodes. A stake key replaces only the key of the log, which each member has anyway.
+    fn learn(&self, About { key, mut peers }: About) {
+        let is_switch =
+            StakeKey::parse(&self.key).is_none() && StakeKey::parse(&key).is_some() && origin_in(&key) == self.origin;
+        peers.truncate(MAX_PEERS);
+        let noted = self.note(|contact| {
+            // An answer does not name the node that gives it.
+            contact.peers.retain(|old| peers.iter().all(|new| new.key != old.key));
+            contact.peers.splice(0..0, peers);
+            contact.peers.sort_by_key(|peer| peer.key.clone());
+            contact.peers.truncate(2 * MAX_PEERS);
+            contact.key = contact.key.take().or(is_switch.then_some(key));
+        });
+        if let Err(error) = noted {
+            tracing::debug!(%error, "the addresses of the main chain are not noted");
+        }
+    }
+
+    /// Whether the main chain has signed this checkpoint.
+    pub(super) fn trusts(&self, note: &str) -> bool {
+        Policy::of_key(&self.key).is_some_and(|policy| matches!(policy.judge(note), Ok(Trust::Trusted(_))))
+    }
+
+    pub(super) fn unproven(&self) -> Error {
+        let error =
+            Error::new(Kind::Untrusted, format!("the answer of {} has no valid proof of its main chain", self.host));
+        error.hint(format!("on {}: wizefs invite --shard, if that chain has a new key. Run its line here", self.host))
+    }
+
+    /// The transaction that a proof shows in the log of the main chain.
+    pub(super) fn proven(&self, text: &str) -> Result<Transaction> {
+        let proof =
+            ProofFile::parse(text).ok().filter(|proof| text.len() <= MAX_PROOF && self.trusts(&proof.checkpoint));
+        Ok(proof.and_then(|proof| proof.check().ok()).ok_or_else(|| self.unproven())?.transaction)
+    }
+
+    /// Have the main chain record a statement, and check that it has.
+    pub(super) fn state_proven(&self, session: &mut Session, statement: &ShardStatement) -> Result<()> {
+        let stated = self.proven(&session.state(statement)?.proof)?.body().and_then(Body::shard);
+        if stated.as_ref() == Some(statement) { Ok(()) } else { Err(self.unproven()) }
+    }
+
+    /// The shards of the main chain. The node that answers can leave some out, or show an earlier state.
+    pub(super) fn list(&self) -> Result<Vec<api::ShardLine>> {
+        let logged = self.exchange(Instant::now() + TIMEOUT, |session| {
+            let ProvenList { checkpoint, proofs } = session.ask(&Question::List)?;
+            let logged = |text: String| {
+                let proof = ProofFile::parse(&(text + &checkpoint)).ok()?;
+                Some((proof.index, proof.check().ok()?.transaction))
+            };
+            let all = proofs.into_iter().map(logged).collect::<Option<Vec<_>>>();
+            all.filter(|_| self.trusts(&checkpoint)).ok_or_else(|| self.unproven())
+        })?;
+        Ok(listing::lines(logged))
+    }
+}

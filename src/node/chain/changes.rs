@@ -1,0 +1,54 @@
+//! Counts the changes at the end of the log, which a witness or a main chain has not confirmed yet.
+
+use crate::api::TIME_KEY;
+use crate::error::Result;
+use crate::node::errors;
+use wizefs_ledger::{Body, Envelope, Ledger, Logged};
+
+/// The most entries that are read to count the changes among them.
+const MAX_READ: u64 = 1000;
+
+/// Some changes in the log.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct Changes {
+    pub(crate) count: u64,
+    /// The time of the first one.
+    pub(crate) since_us: u64,
+}
+
+/// Rewards, skips and statements of witnesses are no changes, or a node would never stop asking.
+fn is_change(logged: &Logged) -> bool {
+    let Some(transaction) = &logged.transaction else { return true };
+    match transaction.body() {
+        Some(body) if body.is_skip() => false,
+        Some(Body::KeyValue(pair)) => !pair.key.starts_with(TIME_KEY),
+        _ => !matches!(transaction.envelope, Envelope::Coinbase(_)),
+    }
+}
+
+/// The changes after a log of this size. Far behind it, every entry but the rewards counts.
+pub(crate) fn changes_since(ledger: &Ledger, size: u64) -> Result<Changes> {
+    let tip = ledger.tip().header;
+    let read_until = tip.log_size.min(size.saturating_add(MAX_READ));
+    let mut changes = Changes::default();
+    for index in (size..read_until).rev() {
+        if let Some(logged) = ledger.transaction_at(index).map_err(errors::ledger)?.filter(is_change) {
+            changes = Changes { count: changes.count + 1, since_us: logged.time_us };
+        }
+    }
+    if read_until < tip.log_size {
+        let height = ledger.block_of(read_until - 1).map_err(errors::ledger)?.map_or(0, |block| block.header.height);
+        changes.count += (tip.log_size - read_until).saturating_sub(tip.height - height);
+    }
+    Ok(changes)
+}
+
+/// The time of the first change after a log of this size. It reads no further.
+pub(crate) fn first_change_since(ledger: &Ledger, size: u64) -> Result<Option<u64>> {
+    for index in size..ledger.size() {
+        if let Some(logged) = ledger.transaction_at(index).map_err(errors::ledger)?.filter(is_change) {
+            return Ok(Some(logged.time_us));
+        }
+    }
+    Ok(None)
+}
