@@ -29,6 +29,12 @@ compare_stake() {
     WIZEFS_LOAD_SECONDS=1 WIZEFS_LOAD_ROUNDS=1 WIZEFS_PAUSE_SECONDS=1 WIZEFS_IDLE_SECONDS=1 benches/cluster/run.py "$wizefs" stake
 }
 
+compare_shards() {
+    { has wrk && has etcd; } || tool_is_missing "wrk and etcd are missing (apt-get install wrk etcd-server)"
+    build
+    WIZEFS_CHANGES=400 WIZEFS_TRANSACTIONS=2000 benches/cluster/run.py "$wizefs" shards
+}
+
 prepare test
 step "benchmark, a quick round" cargo bench --locked --bench against_native -- --quick
 step "benchmark of recording, a quick round" cargo bench --locked --bench recording -- --files 2000
@@ -41,4 +47,6 @@ step "REST beside nginx, a quick round" load_quickly
 step "versions beside restic and borg, a quick round" compare_versions
 step "packages beside bagit-python, a quick round" compare_packages
 step "stake beside Raft and etcd, a quick round" compare_stake
+step "shards beside a node alone, a quick round" compare_shards
+step "scripted shards, a quick round" cargo bench --locked --bench shards -- 20 2
 report

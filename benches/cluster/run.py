@@ -3,6 +3,7 @@
 
 The parts are alone, writes, growth, kills and files. Without one, all of these are measured. TMPDIR chooses the disk.
 The part stake compares four voters with our Raft and with etcd. It also needs strace, and stake.py has its method and its settings.
+The part shards compares them with a node that is alone and with clusters; shards.py has its method.
 Needs wrk and etcd (Debian: apt-get install wrk etcd-server; or micromamba create -p DIR -c conda-forge etcd, with DIR/bin in PATH).
 WIZEFS_LOAD_SECONDS (10), WIZEFS_KILLS (100), WIZEFS_WRITES (10000), WIZEFS_FILES (5000) and WIZEFS_LOAD_MIB (512) change how
 long it takes. Everything stays below temporary directories and on loopback.
@@ -15,6 +16,7 @@ import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 
+import shards
 import stake
 from clusters import NAMES, Cluster, Etcd, Wizefs, running, until
 from load import Load, write
@@ -164,8 +166,9 @@ def main() -> None:
         "kills": lambda: beside_etcd(kills, program),
         "files": lambda: only_wizefs(files, program, 3),
         "stake": lambda: stake.compare(program),
+        "shards": lambda: shards.compare(program),
     }
-    names = sys.argv[2:] or [name for name in parts if name != "stake"]
+    names = sys.argv[2:] or [name for name in parts if name not in ["stake", "shards"]]
     if not parts.keys() >= set(names):
         sys.exit(__doc__)
     for needed in ["wrk", "etcd", program] + (["strace"] if "stake" in names else []):
