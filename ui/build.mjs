@@ -64,9 +64,15 @@ const withoutComments = (script) => script.replace(/^ {4,}(\/\/.*|\/\*\*([^*]|\*
 const withFewerLines = (script) =>
   script.replace(/^( *(if \(.*\)|else))\n +/gm, '$1 ').replace(/([A-Za-z0-9+/]{64})\\n(?!-)/g, '$1');
 
+/** The messages with which the libraries refuse an argument take 2 KiB, and no verdict shows them. The errors themselves stay. */
+const withoutLibraryMessages = (script) =>
+  script.replace(/^ {2}\/\/ node_modules\/[^]*?(?=^ {2}\/\/ src\/)/gm, (library) =>
+    library.replace(/(throw new \w*Error)\(.*\);$/gm, '$1();'),
+  );
+
 /** Tabs are as easy to read, and save 2 KiB together with the notes for other bundlers. */
 const compact = (script) =>
-  withFewerLines(withoutComments(script))
+  withFewerLines(withoutComments(withoutLibraryMessages(script)))
     .replaceAll('/* @__PURE__ */ ', '')
     .replace(/^( {2})+/gm, (blanks) => '\t'.repeat(blanks.length / 2 - 1));
 

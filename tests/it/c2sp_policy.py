@@ -1,8 +1,9 @@
-"""Whom somebody trusts, written from c2sp.org/tlog-policy, /tlog-cosignature and /signed-note, and sections 8 and 15 of docs/FORMAT.md."""
+"""Whom somebody trusts, written from c2sp.org/tlog-policy, /tlog-cosignature and /signed-note, and docs/FORMAT.md, 8, 15 and 16."""
 import hashlib
 import re
 from typing import NamedTuple
 
+from anchor_checker import Anchor, anchor_id, anchor_in
 from c2sp_log import Checkpoint, b64, need, number
 from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PublicKey
@@ -58,9 +59,15 @@ class Judgement(NamedTuple):
     signer: str
     certified: Certified | None = None
     """What the voters say, if a stake key makes the signer trusted."""
+    anchor: Anchor | None = None
+    """If a trusted main chain has anchored a trusted log. Whoever shows the verdict must name this shard."""
+    anchor_certified: Certified | None = None
+    """What the voters of that main chain say."""
 
     def shown(self) -> dict:
-        return {"signer": self.signer, **({"certified": self.certified._asdict()} if self.certified else {})}
+        block = lambda said: {"certified": said._asdict()} if said else {}
+        anchor = {"anchor": self.anchor._asdict() | block(self.anchor_certified)} if self.anchor else {}
+        return {"signer": self.signer, **block(self.certified), **anchor}
 
 
 class Policy:
@@ -109,6 +116,20 @@ class Policy:
                 need(False, "not a line of a policy")
 
     def judge(self, log: Checkpoint) -> Judgement:
+        """The first anchor in a log of the policy decides, unless the policy has a key of the shard. Each such line must be valid."""
+        own, named = self.judge_signatures(log), {key.name for key in self.logs}
+        anchors = [anchor_in(name, raw[4:], log) for name, raw in log.signatures if name in named and raw[:4] == anchor_id(name)]
+        judged = [(anchor, self.judge_signatures(inner)) for anchor, inner in anchors]
+        if not judged:
+            return own
+        anchor, main = judged[0]
+        found = own if log.origin in named else Judgement(main.signer)
+        if not found.signer == main.signer == "trusted":
+            return found
+        time = main.certified.time if main.certified else anchor.time
+        return found._replace(anchor=anchor._replace(time=time), anchor_certified=main.certified)
+
+    def judge_signatures(self, log: Checkpoint) -> Judgement:
         """Beside a stake key, the key of the log counts for nothing. One wrong line of a stake key refuses the checkpoint."""
         keys = [key for key in self.logs if key.name == log.origin]
         staked = {key[:2]: key.key for key in keys if key.type == STAKE}

@@ -26,7 +26,7 @@ class Signed(NamedTuple):
     body: Reader
 
 
-def signed(data: bytes, origin: str) -> Signed:
+def signed(data: bytes, origin: str, tags: tuple[int, ...] = BODIES) -> Signed:
     r = Reader(data[:-64])
     need(r.uint(1) == 1 and origin == f"wizefs.invalid/{r.take(32).hex()}", "an entry is not of this chain")
     envelope, author = r.uint(1), r.take(64)
@@ -34,7 +34,7 @@ def signed(data: bytes, origin: str) -> Signed:
     _sequence, time, salt = r.take(0 if envelope else 8), r.uint(8), r.take(16)
     check_signature(author, data[:-64], data[-64:])
     tag = None if envelope else r.uint(1)
-    need(envelope or tag in BODIES, "an entry is of an unknown kind")
+    need(envelope or tag in tags, "an entry is of an unknown kind")
     return Signed(leaf_hash(data), author, time // 1_000_000, salt, tag, r)
 
 

@@ -4,6 +4,7 @@ usage: package_checker.py [--json] [--ca ROOTS]... KEYS PACKAGE...
 KEYS has verifier keys or a policy, and is - for none. ROOTS has certificates, which are trusted for time stamps beside those of wizefs.
 Prints a line for each package: `ok` if all its files match and the signer is trusted, and otherwise `refused: why`. What `ok` does not
 stand for goes to standard error. With --json, the line has all of it, with the verdict of FORMAT.md.
+If a trusted main chain has anchored the package, the line ends with `in shard NAME, anchored on TIME`.
 """
 import argparse
 import bisect
@@ -19,6 +20,7 @@ from datetime import UTC, datetime
 from itertools import accumulate
 from pathlib import Path
 
+from anchor_checker import place_of, remarks_on
 from c2sp_log import Checkpoint, Refused, b64, continues, growth, included, need
 from c2sp_policy import Policy
 from excerpt_checker import Entry, Event, Excerpt, Statement, json_of, record_of, signed
@@ -343,7 +345,7 @@ def verdict(args: argparse.Namespace, package: str) -> dict:
 
 
 def show(found: dict) -> None:
-    print(f"refused: {found['why']}" if found["why"] else "ok")
+    print((f"refused: {found['why']}" if found["why"] else "ok") + place_of(found))
     if "signer" not in found:
         return
     confirmed, certified = found["confirmed"], found.get("certified")
@@ -360,8 +362,9 @@ def show(found: dict) -> None:
         (found["encrypted"], "! the plain names are the owner's word"),
         *((not one["trusted"], f"! the witness {one['name']} is unchecked") for one in found["witnesses"]),
         (certified, certified and in_words(**certified)),
+        *((True, remark) for remark in remarks_on(found)),
         (confirmed, confirmed and f"it existed by {confirmed['time']}, says {confirmed['by']!r}"),
-        (not (confirmed or certified), "! only the owner's clock says when"),
+        (not (confirmed or certified or "anchor" in found), "! only the owner's clock says when"),
     ]
     print("\n".join(remark for applies, remark in remarks if applies), file=sys.stderr)
 

@@ -4,6 +4,7 @@ usage: proof_checker.py [--json] [--open OPEN] [--ca ROOTS]... KEYS FILE PROOF..
 KEYS has verifier keys or a policy, and is - for none. A PROOF may be a page from the interface. PROOF.state is read if it exists.
 Prints a line for each proof: `ok` if the file matches and the signer is trusted, and otherwise `refused: why`. What `ok` does not
 stand for goes to standard error. With --json, the line has all of it, with the verdict of FORMAT.md. Slices are not read.
+If a trusted main chain has anchored the proof, the line ends with `in shard NAME, anchored on TIME`.
 ROOTS has certificates, which are trusted for time stamps beside those of wizefs.
 """
 import argparse
@@ -15,6 +16,7 @@ import sys
 from pathlib import Path
 from typing import NamedTuple
 
+from anchor_checker import place_of, remarks_on
 from blake3_hash import blake3
 from c2sp_log import Checkpoint, Refused, b64, checkpoint, continues, growth, included, need
 from c2sp_policy import Policy
@@ -169,7 +171,7 @@ def verdict(args: argparse.Namespace, path: str) -> dict:
         if claim.state_log:
             witnesses(claim.state_log, policy, roots)
         owners_time = claim.facts.get("time_by_the_owners_clock")
-        times = times_of(witnesses(claim.log, policy, roots), owners_time, trust.certified is not None)
+        times = times_of(witnesses(claim.log, policy, roots), owners_time, trust)
         found = compare(claim, args.file, salt_of(opening) if opening else None, policy)
     except Refused as why:
         return {"verdict": "invalid", "why": str(why)}
@@ -183,7 +185,9 @@ def show(found: dict) -> None:
     if found["why"]:
         print(f"refused: {found['why']}")
         return
-    print(f"ok {found.get('owned', '')}".strip())
+    print(f"ok {found.get('owned', '')}".strip() + place_of(found))
+    for remark in remarks_on(found):
+        print(remark, file=sys.stderr)
     if found.get("cause") == "foreign" or found.get("op") == "accept":
         print("! foreign: this came from outside wizefs", file=sys.stderr)
     if found.get("cause") == "recovered":

@@ -3,7 +3,7 @@ from datetime import UTC, datetime
 from typing import NamedTuple
 
 from c2sp_log import Checkpoint, b64, continues, digest, need, number
-from c2sp_policy import ML_DSA, Key, Policy
+from c2sp_policy import ML_DSA, Judgement, Key, Policy
 from stamp_checker import Lacking, check_stamp
 
 NAME, ID = "wizefs.invalid/time@v1", bytes.fromhex("7818053a")
@@ -61,21 +61,22 @@ def witnesses(log: Checkpoint, policy: Policy, roots: list[bytes]) -> list[Witne
     return sorted(found, key=lambda one: (one.time is None, one.time))
 
 
-def clock_warning(owners: int, found: list[Witnessed], is_certified: bool) -> str | None:
-    """What is to be said of the time by the owner's clock, in seconds. Voters confirm a time too."""
-    earliest = next((one.time for one in found if one.trusted), None)
+def clock_warning(owners: int, found: list[Witnessed], trust: Judgement) -> str | None:
+    """What is to be said of the time by the owner's clock, in seconds. Voters and an anchor confirm a time too."""
+    anchored = [int(datetime.fromisoformat(trust.anchor.time).timestamp())] if trust.anchor else []
+    earliest = min([one.time for one in found if one.trusted] + anchored, default=None)
     if earliest is None:
-        return None if is_certified else "only the owner's clock says when"
+        return None if trust.certified else "only the owner's clock says when"
     if earliest - owners > DAY:
         return f"nobody confirms the {(earliest - owners) // 3600} hours between"
     return "the owner's clock says a later time, so it was wrong" if owners - earliest > DAY else None
 
 
-def times_of(found: list[Witnessed], owners_micros: int | None, is_certified: bool) -> dict:
+def times_of(found: list[Witnessed], owners_micros: int | None, trust: Judgement) -> dict:
     """The fields of a verdict that are about the time."""
     dated = [one for one in found if one.trusted] or [one for one in found if one.time is not None]
     return {
         "confirmed": dated[0].shown() if dated else None,
         "witnesses": [one.shown() for one in found],
-        "clock": None if owners_micros is None else clock_warning(owners_micros // 1_000_000, found, is_certified),
+        "clock": None if owners_micros is None else clock_warning(owners_micros // 1_000_000, found, trust),
     }

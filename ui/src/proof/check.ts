@@ -1,4 +1,5 @@
 // One row for each file that somebody has put in, and for each proof without a file. Nothing that was put in is left out.
+import { type Anchor, anchorsOf } from './anchor.ts';
 import { Refused, type Why } from './bytes.ts';
 import { type Claim, type Verdict, compare } from './claim.ts';
 import {
@@ -16,8 +17,11 @@ import type { Head } from './log.ts';
 import { type Judgement, judgementOf } from './policy.ts';
 import { type Believed, type Witnessed, witnessesOf } from './witnesses.ts';
 
-/** `by` are the keys and policies that name the log. Only a trusted log is `certified`. */
-export type Trust = Judgement & { by: Trusted[]; hasPolicy: boolean };
+/**
+ * `by` are the keys and policies that name the log. Only a trusted log is `certified`, or has an `anchor`.
+ * An anchor has the trust in its main chain. If nothing but that vouches for the log, `by` is empty.
+ */
+export type Trust = Judgement & { by: Trusted[]; hasPolicy: boolean; anchor?: Anchor & { trust: Trust } };
 
 /** What one proof says. `items` are the proof and its parts. */
 export type Finding =
@@ -82,9 +86,26 @@ export class Evidence {
     );
   }
 
-  trustOf(head: Head): Trust {
+  #trustOfSigners(head: Head): Trust {
     const unmet = this.compared.filter(({ policy }) => !policy || isUnmet(judgementOf(policy, head)));
     return trustOf([...this.policies, ...unmet], head);
+  }
+
+  /** The main chain decides only if no policy has a key of the shard, or demands more of it. */
+  trustOf(head: Head): Trust {
+    const isNamed = (origin: string): boolean =>
+      this.policies.some(({ policy }) => policy?.logs.some(({ name }) => name === origin));
+    const own = this.#trustOfSigners(head);
+    const [anchor] = anchorsOf(head, isNamed).map((one) => {
+      const trust = this.#trustOfSigners(one.main);
+      // Under stake, the time in a transaction is the word of one member.
+      return Object.assign(one, { trust, time: (trust.certified ?? one).time });
+    });
+    if (!anchor) return own;
+    const isOwn = isNamed(head.origin) || isUnmet(own);
+    if (anchor.trust.signer !== 'trusted') return isOwn ? own : anchor.trust;
+    if (!isOwn) return { ...own, signer: 'trusted', anchor };
+    return own.signer === 'trusted' ? { ...own, anchor } : own;
   }
 
   async find(proof: Proof, file: Item | null): Promise<Finding> {

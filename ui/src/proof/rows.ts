@@ -5,7 +5,7 @@ import type { Finding, Row, Trust } from './check.ts';
 import { type Claim, refusesOpening } from './claim.ts';
 import type { Item } from './evidence.ts';
 import { readable } from './path.ts';
-import { showTimes, utc } from './times.ts';
+import { secondsOf, showTimes, utc } from './times.ts';
 
 export type Words = { t: ProofTexts; language: string };
 type Judged = Exclude<Finding, { verdict: 'invalid' }>;
@@ -85,7 +85,7 @@ const facts = ({ verdict, claim, trust }: Judged, words: Words): HTMLElement[] =
   return found;
 };
 
-export const signer = (
+const ofSigners = (
   { signer: found, by, hasPolicy, needsStake, certified }: Trust,
   { head }: Pick<Claim, 'head'>,
   isMatch: boolean,
@@ -95,7 +95,7 @@ export const signer = (
   const say = isMatch ? ok : plain;
   if (certified) {
     const { entry, block, time, percent } = certified;
-    return say(`${t.certified(block, utc(Math.floor(time.getTime() / 1000)), percent, names)} ${t.entry[entry]}`);
+    return say(`${t.certified(block, utc(secondsOf(time)), percent, names)} ${t.entry[entry]}`);
   }
   if (found === 'trusted') return say(t.trusted(names));
   if (needsStake) return warn(t.needsStake);
@@ -105,6 +105,21 @@ export const signer = (
   }
   const hasOthers = by.some(({ policy }) => policy?.hasOtherWitnesses);
   return warn(hasOthers ? `${t.tooFewWitnesses(names)} ${t.otherWitnesses}` : t.tooFewWitnesses(names));
+};
+
+/** Who vouches for the log. A main chain does so for all its shards, so the name of this one is always there. */
+export const signer = (trust: Trust, claim: Pick<Claim, 'head'>, isMatch: boolean, t: ProofTexts): HTMLElement[] => {
+  const { anchor, by } = trust;
+  const own = ofSigners(trust, claim, isMatch, t);
+  if (!anchor) return [own];
+  const { certified } = anchor.trust;
+  const [time, names] = [utc(secondsOf(anchor.time)), namesOf(anchor.trust.by.map(({ item }) => item))];
+  return [
+    ...(by.length > 0 ? [own] : []),
+    (isMatch ? ok : plain)(t.anchored(anchor.shard, time, names)),
+    plain(certified ? t.certified(certified.block, time, certified.percent, names) : t.mainClock),
+    ...(anchor.restarts > 0 ? [warn(t.restarts(anchor.restarts))] : []),
+  ];
 };
 
 const ofFinding = (finding: Finding, file: Item | null, words: Words): HTMLElement => {
@@ -121,7 +136,7 @@ const ofFinding = (finding: Finding, file: Item | null, words: Words): HTMLEleme
   if (refusesOpening(claim.subject) && finding.items.some(({ role }) => role === 'opening'))
     lines.push(warn(t.notEncrypted));
   const marks = { 'data-verdict': verdict, 'data-signer': trust.signer };
-  return element('div', marks, ...lines, signer(trust, claim, isMatch, t), source);
+  return element('div', marks, ...lines, ...signer(trust, claim, isMatch, t), source);
 };
 
 const ofRow = (row: Row, words: Words): HTMLElement => {

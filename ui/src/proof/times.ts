@@ -12,6 +12,7 @@ const DAY = 24 * HOUR;
 const YEAR = 365 * DAY;
 
 const warn = (text: string): HTMLElement => line('warn', '!', text);
+export const secondsOf = (date: Date): number => Math.floor(date.getTime() / 1000);
 export const utc = (seconds: number): string => new Date(seconds * 1000).toISOString().replace('.000', '');
 /** Anybody can choose the name in a stamp, so it must not be long enough for a verdict of its own. */
 export const nameOf = (by: string, t: Texts): string => safe([...by].slice(0, 100).join('')) || t.nameless;
@@ -21,10 +22,11 @@ const spanOf = (seconds: number, t: Texts): string => {
   return seconds >= 2 * DAY ? t.days(Math.floor(seconds / DAY)) : t.hours(Math.floor(seconds / HOUR));
 };
 
-/** How the time by the owner's clock stands to the earliest confirmed one. Voters confirm a time too. */
+/** How the time by the owner's clock stands to the earliest confirmed one. Voters and an anchor confirm a time too. */
 export const ofClock = (owners: Date, earliest: Confirmation | undefined, trust: Trust, t: Texts): HTMLElement[] => {
-  if (!earliest) return trust.certified ? [] : [warn(t.onlyOwner)];
-  const between = earliest.time - Math.floor(owners.getTime() / 1000);
+  const { anchor, certified } = trust;
+  if (!earliest && !anchor) return certified ? [] : [warn(t.onlyOwner)];
+  const between = Math.min(earliest?.time ?? Infinity, anchor ? secondsOf(anchor.time) : Infinity) - secondsOf(owners);
   if (between > DAY) return [warn(t.between(spanOf(between, t)))];
   return between < -DAY ? [warn(t.wrongClock)] : [];
 };

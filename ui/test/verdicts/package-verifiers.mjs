@@ -3,13 +3,14 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { program } from '../node.mjs';
-import { askPython, certifiedIn, checkerPage, startOver } from './verifiers.mjs';
+import { anchorIn, anchorOf, askPython, certifiedIn, checkerPage, startOver } from './verifiers.mjs';
 
 /** The command and the Python checker use the same names. */
 const ofJson = (verdict, found) => ({
   verdict,
   signer: found.signer,
   certified: found.certified,
+  anchor: anchorOf(found.anchor),
   files: found.files,
   isComplete: found.complete,
   isPart: found.part,
@@ -69,6 +70,7 @@ const ofText = ({ verdict, signer, text }) => {
     verdict,
     signer,
     certified: certifiedIn(text),
+    anchor: anchorIn(text),
     files: count(/(\d+) files?\b/),
     isComplete,
     isPart,

@@ -51,6 +51,19 @@ export const certifiedIn = (text) => {
   return block && { block: Number(block), time, percent: Number(percent), entry };
 };
 
+/** The anchor in the JSON of the command or of Python. */
+export const anchorOf = (anchor) =>
+  anchor
+    ? { shard: anchor.shard, restarts: anchor.restarts, time: anchor.time, isCertified: Boolean(anchor.certified) }
+    : undefined;
+
+/** The same in the words of the page. */
+export const anchorIn = (text) => {
+  const [, shard, time] = text.match(/in the shard (\S+), anchored on (\S+)/) ?? [];
+  const restarts = Number(text.match(/Restarts of this shard: (\d+)/)?.[1] ?? 0);
+  return shard && { shard, restarts, time, isCertified: !text.includes('by the clock of the main chain') };
+};
+
 /** What a text for people says beside its verdict. */
 const warnings = (text) => ({
   hasTick: text.includes('✓'),
@@ -81,11 +94,17 @@ const byCommand = (node, { range, paths, isStaked }) => {
   const env = { ...node.env, WIZEFS_ROOT: join(node.home, 'no root') };
   const verify = (...more) => spawnSync(program, ['verify', paths.file, ...words, ...more], { env, encoding: 'utf8' });
   const { status, stdout, stderr } = verify();
-  const { certified } = JSON.parse((isStaked && verify('--json').stdout) || '{}');
+  const { certified, anchor } = JSON.parse((isStaked && verify('--json').stdout) || '{}');
   const failure = COMMAND_FAILURES.find(([code, text]) => code === status && text.test(stderr));
   const verdict = status === 0 || status === 27 ? 'match' : (failure?.[2] ?? `${status}: ${stderr}`);
   const untrusted = stderr.includes('too few witnesses') ? 'too-few-witnesses' : 'unchecked';
-  return { verdict, signer: status === 0 ? 'trusted' : untrusted, certified, ...warnings(stdout) };
+  return {
+    verdict,
+    signer: status === 0 ? 'trusted' : untrusted,
+    certified,
+    anchor: anchorOf(anchor),
+    ...warnings(stdout),
+  };
 };
 
 /** One process answers all calls of a checker, because Python starts slowly. */
@@ -114,11 +133,12 @@ const byPython = (cases) => {
     proofIn(paths),
   ]);
   return askPython('proof_checker', calls).map((answer, at) => {
-    const { verdict, signer, why, cause, op, kind, confirmed, clock, certified } = answer;
+    const { verdict, signer, why, cause, op, kind, confirmed, clock, certified, anchor } = answer;
     return {
       verdict,
       signer,
       certified,
+      anchor: anchorOf(anchor),
       // It prints no ticks, and refuses each signer that is not trusted.
       hasTick: cases[at].needsStake ? !why : verdict === 'match',
       isForeign: cause === 'foreign' || op === 'accept',
@@ -150,7 +170,7 @@ const byPage = async (page, { file, paths: { file: path, ...parts } }) => {
   await startOver(page);
   const rows = await rowsAfter(page, [...(file === null ? [] : [path]), ...Object.values(parts)]);
   const shown = rows.map(({ text }) => text).join('\n');
-  const said = { ...warnings(shown), certified: certifiedIn(shown) };
+  const said = { ...warnings(shown), certified: certifiedIn(shown), anchor: anchorIn(shown) };
   // A policy that cannot be read has a row of its own. The file is still compared, but nobody is trusted.
   const isBadPolicy =
     rows.some(({ verdict }) => verdict === 'badPolicy') && rows.every(({ signer }) => signer !== 'trusted');

@@ -19,14 +19,14 @@ export type Signed = {
 const VALUE = 21;
 const BODIES = new Set([1, 2, 3, 4, 5, 6, 16, 18, VALUE, 23]);
 
-export const signedOf = (bytes: Uint8Array, origin: string): Signed => {
+export const signedOf = (bytes: Uint8Array, origin: string, tags = BODIES): Signed => {
   const body = new Reader(bytes.subarray(0, -64));
   need(bytes.length <= 65_535 && body.u8() === 1 && isChainOf(body, origin), 'otherLog');
   const [envelope, author] = [body.u8(), body.take(64)];
   need(envelope <= 1 && signatureHolds(bytes, author), 'badAuthor');
   if (envelope === 0) body.u64();
   const [time, who, tag] = [body.time(), charsOf(body.take(16).subarray(8)), envelope === 0 ? body.u8() : null];
-  need(tag === null || BODIES.has(tag), 'malformed');
+  need(tag === null || tags.has(tag), 'malformed');
   const txid = hex(hash(Uint8Array.of(0), bytes));
   const signed = { txid, author, time, who, tag, body, key: '', value: new Uint8Array() };
   if (tag !== VALUE) return signed;

@@ -111,7 +111,7 @@ export const showPackage = async (chosen: Chosen, evidence: Evidence, step: Step
     return section(
       { 'data-verdict': verdict, 'data-signer': trust.signer },
       ...ofContents(read, judged, words),
-      signer(trust, read, verdict === 'match', t),
+      ...signer(trust, read, verdict === 'match', t),
       ...ofTimes(read, judged, words),
       element('h3', {}, p.notShown),
       list(p.limits),
