@@ -47,6 +47,7 @@ import {
   failureOf,
   fileUrl,
   go,
+  goneSince,
   inBase64,
   join,
   language,
@@ -228,7 +229,8 @@ var requests = {
     nodes: "Die Computer oder ihre Gewichte ändern",
     hand: "Einen Ordner an einen anderen Computer übergeben",
     allowance: "Das Tageskontingent ändern",
-    value: "Einen gemeinsamen Wert ändern"
+    value: "Einen gemeinsamen Wert ändern",
+    shard: "Einen Shard aufnehmen oder seine Verankerung beenden"
   },
   otherKind: "Eine andere Änderung",
   code: "Kennung",
@@ -339,7 +341,8 @@ var requests2 = {
     nodes: "Change the computers or their weights",
     hand: "Move a folder to another computer",
     allowance: "Change the daily allowance",
-    value: "Change a shared value"
+    value: "Change a shared value",
+    shard: "Admit a shard, or end its anchoring"
   },
   otherKind: "Another change",
   code: "Code",
@@ -427,14 +430,15 @@ var Choose2 = ({ now: now2, others, save }) => {
 var titleOf2 = ({ kind }) => words.requests.kinds[kind] ?? words.requests.otherKind;
 var linkTo = (shortId) => link("computers", "request", shortId);
 var requestIn = (failure) => failure?.kind === "not-final" ? /\brequest ([\da-f]{8,})\b/.exec(failure.message)?.[1] ?? null : null;
-var Requested = ({ title, shortId, close }) => /* @__PURE__ */ a(Dialog, { title, close, children: [
+var Requested = ({ title, shortId, afterwards, close }) => /* @__PURE__ */ a(Dialog, { title, close, children: [
   /* @__PURE__ */ a("p", { role: "status", children: [
     words.requests.made(shortId),
     "."
   ] }),
+  afterwards && /* @__PURE__ */ a("p", { children: afterwards }),
   /* @__PURE__ */ a("a", { class: "button main", href: linkTo(shortId), onClick: close, children: words.requests.show })
 ] });
-var Requests = ({ own }) => {
+var Requests = ({ own: own3 }) => {
   const { data, failure, reload } = useData(() => ask("/v1/requests"), []);
   const [last2, setLast] = s(null);
   const answered = (reply) => {
@@ -446,7 +450,7 @@ var Requests = ({ own }) => {
     /* @__PURE__ */ a("p", { role: "status", children: last2?.is_done && /* @__PURE__ */ a(Mark, { state: "ok", children: words.requests.isDone(last2.request.short_id) }) }),
     !!data?.requests.length && /* @__PURE__ */ a("section", { "aria-label": words.requests.title, children: [
       /* @__PURE__ */ a("h2", { children: words.requests.title }),
-      /* @__PURE__ */ a("ul", { class: "requests", children: data.requests.map((request2) => /* @__PURE__ */ a(Card, { request: request2, mayAgree: request2.waiting.includes(own), answered }, request2.id)) })
+      /* @__PURE__ */ a("ul", { class: "requests", children: data.requests.map((request2) => /* @__PURE__ */ a(Card, { request: request2, mayAgree: request2.waiting.includes(own3), answered }, request2.id)) })
     ] })
   ] });
 };
@@ -613,10 +617,10 @@ var HandOver = ({ bucket, others, close, done }) => {
     ] })
   ] }) });
 };
-var TakeOver = ({ bucket, own, close, done }) => {
+var TakeOver = ({ bucket, own: own3, close, done }) => {
   const { busy, failure, run } = useWork();
   const take = () => run(async () => {
-    const json = { node: own, force: true };
+    const json = { node: own3, force: true };
     const reply = await ask(`/v1/buckets/${bucket.bucket}/home`, { method: "PUT", json });
     close();
     done(reply);
@@ -634,9 +638,241 @@ var TakeOver = ({ bucket, own, close, done }) => {
 };
 var Missing = ({ taken, close }) => /* @__PURE__ */ a(Dialog, { title: t.takenWithout(taken.bucket, taken.missing), close, children: /* @__PURE__ */ a("ul", { children: taken.lacking?.map(({ path }) => /* @__PURE__ */ a("li", { children: safe(path) }, path)) }) });
 
+// src/screens/invite.tsx
+var Invite = ({ url: url2, texts, close }) => {
+  const { busy, failure, run } = useWork();
+  const [at, setAt] = s("");
+  const [made, setMade] = s(null);
+  const invite3 = (event) => {
+    event.preventDefault();
+    run(async () => setMade(await post(url2, at.trim() ? { at: at.trim() } : {})));
+  };
+  return /* @__PURE__ */ a(Dialog, { title: texts.title, close, children: made ? /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a("p", { children: texts.line }),
+    /* @__PURE__ */ a(Command, { text: `wizefs join ${made.invitation}` }),
+    /* @__PURE__ */ a("p", { children: [
+      t.inviteOnce,
+      " ",
+      /* @__PURE__ */ a(Time, { of: made.until }),
+      "."
+    ] }),
+    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: texts.sees }) })
+  ] }) : /* @__PURE__ */ a("form", { onSubmit: invite3, children: [
+    /* @__PURE__ */ a("p", { children: texts.text }),
+    /* @__PURE__ */ a("details", { children: [
+      /* @__PURE__ */ a("summary", { children: t.inviteAddress }),
+      /* @__PURE__ */ a("label", { children: [
+        t.inviteAt,
+        /* @__PURE__ */ a(
+          "input",
+          {
+            value: at,
+            placeholder: "office.example",
+            autocomplete: "off",
+            spellcheck: false,
+            onInput: (event) => setAt(event.currentTarget.value)
+          }
+        )
+      ] })
+    ] }),
+    /* @__PURE__ */ a(Trouble, { failure }),
+    /* @__PURE__ */ a("div", { class: "row", children: /* @__PURE__ */ a("button", { type: "submit", class: "main", disabled: busy, children: t.makeInvitation }) })
+  ] }) });
+};
+
+// src/texts/de-shards.ts
+var de_shards_exports = {};
+__export(de_shards_exports, {
+  end: () => end,
+  invite: () => invite,
+  join: () => join2,
+  key: () => key3,
+  leave: () => leave,
+  list: () => list,
+  own: () => own,
+  shards: () => shards
+});
+var shards = {
+  title: "Shards",
+  why: "Ein Shard führt eine eigene Geschichte, etwa die eines anderen Standorts. Eine Hauptkette hält von Zeit zu Zeit fest, wie weit diese Geschichte gewachsen ist. So ein Eintrag heißt Anker. Ein einziger Schlüssel prüft dann die Nachweise aller Shards.",
+  isMain: "Diese Geschichte ist die Hauptkette dieser Shards. Jeder behält seine eigene Geschichte und seine Dateien. Ein Anker hält hier fest, wie weit seine Geschichte gewachsen ist."
+};
+var invite = {
+  title: "Shard einladen",
+  text: "Auf dem anderen Computer muss wizefs installiert sein. Er behält seine Ordner und seine Geschichte. Sie bekommen eine Zeile dafür.",
+  line: "Öffnen Sie auf dem anderen Computer die Seite Computer, wählen Sie Shard werden, und fügen Sie diese Zeile ein. In einem Terminal geht es auch:",
+  sees: "Der Shard bekommt keine Ihrer Dateien, und Sie bekommen keine von ihm. Er erscheint auf dieser Seite, sobald er dabei ist.",
+  needsOthers: "Die anderen Computer müssen zuerst zustimmen."
+};
+var join2 = {
+  title: "Shard werden",
+  text: "Öffnen Sie diese Seite auf einem Computer der Hauptkette, und wählen Sie Shard einladen. Sie zeigt eine Zeile. Kopieren Sie sie hierher.",
+  line: "Die Zeile von der Hauptkette",
+  name: "Name dieses Shards, wenn Sie einen anderen als den des Computers möchten",
+  means: "Ihre Ordner und Ihre Geschichte bleiben hier. Die Hauptkette erfährt, wie groß die Geschichte ist und wann sie wächst, aber weder Namen noch Inhalte von Dateien. Der Name des Shards lässt sich später nicht ändern.",
+  isForComputer: "Diese Zeile fügt einen Computer hinzu. Wählen Sie für einen Shard dort Shard einladen",
+  isForShard: "Diese Zeile lädt einen Shard ein. Wählen Sie weiter unten auf dieser Seite Shard werden",
+  afterRequest: "Die Leute dort stimmen auf ihrer Seite Computer zu. Senden Sie danach hier dieselbe Zeile noch einmal.",
+  keepsFolders: "Um ein Shard zu werden, müssen Sie nichts entfernen. Wählen Sie weiter unten Shard werden.",
+  isAway: "Die Hauptkette ist nicht erreichbar, oder zu wenige ihrer Computer laufen. Senden Sie dieselbe Zeile später noch einmal",
+  anew: "Neue Einladung verwenden",
+  anewText: "Das hilft, wenn die Hauptkette diesen Shard beendet hat, neue Adressen hat oder eine andere Geschichte verankert hat.",
+  again: "Diese Geschichte gilt, auch wenn sie die verankerte nicht fortsetzt",
+  againMeans: "Alle sehen dann einen Neuanfang, weil frühere Nachweise späteren widersprechen können."
+};
+var own = {
+  is: (name, main) => `Diese Geschichte ist der Shard ${name}. Die Hauptkette von ${main} hält fest, wie weit sie gewachsen ist. So ein Eintrag heißt Anker.`,
+  isAnchored: "Alle Änderungen sind verankert",
+  never: "Noch nichts ist verankert",
+  notFinal: "Die neuesten Änderungen werden verankert, sobald sie endgültig sind",
+  unanchored: (count, shown) => `${shown} ${count === 1 ? "Änderung ist" : "Änderungen sind"} noch nicht verankert`,
+  since: "Nicht verankert seit:",
+  soon: "wizefs verankert eine Änderung nach etwa einer Minute von selbst.",
+  isAway: "Die Hauptkette war nicht erreichbar",
+  isAwayText: "Sie können weiterarbeiten. wizefs versucht es wieder, und der nächste Anker schließt die Lücke.",
+  isRefused: "Die Hauptkette verankert diese Geschichte nicht",
+  isRefusedText: "Sie können weiterarbeiten. Um wieder Anker zu bekommen, bitten Sie die Hauptkette um eine neue Einladung.",
+  hasFailed: "Der letzte Versuch zu verankern ist gescheitert",
+  oldKeys: (count) => count === 1 ? "Ein ersetzter Schlüssel der Geldbörse kann bis zum nächsten Anker noch Münzen auf der Hauptkette ausgeben" : `${count} ersetzte Schlüssel der Geldbörse können bis zum nächsten Anker noch Münzen auf der Hauptkette ausgeben`,
+  anchor: "Jetzt verankern",
+  isAnchoring: "Die Hauptkette wird gefragt"
+};
+var list = {
+  title: "Alle Shards der Hauptkette",
+  isLoading: "Die Liste wird von der Hauptkette geholt",
+  isAway: "Es gibt keine Liste, solange die Hauptkette nicht erreichbar ist",
+  isRefused: "Die Hauptkette gibt diesem Shard ihre Liste nicht",
+  isOwn: "Diese Geschichte",
+  last: "Letzter Anker:",
+  size: (entries) => `Verankert: ${entries}`,
+  restarts: (count) => `Die Geschichte wurde ${count === 1 ? "einmal" : `${count}-mal`} neu angefangen. Frühere Nachweise können späteren widersprechen`,
+  hasEnded: "Beendet: Er bekommt keine Anker mehr",
+  folders: (names) => `Gezeigte Ordner: ${names}`,
+  at: "Veröffentlicht unter"
+};
+var key3 = {
+  title: "Der Schlüssel der Hauptkette",
+  text: "Diese Zeile prüft die Nachweise aller Shards. Geben Sie sie allen, die Ihre Nachweise prüfen. Sie gilt für jeden Shard, deshalb müssen Prüfer lesen, welchen ein Nachweis nennt.",
+  copy: "Schlüssel kopieren",
+  save: "Als Datei speichern"
+};
+var end = {
+  action: "Verankerung beenden",
+  title: (name) => `Verankerung von ${name} beenden`,
+  text: (name) => `${name} bekommt keine Anker mehr. Dateien und Geschichte bleiben dort, und vorhandene Nachweise bleiben gültig. Der Name bleibt vergeben. Mit einer neuen Einladung kann der Shard zurückkehren.`
+};
+var leave = {
+  title: "Hauptkette verlassen",
+  text: "Diese Geschichte bekommt keine Anker mehr. Sie behalten alle Ordner und die ganze Geschichte, und vorhandene Nachweise bleiben gültig. Mit einer neuen Einladung können Sie unter demselben Namen zurückkehren.",
+  anchorFirst: "Manche Änderungen haben vielleicht noch keinen Anker. Wählen Sie zuerst Jetzt verankern, wenn sie einen bekommen sollen",
+  afterRequest: "Wenn die anderen zugestimmt haben, bitten Sie die Leute der Hauptkette, die Verankerung auch dort zu beenden.",
+  isDone: "Diese Geschichte ist kein Shard mehr",
+  stillListed: "Die Hauptkette hat es nicht erfahren und führt diesen Shard noch"
+};
+
+// src/texts/en-shards.ts
+var en_shards_exports = {};
+__export(en_shards_exports, {
+  end: () => end2,
+  invite: () => invite2,
+  join: () => join3,
+  key: () => key4,
+  leave: () => leave2,
+  list: () => list2,
+  own: () => own2,
+  shards: () => shards2
+});
+var shards2 = {
+  title: "Shards",
+  why: "A shard keeps a history of its own, for example that of another site. A main chain records from time to time how far that history has grown. Such a record is an anchor. One key then checks the proofs of all shards.",
+  isMain: "This history is the main chain of these shards. Each keeps its own history and files. An anchor here records how far that history has grown."
+};
+var invite2 = {
+  title: "Invite a shard",
+  text: "wizefs must be installed on the other computer. It keeps its folders and its history. You get one line for it.",
+  line: "On the other computer, open the page Computers, choose Become a shard, and paste this line. In a terminal, it works as well:",
+  sees: "The shard gets none of your files, and you get none of its files. It appears on this page when it has joined.",
+  needsOthers: "The other computers must agree first."
+};
+var join3 = {
+  title: "Become a shard",
+  text: "On a computer of the main chain, open this page, and choose Invite a shard. It shows a line. Copy it here.",
+  line: "The line from the main chain",
+  name: "Name of this shard, if you want another one than that of the computer",
+  means: "Your folders and your history stay here. The main chain learns how large the history is and when it grows, but no names or contents of files. The name of the shard cannot be changed later.",
+  isForComputer: "This line adds a computer. For a shard, choose Invite a shard on the other computer",
+  isForShard: "This line invites a shard. Choose Become a shard, further down on this page",
+  keepsFolders: "To become a shard, you need not remove anything. Choose Become a shard, further down.",
+  afterRequest: "The people there agree to it on their page Computers. After that, send the same line here again.",
+  isAway: "The main chain cannot be reached, or too few of its computers run. Send the same line again later",
+  anew: "Use a new invitation",
+  anewText: "This helps if the main chain has ended this shard, has new addresses, or has anchored another history.",
+  again: "This history counts, even if it does not continue the anchored one",
+  againMeans: "Everybody then sees a restart, because earlier proofs may contradict later ones."
+};
+var own2 = {
+  is: (name, main) => `This history is the shard ${name}. The main chain of ${main} records how far it has grown. Such a record is an anchor.`,
+  isAnchored: "All changes are anchored",
+  never: "Nothing is anchored yet",
+  notFinal: "The newest changes are anchored once they are final",
+  unanchored: (count, shown) => `${shown} ${count === 1 ? "change is" : "changes are"} not anchored yet`,
+  since: "Not anchored since:",
+  soon: "wizefs anchors a change by itself after about a minute.",
+  isAway: "The main chain could not be reached",
+  isAwayText: "You can go on working. wizefs tries again, and the next anchor covers the gap.",
+  isRefused: "The main chain does not anchor this history",
+  isRefusedText: "You can go on working. To get anchors again, ask the main chain for a new invitation.",
+  hasFailed: "The last attempt to anchor has failed",
+  oldKeys: (count) => count === 1 ? "A replaced wallet key can still spend coins on the main chain, until the next anchor" : `${count} replaced wallet keys can still spend coins on the main chain, until the next anchor`,
+  anchor: "Anchor now",
+  isAnchoring: "Asking the main chain"
+};
+var list2 = {
+  title: "All shards of the main chain",
+  isLoading: "Asking the main chain for the list",
+  isAway: "There is no list while the main chain cannot be reached",
+  isRefused: "The main chain does not give its list to this shard",
+  isOwn: "This history",
+  last: "Last anchor:",
+  size: (entries) => `Anchored: ${entries}`,
+  restarts: (count) => `Its history was restarted ${count === 1 ? "once" : `${count} times`}. Earlier proofs may contradict later ones`,
+  hasEnded: "Ended: it gets no more anchors",
+  folders: (names) => `Shown folders: ${names}`,
+  at: "Published at"
+};
+var key4 = {
+  title: "The key of the main chain",
+  text: "This line checks the proofs of all shards. Give it to everybody who checks your proofs. It accepts every shard, so they must read which one a proof names.",
+  copy: "Copy the key",
+  save: "Save it as a file"
+};
+var end2 = {
+  action: "End the anchoring",
+  title: (name) => `End the anchoring of ${name}`,
+  text: (name) => `${name} gets no more anchors. It keeps its files and its history, and proofs that exist stay valid. Its name stays taken. With a new invitation, it can return.`
+};
+var leave2 = {
+  title: "Leave the main chain",
+  text: "This history gets no more anchors. You keep all folders and the whole history, and proofs that exist stay valid. With a new invitation, you can return under the same name.",
+  anchorFirst: "Some changes may have no anchor yet. Choose Anchor now first, if they should get one",
+  afterRequest: "Once the others have agreed, ask the people of the main chain to end the anchoring there, too.",
+  isDone: "This history is no longer a shard",
+  stillListed: "The main chain was not told, and still lists this shard"
+};
+
+// src/texts/shards.ts
+var words2 = language === "de" ? de_shards_exports : en_shards_exports;
+
 // src/screens/join.tsx
 var LINE = /^(?:wizefs join )?((?:[\w.-]+|\[[\da-f:.]+\]):\d{1,5}\/[1-9A-HJ-NP-Za-km-z]{40,60})$/i;
 var invitationIn = (text) => LINE.exec(text.trim().replace(/\s+/g, " "))?.[1] ?? null;
+var BASE58 = "123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz";
+var isForShard = (invitation) => {
+  const digits = invitation.slice(invitation.lastIndexOf("/") + 1).split("");
+  let value = digits.reduce((sum, digit) => sum * 58n + BigInt(BASE58.indexOf(digit)), 0n);
+  while (value > 255n) value >>= 8n;
+  return value === 2n;
+};
 var Join = () => {
   const { data: status } = useData(() => ask("/v1/status"), []);
   const { data } = useData(() => ask("/v1/buckets"), []);
@@ -647,10 +883,13 @@ var Join = () => {
     /* @__PURE__ */ a("h2", { children: t.joinOthers }),
     begun && !hasFailed && /* @__PURE__ */ a("p", { role: "status", children: /* @__PURE__ */ a(Mark, { state: "busy", children: t.isJoining(begun.host) }) }),
     hasFailed && /* @__PURE__ */ a("p", { role: "alert", children: /* @__PURE__ */ a(Mark, { state: "bad", children: t.joinFailed(begun.host) }) }),
-    data && data.buckets.length > 0 && /* @__PURE__ */ a("p", { children: [
-      t.joinNeedsNone,
-      " ",
-      /* @__PURE__ */ a("a", { href: link("folders"), children: t.folders })
+    data && data.buckets.length > 0 && /* @__PURE__ */ a($, { children: [
+      /* @__PURE__ */ a("p", { children: [
+        t.joinNeedsNone,
+        " ",
+        /* @__PURE__ */ a("a", { href: link("folders"), children: t.folders })
+      ] }),
+      /* @__PURE__ */ a("p", { children: words2.join.keepsFolders })
     ] }),
     data?.buckets.length === 0 && (!begun || hasFailed) && /* @__PURE__ */ a(Line, { begun: (host) => setBegun({ host, pid }) })
   ] });
@@ -668,7 +907,8 @@ var Line = ({ begun }) => {
   const { busy, failure, run } = useWork();
   const [text, setText] = s("");
   const [name, setName] = s("");
-  const invitation = invitationIn(text);
+  const found = invitationIn(text);
+  const invitation = found && !isForShard(found) ? found : null;
   const send = (event) => {
     event.preventDefault();
     run(async () => {
@@ -696,7 +936,7 @@ var Line = ({ begun }) => {
         }
       )
     ] }),
-    /* @__PURE__ */ a("p", { role: "status", children: text.trim() && !invitation && /* @__PURE__ */ a(Mark, { state: "bad", children: t.noInvitation }) }),
+    /* @__PURE__ */ a("p", { role: "status", children: text.trim() && !invitation && /* @__PURE__ */ a(Mark, { state: "bad", children: found ? words2.join.isForShard : t.noInvitation }) }),
     /* @__PURE__ */ a("label", { children: [
       t.nameOfComputer,
       /* @__PURE__ */ a(
@@ -718,18 +958,265 @@ var Line = ({ begun }) => {
   ] });
 };
 
-// src/actors.ts
-var account = (name, uid, words2) => name ?? (typeof uid === "number" ? words2.account(uid) : null);
-var nameOf = (actor, words2) => {
-  if (actor.via === "others") return words2.others;
-  const user = account(actor.user, actor.uid, words2);
-  const login = account(actor.login_user, actor.login === actor.uid ? null : actor.login, words2);
-  const way = user ? null : words2.via[actor.via] ?? actor.via;
-  const token = actor.user && typeof actor.uid !== "number" && words2.token;
-  const more = [actor.program ?? way, login && words2.login(login), token].filter(Boolean).join(", ");
-  return `${user ?? words2.somebody}${actor.node ? `@${actor.node}` : ""}${more && ` (${more})`}`;
+// src/screens/shard-dialogs.tsx
+var isAway = ({ kind }) => kind === "not-final" || kind === "unreachable" && !goneSince.value;
+var NotJoined2 = ({ failure }) => {
+  const shortId = requestIn(failure);
+  if (shortId)
+    return /* @__PURE__ */ a("p", { class: "banner", role: "status", children: [
+      words.requests.made(shortId),
+      ". ",
+      words2.join.afterRequest
+    ] });
+  return /* @__PURE__ */ a(Trouble, { failure, text: failure && isAway(failure) ? words2.join.isAway : void 0, isOpen: true });
 };
-var namesOf = (actors, words2) => [...new Set(actors.map((actor) => nameOf(actor, words2)))].join(", ");
+var JoinMain = ({ shard, done, close }) => {
+  const { busy, failure, run } = useWork();
+  const [text, setText] = s("");
+  const [name, setName] = s("");
+  const [again, setAgain] = s(false);
+  const invitation = invitationIn(text);
+  const fits = !!invitation && isForShard(invitation);
+  const send = (event) => {
+    event.preventDefault();
+    const json = { invitation, name: shard?.name ?? (name.trim() || null), again };
+    run(() => ask("/v1/main", { method: "PUT", json }).then(close).finally(done));
+  };
+  const title = shard ? words2.join.anew : words2.join.title;
+  return /* @__PURE__ */ a(Dialog, { title, close, children: /* @__PURE__ */ a("form", { onSubmit: send, autocomplete: "off", children: [
+    shard && /* @__PURE__ */ a("p", { children: words2.join.anewText }),
+    /* @__PURE__ */ a("p", { children: words2.join.text }),
+    /* @__PURE__ */ a("label", { children: [
+      words2.join.line,
+      /* @__PURE__ */ a("input", { value: text, required: true, spellcheck: false, onInput: (event) => setText(event.currentTarget.value) })
+    ] }),
+    /* @__PURE__ */ a("p", { role: "status", children: text.trim() && !fits && /* @__PURE__ */ a(Mark, { state: "bad", children: invitation ? words2.join.isForComputer : t.noInvitation }) }),
+    shard ? /* @__PURE__ */ a(Tick, { label: words2.join.again, is: again, set: setAgain }) : /* @__PURE__ */ a("label", { children: [
+      words2.join.name,
+      /* @__PURE__ */ a(
+        "input",
+        {
+          value: name,
+          pattern: "[A-Za-z0-9][A-Za-z0-9._\\-]*",
+          onInput: (event) => setName(event.currentTarget.value)
+        }
+      )
+    ] }),
+    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: shard ? words2.join.againMeans : words2.join.means }) }),
+    /* @__PURE__ */ a(NotJoined2, { failure }),
+    /* @__PURE__ */ a("div", { class: "row", children: [
+      /* @__PURE__ */ a("button", { type: "submit", class: "main", disabled: busy || !fits, children: title }),
+      /* @__PURE__ */ a("button", { type: "button", onClick: close, children: t.cancel })
+    ] })
+  ] }) });
+};
+var Confirm = ({ title, url: url2, afterRequest, done, close, children }) => {
+  const { busy, failure, run } = useWork();
+  const end3 = () => run(async () => {
+    done(await ask(url2, { method: "DELETE" }));
+    close();
+  });
+  const shortId = requestIn(failure);
+  if (shortId) return /* @__PURE__ */ a(Requested, { title, shortId, afterwards: afterRequest, close });
+  return /* @__PURE__ */ a(Dialog, { title, close, children: [
+    children,
+    /* @__PURE__ */ a(Trouble, { failure, isOpen: true }),
+    /* @__PURE__ */ a("div", { class: "row", children: [
+      /* @__PURE__ */ a("button", { type: "button", class: "danger", disabled: busy, onClick: end3, children: title }),
+      /* @__PURE__ */ a("button", { type: "button", onClick: close, children: t.cancel })
+    ] })
+  ] });
+};
+var End = ({ name, ...ending }) => /* @__PURE__ */ a(Confirm, { title: words2.end.title(safe(name)), url: `/v1/shards/${encodeURIComponent(name)}`, ...ending, children: /* @__PURE__ */ a("p", { children: words2.end.text(safe(name)) }) });
+var Leave = ({ shard, ...ending }) => /* @__PURE__ */ a(Confirm, { title: words2.leave.title, url: "/v1/main", afterRequest: words2.leave.afterRequest, ...ending, children: [
+  /* @__PURE__ */ a("p", { children: words2.leave.text }),
+  shard.unanchored > 0 && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words2.leave.anchorFirst }) })
+] });
+
+// src/screens/shard-list.tsx
+var AllShards = ({ shard }) => {
+  const { data, failure, reload } = useData(() => ask("/v1/shards"), [], false);
+  const state = `${shard.anchored} ${shard.problem?.kind}`;
+  const [loadedFor, setLoadedFor] = s(state);
+  y(() => {
+    if (state !== loadedFor) reload();
+    setLoadedFor(state);
+  }, [state]);
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a("h3", { children: words2.list.title }),
+    !data && !failure && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "busy", children: words2.list.isLoading }) }),
+    failure && (isAway(failure) || failure.kind === "refused") ? /* @__PURE__ */ a("p", { class: "command", children: [
+      /* @__PURE__ */ a(Mark, { state: "none", children: isAway(failure) ? words2.list.isAway : words2.list.isRefused }),
+      /* @__PURE__ */ a("button", { type: "button", onClick: reload, children: t.tryAgain })
+    ] }) : /* @__PURE__ */ a(Trouble, { failure, again: reload }),
+    data && !failure && /* @__PURE__ */ a(ShardCards, { shards: data.shards, own: shard.name })
+  ] });
+};
+var ShardCards = ({ shards: shards3, ...rest }) => /* @__PURE__ */ a("ul", { class: "cards shards", children: shards3.map((shard) => /* @__PURE__ */ a(Card2, { shard, ...rest }, shard.name)) });
+var LastAnchor = ({ of }) => of.anchored ? /* @__PURE__ */ a("p", { children: [
+  words2.list.last,
+  " ",
+  /* @__PURE__ */ a(Time, { of: of.anchored }),
+  /* @__PURE__ */ a("br", {}),
+  words2.list.size(t.entries(of.transactions, number(of.transactions)))
+] }) : null;
+var Restarts = ({ count }) => count > 0 ? /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words2.list.restarts(count) }) }) : null;
+var Card2 = ({ shard, own: own3, ended }) => {
+  const [asks, setAsks] = s(false);
+  const name = safe(shard.name);
+  const Heading = own3 ? "h4" : "h3";
+  return /* @__PURE__ */ a("li", { class: "card", children: [
+    /* @__PURE__ */ a(Heading, { children: name }),
+    shard.name === own3 && /* @__PURE__ */ a("p", { class: "where", children: words2.list.isOwn }),
+    shard.ended && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "none", children: words2.list.hasEnded }) }),
+    shard.anchored ? /* @__PURE__ */ a(LastAnchor, { of: shard }) : /* @__PURE__ */ a("p", { children: words2.own.never }),
+    /* @__PURE__ */ a(Restarts, { count: shard.restarts }),
+    shard.buckets.length > 0 && /* @__PURE__ */ a("p", { children: words2.list.folders(safe(shard.buckets.map((one) => one.name).join(", "))) }),
+    shard.url && /* @__PURE__ */ a("p", { class: "where", children: [
+      words2.list.at,
+      " ",
+      /* @__PURE__ */ a("code", { children: safe(shard.url) })
+    ] }),
+    ended && !shard.ended && /* @__PURE__ */ a("div", { class: "row", children: /* @__PURE__ */ a(More, { label: t.moreOf(name), children: /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks(true), children: words2.end.action }) }) }),
+    asks && ended && /* @__PURE__ */ a(End, { name: shard.name, done: ended, close: () => setAsks(false) })
+  ] });
+};
+
+// src/screens/shards.tsx
+var Shards = ({ status, isStaked, reload }) => {
+  const { shard, ledger } = status;
+  const [left, setLeft] = s(null);
+  useProgress(!!shard, reload);
+  const changed = (reply) => {
+    setLeft(reply);
+    reload();
+  };
+  return /* @__PURE__ */ a("section", { "aria-label": words2.shards.title, children: [
+    /* @__PURE__ */ a("h2", { children: words2.shards.title }),
+    /* @__PURE__ */ a("div", { role: "status", children: left && !shard && /* @__PURE__ */ a(Left, { warning: left.warning }) }),
+    shard ? /* @__PURE__ */ a(AsShard, { shard, pending: ledger.pending, changed }) : /* @__PURE__ */ a(AsMain, { isStaked, joined: () => changed(null) })
+  ] });
+};
+var Left = ({ warning }) => /* @__PURE__ */ a("div", { class: "banner", children: [
+  /* @__PURE__ */ a("p", { children: [
+    words2.leave.isDone,
+    "."
+  ] }),
+  warning && /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words2.leave.stillListed }) }),
+    /* @__PURE__ */ a("p", { lang: "en", children: safeText(warning) })
+  ] })
+] });
+var AsMain = ({ isStaked, joined }) => {
+  const { data, failure, reload } = useData(() => ask("/v1/shards"), []);
+  const [asks, setAsks] = s(null);
+  const close = () => setAsks(null);
+  const shards3 = data && !data.own ? data.shards : [];
+  const isMain = shards3.some((shard) => !shard.ended);
+  const sees = isStaked ? `${words2.invite.needsOthers} ${words2.invite.sees}` : words2.invite.sees;
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a("p", { children: isMain ? words2.shards.isMain : words2.shards.why }),
+    /* @__PURE__ */ a("div", { class: "row", children: [
+      /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks("invite"), children: words2.invite.title }),
+      data && !isMain && /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks("join"), children: words2.join.title })
+    ] }),
+    /* @__PURE__ */ a(Trouble, { failure, again: reload }),
+    shards3.length > 0 && /* @__PURE__ */ a($, { children: [
+      /* @__PURE__ */ a(ShardCards, { shards: shards3, ended: reload }),
+      /* @__PURE__ */ a(Key, { version: String(isStaked) })
+    ] }),
+    asks === "invite" && /* @__PURE__ */ a(Invite, { url: "/v1/shards", texts: { ...words2.invite, sees }, close }),
+    asks === "join" && /* @__PURE__ */ a(JoinMain, { done: joined, close })
+  ] });
+};
+var AsShard = ({ shard, pending, changed }) => {
+  const { busy, failure, run } = useWork();
+  const [asks, setAsks] = s(null);
+  const close = () => setAsks(null);
+  const reload = () => changed(null);
+  const anchor = () => run(() => post("/v1/main/anchor").finally(reload));
+  const [known, setKnown] = s(null);
+  if (failure && shard.problem && known !== failure) setKnown(failure);
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a("div", { class: "card", children: [
+      /* @__PURE__ */ a("p", { children: words2.own.is(safe(shard.name), safe(shard.main)) }),
+      /* @__PURE__ */ a("div", { role: "status", children: /* @__PURE__ */ a(Standing, { shard, pending }) }),
+      shard.problem && /* @__PURE__ */ a(Problem, { problem: shard.problem }),
+      shard.unanchored_since && /* @__PURE__ */ a("p", { children: [
+        words2.own.since,
+        " ",
+        /* @__PURE__ */ a(Moment, { of: shard.unanchored_since }),
+        ". ",
+        !shard.problem && words2.own.soon
+      ] }),
+      /* @__PURE__ */ a(LastAnchor, { of: shard }),
+      /* @__PURE__ */ a(Restarts, { count: shard.restarts }),
+      !shard.problem && known !== failure && /* @__PURE__ */ a(Trouble, { failure, isOpen: true }),
+      /* @__PURE__ */ a("div", { class: "row", children: [
+        /* @__PURE__ */ a("button", { type: "button", class: "main", disabled: busy, onClick: anchor, children: words2.own.anchor }),
+        shard.problem && /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks("join"), children: words2.join.anew }),
+        /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks("leave"), children: words2.leave.title }),
+        busy && /* @__PURE__ */ a(Mark, { state: "busy", children: words2.own.isAnchoring })
+      ] })
+    ] }),
+    /* @__PURE__ */ a(AllShards, { shard }),
+    /* @__PURE__ */ a(Key, { version: shard.key }),
+    asks === "join" && /* @__PURE__ */ a(JoinMain, { shard, done: reload, close }),
+    asks === "leave" && /* @__PURE__ */ a(Leave, { shard, done: changed, close })
+  ] });
+};
+var Anchoring = ({ shard, pending }) => {
+  const { unanchored, problem } = shard;
+  if (unanchored > 0)
+    return /* @__PURE__ */ a(Mark, { state: problem ? "warn" : "busy", children: words2.own.unanchored(unanchored, number(unanchored)) });
+  if (!shard.anchored) return /* @__PURE__ */ a(Mark, { state: "warn", children: words2.own.never });
+  if (problem) return null;
+  return pending > 0 ? /* @__PURE__ */ a(Mark, { state: "busy", children: words2.own.notFinal }) : /* @__PURE__ */ a(Mark, { state: "ok", children: words2.own.isAnchored });
+};
+var Standing = ({ shard, pending }) => /* @__PURE__ */ a($, { children: [
+  /* @__PURE__ */ a("p", { class: "big", children: /* @__PURE__ */ a(Anchoring, { shard, pending }) }),
+  shard.old_keys > 0 && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words2.own.oldKeys(shard.old_keys) }) })
+] });
+var Problem = ({ problem }) => {
+  const other = problem.kind === "refused" ? words2.own.isRefused : words2.own.hasFailed;
+  return /* @__PURE__ */ a("div", { class: "trouble", role: "alert", children: [
+    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "bad", children: isAway(problem) ? words2.own.isAway : other }) }),
+    isAway(problem) && /* @__PURE__ */ a("p", { children: words2.own.isAwayText }),
+    problem.kind === "refused" && /* @__PURE__ */ a("p", { children: words2.own.isRefusedText }),
+    /* @__PURE__ */ a("details", { open: !isAway(problem), children: [
+      /* @__PURE__ */ a("summary", { children: t.details }),
+      /* @__PURE__ */ a("p", { lang: "en", children: safeText(problem.message) }),
+      problem.hint && /* @__PURE__ */ a("p", { lang: "en", children: safeText(problem.hint) })
+    ] })
+  ] });
+};
+var Key = ({ version }) => {
+  const { data, failure, reload } = useData(() => ask("/v1/main/policy"), [version], false);
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a("h3", { children: words2.key.title }),
+    /* @__PURE__ */ a("p", { children: words2.key.text }),
+    /* @__PURE__ */ a(Trouble, { failure, again: reload }),
+    data && /* @__PURE__ */ a("p", { class: "command", children: [
+      /* @__PURE__ */ a("code", { children: safeText(data.policy.trim()) }),
+      " ",
+      /* @__PURE__ */ a(CopyButton, { text: data.policy.trim(), label: words2.key.copy }),
+      /* @__PURE__ */ a("button", { type: "button", onClick: () => saveAs("main-chain.vkey", data.policy), children: words2.key.save })
+    ] })
+  ] });
+};
+
+// src/actors.ts
+var account = (name, uid, words3) => name ?? (typeof uid === "number" ? words3.account(uid) : null);
+var nameOf = (actor, words3) => {
+  if (actor.via === "others") return words3.others;
+  const user = account(actor.user, actor.uid, words3);
+  const login = account(actor.login_user, actor.login === actor.uid ? null : actor.login, words3);
+  const way = user ? null : words3.via[actor.via] ?? actor.via;
+  const token = actor.user && typeof actor.uid !== "number" && words3.token;
+  const more = [actor.program ?? way, login && words3.login(login), token].filter(Boolean).join(", ");
+  return `${user ?? words3.somebody}${actor.node ? `@${actor.node}` : ""}${more && ` (${more})`}`;
+};
+var namesOf = (actors, words3) => [...new Set(actors.map((actor) => nameOf(actor, words3)))].join(", ");
 
 // src/sentence.tsx
 var OWN = "default";
@@ -739,13 +1226,15 @@ var signer = (line) => {
 };
 var signature = (line) => line.wallet === OWN ? t.signedHere : t.signedBy(signer(line));
 var verb = (line) => t.ops[line.op] ?? line.op;
+var OF_SHARD = /* @__PURE__ */ new Set(["shard", "anchor", "shard-show", "shard-end"]);
+var sizeOf = (op, value) => op === "anchor" ? t.entries(value, number(value)) : size(value);
 var What = ({ line }) => /* @__PURE__ */ a($, { children: [
   /* @__PURE__ */ a("b", { children: line.token && line.sha256 ? /* @__PURE__ */ a("a", { href: link("token", line.sha256), children: verb(line) }) : verb(line) }),
   line.from && /* @__PURE__ */ a($, { children: [
     " ",
     t.from(safe(line.from))
   ] }),
-  line.op === "hold" && /* @__PURE__ */ a($, { children: [
+  (line.op === "hold" || OF_SHARD.has(line.op)) && /* @__PURE__ */ a($, { children: [
     ": ",
     safe(line.target ?? "")
   ] }),
@@ -759,7 +1248,7 @@ var What = ({ line }) => /* @__PURE__ */ a($, { children: [
   ] }),
   line.op !== "witness" && typeof line.size === "number" && /* @__PURE__ */ a($, { children: [
     ", ",
-    size(line.size)
+    sizeOf(line.op, line.size)
   ] }),
   (line.cause === "foreign" || line.op === "accept") && /* @__PURE__ */ a($, { children: [
     " (",
@@ -803,7 +1292,7 @@ var Sentence = ({ line }) => {
     ] })
   ] });
 };
-var Standing = ({ line }) => /* @__PURE__ */ a("small", { children: [
+var Standing2 = ({ line }) => /* @__PURE__ */ a("small", { children: [
   line.block === null || line.block === void 0 ? t.notFinal : /* @__PURE__ */ a("a", { href: link("ledger", "block", String(line.block)), children: t.block(line.block) }),
   ", ",
   signature(line),
@@ -833,9 +1322,9 @@ var GiveCoins = ({ stake: stake3, nodes, reload }) => {
   ] });
 };
 var LockCoins = ({ stake: stake3, reload }) => {
-  const own = stake3.nodes.find((node) => node.own);
-  if (!own?.may_vote) return null;
-  const title = own.locked > 0 ? words.coins.lockMore : words.coins.lock;
+  const own3 = stake3.nodes.find((node) => node.own);
+  if (!own3?.may_vote) return null;
+  const title = own3.locked > 0 ? words.coins.lockMore : words.coins.lock;
   const send = (field) => post("/v1/stake", { amount: Number(field("amount")) }).then(reload);
   return /* @__PURE__ */ a(AskButton, { title, action: words.coins.lock, disabled: stake3.coins === 0, send, children: [
     /* @__PURE__ */ a("p", { children: words.coins.lockText }),
@@ -843,8 +1332,8 @@ var LockCoins = ({ stake: stake3, reload }) => {
   ] });
 };
 var GiveUp = ({ stake: stake3, reload }) => {
-  const own = stake3.nodes.find((node) => node.own);
-  if (!own?.locked || own.returns) return null;
+  const own3 = stake3.nodes.find((node) => node.own);
+  if (!own3?.locked || own3.returns) return null;
   const { giveUp, giveUpText, unlock, unlockText } = words.coins;
   const [title, text] = stake3.is_staked ? [giveUp, giveUpText] : [unlock, unlockText];
   return /* @__PURE__ */ a(AskButton, { title, action: title, isFinal: true, send: () => ask("/v1/stake", { method: "DELETE" }).then(reload), children: /* @__PURE__ */ a("p", { children: text }) });
@@ -914,7 +1403,7 @@ var Voting = ({ stake: stake3, nodes, reload }) => /* @__PURE__ */ a($, { childr
     /* @__PURE__ */ a(GiveUp, { stake: stake3, reload })
   ] }),
   /* @__PURE__ */ a(Allowance, { allowance: stake3.allowance }),
-  stake3.key && /* @__PURE__ */ a(Key, { line: stake3.key })
+  stake3.key && /* @__PURE__ */ a(Key2, { line: stake3.key })
 ] });
 var Weights = ({ stake: stake3 }) => {
   const total = stake3.nodes.reduce((sum, node) => sum + node.weight, 0);
@@ -973,7 +1462,7 @@ var Allowance = ({ allowance: allowance3 }) => /* @__PURE__ */ a($, { children: 
     /* @__PURE__ */ a("p", { children: words.allowance.needsOthers })
   ] })
 ] });
-var Key = ({ line }) => /* @__PURE__ */ a($, { children: [
+var Key2 = ({ line }) => /* @__PURE__ */ a($, { children: [
   /* @__PURE__ */ a("h3", { children: words.key.title }),
   /* @__PURE__ */ a("p", { children: words.key.text }),
   /* @__PURE__ */ a("p", { class: "command", children: [
@@ -1000,11 +1489,14 @@ var Abstains = ({ stake: stake3, reload }) => /* @__PURE__ */ a("section", { cla
 // src/screens/computers.tsx
 var Computers = () => {
   const { data, failure, reload } = useData(() => ask("/v1/nodes"), []);
-  const { data: status } = useData(() => ask("/v1/status"), []);
+  const { data: status, reload: reloadStatus } = useData(() => ask("/v1/status"), []);
   const [invites, setInvites] = s(false);
   useProgress(true, reload);
   const nodes = data?.nodes ?? [];
   const stake3 = useStake(nodes);
+  const isStaked = !!stake3.data?.is_staked;
+  const sees = isStaked ? words.stake.inviteSees : t.inviteSees;
+  const texts = { title: t.addComputer, text: t.inviteText, line: t.inviteLine, sees };
   return /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a("header", { class: "head", children: [
       /* @__PURE__ */ a(Title, { children: t.screens.computers }),
@@ -1013,10 +1505,11 @@ var Computers = () => {
     /* @__PURE__ */ a(Trouble, { failure, again: reload }),
     data && nodes.length < 2 && /* @__PURE__ */ a($, { children: [
       /* @__PURE__ */ a("p", { class: "empty", children: t.onlyThisComputer }),
-      /* @__PURE__ */ a(Join, {})
+      status && !status.shard && /* @__PURE__ */ a(Join, {})
     ] }),
     nodes.length > 1 && /* @__PURE__ */ a(Several, { nodes, loaded: stake3, pending: status?.ledger.pending ?? 0, done: reload }),
-    invites && /* @__PURE__ */ a(Invite, { isStaked: !!stake3.data?.is_staked, close: () => setInvites(false) })
+    data && status && /* @__PURE__ */ a(Shards, { status, isStaked, reload: reloadStatus }),
+    invites && /* @__PURE__ */ a(Invite, { url: "/v1/nodes/invite", texts, close: () => setInvites(false) })
   ] });
 };
 var useStake = (nodes) => {
@@ -1037,7 +1530,7 @@ var Several = ({ nodes, loaded, pending, done }) => {
     isStaked && !moves && /* @__PURE__ */ a("p", { children: words.stake.keptHere }),
     stake3?.abstains && /* @__PURE__ */ a(Abstains, { stake: stake3, reload }),
     /* @__PURE__ */ a(Requests, { own: nodes.find((node) => node.own)?.name ?? "" }),
-    /* @__PURE__ */ a("ul", { class: "cards", children: nodes.map((node) => /* @__PURE__ */ a(Card2, { node, done }, node.number)) }),
+    /* @__PURE__ */ a("ul", { class: "cards", children: nodes.map((node) => /* @__PURE__ */ a(Card3, { node, done }, node.number)) }),
     /* @__PURE__ */ a(Copies, { nodes, isStaked }),
     /* @__PURE__ */ a(Trouble, { failure, again: reload }),
     stake3 && /* @__PURE__ */ a(Stake, { stake: stake3, nodes, reload }),
@@ -1059,7 +1552,7 @@ var StateOf = ({ node }) => {
   if (node.behind) return /* @__PURE__ */ a(Mark, { state: "busy", children: t.isBehind(node.behind, number(node.behind)) });
   return /* @__PURE__ */ a(Mark, { state: "ok", children: t.hasHistory });
 };
-var Card2 = ({ node, done }) => {
+var Card3 = ({ node, done }) => {
   const [leaves, setLeaves] = s(false);
   return /* @__PURE__ */ a("li", { class: "card", children: [
     /* @__PURE__ */ a("h2", { children: node.name }),
@@ -1071,7 +1564,7 @@ var Card2 = ({ node, done }) => {
 };
 var TakeAway = ({ node, close, done }) => {
   const { busy, failure, run } = useWork();
-  const leave = () => run(async () => {
+  const leave3 = () => run(async () => {
     await ask(`/v1/nodes/${encodeURIComponent(node.name)}`, { method: "DELETE" });
     close();
     done();
@@ -1082,50 +1575,10 @@ var TakeAway = ({ node, close, done }) => {
     /* @__PURE__ */ a("p", { children: t.takeAwayText(node.name) }),
     /* @__PURE__ */ a(Trouble, { failure }),
     /* @__PURE__ */ a("div", { class: "row", children: [
-      /* @__PURE__ */ a("button", { type: "button", class: "danger", disabled: busy, onClick: leave, children: t.takeAwayTitle(node.name) }),
+      /* @__PURE__ */ a("button", { type: "button", class: "danger", disabled: busy, onClick: leave3, children: t.takeAwayTitle(node.name) }),
       /* @__PURE__ */ a("button", { type: "button", onClick: close, children: t.cancel })
     ] })
   ] });
-};
-var Invite = ({ isStaked, close }) => {
-  const { busy, failure, run } = useWork();
-  const [at, setAt] = s("");
-  const [made, setMade] = s(null);
-  const invite = (event) => {
-    event.preventDefault();
-    run(async () => setMade(await post("/v1/nodes/invite", at.trim() ? { at: at.trim() } : {})));
-  };
-  return /* @__PURE__ */ a(Dialog, { title: t.addComputer, close, children: made ? /* @__PURE__ */ a($, { children: [
-    /* @__PURE__ */ a("p", { children: t.inviteLine }),
-    /* @__PURE__ */ a(Command, { text: `wizefs join ${made.invitation}` }),
-    /* @__PURE__ */ a("p", { children: [
-      t.inviteOnce,
-      " ",
-      /* @__PURE__ */ a(Time, { of: made.until }),
-      "."
-    ] }),
-    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: isStaked ? words.stake.inviteSees : t.inviteSees }) })
-  ] }) : /* @__PURE__ */ a("form", { onSubmit: invite, children: [
-    /* @__PURE__ */ a("p", { children: t.inviteText }),
-    /* @__PURE__ */ a("details", { children: [
-      /* @__PURE__ */ a("summary", { children: t.inviteAddress }),
-      /* @__PURE__ */ a("label", { children: [
-        t.inviteAt,
-        /* @__PURE__ */ a(
-          "input",
-          {
-            value: at,
-            placeholder: "office.example",
-            autocomplete: "off",
-            spellcheck: false,
-            onInput: (event) => setAt(event.currentTarget.value)
-          }
-        )
-      ] })
-    ] }),
-    /* @__PURE__ */ a(Trouble, { failure }),
-    /* @__PURE__ */ a("div", { class: "row", children: /* @__PURE__ */ a("button", { type: "submit", class: "main", disabled: busy, children: t.makeInvitation }) })
-  ] }) });
 };
 var GoOnAlone = ({ isStaked, done }) => {
   const { busy, failure, run } = useWork();
@@ -1247,7 +1700,7 @@ var Attached = ({ file: { name, at, range, proven, size: bytes } }) => /* @__PUR
 var Letter = ({ message, reload }) => {
   const { id, who, mine, text, files, sealed, state, ended } = message;
   const [ends, setEnds] = s(false);
-  const end = () => ask(`/v1/messages/${encodeURIComponent(who)}/${id}`, { method: "DELETE" }).then(reload);
+  const end3 = () => ask(`/v1/messages/${encodeURIComponent(who)}/${id}`, { method: "DELETE" }).then(reload);
   return /* @__PURE__ */ a("li", { class: mine ? "card mine" : "card", children: [
     /* @__PURE__ */ a("p", { class: "where", children: [
       /* @__PURE__ */ a("b", { children: mine ? t.mail.you : nameOf2(who) }),
@@ -1262,7 +1715,7 @@ var Letter = ({ message, reload }) => {
       /* @__PURE__ */ a("a", { href: linkTo2(message.note), children: t.mail.note }),
       mine && files.length > 0 && !ended && /* @__PURE__ */ a("button", { type: "button", class: "plain", onClick: () => setEnds(true), children: t.mail.end })
     ] }),
-    ends && /* @__PURE__ */ a(Ask, { title: t.mail.end, action: t.mail.end, isFinal: true, send: end, close: () => setEnds(false), children: /* @__PURE__ */ a("p", { children: state === "by-hand" ? t.mail.endByHand : t.mail.endText }) })
+    ends && /* @__PURE__ */ a(Ask, { title: t.mail.end, action: t.mail.end, isFinal: true, send: end3, close: () => setEnds(false), children: /* @__PURE__ */ a("p", { children: state === "by-hand" ? t.mail.endByHand : t.mail.endText }) })
   ] });
 };
 var inPage = async (name, sealed) => {
@@ -1541,8 +1994,8 @@ var StateOf2 = ({ entry }) => {
 // src/screens/damage.tsx
 var Bar = ({ ranges, size: size2 }) => /* @__PURE__ */ a("svg", { viewBox: "0 0 100 4", preserveAspectRatio: "none", class: "bar", role: "img", "aria-label": t.whereDamaged, children: [
   /* @__PURE__ */ a("rect", { width: "100", height: "4" }),
-  ranges.map(([first, end]) => {
-    const width = Math.max(1, (end - first + 1) / size2 * 100);
+  ranges.map(([first, end3]) => {
+    const width = Math.max(1, (end3 - first + 1) / size2 * 100);
     return /* @__PURE__ */ a("rect", { class: "hurt", x: Math.min(first / size2 * 100, 100 - width), width, height: "4" }, first);
   })
 ] });
@@ -1553,7 +2006,7 @@ var Difference = ({ entry }) => {
     !isForeign2 && /* @__PURE__ */ a("p", { children: t.damagedText }),
     isForeign2 && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: t.foreignText }) }),
     !isForeign2 && ranges.length === 0 && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "bad", children: t.allDiffers }) }),
-    ranges.slice(0, 3).map(([first, end]) => /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "bad", children: t.bytesDiffer(number(first), number(end), entry.block ?? 0) }) }, first)),
+    ranges.slice(0, 3).map(([first, end3]) => /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "bad", children: t.bytesDiffer(number(first), number(end3), entry.block ?? 0) }) }, first)),
     ranges.length > 3 && /* @__PURE__ */ a("p", { children: t.moreRanges(ranges.length - 3) }),
     ranges.length > 0 && /* @__PURE__ */ a(Bar, { ranges, size: entry.size })
   ] });
@@ -1768,11 +2221,11 @@ var NewNote = ({ bucket, path, changes, done }) => {
       done();
     });
   };
-  const key3 = (event) => {
+  const key5 = (event) => {
     if (text && event.key === "Escape") event.stopPropagation();
   };
   const isTooLong = new TextEncoder().encode(text.trim()).length > MOST_BYTES;
-  return /* @__PURE__ */ a("form", { onSubmit: send, onKeyDown: key3, autocomplete: "off", children: [
+  return /* @__PURE__ */ a("form", { onSubmit: send, onKeyDown: key5, autocomplete: "off", children: [
     /* @__PURE__ */ a("label", { children: [
       t.notes.field,
       /* @__PURE__ */ a("input", { value: text, readOnly: busy, onInput: (event) => type(event.currentTarget.value) })
@@ -1970,11 +2423,11 @@ var Panel = ({
   const name = safe(decode(last(path)));
   const title = _(null);
   y(() => title.current?.focus({ preventScroll: true }), []);
-  const key3 = (event) => {
+  const key5 = (event) => {
     const isElsewhere = event.target instanceof HTMLElement && event.target.closest("dialog, textarea");
     if (event.key === "Escape" && !isElsewhere) location.hash = back;
   };
-  return /* @__PURE__ */ a("aside", { "aria-label": name, class: "file", onKeyDown: key3, children: [
+  return /* @__PURE__ */ a("aside", { "aria-label": name, class: "file", onKeyDown: key5, children: [
     /* @__PURE__ */ a("header", { class: "head", children: [
       /* @__PURE__ */ a("h2", { ref: title, tabIndex: -1, children: name }),
       /* @__PURE__ */ a("a", { class: "button", href: back, children: t.close })
@@ -2107,7 +2560,7 @@ var HistoryRows = ({ bucket, path, history, versions, mayRestore, old }) => {
     /* @__PURE__ */ a(What, { line }),
     /* @__PURE__ */ a(By, { line }),
     /* @__PURE__ */ a("br", {}),
-    /* @__PURE__ */ a(Standing, { line }),
+    /* @__PURE__ */ a(Standing2, { line }),
     notes.map((note) => isAbout(note, line) && /* @__PURE__ */ a(OneNote, { line: note }, note.txid)),
     /* @__PURE__ */ a(
       VersionActions,
@@ -2213,9 +2666,9 @@ var Rows = ({ total, load: load4, needs, columns, row, first, isLive = true }) =
   const heights = _([]);
   const [near, setNear] = s({ first: 0, last: 0 });
   const heightOf = (page) => heights.current[page] ?? Math.min(PAGE2, total - page * PAGE2) * ROW;
-  const between = (from, end) => {
+  const between = (from, end3) => {
     let sum = 0;
-    for (let page = from; page < end; page += 1) sum += heightOf(page);
+    for (let page = from; page < end3; page += 1) sum += heightOf(page);
     return sum;
   };
   y(() => {
@@ -2292,11 +2745,11 @@ var Files = ({ bucket, path, isFile }) => {
   const load4 = (from, count) => ask(entriesUrl(bucket, folder, filter, from, count));
   const { data, failure, reload } = useData(() => load4(0, PAGE2), [bucket, folder, filter]);
   const total = data?.total ?? 0;
-  const list = _(null);
+  const list3 = _(null);
   const opened = _("");
   y(() => {
     if (!isFile && opened.current)
-      list.current?.querySelector(`a[href="${CSS.escape(opened.current)}"]`)?.focus();
+      list3.current?.querySelector(`a[href="${CSS.escape(opened.current)}"]`)?.focus();
     opened.current = isFile ? link("file", bucket, path) : "";
   }, [isFile, path]);
   return /* @__PURE__ */ a($, { children: [
@@ -2306,7 +2759,7 @@ var Files = ({ bucket, path, isFile }) => {
       /* @__PURE__ */ a(Drop, { bucket, folder, children: [
         (total > 0 || filter) && /* @__PURE__ */ a(Filter, { text: filter, change: setFilter }),
         /* @__PURE__ */ a(Unlisted, { bucket, failure, again: reload }),
-        total > 0 && /* @__PURE__ */ a("table", { ref: list, onKeyDown: arrows, children: [
+        total > 0 && /* @__PURE__ */ a("table", { ref: list3, onKeyDown: arrows, children: [
           /* @__PURE__ */ a(Columns, { time: t.changed }),
           /* @__PURE__ */ a(
             Rows,
@@ -2840,7 +3293,7 @@ var OneTransaction = ({ id }) => {
       /* @__PURE__ */ a("p", { children: [
         /* @__PURE__ */ a(Moment, { of: line.time }),
         ", ",
-        /* @__PURE__ */ a(Standing, { line })
+        /* @__PURE__ */ a(Standing2, { line })
       ] }),
       /* @__PURE__ */ a("details", { children: [
         /* @__PURE__ */ a("summary", { children: t.fields }),
@@ -3078,9 +3531,9 @@ var Users = () => {
     setAdded(await ask(urlOf(name), { method: "PUT" }));
     reload();
   };
-  const words2 = t.people;
+  const words3 = t.people;
   return /* @__PURE__ */ a("section", { class: "card", children: [
-    /* @__PURE__ */ a("h2", { children: words2.title }),
+    /* @__PURE__ */ a("h2", { children: words3.title }),
     /* @__PURE__ */ a("label", { class: "tick", children: [
       /* @__PURE__ */ a(
         "input",
@@ -3091,15 +3544,15 @@ var Users = () => {
           onChange: (event) => record(event.currentTarget.checked)
         }
       ),
-      words2.record
+      words3.record
     ] }),
-    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: words2.recordText }) }),
+    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: words3.recordText }) }),
     /* @__PURE__ */ a(Trouble, { failure: unsaved ?? failure }),
-    /* @__PURE__ */ a("h3", { children: words2.users }),
-    /* @__PURE__ */ a("p", { children: words2.usersText }),
+    /* @__PURE__ */ a("h3", { children: words3.users }),
+    /* @__PURE__ */ a("p", { children: words3.usersText }),
     !!data?.users.length && /* @__PURE__ */ a("ul", { class: "results", children: data.users.map((user) => /* @__PURE__ */ a(One, { user, reload }, user.name)) }),
-    /* @__PURE__ */ a("div", { class: "row", children: /* @__PURE__ */ a("button", { type: "button", onClick: () => setIsAdding(true), children: words2.add }) }),
-    isAdding && /* @__PURE__ */ a(Ask, { title: words2.add, action: words2.addNow, send: add, close: () => setIsAdding(false), children: [
+    /* @__PURE__ */ a("div", { class: "row", children: /* @__PURE__ */ a("button", { type: "button", onClick: () => setIsAdding(true), children: words3.add }) }),
+    isAdding && /* @__PURE__ */ a(Ask, { title: words3.add, action: words3.addNow, send: add, close: () => setIsAdding(false), children: [
       /* @__PURE__ */ a("label", { children: [
         t.name,
         /* @__PURE__ */ a(
@@ -3114,7 +3567,7 @@ var Users = () => {
         )
       ] }),
       /* @__PURE__ */ a("p", { id: "user-name", children: /* @__PURE__ */ a("small", { children: t.witnesses.nameRule }) }),
-      /* @__PURE__ */ a("p", { children: words2.nameText })
+      /* @__PURE__ */ a("p", { children: words3.nameText })
     ] }),
     added && !isAdding && /* @__PURE__ */ a(Token, { user: added, close: () => setAdded(null) })
   ] });
@@ -3127,7 +3580,7 @@ var Token = ({ user, close }) => /* @__PURE__ */ a(Dialog, { title: t.people.tok
 var One = ({ user, reload }) => {
   const [isAsked, setIsAsked] = s(false);
   const remove = () => ask(urlOf(user.name), { method: "DELETE" }).then(reload);
-  const words2 = t.people;
+  const words3 = t.people;
   const name = safe(user.name);
   return /* @__PURE__ */ a("li", { children: [
     /* @__PURE__ */ a("div", { class: "finding", children: [
@@ -3136,15 +3589,15 @@ var One = ({ user, reload }) => {
         " ",
         /* @__PURE__ */ a("small", { children: [
           "(",
-          words2.added,
+          words3.added,
           " ",
           /* @__PURE__ */ a(Time, { of: user.added }),
           ")"
         ] })
       ] }),
-      user.removed ? /* @__PURE__ */ a(Mark, { state: "none", children: words2.removed }) : /* @__PURE__ */ a("button", { type: "button", "aria-label": words2.removeOne(name), onClick: () => setIsAsked(true), children: words2.remove })
+      user.removed ? /* @__PURE__ */ a(Mark, { state: "none", children: words3.removed }) : /* @__PURE__ */ a("button", { type: "button", "aria-label": words3.removeOne(name), onClick: () => setIsAsked(true), children: words3.remove })
     ] }),
-    isAsked && /* @__PURE__ */ a(Ask, { title: words2.removeOne(name), action: words2.remove, isFinal: true, send: remove, close: () => setIsAsked(false), children: /* @__PURE__ */ a("p", { children: words2.removeText }) })
+    isAsked && /* @__PURE__ */ a(Ask, { title: words3.removeOne(name), action: words3.remove, isFinal: true, send: remove, close: () => setIsAsked(false), children: /* @__PURE__ */ a("p", { children: words3.removeText }) })
   ] });
 };
 
@@ -3159,16 +3612,16 @@ var Witnessing = () => {
     setShown(log);
     reload();
   };
-  const words2 = t.witnessing;
+  const words3 = t.witnessing;
   const logs = data?.logs ?? [];
   const isUnreachable = !!status && !status.node.sites;
   return /* @__PURE__ */ a("section", { class: "card", children: [
-    /* @__PURE__ */ a("h2", { children: words2.title }),
-    /* @__PURE__ */ a("p", { children: words2.explained }),
+    /* @__PURE__ */ a("h2", { children: words3.title }),
+    /* @__PURE__ */ a("p", { children: words3.explained }),
     logs.length > 0 && isUnreachable && /* @__PURE__ */ a(Unreachable, {}),
     logs.length > 0 && /* @__PURE__ */ a("ul", { class: "results", children: logs.map((log) => /* @__PURE__ */ a(One2, { log, show, reload }, log.log)) }),
     /* @__PURE__ */ a(Trouble, { failure }),
-    /* @__PURE__ */ a("div", { class: "row", children: /* @__PURE__ */ a("button", { type: "button", onClick: () => setIsAdding(true), children: words2.begin }) }),
+    /* @__PURE__ */ a("div", { class: "row", children: /* @__PURE__ */ a("button", { type: "button", onClick: () => setIsAdding(true), children: words3.begin }) }),
     isAdding && /* @__PURE__ */ a(Begin, { isUnreachable, done: show, close: () => setIsAdding(false) }),
     shown && !isAdding && /* @__PURE__ */ a(
       ForOwner,
@@ -3189,30 +3642,30 @@ var Unreachable = () => /* @__PURE__ */ a($, { children: [
 var One2 = ({ log, show, reload }) => {
   const [asks, setAsks] = s(null);
   const close = () => setAsks(null);
-  const words2 = t.witnessing;
+  const words3 = t.witnessing;
   const name = safe(log.name);
   const again = async () => {
     const begun = await witnessFor({ who: log.name, again: true });
     close();
     show(begun);
   };
-  const end = () => witnessFor({ who: log.name, end: true }).then(reload);
+  const end3 = () => witnessFor({ who: log.name, end: true }).then(reload);
   const action = (label, act) => /* @__PURE__ */ a("button", { type: "button", class: "plain", "aria-label": `${label}: ${name}`, onClick: act, children: label });
   return /* @__PURE__ */ a("li", { children: [
     /* @__PURE__ */ a("b", { children: name }),
-    /* @__PURE__ */ a("p", { children: log.size > 0 ? /* @__PURE__ */ a(Mark, { state: "ok", children: words2.signed(log.size) }) : /* @__PURE__ */ a(Mark, { state: "none", children: words2.notAsked }) }),
+    /* @__PURE__ */ a("p", { children: log.size > 0 ? /* @__PURE__ */ a(Mark, { state: "ok", children: words3.signed(log.size) }) : /* @__PURE__ */ a(Mark, { state: "none", children: words3.notAsked }) }),
     log.conflict && /* @__PURE__ */ a("p", { children: [
-      /* @__PURE__ */ a(Mark, { state: "warn", children: words2.conflict }),
+      /* @__PURE__ */ a(Mark, { state: "warn", children: words3.conflict }),
       " ",
       /* @__PURE__ */ a("code", { children: safe(log.conflict) })
     ] }),
     /* @__PURE__ */ a("div", { class: "actions", children: [
-      action(words2.showKey, () => show(log)),
-      action(words2.again, () => setAsks("again")),
-      action(words2.end, () => setAsks("end"))
+      action(words3.showKey, () => show(log)),
+      action(words3.again, () => setAsks("again")),
+      action(words3.end, () => setAsks("end"))
     ] }),
-    asks === "again" && /* @__PURE__ */ a(Ask, { title: `${words2.again}: ${name}`, action: words2.again, isFinal: true, send: again, close, children: /* @__PURE__ */ a("p", { children: words2.againText }) }),
-    asks === "end" && /* @__PURE__ */ a(Ask, { title: `${words2.end}: ${name}`, action: words2.end, isFinal: true, send: end, close, children: /* @__PURE__ */ a("p", { children: words2.endText }) })
+    asks === "again" && /* @__PURE__ */ a(Ask, { title: `${words3.again}: ${name}`, action: words3.again, isFinal: true, send: again, close, children: /* @__PURE__ */ a("p", { children: words3.againText }) }),
+    asks === "end" && /* @__PURE__ */ a(Ask, { title: `${words3.end}: ${name}`, action: words3.end, isFinal: true, send: end3, close, children: /* @__PURE__ */ a("p", { children: words3.endText }) })
   ] });
 };
 var ForOwner = ({ log, close }) => /* @__PURE__ */ a(Dialog, { title: t.witnessing.isWitness(safe(log.name)), close, children: [
@@ -3237,26 +3690,26 @@ var Begin = ({ isUnreachable, done, close }) => {
     }
   };
   const contacts = data?.contacts.filter(({ request: request2, address }) => !request2 && address) ?? [];
-  const words2 = t.witnessing;
-  return /* @__PURE__ */ a(Ask, { title: words2.begin, action: words2.beginNow, send, close, children: [
+  const words3 = t.witnessing;
+  return /* @__PURE__ */ a(Ask, { title: words3.begin, action: words3.beginNow, send, close, children: [
     isUnreachable && /* @__PURE__ */ a(Unreachable, {}),
     /* @__PURE__ */ a("label", { children: [
-      words2.forWhom,
+      words3.forWhom,
       /* @__PURE__ */ a("select", { value: who, required: true, onChange: (event) => setWho(event.currentTarget.value), children: [
         /* @__PURE__ */ a("option", { value: "" }),
         contacts.map(({ name }) => /* @__PURE__ */ a("option", { value: name, children: safe(name) }, name)),
-        /* @__PURE__ */ a("option", { value: BY_KEY, children: words2.noContact })
+        /* @__PURE__ */ a("option", { value: BY_KEY, children: words3.noContact })
       ] })
     ] }),
     who === BY_KEY && /* @__PURE__ */ a("label", { children: [
-      words2.keyOfLog,
+      words3.keyOfLog,
       /* @__PURE__ */ a("input", { name: "key", required: true, spellcheck: false })
     ] }),
     /* @__PURE__ */ a("label", { children: [
-      words2.reachedAt,
+      words3.reachedAt,
       /* @__PURE__ */ a("input", { name: "at", type: "url", placeholder: "https://example.org", required: isUnreachable })
     ] }),
-    hadOtherKey && /* @__PURE__ */ a(Tick, { label: words2.newKey, is: again, set: setAgain })
+    hadOtherKey && /* @__PURE__ */ a(Tick, { label: words3.newKey, is: again, set: setAgain })
   ] });
 };
 
@@ -3398,8 +3851,8 @@ var draftOf = (given) => {
   const items = given.map(({ file, path }) => ({ file, path: path.slice(top.length) })).filter(({ path }) => !isHidden(path));
   if (items.length === 0) throw new Failure("no-files", "there is no file to publish");
   if (items.length > MOST_FILES) throw new Failure("too-large", "a site has at most 100,000 files");
-  const words2 = top.toLowerCase().normalize("NFD").replace(/\p{M}/gu, "").match(/[a-z0-9]+/g) ?? [];
-  return { name: words2.join("-"), items, hidden: given.length - items.length, base: null };
+  const words3 = top.toLowerCase().normalize("NFD").replace(/\p{M}/gu, "").match(/[a-z0-9]+/g) ?? [];
+  return { name: words3.join("-"), items, hidden: given.length - items.length, base: null };
 };
 var Sites = () => {
   const { data, failure, reload } = useData(() => ask("/v1/sites"), []);
@@ -3429,7 +3882,7 @@ var Sites = () => {
       last2?.base && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: t.sites.linksLeave(safe(last2.base)) }) })
     ] }),
     last2?.base && /* @__PURE__ */ a("button", { type: "button", onClick: () => setDraft(last2), children: t.sites.keepLinks }),
-    /* @__PURE__ */ a("ul", { class: "cards", children: data?.sites.map((site) => /* @__PURE__ */ a(Card3, { site, reload }, site.name)) }),
+    /* @__PURE__ */ a("ul", { class: "cards", children: data?.sites.map((site) => /* @__PURE__ */ a(Card4, { site, reload }, site.name)) }),
     /* @__PURE__ */ a("details", { children: [
       /* @__PURE__ */ a("summary", { children: t.sites.forOthers }),
       /* @__PURE__ */ a("p", { children: t.sites.forOthersText }),
@@ -3440,7 +3893,7 @@ var Sites = () => {
     draft && data && /* @__PURE__ */ a(Publish, { draft, sites: data.sites, close: () => setDraft(null), done })
   ] });
 };
-var Card3 = ({ site, reload }) => {
+var Card4 = ({ site, reload }) => {
   const { failure, run } = useWork();
   const change = site.served ? { method: "DELETE" } : { method: "PUT", json: { serve: true } };
   return /* @__PURE__ */ a("li", { class: "card", children: [
@@ -3500,10 +3953,10 @@ var StakeNotices = ({ addsFolder }) => {
   y(() => {
     if (stake3) reload();
   }, [now.value]);
-  const own = stake3?.nodes.find((node) => node.own)?.name ?? "";
+  const own3 = stake3?.nodes.find((node) => node.own)?.name ?? "";
   return /* @__PURE__ */ a($, { children: [
     stake3 && (!stake3.has_quorum || stake3.abstains) && /* @__PURE__ */ a(Halted, { stake: stake3 }),
-    data?.requests.filter((request2) => !request2.own && request2.waiting.includes(own)).map((request2) => /* @__PURE__ */ a(Waiting, { request: request2 }, request2.id)),
+    data?.requests.filter((request2) => !request2.own && request2.waiting.includes(own3)).map((request2) => /* @__PURE__ */ a(Waiting, { request: request2 }, request2.id)),
     addsFolder && stake3?.is_staked && /* @__PURE__ */ a(SeenByAll, {})
   ] });
 };
@@ -3766,7 +4219,7 @@ var Hold = ({ kept: { bucket, hold, mode }, reload }) => {
   const close = () => setAsks(null);
   const url2 = `/v1/buckets/${bucket}/hold`;
   const begin = (reason) => ask(url2, { method: "PUT", json: { reason } }).then(reload);
-  const end = () => ask(url2, { method: "DELETE" }).then(reload);
+  const end3 = () => ask(url2, { method: "DELETE" }).then(reload);
   const { beginHold, endHold } = t.keeping;
   return /* @__PURE__ */ a("section", { "aria-label": t.keeping.hold, children: [
     /* @__PURE__ */ a("h2", { children: t.keeping.hold }),
@@ -3785,7 +4238,7 @@ var Hold = ({ kept: { bucket, hold, mode }, reload }) => {
       ] }),
       /* @__PURE__ */ a("p", { children: t.keeping.reasonText })
     ] }),
-    asks === "end" && /* @__PURE__ */ a(Ask, { title: endHold, action: endHold, isFinal: true, send: end, close, children: /* @__PURE__ */ a("p", { children: t.keeping.endHoldText }) })
+    asks === "end" && /* @__PURE__ */ a(Ask, { title: endHold, action: endHold, isFinal: true, send: end3, close, children: /* @__PURE__ */ a("p", { children: t.keeping.endHoldText }) })
   ] });
 };
 
@@ -3825,12 +4278,12 @@ var Wallet = ({ name }) => {
     ] }),
     /* @__PURE__ */ a("p", { children: t.coinsExplained }),
     /* @__PURE__ */ a(Trouble, { failure: failure ?? unsealed, again: reload }),
-    /* @__PURE__ */ a("ul", { class: "cards", children: data?.wallets.map((wallet) => /* @__PURE__ */ a(Card4, { wallet, done: reload }, wallet.name)) }),
+    /* @__PURE__ */ a("ul", { class: "cards", children: data?.wallets.map((wallet) => /* @__PURE__ */ a(Card5, { wallet, done: reload }, wallet.name)) }),
     shown && /* @__PURE__ */ a(Came, { name: shown, coins: data?.wallets.map((wallet) => wallet.balance) ?? [] }, shown),
     makes && /* @__PURE__ */ a(NewWallet, { close: () => setMakes(false), done: reload })
   ] });
 };
-var Card4 = ({ wallet, done }) => {
+var Card5 = ({ wallet, done }) => {
   const [sends, setSends] = s(false);
   const [rotates, setRotates] = s(false);
   const [isRotated, setRotated] = s(false);

@@ -4400,660 +4400,6 @@ var en = {
   ]
 };
 
-// node_modules/@noble/hashes/blake2.js
-var swapWordsIfBE = swap32IfBE;
-var _BLAKE2 = class {
-  S;
-  buffer;
-  buffer32;
-  words;
-  finished = false;
-  destroyed = false;
-  length = 0;
-  pos = 0;
-  blockLen;
-  outputLen;
-  canXOF = false;
-  constructor(blockLen, outputLen, words) {
-    anumber(blockLen);
-    anumber(outputLen);
-    this.blockLen = blockLen;
-    this.outputLen = outputLen;
-    this.buffer = new Uint8Array(blockLen);
-    this.words = words || Uint32Array;
-    this.buffer32 = new this.words(this.buffer.buffer, 0, blockLen >>> 2);
-  }
-  update(data) {
-    aexists(this);
-    abytes(data);
-    const { blockLen, buffer, buffer32 } = this;
-    const len = data.length;
-    const offset = data.byteOffset;
-    const buf = data.buffer;
-    for (let pos = 0; pos < len; ) {
-      if (this.pos === blockLen) {
-        swapWordsIfBE(buffer32);
-        this.compress(buffer32, 0, false);
-        swapWordsIfBE(buffer32);
-        this.pos = 0;
-      }
-      const take = Math.min(blockLen - this.pos, len - pos);
-      const dataOffset = offset + pos;
-      if (isLE && take === blockLen && !(dataOffset % 4) && pos + take < len) {
-        const data32 = new this.words(buf, dataOffset, Math.floor((len - pos) / 4));
-        for (let pos32 = 0; pos + blockLen < len; pos32 += buffer32.length, pos += blockLen) {
-          this.length += blockLen;
-          this.compress(data32, pos32, false);
-        }
-        continue;
-      }
-      buffer.set(pos === 0 && take === len ? data : data.subarray(pos, pos + take), this.pos);
-      this.pos += take;
-      this.length += take;
-      pos += take;
-    }
-    return this;
-  }
-  digestInto(out) {
-    aexists(this);
-    aoutput(out, this);
-    if (out.byteOffset & 3)
-      throw new RangeError('"output" expected 4-byte aligned byteOffset, got ' + out.byteOffset);
-    const { pos, buffer32 } = this;
-    this.finished = true;
-    this.buffer.fill(0, pos);
-    swapWordsIfBE(buffer32);
-    this.compress(buffer32, 0, true);
-    swapWordsIfBE(buffer32);
-    const state = this.get();
-    const out32 = out === this.buffer ? buffer32 : u32(out);
-    const full = Math.floor(this.outputLen / 4);
-    for (let i = 0; i < full; i++)
-      out32[i] = swap8IfBE(state[i]);
-    const tail = this.outputLen % 4;
-    if (!tail)
-      return;
-    const off = full * 4;
-    const word = state[full];
-    for (let i = 0; i < tail; i++)
-      out[off + i] = word >>> 8 * i;
-  }
-  digest() {
-    const { buffer, outputLen } = this;
-    this.digestInto(buffer);
-    const res = buffer.slice(0, outputLen);
-    this.destroy();
-    return res;
-  }
-  _cloneInto(to) {
-    const { buffer, length, finished, destroyed, outputLen, pos } = this;
-    to ||= new this.constructor({ dkLen: outputLen });
-    if (this.S)
-      to.S.set(this.S);
-    to.buffer.set(buffer);
-    to.destroyed = destroyed;
-    to.finished = finished;
-    to.length = length;
-    to.pos = pos;
-    to.outputLen = outputLen;
-    return to;
-  }
-  clone() {
-    return this._cloneInto();
-  }
-};
-
-// node_modules/@noble/hashes/blake3.js
-var B3_Flags = {
-  CHUNK_START: 1,
-  CHUNK_END: 2,
-  PARENT: 4,
-  ROOT: 8,
-  KEYED_HASH: 16,
-  DERIVE_KEY_CONTEXT: 32,
-  DERIVE_KEY_MATERIAL: 64
-};
-var B3_IV = /* @__PURE__ */ SHA256_IV.slice();
-var B3_IV32 = /* @__PURE__ */ new Int32Array(B3_IV);
-var B3_KEYS = ["dkLen", "key", "context"];
-var swapWordsIfBE2 = swap32IfBE;
-function b3Compress(msg, offset, cv, dst, t0, t1, blockLen, flags, full) {
-  t0 |= 0;
-  t1 |= 0;
-  blockLen |= 0;
-  flags |= 0;
-  let v0 = cv[0] | 0, v1 = cv[1] | 0, v2 = cv[2] | 0, v3 = cv[3] | 0;
-  let v4 = cv[4] | 0, v5 = cv[5] | 0, v6 = cv[6] | 0, v7 = cv[7] | 0;
-  let v8 = 1779033703, v9 = -1150833019, v10 = 1013904242, v11 = -1521486534;
-  let v12 = t0, v13 = t1, v14 = blockLen, v15 = flags;
-  let m0 = msg[offset] | 0, m1 = msg[offset + 1] | 0, m2 = msg[offset + 2] | 0, m3 = msg[offset + 3] | 0;
-  let m4 = msg[offset + 4] | 0, m5 = msg[offset + 5] | 0, m6 = msg[offset + 6] | 0, m7 = msg[offset + 7] | 0;
-  let m8 = msg[offset + 8] | 0, m9 = msg[offset + 9] | 0, m10 = msg[offset + 10] | 0, m11 = msg[offset + 11] | 0;
-  let m12 = msg[offset + 12] | 0, m13 = msg[offset + 13] | 0, m14 = msg[offset + 14] | 0, m15 = msg[offset + 15] | 0;
-  for (let i = 0, t = 0; i < 4; i++) {
-    v0 = (v0 + m0 | 0) + v4 | 0;
-    v1 = (v1 + m2 | 0) + v5 | 0;
-    v2 = (v2 + m4 | 0) + v6 | 0;
-    v3 = (v3 + m6 | 0) + v7 | 0;
-    v12 ^= v0;
-    v12 = v12 >>> 16 | v12 << 16;
-    v13 ^= v1;
-    v13 = v13 >>> 16 | v13 << 16;
-    v14 ^= v2;
-    v14 = v14 >>> 16 | v14 << 16;
-    v15 ^= v3;
-    v15 = v15 >>> 16 | v15 << 16;
-    v8 = v8 + v12 | 0;
-    v9 = v9 + v13 | 0;
-    v10 = v10 + v14 | 0;
-    v11 = v11 + v15 | 0;
-    v4 ^= v8;
-    v4 = v4 >>> 12 | v4 << 20;
-    v5 ^= v9;
-    v5 = v5 >>> 12 | v5 << 20;
-    v6 ^= v10;
-    v6 = v6 >>> 12 | v6 << 20;
-    v7 ^= v11;
-    v7 = v7 >>> 12 | v7 << 20;
-    v0 = (v0 + m1 | 0) + v4 | 0;
-    v1 = (v1 + m3 | 0) + v5 | 0;
-    v2 = (v2 + m5 | 0) + v6 | 0;
-    v3 = (v3 + m7 | 0) + v7 | 0;
-    v12 ^= v0;
-    v12 = v12 >>> 8 | v12 << 24;
-    v13 ^= v1;
-    v13 = v13 >>> 8 | v13 << 24;
-    v14 ^= v2;
-    v14 = v14 >>> 8 | v14 << 24;
-    v15 ^= v3;
-    v15 = v15 >>> 8 | v15 << 24;
-    v8 = v8 + v12 | 0;
-    v9 = v9 + v13 | 0;
-    v10 = v10 + v14 | 0;
-    v11 = v11 + v15 | 0;
-    v4 ^= v8;
-    v4 = v4 >>> 7 | v4 << 25;
-    v5 ^= v9;
-    v5 = v5 >>> 7 | v5 << 25;
-    v6 ^= v10;
-    v6 = v6 >>> 7 | v6 << 25;
-    v7 ^= v11;
-    v7 = v7 >>> 7 | v7 << 25;
-    v0 = (v0 + m8 | 0) + v5 | 0;
-    v1 = (v1 + m10 | 0) + v6 | 0;
-    v2 = (v2 + m12 | 0) + v7 | 0;
-    v3 = (v3 + m14 | 0) + v4 | 0;
-    v15 ^= v0;
-    v15 = v15 >>> 16 | v15 << 16;
-    v12 ^= v1;
-    v12 = v12 >>> 16 | v12 << 16;
-    v13 ^= v2;
-    v13 = v13 >>> 16 | v13 << 16;
-    v14 ^= v3;
-    v14 = v14 >>> 16 | v14 << 16;
-    v10 = v10 + v15 | 0;
-    v11 = v11 + v12 | 0;
-    v8 = v8 + v13 | 0;
-    v9 = v9 + v14 | 0;
-    v5 ^= v10;
-    v5 = v5 >>> 12 | v5 << 20;
-    v6 ^= v11;
-    v6 = v6 >>> 12 | v6 << 20;
-    v7 ^= v8;
-    v7 = v7 >>> 12 | v7 << 20;
-    v4 ^= v9;
-    v4 = v4 >>> 12 | v4 << 20;
-    v0 = (v0 + m9 | 0) + v5 | 0;
-    v1 = (v1 + m11 | 0) + v6 | 0;
-    v2 = (v2 + m13 | 0) + v7 | 0;
-    v3 = (v3 + m15 | 0) + v4 | 0;
-    v15 ^= v0;
-    v15 = v15 >>> 8 | v15 << 24;
-    v12 ^= v1;
-    v12 = v12 >>> 8 | v12 << 24;
-    v13 ^= v2;
-    v13 = v13 >>> 8 | v13 << 24;
-    v14 ^= v3;
-    v14 = v14 >>> 8 | v14 << 24;
-    v10 = v10 + v15 | 0;
-    v11 = v11 + v12 | 0;
-    v8 = v8 + v13 | 0;
-    v9 = v9 + v14 | 0;
-    v5 ^= v10;
-    v5 = v5 >>> 7 | v5 << 25;
-    v6 ^= v11;
-    v6 = v6 >>> 7 | v6 << 25;
-    v7 ^= v8;
-    v7 = v7 >>> 7 | v7 << 25;
-    v4 ^= v9;
-    v4 = v4 >>> 7 | v4 << 25;
-    if (i < 3) {
-      v0 = (v0 + m2 | 0) + v4 | 0;
-      v1 = (v1 + m3 | 0) + v5 | 0;
-      v2 = (v2 + m7 | 0) + v6 | 0;
-      v3 = (v3 + m4 | 0) + v7 | 0;
-      v12 ^= v0;
-      v12 = v12 >>> 16 | v12 << 16;
-      v13 ^= v1;
-      v13 = v13 >>> 16 | v13 << 16;
-      v14 ^= v2;
-      v14 = v14 >>> 16 | v14 << 16;
-      v15 ^= v3;
-      v15 = v15 >>> 16 | v15 << 16;
-      v8 = v8 + v12 | 0;
-      v9 = v9 + v13 | 0;
-      v10 = v10 + v14 | 0;
-      v11 = v11 + v15 | 0;
-      v4 ^= v8;
-      v4 = v4 >>> 12 | v4 << 20;
-      v5 ^= v9;
-      v5 = v5 >>> 12 | v5 << 20;
-      v6 ^= v10;
-      v6 = v6 >>> 12 | v6 << 20;
-      v7 ^= v11;
-      v7 = v7 >>> 12 | v7 << 20;
-      v0 = (v0 + m6 | 0) + v4 | 0;
-      v1 = (v1 + m10 | 0) + v5 | 0;
-      v2 = (v2 + m0 | 0) + v6 | 0;
-      v3 = (v3 + m13 | 0) + v7 | 0;
-      v12 ^= v0;
-      v12 = v12 >>> 8 | v12 << 24;
-      v13 ^= v1;
-      v13 = v13 >>> 8 | v13 << 24;
-      v14 ^= v2;
-      v14 = v14 >>> 8 | v14 << 24;
-      v15 ^= v3;
-      v15 = v15 >>> 8 | v15 << 24;
-      v8 = v8 + v12 | 0;
-      v9 = v9 + v13 | 0;
-      v10 = v10 + v14 | 0;
-      v11 = v11 + v15 | 0;
-      v4 ^= v8;
-      v4 = v4 >>> 7 | v4 << 25;
-      v5 ^= v9;
-      v5 = v5 >>> 7 | v5 << 25;
-      v6 ^= v10;
-      v6 = v6 >>> 7 | v6 << 25;
-      v7 ^= v11;
-      v7 = v7 >>> 7 | v7 << 25;
-      v0 = (v0 + m1 | 0) + v5 | 0;
-      v1 = (v1 + m12 | 0) + v6 | 0;
-      v2 = (v2 + m9 | 0) + v7 | 0;
-      v3 = (v3 + m15 | 0) + v4 | 0;
-      v15 ^= v0;
-      v15 = v15 >>> 16 | v15 << 16;
-      v12 ^= v1;
-      v12 = v12 >>> 16 | v12 << 16;
-      v13 ^= v2;
-      v13 = v13 >>> 16 | v13 << 16;
-      v14 ^= v3;
-      v14 = v14 >>> 16 | v14 << 16;
-      v10 = v10 + v15 | 0;
-      v11 = v11 + v12 | 0;
-      v8 = v8 + v13 | 0;
-      v9 = v9 + v14 | 0;
-      v5 ^= v10;
-      v5 = v5 >>> 12 | v5 << 20;
-      v6 ^= v11;
-      v6 = v6 >>> 12 | v6 << 20;
-      v7 ^= v8;
-      v7 = v7 >>> 12 | v7 << 20;
-      v4 ^= v9;
-      v4 = v4 >>> 12 | v4 << 20;
-      v0 = (v0 + m11 | 0) + v5 | 0;
-      v1 = (v1 + m5 | 0) + v6 | 0;
-      v2 = (v2 + m14 | 0) + v7 | 0;
-      v3 = (v3 + m8 | 0) + v4 | 0;
-      v15 ^= v0;
-      v15 = v15 >>> 8 | v15 << 24;
-      v12 ^= v1;
-      v12 = v12 >>> 8 | v12 << 24;
-      v13 ^= v2;
-      v13 = v13 >>> 8 | v13 << 24;
-      v14 ^= v3;
-      v14 = v14 >>> 8 | v14 << 24;
-      v10 = v10 + v15 | 0;
-      v11 = v11 + v12 | 0;
-      v8 = v8 + v13 | 0;
-      v9 = v9 + v14 | 0;
-      v5 ^= v10;
-      v5 = v5 >>> 7 | v5 << 25;
-      v6 ^= v11;
-      v6 = v6 >>> 7 | v6 << 25;
-      v7 ^= v8;
-      v7 = v7 >>> 7 | v7 << 25;
-      v4 ^= v9;
-      v4 = v4 >>> 7 | v4 << 25;
-      t = m0;
-      m0 = m3;
-      m3 = m12;
-      m12 = m11;
-      m11 = t;
-      t = m1;
-      m1 = m4;
-      m4 = m13;
-      m13 = m15;
-      m15 = t;
-      t = m2;
-      m2 = m10;
-      m10 = m9;
-      m9 = m5;
-      m5 = t;
-      t = m6;
-      m6 = m7;
-      m7 = m14;
-      m14 = m8;
-      m8 = t;
-    }
-  }
-  if (full) {
-    dst[8] = v8 ^ cv[0];
-    dst[9] = v9 ^ cv[1];
-    dst[10] = v10 ^ cv[2];
-    dst[11] = v11 ^ cv[3];
-    dst[12] = v12 ^ cv[4];
-    dst[13] = v13 ^ cv[5];
-    dst[14] = v14 ^ cv[6];
-    dst[15] = v15 ^ cv[7];
-  }
-  dst[0] = v0 ^ v8;
-  dst[1] = v1 ^ v9;
-  dst[2] = v2 ^ v10;
-  dst[3] = v3 ^ v11;
-  dst[4] = v4 ^ v12;
-  dst[5] = v5 ^ v13;
-  dst[6] = v6 ^ v14;
-  dst[7] = v7 ^ v15;
-}
-var B3_CHUNK_WORDS = /* @__PURE__ */ new Int32Array(24);
-var b3ChunkBusy = false;
-function b3LoadBlock(input, inputOffset, blockLen, w) {
-  let pos = 0;
-  let i = 8;
-  for (; pos + 4 <= blockLen; pos += 4, i++) {
-    const o = inputOffset + pos;
-    w[i] = input[o] | input[o + 1] << 8 | input[o + 2] << 16 | input[o + 3] << 24;
-  }
-  if (pos < blockLen) {
-    let word = 0;
-    for (let shift = 0; pos < blockLen; pos++, shift += 8)
-      word |= input[inputOffset + pos] << shift;
-    w[i++] = word;
-  }
-  for (; i < 24; i++)
-    w[i] = 0;
-}
-function b3HashChunkCore(input, len, w) {
-  let flags = B3_Flags.CHUNK_START;
-  let cv = B3_IV32;
-  let offset = 0;
-  if (isLE && len > 64 && !(input.byteOffset & 3)) {
-    const input32 = new Int32Array(input.buffer, input.byteOffset, len >>> 2);
-    for (; len - offset > 64; offset += 64, flags = 0, cv = w)
-      b3Compress(input32, offset >>> 2, cv, w, 0, 0, 64, flags, false);
-  } else {
-    for (; len - offset > 64; offset += 64, flags = 0, cv = w) {
-      b3LoadBlock(input, offset, 64, w);
-      b3Compress(w, 8, cv, w, 0, 0, 64, flags, false);
-    }
-  }
-  const blockLen = len - offset;
-  b3LoadBlock(input, offset, blockLen, w);
-  b3Compress(w, 8, cv, w, 0, 0, blockLen, flags | B3_Flags.CHUNK_END | B3_Flags.ROOT, false);
-  const out = new Uint8Array(32);
-  for (let i = 0; i < 8; i++) {
-    const word = w[i];
-    const pos = i * 4;
-    out[pos] = word;
-    out[pos + 1] = word >>> 8;
-    out[pos + 2] = word >>> 16;
-    out[pos + 3] = word >>> 24;
-  }
-  return out;
-}
-function b3HashChunk(input, len) {
-  const shared = !b3ChunkBusy;
-  const w = shared ? B3_CHUNK_WORDS : new Int32Array(24);
-  if (shared)
-    b3ChunkBusy = true;
-  try {
-    return b3HashChunkCore(input, len, w);
-  } finally {
-    for (let i = 0; i < 24; i++)
-      w[i] = 0;
-    if (shared)
-      b3ChunkBusy = false;
-  }
-}
-var _BLAKE3 = class __BLAKE3 extends _BLAKE2 {
-  canXOF = true;
-  chunkPos = 0;
-  // Position of current block in chunk
-  // How many chunks we already have; exact while this stays within
-  // JS's safe-integer range.
-  chunksDone = 0;
-  flags = 0 | 0;
-  IV;
-  state;
-  stack = [];
-  // Output
-  posOut = 0;
-  bufferOut32 = new Int32Array(16);
-  bufferOut;
-  // Index of output chunk; exact while this stays within JS's
-  // safe-integer range.
-  chunkOut = 0;
-  enableXOF = true;
-  constructor(opts, flags = 0) {
-    const o = opts === void 0 ? void 0 : checkOpts({}, opts, "opts", B3_KEYS);
-    super(64, o === void 0 || o.dkLen === void 0 ? 32 : o.dkLen, Int32Array);
-    const key = o?.key;
-    const context = o?.context;
-    const hasContext = context !== void 0;
-    if (key !== void 0) {
-      if (hasContext)
-        throw new Error('cannot use both "key" and "context"');
-      abytes(key, 32, "key");
-      const k = copyBytes(key);
-      this.IV = u32(k);
-      swap32IfBE(this.IV);
-      this.flags = flags | B3_Flags.KEYED_HASH;
-    } else if (hasContext) {
-      abytes(context, void 0, "context");
-      const ctx = context;
-      const contextKey = new __BLAKE3({ dkLen: 32 }, B3_Flags.DERIVE_KEY_CONTEXT).update(ctx).digest();
-      this.IV = u32(contextKey);
-      swap32IfBE(this.IV);
-      this.flags = flags | B3_Flags.DERIVE_KEY_MATERIAL;
-    } else {
-      this.IV = B3_IV;
-      this.flags = flags;
-    }
-    this.state = new Int32Array(8);
-    this.state.set(this.IV);
-    this.bufferOut = u8(this.bufferOut32);
-  }
-  // _BLAKE2's scalar-state hooks are unused here: BLAKE3 keeps its tree/XOF state in arrays and
-  // copies it directly in _cloneInto().
-  get() {
-    return [];
-  }
-  set() {
-  }
-  compress(buf, bufPos = 0, isLast = false) {
-    let flags = this.flags;
-    if (!this.chunkPos)
-      flags |= B3_Flags.CHUNK_START;
-    if (this.chunkPos === 15 || isLast)
-      flags |= B3_Flags.CHUNK_END;
-    if (!isLast)
-      this.pos = this.blockLen;
-    const counter = this.chunksDone;
-    b3Compress(buf, bufPos, this.state, this.state, fromNumL(counter), fromNumH(counter), this.pos, flags, false);
-    this.chunkPos += 1;
-    if (this.chunkPos === 16 || isLast) {
-      const { IV, stack, buffer32 } = this;
-      const chunk = this.state;
-      let spare;
-      for (let chunks = this.chunksDone + 1; isLast || !(chunks & 1); chunks = Math.floor(chunks / 2)) {
-        const left = stack.pop();
-        if (!left)
-          break;
-        buffer32.set(left, 0);
-        buffer32.set(chunk, 8);
-        chunk.set(IV);
-        b3Compress(buffer32, 0, chunk, chunk, 0, 0, 64, this.flags | B3_Flags.PARENT, false);
-        if (spare)
-          clean(spare);
-        spare = left;
-      }
-      this.chunksDone++;
-      this.chunkPos = 0;
-      stack.push(chunk);
-      const next = spare || new Int32Array(8);
-      next.set(IV);
-      this.state = next;
-    }
-    this.pos = 0;
-  }
-  // Overriding hides _BLAKE2's flat implementation, which would otherwise be inherited
-  // and silently miss the tree state (CV stack, chunk counters; get()/set() are stubs here).
-  _cloneInto(to) {
-    const staleOutput = !!to && to.finished && !to.destroyed;
-    to = super._cloneInto(to);
-    const { IV, flags, state, chunkPos, posOut, chunkOut, stack, chunksDone } = this;
-    to.state.set(state);
-    to.stack = stack.map((i) => Int32Array.from(i));
-    if (IV === B3_IV) {
-      if (to.IV !== B3_IV)
-        clean(to.IV);
-      to.IV = B3_IV;
-    } else if (to.IV === B3_IV) {
-      to.IV = IV.slice();
-    } else {
-      to.IV.set(IV);
-    }
-    to.flags = flags;
-    to.chunkPos = chunkPos;
-    to.chunksDone = chunksDone;
-    to.posOut = posOut;
-    to.chunkOut = chunkOut;
-    to.enableXOF = this.enableXOF;
-    if (this.finished) {
-      to.bufferOut32.set(this.bufferOut32);
-    } else if (staleOutput) {
-      clean(to.bufferOut32);
-    }
-    return to;
-  }
-  destroy() {
-    this.destroyed = true;
-    clean(this.state, this.buffer32, this.bufferOut32);
-    if (this.IV !== B3_IV)
-      clean(this.IV);
-    clean(...this.stack);
-  }
-  // Root/XOF compression: rerun the same ROOT inputs with incrementing output
-  // counter `t` and materialize all 16 output words.
-  b2CompressOut() {
-    const { state: s, pos, flags, buffer32, bufferOut32: out32 } = this;
-    const outCounter = this.chunkOut++;
-    const t0 = fromNumL(outCounter);
-    const t1 = fromNumH(outCounter);
-    swapWordsIfBE2(buffer32);
-    b3Compress(buffer32, 0, s, out32, t0, t1, pos, flags, true);
-    swapWordsIfBE2(buffer32);
-    swapWordsIfBE2(out32);
-    this.posOut = 0;
-  }
-  finish() {
-    if (this.finished)
-      return;
-    this.finished = true;
-    this.buffer.fill(0, this.pos);
-    let flags = this.flags | B3_Flags.ROOT;
-    if (this.stack.length) {
-      flags |= B3_Flags.PARENT;
-      swapWordsIfBE2(this.buffer32);
-      this.compress(this.buffer32, 0, true);
-      swapWordsIfBE2(this.buffer32);
-      this.chunksDone = 0;
-      this.pos = this.blockLen;
-    } else {
-      flags |= (!this.chunkPos ? B3_Flags.CHUNK_START : 0) | B3_Flags.CHUNK_END;
-    }
-    this.flags = flags;
-    this.posOut = this.blockLen;
-  }
-  writeInto(out) {
-    aexists(this, false);
-    abytes(out);
-    this.finish();
-    const { blockLen, bufferOut } = this;
-    for (let pos = 0, len = out.length; pos < len; ) {
-      if (this.posOut >= blockLen)
-        this.b2CompressOut();
-      const take = Math.min(blockLen - this.posOut, len - pos);
-      if (this.posOut === 0 && take === blockLen)
-        out.set(bufferOut, pos);
-      else
-        for (let i = 0; i < take; i++)
-          out[pos + i] = bufferOut[this.posOut + i];
-      this.posOut += take;
-      pos += take;
-    }
-    return out;
-  }
-  xofInto(out) {
-    if (!this.enableXOF)
-      throw new Error("no XOF after digest()");
-    return this.writeInto(out);
-  }
-  xof(bytes) {
-    return this.xofInto(new Uint8Array(_checkOutputLength(bytes, "bytes")));
-  }
-  digestInto(out) {
-    aoutput(out, this);
-    if (this.finished)
-      throw new Error("digest() was already called");
-    this.enableXOF = false;
-    this.writeInto(out.length === this.outputLen ? out : out.subarray(0, this.outputLen));
-    this.destroy();
-  }
-  digest() {
-    aexists(this);
-    return _digestOutput(this);
-  }
-};
-var blake3 = /* @__PURE__ */ _wrapShortHash(
-  /* @__PURE__ */ _createXOFHasher((opts) => new _BLAKE3(opts)),
-  1024,
-  b3HashChunk,
-  true
-);
-
-// src/hash.ts
-var AT_ONCE = 512 << 20;
-var PIECE = 8 << 20;
-var hex2 = (bytes) => Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
-var inPieces = async (hash2, file, progress) => {
-  for (let at = 0; at < file.size; at += PIECE) {
-    hash2.update(new Uint8Array(await file.slice(at, at + PIECE).arrayBuffer()));
-    await progress(Math.min(1, (at + PIECE) / file.size));
-  }
-  return hex2(hash2.digest());
-};
-var digest = async (file, progress = () => {
-}) => {
-  const own = globalThis.crypto?.subtle;
-  if (own && file.size <= AT_ONCE) {
-    const found = new Uint8Array(await own.digest("SHA-256", await file.arrayBuffer()));
-    await progress(1);
-    return hex2(found);
-  }
-  return inPieces(sha256.create(), file, progress);
-};
-
 // src/proof/path.ts
 var MOST_PATH = 16383;
 var MOST_NAME = 255;
@@ -5068,263 +4414,6 @@ var pathOf = (bytes) => {
 var bytesOf = (path) => Uint8Array.from(path, (char) => char.charCodeAt(0));
 var readable = (path) => new TextDecoder().decode(bytesOf(path));
 var isBelow = (path, folder) => `${path}/`.startsWith(`${folder}/`);
-
-// src/proof/content.ts
-var CAUSES = ["mount", "put", "import", "recovered", "foreign"];
-var OPEN_WRITERS = 2;
-var MOST_TARGET = 4095;
-var OPENING = "wizefs.invalid/opened-content@v1\n";
-var causeOf = (reader) => {
-  const cause = CAUSES[reader.u8()];
-  need(cause, "malformed");
-  return cause;
-};
-var skipMode = (reader) => need(reader.u32() <= 4095, "malformed");
-var bare = (reader) => {
-  const tag = reader.u8();
-  need(tag <= 2, "malformed");
-  if (tag === 1) {
-    const target = reader.bytes();
-    need(target.length > 0 && target.length <= MOST_TARGET, "malformed");
-    return { kind: "link", target: charsOf(target) };
-  }
-  const size = reader.u64();
-  const hashes = reader.option(() => ({ blake3: hex(reader.take(32)), sha256: hex(reader.take(32)) }));
-  return { kind: tag === 0 ? "file" : "encrypted", size, hashes };
-};
-var contentOf = (reader) => {
-  const content = bare(reader);
-  skipMode(reader);
-  reader.take(4 + 4 + 8);
-  const evidence = reader.u8();
-  need(evidence <= OPEN_WRITERS, "malformed");
-  need(content.kind === "link" || content.hashes === null === (evidence === OPEN_WRITERS), "malformed");
-  return content;
-};
-var saltOf = (opening) => {
-  need(opening.startsWith(OPENING), "badOpening");
-  const salt = base64(opening.slice(OPENING.length, -1));
-  need(salt.length === 32, "badOpening");
-  return salt;
-};
-var commitmentOf = (salt, sha2562) => hex(hash(text.encode("wizefs commitment v1\0"), salt, fromHex(sha2562)));
-var Measured = class {
-  file;
-  progress = () => {
-  };
-  #sha256;
-  #blake3;
-  constructor(file) {
-    this.file = file;
-  }
-  sha256() {
-    return this.#sha256 ??= digest(this.file, this.progress);
-  }
-  blake3() {
-    return this.#blake3 ??= inPieces(blake3.create(), this.file, this.progress);
-  }
-  /** Whether it has these bytes, as they are stored. */
-  async isStored(size, hashes, isEncrypted) {
-    if (BigInt(this.file.size) !== size) return false;
-    return (isEncrypted || await this.sha256() === hashes.sha256) && await this.blake3() === hashes.blake3;
-  }
-  async isCommitted(commitment, salt) {
-    return commitmentOf(salt, await this.sha256()) === commitment;
-  }
-};
-
-// src/proof/state.ts
-var keyOf2 = (row) => hash(text.encode("wizefs state v1\0"), row);
-var bit = (key, at) => (key[at >> 3] ?? 0) >> 7 - (at & 7) & 1;
-var rootOf = ({ leaf, siblings }, key) => {
-  let root = leaf ? hash(text.encode("JMT::LeafNode"), leaf[0], leaf[1]) : text.encode("SPARSE_MERKLE_PLACEHOLDER_HASH__");
-  siblings.forEach((sibling, up) => {
-    const isRight = bit(key, siblings.length - 1 - up) === 1;
-    root = hash(text.encode("JMT::IntrnalNode"), ...isRight ? [sibling, root] : [root, sibling]);
-  });
-  return root;
-};
-var prove = (found, row, root) => {
-  need(found && same(found.row, row), "badState");
-  const key = keyOf2(row);
-  if (found.leaf && !found.value) {
-    const [other] = found.leaf;
-    need(!same(other, key), "badState");
-    need(
-      found.siblings.every((_, at) => bit(other, at) === bit(key, at)),
-      "badState"
-    );
-  }
-  need(same(rootOf(found, key), root), "badState");
-  return found.value;
-};
-var WORDS = /* @__PURE__ */ new Map([
-  ["empty", 3],
-  ["value", 4],
-  ["other", 5]
-]);
-var rowOf = (line2) => {
-  const words = line2.split(" ");
-  const [, row = "", kind = "", first = "", second = ""] = words;
-  need(words.length === WORDS.get(kind), "malformed");
-  const bytes = base64(row);
-  const value = kind === "value" ? base64(first) : null;
-  const other = kind === "other" ? [hashOf(first), hashOf(second)] : null;
-  return { row: bytes, value, leaf: value ? [keyOf2(bytes), hash(value)] : other, siblings: [] };
-};
-var rowsOf = (lines) => {
-  const rows = [];
-  for (const line2 of lines) {
-    if (line2.startsWith("row ")) rows.push(rowOf(line2));
-    else {
-      need(rows.length > 0, "malformed");
-      rows.at(-1)?.siblings.push(hashOf(line2));
-    }
-  }
-  return rows;
-};
-var stateBefore = (entry, block) => {
-  const reader = new Reader(entry.bytes);
-  need(reader.u8() === 1 && isChainOf(reader, entry.head.origin), "otherLog");
-  need(reader.u8() === 2 && reader.u64() === BigInt(block) + 1n, "badState");
-  reader.take(32);
-  const root = reader.take(32);
-  reader.take(28);
-  reader.end();
-  return root;
-};
-var isClosed = (value) => {
-  const reader = new Reader(value);
-  need(reader.u8() === 1, "malformed");
-  reader.bytes();
-  need([1, 2, 3, 4].includes(reader.u8()), "malformed");
-  reader.take(64);
-  reader.option(() => reader.u32());
-  const closed = reader.u8();
-  reader.end();
-  need(closed <= 1, "malformed");
-  return closed === 1;
-};
-var nodeOf = (reader, txid) => {
-  const tag = reader.u8();
-  need(tag <= 1, "malformed");
-  if (tag === 1) return { txid, folder: reader.take(32), hasMode: reader.option(() => reader.u32()) !== null };
-  const put = reader.option(() => hex(reader.take(32)));
-  return { txid: put ?? txid, cause: causeOf(reader), content: contentOf(reader) };
-};
-var entryOf = (value) => {
-  const reader = new Reader(value);
-  need(reader.u8() === 1, "malformed");
-  const found = nodeOf(reader, hex(reader.take(32)));
-  reader.end();
-  return found;
-};
-var isStateProof = (proof) => proof.startsWith("wizefs.invalid/state-proof@");
-var partsOf = (proof, words) => {
-  const [[first, ...lines], rest] = split(proof);
-  need(first === "wizefs.invalid/state-proof@v1", "notProof");
-  const [height = "", ...subject] = ["block", ...words].map((word) => {
-    const line2 = lines.shift() ?? "";
-    need(line2.startsWith(`${word} `), "malformed");
-    return line2.slice(word.length + 1);
-  });
-  const block = decimal(height);
-  const coinbase = logProof(rest);
-  return {
-    block,
-    subject,
-    rows: rowsOf(lines),
-    root: stateBefore(coinbase, block),
-    head: coinbase.head
-  };
-};
-var stateProof = (proof) => {
-  const { block, subject, rows, root, head } = partsOf(proof, ["bucket", "path"]);
-  const [bucket = "", encoded = ""] = subject;
-  const id = fromHex(bucket);
-  const path = pathOf(base64(encoded));
-  need(path !== "", "malformed");
-  const known = prove(rows.shift(), join(text.encode("b"), id), root);
-  need(known, "badState");
-  let entry = isClosed(known) ? null : { txid: bucket, folder: id, hasMode: false };
-  for (const name of path.split("/")) {
-    const folder = entry && "folder" in entry ? entry.folder : null;
-    const value = folder && prove(rows.shift(), join(text.encode("e"), id, folder, bytesOf(name)), root);
-    entry = value && entryOf(value);
-  }
-  need(rows.length === 0, "badState");
-  return { block, bucket, path, entry, head };
-};
-
-// src/proof/time-line.ts
-var NAME = "wizefs.invalid/time@v1";
-var ID = "7818053a";
-var MOST_LINES = 8;
-var lineOf = (bytes, head) => {
-  let statement = bytes;
-  const [origin = "", size = "", root = "", joined = ""] = Array.from({ length: 4 }, () => {
-    const end = statement.indexOf(10);
-    need(end >= 0, "badTime");
-    const line2 = new TextDecoder("utf-8", { ignoreBOM: true }).decode(statement.subarray(0, end));
-    statement = statement.subarray(end + 1);
-    return line2;
-  });
-  const body = `${origin}
-${size}
-${root}
-`;
-  const confirmed = { origin, size: decimal(size), root: hashOf(root), body, signatures: [] };
-  const hashes = base64(joined);
-  need(hashes.length % 32 === 0 && (head.index ?? Infinity) < confirmed.size, "badTime");
-  const path = Array.from({ length: hashes.length / 32 }, (_, at) => hashes.subarray(32 * at, 32 * at + 32));
-  need(continues({ old: confirmed.size, path, head }, confirmed), "badTime");
-  return { confirmed, statement };
-};
-var timeLinesOf = (head) => {
-  const own = head.signatures.filter(({ name, id }) => name === NAME && id === ID);
-  need(own.length <= MOST_LINES, "badTime");
-  return own.map(({ signature }) => {
-    const line2 = unlessRefused(() => lineOf(signature, head));
-    need(line2, "badTime");
-    return line2;
-  });
-};
-
-// src/proof/token.ts
-var isTokenProof = (proof) => isStateProof(proof) && /^.*\n.*\ntoken /.test(proof);
-var successor = (value) => {
-  const reader = new Reader(value);
-  need(reader.u8() === 1, "malformed");
-  reader.take(64);
-  return reader.option(() => reader.take(128).subarray(64));
-};
-var tokenProof = (proof) => {
-  const {
-    block,
-    subject: [sha2562 = ""],
-    rows,
-    root,
-    head
-  } = partsOf(proof, ["token"]);
-  const value = prove(rows.shift(), join(text.encode("t"), fromHex(sha2562)), root);
-  need(value, "badState");
-  const reader = new Reader(value);
-  need(reader.u8() === 1, "malformed");
-  reader.take(32);
-  const owner = reader.take(64);
-  reader.take(8 + 32);
-  const title = new TextDecoder().decode(reader.bytes());
-  const seats = reader.u8();
-  const lent = reader.list(() => ({ user: addressOf(reader.take(20)), until: reader.time() }));
-  need(lent.length <= seats, "malformed");
-  reader.end();
-  for (let key = owner; key; ) {
-    const record = prove(rows.shift(), join(text.encode("w"), keyHash(key)), root);
-    key = record && successor(record);
-  }
-  need(rows.length === 0, "badState");
-  return { block, sha256: sha2562, title, owner: address(owner), lent, head };
-};
 
 // node_modules/@noble/hashes/hmac.js
 var _HMAC = class {
@@ -6556,6 +5645,724 @@ var Pointk1 = /* @__PURE__ */ weierstrass(secp256k1_CURVE, {
 });
 var secp256k1 = /* @__PURE__ */ ecdsa(Pointk1, sha256);
 
+// node_modules/@noble/hashes/blake2.js
+var swapWordsIfBE = swap32IfBE;
+var _BLAKE2 = class {
+  S;
+  buffer;
+  buffer32;
+  words;
+  finished = false;
+  destroyed = false;
+  length = 0;
+  pos = 0;
+  blockLen;
+  outputLen;
+  canXOF = false;
+  constructor(blockLen, outputLen, words) {
+    anumber(blockLen);
+    anumber(outputLen);
+    this.blockLen = blockLen;
+    this.outputLen = outputLen;
+    this.buffer = new Uint8Array(blockLen);
+    this.words = words || Uint32Array;
+    this.buffer32 = new this.words(this.buffer.buffer, 0, blockLen >>> 2);
+  }
+  update(data) {
+    aexists(this);
+    abytes(data);
+    const { blockLen, buffer, buffer32 } = this;
+    const len = data.length;
+    const offset = data.byteOffset;
+    const buf = data.buffer;
+    for (let pos = 0; pos < len; ) {
+      if (this.pos === blockLen) {
+        swapWordsIfBE(buffer32);
+        this.compress(buffer32, 0, false);
+        swapWordsIfBE(buffer32);
+        this.pos = 0;
+      }
+      const take = Math.min(blockLen - this.pos, len - pos);
+      const dataOffset = offset + pos;
+      if (isLE && take === blockLen && !(dataOffset % 4) && pos + take < len) {
+        const data32 = new this.words(buf, dataOffset, Math.floor((len - pos) / 4));
+        for (let pos32 = 0; pos + blockLen < len; pos32 += buffer32.length, pos += blockLen) {
+          this.length += blockLen;
+          this.compress(data32, pos32, false);
+        }
+        continue;
+      }
+      buffer.set(pos === 0 && take === len ? data : data.subarray(pos, pos + take), this.pos);
+      this.pos += take;
+      this.length += take;
+      pos += take;
+    }
+    return this;
+  }
+  digestInto(out) {
+    aexists(this);
+    aoutput(out, this);
+    if (out.byteOffset & 3)
+      throw new RangeError('"output" expected 4-byte aligned byteOffset, got ' + out.byteOffset);
+    const { pos, buffer32 } = this;
+    this.finished = true;
+    this.buffer.fill(0, pos);
+    swapWordsIfBE(buffer32);
+    this.compress(buffer32, 0, true);
+    swapWordsIfBE(buffer32);
+    const state = this.get();
+    const out32 = out === this.buffer ? buffer32 : u32(out);
+    const full = Math.floor(this.outputLen / 4);
+    for (let i = 0; i < full; i++)
+      out32[i] = swap8IfBE(state[i]);
+    const tail = this.outputLen % 4;
+    if (!tail)
+      return;
+    const off = full * 4;
+    const word = state[full];
+    for (let i = 0; i < tail; i++)
+      out[off + i] = word >>> 8 * i;
+  }
+  digest() {
+    const { buffer, outputLen } = this;
+    this.digestInto(buffer);
+    const res = buffer.slice(0, outputLen);
+    this.destroy();
+    return res;
+  }
+  _cloneInto(to) {
+    const { buffer, length, finished, destroyed, outputLen, pos } = this;
+    to ||= new this.constructor({ dkLen: outputLen });
+    if (this.S)
+      to.S.set(this.S);
+    to.buffer.set(buffer);
+    to.destroyed = destroyed;
+    to.finished = finished;
+    to.length = length;
+    to.pos = pos;
+    to.outputLen = outputLen;
+    return to;
+  }
+  clone() {
+    return this._cloneInto();
+  }
+};
+
+// node_modules/@noble/hashes/blake3.js
+var B3_Flags = {
+  CHUNK_START: 1,
+  CHUNK_END: 2,
+  PARENT: 4,
+  ROOT: 8,
+  KEYED_HASH: 16,
+  DERIVE_KEY_CONTEXT: 32,
+  DERIVE_KEY_MATERIAL: 64
+};
+var B3_IV = /* @__PURE__ */ SHA256_IV.slice();
+var B3_IV32 = /* @__PURE__ */ new Int32Array(B3_IV);
+var B3_KEYS = ["dkLen", "key", "context"];
+var swapWordsIfBE2 = swap32IfBE;
+function b3Compress(msg, offset, cv, dst, t0, t1, blockLen, flags, full) {
+  t0 |= 0;
+  t1 |= 0;
+  blockLen |= 0;
+  flags |= 0;
+  let v0 = cv[0] | 0, v1 = cv[1] | 0, v2 = cv[2] | 0, v3 = cv[3] | 0;
+  let v4 = cv[4] | 0, v5 = cv[5] | 0, v6 = cv[6] | 0, v7 = cv[7] | 0;
+  let v8 = 1779033703, v9 = -1150833019, v10 = 1013904242, v11 = -1521486534;
+  let v12 = t0, v13 = t1, v14 = blockLen, v15 = flags;
+  let m0 = msg[offset] | 0, m1 = msg[offset + 1] | 0, m2 = msg[offset + 2] | 0, m3 = msg[offset + 3] | 0;
+  let m4 = msg[offset + 4] | 0, m5 = msg[offset + 5] | 0, m6 = msg[offset + 6] | 0, m7 = msg[offset + 7] | 0;
+  let m8 = msg[offset + 8] | 0, m9 = msg[offset + 9] | 0, m10 = msg[offset + 10] | 0, m11 = msg[offset + 11] | 0;
+  let m12 = msg[offset + 12] | 0, m13 = msg[offset + 13] | 0, m14 = msg[offset + 14] | 0, m15 = msg[offset + 15] | 0;
+  for (let i = 0, t = 0; i < 4; i++) {
+    v0 = (v0 + m0 | 0) + v4 | 0;
+    v1 = (v1 + m2 | 0) + v5 | 0;
+    v2 = (v2 + m4 | 0) + v6 | 0;
+    v3 = (v3 + m6 | 0) + v7 | 0;
+    v12 ^= v0;
+    v12 = v12 >>> 16 | v12 << 16;
+    v13 ^= v1;
+    v13 = v13 >>> 16 | v13 << 16;
+    v14 ^= v2;
+    v14 = v14 >>> 16 | v14 << 16;
+    v15 ^= v3;
+    v15 = v15 >>> 16 | v15 << 16;
+    v8 = v8 + v12 | 0;
+    v9 = v9 + v13 | 0;
+    v10 = v10 + v14 | 0;
+    v11 = v11 + v15 | 0;
+    v4 ^= v8;
+    v4 = v4 >>> 12 | v4 << 20;
+    v5 ^= v9;
+    v5 = v5 >>> 12 | v5 << 20;
+    v6 ^= v10;
+    v6 = v6 >>> 12 | v6 << 20;
+    v7 ^= v11;
+    v7 = v7 >>> 12 | v7 << 20;
+    v0 = (v0 + m1 | 0) + v4 | 0;
+    v1 = (v1 + m3 | 0) + v5 | 0;
+    v2 = (v2 + m5 | 0) + v6 | 0;
+    v3 = (v3 + m7 | 0) + v7 | 0;
+    v12 ^= v0;
+    v12 = v12 >>> 8 | v12 << 24;
+    v13 ^= v1;
+    v13 = v13 >>> 8 | v13 << 24;
+    v14 ^= v2;
+    v14 = v14 >>> 8 | v14 << 24;
+    v15 ^= v3;
+    v15 = v15 >>> 8 | v15 << 24;
+    v8 = v8 + v12 | 0;
+    v9 = v9 + v13 | 0;
+    v10 = v10 + v14 | 0;
+    v11 = v11 + v15 | 0;
+    v4 ^= v8;
+    v4 = v4 >>> 7 | v4 << 25;
+    v5 ^= v9;
+    v5 = v5 >>> 7 | v5 << 25;
+    v6 ^= v10;
+    v6 = v6 >>> 7 | v6 << 25;
+    v7 ^= v11;
+    v7 = v7 >>> 7 | v7 << 25;
+    v0 = (v0 + m8 | 0) + v5 | 0;
+    v1 = (v1 + m10 | 0) + v6 | 0;
+    v2 = (v2 + m12 | 0) + v7 | 0;
+    v3 = (v3 + m14 | 0) + v4 | 0;
+    v15 ^= v0;
+    v15 = v15 >>> 16 | v15 << 16;
+    v12 ^= v1;
+    v12 = v12 >>> 16 | v12 << 16;
+    v13 ^= v2;
+    v13 = v13 >>> 16 | v13 << 16;
+    v14 ^= v3;
+    v14 = v14 >>> 16 | v14 << 16;
+    v10 = v10 + v15 | 0;
+    v11 = v11 + v12 | 0;
+    v8 = v8 + v13 | 0;
+    v9 = v9 + v14 | 0;
+    v5 ^= v10;
+    v5 = v5 >>> 12 | v5 << 20;
+    v6 ^= v11;
+    v6 = v6 >>> 12 | v6 << 20;
+    v7 ^= v8;
+    v7 = v7 >>> 12 | v7 << 20;
+    v4 ^= v9;
+    v4 = v4 >>> 12 | v4 << 20;
+    v0 = (v0 + m9 | 0) + v5 | 0;
+    v1 = (v1 + m11 | 0) + v6 | 0;
+    v2 = (v2 + m13 | 0) + v7 | 0;
+    v3 = (v3 + m15 | 0) + v4 | 0;
+    v15 ^= v0;
+    v15 = v15 >>> 8 | v15 << 24;
+    v12 ^= v1;
+    v12 = v12 >>> 8 | v12 << 24;
+    v13 ^= v2;
+    v13 = v13 >>> 8 | v13 << 24;
+    v14 ^= v3;
+    v14 = v14 >>> 8 | v14 << 24;
+    v10 = v10 + v15 | 0;
+    v11 = v11 + v12 | 0;
+    v8 = v8 + v13 | 0;
+    v9 = v9 + v14 | 0;
+    v5 ^= v10;
+    v5 = v5 >>> 7 | v5 << 25;
+    v6 ^= v11;
+    v6 = v6 >>> 7 | v6 << 25;
+    v7 ^= v8;
+    v7 = v7 >>> 7 | v7 << 25;
+    v4 ^= v9;
+    v4 = v4 >>> 7 | v4 << 25;
+    if (i < 3) {
+      v0 = (v0 + m2 | 0) + v4 | 0;
+      v1 = (v1 + m3 | 0) + v5 | 0;
+      v2 = (v2 + m7 | 0) + v6 | 0;
+      v3 = (v3 + m4 | 0) + v7 | 0;
+      v12 ^= v0;
+      v12 = v12 >>> 16 | v12 << 16;
+      v13 ^= v1;
+      v13 = v13 >>> 16 | v13 << 16;
+      v14 ^= v2;
+      v14 = v14 >>> 16 | v14 << 16;
+      v15 ^= v3;
+      v15 = v15 >>> 16 | v15 << 16;
+      v8 = v8 + v12 | 0;
+      v9 = v9 + v13 | 0;
+      v10 = v10 + v14 | 0;
+      v11 = v11 + v15 | 0;
+      v4 ^= v8;
+      v4 = v4 >>> 12 | v4 << 20;
+      v5 ^= v9;
+      v5 = v5 >>> 12 | v5 << 20;
+      v6 ^= v10;
+      v6 = v6 >>> 12 | v6 << 20;
+      v7 ^= v11;
+      v7 = v7 >>> 12 | v7 << 20;
+      v0 = (v0 + m6 | 0) + v4 | 0;
+      v1 = (v1 + m10 | 0) + v5 | 0;
+      v2 = (v2 + m0 | 0) + v6 | 0;
+      v3 = (v3 + m13 | 0) + v7 | 0;
+      v12 ^= v0;
+      v12 = v12 >>> 8 | v12 << 24;
+      v13 ^= v1;
+      v13 = v13 >>> 8 | v13 << 24;
+      v14 ^= v2;
+      v14 = v14 >>> 8 | v14 << 24;
+      v15 ^= v3;
+      v15 = v15 >>> 8 | v15 << 24;
+      v8 = v8 + v12 | 0;
+      v9 = v9 + v13 | 0;
+      v10 = v10 + v14 | 0;
+      v11 = v11 + v15 | 0;
+      v4 ^= v8;
+      v4 = v4 >>> 7 | v4 << 25;
+      v5 ^= v9;
+      v5 = v5 >>> 7 | v5 << 25;
+      v6 ^= v10;
+      v6 = v6 >>> 7 | v6 << 25;
+      v7 ^= v11;
+      v7 = v7 >>> 7 | v7 << 25;
+      v0 = (v0 + m1 | 0) + v5 | 0;
+      v1 = (v1 + m12 | 0) + v6 | 0;
+      v2 = (v2 + m9 | 0) + v7 | 0;
+      v3 = (v3 + m15 | 0) + v4 | 0;
+      v15 ^= v0;
+      v15 = v15 >>> 16 | v15 << 16;
+      v12 ^= v1;
+      v12 = v12 >>> 16 | v12 << 16;
+      v13 ^= v2;
+      v13 = v13 >>> 16 | v13 << 16;
+      v14 ^= v3;
+      v14 = v14 >>> 16 | v14 << 16;
+      v10 = v10 + v15 | 0;
+      v11 = v11 + v12 | 0;
+      v8 = v8 + v13 | 0;
+      v9 = v9 + v14 | 0;
+      v5 ^= v10;
+      v5 = v5 >>> 12 | v5 << 20;
+      v6 ^= v11;
+      v6 = v6 >>> 12 | v6 << 20;
+      v7 ^= v8;
+      v7 = v7 >>> 12 | v7 << 20;
+      v4 ^= v9;
+      v4 = v4 >>> 12 | v4 << 20;
+      v0 = (v0 + m11 | 0) + v5 | 0;
+      v1 = (v1 + m5 | 0) + v6 | 0;
+      v2 = (v2 + m14 | 0) + v7 | 0;
+      v3 = (v3 + m8 | 0) + v4 | 0;
+      v15 ^= v0;
+      v15 = v15 >>> 8 | v15 << 24;
+      v12 ^= v1;
+      v12 = v12 >>> 8 | v12 << 24;
+      v13 ^= v2;
+      v13 = v13 >>> 8 | v13 << 24;
+      v14 ^= v3;
+      v14 = v14 >>> 8 | v14 << 24;
+      v10 = v10 + v15 | 0;
+      v11 = v11 + v12 | 0;
+      v8 = v8 + v13 | 0;
+      v9 = v9 + v14 | 0;
+      v5 ^= v10;
+      v5 = v5 >>> 7 | v5 << 25;
+      v6 ^= v11;
+      v6 = v6 >>> 7 | v6 << 25;
+      v7 ^= v8;
+      v7 = v7 >>> 7 | v7 << 25;
+      v4 ^= v9;
+      v4 = v4 >>> 7 | v4 << 25;
+      t = m0;
+      m0 = m3;
+      m3 = m12;
+      m12 = m11;
+      m11 = t;
+      t = m1;
+      m1 = m4;
+      m4 = m13;
+      m13 = m15;
+      m15 = t;
+      t = m2;
+      m2 = m10;
+      m10 = m9;
+      m9 = m5;
+      m5 = t;
+      t = m6;
+      m6 = m7;
+      m7 = m14;
+      m14 = m8;
+      m8 = t;
+    }
+  }
+  if (full) {
+    dst[8] = v8 ^ cv[0];
+    dst[9] = v9 ^ cv[1];
+    dst[10] = v10 ^ cv[2];
+    dst[11] = v11 ^ cv[3];
+    dst[12] = v12 ^ cv[4];
+    dst[13] = v13 ^ cv[5];
+    dst[14] = v14 ^ cv[6];
+    dst[15] = v15 ^ cv[7];
+  }
+  dst[0] = v0 ^ v8;
+  dst[1] = v1 ^ v9;
+  dst[2] = v2 ^ v10;
+  dst[3] = v3 ^ v11;
+  dst[4] = v4 ^ v12;
+  dst[5] = v5 ^ v13;
+  dst[6] = v6 ^ v14;
+  dst[7] = v7 ^ v15;
+}
+var B3_CHUNK_WORDS = /* @__PURE__ */ new Int32Array(24);
+var b3ChunkBusy = false;
+function b3LoadBlock(input, inputOffset, blockLen, w) {
+  let pos = 0;
+  let i = 8;
+  for (; pos + 4 <= blockLen; pos += 4, i++) {
+    const o = inputOffset + pos;
+    w[i] = input[o] | input[o + 1] << 8 | input[o + 2] << 16 | input[o + 3] << 24;
+  }
+  if (pos < blockLen) {
+    let word = 0;
+    for (let shift = 0; pos < blockLen; pos++, shift += 8)
+      word |= input[inputOffset + pos] << shift;
+    w[i++] = word;
+  }
+  for (; i < 24; i++)
+    w[i] = 0;
+}
+function b3HashChunkCore(input, len, w) {
+  let flags = B3_Flags.CHUNK_START;
+  let cv = B3_IV32;
+  let offset = 0;
+  if (isLE && len > 64 && !(input.byteOffset & 3)) {
+    const input32 = new Int32Array(input.buffer, input.byteOffset, len >>> 2);
+    for (; len - offset > 64; offset += 64, flags = 0, cv = w)
+      b3Compress(input32, offset >>> 2, cv, w, 0, 0, 64, flags, false);
+  } else {
+    for (; len - offset > 64; offset += 64, flags = 0, cv = w) {
+      b3LoadBlock(input, offset, 64, w);
+      b3Compress(w, 8, cv, w, 0, 0, 64, flags, false);
+    }
+  }
+  const blockLen = len - offset;
+  b3LoadBlock(input, offset, blockLen, w);
+  b3Compress(w, 8, cv, w, 0, 0, blockLen, flags | B3_Flags.CHUNK_END | B3_Flags.ROOT, false);
+  const out = new Uint8Array(32);
+  for (let i = 0; i < 8; i++) {
+    const word = w[i];
+    const pos = i * 4;
+    out[pos] = word;
+    out[pos + 1] = word >>> 8;
+    out[pos + 2] = word >>> 16;
+    out[pos + 3] = word >>> 24;
+  }
+  return out;
+}
+function b3HashChunk(input, len) {
+  const shared = !b3ChunkBusy;
+  const w = shared ? B3_CHUNK_WORDS : new Int32Array(24);
+  if (shared)
+    b3ChunkBusy = true;
+  try {
+    return b3HashChunkCore(input, len, w);
+  } finally {
+    for (let i = 0; i < 24; i++)
+      w[i] = 0;
+    if (shared)
+      b3ChunkBusy = false;
+  }
+}
+var _BLAKE3 = class __BLAKE3 extends _BLAKE2 {
+  canXOF = true;
+  chunkPos = 0;
+  // Position of current block in chunk
+  // How many chunks we already have; exact while this stays within
+  // JS's safe-integer range.
+  chunksDone = 0;
+  flags = 0 | 0;
+  IV;
+  state;
+  stack = [];
+  // Output
+  posOut = 0;
+  bufferOut32 = new Int32Array(16);
+  bufferOut;
+  // Index of output chunk; exact while this stays within JS's
+  // safe-integer range.
+  chunkOut = 0;
+  enableXOF = true;
+  constructor(opts, flags = 0) {
+    const o = opts === void 0 ? void 0 : checkOpts({}, opts, "opts", B3_KEYS);
+    super(64, o === void 0 || o.dkLen === void 0 ? 32 : o.dkLen, Int32Array);
+    const key = o?.key;
+    const context = o?.context;
+    const hasContext = context !== void 0;
+    if (key !== void 0) {
+      if (hasContext)
+        throw new Error('cannot use both "key" and "context"');
+      abytes(key, 32, "key");
+      const k = copyBytes(key);
+      this.IV = u32(k);
+      swap32IfBE(this.IV);
+      this.flags = flags | B3_Flags.KEYED_HASH;
+    } else if (hasContext) {
+      abytes(context, void 0, "context");
+      const ctx = context;
+      const contextKey = new __BLAKE3({ dkLen: 32 }, B3_Flags.DERIVE_KEY_CONTEXT).update(ctx).digest();
+      this.IV = u32(contextKey);
+      swap32IfBE(this.IV);
+      this.flags = flags | B3_Flags.DERIVE_KEY_MATERIAL;
+    } else {
+      this.IV = B3_IV;
+      this.flags = flags;
+    }
+    this.state = new Int32Array(8);
+    this.state.set(this.IV);
+    this.bufferOut = u8(this.bufferOut32);
+  }
+  // _BLAKE2's scalar-state hooks are unused here: BLAKE3 keeps its tree/XOF state in arrays and
+  // copies it directly in _cloneInto().
+  get() {
+    return [];
+  }
+  set() {
+  }
+  compress(buf, bufPos = 0, isLast = false) {
+    let flags = this.flags;
+    if (!this.chunkPos)
+      flags |= B3_Flags.CHUNK_START;
+    if (this.chunkPos === 15 || isLast)
+      flags |= B3_Flags.CHUNK_END;
+    if (!isLast)
+      this.pos = this.blockLen;
+    const counter = this.chunksDone;
+    b3Compress(buf, bufPos, this.state, this.state, fromNumL(counter), fromNumH(counter), this.pos, flags, false);
+    this.chunkPos += 1;
+    if (this.chunkPos === 16 || isLast) {
+      const { IV, stack, buffer32 } = this;
+      const chunk = this.state;
+      let spare;
+      for (let chunks = this.chunksDone + 1; isLast || !(chunks & 1); chunks = Math.floor(chunks / 2)) {
+        const left = stack.pop();
+        if (!left)
+          break;
+        buffer32.set(left, 0);
+        buffer32.set(chunk, 8);
+        chunk.set(IV);
+        b3Compress(buffer32, 0, chunk, chunk, 0, 0, 64, this.flags | B3_Flags.PARENT, false);
+        if (spare)
+          clean(spare);
+        spare = left;
+      }
+      this.chunksDone++;
+      this.chunkPos = 0;
+      stack.push(chunk);
+      const next = spare || new Int32Array(8);
+      next.set(IV);
+      this.state = next;
+    }
+    this.pos = 0;
+  }
+  // Overriding hides _BLAKE2's flat implementation, which would otherwise be inherited
+  // and silently miss the tree state (CV stack, chunk counters; get()/set() are stubs here).
+  _cloneInto(to) {
+    const staleOutput = !!to && to.finished && !to.destroyed;
+    to = super._cloneInto(to);
+    const { IV, flags, state, chunkPos, posOut, chunkOut, stack, chunksDone } = this;
+    to.state.set(state);
+    to.stack = stack.map((i) => Int32Array.from(i));
+    if (IV === B3_IV) {
+      if (to.IV !== B3_IV)
+        clean(to.IV);
+      to.IV = B3_IV;
+    } else if (to.IV === B3_IV) {
+      to.IV = IV.slice();
+    } else {
+      to.IV.set(IV);
+    }
+    to.flags = flags;
+    to.chunkPos = chunkPos;
+    to.chunksDone = chunksDone;
+    to.posOut = posOut;
+    to.chunkOut = chunkOut;
+    to.enableXOF = this.enableXOF;
+    if (this.finished) {
+      to.bufferOut32.set(this.bufferOut32);
+    } else if (staleOutput) {
+      clean(to.bufferOut32);
+    }
+    return to;
+  }
+  destroy() {
+    this.destroyed = true;
+    clean(this.state, this.buffer32, this.bufferOut32);
+    if (this.IV !== B3_IV)
+      clean(this.IV);
+    clean(...this.stack);
+  }
+  // Root/XOF compression: rerun the same ROOT inputs with incrementing output
+  // counter `t` and materialize all 16 output words.
+  b2CompressOut() {
+    const { state: s, pos, flags, buffer32, bufferOut32: out32 } = this;
+    const outCounter = this.chunkOut++;
+    const t0 = fromNumL(outCounter);
+    const t1 = fromNumH(outCounter);
+    swapWordsIfBE2(buffer32);
+    b3Compress(buffer32, 0, s, out32, t0, t1, pos, flags, true);
+    swapWordsIfBE2(buffer32);
+    swapWordsIfBE2(out32);
+    this.posOut = 0;
+  }
+  finish() {
+    if (this.finished)
+      return;
+    this.finished = true;
+    this.buffer.fill(0, this.pos);
+    let flags = this.flags | B3_Flags.ROOT;
+    if (this.stack.length) {
+      flags |= B3_Flags.PARENT;
+      swapWordsIfBE2(this.buffer32);
+      this.compress(this.buffer32, 0, true);
+      swapWordsIfBE2(this.buffer32);
+      this.chunksDone = 0;
+      this.pos = this.blockLen;
+    } else {
+      flags |= (!this.chunkPos ? B3_Flags.CHUNK_START : 0) | B3_Flags.CHUNK_END;
+    }
+    this.flags = flags;
+    this.posOut = this.blockLen;
+  }
+  writeInto(out) {
+    aexists(this, false);
+    abytes(out);
+    this.finish();
+    const { blockLen, bufferOut } = this;
+    for (let pos = 0, len = out.length; pos < len; ) {
+      if (this.posOut >= blockLen)
+        this.b2CompressOut();
+      const take = Math.min(blockLen - this.posOut, len - pos);
+      if (this.posOut === 0 && take === blockLen)
+        out.set(bufferOut, pos);
+      else
+        for (let i = 0; i < take; i++)
+          out[pos + i] = bufferOut[this.posOut + i];
+      this.posOut += take;
+      pos += take;
+    }
+    return out;
+  }
+  xofInto(out) {
+    if (!this.enableXOF)
+      throw new Error("no XOF after digest()");
+    return this.writeInto(out);
+  }
+  xof(bytes) {
+    return this.xofInto(new Uint8Array(_checkOutputLength(bytes, "bytes")));
+  }
+  digestInto(out) {
+    aoutput(out, this);
+    if (this.finished)
+      throw new Error("digest() was already called");
+    this.enableXOF = false;
+    this.writeInto(out.length === this.outputLen ? out : out.subarray(0, this.outputLen));
+    this.destroy();
+  }
+  digest() {
+    aexists(this);
+    return _digestOutput(this);
+  }
+};
+var blake3 = /* @__PURE__ */ _wrapShortHash(
+  /* @__PURE__ */ _createXOFHasher((opts) => new _BLAKE3(opts)),
+  1024,
+  b3HashChunk,
+  true
+);
+
+// src/hash.ts
+var AT_ONCE = 512 << 20;
+var PIECE = 8 << 20;
+var hex2 = (bytes) => Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
+var inPieces = async (hash2, file, progress) => {
+  for (let at = 0; at < file.size; at += PIECE) {
+    hash2.update(new Uint8Array(await file.slice(at, at + PIECE).arrayBuffer()));
+    await progress(Math.min(1, (at + PIECE) / file.size));
+  }
+  return hex2(hash2.digest());
+};
+var digest = async (file, progress = () => {
+}) => {
+  const own = globalThis.crypto?.subtle;
+  if (own && file.size <= AT_ONCE) {
+    const found = new Uint8Array(await own.digest("SHA-256", await file.arrayBuffer()));
+    await progress(1);
+    return hex2(found);
+  }
+  return inPieces(sha256.create(), file, progress);
+};
+
+// src/proof/content.ts
+var CAUSES = ["mount", "put", "import", "recovered", "foreign"];
+var OPEN_WRITERS = 2;
+var MOST_TARGET = 4095;
+var OPENING = "wizefs.invalid/opened-content@v1\n";
+var causeOf = (reader) => {
+  const cause = CAUSES[reader.u8()];
+  need(cause, "malformed");
+  return cause;
+};
+var skipMode = (reader) => need(reader.u32() <= 4095, "malformed");
+var bare = (reader) => {
+  const tag = reader.u8();
+  need(tag <= 2, "malformed");
+  if (tag === 1) {
+    const target = reader.bytes();
+    need(target.length > 0 && target.length <= MOST_TARGET, "malformed");
+    return { kind: "link", target: charsOf(target) };
+  }
+  const size = reader.u64();
+  const hashes = reader.option(() => ({ blake3: hex(reader.take(32)), sha256: hex(reader.take(32)) }));
+  return { kind: tag === 0 ? "file" : "encrypted", size, hashes };
+};
+var contentOf = (reader) => {
+  const content = bare(reader);
+  skipMode(reader);
+  reader.take(4 + 4 + 8);
+  const evidence = reader.u8();
+  need(evidence <= OPEN_WRITERS, "malformed");
+  need(content.kind === "link" || content.hashes === null === (evidence === OPEN_WRITERS), "malformed");
+  return content;
+};
+var saltOf = (opening) => {
+  need(opening.startsWith(OPENING), "badOpening");
+  const salt = base64(opening.slice(OPENING.length, -1));
+  need(salt.length === 32, "badOpening");
+  return salt;
+};
+var commitmentOf = (salt, sha2562) => hex(hash(text.encode("wizefs commitment v1\0"), salt, fromHex(sha2562)));
+var Measured = class {
+  file;
+  progress = () => {
+  };
+  #sha256;
+  #blake3;
+  constructor(file) {
+    this.file = file;
+  }
+  sha256() {
+    return this.#sha256 ??= digest(this.file, this.progress);
+  }
+  blake3() {
+    return this.#blake3 ??= inPieces(blake3.create(), this.file, this.progress);
+  }
+  /** Whether it has these bytes, as they are stored. */
+  async isStored(size, hashes, isEncrypted) {
+    if (BigInt(this.file.size) !== size) return false;
+    return (isEncrypted || await this.sha256() === hashes.sha256) && await this.blake3() === hashes.blake3;
+  }
+  async isCommitted(commitment, salt) {
+    return commitmentOf(salt, await this.sha256()) === commitment;
+  }
+};
+
 // src/proof/transaction.ts
 var OPS = ["put", "remove", "rename", "exchange", "mkdir", "rmdir", "accept"];
 var signatureHolds = (bytes, author) => {
@@ -6615,6 +6422,280 @@ var takesAway = (recorded, path) => {
   if (recorded.content) return path !== recorded.path && isBelow(path, recorded.path);
   if (recorded.op === "remove" || recorded.op === "rmdir") return isBelow(path, recorded.path);
   return movesOf(recorded).some(([, from]) => isBelow(path, from));
+};
+
+// src/proof/package/records.ts
+var VALUE = 21;
+var BODIES = /* @__PURE__ */ new Set([1, 2, 3, 4, 5, 6, 16, 18, VALUE, 23]);
+var signedOf = (bytes, origin, tags = BODIES) => {
+  const body = new Reader(bytes.subarray(0, -64));
+  need(bytes.length <= 65535 && body.u8() === 1 && isChainOf(body, origin), "otherLog");
+  const [envelope, author] = [body.u8(), body.take(64)];
+  need(envelope <= 1 && signatureHolds(bytes, author), "badAuthor");
+  if (envelope === 0) body.u64();
+  const [time, who, tag] = [body.time(), charsOf(body.take(16).subarray(8)), envelope === 0 ? body.u8() : null];
+  need(tag === null || tags.has(tag), "malformed");
+  const txid = hex(hash(Uint8Array.of(0), bytes));
+  const signed = { txid, author, time, who, tag, body, key: "", value: new Uint8Array() };
+  if (tag !== VALUE) return signed;
+  const [key, otherParts, value] = [body.bytes(), body.u8() + body.u8(), body.option(() => body.bytes())];
+  body.end();
+  return value && !otherParts ? { ...signed, key: charsOf(key), value } : signed;
+};
+var KINDS = {
+  text: (value) => typeof value === "string" && !/\p{Cs}/u.test(value),
+  number: (value) => Number.isSafeInteger(value) && Number(value) >= 0,
+  flag: (value) => typeof value === "boolean",
+  list: (value) => Array.isArray(value)
+};
+var fieldsOf = (found, needed, optional) => {
+  const fields = Object(found);
+  for (const [name, kind] of Object.entries({ ...needed, ...optional }))
+    need(KINDS[kind](fields[name]) || name in optional && (fields[name] ?? null) === null, "malformed");
+  return fields;
+};
+var jsonOf = (value) => {
+  try {
+    return JSON.parse(new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(value));
+  } catch {
+    return null;
+  }
+};
+var ACTOR = {
+  uid: "number",
+  user: "text",
+  login: "number",
+  login_user: "text",
+  program: "text",
+  node: "text"
+};
+var actorsOf = (value) => fieldsOf(jsonOf(value), { blind: "text", by: "list" }, {}).by.map((actor) => fieldsOf(actor, { via: "text" }, ACTOR));
+var noteOf = (value) => {
+  const note = fieldsOf(jsonOf(value), { path: "text", change: "number", text: "text" }, { path_b64: "text" });
+  const path = typeof note.path_b64 === "string" ? base64(note.path_b64) : text.encode(note.path);
+  return { number: note.change, path: charsOf(path), note: note.text };
+};
+var exportOf = (value) => fieldsOf(jsonOf(value), { change: "number", note: "number", sha256: "text" }, { stamp: "text", part: "flag" });
+
+// src/proof/anchor.ts
+var SHARD = 26;
+var ANCHOR = 1;
+var utf8 = (bytes) => {
+  const decoded = new TextDecoder().decode(bytes);
+  need(same(text.encode(decoded), bytes), "malformed");
+  return decoded;
+};
+var anchorIn = ({ name, signature }, head) => {
+  const { bytes, head: main } = logProof(utf8(signature));
+  const { tag, body, time } = signedOf(bytes, name, /* @__PURE__ */ new Set([SHARD]));
+  const shard = utf8(body.bytes());
+  need(main.origin === name && tag === SHARD && /^\w[\w.-]{0,254}$/.test(shard) && body.u8() === ANCHOR, "malformed");
+  const restarts = body.u32();
+  const { origin, size, root } = checkpoint(utf8(body.bytes()));
+  body.take(32 * body.u32());
+  body.end();
+  need(origin === head.origin && size === head.size && same(root, head.root), "otherLog");
+  return { shard, restarts, time, main };
+};
+var idOf = (name) => hex(hash(text.encode(`${name}
+`), Uint8Array.of(255), text.encode("wizefs anchor v1\0")).subarray(0, 4));
+var anchorsOf = (head, isNamed) => head.signatures.filter(({ name, id }) => isNamed(name) && id === idOf(name)).map((line2) => {
+  const anchor = unlessRefused(() => anchorIn(line2, head));
+  need(anchor, "badLogSignature");
+  return anchor;
+});
+
+// src/proof/state.ts
+var keyOf2 = (row) => hash(text.encode("wizefs state v1\0"), row);
+var bit = (key, at) => (key[at >> 3] ?? 0) >> 7 - (at & 7) & 1;
+var rootOf = ({ leaf, siblings }, key) => {
+  let root = leaf ? hash(text.encode("JMT::LeafNode"), leaf[0], leaf[1]) : text.encode("SPARSE_MERKLE_PLACEHOLDER_HASH__");
+  siblings.forEach((sibling, up) => {
+    const isRight = bit(key, siblings.length - 1 - up) === 1;
+    root = hash(text.encode("JMT::IntrnalNode"), ...isRight ? [sibling, root] : [root, sibling]);
+  });
+  return root;
+};
+var prove = (found, row, root) => {
+  need(found && same(found.row, row), "badState");
+  const key = keyOf2(row);
+  if (found.leaf && !found.value) {
+    const [other] = found.leaf;
+    need(!same(other, key), "badState");
+    need(
+      found.siblings.every((_, at) => bit(other, at) === bit(key, at)),
+      "badState"
+    );
+  }
+  need(same(rootOf(found, key), root), "badState");
+  return found.value;
+};
+var WORDS = /* @__PURE__ */ new Map([
+  ["empty", 3],
+  ["value", 4],
+  ["other", 5]
+]);
+var rowOf = (line2) => {
+  const words = line2.split(" ");
+  const [, row = "", kind = "", first = "", second = ""] = words;
+  need(words.length === WORDS.get(kind), "malformed");
+  const bytes = base64(row);
+  const value = kind === "value" ? base64(first) : null;
+  const other = kind === "other" ? [hashOf(first), hashOf(second)] : null;
+  return { row: bytes, value, leaf: value ? [keyOf2(bytes), hash(value)] : other, siblings: [] };
+};
+var rowsOf = (lines) => {
+  const rows = [];
+  for (const line2 of lines) {
+    if (line2.startsWith("row ")) rows.push(rowOf(line2));
+    else {
+      need(rows.length > 0, "malformed");
+      rows.at(-1)?.siblings.push(hashOf(line2));
+    }
+  }
+  return rows;
+};
+var stateBefore = (entry, block) => {
+  const reader = new Reader(entry.bytes);
+  need(reader.u8() === 1 && isChainOf(reader, entry.head.origin), "otherLog");
+  need(reader.u8() === 2 && reader.u64() === BigInt(block) + 1n, "badState");
+  reader.take(32);
+  const root = reader.take(32);
+  reader.take(28);
+  reader.end();
+  return root;
+};
+var isClosed = (value) => {
+  const reader = new Reader(value);
+  need(reader.u8() === 1, "malformed");
+  reader.bytes();
+  need([1, 2, 3, 4].includes(reader.u8()), "malformed");
+  reader.take(64);
+  reader.option(() => reader.u32());
+  const closed = reader.u8();
+  reader.end();
+  need(closed <= 1, "malformed");
+  return closed === 1;
+};
+var nodeOf = (reader, txid) => {
+  const tag = reader.u8();
+  need(tag <= 1, "malformed");
+  if (tag === 1) return { txid, folder: reader.take(32), hasMode: reader.option(() => reader.u32()) !== null };
+  const put = reader.option(() => hex(reader.take(32)));
+  return { txid: put ?? txid, cause: causeOf(reader), content: contentOf(reader) };
+};
+var entryOf = (value) => {
+  const reader = new Reader(value);
+  need(reader.u8() === 1, "malformed");
+  const found = nodeOf(reader, hex(reader.take(32)));
+  reader.end();
+  return found;
+};
+var isStateProof = (proof) => proof.startsWith("wizefs.invalid/state-proof@");
+var partsOf = (proof, words) => {
+  const [[first, ...lines], rest] = split(proof);
+  need(first === "wizefs.invalid/state-proof@v1", "notProof");
+  const [height = "", ...subject] = ["block", ...words].map((word) => {
+    const line2 = lines.shift() ?? "";
+    need(line2.startsWith(`${word} `), "malformed");
+    return line2.slice(word.length + 1);
+  });
+  const block = decimal(height);
+  const coinbase = logProof(rest);
+  return {
+    block,
+    subject,
+    rows: rowsOf(lines),
+    root: stateBefore(coinbase, block),
+    head: coinbase.head
+  };
+};
+var stateProof = (proof) => {
+  const { block, subject, rows, root, head } = partsOf(proof, ["bucket", "path"]);
+  const [bucket = "", encoded = ""] = subject;
+  const id = fromHex(bucket);
+  const path = pathOf(base64(encoded));
+  need(path !== "", "malformed");
+  const known = prove(rows.shift(), join(text.encode("b"), id), root);
+  need(known, "badState");
+  let entry = isClosed(known) ? null : { txid: bucket, folder: id, hasMode: false };
+  for (const name of path.split("/")) {
+    const folder = entry && "folder" in entry ? entry.folder : null;
+    const value = folder && prove(rows.shift(), join(text.encode("e"), id, folder, bytesOf(name)), root);
+    entry = value && entryOf(value);
+  }
+  need(rows.length === 0, "badState");
+  return { block, bucket, path, entry, head };
+};
+
+// src/proof/time-line.ts
+var NAME = "wizefs.invalid/time@v1";
+var ID = "7818053a";
+var MOST_LINES = 8;
+var lineOf = (bytes, head) => {
+  let statement = bytes;
+  const [origin = "", size = "", root = "", joined = ""] = Array.from({ length: 4 }, () => {
+    const end = statement.indexOf(10);
+    need(end >= 0, "badTime");
+    const line2 = new TextDecoder("utf-8", { ignoreBOM: true }).decode(statement.subarray(0, end));
+    statement = statement.subarray(end + 1);
+    return line2;
+  });
+  const body = `${origin}
+${size}
+${root}
+`;
+  const confirmed = { origin, size: decimal(size), root: hashOf(root), body, signatures: [] };
+  const hashes = base64(joined);
+  need(hashes.length % 32 === 0 && (head.index ?? Infinity) < confirmed.size, "badTime");
+  const path = Array.from({ length: hashes.length / 32 }, (_, at) => hashes.subarray(32 * at, 32 * at + 32));
+  need(continues({ old: confirmed.size, path, head }, confirmed), "badTime");
+  return { confirmed, statement };
+};
+var timeLinesOf = (head) => {
+  const own = head.signatures.filter(({ name, id }) => name === NAME && id === ID);
+  need(own.length <= MOST_LINES, "badTime");
+  return own.map(({ signature }) => {
+    const line2 = unlessRefused(() => lineOf(signature, head));
+    need(line2, "badTime");
+    return line2;
+  });
+};
+
+// src/proof/token.ts
+var isTokenProof = (proof) => isStateProof(proof) && /^.*\n.*\ntoken /.test(proof);
+var successor = (value) => {
+  const reader = new Reader(value);
+  need(reader.u8() === 1, "malformed");
+  reader.take(64);
+  return reader.option(() => reader.take(128).subarray(64));
+};
+var tokenProof = (proof) => {
+  const {
+    block,
+    subject: [sha2562 = ""],
+    rows,
+    root,
+    head
+  } = partsOf(proof, ["token"]);
+  const value = prove(rows.shift(), join(text.encode("t"), fromHex(sha2562)), root);
+  need(value, "badState");
+  const reader = new Reader(value);
+  need(reader.u8() === 1, "malformed");
+  reader.take(32);
+  const owner = reader.take(64);
+  reader.take(8 + 32);
+  const title = new TextDecoder().decode(reader.bytes());
+  const seats = reader.u8();
+  const lent = reader.list(() => ({ user: addressOf(reader.take(20)), until: reader.time() }));
+  need(lent.length <= seats, "malformed");
+  reader.end();
+  for (let key = owner; key; ) {
+    const record = prove(rows.shift(), join(text.encode("w"), keyHash(key)), root);
+    key = record && successor(record);
+  }
+  need(rows.length === 0, "badState");
+  return { block, sha256: sha2562, title, owner: address(owner), lent, head };
 };
 
 // src/proof/claim.ts
@@ -7283,9 +7364,23 @@ var Evidence = class {
       })
     );
   }
-  trustOf(head) {
+  #trustOfSigners(head) {
     const unmet = this.compared.filter(({ policy }) => !policy || isUnmet(judgementOf(policy, head)));
     return trustOf([...this.policies, ...unmet], head);
+  }
+  /** The main chain decides only if no policy has a key of the shard, or demands more of it. */
+  trustOf(head) {
+    const isNamed = (origin) => this.policies.some(({ policy }) => policy?.logs.some(({ name }) => name === origin));
+    const own = this.#trustOfSigners(head);
+    const [anchor] = anchorsOf(head, isNamed).map((one) => {
+      const trust = this.#trustOfSigners(one.main);
+      return Object.assign(one, { trust, time: (trust.certified ?? one).time });
+    });
+    if (!anchor) return own;
+    const isOwn = isNamed(head.origin) || isUnmet(own);
+    if (anchor.trust.signer !== "trusted") return isOwn ? own : anchor.trust;
+    if (!isOwn) return { ...own, signer: "trusted", anchor };
+    return own.signer === "trusted" ? { ...own, anchor } : own;
   }
   async find(proof, file) {
     const { items, salts, claim } = proof;
@@ -7436,6 +7531,7 @@ var HOUR = 3600;
 var DAY = 24 * HOUR;
 var YEAR = 365 * DAY;
 var warn = (text2) => line("warn", "!", text2);
+var secondsOf = (date) => Math.floor(date.getTime() / 1e3);
 var utc = (seconds) => new Date(seconds * 1e3).toISOString().replace(".000", "");
 var nameOf2 = (by, t) => safe([...by].slice(0, 100).join("")) || t.nameless;
 var spanOf = (seconds, t) => {
@@ -7443,8 +7539,9 @@ var spanOf = (seconds, t) => {
   return seconds >= 2 * DAY ? t.days(Math.floor(seconds / DAY)) : t.hours(Math.floor(seconds / HOUR));
 };
 var ofClock = (owners, earliest, trust, t) => {
-  if (!earliest) return trust.certified ? [] : [warn(t.onlyOwner)];
-  const between = earliest.time - Math.floor(owners.getTime() / 1e3);
+  const { anchor, certified } = trust;
+  if (!earliest && !anchor) return certified ? [] : [warn(t.onlyOwner)];
+  const between = Math.min(earliest?.time ?? Infinity, anchor ? secondsOf(anchor.time) : Infinity) - secondsOf(owners);
   if (between > DAY) return [warn(t.between(spanOf(between, t)))];
   return between < -DAY ? [warn(t.wrongClock)] : [];
 };
@@ -7529,12 +7626,12 @@ var facts = ({ verdict, claim, trust }, words) => {
   }
   return found;
 };
-var signer = ({ signer: found, by, hasPolicy, needsStake, certified }, { head }, isMatch, t) => {
+var ofSigners = ({ signer: found, by, hasPolicy, needsStake, certified }, { head }, isMatch, t) => {
   const names = namesOf(by.map(({ item }) => item));
   const say = isMatch ? ok : plain;
   if (certified) {
     const { entry, block, time, percent } = certified;
-    return say(`${t.certified(block, utc(Math.floor(time.getTime() / 1e3)), percent, names)} ${t.entry[entry]}`);
+    return say(`${t.certified(block, utc(secondsOf(time)), percent, names)} ${t.entry[entry]}`);
   }
   if (found === "trusted") return say(t.trusted(names));
   if (needsStake) return warn2(t.needsStake);
@@ -7544,6 +7641,19 @@ var signer = ({ signer: found, by, hasPolicy, needsStake, certified }, { head },
   }
   const hasOthers = by.some(({ policy }) => policy?.hasOtherWitnesses);
   return warn2(hasOthers ? `${t.tooFewWitnesses(names)} ${t.otherWitnesses}` : t.tooFewWitnesses(names));
+};
+var signer = (trust, claim, isMatch, t) => {
+  const { anchor, by } = trust;
+  const own = ofSigners(trust, claim, isMatch, t);
+  if (!anchor) return [own];
+  const { certified } = anchor.trust;
+  const [time, names] = [utc(secondsOf(anchor.time)), namesOf(anchor.trust.by.map(({ item }) => item))];
+  return [
+    ...by.length > 0 ? [own] : [],
+    (isMatch ? ok : plain)(t.anchored(anchor.shard, time, names)),
+    plain(certified ? t.certified(certified.block, time, certified.percent, names) : t.mainClock),
+    ...anchor.restarts > 0 ? [warn2(t.restarts(anchor.restarts))] : []
+  ];
 };
 var ofFinding = (finding, file, words) => {
   const { t } = words;
@@ -7559,7 +7669,7 @@ var ofFinding = (finding, file, words) => {
   if (refusesOpening(claim.subject) && finding.items.some(({ role }) => role === "opening"))
     lines.push(warn2(t.notEncrypted));
   const marks = { "data-verdict": verdict, "data-signer": trust.signer };
-  return element("div", marks, ...lines, signer(trust, claim, isMatch, t), source);
+  return element("div", marks, ...lines, ...signer(trust, claim, isMatch, t), source);
 };
 var ofRow = (row, words) => {
   const { t } = words;
@@ -7637,59 +7747,6 @@ var Folder = class {
     return found;
   }
 };
-
-// src/proof/package/records.ts
-var VALUE = 21;
-var BODIES = /* @__PURE__ */ new Set([1, 2, 3, 4, 5, 6, 16, 18, VALUE, 23]);
-var signedOf = (bytes, origin) => {
-  const body = new Reader(bytes.subarray(0, -64));
-  need(bytes.length <= 65535 && body.u8() === 1 && isChainOf(body, origin), "otherLog");
-  const [envelope, author] = [body.u8(), body.take(64)];
-  need(envelope <= 1 && signatureHolds(bytes, author), "badAuthor");
-  if (envelope === 0) body.u64();
-  const [time, who, tag] = [body.time(), charsOf(body.take(16).subarray(8)), envelope === 0 ? body.u8() : null];
-  need(tag === null || BODIES.has(tag), "malformed");
-  const txid = hex(hash(Uint8Array.of(0), bytes));
-  const signed = { txid, author, time, who, tag, body, key: "", value: new Uint8Array() };
-  if (tag !== VALUE) return signed;
-  const [key, otherParts, value] = [body.bytes(), body.u8() + body.u8(), body.option(() => body.bytes())];
-  body.end();
-  return value && !otherParts ? { ...signed, key: charsOf(key), value } : signed;
-};
-var KINDS = {
-  text: (value) => typeof value === "string" && !/\p{Cs}/u.test(value),
-  number: (value) => Number.isSafeInteger(value) && Number(value) >= 0,
-  flag: (value) => typeof value === "boolean",
-  list: (value) => Array.isArray(value)
-};
-var fieldsOf = (found, needed, optional) => {
-  const fields = Object(found);
-  for (const [name, kind] of Object.entries({ ...needed, ...optional }))
-    need(KINDS[kind](fields[name]) || name in optional && (fields[name] ?? null) === null, "malformed");
-  return fields;
-};
-var jsonOf = (value) => {
-  try {
-    return JSON.parse(new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(value));
-  } catch {
-    return null;
-  }
-};
-var ACTOR = {
-  uid: "number",
-  user: "text",
-  login: "number",
-  login_user: "text",
-  program: "text",
-  node: "text"
-};
-var actorsOf = (value) => fieldsOf(jsonOf(value), { blind: "text", by: "list" }, {}).by.map((actor) => fieldsOf(actor, { via: "text" }, ACTOR));
-var noteOf = (value) => {
-  const note = fieldsOf(jsonOf(value), { path: "text", change: "number", text: "text" }, { path_b64: "text" });
-  const path = typeof note.path_b64 === "string" ? base64(note.path_b64) : text.encode(note.path);
-  return { number: note.change, path: charsOf(path), note: note.text };
-};
-var exportOf = (value) => fieldsOf(jsonOf(value), { change: "number", note: "number", sha256: "text" }, { stamp: "text", part: "flag" });
 
 // src/proof/package/excerpt.ts
 var CREATE = 1;
@@ -8203,7 +8260,7 @@ var showPackage = async (chosen, evidence, step, words) => {
     return section(
       { "data-verdict": verdict, "data-signer": trust.signer },
       ...ofContents(read2, judged, words),
-      signer(trust, read2, verdict === "match", t),
+      ...signer(trust, read2, verdict === "match", t),
       ...ofTimes(read2, judged, words),
       element("h3", {}, p.notShown),
       list(p.limits)

@@ -1865,11 +1865,12 @@ var Title = ({ children }) => {
 };
 var Trouble = ({
   failure,
+  text,
   again,
   isOpen
 }) => {
   if (!failure || failure.kind === "cancelled") return null;
-  const known2 = t4.kinds[failure.kind] ?? t4.kinds.failed;
+  const known2 = text ?? t4.kinds[failure.kind] ?? t4.kinds.failed;
   return /* @__PURE__ */ a4("div", { class: "trouble", role: "alert", children: [
     /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "bad", children: known2 }) }),
     /* @__PURE__ */ a4("details", { open: isOpen, children: [

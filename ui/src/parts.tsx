@@ -45,18 +45,20 @@ export const Title = ({ children }: { children: ComponentChildren }): JSX.Elemen
   );
 };
 
-/** A failure in words, with what the node said below. */
+/** A failure in words, with what the node said below. `text` takes the place of the usual sentence for its kind. */
 export const Trouble = ({
   failure,
+  text,
   again,
   isOpen,
 }: {
   failure: Failure | null;
+  text?: string | undefined;
   again?: () => void;
   isOpen?: boolean;
 }): JSX.Element | null => {
   if (!failure || failure.kind === 'cancelled') return null;
-  const known = t.kinds[failure.kind as keyof typeof t.kinds] ?? t.kinds.failed;
+  const known = text ?? t.kinds[failure.kind as keyof typeof t.kinds] ?? t.kinds.failed;
   return (
     <div class="trouble" role="alert">
       <p>

@@ -20,19 +20,24 @@ const signature = (line: LogLine): string => (line.wallet === OWN ? t.signedHere
 
 export const verb = (line: LogLine): string => t.ops[line.op as keyof typeof t.ops] ?? line.op;
 
+/** Their `target` is the name of a shard, and the `size` of an anchor counts entries. */
+const OF_SHARD = new Set(['shard', 'anchor', 'shard-show', 'shard-end']);
+
+const sizeOf = (op: string, value: number): string => (op === 'anchor' ? t.entries(value, number(value)) : size(value));
+
 /** What happened to a file, for its own history. */
 export const What = ({ line }: { line: LogLine }): JSX.Element => (
   <>
     <b>{line.token && line.sha256 ? <a href={link('token', line.sha256)}>{verb(line)}</a> : verb(line)}</b>
     {line.from && <> {t.from(safe(line.from))}</>}
-    {line.op === 'hold' && <>: {safe(line.target ?? '')}</>}
+    {(line.op === 'hold' || OF_SHARD.has(line.op)) && <>: {safe(line.target ?? '')}</>}
     {line.op === 'note' && line.target && (
       <>
         : <q>{safe(line.target)}</q>
       </>
     )}
     {line.op === 'witness' && <> {t.witnesses.inLog(safe(line.target ?? ''), number(line.size ?? 0))}</>}
-    {line.op !== 'witness' && typeof line.size === 'number' && <>, {size(line.size)}</>}
+    {line.op !== 'witness' && typeof line.size === 'number' && <>, {sizeOf(line.op, line.size)}</>}
     {(line.cause === 'foreign' || line.op === 'accept') && <> ({t.causeForeign})</>}
   </>
 );

@@ -1,26 +1,31 @@
 // The computers that keep one history together: which there are, whether they can be reached, and how one is added.
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import type { Invited, NodeLine, NodeList, StakeReply, StatusReply } from '../api-types.ts';
+import type { NodeLine, NodeList, StakeReply, StatusReply } from '../api-types.ts';
 import { ask, post } from '../api.ts';
 import { number } from '../format.ts';
 import { type Loaded, useData, useProgress } from '../live.ts';
-import { Command, Dialog, Mark, More, Time, Title, Trouble, useWork } from '../parts.tsx';
+import { Dialog, Mark, More, Title, Trouble, useWork } from '../parts.tsx';
 import { t } from '../texts.ts';
 import { words } from '../texts/stake.ts';
 import { Copies } from './copies.tsx';
+import { Invite } from './invite.tsx';
 import { Join } from './join.tsx';
 import { Requested, Requests, requestIn } from './requests.tsx';
+import { Shards } from './shards.tsx';
 import { Abstains, Stake, StandsStill } from './stake.tsx';
 
 export const Computers = (): JSX.Element => {
   const { data, failure, reload } = useData(() => ask<NodeList>('/v1/nodes'), []);
-  const { data: status } = useData(() => ask<StatusReply>('/v1/status'), []);
+  const { data: status, reload: reloadStatus } = useData(() => ask<StatusReply>('/v1/status'), []);
   const [invites, setInvites] = useState(false);
   // Nothing tells the page that a computer was switched off.
   useProgress(true, reload);
   const nodes = data?.nodes ?? [];
   const stake = useStake(nodes);
+  const isStaked = !!stake.data?.is_staked;
+  const sees = isStaked ? words.stake.inviteSees : t.inviteSees;
+  const texts = { title: t.addComputer, text: t.inviteText, line: t.inviteLine, sees };
   return (
     <>
       <header class="head">
@@ -33,11 +38,12 @@ export const Computers = (): JSX.Element => {
       {data && nodes.length < 2 && (
         <>
           <p class="empty">{t.onlyThisComputer}</p>
-          <Join />
+          {status && !status.shard && <Join />}
         </>
       )}
       {nodes.length > 1 && <Several nodes={nodes} loaded={stake} pending={status?.ledger.pending ?? 0} done={reload} />}
-      {invites && <Invite isStaked={!!stake.data?.is_staked} close={() => setInvites(false)} />}
+      {data && status && <Shards status={status} isStaked={isStaked} reload={reloadStatus} />}
+      {invites && <Invite url="/v1/nodes/invite" texts={texts} close={() => setInvites(false)} />}
     </>
   );
 };
@@ -144,56 +150,6 @@ const TakeAway = ({ node, close, done }: TakeAwayProps): JSX.Element => {
           {t.cancel}
         </button>
       </div>
-    </Dialog>
-  );
-};
-
-/** The line that the other computer needs. Each is for one computer. */
-const Invite = ({ isStaked, close }: { isStaked: boolean; close: () => void }): JSX.Element => {
-  const { busy, failure, run } = useWork();
-  const [at, setAt] = useState('');
-  const [made, setMade] = useState<Invited | null>(null);
-  const invite = (event: Event): void => {
-    event.preventDefault();
-    run(async () => setMade(await post<Invited>('/v1/nodes/invite', at.trim() ? { at: at.trim() } : {})));
-  };
-  return (
-    <Dialog title={t.addComputer} close={close}>
-      {made ? (
-        <>
-          <p>{t.inviteLine}</p>
-          <Command text={`wizefs join ${made.invitation}`} />
-          <p>
-            {t.inviteOnce} <Time of={made.until} />.
-          </p>
-          <p>
-            <small>{isStaked ? words.stake.inviteSees : t.inviteSees}</small>
-          </p>
-        </>
-      ) : (
-        <form onSubmit={invite}>
-          <p>{t.inviteText}</p>
-          <details>
-            <summary>{t.inviteAddress}</summary>
-            <label>
-              {t.inviteAt}
-              <input
-                value={at}
-                placeholder="office.example"
-                autocomplete="off"
-                spellcheck={false}
-                onInput={(event) => setAt(event.currentTarget.value)}
-              />
-            </label>
-          </details>
-          <Trouble failure={failure} />
-          <div class="row">
-            <button type="submit" class="main" disabled={busy}>
-              {t.makeInvitation}
-            </button>
-          </div>
-        </form>
-      )}
     </Dialog>
   );
 };

@@ -7,6 +7,7 @@ import { useData } from '../live.ts';
 import { Command, Mark, Trouble, useWork } from '../parts.tsx';
 import { link } from '../route.ts';
 import { t } from '../texts.ts';
+import { words as shards } from '../texts/shards.ts';
 import { words } from '../texts/stake.ts';
 import { requestIn } from './requests.tsx';
 
@@ -14,6 +15,16 @@ import { requestIn } from './requests.tsx';
 const LINE = /^(?:wizefs join )?((?:[\w.-]+|\[[\da-f:.]+\]):\d{1,5}\/[1-9A-HJ-NP-Za-km-z]{40,60})$/i;
 
 export const invitationIn = (text: string): string | null => LINE.exec(text.trim().replace(/\s+/g, ' '))?.[1] ?? null;
+
+const BASE58 = '123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz';
+
+/** The first byte of the token is 2 for a shard, and 1 for a computer. */
+export const isForShard = (invitation: string): boolean => {
+  const digits = invitation.slice(invitation.lastIndexOf('/') + 1).split('');
+  let value = digits.reduce((sum, digit) => sum * 58n + BigInt(BASE58.indexOf(digit)), 0n);
+  while (value > 255n) value >>= 8n;
+  return value === 2n;
+};
 
 /** Which node had begun to join. When another one answers and is still alone, it has failed. */
 type Begun = { host: string; pid: number | null };
@@ -38,9 +49,12 @@ export const Join = (): JSX.Element => {
         </p>
       )}
       {data && data.buckets.length > 0 && (
-        <p>
-          {t.joinNeedsNone} <a href={link('folders')}>{t.folders}</a>
-        </p>
+        <>
+          <p>
+            {t.joinNeedsNone} <a href={link('folders')}>{t.folders}</a>
+          </p>
+          <p>{shards.join.keepsFolders}</p>
+        </>
       )}
       {data?.buckets.length === 0 && (!begun || hasFailed) && <Line begun={(host) => setBegun({ host, pid })} />}
     </section>
@@ -62,7 +76,8 @@ const Line = ({ begun }: { begun: (host: string) => void }): JSX.Element => {
   const { busy, failure, run } = useWork();
   const [text, setText] = useState('');
   const [name, setName] = useState('');
-  const invitation = invitationIn(text);
+  const found = invitationIn(text);
+  const invitation = found && !isForShard(found) ? found : null;
   const send = (event: Event): void => {
     event.preventDefault();
     run(async () => {
@@ -88,7 +103,9 @@ const Line = ({ begun }: { begun: (host: string) => void }): JSX.Element => {
           onInput={(event) => setText(event.currentTarget.value)}
         />
       </label>
-      <p role="status">{text.trim() && !invitation && <Mark state="bad">{t.noInvitation}</Mark>}</p>
+      <p role="status">
+        {text.trim() && !invitation && <Mark state="bad">{found ? shards.join.isForShard : t.noInvitation}</Mark>}
+      </p>
       <label>
         {t.nameOfComputer}
         <input

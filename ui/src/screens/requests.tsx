@@ -18,12 +18,13 @@ export const linkTo = (shortId: string): string => link('computers', 'request', 
 export const requestIn = (failure: Failure | null): string | null =>
   failure?.kind === 'not-final' ? (/\brequest ([\da-f]{8,})\b/.exec(failure.message)?.[1] ?? null) : null;
 
-type RequestedProps = { title: string; shortId: string; close: () => void };
+type RequestedProps = { title: string; shortId: string; afterwards?: string | undefined; close: () => void };
 
 /** Takes the place of a dialog whose change has become a request. */
-export const Requested = ({ title, shortId, close }: RequestedProps): JSX.Element => (
+export const Requested = ({ title, shortId, afterwards, close }: RequestedProps): JSX.Element => (
   <Dialog title={title} close={close}>
     <p role="status">{words.requests.made(shortId)}.</p>
+    {afterwards && <p>{afterwards}</p>}
     <a class="button main" href={linkTo(shortId)} onClick={close}>
       {words.requests.show}
     </a>

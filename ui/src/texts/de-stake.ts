@@ -81,6 +81,7 @@ export const requests: typeof en.requests = {
     hand: 'Einen Ordner an einen anderen Computer übergeben',
     allowance: 'Das Tageskontingent ändern',
     value: 'Einen gemeinsamen Wert ändern',
+    shard: 'Einen Shard aufnehmen oder seine Verankerung beenden',
   },
   otherKind: 'Eine andere Änderung',
   code: 'Kennung',

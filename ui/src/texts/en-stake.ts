@@ -77,6 +77,7 @@ export const requests = {
     hand: 'Move a folder to another computer',
     allowance: 'Change the daily allowance',
     value: 'Change a shared value',
+    shard: 'Admit a shard, or end its anchoring',
   } as Record<string, string>,
   otherKind: 'Another change',
   code: 'Code',

@@ -1,0 +1,59 @@
+// The dialog that makes an invitation, for a computer or for a shard.
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+import type { Invited } from '../api-types.ts';
+import { post } from '../api.ts';
+import { Command, Dialog, Time, Trouble, useWork } from '../parts.tsx';
+import { t } from '../texts.ts';
+
+type Props = { url: string; texts: Record<'title' | 'text' | 'line' | 'sees', string>; close: () => void };
+
+/** The line that the other computer needs. Each is for one computer. */
+export const Invite = ({ url, texts, close }: Props): JSX.Element => {
+  const { busy, failure, run } = useWork();
+  const [at, setAt] = useState('');
+  const [made, setMade] = useState<Invited | null>(null);
+  const invite = (event: Event): void => {
+    event.preventDefault();
+    run(async () => setMade(await post<Invited>(url, at.trim() ? { at: at.trim() } : {})));
+  };
+  return (
+    <Dialog title={texts.title} close={close}>
+      {made ? (
+        <>
+          <p>{texts.line}</p>
+          <Command text={`wizefs join ${made.invitation}`} />
+          <p>
+            {t.inviteOnce} <Time of={made.until} />.
+          </p>
+          <p>
+            <small>{texts.sees}</small>
+          </p>
+        </>
+      ) : (
+        <form onSubmit={invite}>
+          <p>{texts.text}</p>
+          <details>
+            <summary>{t.inviteAddress}</summary>
+            <label>
+              {t.inviteAt}
+              <input
+                value={at}
+                placeholder="office.example"
+                autocomplete="off"
+                spellcheck={false}
+                onInput={(event) => setAt(event.currentTarget.value)}
+              />
+            </label>
+          </details>
+          <Trouble failure={failure} />
+          <div class="row">
+            <button type="submit" class="main" disabled={busy}>
+              {t.makeInvitation}
+            </button>
+          </div>
+        </form>
+      )}
+    </Dialog>
+  );
+};
