@@ -20,15 +20,21 @@ struct Outlook {
 }
 
 impl Ledger {
-    /// Whether the oldest pending statement came too late, so that no block takes it. [`Ledger::lane`] then replaces it.
+    /// Whether the oldest pending statement came too late, so that no block takes it. [`Ledger::lane`] then replaces or drops it.
     pub fn is_lane_late(&self) -> bool {
         let oldest = {
             let live = self.live.lock();
             let first = live.mempool.span().first;
             live.mempool.range(first, first + 1).pop()
         };
-        let outlook = oldest.map(|(_, waiting)| self.outlook(&Sealed(&*self.store), &waiting));
-        matches!(outlook, Some(Ok(Outlook { needs_skip: true, .. })))
+        let Some((_, waiting)) = oldest else { return false };
+        let outlook = self.outlook(&Sealed(&*self.store), &waiting);
+        outlook.is_ok_and(|outlook| outlook.needs_skip || self.is_dead(&waiting, &outlook.effects).unwrap_or(false))
+    }
+
+    /// Whether a transaction of another wallet can never be final. A block drops those, but not one that is accepted while it is written.
+    fn is_dead(&self, waiting: &Waiting, effects: &[Effect]) -> Result<bool> {
+        Ok(effects.is_empty() && !self.is_of_node(&waiting.transaction())?)
     }
 
     /// Replace all late statements by skips, durably, if the oldest pending one is late. The others can wait until then, because
@@ -48,15 +54,22 @@ impl Ledger {
         let mut batch = Batch::default();
         for (number, waiting) in pending {
             let current = self.brought_up_to_date(&Layered { over: &mempool.overlay, base: &sealed }, &waiting)?;
+            if mempool.span().count() == 0 && self.is_dead(&current, &current.effects)? {
+                mempool = Mempool::new(number + 1);
+                batch.delete(Column::Mempool, number.to_be_bytes());
+                continue;
+            }
             if current.txid != waiting.txid {
                 batch.put(Column::Mempool, number.to_be_bytes(), current.bytes.clone());
             }
             mempool.push(current);
         }
         tracing::warn!(count = batch.rows.len(), "statements of this node came too late, and are not recorded");
+        batch.put(Column::Meta, FIRST_PENDING, mempool.span().first.to_be_bytes());
         self.store.write(batch, SyncMode::Synced).map_err(|error| self.failed(error))?;
         self.live.lock().mempool = mempool;
         self.revised();
+        self.room.notify_all();
         Ok(())
     }
 

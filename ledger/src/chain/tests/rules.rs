@@ -129,6 +129,27 @@ fn late_statements_of_a_wallet_without_a_node_are_dropped() {
 }
 
 #[test]
+fn a_late_statement_that_was_accepted_while_the_block_was_written_needs_no_further_block() {
+    let mut cluster = Cluster::new(2);
+    create_as(cluster.ledger(1), &wallet(1), "docs");
+    let late = create_as(cluster.ledger(2), &wallet(20), "docs");
+    let accepted = {
+        let mut live = cluster.ledger(2).live.lock();
+        let empty = Mempool::new(live.mempool.span().first);
+        std::mem::replace(&mut live.mempool, empty)
+    };
+    merge_only(&cluster, 1);
+    cluster.ledger(2).live.lock().mempool = accepted;
+    let cut = cluster.ledger(2).pending().next;
+    assert!(cluster.ledger(2).is_lane_late() && cluster.ledger(2).lane(cut).is_empty());
+    assert!(cluster.ledger(2).wait_sealed(cut, Duration::ZERO));
+    cluster.nodes[1] = open(cluster.nodes[1].1.rows(), 2);
+    let own = create_as(cluster.ledger(2), &wallet(2), "own");
+    cluster.settle();
+    assert_eq!(in_log(cluster.ledger(1), [late, own, own]), [false, true, true]);
+}
+
+#[test]
 fn only_mined_blocks_and_transfers_have_a_stamp_once_the_rules_are_raised() {
     let cluster = Cluster::with_rules(2, FIRST_RULES);
     raise(&cluster);
