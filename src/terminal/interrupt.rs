@@ -1,28 +1,30 @@
 //! Signals that end a command while it waits for a node or a person.
 
 use crate::error::{Error, Kind, Result};
+use std::cell::RefCell;
+use std::future::poll_fn;
 use std::io;
+use std::task::Poll;
 use tokio::runtime::Runtime;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::oneshot;
 
-/// Waits for the first INT, TERM, HUP or QUIT, and returns it as a failure.
-pub async fn interrupted() -> Error {
-    async fn wait(signal: io::Result<Signal>) {
-        match signal {
-            Ok(mut signal) => {
-                signal.recv().await;
-            }
-            Err(_) => std::future::pending().await,
-        }
-    }
-    let number = tokio::select! {
-        () = wait(signal(SignalKind::interrupt())) => libc::SIGINT,
-        () = wait(signal(SignalKind::terminate())) => libc::SIGTERM,
-        () = wait(signal(SignalKind::hangup())) => libc::SIGHUP,
-        () = wait(signal(SignalKind::quit())) => libc::SIGQUIT,
+thread_local! {
+    /// The listeners stay from one wait to the next, because a signal that nobody listens for is lost.
+    static LISTENERS: RefCell<Vec<(u8, Signal)>> = {
+        let listen = |number: i32| Some((number as u8, signal(SignalKind::from_raw(number)).ok()?));
+        RefCell::new([libc::SIGINT, libc::SIGTERM, libc::SIGHUP, libc::SIGQUIT].into_iter().filter_map(listen).collect())
     };
-    Error::new(Kind::Signal(number as u8), "interrupted").without_hint()
+}
+
+/// Waits for the next INT, TERM, HUP or QUIT, and returns it as a failure. One that has come since the last wait of this thread counts.
+pub async fn interrupted() -> Error {
+    let next = poll_fn(|context| {
+        let has_come =
+            |(number, listener): &mut (u8, Signal)| listener.poll_recv(context).is_ready().then_some(*number);
+        LISTENERS.with_borrow_mut(|all| all.iter_mut().find_map(has_come)).map_or(Poll::Pending, Poll::Ready)
+    });
+    Error::new(Kind::Signal(next.await), "interrupted").without_hint()
 }
 
 /// Run something that a signal would not interrupt, such as reading from a terminal, because installed handlers stay. A signal
@@ -56,5 +58,23 @@ pub fn survive_questions() {
     // SAFETY: installing SIG_IGN has no handler that could run.
     unsafe {
         libc::signal(libc::SIGUSR1, libc::SIG_IGN);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use futures_util::FutureExt;
+
+    #[test]
+    fn a_signal_between_two_waits_ends_the_second() {
+        runtime().unwrap().block_on(async {
+            assert!(interrupted().now_or_never().is_none());
+            let mut other = signal(SignalKind::hangup()).unwrap();
+            rustix::process::kill_process(rustix::process::getpid(), rustix::process::Signal::HUP).unwrap();
+            other.recv().await;
+            assert_eq!(interrupted().now_or_never().map(|error| error.kind), Some(Kind::Signal(libc::SIGHUP as u8)));
+            assert!(interrupted().now_or_never().is_none());
+        });
     }
 }
