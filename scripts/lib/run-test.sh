@@ -10,10 +10,15 @@ also_as_root+='|external_changes|crash|load|lz|zip|encrypted|permissions|copy_me
 
 [[ " $* " != *" --list "* ]] || exec "$@"
 # A new mount namespace would keep the mounts of other tests alive. So every test gets its own, and none mounts outside.
-[ -n "${WIZEFS_TEST_NAMESPACE:-}" ] || WIZEFS_TEST_NAMESPACE=1 exec unshare --mount "$0" "$@"
+# It also gets its own loopback, or another test could take the port of a node that is off for a moment.
+if [ -z "${WIZEFS_TEST_NAMESPACE:-}" ]; then
+    ! unshare --net ip link set lo up 2>/dev/null || WIZEFS_TEST_NAMESPACE=net exec unshare --mount --net "$0" "$@"
+    WIZEFS_TEST_NAMESPACE=mount exec unshare --mount "$0" "$@"
+fi
+[ "$WIZEFS_TEST_NAMESPACE" != net ] || ip link set lo up
 
 mounts() { awk '$3 == "fuse.wizefs" { print $2 }' /proc/self/mounts; }
-mounts | while read -r place; do umount --lazy --no-canonicalize "$(printf '%b' "$place")" 2>/dev/null || true; done
+mounts | while read -r place; do umount --lazy --no-canonicalize "$(printf '%b' "${place//\\/\\0}")" 2>/dev/null || true; done
 
 is_open() { [[ "$(stat -Lc %A "$1")" == *[xt] ]]; }
 
