@@ -148,13 +148,13 @@ fn a_part_has_the_changes_that_lead_to_it_and_no_other_names() {
     let Some(root) = mounted("") else { return };
     root.shell(
         "wizefs create secretbucket; wizefs put pass secretbucket/secretfile -m secretnote; top=$PWD; cd docs; step() { \"$@\"; wizefs sync; }
-        mkdir -p inbox old/ann old/bob; step cp $top/pass inbox/scan; step mv inbox/scan old/bob/secret; wizefs note docs/old/bob/secret secret
+        mkdir -p inbox old/ann old/roberta; step cp $top/pass inbox/scan; step mv inbox/scan old/roberta/secret; wizefs note docs/old/roberta/secret secret
         step cp $top/keys inbox/scan; step chmod 600 inbox/scan; step mv inbox/scan old/ann/letter; wizefs note docs/old/ann/letter wanted
         mkdir pile; step cp $top/keys pile/page; step mv pile old/ann/; step mv old clients; step cp $top/pass inbox/scan
         cd $top; wizefs export docs/clients/ann part; wizefs export docs/clients/ann/letter one; wizefs export docs whole
         text() { cat $1/*.* ; sed -n 's/^entry //p' $1/evidence/log.txt | while read -r line; do base64 -d <<<$line; done; }
         text part >part.txt; text one >one.txt; text whole >whole.txt
-        never grep -a -e secret -e bob part.txt one.txt; never grep -a -e secretbucket -e secretfile -e secretnote whole.txt",
+        never grep -a -e secret -e roberta part.txt one.txt; never grep -a -e secretbucket -e secretfile -e secretnote whole.txt",
     );
     assert_eq!(
         column(&root, "part/files.csv", "path"),

@@ -20,15 +20,10 @@ fn filled(line: &str, bucket: &str, version: &Version) -> String {
     line.replace("BUCKET", bucket).replace("TXID", &version.txid)
 }
 
-/// The pieces in these records of a pack, without their ids, because the ledger has those too.
-fn pieces_in(mut records: &[u8]) -> Vec<u8> {
-    let mut pieces = Vec::new();
-    while let Some((head, rest)) = records.split_first_chunk::<45>() {
-        let (body, next) = rest.split_at(u32::from_le_bytes(head[37..41].try_into().unwrap()) as usize);
-        pieces.extend(if head[4] == 0 { body } else { &[] });
-        records = next;
-    }
-    pieces
+/// The bytes that an encrypted bucket stores for its only large file, without the head that all its files may share.
+fn encrypted_bytes(root: &TestRoot) -> Vec<u8> {
+    let found = root.shell("find \"$PWD/root/buckets/b/data\" -type f -size +100k").stdout;
+    fs::read(found.trim_end()).unwrap().split_off(1000)
 }
 
 // docs: VERSIONS#erasing
@@ -39,15 +34,13 @@ fn no_file_of_the_root_has_an_erased_content() {
         root.run(&format!("create b {flags}")).expect(0);
         for (seed, (line, leaves_others)) in (0..).step_by(4).zip(ERASURES) {
             root.run("bucket versions b on").expect(0);
-            let before = packs(&root).iter().flat_map(|pack| fs::read(pack).unwrap()).count();
             let secret = Version::put(&root, "b/a", seed, 150_000);
-            // An encrypted bucket stores other bytes. They are in the records that the packs have got.
-            let all: Vec<u8> = packs(&root).iter().flat_map(|pack| fs::read(pack).unwrap()).collect();
-            let stored = if flags.contains("pass") { &pieces_in(&all[before..]) } else { &secret.content };
+            let stored = if flags.contains("pass") { &encrypted_bytes(&root) } else { &secret.content };
             let other = Version::put(&root, "b/other", seed + 1, 3000);
             Version::put(&root, "b/other", seed + 2, 3000);
             Version::put(&root, "b/a", seed + 3, 3000);
-            assert_ne!(files_with(&root, "versions", stored), "");
+            root.run("sync --strict").expect(0);
+            assert_ne!(files_with(&root, "versions", stored), "", "{flags}: {line}");
             root.run_long(&filled(line, "b", &secret)).expect(0);
             assert_eq!(files_with(&root, "", stored), "", "{flags}: {line}");
             assert_eq!(other.get(&root) == 0, leaves_others, "{flags}: {line}");
