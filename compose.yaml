@@ -12,6 +12,8 @@ services:
       - /dev/fuse
     cap_add:
       - SYS_ADMIN
+      # A lease shows that nobody writes a file of another user.
+      - LEASE
     security_opt:
       - apparmor=unconfined
     restart: unless-stopped

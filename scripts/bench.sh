@@ -4,6 +4,7 @@ set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 source scripts/lib/build.sh
 source scripts/lib/steps.sh
+source scripts/lib/tools.sh
 
 load_quickly() {
     { has wrk && has nginx; } || tool_is_missing "wrk and nginx are missing (apt-get install wrk nginx-light)"
@@ -21,6 +22,13 @@ compare_packages() {
     has bagit.py || tool_is_missing "bagit.py is missing (pip install bagit)"
     build
     WIZEFS_FILES=1000 WIZEFS_LOAD_MIB=16 WIZEFS_LOAD_ROUNDS=1 benches/evidence/run.py "$wizefs"
+}
+
+compare_offsite() {
+    has restic || tool_is_missing "restic is missing (apt-get install restic)"
+    install_conda seaweedfs 4.18
+    build
+    WIZEFS_FILES=200 WIZEFS_LOAD_MIB=16 WIZEFS_LOAD_ROUNDS=1 benches/offsite/run.py "$wizefs" "$tools/seaweedfs/bin/weed"
 }
 
 compare_stake() {
@@ -46,6 +54,7 @@ step "benchmark of archives, a quick round" env WIZEFS_BENCH_MEMBERS=1000 WIZEFS
 step "REST beside nginx, a quick round" load_quickly
 step "versions beside restic and borg, a quick round" compare_versions
 step "packages beside bagit-python, a quick round" compare_packages
+step "the offsite store beside restic, a quick round" compare_offsite
 step "stake beside Raft and etcd, a quick round" compare_stake
 step "shards beside a node alone, a quick round" compare_shards
 step "scripted shards, a quick round" cargo bench --locked --bench shards -- 20 2

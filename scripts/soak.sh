@@ -31,7 +31,7 @@ step "build $release" build_release
 # These tests take longer than the time limits of `./start.sh test` allow.
 step "the program" cargo test --release --locked --test it -- --nocapture \
     soak suites listing openapi encrypted cluster_kills copy_model key_history faulty kills_under_load large_tree updates:: \
-    versions_kills versions_space stake_kills shards::kills
+    versions_kills versions_space stake_kills shards::kills offsite::space
 WIZEFS_TEST_ALL_PLACES=1 step "the journey in every combination" rust_tests --package wizefs -- journey::
 step "the libraries" cargo test --release --locked --workspace --exclude wizefs --no-fail-fast -- --show-output
 report

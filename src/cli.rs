@@ -17,10 +17,10 @@ const GROUPS: &str = "\
 Buckets:  create (c)   delete (d)   mount (m)   unmount (u)   list (ls)   check
           bucket       compact
 Files:    put (p)      get (g)      remove (r)  search
-Versions: versions     diff         restore
+Versions: versions     diff         restore     offsite
 Ledger:   log          verify       accept      sync          integrity
           block        mine         forget
-Evidence: proof        export       witness     note          user
+Evidence: proof        export       witness     note          user         key
 People:   contact      share        open        chat          box
 Sites:    publish      follow
 Coins:    wallet       send         token
@@ -204,6 +204,10 @@ pub enum AnyCommand {
     Agree(cmd::agree::Args),
     /// List the histories that one main chain vouches for
     Shards(cmd::shards::Args),
+    /// Keep everything in a second place, so that this machine can be lost
+    Offsite(cmd::offsite::Args),
+    /// Print the key that checks your proofs, and its fingerprint
+    Key(cmd::key::Args),
 }
 
 impl AnyCommand {

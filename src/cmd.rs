@@ -23,6 +23,7 @@ pub mod hand;
 pub mod integrity;
 pub mod invite;
 pub mod join;
+pub(crate) mod key;
 pub mod leave;
 pub mod list;
 pub mod log;
@@ -33,6 +34,7 @@ pub mod mount;
 pub mod node;
 pub mod nodes;
 pub mod note;
+pub(crate) mod offsite;
 pub mod open;
 pub mod proof;
 pub mod publish;
@@ -201,6 +203,10 @@ pub fn run_any(context: &Context, command: &AnyCommand) -> Result<u8> {
         AnyCommand::Stake(args) => in_root(&|| stake::run(context, args)),
         AnyCommand::Agree(args) => in_root(&|| agree::run(context, args)),
         AnyCommand::Shards(args) => in_root(&|| shards::run(context, args)),
+        AnyCommand::Key(args) if args.file.is_some() => key::run(context, args).map(|()| 0),
+        AnyCommand::Key(args) => in_root(&|| key::run(context, args)),
+        AnyCommand::Offsite(args) if args.makes_root() => offsite::run(context, args).map(|()| 0),
+        AnyCommand::Offsite(args) => in_root(&|| offsite::run(context, args)),
     }
 }
 

@@ -5,6 +5,7 @@
 pub(crate) mod dav;
 pub(crate) mod export;
 pub(crate) mod mail;
+pub(crate) mod offsite;
 pub(crate) mod shards;
 pub(crate) mod sites;
 pub(crate) mod tokens;
@@ -28,7 +29,9 @@ pub(crate) struct Features {
     dav: dav::State,
     export: export::State,
     mail: mail::State,
+    offsite: offsite::State,
     shards: shards::State,
+    sites: sites::State,
     ui: ui::State,
     values: values::State,
     witnesses: witnesses::State,
@@ -42,7 +45,9 @@ impl Features {
             dav: dav::State::new(),
             export: export::State::default(),
             mail: mail::State::default(),
+            offsite: offsite::State::default(),
             shards: shards::State::default(),
+            sites: sites::State::default(),
             ui: ui::State::default(),
             values: values::State::default(),
             witnesses: witnesses::State::default(),
@@ -54,6 +59,7 @@ impl Features {
 pub(crate) fn routes() -> Routes {
     let others = [
         export::routes(),
+        offsite::routes(),
         shards::routes(),
         sites::routes(),
         tokens::routes(),
@@ -70,6 +76,7 @@ pub(crate) fn spawn(node: &Arc<Node>) -> Vec<JoinHandle<()>> {
         tokio::spawn(mail::carry_mail(Arc::clone(node))),
         tokio::spawn(ui::sample_until_stopped(Arc::clone(node))),
         tokio::spawn(confirm_until_stopped(Arc::clone(node))),
+        tokio::spawn(offsite::send_until_stopped(Arc::clone(node))),
     ]
 }
 
@@ -91,4 +98,5 @@ async fn confirm_until_stopped(node: Arc<Node>) {
 pub(crate) fn finish(node: &Node) {
     witnesses::Witnesses::of(node).last_round();
     shards::Shards::of(node).last_round();
+    offsite::Offsite::of(node).last_round();
 }

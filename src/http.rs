@@ -5,13 +5,13 @@
 pub(crate) mod auth;
 pub(crate) mod body;
 pub(crate) mod caller;
-pub(crate) mod client;
 pub(crate) mod connections;
 pub(crate) mod content;
 pub(crate) mod content_stream;
 pub(crate) mod form;
 pub(crate) mod forward;
 mod hot_files;
+pub(crate) mod offers;
 pub(crate) mod openapi;
 pub(crate) mod ranges;
 pub(crate) mod v0_failure;

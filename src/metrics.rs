@@ -2,7 +2,7 @@
 //!
 //! docs/OPERATIONS.md lists the names.
 
-use crate::api::{MountState, Status, VersionsState, Witness};
+use crate::api::{MountState, OffsiteStatus, Status, VersionsState, Witness};
 use crate::error::{Error, Kind, Result};
 use crate::node::Node;
 use crate::node::cluster::Cluster;
@@ -26,11 +26,11 @@ pub const MEDIA_TYPE: &str = "application/openmetrics-text; version=1.0.0; chars
 /// # Errors
 /// As [`Node::status`].
 pub fn text(node: &Node) -> Result<String> {
-    text_with(node, &[])
+    text_with(node, &[], None)
 }
 
-/// As [`text()`], with the metrics of these witnesses.
-pub(crate) fn text_with(node: &Node, asked: &[Witness]) -> Result<String> {
+/// As [`text()`], with the metrics of these witnesses, and of the offsite store.
+pub(crate) fn text_with(node: &Node, asked: &[Witness], store: Option<&OffsiteStatus>) -> Result<String> {
     let mut registry = Registry::default();
     let status = node.status()?;
     let version = Info::new([("version", status.node.version.clone())]);
@@ -41,6 +41,7 @@ pub(crate) fn text_with(node: &Node, asked: &[Witness]) -> Result<String> {
     buckets(&mut registry, &status);
     versions(&mut registry, node, &status);
     witnesses(&mut registry, asked);
+    offsite(&mut registry, store);
     mounts(&mut registry);
     let received = Values::counter([(vec![], Cluster::of(node).links().received())]);
     registry.register("wizefs_copy_received_bytes", "Bytes of files that other machines have sent", received);
@@ -98,6 +99,14 @@ fn witnesses(registry: &mut Registry, asked: &[Witness]) {
     registry.register("wizefs_witness_unconfirmed_changes", help, each(|witness| witness.unconfirmed));
     let help = "1 while the last request to a witness has failed";
     registry.register("wizefs_witness_problem", help, each(|witness| witness.problem.is_some().into()));
+}
+
+fn offsite(registry: &mut Registry, store: Option<&OffsiteStatus>) {
+    let of = |value: fn(&OffsiteStatus) -> u64| Values::gauge(store.map(|store| (vec![], value(store))));
+    let help = "How long a final change has waited for the offsite store";
+    registry.register("wizefs_offsite_lag_seconds", help, of(|store| store.lag));
+    let help = "1 while the offsite store has a problem, or lacks contents";
+    registry.register("wizefs_offsite_problem", help, of(|it| (it.problem.is_some() || !it.lacks.is_empty()).into()));
 }
 
 fn mounts(registry: &mut Registry) {

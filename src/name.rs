@@ -52,6 +52,17 @@ pub fn is_left_out(part: &[u8]) -> bool {
     part.starts_with(b".") && part != b".well-known"
 }
 
+/// A name as people compare it: without capitals and accents, and the same whether a Mac or another system wrote it.
+pub(crate) fn folded(name: &str) -> String {
+    if name.is_ascii() {
+        return name.to_ascii_lowercase();
+    }
+    let apart = icu_normalizer::DecomposingNormalizerBorrowed::new_nfkd().normalize(name);
+    let letters = apart.chars().filter(|c| !('\u{300}'..='\u{36f}').contains(c));
+    // The way through the capitals makes `ss` of `ß`, and one letter of the two forms of sigma.
+    letters.flat_map(char::to_uppercase).flat_map(char::to_lowercase).collect()
+}
+
 fn is_allowed(c: char) -> bool {
     c.is_ascii_alphanumeric() || matches!(c, '.' | '_' | '-')
 }

@@ -27,11 +27,13 @@ pub use chain::events::Cursor;
 pub use chain::history::{LogQuery, integrity_of_folder, rebuild_folder};
 pub(crate) use cluster::Opening;
 pub(crate) use cluster::membership::own_name;
+pub(crate) use files::PutOptions;
 pub use files::Recorded;
 pub use files::conditions::Conditions;
 pub(crate) use files::foreign::Foreign;
 pub(crate) use files::from_copy::FromCopy;
 pub use files::listing::ListQuery;
+pub(crate) use files::order::Order;
 pub(crate) use files::replaced::Replaced;
 pub use files::search::SearchQuery;
 pub(crate) use mounts::at_start::AtStart;
@@ -190,6 +192,16 @@ impl Node {
     /// # Errors
     /// Configuration (20-23), the ledger (26), a full disk.
     pub fn open(config: &Config, lock: RootLock, role: Role, phase: &dyn Fn(&str)) -> Result<Arc<Node>> {
+        crate::offsite::settings::expect_no_rescue(&Root::new(&config.root))?;
+        Node::open_any(config, lock, role, phase)
+    }
+
+    /// Open a root for the rescue that makes its files.
+    pub(crate) fn open_rescued(config: &Config, lock: RootLock) -> Result<Arc<Node>> {
+        Node::open_any(config, lock, Role::Command, &|_| ())
+    }
+
+    fn open_any(config: &Config, lock: RootLock, role: Role, phase: &dyn Fn(&str)) -> Result<Arc<Node>> {
         let root = Root::new(&config.root);
         root.create()?;
         let mut registry = Registry::open(root.path())?;

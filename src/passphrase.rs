@@ -44,6 +44,8 @@ pub struct Passphrase {
     given: Secret,
     /// The same as text, without the byte-order mark and the blanks at the end.
     text: Zeroizing<String>,
+    /// The text with those blanks.
+    line: Zeroizing<String>,
     is_unicode: bool,
     /// Its file or program has more than the passphrase.
     is_followed: bool,
@@ -52,9 +54,9 @@ pub struct Passphrase {
 impl Passphrase {
     /// Create a passphrase from the bytes `given`. Its text is the first line of `content`.
     pub fn new(given: Secret, content: &[u8]) -> Passphrase {
-        let (text, is_unicode) = text_file::first_line(content);
-        let text = Zeroizing::new(text.trim_end().to_owned());
-        let mut passphrase = Passphrase { given, text, is_unicode, is_followed: false };
+        let (line, is_unicode) = text_file::first_line(content);
+        let text = Zeroizing::new(line.trim_end().to_owned());
+        let mut passphrase = Passphrase { given, text, line, is_unicode, is_followed: false };
         passphrase.is_followed = match text_file::decode(content).map(Zeroizing::new) {
             Ok(all) => all.lines().skip(1).any(|line| !line.trim().is_empty()),
             Err(_) => passphrase.for_new().len() < content.trim_ascii_end().len(),
@@ -74,7 +76,7 @@ impl Passphrase {
         let composed = self.composed().as_bytes().to_vec();
         let apart = DecomposingNormalizerBorrowed::new_nfd().normalize(&self.text).into_owned().into_bytes();
         let mut forms = vec![self.given.clone()];
-        for form in [text, composed, apart].map(Zeroizing::new) {
+        for form in [text, composed, apart, self.line.as_bytes().to_vec()].map(Zeroizing::new) {
             if !form.is_empty() && !forms.contains(&form) {
                 forms.push(form);
             }
@@ -138,6 +140,20 @@ impl PassArgs {
     /// # Errors
     /// As [`PassArgs::read`]; [`Kind::Passphrase`] if the two differ, or if it is certainly not the secret that the user means.
     pub fn read_new(&self, what: &str) -> Result<Secret> {
+        self.read_twice(what).map(|passphrase| passphrase.for_new())
+    }
+
+    /// As [`PassArgs::read_new`], for the program age. That tidies nothing, so neither does this.
+    pub(crate) fn read_exact(&self, what: &str) -> Result<Secret> {
+        let passphrase = self.read_twice(what)?;
+        if passphrase.line != passphrase.composed() {
+            let warning = "the passphrase ends with a blank or has a separate accent, and age needs it exactly so";
+            Terminal::new(false, false).alert(warning);
+        }
+        Ok(if passphrase.is_unicode { Zeroizing::new(passphrase.line.as_bytes().to_vec()) } else { passphrase.given })
+    }
+
+    fn read_twice(&self, what: &str) -> Result<Passphrase> {
         let of_command = self.extpass.as_deref().filter(|_| self.passfile.is_none()).map(strength::check_command);
         let of_command = of_command.transpose()?.flatten();
         let first = self.read(what)?;
@@ -151,7 +167,7 @@ impl PassArgs {
         for warning in [of_command, of_rest.as_deref(), weakness(&secret)].into_iter().flatten() {
             Terminal::new(false, false).alert(warning);
         }
-        Ok(secret)
+        Ok(first)
     }
 }
 

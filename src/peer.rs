@@ -27,7 +27,7 @@ pub(crate) use connection::Traffic;
 pub(crate) use content::{Arriving, Holder, PART_BYTES, Part, Wanted};
 pub use invitation::Invitation;
 pub(crate) use invitation::{GOOD_FOR, Guest, Invitations, with_port};
-pub(crate) use join::{Admitted, Asking, expect_no_anchors, expect_no_buckets, greet};
+pub(crate) use join::{Admitted, Asking, expect_no_anchors, expect_no_buckets, expect_no_store, greet};
 pub use join::{Joined, Joining, join};
 pub(crate) use keys::key_in;
 pub use keys::{Expected, PeerKeys};
@@ -54,6 +54,19 @@ pub(crate) struct Port {
     pub(crate) address: SocketAddr,
     /// Dropping it stops the tasks that serve the port.
     pub(crate) _end: watch::Sender<bool>,
+}
+
+/// The private rows that say where the other machines are.
+pub(crate) fn address_rows(ledger: &wizefs_ledger::Ledger) -> crate::error::Result<Vec<wizefs_ledger::Row>> {
+    let mut rows = Vec::new();
+    for prefix in [discovery::ADDRESSES, names::ROW] {
+        let scanned = ledger.local_scan(prefix, &mut |key, row| {
+            rows.push((key.to_vec(), Some(row.to_vec())));
+            std::ops::ControlFlow::Continue(())
+        });
+        scanned.map_err(failed)?;
+    }
+    Ok(rows)
 }
 
 /// Convert an error of the ledger while a machine joins or is invited.

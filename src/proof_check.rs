@@ -2,6 +2,7 @@
 
 mod anchor;
 mod compare;
+pub(crate) mod fingerprint;
 mod page;
 pub mod slice;
 mod stake;

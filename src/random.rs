@@ -1,8 +1,12 @@
-//! Random texts for secrets and temporary names.
+//! Random bytes and texts, for secrets and temporary names.
+
+pub(crate) fn bytes<const COUNT: usize>() -> std::io::Result<[u8; COUNT]> {
+    let mut random = [0; COUNT];
+    rustix::rand::getrandom(&mut random, rustix::rand::GetRandomFlags::empty())?;
+    Ok(random)
+}
 
 /// 128 random bits in hex.
 pub(crate) fn text() -> std::io::Result<String> {
-    let mut random = [0; 16];
-    rustix::rand::getrandom(&mut random, rustix::rand::GetRandomFlags::empty())?;
-    Ok(crate::api::hex(&random))
+    Ok(crate::api::hex(&bytes::<16>()?))
 }

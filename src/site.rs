@@ -6,9 +6,18 @@
 pub mod base;
 pub mod fetch;
 pub mod fill;
+mod links;
 pub mod source;
-pub mod spool;
 pub mod sums;
+pub(crate) mod surprises;
+
+/// Where fetched files wait.
+pub mod spool {
+    pub use crate::spool::{Spool, Spooled};
+}
+
+/// The largest site that is followed, in bytes.
+pub(crate) const MOST_BYTES: u64 = 1 << 30;
 
 /// The hashes of all other files, as `sha256sum` writes them.
 pub const SUMS: &str = "SHA256SUMS";

@@ -183,6 +183,11 @@ impl Outboards {
         self.recording(self.aside())
     }
 
+    /// As [`Outboards::hashing`], for a content that comes from the packs, and need not be stored there again.
+    pub(crate) fn hashing_kept(&self) -> Hashing<Aside> {
+        self.hashing_to(self.aside())
+    }
+
     fn recording(&self, mut inner: Aside) -> Hashing<Aside> {
         let writer = self.sink.as_ref().and_then(|sink| sink.content_writer());
         inner.writer.clone_from(&writer);

@@ -8,6 +8,7 @@ mod check;
 mod index;
 mod reader;
 mod record;
+mod remote;
 mod sweep;
 #[cfg(test)]
 mod tests;
@@ -15,12 +16,14 @@ mod writer;
 
 pub use check::Checked;
 pub use index::PackRows;
+pub use remote::{Fetch, Import, Outgoing, STORE_AWAY, STORE_DAMAGED, STORE_REFUSES, Spread};
 pub use sweep::{Purpose, Sweep};
 
 use crate::error::{FsError, FsResult};
 use index::{Index, Indexed, Location, PackKey};
-use parking_lot::{Mutex, RwLock};
+use parking_lot::{Condvar, Mutex, RwLock};
 use record::{HEADER_BYTES, Id, Record};
+use remote::{Place, Remote};
 use rustix::io::Errno;
 use std::collections::{BTreeMap, HashMap};
 use std::fs::{DirBuilder, File};
@@ -50,6 +53,8 @@ pub struct Packs {
     /// Shared while a content is marked, and exclusive while a sweep removes rows; between `sweeping` and `indexing`.
     marking: RwLock<()>,
     state: Mutex<State>,
+    /// Signalled when a pack has come back from the store.
+    fetched: Condvar,
 }
 
 #[derive(Default)]
@@ -72,6 +77,9 @@ struct State {
     failed_syncs: u64,
     /// When the folder was last changed, as far as that is known here.
     folder_time: Option<SystemTime>,
+    /// The number of packs that have gone.
+    removals: u64,
+    remote: Remote,
 }
 
 struct Pack {
@@ -82,9 +90,16 @@ struct Pack {
     file: Option<Arc<File>>,
     /// Whether its name is on the disk.
     is_listed: bool,
+    place: Place,
+    /// When it was last read, by the clock of [`Remote`].
+    used: u64,
 }
 
 impl Pack {
+    fn new(name: String, Indexed { length, records }: Indexed) -> Pack {
+        Pack { name, length, records, file: None, is_listed: true, place: Place::Local, used: 0 }
+    }
+
     fn is_full(&self) -> bool {
         self.length >= PACK_BYTES || self.records >= PACK_RECORDS
     }
@@ -120,6 +135,14 @@ impl Packs {
     /// # Errors
     /// The folder, a pack or the rows cannot be read.
     pub fn open(folder: PathBuf, rows: Box<dyn PackRows>) -> FsResult<Arc<Self>> {
+        Self::open_stored(folder, rows, &[])
+    }
+
+    /// As [`Packs::open`], with the names and sizes of the packs that a store has.
+    ///
+    /// # Errors
+    /// The same errors.
+    pub fn open_stored(folder: PathBuf, rows: Box<dyn PackRows>, stored: &[(String, u64)]) -> FsResult<Arc<Self>> {
         let packs = Self {
             folder,
             index: Index::new(rows),
@@ -127,12 +150,14 @@ impl Packs {
             sweeping: Mutex::default(),
             marking: RwLock::default(),
             state: Mutex::default(),
+            fetched: Condvar::new(),
         };
         packs.state.lock().has_losses = packs.index.has_losses()?;
+        packs.add_stored(stored)?;
         packs.find_packs()?;
         let mut state = packs.state.lock();
         let newest = state.packs.iter().max_by_key(|(_, pack)| pack.number());
-        state.active = newest.filter(|(_, pack)| !pack.is_full()).map(|(key, _)| *key);
+        state.active = newest.filter(|(_, pack)| !pack.is_full() && pack.place == Place::Local).map(|(key, _)| *key);
         drop(state);
         Ok(Arc::new(packs))
     }
@@ -153,10 +178,12 @@ impl Packs {
             let records = if length < known.length { known.records.max(PACK_RECORDS) } else { known.records };
             state.has_losses |= length < known.length;
             state.bytes += length;
-            state.packs.insert(key, Pack { name, length, records, file: None, is_listed: known.length > 0 });
+            state
+                .packs
+                .insert(key, Pack { is_listed: known.length > 0, ..Pack::new(name, Indexed { length, records }) });
             tails.extend((length > known.length).then_some((key, known.length)));
         }
-        state.has_losses |= !indexed.is_empty();
+        state.has_losses |= indexed.keys().any(|key| !state.packs.contains_key(key));
         drop(state);
         tails.into_iter().map(|(key, start)| self.scan(key, start)).sum()
     }
@@ -181,7 +208,7 @@ impl Packs {
         self.state.lock().limit = limit;
     }
 
-    /// The bytes of all packs.
+    /// The bytes of all packs, also of those that only a store has.
     pub fn bytes(&self) -> u64 {
         self.state.lock().bytes
     }
@@ -191,7 +218,8 @@ impl Packs {
     /// # Errors
     /// The kernel cannot say how much space is free.
     pub fn capacity(&self, space: u64) -> FsResult<u64> {
-        self.capacity_with(self.bytes(), space)
+        let bytes = self.state.lock().local_bytes();
+        self.capacity_with(bytes, space)
     }
 
     fn capacity_with(&self, bytes: u64, space: u64) -> FsResult<u64> {
@@ -217,7 +245,12 @@ impl Packs {
         if !state.packs.is_empty() && (time.is_none() || time != state.folder_time) {
             let names: BTreeMap<PackKey, String> = self.names()?.into_iter().collect();
             let gone: Vec<PackKey> = state.packs.keys().filter(|key| !names.contains_key(key)).copied().collect();
-            gone.into_iter().for_each(|key| state.remove_pack(key));
+            for key in gone {
+                match state.packs[&key].place {
+                    Place::Local => state.remove_pack(key),
+                    Place::Both | Place::Remote => state.set_place(key, Place::Remote),
+                }
+            }
             state.folder_time = time.filter(is_old);
         }
         Ok(state.has_losses)
@@ -252,7 +285,7 @@ impl Packs {
     fn append(&self, state: &mut State, record: &Record<'_>, size: u64, limit: Option<u64>) -> FsResult<()> {
         let length = (HEADER_BYTES + record.body.len()) as u64;
         if let Some(limit) = limit
-            && state.bytes + length > self.capacity_with(state.bytes, limit)?
+            && !self.evict_for(state, length, limit)?
         {
             return Err(no_room());
         }
@@ -299,7 +332,8 @@ impl Packs {
         let name = format!("{number:08}-{:016x}", key.0);
         DirBuilder::new().recursive(true).mode(0o700).create(&self.folder)?;
         let file = File::options().write(true).create_new(true).mode(0o600).open(self.folder.join(&name))?;
-        state.packs.insert(key, Pack { name, length: 0, records: 0, file: Some(Arc::new(file)), is_listed: false });
+        let pack = Pack { file: Some(Arc::new(file)), is_listed: false, ..Pack::new(name, Indexed::default()) };
+        state.packs.insert(key, pack);
         state.active = Some(key);
         Ok(key)
     }
@@ -357,6 +391,8 @@ impl Packs {
             std::fs::remove_file(self.folder.join(name))?;
             state.remove_pack(*key);
         }
+        let remote: Vec<PackKey> = state.packs.keys().copied().collect();
+        remote.into_iter().for_each(|key| state.remove_pack(key));
         drop(state);
         if !names.is_empty() {
             self.sync_folder()?;
@@ -372,6 +408,8 @@ impl State {
     }
 
     fn remove_pack(&mut self, key: PackKey) {
+        self.set_place(key, Place::Local);
+        self.removals += 1;
         self.bytes -= self.packs.remove(&key).map_or(0, |pack| pack.length);
         self.active.take_if(|active| *active == key);
         self.unsynced.retain(|_, location| location.pack != key);

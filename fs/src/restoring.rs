@@ -134,7 +134,7 @@ impl Restoring {
         self.inner.admit_change(false)?;
         let expected = replaced.map_or(Expected::Nothing, |replaced| Expected::Unchanged(&replaced.inode));
         // The file is private until it has its owner.
-        let new = NewFile { mode: Some(0o600), mtime_ns: None, recorded: Some(attributes), expected };
+        let new = NewFile { mode: Some(0o600), mtime_ns: None, recorded: Some(attributes), kept: None, expected };
         match self.change(path, |dir, name| self.inner.put_in(dir, name, &new, data, Vec::new()))? {
             (_, Some(_)) => Ok(()),
             (inode, None) => self.inner.settled(&inode).map(drop),

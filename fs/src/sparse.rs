@@ -85,6 +85,15 @@ pub fn clear(file: &File, range: Range<u64>) -> io::Result<()> {
     }
 }
 
+/// Let the kernel begin to write these bytes to the disk, so that a later sync has less to wait for.
+pub(crate) fn start_writing_back(file: &File, from: u64, to: u64) {
+    let length = std::num::NonZeroU64::new(to - from);
+    // In spite of its name, this does not discard pages that are not on the disk yet.
+    if let Err(error) = rustix::fs::fadvise(file, from, length, rustix::fs::Advice::DontNeed) {
+        tracing::debug!(%error, "cannot start writing to the disk early");
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -17,6 +17,7 @@ check_python() {
     "$tools/lint/bin/ruff" check --quiet --no-cache . &&
         "$tools/lint/bin/mypy" --strict --no-error-summary --cache-dir /dev/null benches/versions/run.py tests/it/authority.py &&
         "$tools/lint/bin/mypy" --strict --no-error-summary --cache-dir /dev/null benches/evidence/run.py &&
+        "$tools/lint/bin/mypy" --strict --no-error-summary --cache-dir /dev/null benches/offsite/run.py tests/it/s3_server.py &&
         "$tools/lint/bin/mypy" --strict --no-error-summary --cache-dir /dev/null benches/cluster
 }
 

@@ -29,6 +29,8 @@ missing_packages() {
     python3 -c 'import venv, ensurepip' 2>/dev/null || echo python3-venv
     has age || echo age
     has cadaver || echo cadaver
+    has nginx || echo nginx-light
+    has ssh-keygen || echo openssh-client
     has curl || echo curl
     has openssl || echo openssl
     has rsync || echo rsync

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Installs tools from crates.io and PyPI. The versions are fixed, so that the checks do not change by themselves.
+# Installs tools from crates.io, PyPI and conda-forge. The versions are fixed, so that the checks do not change by themselves.
 
 tools="$CARGO_TARGET_DIR/tools"
 
@@ -25,12 +25,21 @@ install_python() {
     fi
 }
 
-# Install the programs that tests/it runs: two suites for file systems, a gRPC client, a tester for OpenAPI, and one for bags.
+# install_conda NAME VERSION needs micromamba.
+install_conda() {
+    ! compgen -G "$tools/$1/conda-meta/$1-$2-*" >/dev/null || return 0
+    rm -rf "${tools:?}/$1"
+    micromamba create -q -y -p "$tools/$1" --override-channels -c conda-forge "$1=$2" ||
+        tool_is_missing "$1 cannot be installed from conda-forge with micromamba"
+}
+
+# Install the programs that tests/it runs: two suites for file systems, a gRPC client, a tester for OpenAPI, one for bags, and an S3 server.
 install_test_tools() {
     step "install grpcio" install_python python \
         grpcio==1.85.3 grpcio-reflection==1.85.1 grpcio-health-checking==1.85.1 protobuf==7.36.2
     step "install schemathesis" install_python schemathesis schemathesis==4.32.5
     step "install bagit-python" install_python bagit bagit==1.9.0
+    step "install SeaweedFS" install_conda seaweedfs 4.18
     step "install pjdfstest" install_crate pjdfstest 0.2.2
     # fsx generates and compares every byte, which is slow without optimisation.
     step "install fsx" install_crate fsx 0.3.2 1

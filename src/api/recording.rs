@@ -77,6 +77,9 @@ pub(crate) struct StatusReply {
     /// Only if this history is a shard.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) shard: Option<super::ShardStatus>,
+    /// Only if this root has an offsite store.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) offsite: Option<super::OffsiteStatus>,
 }
 
 /// `wizefs sync`.
@@ -108,6 +111,28 @@ pub(crate) struct BucketsReply {
     /// Adopted folders that are mounted at another place; absent if there is none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) mounted_elsewhere: Vec<MountedElsewhere>,
+    /// The names under which the interface shows buckets; absent if there is none.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) labels: BTreeMap<BucketName, String>,
+}
+
+/// The name under which the interface shows a bucket.
+#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct NewLabel {
+    /// One line in any script. If it is empty, the name of the bucket is shown.
+    pub(crate) label: String,
+}
+
+/// Files and folders for one zip archive.
+#[derive(Debug, Deserialize, utoipa::ToSchema)]
+pub(crate) struct NewArchive {
+    /// Their bucket.
+    pub(crate) bucket: BucketName,
+    /// The folder that they are in.
+    pub(crate) folder: super::WirePath,
+    /// Their whole paths. Without any, the archive has all that is in the folder.
+    #[serde(default)]
+    pub(crate) paths: Vec<super::WirePath>,
 }
 
 /// An adopted folder that is not mounted over itself. Only changes at its mountpoint are recorded.

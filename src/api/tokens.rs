@@ -232,3 +232,12 @@ pub struct Ownership {
     /// The people to whom it was lent.
     pub users: Vec<TokenUser>,
 }
+
+/// Somebody who is about to get a token.
+#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct TokenReceiver {
+    /// [`super::V`].
+    pub(crate) v: u32,
+    /// Why the receiver can do nothing with it. Null if nothing speaks against it.
+    pub(crate) warning: Option<String>,
+}

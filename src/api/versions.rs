@@ -43,6 +43,9 @@ pub(crate) struct VersionsState {
     pub(crate) space: u64,
     /// The bytes that they have.
     pub(crate) bytes: u64,
+    /// The bytes among them that only the offsite store has. They do not count for `space`.
+    #[serde(default)]
+    pub(crate) only_offsite: u64,
     /// From this block on, each content that the bucket had is kept. Null while that is true of no block.
     pub(crate) complete_since: Option<u64>,
     /// The number of present files whose content should be kept, and is not.
@@ -378,6 +381,9 @@ pub(crate) struct PacksChecked {
     pub(crate) bucket: BucketName,
     /// Bytes read.
     pub(crate) bytes: u64,
+    /// The bytes that were not read, because only the offsite store has them.
+    #[serde(default)]
+    pub(crate) only_offsite: u64,
     /// The number of damaged or missing records.
     pub(crate) damaged: u64,
     /// If any are: the number of versions that are not kept, after all were healed that present files can heal.

@@ -48,7 +48,7 @@ enum What {
         /// What you call the person
         #[arg(value_name = "NAME")]
         name: String,
-        /// A file with a card, - for standard input, a URL, an age recipient, or the address of a stranger who wrote
+        /// A file with a card, - for standard input, a URL, an age recipient, a public key of SSH, or the address of a stranger who wrote
         #[arg(value_name = "CARD")]
         card: PathBuf,
     },
@@ -140,9 +140,8 @@ fn read_card(given: &Path) -> Result<String> {
         return small_text(given);
     }
     let url = host_address(word).map_or_else(|| word.to_owned(), |host| host + card::PATH);
-    let (folder, file) = url.rsplit_once('/').unwrap_or_default();
-    let file = percent_encoding::percent_decode_str(file).decode_utf8_lossy();
-    let fetched = Fetcher::new(folder)?.small(&file, card::MOST_BYTES)?;
+    let odd = || Error::new(Kind::Usage, format!("{url:?} is not a web address")).without_hint();
+    let fetched = Fetcher::new(&url)?.small_at(crate::web::web_url(&url).ok_or_else(odd)?, card::MOST_BYTES)?;
     let missing = || Error::new(Kind::NotFound, format!("there is no card at {url}"));
     text_file::decode(&fetched.ok_or_else(missing)?).map_err(|_| missing())
 }

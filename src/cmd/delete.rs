@@ -62,6 +62,8 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         let deleted: Deleted = client.call(Method::DELETE, &uri, None::<&()>)?;
         if deleted.node_ends {
             client.wait_for_end()?;
+        } else {
+            super::offsite::flush(&context.out, client, super::offsite::STILL_THERE);
         }
         Ok(deleted)
     })?;

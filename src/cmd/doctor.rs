@@ -3,6 +3,7 @@
 //! It changes nothing and also works before the first command. `--fix` repairs what is safe to repair.
 
 mod machine;
+mod offsite;
 mod places;
 mod shard;
 mod versions;

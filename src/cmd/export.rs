@@ -140,7 +140,9 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         };
         let exported = fetch(client, &uri, &open, &progress, &failed)?;
         let (unfinished, file) = created.into_inner().ok_or_else(ended_early)?;
-        unfinished.commit(&file).map_err(failed).map(|()| exported)
+        unfinished.commit(&file).map_err(failed)?;
+        super::offsite::flush(&context.out, client, crate::api::UNSENT_PROOF);
+        Ok(exported)
     })?;
     show(out, &args.file, &exported)
 }

@@ -3,18 +3,21 @@
 mod listed;
 
 use super::{Context, complete};
-use crate::api::{Buckets, Site, SiteChange, SiteNote, Sites, Standing, V, hex, unhex};
+use crate::api::{
+    Buckets, Site, SiteChange, SiteNote, Sites, Standing, V, VersionsMode, VersionsReply, VersionsRequest, hex, unhex,
+};
 use crate::client::{Client, segment};
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, escape};
-use crate::proof_check;
+use crate::proof_check::{self, fingerprint};
 use crate::site::fetch::Fetcher;
-use crate::site::fill::{Filling, Listing, change, expect_room, known};
-use crate::site::spool::{Spool, Spooled};
-use crate::site::sums::{self, MOST_FILES, Sums};
-use crate::site::{KEY, PROOF, STATE, SUMS, is_added, is_page};
+use crate::site::fill::{Filling, Listing, change, known};
+use crate::site::sums::{self, MOST_SUMS, Sums};
+use crate::site::{KEY, MOST_BYTES, PROOF, STATE, SUMS, is_added, is_page};
+use crate::spool::{Spool, Spooled, expect_room};
 use crate::terminal::{Measure, Progress, count, size};
 use crate::text_file;
+use axum::http::Method;
 use clap_complete::engine::ArgValueCompleter;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
@@ -22,12 +25,8 @@ use std::io::Cursor;
 use wizefs_ledger::stake::StakeKey;
 use wizefs_ledger::{Checkpoint, Policy, StateProof};
 
-/// The largest site, in bytes.
-const MOST_BYTES: u64 = 1 << 30;
 /// The largest proof.
 const MOST_PROOF: usize = 1 << 20;
-/// The longest list of files.
-const MOST_SUMS: usize = MOST_FILES * 256;
 
 /// Keep a checked copy of a site.
 #[derive(Debug, clap::Args)]
@@ -39,6 +38,7 @@ from another bucket.
 Examples:
   wizefs follow https://blog.example.org/          a copy in the bucket blog
   wizefs follow https://example.org/blog/ news     another name for it
+  wizefs follow https://blog.example.org/ --keep   later: wizefs get index.html blog --at 7d
   wizefs follow vault:maps                         a bucket that the shard vault shows
   wizefs follow                                    bring all copies up to date")]
 pub struct Args {
@@ -51,6 +51,9 @@ pub struct Args {
     /// The verifier key or stake key of the site's log, if its owner gave it to you
     #[arg(long, value_name = "VKEY", requires = "url")]
     key: Option<String>,
+    /// From now on, keep what the site said before, as versions of the copy
+    #[arg(long, requires = "url")]
+    keep: bool,
 }
 
 impl Args {
@@ -70,7 +73,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         let done = context.with_node(|client| {
             let (fetcher, pinned) =
                 listed::find(client, shard, &bucket, args.key.as_deref().map(given_key).transpose()?)?;
-            follow(context, client, fetcher, &name, pinned, true)
+            follow(context, client, fetcher, &name, pinned, args)
         })?;
         return print_result(context, &done);
     }
@@ -79,7 +82,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         let name = name_of(args, &fetcher)?;
         let key = args.key.as_deref().map(given_key).transpose()?;
         let done = context
-            .with_node(|client| follow(context, client, fetcher, &name, Pinned { key, ..Pinned::default() }, true))?;
+            .with_node(|client| follow(context, client, fetcher, &name, Pinned { key, ..Pinned::default() }, args))?;
         return print_result(context, &done);
     }
     context.with_node(|client| {
@@ -88,7 +91,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         for Site { name, note, .. } in all.sites {
             let Some(from) = &note.from else { continue };
             match Fetcher::new(from)
-                .and_then(|fetcher| follow(context, client, fetcher, &name, Pinned::default(), false))
+                .and_then(|fetcher| follow(context, client, fetcher, &name, Pinned::default(), args))
             {
                 Ok(one) => done.push(one),
                 Err(error) if error.kind.signal().is_some() => return Err(error),
@@ -132,7 +135,7 @@ fn key_in(text: &str) -> Option<String> {
 fn given_key(text: &str) -> Result<String> {
     key_in(text).ok_or_else(|| {
         let error = Error::new(Kind::Usage, "that is not the verifier key of a log");
-        error.hint("its owner finds it in wizefs status --json, and at the top of the site in SHA256SUMS.key")
+        error.hint("its owner prints it with wizefs key, and the site has it in SHA256SUMS.key")
     })
 }
 
@@ -196,7 +199,8 @@ fn print_result(context: &Context, done: &Done) -> Result<()> {
     context.out.done(&format!("{name}: {} of {from}{time}; {changed}", count(*files as u64, "file")));
     if let Some(key) = &done.new_key {
         context.out.note(&format!("from now on, {name} must be signed with {key}"));
-        context.out.hint("compare this key with what the site's owner says");
+        let digits = fingerprint::of(key).unwrap_or_default();
+        context.out.hint(&format!("on the machine of its owner, wizefs key must print the fingerprint {digits}"));
     }
     context.out.id(&done.version)
 }
@@ -263,14 +267,14 @@ fn copied_state(client: &Client, name: &BucketName) -> Result<Option<StateProof>
     }
 }
 
-/// With `check_all`, a site without a new version is compared with its sums completely.
+/// If its address is given, a site without a new version is compared with its sums completely.
 fn follow(
     context: &Context,
     client: &Client,
     mut fetcher: Fetcher,
     name: &BucketName,
     pinned: Pinned,
-    check_all: bool,
+    args: &Args,
 ) -> Result<Done> {
     let before = known(client, name)?;
     refuse_other(client, name, before.as_ref())?;
@@ -288,7 +292,7 @@ fn follow(
     let root = context.config()?.root;
     let mut spool = Spool::new(&root)?;
     let fetched = fetch(context, &mut fetcher, &mut spool, &version.sums, &there)?;
-    if check_all && fetched.is_empty() && note.size == Some(version.size) {
+    if !args.is_of_all() && fetched.is_empty() && note.size == Some(version.size) {
         fetch(context, &mut fetcher, &mut spool, &version.sums, &Listing::default())?;
         spool.clear()?;
     }
@@ -296,6 +300,9 @@ fn follow(
     // Nothing has changed until here.
     let from = fetcher.address();
     let mut filling = Filling::begin(client, &root, name, Some(&from))?;
+    if args.keep {
+        keep_versions(context, client, name)?;
+    }
     for (path, content) in fetched {
         filling.store(&path, content)?;
     }
@@ -315,6 +322,18 @@ fn follow(
     let new_key = (kept != Some(version.key)).then_some(new_key);
     let files = version.sums.len();
     Ok(Done { name: name.clone(), from, version: version.txid, files, stored, removed, time: version.time, new_key })
+}
+
+/// Turn the versions of a copy on. What it has now is kept before anything replaces it.
+fn keep_versions(context: &Context, client: &Client, name: &BucketName) -> Result<()> {
+    let request = VersionsRequest { mode: Some(VersionsMode::On), ..VersionsRequest::default() };
+    let progress = Progress::start(&context.out, format!("keeping the contents of {name}"), Measure::Bytes, None);
+    let reply: VersionsReply =
+        client.work(Method::PUT, &format!("/v1/buckets/{name}/versions"), Some(&request), &progress)?;
+    reply.state.problem.map_or(Ok(()), |problem| {
+        let error = Error::new(Kind::NOT_KEPT, format!("{name} cannot keep what it has: {problem}"));
+        Err(error.hint("the copy stays as it is"))
+    })
 }
 
 /// Refuse a bucket of the user before anything is fetched.

@@ -2,6 +2,7 @@
 
 use super::{Context, complete, confirm_erasure};
 use crate::api::{ContentsErased, ForgetReply};
+use crate::client::Client;
 use crate::client::{route, segment};
 use crate::error::Result;
 use crate::name::{Target, pasted};
@@ -56,12 +57,23 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     }
 }
 
+/// Run `erase` with the node, and let the offsite store follow.
+fn erasing<T>(context: &Context, args: &Args, erase: impl FnOnce(&Client) -> Result<T>) -> Result<T> {
+    context.with_node(|client| {
+        let reply = erase(client)?;
+        if !args.dry_run {
+            super::offsite::flush(&context.out, client, super::offsite::STILL_THERE);
+        }
+        Ok(reply)
+    })
+}
+
 fn forget_transaction(context: &Context, args: &Args, txid: &str) -> Result<()> {
     if !args.yes && !args.dry_run {
         confirm_erasure(context, &format!("the content of {txid}"), &format!("wizefs forget --yes {txid}"))?;
     }
     let uri = format!("/v1/transactions/{}/forget?dry_run={}", segment(txid.as_bytes()), args.dry_run);
-    let reply: ForgetReply = context.with_node(|client| client.call(Method::POST, &uri, None::<&()>))?;
+    let reply: ForgetReply = erasing(context, args, |client| client.call(Method::POST, &uri, None::<&()>))?;
     if let Some(other) = &reply.content_stays {
         context.out.alert(&format!("the content stays: {other} has it too"));
     }
@@ -95,7 +107,8 @@ fn forget_contents(context: &Context, args: &Args, typed: &OsStr) -> Result<()> 
     let until = before.map_or_else(String::new, |moment| format!("&before={}", super::moment::query(&moment)));
     let uri = format!("{}?dry_run={}{until}", route(&bucket, "packs/forget", &path), args.dry_run);
     let progress = Progress::start(out, format!("erasing contents of {shown}"), Measure::Bytes, None);
-    let reply: ContentsErased = context.with_node(|client| client.work(Method::POST, &uri, None::<&()>, &progress))?;
+    let reply: ContentsErased =
+        erasing(context, args, |client| client.work(Method::POST, &uri, None::<&()>, &progress))?;
     drop(progress);
     if let Some(other) = &reply.content_stays {
         out.alert(&format!("the content of {} stays: {other} has it too", count(reply.staying, "version")));

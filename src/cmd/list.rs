@@ -58,6 +58,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
                     not_recording: Vec::new(),
                     not_imported: Vec::new(),
                     mounted_elsewhere: Vec::new(),
+                    labels: std::collections::BTreeMap::new(),
                 }
             }
         };

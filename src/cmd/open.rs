@@ -16,8 +16,8 @@ use std::fs::File;
 use std::io::{Cursor, Read};
 use std::path::{Path, PathBuf};
 
-/// The longest header of a file from age, in bytes: more than 300 recipients.
-const HEADER_BYTES: u64 = 32 << 10;
+/// The longest header of a file from age, in bytes: more than 100 post-quantum recipients.
+const HEADER_BYTES: u64 = 256 << 10;
 /// The most bytes of a text that is converted in memory.
 const TEXT_BYTES: u64 = 64 << 20;
 
@@ -88,7 +88,7 @@ pub fn run(context: &Context, args: &Args) -> Result<u8> {
             let text = format!("cannot open {}: it has blanks at the beginning or end of a line", args.file.display());
             Error::new(Kind::Damaged, text).hint("remove them, because the format of age allows none")
         }
-        Kind::Damaged | Kind::Unauthorised | Kind::Untrusted => {
+        Kind::Damaged | Kind::Unauthorised | Kind::Untrusted | Kind::Unsupported => {
             Error { message: format!("cannot open {}: {}", args.file.display(), error.message), ..error }
         }
         _ => error,
@@ -103,7 +103,10 @@ fn open(context: &Context, args: &Args) -> Result<u8> {
         return unsigned(out, args, &mut passphrase.open(|error: &Error| error.kind == Kind::Passphrase, with)?.0);
     }
     if let Some(path) = &args.identity {
-        let odd = || Error::new(Kind::Usage, format!("{} is not a file of age-keygen", path.display())).without_hint();
+        let odd = || {
+            let error = Error::new(Kind::Usage, format!("{} is not a file of age-keygen", path.display()));
+            error.hint("with a key of SSH, use age -d -i KEY")
+        };
         return unsigned(
             out,
             args,

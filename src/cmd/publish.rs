@@ -1,19 +1,19 @@
 //! `wizefs publish`.
 
 use super::{Context, complete};
-use crate::api::{NodePolicy, Proof, Published, Site, SiteChange, SiteChanged, Status, Staying, Stored, V, unhex};
+use crate::api::{Proof, PublishReply, Published, Site, SiteChange, SiteChanged, Staying, Stored, V, unhex};
 use crate::client::{Client, segment};
 use crate::config::ListenArgs;
 use crate::error::{Error, Kind, Result, listed};
-use crate::features::sites::redirects::{FILE, Redirects};
 use crate::name::{BucketName, Target, escape, pasted};
 use crate::proof_check;
 use crate::site::base::Base;
 use crate::site::fill::{Filling, Listing, change, known};
 use crate::site::source::{self, Content, LOOKS, SourceFile};
-use crate::site::spool::Spool;
 use crate::site::sums::{self, Sums};
-use crate::site::{KEY, PROOF, STATE, SUMS, is_added, is_page};
+use crate::site::surprises::Surprises;
+use crate::site::{KEY, PROOF, STATE, SUMS, is_added};
+use crate::spool::Spool;
 use crate::terminal::{Measure, Progress, count};
 use axum::http::Method;
 use clap_complete::engine::ArgValueCompleter;
@@ -24,7 +24,6 @@ use std::io::Cursor;
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Component, Path, PathBuf};
 use wizefs_ledger::Policy;
-use wizefs_ledger::stake::StakeKey;
 
 /// Serve a folder as a web site, and prove all its pages.
 #[derive(Debug, clap::Args)]
@@ -183,8 +182,9 @@ fn print_result(context: &Context, site: &Site, done: Option<Done>) -> Result<()
     if context.out.json {
         let (stored, removed) = done.as_ref().map(|done| (done.stored, done.removed)).unzip();
         let (name, url, txid) = (site.name.clone(), site.url.clone(), txid.map(str::to_owned));
-        let links_to = done.and_then(|done| done.links_to);
-        return context.out.document(&Published { v: V, name, url, txid, files, stored, removed, links_to });
+        let (links_to, warnings) = done.map(|done| (done.links_to, done.warnings)).unwrap_or_default();
+        let published = Published { v: V, name, url, txid, files, stored, removed, links_to };
+        return context.out.document(&PublishReply { published, warnings });
     }
     let what = match &done {
         None => site.name.to_string(),
@@ -200,6 +200,11 @@ fn print_result(context: &Context, site: &Site, done: Option<Done>) -> Result<()
             context.out.alert("the node has no port for browsers");
             context.out.hint("wizefs stop, then wizefs node --listen 127.0.0.1:13000");
         }
+    }
+    if done.is_none() && !site.note.filled {
+        context
+            .out
+            .hint(&format!("only a copy has the sums that others can follow: wizefs publish {} NAME", site.name));
     }
     txid.map_or(Ok(()), |txid| context.out.id(txid))
 }
@@ -225,6 +230,7 @@ struct Done {
     stored: u64,
     removed: u64,
     links_to: Option<String>,
+    warnings: Vec<String>,
 }
 
 fn publish(
@@ -238,12 +244,12 @@ fn publish(
     let root = context.config()?.root;
     let mut spool = Spool::new(&root)?;
     let mut filling = Filling::begin(client, &root, name, None)?;
-    let mut surprises = Surprises::new(client, &files, &mut spool, base);
+    let mut surprises = Surprises::new(&files, &mut |file| file.read(client, &mut spool, base).ok());
     let progress = Progress::start(&context.out, format!("publishing {name}"), Measure::Bytes, None);
     let (mut sums, mut bytes) = (Sums::new(), 0);
     for (number, file) in (1..).zip(&files) {
         let content = read(client, file, &mut spool, base, &mut filling).map_err(|error| by_half(error, name))?;
-        surprises.look(&file.path, content.text.as_deref());
+        surprises.look(&file.path, &content);
         bytes += content.size;
         let hash = unhex(&content.sha256).ok_or_else(|| Error::new(Kind::Internal, "the node sent no SHA-256"))?;
         sums.insert(file.path.clone(), hash);
@@ -253,9 +259,16 @@ fn publish(
     drop(progress);
     let txid = prove(client, &mut filling, &sums)?;
     change(client, name, &SiteChange { serve: true, ..SiteChange::default() })?;
-    surprises.print_warnings(context, source, name);
+    print_warnings(context, &surprises, source, name);
     let (stored, removed) = (filling.stored, filling.removed);
-    Ok(Done { txid, files: files.len() as u64, stored, removed, links_to: surprises.links_to() })
+    Ok(Done {
+        txid,
+        files: files.len() as u64,
+        stored,
+        removed,
+        links_to: surprises.links_to(),
+        warnings: surprises.warnings(),
+    })
 }
 
 /// Read a file, and store it if the site does not have it.
@@ -290,7 +303,7 @@ fn by_half(error: Error, name: &BucketName) -> Error {
 /// Store the sums and their proofs, unless they are there. Returns the transaction of the sums.
 fn prove(client: &Client, filling: &mut Filling<'_>, sums: &Sums) -> Result<String> {
     let (text, name) = (sums::to_text(sums), segment(filling.name().as_str().as_bytes()));
-    let key = proof_key(client)?;
+    let key = super::key::own(client)?;
     let files = format!("/v1/buckets/{name}/files");
     if let Some(txid) = proven(client, &files, &text, &key) {
         filling.sync()?;
@@ -309,14 +322,6 @@ fn prove(client: &Client, filling: &mut Filling<'_>, sums: &Sums) -> Result<Stri
     stored.txid.ok_or_else(missing)
 }
 
-/// The key that checks the proofs of this chain. Under stake, it is the whole policy of the nodes.
-fn proof_key(client: &Client) -> Result<String> {
-    let status: Status = client.get("/v1/status")?;
-    let of_nodes: Option<NodePolicy> = (status.nodes.len() > 1).then(|| client.get("/v1/nodes/policy")).transpose()?;
-    let stake_key = of_nodes.and_then(|of_nodes| StakeKey::parse(of_nodes.policy.trim()));
-    Ok(stake_key.map_or(status.ledger.vkey, |key| key.to_string()))
-}
-
 /// The transaction of these sums, if the bucket has them with valid proofs.
 fn proven(client: &Client, files: &str, text: &[u8], key: &str) -> Option<String> {
     let read = |path: &str| client.text(&format!("{files}/{path}")).ok().and_then(|text| String::from_utf8(text).ok());
@@ -327,54 +332,18 @@ fn proven(client: &Client, files: &str, text: &[u8], key: &str) -> Option<String
     verified.txid.filter(|_| is_there && read(KEY).is_some_and(|there| there.trim_end() == key))
 }
 
-/// What in a site does not work as its author may expect.
-#[derive(Default)]
-struct Surprises {
-    /// The address that the site gives itself.
-    public: Option<Base>,
-    /// How many links lead there.
-    links: usize,
-    /// Lines of `_redirects` that are not understood.
-    lines: Vec<usize>,
-}
-
-impl Surprises {
-    fn new(client: &Client, files: &[SourceFile], spool: &mut Spool, base: Option<&Base>) -> Surprises {
-        let mut text = |path: &str| {
-            let file = files.iter().find(|file| file.path == path.as_bytes())?;
-            file.read(client, spool, base).ok()?.text
-        };
-        let public = Base::of_site(text("index.html").as_deref(), text("sitemap.xml").as_deref());
-        let rules = text(FILE).map(|text| Redirects::parse(&crate::text_file::trimmed(&text)));
-        Surprises { public, links: 0, lines: rules.unwrap_or_default().odd_lines }
-    }
-
-    fn look(&mut self, path: &[u8], text: Option<&[u8]>) {
-        if let (Some(public), Some(text), true) = (&self.public, text, is_page(path)) {
-            self.links += public.links_in(text);
-        }
-    }
-
-    /// The public address, if links lead there.
-    fn links_to(&self) -> Option<String> {
-        self.public.as_ref().filter(|_| self.links > 0).map(Base::to_string)
-    }
-
-    fn print_warnings(&self, context: &Context, source: &Source, name: &BucketName) {
-        if !self.lines.is_empty() {
-            let lines: Vec<String> = self.lines.iter().map(ToString::to_string).collect();
-            context.out.alert(&format!("these lines of _redirects have no effect: {}", lines.join(", ")));
-        }
-        let Some(public) = self.links_to() else { return };
-        let links = count(self.links as u64, "link");
-        context.out.warn(&format!("{links} of this site lead to {public}, and not to the copy"));
-        let source = match source {
-            Source::Folder(folder) => pasted(folder),
-            Source::Bucket(target) => pasted(format!("{}/{}", target.bucket, target.path)),
-        };
-        let command = format!("wizefs publish {source} {name} --base {public}");
-        context.out.hint(&format!("build it for any address (hugo --baseURL /), or: {command}"));
-    }
+/// Say what does not work as the author of the site may expect.
+fn print_warnings(context: &Context, surprises: &Surprises<'_>, source: &Source, name: &BucketName) {
+    surprises.warnings().iter().for_each(|warning| context.out.alert(warning));
+    let Some(public) = surprises.links_to() else { return };
+    let links = count(surprises.links as u64, "link");
+    context.out.warn(&format!("{links} of this site lead to {public}, and not to the copy"));
+    let source = match source {
+        Source::Folder(folder) => pasted(folder),
+        Source::Bucket(target) => pasted(format!("{}/{}", target.bucket, target.path)),
+    };
+    let command = format!("wizefs publish {source} {name} --base {public}");
+    context.out.hint(&format!("build it for any address (hugo --baseURL /), or: {command}"));
 }
 
 /// Print what would change.
@@ -385,12 +354,15 @@ fn rehearse(context: &Context, client: &Client, source: &Source, name: &BucketNa
     };
     let (files, mut spool, mut stored) =
         (source.files(context, client)?, Spool::new(&context.config()?.root)?, Vec::new());
+    let mut surprises = Surprises::new(&files, &mut |file| file.read(client, &mut spool, base).ok());
     for file in &files {
-        let sha256 = file.read(client, &mut spool, base)?.sha256;
-        if there.files.get(&file.path).is_none_or(|known| known.as_deref() != Some(sha256.as_str())) {
+        let content = file.read(client, &mut spool, base)?;
+        surprises.look(&file.path, &content);
+        if there.files.get(&file.path).is_none_or(|known| known.as_deref() != Some(content.sha256.as_str())) {
             stored.push(shown(&file.path));
         }
     }
+    print_warnings(context, &surprises, source, name);
     let wanted: BTreeSet<&[u8]> = files.iter().map(|file| file.path.as_slice()).collect();
     let gone = there.files.keys().filter(|path| !is_added(path) && !wanted.contains(path.as_slice()));
     let removed: Vec<String> = gone.map(|path| shown(path)).collect();

@@ -20,6 +20,7 @@ SHA-256 hash or of a transaction id, even if the content no longer exists.
 Examples:
   wizefs search '*.pdf'                   in all buckets
   wizefs search 'src/**/*.rs' work        everywhere below src, in one bucket
+  wizefs search -i 'invoice [paid]'       as you remember it, also if it is deleted
   wizefs search 50952f7500e9              which files have or had this content")]
 pub struct Args {
     /// Glob, part of a name, or the beginning of a hash or transaction id
@@ -28,6 +29,9 @@ pub struct Args {
     /// Search only this bucket [default: all buckets]
     #[arg(value_name = "ORIGIN", add = ArgValueCompleter::new(complete::buckets))]
     origin: Option<String>,
+    /// Find all these words in any case, with or without accents, and also in the names of deleted files
+    #[arg(short = 'i', long)]
+    loose: bool,
 }
 
 /// Search and print a table. Finding nothing is not a failure.
@@ -37,7 +41,7 @@ pub struct Args {
 pub fn run(context: &Context, args: &Args) -> Result<()> {
     let bucket = args.origin.as_deref().map(BucketName::new).transpose()?;
     let bucket = bucket.map_or_else(String::new, |name| format!("&bucket={}", segment(name.as_str().as_bytes())));
-    let uri = format!("/v1/search?pattern={}{bucket}", segment(args.pattern.as_bytes()));
+    let uri = format!("/v1/search?pattern={}{bucket}&loose={}", segment(args.pattern.as_bytes()), args.loose);
     let out = context.out;
     let headings = ["BUCKET/PATH", "SIZE", "WHEN", "BLOCK", "CONTENT", "TRANSACTION"];
     let mut table = Table::new(&headings, &[false, true, false, true]);
@@ -61,7 +65,8 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         (false, true) => table.flush(&out),
         (false, false) if searched.is_err() => Ok(()),
         (false, false) => {
-            out.hint(&format!("nothing matches {0}; try a part of the name, or a glob such as '*{0}*'", args.pattern));
+            let more = if args.loose { "" } else { ", or --loose for other spellings and deleted files" };
+            out.hint(&format!("nothing matches {}; try a part of the name{more}", args.pattern));
             Ok(())
         }
     };

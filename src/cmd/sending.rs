@@ -4,6 +4,7 @@ use super::get;
 use crate::api::{Changed, Contacts, Delivery, FileAt, Message, Messages, NewMessage, Stopping};
 use crate::client::{Client, segment, segments};
 use crate::error::{Error, Kind, Result};
+use crate::features::mail::PASSPHRASE;
 use crate::features::mail::format::sealing;
 use crate::name::{Target, pasted};
 use crate::terminal::{Terminal, count, short};
@@ -59,7 +60,11 @@ pub(super) fn hint_at_people(out: &Terminal, found: &Contacts) {
 
 /// The other side of a message, with only the beginning of a key.
 pub(super) fn who(message: &Message) -> &str {
-    if sealing::is_recipient(&message.who) { short(&message.who) } else { &message.who }
+    if sealing::is_recipient(&message.who) {
+        short(&message.who).split(' ').next().unwrap_or_default()
+    } else {
+        &message.who
+    }
 }
 
 /// What a message carries, in a few words.
@@ -169,6 +174,7 @@ fn free_name(folder: &Path, message: &Message, names_who: bool) -> PathBuf {
     let name = match &message.files[..] {
         [one] if names_who => format!("{}.{}", one.name, who(message)),
         [one] => one.name.clone(),
+        [first, ..] if message.who == PASSPHRASE => format!("{}.zip", first.name.split('/').next().unwrap_or_default()),
         _ => format!("for-{}", who(message)),
     };
     let names = [name.clone(), format!("{name}.{}", short(&message.id))].map(|name| folder.join(name + ".age"));

@@ -6,12 +6,13 @@ use crate::api::{Contacts, Delivery, FileAt, Messages, NewMessage, Passphrase};
 use crate::client::Client;
 use crate::error::{Error, Kind, Result};
 use crate::features::mail::PASSPHRASE;
+use crate::features::mail::format::sealing;
 use crate::passphrase::PassArgs;
 use crate::terminal::{Table, Terminal, short};
 use axum::http::Method;
 use clap_complete::engine::ArgValueCompleter;
 use std::ffi::{OsStr, OsString};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 /// Give a file to people, sealed for each of them.
 #[derive(Debug, clap::Args)]
@@ -21,14 +22,15 @@ Nobody else can open it. But what was read cannot be unread: an end removes only
 Examples:
   wizefs share docs/plan.pdf bob eve --until 30d    through their boxes; or as sealed files, if they have none
   wizefs share docs/plan.pdf age1... -o plan.age    for somebody who has only age
-  wizefs share docs/plan.pdf --passphrase           for everybody who knows a passphrase
+  wizefs share docs/plan.pdf eve.pub                for somebody who has age and a key of SSH
+  wizefs share docs/plans --passphrase              one archive, for everybody who knows a passphrase
   wizefs share                                      who has what
   wizefs share --end ID                             take it back")]
 pub struct Args {
     /// A file or folder in a bucket
     #[arg(value_name = "ORIGIN/PATH", add = ArgValueCompleter::new(complete::targets))]
     target: Option<OsString>,
-    /// Contacts, or age recipients
+    /// Contacts, age recipients, or public keys of SSH and their .pub files
     #[arg(value_name = "TO", add = ArgValueCompleter::new(complete::contacts))]
     to: Vec<String>,
     /// End the share at the start of a date, at a time, or after a span such as 30d
@@ -65,9 +67,21 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     }
 }
 
+/// The recipient that TO stands for.
+fn recipient(to: &str) -> Result<String> {
+    if !to.ends_with(".pub") || !Path::new(to).exists() {
+        return Ok(sealing::without_comment(to));
+    }
+    let text = super::contact::small_text(Path::new(to))?;
+    if !sealing::is_recipient(text.trim()) || text.trim().lines().count() > 1 {
+        return Err(Error::new(Kind::Usage, format!("{to} does not have exactly one public key")).without_hint());
+    }
+    Ok(sealing::without_comment(text.trim()))
+}
+
 fn share(context: &Context, args: &Args, target: &OsStr) -> Result<()> {
-    let people: Vec<&str> =
-        if args.passphrase { vec![PASSPHRASE] } else { args.to.iter().map(String::as_str).collect() };
+    let named = args.to.iter().map(|to| recipient(to)).collect::<Result<Vec<_>>>()?;
+    let people: Vec<&str> = if args.passphrase { vec![PASSPHRASE] } else { named.iter().map(String::as_str).collect() };
     if people.is_empty() || people.contains(&"") {
         return Err(Error::new(Kind::Usage, "name a contact or an age recipient, or use --passphrase")
             .hint("wizefs share --help"));
@@ -83,7 +97,7 @@ fn share(context: &Context, args: &Args, target: &OsStr) -> Result<()> {
         files: vec![FileAt { range: args.range.map(Into::into), ..sending::file_at(target)? }],
         until: args.until.map(|until| until.strftime("%FT%TZ").to_string()),
         by_hand: args.output.is_some(),
-        passphrase: args.passphrase.then(|| args.pass.read_new("the sealed file")).transpose()?.map(Passphrase),
+        passphrase: args.passphrase.then(|| args.pass.read_exact("the sealed file")).transpose()?.map(Passphrase),
     };
     context.with_node(|client| {
         sending::send(&context.out, client, &people, &new, args.output.as_deref())?;

@@ -1,6 +1,6 @@
 //! `wizefs status`.
 
-use super::{Context, agree, shards, stake};
+use super::{Context, agree, offsite, shards, stake};
 use crate::api::{
     BucketReply, BucketStatus, CopyLine, CopyList, CopyState, MountState, NodeLine, NodeRole, NotRecording,
     RequestList, StatusReply, Witness,
@@ -101,6 +101,7 @@ fn show(out: &Terminal, status: &StatusReply, is_staked: bool) -> Result<()> {
     }
     show_witnesses(out, &status.witnesses)?;
     status.shard.iter().try_for_each(|shard| shards::show_status(out, shard))?;
+    status.offsite.iter().try_for_each(|store| offsite::show_status(out, store))?;
     if let Some(problem) = &node.problem {
         out.alert(problem);
     }

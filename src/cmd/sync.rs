@@ -1,7 +1,7 @@
 //! `wizefs sync`.
 
 use super::{Context, complete};
-use crate::api::{ShardStatus, SyncReply};
+use crate::api::{OffsiteStatus, ShardStatus, SyncReply};
 use crate::client::segment;
 use crate::error::Result;
 use crate::name::BucketName;
@@ -19,7 +19,8 @@ Examples:
   wizefs sync                             all buckets
   wizefs sync docs --strict               fail with exit code 13 if a file is still being written
   wizefs sync docs --copies 2             wait until two machines have all files
-  wizefs sync --main                      on a shard: wait until the main chain has anchored everything")]
+  wizefs sync --main                      on a shard: wait until the main chain has anchored everything
+  wizefs sync --offsite                   wait until the offsite store has everything")]
 pub struct Args {
     /// Wait only for this bucket [default: all buckets]
     #[arg(value_name = "ORIGIN", add = ArgValueCompleter::new(complete::buckets))]
@@ -33,15 +34,20 @@ pub struct Args {
     /// On a shard, also wait for an anchor; exit code 62 if the main chain is away
     #[arg(long)]
     main: bool,
+    /// Also wait until the offsite store has everything; exit code 14 if it lacks a content, and 60 if it is away
+    #[arg(long)]
+    offsite: bool,
 }
 
 /// What `--json` prints.
 #[derive(serde::Serialize)]
-struct Anchored<'r> {
+struct Printed<'r> {
     #[serde(flatten)]
     reply: &'r SyncReply,
     #[serde(skip_serializing_if = "Option::is_none")]
     shard: Option<ShardStatus>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    offsite: Option<OffsiteStatus>,
 }
 
 /// Sync, and print the files that are still being written.
@@ -50,12 +56,20 @@ struct Anchored<'r> {
 /// As `Node::sync`.
 pub fn run(context: &Context, args: &Args) -> Result<()> {
     let bucket = args.origin.as_deref().map(BucketName::new).transpose()?;
-    let scope = bucket.map_or_else(String::new, |name| format!("/buckets/{}", segment(name.as_str().as_bytes())));
+    let scope =
+        bucket.as_ref().map_or_else(String::new, |name| format!("/buckets/{}", segment(name.as_str().as_bytes())));
     let copies = args.copies.map_or_else(String::new, |copies| format!("&copies={copies}"));
     let uri = format!("/v1{scope}/sync?strict={}{copies}", args.strict);
-    let (reply, shard): (SyncReply, Option<ShardStatus>) = context.with_node(|client| {
-        let reply = client.call(Method::POST, &uri, None::<&()>)?;
-        Ok((reply, args.main.then(|| client.call(Method::POST, "/v1/main/anchor", None::<&()>)).transpose()?))
+    let (reply, offsite, shard): (SyncReply, _, Option<ShardStatus>) = context.with_node(|client| {
+        // The store comes first, because it makes room for contents that are not kept yet.
+        let send = || super::offsite::sync(&context.out, client, bucket.as_ref());
+        let mut offsite = args.offsite.then(send);
+        let reply: SyncReply = client.call(Method::POST, &uri, None::<&()>)?;
+        if matches!(&offsite, Some(Ok(status)) if status.block < Some(reply.synced.height)) {
+            offsite = Some(send());
+        }
+        let anchor = || client.call(Method::POST, "/v1/main/anchor", None::<&()>);
+        Ok((reply, offsite, args.main.then(anchor).transpose()?))
     })?;
     let SyncReply { synced, not_recording, not_kept } = &reply;
     not_kept.iter().for_each(|bucket| context.out.alert(&bucket.to_string()));
@@ -66,13 +80,15 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     for path in &synced.hashing {
         context.out.alert(&format!("{path} is still being hashed, because most of it is holes; its size is recorded"));
     }
+    let offsite = offsite.transpose()?;
     if context.out.json {
-        return context.out.document(&Anchored { reply: &reply, shard });
+        return context.out.document(&Printed { reply: &reply, shard, offsite });
     }
     let transactions = count(synced.transactions, "transaction");
     let is_all = synced.open_writers.is_empty() && synced.hashing.is_empty() && not_recording.is_empty();
     let rest = if is_all { "" } else { " else" };
     let anchored = shard.map(|shard| format!(", and {} has anchored it", shard.main)).unwrap_or_default();
-    context.out.done(&format!("everything{rest} up to block {} is final ({transactions}){anchored}", synced.height));
+    let (stored, height) = (if args.offsite { ", and in the store" } else { "" }, synced.height);
+    context.out.done(&format!("everything{rest} up to block {height} is final ({transactions}){stored}{anchored}"));
     Ok(())
 }

@@ -78,6 +78,9 @@ enum What {
         which: Which,
         #[command(flatten)]
         receiver: Receiver,
+        /// Do not ask on the terminal if the receiver cannot use it
+        #[arg(long, short)]
+        yes: bool,
         #[command(flatten)]
         pass: PassArgs,
     },
@@ -152,9 +155,11 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
             What::Mint(args) => mint(out, client, args),
             What::Show(which) => show(out, &token(which)?),
             What::List { owner } => list(out, client, owner.as_deref()),
-            What::Give { which, receiver: Receiver { to }, pass } => {
-                let request = TokenRequest { to: Some(to.clone()), ..TokenRequest::default() };
-                change(&token(which)?, "give", request, pass, &format!("belongs to {to} now"))
+            What::Give { which, receiver: Receiver { to }, yes, pass } => {
+                let (token, request) =
+                    (token(which)?, TokenRequest { to: Some(to.clone()), ..TokenRequest::default() });
+                check_receiver(out, client, to, *yes)?;
+                change(&token, "give", request, pass, &format!("belongs to {to} now"))
             }
             What::Lend { which, receiver: Receiver { to }, until, end, pass } => {
                 let (token, until) = (token(which)?, until.map(|until| format!("{until:.0}")));
@@ -182,6 +187,19 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         Kind::BucketUnknown => Error::new(error.kind, format!("there is no such file here, and {}", error.message)),
         _ => error,
     })
+}
+
+/// Warn of a receiver who can do nothing with a token, and ask on a terminal.
+fn check_receiver(out: &Terminal, client: &Client, to: &str, yes: bool) -> Result<()> {
+    // `give` itself says what is wrong with a name.
+    let known = client.get::<api::TokenReceiver>(&format!("/v1/token-receivers/{}", segment(to.as_bytes())));
+    let Some(warning) = known.ok().and_then(|known| known.warning) else { return Ok(()) };
+    out.alert(&warning);
+    out.hint("wizefs token proof shows them that it is theirs; with wizefs token lend, it stays yours");
+    if !yes && out.is_interactive() && !out.confirm("give it all the same?")? {
+        return Err(Error::new(Kind::Failed, "nothing was given"));
+    }
+    Ok(())
 }
 
 fn mint(out: &Terminal, client: &Client, args: &MintArgs) -> Result<()> {
@@ -277,6 +295,7 @@ fn prove(out: &Terminal, client: &Client, token: &Token, output: Option<&Path>) 
     let proof = client.text(&format!("/v1/tokens/{}/proof", token.sha256))?;
     super::proof::warn_of_few_signatures(out, client, &String::from_utf8_lossy(&proof));
     super::shards::warn_if_unanchored(out, client, &String::from_utf8_lossy(&proof));
+    super::offsite::flush(out, client, api::UNSENT_PROOF);
     // The reply is only the proof, so it cannot say which witness is missing. An older node has none.
     let witnesses = client.get::<api::Witnesses>("/v1/witnesses").map(|all| all.witnesses).unwrap_or_default();
     witnesses.iter().filter_map(api::Witness::trouble).for_each(|trouble| out.alert(&trouble));

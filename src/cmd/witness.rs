@@ -74,6 +74,7 @@ fn witness(context: &Context, args: &Args, client: &Client) -> Result<()> {
         replace(path, note.as_bytes(), old.as_ref().map_or("", |old| old.origin.as_str()))?;
     }
     let _reported: serde_json::Value = client.post_text("/v1/log/witnessed", &note)?;
+    super::offsite::flush(&context.out, client, api::UNSENT_PROOF);
     let since = old.as_ref().map(|old| old.size);
     match (&args.output, context.out.json) {
         (_, true) => context.out.document(&serde_json::json!({

@@ -115,6 +115,12 @@ pub(super) fn read(root: &Path) -> Result<File> {
     })
 }
 
+/// This file, and the one with the token if it names one. A relative path is below the root.
+pub(crate) fn own_files(root: &Path) -> Vec<PathBuf> {
+    let token = read(root).ok().and_then(|file| file.token_file);
+    [path(Path::new(""))].into_iter().chain(token).collect()
+}
+
 /// The buckets that are mounted at each start.
 pub(crate) fn mounts(root: &Path) -> Result<Vec<BucketName>> {
     read(root).map(|file| file.mount)

@@ -13,6 +13,7 @@ pub(crate) mod format;
 mod host;
 mod identity;
 mod outbox;
+mod parts;
 mod public_routes;
 mod receive;
 mod roles;

@@ -2,12 +2,14 @@
 //!
 //! `wizefs.conf` notes which buckets are sites. Programs outside the node fill them through the ordinary routes for files.
 
+mod cache;
 mod pages;
 pub mod redirects;
 mod routes;
 mod upload;
 
-pub(crate) use pages::{DAMAGED, serve};
+pub(super) use cache::State;
+pub(crate) use pages::{NO_SITE, WHY, serve};
 pub(super) use routes::routes;
 pub(super) use upload::sweep;
 
@@ -20,11 +22,12 @@ use crate::node::buckets::conf::bucket_id;
 /// The sites of a node.
 pub(crate) struct Sites<'a> {
     node: &'a Node,
+    state: &'a State,
 }
 
 impl<'a> Sites<'a> {
     pub(crate) fn of(node: &'a Node) -> Sites<'a> {
-        Sites { node }
+        Sites { node, state: &node.features().sites }
     }
 
     /// The site of this name, if browsers may have it.

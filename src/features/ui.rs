@@ -1,16 +1,25 @@
 //! The web interface: its files, and what it needs from the node besides the routes of the commands.
 
+mod archive;
 pub(crate) mod assets;
 mod doctor;
 mod folder_picker;
 mod join;
+mod labels;
 mod routes;
 mod samples;
 
 pub(super) use routes::routes;
-pub(super) use samples::{State, sample_until_stopped};
+pub(super) use samples::sample_until_stopped;
 
+use crate::http::offers::Offers;
 use crate::node::Node;
+
+#[derive(Default)]
+pub(crate) struct State {
+    samples: samples::State,
+    archives: Offers<archive::Selection>,
+}
 
 /// The interface of a node.
 pub(crate) struct Ui<'a> {

@@ -239,7 +239,7 @@ fn media(recorded: &Recorded) -> String {
 
 /// The name under which a browser saves the file: never a path or a second field, whatever the name contains (RFC 6266, RFC
 /// 8187).
-fn disposition(path: &str) -> String {
+pub(crate) fn disposition(path: &str) -> String {
     let name = path.rsplit('/').next().unwrap_or_default();
     let plain: String =
         name.chars().map(|c| if c.is_ascii_graphic() && !"\"\\%/".contains(c) || c == ' ' { c } else { '_' }).collect();

@@ -12,6 +12,7 @@ mod holders;
 mod lacking;
 mod list;
 mod mirror;
+mod refill;
 mod repair;
 mod serve;
 pub(super) mod sink;

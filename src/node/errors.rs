@@ -4,7 +4,7 @@ use crate::error::{Error, Kind, plain};
 use crate::name::BucketName;
 use rustix::io::Errno;
 use std::path::Path;
-use wizefs_fs::{BucketPath, FsError, SinkError};
+use wizefs_fs::{BucketPath, FsError, SinkError, packs};
 use wizefs_ledger::store::StoreError;
 use wizefs_ledger::{LedgerError, OpenError};
 
@@ -14,6 +14,11 @@ const FAILING: &str =
 
 /// Convert an error of a bucket.
 pub(crate) fn fs(error: FsError) -> Error {
+    if let FsError::Os { what, errno } = &error
+        && let Some(kind) = of_store(*errno)
+    {
+        return Error::new(kind, what).hint("wizefs offsite check looks at the store");
+    }
     let kind = match &error {
         FsError::Os { errno, .. } => of_errno(*errno),
         FsError::Path(_) => Kind::BadPath,
@@ -52,6 +57,16 @@ pub(super) fn cannot(what: &str, name: &BucketName, path: &BucketPath, error: Fs
 pub(crate) fn is_denied(error: &Error) -> bool {
     let is_reason = |errno: Errno| error.message.ends_with(&plain(&errno.into()));
     error.kind == Kind::Failed && (is_reason(Errno::ACCESS) || is_reason(Errno::PERM))
+}
+
+/// The kind of a failure to get a pack from the offsite store.
+fn of_store(errno: Errno) -> Option<Kind> {
+    match errno {
+        packs::STORE_AWAY => Some(Kind::Unreachable),
+        packs::STORE_REFUSES => Some(Kind::Unauthorised),
+        packs::STORE_DAMAGED => Some(Kind::Damaged),
+        _ => None,
+    }
 }
 
 fn of_errno(errno: Errno) -> Kind {

@@ -6,6 +6,7 @@ pub(super) mod foreign;
 pub(super) mod from_copy;
 pub(crate) mod ledger_paths;
 pub(super) mod listing;
+pub(super) mod order;
 pub(super) mod replaced;
 pub(super) mod search;
 pub(super) mod stored;
@@ -63,6 +64,15 @@ const DOUBTS: usize = 3;
 /// How often a file that other programs keep creating and removing is checked before the node gives up.
 const LOOKS: usize = 100;
 
+/// What a put does, apart from storing the content.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct PutOptions {
+    pub(crate) mode: Option<u32>,
+    pub(crate) mtime_ns: Option<i64>,
+    /// Whether the caller syncs later.
+    pub(crate) stays_pending: bool,
+}
+
 impl Node {
     /// Store a file, or replace an existing one. Without a `mode`, a replaced file keeps its permission bits. The change is final
     /// when this returns.
@@ -88,7 +98,7 @@ impl Node {
         mode: Option<u32>,
         content: &mut dyn Read,
     ) -> Result<api::Stored> {
-        self.store(conditions, name, path, (mode, false), content)
+        self.store(conditions, name, path, PutOptions { mode, mtime_ns: None, stays_pending: false }, content)
     }
 
     /// Like [`Node::put_if`] for one of many files: the change stays pending, and the caller syncs after the last one.
@@ -100,15 +110,15 @@ impl Node {
         mode: Option<u32>,
         content: &mut dyn Read,
     ) -> Result<api::Stored> {
-        self.store(conditions, name, path, (mode, true), content)
+        self.store(conditions, name, path, PutOptions { mode, mtime_ns: None, stays_pending: true }, content)
     }
 
-    fn store(
+    pub(crate) fn store(
         &self,
         conditions: &Conditions,
         name: &BucketName,
         path: &BucketPath,
-        (mode, stays_pending): (Option<u32>, bool),
+        PutOptions { mode, mtime_ns, stays_pending }: PutOptions,
         content: &mut dyn Read,
     ) -> Result<api::Stored> {
         if path.is_root() {
@@ -131,7 +141,7 @@ impl Node {
             self.require(conditions, &bucket, &fs, path)
         };
         let mut content = Conditional { content, wanted: &mut wanted, refused: None };
-        let stored = fs.put(path, mode, &mut content);
+        let stored = fs.put_with_time(path, mode, mtime_ns, &mut content);
         let stored = stored.map_err(|e| content.refused.unwrap_or_else(|| errors::cannot("store", name, path, e)))?;
         drop((turn, fs));
         let change = if stays_pending {

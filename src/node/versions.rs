@@ -12,6 +12,7 @@ mod fill;
 mod hold;
 mod job;
 mod keeper;
+mod remote;
 mod report;
 mod repository;
 mod rows;
@@ -20,6 +21,7 @@ mod sweep;
 mod tally;
 
 pub(crate) use hold::Holds;
+pub(crate) use remote::Remote;
 
 use super::buckets::conf::bucket_id;
 use super::{Node, errors};
@@ -47,6 +49,7 @@ type Slot = Arc<Mutex<Option<Arc<Repository>>>>;
 pub(super) struct State {
     repositories: Mutex<BTreeMap<BucketId, Slot>>,
     keeper: keeper::Keeper,
+    fetcher: Arc<remote::Fetcher>,
 }
 
 /// The kept contents of all buckets.
@@ -88,6 +91,7 @@ impl<'n> Versions<'n> {
             return Ok(Arc::clone(repository));
         }
         let opened = Repository::open(&self.node.ledger, *id, self.folder().join(id.to_string()))?;
+        self.fetch_for(*id).into_iter().for_each(|fetch| opened.packs.attach(fetch));
         Ok(Arc::clone(slot.insert(Arc::new(opened))))
     }
 

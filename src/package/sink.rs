@@ -64,11 +64,12 @@ impl<W: Write> Write for Closable<W> {
     }
 }
 
-/// A zip archive with one folder at the top. It is streamed, because the crate otherwise shows the CRC of an encrypted content.
+/// A zip archive. It is streamed, because the crate otherwise shows the CRC of an encrypted content.
 pub(crate) struct Archive<'a, W: Write> {
     zip: Option<ZipWriter<StreamWriter<BufWriter<Closable<W>>>>>,
     is_closed: Rc<Cell<bool>>,
-    top: &'a str,
+    /// The folder of a bag, in which all files are.
+    top: Option<&'a str>,
     passphrase: Option<&'a [u8]>,
     zone: TimeZone,
     /// A file whose member has not begun, and its first bytes.
@@ -84,10 +85,27 @@ fn is_compressible(sample: &[u8]) -> bool {
 
 impl<'a, W: Write> Archive<'a, W> {
     pub(crate) fn new(inner: W, top: &'a str, passphrase: Option<&'a [u8]>) -> Archive<'a, W> {
+        let mut archive = Archive::plain(inner);
+        (archive.top, archive.passphrase) = (Some(top), passphrase);
+        archive
+    }
+
+    /// An archive that is no bag.
+    pub(crate) fn plain(inner: W) -> Archive<'a, W> {
         let is_closed = Rc::default();
         let out = BufWriter::with_capacity(BUFFER_BYTES, Closable { inner, is_closed: Rc::clone(&is_closed) });
         let zip = Some(ZipWriter::new_stream(out));
-        Archive { zip, is_closed, top, passphrase, zone: TimeZone::system(), head: None }
+        Archive { zip, is_closed, top: None, passphrase: None, zone: TimeZone::system(), head: None }
+    }
+
+    /// Add a folder, or a symbolic link to `target`.
+    pub(crate) fn add_name(&mut self, name: &str, mtime_ns: Option<i64>, target: Option<&str>) -> io::Result<()> {
+        self.start_member()?;
+        let options = FileOptions::<()>::default().last_modified_time(self.time(mtime_ns));
+        match target {
+            Some(target) => Ok(self.zip()?.add_symlink(name, target, options)?),
+            None => Ok(self.zip()?.add_directory(name, options)?),
+        }
     }
 
     /// Begin the member of the file whose first bytes wait, if there is one.
@@ -105,7 +123,7 @@ impl<'a, W: Write> Archive<'a, W> {
         if let Some(passphrase) = self.passphrase {
             options = options.with_aes_encryption_bytes(AesMode::Aes256, passphrase);
         }
-        let name = format!("{}/{}", self.top, file.name);
+        let name = self.top.map_or_else(|| file.name.clone(), |top| format!("{top}/{}", file.name));
         self.zip()?.start_file(name, options)?;
         self.zip()?.write_all(&head)
     }
@@ -146,9 +164,7 @@ impl<W: Write> Sink for Archive<'_, W> {
     fn finish(&mut self) -> io::Result<()> {
         self.start_member()?;
         // A bag has this folder even if it has no files.
-        let (data, options) =
-            (format!("{}/{DATA}", self.top), FileOptions::<()>::default().last_modified_time(self.time(None)));
-        self.zip()?.add_directory(data, options)?;
+        self.top.into_iter().try_for_each(|top| self.add_name(&format!("{top}/{DATA}"), None, None))?;
         self.zip.take().map_or(Ok(()), |zip| zip.finish()?.into_inner().flush())
     }
 }

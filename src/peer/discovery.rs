@@ -12,7 +12,7 @@ use std::net::SocketAddr;
 use std::ops::ControlFlow;
 use wizefs_ledger::Row;
 
-const ADDRESSES: &[u8] = b"peer/address/";
+pub(super) const ADDRESSES: &[u8] = b"peer/address/";
 /// Maximum number of addresses of a node that are kept from one reporter.
 const MOST_CANDIDATES: usize = 4;
 

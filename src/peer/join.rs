@@ -122,6 +122,7 @@ pub async fn join(config: &Config, invitation: &Invitation, joining: &Joining, b
         return Err(Error::new(Kind::Usage, "this invitation is for a shard, which keeps its own history"));
     }
     let root = Root::new(&config.root);
+    expect_no_store(&root)?;
     let (wallet, keys) = if joining.again {
         rejoin::new_keys(&root)?
     } else {
@@ -210,6 +211,13 @@ pub(crate) fn expect_no_buckets(root: &Root, names: &[String]) -> Result<()> {
         "to keep them and their history, ask for the line of wizefs invite --shard. Or join with another root: wizefs --root DIR \
          join INVITATION. If this root was a node of the same chain: wizefs join INVITATION --again",
     ))
+}
+
+/// Refuse to replace the ledger that has the index of an offsite store.
+pub(crate) fn expect_no_store(root: &Root) -> Result<()> {
+    let error = Error::new(Kind::ConfigChange, "this root has an offsite store, whose history joining would replace");
+    let hint = "wizefs offsite remove, and add a store at a new address afterwards";
+    if crate::offsite::settings::is_set(root) { Err(error.hint(hint)) } else { Ok(()) }
 }
 
 /// A chain that cannot be opened is no reason to refuse, because joining replaces it.

@@ -9,7 +9,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use wizefs_ledger::Ledger;
 
-const ROW: &[u8] = b"peer/names";
+pub(super) const ROW: &[u8] = b"peer/names";
 /// Maximum number of names of a node. The newest ones stay.
 const MOST: usize = 4;
 /// No host name with a port has more bytes.

@@ -65,6 +65,11 @@ pub(crate) fn renew(root: &Root, ledger: &Ledger) -> Result<()> {
     replacement.commit(&path).map_err(|e| cannot(root, &e))
 }
 
+/// The row with which a ledger counts as a copy, whatever file is beside it.
+pub(crate) fn row_of_copy() -> wizefs_ledger::Row {
+    (ROW.to_vec(), Some(Vec::new()))
+}
+
 /// Forget the file, because this node is alone. Then a copy of its root does no harm.
 pub(crate) fn forget(ledger: &Ledger) -> Result<()> {
     ledger.write_local(&[(ROW.to_vec(), None)]).map_err(failed)

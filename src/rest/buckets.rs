@@ -3,7 +3,9 @@
 use crate::api;
 use crate::api::lines;
 use crate::error::{Error, Kind, Result, listed};
+use crate::features::offsite::Offsite;
 use crate::features::shards::Shards;
+use crate::features::ui::Ui;
 use crate::features::witnesses::Witnesses;
 use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{Changes, Routes, about};
@@ -97,13 +99,22 @@ async fn status(State(node): State<Arc<Node>>) -> Response {
             Ok(shard) => status.shard = shard,
             Err(error) => _ = status.node.problem.get_or_insert(format!("nothing is anchored: {error}")),
         }
+        match Offsite::of(&node).status() {
+            Ok(offsite) => status.offsite = offsite.store.is_some().then_some(offsite),
+            Err(error) => _ = status.node.problem.get_or_insert(format!("nothing is sent offsite: {error}")),
+        }
         Ok(status)
     })
     .await
 }
 
 async fn list(State(node): State<Arc<Node>>) -> Response {
-    answer(move || AtStart::of(&node).buckets()).await
+    answer(move || {
+        let reply = AtStart::of(&node).buckets()?;
+        let labels = Ui::of(&node).labels(reply.list.buckets.iter().map(|bucket| &bucket.origin));
+        Ok(api::BucketsReply { labels, ..reply })
+    })
+    .await
 }
 
 /// JSON lines: the progress while a directory is adopted, then the bucket. If the client disconnects, the import stops.

@@ -10,7 +10,7 @@ use crate::http::ranges::conditions;
 use crate::http::{answer, blocking, body, bucket_at, content, target};
 use crate::name::BucketName;
 use crate::node::versions::Versions;
-use crate::node::{FromCopy, ListQuery, Node};
+use crate::node::{FromCopy, ListQuery, Node, Order, PutOptions};
 use crate::verify;
 use axum::body::Body;
 use axum::extract::State;
@@ -22,8 +22,13 @@ use utoipa::IntoParams;
 use wizefs_fs::BucketPath;
 
 pub(super) fn routes() -> Routes {
-    let listed =
-        || about("List a folder, or one path").query::<ListQuery>().query::<PastQuery>().reply::<api::Listing>();
+    let listed = || {
+        about("List a folder, or one path")
+            .query::<ListQuery>()
+            .query::<Order>()
+            .query::<PastQuery>()
+            .reply::<api::Listing>()
+    };
     Routes::new()
         .get("/v1/buckets/{bucket}/entries", list, listed())
         .get("/v1/buckets/{bucket}/entries/", list, listed())
@@ -109,14 +114,17 @@ async fn list(
     State(node): State<Arc<Node>>,
     uri: Uri,
     QueryParams(query): QueryParams<ListQuery>,
+    QueryParams(order): QueryParams<Order>,
     QueryParams(past): QueryParams<PastQuery>,
 ) -> Response {
     answer(move || {
         let (name, path) = target(&uri)?;
         Ok(match (&past.at, past.deleted) {
-            (None, false) => api::Listing::Present(node.list_some(&name, &path, &query)?),
-            (None, true) => api::Listing::Past(tree_at(&node, &name, "now")?.list_deleted(&node, &path, &query)?),
-            (Some(when), false) => api::Listing::Past(tree_at(&node, &name, when)?.list(&node, &path, &query)?),
+            (None, false) => api::Listing::Present(node.list_ordered(&name, &path, &query, order)?),
+            (None, true) => {
+                api::Listing::Past(tree_at(&node, &name, "now")?.list_deleted(&node, &path, &query, order)?)
+            }
+            (Some(when), false) => api::Listing::Past(tree_at(&node, &name, when)?.list(&node, &path, &query, order)?),
             (Some(_), true) => return Err(Error::new(Kind::Usage, "deleted excludes at")),
         })
     })
@@ -138,6 +146,8 @@ struct StoreQuery {
     mode: Option<u32>,
     /// For one of many files: answer before the change is in a block. `/v1/sync` makes all of them final.
     pending: bool,
+    /// When the file was last changed, in milliseconds since 1970. The default is now.
+    modified: Option<i64>,
 }
 
 async fn store(
@@ -161,10 +171,9 @@ async fn store(
     };
     let mode = query.mode.map(|mode| mode & 0o777);
     answer(move || {
-        let put = || match query.pending {
-            true => node.put_pending(&conditions(&headers), &name, &path, mode, &mut upload),
-            false => node.put_if(&conditions(&headers), &name, &path, mode, &mut upload),
-        };
+        let mtime_ns = query.modified.map(|milliseconds| milliseconds.saturating_mul(1_000_000));
+        let options = PutOptions { mode, mtime_ns, stays_pending: query.pending };
+        let put = || node.store(&conditions(&headers), &name, &path, options, &mut upload);
         let stored =
             noted(&node, (&name, &headers, query.pending), put, |stored| vec![(path.clone(), stored.txid.clone())]);
         let warning = || Versions::of(&node).warning(&name, &path);

@@ -76,7 +76,10 @@ fn checked() -> About {
 }
 
 fn found() -> About {
-    about("Find files by name, content hash or transaction").query::<SearchQuery>().lines::<api::Match>()
+    about("Find files by name, content hash or transaction")
+        .query::<SearchQuery>()
+        .query::<LooseQuery>()
+        .lines::<api::Match>()
 }
 
 /// The bucket and path of `/v1/buckets/BUCKET/WHAT[/PATH]`; none for `/v1/WHAT`. `expect` refuses the bucket.
@@ -207,9 +210,20 @@ async fn integrity(State(node): State<Arc<Node>>, QueryParams(query): QueryParam
     })
 }
 
-async fn search(State(node): State<Arc<Node>>, QueryParams(query): QueryParams<SearchQuery>) -> Response {
-    match node.check_search(&query) {
-        Ok(()) => lines::lines(move |lines| node.search(&query, lines)),
+#[derive(Debug, Default, Deserialize, IntoParams)]
+#[serde(default)]
+struct LooseQuery {
+    /// Find all words of the pattern in any case, with or without accents, and also in the names of files that are gone.
+    loose: bool,
+}
+
+async fn search(
+    State(node): State<Arc<Node>>,
+    QueryParams(query): QueryParams<SearchQuery>,
+    QueryParams(LooseQuery { loose }): QueryParams<LooseQuery>,
+) -> Response {
+    match node.check_search_as(&query, loose) {
+        Ok(()) => lines::lines(move |lines| node.search_as(&query, loose, lines)),
         Err(error) => error.into_response(),
     }
 }

@@ -1,6 +1,7 @@
 //! Routes for operators: `/healthz`, `/readyz`, `/metrics`, `/v1/trace`.
 
 use crate::api;
+use crate::features::offsite::Offsite;
 use crate::features::witnesses::Witnesses;
 use crate::http::body::Sent;
 use crate::http::openapi::{Changes, Routes, about};
@@ -37,7 +38,11 @@ async fn readyz(State(node): State<Arc<Node>>) -> Response {
 }
 
 async fn scrape(State(node): State<Arc<Node>>) -> Response {
-    match blocking(move || metrics::text_with(&node, &Witnesses::of(&node).standings_or_problem())).await {
+    let text = move || {
+        let offsite = Offsite::of(&node).status().ok().filter(|status| status.store.is_some());
+        metrics::text_with(&node, &Witnesses::of(&node).standings_or_problem(), offsite.as_ref())
+    };
+    match blocking(text).await {
         Ok(text) => ([(header::CONTENT_TYPE, metrics::MEDIA_TYPE)], text).into_response(),
         Err(error) => error.into_response(),
     }

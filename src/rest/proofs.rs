@@ -3,6 +3,7 @@
 use super::past::tree_at;
 use crate::api;
 use crate::error::{Error, Kind, Result};
+use crate::features::offsite::Offsite;
 use crate::features::shards::Shards;
 use crate::features::witnesses::Witnesses;
 use crate::http::body::{QueryParams, Sent};
@@ -87,7 +88,7 @@ async fn prove(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): Quer
             warnings.extend(Shards::of(&node).anchor_proofs(proof.iter_mut().chain(&mut *state), request.newest)?);
         }
         let confirmed = Witnesses::of(&node).confirm(proof.iter_mut().chain(&mut *state))?;
-        warnings.extend(confirmed.warnings);
+        warnings.extend(confirmed.warnings.into_iter().chain(Offsite::of(&node).secure_proof()));
         let last =
             proof.iter().chain(&*state).find_map(|text| Checkpoint::unchecked(&dated_part(text)?.checkpoint).ok());
         dated.made.log_size = last.map_or(dated.made.log_size, |stated| stated.size);

@@ -1,9 +1,7 @@
 //! Links of a site to its own public address. Generators write them, and in a copy they lead away from it.
 
+use super::links::{self, Link, Purpose};
 use crate::error::{Error, Kind, Result};
-
-/// The tags whose links readers follow or browsers load.
-const TAGS: [&str; 7] = ["a", "img", "script", "link", "source", "iframe", "video"];
 
 /// The public address of a site, without the scheme: `//example.org/` or `//example.org/blog/`.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -29,57 +27,77 @@ impl Base {
 
     /// The address that the site gives itself: the canonical one of its first page, or the shortest one in its `sitemap.xml`.
     pub fn of_site(page: Option<&[u8]>, sitemap: Option<&[u8]>) -> Option<Base> {
-        let page = page.map(String::from_utf8_lossy).unwrap_or_default();
-        let canonical = tags(&page).find(|tag| tag.contains("canonical")).and_then(|tag| links(tag).next());
+        let page = page.unwrap_or_default();
+        let canonical = links::in_page(page).into_iter().find(|link| link.purpose == Purpose::Canonical);
+        let canonical = canonical.map(|link| String::from_utf8_lossy(&page[link.range]).into_owned());
         let sitemap = sitemap.map(String::from_utf8_lossy).unwrap_or_default();
         let places = sitemap.split("<loc>").skip(1).filter_map(|rest| rest.split("</loc>").next());
-        let found = canonical.map(str::to_owned).or_else(|| places.min_by_key(|place| place.len()).map(str::to_owned));
+        let found = canonical.or_else(|| places.min_by_key(|place| place.len()).map(str::to_owned));
         Base::parse(found?.trim()).ok()
     }
 
-    /// Whether links in this file are changed.
+    /// Whether links in this file are changed. In scripts and data, an address may be anything else.
     pub fn is_for(path: &[u8]) -> bool {
-        let name = path.rsplit(|byte| *byte == b'/').next().unwrap_or_default();
-        let ending = name.rsplit(|byte| *byte == b'.').next().unwrap_or_default().to_ascii_lowercase();
-        [&b"html"[..], b"htm", b"css", b"js", b"mjs", b"json", b"webmanifest"].contains(&ending.as_slice())
+        links::finder_for(path).is_some()
     }
 
-    /// The text with links within the site instead of those to the public address.
+    /// A page with links within the site instead of those to the public address.
     pub fn rewritten(&self, text: &[u8]) -> Vec<u8> {
-        let (base, mut new, mut at) = (self.0.as_bytes(), Vec::with_capacity(text.len()), 0);
-        let bare = &base[..base.len() - 1];
-        while let Some(found) = position(&text[at..], bare).map(|found| found + at) {
-            let before = &text[at..found];
-            let scheme =
-                [&b"https:"[..], b"http:"].into_iter().find(|scheme| before.ends_with(scheme)).unwrap_or_default();
-            let start = found - scheme.len();
-            let begins = start == 0 || !text[start - 1].is_ascii_alphanumeric() && !b":/".contains(&text[start - 1]);
-            let after = found + bare.len();
-            // `https://example.org.evil.example` is another address.
-            let ends = text.get(after).is_none_or(|next| !next.is_ascii_alphanumeric() && !b".-_:@%".contains(next));
-            if begins && ends {
-                new.extend_from_slice(&text[at..start]);
-                new.push(b'/');
-                at = if text.get(after) == Some(&b'/') { after + 1 } else { after };
-            } else {
-                new.extend_from_slice(&text[at..after]);
-                at = after;
-            }
+        self.replace(text, links::in_page(text))
+    }
+
+    /// As [`Base::rewritten`], for the file at this path.
+    pub(super) fn rewritten_at(&self, path: &[u8], text: &[u8]) -> Vec<u8> {
+        self.replace(text, links::finder_for(path).map(|find| find(text)).unwrap_or_default())
+    }
+
+    fn replace(&self, text: &[u8], links: Vec<Link>) -> Vec<u8> {
+        let (mut new, mut at) = (Vec::with_capacity(text.len()), 0);
+        for link in links.into_iter().filter(|link| link.purpose != Purpose::Canonical) {
+            let address = &text[link.range.clone()];
+            let Some(rest) = self.below(address).or_else(|| self.below_folder(address)) else { continue };
+            new.extend_from_slice(&text[at..link.range.start]);
+            new.push(b'/');
+            at = link.range.end - rest.len();
         }
-        new.extend_from_slice(&text[at..]);
-        new
+        [&new, &text[at..]].concat()
+    }
+
+    /// What follows the public address in a link. `https://example.org.evil.example` is another address.
+    fn below<'a>(&self, link: &'a [u8]) -> Option<&'a [u8]> {
+        let bare = after(link, "https:").or_else(|| after(link, "http:")).unwrap_or(link);
+        inside(bare, &self.0)
+    }
+
+    /// The same for a link without a host, if the site was built for a subfolder.
+    fn below_folder<'a>(&self, link: &'a [u8]) -> Option<&'a [u8]> {
+        let folder = &self.0[self.0.match_indices('/').nth(2)?.0..];
+        inside(link, folder).filter(|_| folder != "/")
+    }
+
+    /// Whether a link leads to the public address.
+    pub(super) fn has(&self, link: &[u8]) -> bool {
+        self.below(link).is_some()
     }
 
     /// How many links of a page lead to the public address.
     pub fn links_in(&self, page: &[u8]) -> usize {
-        let page = String::from_utf8_lossy(page);
-        let shown = tags(&page).filter(|tag| !tag.contains("canonical") && !tag.contains("alternate"));
-        let leads_there = |link: &str| {
-            let rest = link.trim_start_matches("https:").trim_start_matches("http:");
-            rest.starts_with(&self.0) || rest == self.0.trim_end_matches('/')
-        };
-        shown.flat_map(links).filter(|link| leads_there(link)).count()
+        let is_shown = |link: &Link| matches!(link.purpose, Purpose::Followed | Purpose::Loaded);
+        links::in_page(page).into_iter().filter(|link| is_shown(link) && self.has(&page[link.range.clone()])).count()
     }
+}
+
+fn after<'a>(text: &'a [u8], start: &str) -> Option<&'a [u8]> {
+    let (head, rest) = text.split_at_checked(start.len())?;
+    head.eq_ignore_ascii_case(start.as_bytes()).then_some(rest)
+}
+
+/// What follows the address of a folder in a link.
+fn inside<'a>(link: &'a [u8], folder: &str) -> Option<&'a [u8]> {
+    let rest = after(link, folder.trim_end_matches('/'))?;
+    // Two slashes at the beginning would lead to another host.
+    let slashes = rest.iter().take_while(|byte| b"/\\".contains(byte)).count();
+    rest.first().is_none_or(|next| b"/?#".contains(next)).then(|| &rest[slashes..])
 }
 
 impl std::fmt::Display for Base {
@@ -88,52 +106,44 @@ impl std::fmt::Display for Base {
     }
 }
 
-fn position(text: &[u8], part: &[u8]) -> Option<usize> {
-    text.windows(part.len()).position(|window| window == part)
-}
-
-/// The tags of a page that have links, without their brackets.
-fn tags(page: &str) -> impl Iterator<Item = &str> {
-    let tags = page.split('<').skip(1).filter_map(|rest| rest.split('>').next());
-    tags.filter(|tag| TAGS.contains(&tag.split_whitespace().next().unwrap_or_default().to_ascii_lowercase().as_str()))
-}
-
-/// The links in a tag, with or without quotes.
-fn links(tag: &str) -> impl Iterator<Item = &str> {
-    let values = ["href=", "src="].into_iter().flat_map(|name| tag.split(name).skip(1));
-    values.filter_map(|value| match value.chars().next()? {
-        quote @ ('"' | '\'') => value[1..].split(quote).next(),
-        _ => value.split_whitespace().next(),
-    })
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
     fn links_to_the_public_address_stay_in_the_copy() {
-        fn check(base: &str, text: &str, expect: &str) {
-            let new = Base::parse(base).unwrap().rewritten(text.as_bytes());
-            assert_eq!(String::from_utf8(new).unwrap(), expect, "{base}");
+        fn check(path: &str, text: &str) {
+            let base = Base::parse("https://example.org/").unwrap();
+            let new = base.rewritten_at(path.as_bytes(), text.replace('@', "https://example.org/").as_bytes());
+            assert_eq!(String::from_utf8(new).unwrap(), text.replace('@', "/"));
         }
-        let base = "https://example.org/";
-        check(base, r#"<a href="https://example.org/posts/">"#, r#"<a href="/posts/">"#);
-        check(base, r#"<a href=http://example.org>x"#, r#"<a href=/>x"#);
-        check(base, "url(//example.org/a.png) //example.org", "url(/a.png) /");
-        check(base, "https://example.org.evil.example/", "https://example.org.evil.example/");
+        check("a.html", "<a title='&lt; >'\r\nHREF = \"@posts/?a&amp;b\"><img src=@a.png srcset='@a 1x,@b 2x'>");
+        check("a.html", "<p style=\"background: url( '@a.png' )\"><style>a { b: URL(@c) }</style>");
+        check("a.html", "<meta http-equiv=refresh content='0; url=@new/'><form action=' @find'>");
         check(
-            base,
-            "https://blog.example.org/ https://example.organ/",
-            "https://blog.example.org/ https://example.organ/",
+            "a.css",
+            "a { b: url(\"@a.png\") } /* url(https://example.org/) */ p { content: 'url(https://example.org/)' }",
         );
-        check(base, "https://mirror.example/https://example.org/", "https://mirror.example/https://example.org/");
+        check("a.webmanifest", r#"{"id": "https://example.org/", "start_url": "@", "icons": [{"src":"@a.png"}]}"#);
         check(
-            "https://me.github.io/docs",
-            "'https://me.github.io/docs/a' https://me.github.io/b",
-            "'/a' https://me.github.io/b",
+            "a.html",
+            "<a href='https://example.org.evil.example/'><a href='https://b.example/https://example.org/'>",
         );
+        let below = Base::parse("https://me.github.io/docs").unwrap();
+        let page = b"<a href=//me.github.io/docs><a href=http://me.github.io/docs//b><a href=https://me.github.io/b>";
+        assert_eq!(below.rewritten(page), b"<a href=/><a href=/b><a href=https://me.github.io/b>");
+        assert_eq!(below.rewritten(b"<img src=/docs/a><img src=/docs2/a>"), b"<img src=/a><img src=/docs2/a>");
         assert!(Base::parse("example.org").is_err() && Base::parse("https://").is_err());
+    }
+
+    #[test]
+    fn text_and_data_stay_as_they_are() {
+        let base = Base::parse("https://example.org/").unwrap();
+        let page = "Cite https://example.org/1 <!-- <a href=https://example.org/> --> &lt;a href=https://example.org/&gt;
+            <script>id = '<a href=https://example.org/>'</script><textarea><img src=https://example.org/></textarea>
+            <p data-id=https://example.org/ title='url(https://example.org/)'><link href=https://example.org/ rel=canonical>";
+        assert_eq!(String::from_utf8(base.rewritten(page.as_bytes())).unwrap(), page);
+        assert!(!Base::is_for(b"data.json") && !Base::is_for(b"a.js"));
     }
 
     #[test]

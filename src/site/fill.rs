@@ -12,8 +12,7 @@ use std::fs::File;
 use std::io::Read;
 use std::path::Path;
 
-/// Free space that must be left on the disk after a site is stored.
-const RESERVE: u64 = 16 << 20;
+pub use crate::spool::expect_room;
 
 /// What is in a bucket or a folder of it.
 #[derive(Debug, Default)]
@@ -179,23 +178,4 @@ impl<'a> Filling<'a> {
     pub fn name(&self) -> &BucketName {
         &self.name
     }
-}
-
-/// Fail if the disk of the root folder has no room for this many more bytes, so that nothing is changed by half.
-///
-/// # Errors
-/// [`Kind::NoSpace`].
-pub fn expect_room(root: &Path, bytes: u64) -> Result<()> {
-    let Ok(disk) = rustix::fs::statvfs(root) else { return Ok(()) };
-    let free = disk.f_bavail.saturating_mul(disk.f_frsize);
-    if free >= bytes.saturating_add(RESERVE) {
-        return Ok(());
-    }
-    let text = format!(
-        "the disk of {} has only {} left, and the site needs {} more",
-        root.display(),
-        crate::terminal::size(free),
-        crate::terminal::size(bytes + RESERVE)
-    );
-    Err(Error::new(Kind::NoSpace, text).hint("free some space and try again: nothing was changed"))
 }

@@ -2,13 +2,13 @@
 
 use super::base::Base;
 use super::fill::Listing;
-use super::spool::Spool;
 use super::sums::MOST_FILES;
 use super::{is_added, is_page};
 use crate::api;
 use crate::client::{Client, segment, segments};
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, escape, is_left_out};
+use crate::spool::Spool;
 use sha2::{Digest, Sha256};
 use std::fs::File;
 use std::io::{Cursor, Read};
@@ -122,7 +122,7 @@ pub(crate) fn read_folder(folder: &Path, left_out: &mut Vec<Vec<u8>>) -> Result<
         Error::io(Kind::FileMissing, format!("cannot read {}", path.display()), e).without_hint()
     };
     let top = std::fs::canonicalize(folder).map_err(|e| cannot(folder, &e))?;
-    let (mut files, mut seen) = (Vec::new(), 0);
+    let (mut files, mut folders) = (Vec::new(), 0);
     let mut left: Vec<Left> = vec![(top.clone(), Vec::new(), vec![top.clone()])];
     while let Some((folder, below, above)) = left.pop() {
         for entry in std::fs::read_dir(&folder).map_err(|e| cannot(&folder, &e))? {
@@ -137,10 +137,6 @@ pub(crate) fn read_folder(folder: &Path, left_out: &mut Vec<Vec<u8>>) -> Result<
                 left_out.push(path);
                 continue;
             }
-            seen += 1;
-            if seen > MOST_FILES {
-                return Err(Error::new(Kind::TooLarge, "a site has at most 100,000 files").without_hint());
-            }
             let is_link = entry.file_type().map_err(|e| cannot(&place, &e))?.is_symlink();
             let real = if is_link { linked(&top, &place)? } else { place.clone() };
             let found = std::fs::metadata(&real).map_err(|e| cannot(&place, &e))?;
@@ -149,11 +145,16 @@ pub(crate) fn read_folder(folder: &Path, left_out: &mut Vec<Vec<u8>>) -> Result<
                 if above.iter().any(|folder| folder.as_os_str() == real.as_os_str()) {
                     return Err(odd(&place, "leads to a folder around it"));
                 }
+                folders += 1;
                 left.push((real.clone(), path, [above.as_slice(), &[real]].concat()));
             } else if found.is_file() {
                 files.push(SourceFile { path, place: Place::Disk(real) });
             } else {
                 return Err(odd(&place, "is not a file"));
+            }
+            if files.len().max(folders) > MOST_FILES {
+                let text = "a site has at most 100,000 files, and as many folders";
+                return Err(Error::new(Kind::TooLarge, text).without_hint());
             }
         }
     }
@@ -218,7 +219,7 @@ impl SourceFile {
         let most = if rewrites.is_some() { u64::MAX } else { SMALL };
         self.fill(&mut (&mut again).take(most), &mut text)?;
         if let Some(base) = rewrites {
-            text = base.rewritten(&text);
+            text = base.rewritten_at(&self.path, &text);
         }
         let mut hash = Sha256::new_with_prefix(&text);
         if rewrites.is_some() || (text.len() as u64) < SMALL {

@@ -8,6 +8,8 @@ use wizefs_fs::BucketPath;
 
 /// The most files in a site.
 pub const MOST_FILES: usize = 100_000;
+/// The longest list of files that is followed, in bytes.
+pub(crate) const MOST_SUMS: usize = MOST_FILES * 256;
 
 /// The SHA-256 of each file, by its path.
 pub type Sums = BTreeMap<Vec<u8>, [u8; 32]>;

@@ -253,3 +253,18 @@ fn a_site_behind_https_is_followed_if_this_machine_trusts_its_certificate() {
     follow(&folder.join("cert.pem")).expect(0);
     assert_eq!(reader.run("get index.html blog -").expect(0).stdout, "secure");
 }
+
+#[test]
+fn a_copy_keeps_what_the_site_said_before_and_its_proof() {
+    let sites = Sites::start(TestRoot::new(), "");
+    let url = format!("http://blog.{}/", sites.open.replace("127.0.0.1", "localhost"));
+    sites.root().shell(&format!(
+        "say() {{ echo $1 > site/index.html; wizefs publish ./site blog; }}; mkdir site; reader='wizefs --root reader'
+        say one; $reader follow {url} 2> said; grep \"$(wizefs key 2>&1 > key | grep -o '\\( [0-9a-f]\\{{4\\}}\\)\\{{6\\}}')\" said
+        first=$($reader log blog --json -n 1 | grep -o '\"txid\":\"[0-9a-f]*' | cut -d'\"' -f4)
+        say two; $reader follow {url} --keep; say three; $reader follow
+        $reader restore blog --at $first --to then; grep one then/index.html; (cd then; sha256sum -c SHA256SUMS)
+        wizefs verify then/SHA256SUMS --proof then/SHA256SUMS.proof --policy key
+        test $($reader versions blog/index.html --json | grep -c '\"kept\":true') = 3"
+    ));
+}

@@ -1,5 +1,5 @@
 /* Preloaded into a node: each sync of the ledger and each receipt of bytes from a socket is a step, and makes the file $STEPS one
- * byte shorter. At its last byte the node is killed. */
+ * byte shorter. At its last byte the node is killed. With $FSYNC_IS_STEP, the syncs of other files count too. */
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <pthread.h>
@@ -20,6 +20,11 @@ static void step(void) {
 int fdatasync(int fd) {
 	step();
 	return ((__typeof__(&fdatasync))dlsym(RTLD_NEXT, "fdatasync"))(fd);
+}
+
+int fsync(int fd) {
+	if (getenv("FSYNC_IS_STEP")) step();
+	return ((__typeof__(&fsync))dlsym(RTLD_NEXT, "fsync"))(fd);
 }
 
 ssize_t recv(int fd, void *bytes, size_t most, int flags) {

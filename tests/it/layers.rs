@@ -26,7 +26,7 @@ const OWNERS: [(&str, &[&str]); 8] = [
     ("\"node.conf\"", &["config/file.rs"]),
     ("registry.remove_bucket(", &["node/buckets/removal.rs"]),
     ("lock().remove_bucket(", &[]),
-    ("Client::builder(", &["http/client.rs"]),
+    ("Client::builder(", &["web.rs"]),
     (".consensus()", &["node/cluster", "port/"]),
     // Without a mode, a file of the node can be changed by everybody. `replace_file` takes one.
     ("fs::write(", &["cmd/"]),

@@ -126,6 +126,8 @@ fn schemathesis_finds_no_failure_of_the_server() {
             "/v1/nodes/invite",
             "--exclude-path",
             "/v1/shards",
+            "--exclude-path",
+            "/v1/offsite",
             "--phases",
             "examples,coverage,fuzzing",
         ])

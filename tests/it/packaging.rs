@@ -159,6 +159,7 @@ fn the_package_holds_a_program_that_works() {
     let field = |name: &str| other(&root, Path::new("dpkg-deb"), &["--field", &package, name]).expect(0).stdout;
     assert_eq!(field("Version").trim(), env!("CARGO_PKG_VERSION"));
     assert!(field("Depends").contains("libc6 (>= ") && field("Depends").contains("fuse3"), "{}", field("Depends"));
+    assert!(field("Depends").contains("ca-certificates"));
     let tree = root.outside().join("tree");
     other(&root, Path::new("dpkg-deb"), &["--extract", &package, tree.to_str().unwrap()]).expect(0);
     for file in

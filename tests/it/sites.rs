@@ -421,3 +421,46 @@ fn a_form_replaces_a_site_only_when_all_of_it_is_good() {
     assert_eq!(fs::read_dir(sites.root().path(".site-uploads")).unwrap().count(), 0);
     sha256sum(&sites.root().path("buckets/blog/data")).expect(0);
 }
+
+#[test]
+fn publish_names_what_will_not_work() {
+    let root = TestRoot::new();
+    let page =
+        "<script src=https://cdn.example/a.js></script><img src=/lab/a.png><img src=/a.png><a href=https://b.example/>";
+    let rules = "/a /b\n".repeat(200_000);
+    write(&root.outside().join("odd"), &[("a.html", page), ("a.png", ""), ("_redirects", &rules)]);
+    let warnings = root.run("publish ./odd --listen 127.0.0.1:0 --json").expect(0).json()["warnings"].to_string();
+    for part in ["no index.html", "loads from cdn.example\"", "subfolder: /lab/a.png\"", "more than 1.0 MiB"] {
+        assert!(warnings.contains(part), "{part}: {warnings}");
+    }
+    write(
+        &root.outside().join("good"),
+        &[("index.html", "<img src=/a.png><img src=data:,><iframe src=/b>"), ("a.png", ""), ("b.html", "")],
+    );
+    assert_eq!(root.run("publish ./good --quiet").expect(0).stderr, "");
+    root.shell(
+        "echo '<img src=gone.png>' > good/b.html; wizefs publish ./good 2>&1 | grep 'the site lacks: /gone.png'",
+    );
+    root.shell("truncate -s 1025M good/data; wizefs publish ./good --dry-run 2>&1 | grep 'nobody can follow'");
+}
+
+#[test]
+fn pages_keep_their_encoding_and_a_forced_rule_hides_no_file_from_a_follower() {
+    let root = TestRoot::new();
+    let site = root.outside().join("site");
+    let rules = format!(
+        "{}/old.html /new 301!\n/app/* /app 200",
+        "/some/long/path/that/has/moved /to/another/place\n".repeat(2000)
+    );
+    write(&site, &[("index.html", "µ"), ("old.html", "old"), ("app/index.html", "app"), ("_redirects", &rules)]);
+    fs::write(site.join("latin.html"), b"<meta charset=iso-8859-1>\xb5").unwrap();
+    let sites = Sites::start(root, "");
+    sites.root().run("publish ./site blog").expect(0);
+    let media = |path| field(&sites.get("blog.localhost", path, "").1, "content-type");
+    assert_eq!([media("/"), media("/latin")], ["text/html; charset=utf-8", "text/html"]);
+    assert_eq!(sites.leads("blog.localhost", "/old.html?a=1"), (301, "/new?a=1".into()));
+    assert_eq!(sites.get("blog.localhost", "/app/any/thing?b", "").2, "app");
+    let reader = TestRoot::new();
+    reader.run(&format!("follow http://blog.{}/", sites.open.replace("127.0.0.1", "localhost"))).expect(0);
+    assert_eq!(reader.run("get old.html blog -").expect(0).stdout, "old");
+}

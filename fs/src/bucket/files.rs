@@ -233,6 +233,21 @@ impl LoopbackBucket {
         }
     }
 
+    /// The names in the directory at `path` in no order, each with whether it is a directory. Most disks say that without a look at
+    /// each of them.
+    ///
+    /// # Errors
+    /// As [`LoopbackBucket::list`].
+    pub fn names(&self, path: &BucketPath) -> FsResult<Vec<(std::ffi::OsString, bool)>> {
+        let dir = reopen(&*self.dir_at(path)?, OFlags::RDONLY | OFlags::DIRECTORY)?;
+        let is_shown = |name: &OsStr| name != "." && name != ".." && !self.recorder.staged.has(name);
+        let named = |listed: listing::Listed| {
+            let kind = listed.kind.or_else(|| Some(Stat::of_name(&dir, &listed.name).ok()?.kind));
+            (listed.name, kind == Some(Kind::Directory))
+        };
+        Ok(listing::entries(&dir)?.into_iter().filter(|listed| is_shown(&listed.name)).map(named).collect())
+    }
+
     /// The backing file at `path`, for reading.
     ///
     /// # Errors

@@ -11,17 +11,17 @@ use crate::inode::Inode;
 use crate::intent::Intent;
 use crate::loopback::ACCESS_LIST;
 use crate::owner_access::{changing, granted};
+use crate::packs::Packs;
 use crate::path::BucketPath;
 use crate::recorder::Expected;
 use crate::sparse;
 use crate::stat::{Kind, OWN_XATTRS, Stat};
 use crate::vfs::ReadFs;
-use rustix::fs::{Advice, AtFlags, Gid, Mode, OFlags, Uid, XattrFlags};
+use rustix::fs::{AtFlags, Gid, Mode, OFlags, Uid, XattrFlags};
 use rustix::io::Errno;
 use std::ffi::{OsStr, OsString};
 use std::fs::File;
 use std::io::{self, Read, Write};
-use std::num::NonZeroU64;
 use std::os::unix::ffi::OsStrExt;
 use std::sync::Arc;
 use std::sync::mpsc::sync_channel;
@@ -52,6 +52,8 @@ pub(crate) struct NewFile<'a> {
     pub(crate) mtime_ns: Option<i64>,
     /// Of a file that is restored: the attributes that it gets when it is complete. Its zeros become holes.
     pub(crate) recorded: Option<Attributes>,
+    /// Of a content that comes unchecked from the packs: the BLAKE3 hash that it must have.
+    pub(crate) kept: Option<[u8; 32]>,
     /// What it may replace.
     pub(crate) expected: Expected<'a>,
 }
@@ -95,12 +97,32 @@ impl LoopbackBucket {
         let (dir, name) = path.split_last().ok_or(Errno::ISDIR)?;
         let (dir, made) = self.make_dirs(&dir)?;
         let intents = made.iter().map(|made| made.intent).collect();
-        let new = NewFile { mode, mtime_ns, recorded: None, expected: Expected::Anything };
+        let new = NewFile { mode, mtime_ns, recorded: None, kept: None, expected: Expected::Anything };
         let (inode, reported) = self.put_in(&dir, name, &new, data, intents).inspect_err(|_| self.unmake_dirs(made))?;
         self.notify_kernel(&dir, name);
         let Some(stored) = reported else { return self.settled(&inode) };
         self.recorder.stream.wait(stored.number)?;
         Ok(stored)
+    }
+
+    /// Make a new file from a content in `packs`, which is read only once. It gets its name after it was compared with its hash. This
+    /// does not wait for the ledger, so the caller syncs the bucket later.
+    ///
+    /// # Errors
+    /// Busy if the path is taken; [`FsError::Damaged`]; the error of reading or writing. The path is then unchanged.
+    pub fn unpack(
+        &self,
+        path: &BucketPath,
+        attributes: Attributes,
+        packs: &Arc<Packs>,
+        (size, blake3): (u64, [u8; 32]),
+    ) -> FsResult<()> {
+        let (dir, name) = self.place_for(path)?;
+        let (recorded, kept) = (Some(attributes), Some(blake3));
+        let new = NewFile { mode: Some(0o600), mtime_ns: None, recorded, kept, expected: Expected::Nothing };
+        let (inode, reported) = self.put_in(&dir, name, &new, &mut packs.read_unchecked(size, blake3)?, Vec::new())?;
+        self.notify_kernel(&dir, name);
+        if reported.is_none() { self.settled(&inode).map(drop) } else { Ok(()) }
     }
 
     /// As [`LoopbackBucket::put`], in an open directory. The `intents` end with the put. Returns what was stored, if it has
@@ -137,7 +159,7 @@ impl LoopbackBucket {
         dir: &Arc<Inode>,
         name: &OsStr,
         replaced: Option<(Arc<Inode>, Stat)>,
-        &NewFile { mode, mtime_ns, recorded, .. }: &NewFile<'_>,
+        &NewFile { mode, mtime_ns, recorded, kept, .. }: &NewFile<'_>,
         data: &mut dyn Read,
     ) -> FsResult<(u64, Hashed<Aside>)> {
         let at = (dir.id.0, name.as_bytes().to_vec());
@@ -145,8 +167,8 @@ impl LoopbackBucket {
         let mut write = || -> FsResult<Hashed<Aside>> {
             let flags = OFlags::WRONLY | OFlags::CREATE | OFlags::EXCL | OFlags::CLOEXEC;
             // Writing a file clears its set-id bits.
-            let kept = replaced.as_ref().map(|(_, stat)| stat.mode & 0o777);
-            let wanted = Mode::from_raw_mode(mode.or(kept).unwrap_or(NEW_MODE) & 0o7777);
+            let old_mode = replaced.as_ref().map(|(_, stat)| stat.mode & 0o777);
+            let wanted = Mode::from_raw_mode(mode.or(old_mode).unwrap_or(NEW_MODE) & 0o7777);
             let fd = dir.fd()?;
             let mut file = File::from(changing(&fd, || Ok(rustix::fs::openat(&*fd, name, flags, wanted)?))?);
             if let Some((inode, stat)) = &replaced {
@@ -158,7 +180,12 @@ impl LoopbackBucket {
                 None if self.recorder.outboards.are_sealed() => Holes::AtEnd,
                 None => Holes::Nowhere,
             };
-            let hashed = receive(data, &mut file, self.recorder.outboards.hashing(), holes)?;
+            let outboards = &self.recorder.outboards;
+            let hashing = if kept.is_some() { outboards.hashing_kept() } else { outboards.hashing() };
+            let hashed = receive(data, &mut file, hashing, holes)?;
+            if kept.is_some_and(|blake3| blake3 != hashed.hashes.blake3) {
+                return Err(FsError::Damaged("the kept content is damaged".into()));
+            }
             if let Some(mtime_ns) = mtime_ns {
                 set_modified(&file, mtime_ns)?;
             }
@@ -283,7 +310,7 @@ fn receive(data: &mut dyn Read, file: &mut File, mut hashing: Hashing<Aside>, ho
             file.set_len(size)?;
         }
         if size - on_its_way >= WRITTEN_BACK_BYTES {
-            start_writing_back(file, on_its_way, size);
+            sparse::start_writing_back(file, on_its_way, size);
             on_its_way = size;
         }
         Ok(!is_last)
@@ -313,15 +340,6 @@ fn receive(data: &mut dyn Read, file: &mut File, mut hashing: Hashing<Aside>, ho
         drop(to_hash);
         hasher.join().unwrap_or_else(|_| Err(io::Error::other("hashing ended early"))).map_err(FsError::from)
     })
-}
-
-/// Let the kernel begin to write these bytes to the disk, because they must be there before the transaction is final.
-fn start_writing_back(file: &File, from: u64, to: u64) {
-    let length = NonZeroU64::new(to - from);
-    // In spite of its name, this does not discard pages that are not on the disk yet.
-    if let Err(error) = rustix::fs::fadvise(file, from, length, Advice::DontNeed) {
-        tracing::debug!(%error, "cannot start writing to the disk early");
-    }
 }
 
 /// Fill `room` from `data`. Returns fewer bytes only at the end.

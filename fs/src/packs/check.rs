@@ -2,7 +2,7 @@
 
 use super::index::{Location, PackKey};
 use super::record::{Entry, HEADER_BYTES, Id, Kind, Record, entries, list_id};
-use super::{Packs, State};
+use super::{Packs, STORE_DAMAGED, State};
 use crate::error::{FsError, FsResult};
 use rustix::io::Errno;
 use std::collections::HashMap;
@@ -19,7 +19,7 @@ const GROUP_RECORDS: u32 = 100_000;
 const PAGE_BYTES: usize = 4096;
 
 /// No pack is longer, unless something else has written to it.
-const MAX_PACK_BYTES: u64 = 2 * super::PACK_BYTES;
+pub(super) const MAX_PACK_BYTES: u64 = 2 * super::PACK_BYTES;
 
 /// The result of [`Packs::check`].
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -32,7 +32,7 @@ pub struct Checked {
 }
 
 /// Read from `start` on. What is missing, or what the disk cannot read, becomes zeros.
-fn read_lossy(file: &File, start: u64, length: usize) -> FsResult<Vec<u8>> {
+pub(super) fn read_lossy(file: &File, start: u64, length: usize) -> FsResult<Vec<u8>> {
     let mut bytes = vec![0; length];
     let mut at = 0;
     let mut step = length;
@@ -49,7 +49,7 @@ fn read_lossy(file: &File, start: u64, length: usize) -> FsResult<Vec<u8>> {
 }
 
 /// The records that match their ids, each with its position and its number of content bytes.
-fn intact_records(bytes: &[u8]) -> Vec<(usize, Record<'_>, u64)> {
+pub(super) fn intact_records(bytes: &[u8]) -> Vec<(usize, Record<'_>, u64)> {
     let mut records = Vec::new();
     let mut at = 0;
     while at < bytes.len() {
@@ -62,7 +62,9 @@ fn intact_records(bytes: &[u8]) -> Vec<(usize, Record<'_>, u64)> {
 }
 
 /// A record as it should be, and whether its pack has it so. `None` if its content is lost.
-fn read_record(file: &File, id: &Id, location: &Location) -> FsResult<Option<(Record<'static>, bool)>> {
+type Read = Option<(Record<'static>, bool)>;
+
+fn read_record(file: &File, id: &Id, location: &Location) -> FsResult<Read> {
     let stored = read_lossy(file, location.offset.into(), location.length as usize)?;
     let body =
         if location.kind == Kind::List { &location.list } else { stored.get(HEADER_BYTES..).unwrap_or_default() };
@@ -73,13 +75,27 @@ fn read_record(file: &File, id: &Id, location: &Location) -> FsResult<Option<(Re
 }
 
 impl Packs {
-    /// `None` if the pack is gone.
-    fn open_pack(&self, key: PackKey) -> FsResult<Option<File>> {
-        let Some(name) = self.state.lock().packs.get(&key).map(|pack| pack.name.clone()) else { return Ok(None) };
+    /// `None` if the pack is not on the disk.
+    pub(super) fn open_pack(&self, key: PackKey) -> FsResult<Option<File>> {
+        let Some(name) = self.state.lock().use_pack(key).map(str::to_owned) else { return Ok(None) };
         match File::open(self.folder.join(&name)) {
             Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
             file => file.map(Some).map_err(|error| FsError::os(format!("open the pack {name}"), error)),
         }
+    }
+
+    /// As [`read_record`]. If the record is not intact, the pack of the store takes the place of `file` first. Also returns whether it did.
+    fn read_healed(&self, file: &mut File, id: &Id, location: &Location) -> FsResult<(Read, bool)> {
+        let read = read_record(file, id, location)?;
+        if matches!(read, Some((_, true))) {
+            return Ok((read, false));
+        }
+        match self.bring_back(location.pack, true) {
+            Ok(Some(renewed)) => *file = renewed,
+            Err(error) if error.errno() != STORE_DAMAGED => return Err(error),
+            Ok(None) | Err(_) => return Ok((read, false)),
+        }
+        Ok((read_record(file, id, location)?, true))
     }
 
     /// Index the records of a pack from `start` on that match their ids and are not known. Returns their number.
@@ -202,15 +218,15 @@ impl Packs {
     /// Move the records of these packs that have rows to the active one, and delete them.
     pub(super) fn rewrite(&self, keys: &[PackKey]) -> FsResult<()> {
         self.each_pack(keys, &mut |key, records| {
-            let Some(file) = self.open_pack(key)? else { return Ok(()) };
             let failures = self.state.lock().failed_syncs;
-            for (id, location) in &records {
-                match read_record(&file, id, location)? {
-                    Some((record, _)) => self.move_record(&record, location)?,
-                    None => self.drop_record(id, location)?,
-                }
-            }
             if !records.is_empty() {
+                let Some(mut file) = self.bring_back(key, false)? else { return Ok(()) };
+                for (id, location) in &records {
+                    match self.read_healed(&mut file, id, location)?.0 {
+                        Some((record, _)) => self.move_record(&record, location)?,
+                        None => self.drop_record(id, location)?,
+                    }
+                }
                 self.sync().and_then(|()| self.index.sync())?;
             }
             let mut state = self.state.lock();
@@ -219,12 +235,12 @@ impl Packs {
                 return Err(FsError::os("sync the packs", Errno::IO));
             }
             if let Some(pack) = state.packs.get(&key) {
-                std::fs::remove_file(self.folder.join(&pack.name))?;
+                self.remove_file(&pack.name)?;
             }
             state.remove_pack(key);
             Ok(())
         })?;
-        Ok(if keys.is_empty() { Ok(()) } else { self.sync_folder() }?)
+        Ok(if keys.is_empty() || !self.folder.exists() { Ok(()) } else { self.sync_folder() }?)
     }
 
     /// Compare each record with its id. A damaged one is not kept from then on, unless the index has enough to write it again.
@@ -235,11 +251,11 @@ impl Packs {
     pub fn check(&self, progress: &mut dyn FnMut(&Checked) -> ControlFlow<()>) -> FsResult<Checked> {
         let sweeping = self.sweeping.lock();
         self.has_losses().and_then(|_| self.sync())?;
-        let mut checked = Checked::default();
+        let mut missing = 0;
         self.index.records(|rows| {
             for (id, location) in rows.into_iter().filter_map(|(id, location)| Some((id, location?))) {
                 if self.find(&self.state.lock(), &id)?.is_none() {
-                    checked.damaged += 1;
+                    missing += 1;
                     self.drop_record(&id, &location)?;
                 }
             }
@@ -247,12 +263,23 @@ impl Packs {
         })?;
         drop(sweeping);
         let keys: Vec<PackKey> = self.names()?.into_iter().map(|(key, _)| key).collect();
-        self.each_pack(&keys, &mut |key, records| {
-            let Some(file) = self.open_pack(key)? else { return Ok(()) };
+        let checked = self.check_packs(&keys, progress)?;
+        Ok(Checked { damaged: checked.damaged + missing, ..checked })
+    }
+
+    pub(super) fn check_packs(
+        &self,
+        keys: &[PackKey],
+        progress: &mut dyn FnMut(&Checked) -> ControlFlow<()>,
+    ) -> FsResult<Checked> {
+        let mut checked = Checked::default();
+        self.each_pack(keys, &mut |key, records| {
+            let Some(mut file) = self.open_pack(key)? else { return Ok(()) };
             for (id, location) in records {
                 checked.bytes += u64::from(location.length);
-                let read = read_record(&file, &id, &location)?;
+                let (read, is_renewed) = self.read_healed(&mut file, &id, &location)?;
                 if matches!(read, Some((_, true))) {
+                    checked.damaged += u64::from(is_renewed);
                     continue;
                 }
                 // A sweep would keep a record that is moved, even if it is to be erased.
@@ -269,16 +296,19 @@ impl Packs {
     }
 
     /// Find out why a content differs from its hash, and remove those rows. If all pieces are right, its top list is wrong.
-    pub(super) fn drop_damage(&self, top: Entry) -> FsResult<()> {
+    /// Returns whether the store has healed it instead.
+    pub(super) fn drop_damage(&self, top: Entry) -> FsResult<bool> {
         let mut open = None;
-        let mut is_found = false;
+        let (mut is_found, mut is_healed) = (false, false);
         let is_whole = self.walk(top, &mut |entry, location| {
             if location.kind == Kind::List {
                 return Ok(ControlFlow::Continue(true));
             }
             let read = self.locate(entry, &mut open).and_then(|location| {
-                let (_, file) = open.as_ref().ok_or(Errno::NOENT)?;
-                Ok((read_record(file, &entry.id, &location)?.is_some(), location))
+                let (_, file) = open.as_mut().ok_or(Errno::NOENT)?;
+                let (read, is_renewed) = self.read_healed(file, &entry.id, &location)?;
+                is_healed |= is_renewed;
+                Ok((read.is_some(), location))
             });
             let damaged = match read {
                 Ok((is_right, location)) => Some(location).filter(|_| !is_right),
@@ -291,8 +321,9 @@ impl Packs {
         })?;
         let list = self.find(&self.state.lock(), &top.id)?.filter(|found| found.kind == Kind::List);
         match list {
-            Some(list) if is_whole && !is_found && !self.matches_hash(top)? => self.drop_record(&top.id, &list),
-            _ => Ok(()),
+            Some(list) if is_whole && !is_found && !self.matches_hash(top)? => self.drop_record(&top.id, &list)?,
+            _ => {}
         }
+        Ok(is_healed && !is_found)
     }
 }

@@ -12,7 +12,7 @@ use parking_lot::Mutex;
 use rustix::fs::{MemfdFlags, Mode, OFlags};
 use rustix::io::{Errno, ReadWriteFlags};
 use std::fs::File;
-use std::io::{BufWriter, Write};
+use std::io::{self, BufWriter, Read, Write};
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
@@ -80,6 +80,19 @@ impl Packs {
     /// `ENODATA` if it is not kept; [`FsError::Damaged`]; the error of reading.
     pub fn open_content(self: &Arc<Self>, size: u64, blake3: &[u8; 32]) -> FsResult<Verified> {
         let top = Entry { id: *blake3, size };
+        let is_damage = |error: &FsError| matches!(error.errno(), Errno::IO | Errno::NOENT);
+        match self.open_once(top) {
+            Err(error) if is_damage(&error) => {}
+            opened => return opened,
+        }
+        if !self.drop_damage(top)? {
+            return Err(damaged());
+        }
+        self.open_once(top).map_err(|error| if is_damage(&error) { damaged() } else { error })
+    }
+
+    /// Keep a content from sweeps while it is read.
+    fn pin(self: &Arc<Self>, top: Entry) -> FsResult<Pin> {
         let mut state = self.state.lock();
         let pin = Pin::new(self, &mut state, Pinned { entries: vec![top], is_of_reader: true });
         let is_swept = state.marks.as_ref().is_some_and(|marks| marks.purpose == Purpose::Room);
@@ -87,15 +100,20 @@ impl Packs {
         if is_swept {
             self.mark_all(top)?;
         }
+        Ok(pin)
+    }
+
+    /// Read a content in one pass, for a caller that hashes it anyway and compares the result before it uses a byte.
+    pub(crate) fn read_unchecked(self: &Arc<Self>, size: u64, blake3: [u8; 32]) -> FsResult<impl Read> {
+        let top = Entry { id: blake3, size };
+        Ok(Unchecked { pin: self.pin(top)?, cursor: Cursor::new(top), at: 0 })
+    }
+
+    fn open_once(self: &Arc<Self>, top: Entry) -> FsResult<Verified> {
+        let pin = self.pin(top)?;
         let cursor = Mutex::new(Cursor::new(top));
         let read_at = Box::new(move |bytes: &mut [u8], at| cursor.lock().read_at(pin.packs(), bytes, at));
-        match Verified::part(read_at, size, *blake3, || Cursor::new(top).inner_hashes(self)) {
-            Err(error) if matches!(error.errno(), Errno::IO | Errno::NOENT) => {
-                self.drop_damage(top)?;
-                Err(damaged())
-            }
-            opened => opened,
-        }
+        Verified::part(read_at, top.size, top.id, || Cursor::new(top).inner_hashes(self))
     }
 
     /// Whether the pieces in the lists of a content have its hash. A read may have failed only once.
@@ -106,17 +124,40 @@ impl Packs {
         Ok(hasher.finalize() == top.id)
     }
 
-    /// Find a record, and open its pack unless it is `open` already. A sweep cannot move the record in between.
+    /// Find a record, and open its pack unless it is `open` already. If a sweep moves the record in between, it is found again.
     pub(super) fn locate(&self, entry: &Entry, open: &mut Option<(PackKey, File)>) -> FsResult<Location> {
-        let state = self.state.lock();
-        let location = self.find(&state, &entry.id)?.filter(|found| found.size == entry.size).ok_or_else(not_kept)?;
-        if location.kind != Kind::List && open.as_ref().is_none_or(|(key, _)| *key != location.pack) {
-            let name = &state.packs.get(&location.pack).ok_or_else(not_kept)?.name;
-            let file =
-                File::open(self.folder.join(name)).map_err(|e| FsError::os(format!("open the pack {name}"), e))?;
-            *open = Some((location.pack, file));
+        let mut tried = None;
+        loop {
+            let found = self.find(&self.state.lock(), &entry.id)?;
+            let location = found.filter(|found| found.size == entry.size).ok_or_else(not_kept)?;
+            if location.kind == Kind::List || open.as_ref().is_some_and(|(key, _)| *key == location.pack) {
+                return Ok(location);
+            }
+            if tried.replace(location.pack) == Some(location.pack) {
+                return Err(FsError::os("open a pack", Errno::NOENT));
+            }
+            if let Some(file) = self.bring_back(location.pack, false)? {
+                *open = Some((location.pack, file));
+                return Ok(location);
+            }
         }
-        Ok(location)
+    }
+}
+
+struct Unchecked {
+    pin: Pin,
+    cursor: Cursor,
+    at: u64,
+}
+
+impl Read for Unchecked {
+    fn read(&mut self, bytes: &mut [u8]) -> io::Result<usize> {
+        if self.at == self.cursor.top.size {
+            return Ok(0);
+        }
+        let count = self.cursor.read_some(self.pin.packs(), bytes, self.at).map_err(io::Error::other)?;
+        self.at += count as u64;
+        Ok(count)
     }
 }
 

@@ -4,6 +4,7 @@
 
 use super::index::{Location, PackKey};
 use super::record::{Entry, Kind};
+use super::remote::Place;
 use super::{Packs, State};
 use crate::error::{FsError, FsResult};
 use parking_lot::MutexGuard;
@@ -131,6 +132,12 @@ impl Sweep<'_> {
         self.packs.state.lock().marks.as_ref().map_or(0, |marks| marks.bytes)
     }
 
+    /// The names and sizes of the packs with marks that only the store has, oldest first.
+    pub fn remote_packs(&self) -> Vec<(String, u64)> {
+        let state = self.packs.state.lock();
+        state.remote_packs(|key| state.marks.as_ref().is_some_and(|marks| marks.packs.contains_key(key)))
+    }
+
     /// Remove what has no mark. Packs that are half empty are rewritten, and more of them until all have at most `target` bytes.
     ///
     /// # Errors
@@ -176,6 +183,8 @@ impl Sweep<'_> {
             let pack = &state.packs[key];
             let unused = pack.length.saturating_sub(marked(key));
             let is_small = pack.length < SMALL_PACK.0 && pack.records < SMALL_PACK.1 && state.active != Some(*key);
+            // To join them would cost a request for each.
+            let is_small = is_small && pack.place == Place::Local;
             let is_urgent = marks.purpose == Purpose::Erasure || bytes > target || unused * 2 >= pack.length;
             let is_victim = is_small || unused > 0 && is_urgent;
             bytes -= if is_victim { unused } else { 0 };

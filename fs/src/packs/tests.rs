@@ -374,3 +374,30 @@ fn a_power_cut_at_each_step_of_storing_and_sweeping_loses_no_wanted_content() {
     assert!(*cuts.lock() >= 200, "{}", cuts.lock());
     assert!(disk.open().bytes() < 400_000);
 }
+
+#[test]
+fn an_unpacked_file_gets_its_name_only_with_the_right_content() {
+    let (disk, backing, state) = (Disk::new(), TempDir::new().unwrap(), TempDir::new().unwrap());
+    let options = crate::BucketOptions {
+        backing: backing.path().into(),
+        state: state.path().into(),
+        adopted: false,
+        exclusive: false,
+        read_only: false,
+        durability: crate::Durability::Relaxed,
+    };
+    let (bucket, _) = crate::LoopbackBucket::open(options, Arc::<crate::MemorySink>::default()).unwrap();
+    let (packs, content) = (disk.open(), [random(1, 700_000), vec![0; 300_000]].concat());
+    store(&packs, &content);
+    packs.sync().unwrap();
+    let unpack = |name: &str| {
+        let attributes = crate::Attributes { mode: 0o640, uid: 0, gid: 0, mtime_ns: 7 };
+        bucket.unpack(&crate::BucketPath::new(name).unwrap(), attributes, &packs, (1_000_000, id(&content)))
+    };
+    unpack("whole").unwrap();
+    assert!(unpack("whole").is_err());
+    disk.flip(5000);
+    assert!(matches!(unpack("damaged"), Err(FsError::Damaged(_))));
+    assert_eq!(std::fs::read_dir(backing.path()).unwrap().count(), 1);
+    assert!(std::fs::read(backing.path().join("whole")).unwrap() == content);
+}

@@ -136,7 +136,7 @@ impl Ledger {
     /// # Errors
     /// As [`Ledger::adopt`]. [`LedgerError::Refused`] only if no block was written.
     pub fn adopt_all(&self, blocks: &[MergedBlock]) -> Result<Adopted> {
-        self.adopt_each(blocks.iter().map(|merged| (merged, None)))
+        self.adopt_each(blocks.iter().map(|merged| (merged, None)), MOST_MERGED)
     }
 
     /// As [`Ledger::adopt_all`], also for blocks that need a certificate.
@@ -144,17 +144,25 @@ impl Ledger {
     /// # Errors
     /// As there.
     pub fn adopt_final(&self, blocks: &[FinalBlock]) -> Result<Adopted> {
-        self.adopt_each(blocks.iter().map(|block| (&block.merged, block.certificate.as_ref())))
+        self.adopt_each(blocks.iter().map(|block| (&block.merged, block.certificate.as_ref())), MOST_MERGED)
     }
 
-    fn adopt_each<'a>(&self, blocks: impl Iterator<Item = Offered<'a>> + Send) -> Result<Adopted> {
+    /// As [`Ledger::adopt_final`], for blocks from a backup of this node. One that it has sealed alone may have any size.
+    ///
+    /// # Errors
+    /// As there.
+    pub fn adopt_saved(&self, blocks: &[FinalBlock]) -> Result<Adopted> {
+        self.adopt_each(blocks.iter().map(|block| (&block.merged, block.certificate.as_ref())), usize::MAX)
+    }
+
+    fn adopt_each<'a>(&self, blocks: impl Iterator<Item = Offered<'a>> + Send, most: usize) -> Result<Adopted> {
         let last = self.tip().header.height;
         let blocks = blocks.skip_while(|(merged, _)| merged.block.header.height <= last);
         let mut changes: Option<BTreeMap<BucketId, u64>> = None;
         let adopted = thread::scope(|scope| {
             let (sender, receiver) = sync_channel(AHEAD);
             scope.spawn(move || {
-                blocks.map(|offered| (offered, self.signed(offered.0))).all(|next| sender.send(next).is_ok())
+                blocks.map(|offered| (offered, self.signed(offered.0, most))).all(|next| sender.send(next).is_ok())
             });
             for (offered, signed) in receiver {
                 if let Adopted::Written(own) = self.adopt_with(offered, Some(signed), &[], Reach::Node)? {
@@ -228,7 +236,7 @@ impl Ledger {
                 && checked.applied.taken.iter().map(|waiting| &waiting.bytes).eq(&merged.transactions)
         });
         known.map_or_else(
-            || self.check(header, signed.unwrap_or_else(|| self.signed(merged))),
+            || self.check(header, signed.unwrap_or_else(|| self.signed(merged, MOST_MERGED))),
             |(_, checked)| Ok(checked),
         )
     }
@@ -238,9 +246,9 @@ impl Ledger {
     }
 
     /// Check what needs no state: the signatures of a block and of its transactions.
-    fn signed<'a>(&self, merged: &'a MergedBlock) -> Signed<'a> {
+    fn signed<'a>(&self, merged: &'a MergedBlock, most: usize) -> Signed<'a> {
         let is_too_costly = merged.block.header.is_staked() && cost_of(&merged.transactions) > MAX_BLOCK_COST;
-        if merged.transactions.len() > MOST_MERGED || is_too_costly {
+        if merged.transactions.len() > most || is_too_costly {
             return Err("it has more transactions than a block may have");
         }
         if !merged.block.signature_holds() {

@@ -15,6 +15,9 @@ fn unpurged(index: u64) -> Vec<u8> {
 /// Prefix of the keys of those rows.
 const UNPURGED: &[u8] = b"purge";
 
+/// The private row with the id of the transaction that was erased last.
+const LAST_ERASED: &[u8] = b"last-erased";
+
 /// Called with the row of an entry, its value, and the decoded entry.
 type EntryVisitor<'a> = dyn FnMut(&[u8], &[u8], &Entry) -> ControlFlow<()> + 'a;
 
@@ -53,6 +56,14 @@ impl Ledger {
         self.erase(txid, Ledger::replaced_value)
     }
 
+    /// Bytes that change with each erasure. A backup that was made with others may have an erased transaction.
+    ///
+    /// # Errors
+    /// See [`LedgerError`].
+    pub fn erasure_mark(&self) -> Result<Vec<u8>> {
+        self.local(LAST_ERASED).map(Option::unwrap_or_default)
+    }
+
     /// `erasable` refuses a transaction, or returns its bucket.
     fn erase(&self, txid: &TxId, erasable: Erasable) -> Result<Forgotten> {
         let refuse = |why: &str| Err(LedgerError::Refused(why.into()));
@@ -79,6 +90,7 @@ impl Ledger {
         let mut batch = Batch::default();
         batch.put(Column::Transactions, place.index.to_be_bytes(), encode(&stub));
         batch.put(Column::Meta, unpurged(place.index), encode(&place.bucket));
+        batch.put(Column::Local, LAST_ERASED, txid.0);
         self.hide_entries(&place.bucket, txid, &mut batch)?;
         index_rows(place.index, txid, &transaction, &mut |key, _| {
             // The row that leads from its id to its index stays. The rows that link it to this bucket and path are removed.

@@ -122,8 +122,13 @@ fn show(out: &Terminal, reply: &VersionsReply) -> Result<()> {
     let state = &reply.state;
     out.line(&format!("versions  {}", promise(state)))?;
     if state.mode != VersionsMode::Off {
-        let (bytes, space, replaced) = (size(state.bytes), size(state.space), size(reply.replaced_bytes));
-        out.line(&format!("space     {bytes} of {space}; {replaced} of that for replaced contents"))?;
+        let here = state.bytes.saturating_sub(state.only_offsite);
+        let (bytes, space, replaced) = (size(here), size(state.space), size(reply.replaced_bytes));
+        let more = (state.only_offsite > 0).then(|| format!(", and {} only offsite", size(state.only_offsite)));
+        out.line(&format!(
+            "space     {bytes} of {space}{}; {replaced} of that for replaced contents",
+            more.unwrap_or_default()
+        ))?;
     }
     match (state.complete_since, &reply.complete_since_time) {
         (Some(block), Some(time)) => out.line(&format!("complete  since block {block} ({})", out.time(time)))?,

@@ -1,6 +1,6 @@
 //! The root folder: its folders, permissions and free space; ports, the node, the ledger and the buckets.
 
-use super::{Context, Finding, shard, versions, witnesses};
+use super::{Context, Finding, offsite, shard, versions, witnesses};
 use crate::api::{Checked, Status};
 use crate::client::{Client, segment};
 use crate::cmd::status::last_findings;
@@ -222,11 +222,12 @@ fn unserved(context: &Context) -> Result<Vec<Finding>> {
     })
 }
 
-/// The findings about those who vouch for this history.
+/// The findings about those who vouch for this history, or keep it.
 fn outsiders(client: &Client) -> Vec<Finding> {
     let witnesses = witnesses::check(client).unwrap_or_else(|error| vec![Finding::failed("witness", &error)]);
     let shard = shard::check(client).unwrap_or_else(|error| vec![Finding::failed("shard", &error)]);
-    witnesses.into_iter().chain(shard).collect()
+    let store = offsite::check(client).unwrap_or_else(|error| vec![Finding::failed("offsite", &error)]);
+    witnesses.into_iter().chain(shard).chain(store).collect()
 }
 
 fn node(status: &Status) -> Finding {

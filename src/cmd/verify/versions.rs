@@ -25,11 +25,16 @@ pub(super) fn check(out: &Terminal, client: &Client, bucket: Option<&BucketName>
             _ if out.json => out.document(&checked)?,
             0 if lacking.is_some() => out.line(&format!("{} {}", out.mark(false), damage(&checked)))?,
             0 if out.quiet => {}
+            0 if checked.bytes == 0 && checked.only_offsite > 0 => {}
             0 if checked.bytes == 0 => out.line(&format!("{} {name}: no contents are kept", out.dash()))?,
             0 => {
                 out.line(&format!("{} {name}: {} of kept contents, no damage", out.mark(true), size(checked.bytes)))?
             }
             _ => out.line(&format!("{} {}", out.mark(false), damage(&checked)))?,
+        }
+        if checked.only_offsite > 0 {
+            out.warn(&format!("{name}: {} were not read, because they are only offsite", size(checked.only_offsite)));
+            out.hint("wizefs offsite check --read");
         }
     }
     Ok(worst)

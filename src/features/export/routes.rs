@@ -2,31 +2,26 @@
 
 use super::Export;
 use super::bag::unwritten;
+use crate::acting;
 use crate::api::lines::{self, Lines};
 use crate::api::{self, ExportQuery, PackageFile, PackageLine};
-use crate::error::{Error, Kind, Result};
+use crate::error::Result;
 use crate::http::body::{QueryParams, Sent};
+use crate::http::offers::Offers;
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{answer, blocking, segment, target};
 use crate::name::{BucketName, bucket_path};
 use crate::node::Node;
 use crate::package::sink::{Archive, Sink, check_passphrase};
 use crate::passphrase::Secret;
-use crate::{acting, random};
 use axum::extract;
 use axum::http::{HeaderValue, Uri, header};
-use axum::response::{IntoResponse, Response};
-use parking_lot::Mutex;
+use axum::response::Response;
 use std::io::{self, Write};
 use std::sync::Arc;
-use std::time::{Duration, Instant};
 use wizefs_fs::{Actors, BucketPath};
 
 const ZIP: &str = "application/zip";
-/// How long the address of a download works.
-const LIFETIME: Duration = Duration::from_secs(60);
-/// The most downloads that wait.
-const MAX_OFFERS: usize = 64;
 /// The most bytes that one line announces, unless they come at once.
 const BATCH_BYTES: usize = 64 * 1024;
 
@@ -38,17 +33,10 @@ struct Request {
     passphrase: Option<Secret>,
 }
 
-/// A download that a browser may fetch once, without a token.
-struct Offer {
-    id: blake3::Hash,
-    since: Instant,
-    client: Actors,
-    request: Request,
-}
-
 #[derive(Default)]
 pub(crate) struct State {
-    offers: Mutex<Vec<Offer>>,
+    /// Each with the client that has asked for it.
+    offers: Offers<(Actors, Request)>,
 }
 
 type Shared = extract::State<Arc<Node>>;
@@ -106,18 +94,7 @@ async fn offer(extract::State(node): Shared, sent: Sent) -> Response {
         let request = Request { name: bucket, path: bucket_path(&path.bytes())?, query, passphrase };
         let export = request.export(Arc::clone(&node))?;
         export.read_contents()?;
-        let id = random::text().map_err(|e| Error::io(Kind::Internal, "cannot make an address", &e))?;
-        let mut offers = node.features().export.offers.lock();
-        offers.retain(|offer| offer.since.elapsed() < LIFETIME);
-        if offers.len() >= MAX_OFFERS {
-            return Err(Error::new(Kind::Overloaded, "too many exports wait to be fetched"));
-        }
-        offers.push(Offer {
-            id: blake3::hash(id.as_bytes()),
-            since: Instant::now(),
-            client: Actors::current(),
-            request,
-        });
+        let id = node.features().export.offers.add((Actors::current(), request))?;
         Ok(api::ExportAddress {
             v: api::V,
             url: format!("/v1/downloads/exports/{id}"),
@@ -128,15 +105,9 @@ async fn offer(extract::State(node): Shared, sent: Sent) -> Response {
     .await
 }
 
-async fn download(extract::State(node): Shared, uri: Uri) -> Response {
-    let id = blake3::hash(&segment(&uri, 3));
-    let offer = node.features().export.offers.lock().extract_if(.., |offer| offer.id == id).next();
-    match offer.filter(|offer| offer.since.elapsed() < LIFETIME) {
-        Some(Offer { client, request, .. }) => acting::scope(client, request.reply(node)).await.into_response(),
-        None => Error::new(Kind::NotFound, "this address works once, and only for a minute")
-            .hint("export it again")
-            .into_response(),
-    }
+async fn download(extract::State(node): Shared, uri: Uri) -> Result<Response> {
+    let (client, request) = node.features().export.offers.take(&segment(&uri, 3))?;
+    acting::scope(client, request.reply(node)).await
 }
 
 fn send_lines(export: &Export, lines: &mut Lines) -> Result<()> {

@@ -10,16 +10,36 @@ use crate::node::errors;
 use crate::node::files::existing;
 use crate::proof_check::slice;
 use sha2::{Digest, Sha256};
-use std::io::{Cursor, Read};
+use std::io::{self, Cursor, Read};
 use wizefs_fs::{BucketPath, FoundKind, Pieces, Verified};
 
 /// A slice contains whole groups of this many bytes.
 const GROUP_BYTES: u64 = 16 << 10;
 
-/// What the note says about a file, and the bytes to seal.
-pub(super) type Attachment = (FileNote, Box<dyn Read>);
+/// A file of a new message.
+pub(super) struct Attachment<'a> {
+    pub(super) note: FileNote,
+    pub(super) mtime_ns: i64,
+    /// The bytes to seal.
+    pub(super) content: Box<dyn Read + 'a>,
+}
 
-impl Mail<'_> {
+/// A file that is opened when it is read, because a message may have more files than a process can have open.
+struct Unopened<F> {
+    open: F,
+    reader: Option<Box<dyn Read>>,
+}
+
+impl<F: FnMut() -> Result<Box<dyn Read>>> Read for Unopened<F> {
+    fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
+        match &mut self.reader {
+            Some(reader) => reader.read(out),
+            None => self.reader.insert((self.open)().map_err(io::Error::other)?).read(out),
+        }
+    }
+}
+
+impl<'a> Mail<'a> {
     /// Open these files, and all files below these folders. `with_slices` if the recipient has wizefs.
     /// `left` gets a sentence for each link and special file in a folder.
     pub(super) fn attachments(
@@ -27,7 +47,7 @@ impl Mail<'_> {
         wanted: &[FileAt],
         with_slices: bool,
         left: &mut Vec<String>,
-    ) -> Result<Vec<Attachment>> {
+    ) -> Result<Vec<Attachment<'a>>> {
         let mut all = Vec::new();
         for FileAt { bucket, path, range } in wanted {
             let top = bucket_path(path.as_bytes())?;
@@ -87,7 +107,7 @@ impl Mail<'_> {
         path: &BucketPath,
         mut note: FileNote,
         with_slices: bool,
-    ) -> Result<Attachment> {
+    ) -> Result<Attachment<'a>> {
         let (recorded, content) = self.node.get(name, path)?;
         let (size, is_encrypted) = (recorded.stored.size, self.node.bucket(name)?.keys().is_some());
         if note.range.is_some_and(|[first, last]| first > last || last >= size) {
@@ -110,17 +130,27 @@ impl Mail<'_> {
                 self.node.prove(name, path, false)
             }?;
             if proof.txid != recorded.stored.txid {
-                return Err(Error::new(Kind::Busy, format!("{name}/{path} is being changed")));
+                return Err(changed(name, path));
             }
             (note.proof, note.open) = (proof.proof, proof.open);
             if let Some([first, last]) = note.range {
                 let slice = content.slice(first, last).map_err(errors::fs)?;
-                return Ok((FileNote { slice: Some(slice.len() as u64), ..note }, Box::new(Cursor::new(slice))));
+                let note = FileNote { slice: Some(slice.len() as u64), ..note };
+                return Ok(Attachment { note, mtime_ns: recorded.mtime_ns, content: Box::new(Cursor::new(slice)) });
             }
         }
-        let reader = pieces(&content, note.range).into_reader();
-        Ok((note, Box::new(reader)))
+        let (node, name, path, range) = (self.node, name.clone(), path.clone(), note.range);
+        let open = move || -> Result<Box<dyn Read>> {
+            let (now, content) = node.get(&name, &path)?;
+            let is_same = now.blake3 == recorded.blake3;
+            if is_same { Ok(Box::new(pieces(&content, range).into_reader())) } else { Err(changed(&name, &path)) }
+        };
+        Ok(Attachment { note, mtime_ns: recorded.mtime_ns, content: Box::new(Unopened { open, reader: None }) })
     }
+}
+
+fn changed(name: &BucketName, path: &BucketPath) -> Error {
+    Error::new(Kind::Busy, format!("{name}/{path} is being changed"))
 }
 
 fn pieces(content: &Verified, range: Option<[u64; 2]>) -> Pieces {

@@ -30,7 +30,7 @@ impl Reach {
     fn parse(text: &str) -> Result<Reach> {
         let text = text.trim();
         if sealing::is_recipient(text) {
-            return sealing::recipient(text).map(|_| Reach::Age(text.to_owned()));
+            return sealing::recipient(text).map(|_| Reach::Age(sealing::without_comment(text)));
         }
         let card =
             Some(text).filter(|text| text.len() <= card::MOST_BYTES).and_then(Signed::find).ok_or_else(|| {
@@ -214,7 +214,7 @@ impl Mail<'_> {
     /// The bucket of messages and a person in it.
     pub(super) fn known_person(&self, name: &str) -> Result<(Store<'_>, Person)> {
         if name == PASSPHRASE || sealing::is_recipient(name).then(|| sealing::recipient(name)).transpose()?.is_some() {
-            return Ok((self.made_store(BucketRole::Messages)?, Person::other(name)));
+            return Ok((self.made_store(BucketRole::Messages)?, Person::other(&sealing::without_comment(name))));
         }
         let store = self.message_store()?.ok_or_else(|| unknown(name))?;
         let person = store.person(name)?.ok_or_else(|| unknown(name))?;
@@ -248,6 +248,12 @@ impl Mail<'_> {
         let people = self.store_of(BucketRole::Messages).and_then(|store| store.people().ok()).unwrap_or_default();
         let contacts = people.iter().filter(|person| !person.is_stranger());
         contacts.filter_map(|person| Some((person.name.clone(), person.card()?.key))).collect()
+    }
+
+    /// The names and keys of the contacts whose cards name another log than this one.
+    pub(in crate::features) fn contacts_elsewhere(&self) -> Vec<(String, PublicKey)> {
+        let is_elsewhere = |name: &str| self.log_of_contact(name).is_ok_and(|log| log != self.node.ledger().vkey());
+        self.contact_keys().into_iter().filter(|(name, _)| is_elsewhere(name)).collect()
     }
 
     /// Add a contact, or take a newer card of one. `given` is a card, an age recipient, or the address of a stranger.

@@ -11,6 +11,7 @@ pub(crate) mod sealing;
 pub(crate) mod signed;
 #[cfg(test)]
 mod tests;
+pub(crate) mod zipped;
 
 use crate::error::{Error, Kind, Result};
 

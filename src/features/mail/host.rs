@@ -1,6 +1,7 @@
 //! What everybody may do with a box that this root keeps: post a letter; and with a secret, list, fetch and delete.
 
 use super::Mail;
+use super::parts::Partial;
 use super::store::{Store, time_name};
 use crate::api::{self, BucketRole};
 use crate::error::{Error, Kind, Result};
@@ -47,6 +48,8 @@ pub(super) struct Host {
     stamps: Mutex<(String, BTreeSet<(String, u64)>)>,
     /// The announced sizes of the letters on their way, by box and letter.
     arriving: Mutex<BTreeMap<(String, String), u64>>,
+    /// The letters of which only some parts are there.
+    pub(super) partial: Partial,
     /// No letter ends before this time.
     next_end: AtomicI64,
     /// Changes with each new letter.
@@ -54,7 +57,7 @@ pub(super) struct Host {
 }
 
 /// The room for a letter on its way.
-struct Reserved<'a>(&'a Host, (String, String));
+pub(super) struct Reserved<'a>(&'a Host, (String, String));
 
 impl Drop for Reserved<'_> {
     fn drop(&mut self) {
@@ -109,7 +112,7 @@ impl Mail<'_> {
         if id_of(secret) == id { Ok(self.hosted(id)?.0) } else { Err(missing()) }
     }
 
-    fn reserve(&self, id: &str, posting: &Posting) -> Result<Reserved<'_>> {
+    pub(super) fn reserve(&self, id: &str, posting: &Posting) -> Result<Reserved<'_>> {
         let (store, about) = self.hosted(id)?;
         if !is_hex(&posting.letter, 64) {
             return Err(Error::new(Kind::Usage, "the id of a letter is 64 hex digits"));
@@ -119,6 +122,7 @@ impl Mail<'_> {
         }
         let (key, mut arriving) = ((id.to_owned(), posting.letter.clone()), self.state.host.arriving.lock());
         let mut sizes: Vec<u64> = arriving.iter().filter(|((to, _), _)| to == id).map(|(_, size)| *size).collect();
+        sizes.extend(self.state.host.partial.others(&key));
         if sizes.len() >= ARRIVING || arriving.contains_key(&key) {
             return Err(Error::new(Kind::Overloaded, "too many letters at once"));
         }
@@ -137,7 +141,7 @@ impl Mail<'_> {
         if stamps.0.is_empty() {
             stamps.0 = api::hex(&random()?);
         }
-        Ok(Challenge { challenge: stamps.0.clone() })
+        Ok(Challenge { challenge: stamps.0.clone(), parts: true })
     }
 
     /// Check the stamp of a letter, and use it up. This does not wait for the disk.
@@ -218,6 +222,7 @@ impl Mail<'_> {
     /// Delete the letters whose time is over. Returns when the next one ends.
     pub(super) fn sweep_boxes(&self) -> Result<i64> {
         let next_end = &self.state.host.next_end;
+        self.state.host.partial.drop_stale();
         let Some(store) = self.store_of(BucketRole::Boxes) else { return Ok(i64::MAX) };
         if next_end.load(Ordering::Acquire) <= now() {
             // If this fails, it is tried again in an hour.

@@ -67,7 +67,13 @@ impl Store<'_> {
 
 impl Me<'_> {
     /// Seal a letter into the outbox.
-    pub(super) fn queue(&self, who: &str, card: &Card, note: &Signed<Note>, files: Vec<Box<dyn Read>>) -> Result<()> {
+    pub(super) fn queue(
+        &self,
+        who: &str,
+        card: &Card,
+        note: &Signed<Note>,
+        files: Vec<Box<dyn Read + '_>>,
+    ) -> Result<()> {
         let (recipient, destroyed) = card.recipient_at(now());
         let deadline = note.end().map_or(destroyed, |end| end.min(destroyed));
         let (time, kind) = (time_name(jiff::Timestamp::now()), note.kind.ending());

@@ -81,10 +81,10 @@ async fn route(node: Arc<Node>, request: Request) -> Result<Response> {
         }
         ("POST", "") if !id.is_empty() => {
             let posting = posting?;
-            Mail::of(&node).cancel_stamp(&id, &posting)?;
+            Mail::of(&node).admit_posting(&id, &posting)?;
             let place = UPLOADS.try_acquire().map_err(|_| Error::new(Kind::Overloaded, "too many letters at once"))?;
             let mut body = Upload::of_body(paced(request).into_body());
-            json(&blocking(move || (Mail::of(&node).box_post(&id, &posting, &mut body), place).0).await?)
+            json(&blocking(move || (Mail::of(&node).box_take(&id, &posting, &mut body), place).0).await?)
         }
         ("DELETE", _) if !part.is_empty() => {
             on_worker(move || Mail::of(&node).box_delete(&id, &secret, &letter)).await?.into_response()

@@ -6,11 +6,13 @@ use super::contacts::{PASSPHRASE, Person, Reach};
 use super::conversation::{Filed, SEALED, no_message};
 use super::courier::Errand;
 use super::identity::Me;
-use crate::api::{self, NewMessage};
+use crate::api::{self, NewMessage, PackageFile};
 use crate::error::{Error, Kind, Result};
 use crate::features::mail::format::letter::{self, Joined, NOTE_BYTES, Note, NoteKind};
 use crate::features::mail::format::signed::{Document, Signed};
+use crate::features::mail::format::zipped::Zipped;
 use crate::features::mail::format::{now, sealing};
+use std::io::Read;
 
 fn usage(text: impl Into<String>) -> Error {
     Error::new(Kind::Usage, text).without_hint()
@@ -44,8 +46,14 @@ fn check(person: &Person, new: &NewMessage) -> Result<()> {
 
 impl Me<'_> {
     /// Seal a message, and then store its note. It counts as written when the note is there.
-    fn write(&self, person: &Person, new: &NewMessage, attachments: Vec<Attachment>) -> Result<api::Message> {
-        let (files, contents): (Vec<_>, Vec<_>) = attachments.into_iter().unzip();
+    fn write(&self, person: &Person, new: &NewMessage, attachments: Vec<Attachment<'_>>) -> Result<api::Message> {
+        let member = |Attachment { note, mtime_ns, .. }: &Attachment<'_>| PackageFile {
+            name: note.name.clone(),
+            max_size: note.size,
+            mtime_ns: Some(*mtime_ns),
+        };
+        let members: Vec<_> = attachments.iter().map(member).collect();
+        let (files, contents): (Vec<_>, Vec<_>) = attachments.into_iter().map(|it| (it.note, it.content)).unzip();
         let (text, until) = (new.text.clone(), new.until.clone());
         let by_hand = new.by_hand || person.box_address().is_none();
         let note = Note { text, until, by_hand, files, ..self.note(NoteKind::Message, person.address())? };
@@ -54,20 +62,24 @@ impl Me<'_> {
         if let Some(fault) = filed.note.fault().or(too_long) {
             return Err(usage(format!("the message cannot be sent: {fault}")));
         }
-        let by_hand_to = |recipient, mut content: Joined| {
-            self.store.put_pending(&filed.path(SEALED), &mut sealing::seal(&recipient, &mut content)?)?;
+        let by_hand_to = |recipient, content: &mut dyn Read| {
+            self.store.put_pending(&filed.path(SEALED), &mut sealing::seal(&recipient, content)?)?;
             self.store.commit()
         };
         match (&person.reach, &new.passphrase) {
             (Reach::Card(card), _) if !by_hand => self.queue(&person.name, card, &filed.note, contents)?,
             // It is sealed with the lasting key, because a file on a stick may be opened after a year.
             (Reach::Card(card), _) => {
-                by_hand_to(sealing::recipient(&card.age)?, letter::compose(&filed.note, &self.card, contents))?;
+                by_hand_to(sealing::recipient(&card.age)?, &mut letter::compose(&filed.note, &self.card, contents))?;
+            }
+            (Reach::Age(_), Some(secret)) if members.len() > 1 => {
+                let mut archive = Zipped::new(members.into_iter().zip(contents).collect());
+                by_hand_to(sealing::passphrase_recipient(&secret.0)?, &mut archive)?;
             }
             (Reach::Age(_), Some(secret)) => {
-                by_hand_to(sealing::passphrase_recipient(&secret.0)?, Joined(contents.into()))?
+                by_hand_to(sealing::passphrase_recipient(&secret.0)?, &mut Joined(contents.into()))?
             }
-            (Reach::Age(recipient), None) => by_hand_to(sealing::recipient(recipient)?, Joined(contents.into()))?,
+            (Reach::Age(recipient), None) => by_hand_to(sealing::recipient(recipient)?, &mut Joined(contents.into()))?,
         }
         self.store.write(&filed.path_of(NoteKind::Message), &filed.note.lines)?;
         self.store.mail().mail_changed(&person.name, Some(&filed.note.id));
@@ -87,8 +99,8 @@ impl Me<'_> {
 }
 
 impl Mail<'_> {
-    /// Write a message to a contact, an age recipient, or `passphrase`. The last two get one message for each file, because age
-    /// opens one file at a time.
+    /// Write a message to a contact, an age recipient, or `passphrase`. An age recipient gets one message for each file, because
+    /// age opens one file at a time. A passphrase takes a second for each, so it gets them in one archive.
     ///
     /// # Errors
     /// [`Kind::NotFound`] for the contact; [`Kind::Usage`]; [`Kind::TooLarge`]; as [`Node::get`] for the files.
@@ -97,9 +109,9 @@ impl Mail<'_> {
         check(&person, new)?;
         let mut problems = Vec::new();
         let attachments = self.attachments(&new.files, person.card().is_some(), &mut problems)?;
-        let letters = match person.card() {
-            Some(_) => vec![attachments],
-            None => attachments.into_iter().map(|one| vec![one]).collect(),
+        let letters = match person.card().is_some() || new.passphrase.is_some() {
+            true => vec![attachments],
+            false => attachments.into_iter().map(|one| vec![one]).collect(),
         };
         let _one_at_a_time = self.state.sealing.lock();
         let me = self.me()?;

@@ -7,11 +7,12 @@ use super::Sites;
 use crate::api::url::segments;
 use crate::api::{PUBLIC_TOKENS, SiteNote};
 use crate::error::{Error, Kind, Result};
-use crate::features::sites::redirects::{self, Redirects};
+use crate::features::sites::redirects::Route;
 use crate::features::tokens;
 use crate::http::{blocking, content};
 use crate::name::{BucketName, is_left_out};
 use crate::node::Node;
+use crate::web::AGENT;
 use axum::extract::Request;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
@@ -22,7 +23,7 @@ use std::sync::Arc;
 use wizefs_fs::{BucketPath, FoundKind};
 
 /// What a page may do: load everything from its own site, and nothing from elsewhere.
-const POLICY: &str = "default-src 'self' 'unsafe-inline' 'wasm-unsafe-eval' data: blob:; form-action 'self'; base-uri 'self'; \
+const POLICY: &str = "default-src 'self' 'unsafe-inline' 'unsafe-eval' data: blob:; form-action 'self'; base-uri 'self'; \
     frame-ancestors 'self'";
 
 /// These fields separate sites from each other. A site cannot weaken them.
@@ -38,7 +39,9 @@ const FIELDS: [(HeaderName, &str); 5] = [
 const PRIVATE: [&str; 4] = ["content-disposition", "wizefs-verified", "wizefs-stored", "wizefs-mode"];
 
 /// The field that tells `wizefs follow` why there is no page.
-pub(crate) const DAMAGED: &str = "wizefs-page";
+pub(crate) const WHY: &str = "wizefs-page";
+/// Its value if the host name is not that of a site.
+pub(crate) const NO_SITE: &str = "no-site";
 
 /// The reply to a request for the site of this name; `None` if the host name is not that of a site.
 pub(crate) async fn serve(node: Arc<Node>, site: Option<String>, request: Request) -> Response {
@@ -82,7 +85,7 @@ fn refused(node: &Node, request: &Request) -> Option<(StatusCode, &'static str)>
 async fn page(node: Arc<Node>, site: Option<String>, mut request: Request) -> Response {
     let name = site.and_then(|site| BucketName::new(&site).ok());
     let Some((name, note)) = name.and_then(|name| Sites::of(&node).served_site(&name).map(|note| (name, note))) else {
-        return plain(StatusCode::NOT_FOUND, "There is no site of this name here.");
+        return ([(WHY, NO_SITE)], plain(StatusCode::NOT_FOUND, "There is no site of this name here.")).into_response();
     };
     // RFC 9110, 14.2: ranges are only defined for GET.
     if request.method() == Method::HEAD {
@@ -91,9 +94,15 @@ async fn page(node: Arc<Node>, site: Option<String>, mut request: Request) -> Re
     let found = {
         let (node, name, uri, head) =
             (Arc::clone(&node), name.clone(), request.uri().clone(), request.headers().clone());
-        blocking(move || find(&node, &name, &note, &uri, &head)).await
+        blocking(move || {
+            let page = find(&node, &name, &note, &uri, &head)?;
+            let is_other = matches!(&page, Page::File(path, _) if Sites::of(&node).has_other_encoding(&name, path));
+            Ok((page, is_other))
+        })
+        .await
     };
-    let reply = match found {
+    let has_other_encoding = found.as_ref().is_ok_and(|(_, is_other)| *is_other);
+    let reply = match found.map(|(page, _)| page) {
         Ok(Page::File(path, StatusCode::OK)) => content::reply(node, name, path, request.headers(), false).await,
         Ok(Page::File(path, status)) => {
             let reply = content::reply(node, name, path, &HeaderMap::new(), false).await;
@@ -111,7 +120,16 @@ async fn page(node: Arc<Node>, site: Option<String>, mut request: Request) -> Re
         Ok(Page::Missing) => Ok(plain(StatusCode::NOT_FOUND, "There is no such page.")),
         Err(error) => Err(error),
     };
-    reply.unwrap_or_else(|error| failed(&error))
+    reply.map_or_else(|error| failed(&error), |reply| if has_other_encoding { without_charset(reply) } else { reply })
+}
+
+/// Let the browser find the encoding in the file.
+fn without_charset(mut reply: Response) -> Response {
+    let bare = |media: &HeaderValue| HeaderValue::from_str(media.to_str().ok()?.strip_suffix("; charset=utf-8")?).ok();
+    if let Some(media) = reply.headers().get(header::CONTENT_TYPE).and_then(bare) {
+        reply.headers_mut().insert(header::CONTENT_TYPE, media);
+    }
+    reply
 }
 
 /// Visitors do not learn what the owner must know.
@@ -127,7 +145,7 @@ fn failed(error: &Error) -> Response {
         Kind::Damaged => {
             tracing::warn!("a page of a site is damaged: {error}");
             let mut reply = plain(StatusCode::INTERNAL_SERVER_ERROR, "The page is damaged where it is kept.");
-            reply.headers_mut().insert(DAMAGED, HeaderValue::from_static("damaged"));
+            reply.headers_mut().insert(WHY, HeaderValue::from_static("damaged"));
             reply
         }
         _ => {
@@ -150,7 +168,11 @@ enum Page {
 fn find(node: &Node, name: &BucketName, note: &SiteNote, uri: &Uri, head: &HeaderMap) -> Result<Page> {
     let query = uri.query().map_or(String::new(), |query| format!("?{query}"));
     let asked: Vec<u8> = percent_decode_str(uri.path()).collect();
-    for spelling in spellings(asked) {
+    let route = Sites::of(node).rules(name).lookup(uri.path(), uri.query().unwrap_or_default());
+    // `wizefs follow` needs each file as it is.
+    let is_follower = head.get(header::USER_AGENT).is_some_and(|agent| agent.as_bytes().starts_with(AGENT.as_bytes()));
+    let is_shadowed = route.as_ref().is_some_and(|route| route.is_forced) && !is_follower;
+    for spelling in spellings(asked).into_iter().filter(|_| !is_shadowed) {
         if let Some(page) = own_page(node, name, &spelling, &query)? {
             return Ok(page);
         }
@@ -158,14 +180,16 @@ fn find(node: &Node, name: &BucketName, note: &SiteNote, uri: &Uri, head: &Heade
     if let Some(to) = neighbour(node, note, uri.path(), head) {
         return Ok(Page::Elsewhere(to + &query, StatusCode::FOUND));
     }
-    if let Some((to, status)) = rules(node, name).find(uri.path()) {
+    if let Some(Route { to, status, .. }) = route {
         let status = StatusCode::from_u16(status).unwrap_or(StatusCode::FOUND);
         if status.is_redirection() {
             return Ok(Page::Elsewhere(to, status));
         }
-        let shown: Vec<u8> = percent_decode_str(&to).collect();
-        if let Some(Page::File(path, _)) = own_page(node, name, &shown, "")? {
-            return Ok(Page::File(path, status));
+        let shown: Vec<u8> = percent_decode_str(to.split(['?', '#']).next().unwrap_or_default()).collect();
+        for shown in [shown.clone(), [&shown, &b"/"[..]].concat()] {
+            if let Some(Page::File(path, _)) = own_page(node, name, &shown, "")? {
+                return Ok(Page::File(path, status));
+            }
         }
     }
     Ok(match own_page(node, name, b"/404.html", "")? {
@@ -232,31 +256,5 @@ fn neighbour(node: &Node, note: &SiteNote, path: &str, head: &HeaderMap) -> Opti
     match Sites::of(node).copy_of(&there) {
         Some(copy) => here(&copy),
         None => Some(there + path),
-    }
-}
-
-/// The rules of the site. If the file cannot be read, there are none.
-fn rules(node: &Node, name: &BucketName) -> Redirects {
-    let read = || -> Result<Option<String>> {
-        let path = crate::name::bucket_path(redirects::FILE.as_bytes())?;
-        if node.kind_at(name, &path)? != Some(FoundKind::File) {
-            return Ok(None);
-        }
-        let (recorded, content) = node.get(name, &path)?;
-        if recorded.stored.size > redirects::MOST_BYTES {
-            return Ok(None);
-        }
-        let (mut pieces, mut text) = (content.all(), Vec::new());
-        while let Some(piece) = pieces.next_piece().map_err(crate::node::errors::fs)? {
-            text.extend_from_slice(piece.as_ref());
-        }
-        Ok(Some(crate::text_file::trimmed(&text)))
-    };
-    match read() {
-        Ok(text) => text.map_or_else(Redirects::default, |text| Redirects::parse(&text)),
-        Err(error) => {
-            tracing::warn!(site = %name, "its _redirects cannot be read: {error}");
-            Redirects::default()
-        }
     }
 }

@@ -34,6 +34,18 @@ impl Tokens<'_> {
         Ok(people)
     }
 
+    /// Why a receiver could do nothing with a token, if that is known.
+    pub(super) fn receiver_warning(&self, text: &str) -> Result<Option<String>> {
+        let (address, key) = self.whom(text)?;
+        if self.people()?.iter().any(|person| person.is_here && person.address == address) {
+            return Ok(None);
+        }
+        let found = Mail::of(self.node).contacts_elsewhere().into_iter().find(|(_, known)| Some(*known) == key);
+        Ok(found.map(|(name, _)| {
+            format!("{name} has another chain, so their wizefs cannot see the token or pass it on, and you cannot take it back")
+        }))
+    }
+
     /// The address that a name, a public key or an address means, and its key if that is known.
     pub(super) fn whom(&self, text: &str) -> Result<(AddressHash, Option<PublicKey>)> {
         if let Ok(key) = text.parse::<PublicKey>() {

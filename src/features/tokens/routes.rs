@@ -32,13 +32,18 @@ pub(crate) fn routes() -> Routes {
             "/v1/tokens/{sha256}/give",
             Changes::NoBucket,
             action(TokenAction::Give),
-            changes("Give a token to another owner"),
+            changes("Give a token to another owner").warning("Present if the receiver can do nothing with the token."),
         )
         .post(
             "/v1/tokens/{sha256}/lend",
             Changes::NoBucket,
             action(TokenAction::Lend),
             changes("Lend a token, or end a loan"),
+        )
+        .get(
+            "/v1/token-receivers/{name}",
+            receiver,
+            about("Whether somebody can use a token").reply::<api::TokenReceiver>(),
         )
         .post("/v1/tokens/{sha256}/burn", Changes::NoBucket, action(TokenAction::Burn), changes("End a token"))
         .post("/v1/tokens/{sha256}/prepare", Changes::NoBucket, prepare, preparing.reply::<api::PreparedToken>())
@@ -94,7 +99,18 @@ async fn proof(State(node): State<Arc<Node>>, uri: Uri) -> Response {
 }
 
 async fn change(action: TokenAction, State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response {
-    answer(move || Tokens::of(&node).change_token(&id_in(&uri)?, action, &sent.json_or_default()?)).await
+    answer(move || {
+        let (tokens, request): (_, api::TokenRequest) = (Tokens::of(&node), sent.json_or_default()?);
+        let reply = tokens.change_token(&id_in(&uri)?, action, &request)?;
+        let to = request.to.filter(|_| matches!(action, TokenAction::Give));
+        Ok(api::Warned { reply, warning: to.and_then(|to| tokens.receiver_warning(&to).ok()?) })
+    })
+    .await
+}
+
+async fn receiver(State(node): State<Arc<Node>>, uri: Uri) -> Response {
+    let warning = move || Tokens::of(&node).receiver_warning(&String::from_utf8_lossy(&segment(&uri, 2)));
+    answer(move || Ok(api::TokenReceiver { v: api::V, warning: warning()? })).await
 }
 
 async fn prepare(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response {

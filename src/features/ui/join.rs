@@ -48,7 +48,7 @@ impl Ui<'_> {
         if !self.node.bucket_names().is_empty() {
             return Err(Error::new(Kind::ConfigChange, "this machine has buckets of its own"));
         }
-        peer::expect_no_anchors(self.node.ledger())?;
+        peer::expect_no_anchors(self.node.ledger()).and_then(|()| peer::expect_no_store(self.node.root()))?;
         // The manager would end the other process together with this one.
         if std::env::var_os("NOTIFY_SOCKET").is_some() {
             return Err(Error::new(Kind::Unsupported, "this node was started by a service manager"));

@@ -1,12 +1,14 @@
 //! `/v1` routes that only the interface needs.
 
+use super::archive::ZIP;
 use super::{Ui, assets};
 use crate::api;
 use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{Changes, Routes, about};
-use crate::http::{answer, json};
+use crate::http::{answer, bucket_at, json, segment};
 use crate::node::Node;
 use axum::extract::State;
+use axum::http::Uri;
 use axum::response::{IntoResponse, Response};
 use serde::Deserialize;
 use std::sync::Arc;
@@ -14,7 +16,23 @@ use utoipa::IntoParams;
 
 pub(crate) fn routes() -> Routes {
     let change = about("Change settings, and keep them in node.conf").body::<api::SettingsChange>();
+    let offering =
+        about("Make an address at which files and folders can be fetched once as a zip archive, without a token");
+    let labelling = about("Choose the name under which the interface of this machine shows a bucket");
     assets::routes()
+        .post(
+            "/v1/archives",
+            Changes::NoBucket,
+            offer,
+            offering.body::<api::NewArchive>().reply::<api::DownloadAddress>(),
+        )
+        .get("/v1/downloads/archives/{id}", archive, about("Fetch an archive from such an address").media(ZIP))
+        .put(
+            "/v1/buckets/{bucket}/label",
+            Changes::LocalBucket,
+            label,
+            labelling.body::<api::NewLabel>().reply::<api::NewLabel>(),
+        )
         .get("/v1/samples", samples, about("One value a minute for a day").reply::<api::Samples>())
         .get("/v1/doctor", doctor, about("What wizefs doctor finds").reply::<api::Doctor>())
         .post("/v1/doctor/fix", Changes::NoBucket, fix, about("Repair what is safe to repair").reply::<api::Doctor>())
@@ -35,6 +53,24 @@ pub(crate) fn routes() -> Routes {
                 .body::<api::JoinRequest>()
                 .reply::<api::JoinBegun>(),
         )
+}
+
+async fn offer(State(node): State<Arc<Node>>, sent: Sent) -> Response {
+    let address = |id| api::DownloadAddress { v: api::V, url: format!("/v1/downloads/archives/{id}") };
+    answer(move || Ui::of(&node).offer_archive(sent.json()?).map(address)).await
+}
+
+async fn archive(State(node): State<Arc<Node>>, uri: Uri) -> Response {
+    let selection = Ui::of(&node).state.archives.take(&segment(&uri, 3));
+    selection.map(|selection| selection.reply(node)).into_response()
+}
+
+async fn label(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response {
+    answer(move || {
+        let new: api::NewLabel = sent.json()?;
+        Ui::of(&node).set_label(&bucket_at(&uri, 2)?, &new.label).map(|()| new)
+    })
+    .await
 }
 
 async fn samples(State(node): State<Arc<Node>>) -> Response {

@@ -26,7 +26,7 @@ impl Ui<'_> {
     /// # Errors
     /// The ledger cannot be read.
     pub(crate) fn take_sample(&self) -> Result<bool> {
-        if self.state.0.lock().0.is_some_and(|last| last.elapsed() < INTERVAL) {
+        if self.state.samples.0.lock().0.is_some_and(|last| last.elapsed() < INTERVAL) {
             return Ok(false);
         }
         let (status, (free, _)) = (self.node.status()?, self.node.free_space()?);
@@ -39,7 +39,7 @@ impl Ui<'_> {
             memory: resident_memory(),
             free,
         };
-        let mut day = self.state.0.lock();
+        let mut day = self.state.samples.0.lock();
         day.0 = Some(Instant::now());
         day.1.push_back(sample);
         if day.1.len() > KEPT {
@@ -50,7 +50,7 @@ impl Ui<'_> {
 
     /// The samples of the last day.
     pub(crate) fn samples(&self) -> Samples {
-        Samples { v: api::V, samples: self.state.0.lock().1.iter().cloned().collect() }
+        Samples { v: api::V, samples: self.state.samples.0.lock().1.iter().cloned().collect() }
     }
 }
 

@@ -116,7 +116,7 @@ impl Copies<'_> {
     }
 
     /// Delete the rows that only copies have. The numbers of changes continue from the last one on the chain.
-    fn end_copy(&self, name: &BucketName, bucket: &BucketId) -> Result<()> {
+    pub(super) fn end_copy(&self, name: &BucketName, bucket: &BucketId) -> Result<()> {
         let folder = self.node.registry.lock().state_dir(name);
         mirror::clean_up(&self.node.ledger, bucket, &folder)?;
         self.state.problems.lock().remove(bucket);

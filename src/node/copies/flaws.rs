@@ -28,7 +28,7 @@ impl Copies<'_> {
         Ok((found > 0).then_some(text))
     }
 
-    fn is_unchecked(&self, id: &BucketId) -> Result<bool> {
+    pub(in crate::node) fn is_unchecked(&self, id: &BucketId) -> Result<bool> {
         Ok(self.node.ledger.local(&bucket_key(id, UNCHECKED, &[])).map_err(errors::ledger)?.is_some())
     }
 

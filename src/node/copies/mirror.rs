@@ -71,11 +71,17 @@ impl<'a> Pass<'a> {
 
     /// Try each marked path once. Returns whether none is left.
     pub(super) fn run(&self) -> Result<bool> {
+        self.run_for(&|_| true)
+    }
+
+    /// As [`Pass::run`], for some of the paths.
+    pub(super) fn run_for(&self, is_wanted: &dyn Fn(&TreePath) -> bool) -> Result<bool> {
         let (node, id) = (self.copies.node, &self.bucket.id);
         self.with(|mirror| mirror.replay())?;
         let (mut problems, mut moves) = (Problems::new(), NewMoves::default());
         while !node.is_stopping() {
-            let paths = sink::all_to_do(&node.ledger, id, PATHS, |path| !problems.contains_key(path));
+            let paths =
+                sink::all_to_do(&node.ledger, id, PATHS, |path| !problems.contains_key(path) && is_wanted(path));
             let paths = paths.map_err(errors::ledger)?;
             if paths.is_empty() {
                 self.with(|mirror| mirror.empty_spare())?;

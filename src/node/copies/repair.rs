@@ -33,9 +33,6 @@ fn nowhere(name: &BucketName, path: &BucketPath, why: &Error) -> Error {
 impl Copies<'_> {
     /// Whether this node has only a copy of the bucket.
     pub(crate) fn is_copy(&self, id: &BucketId) -> Result<bool> {
-        if self.node.ledger.nodes().is_none() {
-            return Ok(false);
-        }
         Ok(self.node.ledger.local(&sink::seen_row(id)).map_err(errors::ledger)?.is_some())
     }
 

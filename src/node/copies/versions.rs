@@ -33,6 +33,19 @@ impl Copies<'_> {
         Err(Error::new(Kind::Unreachable, "no machine says which versions it keeps"))
     }
 
+    /// Fail if the home of a bucket cannot be asked now, although it may have been heard a moment ago.
+    pub(in crate::node) fn expect_answer_of_home(&self, bucket: &Bucket) -> Result<()> {
+        let cluster = Cluster::of(self.node);
+        let Some(home) = cluster.others().into_iter().find(|node| node.wallet == bucket.record.owner) else {
+            return Ok(());
+        };
+        let source = Source { links: self.links(), node: home.number, bucket: &bucket.id };
+        match cluster.runtime()?.block_on(source.keeping()) {
+            Err(error) if matches!(error.kind, Kind::Unreachable | Kind::Stopping | Kind::Overloaded) => Err(error),
+            _ => Ok(()),
+        }
+    }
+
     /// Fetch a content that was at a path once. Parts that the file there still has are not sent. The caller compares the result with
     /// its hash.
     pub(in crate::node) fn fetch_replaced(

@@ -2,9 +2,10 @@
 
 use super::existing;
 use super::foreign::{Metadata, compare};
+use super::order::Order;
 use crate::api::{self, EntryState};
 use crate::error::Result;
-use crate::name::BucketName;
+use crate::name::{BucketName, folded};
 use crate::node::buckets::findings::Verdicts;
 use crate::node::copies::Copies;
 use crate::node::{Node, OpenBucket, errors};
@@ -31,7 +32,7 @@ pub struct ListQuery {
 
 impl ListQuery {
     pub(in crate::node) fn wants(&self, name: &OsStr) -> bool {
-        self.name.is_empty() || name.to_string_lossy().to_lowercase().contains(&self.name.to_lowercase())
+        self.name.is_empty() || folded(&name.to_string_lossy()).contains(&folded(&self.name))
     }
 }
 
@@ -49,13 +50,24 @@ impl Node {
     /// # Errors
     /// As there.
     pub fn list_some(&self, name: &BucketName, path: &BucketPath, query: &ListQuery) -> Result<api::Entries> {
+        self.list_ordered(name, path, query, Order::default())
+    }
+
+    /// As [`Node::list_some`], in an order for people.
+    pub(crate) fn list_ordered(
+        &self,
+        name: &BucketName,
+        path: &BucketPath,
+        query: &ListQuery,
+        order: Order,
+    ) -> Result<api::Entries> {
         let bucket = self.bucket(name)?;
         let fs = bucket.fs()?;
         let found = if path.is_root() { None } else { Some(existing(&fs, name, path)?) };
         let part = Part { wants: &|name| query.wants(name), skip: query.skip, most: query.n.unwrap_or(usize::MAX) };
         let (found, total) = match found {
             Some(one) if one.kind != FoundKind::Directory => part.of(vec![one], |one| name_of(one)),
-            _ => fs.list_part(path, &part).map_err(errors::fs)?,
+            _ => order.list(&fs, path, &part).map_err(errors::fs)?,
         };
         // A page of a large folder needs few entries of the ledger.
         let recorded =
@@ -147,7 +159,7 @@ fn present_state(
     }
 }
 
-fn name_of(found: &Found) -> &OsStr {
+pub(super) fn name_of(found: &Found) -> &OsStr {
     found.path.components().last().unwrap_or_default()
 }
 

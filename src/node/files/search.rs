@@ -5,7 +5,7 @@ use crate::api;
 use crate::api::lines::Lines;
 use crate::api::log_line;
 use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
+use crate::name::{BucketName, folded};
 use crate::node::chain::history::Names;
 use crate::node::{Node, errors};
 use globset::{GlobBuilder, GlobMatcher};
@@ -36,6 +36,8 @@ enum Name {
     Glob(GlobMatcher),
     /// Any part of the name.
     Part(Vec<u8>),
+    /// What a person means: all these words, or else this glob, in the folded name.
+    Loose(Vec<String>, Option<GlobMatcher>),
 }
 
 /// What matches.
@@ -61,11 +63,28 @@ impl Pattern {
         Ok(Pattern { name, whole, hash: is_hash.then(|| text.to_ascii_lowercase()) })
     }
 
+    /// No text is refused, because `[` may be a part of a name.
+    fn loose(text: &str) -> Result<Pattern> {
+        let text = folded(text);
+        let strict = Pattern::new(&text).or_else(|_| Pattern::new(""))?;
+        let glob = if let Name::Glob(glob) = strict.name { Some(glob) } else { None };
+        let name = Name::Loose(text.split_whitespace().map(str::to_owned).collect(), glob);
+        Ok(Pattern { name, whole: text.contains('/'), hash: strict.hash })
+    }
+
+    fn of(text: &str, is_loose: bool) -> Result<Pattern> {
+        if is_loose { Pattern::loose(text) } else { Pattern::new(text) }
+    }
+
     fn is_name(&self, path: &[u8]) -> bool {
         let name = if self.whole { path } else { path.rsplit(|b| *b == b'/').next().unwrap_or_default() };
         match &self.name {
             Name::Glob(glob) => glob.is_match(Path::new(OsStr::from_bytes(name))),
             Name::Part(part) => part.is_empty() || name.windows(part.len()).any(|window| window == part),
+            Name::Loose(words, glob) => {
+                let name = folded(&String::from_utf8_lossy(name));
+                words.iter().all(|word| name.contains(word)) || glob.as_ref().is_some_and(|glob| glob.is_match(&name))
+            }
         }
     }
 
@@ -89,7 +108,12 @@ impl Node {
     /// # Errors
     /// [`Kind::Usage`] for a bad pattern, [`Kind::BucketUnknown`].
     pub fn check_search(&self, query: &SearchQuery) -> Result<()> {
-        Pattern::new(&query.pattern)?;
+        self.check_search_as(query, false)
+    }
+
+    /// As [`Node::check_search`], for [`Node::search_as`].
+    pub(crate) fn check_search_as(&self, query: &SearchQuery, is_loose: bool) -> Result<()> {
+        Pattern::of(&query.pattern, is_loose)?;
         if let Some(name) = &query.bucket {
             self.bucket_status(&BucketName::new(name)?)?;
         }
@@ -102,7 +126,12 @@ impl Node {
     /// [`Kind::Usage`] for a bad pattern, [`Kind::BucketUnknown`]; the ledger cannot be read. [`Kind::Passphrase`] after the
     /// matches, if a bucket is locked.
     pub fn search(&self, query: &SearchQuery, lines: &mut Lines) -> Result<()> {
-        let pattern = Pattern::new(&query.pattern)?;
+        self.search_as(query, false, lines)
+    }
+
+    /// As [`Node::search`]. If it `is_loose`, capitals and accents do not count, and names that are gone are found too.
+    pub(crate) fn search_as(&self, query: &SearchQuery, is_loose: bool, lines: &mut Lines) -> Result<()> {
+        let pattern = Pattern::of(&query.pattern, is_loose)?;
         let names = match &query.bucket {
             Some(name) => vec![self.bucket_status(&BucketName::new(name)?)?.origin],
             None => self.bucket_names(),
@@ -116,6 +145,9 @@ impl Node {
             if self.search_bucket(&pattern, (name, &bucket.id), pending, &mut shown, lines)?.is_break() {
                 return Ok(());
             }
+        }
+        for id in scope.iter().filter(|_| is_loose) {
+            self.search_gone(&pattern, id, pending, &mut shown, lines)?;
         }
         if pattern.hash.is_some() {
             let history = match (&query.bucket, scope.first()) {
@@ -211,6 +243,51 @@ impl Node {
         Ok(found)
     }
 
+    /// The names that a bucket no longer has, each with the last change that gave it a content.
+    fn search_gone(
+        &self,
+        pattern: &Pattern,
+        id: &BucketId,
+        pending: bool,
+        shown: &mut HashSet<Hash>,
+        lines: &mut Lines,
+    ) -> Result<()> {
+        let keys = self.open_bucket(id).and_then(|bucket| bucket.keys.clone());
+        if keys.is_none() && self.is_encrypted(id)? {
+            return Ok(());
+        }
+        let (mut names, mut seen, mut done) = (Names::default(), HashSet::new(), Ok(()));
+        let mut gone = |logged: &Logged| -> Result<Option<api::Match>> {
+            let stored = match logged.transaction.as_ref().and_then(|transaction| Some(&transaction.file()?.op)) {
+                Some(FileOp::Put(put) | FileOp::Accept(put)) => &put.path,
+                Some(FileOp::Rename { to, .. }) => to,
+                _ => return Ok(None),
+            };
+            let path = keys.as_ref().map_or_else(|| stored.clone(), |keys| opened(keys, stored));
+            let is_first = pattern.is_name(path.as_bytes()) && seen.insert(path);
+            if !is_first
+                || self.ledger.entry(id, stored).map_err(errors::ledger)?.is_some()
+                || !shown.insert(logged.txid)
+            {
+                return Ok(None);
+            }
+            names.line(self, logged).map(past).map(Some)
+        };
+        let visited =
+            self.ledger.visit_history(&History::Bucket(*id), Order::NewestFirst, None, &mut |logged| match logged
+                .filter(|logged| pending || logged.index.is_some())
+                .map_or(Ok(None), |logged| gone(&logged))
+            {
+                Ok(Some(found)) => lines.line(&found),
+                Ok(None) => lines.are_read(),
+                Err(error) => {
+                    done = Err(error);
+                    ControlFlow::Break(())
+                }
+            });
+        visited.map_err(errors::ledger).and(done)
+    }
+
     /// Files that were put earlier and no longer exist.
     fn search_history(
         &self,
@@ -274,6 +351,21 @@ fn past(line: api::LogLine) -> api::Match {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_loose_pattern_finds_what_a_person_means() {
+        let finds = |pattern: &str, path: &str| Pattern::loose(pattern).unwrap().is_name(path.as_bytes());
+        assert!(
+            finds("invoice", "a/Invoice 12.pdf") && finds("12 INVOICE", "Invoice 12.pdf") && finds("*.PDF", "a.pdf")
+        );
+        assert!(finds("Contract [signed].txt", "Contract [signed].txt") && finds("[sig", "Contract [signed].txt"));
+        assert!(
+            finds("Best\u{e4}tigung", "Besta\u{308}tigung.txt")
+                && finds("strasse", "Straße")
+                && finds("ДОГОВОР", "договоры")
+        );
+        assert!(!finds("invoice 13", "Invoice 12.pdf") && !finds("a", "a/b") && !finds("[x", "x"));
+    }
 
     #[test]
     fn patterns_are_globs_words_or_hashes() {

@@ -279,6 +279,7 @@ impl<'n> AtStart<'n> {
             not_recording,
             witnesses: Vec::new(),
             shard: None,
+            offsite: None,
         })
     }
 
@@ -294,6 +295,7 @@ impl<'n> AtStart<'n> {
             not_recording: self.not_recording(&list.buckets),
             not_imported,
             mounted_elsewhere,
+            labels: std::collections::BTreeMap::new(),
             list,
         })
     }

@@ -5,7 +5,8 @@ use super::{PastFound, PastTree, join, kind_name, mode_of};
 use crate::api::time_of;
 use crate::api::{self, EntryState};
 use crate::error::{Error, Kind, Result};
-use crate::node::{ListQuery, Node, errors};
+use crate::node::files::order::Key;
+use crate::node::{ListQuery, Node, Order, errors};
 use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt;
 use wizefs_fs::BucketPath;
@@ -20,7 +21,13 @@ impl PastTree {
     ///
     /// # Errors
     /// [`Kind::FileMissing`].
-    pub(crate) fn list(&self, node: &Node, path: &BucketPath, query: &ListQuery) -> Result<api::PastEntries> {
+    pub(crate) fn list(
+        &self,
+        node: &Node,
+        path: &BucketPath,
+        query: &ListQuery,
+        order: Order,
+    ) -> Result<api::PastEntries> {
         let top = self.existing(node, path)?;
         let mut page = Page::new(query);
         let Some(folder) = top.entry.directory_id() else {
@@ -28,28 +35,52 @@ impl PastTree {
             return Ok(page.reply(self));
         };
         let mut children = Children::of(node, self, Some(folder));
-        while let Some(Child { name, stored_name, entry }) = children.next()? {
-            page.add(&name, || self.listed(node, &self.found(node, join(&top.stored_path, &stored_name)?, entry)?))?;
+        let mut add = |Child { name, stored_name, entry }| {
+            page.add(&name, || self.listed(node, &self.found(node, join(&top.stored_path, &stored_name)?, entry)?))
+        };
+        // The order of the ledger needs no memory.
+        let mut unsorted = Vec::new();
+        while let Some(child) = children.next()? {
+            match order.sort {
+                Some(_) => unsorted.push((self.key_of(&child, order), child)),
+                None => add(child)?,
+            }
         }
+        order.arrange(&mut unsorted);
+        unsorted.into_iter().try_for_each(|(_, child)| add(child))?;
         Ok(page.reply(self))
+    }
+
+    fn key_of(&self, Child { name, entry, .. }: &Child, order: Order) -> Key {
+        let mtime_ns = entry.leaf().map_or(0, |leaf| leaf.mtime_ns);
+        match order.sort {
+            Some(_) => order.key(OsStr::from_bytes(name), entry.is_directory(), (self.size_of(entry), mtime_ns)),
+            None => (false, 0, name.clone()),
+        }
     }
 
     /// List what was deleted from the folder at `path`, each name with its last entry. The tree is that of now.
     ///
     /// # Errors
     /// [`Kind::FileMissing`], [`Kind::NotAFile`].
-    pub(crate) fn list_deleted(&self, node: &Node, path: &BucketPath, query: &ListQuery) -> Result<api::PastEntries> {
+    pub(crate) fn list_deleted(
+        &self,
+        node: &Node,
+        path: &BucketPath,
+        query: &ListQuery,
+        order: Order,
+    ) -> Result<api::PastEntries> {
         let top = self.existing(node, path)?;
         if !top.entry.is_directory() {
             return Err(Error::new(Kind::NotAFile, format!("{}/{path} is not a folder", self.name)));
         }
         let mut deleted = Vec::new();
         for removed in self.past.removed(&node.ledger, &top.stored_path).map_err(errors::ledger)? {
-            deleted.extend(self.deleted_child(node, removed)?);
+            deleted.extend(self.deleted_child(node, removed)?.map(|found| (self.key_of(&found.0, order), found)));
         }
-        deleted.sort_unstable_by(|(one, _), (other, _)| one.name.cmp(&other.name));
+        order.arrange(&mut deleted);
         let mut page = Page::new(query);
-        for (Child { name, stored_name, entry }, index) in deleted {
+        for (_, (Child { name, stored_name, entry }, index)) in deleted {
             page.add(&name, || {
                 let stored_path = join(&top.stored_path, &stored_name)?;
                 let removal = node.ledger.transaction_at(index).map_err(errors::ledger)?;

@@ -29,7 +29,7 @@ impl Job<'_> {
     }
 
     /// Count all of the history again, because records may have come back. That misses no more versions than before.
-    fn recount(&self) -> Result<()> {
+    pub(super) fn recount(&self) -> Result<()> {
         self.count()?;
         let before = self.repository.tally();
         let reset = Tally { needs_survey: true, gap: None, missed: 0, dropped: 0, ..before };
@@ -69,6 +69,7 @@ impl Versions<'_> {
             r#type: "versions".to_owned(),
             bucket: name.clone(),
             bytes,
+            only_offsite: repository.packs.spread().remote,
             damaged,
             not_kept,
             problem: self.state_of(&repository)?.problem,

@@ -60,7 +60,8 @@ impl Versions<'_> {
         let Some(keeping) = keeping.filter(|_| repository.settings().source == Source::Nobody) else {
             return ledger.write_local(&[(rows::key(id, rows::UNASKED, &[]), None)]).map_err(errors::ledger);
         };
-        let settings = Settings::new(keeping.mode, Source::File);
+        let mode = if keeping.mode == VersionsMode::Off { self.least_mode() } else { keeping.mode };
+        let settings = Settings::new(mode, Source::File);
         let followed = match keeping.mode {
             VersionsMode::On => {
                 job.past()?.end_at_time(ledger, settings.protected_since_us()).map_err(errors::ledger)?
@@ -128,10 +129,18 @@ impl Job<'_> {
             return Ok(false);
         }
         let wanted = Wanted { size: replaced.size, blake3: replaced.blake3 };
-        let stored = Copies::of(self.node).fetch_replaced(&self.bucket, &replaced.path, wanted).and_then(|content| {
+        let copies = Copies::of(self.node);
+        let attempt = || {
+            let content = copies.fetch_replaced(&self.bucket, &replaced.path, wanted)?;
             let limit = self.repository.limit(is_initial);
             self.repository.packs.store(&mut Watched { job: self, content }, limit).map_err(errors::fs)
-        });
+        };
+        let mut stored = attempt();
+        // A version that is given up is never asked for again, so a home that just stops or starts must not be the cause.
+        if stored.as_ref().is_err_and(|error| !matches!(error.kind, Kind::Stopping | Kind::NoSpace)) {
+            copies.expect_answer_of_home(&self.bucket)?;
+            stored = attempt();
+        }
         self.advance(1, 0)?;
         match stored {
             Err(error) if error.kind == Kind::Stopping || self.is_home_away()? => return Err(error),

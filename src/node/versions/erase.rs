@@ -235,7 +235,10 @@ impl Versions<'_> {
             PastMounts::of(self.node).end_all(&id)?;
             job.note_forgotten(&past, &goes)?;
             job.note_erasure()?;
-            job.erase(&mut kept)?;
+            job.erase(&mut kept).map_err(|error| {
+                let message = format!("the erasure has begun, but is not finished: {error}");
+                Error { message, ..error }.hint("wizefs sync tries it again")
+            })?;
         }
         Ok(api::ContentsErased {
             v: api::V,

@@ -66,9 +66,9 @@ impl Job<'_> {
         fill.update.write().and(filled).map(|()| fill.needed)
     }
 
-    /// The bytes by which the packs may still grow.
+    /// The bytes by which the packs may still grow. Those that an offsite store has make room for that.
     pub(super) fn room(&self, is_initial: bool) -> Result<u64> {
-        Ok(self.repository.capacity(is_initial)?.saturating_sub(self.repository.packs.bytes()))
+        Ok(self.repository.capacity(is_initial)?.saturating_sub(self.repository.packs.spread().unsent))
     }
 }
 
@@ -85,7 +85,8 @@ impl Fill<'_> {
                 return self.find_moved();
             }
             // Those that were tried before may be many, so they are not looked at after each block.
-            let is_tried = self.effort == Effort::Background && self.obstacle != Obstacle::None;
+            let is_tried =
+                self.effort == Effort::Background && self.obstacle != Obstacle::None && !self.waits_for_store();
             if is_initial && (self.effort == Effort::Changes || is_tried) {
                 let room = self.job.room(true)?;
                 return if page.iter().any(|row| row.size > room) { self.note_no_room(true) } else { Ok(()) };
@@ -95,6 +96,11 @@ impl Fill<'_> {
                 self.find_moved()?;
             }
         }
+    }
+
+    /// Whether room comes by itself, because an offsite store takes the packs.
+    fn waits_for_store(&self) -> bool {
+        self.job.repository.packs.has_store() && self.obstacle != Obstacle::Unreadable
     }
 
     fn note_no_room(&mut self, is_initial: bool) -> Result<()> {
@@ -120,7 +126,8 @@ impl Fill<'_> {
         if job.is_kept(row.size, &row.blake3)? {
             return self.update.remove(row.index).map(drop);
         }
-        if row.growth > job.room(row.is_initial)? {
+        let needed = if job.repository.packs.has_store() { LEAST_ROOM } else { row.growth };
+        if needed > job.room(row.is_initial)? {
             // Old versions may have lost their protection since.
             let is_due = job.repository.swept_in_vain.lock().is_none_or(|time| time.elapsed() > RETRY);
             if is_due && self.effort == Effort::Periodic || self.effort == Effort::All {
@@ -182,12 +189,13 @@ impl Fill<'_> {
         }
     }
 
-    /// Returns the room that the content needs, if there is less. Half a content would only take the room of others.
+    /// Returns the room that the content needs, if there is less. Half a content would only take the room of others, unless an offsite
+    /// store takes it. The next try then continues.
     fn store_from(&self, content: &Verified, row: &Unkept) -> Result<Option<u64>> {
         let job = self.job;
         let packs = &job.repository.packs;
         let room = job.room(row.is_initial)?;
-        if row.size + row.size / 128 + LEAST_ROOM > room {
+        if row.size + row.size / 128 + LEAST_ROOM > room && !packs.has_store() {
             let most = if row.is_initial { room } else { job.repository.capacity(false)? };
             let growth = packs.growth(&mut Watched { job, content: content.reader() }, most).map_err(errors::fs)?;
             if growth > room {

@@ -70,7 +70,24 @@ pub(super) fn stopped() -> Error {
 
 impl<'a> Job<'a> {
     pub(super) fn begin(versions: Versions<'a>, repository: &'a Repository, watch: Watch<'a>) -> Result<Job<'a>> {
-        let turn = repository.turn();
+        Job::with_turn(versions, repository, watch, repository.turn())
+    }
+
+    /// As [`Job::begin`]. `None` if a long job runs.
+    pub(super) fn begin_if_free(
+        versions: Versions<'a>,
+        repository: &'a Repository,
+        watch: Watch<'a>,
+    ) -> Result<Option<Job<'a>>> {
+        repository.turn_if_free().map(|turn| Job::with_turn(versions, repository, watch, turn)).transpose()
+    }
+
+    fn with_turn(
+        versions: Versions<'a>,
+        repository: &'a Repository,
+        watch: Watch<'a>,
+        turn: MutexGuard<'a, ()>,
+    ) -> Result<Job<'a>> {
         let node = versions.node;
         let bucket = node.ledger.bucket(&repository.id).map_err(errors::ledger)?;
         let bucket = bucket.ok_or_else(|| Error::new(Kind::BucketUnknown, "the ledger does not know this bucket"))?;

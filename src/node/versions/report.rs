@@ -20,20 +20,25 @@ fn reason(repository: &Repository, obstacle: Obstacle) -> String {
     match obstacle {
         Obstacle::None => "they are not stored yet".to_owned(),
         Obstacle::Unreadable => "their files cannot be read, or differ from the ledger".to_owned(),
+        Obstacle::Half | Obstacle::Space if repository.packs.has_store() => {
+            format!("the {space} for versions are full until the offsite store has taken them")
+        }
         Obstacle::Half => format!("the first files of a bucket may fill only half of its {space} for versions"),
         Obstacle::Space => format!("they do not fit into the {space} for versions"),
         Obstacle::Disk => "the disk is too full for versions".to_owned(),
     }
 }
 
+/// How many present contents are not kept, and why.
+pub(super) fn unkept(repository: &Repository, tally: &Tally) -> Option<String> {
+    let (files, why) = (count(tally.unkept, "present file"), reason(repository, tally.obstacle));
+    (tally.unkept > 0).then(|| format!("the contents of {files} are not kept, because {why}"))
+}
+
 /// What is wrong with the versions of a bucket, as one sentence. It lacks `missed` replaced contents.
 fn problem(repository: &Repository, tally: &Tally, missed: u64) -> Option<String> {
     let settings = repository.settings();
-    let mut parts = Vec::new();
-    if settings.mode != VersionsMode::Off && tally.unkept > 0 {
-        let files = count(tally.unkept, "present file");
-        parts.push(format!("the contents of {files} are not kept, because {}", reason(repository, tally.obstacle)));
-    }
+    let mut parts = Vec::from_iter(unkept(repository, tally).filter(|_| settings.mode != VersionsMode::Off));
     if settings.mode == VersionsMode::On && missed > 0 {
         parts.push(format!("it lacks {}", count(missed, "earlier version")));
     }
@@ -86,6 +91,7 @@ impl Versions<'_> {
             days: settings.days,
             space: repository.space(),
             bytes: repository.packs.bytes(),
+            only_offsite: repository.packs.spread().remote,
             complete_since: since.and_then(|logged| logged.block),
             not_kept: if is_on { tally.unkept } else { 0 },
             hold: Holds::of(self.node).get(&repository.id)?,

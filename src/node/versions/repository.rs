@@ -1,5 +1,6 @@
 //! What this machine keeps of one bucket: the folder `ROOT/versions/BUCKET-ID` with its settings and packs, and their rows.
 
+use super::remote;
 use super::rows::{self, Index};
 use super::settings::{Settings, Source};
 use super::tally::Tally;
@@ -11,13 +12,15 @@ use std::collections::{BTreeSet, VecDeque};
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
-use std::time::Instant;
+use std::time::{Duration, Instant};
 use wizefs_fs::packs::Packs;
 use wizefs_fs::{FsError, PIECE_BYTES, Verified};
 use wizefs_ledger::{BucketId, Ledger};
 
 /// This many large contents stay open, because opening reads all of one, and many clients ask for it in parts.
 const OPEN_CONTENTS: usize = 4;
+/// Most jobs are shorter than this.
+const FREE_TIMEOUT: Duration = Duration::from_secs(2);
 /// The default space on a file system that does not say its size.
 const UNKNOWN_DISK_SPACE: u64 = 64 << 30;
 
@@ -46,7 +49,9 @@ pub(super) struct Repository {
 
 impl Repository {
     pub(super) fn open(ledger: &Arc<Ledger>, id: BucketId, folder: PathBuf) -> Result<Repository> {
-        let packs = Packs::open(folder.clone(), Box::new(Index::new(ledger, &id))).map_err(errors::fs)?;
+        let stored = remote::sizes(&remote::stored(ledger, Some(&id))?);
+        let packs =
+            Packs::open_stored(folder.clone(), Box::new(Index::new(ledger, &id)), &stored).map_err(errors::fs)?;
         let tally = rows::get(ledger, &rows::key(&id, rows::TALLY, &[]))?;
         let had_packs = packs.bytes() > 0 || packs.has_losses().map_err(errors::fs)?;
         let repository = Repository {
@@ -136,6 +141,11 @@ impl Repository {
         let turn = self.turn.lock();
         self.waiting.fetch_sub(1, Ordering::AcqRel);
         turn
+    }
+
+    /// As [`Repository::turn`], but nobody gives way, and this waits only a moment.
+    pub(super) fn turn_if_free(&self) -> Option<MutexGuard<'_, ()>> {
+        self.turn.try_lock_for(FREE_TIMEOUT)
     }
 
     pub(super) fn is_awaited(&self) -> bool {

@@ -96,13 +96,19 @@ fn refuse_for_letters(conf: &BucketConf, mode: VersionsMode) -> Result<()> {
 }
 
 impl Versions<'_> {
+    /// The mode of a bucket that keeps no versions. An offsite store gets only what is kept.
+    pub(super) fn least_mode(&self) -> VersionsMode {
+        if crate::offsite::settings::is_set(&self.node.root) { VersionsMode::Present } else { VersionsMode::Off }
+    }
+
     /// Give a new bucket its settings. Without a `mode`, it keeps versions unless it is read-only, a site, or for letters.
+    /// Those keep their present contents if the root has an offsite store.
     ///
     /// # Errors
     /// [`Kind::ConfigSave`].
     pub(in crate::node) fn create(&self, conf: &BucketConf, mode: Option<VersionsMode>) -> Result<()> {
         let is_off = conf.kind()? == BucketKind::Zip || conf.site.is_some() || conf.role.is_some();
-        let default = if is_off { VersionsMode::Off } else { VersionsMode::On };
+        let default = if is_off { self.least_mode() } else { VersionsMode::On };
         let mode = mode.filter(|_| conf.role.is_none()).unwrap_or(default);
         let repository = self.repository(&bucket_id(conf)?)?;
         let _turn = repository.turn();

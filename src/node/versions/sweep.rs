@@ -96,8 +96,11 @@ impl Job<'_> {
     }
 
     /// If the packs are nearly full, or the `needed` bytes do not fit, drop the contents that were replaced longest ago, and the
-    /// pieces of passes that were given up. Returns whether there was a sweep.
+    /// pieces of passes that were given up. Returns whether there was a sweep. With an offsite store, packs only leave the disk.
     pub(super) fn make_room(&self, needed: Needed) -> Result<bool> {
+        if self.repository.packs.has_store() || self.repository.packs.spread().remote > 0 {
+            return self.repository.packs.evict(0).map(|()| false).map_err(errors::fs);
+        }
         let capacity = self.repository.capacity(false)?;
         let bytes = self.repository.packs.bytes();
         let tally = self.repository.tally();

@@ -17,7 +17,8 @@ const LETTER: &str = "Post 2026/Prüfung 100% #1.txt";
 
 pub(super) fn live(office: &Office, way: &dyn Way) {
     let week = Week { office, way };
-    let days = [Week::begin, Week::work, Week::restart, Week::find_damage, Week::prove, Week::restore, Week::undo];
+    let days =
+        [Week::begin, Week::work, Week::restart, Week::find_damage, Week::prove, Week::restore, Week::burn, Week::undo];
     for (number, day) in days.iter().enumerate() {
         eprintln!("day {}", number + 1);
         day(&week);
@@ -270,6 +271,21 @@ impl Week<'_> {
         desk.run_long("integrity").expect(0);
         office.work("echo 'after the restore' >>drafts/table.csv");
         self.store(LETTER, "after the restore");
+    }
+
+    /// The machine burns, and everything comes back from its offsite store.
+    fn burn(&self) {
+        let office = self.office;
+        let desk = office.desk();
+        desk.shell("wizefs offsite add store --recovery rescue; wizefs sync --offsite; wizefs witness -o checkpoint");
+        stop(desk);
+        let adopted = if office.stored(desk) == office.papers() { "papers" } else { "" };
+        desk.shell(&format!("chmod -R u+w root {adopted}; rm -r root {adopted}; wizefs offsite rescue rescue"));
+        stop(desk);
+        self.start(desk);
+        office.expect_all_files();
+        desk.run_long("witness -o checkpoint").expect(0);
+        office.work("echo 'after the rescue' >>drafts/table.csv");
     }
 
     /// A program ruins the folder. The person looks at it as it was, gets old versions back, and undoes it all.

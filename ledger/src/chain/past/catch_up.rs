@@ -29,6 +29,8 @@ pub(in crate::chain) struct Indexes {
     pub(super) search: Search,
     /// Held while a comparison has a snapshot of the store.
     snapshot: Mutex<()>,
+    /// Shared by the exports, which have snapshots too.
+    pub(in crate::chain) exporting: parking_lot::RwLock<()>,
 }
 
 /// What is in memory about the index of one bucket.
@@ -64,6 +66,7 @@ impl Indexes {
     /// Wait until no earlier snapshot is left, because a snapshot keeps removed rows on the disk.
     pub(in crate::chain) fn wait_for_snapshots(&self) {
         drop(self.snapshot.lock());
+        drop(self.exporting.write());
     }
 }
 

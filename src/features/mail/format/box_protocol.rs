@@ -11,6 +11,8 @@ use wizefs_ledger::Hash;
 pub(crate) const PATH: &str = "/.well-known/wizefs/box/";
 /// How long a request for the list waits for a change.
 pub(crate) const WAIT: Duration = Duration::from_secs(30);
+/// The size of a part of a letter that is posted in parts. nginx takes 1 MiB in a request by default.
+pub(crate) const PART_BYTES: u64 = 512 << 10;
 /// The zero bits at the beginning of a stamp's hash.
 const STAMP_BITS: u32 = 20;
 
@@ -71,12 +73,17 @@ pub(crate) struct Posting {
     /// When the box deletes it, in seconds since 1970.
     pub(crate) until: Option<i64>,
     pub(crate) stamp: Option<u64>,
+    /// If the body is only a part of the letter: the position of its first byte.
+    pub(crate) at: Option<u64>,
 }
 
 /// The reply to an announcement: the box has room.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Challenge {
     pub(crate) challenge: String,
+    /// Whether the box takes a letter in parts.
+    #[serde(default)]
+    pub(crate) parts: bool,
 }
 
 /// The reply to a posted letter: the host's ledger has recorded it.

@@ -5,7 +5,7 @@ use super::content::FileNote;
 use super::sealing::{Identities, Sealed, damaged};
 use super::signed::{Document, Signed};
 use super::{invalid, is_hex};
-use crate::error::Result;
+use crate::error::{Error, Kind, Result};
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeSet, VecDeque};
@@ -23,6 +23,7 @@ pub(crate) const NOTE_BYTES: usize = 8 << 20;
 const PADDING: u64 = 4096;
 /// Room for the header of age with one recipient.
 const HEADER_BYTES: u64 = 4096;
+const NO_LETTER: &str = "it is a sealed file, but not a letter of wizefs";
 
 /// What a note says.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -117,9 +118,9 @@ impl Note {
 }
 
 /// Contents, one after the other.
-pub(crate) struct Joined(pub(crate) VecDeque<Box<dyn Read>>);
+pub(crate) struct Joined<'a>(pub(crate) VecDeque<Box<dyn Read + 'a>>);
 
-impl Read for Joined {
+impl Read for Joined<'_> {
     fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
         while let Some(first) = self.0.front_mut() {
             match first.read(out)? {
@@ -132,7 +133,7 @@ impl Read for Joined {
 }
 
 /// The bytes of a letter before they are sealed.
-pub(crate) fn compose(note: &Signed<Note>, card: &Signed<Card>, files: Vec<Box<dyn Read>>) -> Joined {
+pub(crate) fn compose<'a>(note: &Signed<Note>, card: &Signed<Card>, files: Vec<Box<dyn Read + 'a>>) -> Joined<'a> {
     let head = format!("{MAGIC}{}{}", note.lines, card.lines);
     let length = head.len() as u64 + note.carried();
     let mut parts = VecDeque::from(files);
@@ -151,9 +152,10 @@ pub(crate) struct Letter<'a> {
 impl<'a> Letter<'a> {
     /// Open a letter for the wallet with this address.
     pub(crate) fn open(sealed: &'a mut dyn Read, keys: &Identities, address: &str) -> Result<Letter<'a>> {
-        let mut content = BufReader::new(Sealed::read(Box::new(sealed), HEADER_BYTES)?.open(keys)?);
+        let for_many = |error: Error| if error.kind == Kind::Unsupported { invalid(NO_LETTER) } else { error };
+        let mut content = BufReader::new(Sealed::read(Box::new(sealed), HEADER_BYTES).map_err(for_many)?.open(keys)?);
         if lines(&mut content, 1, MAGIC.len())? != MAGIC {
-            return Err(invalid("it is a sealed file, but not a letter of wizefs").hint("wizefs open FILE opens it"));
+            return Err(invalid(NO_LETTER).hint("wizefs open FILE opens it"));
         }
         let note = Signed::<Note>::parse(&lines(&mut content, 2, NOTE_BYTES)?)?;
         let card = Signed::<Card>::parse(&lines(&mut content, 2, card::MOST_BYTES)?)?;

@@ -16,7 +16,7 @@ use std::io::Read;
 use std::os::unix::fs::{MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::mpsc::sync_channel;
-use wizefs_fs::{BucketPath, FoundKind, FsError, sparse};
+use wizefs_fs::{Attributes, BucketPath, FoundKind, sparse};
 
 /// Files that are fetched at once.
 const AT_ONCE: usize = 4;
@@ -99,32 +99,56 @@ impl Mirror<'_> {
                 return Ok(true);
             }
         }
+        if self.unpack_new(item, wanted, room) {
+            return self.claim(item, wanted).map(|()| true);
+        }
         self.unpack(item, wanted, room)?.map_or(Ok(false), |ready| self.place_if_right(item, wanted, ready))
     }
 
-    /// Take a content out of the packs. `None` if they cannot give it.
-    fn unpack(&self, item: &Item, wanted: Wanted, room: &Room<'_>) -> Result<Option<Ready>> {
-        let Ok(content) = Versions::of(self.copies.node).open(&self.bucket.id, wanted.size, &wanted.blake3) else {
-            return Ok(None);
+    /// Make a file from the packs in one pass, if it replaces nothing and has only the attributes of the chain. A rescue has many of
+    /// those. Returns whether that has worked, and leaves it to [`Mirror::unpack`] to find out why not.
+    fn unpack_new(&self, item: &Item, wanted: Wanted, room: &Room<'_>) -> bool {
+        let (Recorded::Leaf(leaf), None, None, true) = (&item.recorded, &item.given, item.old_mode, item.is_trusted)
+        else {
+            return false;
         };
+        let attributes = Attributes { mode: leaf.mode, uid: leaf.uid, gid: leaf.gid, mtime_ns: leaf.mtime_ns };
+        let Ok(packs) = Versions::of(self.copies.node).remote().packs(&self.bucket.id) else { return false };
+        packs.is_kept(wanted.size, &wanted.blake3).unwrap_or(false)
+            && room.take(wanted.size).is_ok_and(|_taken| {
+                self.copy.unpack(&item.at, attributes, &packs, (wanted.size, wanted.blake3)).is_ok()
+            })
+    }
+
+    /// Take a content out of the packs. `None` if they cannot give it, and another machine may.
+    fn unpack(&self, item: &Item, wanted: Wanted, room: &Room<'_>) -> Result<Option<Ready>> {
+        let unpacked = self.read_kept(item, wanted, room);
+        let is_last_hope = || self.copies.sources(self.bucket).is_ok_and(|others| others.is_empty());
+        unpacked
+            .map(Some)
+            .or_else(|error| if error.kind != Kind::NOT_KEPT && is_last_hope() { Err(error) } else { Ok(None) })
+    }
+
+    fn read_kept(&self, item: &Item, wanted: Wanted, room: &Room<'_>) -> Result<Ready> {
+        let content = Versions::of(self.copies.node).open(&self.bucket.id, wanted.size, &wanted.blake3)?;
         if wanted.size < SMALL_BYTES {
             let mut bytes = Vec::new();
-            return Ok(content.reader().read_to_end(&mut bytes).ok().map(|_| Ready::Bytes(bytes)));
+            return content.reader().read_to_end(&mut bytes).map(|_| Ready::Bytes(bytes)).map_err(failed);
         }
-        // A download counts only the parts that are no holes.
-        let Ok(_taken) = room.take(wanted.size) else { return Ok(None) };
         let part = self.part_of(item)?;
-        let write = || -> Result<(), FsError> {
-            let file = File::options().write(true).create(true).truncate(true).mode(PRIVATE).open(&part)?;
-            file.set_len(wanted.size)?;
+        let write = || {
+            let file = File::options().write(true).create(true).truncate(true).mode(PRIVATE).open(&part);
+            let file = file.and_then(|file| file.set_len(wanted.size).map(|()| file)).map_err(failed)?;
             let (mut pieces, mut at) = (content.all(), 0);
-            while let Some(piece) = pieces.next_piece()? {
-                sparse::write_at(&file, &piece, at)?;
+            while let Some(piece) = pieces.next_piece().map_err(errors::fs)? {
+                // Most of a file may be holes, so its size does not say whether it fits.
+                drop(room.take(piece.len() as u64).map_err(|error| room.take(wanted.size).err().unwrap_or(error))?);
+                sparse::write_at(&file, &piece, at).map_err(failed)?;
                 at += piece.len() as u64;
             }
             Ok(())
         };
-        Ok(write().ok().map(|()| Ready::File(part, None)))
+        write().inspect_err(|_| drop(std::fs::remove_file(&part))).map(|()| Ready::File(part, None))
     }
 
     /// Keep the file that is at a path, or make the path a hard link, as it is on the home. Returns whether one of that was possible.

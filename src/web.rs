@@ -1,10 +1,14 @@
-//! The client for web servers that are not nodes of the chain. It uses no proxy, and follows no redirect by itself.
+//! The client for web servers that are not nodes of the chain. It follows no redirect by itself.
 //!
 //! Such a server is not trusted, so each caller limits the time and the size of its replies.
 
 use crate::error::{Error, Kind, Result, plain};
-use reqwest::header::{ACCEPT_ENCODING, HeaderMap, HeaderValue};
-use reqwest::{Client, Method, RequestBuilder, Response, redirect, retry};
+use hyper::Uri;
+use hyper_util::client::proxy::matcher::Matcher;
+use jiff::Timestamp;
+use jiff::fmt::rfc2822::DateTimeParser;
+use reqwest::header::{ACCEPT_ENCODING, HeaderMap, HeaderValue, LOCATION, RETRY_AFTER};
+use reqwest::{Client, ClientBuilder, Method, RequestBuilder, Response, StatusCode, redirect, retry};
 use std::net::{Ipv4Addr, Ipv6Addr};
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,9 +17,15 @@ use tokio_rustls::rustls::crypto::ring;
 use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 use url::Url;
 
+/// How a request of wizefs begins to name its program.
+pub(crate) const AGENT: &str = "wizefs/";
+/// The first pause for a busy server that names none.
+const MIN_PAUSE: Duration = Duration::from_millis(250);
+
 /// The client for one server, with a runtime for callers that block.
 pub(crate) struct WebClient {
     client: Client,
+    is_proxied: bool,
     /// `None` only while the client is dropped.
     runtime: Option<Runtime>,
 }
@@ -30,30 +40,60 @@ impl Drop for WebClient {
 }
 
 impl WebClient {
-    /// Prepare requests to the server of this address.
+    /// Prepare requests that go straight to the server of this address.
     pub(crate) fn new(server: &Url, connect_timeout: Duration) -> Result<WebClient> {
-        let mut builder = Client::builder()
-            .user_agent(concat!("wizefs/", env!("CARGO_PKG_VERSION")))
+        WebClient::build(
+            Client::builder().no_proxy().tls_backend_preconfigured(tls(server, false)?),
+            server,
+            connect_timeout,
+        )
+    }
+
+    /// As [`WebClient::new`], through the proxy that the environment names. A server that leads to HTTPS can be followed.
+    pub(crate) fn proxied(server: &Url, connect_timeout: Duration) -> Result<WebClient> {
+        let builder = Client::builder().tls_backend_preconfigured(tls(server, true)?);
+        if is_loopback(server) {
+            return WebClient::build(builder.no_proxy(), server, connect_timeout);
+        }
+        let resolves = |proxy: Uri| !matches!(proxy.scheme_str(), Some("socks4" | "socks5"));
+        // RFC 7686: no name server may learn such a name.
+        if is_onion(server) && !proxy_for(server).is_some_and(resolves) {
+            let error =
+                Error::new(Kind::Unreachable, format!("{} can only be reached through Tor", server.authority()));
+            return Err(error.hint("name its proxy: ALL_PROXY=socks5h://127.0.0.1:9050"));
+        }
+        let mut web = WebClient::build(builder, server, connect_timeout)?;
+        web.is_proxied = true;
+        Ok(web)
+    }
+
+    fn build(builder: ClientBuilder, server: &Url, connect_timeout: Duration) -> Result<WebClient> {
+        let mut builder = builder
+            .user_agent(format!("{AGENT}{}", env!("CARGO_PKG_VERSION")))
             .default_headers(HeaderMap::from_iter([(ACCEPT_ENCODING, HeaderValue::from_static("identity"))]))
-            .no_proxy()
             .redirect(redirect::Policy::none())
             .retry(retry::never())
             .connect_timeout(connect_timeout)
             // The default ends an upload that stands still for 30 seconds, and callers allow more.
-            .tcp_user_timeout(None)
-            .tls_backend_preconfigured(tls(server)?);
+            .tcp_user_timeout(None);
         if let Some(host) = server.domain().filter(|host| is_this_machine(host)) {
             builder =
                 builder.resolve_to_addrs(host, &[(Ipv4Addr::LOCALHOST, 0).into(), (Ipv6Addr::LOCALHOST, 0).into()]);
         }
         let client = builder.build().map_err(|e| Error::new(Kind::Internal, format!("cannot start: {}", cause(&e))))?;
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-        Ok(WebClient { client, runtime: Some(runtime.map_err(|e| Error::io(Kind::Internal, "cannot start", &e))?) })
+        let runtime = Some(runtime.map_err(|e| Error::io(Kind::Internal, "cannot start", &e))?);
+        Ok(WebClient { client, is_proxied: false, runtime })
     }
 
     /// A request that is sent only once. It closes its connection, so that the next one cannot meet a broken connection.
     pub(crate) fn request(&self, method: Method, url: Url) -> RequestBuilder {
         self.client.request(method, url).header(reqwest::header::CONNECTION, "close")
+    }
+
+    /// A request over a connection that stays open. The caller repeats it if that connection was broken.
+    pub(crate) fn repeatable(&self, method: Method, url: Url) -> RequestBuilder {
+        self.client.request(method, url)
     }
 
     /// Send a GET over a connection that stays open. If the connection breaks before the reply, the request is sent once more.
@@ -62,6 +102,13 @@ impl WebClient {
             Err(error) if !error.is_connect() => self.client.get(url.clone()).send().await,
             reply => reply,
         }
+    }
+
+    /// As [`unreachable`], with the proxy that may be the cause.
+    pub(crate) fn unreachable(&self, server: &Url, error: &reqwest::Error) -> Error {
+        let Some(proxy) = proxy_for(server).filter(|_| self.is_proxied) else { return unreachable(server, error) };
+        let text = format!("cannot reach {} through the proxy {proxy}: {}", server.authority(), cause(error));
+        Error::new(Kind::Unreachable, text).hint("check https_proxy, http_proxy, all_proxy and no_proxy")
     }
 
     /// Wait for requests and replies. They make progress only during this call.
@@ -79,6 +126,42 @@ pub(crate) fn web_url(text: &str) -> Option<Url> {
         .filter(|url| has_host && matches!(url.scheme(), "http" | "https") && !url.authority().contains('@'))
 }
 
+/// The proxy for a server, without its password.
+fn proxy_for(server: &Url) -> Option<Uri> {
+    Some(Matcher::from_env().intercept(&server.as_str().parse().ok()?)?.uri().clone())
+}
+
+fn is_onion(server: &Url) -> bool {
+    server.domain().is_some_and(|host| host.trim_end_matches('.').ends_with(".onion"))
+}
+
+/// Where a redirect leads.
+pub(crate) fn location(reply: &Response) -> Option<Url> {
+    let to = reply.headers().get(LOCATION).filter(|to| !to.is_empty())?;
+    reply.url().join(&String::from_utf8_lossy(to.as_bytes())).ok()
+}
+
+/// Whether a redirect only leads from HTTP to HTTPS on the same host. For an onion name, that might be another proxy.
+pub(crate) fn is_upgrade(from: &Url, to: &Url) -> bool {
+    (from.scheme(), to.scheme()) == ("http", "https")
+        && from.host() == to.host()
+        && !to.authority().contains('@')
+        && (!is_onion(to) || proxy_for(from) == proxy_for(to))
+}
+
+/// How long to wait before the next try, if the server is only busy. It may say so itself (RFC 9110, 10.2.3).
+pub(crate) fn pause_after(reply: &Response, tries: u32) -> Option<Duration> {
+    let is_busy = matches!(reply.status(), StatusCode::TOO_MANY_REQUESTS | StatusCode::SERVICE_UNAVAILABLE);
+    let said = reply.headers().get(RETRY_AFTER).and_then(|value| value.to_str().ok());
+    is_busy.then(|| said.and_then(retry_after).unwrap_or(MIN_PAUSE * (1 << tries.min(6))).max(MIN_PAUSE))
+}
+
+fn retry_after(text: &str) -> Option<Duration> {
+    let until = || DateTimeParser::new().parse_timestamp(text).ok();
+    let left = || until().map(|until| until.duration_since(Timestamp::now()).try_into().unwrap_or_default());
+    text.trim().parse().ok().map(Duration::from_secs).or_else(left)
+}
+
 /// The failure to connect to a server.
 pub(crate) fn unreachable(server: &Url, error: &reqwest::Error) -> Error {
     let text = format!("cannot reach {}: {}", server.authority(), cause(error));
@@ -93,21 +176,31 @@ pub(crate) fn cause(mut error: &(dyn std::error::Error + 'static)) -> String {
     error.downcast_ref().map_or_else(|| error.to_string(), plain)
 }
 
+/// Whether requests to this address stay on this machine.
+pub(crate) fn is_loopback(url: &Url) -> bool {
+    match url.host() {
+        Some(url::Host::Domain(host)) => is_this_machine(host),
+        Some(url::Host::Ipv4(address)) => address.is_loopback(),
+        Some(url::Host::Ipv6(address)) => address.is_loopback(),
+        None => false,
+    }
+}
+
 /// Where a host can be reached. `localhost` and the names below it are this machine, which not every resolver knows.
 fn is_this_machine(host: &str) -> bool {
     let host = host.trim_end_matches('.').to_ascii_lowercase();
     host == "localhost" || host.ends_with(".localhost")
 }
 
-/// TLS with the certificates that this machine trusts. Plain HTTP works without any.
-fn tls(server: &Url) -> Result<ClientConfig> {
+/// TLS with the certificates that this machine trusts. Plain HTTP works without any, but its server may lead to HTTPS.
+fn tls(server: &Url, may_upgrade: bool) -> Result<ClientConfig> {
     let mut roots = RootCertStore::empty();
-    if server.scheme() == "https" {
+    if may_upgrade || server.scheme() == "https" {
         roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
-        if roots.is_empty() {
-            let error = Error::new(Kind::Unreachable, "this machine trusts no certificates");
-            return Err(error.hint("install them: apt install ca-certificates"));
-        }
+    }
+    if roots.is_empty() && server.scheme() == "https" {
+        let error = Error::new(Kind::Unreachable, "this machine trusts no certificates");
+        return Err(error.hint("install them: apt install ca-certificates"));
     }
     let config = ClientConfig::builder_with_provider(Arc::new(ring::default_provider()))
         .with_safe_default_protocol_versions()
@@ -142,6 +235,14 @@ mod tests {
             assert_eq!(web_url(text), None, "{text}");
         }
         assert_eq!(web_url("HTTP://Bücher.test:80/a?b").unwrap().as_str(), "http://xn--bcher-kva.test/a?b");
+    }
+
+    #[test]
+    fn a_busy_server_names_seconds_or_a_date() {
+        assert_eq!(retry_after(" 7"), Some(Duration::from_secs(7)));
+        assert_eq!(retry_after("Sun, 06 Nov 1994 08:49:37 GMT"), Some(Duration::ZERO));
+        assert!(retry_after("Fri, 01 Jan 2100 00:00:00 GMT").unwrap() > Duration::from_secs(1 << 30));
+        assert_eq!(retry_after("soon"), None);
     }
 
     /// A server that hangs up on so many requests, and answers the next one.

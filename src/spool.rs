@@ -7,6 +7,9 @@ use std::os::unix::fs::{FileExt, OpenOptionsExt};
 use std::path::Path;
 use std::sync::Arc;
 
+/// Free space that must be left on the disk after what was fetched is stored.
+const RESERVE: u64 = 16 << 20;
+
 /// Contents, one behind the other.
 pub struct Spool {
     file: Arc<File>,
@@ -79,4 +82,23 @@ impl Read for Spooled {
         self.at += read as u64;
         Ok(read)
     }
+}
+
+/// Fail if the disk of the root folder has no room for this many more bytes, so that nothing is changed by half.
+///
+/// # Errors
+/// [`Kind::NoSpace`].
+pub fn expect_room(root: &Path, bytes: u64) -> Result<()> {
+    let Ok(disk) = rustix::fs::statvfs(root) else { return Ok(()) };
+    let free = disk.f_bavail.saturating_mul(disk.f_frsize);
+    if free >= bytes.saturating_add(RESERVE) {
+        return Ok(());
+    }
+    let text = format!(
+        "the disk of {} has only {} left, and this needs {} more",
+        root.display(),
+        crate::terminal::size(free),
+        crate::terminal::size(bytes + RESERVE)
+    );
+    Err(Error::new(Kind::NoSpace, text).hint("free some space and try again: nothing was changed"))
 }

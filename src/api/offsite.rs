@@ -1,0 +1,161 @@
+//! Types for `offsite`.
+
+use super::ErrorFields;
+use crate::name::BucketName;
+use serde::{Deserialize, Serialize};
+
+/// After this many seconds without an upload, `status`, `doctor` and the interface warn.
+const LATE_SECONDS: u64 = 3600;
+
+/// The warning if the store lacks the block of a proof or a checkpoint.
+pub(crate) const UNSENT_PROOF: &str =
+    "the offsite store lacks the end of this log, so a rescued ledger would seem to contradict this";
+
+/// `wizefs offsite`.
+#[derive(Debug, Clone, Default, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct OffsiteStatus {
+    /// [`super::V`].
+    pub(crate) v: u32,
+    /// The address of the store, or its folder. Null if this root has none.
+    pub(crate) store: Option<String>,
+    /// The store has everything up to this block, except what `lacks` names. Null until the first upload is complete.
+    pub(crate) block: Option<u64>,
+    /// When that was sent.
+    pub(crate) time: Option<String>,
+    /// The bytes of its packs and its ledger.
+    pub(crate) bytes: u64,
+    /// The bytes of the packs that are not on this machine.
+    pub(crate) only_there: u64,
+    /// One sentence for each bucket or file whose content the store does not have.
+    pub(crate) lacks: Vec<String>,
+    /// For how many seconds a final change has waited to be sent; 0 if none waits.
+    pub(crate) lag: u64,
+    /// When the store was last checked.
+    pub(crate) checked: Option<String>,
+    /// Why the last upload has failed, or what the last check has found.
+    pub(crate) problem: Option<ErrorFields>,
+    /// Whether a node runs, which sends the changes by itself.
+    pub(crate) sending: bool,
+    /// Whether the store is a folder on the disk of the root.
+    pub(crate) same_disk: bool,
+}
+
+impl OffsiteStatus {
+    /// What a person must know now, with what to do about it.
+    pub(crate) fn trouble(&self) -> Option<(String, Option<String>)> {
+        if let Some(problem) = &self.problem {
+            return Some((format!("offsite: {}", problem.message), problem.hint.clone()));
+        }
+        let hint =
+            if self.sending { "wizefs sync --offsite shows the progress" } else { "wizefs node starts to send them" };
+        let hours = if self.lag < 2 * LATE_SECONDS {
+            "an hour".to_owned()
+        } else {
+            format!("{} hours", self.lag / LATE_SECONDS)
+        };
+        (self.lag >= LATE_SECONDS)
+            .then(|| (format!("changes have waited {hours} for the offsite store"), Some(hint.to_owned())))
+    }
+}
+
+/// `wizefs offsite add`. With the address of the present store, it changes the rest.
+#[derive(Serialize, Deserialize, utoipa::ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct AddOffsite {
+    /// `https://HOST/BUCKET/PREFIX`, or the full path of a folder.
+    pub(crate) store: String,
+    /// For S3, the text of a key file.
+    pub(crate) key: Option<String>,
+    /// The default is `us-east-1`.
+    pub(crate) region: Option<String>,
+    /// The seconds between two uploads; the default is 60.
+    pub(crate) every: Option<u32>,
+    /// Allow plain HTTP to another machine.
+    #[serde(default)]
+    pub(crate) insecure: bool,
+}
+
+/// The answer to [`AddOffsite`].
+#[derive(Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct OffsiteAdded {
+    /// [`super::V`].
+    pub(crate) v: u32,
+    pub(crate) store: String,
+    /// Whether the root had no store before.
+    pub(crate) new: bool,
+    /// The number of buckets.
+    pub(crate) buckets: u64,
+    /// The bytes of their files.
+    pub(crate) bytes: u64,
+    /// The buckets that kept no contents, and now keep the present ones.
+    pub(crate) present: Vec<BucketName>,
+    /// Whether the store refuses a second write of a name. Otherwise two writers may not notice each other.
+    pub(crate) conditional: bool,
+    /// As in [`OffsiteStatus`].
+    pub(crate) same_disk: bool,
+    /// The text of the recovery file. It opens all files and keys.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub(crate) recovery: String,
+}
+
+/// `wizefs offsite check`.
+#[derive(Debug, Clone, Default, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct OffsiteChecked {
+    /// [`super::V`].
+    pub(crate) v: u32,
+    /// The number of objects that the store should have.
+    pub(crate) objects: u64,
+    /// The bytes that were read.
+    pub(crate) bytes: u64,
+    /// One sentence for each object that was missing or changed.
+    pub(crate) damaged: Vec<String>,
+    /// The packs among them that only the store had. The versions in them are gone.
+    pub(crate) lost: Vec<String>,
+    /// The packs that were lost before, and are back.
+    pub(crate) returned: Vec<String>,
+    /// The objects that no step names. They are deleted, because they may have erased contents.
+    pub(crate) unknown: Vec<String>,
+    /// Why the others are not sent again.
+    pub(crate) problem: Option<ErrorFields>,
+}
+
+/// `wizefs offsite remove`.
+#[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct OffsiteRemoved {
+    /// [`super::V`].
+    pub(crate) v: u32,
+    /// The bytes that were fetched first.
+    pub(crate) fetched: u64,
+    /// The bytes that only the store has now.
+    pub(crate) left: u64,
+    /// The buckets that have more versions than their space, and so drop the oldest that are not protected.
+    pub(crate) overfull: Vec<BucketName>,
+}
+
+/// `wizefs offsite rescue`.
+#[derive(Debug, Clone, Serialize)]
+pub(crate) struct Rescued {
+    /// [`super::V`].
+    pub(crate) v: u32,
+    pub(crate) store: String,
+    /// The last block, and its time.
+    pub(crate) block: u64,
+    pub(crate) time: String,
+    pub(crate) buckets: u64,
+    /// The number of files that the ledger has in them.
+    pub(crate) files: u64,
+    /// The paths that have not come back, each with the reason.
+    pub(crate) lacks: Vec<String>,
+    /// Whether damage in the store is among these reasons.
+    pub(crate) damaged: bool,
+    /// The buckets whose files are now in the root, and were elsewhere or in an archive.
+    pub(crate) moved: Vec<BucketName>,
+    /// The number of packs that no step names.
+    pub(crate) unnamed: u64,
+    /// Why later steps could not be used.
+    pub(crate) gap: Option<String>,
+    /// Why this machine does not write to the store.
+    pub(crate) problem: Option<ErrorFields>,
+    /// Whether the chain has other machines.
+    pub(crate) others: bool,
+}

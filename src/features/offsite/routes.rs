@@ -1,0 +1,71 @@
+//! Routes for the offsite store: `/v1/offsite`.
+
+use super::Offsite;
+use super::check::Depth;
+use crate::api::{self, Working, lines};
+use crate::http::answer;
+use crate::http::auth::InPerson;
+use crate::http::body::{QueryParams, Sent};
+use crate::http::openapi::{Changes, Routes, about};
+use crate::node::Node;
+use axum::extract::State;
+use axum::response::Response;
+use serde::Deserialize;
+use std::sync::Arc;
+use utoipa::IntoParams;
+
+pub(crate) fn routes() -> Routes {
+    let adding = about("Send everything to a store from now on").body::<api::AddOffsite>().reply::<api::OffsiteAdded>();
+    let removing = about("Fetch what only the store has, and send no more").query::<RemoveQuery>();
+    let sending = about("Send all that is final").lines::<Working<api::OffsiteStatus>>();
+    let flushing = about("Send what is new, for at most 10 seconds").reply::<api::OffsiteStatus>();
+    let checking = about("Compare the store with what was sent, and repair it").query::<CheckQuery>();
+    Routes::new()
+        .get("/v1/offsite", status, about("What the offsite store has").reply::<api::OffsiteStatus>())
+        .put("/v1/offsite", Changes::NoBucket, add, adding)
+        .delete("/v1/offsite", Changes::NoBucket, remove, removing.lines::<Working<api::OffsiteRemoved>>())
+        .post("/v1/offsite/sync", Changes::NoBucket, sync, sending)
+        .post("/v1/offsite/flush", Changes::NoBucket, flush, flushing)
+        .post("/v1/offsite/check", Changes::NoBucket, check, checking.lines::<Working<api::OffsiteChecked>>())
+}
+
+type Shared = State<Arc<Node>>;
+
+#[derive(Debug, Default, Deserialize, IntoParams)]
+#[serde(default)]
+struct RemoveQuery {
+    /// Give up what only the store has.
+    force: bool,
+}
+
+#[derive(Debug, Default, Deserialize, IntoParams)]
+#[serde(default)]
+struct CheckQuery {
+    /// Also make the ledger again, and read every pack.
+    read: bool,
+}
+
+async fn status(State(node): Shared) -> Response {
+    answer(move || Offsite::of(&node).status()).await
+}
+
+async fn add(State(node): Shared, _: InPerson, sent: Sent) -> Response {
+    answer(move || Offsite::of(&node).add(&sent.json()?)).await
+}
+
+async fn remove(State(node): Shared, _: InPerson, QueryParams(query): QueryParams<RemoveQuery>) -> Response {
+    lines::working(move |watch| Offsite::of(&node).remove(query.force, watch)).await
+}
+
+async fn sync(State(node): Shared) -> Response {
+    lines::working(move |watch| Offsite::of(&node).sync(watch)).await
+}
+
+async fn flush(State(node): Shared) -> Response {
+    answer(move || Offsite::of(&node).flush().and_then(|()| Offsite::of(&node).status())).await
+}
+
+async fn check(State(node): Shared, QueryParams(query): QueryParams<CheckQuery>) -> Response {
+    let depth = if query.read { Depth::All } else { Depth::Listing };
+    lines::working(move |watch| Offsite::of(&node).check(depth, watch)).await
+}

@@ -1,0 +1,180 @@
+//! Gives a root its store, changes how it is reached, and takes it away.
+
+use super::journal::{self, Batch, Health, Position};
+use super::{Offsite, Times, workers};
+use crate::api::lines::Watch;
+use crate::api::{self, AddOffsite, OffsiteAdded, OffsiteRemoved};
+use crate::error::{Error, Kind, Result};
+use crate::node::errors;
+use crate::node::versions::Holds;
+use crate::offsite::credentials::Credentials;
+use crate::offsite::format::{BASES, PACKS, STEPS};
+use crate::offsite::recovery::Recovery;
+use crate::offsite::settings::{self, Address, Settings};
+use crate::offsite::{Stop, Store};
+use crate::terminal::size;
+use std::fs::File;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+/// A path without links, even if its end does not exist yet.
+fn resolved(path: &Path) -> PathBuf {
+    let resolve = |above: &Path| Some(above.canonicalize().ok()?.join(path.strip_prefix(above).ok()?));
+    path.ancestors().find_map(resolve).unwrap_or_else(|| path.to_owned())
+}
+
+fn in_use(address: &Address) -> Error {
+    let error = Error::new(Kind::Busy, format!("{address} is a store already"));
+    error.hint("each root needs a new prefix or folder. wizefs offsite rescue gets back what is there")
+}
+
+impl Offsite<'_> {
+    /// Refuse a folder whose files would be sent into itself, or would go with the root.
+    fn expect_apart(&self, address: &Address) -> Result<()> {
+        let Address::Folder(path) = address else { return Ok(()) };
+        let backings = self.node.backings().into_iter().map(|(_, backing)| backing);
+        let taken = backings.chain(crate::node::our_mounts()?).chain([self.node.root().path().to_owned()]);
+        let path = resolved(path);
+        match taken.map(|other| resolved(&other)).find(|other| path.starts_with(other)) {
+            Some(other) => Err(Error::new(Kind::Usage, format!("the store cannot be inside {}", other.display()))
+                .hint("choose a folder on another disk")),
+            None => Ok(()),
+        }
+    }
+
+    /// Begin to send to a store. If it is the present one, only its key and its settings change.
+    pub(super) fn add(&self, request: &AddOffsite) -> Result<OffsiteAdded> {
+        let (root, stop, address) = (self.node.root(), self.until_stopping(), Address::parse(&request.store)?);
+        let old = Settings::load(root)?;
+        if let Some(old) = old.as_ref().filter(|old| old.address().as_ref() != Ok(&address)) {
+            let error = Error::new(Kind::ConfigChange, format!("this root has a store already: {}", old.store));
+            return Err(error.hint("a root has one store; wizefs offsite remove ends that one"));
+        }
+        if !request.insecure && old.is_none() {
+            address.expect_secure()?;
+        }
+        self.expect_apart(&address)?;
+        let region = request.region.as_deref().or(old.as_ref().map(|old| old.region.as_str()));
+        let mut settings = Settings::new(&address, region, request.every.or(old.as_ref().map(|old| old.every)))?;
+        let parse = |text: &str| {
+            Credentials::parse(text.as_bytes(), None).map_err(|why| Credentials::unusable("the key", &why))
+        };
+        let key = match request.key.as_deref().filter(|_| matches!(address, Address::S3(_))) {
+            Some(text) => Some(parse(text)?),
+            None => old.as_ref().and_then(|_| Credentials::load(root).ok()),
+        };
+        let recovery = match old {
+            Some(_) => Recovery::load(root)?,
+            None => Store::create(&address).and_then(|()| Recovery::generate(self.node.ledger().vkey()))?,
+        };
+        let recovery = recovery.at(&settings);
+        let mut store = Store::new(&settings, key.as_ref(), &recovery, Arc::clone(&stop))?;
+        settings.is_conditional = store.probe()?;
+        let save = || {
+            key.iter().try_for_each(|key| key.save(root))?;
+            recovery.save(root).and_then(|()| settings.save(root)).and_then(|()| self.remote().attach())
+        };
+        let present = match old {
+            Some(_) => save().map(|()| Vec::new())?,
+            None => self.begin(&store, &address, &stop, save)?,
+        };
+        *self.state.times.lock() = Times::default();
+        let buckets = self.node.buckets()?;
+        Ok(OffsiteAdded {
+            v: api::V,
+            new: old.is_none(),
+            buckets: buckets.len() as u64,
+            bytes: buckets.iter().map(|bucket| bucket.bytes).sum(),
+            present,
+            conditional: settings.is_conditional,
+            same_disk: self.is_on_same_disk(),
+            recovery: recovery.to_text().to_string(),
+            store: settings.store,
+        })
+    }
+
+    /// Take a new store with its first step. Returns the buckets that keep their present contents from now on.
+    fn begin(
+        &self,
+        store: &Store,
+        address: &Address,
+        stop: &Stop,
+        save: impl FnOnce() -> Result<()>,
+    ) -> Result<Vec<crate::name::BucketName>> {
+        let (_writing, ledger) = (self.lock(stop)?, self.node.ledger());
+        if settings::is_set(self.node.root()) || !self.remote().stored()?.is_empty() {
+            let error = Error::new(Kind::ConfigChange, "this root still counts on an earlier store");
+            return Err(error.hint("wizefs offsite remove ends that"));
+        }
+        for folder in [STEPS, BASES, PACKS] {
+            if store.list(folder)?.keys().any(|name| !name.starts_with(&format!("{PACKS}test-"))) {
+                return Err(in_use(address));
+            }
+        }
+        self.forget_store()?;
+        let (position, health) = (Position::new()?, Health { since_us: api::now_us(), ..Health::default() });
+        journal::write(ledger, &[position.row(), health.row()])?;
+        let claimed = save().and_then(|()| self.journal(stop)?.commit(Batch::default(), position));
+        if let Err(error) = claimed {
+            self.forget_store()?;
+            return Err(if error.kind == Kind::Busy { in_use(address) } else { error });
+        }
+        self.remote().keep_present()
+    }
+
+    fn forget_store(&self) -> Result<()> {
+        let ledger = self.node.ledger();
+        self.remote().detach()?;
+        ledger.clear_local(journal::ROWS).and_then(|()| ledger.sync()).map_err(errors::ledger)?;
+        self.state.is_listed.store(false, Ordering::Relaxed);
+        // A bucket that was opened in between has the store again.
+        settings::remove(self.node.root()).and_then(|()| self.remote().detach())
+    }
+
+    /// Send no more. What only the store has is fetched first, unless `force`. Nothing is deleted there.
+    pub(super) fn remove(&self, force: bool, watch: Watch<'_>) -> Result<OffsiteRemoved> {
+        if !settings::is_set(self.node.root()) && self.remote().stored()?.is_empty() {
+            Settings::expect(self.node.root())?;
+        }
+        self.watched(watch, |stop| {
+            let (_writing, all) = (self.lock(stop)?, self.remote().all()?);
+            let remote = || all.values().map(|packs| packs.spread().remote).sum::<u64>();
+            for (id, _) in all.iter().filter(|(_, packs)| force && packs.spread().remote > 0) {
+                Holds::of(self.node).refuse(id)?;
+            }
+            all.values().for_each(|packs| packs.set_eviction(false));
+            let wanted = remote();
+            let fetched = if force { Ok(()) } else { self.fetch_all(stop) };
+            if let Err(error) = fetched {
+                all.values().for_each(|packs| packs.set_eviction(true));
+                let error = Error::new(error.kind, format!("{} are only in the store: {error}", size(remote())));
+                return Err(error.hint("to give up these versions: wizefs offsite remove --force"));
+            }
+            let (left, overfull) = (remote(), self.remote().overfull());
+            self.forget_store()?;
+            Ok(OffsiteRemoved { v: api::V, fetched: wanted.saturating_sub(left), left, overfull })
+        })
+    }
+
+    fn fetch_all(&self, stop: &Stop) -> Result<()> {
+        let (all, no_room) = (self.remote().all()?, || Error::new(Kind::NoSpace, "the disk has no room for them"));
+        for packs in all.values() {
+            if packs.spread().remote > 0 && packs.bytes() > packs.capacity(u64::MAX).map_err(errors::fs)? {
+                return Err(no_room());
+            }
+            workers::each(&packs.remote_packs(), |(name, _)| match stop() {
+                true => Err(Error::new(Kind::Failed, "the work was stopped")),
+                false => packs.fetch(name).map_err(errors::fs),
+            })?;
+            // Packs that come back are not synced, and a power cut may have damaged those from earlier.
+            packs.check(&mut |_| std::ops::ControlFlow::Continue(())).map_err(errors::fs)?;
+        }
+        if all.values().any(|packs| packs.spread().remote > 0) {
+            return Err(no_room());
+        }
+        let folder = self.node.root().path().join("versions");
+        let synced = File::open(folder).map_or(Ok(()), |folder| rustix::fs::syncfs(&folder));
+        synced.map_err(|errno| errors::fs(errno.into()))
+    }
+}

@@ -1,0 +1,77 @@
+//! Makes the files of a bucket again from its packs, on a machine that has only the ledger. They are filled as those of a copy are.
+
+use super::Copies;
+use super::mirror::Pass;
+use super::sink;
+use crate::error::Result;
+use crate::name::BucketKind;
+use crate::node::buckets::conf::bucket_id;
+use crate::node::errors;
+use crate::registry::BucketConf;
+use std::sync::atomic::Ordering;
+use wizefs_ledger::TreePath;
+
+/// Files of this size come last, so that their packs arrive while the others are made.
+const LARGE_BYTES: u64 = 64 << 20;
+
+impl Copies<'_> {
+    /// Give a bucket an empty folder, which is a copy until [`Copies::end_refill`]. An adopted one gets its path if that is free.
+    pub(crate) fn begin_refill(&self, saved: &BucketConf) -> Result<BucketConf> {
+        let (name, ledger) = (&saved.origin, &self.node.ledger);
+        if self.node.registry.lock().contains(name) {
+            return self.node.conf(name);
+        }
+        let rows = sink::rows_of_new_copy(&bucket_id(saved)?, ledger.size());
+        ledger.write_local(&rows).and_then(|()| ledger.sync()).map_err(errors::ledger)?;
+        self.node.registry.lock().make_state_dir(name)?;
+        let make = |path| crate::node::buckets::backing::make(BucketKind::Loopback, path);
+        let is_usable = |path| {
+            let is_empty = || std::fs::read_dir(path).is_ok_and(|mut entries| entries.next().is_none());
+            make(path).is_ok() && is_empty() && rustix::fs::access(path, rustix::fs::Access::WRITE_OK).is_ok()
+        };
+        let path = saved.originpath.as_path();
+        let is_outside = !path.starts_with(self.node.root.path()) && !self.node.root.path().starts_with(path);
+        let adopted = saved.adopted && saved.kind()? == BucketKind::Loopback && is_outside && is_usable(path);
+        let own = self.node.registry.lock().own_backing(name, BucketKind::Loopback);
+        let backing = if adopted { path.to_owned() } else { make(&own).map(|()| own.clone())? };
+        let conf = BucketConf::new(name.clone(), BucketKind::Loopback, backing, adopted);
+        let conf =
+            BucketConf { id: saved.id.clone(), importing: false, site: saved.site.clone(), role: saved.role, ..conf };
+        self.node.registry.lock().put_bucket(&conf).map(|()| conf)
+    }
+
+    /// Whether a bucket still has paths that are not what the ledger says.
+    pub(crate) fn needs_refill(&self, conf: &BucketConf) -> Result<bool> {
+        self.is_copy(&bucket_id(conf)?)
+    }
+
+    /// Make each path what the ledger says. Returns those that failed, and why.
+    pub(crate) fn refill(&self, conf: &BucketConf) -> Result<Vec<(String, crate::error::Error)>> {
+        let (name, bucket) = self.bucket_by_id(&bucket_id(conf)?)?;
+        let is_small = |path: &TreePath| {
+            let entry = self.node.ledger.entry(&bucket.id, path).ok().flatten();
+            entry.and_then(|entry| entry.leaf()?.content.file()).is_none_or(|(size, _)| size < LARGE_BYTES)
+        };
+        let pass = Pass::new(self, &name, &bucket)?;
+        sink::following(|| pass.run_for(&is_small).and_then(|_| pass.run()))?;
+        let problems = self.state.problems.lock().remove(&bucket.id).unwrap_or_default();
+        Ok(problems.into_iter().map(|(path, error)| (format!("{name}/{path}"), error)).collect())
+    }
+
+    /// Let a bucket of this node be changed again. That of another node stays a copy.
+    pub(crate) fn end_refill(&self, conf: &BucketConf, is_whole: bool) -> Result<()> {
+        let (name, bucket) = self.bucket_by_id(&bucket_id(conf)?)?;
+        if bucket.record.owner != *self.node.wallet.public() {
+            return Ok(());
+        }
+        if !is_whole {
+            self.note_unchecked(&bucket.id)?;
+        }
+        self.reopen(&name, &|| self.end_copy(&name, &bucket.id))
+    }
+
+    /// The number of paths that were brought up to date since the node started.
+    pub(crate) fn updated(&self) -> u64 {
+        self.state.updated.load(Ordering::Relaxed)
+    }
+}

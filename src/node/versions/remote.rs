@@ -1,0 +1,350 @@
+//! The packs that the offsite store has: one row for each, and the way back for those that have left the disk.
+
+use super::job::{Effort, Job};
+use super::repository::Repository;
+use super::rows::{self, Index};
+use super::settings::{Settings, Source};
+use super::tally::{Obstacle, Tally};
+use super::{Versions, unwatched};
+use crate::api::VersionsMode;
+use crate::error::{Error, Kind, Result};
+use crate::name::BucketName;
+use crate::node::copies::Copies;
+use crate::node::errors;
+use crate::offsite::format::{PackName, StoredPack};
+use crate::offsite::rebuild::Contents;
+use crate::offsite::{self, Stop, Store};
+use crate::root::Root;
+use parking_lot::Mutex;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::ControlFlow;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::{Duration, Instant};
+use wizefs_fs::FsError;
+use wizefs_fs::packs::{self, Fetch, Import, Packs, Purpose};
+use wizefs_ledger::{BucketId, Ledger, Row};
+
+/// Begins the row of a pack. The id of its bucket and its name follow.
+const ROWS: &[u8] = b"offsite/pack/";
+/// Begins the row of a pack that a reader has found damaged in the store, until a check has looked at it. The same follows.
+const SUSPECTS: &[u8] = b"offsite/suspect/";
+/// After a failure, the same pack is not asked for during this time. Nor is any other, if the whole store has failed.
+const PAUSE: Duration = Duration::from_secs(3);
+/// The most paths that are looked at for files that are still being written.
+const MOST_OPEN: usize = 100;
+
+/// Gets packs from the store.
+#[derive(Default)]
+pub(super) struct Fetcher {
+    store: Mutex<Option<Arc<Store>>>,
+    /// The last failure, its time, and the object that it was about.
+    failure: Mutex<Option<(Error, Instant, String)>>,
+    bytes: AtomicU64,
+}
+
+impl Fetcher {
+    fn fetch(&self, (root, stop): (&Root, &Stop), ledger: &Ledger, pack: &PackName) -> Result<Vec<u8>> {
+        let object = pack.object();
+        let holds = |(error, time, about): &(Error, Instant, String)| {
+            time.elapsed() < PAUSE && (error.kind != Kind::Damaged || *about == object)
+        };
+        if let Some((error, ..)) = self.failure.lock().clone().filter(holds) {
+            return Err(error);
+        }
+        let stored = rows::get::<StoredPack>(ledger, &key(pack))?;
+        let stored = stored.ok_or_else(|| offsite::damaged(format!("the store has lost {object}")))?;
+        let known = self.store.lock().clone();
+        let store = known.map_or_else(|| Store::of(root, Arc::clone(stop)).map(Arc::new), Ok)?;
+        *self.store.lock() = Some(Arc::clone(&store));
+        let fetched = store.get_exact(&object, &stored.object.hash);
+        match &fetched {
+            Ok(bytes) => drop(self.bytes.fetch_add(bytes.len() as u64, Ordering::Relaxed)),
+            Err(error) => *self.failure.lock() = Some((error.clone(), Instant::now(), object)),
+        }
+        if fetched.as_ref().is_err_and(|error| error.kind == Kind::Damaged) {
+            ledger.write_local(&[(suspect_key(pack), Some(Vec::new()))]).map_err(errors::ledger)?;
+        }
+        fetched
+    }
+}
+
+fn suspect_key(pack: &PackName) -> Vec<u8> {
+    [SUSPECTS, &key(pack)[ROWS.len()..]].concat()
+}
+
+fn key(pack: &PackName) -> Vec<u8> {
+    [ROWS, &pack.bucket.0, pack.name.as_bytes()].concat()
+}
+
+/// The packs that the store has, of one bucket or of all.
+pub(super) fn stored(ledger: &Ledger, bucket: Option<&BucketId>) -> Result<BTreeMap<PackName, StoredPack>> {
+    let mut found = BTreeMap::new();
+    let decode = |key: &[u8], row: &[u8]| {
+        let (bucket, name) = key[ROWS.len()..].split_first_chunk()?;
+        let name = PackName { bucket: wizefs_ledger::Hash(*bucket), name: str::from_utf8(name).ok()?.to_owned() };
+        Some((name, borsh::from_slice(row).ok()?))
+    };
+    let scanned = ledger.local_scan(&[ROWS, bucket.map_or(&[], |id| &id.0)].concat(), &mut |key, row| {
+        found.extend(decode(key, row));
+        ControlFlow::Continue(())
+    });
+    scanned.map(|()| found).map_err(errors::ledger)
+}
+
+/// What the packs of one bucket are opened with.
+pub(super) fn sizes<'p>(packs: impl IntoIterator<Item = (&'p PackName, &'p StoredPack)>) -> Vec<(String, u64)> {
+    packs.into_iter().map(|(pack, stored)| (pack.name.clone(), stored.size)).collect()
+}
+
+/// The versions, as far as they are about the store.
+#[derive(Clone, Copy)]
+pub(crate) struct Remote<'n>(Versions<'n>);
+
+impl<'n> Versions<'n> {
+    pub(crate) fn remote(self) -> Remote<'n> {
+        Remote(self)
+    }
+
+    /// How the packs of a bucket get one back. `None` without a store.
+    pub(super) fn fetch_for(&self, bucket: BucketId) -> Option<Fetch> {
+        let (root, ledger) = (self.node.root.clone(), Arc::clone(&self.node.ledger));
+        let fetcher = offsite::settings::is_set(&root).then(|| Arc::clone(&self.node.versions.fetcher))?;
+        let stopping = self.node.stopping();
+        let stop: Stop = Arc::new(move || *stopping.borrow());
+        Some(Arc::new(move |name: &str| -> Result<Vec<u8>, FsError> {
+            fetcher.fetch((&root, &stop), &ledger, &PackName { bucket, name: name.to_owned() }).map_err(|error| {
+                let errno = match error.kind {
+                    Kind::Damaged => packs::STORE_DAMAGED,
+                    Kind::Unauthorised => packs::STORE_REFUSES,
+                    _ => packs::STORE_AWAY,
+                };
+                FsError::os(format!("cannot get a content from the offsite store: {error}"), errno)
+            })
+        }))
+    }
+}
+
+impl Remote<'_> {
+    /// The row that says that the store has a pack, or has it no more.
+    pub(crate) fn row(pack: &PackName, stored: Option<&StoredPack>) -> Row {
+        (key(pack), stored.and_then(|stored| borsh::to_vec(stored).ok()))
+    }
+
+    /// Give a rescued ledger the index of all packs in the store.
+    pub(crate) fn import(ledger: &Arc<Ledger>, contents: &Contents) -> Result<()> {
+        let mut imports = BTreeMap::new();
+        for bucket in contents.packs.keys().map(|pack| pack.bucket).collect::<BTreeSet<_>>() {
+            let own = sizes(contents.packs.iter().filter(|(pack, _)| pack.bucket == bucket));
+            imports.insert(bucket, Import::new(Box::new(Index::new(ledger, &bucket)), &own).map_err(errors::fs)?);
+        }
+        for changes in contents.changes() {
+            for (bucket, rows) in changes?.rows {
+                imports.get_mut(&bucket).map_or(Ok(()), |import| import.add(&rows)).map_err(errors::fs)?;
+            }
+        }
+        imports.into_values().try_for_each(Import::finish).map_err(errors::fs)?;
+        let rows: Vec<Row> = contents.packs.iter().map(|(pack, stored)| Remote::row(pack, Some(stored))).collect();
+        ledger.write_local(&rows).map_err(errors::ledger)
+    }
+
+    /// All packs that the store has.
+    pub(crate) fn stored(&self) -> Result<BTreeMap<PackName, StoredPack>> {
+        stored(&self.0.node.ledger, None)
+    }
+
+    /// Whether a reader has found this pack damaged in the store.
+    pub(crate) fn is_suspect(&self, pack: &PackName) -> Result<bool> {
+        Ok(self.0.node.ledger.local(&suspect_key(pack)).map_err(errors::ledger)?.is_some())
+    }
+
+    /// Whether that is so for any pack of this bucket, or of all.
+    pub(crate) fn has_suspects(&self, bucket: Option<&BucketId>) -> Result<bool> {
+        let mut has_one = false;
+        let scanned =
+            self.0.node.ledger.local_scan(&[SUSPECTS, bucket.map_or(&[], |id| &id.0)].concat(), &mut |_, _| {
+                has_one = true;
+                ControlFlow::Break(())
+            });
+        scanned.map(|()| has_one).map_err(errors::ledger)
+    }
+
+    /// A check has looked at all of them.
+    pub(crate) fn clear_suspects(&self) -> Result<()> {
+        self.0.node.ledger.clear_local(SUSPECTS).map_err(errors::ledger)
+    }
+
+    /// Keep a pack that the store had lost. What was erased meanwhile is erased in it too.
+    pub(crate) fn take_back(&self, pack: &PackName, bytes: &[u8]) -> Result<bool> {
+        let repository = self.0.repository(&pack.bucket)?;
+        let job = Job::begin(self.0, &repository, &unwatched)?;
+        if job.bucket.record.closed || repository.settings().mode == VersionsMode::Off {
+            return Ok(false);
+        }
+        // An erasure looks for new packs first.
+        job.note_erasure()?;
+        crate::config::save(&repository.folder.join(&pack.name), bytes, 0o600)?;
+        job.finish_erasure().and_then(|()| job.recount()).map(|()| true)
+    }
+
+    /// The packs of one bucket.
+    pub(crate) fn packs(&self, id: &BucketId) -> Result<Arc<Packs>> {
+        Ok(Arc::clone(&self.0.repository(id)?.packs))
+    }
+
+    /// The packs of each bucket that has some here or in the store.
+    pub(crate) fn all(&self) -> Result<BTreeMap<BucketId, Arc<Packs>>> {
+        let (mut ids, ledger) = (self.0.all(), &self.0.node.ledger);
+        let mut from = Some(ROWS.to_vec());
+        // One row of each bucket is enough.
+        while let Some(start) = from.take() {
+            let scanned = ledger.local_scan_from(ROWS, &start, &mut |key, _| {
+                if let Some(id) = key[ROWS.len()..].first_chunk() {
+                    ids.insert(wizefs_ledger::Hash(*id));
+                    from = Some([ROWS, id, &[u8::MAX]].concat());
+                }
+                ControlFlow::Break(())
+            });
+            scanned.map_err(errors::ledger)?;
+        }
+        ids.into_iter().map(|id| Ok((id, self.packs(&id)?))).collect()
+    }
+
+    /// Use the store that the root has now, with its present key.
+    pub(crate) fn attach(&self) -> Result<()> {
+        let fetcher = &self.0.node.versions.fetcher;
+        (*fetcher.store.lock(), *fetcher.failure.lock()) = (None, None);
+        for (id, packs) in self.all()? {
+            self.0.fetch_for(id).into_iter().for_each(|fetch| packs.attach(fetch));
+        }
+        Ok(())
+    }
+
+    /// Forget what the store has.
+    pub(crate) fn detach(&self) -> Result<()> {
+        for (id, packs) in self.all()? {
+            packs.detach();
+            self.0.changed(&id);
+        }
+        *self.0.node.versions.fetcher.store.lock() = None;
+        self.0.node.ledger.clear_local(ROWS).map_err(errors::ledger)
+    }
+
+    /// Let the keeper look at a bucket, because packs have reached the store or were lost there.
+    pub(crate) fn wake(&self, id: &BucketId) {
+        self.0.changed(id);
+    }
+
+    /// The bytes that have come from the store since the node started.
+    pub(crate) fn fetched_bytes(&self) -> u64 {
+        self.0.node.versions.fetcher.bytes.load(Ordering::Relaxed)
+    }
+
+    /// Why the store as a whole could not be used when it last failed to give a pack.
+    pub(crate) fn failure(&self) -> Option<Error> {
+        let failure = self.0.node.versions.fetcher.failure.lock().clone();
+        failure.map(|(error, ..)| error).filter(|error| error.kind != Kind::Damaged)
+    }
+
+    /// Whether packs should be sent early, because a bucket will soon have no room for new contents.
+    pub(crate) fn is_crowded(&self) -> bool {
+        let slots: Vec<_> = self.0.node.versions.repositories.lock().values().cloned().collect();
+        slots.iter().filter_map(|slot| slot.try_lock()?.clone()).any(|repository| {
+            let unsent = repository.packs.spread().unsent;
+            unsent > 0 && repository.capacity(false).is_ok_and(|capacity| unsent > capacity / 4)
+        })
+    }
+
+    /// Let the buckets that keep nothing keep their present contents. Returns their names.
+    pub(crate) fn keep_present(&self) -> Result<Vec<BucketName>> {
+        let mut changed = Vec::new();
+        for name in self.0.node.bucket_names() {
+            let repository = self.0.repository(&self.0.named(&name)?)?;
+            let (_turn, old) = (repository.turn(), repository.settings());
+            if old.mode == VersionsMode::Off && !matches!(old.source, Source::Damaged(_)) {
+                repository.reset_tally(&self.0.node.ledger, &Tally::beginning_at(self.0.node.ledger.size()))?;
+                repository.save_settings(Settings { mode: VersionsMode::Present, ..old })?;
+                self.0.changed(&repository.id);
+                changed.push(name);
+            }
+        }
+        Ok(changed)
+    }
+
+    /// Store the present contents that are not kept, as far as there is room. Returns whether more will fit after a round.
+    pub(crate) fn fill(&self, watch: crate::api::lines::Watch<'_>) -> Result<bool> {
+        let mut has_more = false;
+        for name in self.0.node.bucket_names() {
+            let Ok(repository) = self.0.named(&name).and_then(|id| self.0.repository(&id)) else { continue };
+            let job = Job::begin(self.0, &repository, watch)?;
+            // Another failure shows in what the store lacks.
+            if let Err(error) = job.tend(Effort::All)
+                && job.is_stopped()
+            {
+                return Err(error);
+            }
+            let Tally { unkept, obstacle, .. } = repository.tally();
+            has_more |= unkept > 0 && obstacle != Obstacle::Unreadable && repository.packs.spread().unsent > 0;
+        }
+        Ok(has_more)
+    }
+
+    /// The final contents of the buckets here that are in no pack, each with the reason.
+    pub(crate) fn shortfalls(&self) -> Vec<(BucketName, String)> {
+        let of_bucket = |name: BucketName| {
+            let found = self.0.named(&name).and_then(|id| self.shortfall(&name, &*self.0.repository(&id)?));
+            let found = found.unwrap_or_else(|error| vec![format!("{name}: {error}")]);
+            found.into_iter().map(move |line| (name.clone(), line))
+        };
+        self.0.node.bucket_names().into_iter().flat_map(of_bucket).collect()
+    }
+
+    fn shortfall(&self, name: &BucketName, repository: &Repository) -> Result<Vec<String>> {
+        let (versions, ledger) = (self.0, &self.0.node.ledger);
+        let one = |why: &str| Ok(vec![format!("{name}: {why}")]);
+        if repository.settings().mode == VersionsMode::Off {
+            return one("its versions are off, so none of its contents is sent");
+        }
+        if self.has_suspects(Some(&repository.id))? {
+            return one("one of its packs is damaged in the store, and wizefs offsite check repairs what it can");
+        }
+        if Copies::of(versions.node).is_unchecked(&repository.id)? {
+            return one("some of its files have not come back, and wizefs verify names them");
+        }
+        // The keeper would have to begin a large file again.
+        let Some(job) = Job::begin_if_free(versions, repository, &unwatched)? else {
+            return one("its contents are still being stored");
+        };
+        job.count()?;
+        let tally = repository.tally();
+        if tally.needs_survey || versions.is_behind(repository, &tally)? {
+            return one("its copy on this machine is not up to date");
+        }
+        let mut found = Vec::from_iter(super::report::unkept(repository, &tally).map(|why| format!("{name}: {why}")));
+        let Some(open) = versions.node.open_bucket(&repository.id) else { return Ok(found) };
+        for path in open.fs_at_once().map_or(Ok(Vec::new()), |fs| fs.unsealed(MOST_OPEN)).map_err(errors::fs)? {
+            let entry = ledger.entry(&repository.id, &crate::node::files::ledger_paths::tree_path(&path)?);
+            let content = entry.map_err(errors::ledger)?.and_then(|entry| entry.leaf()?.content.file());
+            if content.is_some_and(|(_, blake3)| blake3.is_none()) {
+                found.push(format!("{name}/{}: still being written", open.opened_path(&path)));
+            }
+        }
+        Ok(found)
+    }
+
+    /// The names and sizes of the packs that the present contents of a bucket need, and only the store has.
+    pub(crate) fn needed(&self, id: &BucketId) -> Result<Vec<(String, u64)>> {
+        let repository = self.0.repository(id)?;
+        let job = Job::begin(self.0, &repository, &unwatched)?;
+        Ok(job.begin_sweep(Purpose::Room, &mut |_, _| ())?.0.remote_packs())
+    }
+
+    /// The buckets whose packs are more than their space, so that they drop versions without a store.
+    pub(crate) fn overfull(&self) -> Vec<BucketName> {
+        let is_overfull = |name: &BucketName| {
+            let repository = self.0.named(name).and_then(|id| self.0.repository(&id));
+            repository.is_ok_and(|repository| repository.packs.bytes() > repository.space())
+        };
+        self.0.node.bucket_names().into_iter().filter(is_overfull).collect()
+    }
+}

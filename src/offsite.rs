@@ -1,0 +1,16 @@
+//! The offsite store: where it is, how it is reached, and what its objects are. FORMAT.md section 17 describes every byte.
+//!
+//! Nothing here knows a node. `features/offsite` sends, checks and rescues, and `node/versions/remote.rs` fetches packs.
+
+pub(crate) mod credentials;
+mod folder;
+pub(crate) mod format;
+pub(crate) mod rebuild;
+pub(crate) mod recovery;
+mod s3;
+pub(crate) mod settings;
+pub(crate) mod small_files;
+pub(crate) mod spool;
+mod store;
+
+pub(crate) use store::{Stop, Store, Written, damaged};

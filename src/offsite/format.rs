@@ -1,0 +1,146 @@
+//! The objects of a store: packs as they are, and steps and the parts of bases in borsh and zstd.
+
+use super::store::MAX_OBJECT;
+use crate::error::{Error, Kind, Result};
+use borsh::{BorshDeserialize, BorshSerialize};
+use std::io::Read;
+use wizefs_ledger::BucketId;
+
+pub(crate) const PACKS: &str = "packs/";
+pub(crate) const STEPS: &str = "steps/";
+pub(crate) const BASES: &str = "bases/";
+const VERSION: u8 = 1;
+
+/// What was written under a name.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub(crate) struct StoredObject {
+    /// With its encryption.
+    pub(crate) size: u64,
+    /// The BLAKE3 without it.
+    pub(crate) hash: [u8; 32],
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
+pub(crate) struct PackName {
+    pub(crate) bucket: BucketId,
+    pub(crate) name: String,
+}
+
+impl PackName {
+    pub(crate) fn object(&self) -> String {
+        format!("{PACKS}{}", self.name)
+    }
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub(crate) struct StoredPack {
+    pub(crate) size: u64,
+    pub(crate) object: StoredObject,
+}
+
+#[derive(Clone, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub(crate) struct SmallFile {
+    pub(crate) mode: u32,
+    pub(crate) bytes: Vec<u8>,
+}
+
+/// What a step or a part of a base adds to all before it.
+#[derive(Default, BorshSerialize, BorshDeserialize)]
+pub(crate) struct Changes {
+    /// Pieces of `Ledger::export`. Only a base has them.
+    pub(crate) chain: Vec<Vec<u8>>,
+    /// Each is a block with its certificate.
+    pub(crate) blocks: Vec<Vec<u8>>,
+    pub(crate) packs: Vec<(PackName, StoredPack)>,
+    /// Rows for the indexes of the packs.
+    pub(crate) rows: Vec<(BucketId, Vec<u8>)>,
+    pub(crate) dropped: Vec<PackName>,
+    /// By their paths below the root. `None` removes one.
+    pub(crate) files: Vec<(String, Option<SmallFile>)>,
+}
+
+impl Changes {
+    /// The bytes that it has before compression.
+    pub(crate) fn size(&self) -> usize {
+        borsh::object_length(self).unwrap_or(usize::MAX)
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.size() == Changes::default().size()
+    }
+}
+
+/// All of a root at one moment. Each part is one [`Changes`].
+#[derive(Debug, Clone, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub(crate) struct Base {
+    pub(crate) name: String,
+    pub(crate) parts: Vec<StoredObject>,
+}
+
+impl Base {
+    pub(crate) fn part_name(&self, number: usize) -> String {
+        format!("{BASES}{}/{number:020}", self.name)
+    }
+
+    pub(crate) fn objects(&self) -> impl Iterator<Item = (String, &StoredObject)> {
+        self.parts.iter().enumerate().map(|(number, part)| (self.part_name(number), part))
+    }
+}
+
+/// The commit of some changes.
+#[derive(BorshSerialize, BorshDeserialize)]
+pub(crate) struct Step {
+    pub(crate) number: u64,
+    /// The BLAKE3 of the step before.
+    pub(crate) previous: [u8; 32],
+    pub(crate) writer: [u8; 16],
+    /// The number of the last step with a base; 0 while there is none.
+    pub(crate) first: u64,
+    pub(crate) base: Option<Base>,
+    pub(crate) changes: Changes,
+}
+
+pub(crate) fn step_name(number: u64) -> String {
+    format!("{STEPS}{number:020}")
+}
+
+/// Whether wizefs could have written a pack or a part with this name.
+pub(crate) fn is_own_name(name: &str) -> bool {
+    let is_hex = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_hexdigit());
+    let parts = name.strip_prefix(PACKS).and_then(|rest| rest.split_once('-'));
+    let parts = parts.or_else(|| name.strip_prefix(BASES)?.split_once('/'));
+    parts.is_some_and(|(one, other)| is_hex(one) && is_hex(other))
+}
+
+impl Step {
+    /// Whether it only says that its writer has the store from now on.
+    pub(crate) fn is_claim(&self) -> bool {
+        self.base.is_none() && self.changes.is_empty()
+    }
+
+    pub(super) fn from_bytes(bytes: &[u8]) -> Result<Step> {
+        decode(bytes)
+    }
+}
+
+/// The bytes of a step or a part.
+pub(crate) fn encode(value: &impl BorshSerialize) -> Result<Vec<u8>> {
+    let encoded = borsh::to_vec(&(VERSION, value)).and_then(|bytes| zstd::bulk::compress(&bytes, 1));
+    encoded.map_err(|e| Error::io(Kind::Internal, "cannot encode an object", &e))
+}
+
+pub(crate) fn decode<T: BorshDeserialize>(compressed: &[u8]) -> Result<T> {
+    let malformed = || Error::new(Kind::Damaged, "an object in the store is malformed").without_hint();
+    let mut bytes = Vec::new();
+    let read = zstd::Decoder::with_buffer(compressed).and_then(|it| it.take(MAX_OBJECT as u64).read_to_end(&mut bytes));
+    match read.ok().and(bytes.split_first()).ok_or_else(malformed)? {
+        (&VERSION, rest) => borsh::from_slice(rest).map_err(|_| malformed()),
+        (version, _) => {
+            let error = Error::new(
+                Kind::Unsupported,
+                format!("the store has the format {version}, which this program does not know"),
+            );
+            Err(error.hint("use a newer wizefs"))
+        }
+    }
+}

@@ -1,0 +1,113 @@
+//! The recovery file: an identity of age, with the address of the store and the key of the log in comments.
+
+use super::settings::{self, Settings};
+use crate::error::{Error, Kind, Result};
+use crate::root::Root;
+use crate::text_file;
+use age::secrecy::ExposeSecret;
+use age::x25519::Identity;
+use bech32::{Bech32, Hrp};
+use std::path::Path;
+use zeroize::Zeroizing;
+
+const FILE: &str = "recovery";
+const PREFIX: &str = "AGE-SECRET-KEY-";
+
+#[derive(Clone)]
+pub(crate) struct Recovery {
+    pub(super) identity: Identity,
+    pub(crate) store: Option<String>,
+    pub(crate) region: Option<String>,
+    /// The verifier key of the log.
+    pub(crate) log: Option<String>,
+}
+
+impl Recovery {
+    /// The identity is one of X25519, because the age of most systems reads no other. Its public half stays secret too.
+    pub(crate) fn generate(log: String) -> Result<Recovery> {
+        let secret = crate::random::bytes::<32>().map_err(|e| Error::io(Kind::Internal, "cannot make a key", &e))?;
+        let text = bech32::encode_upper::<Bech32>(Hrp::parse_unchecked(PREFIX), &*Zeroizing::new(secret));
+        let text = Zeroizing::new(text.expect("invariant: 32 bytes fit into Bech32"));
+        Ok(Recovery { log: Some(log), ..Recovery::parse(text.as_bytes(), "a new key")? })
+    }
+
+    /// The same key, for the store with these settings.
+    pub(crate) fn at(self, settings: &Settings) -> Recovery {
+        Recovery { store: Some(settings.store.clone()), region: Some(settings.region.clone()), ..self }
+    }
+
+    pub(crate) fn has_key_of(&self, other: &Recovery) -> bool {
+        self.identity.to_public() == other.identity.to_public()
+    }
+
+    pub(crate) fn to_text(&self) -> Zeroizing<String> {
+        let mut text = Zeroizing::new(String::with_capacity(4096));
+        text.push_str(
+            "# This file opens the files and keys of a wizefs root. Keep it secret, and away from that machine.\n",
+        );
+        text.push_str("# To get everything back: wizefs offsite rescue FILE\n");
+        for (name, value) in [("store", &self.store), ("region", &self.region), ("log", &self.log)] {
+            text.extend(value.as_ref().map(|value| format!("# {name}: {value}\n")));
+        }
+        text.extend([self.identity.to_string().expose_secret(), "\n"]);
+        text
+    }
+
+    /// `from` says where the text came from.
+    pub(crate) fn parse(bytes: &[u8], from: &str) -> Result<Recovery> {
+        let text = Zeroizing::new(text_file::trimmed(bytes));
+        let comment = |wanted: &str| {
+            let fields = text.lines().filter_map(|line| line.strip_prefix('#')?.split_once(':'));
+            let mut values = fields.filter(|(name, _)| name.trim().eq_ignore_ascii_case(wanted));
+            values.next().map(|(_, value)| value.trim().to_owned())
+        };
+        // A mail program may have broken the line.
+        let rest = text.lines().filter(|line| !line.starts_with('#')).flat_map(str::split_whitespace);
+        let key = Zeroizing::new(rest.map(str::to_ascii_uppercase).collect::<String>());
+        let key = key.find(PREFIX).map(|at| &key[at..]).ok_or_else(|| {
+            let error = Error::new(Kind::Usage, format!("{from} is no recovery file of an offsite store"));
+            error.hint(format!("wizefs offsite add has written one, whose last line begins with {PREFIX}"))
+        })?;
+        let identity = key.parse().map_err(|_| {
+            Error::new(Kind::Passphrase, format!("the key in {from} has a typing error"))
+                .hint("compare it with the original")
+        })?;
+        Ok(Recovery { identity, store: comment("store"), region: comment("region"), log: comment("log") })
+    }
+
+    pub(crate) fn read(path: &Path) -> Result<Recovery> {
+        Recovery::parse(&settings::read_secret(path)?, &path.display().to_string())
+    }
+
+    pub(crate) fn load(root: &Root) -> Result<Recovery> {
+        Recovery::read(&settings::folder(root).join(FILE))
+    }
+
+    pub(crate) fn save(&self, root: &Root) -> Result<()> {
+        settings::save_secret(root, FILE, self.to_text().as_bytes())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::offsite::settings::Address;
+
+    #[test]
+    fn a_recovery_file_is_read_however_it_was_saved() {
+        let settings = Settings::new(&Address::parse("https://s3.example/a/b/").unwrap(), None, None).unwrap();
+        let recovery = Recovery::generate("log+1+A".into()).unwrap().at(&settings);
+        let text = recovery.to_text().to_string();
+        let (start, end) = text.split_at(text.len() - 20);
+        for form in [
+            text.clone().into_bytes(),
+            format!("\u{feff}{}", text.replace('\n', " \r\n\r\n ")).into(),
+            format!("\u{feff}{text}").encode_utf16().flat_map(u16::to_le_bytes).collect(),
+            format!("{start}\n{}", end.to_lowercase()).into(),
+        ] {
+            assert_eq!(*Recovery::parse(&form, "it").unwrap().to_text(), text);
+        }
+        let kind = |text: &str| Recovery::parse(text.as_bytes(), "it").err().unwrap().kind;
+        assert_eq!((kind(start), kind("WIZE1-ABC")), (Kind::Passphrase, Kind::Usage));
+    }
+}

@@ -1,0 +1,119 @@
+//! The keys and settings of a root, which go into the store beside its ledger and its packs.
+
+use super::format::SmallFile;
+use crate::config;
+use crate::error::{Error, Kind, Result};
+use crate::root::{Root, make_folder};
+use rustix::fs::{AtFlags, CWD, StatxFlags, statx};
+use std::collections::BTreeMap;
+use std::io::{self, ErrorKind};
+use std::os::unix::fs::{MetadataExt, PermissionsExt};
+use std::path::{Component, Path};
+
+/// Their paths below the root. `*` is any name.
+const PATTERNS: [&str; 11] = [
+    "wallets/*",
+    "tls/*",
+    "witnessed/*",
+    "users",
+    "user-tokens",
+    "stake.keys",
+    "buckets/*/wizefs.conf",
+    "buckets/*/wizefs.key",
+    "buckets/*/mount.json",
+    "buckets/*/label",
+    "versions/*/settings",
+];
+/// A larger file is none of ours, in bytes.
+const MAX_BYTES: u64 = 4 << 20;
+
+/// The name among the files of a bucket for the rights of its adopted folder, which are not on the ledger.
+pub(crate) const TOP: &str = "top";
+
+/// Files by their paths below the root.
+pub(crate) type SmallFiles = BTreeMap<String, SmallFile>;
+
+/// Whether no earlier content of this file may stay in the store, because a new one ends a key or a passphrase.
+pub(crate) fn is_key(path: &str) -> bool {
+    path.starts_with("wallets/") || path.ends_with("/wizefs.key")
+}
+
+fn is_below(path: &Path) -> bool {
+    path.components().all(|part| matches!(part, Component::Normal(_)))
+}
+
+fn is_gone(error: &io::Error) -> bool {
+    matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory)
+}
+
+fn collect(root: &Path, pattern: &str, found: &mut SmallFiles) -> io::Result<()> {
+    let Some((folder, rest)) = pattern.split_once('*') else { return add(root, pattern.to_owned(), found) };
+    let entries = match std::fs::read_dir(root.join(folder)) {
+        Err(e) if is_gone(&e) => return Ok(()),
+        entries => entries?,
+    };
+    for entry in entries {
+        let name = entry?.file_name();
+        // The others are deleted buckets, and files that are being replaced.
+        let is_wanted = |name: &&str| !name.ends_with(".tmp") && !name.starts_with(".deleted-");
+        name.to_str().filter(is_wanted).map_or(Ok(()), |name| add(root, format!("{folder}{name}{rest}"), found))?;
+    }
+    Ok(())
+}
+
+fn add(root: &Path, path: String, found: &mut SmallFiles) -> io::Result<()> {
+    let read = || {
+        let metadata = std::fs::metadata(root.join(&path))?;
+        let bytes = (metadata.is_file() && metadata.len() <= MAX_BYTES).then(|| std::fs::read(root.join(&path)));
+        Ok(bytes.transpose()?.map(|bytes| SmallFile { mode: metadata.mode() & 0o666, bytes }))
+    };
+    match read() {
+        Err(e) if is_gone(&e) => Ok(()),
+        read => read.map(|file: Option<SmallFile>| found.extend(file.map(|file| (path, file)))),
+    }
+}
+
+/// Read all of them.
+pub(crate) fn read(root: &Root) -> Result<SmallFiles> {
+    let (mut found, named) = (SmallFiles::new(), config::file::own_files(root.path()));
+    let named = named.iter().filter(|path| is_below(path)).filter_map(|path| path.to_str());
+    for pattern in PATTERNS.into_iter().chain(named) {
+        let failed =
+            |e| Error::io(Kind::ConfigOpen, format!("cannot read {}", root.path().join(pattern).display()), &e);
+        collect(root.path(), pattern, &mut found).map_err(failed)?;
+    }
+    Ok(found)
+}
+
+/// Write one of them durably.
+pub(crate) fn write(root: &Root, path: &str, file: &SmallFile) -> Result<()> {
+    if !is_below(Path::new(path)) {
+        return Err(
+            Error::new(Kind::Damaged, format!("the store has a file outside the root: {path:?}")).without_hint()
+        );
+    }
+    let path = root.path().join(path);
+    make_folder(path.parent().unwrap_or(&path), 0o700)?;
+    config::save(&path, &file.bytes, file.mode)
+}
+
+/// The mode of a folder, with its owner and its group as bytes. A file system that hangs is not asked.
+pub(crate) fn top_of(folder: &Path) -> Option<SmallFile> {
+    let found =
+        statx(CWD, folder, AtFlags::STATX_DONT_SYNC, StatxFlags::MODE | StatxFlags::UID | StatxFlags::GID).ok()?;
+    Some(SmallFile {
+        mode: u32::from(found.stx_mode) & 0o7777,
+        bytes: borsh::to_vec(&(found.stx_uid, found.stx_gid)).ok()?,
+    })
+}
+
+/// Give a folder these rights, as far as this user may. Without them, it is private.
+pub(crate) fn set_top(folder: &Path, top: Option<&SmallFile>) {
+    let owner = top.and_then(|top| borsh::from_slice::<(u32, u32)>(&top.bytes).ok());
+    let owned = owner.map_or(Ok(()), |(uid, gid)| std::os::unix::fs::chown(folder, Some(uid), Some(gid)));
+    // The rights of a group must not go to another one.
+    let mode = top.filter(|_| owned.is_ok()).map_or(0o700, |top| top.mode);
+    if let Err(error) = std::fs::set_permissions(folder, PermissionsExt::from_mode(mode)) {
+        tracing::warn!(%error, folder = %folder.display(), "it keeps the rights that it has");
+    }
+}

@@ -1,0 +1,43 @@
+//! Objects that wait in a file without a name, because they are too many for the memory. A crash leaves nothing of them.
+
+use crate::error::{Error, Kind, Result};
+use std::fs::File;
+use std::io::{self, Write};
+use std::os::unix::fs::{FileExt, OpenOptionsExt};
+use std::path::Path;
+
+pub(crate) struct Spool {
+    file: File,
+    lengths: Vec<usize>,
+}
+
+fn failed(error: &io::Error) -> Error {
+    Error::io(Kind::Failed, "cannot use a temporary file in the root folder", error)
+}
+
+impl Spool {
+    pub(crate) fn new(folder: &Path) -> Result<Spool> {
+        // Not every file system has O_TMPFILE.
+        let create = || {
+            let path = folder.join(format!("spool-{}", crate::random::text()?));
+            let file = File::options().read(true).write(true).create_new(true).mode(0o600).open(&path)?;
+            std::fs::remove_file(path).map(|()| file)
+        };
+        Ok(Spool { file: create().map_err(|e| failed(&e))?, lengths: Vec::new() })
+    }
+
+    pub(crate) fn push(&mut self, object: &[u8]) -> Result<()> {
+        self.lengths.push(object.len());
+        self.file.write_all(object).map_err(|e| failed(&e))
+    }
+
+    /// All objects, in their order.
+    pub(crate) fn objects(&self) -> impl Iterator<Item = Result<Vec<u8>>> {
+        self.lengths.iter().scan(0, |at, length| {
+            let mut object = vec![0; *length];
+            let read = self.file.read_exact_at(&mut object, *at);
+            *at += *length as u64;
+            Some(read.map(|()| object).map_err(|e| failed(&e)))
+        })
+    }
+}

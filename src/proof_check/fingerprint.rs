@@ -1,0 +1,17 @@
+//! The short form of a key, which people compare by telephone.
+
+use crate::api::hex;
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use wizefs_ledger::{Hash, Policy};
+
+/// How much of the hash is compared.
+const BYTES: usize = 12;
+
+/// The fingerprint of a verifier key or a stake key. It is the hash that the id of the key begins, in six groups of four digits.
+pub(crate) fn of(key: &str) -> Option<String> {
+    Policy::of_key(key)?;
+    let [name, _id, typed] = key.splitn(3, '+').collect::<Vec<_>>()[..] else { return None };
+    let hash = Hash::of(&[name.as_bytes(), b"\n", &STANDARD.decode(typed).ok()?]);
+    Some(hash.0[..BYTES].chunks(2).map(hex).collect::<Vec<_>>().join(" "))
+}

@@ -1,0 +1,296 @@
+//! The offsite store: a root is sent, burns, and is rescued.
+
+mod damage;
+mod machines;
+mod s3;
+mod space;
+
+use crate::agreement::eventually;
+use crate::cluster::{invite, put, status};
+use crate::failing_disk::library;
+use crate::root::{Ran, TestRoot, finish};
+use crate::structure::top;
+use crate::witnesses::with_clock;
+use serde_json::{Value, json};
+use std::fs;
+
+/// A root with the file docs/a, and the folder `store` beside it. No node runs.
+fn with_store() -> TestRoot {
+    let root = TestRoot::new();
+    root.run("create docs").expect(0);
+    put(&root, "docs", "a").expect(0);
+    root.shell("wizefs offsite add store --recovery rescue; wizefs sync --offsite; wizefs stop");
+    root
+}
+
+fn offsite(root: &TestRoot) -> Value {
+    root.run("offsite --json").expect(0).json()
+}
+
+/// A new machine that has the recovery file of another, and a copy of its store.
+fn with_copy_of(old: &TestRoot) -> TestRoot {
+    let new = TestRoot::new();
+    new.shell(&format!("cp -a {0}/rescue {0}/store .", old.outside().display()));
+    new
+}
+
+/// Rescue a copy of the store, so that the old machine can go on.
+#[track_caller]
+fn drill(old: &TestRoot, exit: i32) -> (TestRoot, Ran) {
+    let new = with_copy_of(old);
+    let ran = new.run_long("offsite rescue rescue --from store").expect(exit);
+    (new, ran)
+}
+
+/// The script whose `decrypted` prints all that the store has, without encryption and compression.
+const DECRYPTED: &str = "decrypted() {
+    find store -type f | while read -r object; do age -d -i rescue $object | case $object in */packs/*) cat;; *) zstd -d;; esac; done
+}";
+
+/// All that must be the same after a rescue.
+const RECORD: &str = "record() {
+    wizefs log --json -n 100000 | grep -o '\"txid\":\"[0-9a-f]*\"'; wizefs wallet list --json; wizefs user list --json
+    for bucket in docs adopted old.zip live.zip safe; do
+        (cd $(wizefs mount $bucket $(test $bucket = safe && echo --passfile new-pass) --json | grep -o '\"mountpoint\":\"[^\"]*' | cut -d'\"' -f4)
+        find . -mindepth 1 \\( -type f -printf '%p %m %T@\\n' -exec sha256sum {} + -o -printf '%p %y %m %l\\n' \\) | sort)
+    done
+    for txid in $(wizefs versions docs/report --json | grep -o '\"txid\":\"[0-9a-f]*' | cut -d'\"' -f4); do
+        wizefs get report docs - --at $txid
+    done
+}";
+
+// docs: OFFSITE#rescue, OFFSITE#what-the-store-has, OFFSITE#erasing
+#[test]
+fn a_root_with_all_kinds_of_buckets_an_erasure_and_a_rotation_burns_and_comes_back() {
+    let Some(root) = TestRoot::with_fuse() else { return };
+    root.shell(&format!(
+        "{DECRYPTED}; {RECORD}
+        echo 'four words are enough' > pass; echo 'four other words here' > new-pass
+        mkdir -p papers/sub/empty; seq 5000 > papers/sub/table; head -c 900000 /dev/urandom > papers/scan; ln -s scan papers/link
+        truncate -s 30M papers/holes; chmod 400 papers/scan; chmod 750 papers; (cd papers; zip -qr ../old.zip sub; zip -qr ../live.zip sub)
+        wizefs create docs --mount; wizefs create adopted --from papers; wizefs create old.zip --kind zip --from old.zip
+        wizefs create live.zip --kind lz --from live.zip; wizefs create safe --encrypt --passfile pass --mount
+        cp -a papers/. root/mnt/safe; cp papers/scan root/mnt/docs; echo first > root/mnt/docs/report; wizefs sync
+        wizefs offsite add store --recovery rescue 2>&1 | grep 'old.zip keeps its present contents'
+        echo plain-content > root/mnt/docs/plain-name; echo private-content > root/mnt/docs/private-name; wizefs sync --offsite
+        rm root/mnt/docs/private-name; echo second > root/mnt/docs/report; wizefs sync --offsite
+        never grep -rqa -e plain-name -e plain-content -e report store
+        decrypted > all; grep -qa private-content all
+        for txid in $(wizefs log docs/private-name --json | grep -o '\"txid\":\"[0-9a-f]*' | cut -d'\"' -f4); do wizefs forget --yes $txid; done
+        decrypted > all; grep -qa plain-content all; never grep -qa -e private-content -e private-name all
+        wizefs bucket passwd safe --passfile pass --new-passfile new-pass; wizefs wallet rotate default; wizefs user add ann
+        echo third > root/mnt/docs/report; wizefs sync --offsite; echo fourth > root/mnt/docs/report; wizefs sync
+        wizefs unmount docs; wizefs unmount safe; record > before; wizefs proof docs/report -o report.proof; wizefs witness -o checkpoint
+        wizefs witness list --policy > keys; wizefs sync --offsite; wizefs offsite check --read"
+    ));
+    root.kill_node();
+    root.shell("for mount in root/mnt/*; do umount -l $mount || true; done; chmod -R u+w root papers; rm -rf root papers old.zip live.zip");
+    let rescued = root.run_long("offsite rescue rescue --json").expect(0).json();
+    assert_eq!((&rescued["buckets"], &rescued["moved"]), (&json!(5), &json!(["live.zip", "old.zip"])));
+    root.shell(&format!(
+        "{RECORD}; record > after; diff before after; test -f papers/sub/table; test $(stat -c %a papers) = 750; test $(du -k papers/holes | cut -f1) -lt 1000
+        wizefs witness -o checkpoint; wizefs integrity; wizefs verify --versions
+        wizefs verify root/mnt/docs/report --proof report.proof --policy keys
+        for bucket in docs adopted live.zip safe; do echo more > root/mnt/$bucket/new; done
+        wizefs sync --strict --offsite; wizefs verify; wizefs offsite check --read
+        wizefs log --json > log; never grep foreign log"
+    ));
+    let (again, _) = drill(&root, 0);
+    assert_eq!(again.run("get new adopted -").expect(0).stdout, "more\n");
+    assert!(again.path("buckets/adopted/data/new").exists(), "its path is taken");
+}
+
+// docs: OPERATIONS#backup
+#[test]
+fn the_recipe_of_the_manual_works() {
+    let page = fs::read_to_string(top().join("docs/OPERATIONS.md")).unwrap();
+    let backup = page.split("## Backup").nth(1).unwrap();
+    let recipe: Vec<&str> = backup.split("```sh\n").skip(1).take(2).map(|it| it.split("```").next().unwrap()).collect();
+    let root = TestRoot::new();
+    root.shell(&format!(
+        "wizefs create docs; echo text > a; wizefs put a docs
+        {}wizefs stop; rm -r root
+        {}wizefs get a docs - | cmp - a",
+        recipe[0].replace("/mnt/", "./"),
+        recipe[1]
+    ));
+}
+
+// docs: OFFSITE#adding-a-store
+#[test]
+fn a_store_that_would_be_useless_or_is_in_use_is_refused() {
+    let (root, other) = (with_store(), TestRoot::new());
+    other.shell("mkdir papers; wizefs create docs --from papers; echo mine > taken");
+    for (line, exit, says) in [
+        ("store", 2, "--recovery"),
+        ("store --recovery taken", 11, "exists"),
+        ("store --recovery root/rescue", 2, "lost with the root"),
+        ("store --recovery nowhere/rescue", 1, "cannot write"),
+        ("root/store --recovery rescue", 2, "cannot be inside"),
+        ("papers/store --recovery rescue", 2, "cannot be inside"),
+        ("s3://archive/office --recovery rescue", 2, "https://HOST/BUCKET/PREFIX"),
+        ("s3.example/archive --recovery rescue", 2, "https://HOST/BUCKET/PREFIX"),
+        ("http://127.0.0.1:1/a --recovery rescue", 2, "--keyfile"),
+        ("http://127.0.0.1:1/a --recovery rescue --keyfile taken", 2, "has no key"),
+        (&format!("{}/store --recovery rescue", root.outside().display()), 13, "a store already"),
+    ] {
+        let ran = other.run_long(&format!("offsite add {line}")).expect(exit);
+        assert!(ran.stderr.contains(says), "{ran:?}");
+    }
+    assert!(offsite(&other)["store"].is_null() && !other.outside().join("rescue").exists());
+    other.run("sync --offsite").expect(1);
+    root.run_long("offsite add second --recovery other").expect(23);
+    root.shell("wizefs offsite add store --every 5m --recovery again; cmp rescue again; wizefs offsite check --read");
+    assert!(root.run_long(&format!("{} --again", invite(&other))).expect(23).stderr.contains("offsite remove"));
+    root.run_long("offsite rescue rescue").expect(8);
+    other.run_long(&format!("--root new offsite rescue {}/rescue --from papers", root.outside().display())).expect(60);
+    assert!(!other.outside().join("new").exists());
+}
+
+// docs: OFFSITE#when-it-is-sent
+#[test]
+fn a_node_sends_by_itself_and_says_when_it_cannot() {
+    let root = with_store();
+    let is_sent = || offsite(&root)["block"] == status(&root)["ledger"]["height"];
+    root.run("offsite add store --every 1s").expect(0);
+    put(&root, "docs", "b").expect(0);
+    eventually("a round", is_sent);
+    root.shell(
+        "wizefs offsite add store --every 1h; wizefs sync --offsite; echo c > c; wizefs put c docs; wizefs stop",
+    );
+    assert!(is_sent(), "a node that stops sends the rest");
+
+    // A disk that is not mounted looks like an empty folder.
+    root.shell("mv store unmounted; mkdir store; echo d > d; wizefs put d docs");
+    assert!(root.run("sync --offsite").expect(60).stderr.contains("mounted"));
+    for line in ["proof docs/d", "witness -o checkpoint"] {
+        assert!(root.run_long(line).expect(0).stderr.contains("rescued ledger"), "{line}");
+    }
+    assert!(root.run("doctor").stdout.contains("there is no store"));
+    root.shell("rmdir store; mv unmounted store; wizefs sync --offsite");
+    assert!(is_sent() && offsite(&root)["problem"].is_null());
+    put(&root, "docs", "e").expect(0);
+    assert!(with_clock(&root, 7300, "status").expect(0).stderr.contains("waited 2 hours"));
+    root.run_long("proof docs/e").expect(0);
+    assert!(is_sent(), "a proof is never ahead of the store");
+}
+
+// docs: OFFSITE#what-the-store-has
+#[test]
+fn what_the_store_lacks_is_named_and_does_not_pass_for_rescued() {
+    let root = with_store();
+    root.shell("wizefs create scratch --versions off; echo b > b; wizefs put b scratch; wizefs sync docs --offsite");
+    assert!(root.run("sync --offsite").expect(14).stderr.contains("scratch: its versions are off"));
+    assert!(root.run("offsite").expect(0).stdout.contains("everything else up to"));
+    let (new, ran) = drill(&root, 14);
+    assert!(
+        ran.stdout.contains("scratch/b: its content is not in the store") && !ran.stderr.contains("all match"),
+        "{ran:?}"
+    );
+    new.run("verify docs").expect(0);
+    new.run("verify scratch").expect(26);
+}
+
+// docs: OFFSITE#erasing
+#[test]
+fn erased_contents_leave_the_store_or_the_command_says_that_they_stay() {
+    let root = with_store();
+    root.shell(&format!(
+        "{DECRYPTED}; store() {{ echo $1 > $2; wizefs put $2 $3; wizefs sync --offsite; }}
+        wizefs create gone; wizefs create now --versions present
+        store secret-one a docs; store later a docs; store secret-two b gone; store secret-three c now; store later c now
+        mv store away; wizefs forget --yes --content docs/a 2>&1 | grep 'still has'; mv away store
+        wizefs delete gone; wizefs sync --offsite; decrypted > all; grep -qa later all; never grep -a secret- all
+        wizefs offsite check --read"
+    ));
+    assert_eq!(drill(&root, 0).0.run("get c now -").expect(0).stdout, "later\n");
+}
+
+// docs: OFFSITE#one-writer
+#[test]
+fn the_old_machine_and_a_root_from_a_backup_stop_and_delete_nothing() {
+    let old = with_store();
+    old.shell("cp -a root backup; echo b > b; wizefs put b docs; wizefs wallet new w; wizefs sync --offsite");
+    let new = TestRoot::new();
+    new.run_long(&format!("offsite rescue {}/rescue", old.outside().display())).expect(0);
+    // These make new bases, after which the earlier steps are deleted.
+    new.shell("for name in x y; do wizefs wallet new $name; wizefs sync --offsite; done; wizefs stop");
+    let listing = || old.shell("find store -type f | sort").stdout;
+    let before = listing();
+    for root in ["root", "backup"] {
+        old.shell(&format!("wizefs --root {root} delete docs"));
+        assert!(old.run(&format!("--root {root} sync --offsite")).expect(13).stderr.contains("another machine writes"));
+        old.run(&format!("--root {root} offsite check")).expect(13);
+    }
+    assert_eq!((listing(), &offsite(&old)["problem"]["exit"]), (before, &json!(13)));
+    new.shell("wizefs offsite check --read; wizefs get b docs -");
+    old.shell("wizefs offsite remove; wizefs offsite add second --recovery second.rescue; wizefs sync --offsite");
+}
+
+/// Run a command, which is killed at its step with this number. Returns whether it was.
+fn is_killed_at(root: &TestRoot, step: usize, line: &str) -> bool {
+    let steps = root.outside().join("steps");
+    fs::write(&steps, vec![0; step]).unwrap();
+    let mut command = root.command(&line.split(' ').collect::<Vec<_>>());
+    command.env("LD_PRELOAD", library(root, "kill_at_step.c")).env("STEPS", &steps).env("FSYNC_IS_STEP", "1");
+    let ran = finish(command.spawn().unwrap());
+    let is_killed = fs::metadata(&steps).unwrap().len() == 0;
+    fs::remove_file(steps).unwrap();
+    assert!(is_killed || ran.code == 0, "{ran:?}");
+    is_killed
+}
+
+/// Kill a round at each of its steps. `change` is a script that changes docs/a to `$n`.
+fn kill_each_round(change: &str) {
+    let root = with_store();
+    let mut sent = "a".to_owned();
+    for step in 1.. {
+        root.shell(&format!("n={step}; echo -n $n > a; wizefs put a docs; {change}"));
+        let is_killed = is_killed_at(&root, step, "sync --offsite");
+        let found = drill(&root, 0).0.run("get a docs -").expect(0).stdout;
+        assert!(found == step.to_string() || is_killed && found == sent, "{found} at step {step}");
+        let objects =
+            root.shell("wizefs sync --offsite; wizefs offsite check --read --json").json()["objects"].to_string();
+        assert_eq!(root.shell("find store -type f | wc -l").stdout.trim(), objects, "left over at step {step}");
+        sent = step.to_string();
+        if !is_killed {
+            return assert!(step > 8, "{step}");
+        }
+    }
+}
+
+// docs: OFFSITE#when-it-is-sent
+#[test]
+fn a_kill_at_each_step_of_a_round_leaves_a_store_that_can_be_rescued() {
+    kill_each_round("");
+}
+
+#[test]
+fn a_kill_at_each_step_of_a_base_that_drops_packs_leaves_a_store_that_can_be_rescued() {
+    kill_each_round("wizefs wallet new w$n; wizefs bucket versions docs present --yes");
+}
+
+// docs: OFFSITE#rescue
+#[test]
+fn a_rescue_continues_after_a_kill_at_any_step_and_nothing_else_opens_its_root() {
+    let old = with_store();
+    old.shell(
+        "mkdir papers; seq 100000 > papers/b; wizefs create more --from papers; wizefs sync --offsite; rm -r papers",
+    );
+    let mut was_refused = false;
+    for step in (1..).step_by(5) {
+        let new = with_copy_of(&old);
+        if !is_killed_at(&new, step, "offsite rescue rescue --from store") {
+            break;
+        }
+        if new.path("offsite/rescue").exists() {
+            was_refused = new.run("list").expect(8).stderr.contains("is not finished");
+        }
+        if new.path("offsite/rescue").exists() || !new.path("wallets/log.key").exists() {
+            new.run_long("offsite rescue rescue --from store").expect(0);
+        }
+        new.shell("wizefs verify; seq 100000 | cmp - <(wizefs get b more -); echo c > c; wizefs put c docs; wizefs sync --offsite");
+        old.shell("rm -rf papers");
+    }
+    assert!(was_refused);
+}

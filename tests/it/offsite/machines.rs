@@ -1,0 +1,80 @@
+//! The store of one machine among several, of a voter, and of a shard.
+
+use super::drill;
+use crate::agreement::eventually;
+use crate::cluster::{expect_votes, machines, name_of, put, status};
+use crate::root::TestRoot;
+use crate::shards::{main_chain, shard_of};
+use crate::stake::{Consortium, expect_final, stakes};
+
+const ADD: &str = "wizefs offsite add store --recovery rescue; wizefs sync --offsite";
+
+fn burn_and_rescue(root: &TestRoot) {
+    root.kill_node();
+    root.shell("rm -r root; wizefs offsite rescue rescue");
+}
+
+// docs: OFFSITE#several-machines
+#[test]
+fn a_rescued_node_returns_to_its_cluster_or_continues_alone() {
+    let roots = machines(&["office", "lab", "vault"]);
+    expect_votes(&roots[0], 3);
+    for (root, bucket) in roots.iter().zip(["docs", "data"]) {
+        root.run_long(&format!("create {bucket}")).expect(0);
+        put(root, bucket, "a").expect(0);
+        root.run_long("sync --copies 3").expect(0);
+    }
+    let [office, lab, vault] = &roots[..] else { unreachable!() };
+    eventually("its copy", || office.run("get a data -").code == 0);
+    office.shell(&format!("{ADD}; mv store away; echo late > late; wizefs put late docs; wizefs sync --copies 3"));
+    office.kill_node();
+    office.shell("rm -r root; mv away store; wizefs offsite rescue rescue");
+    eventually("the change that its store lacked", || office.run("get late docs -").stdout == "late\n");
+    eventually("its return", || put(office, "docs", "b").code == 0);
+    office.shell("wizefs sync --copies 3 --offsite");
+
+    [lab, vault].iter().for_each(|root| root.kill_node());
+    burn_and_rescue(office);
+    office.shell(&format!("wizefs recover --yes; wizefs hand data {} --force", name_of(office)));
+    office.shell(
+        "echo c > c; wizefs put c docs; wizefs put c data
+        wizefs verify; wizefs sync --offsite; wizefs offsite check --read",
+    );
+    office.run("stop").expect(0);
+    drill(office, 0).0.shell("wizefs get c data -; wizefs integrity");
+}
+
+// docs: OFFSITE#several-machines
+#[test]
+fn a_rescued_voter_abstains_until_it_has_seen_a_new_block() {
+    let chain = Consortium::new();
+    let [office, lab, ..] = &chain.roots;
+    office.run_long("create docs").expect(0);
+    office.shell(ADD);
+    expect_final(office, "docs", "a");
+    office.shell("wizefs sync --offsite; wizefs offsite check --read; mv store away");
+    lab.run_long("create data").expect(0);
+    expect_final(lab, "data", "b");
+    let before = stakes(lab, "stake");
+    office.kill_node();
+    office.shell("rm -r root; mv away store; wizefs offsite rescue rescue");
+    let abstains = || {
+        status(office)["node"]["problem"].to_string().contains("does not vote")
+            || office.run("stake").stderr.contains("not vote")
+    };
+    eventually("its abstention", abstains);
+    eventually("its return", || !abstains());
+    expect_final(office, "docs", "c");
+    assert_eq!(stakes(lab, "stake"), before);
+}
+
+// docs: OFFSITE#several-machines
+#[test]
+fn a_rescued_shard_continues_its_anchors() {
+    let main = main_chain();
+    let lab = shard_of(&main, "lab");
+    lab.shell(&format!("{ADD}; wizefs shards --policy > keys; echo b > b; wizefs put b docs; wizefs proof docs/b"));
+    burn_and_rescue(&lab);
+    lab.shell("echo c > c; wizefs put c docs; for name in a c; do wizefs proof docs/$name -o proof; wizefs verify $name --proof proof --policy keys --shard lab; done");
+    assert_eq!(status(&lab)["shard"]["restarts"], 0);
+}

@@ -1,0 +1,158 @@
+//! A store in SeaweedFS, behind a proxy that misbehaves.
+
+use super::{is_killed_at, offsite};
+use crate::agreement::eventually;
+use crate::cluster::put;
+use crate::root::TestRoot;
+use crate::structure::top;
+use crate::wait::pause;
+use crate::witnesses::with_clock;
+use std::fs;
+use std::io::{BufRead, BufReader};
+use std::path::PathBuf;
+use std::process::{Child, Command, Stdio};
+use std::time::Duration;
+
+/// tests/it/s3_server.py
+struct Server {
+    process: Child,
+    folder: PathBuf,
+    proxy: String,
+    direct: String,
+}
+
+impl Server {
+    /// The root gets the file s3.key, and the file docs/a.
+    fn start(root: &TestRoot) -> Option<Server> {
+        let weed =
+            PathBuf::from(std::env::var_os("CARGO_TARGET_DIR").unwrap_or_default()).join("tools/seaweedfs/bin/weed");
+        if !weed.exists() {
+            eprintln!("SKIPPED, this test needs SeaweedFS, which ./start.sh test installs");
+            return None;
+        }
+        let (folder, mut command) = (root.outside().join("s3"), Command::new("python3"));
+        command.arg(top().join("tests/it/s3_server.py")).arg(weed).arg(&folder);
+        let mut process = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
+        let ports = BufReader::new(process.stdout.take().unwrap()).lines().next().unwrap().unwrap();
+        let (proxy, direct) = ports.split_once(' ').unwrap();
+        root.shell("cp s3/s3.key .; wizefs create docs; echo -n a > a; wizefs put a docs");
+        Some(Server { process, folder, proxy: format!("http://127.0.0.1:{proxy}/archive"), direct: direct.to_owned() })
+    }
+
+    fn behave(&self, behaviour: &str) {
+        fs::write(self.folder.join("behaviour"), behaviour).unwrap();
+    }
+
+    /// The requests since the last call.
+    fn requests(&self) -> String {
+        let requests = fs::read_to_string(self.folder.join("requests")).unwrap();
+        fs::write(self.folder.join("requests"), "").unwrap();
+        requests
+    }
+
+    fn add(&self, prefix: &str) -> String {
+        format!("wizefs offsite add {}/{prefix} --keyfile s3.key --recovery {prefix}.rescue", self.proxy)
+    }
+}
+
+impl Drop for Server {
+    fn drop(&mut self) {
+        drop(self.process.stdin.take());
+        self.process.wait().unwrap();
+    }
+}
+
+// docs: OFFSITE#s3, OFFSITE#one-writer
+#[test]
+fn everything_comes_back_through_lost_answers_refusals_and_odd_listings() {
+    let root = TestRoot::new();
+    let Some(server) = Server::start(&root) else { return };
+    for behaviour in ["flaky", "pages", "refuse", "ignore"] {
+        server.behave(behaviour);
+        let added = root.shell(&server.add(behaviour)).stderr;
+        assert_eq!(
+            added.contains("does not refuse a second write"),
+            ["refuse", "ignore"].contains(&behaviour),
+            "{added}"
+        );
+        root.shell(&format!(
+            "for name in b c d; do head -c 3M /dev/urandom > $name; wizefs put $name docs; wizefs sync --offsite; done
+            wizefs offsite check --read; new='wizefs --root {behaviour}'
+            $new offsite rescue {behaviour}.rescue --keyfile s3.key; $new get d docs - | cmp - d; $new verify; $new stop
+            wizefs put a docs"
+        ));
+        root.run_long("sync --offsite").expect(13);
+        root.shell(&format!("wizefs offsite remove; wizefs --root {behaviour} offsite check --read"));
+    }
+}
+
+// docs: OFFSITE#s3, OFFSITE#adding-a-store
+#[test]
+fn both_styles_of_address_work_and_each_refusal_names_its_cause() {
+    let root = TestRoot::new();
+    let Some(server) = Server::start(&root) else { return };
+    root.shell("head -1 s3.key > wrong.key; echo wrong >> wrong.key");
+    let port = &server.direct;
+    for (line, exit, says) in [
+        (format!("http://127.0.0.1:{port}/archive/a --keyfile wrong.key"), 61, "refuses the key"),
+        ("http://127.0.0.1:1/archive/a --keyfile s3.key".to_owned(), 60, "cannot reach"),
+        (format!("https://127.0.0.1:{port}/archive/a --keyfile s3.key"), 60, "cannot reach"),
+        ("http://s3.invalid/archive/a --keyfile s3.key".to_owned(), 2, "--insecure"),
+    ] {
+        let ran = root.run_long(&format!("offsite add {line} --recovery rescue")).expect(exit);
+        assert!(ran.stderr.contains(says) && !ran.stderr.contains("X-Amz"), "{ran:?}");
+    }
+    root.shell(&format!(
+        "export AWS_ACCESS_KEY_ID=$(head -1 s3.key) AWS_SECRET_ACCESS_KEY=$(tail -1 s3.key)
+        wizefs offsite add 'http://archive.localhost:{port}/Büro 1/a+b' --recovery rescue; wizefs sync --offsite; wizefs stop"
+    ));
+    put(&root, "docs", "b").expect(0);
+    assert!(with_clock(&root, -7200, "sync --offsite").expect(60).stderr.contains("clock"));
+    root.shell(&format!(
+        "wizefs sync --offsite; never grep -rqa X-Amz-Signature root/node.log; rm -r root
+        never wizefs offsite rescue rescue --keyfile wrong.key; never test -e root
+        printf 'Access key ID,Secret access key\\r\\n%s,%s\\r\\n' $(cat s3.key) > key.csv
+        wizefs offsite rescue rescue --keyfile key.csv --from 'http://127.0.0.1:{port}/archive/Büro 1/a+b/'; wizefs get b docs -"
+    ));
+}
+
+// docs: OFFSITE#when-it-is-sent
+#[test]
+fn an_idle_node_makes_no_request_and_nobody_waits_for_a_store_that_stalls() {
+    let Some(root) = TestRoot::with_fuse() else { return };
+    let Some(server) = Server::start(&root) else { return };
+    root.shell(&format!("{} --every 1s; wizefs mount docs; wizefs sync --offsite", server.add("a")));
+    server.requests();
+    pause(Duration::from_secs(4));
+    assert_eq!(server.requests(), "");
+    root.shell("echo b > root/mnt/docs/b; wizefs sync --offsite");
+    let round = server.requests();
+    assert!(round.matches("PUT").count() == 2 && !round.contains("list"), "{round}");
+
+    server.behave("stall");
+    root.shell("echo c > root/mnt/docs/c; wizefs sync --strict");
+    eventually("a request", || !server.requests().is_empty());
+    root.shell("cp -r /usr/share/common-licenses root/mnt/docs; wizefs sync --strict; wizefs status; wizefs verify");
+    assert!(root.run_long("proof docs/c").expect(0).stderr.contains("rescued ledger"));
+    root.run("stop").expect(0);
+    assert!(root.run_long("sync --offsite").expect(60).stderr.contains("has not answered for 30 s"));
+    server.behave("");
+    root.run("node").expect(0);
+    eventually("the next round", || offsite(&root)["problem"].is_null() && offsite(&root)["lag"] == 0);
+}
+
+#[test]
+fn a_kill_at_each_answer_needs_no_repair() {
+    let root = TestRoot::new();
+    let Some(server) = Server::start(&root) else { return };
+    root.shell(&format!("{}; wizefs sync --offsite; wizefs stop", server.add("a")));
+    for step in 1.. {
+        put(&root, "docs", &step.to_string()).expect(0);
+        let is_killed = is_killed_at(&root, step, "sync --offsite");
+        root.shell("wizefs offsite check --read; wizefs sync --offsite");
+        if !is_killed {
+            break;
+        }
+    }
+    root.shell("wizefs list docs > before; rm -r root; wizefs offsite rescue a.rescue --keyfile s3.key; wizefs verify; wizefs list docs | wc -l | cmp - <(wc -l < before)");
+}
