@@ -3,9 +3,28 @@
 use rustix::net::{AddressFamily, SocketFlags, SocketType, socket_with, sockopt};
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener};
+use std::ops::Range;
 
-/// Listen on an address. `[::]` means all addresses of both families, or those of IPv4 on a machine without IPv6.
+/// The ports among which a node chooses one to keep. Linux gives those from 32768 on to any program while the node is off.
+const LASTING_PORTS: Range<u16> = 14_000..30_000;
+/// How many of them are tried before the choice is left to Linux.
+const TRIES: usize = 100;
+
+/// Listen on an address. For port 0, a port is chosen that will probably be free at the next start too.
 pub(crate) fn bind(at: SocketAddr) -> io::Result<TcpListener> {
+    for _ in (0..TRIES).take_while(|_| at.port() == 0) {
+        let offset = u16::from_le_bytes(crate::random::bytes()?) % (LASTING_PORTS.end - LASTING_PORTS.start);
+        let mut candidate = at;
+        candidate.set_port(LASTING_PORTS.start + offset);
+        if let Ok(listener) = bind_exactly(candidate) {
+            return Ok(listener);
+        }
+    }
+    bind_exactly(at)
+}
+
+/// `[::]` means all addresses of both families, or those of IPv4 on a machine without IPv6.
+fn bind_exactly(at: SocketAddr) -> io::Result<TcpListener> {
     if at.ip() != Ipv6Addr::UNSPECIFIED {
         return TcpListener::bind(at);
     }
@@ -77,6 +96,14 @@ fn is_for_others(address: &IpAddr) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_chosen_port_is_none_that_linux_gives_away() {
+        let listener = bind((Ipv4Addr::LOCALHOST, 0).into()).unwrap();
+        let chosen = listener.local_addr().unwrap();
+        assert!((1024..32_768).contains(&chosen.port()), "{chosen}");
+        assert_eq!(bind(chosen).unwrap_err().kind(), io::ErrorKind::AddrInUse);
+    }
 
     #[test]
     fn an_address_that_only_this_machine_has_is_no_good_to_others() {
