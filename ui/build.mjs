@@ -27,6 +27,7 @@ const PACKAGES = [
   '@noble/ciphers',
   '@noble/post-quantum',
   '@scure/base',
+  'diff',
 ];
 
 /** Most visits do not need the checker, so it is a file of its own. */

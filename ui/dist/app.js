@@ -1,16 +1,19 @@
 import {
   $,
+  Ask,
   ChangePassphrase,
   Command,
   Dialog,
   Export,
   Failing,
   Failure,
+  Icon,
   J,
   Keeping,
   Mark,
   More,
   NotKept,
+  OneDisk,
   PassphraseField,
   Said,
   Tick,
@@ -38,14 +41,17 @@ import {
   goOn,
   goneSince,
   inBase64,
+  labelOf,
   language,
   last,
   lines,
   link,
+  loadBuckets,
   local,
   notice,
   number,
   pathOf,
+  plainLabelOf,
   post,
   reply,
   request,
@@ -54,10 +60,12 @@ import {
   s,
   safe,
   saveAs,
+  setLabel,
   size,
   t,
   uploading,
   useData,
+  useLabels,
   useNewPassphrase,
   useProgress,
   useWork,
@@ -66,6 +74,30 @@ import {
   y,
   y2
 } from "./shared.js";
+
+// src/menu.tsx
+var GROUPS = [
+  [null, ["folders", "check"]],
+  ["people", ["messages", "sites", "tokens"]],
+  ["history", ["ledger", "computers", "wallet"]],
+  ["computer", ["status", "settings"]]
+];
+var Menu = () => {
+  const [isWhole, setWhole] = s(false);
+  const { screen } = route.value;
+  const here = screen in t.screens ? screen : screen === "token" ? "tokens" : "folders";
+  return /* @__PURE__ */ a("nav", { "aria-label": t.menu, class: isWhole ? "menu whole" : "menu", children: [
+    /* @__PURE__ */ a("b", { children: "wizefs" }),
+    GROUPS.map(([group, places]) => /* @__PURE__ */ a($, { children: [
+      group && /* @__PURE__ */ a("small", { children: t.groups[group] }),
+      places.map((id) => /* @__PURE__ */ a("a", { href: link(id), "aria-current": here === id ? "page" : void 0, onClick: () => setWhole(false), children: [
+        /* @__PURE__ */ a(Icon, { name: id }),
+        t.screens[id]
+      ] }, id))
+    ] }, group)),
+    /* @__PURE__ */ a("button", { type: "button", "aria-expanded": isWhole, onClick: () => setWhole(!isWhole), children: isWhole ? t.close : t.more })
+  ] });
+};
 
 // src/others.tsx
 var hasOthers = y2(false);
@@ -156,7 +188,7 @@ var Recovery = ({ bucket, next }) => {
   };
   const isKept = isSaved || key !== null;
   return /* @__PURE__ */ a($, { children: [
-    /* @__PURE__ */ a(Title, { children: t.recoveryTitle(bucket) }),
+    /* @__PURE__ */ a(Title, { children: t.recoveryTitle(labelOf(bucket)) }),
     key !== null && /* @__PURE__ */ a("section", { class: "card narrow", children: [
       /* @__PURE__ */ a("p", { children: t.recoveryKeyText(bucket) }),
       /* @__PURE__ */ a(Command, { text: key.trim() }),
@@ -170,7 +202,7 @@ var Recovery = ({ bucket, next }) => {
       /* @__PURE__ */ a("div", { class: "row", children: [
         /* @__PURE__ */ a("button", { type: "submit", class: isKept ? "" : "main", disabled: busy, children: t.saveRecovery }),
         key === null && /* @__PURE__ */ a("button", { type: "button", disabled: busy || passphrase === "", onClick: () => withKey(setKey), children: t.showRecoveryKey }),
-        /* @__PURE__ */ a("a", { class: isKept ? "button main" : "button", href: link(next, bucket), children: isKept ? t.openFolder(bucket) : t.withoutRecovery })
+        /* @__PURE__ */ a("a", { class: isKept ? "button main" : "button", href: link(next, bucket), children: isKept ? t.openFolder(labelOf(bucket)) : t.withoutRecovery })
       ] })
     ] })
   ] });
@@ -178,13 +210,20 @@ var Recovery = ({ bucket, next }) => {
 
 // src/screens/add-folder.tsx
 var nameFor = (place2, taken2) => {
-  const plain = place2.normalize("NFKD").replace(/[^A-Za-z0-9._-]+/g, "-").replace(/^[.-]+|-+$/g, "").slice(0, 60);
+  const plain = place2.normalize("NFKD").replace(/\p{M}/gu, "").replaceAll("ß", "ss").replace(/[^A-Za-z0-9._-]+/g, "-").replace(/^[.-]+|-+$/g, "").slice(0, 60);
   const first = plain || "folder";
   let name = first;
   for (let count = 2; taken2.includes(name); count += 1) name = `${first}-${count}`;
   return name;
 };
-var taken = async () => (await ask("/v1/buckets")).buckets.map((bucket) => bucket.origin);
+var taken = async () => (await loadBuckets()).buckets.map((bucket) => bucket.origin);
+var keepName = async (origin, name) => {
+  const { buckets, labels = {} } = await loadBuckets();
+  const names = /* @__PURE__ */ new Set([...buckets.map((bucket) => bucket.origin), ...Object.values(labels)]);
+  let label = name.trim();
+  for (let count = 2; label !== origin && names.has(label); count += 1) label = `${name.trim()} ${count}`;
+  await setLabel(origin, label).catch(notice);
+};
 var keyOf = ({ encrypts, passphrase }) => encrypts && passphrase ? { passphrase: inBase64(passphrase) } : {};
 var leave = (origin, { encrypts, passphrase }, next) => {
   if (!encrypts || !passphrase) return go(next, origin);
@@ -231,6 +270,7 @@ var NewFolder = ({ wanted: wanted2, children }) => {
       const origin = nameFor(name, await taken());
       await post("/v1/buckets", { origin, ...keyOf(wanted2) });
       await connect(origin, keyOf(wanted2));
+      await keepName(origin, name);
       leave(origin, wanted2, "folders");
     });
   };
@@ -253,8 +293,10 @@ var Choose = ({ wanted: wanted2 }) => {
     false
   );
   const choose = (place2) => run(async () => {
-    const origin = nameFor(place2.split("/").at(-1) ?? "", await taken());
+    const name = place2.split("/").at(-1) ?? "";
+    const origin = nameFor(name, await taken());
     await post("/v1/buckets?detached=true&mount=true", { origin, from: place2, ...keyOf(wanted2) });
+    await keepName(origin, name);
     leave(origin, wanted2, "begun");
   });
   const waits = busy || wanted2.encrypts && !wanted2.passphrase;
@@ -478,7 +520,7 @@ var Begun = ({ bucket: name }) => {
   const left = data?.not_imported?.find((one) => one.bucket === name);
   useProgress(!isDone, reload);
   return /* @__PURE__ */ a($, { children: [
-    /* @__PURE__ */ a(Title, { children: name }),
+    /* @__PURE__ */ a(Title, { children: labelOf(name) }),
     /* @__PURE__ */ a(Trouble, { failure, again: reload }),
     bucket && /* @__PURE__ */ a($, { children: [
       /* @__PURE__ */ a(Said, { text: text(bucket), done: isDone }),
@@ -489,7 +531,7 @@ var Begun = ({ bucket: name }) => {
       !isDone && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: t.mayClose }) })
     ] }),
     /* @__PURE__ */ a("h2", { children: t.offers }),
-    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("a", { class: "button main", href: link("folders", name), children: t.openFolder(name) }) }),
+    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("a", { class: "button main", href: link("folders", name), children: t.openFolder(labelOf(name)) }) }),
     status && /* @__PURE__ */ a(Checkpoint, { status, done: reload }),
     /* @__PURE__ */ a(LoginOffer, {})
   ] });
@@ -522,7 +564,7 @@ var LoginOffer = () => {
 
 // src/screens/folders.tsx
 var Folders = () => {
-  const { data, failure, reload } = useData(() => ask("/v1/buckets"), []);
+  const { data, failure, reload } = useData(loadBuckets, []);
   const status = useData(loadStatus, []);
   useProgress(!!data?.buckets.some((bucket) => bucket.checking || bucket.importing?.progress), reload);
   if (data?.buckets.length === 0) return /* @__PURE__ */ a(AddFolder, {});
@@ -534,6 +576,7 @@ var Folders = () => {
     /* @__PURE__ */ a(Trouble, { failure, again: reload }),
     data && /* @__PURE__ */ a(FromOthers, {}),
     data && /* @__PURE__ */ a("p", { children: t.checkExplained }),
+    data && status.data && /* @__PURE__ */ a(OneDisk, { status: status.data }),
     /* @__PURE__ */ a("ul", { class: "cards", children: data?.buckets.map((bucket) => /* @__PURE__ */ a(
       Card,
       {
@@ -591,6 +634,7 @@ var Card = ({ bucket, stopped, left, bypass, kept, reload }) => {
   const { origin, kind, state } = bucket;
   const act = (work2) => () => run(() => work2().then(reload));
   const request2 = (what, json) => act(() => post(`/v1/buckets/${origin}/${what}`, json));
+  const button = (question, label) => /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks(question), children: label });
   const isConnected = state === "mounted";
   const isEncrypted = typeof bucket.locked === "boolean";
   return /* @__PURE__ */ a("li", { class: "card", children: [
@@ -600,21 +644,30 @@ var Card = ({ bucket, stopped, left, bypass, kept, reload }) => {
     /* @__PURE__ */ a("div", { class: "row", children: [
       /* @__PURE__ */ a(FindingsLink, { bucket }),
       /* @__PURE__ */ a(MainAction, { bucket, isStopped: !!stopped, busy, act, reload }),
-      /* @__PURE__ */ a(More, { label: t.moreOf(origin), children: [
+      /* @__PURE__ */ a(More, { label: t.moreOf(labelOf(origin)), children: [
         isConnected && /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: request2("unmount?not_at_start=true"), children: isEncrypted ? t.lock : t.disconnect }),
-        isEncrypted && /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks("passphrase"), children: t.changePassphrase }),
+        button("label", t.rename),
+        isEncrypted && button("passphrase", t.changePassphrase),
         isEncrypted && /* @__PURE__ */ a("a", { class: "button", href: link("recovery", origin, "folders"), children: t.saveRecovery }),
         /* @__PURE__ */ a("a", { class: "button", href: link("versions", origin), children: t.keeping.title }),
-        !bucket.locked && /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks("export"), children: t.evidence.title }),
+        !bucket.locked && button("export", t.evidence.title),
         kind === "lz" && /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: request2("compact"), children: t.compact }),
-        !bucket.home && /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks("delete"), children: t.deleteFolder })
+        !bucket.home && button("delete", t.deleteFolder)
       ] })
     ] }),
+    asks === "label" && /* @__PURE__ */ a(Rename, { bucket: origin, close }),
     asks === "export" && /* @__PURE__ */ a(Export, { bucket: origin, path: "", isEncrypted, close }),
     asks === "passphrase" && /* @__PURE__ */ a(ChangePassphrase, { bucket: origin, close }),
     asks === "delete" && /* @__PURE__ */ a(Delete, { bucket, versions: kept?.versions, close, done: reload })
   ] });
 };
+var Rename = ({ bucket, close }) => /* @__PURE__ */ a(Ask, { title: t.rename, action: t.rename, send: (field) => setLabel(bucket, field("label").trim()), close, children: [
+  /* @__PURE__ */ a("label", { children: [
+    t.newName,
+    /* @__PURE__ */ a("input", { name: "label", defaultValue: plainLabelOf(bucket) })
+  ] }),
+  /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: t.labelText(bucket) }) })
+] });
 var MainAction = ({ bucket, isStopped, busy, act, reload }) => {
   const { origin, importing } = bucket;
   const goOn2 = (key = {}) => post("/v1/buckets?detached=true&mount=true", { origin, from: importing?.from, ...key });
@@ -640,7 +693,8 @@ var Description = ({ bucket, stopped, left, bypass }) => {
   const isRecording = state === "mounted" || kind === "zip" || !!bucket.home;
   return /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a("h2", { children: [
-      /* @__PURE__ */ a("a", { href: link("folders", origin), children: origin }),
+      /* @__PURE__ */ a(Icon, { name: kind === "loopback" ? "folders" : "archive" }),
+      /* @__PURE__ */ a("a", { href: link("folders", origin), children: labelOf(origin) }),
       kind !== "loopback" && /* @__PURE__ */ a("small", { children: [
         " ",
         t.archive
@@ -675,6 +729,7 @@ var Delete = ({ bucket, versions, close, done }) => {
   const [typed, setTyped] = s("");
   const { data } = useData(() => ask(`/v1/buckets/${bucket.origin}/check`), []);
   const files = t.files(bucket.files, number(bucket.files));
+  const isNamed = [bucket.origin, labelOf(bucket.origin)].some((name) => name.normalize() === typed.normalize());
   const send = (event) => {
     event.preventDefault();
     run(async () => {
@@ -683,12 +738,12 @@ var Delete = ({ bucket, versions, close, done }) => {
       done();
     });
   };
-  return /* @__PURE__ */ a(Dialog, { title: t.deleteTitle(bucket.origin), close, children: /* @__PURE__ */ a("form", { onSubmit: send, children: [
+  return /* @__PURE__ */ a(Dialog, { title: t.deleteTitle(labelOf(bucket.origin)), close, children: /* @__PURE__ */ a("form", { onSubmit: send, children: [
     /* @__PURE__ */ a("p", { children: data?.adopted ? t.deleteKeeps(data.backing) : t.deleteErases(files) }),
     !!versions?.bytes && /* @__PURE__ */ a("p", { children: t.keeping.goToo(size(versions.bytes)) }),
     versions?.hold && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: t.keeping.heldStays }) }),
     /* @__PURE__ */ a("label", { children: [
-      t.typeName(bucket.origin),
+      t.typeName(labelOf(bucket.origin)),
       /* @__PURE__ */ a(
         "input",
         {
@@ -701,7 +756,7 @@ var Delete = ({ bucket, versions, close, done }) => {
     ] }),
     /* @__PURE__ */ a(Trouble, { failure }),
     /* @__PURE__ */ a("div", { class: "row", children: [
-      /* @__PURE__ */ a("button", { type: "submit", class: "danger", disabled: busy || typed !== bucket.origin || !!versions?.hold, children: data?.adopted ? t.release : t.deleteFiles(files) }),
+      /* @__PURE__ */ a("button", { type: "submit", class: "danger", disabled: busy || !isNamed || !!versions?.hold, children: data?.adopted ? t.release : t.deleteFiles(files) }),
       /* @__PURE__ */ a("button", { type: "button", onClick: close, children: t.cancel })
     ] })
   ] }) });
@@ -907,8 +962,16 @@ var Undo = ({ what, done }) => {
 };
 
 // src/upload-bar.tsx
+var NOTICE_TIME = 1e4;
 var UploadBar = () => {
   const now = uploading.value;
+  y(() => {
+    if (!now || now.done < now.files || now.failures.length > 0) return void 0;
+    const timer = setTimeout(() => {
+      if (uploading.value === now) uploading.value = null;
+    }, NOTICE_TIME);
+    return () => clearTimeout(timer);
+  }, [now]);
   if (!now) return null;
   const isDone = now.done === now.files;
   const stored = now.done - now.skipped - now.failures.length;
@@ -917,11 +980,11 @@ var UploadBar = () => {
     /* @__PURE__ */ a(Said, { text: text2, done: isDone }),
     /* @__PURE__ */ a("p", { "aria-hidden": "true", children: text2 }),
     !isDone && /* @__PURE__ */ a("progress", { max: Math.max(now.bytes, 1), value: now.sent, "aria-label": t.upload }),
-    now.failures.slice(0, 5).map(({ path: path2, failure }) => /* @__PURE__ */ a("div", { children: [
+    now.failures.slice(0, 5).map(({ path: path2, failure }) => /* @__PURE__ */ a("div", { class: "failed", children: [
       /* @__PURE__ */ a("b", { children: safe(path2) }),
       /* @__PURE__ */ a(Trouble, { failure })
     ] }, path2)),
-    /* @__PURE__ */ a("button", { type: "button", onClick: cancel, children: isDone ? t.close : t.cancel }),
+    /* @__PURE__ */ a("button", { type: "button", class: "plain", onClick: cancel, children: isDone ? t.close : t.cancel }),
     now.asked !== null && /* @__PURE__ */ a(Dialog, { title: t.nameTaken, close: () => reply("skip"), children: [
       /* @__PURE__ */ a("p", { children: t.nameTakenText(safe(now.asked)) }),
       /* @__PURE__ */ a("div", { class: "row", children: [
@@ -934,19 +997,8 @@ var UploadBar = () => {
 };
 
 // src/app.tsx
-var MENU = [
-  "folders",
-  "check",
-  "messages",
-  "ledger",
-  "sites",
-  "tokens",
-  "computers",
-  "status",
-  "wallet",
-  "settings"
-];
 var LATER = /* @__PURE__ */ new Map([
+  ["activity", ({ Activity }, bucket, path2) => /* @__PURE__ */ a(Activity, { bucket, folder: path2.join("/") }, bucket)],
   ["check", ({ Check }) => /* @__PURE__ */ a(Check, {})],
   ["computers", ({ Computers }) => /* @__PURE__ */ a(Computers, {})],
   ["deleted", ({ Deleted }, bucket, path2) => /* @__PURE__ */ a(Deleted, { bucket, path: path2.join("/"), isFile: false })],
@@ -979,6 +1031,7 @@ var LaterScreen = () => {
   return (data && LATER.get(screen)?.(data, first, others)) ?? /* @__PURE__ */ a(Trouble, { failure, again: () => location.reload() });
 };
 var Screen = () => {
+  useLabels();
   const { screen, rest } = route.value;
   const [bucket = "", ...path2] = rest;
   switch (screen) {
@@ -995,16 +1048,6 @@ var Screen = () => {
     default:
       return LATER.has(screen) && (bucket || screen !== "folders") ? /* @__PURE__ */ a(LaterScreen, {}) : /* @__PURE__ */ a(Folders, {});
   }
-};
-var Menu = () => {
-  const [isWhole, setWhole] = s(false);
-  const { screen } = route.value;
-  const here = MENU.find((id) => id === screen) ?? (screen === "token" ? "tokens" : "folders");
-  return /* @__PURE__ */ a("nav", { "aria-label": t.menu, class: isWhole ? "menu whole" : "menu", children: [
-    /* @__PURE__ */ a("b", { children: "wizefs" }),
-    MENU.map((id) => /* @__PURE__ */ a("a", { href: link(id), "aria-current": here === id ? "page" : void 0, onClick: () => setWhole(false), children: t.screens[id] }, id)),
-    /* @__PURE__ */ a("button", { type: "button", "aria-expanded": isWhole, onClick: () => setWhole(!isWhole), children: isWhole ? t.close : t.more })
-  ] });
 };
 var SearchField = () => {
   const field = _(null);
@@ -1083,10 +1126,12 @@ var App = () => {
     /* @__PURE__ */ a("a", { class: "skip", href: "#main", onClick: skip, children: t.skip }),
     /* @__PURE__ */ a(Menu, {}),
     /* @__PURE__ */ a("main", { id: "main", tabIndex: -1, children: [
-      /* @__PURE__ */ a(SearchField, {}),
+      /* @__PURE__ */ a("div", { class: "top", children: [
+        /* @__PURE__ */ a(SearchField, {}),
+        /* @__PURE__ */ a(UploadBar, {})
+      ] }),
       /* @__PURE__ */ a(Gone, {}),
       /* @__PURE__ */ a(Screen, {}),
-      /* @__PURE__ */ a(UploadBar, {}),
       /* @__PURE__ */ a(Restore, {})
     ] })
   ] });

@@ -8,6 +8,7 @@ import {
   CopyButton,
   Dialog,
   Failure,
+  Icon,
   Keeping,
   LANGUAGE,
   LANGUAGES,
@@ -35,11 +36,14 @@ import {
   ask,
   atQuery,
   awaited,
+  calendarDay,
   canRestore,
   chosen,
+  clock,
   decode,
   digest,
   download,
+  downloadArchive,
   dropped,
   encode,
   endAll,
@@ -48,8 +52,11 @@ import {
   fileUrl,
   go,
   goneSince,
+  iconOf,
   inBase64,
+  isLate,
   join,
+  labelOf,
   language,
   last,
   lines,
@@ -64,6 +71,7 @@ import {
   parent,
   pastLink,
   pathOf,
+  plainLabelOf,
   post,
   randomPassphrase,
   region,
@@ -90,17 +98,2303 @@ import {
   useProgress,
   useWork,
   wanted,
-  y
+  weekday,
+  y,
+  y2
 } from "./shared.js";
 
+// src/actors.ts
+var account = (name, uid, words5) => name ?? (typeof uid === "number" ? words5.account(uid) : null);
+var nameOf = (actor, words5) => {
+  if (actor.via === "others") return words5.others;
+  const user = account(actor.user, actor.uid, words5);
+  const login = account(actor.login_user, actor.login === actor.uid ? null : actor.login, words5);
+  const way = user ? null : words5.via[actor.via] ?? actor.via;
+  const token = actor.user && typeof actor.uid !== "number" && words5.token;
+  const more = [actor.program ?? way, login && words5.login(login), token].filter(Boolean).join(", ");
+  return `${user ?? words5.somebody}${actor.node ? `@${actor.node}` : ""}${more && ` (${more})`}`;
+};
+var personOf = (actor, words5) => nameOf({ ...actor, program: null }, words5);
+var namesOf = (actors, words5) => [...new Set(actors.map((actor) => nameOf(actor, words5)))].join(", ");
+
+// src/proof/bytes.ts
+var text = new TextEncoder();
+var hex = (bytes) => Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
+
+// src/proof/path.ts
+var bytesOf = (path) => Uint8Array.from(path, (char) => char.charCodeAt(0));
+
+// src/proof/times.ts
+var HOUR = 3600;
+var DAY = 24 * HOUR;
+var YEAR = 365 * DAY;
+var utc = (seconds) => new Date(seconds * 1e3).toISOString().replace(".000", "");
+
+// src/proof/package/cells.ts
+var CHARACTER = /[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3}|[^ -[\]-~]/g;
+var HIDDEN = /[\\\p{Cc}\u2028-\u202e\u2066-\u2069]/u;
+var strict = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
+var LATEST = 253402207200;
+var inHex = (bytes, mark) => hex(bytes).toUpperCase().replace(/../g, `${mark}$&`);
+var visible = (path, mark) => path.replace(CHARACTER, (chars) => {
+  const bytes = bytesOf(chars);
+  try {
+    const character = strict.decode(bytes);
+    return HIDDEN.test(character) ? inHex(bytes, mark) : character;
+  } catch {
+    return inHex(bytes, mark);
+  }
+});
+var DATE_OR_TRUTH = /^(true|false|(?=.*\d)[\d .,/-]*(jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*[\d .,/-]*)$/i;
+var guarded = (shown) => /^[ =+\-@']|^(?=.*\d)[\d .,:/+\-%$()eE]*$/.test(shown) || DATE_OR_TRUTH.test(shown) ? `'${shown}` : shown;
+var pathCell = (path) => guarded(visible(path, "\\x"));
+var textCell = (said) => guarded(said.replace(new RegExp(HIDDEN, "gu"), (character) => inHex(text.encode(character), "\\x")));
+var timeCell = (seconds) => utc(Math.min(Math.floor(seconds), LATEST));
+var rowOf = (cells) => `${cells.map((cell) => /[,"]/.test(cell) ? `"${cell.replaceAll('"', '""')}"` : cell).join(",")}\r`;
+
+// src/changes.ts
+var MAX_OLDER = 1e3;
+var changesIn = async (url2, { start: start2, end: end3 }, most = Infinity) => {
+  const reading = new AbortController();
+  const found = /* @__PURE__ */ new Map();
+  const notes = /* @__PURE__ */ new Map();
+  let older = 0;
+  try {
+    for await (const line2 of lines(url2, { signal: reading.signal })) {
+      const time = Date.parse(line2.time);
+      const number2 = line2.change ?? 0;
+      older = time < start2 ? older + 1 : 0;
+      if (older > MAX_OLDER || found.size >= most) break;
+      const isNote2 = line2.op === "note";
+      if (isNote2 && number2) notes.set(number2, [line2, ...notes.get(number2) ?? []]);
+      if (time < start2 || time >= end3 || line2.op === "who") continue;
+      const own3 = isNote2 ? [] : notes.get(number2) ?? [];
+      for (const note of own3) found.delete(note.txid);
+      found.set(line2.txid, { line: line2, notes: own3 });
+    }
+  } finally {
+    reading.abort();
+  }
+  return [...found.values()];
+};
+var peopleOf = ({ line: line2 }, words5) => line2.by?.map((actor) => personOf(actor, words5)) ?? [];
+var COLUMNS = ["time", "operation", "path", "from", "size", "sha256", "who", "cause", "note", "block", "txid"];
+var nameCell = (text2, base64) => base64 ? pathCell(atob(base64)) : textCell(text2 ?? "");
+var tableOf = (changes, words5) => {
+  const rows = changes.toReversed().map(({ line: line2, notes }) => [
+    timeCell(Date.parse(line2.time) / 1e3),
+    line2.op,
+    nameCell(line2.path, line2.path_b64),
+    nameCell(line2.from, line2.from_b64),
+    String(line2.size ?? ""),
+    line2.sha256 ?? "",
+    textCell(namesOf(line2.by ?? [], words5)),
+    line2.cause ?? "",
+    textCell((["note", "hold"].includes(line2.op) ? [line2] : notes).map(({ target }) => target).join(" | ")),
+    String(line2.block ?? ""),
+    line2.txid
+  ]);
+  return `\uFEFF${[COLUMNS, ...rows].map((row) => `${rowOf(row)}
+`).join("")}`;
+};
+
+// src/days.ts
+var pad = (value, length) => String(value).padStart(length, "0");
+var dayOf = (time) => {
+  const date = new Date(time);
+  return `${pad(date.getFullYear(), 4)}-${pad(date.getMonth() + 1, 2)}-${pad(date.getDate(), 2)}`;
+};
+var startOf = (day, later = 0) => {
+  const date = /* @__PURE__ */ new Date(`${day}T00:00`);
+  return date.setDate(date.getDate() + later);
+};
+var periodOf = (first, last2) => ({
+  start: first ? startOf(first) : -Infinity,
+  end: last2 ? startOf(last2, 1) : Infinity
+});
+var daysBetween = (first, second) => (Date.parse(second) - Date.parse(first)) / 864e5;
+
+// src/sentence.tsx
+var OWN = "default";
+var signer = (line2) => {
+  if (line2.wallet) return line2.wallet === OWN ? t.thisNodeSigned : line2.wallet;
+  return line2.author ? `${line2.author.slice(0, 8)}…` : t.nobody;
+};
+var signature = (line2) => line2.wallet === OWN ? t.signedHere : t.signedBy(signer(line2));
+var verb = (line2) => t.ops[line2.op] ?? line2.op;
+var OF_SHARD = /* @__PURE__ */ new Set(["shard", "anchor", "shard-show", "shard-end"]);
+var sizeOf = (op, value) => op === "anchor" ? t.entries(value, number(value)) : size(value);
+var What = ({ line: line2 }) => /* @__PURE__ */ a($, { children: [
+  /* @__PURE__ */ a("b", { children: line2.token && line2.sha256 ? /* @__PURE__ */ a("a", { href: link("token", line2.sha256), children: verb(line2) }) : verb(line2) }),
+  line2.from && /* @__PURE__ */ a($, { children: [
+    " ",
+    t.from(safe(line2.from))
+  ] }),
+  (line2.op === "hold" || OF_SHARD.has(line2.op)) && /* @__PURE__ */ a($, { children: [
+    ": ",
+    safe(line2.target ?? "")
+  ] }),
+  line2.op === "note" && line2.target && /* @__PURE__ */ a($, { children: [
+    ": ",
+    /* @__PURE__ */ a("q", { children: safe(line2.target) })
+  ] }),
+  line2.op === "witness" && /* @__PURE__ */ a($, { children: [
+    " ",
+    t.witnesses.inLog(safe(line2.target ?? ""), number(line2.size ?? 0))
+  ] }),
+  line2.op !== "witness" && typeof line2.size === "number" && /* @__PURE__ */ a($, { children: [
+    ", ",
+    sizeOf(line2.op, line2.size)
+  ] }),
+  (line2.cause === "foreign" || line2.op === "accept") && /* @__PURE__ */ a($, { children: [
+    " (",
+    t.causeForeign,
+    ")"
+  ] })
+] });
+var By = ({ line: line2 }) => {
+  if (!line2.by?.length) return null;
+  const names = safe(namesOf(line2.by, t.who));
+  return /* @__PURE__ */ a($, { children: line2.op === "who" ? `: ${names}` : `, ${t.who.by(names)}` });
+};
+var amountOf = (line2) => line2.to?.length ? line2.to.reduce((sum, { amount }) => sum + amount, 0) : line2.amount ?? null;
+var Sentence = ({ line: line2 }) => {
+  const amount = amountOf(line2);
+  if (!line2.bucket)
+    return /* @__PURE__ */ a("span", { class: "aside", children: [
+      signer(line2),
+      " ",
+      /* @__PURE__ */ a(What, { line: line2 }),
+      amount !== null && /* @__PURE__ */ a($, { children: [
+        " ",
+        t.coins(amount)
+      ] }),
+      /* @__PURE__ */ a(By, { line: line2 })
+    ] });
+  return /* @__PURE__ */ a($, { children: [
+    line2.path && /* @__PURE__ */ a($, { children: [
+      /* @__PURE__ */ a("a", { href: link("file", line2.bucket, pathOf(line2)), children: safe(line2.path) }),
+      " ",
+      t.inFolder,
+      " "
+    ] }),
+    /* @__PURE__ */ a("a", { href: link("folders", line2.bucket), children: labelOf(line2.bucket) }),
+    ": ",
+    /* @__PURE__ */ a(What, { line: line2 }),
+    /* @__PURE__ */ a(By, { line: line2 }),
+    line2.wallet !== OWN && /* @__PURE__ */ a($, { children: [
+      ", ",
+      signature(line2)
+    ] })
+  ] });
+};
+var Standing = ({ line: line2 }) => /* @__PURE__ */ a("small", { children: [
+  line2.block === null || line2.block === void 0 ? t.notFinal : /* @__PURE__ */ a("a", { href: link("ledger", "block", String(line2.block)), children: t.block(line2.block) }),
+  ", ",
+  signature(line2),
+  line2.blake3 && /* @__PURE__ */ a($, { children: [
+    ", ",
+    /* @__PURE__ */ a("code", { title: line2.blake3, children: short(line2.blake3) })
+  ] })
+] });
+
+// src/texts/de-files.ts
+var de_files_exports = {};
+__export(de_files_exports, {
+  activity: () => activity,
+  compare: () => compare,
+  editor: () => editor,
+  list: () => list
+});
+var list = {
+  tick: (name) => `${name} auswählen`,
+  tickAll: "Alle auswählen",
+  ticked: (count) => `${count} ausgewählt`,
+  actions: "Die ausgewählten Einträge",
+  move: "Verschieben",
+  moveTitle: (name) => `${name} verschieben`,
+  moveHere: "Hierher verschieben",
+  withContent: "Ein Ordner wird mit allem gelöscht, was darin ist.",
+  mayStay: "Unter Gelöschte Dateien können Sie die Inhalte zurückholen, die als Fassungen aufbewahrt werden.",
+  areLost: "wizefs behält die Geschichte, aber nicht die Inhalte. Ohne eine andere Kopie sind sie verloren.",
+  slashes: "Ein Name mit Schrägstrichen verschiebt den Eintrag auch, etwa 2026/Bericht.txt",
+  progress: (done, all2) => `${done} von ${all2} sind erledigt. Abbrechen lässt die übrigen, wie sie sind`,
+  notDone: (names) => `Nicht ausgeführt für: ${names}`
+};
+var editor = {
+  foreign: (character) => `Diese Datei ist in Windows-1252 gespeichert, und darin gibt es kein ${character}`,
+  overtaken: "Jemand anderes hat diese Datei geändert, seit Sie begonnen haben",
+  replace: "Den anderen Text durch meinen ersetzen"
+};
+var compare = {
+  action: "Vergleichen",
+  title: (name) => `Zwei Fassungen von ${name}`,
+  with: (time) => `Die Fassung vom ${time} vergleichen mit`,
+  older: (time) => `Älter: ${time}`,
+  newer: (time) => `Neuer: ${time}`,
+  equalLines: (count) => `${count} gleiche Zeilen`,
+  same: "Beide haben genau denselben Inhalt.",
+  onlyForm: "Die Zeilen sind gleich. Die beiden unterscheiden sich in den Zeilenenden oder der Kodierung.",
+  noText: "Die beiden unterscheiden sich, aber nur Texte lassen sich nebeneinander zeigen.",
+  tooLarge: (size2) => `Hier lassen sich nur Texte bis ${size2} vergleichen. Laden Sie beide Fassungen herunter.`,
+  tooDifferent: "Zu viele Zeilen sind verschieden, um sie hier zu zeigen. Laden Sie beide Fassungen herunter."
+};
+var activity = {
+  title: "Was geschehen ist",
+  period: "Zeitraum",
+  periods: {
+    1: "Heute",
+    7: "Die letzten 7 Tage",
+    30: "Die letzten 30 Tage",
+    365: "Die letzten 365 Tage",
+    all: "Die ganze Zeit",
+    chosen: "Tage wählen"
+  },
+  first: "Erster Tag",
+  last: "Letzter Tag",
+  person: "Person",
+  everybody: "Alle",
+  changes: (count, shown) => `${shown} ${count === 1 ? "Änderung" : "Änderungen"}`,
+  onlyNewest: (count) => `Nur die neuesten ${count} dieses Zeitraums wurden gelesen. Die Tabelle enthält alle`,
+  save: "Als Tabelle speichern",
+  file: (name) => `${name} Änderungen.csv`
+};
+
+// src/texts/en-files.ts
+var en_files_exports = {};
+__export(en_files_exports, {
+  activity: () => activity2,
+  compare: () => compare2,
+  editor: () => editor2,
+  list: () => list2
+});
+var list2 = {
+  tick: (name) => `Select ${name}`,
+  tickAll: "Select all",
+  ticked: (count) => `${count} selected`,
+  actions: "The selected entries",
+  move: "Move",
+  moveTitle: (name) => `Move ${name}`,
+  moveHere: "Move here",
+  withContent: "A folder is deleted with everything in it.",
+  mayStay: "Under Deleted files, you can bring back the contents that are kept as versions.",
+  areLost: "wizefs keeps the history, but not the contents. Without another copy, they are lost.",
+  slashes: "A name with slashes also moves it, such as 2026/report.txt",
+  progress: (done, all2) => `${done} of ${all2} are done. Cancel leaves the others as they are`,
+  notDone: (names) => `Not done for: ${names}`
+};
+var editor2 = {
+  foreign: (character) => `This file is in Windows-1252, which has no ${character}`,
+  overtaken: "Somebody else has changed this file since you began",
+  replace: "Replace their text with mine"
+};
+var compare2 = {
+  action: "Compare",
+  title: (name) => `Two versions of ${name}`,
+  with: (time) => `Compare the version of ${time} with`,
+  older: (time) => `Older: ${time}`,
+  newer: (time) => `Newer: ${time}`,
+  equalLines: (count) => `${count} equal lines`,
+  same: "Both have exactly the same content.",
+  onlyForm: "The lines are the same. The two differ in their line ends or their encoding.",
+  noText: "The two differ, but only texts can be shown side by side.",
+  tooLarge: (size2) => `Only texts of up to ${size2} can be compared here. Download both versions.`,
+  tooDifferent: "Too many lines differ to show them here. Download both versions."
+};
+var activity2 = {
+  title: "What happened",
+  period: "Period",
+  periods: {
+    1: "Today",
+    7: "The last 7 days",
+    30: "The last 30 days",
+    365: "The last 365 days",
+    all: "All the time",
+    chosen: "Choose the days"
+  },
+  first: "First day",
+  last: "Last day",
+  person: "Person",
+  everybody: "Everybody",
+  changes: (count, shown) => `${shown} ${count === 1 ? "change" : "changes"}`,
+  onlyNewest: (count) => `Only the newest ${count} of this period were read. The table has all`,
+  save: "Save as a table",
+  file: (name) => `${name} changes.csv`
+};
+
+// src/texts/files.ts
+var words = language === "de" ? de_files_exports : en_files_exports;
+
+// src/screens/activity-chart.tsx
+var MAX_BARS = 92;
+var ActivityChart = ({ counts, first, last: last2 }) => {
+  const days = daysBetween(first, last2) + 1;
+  const width = Math.ceil(days / MAX_BARS);
+  const bars = Array.from({ length: Math.ceil(days / width) }, () => 0);
+  for (const [day, count] of counts) {
+    const at = Math.floor(daysBetween(first, day) / width);
+    bars[at] = (bars[at] ?? 0) + count;
+  }
+  const most = Math.max(...bars);
+  const span = (at) => [.../* @__PURE__ */ new Set([at * width, Math.min((at + 1) * width, days) - 1])].map((later) => calendarDay(startOf(first, later))).join(" – ");
+  const bar = (count, at) => {
+    const height = Math.max(4, 100 * count / most);
+    return count > 0 && /* @__PURE__ */ a("rect", { x: at + 0.1, width: 0.8, y: 100 - height, height, children: /* @__PURE__ */ a("title", { children: `${span(at)}: ${words.activity.changes(count, number(count))}` }) }, dayOf(startOf(first, at * width)));
+  };
+  return /* @__PURE__ */ a("figure", { class: "chart bars", "aria-hidden": "true", children: [
+    /* @__PURE__ */ a("svg", { viewBox: `0 0 ${Math.max(bars.length, 1)} 100`, preserveAspectRatio: "none", children: bars.map(bar) }),
+    /* @__PURE__ */ a("figcaption", { children: [
+      /* @__PURE__ */ a("small", { children: calendarDay(startOf(first)) }),
+      /* @__PURE__ */ a("small", { children: calendarDay(startOf(last2)) })
+    ] })
+  ] });
+};
+
+// src/dav.ts
+var kinds = { 404: "file-missing", 405: "file-exists", 412: "file-exists", 423: "busy", 507: "no-space" };
+var url = (bucket, path) => `/dav/${bucket}/${path}`;
+var entriesOf = async (bucket, path, query = "") => (await ask(`/v1/buckets/${bucket}/entries/${path}${query}`)).entries;
+var change = async (method, bucket, path, headers = {}) => {
+  const reply = await request(url(bucket, path), { method, headers, kinds });
+  if (reply.status === 207) throw new Failure("failed", await reply.text());
+};
+var makeFolder = (bucket, path) => change("MKCOL", bucket, path);
+var makeFolders = async (bucket, path) => {
+  let made = "";
+  for (const name of path.split("/")) {
+    made = join(made, name);
+    try {
+      await makeFolder(bucket, made);
+    } catch (error) {
+      if (failureOf(error).kind !== "file-exists") throw error;
+      const [first] = await entriesOf(bucket, made, "?n=1");
+      if (first && decode(pathOf(first)) === decode(made)) throw error;
+    }
+  }
+};
+var move = async (bucket, path, target) => {
+  try {
+    await change("MOVE", bucket, path, { destination: url(bucket, target), overwrite: "F" });
+  } catch (error) {
+    if (failureOf(error).kind !== "file-missing") throw error;
+    await entriesOf(bucket, path, "?n=1");
+    throw new Failure("only-in-mount", `WebDAV cannot move ${decode(path)}`);
+  }
+};
+var fails = (work, kind) => work.then(
+  () => false,
+  (error) => failureOf(error).kind === kind || Promise.reject(error)
+);
+var remove = async (bucket, path, isFile) => {
+  const asFile = request(fileUrl(bucket, path), { method: "DELETE" });
+  if (isFile) await asFile;
+  if (!await fails(asFile, "not-a-file") || !await fails(change("DELETE", bucket, path), "not-a-file")) return;
+  for (const entry of await entriesOf(bucket, path)) await remove(bucket, pathOf(entry), entry.kind !== "directory");
+  await change("DELETE", bucket, path);
+};
+
+// src/screens/as-it-was.tsx
+var forField = (time) => new Date(time ?? Date.now()).toLocaleString("sv").replace(" ", "T").slice(0, 16);
+var AsItWas = ({ bucket, folder, label, time }) => {
+  const [first, setFirst] = s(null);
+  const [read, setRead] = s(0);
+  const show = async (field) => {
+    const at = `${new Date(field("time")).toISOString().slice(0, 16)}Z`;
+    await momentOf(bucket, at, setRead).finally(() => setRead(0));
+    location.hash = pastLink(bucket, at, folder);
+  };
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a("button", { type: "button", onClick: () => setFirst(forField(time)), children: label }),
+    first && /* @__PURE__ */ a(Ask, { title: t.past.asItWas, action: t.past.show, send: show, close: () => setFirst(null), children: [
+      /* @__PURE__ */ a("p", { children: t.past.asItWasText }),
+      /* @__PURE__ */ a("label", { children: [
+        t.past.dateAndTime,
+        /* @__PURE__ */ a("input", { type: "datetime-local", name: "time", defaultValue: first, max: "9998-12-31T23:59", required: true })
+      ] }),
+      read > 0 && /* @__PURE__ */ a(Mark, { state: "busy", children: t.past.reading(number(read)) })
+    ] })
+  ] });
+};
+
+// src/rows.tsx
+var PAGE = 200;
+var ROW = 41;
+var AROUND = 800;
+var Page = ({ page, load: load4, needs, row, columns, height, isLive }) => {
+  const { data } = useData(load4, needs, isLive);
+  return /* @__PURE__ */ a("tbody", { "data-page": page, children: data ? data.map((item, at) => row(item, page * PAGE + at)) : /* @__PURE__ */ a(Space, { columns, height }) });
+};
+var Space = ({ columns, height }) => /* @__PURE__ */ a("tr", { "aria-hidden": "true", children: /* @__PURE__ */ a("td", { colSpan: columns, style: { height: `${height}px`, padding: 0, border: 0 } }) });
+var arrows = (event) => {
+  const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
+  const row = event.target instanceof HTMLElement ? event.target.closest("tr") : null;
+  if (!step || !row) return;
+  const rows = row.closest("table")?.rows;
+  const next = rows?.[row.rowIndex + step]?.querySelector("a");
+  if (!next) return;
+  event.preventDefault();
+  next.focus();
+};
+var nearView = (top, pages, heightOf) => {
+  let [at, first] = [top, 0];
+  while (first < pages - 1 && at + heightOf(first) < -AROUND) {
+    at += heightOf(first);
+    first += 1;
+  }
+  let last2 = first;
+  while (last2 < pages - 1 && at + heightOf(last2) < innerHeight + AROUND) {
+    at += heightOf(last2);
+    last2 += 1;
+  }
+  return { first, last: last2 };
+};
+var Rows = ({ total, load: load4, needs, columns, row, first, isLive = true }) => {
+  const pages = Math.ceil(total / PAGE);
+  const start2 = _(null);
+  const heights = _([]);
+  const [near, setNear] = s({ first: 0, last: 0 });
+  const heightOf = (page) => heights.current[page] ?? Math.min(PAGE, total - page * PAGE) * ROW;
+  const between = (from, end3) => {
+    let sum = 0;
+    for (let page = from; page < end3; page += 1) sum += heightOf(page);
+    return sum;
+  };
+  y(() => {
+    const look = () => {
+      const place = start2.current?.getBoundingClientRect();
+      if (!place?.width) return;
+      const drawn = start2.current?.parentElement?.querySelectorAll("tbody[data-page]") ?? [];
+      for (const body of drawn) heights.current[Number(body.dataset["page"])] = body.offsetHeight;
+      const now2 = nearView(place.top, pages, heightOf);
+      setNear((old) => old.first === now2.first && old.last === now2.last ? old : now2);
+    };
+    look();
+    addEventListener("scroll", look, { passive: true });
+    addEventListener("resize", look);
+    return () => {
+      removeEventListener("scroll", look);
+      removeEventListener("resize", look);
+    };
+  });
+  const last2 = Math.min(near.last, pages - 1);
+  const shown = Array.from({ length: Math.max(0, last2 - near.first + 1) }, (_2, at) => near.first + at);
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a("tbody", { ref: start2, children: /* @__PURE__ */ a(Space, { columns, height: between(0, near.first) }) }),
+    shown.map((page) => {
+      const from = page * PAGE;
+      if (page === 0 && first)
+        return /* @__PURE__ */ a("tbody", { "data-page": page, children: first.map(row) }, page);
+      return /* @__PURE__ */ a(
+        Page,
+        {
+          page,
+          load: () => load4(from, PAGE),
+          needs: [...needs, from],
+          columns,
+          row,
+          height: heightOf(page),
+          isLive
+        },
+        page
+      );
+    }),
+    /* @__PURE__ */ a("tbody", { children: /* @__PURE__ */ a(Space, { columns, height: between(last2 + 1, pages) }) })
+  ] });
+};
+
+// src/selection.ts
+var NONE = /* @__PURE__ */ new Map();
+var useSelection = (list5, load4) => {
+  const [ticked, setTicked] = s({ list: list5, paths: NONE });
+  const lastRow = _(null);
+  if (ticked.list !== list5) {
+    lastRow.current = null;
+    setTicked({ list: list5, paths: NONE });
+  }
+  const paths = ticked.list === list5 ? ticked.paths : NONE;
+  const set = (entries, isTicked) => setTicked((old) => {
+    if (old.list !== list5) return old;
+    const now2 = new Map(old.paths);
+    for (const entry of entries) {
+      if (isTicked) now2.set(pathOf(entry), entry.kind);
+      else now2.delete(pathOf(entry));
+    }
+    return { list: list5, paths: now2 };
+  });
+  const toggle = async (entry, row, isRange) => {
+    const other = isRange ? lastRow.current ?? row : row;
+    const isTicked = !paths.has(pathOf(entry));
+    lastRow.current = row;
+    set([entry], isTicked);
+    if (other !== row) set(await load4(Math.min(row, other), Math.abs(row - other) + 1), isTicked);
+  };
+  return {
+    paths,
+    toggle,
+    tickAll: async (total) => set(await load4(0, total), true),
+    keepOnly: (kept) => setTicked({
+      list: list5,
+      paths: new Map(kept.flatMap((path) => paths.has(path) ? [[path, paths.get(path) ?? ""]] : []))
+    })
+  };
+};
+
+// src/state.tsx
+var StateOf = ({ entry }) => {
+  if (entry.kind === "directory") return null;
+  if (entry.kind === "special") return /* @__PURE__ */ a(Mark, { state: "none", children: t.notRecordedKind });
+  switch (entry.state) {
+    case "ok":
+      return /* @__PURE__ */ a(Mark, { state: "ok", children: t.matches });
+    case "damaged":
+      return /* @__PURE__ */ a(Mark, { state: "bad", children: t.isDamaged });
+    case "foreign":
+      return /* @__PURE__ */ a(Mark, { state: "warn", children: t.isForeign });
+    case "pending":
+      return /* @__PURE__ */ a(Mark, { state: "busy", children: t.isPending });
+    default:
+      return /* @__PURE__ */ a(Mark, { state: "none", children: t.isRecorded });
+  }
+};
+
+// src/screens/list.tsx
+var useView = (bucket, folder) => {
+  const [typed, setTyped] = s({ folder, text: "" });
+  const [order, setOrder] = s({ sort: "name", reverse: false });
+  const filter = typed.folder === folder ? typed.text : "";
+  const query = `sort=${order.sort}&reverse=${order.reverse}&name=${encodeURIComponent(filter)}`;
+  const url2 = `/v1/buckets/${bucket}/entries/${folder}?${query}`;
+  return { url: url2, filter, setFilter: (text2) => setTyped({ folder, text: text2 }), order, setOrder };
+};
+var Filter = ({ view: { filter, setFilter } }) => /* @__PURE__ */ a(
+  "input",
+  {
+    type: "search",
+    "aria-label": t.filter,
+    placeholder: t.filter,
+    value: filter,
+    onInput: (event) => setFilter(event.currentTarget.value)
+  }
+);
+var Unlisted = ({ bucket, failure, again }) => failure?.kind === "passphrase" ? /* @__PURE__ */ a("div", { class: "empty", children: [
+  /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "none", children: t.isLocked }) }),
+  /* @__PURE__ */ a(Unlock, { bucket, done: again })
+] }) : /* @__PURE__ */ a(Trouble, { failure, again });
+var Columns = ({ view: { order, setOrder }, fixedTime, children }) => {
+  const head = (sort, label, style) => {
+    const isSorted = order.sort === sort;
+    const reverse = isSorted ? !order.reverse : sort !== "name";
+    return /* @__PURE__ */ a("th", { scope: "col", class: style, "aria-sort": isSorted ? order.reverse ? "descending" : "ascending" : void 0, children: /* @__PURE__ */ a("button", { type: "button", class: "sort", onClick: () => setOrder({ sort, reverse }), children: [
+      label,
+      /* @__PURE__ */ a("span", { "aria-hidden": "true", children: isSorted && (order.reverse ? "▼" : "▲") })
+    ] }) });
+  };
+  return /* @__PURE__ */ a("thead", { children: /* @__PURE__ */ a("tr", { children: [
+    children && /* @__PURE__ */ a("td", { class: "pick", children }),
+    head("name", t.name, ""),
+    head("size", t.size, "num"),
+    fixedTime ? /* @__PURE__ */ a("th", { scope: "col", class: "wide", children: fixedTime }) : head("modified", t.changed, "wide"),
+    /* @__PURE__ */ a("th", { scope: "col", children: t.state })
+  ] }) });
+};
+var nameOf2 = (path) => safe(decode(last(path)));
+var Cells = ({ entry, href, time }) => {
+  const name = nameOf2(pathOf(entry));
+  const isFolder = entry.kind === "directory";
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a("th", { scope: "row", children: /* @__PURE__ */ a("a", { href, "aria-label": isFolder ? `${name}/` : void 0, children: [
+      /* @__PURE__ */ a(Icon, { name: iconOf(entry.kind, name) }),
+      name
+    ] }) }),
+    /* @__PURE__ */ a("td", { class: "num", children: isFolder ? "" : size(entry.size) }),
+    /* @__PURE__ */ a("td", { class: "wide", children: /* @__PURE__ */ a(Time, { of: time }) })
+  ] });
+};
+
+// src/screens/ticked.tsx
+var Ticked = ({ bucket, folder, paths, isFile, isAll, begin }) => {
+  const { busy, failure, run } = useWork();
+  const fetchAll = () => isFile ? download(bucket, paths[0] ?? "") : downloadArchive(bucket, folder, isAll && paths.length > 1 ? [] : paths);
+  const button = (what, label) => /* @__PURE__ */ a("button", { type: "button", onClick: () => begin({ what, paths, isFile }), children: label });
+  return /* @__PURE__ */ a("div", { class: "row", role: "group", "aria-label": words.list.actions, children: [
+    /* @__PURE__ */ a("b", { role: "status", children: words.list.ticked(number(paths.length)) }),
+    /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: () => run(fetchAll), children: t.download }),
+    paths.length === 1 && button("rename", t.rename),
+    button("move", words.list.move),
+    button("give", t.mail.give),
+    button("delete", t.deleteFile),
+    /* @__PURE__ */ a(Trouble, { failure, isOpen: true })
+  ] });
+};
+
+// src/screens/file-list.tsx
+var useList = (bucket, folder) => {
+  const view = useView(bucket, folder);
+  const url2 = _("");
+  url2.current = view.url;
+  const part = (from, count) => ask(`${url2.current}&skip=${from}&n=${count}`);
+  const load4 = async (from, count) => (await part(from, count)).entries;
+  const first = useData(() => part(0, PAGE), [folder, view.filter]);
+  y(first.reload, [view.order]);
+  return { ...first, view, load: load4, selection: useSelection(`${folder}?${view.filter}`, load4) };
+};
+var FileList = ({ bucket, folder, opened, list: list5, begin }) => {
+  const { data, failure, reload, view, selection } = list5;
+  const total = data?.total ?? 0;
+  const paths = [...selection.paths.keys()];
+  const isFile = paths.length === 1 && selection.paths.get(paths[0] ?? "") === "file";
+  const isAll = !view.filter && paths.length === total;
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a("div", { class: "tools", hidden: total === 0 && !view.filter, children: paths.length > 0 ? /* @__PURE__ */ a(Ticked, { ...{ bucket, folder, paths, isFile, isAll, begin } }) : /* @__PURE__ */ a(Filter, { view }) }),
+    /* @__PURE__ */ a(Unlisted, { bucket, failure, again: reload }),
+    total > 0 && /* @__PURE__ */ a(Table, { bucket, opened, list: list5 }),
+    data && total === 0 && /* @__PURE__ */ a("p", { class: "empty", children: view.filter ? t.noMatch : t.emptyFolder }),
+    total > 0 && /* @__PURE__ */ a("p", { class: "sum", children: /* @__PURE__ */ a("small", { children: [
+      t.entries(total, number(total)),
+      ". ",
+      t.statesExplained
+    ] }) })
+  ] });
+};
+var Table = ({ bucket, opened, list: list5 }) => {
+  const { data, view, selection, load: load4 } = list5;
+  const { failure, run } = useWork();
+  const total = data?.total ?? 0;
+  const table = _(null);
+  const lastLink = _("");
+  y(() => {
+    if (!opened && lastLink.current)
+      table.current?.querySelector(`a[href="${CSS.escape(lastLink.current)}"]`)?.focus();
+    lastLink.current = opened ? link("file", bucket, opened) : "";
+  }, [opened]);
+  const row = (entry, at) => {
+    const path = pathOf(entry);
+    const href = link(entry.kind === "directory" ? "folders" : "file", bucket, path);
+    return /* @__PURE__ */ a("tr", { "aria-current": path === opened ? "true" : void 0, children: [
+      /* @__PURE__ */ a("td", { class: "pick", children: /* @__PURE__ */ a(
+        "input",
+        {
+          type: "checkbox",
+          "aria-label": words.list.tick(nameOf2(path)),
+          checked: selection.paths.has(path),
+          onClick: ({ shiftKey }) => run(() => selection.toggle(entry, at, shiftKey))
+        }
+      ) }),
+      /* @__PURE__ */ a(Cells, { entry, href, time: entry.modified }),
+      /* @__PURE__ */ a("td", { children: /* @__PURE__ */ a(StateOf, { entry }) })
+    ] }, path);
+  };
+  const { size: size2 } = selection.paths;
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a(Trouble, { failure }),
+    /* @__PURE__ */ a("table", { ref: table, class: "files", onKeyDown: arrows, children: [
+      /* @__PURE__ */ a(Columns, { view, children: /* @__PURE__ */ a(
+        "input",
+        {
+          type: "checkbox",
+          "aria-label": words.list.tickAll,
+          checked: size2 > 0,
+          indeterminate: size2 > 0 && size2 < total,
+          onClick: () => size2 > 0 ? selection.keepOnly([]) : run(() => selection.tickAll(total))
+        }
+      ) }),
+      /* @__PURE__ */ a(Rows, { total, first: data?.entries ?? [], needs: [view.url], load: load4, columns: 5, row })
+    ] })
+  ] });
+};
+
+// node_modules/diff/libesm/util/yield.js
+var enqueueTaskCalls = 0;
+var lastSetTimeoutTime = 0;
+function enqueueTask(callback) {
+  if (++enqueueTaskCalls % 10 == 0 && Date.now() - lastSetTimeoutTime >= 50) {
+    lastSetTimeoutTime = Date.now();
+    setTimeout(callback, 0);
+    return;
+  }
+  const { port1, port2 } = new MessageChannel();
+  port1.onmessage = () => {
+    port1.close();
+    callback();
+  };
+  port2.postMessage(void 0);
+}
+
+// node_modules/diff/libesm/diff/base.js
+var Diff = class _Diff {
+  diff(oldStr, newStr, options = {}) {
+    let callback;
+    if (typeof options === "function") {
+      callback = options;
+      options = {};
+    } else if ("callback" in options) {
+      callback = options.callback;
+    }
+    const oldString = this.castInput(oldStr, options);
+    const newString = this.castInput(newStr, options);
+    const oldTokens = this.removeEmpty(this.tokenize(oldString, options));
+    const newTokens = this.removeEmpty(this.tokenize(newString, options));
+    return this.diffWithOptionsObj(oldTokens, newTokens, options, callback);
+  }
+  diffWithOptionsObj(oldTokens, newTokens, options, callback) {
+    var _a;
+    const done = (lastComponent) => {
+      let components = [];
+      for (let component = lastComponent; component; ) {
+        const previous = component.previousComponent;
+        delete component.previousComponent;
+        components.push(component);
+        component = previous;
+      }
+      components.reverse();
+      if (plan) {
+        components = this.expandDiscarded(components, plan, options);
+      }
+      let value = this.buildValues(components, newTokens, oldTokens);
+      value = this.postProcess(value, options);
+      if (callback) {
+        enqueueTask(function() {
+          callback(value);
+        });
+        return void 0;
+      } else {
+        return value;
+      }
+    };
+    let editLength = 1;
+    let maxEditLength = oldTokens.length + newTokens.length;
+    if (options.maxEditLength != null) {
+      maxEditLength = Math.min(maxEditLength, options.maxEditLength);
+    }
+    const maxExecutionTime = (_a = options.timeout) !== null && _a !== void 0 ? _a : Infinity;
+    const abortAfterTimestamp = Date.now() + maxExecutionTime;
+    const oldNormalizedAll = oldTokens.map((token) => this.normalizeToken(token, options)), newNormalizedAll = newTokens.map((token) => this.normalizeToken(token, options));
+    const plan = this.buildDiscardPlan(oldTokens, newTokens, oldNormalizedAll, newNormalizedAll, options);
+    const oldNormalized = plan ? plan.discard.oldSkNorm : oldNormalizedAll;
+    const newNormalized = plan ? plan.discard.newSkNorm : newNormalizedAll;
+    const newLen = newNormalized.length, oldLen = oldNormalized.length;
+    if (plan) {
+      maxEditLength -= plan.discard.discardedOld + plan.discard.discardedNew;
+    }
+    if (maxEditLength < 0) {
+      if (callback) {
+        enqueueTask(function() {
+          callback(void 0);
+        });
+      }
+      return void 0;
+    }
+    const initialPath = { oldPos: -1, lastComponent: void 0 };
+    let newPos = this.extractCommon(initialPath, newNormalized, oldNormalized, 0, options);
+    if (initialPath.oldPos + 1 >= oldLen && newPos + 1 >= newLen) {
+      return done(initialPath.lastComponent);
+    }
+    const offset = newLen + 1;
+    const bestPath = new Array(oldLen + newLen + 3);
+    bestPath[offset] = initialPath;
+    let minDiagonalToConsider = -Infinity, maxDiagonalToConsider = Infinity;
+    if (initialPath.oldPos + 1 >= oldLen) {
+      maxDiagonalToConsider = -1;
+    }
+    if (newPos + 1 >= newLen) {
+      minDiagonalToConsider = 1;
+    }
+    const execEditLength = () => {
+      for (let k = Math.max(minDiagonalToConsider, -editLength); k <= Math.min(maxDiagonalToConsider, editLength); k += 2) {
+        let basePath;
+        const removePath = bestPath[offset + k - 1], addPath = bestPath[offset + k + 1];
+        if (removePath) {
+          bestPath[offset + k - 1] = void 0;
+        }
+        const canAdd = addPath && addPath.oldPos - k < newLen;
+        const canRemove = removePath && removePath.oldPos + 1 < oldLen;
+        if (!canAdd && !canRemove) {
+          bestPath[offset + k] = void 0;
+          continue;
+        }
+        if (!canRemove || canAdd && removePath.oldPos < addPath.oldPos) {
+          basePath = this.addToPath(addPath, true, false, 0, options);
+        } else {
+          basePath = this.addToPath(removePath, false, true, 1, options);
+        }
+        newPos = this.extractCommon(basePath, newNormalized, oldNormalized, k, options);
+        if (basePath.oldPos + 1 >= oldLen && newPos + 1 >= newLen) {
+          return done(basePath.lastComponent) || true;
+        } else {
+          bestPath[offset + k] = basePath;
+          if (basePath.oldPos + 1 >= oldLen) {
+            maxDiagonalToConsider = Math.min(maxDiagonalToConsider, k - 1);
+          }
+          if (newPos + 1 >= newLen) {
+            minDiagonalToConsider = Math.max(minDiagonalToConsider, k + 1);
+          }
+        }
+      }
+      editLength++;
+    };
+    if (callback) {
+      (function exec() {
+        enqueueTask(function() {
+          if (editLength > maxEditLength || Date.now() > abortAfterTimestamp) {
+            return callback(void 0);
+          }
+          if (!execEditLength()) {
+            exec();
+          }
+        });
+      })();
+    } else {
+      while (editLength <= maxEditLength && Date.now() <= abortAfterTimestamp) {
+        const ret = execEditLength();
+        if (ret) {
+          return ret;
+        }
+      }
+    }
+  }
+  addToPath(path, added, removed, oldPosInc, options) {
+    const last2 = path.lastComponent;
+    if (last2 && !options.oneChangePerToken && last2.added === added && last2.removed === removed) {
+      return {
+        oldPos: path.oldPos + oldPosInc,
+        lastComponent: { count: last2.count + 1, added, removed, previousComponent: last2.previousComponent }
+      };
+    } else {
+      return {
+        oldPos: path.oldPos + oldPosInc,
+        lastComponent: { count: 1, added, removed, previousComponent: last2 }
+      };
+    }
+  }
+  extractCommon(basePath, newTokens, oldTokens, k, options) {
+    const newLen = newTokens.length, oldLen = oldTokens.length;
+    let oldPos = basePath.oldPos, newPos = oldPos - k, commonCount = 0;
+    while (newPos + 1 < newLen && oldPos + 1 < oldLen && this.equals(oldTokens[oldPos + 1], newTokens[newPos + 1], options)) {
+      newPos++;
+      oldPos++;
+      commonCount++;
+      if (options.oneChangePerToken) {
+        basePath.lastComponent = { count: 1, previousComponent: basePath.lastComponent, added: false, removed: false };
+      }
+    }
+    if (commonCount && !options.oneChangePerToken) {
+      basePath.lastComponent = { count: commonCount, previousComponent: basePath.lastComponent, added: false, removed: false };
+    }
+    basePath.oldPos = oldPos;
+    return newPos;
+  }
+  // Receives tokens that have already been through normalizeToken().
+  equals(left, right, options) {
+    if (options.comparator) {
+      return options.comparator(left, right);
+    } else {
+      return left === right;
+    }
+  }
+  // Maps a token to the form it should be compared in (e.g. lowercased). Called once per token up
+  // front, rather than on every call to equals(), which the diff loop makes many times per token.
+  // Subclasses that override this should build on super.normalizeToken() so that ignoreCase keeps
+  // working.
+  normalizeToken(token, options) {
+    if (options.ignoreCase && typeof token === "string") {
+      return token.toLowerCase();
+    }
+    return token;
+  }
+  /**
+   * Builds a DiscardPlan by first cutting the maximal common prefix, then collecting the distinct
+   * (normalized) token values on both sides of the rump and dropping every token whose value
+   * does not occur on the other side, unless a custom comparator was passed or equals was
+   * overridden. NaN is a special case that is dropped.
+   *
+   * (Note that our default equals() method just uses `===`, which is ALMOST an equivalence
+   * relation except when one operand is NaN, in which case it always returns false, and is also
+   * identical to the notion of equality used by `Set`s for all values except NaN. Thus under our
+   * default notion of token equality, NaN tokens are never equal to anything, including other NaN
+   * tokens, so ALWAYS represent insertions or deletions. Really this is a fairly silly special
+   * case that is unlikely to come up, but we handle it just in case somebody calls diffArrays with
+   * an array with NaN in it.)
+   *
+   * Returns undefined - and leaves the caller running the plain, unoptimised algorithm - if a
+   * custom `comparator` was passed or `equals` is overridden by a subclass, since then we can't
+   * collect each side's items in a Set to determine which items are unique to one side (as the
+   * set's notion of equality may differ from the comparator's).
+   */
+  buildDiscardPlan(oldTokens, newTokens, oldNormalized, newNormalized, options) {
+    if (options.comparator) {
+      return void 0;
+    }
+    if (this.equals !== _Diff.prototype.equals) {
+      return void 0;
+    }
+    const minLen = Math.min(oldNormalized.length, newNormalized.length);
+    let prefixLen = 0;
+    while (prefixLen < minLen && oldNormalized[prefixLen] === newNormalized[prefixLen]) {
+      prefixLen++;
+    }
+    const oldValues = /* @__PURE__ */ new Set();
+    for (let i = prefixLen; i < oldNormalized.length; i++) {
+      oldValues.add(oldNormalized[i]);
+    }
+    const newValues = /* @__PURE__ */ new Set();
+    for (let i = prefixLen; i < newNormalized.length; i++) {
+      newValues.add(newNormalized[i]);
+    }
+    function buildSkeleton(norm, otherValues) {
+      const skNorm = [];
+      const skToOrig = [];
+      for (let i = prefixLen; i < norm.length; i++) {
+        if (!Number.isNaN(norm[i]) && otherValues.has(norm[i])) {
+          skNorm.push(norm[i]);
+          skToOrig.push(i);
+        }
+      }
+      return { skNorm, skToOrig };
+    }
+    const oldS = buildSkeleton(oldNormalized, newValues);
+    const newS = buildSkeleton(newNormalized, oldValues);
+    return {
+      prefixLen,
+      discard: {
+        oldSkNorm: oldS.skNorm,
+        newSkNorm: newS.skNorm,
+        oldSkToOrig: oldS.skToOrig,
+        newSkToOrig: newS.skToOrig,
+        discardedOld: oldNormalized.length - prefixLen - oldS.skNorm.length,
+        discardedNew: newNormalized.length - prefixLen - newS.skNorm.length
+      }
+    };
+  }
+  /**
+   * Reinstates both the common prefix and unique-to-one-side tokens dropped by buildDiscardPlan
+   * into the main loop's output. Both `components` and the return value are in output order.
+   */
+  expandDiscarded(components, plan, options) {
+    const { prefixLen, discard } = plan;
+    const endOld = prefixLen + discard.discardedOld + discard.oldSkNorm.length;
+    const endNew = prefixLen + discard.discardedNew + discard.newSkNorm.length;
+    const out = [];
+    function emit(count, added, removed) {
+      if (options.oneChangePerToken) {
+        for (let i = 0; i < count; i++) {
+          out.push({ added, removed, count: 1 });
+        }
+      } else if (count) {
+        out.push({ added, removed, count });
+      }
+    }
+    emit(prefixLen, false, false);
+    let skOld = 0, skNew = 0;
+    let oldGapStart = prefixLen, newGapStart = prefixLen;
+    for (const component of components) {
+      if (component.added) {
+        skNew += component.count;
+      } else if (component.removed) {
+        skOld += component.count;
+      } else {
+        let equalCount = 0;
+        for (let i = 0; i < component.count; i++) {
+          const oldGapEnd = discard.oldSkToOrig[skOld++];
+          const newGapEnd = discard.newSkToOrig[skNew++];
+          if (oldGapEnd !== oldGapStart || newGapEnd !== newGapStart) {
+            emit(equalCount, false, false);
+            equalCount = 0;
+            emit(oldGapEnd - oldGapStart, false, true);
+            emit(newGapEnd - newGapStart, true, false);
+          }
+          equalCount++;
+          oldGapStart = oldGapEnd + 1;
+          newGapStart = newGapEnd + 1;
+        }
+        emit(equalCount, false, false);
+      }
+    }
+    emit(endOld - oldGapStart, false, true);
+    emit(endNew - newGapStart, true, false);
+    return out;
+  }
+  removeEmpty(array) {
+    const ret = [];
+    for (let i = 0; i < array.length; i++) {
+      if (array[i]) {
+        ret.push(array[i]);
+      }
+    }
+    return ret;
+  }
+  // eslint-disable-next-line @typescript-eslint/no-unused-vars
+  castInput(value, options) {
+    return value;
+  }
+  // eslint-disable-next-line @typescript-eslint/no-unused-vars
+  tokenize(value, options) {
+    return Array.from(value);
+  }
+  join(chars) {
+    return chars.join("");
+  }
+  postProcess(changeObjects, options) {
+    return changeObjects;
+  }
+  get useLongestToken() {
+    return false;
+  }
+  buildValues(components, newTokens, oldTokens) {
+    const componentLen = components.length;
+    let componentPos = 0, newPos = 0, oldPos = 0;
+    for (; componentPos < componentLen; componentPos++) {
+      const component = components[componentPos];
+      if (!component.removed) {
+        if (!component.added && this.useLongestToken) {
+          let value = newTokens.slice(newPos, newPos + component.count);
+          value = value.map(function(value2, i) {
+            const oldValue = oldTokens[oldPos + i];
+            return oldValue.length > value2.length ? oldValue : value2;
+          });
+          component.value = this.join(value);
+        } else {
+          component.value = this.join(newTokens.slice(newPos, newPos + component.count));
+        }
+        newPos += component.count;
+        if (!component.added) {
+          oldPos += component.count;
+        }
+      } else {
+        component.value = this.join(oldTokens.slice(oldPos, oldPos + component.count));
+        oldPos += component.count;
+      }
+    }
+    return components;
+  }
+};
+
+// node_modules/diff/libesm/diff/array.js
+var ArrayDiff = class extends Diff {
+  tokenize(value) {
+    return value.slice();
+  }
+  join(value) {
+    return value;
+  }
+  removeEmpty(value) {
+    return value;
+  }
+};
+var arrayDiff = new ArrayDiff();
+function diffArrays(oldArr, newArr, options) {
+  return arrayDiff.diff(oldArr, newArr, options);
+}
+
+// src/text-file.ts
+var MARKS = [
+  ["utf-8", [239, 187, 191]],
+  ["utf-16le", [255, 254]],
+  ["utf-16be", [254, 255]]
+];
+var BINARY = /(?![\t\n\v\f\r\cZ])\p{Cc}/u;
+var MAX_EDITS = 4e3;
+var decoded = (bytes, encoding, isWhole) => {
+  try {
+    return new TextDecoder(encoding, { fatal: true }).decode(bytes, { stream: !isWhole });
+  } catch {
+    return null;
+  }
+};
+var readText = (bytes, isWhole = true) => {
+  const marked = MARKS.find(([, mark]) => mark.every((byte, at) => bytes[at] === byte))?.[0];
+  const text2 = decoded(bytes, marked ?? "utf-8", isWhole);
+  if (text2 !== null) return text2.includes("\0") ? null : { text: text2, encoding: marked ?? "utf-8", hasMark: !!marked };
+  const old = marked ? null : decoded(bytes, "windows-1252", isWhole);
+  return old === null || BINARY.test(old) ? null : { text: old, encoding: "windows-1252", hasMark: false };
+};
+var LINE_END = /\r\n|\r|\n/g;
+var linesOf = (text2) => text2.split(LINE_END);
+var withLineEnds = (old, draft) => {
+  const ends = old.match(LINE_END) ?? [];
+  const lines2 = linesOf(draft);
+  if (new Set(ends).size <= 1) return lines2.join(ends[0] ?? "\n");
+  const oldLines = linesOf(old);
+  const parts = diffArrays(oldLines, lines2, { maxEditLength: MAX_EDITS }) ?? [
+    { added: false, removed: true, count: oldLines.length },
+    { added: true, removed: false, count: lines2.length }
+  ];
+  const found = [];
+  let at = 0;
+  let replaced = [];
+  for (const { added, removed, count } of parts) {
+    const own3 = added ? replaced : ends.slice(at, at + count);
+    if (!removed) for (let line2 = 0; line2 < count; line2 += 1) found.push(own3[line2] ?? found.at(-1) ?? ends[0] ?? "\n");
+    replaced = removed ? own3 : [];
+    if (!added) at += count;
+  }
+  for (const [number2, line2] of lines2.entries())
+    if (!line2 && found[number2 - 1] === "\r" && found[number2] === "\n") found[number2] = "\r";
+  return lines2.map((line2, number2) => number2 < lines2.length - 1 ? line2 + found[number2] : line2).join("");
+};
+var windowsBytes = () => {
+  const all2 = Uint8Array.from({ length: 256 }, (_2, byte) => byte);
+  return new Map(Array.from(decoded(all2, "windows-1252", false) ?? "", (char, byte) => [char, byte]));
+};
+var foreignCharacter = ({ encoding }, draft) => {
+  const known = encoding === "windows-1252" ? windowsBytes() : null;
+  return known ? Array.from(draft).find((char) => !known.has(char)) : void 0;
+};
+var writeText = ({ text: old, encoding, hasMark }, draft) => {
+  const text2 = (hasMark ? "\uFEFF" : "") + withLineEnds(old, draft);
+  if (encoding === "utf-8") return new TextEncoder().encode(text2);
+  if (encoding === "windows-1252") {
+    const known = windowsBytes();
+    return Uint8Array.from(text2, (char) => known.get(char) ?? 0);
+  }
+  const units = new DataView(new ArrayBuffer(2 * text2.length));
+  for (let at = 0; at < text2.length; at += 1) units.setUint16(2 * at, text2.charCodeAt(at), encoding === "utf-16le");
+  return new Uint8Array(units.buffer);
+};
+
+// src/side-by-side.ts
+var CONTEXT = 3;
+var numbered = (text2) => linesOf(text2).map((line2, at) => ({ number: at + 1, text: line2 }));
+var sideBySide = (oldText, newText) => {
+  const parts = diffArrays(linesOf(oldText), linesOf(newText), { maxEditLength: MAX_EDITS });
+  if (!parts) return null;
+  if (!parts.some(({ added, removed }) => added || removed)) return [];
+  const [oldLines, newLines] = [numbered(oldText), numbered(newText)];
+  const pairs = [];
+  const add3 = (old, now2, differs) => {
+    for (let at = 0; at < Math.max(old.length, now2.length); at += 1)
+      pairs.push({ old: old[at], now: now2[at], differs });
+  };
+  let gone = [];
+  for (const [at, { added, removed, count }] of parts.entries()) {
+    const old = added ? gone : oldLines.splice(0, count);
+    const now2 = removed ? [] : newLines.splice(0, count);
+    gone = removed && parts[at + 1]?.added ? old : [];
+    if (gone.length > 0) continue;
+    const [head, tail] = [at === 0 ? 0 : CONTEXT, at === parts.length - 1 ? count : count - CONTEXT];
+    if (added || removed || tail - head < 2) add3(old, now2, added || removed);
+    else {
+      add3(old.slice(0, head), now2.slice(0, head), false);
+      pairs.push(tail - head);
+      add3(old.slice(tail), now2.slice(tail), false);
+    }
+  }
+  return pairs;
+};
+
+// src/screens/editor.tsx
+var drafts = y2(/* @__PURE__ */ new Map());
+var keep = (url2, draft) => {
+  const all2 = new Map(drafts.value);
+  if (draft) all2.set(url2, draft);
+  else all2.delete(url2);
+  drafts.value = all2;
+};
+var hasDraft = (bucket, path) => drafts.value.has(fileUrl(bucket, path));
+var beginDraft = (bucket, path, file, tag) => keep(fileUrl(bucket, path), { typed: linesOf(file.text).join("\n"), file, tag });
+var isChanged = ({ typed, file }) => typed !== linesOf(file.text).join("\n");
+addEventListener("beforeunload", (event) => {
+  if ([...drafts.value.values()].some(isChanged)) event.preventDefault();
+});
+var Editor = ({ bucket, path, label, tag, done }) => {
+  const { busy, failure, run } = useWork();
+  const url2 = fileUrl(bucket, path);
+  const draft = drafts.value.get(url2);
+  if (!draft) return null;
+  const foreign = foreignCharacter(draft.file, draft.typed);
+  const isOvertaken = !busy && tag !== null && tag !== draft.tag;
+  const save = () => run(async () => {
+    const headers = { "if-match": isOvertaken ? tag : draft.tag };
+    await request(url2, { method: "PUT", body: writeText(draft.file, draft.typed), headers }).finally(done);
+    keep(url2, null);
+  });
+  return /* @__PURE__ */ a("div", { class: "edit", children: [
+    /* @__PURE__ */ a(
+      "textarea",
+      {
+        "aria-label": label,
+        value: draft.typed,
+        rows: 12,
+        readOnly: busy,
+        onInput: (event) => keep(url2, { ...draft, typed: event.currentTarget.value })
+      }
+    ),
+    /* @__PURE__ */ a("div", { role: "status", children: [
+      foreign && /* @__PURE__ */ a(Mark, { state: "bad", children: words.editor.foreign(safe(foreign)) }),
+      " ",
+      isOvertaken && /* @__PURE__ */ a(Mark, { state: "warn", children: words.editor.overtaken })
+    ] }),
+    /* @__PURE__ */ a(Trouble, { failure }),
+    /* @__PURE__ */ a("div", { class: "row", children: [
+      /* @__PURE__ */ a("button", { type: "button", class: isOvertaken ? "danger" : "main", disabled: busy || !!foreign, onClick: save, children: isOvertaken ? words.editor.replace : t.save }),
+      /* @__PURE__ */ a("button", { type: "button", onClick: () => keep(url2, null), children: t.cancel })
+    ] })
+  ] });
+};
+
+// src/screens/preview.tsx
+var TYPES = {
+  png: ["picture", "image/png"],
+  jpg: ["picture", "image/jpeg"],
+  jpeg: ["picture", "image/jpeg"],
+  gif: ["picture", "image/gif"],
+  webp: ["picture", "image/webp"],
+  avif: ["picture", "image/avif"],
+  bmp: ["picture", "image/bmp"],
+  svg: ["picture", "image/svg+xml"],
+  pdf: ["pdf", "application/pdf"],
+  mp3: ["sound", "audio/mpeg"],
+  wav: ["sound", "audio/wav"],
+  ogg: ["sound", "audio/ogg"],
+  flac: ["sound", "audio/flac"],
+  m4a: ["sound", "audio/mp4"],
+  mp4: ["film", "video/mp4"],
+  webm: ["film", "video/webm"]
+};
+var MOST = 256 << 20;
+var TEXT = 256 << 10;
+var EDITABLE = 1 << 20;
+var contentOf = (reply) => reply.arrayBuffer().catch((error) => {
+  throw new Failure("broken-off", String(error));
+});
+var load = async (bucket, path, bytes, at) => {
+  const name = last(path).toLowerCase();
+  const [kind, media] = TYPES[name.split(".").at(-1) ?? ""] ?? ["text", "text/plain"];
+  const url2 = fileUrl(bucket, path) + (at ? `?${atQuery(at)}` : "");
+  if (kind !== "text") {
+    if (bytes > MOST || kind === "pdf" && !navigator.pdfViewerEnabled) return null;
+    const content = await contentOf(await request(url2));
+    return { kind, url: URL.createObjectURL(new Blob([content], { type: media })), file: null, tag: null };
+  }
+  const isWhole = bytes <= EDITABLE;
+  const reply = await request(url2, isWhole ? {} : { headers: { range: `bytes=0-${TEXT - 1}` } });
+  const file = readText(new Uint8Array(await contentOf(reply)), isWhole);
+  return file && { kind, url: "", file, tag: isWhole && !at ? reply.headers.get("etag") : null };
+};
+var Preview = ({ bucket, path, bytes, blake3, at }) => {
+  const [shown, setShown] = s(null);
+  const [failure, setFailure] = s(null);
+  const [saves, setSaves] = s(0);
+  y(() => {
+    let [isWanted, url2] = [true, ""];
+    setFailure(null);
+    load(bucket, path, bytes, at).then(
+      (found) => {
+        url2 = found?.url ?? "";
+        if (isWanted) setShown(found);
+        else URL.revokeObjectURL(url2);
+      },
+      (error) => isWanted && setFailure(notice(error))
+    );
+    return () => {
+      isWanted = false;
+      URL.revokeObjectURL(url2);
+    };
+  }, [bucket, path, blake3, at, saves]);
+  const name = t.previewOf(safe(decode(last(path))));
+  if (!at && hasDraft(bucket, path))
+    return /* @__PURE__ */ a(Editor, { bucket, path, label: name, tag: shown?.tag ?? null, done: () => setSaves(saves + 1) });
+  if (failure) return /* @__PURE__ */ a(Trouble, { failure });
+  if (!shown)
+    return /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: t.noPreview }) });
+  switch (shown.kind) {
+    case "picture":
+      return /* @__PURE__ */ a("img", { class: "preview", src: shown.url, alt: name });
+    case "pdf":
+      return /* @__PURE__ */ a("iframe", { class: "preview", src: shown.url, title: name });
+    case "sound":
+      return /* @__PURE__ */ a("audio", { class: "preview", src: shown.url, controls: true, "aria-label": name });
+    case "film":
+      return /* @__PURE__ */ a("video", { class: "preview", src: shown.url, controls: true, "aria-label": name });
+    default:
+      return /* @__PURE__ */ a(Text, { bucket, path, label: name, shown, bytes });
+  }
+};
+var Text = ({ bucket, path, label, shown: { file, tag }, bytes }) => file && /* @__PURE__ */ a($, { children: [
+  /* @__PURE__ */ a("pre", { class: "preview", role: "region", "aria-label": label, tabIndex: 0, children: safeText(linesOf(file.text).join("\n")) }),
+  bytes > EDITABLE && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: t.beginning(size(TEXT)) }) }),
+  tag && /* @__PURE__ */ a("button", { type: "button", onClick: () => beginDraft(bucket, path, file, tag), children: t.edit })
+] });
+
+// src/screens/compare.tsx
+var isReadable = (version) => !!version.blake3 && (version.kept || version.present);
+var compare3 = async (url2, old, now2) => {
+  if (Math.max(old.size ?? 0, now2.size ?? 0) > EDITABLE) return words.compare.tooLarge(size(EDITABLE));
+  const read = async ({ txid }) => new Uint8Array(await contentOf(await request(`${url2}?${atQuery(txid)}`)));
+  const [a2, b] = await Promise.all([read(old), read(now2)]);
+  if (a2.length === b.length && a2.every((byte, at) => byte === b[at])) return words.compare.same;
+  const [oldFile, newFile] = [readText(a2), readText(b)];
+  if (!oldFile || !newFile) return words.compare.noText;
+  const pairs = sideBySide(oldFile.text, newFile.text);
+  if (!pairs) return words.compare.tooDifferent;
+  return pairs.length > 0 ? pairs : words.compare.onlyForm;
+};
+var Side = ({ line: line2, mark }) => {
+  const Tag = mark ?? "span";
+  return /* @__PURE__ */ a("td", { class: line2 && mark ? mark : "", children: line2 && /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a("small", { children: [
+      line2.number,
+      " ",
+      mark && (mark === "del" ? "−" : "+")
+    ] }),
+    /* @__PURE__ */ a(Tag, { children: safeText(line2.text) })
+  ] }) });
+};
+var rowOf2 = (pair) => typeof pair === "number" ? /* @__PURE__ */ a("tr", { children: /* @__PURE__ */ a("td", { colSpan: 2, class: "gap", children: words.compare.equalLines(number(pair)) }) }) : /* @__PURE__ */ a("tr", { children: [
+  /* @__PURE__ */ a(Side, { line: pair.old, mark: pair.differs ? "del" : null }),
+  /* @__PURE__ */ a(Side, { line: pair.now, mark: pair.differs ? "ins" : null })
+] });
+var Compare = ({ bucket, path, version, versions, close }) => {
+  const placeOf2 = (txid2) => versions.findIndex((one) => one.txid === txid2);
+  const at = placeOf2(version.txid);
+  const [txid, setTxid] = s((versions[at + 1] ?? versions[at - 1])?.txid);
+  const other = versions[placeOf2(txid)] ?? version;
+  const [old, now2] = placeOf2(txid) > at ? [other, version] : [version, other];
+  const { data, failure } = useData(() => compare3(fileUrl(bucket, path), old, now2), [old.txid, now2.txid], false);
+  const title = words.compare.title(safe(decode(last(path))));
+  return /* @__PURE__ */ a(Dialog, { title, close, children: [
+    /* @__PURE__ */ a("label", { class: "compare", children: [
+      words.compare.with(local(version.time)),
+      /* @__PURE__ */ a("select", { value: txid, onChange: (event) => setTxid(event.currentTarget.value), children: versions.toSpliced(at, 1).map((one) => /* @__PURE__ */ a("option", { value: one.txid, children: [
+        local(one.time),
+        ", ",
+        size(one.size ?? 0)
+      ] }, one.txid)) })
+    ] }),
+    /* @__PURE__ */ a(Trouble, { failure }),
+    !data && !failure && /* @__PURE__ */ a(Mark, { state: "busy", children: t.loading }),
+    typeof data === "string" && /* @__PURE__ */ a("p", { children: data }),
+    Array.isArray(data) && /* @__PURE__ */ a("table", { class: "pairs", "aria-label": title, children: [
+      /* @__PURE__ */ a("thead", { children: /* @__PURE__ */ a("tr", { children: [
+        /* @__PURE__ */ a("th", { scope: "col", children: words.compare.older(local(old.time)) }),
+        /* @__PURE__ */ a("th", { scope: "col", children: words.compare.newer(local(now2.time)) })
+      ] }) }),
+      /* @__PURE__ */ a("tbody", { children: data.map(rowOf2) })
+    ] })
+  ] });
+};
+
+// src/screens/damage.tsx
+var Bar = ({ ranges, size: size2 }) => /* @__PURE__ */ a("svg", { viewBox: "0 0 100 4", preserveAspectRatio: "none", class: "bar", role: "img", "aria-label": t.whereDamaged, children: [
+  /* @__PURE__ */ a("rect", { width: "100", height: "4" }),
+  ranges.map(([first, end3]) => {
+    const width = Math.max(1, (end3 - first + 1) / size2 * 100);
+    return /* @__PURE__ */ a("rect", { class: "hurt", x: Math.min(first / size2 * 100, 100 - width), width, height: "4" }, first);
+  })
+] });
+var Difference = ({ entry }) => {
+  const isForeign2 = entry.state === "foreign";
+  const ranges = entry.ranges ?? [];
+  return /* @__PURE__ */ a($, { children: [
+    !isForeign2 && /* @__PURE__ */ a("p", { children: t.damagedText }),
+    isForeign2 && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: t.foreignText }) }),
+    !isForeign2 && ranges.length === 0 && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "bad", children: t.allDiffers }) }),
+    ranges.slice(0, 3).map(([first, end3]) => /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "bad", children: t.bytesDiffer(number(first), number(end3), entry.block ?? 0) }) }, first)),
+    ranges.length > 3 && /* @__PURE__ */ a("p", { children: t.moreRanges(ranges.length - 3) }),
+    ranges.length > 0 && /* @__PURE__ */ a(Bar, { ranges, size: entry.size })
+  ] });
+};
+var restoreWith = async (bucket, path, copy) => {
+  try {
+    return JSON.parse(await upload(`/v1/buckets/${bucket}/restore/${path}`, copy)).saved ?? null;
+  } catch (error) {
+    throw failureOf(error).kind === "precondition" ? new Failure("other-copy", copy.name) : error;
+  }
+};
+var repair = async (bucket, path) => (await post(`/v1/buckets/${bucket}/repair/${path}`)).saved ?? null;
+var Saved = ({ place }) => place ? /* @__PURE__ */ a($, { children: [
+  t.replacedSaved,
+  " ",
+  /* @__PURE__ */ a("code", { children: safe(place) })
+] }) : /* @__PURE__ */ a($, { children: t.restore.repaired });
+var Damage = ({ bucket, path, entry }) => {
+  const { busy, failure, run } = useWork();
+  const input = _(null);
+  const [outcome, setOutcome] = s(null);
+  if (entry.state !== "damaged" && entry.state !== "foreign") return outcome && /* @__PURE__ */ a("p", { role: "status", children: outcome });
+  const checkAgain = () => post(`/v1/buckets/${bucket}/verify/${path}`);
+  const accept2 = () => run(async () => {
+    const { warning } = await post(`/v1/buckets/${bucket}/accept/${path}`);
+    setOutcome(warning ? /* @__PURE__ */ a(Mark, { state: "warn", children: safe(warning) }) : null);
+    await checkAgain();
+  });
+  const replace = (work) => run(async () => {
+    setOutcome(/* @__PURE__ */ a(Saved, { place: await work() }));
+    await checkAgain();
+  });
+  const restore = (file) => file && replace(() => restoreWith(bucket, path, file));
+  const isDamaged = entry.state === "damaged";
+  return /* @__PURE__ */ a("section", { class: "damage", "aria-label": t.state, children: [
+    /* @__PURE__ */ a(Difference, { entry }),
+    /* @__PURE__ */ a(Trouble, { failure }),
+    /* @__PURE__ */ a("div", { class: "row", children: [
+      isDamaged && /* @__PURE__ */ a("button", { type: "button", class: "main", disabled: busy, onClick: () => replace(() => repair(bucket, path)), children: t.restore.repair }),
+      entry.blake3 && /* @__PURE__ */ a("button", { type: "button", class: isDamaged ? "" : "main", disabled: busy, onClick: () => input.current?.click(), children: t.haveRightCopy }),
+      /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: accept2, children: t.signIt }),
+      /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: () => run(checkAgain), children: t.checkAgain })
+    ] }),
+    /* @__PURE__ */ a(
+      "input",
+      {
+        ref: input,
+        type: "file",
+        hidden: true,
+        "aria-label": t.haveRightCopy,
+        onChange: (event) => restore(event.currentTarget.files?.[0])
+      }
+    )
+  ] });
+};
+
+// src/screens/make-proof.tsx
+var escape = (text2) => text2.replace(/[&<>"']/g, (char) => `&#${char.charCodeAt(0)};`);
+var onePage = async (name, proof, vkey) => {
+  const page = await (await request("/ui/check.html")).text();
+  const open = proof.open ? ` data-open="${escape(proof.open)}"` : "";
+  const given = `<div hidden id="given" data-proof="${escape(proof.proof ?? "")}" data-state="${escape(proof.state ?? "")}"${open}></div>`;
+  const facts = [t.proofOf(name), t.proofMade(exact((/* @__PURE__ */ new Date()).toISOString())), t.proofKey(vkey)];
+  const shown = facts.map((fact) => `<p>${escape(fact)}</p>`).join("");
+  return page.replace('<div id="checker">', () => `${given}${shown}<div id="checker">`);
+};
+var ofPast = async (url2, { at, txid, hasState }) => {
+  const proof = await ask(`${url2}&${atQuery(at)}&state=${hasState}`);
+  if (proof.txid !== txid) throw new Failure("internal", `the proof is about ${proof.txid}, and not about ${txid}`);
+  return proof;
+};
+var make = async (bucket, path, past) => {
+  const { ledger, buckets, nodes = [] } = await ask("/v1/status");
+  const vkey = nodes.length > 1 && (await ask("/v1/stake")).key || ledger.vkey;
+  const isEncrypted = buckets.some(({ origin, locked }) => origin === bucket && typeof locked === "boolean");
+  const url2 = `/v1/buckets/${bucket}/proof/${path}?open=${isEncrypted}`;
+  if (past) return { vkey, newest: await ofPast(url2, past), first: null };
+  const newest2 = await ask(`${url2}&state=true`);
+  return {
+    vkey,
+    newest: newest2,
+    first: newest2.unchanged_since ? await ask(`${url2}&first=true`) : null
+  };
+};
+var Confirmed = ({ proof }) => /* @__PURE__ */ a($, { children: [
+  proof.confirmed ? /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "ok", children: t.witnesses.proofConfirmed }) }) : /* @__PURE__ */ a("p", { children: [
+    /* @__PURE__ */ a(Mark, { state: "warn", children: t.witnesses.proofUnconfirmed }),
+    " ",
+    /* @__PURE__ */ a("a", { href: WITNESSES, children: t.witnesses.title })
+  ] }),
+  proof.warnings?.map((warning) => /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: safe(warning) }) }, warning))
+] });
+var OwnKey = ({ vkey }) => {
+  const [isOpen, setOpen] = s(false);
+  const load4 = async () => isOpen ? (await import("./proof.js")).fingerprintOf(vkey) : "";
+  const { data, failure } = useData(load4, [vkey, isOpen], false);
+  return /* @__PURE__ */ a("details", { onToggle: (event) => setOpen(event.currentTarget.open), children: [
+    /* @__PURE__ */ a("summary", { children: t.ownKey }),
+    /* @__PURE__ */ a("p", { children: t.ownKeyText }),
+    /* @__PURE__ */ a("p", { children: [
+      t.checker.fingerprint,
+      " ",
+      /* @__PURE__ */ a("b", { children: data })
+    ] }),
+    /* @__PURE__ */ a(Trouble, { failure }),
+    /* @__PURE__ */ a(Command, { text: vkey })
+  ] });
+};
+var MakeProof = ({ bucket, path, past, close }) => {
+  const [hasState, setHasState] = s(false);
+  const load4 = () => make(bucket, path, past && { ...past, hasState });
+  const { data: made, failure } = useData(load4, [bucket, path, past, hasState], !past);
+  const [wantsFirst, setWantsFirst] = s(false);
+  const data = wantsFirst && made?.first || made?.newest;
+  const { busy, failure: unsaved, run } = useWork();
+  const plain = decode(last(path));
+  const name = safe(plain);
+  const vkey = made?.vkey ?? "";
+  const saveFiles = () => {
+    if (!data?.proof) return;
+    saveAs(`${plain}.tlog-proof`, data.proof);
+    if (data.state) saveAs(`${plain}.tlog-proof.state`, data.state);
+    if (data.open) saveAs(`${plain}.tlog-proof.open`, data.open);
+    saveAs("log.vkey", `${vkey}
+`);
+  };
+  const savePage = () => run(async () => {
+    if (data) saveAs(`${plain}.proof.html`, await onePage(name, data, vkey), "text/html");
+  });
+  return /* @__PURE__ */ a(Dialog, { title: t.makeProof, close, children: [
+    /* @__PURE__ */ a("p", { children: t.proofShows(name) }),
+    made?.first?.time && /* @__PURE__ */ a(Tick, { label: t.proofFirst(local(made.first.time)), is: wantsFirst, set: setWantsFirst }),
+    past && !hasState && /* @__PURE__ */ a("p", { children: t.past.proofOfVersion }),
+    past?.hasState && /* @__PURE__ */ a(Tick, { label: t.past.proveState, is: hasState, set: setHasState }),
+    data?.time && /* @__PURE__ */ a("p", { children: t.proofDate(local(data.time)) }),
+    data && /* @__PURE__ */ a(Confirmed, { proof: data }),
+    data?.open && /* @__PURE__ */ a("p", { children: t.proofOpens }),
+    /* @__PURE__ */ a(Trouble, { failure: failure ?? unsaved }),
+    /* @__PURE__ */ a("div", { class: "row", children: [
+      /* @__PURE__ */ a("button", { type: "button", class: "main", disabled: busy || !data?.proof || !vkey, onClick: savePage, children: t.proofAsPage }),
+      /* @__PURE__ */ a("button", { type: "button", disabled: !data?.proof || !vkey, onClick: saveFiles, children: t.proofAsFiles })
+    ] }),
+    /* @__PURE__ */ a("p", { children: t.proofKeep }),
+    vkey && /* @__PURE__ */ a(OwnKey, { vkey })
+  ] });
+};
+
+// src/screens/note.tsx
+var MOST_BYTES = 1024;
+var isNote = (line2) => line2.op === "note";
+var isAbout = (note, line2) => isNote(note) && !isNote(line2) && !!note.change && note.change === line2.change;
+var OneNote = ({ line: line2 }) => /* @__PURE__ */ a("p", { class: "note", children: [
+  /* @__PURE__ */ a(What, { line: line2 }),
+  /* @__PURE__ */ a("br", {}),
+  /* @__PURE__ */ a("small", { children: [
+    /* @__PURE__ */ a("a", { href: link("ledger", "transaction", line2.txid), children: /* @__PURE__ */ a(Moment, { of: line2.time }) }),
+    /* @__PURE__ */ a(By, { line: line2 })
+  ] })
+] });
+var NewNote = ({ bucket, path, changes, done }) => {
+  const [text2, setText] = s("");
+  const [txid, setTxid] = s();
+  const { busy, failure, run } = useWork();
+  const type = (typed) => {
+    if (!text2) setTxid(changes[0]?.txid);
+    setText(typed);
+  };
+  const send = (event) => {
+    event.preventDefault();
+    run(async () => {
+      await post(routeOf(bucket, "notes", path), { text: text2.trim(), txid });
+      setText("");
+      done();
+    });
+  };
+  const key5 = (event) => {
+    if (text2 && event.key === "Escape") event.stopPropagation();
+  };
+  const isTooLong = new TextEncoder().encode(text2.trim()).length > MOST_BYTES;
+  return /* @__PURE__ */ a("form", { onSubmit: send, onKeyDown: key5, autocomplete: "off", children: [
+    /* @__PURE__ */ a("label", { children: [
+      t.notes.field,
+      /* @__PURE__ */ a("input", { value: text2, readOnly: busy, onInput: (event) => type(event.currentTarget.value) })
+    ] }),
+    text2 && /* @__PURE__ */ a($, { children: [
+      changes.length > 1 && /* @__PURE__ */ a("label", { children: [
+        t.notes.about,
+        /* @__PURE__ */ a("select", { value: txid, onChange: (event) => setTxid(event.currentTarget.value), children: changes.map((line2) => /* @__PURE__ */ a("option", { value: line2.txid, children: [
+          local(line2.time),
+          ": ",
+          verb(line2)
+        ] }, line2.txid)) })
+      ] }),
+      /* @__PURE__ */ a("p", { role: "status", children: isTooLong ? /* @__PURE__ */ a(Mark, { state: "bad", children: t.notes.tooLong }) : /* @__PURE__ */ a("small", { children: t.notes.isFinal }) }),
+      /* @__PURE__ */ a(Trouble, { failure, isOpen: true }),
+      /* @__PURE__ */ a("button", { type: "submit", disabled: busy || isTooLong || !text2.trim(), children: t.notes.add })
+    ] })
+  ] });
+};
+
+// src/screens/version.tsx
+var bringBack = ({ bucket, path }, at, time) => {
+  wanted.value = { bucket, path, at, time, isFolder: false, next: link("file", bucket, path) };
+};
+var DownloadVersion = ({ bucket, path, at }) => {
+  const { busy, failure, run } = useWork();
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: () => run(() => download(bucket, path, at)), children: t.download }),
+    /* @__PURE__ */ a(Trouble, { failure })
+  ] });
+};
+var Note = ({ line: line2, version }) => {
+  if (line2.op === "put" && !line2.blake3 && !line2.target) return /* @__PURE__ */ a("small", { children: t.past.sizeOnly });
+  if (!version) return null;
+  if (version.present) return /* @__PURE__ */ a(Mark, { state: "none", children: t.past.isPresent });
+  if (!version.kept) return /* @__PURE__ */ a(Mark, { state: "warn", children: t.past.isNotKept });
+  return isForeign(line2) ? /* @__PURE__ */ a("small", { children: t.past.foreignText }) : null;
+};
+var isForeign = (line2) => line2.cause === "foreign" && line2.op !== "accept";
+var VersionActions = ({ bucket, path, line: line2, version, readable, mayRestore }) => {
+  const [shows, setShows] = s(null);
+  const close = () => setShows(null);
+  const time = local(line2.time);
+  const action = (label, act) => /* @__PURE__ */ a("button", { type: "button", class: "plain", "aria-label": t.past.ofVersion(label, time), onClick: act, children: label });
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a("div", { children: /* @__PURE__ */ a(Note, { line: line2, version }) }),
+    /* @__PURE__ */ a("div", { class: "actions", children: [
+      line2.blake3 && (version?.kept || version?.present) && action(t.past.open, () => setShows("content")),
+      version && isReadable(version) && readable.length > 1 && action(words.compare.action, () => setShows("compare")),
+      mayRestore && version?.kept && !version.present && !isForeign(line2) && action(t.past.bringBack, () => bringBack({ bucket, path }, line2.txid, line2.time)),
+      line2.blake3 && version && action(t.makeProof, () => setShows("proof")),
+      /* @__PURE__ */ a(
+        "a",
+        {
+          href: pastLink(bucket, line2.time, parent(pathOf(line2))),
+          "aria-label": t.past.ofVersion(t.past.folderThen, time),
+          children: t.past.folderThen
+        }
+      )
+    ] }),
+    shows === "content" && /* @__PURE__ */ a(Dialog, { title: t.past.versionOf(safe(decode(last(path))), time), close, children: [
+      /* @__PURE__ */ a("p", { children: size(line2.size ?? 0) }),
+      /* @__PURE__ */ a(Preview, { bucket, path, bytes: line2.size ?? 0, blake3: line2.blake3 ?? null, at: line2.txid }),
+      /* @__PURE__ */ a("div", { class: "row", children: /* @__PURE__ */ a(DownloadVersion, { bucket, path, at: line2.txid }) })
+    ] }),
+    shows === "compare" && version && /* @__PURE__ */ a(Compare, { bucket, path, version, versions: readable, close }),
+    shows === "proof" && /* @__PURE__ */ a(
+      MakeProof,
+      {
+        bucket,
+        path,
+        past: { at: line2.txid, txid: line2.txid, hasState: false },
+        close
+      }
+    )
+  ] });
+};
+
+// src/screens/file.tsx
+var Panel = ({
+  path,
+  back,
+  children
+}) => {
+  const name = safe(decode(last(path)));
+  const title = _(null);
+  y(() => title.current?.focus({ preventScroll: true }), []);
+  const key5 = (event) => {
+    const isElsewhere = event.target instanceof HTMLElement && event.target.closest("dialog, textarea");
+    if (event.key === "Escape" && !isElsewhere) location.hash = back;
+  };
+  return /* @__PURE__ */ a("aside", { "aria-label": name, class: "file", onKeyDown: key5, children: [
+    /* @__PURE__ */ a("header", { class: "head", children: [
+      /* @__PURE__ */ a("h2", { ref: title, tabIndex: -1, children: name }),
+      /* @__PURE__ */ a("a", { class: "button", href: back, children: t.close })
+    ] }),
+    children
+  ] });
+};
+var OneFile = ({ bucket, path, begin }) => {
+  const { data, failure, reload } = useData(
+    () => ask(`/v1/buckets/${bucket}/entries/${path}?n=1`),
+    [bucket, path]
+  );
+  const isAbsent = failure?.kind === "file-missing";
+  const entry = isAbsent ? void 0 : data?.entries[0];
+  const isFolder = !!data && !isAbsent && (!entry || decode(pathOf(entry)) !== decode(path));
+  y(() => {
+    if (isFolder) location.replace(link("folders", bucket, path));
+  }, [isFolder]);
+  return /* @__PURE__ */ a(Panel, { path, back: link("folders", bucket, parent(path)), children: [
+    /* @__PURE__ */ a(Trouble, { failure }),
+    entry && !isFolder && /* @__PURE__ */ a($, { children: [
+      /* @__PURE__ */ a("p", { children: [
+        size(entry.size),
+        ", ",
+        /* @__PURE__ */ a(StateOf, { entry })
+      ] }),
+      entry.sha256 && /* @__PURE__ */ a(TokenLink, { sha256: entry.sha256 }),
+      /* @__PURE__ */ a(Damage, { bucket, path, entry }),
+      /* @__PURE__ */ a(Actions, { bucket, path, entry, begin }),
+      entry.state !== "damaged" && /* @__PURE__ */ a(Preview, { bucket, path, bytes: entry.size, blake3: entry.blake3 ?? null })
+    ] }),
+    (isAbsent || entry?.state === "damaged") && /* @__PURE__ */ a(Editor, { bucket, path, label: t.edit, tag: null, done: reload }),
+    /* @__PURE__ */ a(History, { bucket, path })
+  ] });
+};
+var Actions = ({ bucket, path, entry, begin }) => {
+  const { busy, failure, run } = useWork();
+  const [asks, setAsks] = s(null);
+  const close = () => setAsks(null);
+  const button = (what, label) => /* @__PURE__ */ a("button", { type: "button", onClick: () => begin({ what, paths: [path], isFile: true }), children: label });
+  const prove = () => run(async () => {
+    const { findings } = await post(`/v1/buckets/${bucket}/verify/${path}`);
+    const found = findings.find((one) => pathOf(one) === pathOf(entry) && one.difference !== "foreign");
+    setAsks(found && found.fields.join() !== "mode" ? "differs" : "proof");
+  });
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a("div", { class: "row", children: [
+      entry.blake3 && /* @__PURE__ */ a("button", { type: "button", class: entry.state === "damaged" ? "" : "main", disabled: busy, onClick: prove, children: t.makeProof }),
+      /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: () => run(() => download(bucket, path)), children: t.download }),
+      entry.blake3 && button("give", t.mail.give),
+      /* @__PURE__ */ a(More, { label: t.moreOf(safe(decode(last(path)))), children: [
+        /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks("mint"), children: t.tokens.mint }),
+        button("rename", t.rename),
+        button("move", words.list.move),
+        button("delete", t.deleteFile)
+      ] })
+    ] }),
+    /* @__PURE__ */ a(Trouble, { failure }),
+    asks === "mint" && /* @__PURE__ */ a(Mint, { bucket, path, close }),
+    asks === "differs" && /* @__PURE__ */ a(Dialog, { title: t.makeProof, close, children: [
+      /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "bad", children: t.allDiffers }) }),
+      /* @__PURE__ */ a("p", { children: t.proofOfEarlier }),
+      /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks("proof"), children: t.proveEarlier })
+    ] }),
+    asks === "proof" && /* @__PURE__ */ a(MakeProof, { bucket, path, close })
+  ] });
+};
+var versionsOf = async (bucket, history, copy) => {
+  const sha2562 = await digest(copy);
+  const isEncrypted = history.some((line2) => line2.blake3 && !line2.sha256);
+  const found = isEncrypted ? await all(`/v1/search?pattern=${sha2562}&bucket=${bucket}`) : [];
+  const isSame = (line2) => line2.sha256 === sha2562 || found.some((one) => one.txid === line2.txid && !one.path?.includes(sha2562));
+  return history.filter(isSame).map((line2) => line2.txid);
+};
+var ROWS = 200;
+var useVersions = (bucket, path, history, most) => {
+  const url2 = `${routeOf(bucket, "versions", path)}?n=${most}`;
+  const { data, failure, reload } = useData(() => all(url2), [url2], false);
+  const isKnown = (line2) => !!data?.some(({ txid }) => txid === line2.txid);
+  const newest2 = history.find((line2) => line2.op !== "put" || !!line2.blake3 || !!line2.target);
+  const unknown = (data ?? failure) && newest2 && !isKnown(newest2) ? newest2.txid : null;
+  y(() => {
+    if (unknown) reload();
+  }, [unknown]);
+  return data ?? [];
+};
+var HistoryRows = ({ bucket, path, history, versions, mayRestore, old }) => {
+  const notes = history.filter(isNote).toReversed();
+  const row = (line2) => /* @__PURE__ */ a("li", { class: old?.versions.includes(line2.txid) ? "found" : "", children: [
+    /* @__PURE__ */ a(Moment, { of: line2.time }),
+    /* @__PURE__ */ a("br", {}),
+    /* @__PURE__ */ a(What, { line: line2 }),
+    /* @__PURE__ */ a(By, { line: line2 }),
+    /* @__PURE__ */ a("br", {}),
+    /* @__PURE__ */ a(Standing, { line: line2 }),
+    notes.map((note) => isAbout(note, line2) && /* @__PURE__ */ a(OneNote, { line: note }, note.txid)),
+    /* @__PURE__ */ a(
+      VersionActions,
+      {
+        bucket,
+        path,
+        line: line2,
+        version: versions.find(({ txid }) => txid === line2.txid),
+        readable: versions.filter(isReadable),
+        mayRestore
+      }
+    ),
+    old?.versions.includes(line2.txid) && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "ok", children: t.isThisVersion(safe(old.name)) }) })
+  ] }, line2.txid);
+  const lone = (note) => !history.some((line2) => isAbout(note, line2)) && /* @__PURE__ */ a("li", { children: /* @__PURE__ */ a(OneNote, { line: note }) }, note.txid);
+  return /* @__PURE__ */ a("ol", { class: "line", children: history.map((line2) => isNote(line2) ? lone(line2) : row(line2)) });
+};
+var History = ({ bucket, path }) => {
+  const [most, setMost] = s(ROWS);
+  const url2 = `${routeOf(bucket, "log", path)}?n=${most}`;
+  const { data, failure, reload } = useData(() => all(url2), [url2]);
+  const changes = data?.filter((line2) => !isNote(line2)) ?? [];
+  const versions = useVersions(bucket, path, changes, most);
+  const { folder } = useFolder(bucket);
+  const takesNotes = !!folder && typeof folder.locked !== "boolean" && changes.length > 0;
+  const [old, setOld] = s(null);
+  const { busy, failure: unread, run } = useWork();
+  const input = _(null);
+  const compare4 = (file) => {
+    if (file && data) run(async () => setOld({ name: file.name, versions: await versionsOf(bucket, data, file) }));
+  };
+  const drop = (event) => {
+    event.preventDefault();
+    event.stopPropagation();
+    compare4(event.dataTransfer?.files[0]);
+  };
+  return /* @__PURE__ */ a("section", { "aria-label": t.history, onDragOver: (event) => event.preventDefault(), onDrop: drop, children: [
+    /* @__PURE__ */ a("h3", { children: t.history }),
+    /* @__PURE__ */ a(Trouble, { failure: failure ?? unread }),
+    takesNotes && /* @__PURE__ */ a(NewNote, { bucket, path, changes, done: reload }),
+    /* @__PURE__ */ a(
+      HistoryRows,
+      {
+        bucket,
+        path,
+        history: data ?? [],
+        versions,
+        mayRestore: canRestore(folder),
+        old
+      }
+    ),
+    data?.length === most && /* @__PURE__ */ a("button", { type: "button", onClick: () => setMost(most + ROWS), children: t.past.older }),
+    /* @__PURE__ */ a("p", { role: "status", children: old?.versions.length === 0 && /* @__PURE__ */ a(Mark, { state: "warn", children: t.isNoVersion(safe(old.name)) }) }),
+    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: t.oldCopy }) }),
+    /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: () => input.current?.click(), children: t.compareCopy }),
+    /* @__PURE__ */ a(
+      "input",
+      {
+        ref: input,
+        type: "file",
+        hidden: true,
+        "aria-label": t.compareCopy,
+        onChange: (event) => compare4(event.currentTarget.files?.[0])
+      }
+    )
+  ] });
+};
+
+// src/screens/letter.tsx
+var ANYBODY = "passphrase";
+var SEEN = "wizefs-seen-";
+var passphrases = /* @__PURE__ */ new Map();
+var IN_PAGE = 32 << 20;
+var nameOf3 = (who) => who === ANYBODY ? t.mail.anybody : safe(who);
+var STATES = { waiting: "busy", posted: "busy", "by-hand": "warn", received: "ok", failed: "bad" };
+var Delivery = ({
+  message: { state, ended, removed, until, problem, mine }
+}) => {
+  if (ended)
+    return /* @__PURE__ */ a(Mark, { state: "none", children: [
+      t.mail.ended(local(ended)),
+      " ",
+      mine && removed && t.mail.removed
+    ] });
+  return /* @__PURE__ */ a($, { children: [
+    mine && /* @__PURE__ */ a(Mark, { state: STATES[state], children: t.mail.states[state] }),
+    " ",
+    problem && safe(problem),
+    " ",
+    until && t.mail.until(local(until))
+  ] });
+};
+var linkTo = ({ bucket, path }) => link("file", bucket, encode(path));
+var Attached = ({ file: { name, at, range, proven, size: bytes } }) => /* @__PURE__ */ a("p", { class: "attached", children: [
+  at ? /* @__PURE__ */ a("a", { href: linkTo(at), children: safe(name) }) : safe(name),
+  " ",
+  /* @__PURE__ */ a("small", { children: [
+    size(bytes),
+    range && `, ${t.mail.part(number(range[0] ?? 0), number(range[1] ?? 0))}`,
+    at && proven && `, ${t.mail.proven}`,
+    at && !proven && !range && `, ${t.mail.foreign}`
+  ] })
+] });
+var Letter = ({ message, reload }) => {
+  const { id, who, mine, text: text2, files, sealed, state, ended } = message;
+  const [ends, setEnds] = s(false);
+  const end3 = () => ask(`/v1/messages/${encodeURIComponent(who)}/${id}`, { method: "DELETE" }).then(reload);
+  return /* @__PURE__ */ a("li", { class: mine ? "card mine" : "card", children: [
+    /* @__PURE__ */ a("p", { class: "where", children: [
+      /* @__PURE__ */ a("b", { children: mine ? t.mail.you : nameOf3(who) }),
+      " ",
+      /* @__PURE__ */ a(Moment, { of: message.time })
+    ] }),
+    text2 && /* @__PURE__ */ a("p", { class: "written", dir: "auto", children: safeText(text2) }),
+    files.map((file) => /* @__PURE__ */ a(Attached, { file }, file.name)),
+    /* @__PURE__ */ a("p", { class: "where", children: /* @__PURE__ */ a(Delivery, { message }) }),
+    sealed && state === "by-hand" && !ended && /* @__PURE__ */ a(ByHand, { message, sealed }),
+    /* @__PURE__ */ a("p", { class: "command where", children: [
+      /* @__PURE__ */ a("a", { href: linkTo(message.note), children: t.mail.note }),
+      mine && files.length > 0 && !ended && /* @__PURE__ */ a("button", { type: "button", class: "plain", onClick: () => setEnds(true), children: t.mail.end })
+    ] }),
+    ends && /* @__PURE__ */ a(Ask, { title: t.mail.end, action: t.mail.end, isFinal: true, send: end3, close: () => setEnds(false), children: /* @__PURE__ */ a("p", { children: state === "by-hand" ? t.mail.endByHand : t.mail.endText }) })
+  ] });
+};
+var inPage = async (name, sealed) => {
+  const bytes = new Uint8Array(await sealed.arrayBuffer());
+  let text2 = "";
+  for (let at = 0; at < bytes.length; at += 8192) text2 += String.fromCharCode(...bytes.subarray(at, at + 8192));
+  const page = await (await request("/ui/open.html")).text();
+  return page.replace("<main>", () => `<main data-name="${encodeURIComponent(name)}" data-sealed="${btoa(text2)}">`);
+};
+var sealedName = ({ id, who, files: [file, other] }) => {
+  if (!file) return id;
+  return other && who === ANYBODY ? `${file.name.split("/")[0]}.zip` : last(file.name);
+};
+var ByHand = ({ message, sealed }) => {
+  const { busy, failure, run } = useWork();
+  const { id, who, files } = message;
+  const name = sealedName(message);
+  const content = async () => (await request(fileUrl(sealed.bucket, encode(sealed.path)))).blob();
+  const savePage = async () => saveAs(`${name}.html`, await inPage(name, await content()), "text/html");
+  const [fits, passphrase] = [files.reduce((sum, file) => sum + file.size, 0) <= IN_PAGE, passphrases.get(id)];
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a("div", { class: "row", children: [
+      who === ANYBODY && fits && /* @__PURE__ */ a("button", { type: "button", class: "main", disabled: busy, onClick: () => run(savePage), children: t.proofAsPage }),
+      /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: () => run(async () => saveAs(`${name}.age`, await content())), children: t.mail.saveSealed }),
+      who === ANYBODY && !fits && /* @__PURE__ */ a("a", { class: "button", href: "/ui/open.html", download: "open.html", children: t.mail.saveOpener })
+    ] }),
+    passphrase && /* @__PURE__ */ a($, { children: [
+      /* @__PURE__ */ a("p", { children: t.mail.tellPassphrase }),
+      /* @__PURE__ */ a(Command, { text: passphrase })
+    ] }),
+    /* @__PURE__ */ a(Trouble, { failure })
+  ] });
+};
+
+// src/screens/give.tsx
+var leftOut = y2(null);
+var Give = ({ bucket, paths, title, close }) => {
+  const { data } = useData(() => ask("/v1/contacts"), [], false);
+  const [who, setWho] = s("");
+  const [chosen2, setChosen] = s(randomPassphrase);
+  const send = async (field) => {
+    const passphrase = field("passphrase");
+    const wanted2 = passphrase ? { passphrase: inBase64(passphrase) } : { text: field("text"), until: untilOf(field) };
+    const { messages, problems: problems3 = [] } = await post(`/v1/messages/${encodeURIComponent(who)}`, {
+      files: paths.map((path) => ({ bucket, path: decode(path) })),
+      ...wanted2
+    });
+    for (const { id } of messages) passphrases.set(id, passphrase);
+    leftOut.value = { who, problems: problems3 };
+    go("messages", encodeURIComponent(who));
+  };
+  return /* @__PURE__ */ a(Ask, { title: t.mail.giveTitle(title), action: t.mail.giveNow, send, close, children: [
+    /* @__PURE__ */ a("label", { children: [
+      t.mail.toWhom,
+      /* @__PURE__ */ a("select", { value: who, required: true, onChange: (event) => setWho(event.currentTarget.value), children: [
+        /* @__PURE__ */ a("option", { value: "" }),
+        data?.contacts.filter(({ request: request2 }) => !request2).map(({ name }) => /* @__PURE__ */ a("option", { value: name, children: safe(name) }, name)),
+        /* @__PURE__ */ a("option", { value: ANYBODY, children: t.mail.anybody })
+      ] })
+    ] }),
+    who === ANYBODY && /* @__PURE__ */ a($, { children: [
+      /* @__PURE__ */ a("label", { children: [
+        t.mail.passphrase,
+        /* @__PURE__ */ a(
+          "input",
+          {
+            name: "passphrase",
+            required: true,
+            spellcheck: false,
+            value: chosen2,
+            onInput: (event) => setChosen(event.currentTarget.value)
+          }
+        )
+      ] }),
+      /* @__PURE__ */ a(Weakness, { passphrase: chosen2 })
+    ] }),
+    data?.contacts.some(({ name, address }) => name === who && address) && /* @__PURE__ */ a($, { children: [
+      /* @__PURE__ */ a("label", { children: [
+        t.mail.withText,
+        /* @__PURE__ */ a("textarea", { name: "text", rows: 2 })
+      ] }),
+      /* @__PURE__ */ a(Until, { label: t.mail.lastDay, required: false })
+    ] }),
+    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: t.mail.giveText }) })
+  ] });
+};
+
+// src/screens/organise.tsx
+var titleOf2 = (paths) => paths.length === 1 ? nameOf2(paths[0] ?? "") : t.entries(paths.length, number(paths.length));
+var closeFile = (bucket, paths) => {
+  const { screen, rest } = route.value;
+  const path = rest.slice(1).join("/");
+  const isOpen = screen === "file" && paths.includes(path);
+  if (isOpen) location.replace(link("folders", bucket, parent(path)));
+  return isOpen;
+};
+var MAX_NAMES = 10;
+var listed = (names) => names.slice(0, MAX_NAMES).join(", ") + (names.length > MAX_NAMES ? ", …" : "");
+var useBatch = ({ bucket, task: { paths }, done }) => {
+  const [count, setCount] = s(null);
+  const [closed] = s(() => new AbortController());
+  y(() => () => closed.abort(), []);
+  const forEach = async (work) => {
+    const failed = /* @__PURE__ */ new Map();
+    let reached = 0;
+    closeFile(bucket, paths);
+    for (const path of paths) {
+      if (closed.signal.aborted) break;
+      setCount(reached);
+      await work(path).catch((error) => failed.set(path, failureOf(error)));
+      reached += 1;
+    }
+    setCount(null);
+    done([...failed.keys(), ...paths.slice(reached)]);
+    const [first] = failed.values();
+    if (!first) return;
+    const names = [...failed].filter(([, { kind }]) => kind === first.kind).map(([path]) => nameOf2(path));
+    throw new Failure(
+      first.kind,
+      words.list.notDone(listed(names)),
+      first.kind === "file-exists" ? null : first.message
+    );
+  };
+  const progress = count !== null && paths.length > 1 && /* @__PURE__ */ a("label", { children: [
+    words.list.progress(number(count), number(paths.length)),
+    /* @__PURE__ */ a("progress", { max: paths.length, value: count })
+  ] });
+  return { progress, forEach };
+};
+var Rename = ({ bucket, task, done, close }) => {
+  const [path = ""] = task.paths;
+  const send = async (field) => {
+    const name = field("name");
+    if (name === decode(last(path))) return;
+    const target = name.startsWith("/") ? encode(name.slice(1)) : join(parent(path), encode(name));
+    const wasOpen = closeFile(bucket, [path]);
+    await move(bucket, path, target);
+    done([]);
+    if (wasOpen) go("file", bucket, target);
+  };
+  return /* @__PURE__ */ a(Ask, { title: t.rename, action: t.rename, send, close, children: [
+    /* @__PURE__ */ a("label", { children: [
+      t.newName,
+      /* @__PURE__ */ a("input", { name: "name", defaultValue: decode(last(path)), required: true })
+    ] }),
+    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: words.list.slashes }) })
+  ] });
+};
+var MAX_FOLDERS = 2e3;
+var Move = (props) => {
+  const { bucket, task, close } = props;
+  const here = parent(task.paths[0] ?? "");
+  const [target, setTarget] = s(here);
+  const url2 = `/v1/buckets/${bucket}/entries/${target}?sort=name&n=${MAX_FOLDERS}`;
+  const { data, failure } = useData(() => ask(url2), [url2], false);
+  const { progress, forEach } = useBatch(props);
+  const moved = new Set(task.paths);
+  const folders = data?.entries.filter(({ kind }) => kind === "directory").map(pathOf) ?? [];
+  const send = async () => {
+    if (target !== here) await forEach((path) => move(bucket, path, join(target, last(path))));
+  };
+  return /* @__PURE__ */ a(Ask, { title: words.list.moveTitle(titleOf2(task.paths)), action: words.list.moveHere, send, close, children: [
+    /* @__PURE__ */ a("div", { class: "row", children: [
+      /* @__PURE__ */ a("button", { type: "button", disabled: !target, onClick: () => setTarget(parent(target)), children: t.folderAbove }),
+      /* @__PURE__ */ a("b", { role: "status", children: target ? `${labelOf(bucket)}/${safe(decode(target))}` : labelOf(bucket) })
+    ] }),
+    /* @__PURE__ */ a(Trouble, { failure }),
+    /* @__PURE__ */ a("ul", { class: "places targets", children: folders.filter((path) => !moved.has(path)).map((path) => /* @__PURE__ */ a("li", { children: /* @__PURE__ */ a("button", { type: "button", class: "plain", onClick: () => setTarget(path), children: [
+      /* @__PURE__ */ a(Icon, { name: "folders" }),
+      nameOf2(path)
+    ] }) }, path)) }),
+    progress
+  ] });
+};
+var Consequence = ({ bucket, task: { paths, isFile } }) => {
+  const kept = useFolder(bucket).folder;
+  const url2 = `${routeOf(bucket, "versions", paths[0] ?? "")}?n=1`;
+  const { data, failure } = useData(async () => isFile ? all(url2) : [], [url2], false);
+  if (!kept || !(data ?? failure)) return /* @__PURE__ */ a("p", { children: t.loading });
+  const days = kept.versions?.mode === "on" ? kept.versions.days : null;
+  if (!isFile) return /* @__PURE__ */ a("p", { children: `${words.list.withContent} ${days === null ? words.list.areLost : words.list.mayStay}` });
+  return /* @__PURE__ */ a("p", { children: days !== null && data?.[0]?.present && data[0].kept ? t.keeping.fileStays(days) : t.keeping.fileIsLost });
+};
+var Remove = (props) => {
+  const title = t.deleteFileTitle(titleOf2(props.task.paths));
+  const { progress, forEach } = useBatch(props);
+  const send = () => forEach((path) => remove(props.bucket, path, props.task.isFile));
+  return /* @__PURE__ */ a(Ask, { title, action: title, isFinal: true, send, close: props.close, children: [
+    props.task.paths.length > 1 && /* @__PURE__ */ a("p", { children: listed(props.task.paths.slice(0, MAX_NAMES + 1).map(nameOf2)) }),
+    /* @__PURE__ */ a(Consequence, { ...props }),
+    progress
+  ] });
+};
+var Organise = (props) => {
+  const { bucket, task, close } = props;
+  if (task.what === "give")
+    return /* @__PURE__ */ a(Give, { bucket, paths: task.paths, title: titleOf2(task.paths), close });
+  const Question = { rename: Rename, move: Move, delete: Remove }[task.what];
+  return /* @__PURE__ */ a(Question, { ...props });
+};
+
+// src/screens/files.tsx
+var Files = ({ bucket, path, isFile }) => {
+  const folder = isFile ? parent(path) : path;
+  const list5 = useList(bucket, folder);
+  const [task, setTask] = s(null);
+  y(() => setTask(null), [folder]);
+  const done = (left) => {
+    list5.selection.keepOnly(left);
+    setTask((now2) => now2 && now2 === task && left.length > 0 ? { ...now2, paths: left } : now2);
+    list5.reload();
+  };
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a(Head, { bucket, folder, done: list5.reload }),
+    /* @__PURE__ */ a(AboutVersions, { bucket, folder }),
+    /* @__PURE__ */ a("div", { class: isFile ? "split picked" : "split", children: [
+      /* @__PURE__ */ a(Drop, { bucket, folder, children: /* @__PURE__ */ a(FileList, { bucket, folder, opened: isFile ? path : null, list: list5, begin: setTask }) }),
+      isFile && /* @__PURE__ */ a(OneFile, { bucket, path, begin: setTask }, path)
+    ] }),
+    task && /* @__PURE__ */ a(Organise, { bucket, task, done, close: () => setTask(null) })
+  ] });
+};
+var AboutVersions = ({ bucket, folder }) => {
+  const { folder: kept, reload } = useFolder(bucket);
+  return /* @__PURE__ */ a("div", { class: "ways", children: [
+    /* @__PURE__ */ a("div", { class: "row", children: [
+      /* @__PURE__ */ a("a", { class: "button", href: link("activity", bucket, folder), children: words.activity.title }),
+      /* @__PURE__ */ a(AsItWas, { bucket, folder, label: t.past.asItWas }),
+      /* @__PURE__ */ a("a", { class: "button", href: link("deleted", bucket, folder), children: t.past.deletedFiles }),
+      /* @__PURE__ */ a("a", { class: "button", href: link("versions", bucket), children: t.keeping.title })
+    ] }),
+    kept && /* @__PURE__ */ a(Keeping, { folder: kept, done: reload })
+  ] });
+};
+var Crumbs = ({ bucket, folder, title, linkTo: linkTo3 }) => {
+  const steps = folder ? folder.split("/") : [];
+  const names = [labelOf(bucket), ...steps.map((step) => safe(decode(step)))];
+  return /* @__PURE__ */ a("nav", { "aria-label": t.path, class: "crumbs", children: [
+    /* @__PURE__ */ a("a", { href: link("folders"), children: t.folders }),
+    (title ? names : names.slice(0, -1)).map((name, at) => {
+      const above = steps.slice(0, at).join("/");
+      return /* @__PURE__ */ a("a", { href: linkTo3?.(above) ?? link("folders", bucket, above), children: name }, above);
+    }),
+    /* @__PURE__ */ a(Title, { children: title ?? names.at(-1) }, folder)
+  ] });
+};
+var Head = ({ bucket, folder, done }) => {
+  const { failure, run } = useWork();
+  const add3 = (files) => run(async () => {
+    await start(bucket, folder, chosen(files));
+    done();
+  });
+  const makeFolder2 = async (field) => {
+    await makeFolder(bucket, join(folder, encode(field("name"))));
+    done();
+  };
+  return /* @__PURE__ */ a("header", { class: "head", children: [
+    /* @__PURE__ */ a(Crumbs, { bucket, folder }),
+    /* @__PURE__ */ a("div", { class: "row", children: [
+      /* @__PURE__ */ a(AskButton, { title: t.newSubfolder, action: t.makeFolder, send: makeFolder2, children: /* @__PURE__ */ a("label", { children: [
+        t.name,
+        /* @__PURE__ */ a("input", { name: "name", required: true })
+      ] }) }),
+      /* @__PURE__ */ a(Choose, { label: t.addFiles, take: add3, isMain: true, multiple: true }),
+      /* @__PURE__ */ a(Choose, { label: t.addWholeFolder, take: add3, isFolder: true }),
+      /* @__PURE__ */ a(MoreOfFolder, { bucket, path: folder })
+    ] }),
+    /* @__PURE__ */ a(Trouble, { failure })
+  ] });
+};
+var store = async (bucket, folder, { items, emptyFolders }) => {
+  for (const path of emptyFolders) await makeFolders(bucket, join(folder, encode(path)));
+  if (items.length > 0 || emptyFolders.length === 0) await start(bucket, folder, items);
+};
+var Drop = ({
+  bucket,
+  folder,
+  children
+}) => {
+  const [isOver, setIsOver] = s(false);
+  const { failure, run } = useWork();
+  const over = (event) => {
+    event.preventDefault();
+    setIsOver(true);
+  };
+  const drop = (event) => {
+    event.preventDefault();
+    setIsOver(false);
+    const files = event.dataTransfer && dropped(event.dataTransfer);
+    if (files) run(async () => store(bucket, folder, await files));
+  };
+  return /* @__PURE__ */ a(
+    "section",
+    {
+      class: "drop",
+      "aria-label": t.files0,
+      "data-over": isOver,
+      onDragOver: over,
+      onDragLeave: () => setIsOver(false),
+      onDrop: drop,
+      children: [
+        /* @__PURE__ */ a(Trouble, { failure }),
+        children
+      ]
+    }
+  );
+};
+
+// src/screens/activity.tsx
+var MAX_READ = 2e4;
+var ROWS2 = 300;
+var limitsOf = ({ days, first, last: last2 }) => {
+  if (days === "chosen") return [first, last2];
+  return [days === "all" ? "" : dayOf(startOf(dayOf(now.value), 1 - Number(days))), ""];
+};
+var madeBy = (changes, person) => person ? changes.filter((change2) => peopleOf(change2, t.who).includes(person)) : changes;
+var Activity = ({ bucket, folder }) => {
+  const [choice, setChoice] = s({ days: "7", first: "", last: "", person: "" });
+  const [first, last2] = limitsOf(choice);
+  const read = (most) => changesIn(routeOf(bucket, "log", folder), periodOf(first, last2), most);
+  const { data, failure, reload } = useData(() => read(MAX_READ), [bucket, folder, first, last2]);
+  const { busy, failure: unsaved, run } = useWork();
+  const name = words.activity.file(folder ? decode(last(folder)) : plainLabelOf(bucket));
+  const save = () => run(async () => saveAs(name, tableOf(madeBy(await read(), choice.person), t.who), "text/csv"));
+  const changes = madeBy(data ?? [], choice.person);
+  const people = /* @__PURE__ */ new Set([choice.person, ...(data ?? []).flatMap((change2) => peopleOf(change2, t.who))]);
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a("header", { class: "head", children: [
+      /* @__PURE__ */ a(Crumbs, { bucket, folder, title: words.activity.title }),
+      /* @__PURE__ */ a("button", { type: "button", disabled: busy || !data, onClick: save, children: words.activity.save })
+    ] }),
+    /* @__PURE__ */ a(Choices, { choice, people: [...people].filter(Boolean).toSorted(), change: setChoice }),
+    /* @__PURE__ */ a(Trouble, { failure: unsaved }),
+    /* @__PURE__ */ a(Unlisted, { bucket, failure, again: reload }),
+    /* @__PURE__ */ a("p", { role: "status", children: [
+      data ? words.activity.changes(changes.length, number(changes.length)) : !failure && t.loading,
+      " ",
+      data?.length === MAX_READ && /* @__PURE__ */ a(Mark, { state: "warn", children: words.activity.onlyNewest(number(MAX_READ)) })
+    ] }),
+    changes.length > 0 && /* @__PURE__ */ a(Days, { bucket, changes, first: data?.length === MAX_READ ? "" : first, last: last2 })
+  ] });
+};
+var Choices = ({ choice, people, change: change2 }) => {
+  const field = (name) => ({
+    value: choice[name],
+    onChange: (event) => change2({ ...choice, [name]: event.currentTarget.value })
+  });
+  return /* @__PURE__ */ a("div", { class: "choices", children: [
+    /* @__PURE__ */ a("label", { children: [
+      words.activity.period,
+      /* @__PURE__ */ a("select", { ...field("days"), children: Object.entries(words.activity.periods).map(([days, label]) => /* @__PURE__ */ a("option", { value: days, children: label }, days)) })
+    ] }),
+    choice.days === "chosen" && ["first", "last"].map((end3) => /* @__PURE__ */ a("label", { children: [
+      words.activity[end3],
+      /* @__PURE__ */ a("input", { type: "date", max: "9998-12-31", ...field(end3) })
+    ] }, end3)),
+    /* @__PURE__ */ a("label", { children: [
+      words.activity.person,
+      /* @__PURE__ */ a("select", { ...field("person"), children: [
+        /* @__PURE__ */ a("option", { value: "", children: words.activity.everybody }),
+        people.map((person) => /* @__PURE__ */ a("option", { value: person, children: safe(person) }, person))
+      ] })
+    ] })
+  ] });
+};
+var Days = ({ bucket, changes, first, last: last2 }) => {
+  const [most, setMost] = s(ROWS2);
+  const byDay = /* @__PURE__ */ new Map();
+  for (const change2 of changes) {
+    const day = dayOf(change2.line.time);
+    const ofDay = byDay.get(day) ?? [];
+    ofDay.push(change2);
+    byDay.set(day, ofDay);
+  }
+  const days = [...byDay].toSorted(([a2], [b]) => a2 < b ? 1 : -1);
+  const shown = new Set(days.flatMap(([, ofDay]) => ofDay).slice(0, most));
+  const ends = [first, last2 || dayOf(now.value), ...byDay.keys()].filter(Boolean).toSorted();
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a(
+      ActivityChart,
+      {
+        counts: days.map(([day, { length }]) => [day, length]),
+        first: ends[0] ?? "",
+        last: ends.at(-1) ?? ""
+      }
+    ),
+    days.filter(([, [newest2]]) => newest2 && shown.has(newest2)).map(([day, ofDay]) => /* @__PURE__ */ a("section", { class: "card day", children: [
+      /* @__PURE__ */ a("h2", { children: [
+        weekday(startOf(day)),
+        " ",
+        /* @__PURE__ */ a("small", { children: words.activity.changes(ofDay.length, number(ofDay.length)) })
+      ] }),
+      /* @__PURE__ */ a("ol", { children: ofDay.map((one) => shown.has(one) && /* @__PURE__ */ a(OneChange, { bucket, change: one }, one.line.txid)) })
+    ] }, day)),
+    changes.length > most && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("button", { type: "button", onClick: () => setMost(most + ROWS2), children: t.past.older }) })
+  ] });
+};
+var SCREENS = { mkdir: "folders", rmdir: "deleted-folder", remove: "deleted-file" };
+var OneChange = ({ bucket, change: { line: line2, notes } }) => /* @__PURE__ */ a("li", { children: [
+  /* @__PURE__ */ a("time", { dateTime: line2.time, title: exact(line2.time), children: clock(line2.time) }),
+  /* @__PURE__ */ a("div", { children: [
+    line2.path && /* @__PURE__ */ a("a", { href: link(SCREENS[line2.op] ?? "file", bucket, pathOf(line2)), children: safe(line2.path) }),
+    " ",
+    /* @__PURE__ */ a(What, { line: line2 }),
+    notes.map((note) => /* @__PURE__ */ a(OneNote, { line: note }, note.txid))
+  ] }),
+  /* @__PURE__ */ a("small", { children: safe(namesOf(line2.by ?? [], t.who)) })
+] });
+
 // src/screens/check.tsx
-var load = () => import("./proof.js");
+var load2 = () => import("./proof.js");
 var Check = () => {
   const place = _(null);
   const { failure, run } = useWork();
   y(
     () => run(async () => {
-      const { showChecker } = await load();
+      const { showChecker } = await load2();
       if (place.current) showChecker(place.current, t.checker, region);
     }),
     []
@@ -128,13 +2422,13 @@ var Kept = () => {
   const input = _(null);
   const [result, setResult] = s(null);
   const { busy, failure, run } = useWork();
-  const compare = ({ currentTarget: chooser }) => {
+  const compare4 = ({ currentTarget: chooser }) => {
     const file = chooser.files?.[0];
     if (!file) return;
     chooser.value = "";
     setResult(null);
     run(async () => {
-      const { compareKept } = await load();
+      const { compareKept } = await load2();
       const { ledger } = await ask("/v1/status");
       setResult(
         await compareKept(new Uint8Array(await file.slice(0, MOST_SAVED_NOTE).arrayBuffer()), ledger.vkey, since)
@@ -145,7 +2439,7 @@ var Kept = () => {
     /* @__PURE__ */ a("h2", { children: t.keptCheckpoint }),
     /* @__PURE__ */ a("p", { children: t.keptCheckpointText }),
     /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: () => input.current?.click(), children: t.chooseCheckpoint }),
-    /* @__PURE__ */ a("input", { ref: input, type: "file", hidden: true, "aria-label": t.chooseCheckpoint, onChange: compare }),
+    /* @__PURE__ */ a("input", { ref: input, type: "file", hidden: true, "aria-label": t.chooseCheckpoint, onChange: compare4 }),
     /* @__PURE__ */ a("p", { role: "status", children: [
       result?.verdict === "continued" && /* @__PURE__ */ a(Mark, { state: "ok", children: t.onlyGrew(number(result.size)) }),
       result && result.verdict !== "continued" && /* @__PURE__ */ a(Mark, { state: "bad", children: t.notContinued[result.verdict] })
@@ -379,7 +2673,7 @@ var newFolder2 = {
 };
 
 // src/texts/stake.ts
-var words = language === "de" ? de_stake_exports : en_stake_exports;
+var words2 = language === "de" ? de_stake_exports : en_stake_exports;
 
 // src/screens/readers.tsx
 var Readers = ({ bucket, nodes, show, done }) => {
@@ -395,10 +2689,10 @@ var Readers = ({ bucket, nodes, show, done }) => {
   const isHome = nodes.some((node) => node.own && node.name === bucket.home);
   return /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a(Trouble, { failure, again: reload }),
-    data?.readers.length === 0 && /* @__PURE__ */ a("div", { children: words.readers.none }),
+    data?.readers.length === 0 && /* @__PURE__ */ a("div", { children: words2.readers.none }),
     data?.readers.map((name) => {
       const copy = bucket.copies.find(({ node }) => node === name);
-      return /* @__PURE__ */ a("div", { children: copy ? show(copy) : /* @__PURE__ */ a(Mark, { state: "none", children: words.readers.noCopy(name) }) }, name);
+      return /* @__PURE__ */ a("div", { children: copy ? show(copy) : /* @__PURE__ */ a(Mark, { state: "none", children: words2.readers.noCopy(name) }) }, name);
     }),
     data && isHome && /* @__PURE__ */ a(Choose2, { now: data, others: nodes.filter((node) => !node.own), save })
   ] });
@@ -408,35 +2702,35 @@ var Choose2 = ({ now: now2, others, save }) => {
   return /* @__PURE__ */ a(
     AskButton,
     {
-      label: words.readers.choose,
-      title: words.readers.title(now2.bucket),
-      action: words.readers.save,
+      label: words2.readers.choose,
+      title: words2.readers.title(now2.bucket),
+      action: words2.readers.save,
       send,
       children: [
         /* @__PURE__ */ a("fieldset", { children: [
-          /* @__PURE__ */ a("legend", { children: words.readers.text }),
+          /* @__PURE__ */ a("legend", { children: words2.readers.text }),
           others.map((node) => /* @__PURE__ */ a("label", { class: "tick", children: [
             /* @__PURE__ */ a("input", { type: "checkbox", name: `reader-${node.number}`, defaultChecked: now2.readers.includes(node.name) }),
             node.name
           ] }, node.number))
         ] }),
-        /* @__PURE__ */ a("p", { children: words.readers.keeps })
+        /* @__PURE__ */ a("p", { children: words2.readers.keeps })
       ]
     }
   );
 };
 
 // src/screens/requests.tsx
-var titleOf2 = ({ kind }) => words.requests.kinds[kind] ?? words.requests.otherKind;
-var linkTo = (shortId) => link("computers", "request", shortId);
+var titleOf3 = ({ kind }) => words2.requests.kinds[kind] ?? words2.requests.otherKind;
+var linkTo2 = (shortId) => link("computers", "request", shortId);
 var requestIn = (failure) => failure?.kind === "not-final" ? /\brequest ([\da-f]{8,})\b/.exec(failure.message)?.[1] ?? null : null;
 var Requested = ({ title, shortId, afterwards, close }) => /* @__PURE__ */ a(Dialog, { title, close, children: [
   /* @__PURE__ */ a("p", { role: "status", children: [
-    words.requests.made(shortId),
+    words2.requests.made(shortId),
     "."
   ] }),
   afterwards && /* @__PURE__ */ a("p", { children: afterwards }),
-  /* @__PURE__ */ a("a", { class: "button main", href: linkTo(shortId), onClick: close, children: words.requests.show })
+  /* @__PURE__ */ a("a", { class: "button main", href: linkTo2(shortId), onClick: close, children: words2.requests.show })
 ] });
 var Requests = ({ own: own3 }) => {
   const { data, failure, reload } = useData(() => ask("/v1/requests"), []);
@@ -447,9 +2741,9 @@ var Requests = ({ own: own3 }) => {
   };
   return /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a(Trouble, { failure, again: reload }),
-    /* @__PURE__ */ a("p", { role: "status", children: last2?.is_done && /* @__PURE__ */ a(Mark, { state: "ok", children: words.requests.isDone(last2.request.short_id) }) }),
-    !!data?.requests.length && /* @__PURE__ */ a("section", { "aria-label": words.requests.title, children: [
-      /* @__PURE__ */ a("h2", { children: words.requests.title }),
+    /* @__PURE__ */ a("p", { role: "status", children: last2?.is_done && /* @__PURE__ */ a(Mark, { state: "ok", children: words2.requests.isDone(last2.request.short_id) }) }),
+    !!data?.requests.length && /* @__PURE__ */ a("section", { "aria-label": words2.requests.title, children: [
+      /* @__PURE__ */ a("h2", { children: words2.requests.title }),
       /* @__PURE__ */ a("ul", { class: "requests", children: data.requests.map((request2) => /* @__PURE__ */ a(Card, { request: request2, mayAgree: request2.waiting.includes(own3), answered }, request2.id)) })
     ] })
   ] });
@@ -457,7 +2751,7 @@ var Requests = ({ own: own3 }) => {
 var Wording = ({ request: request2 }) => /* @__PURE__ */ a($, { children: [
   /* @__PURE__ */ a("p", { class: "note written", lang: "en", children: safe(request2.text) }),
   /* @__PURE__ */ a("p", { class: "big", children: [
-    words.requests.code,
+    words2.requests.code,
     ": ",
     /* @__PURE__ */ a("code", { children: request2.short_id })
   ] })
@@ -472,15 +2766,15 @@ var Card = ({ request: request2, mayAgree, answered }) => {
     if (isWanted) heading.current?.focus();
   }, [isWanted]);
   return /* @__PURE__ */ a("li", { class: "card", children: [
-    /* @__PURE__ */ a("h3", { ref: heading, tabIndex: -1, children: titleOf2(request2) }),
+    /* @__PURE__ */ a("h3", { ref: heading, tabIndex: -1, children: titleOf3(request2) }),
     /* @__PURE__ */ a(Wording, { request: request2 }),
-    /* @__PURE__ */ a("p", { children: words.requests.agreed(request2.agreed.join(", ") || words.requests.nobody) }),
-    /* @__PURE__ */ a("p", { children: words.requests.waiting(request2.waiting.join(", ")) }),
+    /* @__PURE__ */ a("p", { children: words2.requests.agreed(request2.agreed.join(", ") || words2.requests.nobody) }),
+    /* @__PURE__ */ a("p", { children: words2.requests.waiting(request2.waiting.join(", ")) }),
     /* @__PURE__ */ a(Trouble, { failure, isOpen: true }),
     /* @__PURE__ */ a("div", { class: "row", children: [
-      request2.own && /* @__PURE__ */ a(Mark, { state: "ok", children: words.requests.ownAgreed }),
-      request2.own && /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: () => run(() => answer(request2, "DELETE").then(answered)), children: words.requests.takeBack }),
-      !request2.own && mayAgree && /* @__PURE__ */ a("button", { type: "button", class: "main", onClick: () => setAsks(true), children: words.requests.agree })
+      request2.own && /* @__PURE__ */ a(Mark, { state: "ok", children: words2.requests.ownAgreed }),
+      request2.own && /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: () => run(() => answer(request2, "DELETE").then(answered)), children: words2.requests.takeBack }),
+      !request2.own && mayAgree && /* @__PURE__ */ a("button", { type: "button", class: "main", onClick: () => setAsks(true), children: words2.requests.agree })
     ] }),
     asks && /* @__PURE__ */ a(Agree, { request: request2, answered, close: () => setAsks(false) })
   ] });
@@ -488,17 +2782,17 @@ var Card = ({ request: request2, mayAgree, answered }) => {
 var Agree = ({ request: request2, answered, close }) => /* @__PURE__ */ a(
   Ask,
   {
-    title: titleOf2(request2),
-    action: words.requests.agree,
+    title: titleOf3(request2),
+    action: words2.requests.agree,
     send: () => answer(request2, "PUT").then(answered),
     close,
     children: [
       /* @__PURE__ */ a(Wording, { request: request2 }),
-      /* @__PURE__ */ a("p", { children: words.requests.compare }),
-      /* @__PURE__ */ a("p", { children: request2.kind === "switch" ? words.requests.switchIsFinal : words.requests.isFinal }),
+      /* @__PURE__ */ a("p", { children: words2.requests.compare }),
+      /* @__PURE__ */ a("p", { children: request2.kind === "switch" ? words2.requests.switchIsFinal : words2.requests.isFinal }),
       /* @__PURE__ */ a("label", { class: "tick", children: [
         /* @__PURE__ */ a("input", { type: "checkbox", required: true }),
-        words.requests.compared
+        words2.requests.compared
       ] })
     ]
   }
@@ -519,12 +2813,12 @@ var Copies = ({ nodes, isStaked }) => {
     /* @__PURE__ */ a("h2", { children: t.whichWhere }),
     /* @__PURE__ */ a(Trouble, { failure, again: reload }),
     data && buckets.length === 0 && /* @__PURE__ */ a("p", { children: t.noSharedFolder }),
-    isStaked && buckets.length > 0 && /* @__PURE__ */ a("p", { children: words.readers.explained }),
+    isStaked && buckets.length > 0 && /* @__PURE__ */ a("p", { children: words2.readers.explained }),
     buckets.length > 0 && /* @__PURE__ */ a("table", { class: "boxed tight", children: [
       /* @__PURE__ */ a("thead", { children: /* @__PURE__ */ a("tr", { children: [
         /* @__PURE__ */ a("th", { scope: "col", children: t.folder }),
         /* @__PURE__ */ a("th", { scope: "col", children: t.changedOn }),
-        /* @__PURE__ */ a("th", { scope: "col", children: isStaked ? words.readers.column : t.copiesOn }),
+        /* @__PURE__ */ a("th", { scope: "col", children: isStaked ? words2.readers.column : t.copiesOn }),
         /* @__PURE__ */ a("th", { scope: "col", children: /* @__PURE__ */ a("span", { class: "unseen", children: t.more }) })
       ] }) }),
       /* @__PURE__ */ a("tbody", { children: buckets.map((bucket) => /* @__PURE__ */ a(Row, { bucket, nodes, isStaked, done: reload }, bucket.bucket)) })
@@ -552,7 +2846,7 @@ var Row = ({ bucket, nodes, isStaked, done }) => {
   const others = nodes.filter((node) => node !== home && node.reachable);
   const isOrphan = isStaked ? !home : !home?.reachable;
   return /* @__PURE__ */ a("tr", { children: [
-    /* @__PURE__ */ a("th", { scope: "row", children: bucket.bucket }),
+    /* @__PURE__ */ a("th", { scope: "row", children: labelOf(bucket.bucket) }),
     /* @__PURE__ */ a("td", { children: [
       home ? home.name : t.hasLeft,
       home?.own && /* @__PURE__ */ a("small", { children: [
@@ -603,8 +2897,8 @@ var HandOver = ({ bucket, others, close, done }) => {
     });
   };
   const shortId = requestIn(failure);
-  if (shortId) return /* @__PURE__ */ a(Requested, { title: t.handOverTitle(bucket.bucket), shortId, close });
-  return /* @__PURE__ */ a(Dialog, { title: t.handOverTitle(bucket.bucket), close, children: /* @__PURE__ */ a("form", { onSubmit: send, children: [
+  if (shortId) return /* @__PURE__ */ a(Requested, { title: t.handOverTitle(labelOf(bucket.bucket)), shortId, close });
+  return /* @__PURE__ */ a(Dialog, { title: t.handOverTitle(labelOf(bucket.bucket)), close, children: /* @__PURE__ */ a("form", { onSubmit: send, children: [
     /* @__PURE__ */ a("label", { children: [
       t.handTo,
       /* @__PURE__ */ a("select", { value: chosen2, onChange: (event) => setChosen(event.currentTarget.value), children: others.map((node) => /* @__PURE__ */ a("option", { value: node.name, children: node.name }, node.name)) })
@@ -626,8 +2920,8 @@ var TakeOver = ({ bucket, own: own3, close, done }) => {
     done(reply);
   });
   const shortId = requestIn(failure);
-  if (shortId) return /* @__PURE__ */ a(Requested, { title: t.takeOverTitle(bucket.bucket), shortId, close });
-  return /* @__PURE__ */ a(Dialog, { title: t.takeOverTitle(bucket.bucket), close, children: [
+  if (shortId) return /* @__PURE__ */ a(Requested, { title: t.takeOverTitle(labelOf(bucket.bucket)), shortId, close });
+  return /* @__PURE__ */ a(Dialog, { title: t.takeOverTitle(labelOf(bucket.bucket)), close, children: [
     /* @__PURE__ */ a("p", { children: t.takeOverText(bucket.home ?? t.hasLeft) }),
     /* @__PURE__ */ a(Trouble, { failure }),
     /* @__PURE__ */ a("div", { class: "row", children: [
@@ -636,7 +2930,7 @@ var TakeOver = ({ bucket, own: own3, close, done }) => {
     ] })
   ] });
 };
-var Missing = ({ taken, close }) => /* @__PURE__ */ a(Dialog, { title: t.takenWithout(taken.bucket, taken.missing), close, children: /* @__PURE__ */ a("ul", { children: taken.lacking?.map(({ path }) => /* @__PURE__ */ a("li", { children: safe(path) }, path)) }) });
+var Missing = ({ taken, close }) => /* @__PURE__ */ a(Dialog, { title: t.takenWithout(labelOf(taken.bucket), taken.missing), close, children: /* @__PURE__ */ a("ul", { children: taken.lacking?.map(({ path }) => /* @__PURE__ */ a("li", { children: safe(path) }, path)) }) });
 
 // src/screens/invite.tsx
 var Invite = ({ url: url2, texts, close }) => {
@@ -688,7 +2982,7 @@ __export(de_shards_exports, {
   join: () => join2,
   key: () => key3,
   leave: () => leave,
-  list: () => list,
+  list: () => list3,
   own: () => own,
   shards: () => shards
 });
@@ -737,7 +3031,7 @@ var own = {
   anchor: "Jetzt verankern",
   isAnchoring: "Die Hauptkette wird gefragt"
 };
-var list = {
+var list3 = {
   title: "Alle Shards der Hauptkette",
   isLoading: "Die Liste wird von der Hauptkette geholt",
   isAway: "Es gibt keine Liste, solange die Hauptkette nicht erreichbar ist",
@@ -778,7 +3072,7 @@ __export(en_shards_exports, {
   join: () => join3,
   key: () => key4,
   leave: () => leave2,
-  list: () => list2,
+  list: () => list4,
   own: () => own2,
   shards: () => shards2
 });
@@ -827,7 +3121,7 @@ var own2 = {
   anchor: "Anchor now",
   isAnchoring: "Asking the main chain"
 };
-var list2 = {
+var list4 = {
   title: "All shards of the main chain",
   isLoading: "Asking the main chain for the list",
   isAway: "There is no list while the main chain cannot be reached",
@@ -861,11 +3155,11 @@ var leave2 = {
 };
 
 // src/texts/shards.ts
-var words2 = language === "de" ? de_shards_exports : en_shards_exports;
+var words3 = language === "de" ? de_shards_exports : en_shards_exports;
 
 // src/screens/join.tsx
 var LINE = /^(?:wizefs join )?((?:[\w.-]+|\[[\da-f:.]+\]):\d{1,5}\/[1-9A-HJ-NP-Za-km-z]{40,60})$/i;
-var invitationIn = (text) => LINE.exec(text.trim().replace(/\s+/g, " "))?.[1] ?? null;
+var invitationIn = (text2) => LINE.exec(text2.trim().replace(/\s+/g, " "))?.[1] ?? null;
 var BASE58 = "123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz";
 var isForShard = (invitation) => {
   const digits = invitation.slice(invitation.lastIndexOf("/") + 1).split("");
@@ -889,7 +3183,7 @@ var Join = () => {
         " ",
         /* @__PURE__ */ a("a", { href: link("folders"), children: t.folders })
       ] }),
-      /* @__PURE__ */ a("p", { children: words2.join.keepsFolders })
+      /* @__PURE__ */ a("p", { children: words3.join.keepsFolders })
     ] }),
     data?.buckets.length === 0 && (!begun || hasFailed) && /* @__PURE__ */ a(Line, { begun: (host) => setBegun({ host, pid }) })
   ] });
@@ -898,16 +3192,16 @@ var NotJoined = ({ failure }) => {
   const shortId = requestIn(failure);
   if (!shortId) return /* @__PURE__ */ a(Trouble, { failure });
   return /* @__PURE__ */ a("p", { class: "banner", role: "status", children: [
-    words.requests.made(shortId),
+    words2.requests.made(shortId),
     ". ",
-    words.requests.joinAgain
+    words2.requests.joinAgain
   ] });
 };
 var Line = ({ begun }) => {
   const { busy, failure, run } = useWork();
-  const [text, setText] = s("");
+  const [text2, setText] = s("");
   const [name, setName] = s("");
-  const found = invitationIn(text);
+  const found = invitationIn(text2);
   const invitation = found && !isForShard(found) ? found : null;
   const send = (event) => {
     event.preventDefault();
@@ -928,7 +3222,7 @@ var Line = ({ begun }) => {
       /* @__PURE__ */ a(
         "input",
         {
-          value: text,
+          value: text2,
           required: true,
           autocomplete: "off",
           spellcheck: false,
@@ -936,7 +3230,7 @@ var Line = ({ begun }) => {
         }
       )
     ] }),
-    /* @__PURE__ */ a("p", { role: "status", children: text.trim() && !invitation && /* @__PURE__ */ a(Mark, { state: "bad", children: found ? words2.join.isForShard : t.noInvitation }) }),
+    /* @__PURE__ */ a("p", { role: "status", children: text2.trim() && !invitation && /* @__PURE__ */ a(Mark, { state: "bad", children: found ? words3.join.isForShard : t.noInvitation }) }),
     /* @__PURE__ */ a("label", { children: [
       t.nameOfComputer,
       /* @__PURE__ */ a(
@@ -958,41 +3252,337 @@ var Line = ({ begun }) => {
   ] });
 };
 
+// src/texts/de-offsite.ts
+var de_offsite_exports = {};
+__export(de_offsite_exports, {
+  add: () => add,
+  problems: () => problems,
+  remove: () => remove2,
+  store: () => store2
+});
+var store2 = {
+  title: "Externer Speicher",
+  why: "Der Speicher ist ein Ordner auf einer zweiten Platte oder ein S3-Bucket. Er bekommt Ihre Ordner, deren Versionen und die Geschichte, verschlüsselt und eine Minute nach jeder Änderung. Geht dieser Computer verloren, holt ein anderer alles von dort zurück.",
+  isComplete: "Der Speicher hat alles",
+  isSending: "Die neuesten Änderungen werden gesendet",
+  isFirst: "Die erste Übertragung ist nicht fertig",
+  isLate: "Änderungen warten seit mehr als einer Stunde",
+  lacks: "Dem Speicher fehlen Dateien",
+  sameDisk: "Der Speicher liegt auf derselben Platte wie Ihre Ordner, also kann beides zusammen verloren gehen",
+  last: "Letzte Übertragung:",
+  has: (size2) => `Im Speicher: ${size2}`,
+  onlyThere: (size2) => `Davon liegen ${size2} alter Versionen nicht auf diesem Computer.`,
+  checked: "Letzte Prüfung:",
+  send: "Jetzt senden",
+  check: "Speicher prüfen",
+  isWorking: (size2) => `In Arbeit: ${size2}`,
+  isIntact: "Der Speicher wurde ganz gelesen, und nichts darin ist beschädigt",
+  wasDamaged: (count) => `Beschädigte Objekte im Speicher: ${count}`,
+  isRepaired: "Alle wurden neu gesendet."
+};
+var problems = {
+  unreachable: "Der Speicher antwortet nicht",
+  unauthorised: "Der Speicher lehnt den Schlüssel ab",
+  busy: "Ein anderer Computer benutzt diesen Speicher",
+  damaged: "Der Speicher ist beschädigt",
+  "no-space": "Es ist kein Platz",
+  failed: "Die letzte Übertragung ist fehlgeschlagen"
+};
+var add = {
+  title: "Speicher einrichten",
+  change: "Schlüssel ändern",
+  address: "Ordner oder Adresse",
+  example: "Ein Ordner wie /mnt/usb/buero, oder eine Adresse wie https://s3.example/archiv/buero",
+  id: "Zugriffsschlüssel-ID",
+  secret: "Geheimer Zugriffsschlüssel",
+  region: "Region, falls der Bucket eine hat",
+  keep: "Wiederherstellungsdatei speichern",
+  keepText: "Ohne diese Datei kommt nichts zurück, und sie öffnet Ihre Dateien und Schlüssel. Bewahren Sie sie geheim und fern von diesem Computer auf.",
+  keepKey: "Legen Sie den Schlüssel des Buckets dazu.",
+  rescue: "Auf einem neuen Computer holt das alles zurück:",
+  present: (names) => `Diese Ordner hatten keine Versionen und bewahren jetzt ihre aktuellen Dateien auf: ${names}`,
+  isWeak: "Dieser Speicher kann zwei Computer nicht daran hindern, gleichzeitig zu schreiben."
+};
+var remove2 = {
+  title: "Speicher nicht mehr benutzen",
+  text: "wizefs holt zuerst die Versionen, die nur der Speicher hat. Dort wird nichts gelöscht."
+};
+
+// src/texts/en-offsite.ts
+var en_offsite_exports = {};
+__export(en_offsite_exports, {
+  add: () => add2,
+  problems: () => problems2,
+  remove: () => remove3,
+  store: () => store3
+});
+var store3 = {
+  title: "Offsite store",
+  why: "A store is a folder on a second disk, or an S3 bucket. It gets your folders, their versions and their history, encrypted, a minute after each change. If this computer is lost, another one gets everything back from there.",
+  isComplete: "The store has everything",
+  isSending: "The newest changes are being sent",
+  isFirst: "The first upload is not finished",
+  isLate: "Changes have waited for more than an hour",
+  lacks: "The store lacks some files",
+  sameDisk: "The store is on the same disk as your folders, so both can be lost together",
+  last: "Last upload:",
+  has: (size2) => `In the store: ${size2}`,
+  onlyThere: (size2) => `Of that, ${size2} of old versions are not on this computer.`,
+  checked: "Last check:",
+  send: "Send now",
+  check: "Check the store",
+  isWorking: (size2) => `Working: ${size2}`,
+  isIntact: "The store was read completely, and nothing in it is damaged",
+  wasDamaged: (count) => `Damaged objects in the store: ${count}`,
+  isRepaired: "All of them were sent again."
+};
+var problems2 = {
+  unreachable: "The store does not answer",
+  unauthorised: "The store refuses the key",
+  busy: "Another computer uses this store",
+  damaged: "The store is damaged",
+  "no-space": "There is no room",
+  failed: "The last upload has failed"
+};
+var add2 = {
+  title: "Set up a store",
+  change: "Change the key",
+  address: "Folder or address",
+  example: "A folder such as /mnt/usb/office, or an address such as https://s3.example/archive/office",
+  id: "Access key ID",
+  secret: "Secret access key",
+  region: "Region, if the bucket has one",
+  keep: "Save the recovery file",
+  keepText: "Nothing comes back without this file, and it opens your files and keys. Keep it secret, and away from this computer.",
+  keepKey: "Keep the key of the bucket with it.",
+  rescue: "On a new computer, this gets everything back:",
+  present: (names) => `These folders kept no versions, and now keep their present files: ${names}`,
+  isWeak: "This store cannot keep two computers from writing at once."
+};
+var remove3 = {
+  title: "Stop using the store",
+  text: "wizefs first fetches the versions that only the store has. It deletes nothing there."
+};
+
+// src/texts/offsite.ts
+var words4 = language === "de" ? de_offsite_exports : en_offsite_exports;
+
+// src/screens/offsite-add.tsx
+var FILE = "wizefs.rescue";
+var problemOf = ({ kind }) => !goneSince.value && words4.problems[kind] || words4.problems.failed;
+var isS3 = (address) => /^\s*https?:/i.test(address);
+var AddStore = ({ present, done, close }) => {
+  const { busy, failure, run } = useWork();
+  const [address, setAddress] = s(present ?? "");
+  const [added, setAdded] = s(null);
+  if (added) return /* @__PURE__ */ a(Recovery, { added, close });
+  const send = (event) => {
+    event.preventDefault();
+    const form = new FormData(event.currentTarget);
+    const [id, secret, region2] = ["id", "secret", "region"].map((name) => form.get(name)?.trim());
+    const json = { store: address.trim(), key: id || secret ? `${id}
+${secret}` : null, region: region2 || null };
+    run(() => ask("/v1/offsite", { method: "PUT", json }).then(setAdded).finally(done));
+  };
+  const title = present ? isS3(present) ? words4.add.change : words4.add.keep : words4.add.title;
+  const isOfStore = !!failure && failure.kind !== "failed" && failure.kind in words4.problems;
+  return /* @__PURE__ */ a(Dialog, { title, close, children: /* @__PURE__ */ a("form", { onSubmit: send, autocomplete: "off", children: [
+    /* @__PURE__ */ a("label", { children: [
+      words4.add.address,
+      /* @__PURE__ */ a(
+        "input",
+        {
+          value: address,
+          required: true,
+          readOnly: !!present,
+          spellcheck: false,
+          onInput: (event) => setAddress(event.currentTarget.value)
+        }
+      )
+    ] }),
+    !present && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: words4.add.example }) }),
+    isS3(address) && /* @__PURE__ */ a($, { children: [
+      /* @__PURE__ */ a("label", { children: [
+        words4.add.id,
+        /* @__PURE__ */ a("input", { name: "id", required: !present, spellcheck: false })
+      ] }),
+      /* @__PURE__ */ a("label", { children: [
+        words4.add.secret,
+        /* @__PURE__ */ a("input", { name: "secret", type: "password", required: !present })
+      ] }),
+      /* @__PURE__ */ a("label", { children: [
+        words4.add.region,
+        /* @__PURE__ */ a("input", { name: "region", spellcheck: false })
+      ] })
+    ] }),
+    /* @__PURE__ */ a(Trouble, { failure, text: isOfStore ? problemOf(failure) : void 0, isOpen: true }),
+    /* @__PURE__ */ a("div", { class: "row", children: [
+      /* @__PURE__ */ a("button", { type: "submit", class: "main", disabled: busy, children: title }),
+      /* @__PURE__ */ a("button", { type: "button", onClick: close, children: t.cancel })
+    ] })
+  ] }) });
+};
+var Recovery = ({ added, close }) => {
+  const [isSaved, setSaved] = s(!added.new);
+  const save = () => {
+    saveAs(FILE, added.recovery ?? "");
+    setSaved(true);
+  };
+  return /* @__PURE__ */ a(Dialog, { title: words4.add.keep, close, children: [
+    /* @__PURE__ */ a("p", { children: [
+      words4.add.keepText,
+      " ",
+      isS3(added.store) && words4.add.keepKey
+    ] }),
+    added.present.length > 0 && /* @__PURE__ */ a("p", { children: words4.add.present(added.present.join(", ")) }),
+    !added.conditional && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words4.add.isWeak }) }),
+    /* @__PURE__ */ a("p", { children: words4.add.rescue }),
+    /* @__PURE__ */ a(Command, { text: `wizefs offsite rescue ${FILE}${isS3(added.store) ? " --keyfile KEY" : ""}` }),
+    /* @__PURE__ */ a("div", { class: "row", children: [
+      /* @__PURE__ */ a("button", { type: "button", class: "main", onClick: save, children: words4.add.keep }),
+      /* @__PURE__ */ a("button", { type: "button", disabled: !isSaved, onClick: close, children: t.close })
+    ] })
+  ] });
+};
+
+// src/screens/offsite.tsx
+var Offsite = ({ status, reload }) => {
+  const [adds, setAdds] = s(false);
+  const { offsite } = status;
+  useProgress(!!offsite, reload);
+  return /* @__PURE__ */ a("section", { "aria-label": words4.store.title, children: [
+    /* @__PURE__ */ a("h2", { children: words4.store.title }),
+    offsite ? /* @__PURE__ */ a(Store, { store: offsite, ledger: status.ledger, reload, change: () => setAdds(true) }) : /* @__PURE__ */ a($, { children: [
+      /* @__PURE__ */ a("p", { children: words4.store.why }),
+      /* @__PURE__ */ a("button", { type: "button", onClick: () => setAdds(true), children: words4.add.title })
+    ] }),
+    adds && /* @__PURE__ */ a(AddStore, { present: offsite?.store ?? null, done: reload, close: () => setAdds(false) })
+  ] });
+};
+var Standing2 = ({ store: store4, ledger }) => {
+  if (store4.problem) return /* @__PURE__ */ a(Mark, { state: "bad", children: problemOf(store4.problem) });
+  if (isLate(store4)) return /* @__PURE__ */ a(Mark, { state: "warn", children: words4.store.isLate });
+  if (!store4.time) return /* @__PURE__ */ a(Mark, { state: "busy", children: words4.store.isFirst });
+  if (store4.lacks.length > 0) return /* @__PURE__ */ a(Mark, { state: "warn", children: words4.store.lacks });
+  const isBehind = store4.block !== ledger.height || ledger.pending + ledger.unsettled > 0;
+  return isBehind ? /* @__PURE__ */ a(Mark, { state: "busy", children: words4.store.isSending }) : /* @__PURE__ */ a(Mark, { state: "ok", children: words4.store.isComplete });
+};
+var Said2 = ({ problem }) => /* @__PURE__ */ a("details", { open: true, children: [
+  /* @__PURE__ */ a("summary", { children: t.details }),
+  /* @__PURE__ */ a("p", { lang: "en", children: safeText(problem.message) }),
+  problem.hint && /* @__PURE__ */ a("p", { lang: "en", children: safeText(problem.hint) })
+] });
+var Facts = ({ store: store4 }) => /* @__PURE__ */ a($, { children: [
+  store4.problem && /* @__PURE__ */ a(Said2, { problem: store4.problem }),
+  store4.lacks.length > 0 && /* @__PURE__ */ a("ul", { lang: "en", children: store4.lacks.map((line2) => /* @__PURE__ */ a("li", { children: safe(line2) }, line2)) }),
+  store4.same_disk && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words4.store.sameDisk }) }),
+  /* @__PURE__ */ a("p", { class: "copy", children: /* @__PURE__ */ a("code", { children: safe(store4.store ?? "") }) }),
+  store4.time && /* @__PURE__ */ a("p", { children: [
+    words4.store.last,
+    " ",
+    /* @__PURE__ */ a(Moment, { of: store4.time })
+  ] }),
+  /* @__PURE__ */ a("p", { children: [
+    words4.store.has(size(store4.bytes)),
+    ". ",
+    store4.only_there > 0 && words4.store.onlyThere(size(store4.only_there))
+  ] }),
+  store4.checked && /* @__PURE__ */ a("p", { children: [
+    words4.store.checked,
+    " ",
+    /* @__PURE__ */ a(Moment, { of: store4.checked })
+  ] })
+] });
+var Findings = ({ checked: { damaged, lost, problem } }) => {
+  if (damaged.length === 0) return /* @__PURE__ */ a(Mark, { state: "ok", children: words4.store.isIntact });
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a(Mark, { state: "warn", children: words4.store.wasDamaged(damaged.length) }),
+    " ",
+    lost.length === 0 && !problem && words4.store.isRepaired
+  ] });
+};
+var Store = ({
+  store: store4,
+  ledger,
+  reload,
+  change: change2
+}) => {
+  const { busy, failure, run } = useWork();
+  const [moved, setMoved] = s(0);
+  const [checked, setChecked] = s(null);
+  const [removes, setRemoves] = s(false);
+  const work = (path) => run(async () => {
+    setMoved(0);
+    setChecked(null);
+    for await (const line2 of lines(path, {
+      method: "POST"
+    })) {
+      if ("progress" in line2) setMoved(line2.progress.bytes);
+      else if ("damaged" in line2) setChecked(line2);
+    }
+    reload();
+  });
+  return /* @__PURE__ */ a("div", { class: "card", children: [
+    /* @__PURE__ */ a("p", { class: "big", role: "status", children: (store4.problem || !failure) && /* @__PURE__ */ a(Standing2, { store: store4, ledger }) }),
+    /* @__PURE__ */ a(Facts, { store: store4 }),
+    /* @__PURE__ */ a("p", { role: "status", children: checked && !store4.problem && /* @__PURE__ */ a(Findings, { checked }) }),
+    !store4.problem && /* @__PURE__ */ a(Trouble, { failure, text: failure ? problemOf(failure) : void 0, isOpen: true }),
+    /* @__PURE__ */ a("div", { class: "row", children: [
+      /* @__PURE__ */ a("button", { type: "button", class: "main", disabled: busy, onClick: () => work("/v1/offsite/sync"), children: words4.store.send }),
+      /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: () => work("/v1/offsite/check?read=true"), children: words4.store.check }),
+      /* @__PURE__ */ a("button", { type: "button", onClick: change2, children: store4.store?.startsWith("/") ? words4.add.keep : words4.add.change }),
+      /* @__PURE__ */ a("button", { type: "button", onClick: () => setRemoves(true), children: words4.remove.title }),
+      busy && /* @__PURE__ */ a(Mark, { state: "busy", children: words4.store.isWorking(size(moved)) })
+    ] }),
+    removes && /* @__PURE__ */ a(
+      Ask,
+      {
+        title: words4.remove.title,
+        action: words4.remove.title,
+        isFinal: true,
+        send: () => all("/v1/offsite", { method: "DELETE" }).then(reload),
+        close: () => setRemoves(false),
+        children: /* @__PURE__ */ a("p", { children: words4.remove.text })
+      }
+    )
+  ] });
+};
+
 // src/screens/shard-dialogs.tsx
 var isAway = ({ kind }) => kind === "not-final" || kind === "unreachable" && !goneSince.value;
 var NotJoined2 = ({ failure }) => {
   const shortId = requestIn(failure);
   if (shortId)
     return /* @__PURE__ */ a("p", { class: "banner", role: "status", children: [
-      words.requests.made(shortId),
+      words2.requests.made(shortId),
       ". ",
-      words2.join.afterRequest
+      words3.join.afterRequest
     ] });
-  return /* @__PURE__ */ a(Trouble, { failure, text: failure && isAway(failure) ? words2.join.isAway : void 0, isOpen: true });
+  return /* @__PURE__ */ a(Trouble, { failure, text: failure && isAway(failure) ? words3.join.isAway : void 0, isOpen: true });
 };
 var JoinMain = ({ shard, done, close }) => {
   const { busy, failure, run } = useWork();
-  const [text, setText] = s("");
+  const [text2, setText] = s("");
   const [name, setName] = s("");
   const [again, setAgain] = s(false);
-  const invitation = invitationIn(text);
+  const invitation = invitationIn(text2);
   const fits = !!invitation && isForShard(invitation);
   const send = (event) => {
     event.preventDefault();
     const json = { invitation, name: shard?.name ?? (name.trim() || null), again };
     run(() => ask("/v1/main", { method: "PUT", json }).then(close).finally(done));
   };
-  const title = shard ? words2.join.anew : words2.join.title;
+  const title = shard ? words3.join.anew : words3.join.title;
   return /* @__PURE__ */ a(Dialog, { title, close, children: /* @__PURE__ */ a("form", { onSubmit: send, autocomplete: "off", children: [
-    shard && /* @__PURE__ */ a("p", { children: words2.join.anewText }),
-    /* @__PURE__ */ a("p", { children: words2.join.text }),
+    shard && /* @__PURE__ */ a("p", { children: words3.join.anewText }),
+    /* @__PURE__ */ a("p", { children: words3.join.text }),
     /* @__PURE__ */ a("label", { children: [
-      words2.join.line,
-      /* @__PURE__ */ a("input", { value: text, required: true, spellcheck: false, onInput: (event) => setText(event.currentTarget.value) })
+      words3.join.line,
+      /* @__PURE__ */ a("input", { value: text2, required: true, spellcheck: false, onInput: (event) => setText(event.currentTarget.value) })
     ] }),
-    /* @__PURE__ */ a("p", { role: "status", children: text.trim() && !fits && /* @__PURE__ */ a(Mark, { state: "bad", children: invitation ? words2.join.isForComputer : t.noInvitation }) }),
-    shard ? /* @__PURE__ */ a(Tick, { label: words2.join.again, is: again, set: setAgain }) : /* @__PURE__ */ a("label", { children: [
-      words2.join.name,
+    /* @__PURE__ */ a("p", { role: "status", children: text2.trim() && !fits && /* @__PURE__ */ a(Mark, { state: "bad", children: invitation ? words3.join.isForComputer : t.noInvitation }) }),
+    shard ? /* @__PURE__ */ a(Tick, { label: words3.join.again, is: again, set: setAgain }) : /* @__PURE__ */ a("label", { children: [
+      words3.join.name,
       /* @__PURE__ */ a(
         "input",
         {
@@ -1002,7 +3592,7 @@ var JoinMain = ({ shard, done, close }) => {
         }
       )
     ] }),
-    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: shard ? words2.join.againMeans : words2.join.means }) }),
+    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: shard ? words3.join.againMeans : words3.join.means }) }),
     /* @__PURE__ */ a(NotJoined2, { failure }),
     /* @__PURE__ */ a("div", { class: "row", children: [
       /* @__PURE__ */ a("button", { type: "submit", class: "main", disabled: busy || !fits, children: title }),
@@ -1027,10 +3617,10 @@ var Confirm = ({ title, url: url2, afterRequest, done, close, children }) => {
     ] })
   ] });
 };
-var End = ({ name, ...ending }) => /* @__PURE__ */ a(Confirm, { title: words2.end.title(safe(name)), url: `/v1/shards/${encodeURIComponent(name)}`, ...ending, children: /* @__PURE__ */ a("p", { children: words2.end.text(safe(name)) }) });
-var Leave = ({ shard, ...ending }) => /* @__PURE__ */ a(Confirm, { title: words2.leave.title, url: "/v1/main", afterRequest: words2.leave.afterRequest, ...ending, children: [
-  /* @__PURE__ */ a("p", { children: words2.leave.text }),
-  shard.unanchored > 0 && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words2.leave.anchorFirst }) })
+var End = ({ name, ...ending }) => /* @__PURE__ */ a(Confirm, { title: words3.end.title(safe(name)), url: `/v1/shards/${encodeURIComponent(name)}`, ...ending, children: /* @__PURE__ */ a("p", { children: words3.end.text(safe(name)) }) });
+var Leave = ({ shard, ...ending }) => /* @__PURE__ */ a(Confirm, { title: words3.leave.title, url: "/v1/main", afterRequest: words3.leave.afterRequest, ...ending, children: [
+  /* @__PURE__ */ a("p", { children: words3.leave.text }),
+  shard.unanchored > 0 && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words3.leave.anchorFirst }) })
 ] });
 
 // src/screens/shard-list.tsx
@@ -1043,10 +3633,10 @@ var AllShards = ({ shard }) => {
     setLoadedFor(state);
   }, [state]);
   return /* @__PURE__ */ a($, { children: [
-    /* @__PURE__ */ a("h3", { children: words2.list.title }),
-    !data && !failure && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "busy", children: words2.list.isLoading }) }),
+    /* @__PURE__ */ a("h3", { children: words3.list.title }),
+    !data && !failure && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "busy", children: words3.list.isLoading }) }),
     failure && (isAway(failure) || failure.kind === "refused") ? /* @__PURE__ */ a("p", { class: "command", children: [
-      /* @__PURE__ */ a(Mark, { state: "none", children: isAway(failure) ? words2.list.isAway : words2.list.isRefused }),
+      /* @__PURE__ */ a(Mark, { state: "none", children: isAway(failure) ? words3.list.isAway : words3.list.isRefused }),
       /* @__PURE__ */ a("button", { type: "button", onClick: reload, children: t.tryAgain })
     ] }) : /* @__PURE__ */ a(Trouble, { failure, again: reload }),
     data && !failure && /* @__PURE__ */ a(ShardCards, { shards: data.shards, own: shard.name })
@@ -1054,30 +3644,30 @@ var AllShards = ({ shard }) => {
 };
 var ShardCards = ({ shards: shards3, ...rest }) => /* @__PURE__ */ a("ul", { class: "cards shards", children: shards3.map((shard) => /* @__PURE__ */ a(Card2, { shard, ...rest }, shard.name)) });
 var LastAnchor = ({ of }) => of.anchored ? /* @__PURE__ */ a("p", { children: [
-  words2.list.last,
+  words3.list.last,
   " ",
   /* @__PURE__ */ a(Time, { of: of.anchored }),
   /* @__PURE__ */ a("br", {}),
-  words2.list.size(t.entries(of.transactions, number(of.transactions)))
+  words3.list.size(t.entries(of.transactions, number(of.transactions)))
 ] }) : null;
-var Restarts = ({ count }) => count > 0 ? /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words2.list.restarts(count) }) }) : null;
+var Restarts = ({ count }) => count > 0 ? /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words3.list.restarts(count) }) }) : null;
 var Card2 = ({ shard, own: own3, ended }) => {
   const [asks, setAsks] = s(false);
   const name = safe(shard.name);
   const Heading = own3 ? "h4" : "h3";
   return /* @__PURE__ */ a("li", { class: "card", children: [
     /* @__PURE__ */ a(Heading, { children: name }),
-    shard.name === own3 && /* @__PURE__ */ a("p", { class: "where", children: words2.list.isOwn }),
-    shard.ended && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "none", children: words2.list.hasEnded }) }),
-    shard.anchored ? /* @__PURE__ */ a(LastAnchor, { of: shard }) : /* @__PURE__ */ a("p", { children: words2.own.never }),
+    shard.name === own3 && /* @__PURE__ */ a("p", { class: "where", children: words3.list.isOwn }),
+    shard.ended && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "none", children: words3.list.hasEnded }) }),
+    shard.anchored ? /* @__PURE__ */ a(LastAnchor, { of: shard }) : /* @__PURE__ */ a("p", { children: words3.own.never }),
     /* @__PURE__ */ a(Restarts, { count: shard.restarts }),
-    shard.buckets.length > 0 && /* @__PURE__ */ a("p", { children: words2.list.folders(safe(shard.buckets.map((one) => one.name).join(", "))) }),
+    shard.buckets.length > 0 && /* @__PURE__ */ a("p", { children: words3.list.folders(safe(shard.buckets.map((one) => one.name).join(", "))) }),
     shard.url && /* @__PURE__ */ a("p", { class: "where", children: [
-      words2.list.at,
+      words3.list.at,
       " ",
       /* @__PURE__ */ a("code", { children: safe(shard.url) })
     ] }),
-    ended && !shard.ended && /* @__PURE__ */ a("div", { class: "row", children: /* @__PURE__ */ a(More, { label: t.moreOf(name), children: /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks(true), children: words2.end.action }) }) }),
+    ended && !shard.ended && /* @__PURE__ */ a("div", { class: "row", children: /* @__PURE__ */ a(More, { label: t.moreOf(name), children: /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks(true), children: words3.end.action }) }) }),
     asks && ended && /* @__PURE__ */ a(End, { name: shard.name, done: ended, close: () => setAsks(false) })
   ] });
 };
@@ -1091,19 +3681,19 @@ var Shards = ({ status, isStaked, reload }) => {
     setLeft(reply);
     reload();
   };
-  return /* @__PURE__ */ a("section", { "aria-label": words2.shards.title, children: [
-    /* @__PURE__ */ a("h2", { children: words2.shards.title }),
+  return /* @__PURE__ */ a("section", { "aria-label": words3.shards.title, children: [
+    /* @__PURE__ */ a("h2", { children: words3.shards.title }),
     /* @__PURE__ */ a("div", { role: "status", children: left && !shard && /* @__PURE__ */ a(Left, { warning: left.warning }) }),
     shard ? /* @__PURE__ */ a(AsShard, { shard, pending: ledger.pending, changed }) : /* @__PURE__ */ a(AsMain, { isStaked, joined: () => changed(null) })
   ] });
 };
 var Left = ({ warning }) => /* @__PURE__ */ a("div", { class: "banner", children: [
   /* @__PURE__ */ a("p", { children: [
-    words2.leave.isDone,
+    words3.leave.isDone,
     "."
   ] }),
   warning && /* @__PURE__ */ a($, { children: [
-    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words2.leave.stillListed }) }),
+    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words3.leave.stillListed }) }),
     /* @__PURE__ */ a("p", { lang: "en", children: safeText(warning) })
   ] })
 ] });
@@ -1113,19 +3703,19 @@ var AsMain = ({ isStaked, joined }) => {
   const close = () => setAsks(null);
   const shards3 = data && !data.own ? data.shards : [];
   const isMain = shards3.some((shard) => !shard.ended);
-  const sees = isStaked ? `${words2.invite.needsOthers} ${words2.invite.sees}` : words2.invite.sees;
+  const sees = isStaked ? `${words3.invite.needsOthers} ${words3.invite.sees}` : words3.invite.sees;
   return /* @__PURE__ */ a($, { children: [
-    /* @__PURE__ */ a("p", { children: isMain ? words2.shards.isMain : words2.shards.why }),
+    /* @__PURE__ */ a("p", { children: isMain ? words3.shards.isMain : words3.shards.why }),
     /* @__PURE__ */ a("div", { class: "row", children: [
-      /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks("invite"), children: words2.invite.title }),
-      data && !isMain && /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks("join"), children: words2.join.title })
+      /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks("invite"), children: words3.invite.title }),
+      data && !isMain && /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks("join"), children: words3.join.title })
     ] }),
     /* @__PURE__ */ a(Trouble, { failure, again: reload }),
     shards3.length > 0 && /* @__PURE__ */ a($, { children: [
       /* @__PURE__ */ a(ShardCards, { shards: shards3, ended: reload }),
       /* @__PURE__ */ a(Key, { version: String(isStaked) })
     ] }),
-    asks === "invite" && /* @__PURE__ */ a(Invite, { url: "/v1/shards", texts: { ...words2.invite, sees }, close }),
+    asks === "invite" && /* @__PURE__ */ a(Invite, { url: "/v1/shards", texts: { ...words3.invite, sees }, close }),
     asks === "join" && /* @__PURE__ */ a(JoinMain, { done: joined, close })
   ] });
 };
@@ -1139,24 +3729,24 @@ var AsShard = ({ shard, pending, changed }) => {
   if (failure && shard.problem && known !== failure) setKnown(failure);
   return /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a("div", { class: "card", children: [
-      /* @__PURE__ */ a("p", { children: words2.own.is(safe(shard.name), safe(shard.main)) }),
-      /* @__PURE__ */ a("div", { role: "status", children: /* @__PURE__ */ a(Standing, { shard, pending }) }),
+      /* @__PURE__ */ a("p", { children: words3.own.is(safe(shard.name), safe(shard.main)) }),
+      /* @__PURE__ */ a("div", { role: "status", children: /* @__PURE__ */ a(Standing3, { shard, pending }) }),
       shard.problem && /* @__PURE__ */ a(Problem, { problem: shard.problem }),
       shard.unanchored_since && /* @__PURE__ */ a("p", { children: [
-        words2.own.since,
+        words3.own.since,
         " ",
         /* @__PURE__ */ a(Moment, { of: shard.unanchored_since }),
         ". ",
-        !shard.problem && words2.own.soon
+        !shard.problem && words3.own.soon
       ] }),
       /* @__PURE__ */ a(LastAnchor, { of: shard }),
       /* @__PURE__ */ a(Restarts, { count: shard.restarts }),
       !shard.problem && known !== failure && /* @__PURE__ */ a(Trouble, { failure, isOpen: true }),
       /* @__PURE__ */ a("div", { class: "row", children: [
-        /* @__PURE__ */ a("button", { type: "button", class: "main", disabled: busy, onClick: anchor, children: words2.own.anchor }),
-        shard.problem && /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks("join"), children: words2.join.anew }),
-        /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks("leave"), children: words2.leave.title }),
-        busy && /* @__PURE__ */ a(Mark, { state: "busy", children: words2.own.isAnchoring })
+        /* @__PURE__ */ a("button", { type: "button", class: "main", disabled: busy, onClick: anchor, children: words3.own.anchor }),
+        shard.problem && /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks("join"), children: words3.join.anew }),
+        /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks("leave"), children: words3.leave.title }),
+        busy && /* @__PURE__ */ a(Mark, { state: "busy", children: words3.own.isAnchoring })
       ] })
     ] }),
     /* @__PURE__ */ a(AllShards, { shard }),
@@ -1168,21 +3758,21 @@ var AsShard = ({ shard, pending, changed }) => {
 var Anchoring = ({ shard, pending }) => {
   const { unanchored, problem } = shard;
   if (unanchored > 0)
-    return /* @__PURE__ */ a(Mark, { state: problem ? "warn" : "busy", children: words2.own.unanchored(unanchored, number(unanchored)) });
-  if (!shard.anchored) return /* @__PURE__ */ a(Mark, { state: "warn", children: words2.own.never });
+    return /* @__PURE__ */ a(Mark, { state: problem ? "warn" : "busy", children: words3.own.unanchored(unanchored, number(unanchored)) });
+  if (!shard.anchored) return /* @__PURE__ */ a(Mark, { state: "warn", children: words3.own.never });
   if (problem) return null;
-  return pending > 0 ? /* @__PURE__ */ a(Mark, { state: "busy", children: words2.own.notFinal }) : /* @__PURE__ */ a(Mark, { state: "ok", children: words2.own.isAnchored });
+  return pending > 0 ? /* @__PURE__ */ a(Mark, { state: "busy", children: words3.own.notFinal }) : /* @__PURE__ */ a(Mark, { state: "ok", children: words3.own.isAnchored });
 };
-var Standing = ({ shard, pending }) => /* @__PURE__ */ a($, { children: [
+var Standing3 = ({ shard, pending }) => /* @__PURE__ */ a($, { children: [
   /* @__PURE__ */ a("p", { class: "big", children: /* @__PURE__ */ a(Anchoring, { shard, pending }) }),
-  shard.old_keys > 0 && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words2.own.oldKeys(shard.old_keys) }) })
+  shard.old_keys > 0 && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words3.own.oldKeys(shard.old_keys) }) })
 ] });
 var Problem = ({ problem }) => {
-  const other = problem.kind === "refused" ? words2.own.isRefused : words2.own.hasFailed;
+  const other = problem.kind === "refused" ? words3.own.isRefused : words3.own.hasFailed;
   return /* @__PURE__ */ a("div", { class: "trouble", role: "alert", children: [
-    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "bad", children: isAway(problem) ? words2.own.isAway : other }) }),
-    isAway(problem) && /* @__PURE__ */ a("p", { children: words2.own.isAwayText }),
-    problem.kind === "refused" && /* @__PURE__ */ a("p", { children: words2.own.isRefusedText }),
+    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "bad", children: isAway(problem) ? words3.own.isAway : other }) }),
+    isAway(problem) && /* @__PURE__ */ a("p", { children: words3.own.isAwayText }),
+    problem.kind === "refused" && /* @__PURE__ */ a("p", { children: words3.own.isRefusedText }),
     /* @__PURE__ */ a("details", { open: !isAway(problem), children: [
       /* @__PURE__ */ a("summary", { children: t.details }),
       /* @__PURE__ */ a("p", { lang: "en", children: safeText(problem.message) }),
@@ -1193,114 +3783,17 @@ var Problem = ({ problem }) => {
 var Key = ({ version }) => {
   const { data, failure, reload } = useData(() => ask("/v1/main/policy"), [version], false);
   return /* @__PURE__ */ a($, { children: [
-    /* @__PURE__ */ a("h3", { children: words2.key.title }),
-    /* @__PURE__ */ a("p", { children: words2.key.text }),
+    /* @__PURE__ */ a("h3", { children: words3.key.title }),
+    /* @__PURE__ */ a("p", { children: words3.key.text }),
     /* @__PURE__ */ a(Trouble, { failure, again: reload }),
     data && /* @__PURE__ */ a("p", { class: "command", children: [
       /* @__PURE__ */ a("code", { children: safeText(data.policy.trim()) }),
       " ",
-      /* @__PURE__ */ a(CopyButton, { text: data.policy.trim(), label: words2.key.copy }),
-      /* @__PURE__ */ a("button", { type: "button", onClick: () => saveAs("main-chain.vkey", data.policy), children: words2.key.save })
+      /* @__PURE__ */ a(CopyButton, { text: data.policy.trim(), label: words3.key.copy }),
+      /* @__PURE__ */ a("button", { type: "button", onClick: () => saveAs("main-chain.vkey", data.policy), children: words3.key.save })
     ] })
   ] });
 };
-
-// src/actors.ts
-var account = (name, uid, words3) => name ?? (typeof uid === "number" ? words3.account(uid) : null);
-var nameOf = (actor, words3) => {
-  if (actor.via === "others") return words3.others;
-  const user = account(actor.user, actor.uid, words3);
-  const login = account(actor.login_user, actor.login === actor.uid ? null : actor.login, words3);
-  const way = user ? null : words3.via[actor.via] ?? actor.via;
-  const token = actor.user && typeof actor.uid !== "number" && words3.token;
-  const more = [actor.program ?? way, login && words3.login(login), token].filter(Boolean).join(", ");
-  return `${user ?? words3.somebody}${actor.node ? `@${actor.node}` : ""}${more && ` (${more})`}`;
-};
-var namesOf = (actors, words3) => [...new Set(actors.map((actor) => nameOf(actor, words3)))].join(", ");
-
-// src/sentence.tsx
-var OWN = "default";
-var signer = (line) => {
-  if (line.wallet) return line.wallet === OWN ? t.thisNodeSigned : line.wallet;
-  return line.author ? `${line.author.slice(0, 8)}…` : t.nobody;
-};
-var signature = (line) => line.wallet === OWN ? t.signedHere : t.signedBy(signer(line));
-var verb = (line) => t.ops[line.op] ?? line.op;
-var OF_SHARD = /* @__PURE__ */ new Set(["shard", "anchor", "shard-show", "shard-end"]);
-var sizeOf = (op, value) => op === "anchor" ? t.entries(value, number(value)) : size(value);
-var What = ({ line }) => /* @__PURE__ */ a($, { children: [
-  /* @__PURE__ */ a("b", { children: line.token && line.sha256 ? /* @__PURE__ */ a("a", { href: link("token", line.sha256), children: verb(line) }) : verb(line) }),
-  line.from && /* @__PURE__ */ a($, { children: [
-    " ",
-    t.from(safe(line.from))
-  ] }),
-  (line.op === "hold" || OF_SHARD.has(line.op)) && /* @__PURE__ */ a($, { children: [
-    ": ",
-    safe(line.target ?? "")
-  ] }),
-  line.op === "note" && line.target && /* @__PURE__ */ a($, { children: [
-    ": ",
-    /* @__PURE__ */ a("q", { children: safe(line.target) })
-  ] }),
-  line.op === "witness" && /* @__PURE__ */ a($, { children: [
-    " ",
-    t.witnesses.inLog(safe(line.target ?? ""), number(line.size ?? 0))
-  ] }),
-  line.op !== "witness" && typeof line.size === "number" && /* @__PURE__ */ a($, { children: [
-    ", ",
-    sizeOf(line.op, line.size)
-  ] }),
-  (line.cause === "foreign" || line.op === "accept") && /* @__PURE__ */ a($, { children: [
-    " (",
-    t.causeForeign,
-    ")"
-  ] })
-] });
-var By = ({ line }) => {
-  if (!line.by?.length) return null;
-  const names = safe(namesOf(line.by, t.who));
-  return /* @__PURE__ */ a($, { children: line.op === "who" ? `: ${names}` : `, ${t.who.by(names)}` });
-};
-var amountOf = (line) => line.to?.length ? line.to.reduce((sum, { amount }) => sum + amount, 0) : line.amount ?? null;
-var Sentence = ({ line }) => {
-  const amount = amountOf(line);
-  if (!line.bucket)
-    return /* @__PURE__ */ a("span", { class: "aside", children: [
-      signer(line),
-      " ",
-      /* @__PURE__ */ a(What, { line }),
-      amount !== null && /* @__PURE__ */ a($, { children: [
-        " ",
-        t.coins(amount)
-      ] }),
-      /* @__PURE__ */ a(By, { line })
-    ] });
-  return /* @__PURE__ */ a($, { children: [
-    line.path && /* @__PURE__ */ a($, { children: [
-      /* @__PURE__ */ a("a", { href: link("file", line.bucket, pathOf(line)), children: safe(line.path) }),
-      " ",
-      t.inFolder,
-      " "
-    ] }),
-    /* @__PURE__ */ a("a", { href: link("folders", line.bucket), children: line.bucket }),
-    ": ",
-    /* @__PURE__ */ a(What, { line }),
-    /* @__PURE__ */ a(By, { line }),
-    line.wallet !== OWN && /* @__PURE__ */ a($, { children: [
-      ", ",
-      signature(line)
-    ] })
-  ] });
-};
-var Standing2 = ({ line }) => /* @__PURE__ */ a("small", { children: [
-  line.block === null || line.block === void 0 ? t.notFinal : /* @__PURE__ */ a("a", { href: link("ledger", "block", String(line.block)), children: t.block(line.block) }),
-  ", ",
-  signature(line),
-  line.blake3 && /* @__PURE__ */ a($, { children: [
-    ", ",
-    /* @__PURE__ */ a("code", { title: line.blake3, children: short(line.blake3) })
-  ] })
-] });
 
 // src/screens/stake-coins.tsx
 var USUAL = 1e3;
@@ -1309,11 +3802,11 @@ var Amount = ({ most }) => /* @__PURE__ */ a($, { children: [
     t.amount,
     /* @__PURE__ */ a("input", { name: "amount", type: "number", min: 1, max: most, defaultValue: String(Math.min(USUAL, most)), required: true })
   ] }),
-  /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: words.coins.free(t.coins(most)) }) })
+  /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: words2.coins.free(t.coins(most)) }) })
 ] });
 var GiveCoins = ({ stake: stake3, nodes, reload }) => {
   const send = (field) => post(`/v1/wallets/${OWN}/send`, { to: field("to"), amount: Number(field("amount")) }).then(reload);
-  return /* @__PURE__ */ a(AskButton, { title: words.coins.give, action: t.send, disabled: stake3.coins === 0, send, children: [
+  return /* @__PURE__ */ a(AskButton, { title: words2.coins.give, action: t.send, disabled: stake3.coins === 0, send, children: [
     /* @__PURE__ */ a("label", { children: [
       t.handTo,
       /* @__PURE__ */ a("select", { name: "to", children: nodes.filter((node) => !node.own).map((node) => /* @__PURE__ */ a("option", { value: node.wallet, children: node.name }, node.number)) })
@@ -1324,19 +3817,19 @@ var GiveCoins = ({ stake: stake3, nodes, reload }) => {
 var LockCoins = ({ stake: stake3, reload }) => {
   const own3 = stake3.nodes.find((node) => node.own);
   if (!own3?.may_vote) return null;
-  const title = own3.locked > 0 ? words.coins.lockMore : words.coins.lock;
+  const title = own3.locked > 0 ? words2.coins.lockMore : words2.coins.lock;
   const send = (field) => post("/v1/stake", { amount: Number(field("amount")) }).then(reload);
-  return /* @__PURE__ */ a(AskButton, { title, action: words.coins.lock, disabled: stake3.coins === 0, send, children: [
-    /* @__PURE__ */ a("p", { children: words.coins.lockText }),
+  return /* @__PURE__ */ a(AskButton, { title, action: words2.coins.lock, disabled: stake3.coins === 0, send, children: [
+    /* @__PURE__ */ a("p", { children: words2.coins.lockText }),
     /* @__PURE__ */ a(Amount, { most: stake3.coins })
   ] });
 };
 var GiveUp = ({ stake: stake3, reload }) => {
   const own3 = stake3.nodes.find((node) => node.own);
   if (!own3?.locked || own3.returns) return null;
-  const { giveUp, giveUpText, unlock, unlockText } = words.coins;
-  const [title, text] = stake3.is_staked ? [giveUp, giveUpText] : [unlock, unlockText];
-  return /* @__PURE__ */ a(AskButton, { title, action: title, isFinal: true, send: () => ask("/v1/stake", { method: "DELETE" }).then(reload), children: /* @__PURE__ */ a("p", { children: text }) });
+  const { giveUp, giveUpText, unlock, unlockText } = words2.coins;
+  const [title, text2] = stake3.is_staked ? [giveUp, giveUpText] : [unlock, unlockText];
+  return /* @__PURE__ */ a(AskButton, { title, action: title, isFinal: true, send: () => ask("/v1/stake", { method: "DELETE" }).then(reload), children: /* @__PURE__ */ a("p", { children: text2 }) });
 };
 
 // src/screens/stake-steps.tsx
@@ -1346,25 +3839,25 @@ var Steps = ({ stake: stake3, nodes, reload }) => {
   const voters = stake3.nodes.filter((node) => node.may_vote);
   const [hasBegun] = s(voters.some((node) => node.locked > 0));
   return /* @__PURE__ */ a($, { children: [
-    /* @__PURE__ */ a("p", { children: words.stake.why }),
+    /* @__PURE__ */ a("p", { children: words2.stake.why }),
     /* @__PURE__ */ a("details", { open: hasBegun, children: [
-      /* @__PURE__ */ a("summary", { children: words.stake.how }),
-      /* @__PURE__ */ a("p", { children: words.stake.needs }),
-      voters.length < FEWEST ? /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "none", children: words.stake.tooFew(voters.length) }) }) : /* @__PURE__ */ a("ol", { class: "steps", children: [
+      /* @__PURE__ */ a("summary", { children: words2.stake.how }),
+      /* @__PURE__ */ a("p", { children: words2.stake.needs }),
+      voters.length < FEWEST ? /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "none", children: words2.stake.tooFew(voters.length) }) }) : /* @__PURE__ */ a("ol", { class: "steps", children: [
         /* @__PURE__ */ a("li", { children: [
-          /* @__PURE__ */ a("p", { children: words.stake.giveStep }),
-          /* @__PURE__ */ a("p", { children: words.coins.free(t.coins(stake3.coins)) }),
+          /* @__PURE__ */ a("p", { children: words2.stake.giveStep }),
+          /* @__PURE__ */ a("p", { children: words2.coins.free(t.coins(stake3.coins)) }),
           /* @__PURE__ */ a(GiveCoins, { stake: stake3, nodes, reload })
         ] }),
         /* @__PURE__ */ a("li", { children: [
-          /* @__PURE__ */ a("p", { children: words.stake.lockStep }),
+          /* @__PURE__ */ a("p", { children: words2.stake.lockStep }),
           /* @__PURE__ */ a(Locked, { voters }),
           /* @__PURE__ */ a("div", { class: "row", children: [
             /* @__PURE__ */ a(LockCoins, { stake: stake3, reload }),
             /* @__PURE__ */ a(GiveUp, { stake: stake3, reload })
           ] })
         ] }),
-        /* @__PURE__ */ a("li", { children: /* @__PURE__ */ a("p", { children: words.stake.agreeStep }) })
+        /* @__PURE__ */ a("li", { children: /* @__PURE__ */ a("p", { children: words2.stake.agreeStep }) })
       ] })
     ] })
   ] });
@@ -1376,27 +3869,27 @@ var Locked = ({ voters }) => {
     voters.map((node) => /* @__PURE__ */ a("div", { children: /* @__PURE__ */ a(Mark, { state: stakeOf(node) > 0 ? "ok" : "none", children: [
       node.name,
       ": ",
-      stakeOf(node) > 0 ? t.coins(node.locked) : words.stake.notLocked
+      stakeOf(node) > 0 ? t.coins(node.locked) : words2.stake.notLocked
     ] }) }, node.name)),
-    heavy && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words.stake.tooHeavy(heavy.name) }) })
+    heavy && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words2.stake.tooHeavy(heavy.name) }) })
   ] });
 };
 
 // src/screens/stake.tsx
 var MIB = 1024 * 1024;
-var Stake = (props) => /* @__PURE__ */ a("section", { class: "card", "aria-label": words.stake.title, children: [
-  /* @__PURE__ */ a("h2", { children: words.stake.title }),
+var Stake = (props) => /* @__PURE__ */ a("section", { class: "card", "aria-label": words2.stake.title, children: [
+  /* @__PURE__ */ a("h2", { children: words2.stake.title }),
   props.stake.is_staked ? /* @__PURE__ */ a(Voting, { ...props }) : /* @__PURE__ */ a(Steps, { ...props })
 ] });
 var StandsStill = ({ stake: stake3 }) => {
   const missing = stake3.nodes.filter((node) => node.weight > 0 && (node.own ? stake3.abstains : !node.reachable));
-  return /* @__PURE__ */ a(Mark, { state: "warn", children: words.stake.standsStill(missing.map((node) => node.name).join(", ")) });
+  return /* @__PURE__ */ a(Mark, { state: "warn", children: words2.stake.standsStill(missing.map((node) => node.name).join(", ")) });
 };
 var Voting = ({ stake: stake3, nodes, reload }) => /* @__PURE__ */ a($, { children: [
-  /* @__PURE__ */ a("p", { children: words.stake.rule }),
-  /* @__PURE__ */ a("p", { children: stake3.may_fail > 0 ? /* @__PURE__ */ a(Mark, { state: "ok", children: words.stake.mayFail(stake3.may_fail) }) : /* @__PURE__ */ a(Mark, { state: "warn", children: words.stake.noneMayFail }) }),
+  /* @__PURE__ */ a("p", { children: words2.stake.rule }),
+  /* @__PURE__ */ a("p", { children: stake3.may_fail > 0 ? /* @__PURE__ */ a(Mark, { state: "ok", children: words2.stake.mayFail(stake3.may_fail) }) : /* @__PURE__ */ a(Mark, { state: "warn", children: words2.stake.noneMayFail }) }),
   /* @__PURE__ */ a(Weights, { stake: stake3 }),
-  /* @__PURE__ */ a("p", { children: words.coins.free(t.coins(stake3.coins)) }),
+  /* @__PURE__ */ a("p", { children: words2.coins.free(t.coins(stake3.coins)) }),
   /* @__PURE__ */ a("div", { class: "row", children: [
     /* @__PURE__ */ a(GiveCoins, { stake: stake3, nodes, reload }),
     /* @__PURE__ */ a(LockCoins, { stake: stake3, reload }),
@@ -1409,9 +3902,9 @@ var Weights = ({ stake: stake3 }) => {
   const total = stake3.nodes.reduce((sum, node) => sum + node.weight, 0);
   return /* @__PURE__ */ a("table", { class: "tight", children: [
     /* @__PURE__ */ a("thead", { children: /* @__PURE__ */ a("tr", { children: [
-      /* @__PURE__ */ a("th", { scope: "col", children: words.stake.computer }),
-      /* @__PURE__ */ a("th", { scope: "col", children: words.stake.weight }),
-      /* @__PURE__ */ a("th", { scope: "col", children: words.stake.today })
+      /* @__PURE__ */ a("th", { scope: "col", children: words2.stake.computer }),
+      /* @__PURE__ */ a("th", { scope: "col", children: words2.stake.weight }),
+      /* @__PURE__ */ a("th", { scope: "col", children: words2.stake.today })
     ] }) }),
     /* @__PURE__ */ a("tbody", { children: stake3.nodes.map((node) => /* @__PURE__ */ a("tr", { children: [
       /* @__PURE__ */ a("th", { scope: "row", children: [
@@ -1422,7 +3915,7 @@ var Weights = ({ stake: stake3 }) => {
         ] })
       ] }),
       /* @__PURE__ */ a("td", { children: [
-        node.weight > 0 ? `${number(node.weight)} (${Math.round(node.weight * 100 / total)} %)` : words.stake.noVote,
+        node.weight > 0 ? `${number(node.weight)} (${Math.round(node.weight * 100 / total)} %)` : words2.stake.noVote,
         /* @__PURE__ */ a(Uncounted, { node })
       ] }),
       /* @__PURE__ */ a("td", { children: node.today < stake3.allowance ? size(node.today) : /* @__PURE__ */ a(Mark, { state: "warn", children: size(node.today) }) })
@@ -1432,21 +3925,21 @@ var Weights = ({ stake: stake3 }) => {
 var Uncounted = ({ node }) => {
   if (node.locked <= node.weight) return null;
   return /* @__PURE__ */ a("div", { children: /* @__PURE__ */ a("small", { children: node.returns ? /* @__PURE__ */ a($, { children: [
-    words.stake.returns,
+    words2.stake.returns,
     " ",
     /* @__PURE__ */ a(Time, { of: node.returns })
-  ] }) : words.stake.notCounted(number(node.locked - node.weight)) }) });
+  ] }) : words2.stake.notCounted(number(node.locked - node.weight)) }) });
 };
 var requestAllowance = async (field) => {
   const { request: request2 } = await post("/v1/requests", { allowance: Number(field("allowance")) * MIB });
-  location.hash = linkTo(request2.short_id);
+  location.hash = linkTo2(request2.short_id);
 };
 var Allowance = ({ allowance: allowance3 }) => /* @__PURE__ */ a($, { children: [
-  /* @__PURE__ */ a("h3", { children: words.allowance.title }),
-  /* @__PURE__ */ a("p", { children: words.allowance.text(size(allowance3)) }),
-  /* @__PURE__ */ a(AskButton, { title: words.allowance.request, action: words.allowance.send, send: requestAllowance, children: [
+  /* @__PURE__ */ a("h3", { children: words2.allowance.title }),
+  /* @__PURE__ */ a("p", { children: words2.allowance.text(size(allowance3)) }),
+  /* @__PURE__ */ a(AskButton, { title: words2.allowance.request, action: words2.allowance.send, send: requestAllowance, children: [
     /* @__PURE__ */ a("label", { children: [
-      words.allowance.field,
+      words2.allowance.field,
       /* @__PURE__ */ a(
         "input",
         {
@@ -1459,29 +3952,29 @@ var Allowance = ({ allowance: allowance3 }) => /* @__PURE__ */ a($, { children: 
         }
       )
     ] }),
-    /* @__PURE__ */ a("p", { children: words.allowance.needsOthers })
+    /* @__PURE__ */ a("p", { children: words2.allowance.needsOthers })
   ] })
 ] });
-var Key2 = ({ line }) => /* @__PURE__ */ a($, { children: [
-  /* @__PURE__ */ a("h3", { children: words.key.title }),
-  /* @__PURE__ */ a("p", { children: words.key.text }),
+var Key2 = ({ line: line2 }) => /* @__PURE__ */ a($, { children: [
+  /* @__PURE__ */ a("h3", { children: words2.key.title }),
+  /* @__PURE__ */ a("p", { children: words2.key.text }),
   /* @__PURE__ */ a("p", { class: "command", children: [
-    /* @__PURE__ */ a("code", { children: line }),
+    /* @__PURE__ */ a("code", { children: line2 }),
     " ",
-    /* @__PURE__ */ a(CopyButton, { text: line, label: words.key.copy })
+    /* @__PURE__ */ a(CopyButton, { text: line2, label: words2.key.copy })
   ] })
 ] });
-var Abstains = ({ stake: stake3, reload }) => /* @__PURE__ */ a("section", { class: "card", "aria-label": words.abstaining.title, children: [
-  /* @__PURE__ */ a("h2", { children: words.abstaining.title }),
-  /* @__PURE__ */ a("p", { children: words.abstaining.why }),
+var Abstains = ({ stake: stake3, reload }) => /* @__PURE__ */ a("section", { class: "card", "aria-label": words2.abstaining.title, children: [
+  /* @__PURE__ */ a("h2", { children: words2.abstaining.title }),
+  /* @__PURE__ */ a("p", { children: words2.abstaining.why }),
   !stake3.has_quorum && /* @__PURE__ */ a(
     AskButton,
     {
-      title: words.abstaining.vote,
-      action: words.abstaining.vote,
+      title: words2.abstaining.vote,
+      action: words2.abstaining.vote,
       isFinal: true,
       send: () => post("/v1/stake/vote").then(reload),
-      children: /* @__PURE__ */ a("p", { children: words.abstaining.risk })
+      children: /* @__PURE__ */ a("p", { children: words2.abstaining.risk })
     }
   )
 ] });
@@ -1495,7 +3988,7 @@ var Computers = () => {
   const nodes = data?.nodes ?? [];
   const stake3 = useStake(nodes);
   const isStaked = !!stake3.data?.is_staked;
-  const sees = isStaked ? words.stake.inviteSees : t.inviteSees;
+  const sees = isStaked ? words2.stake.inviteSees : t.inviteSees;
   const texts = { title: t.addComputer, text: t.inviteText, line: t.inviteLine, sees };
   return /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a("header", { class: "head", children: [
@@ -1505,9 +3998,10 @@ var Computers = () => {
     /* @__PURE__ */ a(Trouble, { failure, again: reload }),
     data && nodes.length < 2 && /* @__PURE__ */ a($, { children: [
       /* @__PURE__ */ a("p", { class: "empty", children: t.onlyThisComputer }),
-      status && !status.shard && /* @__PURE__ */ a(Join, {})
+      status && !status.shard && !status.offsite && /* @__PURE__ */ a(Join, {})
     ] }),
     nodes.length > 1 && /* @__PURE__ */ a(Several, { nodes, loaded: stake3, pending: status?.ledger.pending ?? 0, done: reload }),
+    data && status && /* @__PURE__ */ a(Offsite, { status, reload: reloadStatus }),
     data && status && /* @__PURE__ */ a(Shards, { status, isStaked, reload: reloadStatus }),
     invites && /* @__PURE__ */ a(Invite, { url: "/v1/nodes/invite", texts, close: () => setInvites(false) })
   ] });
@@ -1527,7 +4021,7 @@ var Several = ({ nodes, loaded, pending, done }) => {
   const moves = stake3?.is_staked ? stake3.has_quorum : hasMajority(nodes);
   return /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a("p", { class: "big", children: moves ? /* @__PURE__ */ a(Finality, { pending }) : /* @__PURE__ */ a(TooFew, { stake: stake3 }) }),
-    isStaked && !moves && /* @__PURE__ */ a("p", { children: words.stake.keptHere }),
+    isStaked && !moves && /* @__PURE__ */ a("p", { children: words2.stake.keptHere }),
     stake3?.abstains && /* @__PURE__ */ a(Abstains, { stake: stake3, reload }),
     /* @__PURE__ */ a(Requests, { own: nodes.find((node) => node.own)?.name ?? "" }),
     /* @__PURE__ */ a("ul", { class: "cards", children: nodes.map((node) => /* @__PURE__ */ a(Card3, { node, done }, node.number)) }),
@@ -1546,7 +4040,7 @@ var Finality = ({ pending }) => {
   if (pending > 0) return /* @__PURE__ */ a(Mark, { state: "busy", children: t.notFinalYet(pending, number(pending)) });
   return /* @__PURE__ */ a(Mark, { state: "ok", children: t.allFinal });
 };
-var StateOf = ({ node }) => {
+var StateOf2 = ({ node }) => {
   if (node.own) return /* @__PURE__ */ a(Mark, { state: "ok", children: t.thisComputer });
   if (!node.reachable) return /* @__PURE__ */ a(Mark, { state: "bad", children: t.isAway });
   if (node.behind) return /* @__PURE__ */ a(Mark, { state: "busy", children: t.isBehind(node.behind, number(node.behind)) });
@@ -1556,7 +4050,7 @@ var Card3 = ({ node, done }) => {
   const [leaves, setLeaves] = s(false);
   return /* @__PURE__ */ a("li", { class: "card", children: [
     /* @__PURE__ */ a("h2", { children: node.name }),
-    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(StateOf, { node }) }),
+    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(StateOf2, { node }) }),
     /* @__PURE__ */ a("p", { class: "where", children: node.address ? /* @__PURE__ */ a("code", { children: node.address }) : t.noAddressYet }),
     /* @__PURE__ */ a("div", { class: "row", children: /* @__PURE__ */ a(More, { label: t.moreOf(node.name), children: /* @__PURE__ */ a("button", { type: "button", onClick: () => setLeaves(true), children: t.takeAway }) }) }),
     leaves && /* @__PURE__ */ a(TakeAway, { node, close: () => setLeaves(false), done })
@@ -1594,7 +4088,7 @@ var GoOnAlone = ({ isStaked, done }) => {
     /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks(true), children: t.goOnAlone }),
     asks && /* @__PURE__ */ a(Dialog, { title: t.goOnAlone, close: () => setAsks(false), children: [
       /* @__PURE__ */ a("p", { children: t.goOnAloneText }),
-      isStaked && /* @__PURE__ */ a("p", { children: words.stake.endsVoting }),
+      isStaked && /* @__PURE__ */ a("p", { children: words2.stake.endsVoting }),
       /* @__PURE__ */ a(Trouble, { failure }),
       /* @__PURE__ */ a("div", { class: "row", children: [
         /* @__PURE__ */ a("button", { type: "button", class: "danger", disabled: busy, onClick: recover, children: t.goOnAlone }),
@@ -1605,12 +4099,12 @@ var GoOnAlone = ({ isStaked, done }) => {
 };
 
 // src/screens/attach.tsx
-var MOST = 100;
+var MOST2 = 100;
 var namesIn = async ([bucket, ...folder], filter) => {
   if (!bucket)
     return (await ask("/v1/buckets")).buckets.map(({ origin }) => `${origin}/`).filter((name) => name.includes(filter));
   const { entries } = await ask(
-    `/v1/buckets/${bucket}/entries/${encode(folder.join("/"))}?n=${MOST}&name=${encodeURIComponent(filter)}`
+    `/v1/buckets/${bucket}/entries/${encode(folder.join("/"))}?n=${MOST2}&name=${encodeURIComponent(filter)}`
   );
   return entries.map(({ path, kind }) => last(path ?? "") + (kind === "directory" ? "/" : ""));
 };
@@ -1630,7 +4124,7 @@ var Attach = ({ take, close }) => {
     take({ bucket, path: [...folder, name].join("/") });
     close();
   };
-  const store = async (file) => {
+  const store4 = async (file) => {
     await upload(fileUrl(bucket, encode([...folder, file.name].join("/"))), file, {
       headers: { "if-none-match": "*" }
     }).catch((error) => {
@@ -1645,7 +4139,7 @@ var Attach = ({ take, close }) => {
     ] }),
     bucket && /* @__PURE__ */ a("div", { class: "row", children: [
       /* @__PURE__ */ a("button", { type: "button", onClick: () => enter(place.slice(0, -1)), children: t.folderAbove }),
-      /* @__PURE__ */ a(Choose, { label: t.mail.storeHere, take: ([file]) => run(() => store(file)) })
+      /* @__PURE__ */ a(Choose, { label: t.mail.storeHere, take: ([file]) => run(() => store4(file)) })
     ] }),
     busy && /* @__PURE__ */ a("progress", { "aria-label": t.upload }),
     /* @__PURE__ */ a(Trouble, { failure: failure ?? unstored }),
@@ -1658,97 +4152,7 @@ var Attach = ({ take, close }) => {
         children: safe(name)
       }
     ) }, name)) }),
-    data?.length === MOST && /* @__PURE__ */ a("p", { children: t.mail.moreNames })
-  ] });
-};
-
-// src/screens/letter.tsx
-var ANYBODY = "passphrase";
-var SEEN = "wizefs-seen-";
-var passphrases = /* @__PURE__ */ new Map();
-var IN_PAGE = 32 << 20;
-var nameOf2 = (who) => who === ANYBODY ? t.mail.anybody : safe(who);
-var STATES = { waiting: "busy", posted: "busy", "by-hand": "warn", received: "ok", failed: "bad" };
-var Delivery = ({
-  message: { state, ended, removed, until, problem, mine }
-}) => {
-  if (ended)
-    return /* @__PURE__ */ a(Mark, { state: "none", children: [
-      t.mail.ended(local(ended)),
-      " ",
-      mine && removed && t.mail.removed
-    ] });
-  return /* @__PURE__ */ a($, { children: [
-    mine && /* @__PURE__ */ a(Mark, { state: STATES[state], children: t.mail.states[state] }),
-    " ",
-    problem && safe(problem),
-    " ",
-    until && t.mail.until(local(until))
-  ] });
-};
-var linkTo2 = ({ bucket, path }) => link("file", bucket, encode(path));
-var Attached = ({ file: { name, at, range, proven, size: bytes } }) => /* @__PURE__ */ a("p", { class: "attached", children: [
-  at ? /* @__PURE__ */ a("a", { href: linkTo2(at), children: safe(name) }) : safe(name),
-  " ",
-  /* @__PURE__ */ a("small", { children: [
-    size(bytes),
-    range && `, ${t.mail.part(number(range[0] ?? 0), number(range[1] ?? 0))}`,
-    at && proven && `, ${t.mail.proven}`,
-    at && !proven && !range && `, ${t.mail.foreign}`
-  ] })
-] });
-var Letter = ({ message, reload }) => {
-  const { id, who, mine, text, files, sealed, state, ended } = message;
-  const [ends, setEnds] = s(false);
-  const end3 = () => ask(`/v1/messages/${encodeURIComponent(who)}/${id}`, { method: "DELETE" }).then(reload);
-  return /* @__PURE__ */ a("li", { class: mine ? "card mine" : "card", children: [
-    /* @__PURE__ */ a("p", { class: "where", children: [
-      /* @__PURE__ */ a("b", { children: mine ? t.mail.you : nameOf2(who) }),
-      " ",
-      /* @__PURE__ */ a(Moment, { of: message.time })
-    ] }),
-    text && /* @__PURE__ */ a("p", { class: "written", dir: "auto", children: safeText(text) }),
-    files.map((file) => /* @__PURE__ */ a(Attached, { file }, file.name)),
-    /* @__PURE__ */ a("p", { class: "where", children: /* @__PURE__ */ a(Delivery, { message }) }),
-    sealed && state === "by-hand" && !ended && /* @__PURE__ */ a(ByHand, { message, sealed }),
-    /* @__PURE__ */ a("p", { class: "command where", children: [
-      /* @__PURE__ */ a("a", { href: linkTo2(message.note), children: t.mail.note }),
-      mine && files.length > 0 && !ended && /* @__PURE__ */ a("button", { type: "button", class: "plain", onClick: () => setEnds(true), children: t.mail.end })
-    ] }),
-    ends && /* @__PURE__ */ a(Ask, { title: t.mail.end, action: t.mail.end, isFinal: true, send: end3, close: () => setEnds(false), children: /* @__PURE__ */ a("p", { children: state === "by-hand" ? t.mail.endByHand : t.mail.endText }) })
-  ] });
-};
-var inPage = async (name, sealed) => {
-  const bytes = new Uint8Array(await sealed.arrayBuffer());
-  let text = "";
-  for (let at = 0; at < bytes.length; at += 8192) text += String.fromCharCode(...bytes.subarray(at, at + 8192));
-  const page = await (await request("/ui/open.html")).text();
-  return page.replace("<main>", () => `<main data-name="${encodeURIComponent(name)}" data-sealed="${btoa(text)}">`);
-};
-var ByHand = ({
-  message: {
-    id,
-    who,
-    files: [file]
-  },
-  sealed
-}) => {
-  const { busy, failure, run } = useWork();
-  const name = file ? last(file.name) : id;
-  const content = async () => (await request(fileUrl(sealed.bucket, encode(sealed.path)))).blob();
-  const savePage = async () => saveAs(`${name}.html`, await inPage(name, await content()), "text/html");
-  const [fits, passphrase] = [(file?.size ?? 0) <= IN_PAGE, passphrases.get(id)];
-  return /* @__PURE__ */ a($, { children: [
-    /* @__PURE__ */ a("div", { class: "row", children: [
-      who === ANYBODY && fits && /* @__PURE__ */ a("button", { type: "button", class: "main", disabled: busy, onClick: () => run(savePage), children: t.proofAsPage }),
-      /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: () => run(async () => saveAs(`${name}.age`, await content())), children: t.mail.saveSealed }),
-      who === ANYBODY && !fits && /* @__PURE__ */ a("a", { class: "button", href: "/ui/open.html", download: "open.html", children: t.mail.saveOpener })
-    ] }),
-    passphrase && /* @__PURE__ */ a($, { children: [
-      /* @__PURE__ */ a("p", { children: t.mail.tellPassphrase }),
-      /* @__PURE__ */ a(Command, { text: passphrase })
-    ] }),
-    /* @__PURE__ */ a(Trouble, { failure })
+    data?.length === MOST2 && /* @__PURE__ */ a("p", { children: t.mail.moreNames })
   ] });
 };
 
@@ -1836,7 +4240,7 @@ var Shares = () => {
     /* @__PURE__ */ a("h2", { children: t.mail.given }),
     /* @__PURE__ */ a("ul", { class: "results", children: data.messages.toReversed().map((message) => /* @__PURE__ */ a("li", { children: [
       /* @__PURE__ */ a("a", { href: link("messages", encodeURIComponent(message.who)), children: [
-        nameOf2(message.who),
+        nameOf3(message.who),
         ": ",
         t.mail.andMore(safe(message.files[0]?.name ?? ""), message.files.length - 1)
       ] }),
@@ -1872,9 +4276,9 @@ var Box = () => {
 };
 
 // src/screens/conversation.tsx
-var PAGE = 50;
+var PAGE2 = 50;
 var Conversation = ({ who }) => {
-  const [count, setCount] = s(PAGE);
+  const [count, setCount] = s(PAGE2);
   const { data, failure, reload } = useData(() => ask(`/v1/messages/${who}?n=${count}`), [who, count]);
   const contact = useData(() => ask("/v1/contacts"), []).data?.contacts.find(
     ({ name }) => name === decode(who)
@@ -1882,17 +4286,19 @@ var Conversation = ({ who }) => {
   const newest2 = data?.messages.at(-1);
   y(() => {
     if (newest2 && !newest2.mine) localStorage.setItem(SEEN + newest2.from, newest2.id);
-    if (count === PAGE) scrollTo(0, document.body.scrollHeight);
+    if (count === PAGE2) scrollTo(0, document.body.scrollHeight);
   }, [newest2?.id, contact?.name]);
   return /* @__PURE__ */ a("div", { class: "talk", children: [
     /* @__PURE__ */ a("header", { class: "head", children: /* @__PURE__ */ a("nav", { "aria-label": t.path, class: "crumbs", children: [
       /* @__PURE__ */ a("a", { href: link("messages"), children: t.screens.messages }),
-      /* @__PURE__ */ a(Title, { children: nameOf2(decode(who)) })
+      /* @__PURE__ */ a(Title, { children: nameOf3(decode(who)) })
     ] }) }),
     who === ANYBODY && /* @__PURE__ */ a("p", { children: t.mail.anybodyText }),
     contact && /* @__PURE__ */ a(About, { who, contact }),
     /* @__PURE__ */ a(Trouble, { failure, again: reload }),
-    data?.problems.map((problem) => /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: safe(problem) }) }, problem)),
+    [...data?.problems ?? [], ...leftOut.value?.who === decode(who) ? leftOut.value.problems : []].map(
+      (problem) => /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: safe(problem) }) }, problem)
+    ),
     data?.messages.length === count && /* @__PURE__ */ a("button", { type: "button", onClick: () => setCount(count * 2), children: t.mail.older }),
     data && /* @__PURE__ */ a("ol", { "aria-live": "polite", "aria-relevant": "additions", children: data.messages.map((message) => /* @__PURE__ */ a(Letter, { message, reload }, message.id)) }),
     contact && !contact.request && /* @__PURE__ */ a(Write, { who, done: reload })
@@ -1901,8 +4307,8 @@ var Conversation = ({ who }) => {
 var About = ({ who, contact }) => {
   const [asks, setAsks] = s(null);
   const close = () => setAsks(null);
-  const remove = () => ask(`/v1/contacts/${who}`, { method: "DELETE" }).then(() => go("messages"));
-  const { title, text } = contact.request ? t.mail.refuse : t.mail.remove;
+  const remove4 = () => ask(`/v1/contacts/${who}`, { method: "DELETE" }).then(() => go("messages"));
+  const { title, text: text2 } = contact.request ? t.mail.refuse : t.mail.remove;
   return /* @__PURE__ */ a("details", { open: contact.request, children: [
     /* @__PURE__ */ a("summary", { children: t.mail.whoIsIt }),
     contact.request && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: t.mail.stranger(safe(contact.card_name ?? "")) }) }),
@@ -1916,31 +4322,31 @@ var About = ({ who, contact }) => {
       /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks("remove"), children: title })
     ] }),
     asks === "add" && /* @__PURE__ */ a(AddContact, { stranger: contact.name, close }),
-    asks === "remove" && /* @__PURE__ */ a(Ask, { title, action: title, isFinal: true, send: remove, close, children: /* @__PURE__ */ a("p", { children: text }) })
+    asks === "remove" && /* @__PURE__ */ a(Ask, { title, action: title, isFinal: true, send: remove4, close, children: /* @__PURE__ */ a("p", { children: text2 }) })
   ] });
 };
 var placeOf = (file) => safe(`${file.bucket}/${file.path}`);
 var Write = ({ who, done }) => {
-  const [text, setText] = s("");
+  const [text2, setText] = s("");
   const [files, setFiles] = s([]);
   const [attaches, setAttaches] = s(false);
   const { busy, failure, run } = useWork();
-  const isReady = !busy && (text.trim() !== "" || files.length > 0);
+  const isReady = !busy && (text2.trim() !== "" || files.length > 0);
   const without = (file) => files.filter((other) => placeOf(other) !== placeOf(file));
   const send = () => run(async () => {
-    await post(`/v1/messages/${who}`, { text, files });
+    await post(`/v1/messages/${who}`, { text: text2, files });
     setText("");
     setFiles([]);
     done();
   });
   return /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a("label", { children: [
-      t.mail.write(nameOf2(decode(who))),
+      t.mail.write(nameOf3(decode(who))),
       /* @__PURE__ */ a(
         "textarea",
         {
           rows: 3,
-          value: text,
+          value: text2,
           readOnly: busy,
           onInput: (event) => setText(event.currentTarget.value),
           onKeyDown: (event) => event.key === "Enter" && event.ctrlKey && isReady && send()
@@ -1961,950 +4367,6 @@ var Write = ({ who, done }) => {
   ] });
 };
 
-// src/dav.ts
-var url = (bucket, path) => `/dav/${bucket}/${path}`;
-var makeFolder = async (bucket, folder, name) => {
-  await request(url(bucket, join(folder, encode(name))), { method: "MKCOL" });
-};
-var rename = async (bucket, path, name) => {
-  const target = name.startsWith("/") ? encode(name.slice(1)) : join(parent(path), encode(name));
-  const headers = { destination: url(bucket, target), overwrite: "F" };
-  await request(url(bucket, path), { method: "MOVE", headers });
-  return target;
-};
-
-// src/state.tsx
-var StateOf2 = ({ entry }) => {
-  if (entry.kind === "directory") return null;
-  if (entry.kind === "special") return /* @__PURE__ */ a(Mark, { state: "none", children: t.notRecordedKind });
-  switch (entry.state) {
-    case "ok":
-      return /* @__PURE__ */ a(Mark, { state: "ok", children: t.matches });
-    case "damaged":
-      return /* @__PURE__ */ a(Mark, { state: "bad", children: t.isDamaged });
-    case "foreign":
-      return /* @__PURE__ */ a(Mark, { state: "warn", children: t.isForeign });
-    case "pending":
-      return /* @__PURE__ */ a(Mark, { state: "busy", children: t.isPending });
-    default:
-      return /* @__PURE__ */ a(Mark, { state: "none", children: t.isRecorded });
-  }
-};
-
-// src/screens/damage.tsx
-var Bar = ({ ranges, size: size2 }) => /* @__PURE__ */ a("svg", { viewBox: "0 0 100 4", preserveAspectRatio: "none", class: "bar", role: "img", "aria-label": t.whereDamaged, children: [
-  /* @__PURE__ */ a("rect", { width: "100", height: "4" }),
-  ranges.map(([first, end3]) => {
-    const width = Math.max(1, (end3 - first + 1) / size2 * 100);
-    return /* @__PURE__ */ a("rect", { class: "hurt", x: Math.min(first / size2 * 100, 100 - width), width, height: "4" }, first);
-  })
-] });
-var Difference = ({ entry }) => {
-  const isForeign2 = entry.state === "foreign";
-  const ranges = entry.ranges ?? [];
-  return /* @__PURE__ */ a($, { children: [
-    !isForeign2 && /* @__PURE__ */ a("p", { children: t.damagedText }),
-    isForeign2 && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: t.foreignText }) }),
-    !isForeign2 && ranges.length === 0 && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "bad", children: t.allDiffers }) }),
-    ranges.slice(0, 3).map(([first, end3]) => /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "bad", children: t.bytesDiffer(number(first), number(end3), entry.block ?? 0) }) }, first)),
-    ranges.length > 3 && /* @__PURE__ */ a("p", { children: t.moreRanges(ranges.length - 3) }),
-    ranges.length > 0 && /* @__PURE__ */ a(Bar, { ranges, size: entry.size })
-  ] });
-};
-var restoreWith = async (bucket, path, copy) => {
-  try {
-    return JSON.parse(await upload(`/v1/buckets/${bucket}/restore/${path}`, copy)).saved ?? null;
-  } catch (error) {
-    throw failureOf(error).kind === "precondition" ? new Failure("other-copy", copy.name) : error;
-  }
-};
-var repair = async (bucket, path) => (await post(`/v1/buckets/${bucket}/repair/${path}`)).saved ?? null;
-var Saved = ({ place }) => place ? /* @__PURE__ */ a($, { children: [
-  t.replacedSaved,
-  " ",
-  /* @__PURE__ */ a("code", { children: safe(place) })
-] }) : /* @__PURE__ */ a($, { children: t.restore.repaired });
-var Damage = ({ bucket, path, entry }) => {
-  const { busy, failure, run } = useWork();
-  const input = _(null);
-  const [outcome, setOutcome] = s(null);
-  if (entry.state !== "damaged" && entry.state !== "foreign") return outcome && /* @__PURE__ */ a("p", { role: "status", children: outcome });
-  const checkAgain = () => post(`/v1/buckets/${bucket}/verify/${path}`);
-  const accept2 = () => run(async () => {
-    const { warning } = await post(`/v1/buckets/${bucket}/accept/${path}`);
-    setOutcome(warning ? /* @__PURE__ */ a(Mark, { state: "warn", children: safe(warning) }) : null);
-    await checkAgain();
-  });
-  const replace = (work) => run(async () => {
-    setOutcome(/* @__PURE__ */ a(Saved, { place: await work() }));
-    await checkAgain();
-  });
-  const restore = (file) => file && replace(() => restoreWith(bucket, path, file));
-  const isDamaged = entry.state === "damaged";
-  return /* @__PURE__ */ a("section", { class: "damage", "aria-label": t.state, children: [
-    /* @__PURE__ */ a(Difference, { entry }),
-    /* @__PURE__ */ a(Trouble, { failure }),
-    /* @__PURE__ */ a("div", { class: "row", children: [
-      isDamaged && /* @__PURE__ */ a("button", { type: "button", class: "main", disabled: busy, onClick: () => replace(() => repair(bucket, path)), children: t.restore.repair }),
-      entry.blake3 && /* @__PURE__ */ a("button", { type: "button", class: isDamaged ? "" : "main", disabled: busy, onClick: () => input.current?.click(), children: t.haveRightCopy }),
-      /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: accept2, children: t.signIt }),
-      /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: () => run(checkAgain), children: t.checkAgain })
-    ] }),
-    /* @__PURE__ */ a(
-      "input",
-      {
-        ref: input,
-        type: "file",
-        hidden: true,
-        "aria-label": t.haveRightCopy,
-        onChange: (event) => restore(event.currentTarget.files?.[0])
-      }
-    )
-  ] });
-};
-
-// src/screens/give.tsx
-var Give = ({ bucket, path, close }) => {
-  const { data } = useData(() => ask("/v1/contacts"), [], false);
-  const [who, setWho] = s("");
-  const [chosen2, setChosen] = s(randomPassphrase);
-  const send = async (field) => {
-    const passphrase = field("passphrase");
-    const wanted2 = passphrase ? { passphrase: inBase64(passphrase) } : { text: field("text"), until: untilOf(field) };
-    const { messages } = await post(`/v1/messages/${encodeURIComponent(who)}`, {
-      files: [{ bucket, path: decode(path) }],
-      ...wanted2
-    });
-    for (const { id } of messages) passphrases.set(id, passphrase);
-    go("messages", encodeURIComponent(who));
-  };
-  return /* @__PURE__ */ a(Ask, { title: t.mail.giveTitle(safe(decode(last(path)))), action: t.mail.giveNow, send, close, children: [
-    /* @__PURE__ */ a("label", { children: [
-      t.mail.toWhom,
-      /* @__PURE__ */ a("select", { value: who, required: true, onChange: (event) => setWho(event.currentTarget.value), children: [
-        /* @__PURE__ */ a("option", { value: "" }),
-        data?.contacts.filter(({ request: request2 }) => !request2).map(({ name }) => /* @__PURE__ */ a("option", { value: name, children: safe(name) }, name)),
-        /* @__PURE__ */ a("option", { value: ANYBODY, children: t.mail.anybody })
-      ] })
-    ] }),
-    who === ANYBODY && /* @__PURE__ */ a($, { children: [
-      /* @__PURE__ */ a("label", { children: [
-        t.mail.passphrase,
-        /* @__PURE__ */ a(
-          "input",
-          {
-            name: "passphrase",
-            required: true,
-            spellcheck: false,
-            value: chosen2,
-            onInput: (event) => setChosen(event.currentTarget.value)
-          }
-        )
-      ] }),
-      /* @__PURE__ */ a(Weakness, { passphrase: chosen2 })
-    ] }),
-    data?.contacts.some(({ name, address }) => name === who && address) && /* @__PURE__ */ a($, { children: [
-      /* @__PURE__ */ a("label", { children: [
-        t.mail.withText,
-        /* @__PURE__ */ a("textarea", { name: "text", rows: 2 })
-      ] }),
-      /* @__PURE__ */ a(Until, { label: t.mail.lastDay, required: false })
-    ] }),
-    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: t.mail.giveText }) })
-  ] });
-};
-
-// src/screens/make-proof.tsx
-var escape = (text) => text.replace(/[&<>"']/g, (char) => `&#${char.charCodeAt(0)};`);
-var onePage = async (name, proof, vkey) => {
-  const page = await (await request("/ui/check.html")).text();
-  const open = proof.open ? ` data-open="${escape(proof.open)}"` : "";
-  const given = `<div hidden id="given" data-proof="${escape(proof.proof ?? "")}" data-state="${escape(proof.state ?? "")}"${open}></div>`;
-  const facts = [t.proofOf(name), t.proofMade(exact((/* @__PURE__ */ new Date()).toISOString())), t.proofKey(vkey)];
-  const shown = facts.map((fact) => `<p>${escape(fact)}</p>`).join("");
-  return page.replace('<div id="checker">', () => `${given}${shown}<div id="checker">`);
-};
-var ofPast = async (url2, { at, txid, hasState }) => {
-  const proof = await ask(`${url2}&${atQuery(at)}&state=${hasState}`);
-  if (proof.txid !== txid) throw new Failure("internal", `the proof is about ${proof.txid}, and not about ${txid}`);
-  return proof;
-};
-var make = async (bucket, path, past) => {
-  const { ledger, buckets, nodes = [] } = await ask("/v1/status");
-  const vkey = nodes.length > 1 && (await ask("/v1/stake")).key || ledger.vkey;
-  const isEncrypted = buckets.some(({ origin, locked }) => origin === bucket && typeof locked === "boolean");
-  const url2 = `/v1/buckets/${bucket}/proof/${path}?open=${isEncrypted}`;
-  if (past) return { vkey, newest: await ofPast(url2, past), first: null };
-  const newest2 = await ask(`${url2}&state=true`);
-  return {
-    vkey,
-    newest: newest2,
-    first: newest2.unchanged_since ? await ask(`${url2}&first=true`) : null
-  };
-};
-var Confirmed = ({ proof }) => /* @__PURE__ */ a($, { children: [
-  proof.confirmed ? /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "ok", children: t.witnesses.proofConfirmed }) }) : /* @__PURE__ */ a("p", { children: [
-    /* @__PURE__ */ a(Mark, { state: "warn", children: t.witnesses.proofUnconfirmed }),
-    " ",
-    /* @__PURE__ */ a("a", { href: WITNESSES, children: t.witnesses.title })
-  ] }),
-  proof.warnings?.map((warning) => /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: safe(warning) }) }, warning))
-] });
-var MakeProof = ({ bucket, path, past, close }) => {
-  const [hasState, setHasState] = s(false);
-  const load4 = () => make(bucket, path, past && { ...past, hasState });
-  const { data: made, failure } = useData(load4, [bucket, path, past, hasState], !past);
-  const [wantsFirst, setWantsFirst] = s(false);
-  const data = wantsFirst && made?.first || made?.newest;
-  const { busy, failure: unsaved, run } = useWork();
-  const plain = decode(last(path));
-  const name = safe(plain);
-  const vkey = made?.vkey ?? "";
-  const saveFiles = () => {
-    if (!data?.proof) return;
-    saveAs(`${plain}.tlog-proof`, data.proof);
-    if (data.state) saveAs(`${plain}.tlog-proof.state`, data.state);
-    if (data.open) saveAs(`${plain}.tlog-proof.open`, data.open);
-    saveAs("log.vkey", `${vkey}
-`);
-  };
-  const savePage = () => run(async () => {
-    if (data) saveAs(`${plain}.proof.html`, await onePage(name, data, vkey), "text/html");
-  });
-  return /* @__PURE__ */ a(Dialog, { title: t.makeProof, close, children: [
-    /* @__PURE__ */ a("p", { children: t.proofShows(name) }),
-    made?.first?.time && /* @__PURE__ */ a(Tick, { label: t.proofFirst(local(made.first.time)), is: wantsFirst, set: setWantsFirst }),
-    past && !hasState && /* @__PURE__ */ a("p", { children: t.past.proofOfVersion }),
-    past?.hasState && /* @__PURE__ */ a(Tick, { label: t.past.proveState, is: hasState, set: setHasState }),
-    data?.time && /* @__PURE__ */ a("p", { children: t.proofDate(local(data.time)) }),
-    data && /* @__PURE__ */ a(Confirmed, { proof: data }),
-    data?.open && /* @__PURE__ */ a("p", { children: t.proofOpens }),
-    /* @__PURE__ */ a(Trouble, { failure: failure ?? unsaved }),
-    /* @__PURE__ */ a("div", { class: "row", children: [
-      /* @__PURE__ */ a("button", { type: "button", class: "main", disabled: busy || !data?.proof || !vkey, onClick: savePage, children: t.proofAsPage }),
-      /* @__PURE__ */ a("button", { type: "button", disabled: !data?.proof || !vkey, onClick: saveFiles, children: t.proofAsFiles })
-    ] }),
-    /* @__PURE__ */ a("p", { children: t.proofKeep }),
-    vkey && /* @__PURE__ */ a("details", { children: [
-      /* @__PURE__ */ a("summary", { children: t.ownKey }),
-      /* @__PURE__ */ a("p", { children: t.ownKeyText }),
-      /* @__PURE__ */ a(Command, { text: vkey })
-    ] })
-  ] });
-};
-
-// src/screens/note.tsx
-var MOST_BYTES = 1024;
-var isNote = (line) => line.op === "note";
-var isAbout = (note, line) => isNote(note) && !isNote(line) && !!note.change && note.change === line.change;
-var OneNote = ({ line }) => /* @__PURE__ */ a("p", { class: "note", children: [
-  /* @__PURE__ */ a(What, { line }),
-  /* @__PURE__ */ a("br", {}),
-  /* @__PURE__ */ a("small", { children: [
-    /* @__PURE__ */ a("a", { href: link("ledger", "transaction", line.txid), children: /* @__PURE__ */ a(Moment, { of: line.time }) }),
-    /* @__PURE__ */ a(By, { line })
-  ] })
-] });
-var NewNote = ({ bucket, path, changes, done }) => {
-  const [text, setText] = s("");
-  const [txid, setTxid] = s();
-  const { busy, failure, run } = useWork();
-  const type = (typed) => {
-    if (!text) setTxid(changes[0]?.txid);
-    setText(typed);
-  };
-  const send = (event) => {
-    event.preventDefault();
-    run(async () => {
-      await post(routeOf(bucket, "notes", path), { text: text.trim(), txid });
-      setText("");
-      done();
-    });
-  };
-  const key5 = (event) => {
-    if (text && event.key === "Escape") event.stopPropagation();
-  };
-  const isTooLong = new TextEncoder().encode(text.trim()).length > MOST_BYTES;
-  return /* @__PURE__ */ a("form", { onSubmit: send, onKeyDown: key5, autocomplete: "off", children: [
-    /* @__PURE__ */ a("label", { children: [
-      t.notes.field,
-      /* @__PURE__ */ a("input", { value: text, readOnly: busy, onInput: (event) => type(event.currentTarget.value) })
-    ] }),
-    text && /* @__PURE__ */ a($, { children: [
-      changes.length > 1 && /* @__PURE__ */ a("label", { children: [
-        t.notes.about,
-        /* @__PURE__ */ a("select", { value: txid, onChange: (event) => setTxid(event.currentTarget.value), children: changes.map((line) => /* @__PURE__ */ a("option", { value: line.txid, children: [
-          local(line.time),
-          ": ",
-          verb(line)
-        ] }, line.txid)) })
-      ] }),
-      /* @__PURE__ */ a("p", { role: "status", children: isTooLong ? /* @__PURE__ */ a(Mark, { state: "bad", children: t.notes.tooLong }) : /* @__PURE__ */ a("small", { children: t.notes.isFinal }) }),
-      /* @__PURE__ */ a(Trouble, { failure, isOpen: true }),
-      /* @__PURE__ */ a("button", { type: "submit", disabled: busy || isTooLong || !text.trim(), children: t.notes.add })
-    ] })
-  ] });
-};
-
-// src/screens/preview.tsx
-var TYPES = {
-  png: ["picture", "image/png"],
-  jpg: ["picture", "image/jpeg"],
-  jpeg: ["picture", "image/jpeg"],
-  gif: ["picture", "image/gif"],
-  webp: ["picture", "image/webp"],
-  avif: ["picture", "image/avif"],
-  bmp: ["picture", "image/bmp"],
-  svg: ["picture", "image/svg+xml"],
-  pdf: ["pdf", "application/pdf"],
-  mp3: ["sound", "audio/mpeg"],
-  wav: ["sound", "audio/wav"],
-  ogg: ["sound", "audio/ogg"],
-  flac: ["sound", "audio/flac"],
-  m4a: ["sound", "audio/mp4"],
-  mp4: ["film", "video/mp4"],
-  webm: ["film", "video/webm"]
-};
-var MOST2 = 256 << 20;
-var TEXT = 256 << 10;
-var EDITABLE = 1 << 20;
-var contentOf = (reply) => reply.arrayBuffer().catch((error) => {
-  throw new Failure("broken-off", String(error));
-});
-var load2 = async (bucket, path, bytes, at) => {
-  const name = last(path).toLowerCase();
-  const [kind, media] = TYPES[name.split(".").at(-1) ?? ""] ?? ["text", "text/plain"];
-  const url2 = fileUrl(bucket, path) + (at ? `?${atQuery(at)}` : "");
-  if (kind !== "text") {
-    if (bytes > MOST2 || kind === "pdf" && !navigator.pdfViewerEnabled) return null;
-    const content2 = await contentOf(await request(url2));
-    return { kind, url: URL.createObjectURL(new Blob([content2], { type: media })), text: "", tag: null };
-  }
-  const isWhole = bytes <= EDITABLE;
-  const reply = await request(url2, isWhole ? {} : { headers: { range: `bytes=0-${TEXT - 1}` } });
-  const content = new Uint8Array(await contentOf(reply));
-  if (content.includes(0)) return null;
-  try {
-    const text = new TextDecoder("utf-8", { fatal: true }).decode(content, { stream: !isWhole });
-    return { kind, url: "", text, tag: isWhole && !at ? reply.headers.get("etag") : null };
-  } catch {
-    return null;
-  }
-};
-var Preview = ({ bucket, path, bytes, blake3, at }) => {
-  const [shown, setShown] = s(null);
-  const [failure, setFailure] = s(null);
-  y(() => {
-    let [isWanted, url2] = [true, ""];
-    setFailure(null);
-    load2(bucket, path, bytes, at).then(
-      (found) => {
-        url2 = found?.url ?? "";
-        if (isWanted) setShown(found);
-        else URL.revokeObjectURL(url2);
-      },
-      (error) => isWanted && setFailure(notice(error))
-    );
-    return () => {
-      isWanted = false;
-      URL.revokeObjectURL(url2);
-    };
-  }, [bucket, path, blake3, at]);
-  if (failure) return /* @__PURE__ */ a(Trouble, { failure });
-  if (!shown)
-    return /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: t.noPreview }) });
-  const name = t.previewOf(safe(decode(last(path))));
-  switch (shown.kind) {
-    case "picture":
-      return /* @__PURE__ */ a("img", { class: "preview", src: shown.url, alt: name });
-    case "pdf":
-      return /* @__PURE__ */ a("iframe", { class: "preview", src: shown.url, title: name });
-    case "sound":
-      return /* @__PURE__ */ a("audio", { class: "preview", src: shown.url, controls: true, "aria-label": name });
-    case "film":
-      return /* @__PURE__ */ a("video", { class: "preview", src: shown.url, controls: true, "aria-label": name });
-    default:
-      return /* @__PURE__ */ a(Text, { bucket, path, shown, bytes }, shown.tag);
-  }
-};
-var Text = ({
-  bucket,
-  path,
-  shown,
-  bytes
-}) => {
-  const { busy, failure, run } = useWork();
-  const [draft, setDraft] = s(null);
-  const save = () => run(async () => {
-    const headers = { "if-match": shown.tag ?? "*" };
-    await request(fileUrl(bucket, path), { method: "PUT", body: draft ?? "", headers });
-    setDraft(null);
-  });
-  const label = t.previewOf(safe(decode(last(path))));
-  if (draft !== null) {
-    return /* @__PURE__ */ a("div", { class: "edit", children: [
-      /* @__PURE__ */ a("textarea", { "aria-label": label, value: draft, rows: 12, onInput: (event) => setDraft(event.currentTarget.value) }),
-      /* @__PURE__ */ a(Trouble, { failure }),
-      /* @__PURE__ */ a("div", { class: "row", children: [
-        /* @__PURE__ */ a("button", { type: "button", class: "main", disabled: busy, onClick: save, children: t.save }),
-        /* @__PURE__ */ a("button", { type: "button", onClick: () => setDraft(null), children: t.cancel })
-      ] })
-    ] });
-  }
-  return /* @__PURE__ */ a($, { children: [
-    /* @__PURE__ */ a("pre", { class: "preview", role: "region", "aria-label": label, tabIndex: 0, children: safeText(shown.text) }),
-    bytes > EDITABLE && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: t.beginning(size(TEXT)) }) }),
-    shown.tag && /* @__PURE__ */ a("button", { type: "button", onClick: () => setDraft(shown.text), children: t.edit })
-  ] });
-};
-
-// src/screens/version.tsx
-var bringBack = ({ bucket, path }, at, time) => {
-  wanted.value = { bucket, path, at, time, isFolder: false, next: link("file", bucket, path) };
-};
-var DownloadVersion = ({ bucket, path, at }) => {
-  const { busy, failure, run } = useWork();
-  return /* @__PURE__ */ a($, { children: [
-    /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: () => run(() => download(bucket, path, at)), children: t.download }),
-    /* @__PURE__ */ a(Trouble, { failure })
-  ] });
-};
-var Note = ({ line, version }) => {
-  if (line.op === "put" && !line.blake3 && !line.target) return /* @__PURE__ */ a("small", { children: t.past.sizeOnly });
-  if (!version) return null;
-  if (version.present) return /* @__PURE__ */ a(Mark, { state: "none", children: t.past.isPresent });
-  if (!version.kept) return /* @__PURE__ */ a(Mark, { state: "warn", children: t.past.isNotKept });
-  return isForeign(line) ? /* @__PURE__ */ a("small", { children: t.past.foreignText }) : null;
-};
-var isForeign = (line) => line.cause === "foreign" && line.op !== "accept";
-var VersionActions = ({ bucket, path, line, version, mayRestore }) => {
-  const [shows, setShows] = s(null);
-  const close = () => setShows(null);
-  const time = local(line.time);
-  const action = (label, act) => /* @__PURE__ */ a("button", { type: "button", class: "plain", "aria-label": t.past.ofVersion(label, time), onClick: act, children: label });
-  return /* @__PURE__ */ a($, { children: [
-    /* @__PURE__ */ a("div", { children: /* @__PURE__ */ a(Note, { line, version }) }),
-    /* @__PURE__ */ a("div", { class: "actions", children: [
-      line.blake3 && (version?.kept || version?.present) && action(t.past.open, () => setShows("content")),
-      mayRestore && version?.kept && !version.present && !isForeign(line) && action(t.past.bringBack, () => bringBack({ bucket, path }, line.txid, line.time)),
-      line.blake3 && version && action(t.makeProof, () => setShows("proof")),
-      /* @__PURE__ */ a(
-        "a",
-        {
-          href: pastLink(bucket, line.time, parent(pathOf(line))),
-          "aria-label": t.past.ofVersion(t.past.folderThen, time),
-          children: t.past.folderThen
-        }
-      )
-    ] }),
-    shows === "content" && /* @__PURE__ */ a(Dialog, { title: t.past.versionOf(safe(decode(last(path))), time), close, children: [
-      /* @__PURE__ */ a("p", { children: size(line.size ?? 0) }),
-      /* @__PURE__ */ a(Preview, { bucket, path, bytes: line.size ?? 0, blake3: line.blake3 ?? null, at: line.txid }),
-      /* @__PURE__ */ a("div", { class: "row", children: /* @__PURE__ */ a(DownloadVersion, { bucket, path, at: line.txid }) })
-    ] }),
-    shows === "proof" && /* @__PURE__ */ a(
-      MakeProof,
-      {
-        bucket,
-        path,
-        past: { at: line.txid, txid: line.txid, hasState: false },
-        close
-      }
-    )
-  ] });
-};
-
-// src/screens/file.tsx
-var Panel = ({
-  path,
-  back,
-  children
-}) => {
-  const name = safe(decode(last(path)));
-  const title = _(null);
-  y(() => title.current?.focus({ preventScroll: true }), []);
-  const key5 = (event) => {
-    const isElsewhere = event.target instanceof HTMLElement && event.target.closest("dialog, textarea");
-    if (event.key === "Escape" && !isElsewhere) location.hash = back;
-  };
-  return /* @__PURE__ */ a("aside", { "aria-label": name, class: "file", onKeyDown: key5, children: [
-    /* @__PURE__ */ a("header", { class: "head", children: [
-      /* @__PURE__ */ a("h2", { ref: title, tabIndex: -1, children: name }),
-      /* @__PURE__ */ a("a", { class: "button", href: back, children: t.close })
-    ] }),
-    children
-  ] });
-};
-var OneFile = ({ bucket, path }) => {
-  const { data, failure } = useData(() => ask(`/v1/buckets/${bucket}/entries/${path}`), [bucket, path]);
-  const entry = failure?.kind === "file-missing" ? void 0 : data?.entries[0];
-  return /* @__PURE__ */ a(Panel, { path, back: link("folders", bucket, parent(path)), children: [
-    /* @__PURE__ */ a(Trouble, { failure }),
-    entry && /* @__PURE__ */ a($, { children: [
-      /* @__PURE__ */ a("p", { children: [
-        size(entry.size),
-        ", ",
-        /* @__PURE__ */ a(StateOf2, { entry })
-      ] }),
-      entry.sha256 && /* @__PURE__ */ a(TokenLink, { sha256: entry.sha256 }),
-      /* @__PURE__ */ a(Damage, { bucket, path, entry }),
-      /* @__PURE__ */ a(Actions, { bucket, path, entry }),
-      entry.state !== "damaged" && /* @__PURE__ */ a(Preview, { bucket, path, bytes: entry.size, blake3: entry.blake3 ?? null })
-    ] }),
-    /* @__PURE__ */ a(History, { bucket, path })
-  ] });
-};
-var Actions = ({ bucket, path, entry }) => {
-  const { busy, failure, run } = useWork();
-  const [asks, setAsks] = s(null);
-  const close = () => setAsks(null);
-  const prove = () => run(async () => {
-    const { findings } = await post(`/v1/buckets/${bucket}/verify/${path}`);
-    const found = findings.find((one) => pathOf(one) === pathOf(entry) && one.difference !== "foreign");
-    setAsks(found && found.fields.join() !== "mode" ? "differs" : "proof");
-  });
-  return /* @__PURE__ */ a($, { children: [
-    /* @__PURE__ */ a("div", { class: "row", children: [
-      entry.blake3 && /* @__PURE__ */ a("button", { type: "button", class: entry.state === "damaged" ? "" : "main", disabled: busy, onClick: prove, children: t.makeProof }),
-      /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: () => run(() => download(bucket, path)), children: t.download }),
-      entry.blake3 && /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks("give"), children: t.mail.give }),
-      /* @__PURE__ */ a(More, { label: t.moreOf(safe(decode(last(path)))), children: [
-        /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks("mint"), children: t.tokens.mint }),
-        /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks("rename"), children: t.rename }),
-        /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks("delete"), children: t.deleteFile })
-      ] })
-    ] }),
-    /* @__PURE__ */ a(Trouble, { failure }),
-    asks === "mint" && /* @__PURE__ */ a(Mint, { bucket, path, close }),
-    asks === "give" && /* @__PURE__ */ a(Give, { bucket, path, close }),
-    asks === "rename" && /* @__PURE__ */ a(Rename, { bucket, path, close }),
-    asks === "delete" && /* @__PURE__ */ a(Remove, { bucket, path, close }),
-    asks === "differs" && /* @__PURE__ */ a(Dialog, { title: t.makeProof, close, children: [
-      /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "bad", children: t.allDiffers }) }),
-      /* @__PURE__ */ a("p", { children: t.proofOfEarlier }),
-      /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks("proof"), children: t.proveEarlier })
-    ] }),
-    asks === "proof" && /* @__PURE__ */ a(MakeProof, { bucket, path, close })
-  ] });
-};
-var Rename = ({ bucket, path, close }) => {
-  const { busy, failure, run } = useWork();
-  const [name, setName] = s(decode(last(path)));
-  const send = (event) => {
-    event.preventDefault();
-    run(async () => {
-      const target = await rename(bucket, path, name);
-      close();
-      go("file", bucket, target);
-    });
-  };
-  return /* @__PURE__ */ a(Dialog, { title: t.rename, close, children: /* @__PURE__ */ a("form", { onSubmit: send, children: [
-    /* @__PURE__ */ a("label", { children: [
-      t.newName,
-      /* @__PURE__ */ a("input", { value: name, required: true, onInput: (event) => setName(event.currentTarget.value) })
-    ] }),
-    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: t.moveHint }) }),
-    /* @__PURE__ */ a(Trouble, { failure }),
-    /* @__PURE__ */ a("button", { type: "submit", class: "main", disabled: busy, children: t.rename })
-  ] }) });
-};
-var Remove = ({ bucket, path, close }) => {
-  const { busy, failure, run } = useWork();
-  const name = safe(decode(last(path)));
-  const { folder } = useFolder(bucket);
-  const { data, failure: unknown } = useData(
-    () => all(`${routeOf(bucket, "versions", path)}?n=1`),
-    [bucket, path],
-    false
-  );
-  const kept = folder?.versions;
-  const stays = kept?.mode === "on" && data?.[0]?.present && data[0].kept;
-  const remove = () => run(async () => {
-    await request(fileUrl(bucket, path), { method: "DELETE" });
-    close();
-    go("folders", bucket, parent(path));
-  });
-  return /* @__PURE__ */ a(Dialog, { title: t.deleteFileTitle(name), close, children: [
-    /* @__PURE__ */ a("p", { children: !folder || !(data ?? unknown) ? t.loading : stays ? t.keeping.fileStays(kept.days) : t.keeping.fileIsLost }),
-    /* @__PURE__ */ a(Trouble, { failure }),
-    /* @__PURE__ */ a("div", { class: "row", children: [
-      /* @__PURE__ */ a("button", { type: "button", class: "danger", disabled: busy, onClick: remove, children: t.deleteFileTitle(name) }),
-      /* @__PURE__ */ a("button", { type: "button", onClick: close, children: t.cancel })
-    ] })
-  ] });
-};
-var versionsOf = async (bucket, history, copy) => {
-  const sha2562 = await digest(copy);
-  const isEncrypted = history.some((line) => line.blake3 && !line.sha256);
-  const found = isEncrypted ? await all(`/v1/search?pattern=${sha2562}&bucket=${bucket}`) : [];
-  const isSame = (line) => line.sha256 === sha2562 || found.some((one) => one.txid === line.txid && !one.path?.includes(sha2562));
-  return history.filter(isSame).map((line) => line.txid);
-};
-var ROWS = 200;
-var useVersions = (bucket, path, history, most) => {
-  const url2 = `${routeOf(bucket, "versions", path)}?n=${most}`;
-  const { data, failure, reload } = useData(() => all(url2), [url2], false);
-  const isKnown = (line) => !!data?.some(({ txid }) => txid === line.txid);
-  const newest2 = history.find((line) => line.op !== "put" || !!line.blake3 || !!line.target);
-  const unknown = (data ?? failure) && newest2 && !isKnown(newest2) ? newest2.txid : null;
-  y(() => {
-    if (unknown) reload();
-  }, [unknown]);
-  return data ?? [];
-};
-var HistoryRows = ({ bucket, path, history, versions, mayRestore, old }) => {
-  const notes = history.filter(isNote).toReversed();
-  const row = (line) => /* @__PURE__ */ a("li", { class: old?.versions.includes(line.txid) ? "found" : "", children: [
-    /* @__PURE__ */ a(Moment, { of: line.time }),
-    /* @__PURE__ */ a("br", {}),
-    /* @__PURE__ */ a(What, { line }),
-    /* @__PURE__ */ a(By, { line }),
-    /* @__PURE__ */ a("br", {}),
-    /* @__PURE__ */ a(Standing2, { line }),
-    notes.map((note) => isAbout(note, line) && /* @__PURE__ */ a(OneNote, { line: note }, note.txid)),
-    /* @__PURE__ */ a(
-      VersionActions,
-      {
-        bucket,
-        path,
-        line,
-        version: versions.find(({ txid }) => txid === line.txid),
-        mayRestore
-      }
-    ),
-    old?.versions.includes(line.txid) && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "ok", children: t.isThisVersion(safe(old.name)) }) })
-  ] }, line.txid);
-  const lone = (note) => !history.some((line) => isAbout(note, line)) && /* @__PURE__ */ a("li", { children: /* @__PURE__ */ a(OneNote, { line: note }) }, note.txid);
-  return /* @__PURE__ */ a("ol", { class: "line", children: history.map((line) => isNote(line) ? lone(line) : row(line)) });
-};
-var History = ({ bucket, path }) => {
-  const [most, setMost] = s(ROWS);
-  const url2 = `${routeOf(bucket, "log", path)}?n=${most}`;
-  const { data, failure, reload } = useData(() => all(url2), [url2]);
-  const changes = data?.filter((line) => !isNote(line)) ?? [];
-  const versions = useVersions(bucket, path, changes, most);
-  const { folder } = useFolder(bucket);
-  const takesNotes = !!folder && typeof folder.locked !== "boolean" && changes.length > 0;
-  const [old, setOld] = s(null);
-  const { busy, failure: unread, run } = useWork();
-  const input = _(null);
-  const compare = (file) => {
-    if (file && data) run(async () => setOld({ name: file.name, versions: await versionsOf(bucket, data, file) }));
-  };
-  const drop = (event) => {
-    event.preventDefault();
-    event.stopPropagation();
-    compare(event.dataTransfer?.files[0]);
-  };
-  return /* @__PURE__ */ a("section", { "aria-label": t.history, onDragOver: (event) => event.preventDefault(), onDrop: drop, children: [
-    /* @__PURE__ */ a("h3", { children: t.history }),
-    /* @__PURE__ */ a(Trouble, { failure: failure ?? unread }),
-    takesNotes && /* @__PURE__ */ a(NewNote, { bucket, path, changes, done: reload }),
-    /* @__PURE__ */ a(
-      HistoryRows,
-      {
-        bucket,
-        path,
-        history: data ?? [],
-        versions,
-        mayRestore: canRestore(folder),
-        old
-      }
-    ),
-    data?.length === most && /* @__PURE__ */ a("button", { type: "button", onClick: () => setMost(most + ROWS), children: t.past.older }),
-    /* @__PURE__ */ a("p", { role: "status", children: old?.versions.length === 0 && /* @__PURE__ */ a(Mark, { state: "warn", children: t.isNoVersion(safe(old.name)) }) }),
-    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: t.oldCopy }) }),
-    /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: () => input.current?.click(), children: t.compareCopy }),
-    /* @__PURE__ */ a(
-      "input",
-      {
-        ref: input,
-        type: "file",
-        hidden: true,
-        "aria-label": t.compareCopy,
-        onChange: (event) => compare(event.currentTarget.files?.[0])
-      }
-    )
-  ] });
-};
-
-// src/rows.tsx
-var PAGE2 = 200;
-var ROW = 41;
-var AROUND = 800;
-var Page = ({ page, load: load4, needs, row, columns, height, isLive }) => {
-  const { data } = useData(load4, needs, isLive);
-  return /* @__PURE__ */ a("tbody", { "data-page": page, children: data ? data.map(row) : /* @__PURE__ */ a(Space, { columns, height }) });
-};
-var Space = ({ columns, height }) => /* @__PURE__ */ a("tr", { "aria-hidden": "true", children: /* @__PURE__ */ a("td", { colSpan: columns, style: { height: `${height}px`, padding: 0, border: 0 } }) });
-var arrows = (event) => {
-  const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
-  const row = event.target instanceof HTMLElement ? event.target.closest("tr") : null;
-  if (!step || !row) return;
-  const rows = row.closest("table")?.rows;
-  const next = rows?.[row.rowIndex + step]?.querySelector("a");
-  if (!next) return;
-  event.preventDefault();
-  next.focus();
-};
-var nearView = (top, pages, heightOf) => {
-  let [at, first] = [top, 0];
-  while (first < pages - 1 && at + heightOf(first) < -AROUND) {
-    at += heightOf(first);
-    first += 1;
-  }
-  let last2 = first;
-  while (last2 < pages - 1 && at + heightOf(last2) < innerHeight + AROUND) {
-    at += heightOf(last2);
-    last2 += 1;
-  }
-  return { first, last: last2 };
-};
-var Rows = ({ total, load: load4, needs, columns, row, first, isLive = true }) => {
-  const pages = Math.ceil(total / PAGE2);
-  const start2 = _(null);
-  const heights = _([]);
-  const [near, setNear] = s({ first: 0, last: 0 });
-  const heightOf = (page) => heights.current[page] ?? Math.min(PAGE2, total - page * PAGE2) * ROW;
-  const between = (from, end3) => {
-    let sum = 0;
-    for (let page = from; page < end3; page += 1) sum += heightOf(page);
-    return sum;
-  };
-  y(() => {
-    const look = () => {
-      const place = start2.current?.getBoundingClientRect();
-      if (!place?.width) return;
-      const drawn = start2.current?.parentElement?.querySelectorAll("tbody[data-page]") ?? [];
-      for (const body of drawn) heights.current[Number(body.dataset["page"])] = body.offsetHeight;
-      const now2 = nearView(place.top, pages, heightOf);
-      setNear((old) => old.first === now2.first && old.last === now2.last ? old : now2);
-    };
-    look();
-    addEventListener("scroll", look, { passive: true });
-    addEventListener("resize", look);
-    return () => {
-      removeEventListener("scroll", look);
-      removeEventListener("resize", look);
-    };
-  });
-  const last2 = Math.min(near.last, pages - 1);
-  const shown = Array.from({ length: Math.max(0, last2 - near.first + 1) }, (_2, at) => near.first + at);
-  return /* @__PURE__ */ a($, { children: [
-    /* @__PURE__ */ a("tbody", { ref: start2, children: /* @__PURE__ */ a(Space, { columns, height: between(0, near.first) }) }),
-    shown.map((page) => {
-      const from = page * PAGE2;
-      if (page === 0 && first)
-        return /* @__PURE__ */ a("tbody", { "data-page": page, children: first.map(row) }, page);
-      return /* @__PURE__ */ a(
-        Page,
-        {
-          page,
-          load: () => load4(from, PAGE2),
-          needs: [...needs, from],
-          columns,
-          row,
-          height: heightOf(page),
-          isLive
-        },
-        page
-      );
-    }),
-    /* @__PURE__ */ a("tbody", { children: /* @__PURE__ */ a(Space, { columns, height: between(last2 + 1, pages) }) })
-  ] });
-};
-
-// src/screens/as-it-was.tsx
-var forField = (time) => new Date(time ?? Date.now()).toLocaleString("sv").replace(" ", "T").slice(0, 16);
-var AsItWas = ({ bucket, folder, label, time }) => {
-  const [first, setFirst] = s(null);
-  const [read, setRead] = s(0);
-  const show = async (field) => {
-    const at = `${new Date(field("time")).toISOString().slice(0, 16)}Z`;
-    await momentOf(bucket, at, setRead).finally(() => setRead(0));
-    location.hash = pastLink(bucket, at, folder);
-  };
-  return /* @__PURE__ */ a($, { children: [
-    /* @__PURE__ */ a("button", { type: "button", onClick: () => setFirst(forField(time)), children: label }),
-    first && /* @__PURE__ */ a(Ask, { title: t.past.asItWas, action: t.past.show, send: show, close: () => setFirst(null), children: [
-      /* @__PURE__ */ a("p", { children: t.past.asItWasText }),
-      /* @__PURE__ */ a("label", { children: [
-        t.past.dateAndTime,
-        /* @__PURE__ */ a("input", { type: "datetime-local", name: "time", defaultValue: first, max: "9998-12-31T23:59", required: true })
-      ] }),
-      read > 0 && /* @__PURE__ */ a(Mark, { state: "busy", children: t.past.reading(number(read)) })
-    ] })
-  ] });
-};
-
-// src/screens/files.tsx
-var entriesUrl = (bucket, folder, name, from, count) => `/v1/buckets/${bucket}/entries/${folder}?skip=${from}&n=${count}&name=${encodeURIComponent(name)}`;
-var Files = ({ bucket, path, isFile }) => {
-  const folder = isFile ? parent(path) : path;
-  const [filter, setFilter] = s("");
-  const load4 = (from, count) => ask(entriesUrl(bucket, folder, filter, from, count));
-  const { data, failure, reload } = useData(() => load4(0, PAGE2), [bucket, folder, filter]);
-  const total = data?.total ?? 0;
-  const list3 = _(null);
-  const opened = _("");
-  y(() => {
-    if (!isFile && opened.current)
-      list3.current?.querySelector(`a[href="${CSS.escape(opened.current)}"]`)?.focus();
-    opened.current = isFile ? link("file", bucket, path) : "";
-  }, [isFile, path]);
-  return /* @__PURE__ */ a($, { children: [
-    /* @__PURE__ */ a(Head, { bucket, folder, done: reload }),
-    /* @__PURE__ */ a(AboutVersions, { bucket, folder }),
-    /* @__PURE__ */ a("div", { class: isFile ? "split picked" : "split", children: [
-      /* @__PURE__ */ a(Drop, { bucket, folder, children: [
-        (total > 0 || filter) && /* @__PURE__ */ a(Filter, { text: filter, change: setFilter }),
-        /* @__PURE__ */ a(Unlisted, { bucket, failure, again: reload }),
-        total > 0 && /* @__PURE__ */ a("table", { ref: list3, onKeyDown: arrows, children: [
-          /* @__PURE__ */ a(Columns, { time: t.changed }),
-          /* @__PURE__ */ a(
-            Rows,
-            {
-              total,
-              first: data?.entries ?? [],
-              needs: [bucket, folder, filter],
-              load: async (from, count) => (await load4(from, count)).entries,
-              columns: 4,
-              row: (entry) => /* @__PURE__ */ a(Row2, { bucket, entry, picked: isFile ? path : null }, pathOf(entry))
-            }
-          )
-        ] }),
-        data && total === 0 && /* @__PURE__ */ a("p", { class: "empty", children: filter ? t.noMatch : t.emptyFolder }),
-        total > 0 && /* @__PURE__ */ a("p", { class: "sum", children: /* @__PURE__ */ a("small", { children: [
-          t.entries(total, number(total)),
-          ". ",
-          t.statesExplained
-        ] }) })
-      ] }),
-      isFile && /* @__PURE__ */ a(OneFile, { bucket, path }, path)
-    ] })
-  ] });
-};
-var AboutVersions = ({ bucket, folder }) => {
-  const { folder: kept, reload } = useFolder(bucket);
-  return /* @__PURE__ */ a("div", { class: "ways", children: [
-    /* @__PURE__ */ a("div", { class: "row", children: [
-      /* @__PURE__ */ a(AsItWas, { bucket, folder, label: t.past.asItWas }),
-      /* @__PURE__ */ a("a", { class: "button", href: link("deleted", bucket, folder), children: t.past.deletedFiles }),
-      /* @__PURE__ */ a("a", { class: "button", href: link("versions", bucket), children: t.keeping.title })
-    ] }),
-    kept && /* @__PURE__ */ a(Keeping, { folder: kept, done: reload })
-  ] });
-};
-var Filter = ({ text, change }) => /* @__PURE__ */ a("label", { class: "filter", children: [
-  t.filter,
-  /* @__PURE__ */ a("input", { type: "search", value: text, onInput: (event) => change(event.currentTarget.value) })
-] });
-var Unlisted = ({ bucket, failure, again }) => failure?.kind === "passphrase" ? /* @__PURE__ */ a("div", { class: "empty", children: [
-  /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "none", children: t.isLocked }) }),
-  /* @__PURE__ */ a(Unlock, { bucket, done: again })
-] }) : /* @__PURE__ */ a(Trouble, { failure, again });
-var Crumbs = ({ bucket, folder, title, linkTo: linkTo3 }) => {
-  const steps = folder ? folder.split("/") : [];
-  const names = [bucket, ...steps].map((step) => safe(decode(step)));
-  return /* @__PURE__ */ a("nav", { "aria-label": t.path, class: "crumbs", children: [
-    /* @__PURE__ */ a("a", { href: link("folders"), children: t.folders }),
-    (title ? names : names.slice(0, -1)).map((name, at) => {
-      const above = steps.slice(0, at).join("/");
-      return /* @__PURE__ */ a("a", { href: linkTo3?.(above) ?? link("folders", bucket, above), children: name }, above);
-    }),
-    /* @__PURE__ */ a(Title, { children: title ?? names.at(-1) }, folder)
-  ] });
-};
-var Columns = ({ time }) => /* @__PURE__ */ a("thead", { children: /* @__PURE__ */ a("tr", { children: [
-  /* @__PURE__ */ a("th", { scope: "col", children: t.name }),
-  /* @__PURE__ */ a("th", { scope: "col", class: "num", children: t.size }),
-  /* @__PURE__ */ a("th", { scope: "col", class: "wide", children: time }),
-  /* @__PURE__ */ a("th", { scope: "col", children: t.state })
-] }) });
-var Row2 = ({ bucket, entry, picked }) => {
-  const path = pathOf(entry);
-  const isFolder = entry.kind === "directory";
-  const name = safe(decode(last(path)));
-  return /* @__PURE__ */ a("tr", { "aria-current": path === picked ? "true" : void 0, children: [
-    /* @__PURE__ */ a("th", { scope: "row", children: /* @__PURE__ */ a("a", { href: link(isFolder ? "folders" : "file", bucket, path), children: isFolder ? `${name}/` : name }) }),
-    /* @__PURE__ */ a("td", { class: "num", children: isFolder ? "" : size(entry.size) }),
-    /* @__PURE__ */ a("td", { class: "wide", children: /* @__PURE__ */ a(Time, { of: entry.modified }) }),
-    /* @__PURE__ */ a("td", { children: /* @__PURE__ */ a(StateOf2, { entry }) })
-  ] });
-};
-var Head = ({ bucket, folder, done }) => {
-  const { failure, run } = useWork();
-  const [names, setNames] = s(false);
-  const add = (files) => run(async () => {
-    await start(bucket, folder, chosen(files));
-    done();
-  });
-  return /* @__PURE__ */ a("header", { class: "head", children: [
-    /* @__PURE__ */ a(Crumbs, { bucket, folder }),
-    /* @__PURE__ */ a("div", { class: "row", children: [
-      /* @__PURE__ */ a("button", { type: "button", onClick: () => setNames(true), children: t.newSubfolder }),
-      /* @__PURE__ */ a(Choose, { label: t.addFiles, take: add, isMain: true, multiple: true }),
-      /* @__PURE__ */ a(Choose, { label: t.addWholeFolder, take: add, isFolder: true }),
-      /* @__PURE__ */ a(MoreOfFolder, { bucket, path: folder })
-    ] }),
-    /* @__PURE__ */ a(Trouble, { failure }),
-    names && /* @__PURE__ */ a(NewSubfolder, { bucket, folder, close: () => setNames(false), done })
-  ] });
-};
-var NewSubfolder = ({ bucket, folder, close, done }) => {
-  const { busy, failure, run } = useWork();
-  const [name, setName] = s("");
-  const send = (event) => {
-    event.preventDefault();
-    run(async () => {
-      await makeFolder(bucket, folder, name);
-      close();
-      done();
-    });
-  };
-  return /* @__PURE__ */ a(Dialog, { title: t.newSubfolder, close, children: /* @__PURE__ */ a("form", { onSubmit: send, children: [
-    /* @__PURE__ */ a("label", { children: [
-      t.name,
-      /* @__PURE__ */ a("input", { value: name, required: true, onInput: (event) => setName(event.currentTarget.value) })
-    ] }),
-    /* @__PURE__ */ a(Trouble, { failure }),
-    /* @__PURE__ */ a("button", { type: "submit", class: "main", disabled: busy, children: t.makeFolder })
-  ] }) });
-};
-var Drop = ({
-  bucket,
-  folder,
-  children
-}) => {
-  const [isOver, setIsOver] = s(false);
-  const { failure, run } = useWork();
-  const over = (event) => {
-    event.preventDefault();
-    setIsOver(true);
-  };
-  const drop = (event) => {
-    event.preventDefault();
-    setIsOver(false);
-    const files = event.dataTransfer && dropped(event.dataTransfer);
-    if (files) run(async () => start(bucket, folder, await files));
-  };
-  return /* @__PURE__ */ a(
-    "section",
-    {
-      class: "drop",
-      "aria-label": t.files0,
-      "data-over": isOver,
-      onDragOver: over,
-      onDragLeave: () => setIsOver(false),
-      onDrop: drop,
-      children: [
-        /* @__PURE__ */ a(Trouble, { failure }),
-        children
-      ]
-    }
-  );
-};
-
 // src/screens/past-list.tsx
 var DELETED = "deleted=true";
 var PastState = ({ entry }) => {
@@ -2914,26 +4376,24 @@ var PastState = ({ entry }) => {
   return entry.was_open ? /* @__PURE__ */ a(Mark, { state: "warn", children: t.past.wasOpen }) : /* @__PURE__ */ a(Mark, { state: "none", children: t.past.isKept });
 };
 var PastList = ({ bucket, folder, query, picked, linkTo: linkTo3 }) => {
-  const [filter, setFilter] = s("");
-  const load4 = (from, count) => ask(`${entriesUrl(bucket, folder, filter, from, count)}&${query}`);
-  const needs = [bucket, folder, query, filter];
-  const { data, failure, reload } = useData(() => load4(0, PAGE2), needs, false);
+  const view = useView(bucket, folder);
+  const { filter } = view;
+  const load4 = (from, count) => ask(`${view.url}&skip=${from}&n=${count}&${query}`);
+  const needs = [view.url, query];
+  const { data, failure, reload } = useData(() => load4(0, PAGE), needs, false);
   const isDeleted = query === DELETED;
   const isAbsent = failure?.kind === "file-missing" && !isDeleted;
   const total = data?.total ?? 0;
   const row = (entry) => {
     const path = pathOf(entry);
-    const isFolder = entry.kind === "directory";
     return /* @__PURE__ */ a("tr", { "aria-current": path === picked ? "true" : void 0, children: [
-      /* @__PURE__ */ a("th", { scope: "row", children: /* @__PURE__ */ a("a", { href: linkTo3(entry), children: safe(decode(last(path))) + (isFolder ? "/" : "") }) }),
-      /* @__PURE__ */ a("td", { class: "num", children: isFolder ? "" : size(entry.size) }),
-      /* @__PURE__ */ a("td", { class: "wide", children: /* @__PURE__ */ a(Time, { of: entry.deleted ?? entry.modified }) }),
+      /* @__PURE__ */ a(Cells, { entry, href: linkTo3(entry), time: entry.deleted ?? entry.modified }),
       /* @__PURE__ */ a("td", { children: /* @__PURE__ */ a(PastState, { entry }) })
     ] }, path);
   };
   const none = isDeleted ? t.past.noneDeleted : t.past.wasEmpty;
   return /* @__PURE__ */ a("section", { class: "drop", "aria-label": t.files0, children: [
-    (total > 0 || filter) && /* @__PURE__ */ a(Filter, { text: filter, change: setFilter }),
+    (total > 0 || filter) && /* @__PURE__ */ a("div", { class: "tools", children: /* @__PURE__ */ a(Filter, { view }) }),
     /* @__PURE__ */ a(
       Unlisted,
       {
@@ -2942,8 +4402,8 @@ var PastList = ({ bucket, folder, query, picked, linkTo: linkTo3 }) => {
         again: reload
       }
     ),
-    total > 0 && /* @__PURE__ */ a("table", { onKeyDown: arrows, children: [
-      /* @__PURE__ */ a(Columns, { time: isDeleted ? t.past.deleted : t.changed }),
+    total > 0 && /* @__PURE__ */ a("table", { class: "files", onKeyDown: arrows, children: [
+      /* @__PURE__ */ a(Columns, { view, fixedTime: isDeleted ? t.past.deleted : void 0 }),
       /* @__PURE__ */ a(
         Rows,
         {
@@ -2993,15 +4453,15 @@ var isWithin = (path, folder) => `${decode(path)}/`.startsWith(`${decode(folder)
 var changesOf = async function* changesOf2(url2) {
   const reading = new AbortController();
   try {
-    for await (const line of lines(url2, { signal: reading.signal })) {
-      if (line.op !== "note" && line.op !== "export") yield line;
+    for await (const line2 of lines(url2, { signal: reading.signal })) {
+      if (line2.op !== "note" && line2.op !== "export") yield line2;
     }
   } finally {
     reading.abort();
   }
 };
 var lastChange = async (url2) => {
-  for await (const line of changesOf(url2)) return line;
+  for await (const line2 of changesOf(url2)) return line2;
   return void 0;
 };
 var beforeEmptied = async (bucket, path) => {
@@ -3010,11 +4470,11 @@ var beforeEmptied = async (bucket, path) => {
   const folder = pathOf(removal);
   let [time, others] = [removal.time, 0];
   const url2 = `${routeOf(bucket, "log", "")}?before=${removal.index}`;
-  for await (const line of changesOf(url2)) {
-    const isInside = isWithin(pathOf(line), folder);
+  for await (const line2 of changesOf(url2)) {
+    const isInside = isWithin(pathOf(line2), folder);
     others += isInside ? 0 : 1;
-    if (isInside && ["remove", "rmdir"].includes(line.op)) time = line.time;
-    else if (isInside || isWithin(folder, pathOf(line)) || others === MOST_OTHERS) break;
+    if (isInside && ["remove", "rmdir"].includes(line2.op)) time = line2.time;
+    else if (isInside || isWithin(folder, pathOf(line2)) || others === MOST_OTHERS) break;
   }
   return pastLink(bucket, justBefore(time), folder);
 };
@@ -3040,8 +4500,8 @@ var MOST3 = 1e3;
 var ORDER = ["removed", "changed", "new"];
 var accept = async (bucket, changes) => {
   const left = [];
-  const removed = changes.filter(({ change }) => change === "removed").toReversed();
-  const paths = [...removed, ...changes.filter(({ change }) => change !== "removed")].toSorted(
+  const removed = changes.filter(({ change: change2 }) => change2 === "removed").toReversed();
+  const paths = [...removed, ...changes.filter(({ change: change2 }) => change2 !== "removed")].toSorted(
     (a2, b) => ORDER.indexOf(a2.change) - ORDER.indexOf(b.change)
   );
   for (let from = 0; from < paths.length; from += MOST3) {
@@ -3054,7 +4514,7 @@ var load3 = async (bucket) => {
   const found = await ask(`/v1/buckets/${bucket}/findings`);
   return { ...found, ...await ask(`/v1/buckets/${bucket}/changes`) };
 };
-var Findings = ({ bucket }) => {
+var Findings2 = ({ bucket }) => {
   const { data, failure, reload } = useData(() => load3(bucket), [bucket]);
   const { busy, failure: undone, run } = useWork();
   useProgress(!!data?.checking, reload);
@@ -3111,7 +4571,7 @@ var Summary = ({ found: { checked, checking }, isClean }) => /* @__PURE__ */ a("
 ] }) : /* @__PURE__ */ a(Mark, { state: "none", children: t.neverChecked }) });
 var AcceptAll = ({ edits, busy, agree }) => {
   const [asked, setAsked] = s(null);
-  const count = (change) => number((asked ?? edits).filter((one) => one.change === change).length);
+  const count = (change2) => number((asked ?? edits).filter((one) => one.change === change2).length);
   const sum = t.changesSum(count("changed"), count("new"), count("removed"));
   const close = () => setAsked(null);
   return /* @__PURE__ */ a("section", { class: "card", "aria-label": t.changesAreMine, children: [
@@ -3140,12 +4600,12 @@ var AcceptAll = ({ edits, busy, agree }) => {
 };
 var List = ({ bucket, changes, busy, act, repairAll }) => /* @__PURE__ */ a("ul", { class: "results", children: [
   changes.slice(0, MOST3).map((one) => {
-    const [state, text] = STATES2[one.change];
+    const [state, text2] = STATES2[one.change];
     const path = pathOf(one);
     const isRemoved = one.change === "removed";
     return /* @__PURE__ */ a("li", { class: "finding", children: [
       /* @__PURE__ */ a("span", { children: [
-        /* @__PURE__ */ a(Mark, { state, children: text }),
+        /* @__PURE__ */ a(Mark, { state, children: text2 }),
         " ",
         isRemoved ? safe(one.path ?? "") : /* @__PURE__ */ a("a", { href: link("file", bucket, path), children: safe(one.path ?? "") })
       ] }),
@@ -3209,15 +4669,15 @@ var Newest = () => {
           needs: [],
           columns: 2,
           load: newest,
-          row: (line) => line.op !== "who" && /* @__PURE__ */ a(LogRow, { line }, line.txid)
+          row: (line2) => line2.op !== "who" && /* @__PURE__ */ a(LogRow, { line: line2 }, line2.txid)
         }
       )
     ] })
   ] });
 };
-var LogRow = ({ line }) => /* @__PURE__ */ a("tr", { children: [
-  /* @__PURE__ */ a("td", { children: /* @__PURE__ */ a(Sentence, { line }) }),
-  /* @__PURE__ */ a("td", { class: "wide", children: /* @__PURE__ */ a("a", { href: link("ledger", "transaction", line.txid), children: /* @__PURE__ */ a(Time, { of: line.time }) }) })
+var LogRow = ({ line: line2 }) => /* @__PURE__ */ a("tr", { children: [
+  /* @__PURE__ */ a("td", { children: /* @__PURE__ */ a(Sentence, { line: line2 }) }),
+  /* @__PURE__ */ a("td", { class: "wide", children: /* @__PURE__ */ a("a", { href: link("ledger", "transaction", line2.txid), children: /* @__PURE__ */ a(Time, { of: line2.time }) }) })
 ] });
 var CheckAll = () => {
   const [at, setAt] = s(null);
@@ -3225,16 +4685,16 @@ var CheckAll = () => {
   const { busy, failure, run } = useWork();
   const check = () => run(async () => {
     setResult(null);
-    for await (const line of lines("/v1/integrity?progress=true")) {
-      if (line.progress) setAt(line.progress);
-      else setResult(line);
+    for await (const line2 of lines("/v1/integrity?progress=true")) {
+      if (line2.progress) setAt(line2.progress);
+      else setResult(line2);
     }
     setAt(null);
   });
-  const text = at ? t.checkedSoFar(number(at.done), number(at.total)) : "";
+  const text2 = at ? t.checkedSoFar(number(at.done), number(at.total)) : "";
   return /* @__PURE__ */ a("div", { class: "check", children: [
     /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: check, children: t.checkLedger }),
-    /* @__PURE__ */ a(Said, { text, done: !busy }),
+    /* @__PURE__ */ a(Said, { text: text2, done: !busy }),
     at && /* @__PURE__ */ a("progress", { max: at.total || 1, value: at.done, "aria-label": t.checkLedger }),
     /* @__PURE__ */ a("p", { role: "status", children: [
       result?.ok && /* @__PURE__ */ a(Mark, { state: "ok", children: t.ledgerFine(number(result.transactions)) }),
@@ -3258,11 +4718,11 @@ var OneBlock = ({ id }) => {
         ", ",
         t.signedBy(data.sealer)
       ] }),
-      /* @__PURE__ */ a("ol", { class: "line", children: data.transactions.map((line) => /* @__PURE__ */ a("li", { children: [
-        /* @__PURE__ */ a(Sentence, { line }),
+      /* @__PURE__ */ a("ol", { class: "line", children: data.transactions.map((line2) => /* @__PURE__ */ a("li", { children: [
+        /* @__PURE__ */ a(Sentence, { line: line2 }),
         " ",
-        /* @__PURE__ */ a("a", { href: link("ledger", "transaction", line.txid), children: t.details })
-      ] }, line.txid)) }),
+        /* @__PURE__ */ a("a", { href: link("ledger", "transaction", line2.txid), children: t.details })
+      ] }, line2.txid)) }),
       /* @__PURE__ */ a("details", { children: [
         /* @__PURE__ */ a("summary", { children: t.fields }),
         /* @__PURE__ */ a("dl", { children: Object.entries(data).filter(([, value]) => typeof value !== "object").map(([name, value]) => /* @__PURE__ */ a("div", { children: [
@@ -3281,23 +4741,23 @@ var detailsOf = async (id) => {
 };
 var OneTransaction = ({ id }) => {
   const { data, failure } = useData(() => detailsOf(id), [id]);
-  const line = data?.line;
+  const line2 = data?.line;
   return /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a("header", { class: "head", children: /* @__PURE__ */ a("nav", { "aria-label": t.path, class: "crumbs", children: [
       /* @__PURE__ */ a("a", { href: link("ledger"), children: t.screens.ledger }),
       /* @__PURE__ */ a(Title, { children: t.transaction(short(id)) })
     ] }) }),
     /* @__PURE__ */ a(Trouble, { failure }),
-    line && /* @__PURE__ */ a($, { children: [
-      /* @__PURE__ */ a("p", { class: "sentence", children: /* @__PURE__ */ a(Sentence, { line }) }),
+    line2 && /* @__PURE__ */ a($, { children: [
+      /* @__PURE__ */ a("p", { class: "sentence", children: /* @__PURE__ */ a(Sentence, { line: line2 }) }),
       /* @__PURE__ */ a("p", { children: [
-        /* @__PURE__ */ a(Moment, { of: line.time }),
+        /* @__PURE__ */ a(Moment, { of: line2.time }),
         ", ",
-        /* @__PURE__ */ a(Standing2, { line })
+        /* @__PURE__ */ a(Standing, { line: line2 })
       ] }),
       /* @__PURE__ */ a("details", { children: [
         /* @__PURE__ */ a("summary", { children: t.fields }),
-        /* @__PURE__ */ a("dl", { children: Object.entries(line).filter(([, value]) => value !== null && typeof value !== "object").map(([name, value]) => /* @__PURE__ */ a("div", { children: [
+        /* @__PURE__ */ a("dl", { children: Object.entries(line2).filter(([, value]) => value !== null && typeof value !== "object").map(([name, value]) => /* @__PURE__ */ a("div", { children: [
           /* @__PURE__ */ a("dt", { children: name }),
           /* @__PURE__ */ a("dd", { children: /* @__PURE__ */ a("code", { children: safe(String(value)) }) })
         ] }, name)) })
@@ -3306,19 +4766,19 @@ var OneTransaction = ({ id }) => {
         /* @__PURE__ */ a("summary", { children: t.rawBytes }),
         /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("code", { children: data.bytes }) })
       ] }),
-      line.block !== null && /* @__PURE__ */ a(Forget, { line })
+      line2.block !== null && /* @__PURE__ */ a(Forget, { line: line2 })
     ] })
   ] });
 };
-var erasedOf = (line) => {
-  if (line.op === "note") return t.notes.eraseText;
-  if (line.op === "who") return t.notes.eraseNamesText;
-  return line.path ? t.eraseText : null;
+var erasedOf = (line2) => {
+  if (line2.op === "note") return t.notes.eraseText;
+  if (line2.op === "who") return t.notes.eraseNamesText;
+  return line2.path ? t.eraseText : null;
 };
-var Forget = ({ line }) => {
+var Forget = ({ line: line2 }) => {
   const [isAsked, setIsAsked] = s(false);
   const { busy, failure, run } = useWork();
-  const url2 = `/v1/transactions/${line.txid}/forget`;
+  const url2 = `/v1/transactions/${line2.txid}/forget`;
   const look = () => run(async () => {
     await post(`${url2}?dry_run=true`);
     setIsAsked(true);
@@ -3327,7 +4787,7 @@ var Forget = ({ line }) => {
     await post(url2);
     setIsAsked(false);
   });
-  const erased = erasedOf(line);
+  const erased = erasedOf(line2);
   if (!erased) return null;
   return /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: look, children: t.erase }),
@@ -3426,53 +4886,59 @@ var PastFile = ({ bucket, path, moment, mayRestore }) => {
 
 // src/screens/search.tsx
 var MOST4 = 500;
-var isHash = (text) => /^[0-9a-f]{64}$/i.test(text);
-var blockOf = async (text) => {
-  if (!/^\d{1,15}$/.test(text) && !isHash(text)) return null;
+var isHash = (text2) => /^[0-9a-f]{64}$/i.test(text2);
+var blockOf = async (text2) => {
+  if (!/^\d{1,15}$/.test(text2) && !isHash(text2)) return null;
   try {
-    return (await ask(`/v1/blocks/${text}`)).height;
+    return (await ask(`/v1/blocks/${text2}`)).height;
   } catch {
     return null;
   }
 };
-var find = async (text) => {
+var find = async (text2) => {
   const matches = [];
   try {
-    for await (const found of lines(`/v1/search?pattern=${encodeURIComponent(text)}`)) matches.push(found);
+    for await (const found of lines(`/v1/search?loose=true&pattern=${encodeURIComponent(text2)}`))
+      matches.push(found);
   } catch (error) {
     if (failureOf(error).kind !== "passphrase") throw error;
     return { matches, hasLocked: true };
   }
   return { matches, hasLocked: false };
 };
-var Search = ({ text, file }) => {
-  const { data, failure, reload } = useData(() => find(text), [text], false);
-  const { data: block } = useData(() => blockOf(text), [text], false);
-  const isAddress2 = /^1[1-9A-HJ-NP-Za-km-z]{25,40}$/.test(text);
+var Search = ({ text: text2, file }) => {
+  const { data, failure, reload } = useData(() => find(text2), [text2], false);
+  const { data: block } = useData(() => blockOf(text2), [text2], false);
+  const isAddress2 = /^1[1-9A-HJ-NP-Za-km-z]{25,40}$/.test(text2);
   return /* @__PURE__ */ a($, { children: [
-    /* @__PURE__ */ a(Title, { children: file ? t.whereRecorded(safe(file)) : t.resultsFor(isHash(text) ? short(text) : safe(text)) }, file),
+    /* @__PURE__ */ a(Title, { children: file ? t.whereRecorded(safe(file)) : t.resultsFor(isHash(text2) ? short(text2) : safe(text2)) }, file),
     /* @__PURE__ */ a(Trouble, { failure, again: reload }),
     typeof block === "number" && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("a", { href: link("ledger", "block", String(block)), children: t.block(block) }) }),
-    isHash(text) && /* @__PURE__ */ a(TokenLink, { sha256: text.toLowerCase() }),
-    isAddress2 && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("a", { href: link("wallet", text), children: t.addressOf(text) }) }),
+    isHash(text2) && /* @__PURE__ */ a(TokenLink, { sha256: text2.toLowerCase() }),
+    isAddress2 && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("a", { href: link("wallet", text2), children: t.addressOf(text2) }) }),
     data?.hasLocked && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: t.lockedNotSearched }) }),
-    data?.matches.length === 0 && !data.hasLocked && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "none", children: isHash(text) ? t.contentUnknown : t.noMatch }) }),
+    data?.matches.length === 0 && !data.hasLocked && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "none", children: isHash(text2) ? t.contentUnknown : t.noMatch }) }),
     /* @__PURE__ */ a("ul", { class: "results", children: [
       data?.matches.slice(0, MOST4).map((found) => /* @__PURE__ */ a(Result, { found }, found.txid + pathOf(found))),
       data && data.matches.length > MOST4 && /* @__PURE__ */ a("li", { children: t.andMore(number(data.matches.length - MOST4)) })
     ] })
   ] });
 };
+var screenOf = ({ current, kind }) => {
+  if (kind === "directory") return current ? "folders" : "deleted-folder";
+  return current ? "file" : "deleted-file";
+};
 var Result = ({ found }) => {
   const name = safe(found.path ?? "");
   return /* @__PURE__ */ a("li", { children: [
-    found.current && found.bucket ? /* @__PURE__ */ a("a", { href: link(found.kind === "directory" ? "folders" : "file", found.bucket, pathOf(found)), children: name }) : /* @__PURE__ */ a("span", { children: name }),
+    /* @__PURE__ */ a(Icon, { name: iconOf(found.kind, name) }),
+    found.bucket && found.path ? /* @__PURE__ */ a("a", { href: link(screenOf(found), found.bucket, pathOf(found)), children: name }) : /* @__PURE__ */ a("span", { children: name }),
     " ",
     /* @__PURE__ */ a("small", { children: [
       found.bucket && /* @__PURE__ */ a($, { children: [
         t.inFolder,
         " ",
-        found.bucket,
+        labelOf(found.bucket),
         ",",
         " "
       ] }),
@@ -3497,7 +4963,6 @@ var COMMANDS = {
   mount: "wizefs mount FOLDER PLACE --read-only",
   part: "wizefs proof FOLDER/FILE --range 0-999 -o part.proof",
   sharePart: "wizefs share FOLDER/FILE CONTACT --range 0-999",
-  shareFolder: "wizefs share FOLDER/SUBFOLDER CONTACT",
   boxes: "wizefs box list",
   copies: "wizefs bucket copies FOLDER 2",
   repair: "wizefs repair FOLDER",
@@ -3510,9 +4975,9 @@ var COMMANDS = {
 var Commands = () => /* @__PURE__ */ a("details", { class: "card", children: [
   /* @__PURE__ */ a("summary", { children: t.inTerminal }),
   /* @__PURE__ */ a("p", { children: t.inTerminalText }),
-  /* @__PURE__ */ a("dl", { children: Object.entries(COMMANDS).map(([id, text]) => /* @__PURE__ */ a("div", { children: [
+  /* @__PURE__ */ a("dl", { children: Object.entries(COMMANDS).map(([id, text2]) => /* @__PURE__ */ a("div", { children: [
     /* @__PURE__ */ a("dt", { children: t.commands[id] }),
-    /* @__PURE__ */ a("dd", { children: /* @__PURE__ */ a(Command, { text }) })
+    /* @__PURE__ */ a("dd", { children: /* @__PURE__ */ a(Command, { text: text2 }) })
   ] }, id)) })
 ] });
 
@@ -3525,15 +4990,15 @@ var Users = () => {
   const [isAdding, setIsAdding] = s(false);
   const [added, setAdded] = s(null);
   const record = (isWanted) => run(() => ask(URL2, { method: "PUT", json: { record_who: isWanted } }).then(reload));
-  const add = async (field) => {
+  const add3 = async (field) => {
     const name = field("name");
     if (data?.users.some((user) => user.name === name)) throw new Failure("user-exists", name);
     setAdded(await ask(urlOf(name), { method: "PUT" }));
     reload();
   };
-  const words3 = t.people;
+  const words5 = t.people;
   return /* @__PURE__ */ a("section", { class: "card", children: [
-    /* @__PURE__ */ a("h2", { children: words3.title }),
+    /* @__PURE__ */ a("h2", { children: words5.title }),
     /* @__PURE__ */ a("label", { class: "tick", children: [
       /* @__PURE__ */ a(
         "input",
@@ -3544,15 +5009,15 @@ var Users = () => {
           onChange: (event) => record(event.currentTarget.checked)
         }
       ),
-      words3.record
+      words5.record
     ] }),
-    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: words3.recordText }) }),
+    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: words5.recordText }) }),
     /* @__PURE__ */ a(Trouble, { failure: unsaved ?? failure }),
-    /* @__PURE__ */ a("h3", { children: words3.users }),
-    /* @__PURE__ */ a("p", { children: words3.usersText }),
+    /* @__PURE__ */ a("h3", { children: words5.users }),
+    /* @__PURE__ */ a("p", { children: words5.usersText }),
     !!data?.users.length && /* @__PURE__ */ a("ul", { class: "results", children: data.users.map((user) => /* @__PURE__ */ a(One, { user, reload }, user.name)) }),
-    /* @__PURE__ */ a("div", { class: "row", children: /* @__PURE__ */ a("button", { type: "button", onClick: () => setIsAdding(true), children: words3.add }) }),
-    isAdding && /* @__PURE__ */ a(Ask, { title: words3.add, action: words3.addNow, send: add, close: () => setIsAdding(false), children: [
+    /* @__PURE__ */ a("div", { class: "row", children: /* @__PURE__ */ a("button", { type: "button", onClick: () => setIsAdding(true), children: words5.add }) }),
+    isAdding && /* @__PURE__ */ a(Ask, { title: words5.add, action: words5.addNow, send: add3, close: () => setIsAdding(false), children: [
       /* @__PURE__ */ a("label", { children: [
         t.name,
         /* @__PURE__ */ a(
@@ -3567,7 +5032,7 @@ var Users = () => {
         )
       ] }),
       /* @__PURE__ */ a("p", { id: "user-name", children: /* @__PURE__ */ a("small", { children: t.witnesses.nameRule }) }),
-      /* @__PURE__ */ a("p", { children: words3.nameText })
+      /* @__PURE__ */ a("p", { children: words5.nameText })
     ] }),
     added && !isAdding && /* @__PURE__ */ a(Token, { user: added, close: () => setAdded(null) })
   ] });
@@ -3579,8 +5044,8 @@ var Token = ({ user, close }) => /* @__PURE__ */ a(Dialog, { title: t.people.tok
 ] });
 var One = ({ user, reload }) => {
   const [isAsked, setIsAsked] = s(false);
-  const remove = () => ask(urlOf(user.name), { method: "DELETE" }).then(reload);
-  const words3 = t.people;
+  const remove4 = () => ask(urlOf(user.name), { method: "DELETE" }).then(reload);
+  const words5 = t.people;
   const name = safe(user.name);
   return /* @__PURE__ */ a("li", { children: [
     /* @__PURE__ */ a("div", { class: "finding", children: [
@@ -3589,15 +5054,15 @@ var One = ({ user, reload }) => {
         " ",
         /* @__PURE__ */ a("small", { children: [
           "(",
-          words3.added,
+          words5.added,
           " ",
           /* @__PURE__ */ a(Time, { of: user.added }),
           ")"
         ] })
       ] }),
-      user.removed ? /* @__PURE__ */ a(Mark, { state: "none", children: words3.removed }) : /* @__PURE__ */ a("button", { type: "button", "aria-label": words3.removeOne(name), onClick: () => setIsAsked(true), children: words3.remove })
+      user.removed ? /* @__PURE__ */ a(Mark, { state: "none", children: words5.removed }) : /* @__PURE__ */ a("button", { type: "button", "aria-label": words5.removeOne(name), onClick: () => setIsAsked(true), children: words5.remove })
     ] }),
-    isAsked && /* @__PURE__ */ a(Ask, { title: words3.removeOne(name), action: words3.remove, isFinal: true, send: remove, close: () => setIsAsked(false), children: /* @__PURE__ */ a("p", { children: words3.removeText }) })
+    isAsked && /* @__PURE__ */ a(Ask, { title: words5.removeOne(name), action: words5.remove, isFinal: true, send: remove4, close: () => setIsAsked(false), children: /* @__PURE__ */ a("p", { children: words5.removeText }) })
   ] });
 };
 
@@ -3612,16 +5077,16 @@ var Witnessing = () => {
     setShown(log);
     reload();
   };
-  const words3 = t.witnessing;
+  const words5 = t.witnessing;
   const logs = data?.logs ?? [];
   const isUnreachable = !!status && !status.node.sites;
   return /* @__PURE__ */ a("section", { class: "card", children: [
-    /* @__PURE__ */ a("h2", { children: words3.title }),
-    /* @__PURE__ */ a("p", { children: words3.explained }),
+    /* @__PURE__ */ a("h2", { children: words5.title }),
+    /* @__PURE__ */ a("p", { children: words5.explained }),
     logs.length > 0 && isUnreachable && /* @__PURE__ */ a(Unreachable, {}),
     logs.length > 0 && /* @__PURE__ */ a("ul", { class: "results", children: logs.map((log) => /* @__PURE__ */ a(One2, { log, show, reload }, log.log)) }),
     /* @__PURE__ */ a(Trouble, { failure }),
-    /* @__PURE__ */ a("div", { class: "row", children: /* @__PURE__ */ a("button", { type: "button", onClick: () => setIsAdding(true), children: words3.begin }) }),
+    /* @__PURE__ */ a("div", { class: "row", children: /* @__PURE__ */ a("button", { type: "button", onClick: () => setIsAdding(true), children: words5.begin }) }),
     isAdding && /* @__PURE__ */ a(Begin, { isUnreachable, done: show, close: () => setIsAdding(false) }),
     shown && !isAdding && /* @__PURE__ */ a(
       ForOwner,
@@ -3642,7 +5107,7 @@ var Unreachable = () => /* @__PURE__ */ a($, { children: [
 var One2 = ({ log, show, reload }) => {
   const [asks, setAsks] = s(null);
   const close = () => setAsks(null);
-  const words3 = t.witnessing;
+  const words5 = t.witnessing;
   const name = safe(log.name);
   const again = async () => {
     const begun = await witnessFor({ who: log.name, again: true });
@@ -3653,19 +5118,19 @@ var One2 = ({ log, show, reload }) => {
   const action = (label, act) => /* @__PURE__ */ a("button", { type: "button", class: "plain", "aria-label": `${label}: ${name}`, onClick: act, children: label });
   return /* @__PURE__ */ a("li", { children: [
     /* @__PURE__ */ a("b", { children: name }),
-    /* @__PURE__ */ a("p", { children: log.size > 0 ? /* @__PURE__ */ a(Mark, { state: "ok", children: words3.signed(log.size) }) : /* @__PURE__ */ a(Mark, { state: "none", children: words3.notAsked }) }),
+    /* @__PURE__ */ a("p", { children: log.size > 0 ? /* @__PURE__ */ a(Mark, { state: "ok", children: words5.signed(log.size) }) : /* @__PURE__ */ a(Mark, { state: "none", children: words5.notAsked }) }),
     log.conflict && /* @__PURE__ */ a("p", { children: [
-      /* @__PURE__ */ a(Mark, { state: "warn", children: words3.conflict }),
+      /* @__PURE__ */ a(Mark, { state: "warn", children: words5.conflict }),
       " ",
       /* @__PURE__ */ a("code", { children: safe(log.conflict) })
     ] }),
     /* @__PURE__ */ a("div", { class: "actions", children: [
-      action(words3.showKey, () => show(log)),
-      action(words3.again, () => setAsks("again")),
-      action(words3.end, () => setAsks("end"))
+      action(words5.showKey, () => show(log)),
+      action(words5.again, () => setAsks("again")),
+      action(words5.end, () => setAsks("end"))
     ] }),
-    asks === "again" && /* @__PURE__ */ a(Ask, { title: `${words3.again}: ${name}`, action: words3.again, isFinal: true, send: again, close, children: /* @__PURE__ */ a("p", { children: words3.againText }) }),
-    asks === "end" && /* @__PURE__ */ a(Ask, { title: `${words3.end}: ${name}`, action: words3.end, isFinal: true, send: end3, close, children: /* @__PURE__ */ a("p", { children: words3.endText }) })
+    asks === "again" && /* @__PURE__ */ a(Ask, { title: `${words5.again}: ${name}`, action: words5.again, isFinal: true, send: again, close, children: /* @__PURE__ */ a("p", { children: words5.againText }) }),
+    asks === "end" && /* @__PURE__ */ a(Ask, { title: `${words5.end}: ${name}`, action: words5.end, isFinal: true, send: end3, close, children: /* @__PURE__ */ a("p", { children: words5.endText }) })
   ] });
 };
 var ForOwner = ({ log, close }) => /* @__PURE__ */ a(Dialog, { title: t.witnessing.isWitness(safe(log.name)), close, children: [
@@ -3690,26 +5155,26 @@ var Begin = ({ isUnreachable, done, close }) => {
     }
   };
   const contacts = data?.contacts.filter(({ request: request2, address }) => !request2 && address) ?? [];
-  const words3 = t.witnessing;
-  return /* @__PURE__ */ a(Ask, { title: words3.begin, action: words3.beginNow, send, close, children: [
+  const words5 = t.witnessing;
+  return /* @__PURE__ */ a(Ask, { title: words5.begin, action: words5.beginNow, send, close, children: [
     isUnreachable && /* @__PURE__ */ a(Unreachable, {}),
     /* @__PURE__ */ a("label", { children: [
-      words3.forWhom,
+      words5.forWhom,
       /* @__PURE__ */ a("select", { value: who, required: true, onChange: (event) => setWho(event.currentTarget.value), children: [
         /* @__PURE__ */ a("option", { value: "" }),
         contacts.map(({ name }) => /* @__PURE__ */ a("option", { value: name, children: safe(name) }, name)),
-        /* @__PURE__ */ a("option", { value: BY_KEY, children: words3.noContact })
+        /* @__PURE__ */ a("option", { value: BY_KEY, children: words5.noContact })
       ] })
     ] }),
     who === BY_KEY && /* @__PURE__ */ a("label", { children: [
-      words3.keyOfLog,
+      words5.keyOfLog,
       /* @__PURE__ */ a("input", { name: "key", required: true, spellcheck: false })
     ] }),
     /* @__PURE__ */ a("label", { children: [
-      words3.reachedAt,
+      words5.reachedAt,
       /* @__PURE__ */ a("input", { name: "at", type: "url", placeholder: "https://example.org", required: isUnreachable })
     ] }),
-    hadOtherKey && /* @__PURE__ */ a(Tick, { label: words3.newKey, is: again, set: setAgain })
+    hadOtherKey && /* @__PURE__ */ a(Tick, { label: words5.newKey, is: again, set: setAgain })
   ] });
 };
 
@@ -3720,7 +5185,7 @@ var changeLanguage = (wanted2) => {
 };
 var Look = () => {
   const [colours, setColours] = s(scheme());
-  const change = (wanted2) => {
+  const change2 = (wanted2) => {
     setScheme(wanted2);
     setColours(wanted2);
   };
@@ -3732,7 +5197,7 @@ var Look = () => {
     ] }),
     /* @__PURE__ */ a("label", { children: [
       t.colours,
-      /* @__PURE__ */ a("select", { value: colours, onChange: (event) => change(event.currentTarget.value), children: [
+      /* @__PURE__ */ a("select", { value: colours, onChange: (event) => change2(event.currentTarget.value), children: [
         /* @__PURE__ */ a("option", { value: "system", children: t.asSystem }),
         /* @__PURE__ */ a("option", { value: "light", children: t.light }),
         /* @__PURE__ */ a("option", { value: "dark", children: t.dark })
@@ -3743,7 +5208,7 @@ var Look = () => {
 var Settings = () => {
   const { data, failure, reload } = useData(() => ask("/v1/settings"), []);
   const { busy, failure: unsaved, run } = useWork();
-  const change = (json) => run(async () => {
+  const change2 = (json) => run(async () => {
     await ask("/v1/settings", { method: "PATCH", json });
     reload();
   });
@@ -3754,7 +5219,7 @@ var Settings = () => {
     /* @__PURE__ */ a(Witnesses, {}),
     /* @__PURE__ */ a(Witnessing, {}),
     /* @__PURE__ */ a(Users, {}),
-    data && /* @__PURE__ */ a(Start, { settings: data, busy, change }),
+    data && /* @__PURE__ */ a(Start, { settings: data, busy, change: change2 }),
     data && /* @__PURE__ */ a(Addresses, { settings: data }),
     /* @__PURE__ */ a("section", { class: "card", children: [
       /* @__PURE__ */ a("h2", { children: t.sessions }),
@@ -3764,12 +5229,12 @@ var Settings = () => {
     /* @__PURE__ */ a(Commands, {})
   ] });
 };
-var Start = ({ settings, busy, change }) => {
+var Start = ({ settings, busy, change: change2 }) => {
   const { data } = useData(() => ask("/v1/buckets"), []);
   const connected = settings.mount;
   const offered = data?.buckets.filter((bucket) => typeof bucket.locked !== "boolean") ?? [];
   const toggle = (name, wanted2) => {
-    change({ mount: wanted2 ? [...connected, name] : connected.filter((other) => other !== name) });
+    change2({ mount: wanted2 ? [...connected, name] : connected.filter((other) => other !== name) });
   };
   return /* @__PURE__ */ a("section", { class: "card", children: [
     /* @__PURE__ */ a("h2", { children: t.whenStarted }),
@@ -3780,7 +5245,7 @@ var Start = ({ settings, busy, change }) => {
           type: "checkbox",
           checked: settings.login === true,
           disabled: busy || settings.login === null,
-          onChange: (event) => change({ login: event.currentTarget.checked })
+          onChange: (event) => change2({ login: event.currentTarget.checked })
         }
       ),
       t.startAtLogin
@@ -3798,7 +5263,7 @@ var Start = ({ settings, busy, change }) => {
             onChange: (event) => toggle(origin, event.currentTarget.checked)
           }
         ),
-        origin
+        labelOf(origin)
       ] }, origin))
     ] }),
     /* @__PURE__ */ a("label", { children: [
@@ -3808,7 +5273,7 @@ var Start = ({ settings, busy, change }) => {
         {
           value: String(settings.verify_every),
           disabled: busy,
-          onChange: (event) => change({ verify_every: Number(event.currentTarget.value) }),
+          onChange: (event) => change2({ verify_every: Number(event.currentTarget.value) }),
           children: [.../* @__PURE__ */ new Set([0, 1, 7, 30, settings.verify_every])].map((days) => /* @__PURE__ */ a("option", { value: String(days), children: t.everyDays(days) }, days))
         }
       )
@@ -3851,8 +5316,8 @@ var draftOf = (given) => {
   const items = given.map(({ file, path }) => ({ file, path: path.slice(top.length) })).filter(({ path }) => !isHidden(path));
   if (items.length === 0) throw new Failure("no-files", "there is no file to publish");
   if (items.length > MOST_FILES) throw new Failure("too-large", "a site has at most 100,000 files");
-  const words3 = top.toLowerCase().normalize("NFD").replace(/\p{M}/gu, "").match(/[a-z0-9]+/g) ?? [];
-  return { name: words3.join("-"), items, hidden: given.length - items.length, base: null };
+  const words5 = top.toLowerCase().normalize("NFD").replace(/\p{M}/gu, "").match(/[a-z0-9]+/g) ?? [];
+  return { name: words5.join("-"), items, hidden: given.length - items.length, base: null };
 };
 var Sites = () => {
   const { data, failure, reload } = useData(() => ask("/v1/sites"), []);
@@ -3862,7 +5327,7 @@ var Sites = () => {
   const take = (items) => run(async () => setDraft(draftOf(await items)));
   const drop = (event) => {
     event.preventDefault();
-    if (event.dataTransfer) take(dropped(event.dataTransfer));
+    if (event.dataTransfer) take(dropped(event.dataTransfer).then(({ items }) => items));
   };
   const done = (published) => {
     setLast(published);
@@ -3895,7 +5360,7 @@ var Sites = () => {
 };
 var Card4 = ({ site, reload }) => {
   const { failure, run } = useWork();
-  const change = site.served ? { method: "DELETE" } : { method: "PUT", json: { serve: true } };
+  const change2 = site.served ? { method: "DELETE" } : { method: "PUT", json: { serve: true } };
   return /* @__PURE__ */ a("li", { class: "card", children: [
     /* @__PURE__ */ a("h2", { children: site.name }),
     /* @__PURE__ */ a("p", { children: site.served && site.url ? /* @__PURE__ */ a("a", { href: site.url, target: "_blank", rel: "noreferrer", children: site.url }) : /* @__PURE__ */ a(Mark, { state: "none", children: t.sites.stopped }) }),
@@ -3903,7 +5368,7 @@ var Card4 = ({ site, reload }) => {
     /* @__PURE__ */ a(Trouble, { failure }),
     /* @__PURE__ */ a("div", { class: "row", children: [
       /* @__PURE__ */ a("a", { class: "button", href: link("folders", site.name), children: t.sites.files }),
-      /* @__PURE__ */ a("button", { type: "button", onClick: () => run(() => ask(`/v1/buckets/${site.name}/site`, change).then(reload)), children: site.served ? t.sites.stop : t.sites.start })
+      /* @__PURE__ */ a("button", { type: "button", onClick: () => run(() => ask(`/v1/buckets/${site.name}/site`, change2).then(reload)), children: site.served ? t.sites.stop : t.sites.start })
     ] })
   ] });
 };
@@ -3961,25 +5426,25 @@ var StakeNotices = ({ addsFolder }) => {
   ] });
 };
 var Halted = ({ stake: stake3 }) => /* @__PURE__ */ a("div", { class: "banner", children: [
-  /* @__PURE__ */ a("p", { children: stake3.has_quorum ? /* @__PURE__ */ a(Mark, { state: "warn", children: words.abstaining.title }) : /* @__PURE__ */ a(StandsStill, { stake: stake3 }) }),
+  /* @__PURE__ */ a("p", { children: stake3.has_quorum ? /* @__PURE__ */ a(Mark, { state: "warn", children: words2.abstaining.title }) : /* @__PURE__ */ a(StandsStill, { stake: stake3 }) }),
   /* @__PURE__ */ a("p", { children: [
-    !stake3.has_quorum && words.stake.keptHere,
+    !stake3.has_quorum && words2.stake.keptHere,
     " ",
-    /* @__PURE__ */ a("a", { href: link("computers"), children: words.stake.show })
+    /* @__PURE__ */ a("a", { href: link("computers"), children: words2.stake.show })
   ] })
 ] });
 var Waiting = ({ request: request2 }) => /* @__PURE__ */ a("div", { class: "banner", children: [
-  /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words.requests.waitsForYou }) }),
-  /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("a", { href: linkTo(request2.short_id), children: [
-    titleOf2(request2),
+  /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words2.requests.waitsForYou }) }),
+  /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("a", { href: linkTo2(request2.short_id), children: [
+    titleOf3(request2),
     " (",
     request2.short_id,
     ")"
   ] }) })
 ] });
 var SeenByAll = () => /* @__PURE__ */ a("div", { class: "banner", children: [
-  /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words.newFolder.isSeen }) }),
-  /* @__PURE__ */ a("p", { children: words.newFolder.encrypt })
+  /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words2.newFolder.isSeen }) }),
+  /* @__PURE__ */ a("p", { children: words2.newFolder.encrypt })
 ] });
 
 // src/screens/token.tsx
@@ -4005,14 +5470,14 @@ var OneToken = ({ id }) => {
       t.tokens.howTo
     ] }) : /* @__PURE__ */ a(Trouble, { failure, again: reload }),
     token && /* @__PURE__ */ a($, { children: [
-      /* @__PURE__ */ a(Facts, { token, begin: setStep }),
+      /* @__PURE__ */ a(Facts2, { token, begin: setStep }),
       /* @__PURE__ */ a(Users2, { token, begin: setStep })
     ] }),
     /* @__PURE__ */ a(History2, { id, people }),
     token && step && /* @__PURE__ */ a(Change, { token, step, people, close: () => setStep(null), done: reload })
   ] });
 };
-var Facts = ({ token, begin }) => {
+var Facts2 = ({ token, begin }) => {
   const { failure, run } = useWork();
   const prove = async () => saveAs(`${titleOf(token)}.token`, await (await request(`/v1/tokens/${token.sha256}/proof`)).text());
   return /* @__PURE__ */ a("section", { class: "card", children: [
@@ -4027,7 +5492,7 @@ var Facts = ({ token, begin }) => {
         /* @__PURE__ */ a("dt", { children: t.tokens.mintedFrom }),
         /* @__PURE__ */ a("dd", { children: [
           /* @__PURE__ */ a("a", { href: link("file", token.bucket, pathOf(token)), children: [
-            token.bucket,
+            labelOf(token.bucket),
             "/",
             safe(token.path)
           ] }),
@@ -4063,8 +5528,14 @@ var Users2 = ({ token, begin }) => /* @__PURE__ */ a("section", { class: "card",
   token.wallet && token.seats > 0 && /* @__PURE__ */ a("button", { type: "button", onClick: () => begin({ op: "lend" }), children: t.tokens.lend.title })
 ] });
 var Change = ({ token, step: { op, to }, people, close, done }) => {
+  const [warnedOf, setWarnedOf] = s(null);
   const send = async (field) => {
     const typed = field("to").trim();
+    if (op === "give" && typed !== warnedOf) {
+      const { warning } = await ask(`/v1/token-receivers/${encodeURIComponent(typed)}`);
+      setWarnedOf(warning ? typed : null);
+      if (warning) throw new Failure("other-chain", warning);
+    }
     const wanted2 = {
       give: { to: typed },
       lend: { to: typed, until: untilOf(field) },
@@ -4077,14 +5548,18 @@ var Change = ({ token, step: { op, to }, people, close, done }) => {
     });
     done();
   };
-  const { title, text } = t.tokens[op];
+  const { title, text: text2 } = t.tokens[op];
   return /* @__PURE__ */ a(Ask, { title: titleOf(token), action: title, isFinal: op === "give" || op === "burn", send, close, children: [
-    /* @__PURE__ */ a("p", { children: text }),
+    /* @__PURE__ */ a("p", { children: text2 }),
     (op === "give" || op === "lend") && /* @__PURE__ */ a("label", { children: [
       t.tokens.toWhom,
-      /* @__PURE__ */ a("input", { name: "to", required: true, list: "people", spellcheck: false })
+      /* @__PURE__ */ a("input", { name: "to", required: true, list: "people", spellcheck: false, onInput: () => setWarnedOf(null) })
     ] }),
     /* @__PURE__ */ a("datalist", { id: "people", children: people.filter(({ address }) => address !== token.owner).map(({ name }) => /* @__PURE__ */ a("option", { value: name }, name)) }),
+    warnedOf && /* @__PURE__ */ a("label", { class: "tick", children: [
+      /* @__PURE__ */ a("input", { type: "checkbox", required: true }),
+      t.tokens.giveAnyway(safe(warnedOf))
+    ] }, warnedOf),
     op === "lend" && /* @__PURE__ */ a(Until, { label: t.tokens.lastDay, required: true }),
     people.some(({ name, sealed }) => sealed && name === token.wallet) && /* @__PURE__ */ a("label", { children: [
       t.passphrase,
@@ -4162,7 +5637,7 @@ var erasure = (kept, { mode, days, space }) => {
 var Limits = ({ kept, reload }) => {
   const [draft, setDraft] = s({});
   const [asks, setAsks] = s(null);
-  const { busy, state, change } = useChange(kept.bucket, () => {
+  const { busy, state, change: change2 } = useChange(kept.bucket, () => {
     setDraft({});
     reload();
   });
@@ -4176,7 +5651,7 @@ var Limits = ({ kept, reload }) => {
     event.preventDefault();
     const warning = erasure(kept, request2);
     if (warning) setAsks(warning);
-    else change(request2);
+    else change2(request2);
   };
   const field = (name, value) => /* @__PURE__ */ a("label", { children: [
     t.keeping[name],
@@ -4200,12 +5675,12 @@ var Limits = ({ kept, reload }) => {
       state,
       /* @__PURE__ */ a("button", { type: "submit", class: "main", disabled: busy || Object.values(request2).every((value) => value === null), children: t.save })
     ] }),
-    asks && /* @__PURE__ */ a(Warning, { about: asks, agree: () => change(request2), close: () => setAsks(null) })
+    asks && /* @__PURE__ */ a(Warning, { about: asks, agree: () => change2(request2), close: () => setAsks(null) })
   ] });
 };
 var Mode = ({ kept, mode, choose }) => /* @__PURE__ */ a("label", { children: [
   t.keeping.mode,
-  /* @__PURE__ */ a("select", { value: mode, onChange: (event) => choose(event.currentTarget.value), children: Object.entries(t.keeping.modes).map(([id, text]) => /* @__PURE__ */ a("option", { value: id, disabled: !!kept.hold && id !== "on" && id !== kept.mode, children: text }, id)) })
+  /* @__PURE__ */ a("select", { value: mode, onChange: (event) => choose(event.currentTarget.value), children: Object.entries(t.keeping.modes).map(([id, text2]) => /* @__PURE__ */ a("option", { value: id, disabled: !!kept.hold && id !== "on" && id !== kept.mode, children: text2 }, id)) })
 ] });
 var Warning = ({ about, agree, close }) => {
   const title = about === "on" ? t.keeping.lower : t.keeping.eraseTitle;
@@ -4245,10 +5720,10 @@ var Hold = ({ kept: { bucket, hold, mode }, reload }) => {
 // src/address.ts
 var ALPHABET = "123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz";
 var LENGTH = 25;
-var isAddress = (text) => {
-  if (!text.startsWith("1") || text.length > 40) return false;
+var isAddress = (text2) => {
+  if (!text2.startsWith("1") || text2.length > 40) return false;
   let value = 0n;
-  for (const char of text) {
+  for (const char of text2) {
     const digit = ALPHABET.indexOf(char);
     if (digit < 0) return false;
     value = value * 58n + BigInt(digit);
@@ -4418,26 +5893,27 @@ var Came = ({ name, coins: coins3 }) => {
     /* @__PURE__ */ a("h2", { children: t.cameAndWentOf(name) }),
     /* @__PURE__ */ a(Trouble, { failure }),
     data?.length === 0 && /* @__PURE__ */ a("p", { children: t.nothingYet }),
-    /* @__PURE__ */ a("ol", { class: "line", children: data?.map((line) => /* @__PURE__ */ a("li", { children: [
-      /* @__PURE__ */ a(Time, { of: line.time }),
+    /* @__PURE__ */ a("ol", { class: "line", children: data?.map((line2) => /* @__PURE__ */ a("li", { children: [
+      /* @__PURE__ */ a(Time, { of: line2.time }),
       ": ",
-      /* @__PURE__ */ a(Sentence, { line }),
-      line.to?.map((receiver) => /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: [
+      /* @__PURE__ */ a(Sentence, { line: line2 }),
+      line2.to?.map((receiver) => /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: [
         t.coins(receiver.amount),
         " → ",
         /* @__PURE__ */ a("code", { children: receiver.address })
       ] }) }, receiver.address))
-    ] }, line.txid)) })
+    ] }, line2.txid)) })
   ] });
 };
 export {
+  Activity,
   Check,
   Computers,
   Conversation,
   Deleted,
   DeletedFolder,
   Files,
-  Findings,
+  Findings2 as Findings,
   Ledger,
   Messages,
   OneToken,

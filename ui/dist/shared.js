@@ -272,8 +272,31 @@ n = { __e: function(n3, t5, r4, i4) {
   return n3.__v.__b - t5.__v.__b;
 }, e = /* @__PURE__ */ Symbol(), l = /(PointerCapture)$|Capture$/i, c = 0, a = {}, s = 0;
 
+// src/settings.ts
+var LANGUAGE = "wizefs-language";
+var SCHEME = "wizefs-scheme";
+var scheme = () => {
+  const kept = localStorage.getItem(SCHEME);
+  return kept === "light" || kept === "dark" ? kept : "system";
+};
+var applyScheme = () => {
+  document.documentElement.dataset["scheme"] = scheme();
+};
+var setScheme = (wanted3) => {
+  localStorage.setItem(SCHEME, wanted3);
+  applyScheme();
+};
+
+// src/texts.ts
+var LANGUAGES = { en: "English", de: "Deutsch" };
+var wanted = [localStorage.getItem(LANGUAGE) ?? "", ...navigator.languages];
+var known = wanted.map((tag) => tag.split("-")[0] ?? "").find((tag) => tag in LANGUAGES);
+var language = known ?? "en";
+var region = navigator.languages.find((tag) => tag.startsWith(language)) ?? language;
+var t2 = (await import(`/ui/${language}.js`))[language];
+
 // node_modules/preact/hooks/dist/hooks.mjs
-var t2;
+var t3;
 var r2;
 var u2;
 var o2 = Object.is;
@@ -286,7 +309,7 @@ var v2 = e2.diffed;
 var l2 = e2.__c;
 var h2 = e2.unmount;
 function m2(n3) {
-  var u4 = t2++;
+  var u4 = t3++;
   e2.__h && e2.__h(r2, u4, i2 || n3), i2 = 0;
   var o5 = r2.__H || (r2.__H = { __: [], __h: [] });
   return o5.__[u4] || (o5.__[u4] = {});
@@ -355,7 +378,7 @@ e2.__k = x2, e2.__r = function(n3) {
   var u4 = n3.__c, o5 = u4.__H;
   o5 && (r2 == u4 ? u4.__h = [] : (o5.__h.some(z2), o5.__h.some(B2)), o5.__h = [], o5.__.some(function(n4) {
     n4.__N && (n4.__ = n4.__N), n4.u = n4.__N = void 0;
-  })), r2 = u4, t2 = 0;
+  })), r2 = u4, t3 = 0;
 }, e2.diffed = function(n3) {
   v2 && v2(n3);
   var t5 = n3.__c;
@@ -418,7 +441,7 @@ function D2(n3, t5) {
 
 // node_modules/@preact/signals-core/dist/signals-core.module.js
 var i3 = /* @__PURE__ */ Symbol.for("preact-signals");
-function t3() {
+function t4() {
   if (!(e3 > 1)) {
     var i4, t5 = false;
     !(function() {
@@ -463,7 +486,7 @@ function n2(i4) {
   try {
     return i4();
   } finally {
-    t3();
+    t4();
   }
 }
 var r3;
@@ -603,7 +626,7 @@ Object.defineProperty(l3.prototype, "value", { get: function() {
     try {
       for (var n3 = this.t; void 0 !== n3; n3 = n3.x) n3.t.N();
     } finally {
-      t3();
+      t4();
     }
   }
 } });
@@ -731,7 +754,7 @@ function O3(i4) {
       throw t5;
     } finally {
       o3 = r4;
-      t3();
+      t4();
     }
   }
 }
@@ -748,7 +771,7 @@ function g3(i4) {
   try {
     if (8 & this.f) m3(this);
   } finally {
-    t3();
+    t4();
   }
 }
 function S2(i4, t5) {
@@ -1062,19 +1085,19 @@ var failureOf = (error) => {
   if (error instanceof Failure) return error;
   return new Failure("page", error instanceof Error ? error.message : String(error));
 };
-var fromBody = (text, status) => {
+var fromBody = (text, status, kind = "failed") => {
   try {
     const { error } = JSON.parse(text);
     if (error?.kind) return new Failure(error.kind, error.message ?? "", error.hint ?? null);
   } catch {
   }
-  return new Failure(status === 401 ? "unauthorised" : "failed", text.slice(0, 200) || `HTTP ${status}`);
+  return new Failure(status === 401 ? "unauthorised" : kind, text.slice(0, 200) || `HTTP ${status}`);
 };
 var goneSince = y3(null);
 var awaited = y3(null);
 var heads = (more) => token ? { ...more, authorization: `Bearer ${token}` } : more;
 var request = async (path, options = {}) => {
-  const { json, headers = {}, ...rest } = options;
+  const { json, headers = {}, kinds, ...rest } = options;
   const body = json === void 0 ? rest.body : JSON.stringify(json);
   let reply2;
   try {
@@ -1086,7 +1109,7 @@ var request = async (path, options = {}) => {
   }
   if (goneSince.value) awaited.value = null;
   goneSince.value = null;
-  if (!reply2.ok) throw fromBody(await reply2.text(), reply2.status);
+  if (!reply2.ok) throw fromBody(await reply2.text(), reply2.status, kinds?.[reply2.status]);
   return reply2;
 };
 var ask = async (path, options = {}) => await (await request(path, options)).json();
@@ -1313,29 +1336,6 @@ var useData = (load, needs, isLive = true) => {
   const isShown = state.loader === loader;
   return { data: isShown ? state.data : null, failure: isShown ? state.failure : null, reload };
 };
-
-// src/settings.ts
-var LANGUAGE = "wizefs-language";
-var SCHEME = "wizefs-scheme";
-var scheme = () => {
-  const kept = localStorage.getItem(SCHEME);
-  return kept === "light" || kept === "dark" ? kept : "system";
-};
-var applyScheme = () => {
-  document.documentElement.dataset["scheme"] = scheme();
-};
-var setScheme = (wanted3) => {
-  localStorage.setItem(SCHEME, wanted3);
-  applyScheme();
-};
-
-// src/texts.ts
-var LANGUAGES = { en: "English", de: "Deutsch" };
-var wanted = [localStorage.getItem(LANGUAGE) ?? "", ...navigator.languages];
-var known = wanted.map((tag) => tag.split("-")[0] ?? "").find((tag) => tag in LANGUAGES);
-var language = known ?? "en";
-var region = navigator.languages.find((tag) => tag.startsWith(language)) ?? language;
-var t4 = (await import(`/ui/${language}.js`))[language];
 
 // node_modules/preact/jsx-runtime/dist/jsxRuntime.mjs
 var f4 = /* @__PURE__ */ Symbol.for("pv");
@@ -1795,6 +1795,9 @@ var tenths = later(() => new Intl.NumberFormat(region, { maximumFractionDigits: 
 var relative = later(() => new Intl.RelativeTimeFormat(region, { numeric: "auto" }));
 var dates = later(() => new Intl.DateTimeFormat(region, { dateStyle: "medium", timeStyle: "medium" }));
 var minutes = later(() => new Intl.DateTimeFormat(region, { dateStyle: "long", timeStyle: "short" }));
+var days = later(() => new Intl.DateTimeFormat(region, { dateStyle: "medium" }));
+var weekdays = later(() => new Intl.DateTimeFormat(region, { dateStyle: "full" }));
+var clocks = later(() => new Intl.DateTimeFormat(region, { timeStyle: "short" }));
 var number = (value) => Number.isInteger(value) && value >= 0 && value < 1e3 ? String(value) : numbers().format(value);
 var UNITS = ["B", "KiB", "MiB", "GiB", "TiB", "PiB"];
 var size = (bytes) => {
@@ -1816,7 +1819,7 @@ var STEPS = [
 ];
 var ago = (time, now2) => {
   let value = (Date.parse(time) - now2) / 1e3;
-  if (Math.abs(value) < 5) return t4.justNow;
+  if (Math.abs(value) < 5) return t2.justNow;
   for (const [unit, next] of STEPS) {
     if (Math.abs(value) < next) return relative().format(Math.round(value), unit);
     value /= next;
@@ -1825,9 +1828,12 @@ var ago = (time, now2) => {
 };
 var local = (time) => dates().format(new Date(time));
 var minute = (time) => minutes().format(new Date(time));
+var calendarDay = (time) => days().format(time);
+var weekday = (time) => weekdays().format(time);
+var clock = (time) => clocks().format(new Date(time));
 var exact = (time) => {
   const date = new Date(time);
-  return t4.checker.localAndUtc(
+  return t2.checker.localAndUtc(
     dates().format(date),
     date.toISOString().replace("T", " ").replace(/\.\d+Z$/, "")
   );
@@ -1836,6 +1842,65 @@ var spelled = (char) => `\\u{${char.codePointAt(0)?.toString(16) ?? ""}}`;
 var safe = (name) => name.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, spelled);
 var safeText = (text) => text.replace(/(?![\t\n\r])[\p{Cc}\p{Bidi_Control}]/gu, spelled);
 var short = (hash) => hash.slice(0, 12);
+
+// src/labels.ts
+var labels = y3(/* @__PURE__ */ new Map());
+var isAsked = false;
+var loadBuckets = async () => {
+  isAsked = true;
+  const reply2 = await ask("/v1/buckets");
+  labels.value = new Map(Object.entries(reply2.labels ?? {}));
+  return reply2;
+};
+var useLabels = () => {
+  useData(async () => isAsked || loadBuckets(), [], false);
+};
+var plainLabelOf = (bucket) => labels.value.get(bucket) ?? bucket;
+var labelOf = (bucket) => safe(plainLabelOf(bucket));
+var setLabel = async (bucket, label) => {
+  if (label === plainLabelOf(bucket) && !labels.value.has(bucket)) return;
+  await ask(`/v1/buckets/${bucket}/label`, { method: "PUT", json: { label: label === bucket ? "" : label } });
+  await loadBuckets();
+};
+
+// src/icons.tsx
+var SHEET = "M6 3h8l5 5v13H6zM14 3v5h5";
+var PATHS = {
+  folders: "M3 5h6l2 3h10v11H3z",
+  check: "M12 3l8 3v6c0 4-3 7.5-8 9-5-1.5-8-5-8-9V6zM8.5 12l2.5 2.5 4.5-5",
+  messages: "M4 5h16v11H10l-4 4v-4H4z",
+  sites: "M12 3a9 9 0 100 18 9 9 0 000-18zM3 12h18M12 3c-5 5-5 13 0 18M12 3c5 5 5 13 0 18",
+  tokens: "M3 4h8l10 10-7 7L3 11zM8 8.5h.01",
+  ledger: "M5 19V5a2 2 0 012-2h12v18H7a2 2 0 010-4h12M9 8h6",
+  computers: "M3 5h18v11H3zM8 20h8M12 16v4",
+  wallet: "M4 8h16v11H4V5h13v3M16 13.5h.01",
+  status: "M3 12h4l3-7 4 14 3-7h4",
+  settings: "M4 8h9m4 0h3M4 16h3m4 0h9M15 6a2 2 0 100 4 2 2 0 000-4zM9 14a2 2 0 100 4 2 2 0 000-4z",
+  file: SHEET,
+  text: `${SHEET}M9 13h7M9 17h5`,
+  pdf: `${SHEET}M9 13h7v4H9z`,
+  table: "M4 5h16v14H4zM4 10h16M4 14.5h16M10 5v14",
+  picture: "M4 5h16v14H4zM4 16l5-5 5 5 2-2 4 4M15.5 9h.01",
+  sound: "M9 18V6l10-2v12M9 18a2 2 0 11-2-2h2M19 16a2 2 0 11-2-2h2",
+  film: "M4 5h16v14H4zM10 9l5 3-5 3z",
+  archive: "M3 5h18v4H3zM5 9v10h14V9M10 13h4",
+  link: "M4 19c0-7 4-10 15-10M15 5l4 4-4 4"
+};
+var ENDINGS = [
+  ["text", /\.(txt|md|rtf|log|docx?|odt|html?|xml|json)$/i],
+  ["pdf", /\.pdf$/i],
+  ["table", /\.([ct]sv|xlsx?|ods)$/i],
+  ["picture", /\.(png|jpe?g|gif|webp|avif|bmp|svg|tiff?|heic)$/i],
+  ["sound", /\.(mp3|wav|ogg|opus|flac|m4a)$/i],
+  ["film", /\.(mp4|webm|mov|mkv|avi)$/i],
+  ["archive", /\.(zip|7z|rar|tar|t?gz|xz|zst|bz2)$/i]
+];
+var iconOf = (kind, path) => {
+  if (kind === "directory") return "folders";
+  if (kind === "symlink") return "link";
+  return ENDINGS.find(([, ending]) => ending.test(path))?.[0] ?? "file";
+};
+var Icon = ({ name }) => /* @__PURE__ */ a4("svg", { class: "icon", "data-icon": name, viewBox: "0 0 24 24", "aria-hidden": "true", children: /* @__PURE__ */ a4("path", { d: PATHS[name] }) });
 
 // src/parts.tsx
 var Time = ({ of }) => /* @__PURE__ */ a4("time", { dateTime: of, title: exact(of), children: ago(of, now.value) });
@@ -1859,7 +1924,7 @@ var Title = ({ children }) => {
   y2(() => title.current?.focus({ preventScroll: true }), []);
   const isGone = goneSince.value !== null;
   y2(() => {
-    document.title = isGone ? t4.nodeGone : `${title.current?.textContent} - wizefs`;
+    document.title = isGone ? t2.nodeGone : `${title.current?.textContent} - wizefs`;
   });
   return /* @__PURE__ */ a4("h1", { ref: title, tabIndex: -1, children });
 };
@@ -1870,11 +1935,11 @@ var Trouble = ({
   isOpen
 }) => {
   if (!failure || failure.kind === "cancelled") return null;
-  const known2 = text ?? t4.kinds[failure.kind] ?? t4.kinds.failed;
+  const known2 = text ?? t2.kinds[failure.kind] ?? t2.kinds.failed;
   return /* @__PURE__ */ a4("div", { class: "trouble", role: "alert", children: [
     /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "bad", children: known2 }) }),
     /* @__PURE__ */ a4("details", { open: isOpen, children: [
-      /* @__PURE__ */ a4("summary", { children: t4.details }),
+      /* @__PURE__ */ a4("summary", { children: t2.details }),
       /* @__PURE__ */ a4("p", { class: "copy", children: [
         safeText(failure.message),
         " ",
@@ -1882,7 +1947,7 @@ var Trouble = ({
       ] }),
       failure.hint && /* @__PURE__ */ a4("p", { class: "copy", children: safeText(failure.hint) })
     ] }),
-    again && /* @__PURE__ */ a4("button", { type: "button", onClick: again, children: t4.tryAgain })
+    again && /* @__PURE__ */ a4("button", { type: "button", onClick: again, children: t2.tryAgain })
   ] });
 };
 var useWork = () => {
@@ -1906,7 +1971,7 @@ var Dialog = ({ title, close, children }) => {
   return /* @__PURE__ */ a4("dialog", { ref: box, onCancel: close, "aria-label": title, children: [
     /* @__PURE__ */ a4("header", { children: [
       /* @__PURE__ */ a4("h2", { children: title }),
-      /* @__PURE__ */ a4("button", { type: "button", class: "plain", onClick: close, children: t4.close })
+      /* @__PURE__ */ a4("button", { type: "button", class: "plain", onClick: close, children: t2.close })
     ] }),
     children
   ] });
@@ -1931,12 +1996,12 @@ var CopyButton = ({ text, label }) => {
       (error) => notice(failureOf(error))
     );
   };
-  return /* @__PURE__ */ a4("button", { type: "button", onClick: copy, children: copied ? t4.copied : label });
+  return /* @__PURE__ */ a4("button", { type: "button", onClick: copy, children: copied ? t2.copied : label });
 };
 var Command = ({ text }) => /* @__PURE__ */ a4("p", { class: "command", children: [
   /* @__PURE__ */ a4("code", { children: safeText(text) }),
   " ",
-  /* @__PURE__ */ a4(CopyButton, { text, label: t4.copy })
+  /* @__PURE__ */ a4(CopyButton, { text, label: t2.copy })
 ] });
 var More = ({ label, children }) => {
   const box = _2(null);
@@ -1955,7 +2020,7 @@ var More = ({ label, children }) => {
   return (
     // The element is a button and its list by itself; the handlers only close it.
     /* @__PURE__ */ a4("details", { class: "more", ref: box, onFocusOut: leave, onKeyDown: key, children: [
-      /* @__PURE__ */ a4("summary", { "aria-label": label, children: t4.more }),
+      /* @__PURE__ */ a4("summary", { "aria-label": label, children: t2.more }),
       /* @__PURE__ */ a4("div", { onClick: close, children })
     ] })
   );
@@ -1983,25 +2048,52 @@ var parent = (path) => path.split("/").slice(0, -1).join("/");
 var last = (path) => path.split("/").at(-1) ?? "";
 var join = (folder, name) => folder ? `${folder}/${name}` : name;
 
-// src/proof/text.ts
-var encodingOf = (bytes) => {
-  if (bytes[0] === 255 && bytes[1] === 254) return "utf-16le";
-  if (bytes[0] === 254 && bytes[1] === 255) return "utf-16be";
-  const zeros = (side) => bytes.filter((byte, at) => byte === 0 && at % 2 === side).length;
-  const [even, odd] = [zeros(0), zeros(1)];
-  if (even === 0 && 4 * odd > bytes.length) return "utf-16le";
-  return odd === 0 && 4 * even > bytes.length ? "utf-16be" : "utf-8";
-};
-var decode2 = (bytes) => {
-  const encoding = encodingOf(bytes);
-  try {
-    return new TextDecoder(encoding, { fatal: encoding === "utf-8" }).decode(bytes);
-  } catch {
-    return new TextDecoder("windows-1252").decode(bytes);
+// src/past.ts
+var routeOf = (bucket, route2, path) => `/v1/buckets/${bucket}/${route2}${path && `/${path}`}`;
+var atQuery = (at) => `at=${encodeURIComponent(at)}`;
+var pastLink = (bucket, at, path, isFile = false) => link(isFile ? "past-file" : "past", bucket, encodeURIComponent(at).replaceAll("%3A", ":"), path);
+var work = async (path, options, watch) => {
+  for await (const line of lines(path, options)) {
+    if ("progress" in line) watch(line);
+    else return line;
   }
+  throw new Failure("interrupted", "the reply ended before its result");
 };
-var MOST_NOTE = 1 << 20;
-var MOST_SAVED_NOTE = 4 * MOST_NOTE;
+var explained = (failure) => {
+  if (failure.kind !== "usage") return failure;
+  if (failure.message.includes("is in the future")) return new Failure("in-future", failure.message);
+  const created = /was created, in block \d+ at (\S+)$/.exec(failure.message)?.[1];
+  return created ? new Failure("before-folder", t2.past.begins(local(created))) : failure;
+};
+var momentOf = (bucket, at, watch) => work(`/v1/buckets/${bucket}/moment?${atQuery(at)}`, {}, ({ progress }) => watch(progress.files)).catch(
+  (error) => {
+    throw explained(failureOf(error));
+  }
+);
+var useFolder = (bucket) => {
+  const { data, reload } = useData(() => ask("/v1/status"), []);
+  return { folder: data?.buckets.find(({ origin }) => origin === bucket) ?? null, reload };
+};
+var canRestore = (folder) => !!folder && folder.kind !== "zip";
+var wanted2 = y3(null);
+
+// src/save.ts
+var save = (url, name) => {
+  const anchor = document.createElement("a");
+  anchor.href = url;
+  anchor.download = name;
+  anchor.click();
+};
+var saveAs = (name, content, media = "application/octet-stream") => {
+  const url = URL.createObjectURL(new Blob([content], { type: media }));
+  save(url, name);
+  setTimeout(() => URL.revokeObjectURL(url), 6e4);
+};
+var download = async (bucket, path, at) => save((await post("/v1/downloads", { bucket, at, ...named(path) })).url, "");
+var downloadArchive = async (bucket, folder, paths) => save(
+  (await post("/v1/archives", { bucket, folder: named(folder), paths: paths.map(named) })).url,
+  ""
+);
 
 // src/form.tsx
 var Ask = ({ title, action, isFinal, send: send2, close, children }) => {
@@ -2016,7 +2108,7 @@ var Ask = ({ title, action, isFinal, send: send2, close, children }) => {
     /* @__PURE__ */ a4(Trouble, { failure, isOpen: true }),
     /* @__PURE__ */ a4("div", { class: "row", children: [
       /* @__PURE__ */ a4("button", { type: "submit", class: isFinal ? "danger" : "main", disabled: busy, children: action }),
-      /* @__PURE__ */ a4("button", { type: "button", onClick: close, children: t4.cancel })
+      /* @__PURE__ */ a4("button", { type: "button", onClick: close, children: t2.cancel })
     ] })
   ] }) });
 };
@@ -2071,396 +2163,6 @@ var Choose = ({ label, isMain, isFolder, multiple, take }) => {
   ] });
 };
 
-// src/save.ts
-var save = (url, name) => {
-  const anchor = document.createElement("a");
-  anchor.href = url;
-  anchor.download = name;
-  anchor.click();
-};
-var saveAs = (name, content, media = "application/octet-stream") => {
-  const url = URL.createObjectURL(new Blob([content], { type: media }));
-  save(url, name);
-  setTimeout(() => URL.revokeObjectURL(url), 6e4);
-};
-var download = async (bucket, path, at) => save((await post("/v1/downloads", { bucket, at, ...named(path) })).url, "");
-
-// src/past.ts
-var routeOf = (bucket, route2, path) => `/v1/buckets/${bucket}/${route2}${path && `/${path}`}`;
-var atQuery = (at) => `at=${encodeURIComponent(at)}`;
-var pastLink = (bucket, at, path, isFile = false) => link(isFile ? "past-file" : "past", bucket, encodeURIComponent(at).replaceAll("%3A", ":"), path);
-var work = async (path, options, watch) => {
-  for await (const line of lines(path, options)) {
-    if ("progress" in line) watch(line);
-    else return line;
-  }
-  throw new Failure("interrupted", "the reply ended before its result");
-};
-var explained = (failure) => {
-  if (failure.kind !== "usage") return failure;
-  if (failure.message.includes("is in the future")) return new Failure("in-future", failure.message);
-  const created = /was created, in block \d+ at (\S+)$/.exec(failure.message)?.[1];
-  return created ? new Failure("before-folder", t4.past.begins(local(created))) : failure;
-};
-var momentOf = (bucket, at, watch) => work(`/v1/buckets/${bucket}/moment?${atQuery(at)}`, {}, ({ progress }) => watch(progress.files)).catch(
-  (error) => {
-    throw explained(failureOf(error));
-  }
-);
-var useFolder = (bucket) => {
-  const { data, reload } = useData(() => ask("/v1/status"), []);
-  return { folder: data?.buckets.find(({ origin }) => origin === bucket) ?? null, reload };
-};
-var canRestore = (folder) => !!folder && folder.kind !== "zip";
-var wanted2 = y3(null);
-
-// src/screens/passphrase.tsx
-var base64 = (bytes) => btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""));
-var inBase64 = (passphrase) => base64(new TextEncoder().encode(passphrase.normalize("NFC")));
-var randomPassphrase = () => {
-  const signs = Array.from(
-    crypto.getRandomValues(new Uint8Array(16)),
-    (byte) => "abcdefghijkmnpqrstuvwxyz23456789"[byte % 32]
-  );
-  return signs.join("").replace(/.{4}(?!$)/g, "$&-");
-};
-var PassphraseField = ({ label, value, change: change2, isNew, isShown }) => {
-  const common = {
-    value,
-    required: true,
-    spellcheck: false,
-    autocomplete: isNew ? "new-password" : "current-password",
-    onInput: (event) => change2(event.currentTarget.value)
-  };
-  return /* @__PURE__ */ a4("label", { children: [
-    label,
-    isShown ? /* @__PURE__ */ a4("input", { type: "text", ...common }) : /* @__PURE__ */ a4("input", { type: "password", ...common })
-  ] });
-};
-var Weakness = ({ passphrase }) => {
-  const letters = Array.from(passphrase.normalize("NFC").trim());
-  const isWeak = passphrase !== "" && (letters.length < 12 || new Set(letters).size < 5);
-  return /* @__PURE__ */ a4("p", { role: "status", children: isWeak && /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.passphraseWeak }) });
-};
-var useNewPassphrase = () => {
-  const [first, setFirst] = s2("");
-  const [again, setAgain] = s2("");
-  const [isShown, setShown] = s2(false);
-  const fields = /* @__PURE__ */ a4($, { children: [
-    /* @__PURE__ */ a4(PassphraseField, { label: t4.newPassphrase, value: first, change: setFirst, isNew: true, isShown }),
-    /* @__PURE__ */ a4(Weakness, { passphrase: first }),
-    /* @__PURE__ */ a4(PassphraseField, { label: t4.passphraseAgain, value: again, change: setAgain, isNew: true, isShown }),
-    /* @__PURE__ */ a4("label", { class: "tick", children: [
-      /* @__PURE__ */ a4("input", { type: "checkbox", checked: isShown, onChange: (event) => setShown(event.currentTarget.checked) }),
-      t4.showPassphrase
-    ] }),
-    /* @__PURE__ */ a4("p", { role: "status", children: again !== "" && first !== again && /* @__PURE__ */ a4(Mark, { state: "bad", children: t4.passphrasesDiffer }) })
-  ] });
-  return { fields, chosen: first !== "" && first === again ? first : null };
-};
-var Unlock = ({ bucket, done, open }) => {
-  const [asks, setAsks] = s2(false);
-  const [isLost, setLost] = s2(false);
-  const close = () => {
-    setAsks(false);
-    setLost(false);
-  };
-  const connect = open ?? ((passphrase) => post(`/v1/buckets/${bucket}/mount?at_start=true`, { passphrase: inBase64(passphrase) }));
-  const finish = () => {
-    close();
-    done();
-  };
-  return /* @__PURE__ */ a4($, { children: [
-    /* @__PURE__ */ a4("button", { type: "button", class: "main", onClick: () => setAsks(true), children: t4.unlock }),
-    asks && /* @__PURE__ */ a4(Dialog, { title: t4.unlockTitle(bucket), close, children: isLost ? /* @__PURE__ */ a4(WithFile, { bucket, open: connect, done: finish, close }) : /* @__PURE__ */ a4(WithPassphrase, { open: connect, done: finish, close, lost: () => setLost(true) }) })
-  ] });
-};
-var WithPassphrase = ({ open, done, close, lost }) => {
-  const { busy, failure, run } = useWork();
-  const [passphrase, setPassphrase] = s2("");
-  const send2 = (event) => {
-    event.preventDefault();
-    run(async () => {
-      await open(passphrase);
-      done();
-    });
-  };
-  return /* @__PURE__ */ a4("form", { onSubmit: send2, children: [
-    /* @__PURE__ */ a4(PassphraseField, { label: t4.passphrase, value: passphrase, change: setPassphrase }),
-    /* @__PURE__ */ a4(Trouble, { failure }),
-    /* @__PURE__ */ a4("div", { class: "row", children: [
-      /* @__PURE__ */ a4("button", { type: "submit", class: "main", disabled: busy, children: t4.unlock }),
-      /* @__PURE__ */ a4("button", { type: "button", onClick: close, children: t4.cancel })
-    ] }),
-    /* @__PURE__ */ a4("button", { type: "button", class: "plain", onClick: lost, children: t4.passphraseForgotten })
-  ] });
-};
-var refused = (error, instead) => {
-  const { kind, message, hint } = failureOf(error);
-  throw new Failure(kind === "passphrase" ? instead : kind, message, hint);
-};
-var WithFile = ({ bucket, open, done, close }) => {
-  const { busy, failure, run } = useWork();
-  const [file, setFile] = s2(null);
-  const [typed, setTyped] = s2("");
-  const { fields, chosen: chosen2 } = useNewPassphrase();
-  const key = file ?? (typed.trim() === "" ? null : new Blob([typed]));
-  const send2 = (event) => {
-    event.preventDefault();
-    if (!key || !chosen2) return;
-    run(async () => {
-      const content = base64(new Uint8Array(await key.slice(0, 4096).arrayBuffer()));
-      const json = { recovery_content: content, new: inBase64(chosen2) };
-      await ask(`/v1/buckets/${bucket}/passphrase`, { method: "PUT", json }).catch(
-        (error) => refused(error, file ? "not-recovery" : "mistyped-key")
-      );
-      await open(chosen2);
-      done();
-    });
-  };
-  return /* @__PURE__ */ a4("form", { onSubmit: send2, children: [
-    /* @__PURE__ */ a4("p", { children: t4.withFileText }),
-    /* @__PURE__ */ a4("label", { children: [
-      t4.recoveryFile,
-      /* @__PURE__ */ a4("input", { type: "file", onChange: (event) => setFile(event.currentTarget.files?.[0] ?? null) })
-    ] }),
-    !file && /* @__PURE__ */ a4("label", { children: [
-      t4.typeRecoveryKey,
-      /* @__PURE__ */ a4(
-        "textarea",
-        {
-          rows: 3,
-          value: typed,
-          placeholder: "WIZE1-",
-          spellcheck: false,
-          autocomplete: "off",
-          autocapitalize: "characters",
-          onInput: (event) => setTyped(event.currentTarget.value)
-        }
-      )
-    ] }),
-    fields,
-    /* @__PURE__ */ a4(Trouble, { failure }),
-    /* @__PURE__ */ a4("div", { class: "row", children: [
-      /* @__PURE__ */ a4("button", { type: "submit", class: "main", disabled: busy || !key || !chosen2, children: t4.unlock }),
-      /* @__PURE__ */ a4("button", { type: "button", onClick: close, children: t4.cancel })
-    ] })
-  ] });
-};
-var ChangePassphrase = ({ bucket, close }) => {
-  const { busy, failure, run } = useWork();
-  const [old, setOld] = s2("");
-  const { fields, chosen: chosen2 } = useNewPassphrase();
-  const [isDone, setDone] = s2(false);
-  const send2 = (event) => {
-    event.preventDefault();
-    if (!chosen2) return;
-    run(async () => {
-      await ask(`/v1/buckets/${bucket}/passphrase`, {
-        method: "PUT",
-        json: { old: inBase64(old), new: inBase64(chosen2) }
-      });
-      setDone(true);
-    });
-  };
-  return /* @__PURE__ */ a4(Dialog, { title: t4.changePassphrase, close, children: isDone ? /* @__PURE__ */ a4("p", { role: "status", children: /* @__PURE__ */ a4(Mark, { state: "ok", children: t4.passphraseChanged(bucket) }) }) : /* @__PURE__ */ a4("form", { onSubmit: send2, children: [
-    /* @__PURE__ */ a4(PassphraseField, { label: t4.oldPassphrase, value: old, change: setOld }),
-    fields,
-    /* @__PURE__ */ a4(Trouble, { failure }),
-    /* @__PURE__ */ a4("div", { class: "row", children: [
-      /* @__PURE__ */ a4("button", { type: "submit", class: "main", disabled: busy || !chosen2, children: t4.changePassphrase }),
-      /* @__PURE__ */ a4("button", { type: "button", onClick: close, children: t4.cancel })
-    ] })
-  ] }) });
-};
-
-// src/screens/witnesses.tsx
-var URL2 = "/v1/witnesses";
-var DIGICERT = "digicert";
-var PART = "witnesses";
-var WITNESSES = link("settings", PART);
-var add = (name, json) => ask(`${URL2}/${name}`, { method: "PUT", json });
-var Witnesses = () => {
-  const { data, failure, reload } = useData(() => ask(URL2), []);
-  const { busy, failure: undone, run } = useWork();
-  const [isAdding, setIsAdding] = s2(false);
-  const title = _2(null);
-  const isWanted = data !== null && route.value.rest[0] === PART;
-  y2(() => {
-    if (!isWanted) return;
-    title.current?.focus();
-    title.current?.parentElement?.scrollIntoView({ block: "nearest" });
-  }, [isWanted]);
-  const words = t4.witnesses;
-  const all2 = data?.witnesses ?? [];
-  const offersDigiCert = data && !all2.some(({ name }) => name === DIGICERT);
-  return /* @__PURE__ */ a4("section", { class: "card", children: [
-    /* @__PURE__ */ a4("h2", { ref: title, tabIndex: -1, children: words.title }),
-    /* @__PURE__ */ a4("p", { children: words.explained }),
-    data && all2.length === 0 && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "warn", children: words.none }) }),
-    all2.length > 0 && /* @__PURE__ */ a4("ul", { class: "results", children: all2.map((witness) => /* @__PURE__ */ a4(One, { witness, reload }, witness.name)) }),
-    data && /* @__PURE__ */ a4("p", { children: words.learns(data.every) }),
-    offersDigiCert && /* @__PURE__ */ a4("p", { children: words.aboutDigiCert }),
-    /* @__PURE__ */ a4(Trouble, { failure: undone ?? failure, isOpen: true }),
-    /* @__PURE__ */ a4("div", { class: "row", children: [
-      offersDigiCert && /* @__PURE__ */ a4("button", { type: "button", disabled: busy, onClick: () => run(() => add(DIGICERT, {}).then(reload)), children: words.addDigiCert }),
-      /* @__PURE__ */ a4("button", { type: "button", disabled: busy, onClick: () => setIsAdding(true), children: words.addAnother }),
-      all2.length > 0 && /* @__PURE__ */ a4("button", { type: "button", disabled: busy, onClick: () => run(() => post(URL2).then(reload)), children: words.askNow }),
-      /* @__PURE__ */ a4("span", { role: "status", children: busy && /* @__PURE__ */ a4(Mark, { state: "busy", children: words.asking }) })
-    ] }),
-    isAdding && /* @__PURE__ */ a4(Another, { done: reload, close: () => setIsAdding(false) })
-  ] });
-};
-var Failing = ({ witness }) => /* @__PURE__ */ a4("p", { children: [
-  /* @__PURE__ */ a4("a", { href: WITNESSES, children: witness.name }),
-  ": ",
-  /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.witnesses.failed }),
-  " ",
-  /* @__PURE__ */ a4("small", { children: [
-    "(",
-    safe(witness.problem ?? ""),
-    ")"
-  ] })
-] });
-var One = ({ witness, reload }) => {
-  const { name, url, confirmed_time: time, unconfirmed, problem } = witness;
-  const [isAsked, setIsAsked] = s2(false);
-  const remove = () => ask(`${URL2}/${name}`, { method: "DELETE" }).then(reload);
-  const words = t4.witnesses;
-  return /* @__PURE__ */ a4("li", { children: [
-    /* @__PURE__ */ a4("div", { class: "finding", children: [
-      /* @__PURE__ */ a4("span", { children: [
-        /* @__PURE__ */ a4("b", { children: name }),
-        " ",
-        /* @__PURE__ */ a4("code", { children: safe(url) })
-      ] }),
-      /* @__PURE__ */ a4("button", { type: "button", "aria-label": words.removeOne(name), onClick: () => setIsAsked(true), children: words.remove })
-    ] }),
-    /* @__PURE__ */ a4("p", { children: [
-      time && unconfirmed === 0 ? /* @__PURE__ */ a4(Mark, { state: "ok", children: words.hasAll }) : /* @__PURE__ */ a4(Mark, { state: "none", children: time ? words.unconfirmed(unconfirmed) : words.hasNothing }),
-      " ",
-      time && /* @__PURE__ */ a4("small", { children: [
-        "(",
-        words.lastSuccess,
-        " ",
-        /* @__PURE__ */ a4(Time, { of: time }),
-        ")"
-      ] })
-    ] }),
-    problem && /* @__PURE__ */ a4("p", { children: [
-      /* @__PURE__ */ a4(Mark, { state: "warn", children: words.failed }),
-      " ",
-      /* @__PURE__ */ a4("small", { children: [
-        "(",
-        safe(problem),
-        ")"
-      ] })
-    ] }),
-    isAsked && /* @__PURE__ */ a4(Ask, { title: words.removeOne(name), action: words.remove, isFinal: true, send: remove, close: () => setIsAsked(false), children: /* @__PURE__ */ a4("p", { children: words.removeText }) })
-  ] });
-};
-var pemOf = async (file) => {
-  const bytes = new Uint8Array(await file.slice(0, 1 << 20).arrayBuffer());
-  if (bytes[0] !== 48 || (bytes[1] ?? 0) < 128) return decode2(bytes);
-  const encoded = btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""));
-  return `-----BEGIN CERTIFICATE-----
-${encoded.replace(/.{1,64}/g, "$&\n")}-----END CERTIFICATE-----
-`;
-};
-var Another = ({ done, close }) => {
-  const root = _2(null);
-  const send2 = async (field) => {
-    const file = root.current?.files?.[0];
-    const key = field("key").trim();
-    await add(field("name"), { url: field("url").trim(), ...file && { ca: await pemOf(file) }, ...key && { key } });
-    done();
-  };
-  const words = t4.witnesses;
-  return /* @__PURE__ */ a4(Ask, { title: words.addAnother, action: words.add, send: send2, close, children: [
-    /* @__PURE__ */ a4("label", { children: [
-      words.name,
-      /* @__PURE__ */ a4("input", { name: "name", required: true, pattern: "[a-z0-9._\\-]{1,64}", autocapitalize: "off", "aria-describedby": "witness-name" })
-    ] }),
-    /* @__PURE__ */ a4("p", { id: "witness-name", children: /* @__PURE__ */ a4("small", { children: words.nameRule }) }),
-    /* @__PURE__ */ a4("label", { children: [
-      words.address,
-      /* @__PURE__ */ a4("input", { name: "url", type: "url", required: true })
-    ] }),
-    /* @__PURE__ */ a4("label", { children: [
-      words.root,
-      /* @__PURE__ */ a4("input", { ref: root, type: "file" })
-    ] }),
-    /* @__PURE__ */ a4("label", { children: [
-      words.key,
-      /* @__PURE__ */ a4("input", { name: "key", spellcheck: false })
-    ] })
-  ] });
-};
-
-// src/screens/tokens.tsx
-var titleOf = (token2) => safe(token2.name) || short(token2.sha256);
-var ownerOf = (token2) => token2.wallet ? t4.tokens.yours(token2.wallet) : t4.tokens.ownedBy(safe(token2.owner_name ?? token2.owner));
-var Tokens = ({ after }) => {
-  const { data, failure, reload } = useData(() => ask(`/v1/tokens?n=120${after && `&after=${after}`}`), [after]);
-  const { busy, failure: unread, run } = useWork();
-  return /* @__PURE__ */ a4($, { children: [
-    /* @__PURE__ */ a4("header", { class: "head", children: [
-      /* @__PURE__ */ a4(Title, { children: t4.screens.tokens }),
-      /* @__PURE__ */ a4(Choose, { label: t4.tokens.lookUp, take: ([file]) => run(async () => go("token", await digest(file))) })
-    ] }),
-    /* @__PURE__ */ a4("p", { children: t4.tokens.explained }),
-    busy && /* @__PURE__ */ a4(Mark, { state: "busy", children: t4.hashing }),
-    /* @__PURE__ */ a4(Trouble, { failure: failure ?? unread, again: reload }),
-    data?.tokens.length === 0 && /* @__PURE__ */ a4("div", { class: "empty", children: [
-      /* @__PURE__ */ a4("p", { children: t4.tokens.howTo }),
-      /* @__PURE__ */ a4("a", { class: "button", href: link("folders"), children: t4.chooseInFolders })
-    ] }),
-    /* @__PURE__ */ a4("ul", { class: "cards", children: data?.tokens.map((token2) => /* @__PURE__ */ a4("li", { class: "card", children: [
-      /* @__PURE__ */ a4("h2", { children: /* @__PURE__ */ a4("a", { href: link("token", token2.sha256), children: titleOf(token2) }) }),
-      /* @__PURE__ */ a4("p", { children: ownerOf(token2) }),
-      /* @__PURE__ */ a4("p", { class: "where", children: t4.tokens.seatsTaken(token2.users.length, token2.seats) })
-    ] }, token2.sha256)) }),
-    data?.next && /* @__PURE__ */ a4("a", { class: "button", href: link("tokens", data.next), children: t4.tokens.next })
-  ] });
-};
-var TokenLink = ({ sha256: sha2562 }) => {
-  const { data } = useData(() => ask(`/v1/tokens/${sha2562}`), [sha2562], false);
-  return data && /* @__PURE__ */ a4("p", { children: [
-    /* @__PURE__ */ a4("a", { href: link("token", sha2562), children: t4.tokens.hasToken(titleOf(data)) }),
-    ". ",
-    ownerOf(data)
-  ] });
-};
-var Mint = ({ bucket, path, close }) => {
-  const { data } = useData(() => ask("/v1/buckets"), [], false);
-  const isEncrypted = data?.buckets.some(({ origin, locked }) => origin === bucket && typeof locked === "boolean");
-  const send2 = async (field) => {
-    const wanted3 = {
-      bucket,
-      ...named(path),
-      title: field("title"),
-      seats: Number(field("seats")),
-      open: field("open") !== ""
-    };
-    go("token", (await post("/v1/tokens", wanted3)).sha256);
-  };
-  return /* @__PURE__ */ a4(Ask, { title: t4.tokens.mint, action: t4.tokens.mintNow, send: send2, close, children: [
-    /* @__PURE__ */ a4("p", { children: t4.tokens.mintText }),
-    /* @__PURE__ */ a4("label", { children: [
-      t4.tokens.title,
-      /* @__PURE__ */ a4("input", { name: "title", required: true, defaultValue: decode(last(path)) })
-    ] }),
-    /* @__PURE__ */ a4("label", { children: [
-      t4.tokens.seats,
-      /* @__PURE__ */ a4("input", { name: "seats", type: "number", required: true, min: 0, max: 64, defaultValue: "1" })
-    ] }),
-    isEncrypted && /* @__PURE__ */ a4("label", { class: "tick", children: [
-      /* @__PURE__ */ a4("input", { type: "checkbox", name: "open", required: true }),
-      t4.tokens.reveals
-    ] })
-  ] });
-};
-
 // src/upload.ts
 var uploading = y3(null);
 var AT_ONCE2 = 4;
@@ -2511,7 +2213,11 @@ var send = async (bucket, path, file, isNew) => {
   };
   const headers = isNew ? { "if-none-match": "*" } : {};
   try {
-    await upload(fileUrl(bucket, path), file, { headers, sent: count, signal: stop.signal });
+    await upload(`${fileUrl(bucket, path)}?modified=${file.lastModified}`, file, {
+      headers,
+      sent: count,
+      signal: stop.signal
+    });
     count(file.size);
   } catch (error) {
     count(0);
@@ -2596,16 +2302,16 @@ var walk = async (entry, found) => {
     const file = await new Promise((resolve, reject) => {
       entry.file(resolve, reject);
     });
-    found.push({ file, path: entry.fullPath.slice(1) });
+    found.items.push({ file, path: entry.fullPath.slice(1) });
     return;
   }
-  for (const below of await readAll(entry)) await walk(below, found);
+  const entries = await readAll(entry);
+  if (entries.length === 0) found.emptyFolders.push(entry.fullPath.slice(1));
+  for (const below of entries) await walk(below, found);
 };
 var dropped = async (data) => {
   const entries = Array.from(data.items, (item) => item.webkitGetAsEntry()).filter((entry) => entry !== null);
-  const plain = chosen(data.files);
-  if (entries.length === 0) return plain;
-  const found = [];
+  const found = { items: entries.length === 0 ? chosen(data.files) : [], emptyFolders: [] };
   for (const entry of entries) await walk(entry, found);
   return found;
 };
@@ -2615,6 +2321,309 @@ addEventListener("beforeunload", (event) => {
   if (now2 && now2.done < now2.files) event.preventDefault();
 });
 
+// src/screens/passphrase.tsx
+var base64 = (bytes) => btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""));
+var inBase64 = (passphrase) => base64(new TextEncoder().encode(passphrase.normalize("NFC")));
+var randomPassphrase = () => {
+  const signs = Array.from(
+    crypto.getRandomValues(new Uint8Array(16)),
+    (byte) => "abcdefghijkmnpqrstuvwxyz23456789"[byte % 32]
+  );
+  return signs.join("").replace(/.{4}(?!$)/g, "$&-");
+};
+var PassphraseField = ({ label, value, change: change2, isNew, isShown }) => {
+  const common = {
+    value,
+    required: true,
+    spellcheck: false,
+    autocomplete: isNew ? "new-password" : "current-password",
+    onInput: (event) => change2(event.currentTarget.value)
+  };
+  return /* @__PURE__ */ a4("label", { children: [
+    label,
+    isShown ? /* @__PURE__ */ a4("input", { type: "text", ...common }) : /* @__PURE__ */ a4("input", { type: "password", ...common })
+  ] });
+};
+var Weakness = ({ passphrase }) => {
+  const letters = Array.from(passphrase.normalize("NFC").trim());
+  const isWeak = passphrase !== "" && (letters.length < 12 || new Set(letters).size < 5);
+  return /* @__PURE__ */ a4("p", { role: "status", children: isWeak && /* @__PURE__ */ a4(Mark, { state: "warn", children: t2.passphraseWeak }) });
+};
+var useNewPassphrase = () => {
+  const [first, setFirst] = s2("");
+  const [again, setAgain] = s2("");
+  const [isShown, setShown] = s2(false);
+  const fields = /* @__PURE__ */ a4($, { children: [
+    /* @__PURE__ */ a4(PassphraseField, { label: t2.newPassphrase, value: first, change: setFirst, isNew: true, isShown }),
+    /* @__PURE__ */ a4(Weakness, { passphrase: first }),
+    /* @__PURE__ */ a4(PassphraseField, { label: t2.passphraseAgain, value: again, change: setAgain, isNew: true, isShown }),
+    /* @__PURE__ */ a4("label", { class: "tick", children: [
+      /* @__PURE__ */ a4("input", { type: "checkbox", checked: isShown, onChange: (event) => setShown(event.currentTarget.checked) }),
+      t2.showPassphrase
+    ] }),
+    /* @__PURE__ */ a4("p", { role: "status", children: again !== "" && first !== again && /* @__PURE__ */ a4(Mark, { state: "bad", children: t2.passphrasesDiffer }) })
+  ] });
+  return { fields, chosen: first !== "" && first === again ? first : null };
+};
+var Unlock = ({ bucket, done, open }) => {
+  const [asks, setAsks] = s2(false);
+  const [isLost, setLost] = s2(false);
+  const close = () => {
+    setAsks(false);
+    setLost(false);
+  };
+  const connect = open ?? ((passphrase) => post(`/v1/buckets/${bucket}/mount?at_start=true`, { passphrase: inBase64(passphrase) }));
+  const finish = () => {
+    close();
+    done();
+  };
+  return /* @__PURE__ */ a4($, { children: [
+    /* @__PURE__ */ a4("button", { type: "button", class: "main", onClick: () => setAsks(true), children: t2.unlock }),
+    asks && /* @__PURE__ */ a4(Dialog, { title: t2.unlockTitle(labelOf(bucket)), close, children: isLost ? /* @__PURE__ */ a4(WithFile, { bucket, open: connect, done: finish, close }) : /* @__PURE__ */ a4(WithPassphrase, { open: connect, done: finish, close, lost: () => setLost(true) }) })
+  ] });
+};
+var WithPassphrase = ({ open, done, close, lost }) => {
+  const { busy, failure, run } = useWork();
+  const [passphrase, setPassphrase] = s2("");
+  const send2 = (event) => {
+    event.preventDefault();
+    run(async () => {
+      await open(passphrase);
+      done();
+    });
+  };
+  return /* @__PURE__ */ a4("form", { onSubmit: send2, children: [
+    /* @__PURE__ */ a4(PassphraseField, { label: t2.passphrase, value: passphrase, change: setPassphrase }),
+    /* @__PURE__ */ a4(Trouble, { failure }),
+    /* @__PURE__ */ a4("div", { class: "row", children: [
+      /* @__PURE__ */ a4("button", { type: "submit", class: "main", disabled: busy, children: t2.unlock }),
+      /* @__PURE__ */ a4("button", { type: "button", onClick: close, children: t2.cancel })
+    ] }),
+    /* @__PURE__ */ a4("button", { type: "button", class: "plain", onClick: lost, children: t2.passphraseForgotten })
+  ] });
+};
+var refused = (error, instead) => {
+  const { kind, message, hint } = failureOf(error);
+  throw new Failure(kind === "passphrase" ? instead : kind, message, hint);
+};
+var WithFile = ({ bucket, open, done, close }) => {
+  const { busy, failure, run } = useWork();
+  const [file, setFile] = s2(null);
+  const [typed, setTyped] = s2("");
+  const { fields, chosen: chosen2 } = useNewPassphrase();
+  const key = file ?? (typed.trim() === "" ? null : new Blob([typed]));
+  const send2 = (event) => {
+    event.preventDefault();
+    if (!key || !chosen2) return;
+    run(async () => {
+      const content = base64(new Uint8Array(await key.slice(0, 4096).arrayBuffer()));
+      const json = { recovery_content: content, new: inBase64(chosen2) };
+      await ask(`/v1/buckets/${bucket}/passphrase`, { method: "PUT", json }).catch(
+        (error) => refused(error, file ? "not-recovery" : "mistyped-key")
+      );
+      await open(chosen2);
+      done();
+    });
+  };
+  return /* @__PURE__ */ a4("form", { onSubmit: send2, children: [
+    /* @__PURE__ */ a4("p", { children: t2.withFileText }),
+    /* @__PURE__ */ a4("label", { children: [
+      t2.recoveryFile,
+      /* @__PURE__ */ a4("input", { type: "file", onChange: (event) => setFile(event.currentTarget.files?.[0] ?? null) })
+    ] }),
+    !file && /* @__PURE__ */ a4("label", { children: [
+      t2.typeRecoveryKey,
+      /* @__PURE__ */ a4(
+        "textarea",
+        {
+          rows: 3,
+          value: typed,
+          placeholder: "WIZE1-",
+          spellcheck: false,
+          autocomplete: "off",
+          autocapitalize: "characters",
+          onInput: (event) => setTyped(event.currentTarget.value)
+        }
+      )
+    ] }),
+    fields,
+    /* @__PURE__ */ a4(Trouble, { failure }),
+    /* @__PURE__ */ a4("div", { class: "row", children: [
+      /* @__PURE__ */ a4("button", { type: "submit", class: "main", disabled: busy || !key || !chosen2, children: t2.unlock }),
+      /* @__PURE__ */ a4("button", { type: "button", onClick: close, children: t2.cancel })
+    ] })
+  ] });
+};
+var ChangePassphrase = ({ bucket, close }) => {
+  const { busy, failure, run } = useWork();
+  const [old, setOld] = s2("");
+  const { fields, chosen: chosen2 } = useNewPassphrase();
+  const [isDone, setDone] = s2(false);
+  const send2 = (event) => {
+    event.preventDefault();
+    if (!chosen2) return;
+    run(async () => {
+      await ask(`/v1/buckets/${bucket}/passphrase`, {
+        method: "PUT",
+        json: { old: inBase64(old), new: inBase64(chosen2) }
+      });
+      setDone(true);
+    });
+  };
+  return /* @__PURE__ */ a4(Dialog, { title: t2.changePassphrase, close, children: isDone ? /* @__PURE__ */ a4("p", { role: "status", children: /* @__PURE__ */ a4(Mark, { state: "ok", children: t2.passphraseChanged(labelOf(bucket)) }) }) : /* @__PURE__ */ a4("form", { onSubmit: send2, children: [
+    /* @__PURE__ */ a4(PassphraseField, { label: t2.oldPassphrase, value: old, change: setOld }),
+    fields,
+    /* @__PURE__ */ a4(Trouble, { failure }),
+    /* @__PURE__ */ a4("div", { class: "row", children: [
+      /* @__PURE__ */ a4("button", { type: "submit", class: "main", disabled: busy || !chosen2, children: t2.changePassphrase }),
+      /* @__PURE__ */ a4("button", { type: "button", onClick: close, children: t2.cancel })
+    ] })
+  ] }) });
+};
+
+// src/proof/text.ts
+var encodingOf = (bytes) => {
+  if (bytes[0] === 255 && bytes[1] === 254) return "utf-16le";
+  if (bytes[0] === 254 && bytes[1] === 255) return "utf-16be";
+  const zeros = (side) => bytes.filter((byte, at) => byte === 0 && at % 2 === side).length;
+  const [even, odd] = [zeros(0), zeros(1)];
+  if (even === 0 && 4 * odd > bytes.length) return "utf-16le";
+  return odd === 0 && 4 * even > bytes.length ? "utf-16be" : "utf-8";
+};
+var decode2 = (bytes) => {
+  const encoding = encodingOf(bytes);
+  try {
+    return new TextDecoder(encoding, { fatal: encoding === "utf-8" }).decode(bytes);
+  } catch {
+    return new TextDecoder("windows-1252").decode(bytes);
+  }
+};
+var MOST_NOTE = 1 << 20;
+var MOST_SAVED_NOTE = 4 * MOST_NOTE;
+
+// src/screens/witnesses.tsx
+var URL2 = "/v1/witnesses";
+var DIGICERT = "digicert";
+var PART = "witnesses";
+var WITNESSES = link("settings", PART);
+var add = (name, json) => ask(`${URL2}/${name}`, { method: "PUT", json });
+var Witnesses = () => {
+  const { data, failure, reload } = useData(() => ask(URL2), []);
+  const { busy, failure: undone, run } = useWork();
+  const [isAdding, setIsAdding] = s2(false);
+  const title = _2(null);
+  const isWanted = data !== null && route.value.rest[0] === PART;
+  y2(() => {
+    if (!isWanted) return;
+    title.current?.focus();
+    title.current?.parentElement?.scrollIntoView({ block: "nearest" });
+  }, [isWanted]);
+  const words = t2.witnesses;
+  const all2 = data?.witnesses ?? [];
+  const offersDigiCert = data && !all2.some(({ name }) => name === DIGICERT);
+  return /* @__PURE__ */ a4("section", { class: "card", children: [
+    /* @__PURE__ */ a4("h2", { ref: title, tabIndex: -1, children: words.title }),
+    /* @__PURE__ */ a4("p", { children: words.explained }),
+    data && all2.length === 0 && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "warn", children: words.none }) }),
+    all2.length > 0 && /* @__PURE__ */ a4("ul", { class: "results", children: all2.map((witness) => /* @__PURE__ */ a4(One, { witness, reload }, witness.name)) }),
+    data && /* @__PURE__ */ a4("p", { children: words.learns(data.every) }),
+    offersDigiCert && /* @__PURE__ */ a4("p", { children: words.aboutDigiCert }),
+    /* @__PURE__ */ a4(Trouble, { failure: undone ?? failure, isOpen: true }),
+    /* @__PURE__ */ a4("div", { class: "row", children: [
+      offersDigiCert && /* @__PURE__ */ a4("button", { type: "button", disabled: busy, onClick: () => run(() => add(DIGICERT, {}).then(reload)), children: words.addDigiCert }),
+      /* @__PURE__ */ a4("button", { type: "button", disabled: busy, onClick: () => setIsAdding(true), children: words.addAnother }),
+      all2.length > 0 && /* @__PURE__ */ a4("button", { type: "button", disabled: busy, onClick: () => run(() => post(URL2).then(reload)), children: words.askNow }),
+      /* @__PURE__ */ a4("span", { role: "status", children: busy && /* @__PURE__ */ a4(Mark, { state: "busy", children: words.asking }) })
+    ] }),
+    isAdding && /* @__PURE__ */ a4(Another, { done: reload, close: () => setIsAdding(false) })
+  ] });
+};
+var Failing = ({ witness }) => /* @__PURE__ */ a4("p", { children: [
+  /* @__PURE__ */ a4("a", { href: WITNESSES, children: witness.name }),
+  ": ",
+  /* @__PURE__ */ a4(Mark, { state: "warn", children: t2.witnesses.failed }),
+  " ",
+  /* @__PURE__ */ a4("small", { children: [
+    "(",
+    safe(witness.problem ?? ""),
+    ")"
+  ] })
+] });
+var One = ({ witness, reload }) => {
+  const { name, url, confirmed_time: time, unconfirmed, problem } = witness;
+  const [isAsked2, setIsAsked] = s2(false);
+  const remove = () => ask(`${URL2}/${name}`, { method: "DELETE" }).then(reload);
+  const words = t2.witnesses;
+  return /* @__PURE__ */ a4("li", { children: [
+    /* @__PURE__ */ a4("div", { class: "finding", children: [
+      /* @__PURE__ */ a4("span", { children: [
+        /* @__PURE__ */ a4("b", { children: name }),
+        " ",
+        /* @__PURE__ */ a4("code", { children: safe(url) })
+      ] }),
+      /* @__PURE__ */ a4("button", { type: "button", "aria-label": words.removeOne(name), onClick: () => setIsAsked(true), children: words.remove })
+    ] }),
+    /* @__PURE__ */ a4("p", { children: [
+      time && unconfirmed === 0 ? /* @__PURE__ */ a4(Mark, { state: "ok", children: words.hasAll }) : /* @__PURE__ */ a4(Mark, { state: "none", children: time ? words.unconfirmed(unconfirmed) : words.hasNothing }),
+      " ",
+      time && /* @__PURE__ */ a4("small", { children: [
+        "(",
+        words.lastSuccess,
+        " ",
+        /* @__PURE__ */ a4(Time, { of: time }),
+        ")"
+      ] })
+    ] }),
+    problem && /* @__PURE__ */ a4("p", { children: [
+      /* @__PURE__ */ a4(Mark, { state: "warn", children: words.failed }),
+      " ",
+      /* @__PURE__ */ a4("small", { children: [
+        "(",
+        safe(problem),
+        ")"
+      ] })
+    ] }),
+    isAsked2 && /* @__PURE__ */ a4(Ask, { title: words.removeOne(name), action: words.remove, isFinal: true, send: remove, close: () => setIsAsked(false), children: /* @__PURE__ */ a4("p", { children: words.removeText }) })
+  ] });
+};
+var pemOf = async (file) => {
+  const bytes = new Uint8Array(await file.slice(0, 1 << 20).arrayBuffer());
+  if (bytes[0] !== 48 || (bytes[1] ?? 0) < 128) return decode2(bytes);
+  const encoded = btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""));
+  return `-----BEGIN CERTIFICATE-----
+${encoded.replace(/.{1,64}/g, "$&\n")}-----END CERTIFICATE-----
+`;
+};
+var Another = ({ done, close }) => {
+  const root = _2(null);
+  const send2 = async (field) => {
+    const file = root.current?.files?.[0];
+    const key = field("key").trim();
+    await add(field("name"), { url: field("url").trim(), ...file && { ca: await pemOf(file) }, ...key && { key } });
+    done();
+  };
+  const words = t2.witnesses;
+  return /* @__PURE__ */ a4(Ask, { title: words.addAnother, action: words.add, send: send2, close, children: [
+    /* @__PURE__ */ a4("label", { children: [
+      words.name,
+      /* @__PURE__ */ a4("input", { name: "name", required: true, pattern: "[a-z0-9._\\-]{1,64}", autocapitalize: "off", "aria-describedby": "witness-name" })
+    ] }),
+    /* @__PURE__ */ a4("p", { id: "witness-name", children: /* @__PURE__ */ a4("small", { children: words.nameRule }) }),
+    /* @__PURE__ */ a4("label", { children: [
+      words.address,
+      /* @__PURE__ */ a4("input", { name: "url", type: "url", required: true })
+    ] }),
+    /* @__PURE__ */ a4("label", { children: [
+      words.root,
+      /* @__PURE__ */ a4("input", { ref: root, type: "file" })
+    ] }),
+    /* @__PURE__ */ a4("label", { children: [
+      words.key,
+      /* @__PURE__ */ a4("input", { name: "key", spellcheck: false })
+    ] })
+  ] });
+};
+
 // src/screens/export.tsx
 var MOST_BYTES = 99;
 var LACKING = /* @__PURE__ */ new Set(["not-kept", "busy", "damaged"]);
@@ -2623,14 +2632,14 @@ var MoreOfFolder = (place) => {
   const [exports, setExports] = s2(false);
   if (!folder || folder.locked) return null;
   return /* @__PURE__ */ a4($, { children: [
-    /* @__PURE__ */ a4(More, { label: t4.moreOf(nameOf(place)), children: /* @__PURE__ */ a4("button", { type: "button", onClick: () => setExports(true), children: t4.evidence.title }) }),
+    /* @__PURE__ */ a4(More, { label: t2.moreOf(nameOf(place)), children: /* @__PURE__ */ a4("button", { type: "button", onClick: () => setExports(true), children: t2.evidence.title }) }),
     exports && /* @__PURE__ */ a4(Export, { ...place, isEncrypted: folder.locked === false, close: () => setExports(false) })
   ] });
 };
-var nameOf = ({ bucket, path }) => safe(path ? join(bucket, decode(path)) : bucket);
+var nameOf = ({ bucket, path }) => path ? join(labelOf(bucket), safe(decode(path))) : labelOf(bucket);
 var Export = ({ close, ...props }) => {
   const [begun, setBegun] = s2(null);
-  return /* @__PURE__ */ a4(Dialog, { title: t4.evidence.title, close, children: [
+  return /* @__PURE__ */ a4(Dialog, { title: t2.evidence.title, close, children: [
     begun ? /* @__PURE__ */ a4(Saving, { ...begun }) : /* @__PURE__ */ a4(Question, { ...props, done: setBegun }),
     /* @__PURE__ */ a4(ForRecipient, {})
   ] });
@@ -2662,7 +2671,7 @@ var Question = ({ isEncrypted, done, ...place }) => {
       done({ passphrase, partial, differs, home });
     });
   };
-  const words = t4.evidence;
+  const words = t2.evidence;
   const lacks = !!failure && LACKING.has(failure.kind);
   return /* @__PURE__ */ a4("form", { onSubmit: send2, autocomplete: "off", children: [
     /* @__PURE__ */ a4("p", { children: [
@@ -2676,7 +2685,7 @@ var Question = ({ isEncrypted, done, ...place }) => {
     isEncrypted && /* @__PURE__ */ a4("p", { children: words.plain }),
     /* @__PURE__ */ a4(Tick, { label: words.encrypt, is: encrypts, set: setEncrypts }),
     encrypts && /* @__PURE__ */ a4($, { children: [
-      /* @__PURE__ */ a4(PassphraseField, { label: t4.passphrase, value: chosen2, change: setChosen, isNew: true, isShown: true }),
+      /* @__PURE__ */ a4(PassphraseField, { label: t2.passphrase, value: chosen2, change: setChosen, isNew: true, isShown: true }),
       /* @__PURE__ */ a4(Weakness, { passphrase: chosen2 }),
       /* @__PURE__ */ a4("p", { role: "status", children: isTooLong ? /* @__PURE__ */ a4(Mark, { state: "bad", children: words.tooLong }) : /* @__PURE__ */ a4("small", { children: words.encryptText }) })
     ] }),
@@ -2693,28 +2702,28 @@ var Confirmed = () => {
   const { data } = useData(() => ask("/v1/witnesses"), []);
   if (!data) return null;
   const working = data.witnesses.filter(({ problem }) => !problem).map(({ name }) => name);
-  if (working.length > 0) return /* @__PURE__ */ a4("p", { children: t4.evidence.asked(working.join(", ")) });
+  if (working.length > 0) return /* @__PURE__ */ a4("p", { children: t2.evidence.asked(working.join(", ")) });
   return /* @__PURE__ */ a4("p", { children: [
-    /* @__PURE__ */ a4(Mark, { state: "warn", children: data.witnesses.length > 0 ? t4.evidence.witnessesFail : t4.evidence.noWitness }),
+    /* @__PURE__ */ a4(Mark, { state: "warn", children: data.witnesses.length > 0 ? t2.evidence.witnessesFail : t2.evidence.noWitness }),
     " ",
-    /* @__PURE__ */ a4("a", { href: WITNESSES, children: t4.witnesses.title })
+    /* @__PURE__ */ a4("a", { href: WITNESSES, children: t2.witnesses.title })
   ] });
 };
 var Saving = ({ passphrase, partial, differs, home }) => {
   const first = _2(null);
   y2(() => first.current?.focus(), []);
   return /* @__PURE__ */ a4($, { children: [
-    /* @__PURE__ */ a4("p", { ref: first, tabIndex: -1, children: /* @__PURE__ */ a4(Mark, { state: partial ? "warn" : "ok", children: partial ? t4.evidence.begunPartial : t4.evidence.begun }) }),
-    differs !== null && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.evidence.differs(safe(differs) || "/") }) }),
-    home && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.evidence.home(home) }) }),
-    /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4("small", { children: t4.evidence.breaksOff }) }),
-    passphrase && /* @__PURE__ */ a4("p", { children: t4.evidence.keepPassphrase }),
+    /* @__PURE__ */ a4("p", { ref: first, tabIndex: -1, children: /* @__PURE__ */ a4(Mark, { state: partial ? "warn" : "ok", children: partial ? t2.evidence.begunPartial : t2.evidence.begun }) }),
+    differs !== null && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "warn", children: t2.evidence.differs(safe(differs) || "/") }) }),
+    home && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "warn", children: t2.evidence.home(home) }) }),
+    /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4("small", { children: t2.evidence.breaksOff }) }),
+    passphrase && /* @__PURE__ */ a4("p", { children: t2.evidence.keepPassphrase }),
     passphrase && /* @__PURE__ */ a4(Command, { text: passphrase })
   ] });
 };
 var ForRecipient = () => {
   const { data, failure, reload } = useData(() => ask("/v1/log/policy"), [], false);
-  const words = t4.evidence;
+  const words = t2.evidence;
   return /* @__PURE__ */ a4($, { children: [
     /* @__PURE__ */ a4("h3", { children: words.recipient }),
     /* @__PURE__ */ a4("p", { children: words.keyText }),
@@ -2731,6 +2740,70 @@ var ForRecipient = () => {
   ] });
 };
 
+// src/screens/tokens.tsx
+var titleOf = (token2) => safe(token2.name) || short(token2.sha256);
+var ownerOf = (token2) => token2.wallet ? t2.tokens.yours(token2.wallet) : t2.tokens.ownedBy(safe(token2.owner_name ?? token2.owner));
+var Tokens = ({ after }) => {
+  const { data, failure, reload } = useData(() => ask(`/v1/tokens?n=120${after && `&after=${after}`}`), [after]);
+  const { busy, failure: unread, run } = useWork();
+  return /* @__PURE__ */ a4($, { children: [
+    /* @__PURE__ */ a4("header", { class: "head", children: [
+      /* @__PURE__ */ a4(Title, { children: t2.screens.tokens }),
+      /* @__PURE__ */ a4(Choose, { label: t2.tokens.lookUp, take: ([file]) => run(async () => go("token", await digest(file))) })
+    ] }),
+    /* @__PURE__ */ a4("p", { children: t2.tokens.explained }),
+    busy && /* @__PURE__ */ a4(Mark, { state: "busy", children: t2.hashing }),
+    /* @__PURE__ */ a4(Trouble, { failure: failure ?? unread, again: reload }),
+    data?.tokens.length === 0 && /* @__PURE__ */ a4("div", { class: "empty", children: [
+      /* @__PURE__ */ a4("p", { children: t2.tokens.howTo }),
+      /* @__PURE__ */ a4("a", { class: "button", href: link("folders"), children: t2.chooseInFolders })
+    ] }),
+    /* @__PURE__ */ a4("ul", { class: "cards", children: data?.tokens.map((token2) => /* @__PURE__ */ a4("li", { class: "card", children: [
+      /* @__PURE__ */ a4("h2", { children: /* @__PURE__ */ a4("a", { href: link("token", token2.sha256), children: titleOf(token2) }) }),
+      /* @__PURE__ */ a4("p", { children: ownerOf(token2) }),
+      /* @__PURE__ */ a4("p", { class: "where", children: t2.tokens.seatsTaken(token2.users.length, token2.seats) })
+    ] }, token2.sha256)) }),
+    data?.next && /* @__PURE__ */ a4("a", { class: "button", href: link("tokens", data.next), children: t2.tokens.next })
+  ] });
+};
+var TokenLink = ({ sha256: sha2562 }) => {
+  const { data } = useData(() => ask(`/v1/tokens/${sha2562}`), [sha2562], false);
+  return data && /* @__PURE__ */ a4("p", { children: [
+    /* @__PURE__ */ a4("a", { href: link("token", sha2562), children: t2.tokens.hasToken(titleOf(data)) }),
+    ". ",
+    ownerOf(data)
+  ] });
+};
+var Mint = ({ bucket, path, close }) => {
+  const { data } = useData(() => ask("/v1/buckets"), [], false);
+  const isEncrypted = data?.buckets.some(({ origin, locked }) => origin === bucket && typeof locked === "boolean");
+  const send2 = async (field) => {
+    const wanted3 = {
+      bucket,
+      ...named(path),
+      title: field("title"),
+      seats: Number(field("seats")),
+      open: field("open") !== ""
+    };
+    go("token", (await post("/v1/tokens", wanted3)).sha256);
+  };
+  return /* @__PURE__ */ a4(Ask, { title: t2.tokens.mint, action: t2.tokens.mintNow, send: send2, close, children: [
+    /* @__PURE__ */ a4("p", { children: t2.tokens.mintText }),
+    /* @__PURE__ */ a4("label", { children: [
+      t2.tokens.title,
+      /* @__PURE__ */ a4("input", { name: "title", required: true, defaultValue: decode(last(path)) })
+    ] }),
+    /* @__PURE__ */ a4("label", { children: [
+      t2.tokens.seats,
+      /* @__PURE__ */ a4("input", { name: "seats", type: "number", required: true, min: 0, max: 64, defaultValue: "1" })
+    ] }),
+    isEncrypted && /* @__PURE__ */ a4("label", { class: "tick", children: [
+      /* @__PURE__ */ a4("input", { type: "checkbox", name: "open", required: true }),
+      t2.tokens.reveals
+    ] })
+  ] });
+};
+
 // src/screens/keeping.tsx
 var useChange = (bucket, done) => {
   const { busy, failure, run } = useWork();
@@ -2741,7 +2814,7 @@ var useChange = (bucket, done) => {
     await work(url, { method: "PUT", json }, (line) => setProgress(line.progress));
     done();
   });
-  const text = t4.keeping.storing(progress.files, size(progress.bytes));
+  const text = t2.keeping.storing(progress.files, size(progress.bytes));
   const state = busy ? /* @__PURE__ */ a4($, { children: [
     /* @__PURE__ */ a4(Said, { text, done: false }),
     /* @__PURE__ */ a4("p", { "aria-hidden": "true", children: /* @__PURE__ */ a4(Mark, { state: "busy", children: text }) })
@@ -2749,7 +2822,7 @@ var useChange = (bucket, done) => {
   return { busy, state, change: change2 };
 };
 var NotKept = ({ bucket, problem }) => /* @__PURE__ */ a4($, { children: [
-  /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.keeping.problem }),
+  /* @__PURE__ */ a4(Mark, { state: "warn", children: t2.keeping.problem }),
   " ",
   /* @__PURE__ */ a4("small", { children: [
     "(",
@@ -2757,7 +2830,7 @@ var NotKept = ({ bucket, problem }) => /* @__PURE__ */ a4($, { children: [
     ")"
   ] }),
   " ",
-  /* @__PURE__ */ a4("a", { href: link("versions", bucket), children: t4.seeIt })
+  /* @__PURE__ */ a4("a", { href: link("versions", bucket), children: t2.seeIt })
 ] });
 var Keeping = ({ folder, done }) => {
   const { origin, versions } = folder;
@@ -2765,19 +2838,33 @@ var Keeping = ({ folder, done }) => {
   const invites = versions?.is_undecided && folder.kind !== "zip" && !folder.importing && !busy;
   return /* @__PURE__ */ a4($, { children: [
     versions?.problem && !busy && !folder.importing && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(NotKept, { bucket: origin, problem: versions.problem }) }),
-    versions?.hold && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "none", children: t4.keeping.isHeld(safe(versions.hold.reason)) }) }),
+    versions?.hold && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "none", children: t2.keeping.isHeld(safe(versions.hold.reason)) }) }),
     invites && /* @__PURE__ */ a4("div", { class: "banner", children: [
       /* @__PURE__ */ a4("p", { children: [
-        t4.keeping.invitation,
+        t2.keeping.invitation,
         " ",
-        /* @__PURE__ */ a4("small", { children: t4.keeping.switchOnTakes(size(folder.bytes)) })
+        /* @__PURE__ */ a4("small", { children: t2.keeping.switchOnTakes(size(folder.bytes)) })
       ] }),
       /* @__PURE__ */ a4("div", { class: "row", children: [
-        /* @__PURE__ */ a4("button", { type: "button", onClick: () => change2({ mode: "on" }), children: t4.keeping.switchOn }),
-        !versions.hold && /* @__PURE__ */ a4("button", { type: "button", class: "plain", onClick: () => change2({ mode: "off" }), children: t4.noThanks })
+        /* @__PURE__ */ a4("button", { type: "button", onClick: () => change2({ mode: "on" }), children: t2.keeping.switchOn }),
+        !versions.hold && /* @__PURE__ */ a4("button", { type: "button", class: "plain", onClick: () => change2({ mode: "off" }), children: t2.noThanks })
       ] })
     ] }),
     state
+  ] });
+};
+
+// src/screens/one-disk.tsx
+var LATE_SECONDS = 3600;
+var isLate = (store2) => store2.lag >= LATE_SECONDS;
+var OneDisk = ({ status: { offsite, nodes } }) => {
+  const isBehind = !!offsite && (!!offsite.problem || isLate(offsite));
+  const isAlone = (nodes?.length ?? 0) < 2 && (!offsite || offsite.same_disk);
+  if (!isBehind && !isAlone) return null;
+  return /* @__PURE__ */ a4("p", { children: [
+    isBehind ? /* @__PURE__ */ a4(Mark, { state: "warn", children: t2.storeIsBehind }) : t2.oneDisk,
+    " ",
+    /* @__PURE__ */ a4("a", { href: link("computers"), children: offsite ? t2.seeStore : t2.addStore })
   ] });
 };
 
@@ -2803,6 +2890,25 @@ export {
   fileUrl,
   sha256,
   digest,
+  LANGUAGE,
+  scheme,
+  applyScheme,
+  setScheme,
+  LANGUAGES,
+  language,
+  region,
+  t2 as t,
+  number,
+  size,
+  local,
+  minute,
+  calendarDay,
+  weekday,
+  clock,
+  exact,
+  safe,
+  safeText,
+  short,
   access,
   begin,
   goOn,
@@ -2812,23 +2918,18 @@ export {
   followNode,
   useProgress,
   useData,
-  LANGUAGE,
-  scheme,
-  applyScheme,
-  setScheme,
-  LANGUAGES,
-  language,
-  region,
-  t4 as t,
-  number,
-  size,
-  local,
-  minute,
-  exact,
-  safe,
-  safeText,
-  short,
+  loadBuckets,
+  useLabels,
+  plainLabelOf,
+  labelOf,
+  setLabel,
   a4 as a,
+  iconOf,
+  Icon,
+  route,
+  link,
+  go,
+  followAddress,
   Time,
   Moment,
   Mark,
@@ -2846,19 +2947,6 @@ export {
   parent,
   last,
   join,
-  route,
-  link,
-  go,
-  followAddress,
-  MOST_SAVED_NOTE,
-  Ask,
-  AskButton,
-  Tick,
-  Until,
-  untilOf,
-  Choose,
-  saveAs,
-  download,
   routeOf,
   atQuery,
   pastLink,
@@ -2867,6 +2955,21 @@ export {
   useFolder,
   canRestore,
   wanted2 as wanted,
+  saveAs,
+  download,
+  downloadArchive,
+  Ask,
+  AskButton,
+  Tick,
+  Until,
+  untilOf,
+  Choose,
+  uploading,
+  reply,
+  start,
+  cancel,
+  dropped,
+  chosen,
   inBase64,
   randomPassphrase,
   PassphraseField,
@@ -2874,23 +2977,20 @@ export {
   useNewPassphrase,
   Unlock,
   ChangePassphrase,
+  MOST_SAVED_NOTE,
   WITNESSES,
   Witnesses,
   Failing,
+  MoreOfFolder,
+  Export,
   titleOf,
   ownerOf,
   Tokens,
   TokenLink,
   Mint,
-  uploading,
-  reply,
-  start,
-  cancel,
-  dropped,
-  chosen,
-  MoreOfFolder,
-  Export,
   useChange,
   NotKept,
-  Keeping
+  Keeping,
+  isLate,
+  OneDisk
 };

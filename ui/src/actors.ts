@@ -18,6 +18,9 @@ const nameOf = (actor: Actor, words: Words): string => {
   return `${user ?? words.somebody}${actor.node ? `@${actor.node}` : ''}${more && ` (${more})`}`;
 };
 
+/** The same without the program. */
+export const personOf = (actor: Actor, words: Words): string => nameOf({ ...actor, program: null }, words);
+
 /** One person who came in two ways is named once. */
 export const namesOf = (actors: Actor[], words: Words): string =>
   [...new Set(actors.map((actor) => nameOf(actor, words)))].join(', ');

@@ -29,14 +29,14 @@ export const failureOf = (error: unknown): Failure => {
 
 type ErrorBody = { error?: { kind?: string; message?: string; hint?: string | null } };
 
-const fromBody = (text: string, status: number): Failure => {
+const fromBody = (text: string, status: number, kind = 'failed'): Failure => {
   try {
     const { error } = JSON.parse(text) as ErrorBody;
     if (error?.kind) return new Failure(error.kind, error.message ?? '', error.hint ?? null);
   } catch {
     // The reply is not from the node, or was cut off.
   }
-  return new Failure(status === 401 ? 'unauthorised' : 'failed', text.slice(0, 200) || `HTTP ${status}`);
+  return new Failure(status === 401 ? 'unauthorised' : kind, text.slice(0, 200) || `HTTP ${status}`);
 };
 
 /** Since when the node does not answer; null while it does. */
@@ -54,11 +54,13 @@ export type Request = {
   json?: unknown;
   headers?: Record<string, string>;
   signal?: AbortSignal;
+  /** What a status means if the reply does not say it. */
+  kinds?: Record<number, string>;
 };
 
 /** Send a request. The reply has a good status. */
 export const request = async (path: string, options: Request = {}): Promise<Response> => {
-  const { json, headers = {}, ...rest } = options;
+  const { json, headers = {}, kinds, ...rest } = options;
   const body = json === undefined ? rest.body : JSON.stringify(json);
   let reply: Response;
   try {
@@ -70,7 +72,7 @@ export const request = async (path: string, options: Request = {}): Promise<Resp
   }
   if (goneSince.value) awaited.value = null;
   goneSince.value = null;
-  if (!reply.ok) throw fromBody(await reply.text(), reply.status);
+  if (!reply.ok) throw fromBody(await reply.text(), reply.status, kinds?.[reply.status]);
   return reply;
 };
 

@@ -3,10 +3,12 @@ import type { JSX } from 'preact';
 import { useRef, useState } from 'preact/hooks';
 import { awaited, goneSince } from './api.ts';
 import { digest } from './hash.ts';
+import { useLabels } from './labels.ts';
 import { useData } from './live.ts';
+import { Menu } from './menu.tsx';
 import { Command, Mark, Time, Title, Trouble, useWork } from './parts.tsx';
 import { decode } from './path.ts';
-import { go, link, route } from './route.ts';
+import { go, route } from './route.ts';
 import { AddFolder } from './screens/add-folder.tsx';
 import { Begun } from './screens/begun.tsx';
 import { Folders } from './screens/folders.tsx';
@@ -18,21 +20,9 @@ import { access, endAll, goOn } from './session.ts';
 import { t } from './texts.ts';
 import { UploadBar } from './upload-bar.tsx';
 
-const MENU = [
-  'folders',
-  'check',
-  'messages',
-  'ledger',
-  'sites',
-  'tokens',
-  'computers',
-  'status',
-  'wallet',
-  'settings',
-] as const;
-
 /** The screens of later.js, each with the parts of its address. */
 const LATER = new Map<string, (later: typeof import('./later.ts'), first: string, rest: string[]) => JSX.Element>([
+  ['activity', ({ Activity }, bucket, path) => <Activity key={bucket} bucket={bucket} folder={path.join('/')} />],
   ['check', ({ Check }) => <Check />],
   ['computers', ({ Computers }) => <Computers />],
   ['deleted', ({ Deleted }, bucket, path) => <Deleted bucket={bucket} path={path.join('/')} isFile={false} />],
@@ -72,6 +62,7 @@ const LaterScreen = (): JSX.Element => {
 };
 
 const Screen = (): JSX.Element => {
+  useLabels();
   const { screen, rest } = route.value;
   const [bucket = '', ...path] = rest;
   switch (screen) {
@@ -88,26 +79,6 @@ const Screen = (): JSX.Element => {
     default:
       return LATER.has(screen) && (bucket || screen !== 'folders') ? <LaterScreen /> : <Folders />;
   }
-};
-
-/** A small screen shows the first four places, and a button for the others. */
-const Menu = (): JSX.Element => {
-  const [isWhole, setWhole] = useState(false);
-  const { screen } = route.value;
-  const here = MENU.find((id) => id === screen) ?? (screen === 'token' ? 'tokens' : 'folders');
-  return (
-    <nav aria-label={t.menu} class={isWhole ? 'menu whole' : 'menu'}>
-      <b>wizefs</b>
-      {MENU.map((id) => (
-        <a key={id} href={link(id)} aria-current={here === id ? 'page' : undefined} onClick={() => setWhole(false)}>
-          {t.screens[id]}
-        </a>
-      ))}
-      <button type="button" aria-expanded={isWhole} onClick={() => setWhole(!isWhole)}>
-        {isWhole ? t.close : t.more}
-      </button>
-    </nav>
-  );
 };
 
 /** One field for names, hashes, transactions, blocks and addresses. A file dropped on it is hashed here and looked up. */
@@ -212,10 +183,12 @@ export const App = (): JSX.Element => {
       </a>
       <Menu />
       <main id="main" tabIndex={-1}>
-        <SearchField />
+        <div class="top">
+          <SearchField />
+          <UploadBar />
+        </div>
         <Gone />
         <Screen />
-        <UploadBar />
         <Restore />
       </main>
     </>

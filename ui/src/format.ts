@@ -12,6 +12,9 @@ const tenths = later(() => new Intl.NumberFormat(region, { maximumFractionDigits
 const relative = later(() => new Intl.RelativeTimeFormat(region, { numeric: 'auto' }));
 const dates = later(() => new Intl.DateTimeFormat(region, { dateStyle: 'medium', timeStyle: 'medium' }));
 const minutes = later(() => new Intl.DateTimeFormat(region, { dateStyle: 'long', timeStyle: 'short' }));
+const days = later(() => new Intl.DateTimeFormat(region, { dateStyle: 'medium' }));
+const weekdays = later(() => new Intl.DateTimeFormat(region, { dateStyle: 'full' }));
+const clocks = later(() => new Intl.DateTimeFormat(region, { timeStyle: 'short' }));
 
 export const number = (value: number): string =>
   Number.isInteger(value) && value >= 0 && value < 1000 ? String(value) : numbers().format(value);
@@ -54,6 +57,14 @@ export const local = (time: string | number): string => dates().format(new Date(
 
 /** The same to the minute. */
 export const minute = (time: string): string => minutes().format(new Date(time));
+
+export const calendarDay = (time: number): string => days().format(time);
+
+/** The date with the day of the week. */
+export const weekday = (time: number): string => weekdays().format(time);
+
+/** Hour and minute. */
+export const clock = (time: string): string => clocks().format(new Date(time));
 
 /** The local time and UTC, for proofs, print and tooltips. */
 export const exact = (time: string): string => {

@@ -15,7 +15,7 @@ type PageProps<T> = {
   load: () => Promise<T[]>;
   needs: readonly unknown[];
   columns: number;
-  row: (item: T) => ComponentChildren;
+  row: (item: T, at: number) => ComponentChildren;
   /** What it needs until its rows are there. */
   height: number;
   isLive: boolean;
@@ -23,7 +23,11 @@ type PageProps<T> = {
 
 const Page = <T,>({ page, load, needs, row, columns, height, isLive }: PageProps<T>): JSX.Element => {
   const { data } = useData(load, needs, isLive);
-  return <tbody data-page={page}>{data ? data.map(row) : <Space columns={columns} height={height} />}</tbody>;
+  return (
+    <tbody data-page={page}>
+      {data ? data.map((item, at) => row(item, page * PAGE + at)) : <Space columns={columns} height={height} />}
+    </tbody>
+  );
 };
 
 /** Room for rows that are not drawn. */
@@ -52,7 +56,7 @@ type Props<T> = {
   load: (from: number, count: number) => Promise<T[]>;
   needs: readonly unknown[];
   columns: number;
-  row: (item: T) => ComponentChildren;
+  row: (item: T, at: number) => ComponentChildren;
   /** The rows of the first page, if they came with the total. */
   first?: T[];
   /** False if the rows are not loaded again when something happens. */

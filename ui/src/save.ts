@@ -21,3 +21,10 @@ export const saveAs = (name: string, content: BlobPart, media = 'application/oct
 /** A file, now or `at` a WHEN. The browser cannot send a token with a download, so the node makes an address that works once. */
 export const download = async (bucket: string, path: string, at?: string): Promise<void> =>
   save((await post<DownloadAddress>('/v1/downloads', { bucket, at, ...named(path) })).url, '');
+
+/** Entries of a folder as one zip archive. Without paths, it has all of them. */
+export const downloadArchive = async (bucket: string, folder: string, paths: string[]): Promise<void> =>
+  save(
+    (await post<DownloadAddress>('/v1/archives', { bucket, folder: named(folder), paths: paths.map(named) })).url,
+    '',
+  );

@@ -3,6 +3,7 @@ import type { JSX } from 'preact';
 import { namesOf } from './actors.ts';
 import type { LogEntry, LogLine } from './api-types.ts';
 import { number, safe, short, size } from './format.ts';
+import { labelOf } from './labels.ts';
 import { pathOf } from './path.ts';
 import { link } from './route.ts';
 import { t } from './texts.ts';
@@ -71,7 +72,7 @@ export const Sentence = ({ line }: { line: LogEntry }): JSX.Element => {
           <a href={link('file', line.bucket, pathOf(line))}>{safe(line.path)}</a> {t.inFolder}{' '}
         </>
       )}
-      <a href={link('folders', line.bucket)}>{line.bucket}</a>: <What line={line} />
+      <a href={link('folders', line.bucket)}>{labelOf(line.bucket)}</a>: <What line={line} />
       <By line={line} />
       {line.wallet !== OWN && <>, {signature(line)}</>}
     </>

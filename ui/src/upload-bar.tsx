@@ -1,12 +1,23 @@
 // How far an upload is, and the one question that it may have.
 import type { JSX } from 'preact';
+import { useEffect } from 'preact/hooks';
 import { number, safe, size } from './format.ts';
 import { Dialog, Said, Trouble } from './parts.tsx';
 import { t } from './texts.ts';
 import { cancel, reply, uploading } from './upload.ts';
 
+/** How long the end of an upload is shown, in milliseconds. A failure stays until it is closed. */
+const NOTICE_TIME = 10_000;
+
 export const UploadBar = (): JSX.Element | null => {
   const now = uploading.value;
+  useEffect(() => {
+    if (!now || now.done < now.files || now.failures.length > 0) return undefined;
+    const timer = setTimeout(() => {
+      if (uploading.value === now) uploading.value = null;
+    }, NOTICE_TIME);
+    return () => clearTimeout(timer);
+  }, [now]);
   if (!now) return null;
   const isDone = now.done === now.files;
   const stored = now.done - now.skipped - now.failures.length;
@@ -19,12 +30,12 @@ export const UploadBar = (): JSX.Element | null => {
       <p aria-hidden="true">{text}</p>
       {!isDone && <progress max={Math.max(now.bytes, 1)} value={now.sent} aria-label={t.upload} />}
       {now.failures.slice(0, 5).map(({ path, failure }) => (
-        <div key={path}>
+        <div key={path} class="failed">
           <b>{safe(path)}</b>
           <Trouble failure={failure} />
         </div>
       ))}
-      <button type="button" onClick={cancel}>
+      <button type="button" class="plain" onClick={cancel}>
         {isDone ? t.close : t.cancel}
       </button>
       {now.asked !== null && (

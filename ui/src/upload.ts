@@ -5,6 +5,8 @@ import { encode, join } from './path.ts';
 
 export type Answer = 'replace' | 'both' | 'skip';
 export type Item = { file: File; path: string };
+/** The paths of the folders that have nothing in them come apart from the files. */
+export type Tree = { items: Item[]; emptyFolders: string[] };
 type Job = Item & { bucket: string; folder: string };
 export type Uploading = {
   files: number;
@@ -76,7 +78,11 @@ const send = async (bucket: string, path: string, file: File, isNew: boolean): P
   };
   const headers: Record<string, string> = isNew ? { 'if-none-match': '*' } : {};
   try {
-    await upload(fileUrl(bucket, path), file, { headers, sent: count, signal: stop.signal });
+    await upload(`${fileUrl(bucket, path)}?modified=${file.lastModified}`, file, {
+      headers,
+      sent: count,
+      signal: stop.signal,
+    });
     count(file.size);
   } catch (error) {
     count(0);
@@ -170,24 +176,24 @@ const readAll = (folder: FileSystemDirectoryEntry): Promise<FileSystemEntry[]> =
   });
 };
 
-const walk = async (entry: FileSystemEntry, found: Item[]): Promise<void> => {
+const walk = async (entry: FileSystemEntry, found: Tree): Promise<void> => {
   if (entry.isFile) {
     const file = await new Promise<File>((resolve, reject) => {
       (entry as FileSystemFileEntry).file(resolve, reject);
     });
-    found.push({ file, path: entry.fullPath.slice(1) });
+    found.items.push({ file, path: entry.fullPath.slice(1) });
     return;
   }
-  for (const below of await readAll(entry as FileSystemDirectoryEntry)) await walk(below, found);
+  const entries = await readAll(entry as FileSystemDirectoryEntry);
+  if (entries.length === 0) found.emptyFolders.push(entry.fullPath.slice(1));
+  for (const below of entries) await walk(below, found);
 };
 
 /** The files that were dropped, with those in folders. */
-export const dropped = async (data: DataTransfer): Promise<Item[]> => {
+export const dropped = async (data: DataTransfer): Promise<Tree> => {
   // The list is empty after the first wait.
   const entries = Array.from(data.items, (item) => item.webkitGetAsEntry()).filter((entry) => entry !== null);
-  const plain = chosen(data.files);
-  if (entries.length === 0) return plain;
-  const found: Item[] = [];
+  const found: Tree = { items: entries.length === 0 ? chosen(data.files) : [], emptyFolders: [] };
   for (const entry of entries) await walk(entry, found);
   return found;
 };

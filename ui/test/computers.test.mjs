@@ -34,7 +34,7 @@ test('a second computer joins, gets copies, and takes a folder over', async (t) 
   office.run('put', office.file('report.txt', 'what was agreed'), 'case');
   const page = await open(browser, office.link());
   await page.getByRole('link', { name: 'Computers' }).click();
-  await page.getByText('are on this computer alone').waitFor();
+  await page.getByText('No other computer keeps').waitFor();
   assert.deepEqual(await look(page, 'computers-alone'), []);
 
   await page.getByRole('button', { name: 'Add a computer' }).click();

@@ -95,9 +95,9 @@ test('one file is seen, changed, renamed and deleted', async (t) => {
   await page.getByText('is this version').waitFor();
 
   await page.locator('aside summary', { hasText: 'More' }).click();
-  await page.getByRole('button', { name: 'Rename or move' }).click();
+  await page.getByRole('button', { name: 'Rename' }).click();
   await page.getByLabel('New name').fill('plain.txt');
-  await page.getByRole('dialog').getByRole('button', { name: 'Rename or move' }).click();
+  await page.getByRole('dialog').getByRole('button', { name: 'Rename' }).click();
   await page.getByText('from odd').waitFor();
   await page.locator('aside summary', { hasText: 'More' }).click();
   await page.getByRole('button', { name: 'Delete', exact: true }).click();

@@ -88,6 +88,18 @@ test('a first message goes by hand, and the next ones through a mailbox, with fi
   await press(ann, 'End sharing');
   await press(ann, 'End sharing');
   await bob.getByRole('link', { name: 'plan.txt' }).waitFor({ state: 'detached' });
+  const { sha256 } = annNode.json('token', 'mint', 'docs/plan.txt');
+  for (const name of ['Ownership', 'plan.txt']) await press(ann, name, 'link');
+  await press(ann, 'Give the token away');
+  await ann.getByLabel('To whom?').fill('bob');
+  await press(ann, 'Give the token away');
+  await ann.getByText('This person has another history').waitFor();
+  assert.equal(annNode.json('token', 'show', sha256).owner_name, 'default');
+  await ann.getByLabel('Give it to bob all the same').check();
+  await press(ann, 'Give the token away');
+  await ann.getByRole('dialog').waitFor({ state: 'detached' });
+  assert.equal(annNode.json('token', 'show', sha256).owner_name, 'bob');
+
   const german = await open(browser, annNode.link(), { locale: 'de-DE' });
   await press(german, 'Post', 'link');
   await german.getByText('Die Freigabe endete').waitFor();

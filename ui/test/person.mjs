@@ -73,7 +73,7 @@ const steps = {
     await page.locator('aside summary', { hasText: 'More' }).click();
     await click(page, 'Delete');
     await page.getByRole('dialog').locator('button.danger').click();
-    await page.locator('aside').waitFor({ state: 'detached' });
+    await page.getByRole('dialog').waitFor({ state: 'detached' });
   },
 
   async prove(page, { bucket, path, file }) {

@@ -100,7 +100,7 @@ test('four computers switch to stake, name a reader, and agree to a request', as
   await visit(page, 'Status');
   await page.getByText('Version', { exact: true }).waitFor();
   await visit(page, 'Computers');
-  await page.getByText('are on this computer alone').waitFor();
+  await page.getByText('No other computer keeps').waitFor();
   assert.doesNotMatch(asked.join(), /v1\/(stake|requests)/);
   for (const [name, node] of Object.entries(others)) {
     const [, ...words] = office.run('invite', '--at', '127.0.0.1:0').trim().split(/\s+/);

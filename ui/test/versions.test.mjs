@@ -228,7 +228,7 @@ test('a version that came from outside can be opened, and is not brought back', 
   node.run('put', node.file('a.txt', 'mine'), 'case');
   const page = await visit(node, 'file/case/a.txt');
   await says(rowOf(page, 7), 'Nobody vouches for this version');
-  assert.deepEqual(await rowOf(page, 7).getByRole('button').allTextContents(), ['Open', 'Make a proof']);
+  assert.deepEqual(await rowOf(page, 7).getByRole('button').allTextContents(), ['Open', 'Compare', 'Make a proof']);
 });
 
 test('deleted files and folders are found and brought back', async (t) => {

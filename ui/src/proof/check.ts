@@ -40,12 +40,12 @@ export type Row =
 const trustOf = (policies: Trusted[], head: Head): Trust => {
   const all = policies.map(({ policy }) => policy && judgementOf(policy, head));
   const by = policies.filter((_, at) => all[at]?.signer !== 'unchecked');
-  const certified = all.find((one) => one?.certified)?.certified;
+  const { certified, fingerprint } = all.find((one) => one?.certified) ?? all.find((one) => one?.fingerprint) ?? {};
   const needsStake = !certified && all.some((one) => one?.needsStake);
   const trust = { by, hasPolicy: policies.length > 0, needsStake };
   if (by.length === 0 || all.includes(null) || needsStake) return { ...trust, signer: 'unchecked' };
   if (all.some((one) => one?.signer === 'too-few-witnesses')) return { ...trust, signer: 'too-few-witnesses' };
-  return { ...trust, signer: 'trusted', certified };
+  return { ...trust, signer: 'trusted', certified, fingerprint };
 };
 
 const isUnmet = ({ signer, needsStake = false }: Judgement): boolean => needsStake || signer === 'too-few-witnesses';

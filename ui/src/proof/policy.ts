@@ -5,15 +5,23 @@ import type { Head, Signature } from './log.ts';
 import { type Certified, STAKE_PREFIX, certifiedBy } from './stake.ts';
 import { linesOf } from './text.ts';
 
-type Key = { name: string; id: string; type: number; key: Uint8Array };
+type Key = { name: string; id: string; fingerprint: string; type: number; key: Uint8Array };
 type Group = { needed: number; members: Member[]; depth: number };
 type Member = Key | Group;
 
 /** `witnesses` has each key under the name that the policy gives it. */
 export type Policy = { logs: Key[]; witnesses: [string, Key][]; quorum: Member | null; hasOtherWitnesses: boolean };
 export type Signer = 'trusted' | 'unchecked' | 'too-few-witnesses';
-/** `certified` is what the line of a stake key says. With `needsStake`, there is such a key for the log, but no line. */
-export type Judgement = { signer: Signer; needsStake?: boolean; certified?: Certified | undefined };
+/**
+ * `certified` is what the line of a stake key says. With `needsStake`, there is such a key for the log, but no line.
+ * `fingerprint` is that of the key that has signed.
+ */
+export type Judgement = {
+  signer: Signer;
+  needsStake?: boolean;
+  certified?: Certified | undefined;
+  fingerprint?: string | undefined;
+};
 
 /** The types of keys, and their lengths. This page cannot check signatures of ML-DSA-44, so they do not count. */
 const LOG = 1;
@@ -40,9 +48,13 @@ const keyOf = (line: string, types: number[]): Key => {
   const type = typed[0] ?? 0;
   need(/^\S+$/.test(name) && types.includes(type) && typed.length - 1 === LENGTHS[type], 'malformed');
   need(type !== STAKE || same(typed.subarray(1, -32), STAKE_PREFIX), 'malformed');
-  need(hex(hash(text.encode(`${name}\n`), typed).subarray(0, 4)) === id, 'malformed');
-  return { name, id, type, key: typed.subarray(1) };
+  const digits = hex(hash(text.encode(`${name}\n`), typed));
+  need(digits.slice(0, 8) === id, 'malformed');
+  return { name, id, fingerprint: digits.slice(0, 24).replace(/.{4}\B/g, '$& '), type, key: typed.subarray(1) };
 };
+
+/** What people compare by telephone (docs/FORMAT.md, "Fingerprints"). */
+export const fingerprintOf = (key: string): string => keyOf(key, [LOG, STAKE]).fingerprint;
 
 /** The words of each line that is not empty and no comment, after the number of that line. */
 const statements = (saved: string): [number, string[]][] =>
@@ -169,20 +181,22 @@ const hasSeen = (member: Member, head: Head): boolean =>
     : hasSigned(member, head);
 
 /** What the lines of these stake keys say. If one of them is not valid, the checkpoint is refused. */
-const stakeLinesOf = (keys: Key[], head: Head): Certified[] =>
+const stakeLinesOf = (keys: Key[], head: Head): [Key, Certified][] =>
   head.signatures.flatMap(({ name, id, signature }) => {
     const own = keys.find((key) => key.name === name && key.id === id);
-    const certified = own ? unlessRefused(() => certifiedBy(own.key, signature, head)) : [];
+    if (!own) return [];
+    const certified = unlessRefused(() => certifiedBy(own.key, signature, head));
     need(certified, 'badLogSignature');
-    return certified;
+    return [[own, certified]];
   });
 
 /** Beside a stake key, the key of the log counts for nothing, because every node has it. */
 export const judgementOf = ({ logs, quorum }: Policy, head: Head): Judgement => {
   const keys = logs.filter(({ name }) => name === head.origin);
   const stakeKeys = keys.filter(({ type }) => type === STAKE);
-  const [certified] = stakeLinesOf(stakeKeys, head);
+  const [stakeKey, certified] = stakeLinesOf(stakeKeys, head)[0] ?? [];
   if (!certified && stakeKeys.length > 0) return { signer: 'unchecked', needsStake: true };
-  if (!certified && !keys.some((key) => hasSigned(key, head))) return { signer: 'unchecked' };
-  return { signer: !quorum || hasSeen(quorum, head) ? 'trusted' : 'too-few-witnesses', certified };
+  const { fingerprint } = stakeKey ?? keys.find((key) => hasSigned(key, head)) ?? {};
+  if (!fingerprint) return { signer: 'unchecked' };
+  return { signer: !quorum || hasSeen(quorum, head) ? 'trusted' : 'too-few-witnesses', certified, fingerprint };
 };

@@ -111,13 +111,16 @@ const ofSigners = (
 export const signer = (trust: Trust, claim: Pick<Claim, 'head'>, isMatch: boolean, t: ProofTexts): HTMLElement[] => {
   const { anchor, by } = trust;
   const own = ofSigners(trust, claim, isMatch, t);
-  if (!anchor) return [own];
+  const fingerprint = trust.fingerprint ?? anchor?.trust.fingerprint;
+  const key = fingerprint ? [plain(`${t.fingerprint} ${fingerprint}`)] : [];
+  if (!anchor) return [own, ...key];
   const { certified } = anchor.trust;
   const [time, names] = [utc(secondsOf(anchor.time)), namesOf(anchor.trust.by.map(({ item }) => item))];
   return [
     ...(by.length > 0 ? [own] : []),
     (isMatch ? ok : plain)(t.anchored(anchor.shard, time, names)),
     plain(certified ? t.certified(certified.block, time, certified.percent, names) : t.mainClock),
+    ...key,
     ...(anchor.restarts > 0 ? [warn(t.restarts(anchor.restarts))] : []),
   ];
 };

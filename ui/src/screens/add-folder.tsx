@@ -4,10 +4,12 @@ import { useState } from 'preact/hooks';
 import type { Place, Places } from '../api-types.ts';
 import { ask, post } from '../api.ts';
 import { safe } from '../format.ts';
+import { loadBuckets, setLabel } from '../labels.ts';
 import { useData } from '../live.ts';
 import { FromOthers, useOthers } from '../others.tsx';
 import { Mark, Title, Trouble, useWork } from '../parts.tsx';
 import { go } from '../route.ts';
+import { notice } from '../session.ts';
 import { t } from '../texts.ts';
 import { inBase64, useNewPassphrase } from './passphrase.tsx';
 import { connect } from './recording.tsx';
@@ -17,6 +19,8 @@ import { remember } from './recovery.tsx';
 export const nameFor = (place: string, taken: string[]): string => {
   const plain = place
     .normalize('NFKD')
+    .replace(/\p{M}/gu, '')
+    .replaceAll('ß', 'ss')
     .replace(/[^A-Za-z0-9._-]+/g, '-')
     .replace(/^[.-]+|-+$/g, '')
     .slice(0, 60);
@@ -26,8 +30,16 @@ export const nameFor = (place: string, taken: string[]): string => {
   return name;
 };
 
-const taken = async (): Promise<string[]> =>
-  (await ask<{ buckets: { origin: string }[] }>('/v1/buckets')).buckets.map((bucket) => bucket.origin);
+const taken = async (): Promise<string[]> => (await loadBuckets()).buckets.map((bucket) => bucket.origin);
+
+/** Show a new folder under the name that it was given, with a number if that is taken. A label that is refused stops nothing. */
+const keepName = async (origin: string, name: string): Promise<void> => {
+  const { buckets, labels = {} } = await loadBuckets();
+  const names = new Set([...buckets.map((bucket) => bucket.origin), ...Object.values(labels)]);
+  let label = name.trim();
+  for (let count = 2; label !== origin && names.has(label); count += 1) label = `${name.trim()} ${count}`;
+  await setLabel(origin, label).catch(notice);
+};
 
 /** What a folder needs to be made: the passphrase in the form of the node, if it is to be encrypted. */
 type Wanted = { encrypts: boolean; passphrase: string | null };
@@ -97,6 +109,7 @@ const NewFolder = ({ wanted, children }: { wanted: Wanted; children: ComponentCh
       const origin = nameFor(name, await taken());
       await post('/v1/buckets', { origin, ...keyOf(wanted) });
       await connect(origin, keyOf(wanted));
+      await keepName(origin, name);
       leave(origin, wanted, 'folders');
     });
   };
@@ -126,8 +139,10 @@ const Choose = ({ wanted }: { wanted: Wanted }): JSX.Element => {
   );
   const choose = (place: string): void =>
     run(async () => {
-      const origin = nameFor(place.split('/').at(-1) ?? '', await taken());
+      const name = place.split('/').at(-1) ?? '';
+      const origin = nameFor(name, await taken());
       await post('/v1/buckets?detached=true&mount=true', { origin, from: place, ...keyOf(wanted) });
+      await keepName(origin, name);
       leave(origin, wanted, 'begun');
     });
   const waits = busy || (wanted.encrypts && !wanted.passphrase);

@@ -3,6 +3,7 @@ import type { JSX } from 'preact';
 import type { BucketStatus, BucketsReply, Settings, StatusReply } from '../api-types.ts';
 import { ask } from '../api.ts';
 import { number, size } from '../format.ts';
+import { labelOf } from '../labels.ts';
 import { useData, useProgress } from '../live.ts';
 import { Mark, Said, Title, Trouble, useWork } from '../parts.tsx';
 import { link } from '../route.ts';
@@ -27,7 +28,7 @@ export const Begun = ({ bucket: name }: { bucket: string }): JSX.Element => {
   useProgress(!isDone, reload);
   return (
     <>
-      <Title>{name}</Title>
+      <Title>{labelOf(name)}</Title>
       <Trouble failure={failure} again={reload} />
       {bucket && (
         <>
@@ -56,7 +57,7 @@ export const Begun = ({ bucket: name }: { bucket: string }): JSX.Element => {
       <h2>{t.offers}</h2>
       <p>
         <a class="button main" href={link('folders', name)}>
-          {t.openFolder(name)}
+          {t.openFolder(labelOf(name))}
         </a>
       </p>
       {status && <Checkpoint status={status} done={reload} />}

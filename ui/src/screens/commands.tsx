@@ -8,7 +8,6 @@ const COMMANDS: Record<keyof typeof t.commands, string> = {
   mount: 'wizefs mount FOLDER PLACE --read-only',
   part: 'wizefs proof FOLDER/FILE --range 0-999 -o part.proof',
   sharePart: 'wizefs share FOLDER/FILE CONTACT --range 0-999',
-  shareFolder: 'wizefs share FOLDER/SUBFOLDER CONTACT',
   boxes: 'wizefs box list',
   copies: 'wizefs bucket copies FOLDER 2',
   repair: 'wizefs repair FOLDER',

@@ -11,6 +11,7 @@ import { words } from '../texts/stake.ts';
 import { Copies } from './copies.tsx';
 import { Invite } from './invite.tsx';
 import { Join } from './join.tsx';
+import { Offsite } from './offsite.tsx';
 import { Requested, Requests, requestIn } from './requests.tsx';
 import { Shards } from './shards.tsx';
 import { Abstains, Stake, StandsStill } from './stake.tsx';
@@ -38,10 +39,11 @@ export const Computers = (): JSX.Element => {
       {data && nodes.length < 2 && (
         <>
           <p class="empty">{t.onlyThisComputer}</p>
-          {status && !status.shard && <Join />}
+          {status && !status.shard && !status.offsite && <Join />}
         </>
       )}
       {nodes.length > 1 && <Several nodes={nodes} loaded={stake} pending={status?.ledger.pending ?? 0} done={reload} />}
+      {data && status && <Offsite status={status} reload={reloadStatus} />}
       {data && status && <Shards status={status} isStaked={isStaked} reload={reloadStatus} />}
       {invites && <Invite url="/v1/nodes/invite" texts={texts} close={() => setInvites(false)} />}
     </>

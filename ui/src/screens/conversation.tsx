@@ -11,6 +11,7 @@ import { decode } from '../path.ts';
 import { go, link } from '../route.ts';
 import { t } from '../texts.ts';
 import { Attach } from './attach.tsx';
+import { leftOut } from './give.tsx';
 import { ANYBODY, Letter, SEEN, nameOf } from './letter.tsx';
 import { AddContact } from './messages.tsx';
 
@@ -39,11 +40,13 @@ export const Conversation = ({ who }: { who: string }): JSX.Element => {
       {who === ANYBODY && <p>{t.mail.anybodyText}</p>}
       {contact && <About who={who} contact={contact} />}
       <Trouble failure={failure} again={reload} />
-      {data?.problems.map((problem) => (
-        <p key={problem}>
-          <Mark state="warn">{safe(problem)}</Mark>
-        </p>
-      ))}
+      {[...(data?.problems ?? []), ...(leftOut.value?.who === decode(who) ? leftOut.value.problems : [])].map(
+        (problem) => (
+          <p key={problem}>
+            <Mark state="warn">{safe(problem)}</Mark>
+          </p>
+        ),
+      )}
       {data?.messages.length === count && (
         <button type="button" onClick={() => setCount(count * 2)}>
           {t.mail.older}

@@ -4,6 +4,7 @@ import { useState } from 'preact/hooks';
 import type { BucketCopies, BucketStatus, Buckets, CopyLine, CopyList, HandedReply, NodeLine } from '../api-types.ts';
 import { ask, post } from '../api.ts';
 import { safe } from '../format.ts';
+import { labelOf } from '../labels.ts';
 import { useData, useProgress } from '../live.ts';
 import { Dialog, Mark, Trouble, useWork } from '../parts.tsx';
 import { t } from '../texts.ts';
@@ -83,7 +84,7 @@ const Row = ({ bucket, nodes, isStaked, done }: RowProps): JSX.Element => {
   const isOrphan = isStaked ? !home : !home?.reachable;
   return (
     <tr>
-      <th scope="row">{bucket.bucket}</th>
+      <th scope="row">{labelOf(bucket.bucket)}</th>
       <td>
         {home ? home.name : t.hasLeft}
         {home?.own && <small> {t.thatIsHere}</small>}
@@ -150,9 +151,9 @@ const HandOver = ({ bucket, others, close, done }: HandOverProps): JSX.Element =
     });
   };
   const shortId = requestIn(failure);
-  if (shortId) return <Requested title={t.handOverTitle(bucket.bucket)} shortId={shortId} close={close} />;
+  if (shortId) return <Requested title={t.handOverTitle(labelOf(bucket.bucket))} shortId={shortId} close={close} />;
   return (
-    <Dialog title={t.handOverTitle(bucket.bucket)} close={close}>
+    <Dialog title={t.handOverTitle(labelOf(bucket.bucket))} close={close}>
       <form onSubmit={send}>
         <label>
           {t.handTo}
@@ -192,9 +193,9 @@ const TakeOver = ({ bucket, own, close, done }: TakeOverProps): JSX.Element => {
       done(reply);
     });
   const shortId = requestIn(failure);
-  if (shortId) return <Requested title={t.takeOverTitle(bucket.bucket)} shortId={shortId} close={close} />;
+  if (shortId) return <Requested title={t.takeOverTitle(labelOf(bucket.bucket))} shortId={shortId} close={close} />;
   return (
-    <Dialog title={t.takeOverTitle(bucket.bucket)} close={close}>
+    <Dialog title={t.takeOverTitle(labelOf(bucket.bucket))} close={close}>
       <p>{t.takeOverText(bucket.home ?? t.hasLeft)}</p>
       <Trouble failure={failure} />
       <div class="row">
@@ -211,7 +212,7 @@ const TakeOver = ({ bucket, own, close, done }: TakeOverProps): JSX.Element => {
 
 /** The files that had not been copied when a folder was taken over. */
 const Missing = ({ taken, close }: { taken: HandedReply; close: () => void }): JSX.Element => (
-  <Dialog title={t.takenWithout(taken.bucket, taken.missing)} close={close}>
+  <Dialog title={t.takenWithout(labelOf(taken.bucket), taken.missing)} close={close}>
     <ul>
       {taken.lacking?.map(({ path }) => (
         <li key={path}>{safe(path)}</li>

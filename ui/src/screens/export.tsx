@@ -5,6 +5,7 @@ import type { ExportAddress, Moment, NewExport, NodePolicy, Witnesses } from '..
 import { Failure, ask } from '../api.ts';
 import { Tick } from '../form.tsx';
 import { local, safe } from '../format.ts';
+import { labelOf } from '../labels.ts';
 import { useData } from '../live.ts';
 import { Command, CopyButton, Dialog, Mark, More, Trouble, useWork } from '../parts.tsx';
 import { useFolder } from '../past.ts';
@@ -39,7 +40,8 @@ export const MoreOfFolder = (place: Place): JSX.Element | null => {
   );
 };
 
-const nameOf = ({ bucket, path }: Place): string => safe(path ? join(bucket, decode(path)) : bucket);
+const nameOf = ({ bucket, path }: Place): string =>
+  path ? join(labelOf(bucket), safe(decode(path))) : labelOf(bucket);
 
 type Begun = { passphrase: string | null; partial: boolean; differs: string | null; home: string | null };
 type Props = Place & { isEncrypted: boolean };

@@ -2,23 +2,25 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { Entries, Entry, Findings, LogEntry, Match, VersionLine } from '../api-types.ts';
-import { all, ask, fileUrl, post, request } from '../api.ts';
-import * as dav from '../dav.ts';
+import { all, ask, post } from '../api.ts';
 import { safe, size } from '../format.ts';
 import { digest } from '../hash.ts';
 import { useData } from '../live.ts';
 import { Dialog, Mark, Moment, More, Trouble, useWork } from '../parts.tsx';
 import { canRestore, routeOf, useFolder } from '../past.ts';
 import { decode, last, parent, pathOf } from '../path.ts';
-import { go, link } from '../route.ts';
+import { link } from '../route.ts';
 import { download } from '../save.ts';
 import { By, Standing, What } from '../sentence.tsx';
 import { StateOf } from '../state.tsx';
 import { t } from '../texts.ts';
+import { words } from '../texts/files.ts';
+import { isReadable } from './compare.tsx';
 import { Damage } from './damage.tsx';
-import { Give } from './give.tsx';
+import { Editor } from './editor.tsx';
 import { MakeProof } from './make-proof.tsx';
 import { NewNote, OneNote, isAbout, isNote } from './note.tsx';
+import type { Task } from './organise.tsx';
 import { Preview } from './preview.tsx';
 import { Mint, TokenLink } from './tokens.tsx';
 import { VersionActions } from './version.tsx';
@@ -55,35 +57,55 @@ export const Panel = ({
   );
 };
 
-export const OneFile = ({ bucket, path }: { bucket: string; path: string }): JSX.Element => {
-  const { data, failure } = useData(() => ask<Entries>(`/v1/buckets/${bucket}/entries/${path}`), [bucket, path]);
-  const entry = failure?.kind === 'file-missing' ? undefined : data?.entries[0];
+type FileProps = { bucket: string; path: string; begin: (task: Task) => void };
+
+export const OneFile = ({ bucket, path, begin }: FileProps): JSX.Element => {
+  const { data, failure, reload } = useData(
+    () => ask<Entries>(`/v1/buckets/${bucket}/entries/${path}?n=1`),
+    [bucket, path],
+  );
+  const isAbsent = failure?.kind === 'file-missing';
+  const entry = isAbsent ? undefined : data?.entries[0];
+  // A renaming in the ledger does not say whether it is about a folder, so its link may lead here.
+  const isFolder = !!data && !isAbsent && (!entry || decode(pathOf(entry)) !== decode(path));
+  useEffect(() => {
+    if (isFolder) location.replace(link('folders', bucket, path));
+  }, [isFolder]);
   return (
     <Panel path={path} back={link('folders', bucket, parent(path))}>
       <Trouble failure={failure} />
-      {entry && (
+      {entry && !isFolder && (
         <>
           <p>
             {size(entry.size)}, <StateOf entry={entry} />
           </p>
           {entry.sha256 && <TokenLink sha256={entry.sha256} />}
           <Damage bucket={bucket} path={path} entry={entry} />
-          <Actions bucket={bucket} path={path} entry={entry} />
+          <Actions bucket={bucket} path={path} entry={entry} begin={begin} />
           {/* The node sends no damaged bytes. */}
           {entry.state !== 'damaged' && (
             <Preview bucket={bucket} path={path} bytes={entry.size} blake3={entry.blake3 ?? null} />
           )}
         </>
       )}
+      {/* What was typed can still be copied. */}
+      {(isAbsent || entry?.state === 'damaged') && (
+        <Editor bucket={bucket} path={path} label={t.edit} tag={null} done={reload} />
+      )}
       <History bucket={bucket} path={path} />
     </Panel>
   );
 };
 
-const Actions = ({ bucket, path, entry }: { bucket: string; path: string; entry: Entry }): JSX.Element => {
+const Actions = ({ bucket, path, entry, begin }: FileProps & { entry: Entry }): JSX.Element => {
   const { busy, failure, run } = useWork();
-  const [asks, setAsks] = useState<'rename' | 'delete' | 'proof' | 'differs' | 'give' | 'mint' | null>(null);
+  const [asks, setAsks] = useState<'proof' | 'differs' | 'mint' | null>(null);
   const close = (): void => setAsks(null);
+  const button = (what: Task['what'], label: string): JSX.Element => (
+    <button type="button" onClick={() => begin({ what, paths: [path], isFile: true })}>
+      {label}
+    </button>
+  );
   // A proof is about what was recorded. It would fail with a file that has changed since, so the file is compared first.
   const prove = (): void =>
     run(async () => {
@@ -102,28 +124,18 @@ const Actions = ({ bucket, path, entry }: { bucket: string; path: string; entry:
         <button type="button" disabled={busy} onClick={() => run(() => download(bucket, path))}>
           {t.download}
         </button>
-        {entry.blake3 && (
-          <button type="button" onClick={() => setAsks('give')}>
-            {t.mail.give}
-          </button>
-        )}
+        {entry.blake3 && button('give', t.mail.give)}
         <More label={t.moreOf(safe(decode(last(path))))}>
           <button type="button" onClick={() => setAsks('mint')}>
             {t.tokens.mint}
           </button>
-          <button type="button" onClick={() => setAsks('rename')}>
-            {t.rename}
-          </button>
-          <button type="button" onClick={() => setAsks('delete')}>
-            {t.deleteFile}
-          </button>
+          {button('rename', t.rename)}
+          {button('move', words.list.move)}
+          {button('delete', t.deleteFile)}
         </More>
       </div>
       <Trouble failure={failure} />
       {asks === 'mint' && <Mint bucket={bucket} path={path} close={close} />}
-      {asks === 'give' && <Give bucket={bucket} path={path} close={close} />}
-      {asks === 'rename' && <Rename bucket={bucket} path={path} close={close} />}
-      {asks === 'delete' && <Remove bucket={bucket} path={path} close={close} />}
       {asks === 'differs' && (
         <Dialog title={t.makeProof} close={close}>
           <p>
@@ -137,71 +149,6 @@ const Actions = ({ bucket, path, entry }: { bucket: string; path: string; entry:
       )}
       {asks === 'proof' && <MakeProof bucket={bucket} path={path} close={close} />}
     </>
-  );
-};
-
-type AskProps = { bucket: string; path: string; close: () => void };
-
-const Rename = ({ bucket, path, close }: AskProps): JSX.Element => {
-  const { busy, failure, run } = useWork();
-  const [name, setName] = useState(decode(last(path)));
-  const send = (event: Event): void => {
-    event.preventDefault();
-    run(async () => {
-      const target = await dav.rename(bucket, path, name);
-      close();
-      go('file', bucket, target);
-    });
-  };
-  return (
-    <Dialog title={t.rename} close={close}>
-      <form onSubmit={send}>
-        <label>
-          {t.newName}
-          <input value={name} required onInput={(event) => setName(event.currentTarget.value)} />
-        </label>
-        <p>
-          <small>{t.moveHint}</small>
-        </p>
-        <Trouble failure={failure} />
-        <button type="submit" class="main" disabled={busy}>
-          {t.rename}
-        </button>
-      </form>
-    </Dialog>
-  );
-};
-
-const Remove = ({ bucket, path, close }: AskProps): JSX.Element => {
-  const { busy, failure, run } = useWork();
-  const name = safe(decode(last(path)));
-  const { folder } = useFolder(bucket);
-  const { data, failure: unknown } = useData(
-    () => all<VersionLine>(`${routeOf(bucket, 'versions', path)}?n=1`),
-    [bucket, path],
-    false,
-  );
-  const kept = folder?.versions;
-  const stays = kept?.mode === 'on' && data?.[0]?.present && data[0].kept;
-  const remove = (): void =>
-    run(async () => {
-      await request(fileUrl(bucket, path), { method: 'DELETE' });
-      close();
-      go('folders', bucket, parent(path));
-    });
-  return (
-    <Dialog title={t.deleteFileTitle(name)} close={close}>
-      <p>{!folder || !(data ?? unknown) ? t.loading : stays ? t.keeping.fileStays(kept.days) : t.keeping.fileIsLost}</p>
-      <Trouble failure={failure} />
-      <div class="row">
-        <button type="button" class="danger" disabled={busy} onClick={remove}>
-          {t.deleteFileTitle(name)}
-        </button>
-        <button type="button" onClick={close}>
-          {t.cancel}
-        </button>
-      </div>
-    </Dialog>
   );
 };
 
@@ -264,6 +211,7 @@ const HistoryRows = ({ bucket, path, history, versions, mayRestore, old }: RowsP
         path={path}
         line={line}
         version={versions.find(({ txid }) => txid === line.txid)}
+        readable={versions.filter(isReadable)}
         mayRestore={mayRestore}
       />
       {old?.versions.includes(line.txid) && (

@@ -4,7 +4,6 @@ import { useState } from 'preact/hooks';
 import type {
   BucketReply,
   BucketStatus,
-  BucketsReply,
   CheckSummary,
   Checked,
   NotImported,
@@ -13,7 +12,10 @@ import type {
   VersionsState,
 } from '../api-types.ts';
 import { ask, post } from '../api.ts';
+import { Ask } from '../form.tsx';
 import { number, safe, size } from '../format.ts';
+import { Icon } from '../icons.tsx';
+import { labelOf, loadBuckets, plainLabelOf, setLabel } from '../labels.ts';
 import { useData, useProgress } from '../live.ts';
 import { FromOthers, loadStatus } from '../others.tsx';
 import { Dialog, Mark, More, Time, Title, Trouble, useWork } from '../parts.tsx';
@@ -22,11 +24,12 @@ import { t } from '../texts.ts';
 import { AddFolder } from './add-folder.tsx';
 import { Export } from './export.tsx';
 import { Keeping } from './keeping.tsx';
+import { OneDisk } from './one-disk.tsx';
 import { ChangePassphrase, Unlock, inBase64 } from './passphrase.tsx';
 import { LeftOut, LoginQuestion, Stopped, connect } from './recording.tsx';
 
 export const Folders = (): JSX.Element => {
-  const { data, failure, reload } = useData(() => ask<BucketsReply>('/v1/buckets'), []);
+  const { data, failure, reload } = useData(loadBuckets, []);
   const status = useData(loadStatus, []);
   useProgress(!!data?.buckets.some((bucket) => bucket.checking || bucket.importing?.progress), reload);
   if (data?.buckets.length === 0) return <AddFolder />;
@@ -41,6 +44,7 @@ export const Folders = (): JSX.Element => {
       <Trouble failure={failure} again={reload} />
       {data && <FromOthers />}
       {data && <p>{t.checkExplained}</p>}
+      {data && status.data && <OneDisk status={status.data} />}
       <ul class="cards">
         {data?.buckets.map((bucket) => (
           <Card
@@ -122,11 +126,16 @@ type CardProps = Facts & { kept: BucketReply | undefined; reload: () => void };
 
 const Card = ({ bucket, stopped, left, bypass, kept, reload }: CardProps): JSX.Element => {
   const { busy, failure, run } = useWork();
-  const [asks, setAsks] = useState<'delete' | 'passphrase' | 'export' | null>(null);
+  const [asks, setAsks] = useState<'delete' | 'passphrase' | 'export' | 'label' | null>(null);
   const close = (): void => setAsks(null);
   const { origin, kind, state } = bucket;
   const act = (work: () => Promise<unknown>) => (): void => run(() => work().then(reload));
   const request = (what: string, json?: unknown) => act(() => post(`/v1/buckets/${origin}/${what}`, json));
+  const button = (question: typeof asks, label: string): JSX.Element => (
+    <button type="button" onClick={() => setAsks(question)}>
+      {label}
+    </button>
+  );
   const isConnected = state === 'mounted';
   const isEncrypted = typeof bucket.locked === 'boolean';
   return (
@@ -137,17 +146,14 @@ const Card = ({ bucket, stopped, left, bypass, kept, reload }: CardProps): JSX.E
       <div class="row">
         <FindingsLink bucket={bucket} />
         <MainAction bucket={bucket} isStopped={!!stopped} busy={busy} act={act} reload={reload} />
-        <More label={t.moreOf(origin)}>
+        <More label={t.moreOf(labelOf(origin))}>
           {isConnected && (
             <button type="button" disabled={busy} onClick={request('unmount?not_at_start=true')}>
               {isEncrypted ? t.lock : t.disconnect}
             </button>
           )}
-          {isEncrypted && (
-            <button type="button" onClick={() => setAsks('passphrase')}>
-              {t.changePassphrase}
-            </button>
-          )}
+          {button('label', t.rename)}
+          {isEncrypted && button('passphrase', t.changePassphrase)}
           {isEncrypted && (
             <a class="button" href={link('recovery', origin, 'folders')}>
               {t.saveRecovery}
@@ -156,29 +162,34 @@ const Card = ({ bucket, stopped, left, bypass, kept, reload }: CardProps): JSX.E
           <a class="button" href={link('versions', origin)}>
             {t.keeping.title}
           </a>
-          {!bucket.locked && (
-            <button type="button" onClick={() => setAsks('export')}>
-              {t.evidence.title}
-            </button>
-          )}
+          {!bucket.locked && button('export', t.evidence.title)}
           {kind === 'lz' && (
             <button type="button" disabled={busy} onClick={request('compact')}>
               {t.compact}
             </button>
           )}
-          {!bucket.home && (
-            <button type="button" onClick={() => setAsks('delete')}>
-              {t.deleteFolder}
-            </button>
-          )}
+          {!bucket.home && button('delete', t.deleteFolder)}
         </More>
       </div>
+      {asks === 'label' && <Rename bucket={origin} close={close} />}
       {asks === 'export' && <Export bucket={origin} path="" isEncrypted={isEncrypted} close={close} />}
       {asks === 'passphrase' && <ChangePassphrase bucket={origin} close={close} />}
       {asks === 'delete' && <Delete bucket={bucket} versions={kept?.versions} close={close} done={reload} />}
     </li>
   );
 };
+
+const Rename = ({ bucket, close }: { bucket: string; close: () => void }): JSX.Element => (
+  <Ask title={t.rename} action={t.rename} send={(field) => setLabel(bucket, field('label').trim())} close={close}>
+    <label>
+      {t.newName}
+      <input name="label" defaultValue={plainLabelOf(bucket)} />
+    </label>
+    <p>
+      <small>{t.labelText(bucket)}</small>
+    </p>
+  </Ask>
+);
 
 type MainProps = {
   bucket: BucketStatus;
@@ -226,7 +237,8 @@ const Description = ({ bucket, stopped, left, bypass }: Facts): JSX.Element => {
   return (
     <>
       <h2>
-        <a href={link('folders', origin)}>{origin}</a>
+        <Icon name={kind === 'loopback' ? 'folders' : 'archive'} />
+        <a href={link('folders', origin)}>{labelOf(origin)}</a>
         {kind !== 'loopback' && <small> {t.archive}</small>}
       </h2>
       <p>
@@ -280,6 +292,7 @@ const Delete = ({ bucket, versions, close, done }: DeleteProps): JSX.Element => 
   const [typed, setTyped] = useState('');
   const { data } = useData(() => ask<Checked>(`/v1/buckets/${bucket.origin}/check`), []);
   const files = t.files(bucket.files, number(bucket.files));
+  const isNamed = [bucket.origin, labelOf(bucket.origin)].some((name) => name.normalize() === typed.normalize());
   const send = (event: Event): void => {
     event.preventDefault();
     run(async () => {
@@ -289,7 +302,7 @@ const Delete = ({ bucket, versions, close, done }: DeleteProps): JSX.Element => 
     });
   };
   return (
-    <Dialog title={t.deleteTitle(bucket.origin)} close={close}>
+    <Dialog title={t.deleteTitle(labelOf(bucket.origin))} close={close}>
       <form onSubmit={send}>
         <p>{data?.adopted ? t.deleteKeeps(data.backing) : t.deleteErases(files)}</p>
         {!!versions?.bytes && <p>{t.keeping.goToo(size(versions.bytes))}</p>}
@@ -299,7 +312,7 @@ const Delete = ({ bucket, versions, close, done }: DeleteProps): JSX.Element => 
           </p>
         )}
         <label>
-          {t.typeName(bucket.origin)}
+          {t.typeName(labelOf(bucket.origin))}
           <input
             value={typed}
             onInput={(event) => setTyped(event.currentTarget.value)}
@@ -309,7 +322,7 @@ const Delete = ({ bucket, versions, close, done }: DeleteProps): JSX.Element => 
         </label>
         <Trouble failure={failure} />
         <div class="row">
-          <button type="submit" class="danger" disabled={busy || typed !== bucket.origin || !!versions?.hold}>
+          <button type="submit" class="danger" disabled={busy || !isNamed || !!versions?.hold}>
             {data?.adopted ? t.release : t.deleteFiles(files)}
           </button>
           <button type="button" onClick={close}>

@@ -1,4 +1,5 @@
-// "Give to somebody": seals one file for a contact, or with a passphrase for a person who has only a browser.
+// "Give to somebody": seals files and folders for a contact, or with a passphrase for a person who has only a browser.
+import { signal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Contacts, Messages } from '../api-types.ts';
@@ -6,28 +7,34 @@ import { ask, post } from '../api.ts';
 import { Ask, type Fields, Until, untilOf } from '../form.tsx';
 import { safe } from '../format.ts';
 import { useData } from '../live.ts';
-import { decode, last } from '../path.ts';
+import { decode } from '../path.ts';
 import { go } from '../route.ts';
 import { t } from '../texts.ts';
 import { ANYBODY, passphrases } from './letter.tsx';
 import { Weakness, inBase64, randomPassphrase } from './passphrase.tsx';
 
-export const Give = ({ bucket, path, close }: { bucket: string; path: string; close: () => void }): JSX.Element => {
+/** What the last gift could not take, such as links. The conversation names it. */
+export const leftOut = signal<{ who: string; problems: string[] } | null>(null);
+
+type Props = { bucket: string; paths: string[]; title: string; close: () => void };
+
+export const Give = ({ bucket, paths, title, close }: Props): JSX.Element => {
   const { data } = useData(() => ask<Contacts>('/v1/contacts'), [], false);
   const [who, setWho] = useState('');
   const [chosen, setChosen] = useState(randomPassphrase);
   const send = async (field: Fields): Promise<void> => {
     const passphrase = field('passphrase');
     const wanted = passphrase ? { passphrase: inBase64(passphrase) } : { text: field('text'), until: untilOf(field) };
-    const { messages } = await post<Messages>(`/v1/messages/${encodeURIComponent(who)}`, {
-      files: [{ bucket, path: decode(path) }],
+    const { messages, problems = [] } = await post<Messages>(`/v1/messages/${encodeURIComponent(who)}`, {
+      files: paths.map((path) => ({ bucket, path: decode(path) })),
       ...wanted,
     });
     for (const { id } of messages) passphrases.set(id, passphrase);
+    leftOut.value = { who, problems };
     go('messages', encodeURIComponent(who));
   };
   return (
-    <Ask title={t.mail.giveTitle(safe(decode(last(path))))} action={t.mail.giveNow} send={send} close={close}>
+    <Ask title={t.mail.giveTitle(title)} action={t.mail.giveNow} send={send} close={close}>
       <label>
         {t.mail.toWhom}
         <select value={who} required onChange={(event) => setWho(event.currentTarget.value)}>

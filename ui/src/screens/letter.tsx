@@ -105,22 +105,19 @@ const inPage = async (name: string, sealed: Blob): Promise<string> => {
   return page.replace('<main>', () => `<main data-name="${encodeURIComponent(name)}" data-sealed="${btoa(text)}">`);
 };
 
-const ByHand = ({
-  message: {
-    id,
-    who,
-    files: [file],
-  },
-  sealed,
-}: {
-  message: Message;
-  sealed: FileAt;
-}): JSX.Element => {
+/** The name of what is sealed. For a passphrase, several files are one zip archive. */
+const sealedName = ({ id, who, files: [file, other] }: Message): string => {
+  if (!file) return id;
+  return other && who === ANYBODY ? `${file.name.split('/')[0]}.zip` : last(file.name);
+};
+
+const ByHand = ({ message, sealed }: { message: Message; sealed: FileAt }): JSX.Element => {
   const { busy, failure, run } = useWork();
-  const name = file ? last(file.name) : id;
+  const { id, who, files } = message;
+  const name = sealedName(message);
   const content = async (): Promise<Blob> => (await request(fileUrl(sealed.bucket, encode(sealed.path)))).blob();
   const savePage = async (): Promise<void> => saveAs(`${name}.html`, await inPage(name, await content()), 'text/html');
-  const [fits, passphrase] = [(file?.size ?? 0) <= IN_PAGE, passphrases.get(id)];
+  const [fits, passphrase] = [files.reduce((sum, file) => sum + file.size, 0) <= IN_PAGE, passphrases.get(id)];
   return (
     <>
       <div class="row">

@@ -73,6 +73,24 @@ const Confirmed = ({ proof }: { proof: DatedProof }): JSX.Element => (
   </>
 );
 
+const OwnKey = ({ vkey }: { vkey: string }): JSX.Element => {
+  const [isOpen, setOpen] = useState(false);
+  // The checker is large, so it is loaded only for somebody who looks.
+  const load = async (): Promise<string> => (isOpen ? (await import('./proof.js')).fingerprintOf(vkey) : '');
+  const { data, failure } = useData(load, [vkey, isOpen], false);
+  return (
+    <details onToggle={(event) => setOpen(event.currentTarget.open)}>
+      <summary>{t.ownKey}</summary>
+      <p>{t.ownKeyText}</p>
+      <p>
+        {t.checker.fingerprint} <b>{data}</b>
+      </p>
+      <Trouble failure={failure} />
+      <Command text={vkey} />
+    </details>
+  );
+};
+
 type Props = { bucket: string; path: string; past?: Past; close: () => void };
 
 export const MakeProof = ({ bucket, path, past, close }: Props): JSX.Element => {
@@ -115,13 +133,7 @@ export const MakeProof = ({ bucket, path, past, close }: Props): JSX.Element => 
         </button>
       </div>
       <p>{t.proofKeep}</p>
-      {vkey && (
-        <details>
-          <summary>{t.ownKey}</summary>
-          <p>{t.ownKeyText}</p>
-          <Command text={vkey} />
-        </details>
-      )}
+      {vkey && <OwnKey vkey={vkey} />}
     </Dialog>
   );
 };

@@ -2,6 +2,7 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { Failure, ask, failureOf, post } from '../api.ts';
+import { labelOf } from '../labels.ts';
 import { Dialog, Mark, Trouble, useWork } from '../parts.tsx';
 import { t } from '../texts.ts';
 
@@ -87,7 +88,7 @@ export const Unlock = ({ bucket, done, open }: UnlockProps): JSX.Element => {
         {t.unlock}
       </button>
       {asks && (
-        <Dialog title={t.unlockTitle(bucket)} close={close}>
+        <Dialog title={t.unlockTitle(labelOf(bucket))} close={close}>
           {isLost ? (
             <WithFile bucket={bucket} open={connect} done={finish} close={close} />
           ) : (
@@ -212,7 +213,7 @@ export const ChangePassphrase = ({ bucket, close }: { bucket: string; close: () 
     <Dialog title={t.changePassphrase} close={close}>
       {isDone ? (
         <p role="status">
-          <Mark state="ok">{t.passphraseChanged(bucket)}</Mark>
+          <Mark state="ok">{t.passphraseChanged(labelOf(bucket))}</Mark>
         </p>
       ) : (
         <form onSubmit={send}>

@@ -1,15 +1,14 @@
 // A table of entries that are not there like this any more: those of a moment, or the deleted ones.
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
 import type { PastEntries, PastEntry } from '../api-types.ts';
 import { Failure, ask } from '../api.ts';
-import { number, safe, size } from '../format.ts';
+import { number } from '../format.ts';
 import { useData } from '../live.ts';
-import { Mark, Time } from '../parts.tsx';
-import { decode, last, pathOf } from '../path.ts';
+import { Mark } from '../parts.tsx';
+import { pathOf } from '../path.ts';
 import { PAGE, Rows, arrows } from '../rows.tsx';
 import { t } from '../texts.ts';
-import { Columns, Filter, Unlisted, entriesUrl } from './files.tsx';
+import { Cells, Columns, Filter, Unlisted, useView } from './list.tsx';
 
 /** The query for the deleted entries of a folder. */
 export const DELETED = 'deleted=true';
@@ -31,10 +30,11 @@ type Props = {
 };
 
 export const PastList = ({ bucket, folder, query, picked, linkTo }: Props): JSX.Element => {
-  const [filter, setFilter] = useState('');
+  const view = useView(bucket, folder);
+  const { filter } = view;
   const load = (from: number, count: number): Promise<PastEntries> =>
-    ask<PastEntries>(`${entriesUrl(bucket, folder, filter, from, count)}&${query}`);
-  const needs = [bucket, folder, query, filter];
+    ask<PastEntries>(`${view.url}&skip=${from}&n=${count}&${query}`);
+  const needs = [view.url, query];
   // The past does not change, and a list of deleted entries makes the node record what is being written.
   const { data, failure, reload } = useData(() => load(0, PAGE), needs, false);
   const isDeleted = query === DELETED;
@@ -42,16 +42,9 @@ export const PastList = ({ bucket, folder, query, picked, linkTo }: Props): JSX.
   const total = data?.total ?? 0;
   const row = (entry: PastEntry): JSX.Element => {
     const path = pathOf(entry);
-    const isFolder = entry.kind === 'directory';
     return (
       <tr key={path} aria-current={path === picked ? 'true' : undefined}>
-        <th scope="row">
-          <a href={linkTo(entry)}>{safe(decode(last(path))) + (isFolder ? '/' : '')}</a>
-        </th>
-        <td class="num">{isFolder ? '' : size(entry.size)}</td>
-        <td class="wide">
-          <Time of={entry.deleted ?? entry.modified} />
-        </td>
+        <Cells entry={entry} href={linkTo(entry)} time={entry.deleted ?? entry.modified} />
         <td>
           <PastState entry={entry} />
         </td>
@@ -61,15 +54,19 @@ export const PastList = ({ bucket, folder, query, picked, linkTo }: Props): JSX.
   const none = isDeleted ? t.past.noneDeleted : t.past.wasEmpty;
   return (
     <section class="drop" aria-label={t.files0}>
-      {(total > 0 || filter) && <Filter text={filter} change={setFilter} />}
+      {(total > 0 || filter) && (
+        <div class="tools">
+          <Filter view={view} />
+        </div>
+      )}
       <Unlisted
         bucket={bucket}
         failure={isAbsent ? new Failure('not-there', failure.message) : failure}
         again={reload}
       />
       {total > 0 && (
-        <table onKeyDown={arrows}>
-          <Columns time={isDeleted ? t.past.deleted : t.changed} />
+        <table class="files" onKeyDown={arrows}>
+          <Columns view={view} fixedTime={isDeleted ? t.past.deleted : undefined} />
           <Rows
             total={total}
             first={data?.entries ?? []}

@@ -3,11 +3,13 @@ import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { Failure, fileUrl, request } from '../api.ts';
 import { safe, safeText, size } from '../format.ts';
-import { Trouble, useWork } from '../parts.tsx';
+import { Trouble } from '../parts.tsx';
 import { atQuery } from '../past.ts';
 import { decode, last } from '../path.ts';
 import { notice } from '../session.ts';
+import { type TextFile, linesOf, readText } from '../text-file.ts';
 import { t } from '../texts.ts';
+import { Editor, beginDraft, hasDraft } from './editor.tsx';
 
 type Kind = 'picture' | 'pdf' | 'sound' | 'film' | 'text';
 const TYPES: Record<string, [Kind, string]> = {
@@ -31,13 +33,13 @@ const TYPES: Record<string, [Kind, string]> = {
 /** The most that a preview fetches, and the part of a text that it shows. */
 const MOST = 256 << 20;
 const TEXT = 256 << 10;
-/** A text up to this size can be changed here. */
-const EDITABLE = 1 << 20;
+/** A text up to this size can be changed and compared here. */
+export const EDITABLE = 1 << 20;
 
-type Shown = { kind: Kind; url: string; text: string; tag: string | null };
+type Shown = { kind: Kind; url: string; file: TextFile | null; tag: string | null };
 
 /** The node breaks off a transfer when it meets a damaged part. */
-const contentOf = (reply: Response): Promise<ArrayBuffer> =>
+export const contentOf = (reply: Response): Promise<ArrayBuffer> =>
   reply.arrayBuffer().catch((error: unknown) => {
     throw new Failure('broken-off', String(error));
   });
@@ -49,19 +51,12 @@ const load = async (bucket: string, path: string, bytes: number, at?: string): P
   if (kind !== 'text') {
     if (bytes > MOST || (kind === 'pdf' && !navigator.pdfViewerEnabled)) return null;
     const content = await contentOf(await request(url));
-    return { kind, url: URL.createObjectURL(new Blob([content], { type: media })), text: '', tag: null };
+    return { kind, url: URL.createObjectURL(new Blob([content], { type: media })), file: null, tag: null };
   }
   const isWhole = bytes <= EDITABLE;
   const reply = await request(url, isWhole ? {} : { headers: { range: `bytes=0-${TEXT - 1}` } });
-  const content = new Uint8Array(await contentOf(reply));
-  if (content.includes(0)) return null;
-  try {
-    // The last character of a part may be cut in two.
-    const text = new TextDecoder('utf-8', { fatal: true }).decode(content, { stream: !isWhole });
-    return { kind, url: '', text, tag: isWhole && !at ? reply.headers.get('etag') : null };
-  } catch {
-    return null;
-  }
+  const file = readText(new Uint8Array(await contentOf(reply)), isWhole);
+  return file && { kind, url: '', file, tag: isWhole && !at ? reply.headers.get('etag') : null };
 };
 
 /** With `at`, it shows the file at that WHEN, and nothing can be changed. */
@@ -70,6 +65,7 @@ type Props = { bucket: string; path: string; bytes: number; blake3: string | nul
 export const Preview = ({ bucket, path, bytes, blake3, at }: Props): JSX.Element | null => {
   const [shown, setShown] = useState<Shown | null>(null);
   const [failure, setFailure] = useState<Failure | null>(null);
+  const [saves, setSaves] = useState(0);
   useEffect(() => {
     let [isWanted, url] = [true, ''];
     setFailure(null);
@@ -85,7 +81,12 @@ export const Preview = ({ bucket, path, bytes, blake3, at }: Props): JSX.Element
       isWanted = false;
       URL.revokeObjectURL(url);
     };
-  }, [bucket, path, blake3, at]);
+  }, [bucket, path, blake3, at, saves]);
+  const name = t.previewOf(safe(decode(last(path))));
+  if (!at && hasDraft(bucket, path))
+    return (
+      <Editor bucket={bucket} path={path} label={name} tag={shown?.tag ?? null} done={() => setSaves(saves + 1)} />
+    );
   if (failure) return <Trouble failure={failure} />;
   if (!shown)
     return (
@@ -93,7 +94,6 @@ export const Preview = ({ bucket, path, bytes, blake3, at }: Props): JSX.Element
         <small>{t.noPreview}</small>
       </p>
     );
-  const name = t.previewOf(safe(decode(last(path))));
   switch (shown.kind) {
     case 'picture':
       return <img class="preview" src={shown.url} alt={name} />;
@@ -104,62 +104,28 @@ export const Preview = ({ bucket, path, bytes, blake3, at }: Props): JSX.Element
     case 'film':
       return <video class="preview" src={shown.url} controls aria-label={name} />;
     default:
-      return <Text key={shown.tag} bucket={bucket} path={path} shown={shown} bytes={bytes} />;
+      return <Text bucket={bucket} path={path} label={name} shown={shown} bytes={bytes} />;
   }
 };
 
-const Text = ({
-  bucket,
-  path,
-  shown,
-  bytes,
-}: {
-  bucket: string;
-  path: string;
-  shown: Shown;
-  bytes: number;
-}): JSX.Element => {
-  const { busy, failure, run } = useWork();
-  const [draft, setDraft] = useState<string | null>(null);
-  const save = (): void =>
-    run(async () => {
-      const headers = { 'if-match': shown.tag ?? '*' };
-      await request(fileUrl(bucket, path), { method: 'PUT', body: draft ?? '', headers });
-      setDraft(null);
-    });
-  const label = t.previewOf(safe(decode(last(path))));
-  if (draft !== null) {
-    return (
-      <div class="edit">
-        <textarea aria-label={label} value={draft} rows={12} onInput={(event) => setDraft(event.currentTarget.value)} />
-        <Trouble failure={failure} />
-        <div class="row">
-          <button type="button" class="main" disabled={busy} onClick={save}>
-            {t.save}
-          </button>
-          <button type="button" onClick={() => setDraft(null)}>
-            {t.cancel}
-          </button>
-        </div>
-      </div>
-    );
-  }
-  return (
+type TextProps = { bucket: string; path: string; label: string; shown: Shown; bytes: number };
+
+const Text = ({ bucket, path, label, shown: { file, tag }, bytes }: TextProps): JSX.Element | null =>
+  file && (
     <>
       {/* It scrolls, so the keyboard must reach it. */}
       <pre class="preview" role="region" aria-label={label} tabIndex={0}>
-        {safeText(shown.text)}
+        {safeText(linesOf(file.text).join('\n'))}
       </pre>
       {bytes > EDITABLE && (
         <p>
           <small>{t.beginning(size(TEXT))}</small>
         </p>
       )}
-      {shown.tag && (
-        <button type="button" onClick={() => setDraft(shown.text)}>
+      {tag && (
+        <button type="button" onClick={() => beginDraft(bucket, path, file, tag)}>
           {t.edit}
         </button>
       )}
     </>
   );
-};

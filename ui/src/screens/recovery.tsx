@@ -3,6 +3,7 @@ import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { Recovery as Content } from '../api-types.ts';
 import { post } from '../api.ts';
+import { labelOf } from '../labels.ts';
 import { Command, Mark, Title, Trouble, useWork } from '../parts.tsx';
 import { link } from '../route.ts';
 import { saveAs } from '../save.ts';
@@ -43,7 +44,7 @@ export const Recovery = ({ bucket, next }: { bucket: string; next: string }): JS
   const isKept = isSaved || key !== null;
   return (
     <>
-      <Title>{t.recoveryTitle(bucket)}</Title>
+      <Title>{t.recoveryTitle(labelOf(bucket))}</Title>
       {key !== null && (
         <section class="card narrow">
           <p>{t.recoveryKeyText(bucket)}</p>
@@ -68,7 +69,7 @@ export const Recovery = ({ bucket, next }: { bucket: string; next: string }): JS
             </button>
           )}
           <a class={isKept ? 'button main' : 'button'} href={link(next, bucket)}>
-            {isKept ? t.openFolder(bucket) : t.withoutRecovery}
+            {isKept ? t.openFolder(labelOf(bucket)) : t.withoutRecovery}
           </a>
         </div>
       </form>

@@ -3,6 +3,8 @@ import type { JSX } from 'preact';
 import type { Match } from '../api-types.ts';
 import { ask, failureOf, lines } from '../api.ts';
 import { number, safe, short, size } from '../format.ts';
+import { Icon, iconOf } from '../icons.tsx';
+import { labelOf } from '../labels.ts';
 import { useData } from '../live.ts';
 import { Mark, Time, Title, Trouble } from '../parts.tsx';
 import { pathOf } from '../path.ts';
@@ -31,7 +33,8 @@ type Results = { matches: Match[]; hasLocked: boolean };
 const find = async (text: string): Promise<Results> => {
   const matches: Match[] = [];
   try {
-    for await (const found of lines<Match>(`/v1/search?pattern=${encodeURIComponent(text)}`)) matches.push(found);
+    for await (const found of lines<Match>(`/v1/search?loose=true&pattern=${encodeURIComponent(text)}`))
+      matches.push(found);
   } catch (error) {
     if (failureOf(error).kind !== 'passphrase') throw error;
     return { matches, hasLocked: true };
@@ -81,19 +84,25 @@ export const Search = ({ text, file }: { text: string; file: string }): JSX.Elem
   );
 };
 
+const screenOf = ({ current, kind }: Match): string => {
+  if (kind === 'directory') return current ? 'folders' : 'deleted-folder';
+  return current ? 'file' : 'deleted-file';
+};
+
 const Result = ({ found }: { found: Match }): JSX.Element => {
   const name = safe(found.path ?? '');
   return (
     <li>
-      {found.current && found.bucket ? (
-        <a href={link(found.kind === 'directory' ? 'folders' : 'file', found.bucket, pathOf(found))}>{name}</a>
+      <Icon name={iconOf(found.kind, name)} />
+      {found.bucket && found.path ? (
+        <a href={link(screenOf(found), found.bucket, pathOf(found))}>{name}</a>
       ) : (
         <span>{name}</span>
       )}{' '}
       <small>
         {found.bucket && (
           <>
-            {t.inFolder} {found.bucket},{' '}
+            {t.inFolder} {labelOf(found.bucket)},{' '}
           </>
         )}
         {typeof found.size === 'number' && <>{size(found.size)}, </>}

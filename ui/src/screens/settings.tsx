@@ -3,6 +3,7 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Buckets, Settings as NodeSettings } from '../api-types.ts';
 import { ask } from '../api.ts';
+import { labelOf } from '../labels.ts';
 import { useData } from '../live.ts';
 import { Title, Trouble, useWork } from '../parts.tsx';
 import { endAll } from '../session.ts';
@@ -114,7 +115,7 @@ const Start = ({ settings, busy, change }: StartProps): JSX.Element => {
               disabled={busy}
               onChange={(event) => toggle(origin, event.currentTarget.checked)}
             />
-            {origin}
+            {labelOf(origin)}
           </label>
         ))}
       </fieldset>

@@ -47,7 +47,7 @@ export const Sites = (): JSX.Element => {
   const take = (items: Item[] | Promise<Item[]>): void => run(async () => setDraft(draftOf(await items)));
   const drop = (event: DragEvent): void => {
     event.preventDefault();
-    if (event.dataTransfer) take(dropped(event.dataTransfer));
+    if (event.dataTransfer) take(dropped(event.dataTransfer).then(({ items }) => items));
   };
   const done = (published: Draft): void => {
     setLast(published);

@@ -1,10 +1,11 @@
 // One token: who owns the content, who may use it, and how that came about.
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import type { Contacts, Token, TokenEvent, TokenEvents, Wallets } from '../api-types.ts';
-import { ask, post, request } from '../api.ts';
+import type { Contacts, Token, TokenEvent, TokenEvents, TokenReceiver, Wallets } from '../api-types.ts';
+import { Failure, ask, post, request } from '../api.ts';
 import { Ask, type Fields, Until, untilOf } from '../form.tsx';
 import { local, safe, size } from '../format.ts';
+import { labelOf } from '../labels.ts';
 import { useData } from '../live.ts';
 import { Mark, Moment, Title, Trouble, useWork } from '../parts.tsx';
 import { pathOf } from '../path.ts';
@@ -82,7 +83,7 @@ const Facts = ({ token, begin }: PartProps): JSX.Element => {
             <dt>{t.tokens.mintedFrom}</dt>
             <dd>
               <a href={link('file', token.bucket, pathOf(token))}>
-                {token.bucket}/{safe(token.path)}
+                {labelOf(token.bucket)}/{safe(token.path)}
               </a>
               , {size(token.size)}
             </dd>
@@ -151,8 +152,14 @@ const Users = ({ token, begin }: PartProps): JSX.Element => (
 type ChangeProps = { token: Token; step: Step; people: Person[]; close: () => void; done: () => void };
 
 const Change = ({ token, step: { op, to }, people, close, done }: ChangeProps): JSX.Element => {
+  const [warnedOf, setWarnedOf] = useState<string | null>(null);
   const send = async (field: Fields): Promise<void> => {
     const typed = field('to').trim();
+    if (op === 'give' && typed !== warnedOf) {
+      const { warning } = await ask<TokenReceiver>(`/v1/token-receivers/${encodeURIComponent(typed)}`);
+      setWarnedOf(warning ? typed : null);
+      if (warning) throw new Failure('other-chain', warning);
+    }
     const wanted = {
       give: { to: typed },
       lend: { to: typed, until: untilOf(field) },
@@ -172,7 +179,7 @@ const Change = ({ token, step: { op, to }, people, close, done }: ChangeProps): 
       {(op === 'give' || op === 'lend') && (
         <label>
           {t.tokens.toWhom}
-          <input name="to" required list="people" spellcheck={false} />
+          <input name="to" required list="people" spellcheck={false} onInput={() => setWarnedOf(null)} />
         </label>
       )}
       <datalist id="people">
@@ -182,6 +189,12 @@ const Change = ({ token, step: { op, to }, people, close, done }: ChangeProps): 
             <option key={name} value={name} />
           ))}
       </datalist>
+      {warnedOf && (
+        <label key={warnedOf} class="tick">
+          <input type="checkbox" required />
+          {t.tokens.giveAnyway(safe(warnedOf))}
+        </label>
+      )}
       {op === 'lend' && <Until label={t.tokens.lastDay} required />}
       {people.some(({ name, sealed }) => sealed && name === token.wallet) && (
         <label>

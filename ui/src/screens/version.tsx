@@ -9,6 +9,8 @@ import { decode, last, parent, pathOf } from '../path.ts';
 import { link } from '../route.ts';
 import { download } from '../save.ts';
 import { t } from '../texts.ts';
+import { words } from '../texts/files.ts';
+import { Compare, isReadable } from './compare.tsx';
 import { MakeProof } from './make-proof.tsx';
 import { Preview } from './preview.tsx';
 
@@ -40,11 +42,16 @@ const Note = ({ line, version }: { line: LogLine; version: VersionLine | undefin
 
 const isForeign = (line: LogLine): boolean => line.cause === 'foreign' && line.op !== 'accept';
 
-type RowProps = Place & { line: LogLine; version: VersionLine | undefined; mayRestore: boolean };
+type RowProps = Place & {
+  line: LogLine;
+  version: VersionLine | undefined;
+  readable: VersionLine[];
+  mayRestore: boolean;
+};
 
-/** What a row of a file's history offers. `version` is there if the row has put a content. */
-export const VersionActions = ({ bucket, path, line, version, mayRestore }: RowProps): JSX.Element => {
-  const [shows, setShows] = useState<'content' | 'proof' | null>(null);
+/** What a row of a file's history offers. `version` is there if the row has put a content. It can be compared with the `readable` ones. */
+export const VersionActions = ({ bucket, path, line, version, readable, mayRestore }: RowProps): JSX.Element => {
+  const [shows, setShows] = useState<'content' | 'compare' | 'proof' | null>(null);
   const close = (): void => setShows(null);
   const time = local(line.time);
   const action = (label: string, act: () => void): JSX.Element => (
@@ -59,6 +66,10 @@ export const VersionActions = ({ bucket, path, line, version, mayRestore }: RowP
       </div>
       <div class="actions">
         {line.blake3 && (version?.kept || version?.present) && action(t.past.open, () => setShows('content'))}
+        {version &&
+          isReadable(version) &&
+          readable.length > 1 &&
+          action(words.compare.action, () => setShows('compare'))}
         {mayRestore &&
           version?.kept &&
           !version.present &&
@@ -80,6 +91,9 @@ export const VersionActions = ({ bucket, path, line, version, mayRestore }: RowP
             <DownloadVersion bucket={bucket} path={path} at={line.txid} />
           </div>
         </Dialog>
+      )}
+      {shows === 'compare' && version && (
+        <Compare bucket={bucket} path={path} version={version} versions={readable} close={close} />
       )}
       {shows === 'proof' && (
         <MakeProof

@@ -58,6 +58,7 @@ export const tokens: typeof en.tokens = {
   expired: (who, until) => `Die Leihe an ${who} ist am ${until} abgelaufen. Sie zählt, bis sie beendet wird`,
   toWhom: 'An wen? Ein Kontakt, eine Geldbörse oder eine Adresse',
   lastDay: 'Letzter Tag',
+  giveAnyway: (name) => `Trotzdem an ${name} übertragen`,
   give: {
     title: 'Token übertragen',
     text: 'Nur der neue Eigentümer kann es zurückgeben. Leihen laufen weiter. Die Datei selbst wird nicht gesendet.',

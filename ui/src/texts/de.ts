@@ -13,6 +13,7 @@ export const checker: ProofTexts = {
   stays: 'Nichts, was Sie hier ablegen, verlässt diesen Computer.',
   drop: 'Legen Sie Dateien und ihre Nachweise hier ab, in beliebiger Reihenfolge, oder wählen Sie sie aus. Ein Nachweis endet auf .tlog-proof, .proof.html oder .token:',
   roles: { proof: 'Nachweis', policy: 'Sie vertrauen' },
+  fingerprint: 'Fingerabdruck des Schlüssels:',
   thisPage: 'diese Seite',
   typedKey: 'eingegebener Schlüssel',
   startOver: 'Von vorn beginnen',
@@ -118,7 +119,7 @@ export const checker: ProofTexts = {
   unreadable: 'Eine Datei kann nicht gelesen werden',
   localAndUtc: (local, utc) => `${local} Ihrer Zeit (${utc} UTC)`,
   ownCopy:
-    'Verwenden Sie Ihre eigene Kopie dieser Seite. Wer Ihnen einen Nachweis gibt, könnte Ihnen auch ein falsches Prüfprogramm geben. Ihre SHA-256 steht in den Versionshinweisen von wizefs.',
+    'Verwenden Sie Ihre eigene Kopie dieser Seite. Wer Ihnen einen Nachweis gibt, könnte Ihnen auch ein falsches Prüfprogramm geben.',
   ops: {
     put: 'Inhalt aufgezeichnet',
     remove: 'entfernt',
@@ -167,6 +168,7 @@ export const de: Texts = {
     tokens: 'Eigentum',
     messages: 'Post',
   },
+  groups: { people: 'Mit anderen', history: 'Die Geschichte', computer: 'Dieser Computer' },
   menu: 'Hauptmenü',
   skip: 'Zum Inhalt springen',
   loading: 'Wird geladen…',
@@ -243,6 +245,10 @@ export const de: Texts = {
   checkNow: 'Jetzt prüfen',
   seeIt: 'Ansehen',
   neverChecked: 'Aufgezeichnet und seitdem nicht geprüft',
+  oneDisk: 'Alles liegt nur auf einer Platte.',
+  addStore: 'An einem zweiten Ort aufbewahren',
+  storeIsBehind: 'Der externe Speicher bekommt Ihre Änderungen nicht',
+  seeStore: 'Speicher ansehen',
   checkExplained:
     'Öffnen Sie einen Ordner, um seine Dateien zu sehen oder eine nachzuweisen. Jetzt prüfen vergleicht jedes Byte darin mit dem, was aufgezeichnet wurde.',
   allMatches: 'Alles stimmt überein',
@@ -344,9 +350,10 @@ export const de: Texts = {
   skipAll: 'Überspringen',
 
   download: 'Herunterladen',
-  rename: 'Umbenennen oder verschieben',
+  rename: 'Umbenennen',
   newName: 'Neuer Name',
-  moveHint: 'Beginnen Sie mit /, um sie zu verschieben: /Briefe/2026/Bericht.txt',
+  labelText: (name) =>
+    `Dieser Name gilt auf diesem Computer. Nachweise, Befehle und andere Computer nennen den Ordner ${name}.`,
   deleteFile: 'Löschen',
   deleteFileTitle: (name) => `${name} löschen`,
   noPreview: 'Für diese Datei gibt es keine Vorschau.',
@@ -385,7 +392,7 @@ export const de: Texts = {
     'Schicken Sie die Seite zusammen mit der Datei. Wer die Seite im Browser öffnet und die Datei darauf ablegt, sieht das Ergebnis, ohne wizefs und ohne Netz.',
   ownKey: 'Der Schlüssel Ihres Protokolls',
   ownKeyText:
-    'Nennen Sie ihn auf einem anderen Weg, zum Beispiel am Telefon. Dann weiß der Empfänger, dass der Nachweis von Ihnen ist.',
+    'Lesen Sie dem Empfänger den Fingerabdruck vor, zum Beispiel am Telefon. Zeigt seine Seite denselben, ist der Nachweis von Ihnen.',
   proofOf: (name) => `Nachweis für ${name}`,
   proofMade: (time) => `Erstellt am ${time}`,
   proofKey: (key) =>
@@ -555,7 +562,7 @@ export const de: Texts = {
 
   addComputer: 'Computer hinzufügen',
   onlyThisComputer:
-    'Ihre Ordner und ihre Geschichte sind nur auf diesem Computer. Mit zwei weiteren kann jeder der drei ausfallen, und nichts geht verloren.',
+    'Kein anderer Computer hat Ihre Ordner und ihre Geschichte. Mit zwei weiteren kann jeder der drei ausfallen, und nichts geht verloren.',
   thisComputer: 'Dieser Computer',
   isAway: 'Nicht erreichbar',
   isBehind: (count, shown) => `${shown} ${one(count, 'Block', 'Blöcke')} zurück`,
@@ -657,7 +664,6 @@ export const de: Texts = {
     rebuild: 'Den Index des Protokolls neu aufbauen',
     exportKey: 'Den Schlüssel einer Geldbörse sichern',
     sharePart: 'Jemandem einen Teil einer Datei geben',
-    shareFolder: 'Jemandem einen ganzen Ordner geben',
     boxes: 'Die Postfächer hier zeigen',
     importKey: 'Einen gesicherten Schlüssel zurückholen',
     stop: 'wizefs beenden',
@@ -677,6 +683,8 @@ export const de: Texts = {
     'not-kept': 'Dieser Inhalt ist auf diesem Computer nicht aufbewahrt',
     'no-files': 'In diesem Ordner sind keine Dateien',
     'not-accepted': 'Nicht alle Änderungen ließen sich unterschreiben',
+    'other-chain': 'Diese Person hat eine andere Geschichte und könnte das Token weder sehen noch weitergeben',
+    'only-in-mount': 'Eine Verknüpfung lässt sich nur im verbundenen Ordner verschieben, mit einem anderen Programm',
     'other-copy': 'Auch diese Kopie ist nicht das, was aufgezeichnet wurde. Deshalb wurde sie nicht gespeichert',
     'no-space': 'Der Datenträger ist voll. Dateien entfernen geht noch',
     usage: 'wizefs versteht das nicht',

@@ -57,6 +57,7 @@ export const tokens = {
   expired: (who: string, until: string) => `The loan to ${who} ran out on ${until}. It counts until it is ended`,
   toWhom: 'To whom? A contact, a wallet, or an address',
   lastDay: 'Last day',
+  giveAnyway: (name: string) => `Give it to ${name} all the same`,
   give: {
     title: 'Give the token away',
     text: 'Only the new owner can give it back. Loans continue. The file itself is not sent.',

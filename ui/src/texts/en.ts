@@ -13,6 +13,7 @@ export const checker = {
   stays: 'Nothing that you drop here leaves this computer.',
   drop: 'Drop files and their proofs here, in any order, or choose them. A proof ends in .tlog-proof, .proof.html or .token:',
   roles: { proof: 'Proof', policy: 'You trust' },
+  fingerprint: 'Fingerprint of the key:',
   thisPage: 'this page',
   typedKey: 'the typed key',
   startOver: 'Start over',
@@ -114,8 +115,7 @@ export const checker = {
   refused: 'This proof is not valid',
   unreadable: 'A file cannot be read',
   localAndUtc: (local: string, utc: string) => `${local} your time (${utc} UTC)`,
-  ownCopy:
-    'Use your own copy of this page. The person who hands you a proof could also hand you a false checker. Its SHA-256 is in the release notes of wizefs.',
+  ownCopy: 'Use your own copy of this page. The person who hands you a proof could also hand you a false checker.',
   ops: {
     put: 'content recorded',
     remove: 'removed',
@@ -166,6 +166,7 @@ export const en = {
     tokens: 'Ownership',
     messages: 'Messages',
   },
+  groups: { people: 'With other people', history: 'The history', computer: 'This computer' },
   menu: 'Main',
   skip: 'Skip to content',
   loading: 'Loading…',
@@ -240,6 +241,10 @@ export const en = {
   checkNow: 'Check now',
   seeIt: 'See it',
   neverChecked: 'Recorded, and not checked since',
+  oneDisk: 'Everything exists on one disk only.',
+  addStore: 'Keep it in a second place',
+  storeIsBehind: 'The offsite store does not get your changes',
+  seeStore: 'Look at the store',
   checkExplained:
     'Open a folder to see its files, or to make a proof of one. Check now compares every byte in it with what was recorded.',
   allMatches: 'Everything matches',
@@ -340,9 +345,10 @@ export const en = {
   skipAll: 'Skip',
 
   download: 'Download',
-  rename: 'Rename or move',
+  rename: 'Rename',
   newName: 'New name',
-  moveHint: 'Begin with / to move it: /letters/2026/report.txt',
+  labelText: (name: string) =>
+    `This name counts on this computer. Proofs, commands and other computers call the folder ${name}.`,
   deleteFile: 'Delete',
   deleteFileTitle: (name: string) => `Delete ${name}`,
   noPreview: 'There is no preview of this file.',
@@ -378,7 +384,8 @@ export const en = {
   proofKeep:
     'Send the page together with the file. Anyone who opens the page in a browser and drops the file on it sees the result, without wizefs and without a network.',
   ownKey: 'The key of your log',
-  ownKeyText: 'Tell it to them in another way, for example on the phone. Then they know that the proof comes from you.',
+  ownKeyText:
+    'Read its fingerprint to them, for example on the phone. If their page shows the same one, the proof comes from you.',
   proofOf: (name: string) => `Proof for ${name}`,
   proofMade: (time: string) => `Made ${time}`,
   proofKey: (key: string) => `The log has this key. Compare it with what its owner tells you: ${key}`,
@@ -544,7 +551,7 @@ export const en = {
 
   addComputer: 'Add a computer',
   onlyThisComputer:
-    'Your folders and their history are on this computer alone. With two more computers, any one of the three can fail, and nothing is lost.',
+    'No other computer keeps your folders and their history. With two more computers, any one of the three can fail, and nothing is lost.',
   thisComputer: 'This computer',
   isAway: 'Cannot be reached',
   isBehind: (count: number, shown: string) => `${shown} ${one(count, 'block', 'blocks')} behind`,
@@ -643,7 +650,6 @@ export const en = {
     repair: 'Repair all files of a folder',
     rebuild: 'Rebuild the index of the ledger',
     sharePart: 'Give somebody a part of a file',
-    shareFolder: 'Give somebody a whole folder',
     boxes: 'List the mailboxes on this computer',
     exportKey: 'Save the key of a wallet',
     importKey: 'Bring a saved key back',
@@ -665,6 +671,8 @@ export const en = {
     'not-kept': 'This content is not kept on this computer',
     'no-files': 'There are no files in this folder',
     'not-accepted': 'Not all changes could be signed',
+    'other-chain': 'This person has another history, and could neither see the token nor pass it on',
+    'only-in-mount': 'A link can be moved only in the connected folder, with another program',
     'other-copy': 'This copy is not what was recorded either, so it was not stored',
     'no-space': 'The disk is full. Removing files still works',
     usage: 'wizefs does not understand this',

@@ -1,0 +1,166 @@
+// The offsite store: what it has, and since when.
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+import type { ErrorFields, OffsiteChecked, OffsiteStatus, Progress, StatusReply } from '../api-types.ts';
+import { all, lines } from '../api.ts';
+import { Ask } from '../form.tsx';
+import { safe, safeText, size } from '../format.ts';
+import { useProgress } from '../live.ts';
+import { Mark, Moment, Trouble, useWork } from '../parts.tsx';
+import { t } from '../texts.ts';
+import { words } from '../texts/offsite.ts';
+import { AddStore, problemOf } from './offsite-add.tsx';
+import { isLate } from './one-disk.tsx';
+
+type Props = { status: StatusReply; reload: () => void };
+
+export const Offsite = ({ status, reload }: Props): JSX.Element => {
+  const [adds, setAdds] = useState(false);
+  const { offsite } = status;
+  // An upload is no change of this history, so no event tells of it.
+  useProgress(!!offsite, reload);
+  return (
+    <section aria-label={words.store.title}>
+      <h2>{words.store.title}</h2>
+      {offsite ? (
+        <Store store={offsite} ledger={status.ledger} reload={reload} change={() => setAdds(true)} />
+      ) : (
+        <>
+          <p>{words.store.why}</p>
+          <button type="button" onClick={() => setAdds(true)}>
+            {words.add.title}
+          </button>
+        </>
+      )}
+      {adds && <AddStore present={offsite?.store ?? null} done={reload} close={() => setAdds(false)} />}
+    </section>
+  );
+};
+
+type StandingProps = { store: OffsiteStatus; ledger: StatusReply['ledger'] };
+
+/** The tick needs all blocks, all contents, and a last upload that has worked. */
+const Standing = ({ store, ledger }: StandingProps): JSX.Element => {
+  if (store.problem) return <Mark state="bad">{problemOf(store.problem)}</Mark>;
+  if (isLate(store)) return <Mark state="warn">{words.store.isLate}</Mark>;
+  if (!store.time) return <Mark state="busy">{words.store.isFirst}</Mark>;
+  if (store.lacks.length > 0) return <Mark state="warn">{words.store.lacks}</Mark>;
+  const isBehind = store.block !== ledger.height || ledger.pending + ledger.unsettled > 0;
+  return isBehind ? (
+    <Mark state="busy">{words.store.isSending}</Mark>
+  ) : (
+    <Mark state="ok">{words.store.isComplete}</Mark>
+  );
+};
+
+const Said = ({ problem }: { problem: ErrorFields }): JSX.Element => (
+  <details open>
+    <summary>{t.details}</summary>
+    <p lang="en">{safeText(problem.message)}</p>
+    {problem.hint && <p lang="en">{safeText(problem.hint)}</p>}
+  </details>
+);
+
+const Facts = ({ store }: { store: OffsiteStatus }): JSX.Element => (
+  <>
+    {store.problem && <Said problem={store.problem} />}
+    {store.lacks.length > 0 && (
+      <ul lang="en">
+        {store.lacks.map((line) => (
+          <li key={line}>{safe(line)}</li>
+        ))}
+      </ul>
+    )}
+    {store.same_disk && (
+      <p>
+        <Mark state="warn">{words.store.sameDisk}</Mark>
+      </p>
+    )}
+    <p class="copy">
+      <code>{safe(store.store ?? '')}</code>
+    </p>
+    {store.time && (
+      <p>
+        {words.store.last} <Moment of={store.time} />
+      </p>
+    )}
+    <p>
+      {words.store.has(size(store.bytes))}. {store.only_there > 0 && words.store.onlyThere(size(store.only_there))}
+    </p>
+    {store.checked && (
+      <p>
+        {words.store.checked} <Moment of={store.checked} />
+      </p>
+    )}
+  </>
+);
+
+const Findings = ({ checked: { damaged, lost, problem } }: { checked: OffsiteChecked }): JSX.Element => {
+  if (damaged.length === 0) return <Mark state="ok">{words.store.isIntact}</Mark>;
+  return (
+    <>
+      <Mark state="warn">{words.store.wasDamaged(damaged.length)}</Mark>{' '}
+      {lost.length === 0 && !problem && words.store.isRepaired}
+    </>
+  );
+};
+
+const Store = ({
+  store,
+  ledger,
+  reload,
+  change,
+}: StandingProps & { reload: () => void; change: () => void }): JSX.Element => {
+  const { busy, failure, run } = useWork();
+  const [moved, setMoved] = useState(0);
+  const [checked, setChecked] = useState<OffsiteChecked | null>(null);
+  const [removes, setRemoves] = useState(false);
+  const work = (path: string): void =>
+    run(async () => {
+      setMoved(0);
+      setChecked(null);
+      for await (const line of lines<{ progress: Progress } | OffsiteChecked | OffsiteStatus>(path, {
+        method: 'POST',
+      })) {
+        if ('progress' in line) setMoved(line.progress.bytes);
+        else if ('damaged' in line) setChecked(line);
+      }
+      reload();
+    });
+  return (
+    <div class="card">
+      <p class="big" role="status">
+        {(store.problem || !failure) && <Standing store={store} ledger={ledger} />}
+      </p>
+      <Facts store={store} />
+      <p role="status">{checked && !store.problem && <Findings checked={checked} />}</p>
+      {!store.problem && <Trouble failure={failure} text={failure ? problemOf(failure) : undefined} isOpen />}
+      <div class="row">
+        <button type="button" class="main" disabled={busy} onClick={() => work('/v1/offsite/sync')}>
+          {words.store.send}
+        </button>
+        <button type="button" disabled={busy} onClick={() => work('/v1/offsite/check?read=true')}>
+          {words.store.check}
+        </button>
+        <button type="button" onClick={change}>
+          {store.store?.startsWith('/') ? words.add.keep : words.add.change}
+        </button>
+        <button type="button" onClick={() => setRemoves(true)}>
+          {words.remove.title}
+        </button>
+        {busy && <Mark state="busy">{words.store.isWorking(size(moved))}</Mark>}
+      </div>
+      {removes && (
+        <Ask
+          title={words.remove.title}
+          action={words.remove.title}
+          isFinal
+          send={() => all('/v1/offsite', { method: 'DELETE' }).then(reload)}
+          close={() => setRemoves(false)}
+        >
+          <p>{words.remove.text}</p>
+        </Ask>
+      )}
+    </div>
+  );
+};

@@ -1,0 +1,59 @@
+// Die deutschen Texte für die tägliche Arbeit mit Dateien.
+import type * as en from './en-files.ts';
+
+export const list: typeof en.list = {
+  tick: (name) => `${name} auswählen`,
+  tickAll: 'Alle auswählen',
+  ticked: (count) => `${count} ausgewählt`,
+  actions: 'Die ausgewählten Einträge',
+  move: 'Verschieben',
+  moveTitle: (name) => `${name} verschieben`,
+  moveHere: 'Hierher verschieben',
+  withContent: 'Ein Ordner wird mit allem gelöscht, was darin ist.',
+  mayStay: 'Unter Gelöschte Dateien können Sie die Inhalte zurückholen, die als Fassungen aufbewahrt werden.',
+  areLost: 'wizefs behält die Geschichte, aber nicht die Inhalte. Ohne eine andere Kopie sind sie verloren.',
+  slashes: 'Ein Name mit Schrägstrichen verschiebt den Eintrag auch, etwa 2026/Bericht.txt',
+  progress: (done, all) => `${done} von ${all} sind erledigt. Abbrechen lässt die übrigen, wie sie sind`,
+  notDone: (names) => `Nicht ausgeführt für: ${names}`,
+};
+
+export const editor: typeof en.editor = {
+  foreign: (character) => `Diese Datei ist in Windows-1252 gespeichert, und darin gibt es kein ${character}`,
+  overtaken: 'Jemand anderes hat diese Datei geändert, seit Sie begonnen haben',
+  replace: 'Den anderen Text durch meinen ersetzen',
+};
+
+export const compare: typeof en.compare = {
+  action: 'Vergleichen',
+  title: (name) => `Zwei Fassungen von ${name}`,
+  with: (time) => `Die Fassung vom ${time} vergleichen mit`,
+  older: (time) => `Älter: ${time}`,
+  newer: (time) => `Neuer: ${time}`,
+  equalLines: (count) => `${count} gleiche Zeilen`,
+  same: 'Beide haben genau denselben Inhalt.',
+  onlyForm: 'Die Zeilen sind gleich. Die beiden unterscheiden sich in den Zeilenenden oder der Kodierung.',
+  noText: 'Die beiden unterscheiden sich, aber nur Texte lassen sich nebeneinander zeigen.',
+  tooLarge: (size) => `Hier lassen sich nur Texte bis ${size} vergleichen. Laden Sie beide Fassungen herunter.`,
+  tooDifferent: 'Zu viele Zeilen sind verschieden, um sie hier zu zeigen. Laden Sie beide Fassungen herunter.',
+};
+
+export const activity: typeof en.activity = {
+  title: 'Was geschehen ist',
+  period: 'Zeitraum',
+  periods: {
+    1: 'Heute',
+    7: 'Die letzten 7 Tage',
+    30: 'Die letzten 30 Tage',
+    365: 'Die letzten 365 Tage',
+    all: 'Die ganze Zeit',
+    chosen: 'Tage wählen',
+  },
+  first: 'Erster Tag',
+  last: 'Letzter Tag',
+  person: 'Person',
+  everybody: 'Alle',
+  changes: (count, shown) => `${shown} ${count === 1 ? 'Änderung' : 'Änderungen'}`,
+  onlyNewest: (count) => `Nur die neuesten ${count} dieses Zeitraums wurden gelesen. Die Tabelle enthält alle`,
+  save: 'Als Tabelle speichern',
+  file: (name) => `${name} Änderungen.csv`,
+};

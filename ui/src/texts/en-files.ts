@@ -1,0 +1,58 @@
+// The English texts for the daily work with files.
+
+export const list = {
+  tick: (name: string) => `Select ${name}`,
+  tickAll: 'Select all',
+  ticked: (count: string) => `${count} selected`,
+  actions: 'The selected entries',
+  move: 'Move',
+  moveTitle: (name: string) => `Move ${name}`,
+  moveHere: 'Move here',
+  withContent: 'A folder is deleted with everything in it.',
+  mayStay: 'Under Deleted files, you can bring back the contents that are kept as versions.',
+  areLost: 'wizefs keeps the history, but not the contents. Without another copy, they are lost.',
+  slashes: 'A name with slashes also moves it, such as 2026/report.txt',
+  progress: (done: string, all: string) => `${done} of ${all} are done. Cancel leaves the others as they are`,
+  notDone: (names: string) => `Not done for: ${names}`,
+};
+
+export const editor = {
+  foreign: (character: string) => `This file is in Windows-1252, which has no ${character}`,
+  overtaken: 'Somebody else has changed this file since you began',
+  replace: 'Replace their text with mine',
+};
+
+export const compare = {
+  action: 'Compare',
+  title: (name: string) => `Two versions of ${name}`,
+  with: (time: string) => `Compare the version of ${time} with`,
+  older: (time: string) => `Older: ${time}`,
+  newer: (time: string) => `Newer: ${time}`,
+  equalLines: (count: string) => `${count} equal lines`,
+  same: 'Both have exactly the same content.',
+  onlyForm: 'The lines are the same. The two differ in their line ends or their encoding.',
+  noText: 'The two differ, but only texts can be shown side by side.',
+  tooLarge: (size: string) => `Only texts of up to ${size} can be compared here. Download both versions.`,
+  tooDifferent: 'Too many lines differ to show them here. Download both versions.',
+};
+
+export const activity = {
+  title: 'What happened',
+  period: 'Period',
+  periods: {
+    1: 'Today',
+    7: 'The last 7 days',
+    30: 'The last 30 days',
+    365: 'The last 365 days',
+    all: 'All the time',
+    chosen: 'Choose the days',
+  },
+  first: 'First day',
+  last: 'Last day',
+  person: 'Person',
+  everybody: 'Everybody',
+  changes: (count: number, shown: string) => `${shown} ${count === 1 ? 'change' : 'changes'}`,
+  onlyNewest: (count: string) => `Only the newest ${count} of this period were read. The table has all`,
+  save: 'Save as a table',
+  file: (name: string) => `${name} changes.csv`,
+};
