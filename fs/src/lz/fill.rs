@@ -7,7 +7,7 @@ use super::numbers;
 use super::partial_fill::Filling;
 use super::stage::{HollowFile, Stage};
 use super::view::Number;
-use super::xattrs::{Hollow, Listed};
+use super::xattrs::{Dated, Hollow, Listed};
 use crate::change::Row;
 use crate::error::{FsError, FsResult};
 use crate::inode::Inode;
@@ -27,6 +27,7 @@ use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::FileExt;
 use std::path::Path;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use wizefs_zip::archive::{MemberId, MemberInfo};
 
 /// Longest target of a symbolic link on Linux.
@@ -406,16 +407,22 @@ impl Stage {
     fn copy_out(&self, inode: &Inode, hollow: &HollowFile) -> FsResult<()> {
         let file = inode.open_granted(OFlags::WRONLY | OFlags::NONBLOCK)?;
         let stat = Stat::of_fd(&file)?;
+        let dated = Dated(stat.mtime_ns);
+        dated.set(&file)?;
         let mut at = 0;
-        self.archive.read_whole(hollow.member, &mut |bytes| {
+        self.copies_begun.fetch_add(1, Ordering::SeqCst);
+        let copied = self.archive.read_whole(hollow.member, &mut |bytes| {
             file.write_all_at(bytes, at)?;
             at += bytes.len() as u64;
             Ok(())
-        })?;
+        });
+        let restored = dated.restore(&file);
+        self.copies_ended.fetch_add(1, Ordering::SeqCst);
+        copied?;
+        restored?;
         if at != stat.size {
             return Err(FsError::os("the content does not have the size in the archive", Errno::IO));
         }
-        set_mtime(&file, stat.mtime_ns)?;
         // Sync the content before the attribute is removed, because the content counts after that.
         file.sync_data()?;
         Hollow::clear_durably(&file)

@@ -24,7 +24,7 @@ use std::ffi::OsStr;
 use std::ops::ControlFlow;
 use std::os::unix::fs::FileExt;
 use std::sync::Arc;
-use std::sync::atomic::AtomicU64;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 /// Number of bytes that are copied at once from one file to another.
 const COPY_BYTES: u64 = 1024 * 1024;
@@ -106,9 +106,16 @@ impl StageFs {
         self.stage.admit()
     }
 
-    fn shown(&self, mut attr: Attr) -> FsResult<Attr> {
+    fn shown(&self, ask: impl FnOnce() -> FsResult<Attr>) -> FsResult<Attr> {
+        let ended = self.stage.copies_ended.load(Ordering::SeqCst);
+        let mut attr = ask()?;
         if attr.stat.kind == Kind::File {
             let inode = self.inode(attr.ino)?;
+            if self.stage.copies_begun.load(Ordering::SeqCst) != ended {
+                // A copy into this file holds the lock.
+                let _writing = inode.writing.lock();
+                attr.stat = inode.stat().unwrap_or(attr.stat);
+            }
             attr.stat = self.stage.shown(inode.id, attr.stat);
         }
         Ok(attr)
@@ -130,18 +137,17 @@ fn read_all(buf: &mut [u8], mut read: impl FnMut(&mut [u8], u64) -> FsResult<usi
 impl ReadFs for StageFs {
     fn lookup(&self, parent: Ino, name: &OsStr) -> FsResult<Attr> {
         self.look_into(parent)?;
-        let found = self.inner.lookup(parent, name);
-        self.shown(match found {
+        self.shown(|| match self.inner.lookup(parent, name) {
             Err(error) if error.errno() == Errno::NOENT => {
                 self.stage.expect_shown(&*self.inode(parent)?, name)?;
-                return Err(error);
+                Err(error)
             }
-            found => found?,
+            found => found,
         })
     }
 
     fn known(&self, ino: Ino, parent: bool) -> FsResult<Attr> {
-        self.shown(self.inner.known(ino, parent)?)
+        self.shown(|| self.inner.known(ino, parent))
     }
 
     fn forget(&self, ino: Ino, lookups: u64) {
@@ -150,7 +156,7 @@ impl ReadFs for StageFs {
     }
 
     fn getattr(&self, ino: Ino) -> FsResult<Attr> {
-        self.shown(self.inner.getattr(ino)?)
+        self.shown(|| self.inner.getattr(ino))
     }
 
     fn readlink(&self, ino: Ino) -> FsResult<Vec<u8>> {
@@ -346,12 +352,12 @@ impl Vfs for StageFs {
         self.keep_way_to(&inode)?;
         let fh = fh.filter(|fh| fh.0 & OURS == 0);
         let set_all = || self.inner.setattr(ino, fh, set, who);
-        let attr = match set.size {
-            Some(0) => self.stage.emptied(&inode, set_all)?,
+        let attr = self.shown(|| match set.size {
+            Some(0) => self.stage.emptied(&inode, set_all),
             Some(_) => {
                 self.stage.fill(&inode)?;
                 self.stage.is_rewritten(inode.id);
-                set_all()?
+                set_all()
             }
             None => {
                 match set.mtime {
@@ -359,13 +365,13 @@ impl Vfs for StageFs {
                     Some(SetTime::Now) => self.stage.date(&inode, now_us() as i64 * 1000),
                     None => {}
                 }
-                set_all()?
+                set_all()
             }
-        };
+        })?;
         if set.size.is_none() {
             self.stage.touch(&inode);
         }
-        self.shown(attr)
+        Ok(attr)
     }
 
     fn write(&self, fh: Fh, offset: u64, data: &[u8], drop_set_id: bool) -> FsResult<usize> {

@@ -6,7 +6,7 @@ use super::numbers;
 use super::partial_fill;
 use super::stage::Stage;
 use super::view::{Number, TOP};
-use super::xattrs::{Apart, Hollow, Listed};
+use super::xattrs::{Apart, Dated, Hollow, Listed};
 use crate::change::Row;
 use crate::error::FsResult;
 use crate::listing;
@@ -208,7 +208,7 @@ impl Repair<'_> {
     }
 
     fn file(&mut self, dir: &OwnedFd, name: &OsStr, stat: &Stat, path: &Path) -> FsResult<()> {
-        let Some(hollow) = self.hollow(dir, name, stat)? else { return Ok(()) };
+        let (Some(hollow), dated) = self.notes(dir, name, stat)? else { return Ok(()) };
         // Another program may have replaced or removed the member.
         let Some(info) = self.member(hollow, &path.join(name)) else {
             return Ok(rustix::fs::unlinkat(dir, name, AtFlags::empty())?);
@@ -218,6 +218,14 @@ impl Repair<'_> {
         // The content was still arriving, and programs had already written to the file.
         if is_same && note.exists() && self.finish(dir, name, info.id, &note)? {
             return Ok(());
+        }
+        // The node was killed while it copied the content.
+        if let Some(dated) = dated {
+            let (file, is_opened_up) = access::to_change((dir, name, stat.mode))?;
+            dated.restore(&file)?;
+            if is_opened_up {
+                rustix::fs::fchmod(&file, Mode::from_raw_mode(stat.mode))?;
+            }
         }
         let mut stat = Stat::of_name(dir, name)?;
         // The file must be reset if its member was replaced, or if its size is different. The size differs if it was written in
@@ -237,9 +245,9 @@ impl Repair<'_> {
         Ok(())
     }
 
-    /// What the file `name` in `dir` represents, if its content is still in the archive.
-    fn hollow(&self, dir: &OwnedFd, name: &OsStr, stat: &Stat) -> FsResult<Option<Hollow>> {
-        let hollow = access::reading((dir, name, stat.mode), |fd| Hollow::of(fd))?;
+    /// What the file `name` in `dir` represents, if its content is still in the archive, and the time that it must get again.
+    fn notes(&self, dir: &OwnedFd, name: &OsStr, stat: &Stat) -> FsResult<(Option<Hollow>, Option<Dated>)> {
+        let notes = access::reading((dir, name, stat.mode), |fd| Ok((Hollow::of(fd)?, Dated::of(fd)?)))?;
         let after = Stat::of_name(dir, name)?;
         // Only we have changed it, to read the attribute.
         if after.ctime_ns != stat.ctime_ns {
@@ -249,7 +257,7 @@ impl Repair<'_> {
                 self.recorder.stream.note(vec![table::set(table::inode_key(id), &row)?]);
             }
         }
-        Ok(hollow)
+        Ok(notes)
     }
 
     /// Complete the content of a file that was still arriving while programs wrote to it. Returns whether that was the case.

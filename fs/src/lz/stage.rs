@@ -108,6 +108,10 @@ pub(super) struct Stage {
     pub(super) inodes: Mutex<Inodes>,
     /// Number of directories that are not filled. It is checked first, because it is usually 0.
     unread: AtomicUsize,
+    /// How many copies of a content into its hollow file have begun. Such a file has a wrong modification time until the end.
+    pub(super) copies_begun: AtomicUsize,
+    /// How many of them have ended.
+    pub(super) copies_ended: AtomicUsize,
     /// Held while a directory is filled, one at a time.
     pub(super) filling: Mutex<()>,
     /// Held during a commit, one at a time.
@@ -224,6 +228,8 @@ impl Stage {
             touched: Arc::default(),
             inodes: Mutex::default(),
             unread: AtomicUsize::new(0),
+            copies_begun: AtomicUsize::new(0),
+            copies_ended: AtomicUsize::new(0),
             filling: Mutex::new(()),
             committing: Mutex::new(()),
             recorder: OnceLock::new(),

@@ -11,6 +11,8 @@ use std::os::fd::AsFd;
 
 /// On a file whose content is only in the archive: [`Hollow`].
 const HOLLOW: &str = "user.wizefs.hollow";
+/// On a hollow file whose content is being copied: [`Dated`].
+const DATED: &str = "user.wizefs.dated";
 /// On a directory that represents one of the archive: [`Listed`].
 const LISTED: &str = "user.wizefs.listed";
 
@@ -31,6 +33,10 @@ pub(super) struct Hollow {
     /// The inode that the table had for it before, or 0.
     pub(super) was: u64,
 }
+
+/// The modification time that a hollow file had before the first byte was copied into it, in nanoseconds.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Dated(pub(super) i64);
 
 /// A directory of the archive.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -85,6 +91,15 @@ fn write(fd: impl AsFd, name: &str, value: &[u64]) -> FsResult<()> {
     })
 }
 
+fn remove(fd: impl AsFd, name: &str) -> FsResult<()> {
+    // A program may have write-protected the file since it was opened.
+    let removed = granted(&fd, || Ok(rustix::fs::fremovexattr(&fd, name)?));
+    match removed.map_err(|error| error.errno()) {
+        Ok(()) | Err(Errno::NODATA) => Ok(()),
+        Err(errno) => Err(FsError::os("note in the stage", errno)),
+    }
+}
+
 /// Check that notes can be written at `fd`.
 ///
 /// # Errors
@@ -108,12 +123,7 @@ impl Hollow {
 
     /// Remove the note, because the file has its content now.
     pub(super) fn clear(fd: impl AsFd) -> FsResult<()> {
-        // A program may have write-protected the file since it was opened.
-        let removed = granted(&fd, || Ok(rustix::fs::fremovexattr(&fd, HOLLOW)?));
-        match removed.map_err(|error| error.errno()) {
-            Ok(()) | Err(Errno::NODATA) => Ok(()),
-            Err(errno) => Err(FsError::os("note in the stage", errno)),
-        }
+        remove(fd, HOLLOW)
     }
 
     /// As [`Hollow::clear`], and synced when this returns. Otherwise, a program could overwrite the file with the same length and
@@ -122,6 +132,24 @@ impl Hollow {
     pub(super) fn clear_durably(file: &File) -> FsResult<()> {
         Self::clear(file)?;
         Ok(file.sync_all()?)
+    }
+}
+
+impl Dated {
+    /// The note on an open file.
+    pub(super) fn of(fd: impl AsFd) -> FsResult<Option<Self>> {
+        Ok(read(fd, DATED)?.and_then(|value| numbers(&value)).map(|[mtime_ns]| Self(mtime_ns as i64)))
+    }
+
+    /// Write the note on an open file.
+    pub(super) fn set(self, fd: impl AsFd) -> FsResult<()> {
+        granted(&fd, || write(&fd, DATED, &[self.0 as u64]))
+    }
+
+    /// Give the file this time again, and remove the note.
+    pub(super) fn restore(self, fd: impl AsFd) -> FsResult<()> {
+        super::fill::set_mtime(&fd, self.0)?;
+        remove(fd, DATED)
     }
 }
 

@@ -72,6 +72,38 @@ fn a_time_set_while_the_content_comes_stays() {
 }
 
 #[test]
+fn the_time_of_a_file_does_not_change_while_it_is_unpacked() {
+    let driver = with_big();
+    let (before, vfs) = (driver.lookup("big").unwrap(), &driver.vfs);
+    let is_done = std::sync::atomic::AtomicBool::new(false);
+    std::thread::scope(|scope| {
+        scope.spawn(|| {
+            while !is_done.load(std::sync::atomic::Ordering::SeqCst) {
+                assert_eq!(vfs.getattr(before.ino).unwrap().stat.mtime_ns, before.stat.mtime_ns);
+            }
+        });
+        // A change of the size needs the whole content. This one is refused afterwards.
+        let refused = driver.set("big", SetAttr { size: Some(u64::MAX), ..SetAttr::default() });
+        is_done.store(true, std::sync::atomic::Ordering::SeqCst);
+        assert!(refused.is_err());
+    });
+    assert!(std::fs::read(driver.backing("big")).unwrap() == content(1));
+}
+
+#[test]
+fn a_kill_while_a_file_is_unpacked_does_not_change_its_time() {
+    let driver = with_big();
+    let time = driver.lookup("big").unwrap().stat.mtime_ns;
+    let file = std::fs::OpenOptions::new().write(true).open(driver.backing("big")).unwrap();
+    rustix::fs::fsetxattr(&file, "user.wizefs.dated", &time.to_le_bytes(), rustix::fs::XattrFlags::empty()).unwrap();
+    std::os::unix::fs::FileExt::write_all_at(&file, &content(1)[..4096], 0).unwrap();
+    drop(file);
+    let driver = driver.crash("boot", Lost::default());
+    assert_eq!(driver.lookup("big").unwrap().stat.mtime_ns, time);
+    assert!(read(&driver, "big").unwrap() == content(1));
+}
+
+#[test]
 fn what_is_copied_from_a_file_whose_content_comes_is_its_content() {
     let driver = with_big();
     let from = begin(&driver, libc::O_RDWR);
