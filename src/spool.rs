@@ -24,21 +24,21 @@ pub struct Spooled {
     end: u64,
 }
 
+/// An empty file on the disk of `folder`. It has a name for a moment, because not every file system has `O_TMPFILE`.
+pub(crate) fn nameless_file(folder: &Path) -> io::Result<File> {
+    let path = folder.join(format!(".spool-{}", crate::random::text()?));
+    let file = OpenOptions::new().read(true).write(true).create_new(true).mode(0o600).open(&path)?;
+    std::fs::remove_file(path).map(|()| file)
+}
+
 impl Spool {
     /// An empty one on the disk of `folder`.
     ///
     /// # Errors
     /// The file cannot be made.
     pub fn new(folder: &Path) -> Result<Spool> {
-        let mut random = [0; 8];
-        let drawn = rustix::rand::getrandom(&mut random, rustix::rand::GetRandomFlags::empty());
-        let path = folder.join(format!(".fetched-{:016x}", u64::from_le_bytes(random)));
-        let made = drawn.map_err(io::Error::from).and_then(|_| {
-            let file = OpenOptions::new().read(true).write(true).create_new(true).mode(0o600).open(&path)?;
-            std::fs::remove_file(&path)?;
-            Ok(file)
-        });
-        let file = made.map_err(|e| Error::io(Kind::Root, format!("cannot write in {}", folder.display()), &e))?;
+        let file = nameless_file(folder)
+            .map_err(|e| Error::io(Kind::Root, format!("cannot write in {}", folder.display()), &e))?;
         Ok(Spool { file: Arc::new(file), end: 0 })
     }
 

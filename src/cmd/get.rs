@@ -198,9 +198,7 @@ impl Part {
     }
 
     fn new(dest: &Path) -> Result<Part> {
-        let mut random = [0; 8];
-        rustix::rand::getrandom(&mut random, rustix::rand::GetRandomFlags::empty())
-            .map_err(|e| cannot_write(dest, &e.into()))?;
+        let random = crate::random::bytes::<8>().map_err(|e| cannot_write(dest, &e))?;
         // A random name, because a killed command may have left a file, and process numbers repeat: in a container, every time.
         let path = dest.with_file_name(format!(".wizefs-get-{:016x}", u64::from_le_bytes(random)));
         let mut options = OpenOptions::new();

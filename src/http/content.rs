@@ -252,9 +252,7 @@ pub(crate) fn disposition(path: &str) -> String {
 
 /// Several parts in one body, each with its own head. The separator is random, so that no content can contain it.
 fn several(content: Verified, parts: Vec<(u64, u64)>, size: u64, media: String) -> Result<Sent> {
-    let mut random = [0; 16];
-    rustix::rand::getrandom(&mut random, rustix::rand::GetRandomFlags::empty())
-        .map_err(|e| Error::io(Kind::Internal, "cannot draw a boundary", &e.into()))?;
+    let random = crate::random::bytes::<16>().map_err(|e| Error::io(Kind::Internal, "cannot draw a boundary", &e))?;
     let boundary = api::hex(&random);
     let start = format!("\r\n--{boundary}\r\nContent-Type: {media}\r\nContent-Range: bytes ");
     let head = move |(first, last): (u64, u64)| format!("{start}{first}-{last}/{size}\r\n\r\n");

@@ -3,7 +3,7 @@
 use crate::error::{Error, Kind, Result};
 use std::fs::File;
 use std::io::{self, Write};
-use std::os::unix::fs::{FileExt, OpenOptionsExt};
+use std::os::unix::fs::FileExt;
 use std::path::Path;
 
 pub(crate) struct Spool {
@@ -17,13 +17,7 @@ fn failed(error: &io::Error) -> Error {
 
 impl Spool {
     pub(crate) fn new(folder: &Path) -> Result<Spool> {
-        // Not every file system has O_TMPFILE.
-        let create = || {
-            let path = folder.join(format!("spool-{}", crate::random::text()?));
-            let file = File::options().read(true).write(true).create_new(true).mode(0o600).open(&path)?;
-            std::fs::remove_file(path).map(|()| file)
-        };
-        Ok(Spool { file: create().map_err(|e| failed(&e))?, lengths: Vec::new() })
+        Ok(Spool { file: crate::spool::nameless_file(folder).map_err(|e| failed(&e))?, lengths: Vec::new() })
     }
 
     pub(crate) fn push(&mut self, object: &[u8]) -> Result<()> {

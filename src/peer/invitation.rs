@@ -124,9 +124,8 @@ impl Invitations {
         address: String,
         (guest, wallet): (Guest, bool),
     ) -> Result<Invitation> {
-        let mut secret = [0; 16];
-        rustix::rand::getrandom(&mut secret, rustix::rand::GetRandomFlags::empty())
-            .map_err(|e| Error::io(Kind::Internal, "cannot make an invitation", &e.into()))?;
+        let secret =
+            crate::random::bytes::<16>().map_err(|e| Error::io(Kind::Internal, "cannot make an invitation", &e))?;
         self.keep(ledger, row(guest, &secret), &Kept { until: now() + GOOD_FOR.as_secs(), used_by: None, wallet })?;
         Ok(Invitation { address, digest: digest(&keys.public()), secret, is_for_shard: guest == Guest::Shard })
     }

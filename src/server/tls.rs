@@ -113,9 +113,7 @@ fn make(folder: &Path, names: &[String]) -> Result<()> {
 /// [`Kind::ConfigOpen`] if other users may read it; [`Kind::ConfigParse`] if it is too short.
 pub fn token(file: &Path) -> Result<String> {
     if !file.exists() {
-        let mut bytes = [0; 32];
-        rustix::rand::getrandom(&mut bytes, rustix::rand::GetRandomFlags::empty())
-            .map_err(|e| Error::io(Kind::Internal, "cannot make a token", &e.into()))?;
+        let bytes = crate::random::bytes::<32>().map_err(|e| Error::io(Kind::Internal, "cannot make a token", &e))?;
         write_private(file, format!("{}\n", api::hex(&bytes)).as_bytes())?;
     }
     private(file)?;

@@ -87,7 +87,7 @@ fn show(out: &Terminal, rescued: &Rescued) -> Result<()> {
     if rescued.unnamed > 0 {
         let packs = count(rescued.unnamed, "pack");
         out.warn(&format!(
-            "no step names {packs} in the store: its last upload was not finished, or this is no whole copy of it"
+            "no step names {packs} in the store: its last upload was not finished, or this copy of the store is incomplete"
         ));
     }
     if let Some(problem) = &rescued.problem {

@@ -61,9 +61,7 @@ fn attributes_of(entry: &TreeEntry) -> Result<Attributes> {
 
 impl<'a> Destination<'a> {
     pub(super) fn new(top: &'a Path, force: bool) -> Result<Destination<'a>> {
-        let mut random = [0; 8];
-        let drawn = rustix::rand::getrandom(&mut random, rustix::rand::GetRandomFlags::empty());
-        drawn.map_err(|errno| Error::io(Kind::Internal, "cannot draw a name", &errno.into()))?;
+        let random = crate::random::bytes::<8>().map_err(|e| Error::io(Kind::Internal, "cannot draw a name", &e))?;
         let temporary = format!(".wizefs-restore-{}", crate::api::hex(&random)).into();
         Ok(Destination { top, force, folders: Vec::new(), temporary, arriving: None })
     }

@@ -25,9 +25,7 @@ pub(crate) fn now() -> i64 {
 
 /// 32 random bytes.
 pub(crate) fn random() -> Result<[u8; 32]> {
-    let mut bytes = [0; 32];
-    let drawn = rustix::rand::getrandom(&mut bytes, rustix::rand::GetRandomFlags::empty());
-    drawn.map_err(|e| Error::io(Kind::Failed, "no random numbers", &e.into())).map(|_| bytes)
+    crate::random::bytes().map_err(|e| Error::io(Kind::Failed, "no random numbers", &e))
 }
 
 /// Whether a text is this many lower-case hex digits.
