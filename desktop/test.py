@@ -5,6 +5,7 @@ The screen, the session bus and the home folder belong to this test. It plays th
 """
 import json
 import os
+import re
 import shlex
 import subprocess
 import sys
@@ -26,6 +27,8 @@ BUS = """<busconfig><listen>unix:dir={}</listen>
 <policy context="default"><allow own="*"/><allow send_destination="*"/><allow receive_sender="*"/></policy></busconfig>"""
 # The longest wait, in seconds. It ends a test that hangs; it does not measure speed.
 TIMEOUT = 180
+# Rows of pixels: the blue of the page's menu, and the red of the button Decline.
+MENU, DECLINE = b"\x0b\x5c\xad" * 100, b"\xb3\x26\x1e" * 60
 started = []
 
 
@@ -90,14 +93,14 @@ def shows(title):
     until(f"the window shows {title}", lambda: windows(title))
 
 
-def picture(name):
-    """Save the screen. Returns whether it has the blue of the page's menu."""
+def picture(name, row=MENU):
+    """Save the screen. Returns whether it has this row of pixels."""
     gi.require_version("Gdk", "3.0")
     from gi.repository import Gdk  # It connects to the screen when it is imported.
 
     pixels = Gdk.pixbuf_get_from_window(Gdk.get_default_root_window(), 0, 0, 1280, 800)
     pixels.savev(str(PICTURES / f"window-{name}.png"), "png", [], [])
-    return b"\x0b\x5c\xad" * 100 in pixels.get_pixels()
+    return row in pixels.get_pixels()
 
 
 def without_a_tray():
@@ -134,6 +137,31 @@ def log_in(home):
     return start(DESKTOP, "--login")
 
 
+def call_from_ann(home):
+    """Another root calls this one, and keeps both boxes."""
+    ann = (WIZEFS, "--root", home / "ann")
+    run(*ann, "node", "--site-listen", "127.0.0.1:0")
+    for name, root in [("ann", ann), ("bob", (WIZEFS,))]:
+        run(*root, "box", "use", json.loads(run(*ann, "box", "add", name, "--json"))["line"])
+        run(*root, "contact", "card", "-o", home / f"{name}.card")
+    run(*ann, "contact", "add", "bob", home / "bob.card")
+    wizefs("contact", "add", "ann", home / "ann.card")
+    offer = '{"call": {"step": "offer", "sdp": "v=0"}}'
+    run("curl", "-sf", "--unix-socket", home / "ann/node.sock", "-d", offer, "http://localhost/v1/messages/bob")
+
+
+def answer_in_browser(home):
+    """The window rings, and its first button opens the conversation in a browser."""
+    opened = home / "opened"
+    (home / "bin").mkdir()
+    (home / "bin/xdg-open").write_text(f'#!/bin/sh\necho "$1" > {opened}.new; mv {opened}.new {opened}\n')
+    (home / "bin/xdg-open").chmod(0o755)
+    until("the window rings", lambda: picture("ringing", DECLINE))
+    run("xdotool", "key", "Tab", "Return")
+    until("the browser opens", opened.exists)
+    assert re.fullmatch(r"http://127\.0\.0\.1:\d+/ui/#ticket=[0-9a-f]+/messages/ann\n", opened.read_text())
+
+
 def with_a_tray(home, bus):
     bus.request_name(TRAY)
     app = log_in(home)
@@ -141,9 +169,12 @@ def with_a_tray(home, bus):
     until("the program follows the node", lambda: follows_node(app))
     wizefs("verify", "case")
     until("a check is reported", lambda: ("case", "Everything matches") in Panel.notes)
+    call_from_ann(home)
+    until("a call is announced", lambda: ("ann is calling", "Open wizefs to answer") in Panel.notes)
     assert not windows("wizefs")
     bus.call_blocking(Panel.icons[0], "/StatusNotifierItem", "org.kde.StatusNotifierItem", "Activate", "ii", (0, 0))
     shows("Folders")
+    answer_in_browser(home)
     run("wmctrl", "-c", "wizefs")
     until("closing the window hides it", lambda: not windows("wizefs"))
     (home / "root/buckets/case/data/report.txt").write_text("changed")
@@ -158,7 +189,7 @@ def with_a_tray(home, bus):
 
 
 def begin_session(home):
-    path = f"{WIZEFS.parent}:{DESKTOP.parent}:{os.environ['PATH']}"
+    path = f"{home}/bin:{WIZEFS.parent}:{DESKTOP.parent}:{os.environ['PATH']}"
     os.environ.clear()
     os.environ.update(PATH=path, HOME=str(home), XDG_RUNTIME_DIR=str(home), LANG="C.UTF-8", NO_AT_BRIDGE="1", GSETTINGS_BACKEND="memory")
     os.environ.update(WIZEFS_ROOT=str(home / "root"), WIZEFS_LISTEN="127.0.0.1:0", WIZEFS_GRPC_LISTEN="off")
@@ -189,7 +220,8 @@ def main(home):
             error.add_note("\n".join([f"the end of {log}:", *log.read_text(errors="replace").splitlines()[-30:]]))
         raise
     finally:
-        run(WIZEFS, "--root", home / "root", "stop", "--quiet", check=False)
+        for root in ["root", "ann"]:
+            run(WIZEFS, "--root", home / root, "stop", "--quiet", check=False)
         for process in reversed(started):
             process.terminate()
             process.wait()

@@ -5,6 +5,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 source scripts/lib/build.sh
 source scripts/lib/steps.sh
 source scripts/lib/tools.sh
+source scripts/lib/interface.sh
 
 load_quickly() {
     { has wrk && has nginx; } || tool_is_missing "wrk and nginx are missing (apt-get install wrk nginx-light)"
@@ -43,8 +44,16 @@ compare_shards() {
     WIZEFS_CHANGES=400 WIZEFS_TRANSACTIONS=2000 benches/cluster/run.py "$wizefs" shards
 }
 
+time_calls() {
+    [ "$(id -u)" = 0 ] || tool_is_missing "calls need root, for their network namespaces"
+    build
+    (enter_ui)
+    WIZEFS="$wizefs" node benches/calls/run.mjs 1
+}
+
 prepare test
 step "benchmark, a quick round" cargo bench --locked --bench against_native -- --quick
+step "verify and log, a quick round" cargo bench --locked --bench against_native -- --quick --checks
 step "benchmark of recording, a quick round" cargo bench --locked --bench recording -- --files 2000
 step "benchmark of the ledger, a quick round" \
     cargo run -q --release --locked -p wizefs-ledger --example throughput -- 5000
@@ -58,4 +67,5 @@ step "the offsite store beside restic, a quick round" compare_offsite
 step "stake beside Raft and etcd, a quick round" compare_stake
 step "shards beside a node alone, a quick round" compare_shards
 step "scripted shards, a quick round" cargo bench --locked --bench shards -- 20 2
+step "calls, a quick round" time_calls
 report

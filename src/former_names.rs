@@ -82,7 +82,8 @@ impl Node {
     }
 
     pub fn messages(&self, who: &str, after: Option<&str>, most: usize) -> Result<api::Messages> {
-        Mail::of(self).messages(who, after, most)
+        let api::Conversation { v, messages, problems, .. } = Mail::of(self).messages(who, after, most)?;
+        Ok(api::Messages { v, messages: messages.into_iter().map(|shown| shown.message).collect(), problems })
     }
 
     pub fn shares(&self) -> Result<api::Messages> {

@@ -45,9 +45,13 @@ impl News {
 /// Follow the node until this program ends. The node may stop and start at any time.
 pub(crate) fn follow(main: EventLoopProxy<Message>) {
     std::thread::spawn(move || {
+        let mut ringing = Vec::new();
         loop {
             let mut lines = node::get("/v1/events").into_iter().flatten();
             while let Some(line) = lines.next() {
+                if line == "event: message" {
+                    new_calls(&mut ringing).into_iter().for_each(|news| drop(main.send_event(Message::News(news))));
+                }
                 let Some(name @ ("verify" | "import")) = line.strip_prefix("event: ") else { continue };
                 let event = lines.find_map(|line| serde_json::from_str(line.strip_prefix("data: ")?).ok());
                 if let Some(news) = event.and_then(|event| news_of(name, &event)) {
@@ -57,6 +61,21 @@ pub(crate) fn follow(main: EventLoopProxy<Message>) {
             std::thread::sleep(AGAIN);
         }
     });
+}
+
+/// The calls that have begun to ring. `ringing` has the ids of those that were announced.
+fn new_calls(ringing: &mut Vec<Value>) -> Vec<News> {
+    let Some(recent) = json_at("/v1/calls") else { return Vec::new() };
+    let calls = recent["calls"].as_array().into_iter().flatten();
+    let calls: Vec<&Value> = calls.filter(|call| call["mine"] == false && call["state"] == "ringing").collect();
+    let announced = std::mem::replace(ringing, calls.iter().map(|call| call["id"].clone()).collect());
+    let new = calls.into_iter().filter(|call| !announced.contains(&call["id"]));
+    new.filter_map(|call| Some(News::new(&format!("{} {}", call["who"].as_str()?, texts().is_calling), texts().answer)))
+        .collect()
+}
+
+fn json_at(path: &str) -> Option<Value> {
+    serde_json::from_str(&node::get(path).ok()?.next()?).ok()
 }
 
 fn news_of(name: &str, event: &Value) -> Option<News> {
@@ -77,6 +96,6 @@ fn news_of(name: &str, event: &Value) -> Option<News> {
 
 /// The present state of the bucket that an event names.
 fn bucket_of(event: &Value) -> Option<Value> {
-    let all: Value = serde_json::from_str(&node::get("/v1/buckets").ok()?.next()?).ok()?;
+    let all = json_at("/v1/buckets")?;
     all["buckets"].as_array()?.iter().find(|bucket| bucket["origin"] == event["bucket"]).cloned()
 }

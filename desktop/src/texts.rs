@@ -12,6 +12,8 @@ pub(crate) struct Texts {
     pub(crate) differs: &'static str,
     pub(crate) recorded: &'static str,
     pub(crate) not_recorded: &'static str,
+    pub(crate) is_calling: &'static str,
+    pub(crate) answer: &'static str,
 }
 
 const ENGLISH: Texts = Texts {
@@ -26,6 +28,8 @@ const ENGLISH: Texts = Texts {
     differs: "Some files are not what was recorded",
     recorded: "Everything is recorded",
     not_recorded: "Recording has stopped",
+    is_calling: "is calling",
+    answer: "Open wizefs to answer",
 };
 
 const GERMAN: Texts = Texts {
@@ -40,6 +44,8 @@ const GERMAN: Texts = Texts {
     differs: "Manche Dateien sind nicht das, was aufgezeichnet wurde",
     recorded: "Alles ist aufgezeichnet",
     not_recorded: "Das Aufzeichnen ist stehen geblieben",
+    is_calling: "ruft an",
+    answer: "Öffnen Sie wizefs, um anzunehmen",
 };
 
 /// The texts in the language of the desktop.

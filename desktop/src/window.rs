@@ -2,7 +2,7 @@
 
 use crate::news::News;
 use crate::texts::texts;
-use crate::{Message, Result, files};
+use crate::{Message, Result, files, node};
 use gtk::prelude::{GtkWindowExt, WidgetExt};
 use gtk::{gdk, glib};
 use std::process::Command;
@@ -26,6 +26,7 @@ impl PageWindow {
             WindowBuilder::new().with_title("wizefs").with_inner_size(LogicalSize::new(1200, 760)).build(target)?;
         let origin = link.split("/ui/").next().unwrap_or_default().to_owned();
         let (own, frame) = (origin.clone(), window.gtk_window().clone());
+        let page_at = format!("{origin}/ui/#");
         // The page keeps its language and colours there.
         let mut storage = WebContext::new(Some(glib::user_data_dir().join("wizefs-desktop")));
         let page = WebViewBuilder::new_with_web_context(&mut storage)
@@ -33,8 +34,9 @@ impl PageWindow {
             .with_initialization_script(files::SCRIPT)
             .with_document_title_changed_handler(move |title| frame.set_title(&title))
             .with_navigation_handler(move |to| is_own(&own, &to))
-            .with_new_window_req_handler(|to, _| {
-                open_in_browser(to);
+            .with_new_window_req_handler(move |to, _| {
+                let place = to.strip_prefix(&page_at).map(str::to_owned);
+                open_in_browser(to, place);
                 NewWindowResponse::Deny
             })
             // wry chooses a free name in the user's folder for downloads.
@@ -88,11 +90,13 @@ fn is_own(origin: &str, to: &str) -> bool {
     rest.is_some_and(|rest| rest.starts_with('/')) || to == "about:blank"
 }
 
-/// Published sites open in the browser, where people see their address.
-fn open_in_browser(address: String) {
+/// Published sites open in the browser, where people see their address. So does a `place` of the node's page, with a new ticket,
+/// because WebKitGTK can neither call nor record.
+fn open_in_browser(address: String, place: Option<String>) {
     if address.starts_with("http://") || address.starts_with("https://") {
         std::thread::spawn(move || {
-            if !Command::new("xdg-open").arg(&address).status().is_ok_and(|status| status.success()) {
+            let link = place.and_then(|place| Some(node::link().ok()? + &place));
+            if !Command::new("xdg-open").arg(link.as_ref().unwrap_or(&address)).status().is_ok_and(|status| status.success()) {
                 News::new(texts().no_browser, &address).show();
             }
         });

@@ -21,6 +21,8 @@ missing_packages() {
         has Xvfb && has wmctrl && has openbox && has dbus-daemon || echo xvfb wmctrl openbox dbus-daemon
         /usr/bin/python3 -c 'import dbus, gi' 2>/dev/null || echo python3-dbus python3-gi
         has ss || echo iproute2
+        has xdotool || echo xdotool
+        has curl || echo curl
     fi
     [ "$1" = test ] || return 0
     has git || echo git
@@ -48,6 +50,7 @@ missing_packages() {
     has mkfs.btrfs || echo btrfs-progs
     has node && has npm || echo nodejs npm
     has chromium || echo chromium
+    has turnserver || echo coturn
     # pjdfstest is linked with this library.
     [ -e /usr/include/sys/acl.h ] || echo libacl1-dev
     has findmnt || echo util-linux

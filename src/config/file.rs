@@ -46,6 +46,19 @@ pub(super) struct File {
     witnesses: Vec<Witness>,
     witness_every: Option<u32>,
     record_who: Option<bool>,
+    relay: Option<Relay>,
+}
+
+/// The TURN server for calls.
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case")]
+pub(crate) struct Relay {
+    pub(crate) url: String,
+    /// A relative path is below the root.
+    #[serde(alias = "secret_file")]
+    pub(crate) secret_file: PathBuf,
+    #[serde(default)]
+    pub(crate) always: bool,
 }
 
 /// Somebody who is asked to confirm the time of the log.
@@ -79,6 +92,7 @@ pub(crate) enum Setting<'a> {
     Witnesses(&'a [Witness]),
     /// False removes it, for the same reason.
     RecordWho(bool),
+    Relay(Option<&'a Relay>),
 }
 
 impl Setting<'_> {
@@ -89,6 +103,7 @@ impl Setting<'_> {
             Setting::VerifyEvery(days) => ("verify-every", Some(Value::from(*days))),
             Setting::Witnesses(all) => ("witnesses", (!all.is_empty()).then(|| json!(all))),
             Setting::RecordWho(is_on) => ("record-who", is_on.then_some(Value::Bool(true))),
+            Setting::Relay(relay) => ("relay", relay.map(|relay| json!(relay))),
         }
     }
 }
@@ -115,10 +130,14 @@ pub(super) fn read(root: &Path) -> Result<File> {
     })
 }
 
-/// This file, and the one with the token if it names one. A relative path is below the root.
+/// This file, and those with secrets that it names. A relative path is below the root.
 pub(crate) fn own_files(root: &Path) -> Vec<PathBuf> {
-    let token = read(root).ok().and_then(|file| file.token_file);
-    [path(Path::new(""))].into_iter().chain(token).collect()
+    let File { token_file, relay, .. } = read(root).unwrap_or_default();
+    [path(Path::new(""))].into_iter().chain(token_file).chain(relay.map(|relay| relay.secret_file)).collect()
+}
+
+pub(crate) fn relay(root: &Path) -> Result<Option<Relay>> {
+    read(root).map(|file| file.relay)
 }
 
 /// The buckets that are mounted at each start.

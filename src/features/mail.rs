@@ -6,6 +6,7 @@
 mod attachments;
 mod box_client;
 mod boxes;
+mod calls;
 mod contacts;
 mod conversation;
 mod courier;
@@ -36,6 +37,8 @@ use tokio::sync::{Notify, watch};
 pub(super) struct State {
     /// One message is sealed at a time, so that the outbox has them in order.
     sealing: Mutex<()>,
+    /// The same for the steps of calls, which must not wait for a large file.
+    calling: Mutex<()>,
     /// One change of contacts or conversations at a time. Nobody waits for the network or for a large file with it.
     turn: Mutex<()>,
     /// One change of the keys or the card at a time.

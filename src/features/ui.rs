@@ -6,6 +6,7 @@ mod doctor;
 mod folder_picker;
 mod join;
 mod labels;
+mod relay;
 mod routes;
 mod samples;
 

@@ -155,7 +155,7 @@ impl FromRequestParts<Arc<Node>> for InPerson {
         }
         let error = Error::new(
             Kind::Unauthorised,
-            "contacts, boxes, witnesses and stores are changed on the command line or in the interface",
+            "contacts, boxes, relays, witnesses and stores are changed on the command line or in the interface",
         );
         Err(error.hint("wizefs ui opens a session"))
     }

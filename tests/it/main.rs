@@ -11,6 +11,7 @@ mod box_strangers;
 mod boxes;
 mod broken_joins;
 mod browsing;
+mod calls;
 mod cli_page;
 mod cluster;
 mod cluster_kills;

@@ -36,10 +36,12 @@ import {
   endAll,
   exact,
   followAddress,
+  followCalls,
   followNode,
   go,
   goOn,
   goneSince,
+  hasCalled,
   inBase64,
   labelOf,
   language,
@@ -1030,6 +1032,11 @@ var LaterScreen = () => {
   const [first = "", ...others] = rest;
   return (data && LATER.get(screen)?.(data, first, others)) ?? /* @__PURE__ */ a(Trouble, { failure, again: () => location.reload() });
 };
+var LaterCalls = () => {
+  const [later, setLater] = s(null);
+  y(() => void import("./later.js").then(setLater, notice), []);
+  return later && /* @__PURE__ */ a(later.Calls, {});
+};
 var Screen = () => {
   useLabels();
   const { screen, rest } = route.value;
@@ -1131,6 +1138,7 @@ var App = () => {
         /* @__PURE__ */ a(UploadBar, {})
       ] }),
       /* @__PURE__ */ a(Gone, {}),
+      hasCalled.value && /* @__PURE__ */ a(LaterCalls, {}),
       /* @__PURE__ */ a(Screen, {}),
       /* @__PURE__ */ a(Restore, {})
     ] })
@@ -1151,6 +1159,7 @@ var start = async () => {
   await begin();
   followAddress();
   followNode();
+  followCalls();
 };
 addEventListener("hashchange", ({ oldURL }) => {
   if (location.hash.startsWith("#ticket=")) begin(new URL(oldURL).hash).catch(notice);

@@ -52,8 +52,10 @@ import {
   fileUrl,
   go,
   goneSince,
+  hasCalled,
   iconOf,
   inBase64,
+  incoming,
   isLate,
   join,
   labelOf,
@@ -61,6 +63,7 @@ import {
   last,
   lines,
   link,
+  listenHidden,
   local,
   minute,
   momentOf,
@@ -74,8 +77,10 @@ import {
   plainLabelOf,
   post,
   randomPassphrase,
+  recentCalls,
   region,
   request,
+  ringsHidden,
   route,
   routeOf,
   s,
@@ -83,6 +88,7 @@ import {
   safeText,
   saveAs,
   scheme,
+  setRingsHidden,
   setScheme,
   sha256,
   short,
@@ -104,18 +110,18 @@ import {
 } from "./shared.js";
 
 // src/actors.ts
-var account = (name, uid, words5) => name ?? (typeof uid === "number" ? words5.account(uid) : null);
-var nameOf = (actor, words5) => {
-  if (actor.via === "others") return words5.others;
-  const user = account(actor.user, actor.uid, words5);
-  const login = account(actor.login_user, actor.login === actor.uid ? null : actor.login, words5);
-  const way = user ? null : words5.via[actor.via] ?? actor.via;
-  const token = actor.user && typeof actor.uid !== "number" && words5.token;
-  const more = [actor.program ?? way, login && words5.login(login), token].filter(Boolean).join(", ");
-  return `${user ?? words5.somebody}${actor.node ? `@${actor.node}` : ""}${more && ` (${more})`}`;
+var account = (name, uid, words6) => name ?? (typeof uid === "number" ? words6.account(uid) : null);
+var nameOf = (actor, words6) => {
+  if (actor.via === "others") return words6.others;
+  const user = account(actor.user, actor.uid, words6);
+  const login = account(actor.login_user, actor.login === actor.uid ? null : actor.login, words6);
+  const way = user ? null : words6.via[actor.via] ?? actor.via;
+  const token = actor.user && typeof actor.uid !== "number" && words6.token;
+  const more = [actor.program ?? way, login && words6.login(login), token].filter(Boolean).join(", ");
+  return `${user ?? words6.somebody}${actor.node ? `@${actor.node}` : ""}${more && ` (${more})`}`;
 };
-var personOf = (actor, words5) => nameOf({ ...actor, program: null }, words5);
-var namesOf = (actors, words5) => [...new Set(actors.map((actor) => nameOf(actor, words5)))].join(", ");
+var personOf = (actor, words6) => nameOf({ ...actor, program: null }, words6);
+var namesOf = (actors, words6) => [...new Set(actors.map((actor) => nameOf(actor, words6)))].join(", ");
 
 // src/proof/bytes.ts
 var text = new TextEncoder();
@@ -177,10 +183,10 @@ var changesIn = async (url2, { start: start2, end: end3 }, most = Infinity) => {
   }
   return [...found.values()];
 };
-var peopleOf = ({ line: line2 }, words5) => line2.by?.map((actor) => personOf(actor, words5)) ?? [];
+var peopleOf = ({ line: line2 }, words6) => line2.by?.map((actor) => personOf(actor, words6)) ?? [];
 var COLUMNS = ["time", "operation", "path", "from", "size", "sha256", "who", "cause", "note", "block", "txid"];
 var nameCell = (text2, base64) => base64 ? pathCell(atob(base64)) : textCell(text2 ?? "");
-var tableOf = (changes, words5) => {
+var tableOf = (changes, words6) => {
   const rows = changes.toReversed().map(({ line: line2, notes }) => [
     timeCell(Date.parse(line2.time) / 1e3),
     line2.op,
@@ -188,7 +194,7 @@ var tableOf = (changes, words5) => {
     nameCell(line2.from, line2.from_b64),
     String(line2.size ?? ""),
     line2.sha256 ?? "",
-    textCell(namesOf(line2.by ?? [], words5)),
+    textCell(namesOf(line2.by ?? [], words6)),
     line2.cause ?? "",
     textCell((["note", "hold"].includes(line2.op) ? [line2] : notes).map(({ target }) => target).join(" | ")),
     String(line2.block ?? ""),
@@ -1070,9 +1076,9 @@ var Diff = class _Diff {
    * into the main loop's output. Both `components` and the return value are in output order.
    */
   expandDiscarded(components, plan, options) {
-    const { prefixLen, discard } = plan;
-    const endOld = prefixLen + discard.discardedOld + discard.oldSkNorm.length;
-    const endNew = prefixLen + discard.discardedNew + discard.newSkNorm.length;
+    const { prefixLen, discard: discard2 } = plan;
+    const endOld = prefixLen + discard2.discardedOld + discard2.oldSkNorm.length;
+    const endNew = prefixLen + discard2.discardedNew + discard2.newSkNorm.length;
     const out = [];
     function emit(count, added, removed) {
       if (options.oneChangePerToken) {
@@ -1094,8 +1100,8 @@ var Diff = class _Diff {
       } else {
         let equalCount = 0;
         for (let i = 0; i < component.count; i++) {
-          const oldGapEnd = discard.oldSkToOrig[skOld++];
-          const newGapEnd = discard.newSkToOrig[skNew++];
+          const oldGapEnd = discard2.oldSkToOrig[skOld++];
+          const newGapEnd = discard2.newSkToOrig[skNew++];
           if (oldGapEnd !== oldGapStart || newGapEnd !== newGapStart) {
             emit(equalCount, false, false);
             equalCount = 0;
@@ -1210,9 +1216,9 @@ var readText = (bytes, isWhole = true) => {
 var LINE_END = /\r\n|\r|\n/g;
 var linesOf = (text2) => text2.split(LINE_END);
 var withLineEnds = (old, draft) => {
-  const ends = old.match(LINE_END) ?? [];
+  const ends3 = old.match(LINE_END) ?? [];
   const lines2 = linesOf(draft);
-  if (new Set(ends).size <= 1) return lines2.join(ends[0] ?? "\n");
+  if (new Set(ends3).size <= 1) return lines2.join(ends3[0] ?? "\n");
   const oldLines = linesOf(old);
   const parts = diffArrays(oldLines, lines2, { maxEditLength: MAX_EDITS }) ?? [
     { added: false, removed: true, count: oldLines.length },
@@ -1222,8 +1228,8 @@ var withLineEnds = (old, draft) => {
   let at = 0;
   let replaced = [];
   for (const { added, removed, count } of parts) {
-    const own3 = added ? replaced : ends.slice(at, at + count);
-    if (!removed) for (let line2 = 0; line2 < count; line2 += 1) found.push(own3[line2] ?? found.at(-1) ?? ends[0] ?? "\n");
+    const own3 = added ? replaced : ends3.slice(at, at + count);
+    if (!removed) for (let line2 = 0; line2 < count; line2 += 1) found.push(own3[line2] ?? found.at(-1) ?? ends3[0] ?? "\n");
     replaced = removed ? own3 : [];
     if (!added) at += count;
   }
@@ -1281,24 +1287,101 @@ var sideBySide = (oldText, newText) => {
   return pairs;
 };
 
-// src/screens/editor.tsx
+// src/calls/devices.ts
+var problem = (kind, details = "") => new Failure(kind, details);
+var isInWindow = "wizefsDrop" in globalThis;
+var causeOf = async (name, { audio, video }) => {
+  if (name === "NotAllowedError" || name === "SecurityError") return video ? "cameraDenied" : "microphoneDenied";
+  if (name !== "NotFoundError" && name !== "OverconstrainedError") return "deviceBusy";
+  const devices = await navigator.mediaDevices.enumerateDevices();
+  const hasMicrophone = devices.some(({ kind }) => kind === "audioinput");
+  return !video || audio && !hasMicrophone ? "noMicrophone" : "noCamera";
+};
+var capture = async (wanted2) => {
+  if (!isSecureContext) throw problem("needsTls");
+  if (!navigator.mediaDevices) throw problem("oldBrowser");
+  try {
+    return await navigator.mediaDevices.getUserMedia(wanted2);
+  } catch (error) {
+    throw problem(await causeOf(error instanceof Error ? error.name : "", wanted2), failureOf(error).message);
+  }
+};
+var release = (stream) => stream?.getTracks().forEach((track) => track.stop());
+
+// src/calls/recording.ts
+var LONGEST = 600;
+var RATES = { audioBitsPerSecond: 32e3, videoBitsPerSecond: 6e5 };
+var NAME = /^(voice|video)-\d{8}T\d{6}Z-[0-9a-f]{4}\.(webm|m4a|mp4)$/;
 var drafts = y2(/* @__PURE__ */ new Map());
+var setDraft = (who, draft) => {
+  drafts.value = new Map(drafts.value).set(who, draft);
+};
+var recorded = (name) => NAME.exec(name)?.[1];
+var nameFor = (video, type) => {
+  const time = (/* @__PURE__ */ new Date()).toISOString().replaceAll(/[-:]|\.\d+/g, "");
+  const ending = type.endsWith("webm") ? "webm" : video ? "mp4" : "m4a";
+  return `${video ? "video" : "voice"}-${time}-${crypto.randomUUID().slice(0, 4)}.${ending}`;
+};
+var warn = (event) => event.preventDefault();
+var record = async (who, video, ended) => {
+  const types = ["webm", "mp4"].map((format) => `${video ? "video" : "audio"}/${format}`);
+  const mimeType = types.find((type) => globalThis.MediaRecorder?.isTypeSupported(type));
+  if (!mimeType) throw problem("oldBrowser");
+  const stream = await capture({ audio: true, video });
+  try {
+    const recorder = new MediaRecorder(stream, { mimeType, ...RATES });
+    const stop = () => recorder.stop();
+    recorder.start();
+    const timer = setTimeout(stop, LONGEST * 1e3);
+    addEventListener("beforeunload", warn);
+    recorder.addEventListener("dataavailable", ({ data }) => {
+      if (data.size > 0) setDraft(who, { content: data, name: nameFor(video, mimeType) });
+    });
+    recorder.addEventListener("stop", () => {
+      clearTimeout(timer);
+      removeEventListener("beforeunload", warn);
+      release(stream);
+      ended();
+    });
+    return { stream, stop };
+  } catch (error) {
+    release(stream);
+    throw error;
+  }
+};
+var discard = (who) => setDraft(who);
+var sendDraft = async (who, { content, name }, folder) => {
+  const file = { bucket: folder.bucket, path: `${folder.path}/${name}` };
+  const url2 = fileUrl(file.bucket, encode(file.path));
+  await upload(url2, content);
+  try {
+    await post(`/v1/messages/${encodeURIComponent(who)}`, { files: [file] });
+  } catch (error) {
+    await ask(url2, { method: "DELETE" }).catch(() => void 0);
+    throw error;
+  }
+  discard(who);
+};
+addEventListener("beforeunload", (event) => [...drafts.value.values()].some(Boolean) && warn(event));
+
+// src/screens/editor.tsx
+var drafts2 = y2(/* @__PURE__ */ new Map());
 var keep = (url2, draft) => {
-  const all2 = new Map(drafts.value);
+  const all2 = new Map(drafts2.value);
   if (draft) all2.set(url2, draft);
   else all2.delete(url2);
-  drafts.value = all2;
+  drafts2.value = all2;
 };
-var hasDraft = (bucket, path) => drafts.value.has(fileUrl(bucket, path));
+var hasDraft = (bucket, path) => drafts2.value.has(fileUrl(bucket, path));
 var beginDraft = (bucket, path, file, tag) => keep(fileUrl(bucket, path), { typed: linesOf(file.text).join("\n"), file, tag });
 var isChanged = ({ typed, file }) => typed !== linesOf(file.text).join("\n");
 addEventListener("beforeunload", (event) => {
-  if ([...drafts.value.values()].some(isChanged)) event.preventDefault();
+  if ([...drafts2.value.values()].some(isChanged)) event.preventDefault();
 });
 var Editor = ({ bucket, path, label, tag, done }) => {
   const { busy, failure, run } = useWork();
   const url2 = fileUrl(bucket, path);
-  const draft = drafts.value.get(url2);
+  const draft = drafts2.value.get(url2);
   if (!draft) return null;
   const foreign = foreignCharacter(draft.file, draft.typed);
   const isOvertaken = !busy && tag !== null && tag !== draft.tag;
@@ -1358,7 +1441,8 @@ var contentOf = (reply) => reply.arrayBuffer().catch((error) => {
 });
 var load = async (bucket, path, bytes, at) => {
   const name = last(path).toLowerCase();
-  const [kind, media] = TYPES[name.split(".").at(-1) ?? ""] ?? ["text", "text/plain"];
+  const [usual, media] = TYPES[name.split(".").at(-1) ?? ""] ?? ["text", "text/plain"];
+  const kind = recorded(last(path)) === "voice" ? "sound" : usual;
   const url2 = fileUrl(bucket, path) + (at ? `?${atQuery(at)}` : "");
   if (kind !== "text") {
     if (bytes > MOST || kind === "pdf" && !navigator.pdfViewerEnabled) return null;
@@ -1370,7 +1454,7 @@ var load = async (bucket, path, bytes, at) => {
   const file = readText(new Uint8Array(await contentOf(reply)), isWhole);
   return file && { kind, url: "", file, tag: isWhole && !at ? reply.headers.get("etag") : null };
 };
-var Preview = ({ bucket, path, bytes, blake3, at }) => {
+var Preview = ({ bucket, path, bytes, blake3, at, plays }) => {
   const [shown, setShown] = s(null);
   const [failure, setFailure] = s(null);
   const [saves, setSaves] = s(0);
@@ -1395,16 +1479,16 @@ var Preview = ({ bucket, path, bytes, blake3, at }) => {
     return /* @__PURE__ */ a(Editor, { bucket, path, label: name, tag: shown?.tag ?? null, done: () => setSaves(saves + 1) });
   if (failure) return /* @__PURE__ */ a(Trouble, { failure });
   if (!shown)
-    return /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: t.noPreview }) });
+    return /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: plays && bytes <= MOST ? t.loading : t.noPreview }) });
   switch (shown.kind) {
     case "picture":
       return /* @__PURE__ */ a("img", { class: "preview", src: shown.url, alt: name });
     case "pdf":
       return /* @__PURE__ */ a("iframe", { class: "preview", src: shown.url, title: name });
     case "sound":
-      return /* @__PURE__ */ a("audio", { class: "preview", src: shown.url, controls: true, "aria-label": name });
+      return /* @__PURE__ */ a("audio", { class: "preview", src: shown.url, controls: true, autoPlay: plays, "aria-label": name });
     case "film":
-      return /* @__PURE__ */ a("video", { class: "preview", src: shown.url, controls: true, "aria-label": name });
+      return /* @__PURE__ */ a("video", { class: "preview", src: shown.url, controls: true, autoPlay: plays, "aria-label": name });
     default:
       return /* @__PURE__ */ a(Text, { bucket, path, label: name, shown, bytes });
   }
@@ -1656,7 +1740,7 @@ var NewNote = ({ bucket, path, changes, done }) => {
     if (!text2) setTxid(changes[0]?.txid);
     setText(typed);
   };
-  const send = (event) => {
+  const send2 = (event) => {
     event.preventDefault();
     run(async () => {
       await post(routeOf(bucket, "notes", path), { text: text2.trim(), txid });
@@ -1668,7 +1752,7 @@ var NewNote = ({ bucket, path, changes, done }) => {
     if (text2 && event.key === "Escape") event.stopPropagation();
   };
   const isTooLong = new TextEncoder().encode(text2.trim()).length > MOST_BYTES;
-  return /* @__PURE__ */ a("form", { onSubmit: send, onKeyDown: key5, autocomplete: "off", children: [
+  return /* @__PURE__ */ a("form", { onSubmit: send2, onKeyDown: key5, autocomplete: "off", children: [
     /* @__PURE__ */ a("label", { children: [
       t.notes.field,
       /* @__PURE__ */ a("input", { value: text2, readOnly: busy, onInput: (event) => type(event.currentTarget.value) })
@@ -1924,6 +2008,205 @@ var History = ({ bucket, path }) => {
   ] });
 };
 
+// src/texts/de-calls.ts
+var de_calls_exports = {};
+__export(de_calls_exports, {
+  call: () => call,
+  ends: () => ends,
+  phases: () => phases,
+  problems: () => problems,
+  record: () => record2,
+  settings: () => settings,
+  states: () => states
+});
+var call = {
+  start: "Anrufen",
+  startVideo: "Videoanruf",
+  isCalling: (who) => `${who} ruft an`,
+  voice: "Sprachanruf",
+  video: "Videoanruf",
+  endsOther: (who) => `Wenn Sie annehmen, endet Ihr Gespräch mit ${who}.`,
+  answer: "Annehmen",
+  answerVideo: "Mit Video annehmen",
+  answerInBrowser: "Im Browser annehmen",
+  decline: "Ablehnen",
+  with: (who) => `Gespräch mit ${who}`,
+  encrypted: (who) => `Verschlüsselt für den Inhaber der Karte von ${who}`,
+  waits: (why) => `Der Anruf ist noch nicht abgegangen: ${why}`,
+  mute: "Stumm",
+  camera: "Kamera",
+  hangUp: "Auflegen",
+  leaveRecording: "Eine Aufnahme hinterlassen"
+};
+var phases = {
+  starting: "Beginnt. Ihr Browser fragt vielleicht nach dem Mikrofon",
+  ringing: "Ruft an",
+  arrived: "Der Anruf ist angekommen. Wartet auf Antwort",
+  connecting: "Verbindet",
+  interrupted: "Die Verbindung ist unterbrochen"
+};
+var ends = {
+  hungUp: (who) => `${who} hat aufgelegt`,
+  declined: (who) => `${who} hat den Anruf abgelehnt`,
+  noAnswer: (who) => `Keine Antwort von ${who}`
+};
+var states = {
+  ringing: "Klingelt",
+  answered: "Angenommen",
+  ended: "Angenommen",
+  declined: "Abgelehnt",
+  missed: "Verpasster Anruf",
+  unanswered: "Keine Antwort"
+};
+var problems = {
+  microphoneDenied: "Erlauben Sie dieser Seite das Mikrofon, über das Symbol neben ihrer Adresse, und versuchen Sie es noch einmal.",
+  cameraDenied: "Erlauben Sie dieser Seite Kamera und Mikrofon, über das Symbol neben ihrer Adresse, und versuchen Sie es noch einmal.",
+  noMicrophone: "Es wurde kein Mikrofon gefunden: Schließen Sie eines an, und versuchen Sie es noch einmal.",
+  noCamera: "Es wurde keine Kamera gefunden: Schließen Sie eine an, oder machen Sie ohne Bild weiter.",
+  deviceBusy: "Mikrofon oder Kamera starten nicht: Beenden Sie andere Programme, die sie benutzen.",
+  needsTls: "Anrufe und Aufnahmen brauchen an einem anderen Computer HTTPS: Starten Sie wizefs mit --tls.",
+  oldBrowser: "Dieser Browser kann das nicht: Öffnen Sie die Seite in einem aktuellen Chromium oder Firefox.",
+  noBox: "Dieser Kontakt hat kein Postfach, daher erreicht ihn kein Anruf: Senden Sie eine Aufnahme.",
+  noOwnBox: "Eine Antwort braucht ein Postfach: Wählen Sie Ihres unter Post.",
+  notDelivered: "Das Postfach des Kontakts hat den Anruf nicht angenommen: Versuchen Sie es später.",
+  noRoute: "Ihre Computer erreichen einander nicht. Benutzen Sie dasselbe Netz oder VPN, oder tragen Sie in den Einstellungen ein Relay ein.",
+  deadRelay: "Ihr Relay antwortet nicht oder lehnt die Anmeldung ab: Prüfen Sie Adresse und Geheimnis in den Einstellungen.",
+  relayRefuses: "Das Relay verbindet Ihre Computer nicht: Bitten Sie den Betreiber, die Ports für Anrufe zu öffnen.",
+  wrongKey: "Der Anruf wurde gestoppt, weil der Schlüssel eines Computers nicht zum signierten Anruf passt: Versuchen Sie ein anderes Netz.",
+  malformed: "Ihr Browser versteht den anderen nicht: Aktualisieren Sie beide, und versuchen Sie es noch einmal.",
+  lost: "Die Verbindung ist abgerissen: Rufen Sie noch einmal an.",
+  over: "Dieser Anruf ist vorbei oder wurde in einem anderen Tab angenommen."
+};
+var record2 = {
+  voice: "Sprache aufnehmen",
+  video: "Video aufnehmen",
+  running: "Aufnahme",
+  atMost: (time) => `Sie endet bei ${time}.`,
+  stop: "Stopp",
+  unsent: "Ihre Aufnahme ist noch nicht gesendet",
+  discard: "Verwerfen",
+  play: { voice: "Sprachnachricht abspielen", video: "Videonachricht abspielen" }
+};
+var settings = {
+  title: "Anrufe",
+  ring: "In diesem Browser klingeln",
+  ringText: "Anrufe klingeln dann auch, wenn dieser Tab verdeckt ist. Der Tab muss offen bleiben.",
+  noNotifications: "Erlauben Sie dieser Seite Benachrichtigungen, über das Symbol neben ihrer Adresse. Sonst verpassen Sie vielleicht Anrufe.",
+  relay: "Relay",
+  noRelay: "Anrufe gehen direkt von Computer zu Computer. Zwei Haushalte brauchen meist ein Relay oder ein VPN.",
+  used: (url2) => `Anrufe gehen über ${url2}, wenn es keinen direkten Weg gibt.`,
+  usedAlways: (url2) => `Alle Anrufe gehen über ${url2}.`,
+  add: "Ein Relay eintragen",
+  change: "Das Relay ändern",
+  remove: "Kein Relay benutzen",
+  relayText: "Ein Relay ist ein TURN-Server wie coturn. Es reicht Anrufe weiter und kann nicht mithören. Es genügt, wenn eine Seite eines hat.",
+  address: "Seine Adresse",
+  secret: "Sein Geheimnis (static-auth-secret)",
+  newSecret: "Sein Geheimnis, falls es sich geändert hat",
+  always: "Immer benutzen, damit Anrufe die Adressen dieses Computers nicht zeigen"
+};
+
+// src/texts/en-calls.ts
+var en_calls_exports = {};
+__export(en_calls_exports, {
+  call: () => call2,
+  ends: () => ends2,
+  phases: () => phases2,
+  problems: () => problems2,
+  record: () => record3,
+  settings: () => settings2,
+  states: () => states2
+});
+var call2 = {
+  start: "Call",
+  startVideo: "Video call",
+  isCalling: (who) => `${who} is calling`,
+  voice: "Voice call",
+  video: "Video call",
+  endsOther: (who) => `If you answer, your call with ${who} ends.`,
+  answer: "Answer",
+  answerVideo: "Answer with video",
+  answerInBrowser: "Answer in the browser",
+  decline: "Decline",
+  with: (who) => `Call with ${who}`,
+  encrypted: (who) => `Encrypted for the owner of ${who}'s card`,
+  waits: (why) => `The call has not left yet: ${why}`,
+  mute: "Mute",
+  camera: "Camera",
+  hangUp: "Hang up",
+  leaveRecording: "Leave a recording"
+};
+var phases2 = {
+  starting: "Starting. Your browser may ask for the microphone",
+  ringing: "Calling",
+  arrived: "The call has arrived. Waiting for an answer",
+  connecting: "Connecting",
+  interrupted: "The connection is interrupted"
+};
+var ends2 = {
+  hungUp: (who) => `${who} has hung up`,
+  declined: (who) => `${who} has declined the call`,
+  noAnswer: (who) => `No answer from ${who}`
+};
+var states2 = {
+  ringing: "Ringing",
+  answered: "Answered",
+  ended: "Answered",
+  declined: "Declined",
+  missed: "Missed call",
+  unanswered: "No answer"
+};
+var problems2 = {
+  microphoneDenied: "Allow this page to use the microphone, with the icon beside its address, and try again.",
+  cameraDenied: "Allow this page to use the camera and the microphone, with the icon beside its address, and try again.",
+  noMicrophone: "No microphone was found: connect one, and try again.",
+  noCamera: "No camera was found: connect one, or go on with your voice only.",
+  deviceBusy: "The microphone or the camera does not start: close other programs that use it, and try again.",
+  needsTls: "Calls and recordings need HTTPS on another computer: start wizefs with --tls.",
+  oldBrowser: "This browser cannot do that: open the page in a recent Chromium or Firefox.",
+  noBox: "This contact has no mailbox, so no call can reach them: send a recording instead.",
+  noOwnBox: "An answer needs a mailbox: choose yours under Messages.",
+  notDelivered: "The contact's mailbox has not taken the call: try again later.",
+  noRoute: "Your computers cannot reach each other. Use the same network or VPN, or add a relay in Settings.",
+  deadRelay: "Your relay does not answer, or refuses the login: check its address and its secret in Settings.",
+  relayRefuses: "The relay does not connect your computers: ask its owner to open its ports for calls.",
+  wrongKey: "The call was stopped, because a computer's key did not match its signed call: try another network.",
+  malformed: "Your browser does not understand the other one: update both, and try again.",
+  lost: "The connection was lost: call again.",
+  over: "This call is over, or was answered in another tab."
+};
+var record3 = {
+  voice: "Record voice",
+  video: "Record video",
+  running: "Recording",
+  atMost: (time) => `It stops at ${time}.`,
+  stop: "Stop",
+  unsent: "Your recording is not sent yet",
+  discard: "Discard",
+  play: { voice: "Play the voice message", video: "Play the video message" }
+};
+var settings2 = {
+  title: "Calls",
+  ring: "Ring in this browser",
+  ringText: "Calls then also ring while this tab is hidden. The tab must stay open.",
+  noNotifications: "Allow notifications for this page, with the icon beside its address. Otherwise you may miss calls.",
+  relay: "Relay",
+  noRelay: "Calls go directly from computer to computer. Two homes usually need a relay or a VPN.",
+  used: (url2) => `Calls go through ${url2} if there is no direct way.`,
+  usedAlways: (url2) => `All calls go through ${url2}.`,
+  add: "Add a relay",
+  change: "Change the relay",
+  remove: "Use no relay",
+  relayText: "A relay is a TURN server, such as coturn. It passes calls on, and cannot listen. One side with a relay is enough.",
+  address: "Its address",
+  secret: "Its secret (static-auth-secret)",
+  newSecret: "Its secret, if that has changed",
+  always: "Always use it, so that calls do not show this computer's addresses"
+};
+
+// src/texts/calls.ts
+var words2 = language === "de" ? de_calls_exports : en_calls_exports;
+
 // src/screens/letter.tsx
 var ANYBODY = "passphrase";
 var SEEN = "wizefs-seen-";
@@ -1932,7 +2215,7 @@ var IN_PAGE = 32 << 20;
 var nameOf3 = (who) => who === ANYBODY ? t.mail.anybody : safe(who);
 var STATES = { waiting: "busy", posted: "busy", "by-hand": "warn", received: "ok", failed: "bad" };
 var Delivery = ({
-  message: { state, ended, removed, until, problem, mine }
+  message: { state, ended, removed, until, problem: problem2, mine }
 }) => {
   if (ended)
     return /* @__PURE__ */ a(Mark, { state: "none", children: [
@@ -1943,7 +2226,7 @@ var Delivery = ({
   return /* @__PURE__ */ a($, { children: [
     mine && /* @__PURE__ */ a(Mark, { state: STATES[state], children: t.mail.states[state] }),
     " ",
-    problem && safe(problem),
+    problem2 && safe(problem2),
     " ",
     until && t.mail.until(local(until))
   ] });
@@ -1959,9 +2242,34 @@ var Attached = ({ file: { name, at, range, proven, size: bytes } }) => /* @__PUR
     at && !proven && !range && `, ${t.mail.foreign}`
   ] })
 ] });
-var Letter = ({ message, reload }) => {
+var Recording = ({ file, folder }) => {
+  const [plays, setPlays] = s(false);
+  const kind = recorded(file.name);
+  const at = file.at ?? (folder && { ...folder, path: `${folder.path}/${file.name}` });
+  if (!kind || !at) return null;
+  if (plays) return /* @__PURE__ */ a(Preview, { bucket: at.bucket, path: encode(at.path), bytes: file.size, blake3: null, plays: true });
+  return /* @__PURE__ */ a("button", { type: "button", onClick: () => setPlays(true), children: words2.record.play[kind] });
+};
+var CallLine = ({ message }) => {
+  const { who, mine, call: call3, call_state: state, time, note } = message;
+  if (!state) return null;
+  const isMissed = state === "missed";
+  return /* @__PURE__ */ a("li", { class: mine ? "card mine" : "card", children: [
+    /* @__PURE__ */ a("p", { class: "where", children: [
+      /* @__PURE__ */ a("b", { children: mine ? t.mail.you : nameOf3(who) }),
+      " ",
+      /* @__PURE__ */ a(Moment, { of: time })
+    ] }),
+    /* @__PURE__ */ a("p", { class: "command", children: [
+      call3?.video ? words2.call.video : words2.call.voice,
+      /* @__PURE__ */ a(Mark, { state: isMissed && !mine ? "warn" : "none", children: words2.states[isMissed && mine ? "unanswered" : state] }),
+      /* @__PURE__ */ a("a", { class: "where", href: linkTo(note), children: t.mail.note })
+    ] })
+  ] });
+};
+var Letter = ({ message, folder, reload }) => {
   const { id, who, mine, text: text2, files, sealed, state, ended } = message;
-  const [ends, setEnds] = s(false);
+  const [ends3, setEnds] = s(false);
   const end3 = () => ask(`/v1/messages/${encodeURIComponent(who)}/${id}`, { method: "DELETE" }).then(reload);
   return /* @__PURE__ */ a("li", { class: mine ? "card mine" : "card", children: [
     /* @__PURE__ */ a("p", { class: "where", children: [
@@ -1970,14 +2278,17 @@ var Letter = ({ message, reload }) => {
       /* @__PURE__ */ a(Moment, { of: message.time })
     ] }),
     text2 && /* @__PURE__ */ a("p", { class: "written", dir: "auto", children: safeText(text2) }),
-    files.map((file) => /* @__PURE__ */ a(Attached, { file }, file.name)),
+    files.map((file) => /* @__PURE__ */ a($, { children: [
+      /* @__PURE__ */ a(Attached, { file }),
+      /* @__PURE__ */ a(Recording, { file, folder: mine ? folder : null })
+    ] }, file.name)),
     /* @__PURE__ */ a("p", { class: "where", children: /* @__PURE__ */ a(Delivery, { message }) }),
     sealed && state === "by-hand" && !ended && /* @__PURE__ */ a(ByHand, { message, sealed }),
     /* @__PURE__ */ a("p", { class: "command where", children: [
       /* @__PURE__ */ a("a", { href: linkTo(message.note), children: t.mail.note }),
       mine && files.length > 0 && !ended && /* @__PURE__ */ a("button", { type: "button", class: "plain", onClick: () => setEnds(true), children: t.mail.end })
     ] }),
-    ends && /* @__PURE__ */ a(Ask, { title: t.mail.end, action: t.mail.end, isFinal: true, send: end3, close: () => setEnds(false), children: /* @__PURE__ */ a("p", { children: state === "by-hand" ? t.mail.endByHand : t.mail.endText }) })
+    ends3 && /* @__PURE__ */ a(Ask, { title: t.mail.end, action: t.mail.end, isFinal: true, send: end3, close: () => setEnds(false), children: /* @__PURE__ */ a("p", { children: state === "by-hand" ? t.mail.endByHand : t.mail.endText }) })
   ] });
 };
 var inPage = async (name, sealed) => {
@@ -2018,18 +2329,18 @@ var Give = ({ bucket, paths, title, close }) => {
   const { data } = useData(() => ask("/v1/contacts"), [], false);
   const [who, setWho] = s("");
   const [chosen2, setChosen] = s(randomPassphrase);
-  const send = async (field) => {
+  const send2 = async (field) => {
     const passphrase = field("passphrase");
     const wanted2 = passphrase ? { passphrase: inBase64(passphrase) } : { text: field("text"), until: untilOf(field) };
-    const { messages, problems: problems3 = [] } = await post(`/v1/messages/${encodeURIComponent(who)}`, {
+    const { messages, problems: problems5 = [] } = await post(`/v1/messages/${encodeURIComponent(who)}`, {
       files: paths.map((path) => ({ bucket, path: decode(path) })),
       ...wanted2
     });
     for (const { id } of messages) passphrases.set(id, passphrase);
-    leftOut.value = { who, problems: problems3 };
+    leftOut.value = { who, problems: problems5 };
     go("messages", encodeURIComponent(who));
   };
-  return /* @__PURE__ */ a(Ask, { title: t.mail.giveTitle(title), action: t.mail.giveNow, send, close, children: [
+  return /* @__PURE__ */ a(Ask, { title: t.mail.giveTitle(title), action: t.mail.giveNow, send: send2, close, children: [
     /* @__PURE__ */ a("label", { children: [
       t.mail.toWhom,
       /* @__PURE__ */ a("select", { value: who, required: true, onChange: (event) => setWho(event.currentTarget.value), children: [
@@ -2109,7 +2420,7 @@ var useBatch = ({ bucket, task: { paths }, done }) => {
 };
 var Rename = ({ bucket, task, done, close }) => {
   const [path = ""] = task.paths;
-  const send = async (field) => {
+  const send2 = async (field) => {
     const name = field("name");
     if (name === decode(last(path))) return;
     const target = name.startsWith("/") ? encode(name.slice(1)) : join(parent(path), encode(name));
@@ -2118,7 +2429,7 @@ var Rename = ({ bucket, task, done, close }) => {
     done([]);
     if (wasOpen) go("file", bucket, target);
   };
-  return /* @__PURE__ */ a(Ask, { title: t.rename, action: t.rename, send, close, children: [
+  return /* @__PURE__ */ a(Ask, { title: t.rename, action: t.rename, send: send2, close, children: [
     /* @__PURE__ */ a("label", { children: [
       t.newName,
       /* @__PURE__ */ a("input", { name: "name", defaultValue: decode(last(path)), required: true })
@@ -2136,10 +2447,10 @@ var Move = (props) => {
   const { progress, forEach } = useBatch(props);
   const moved = new Set(task.paths);
   const folders = data?.entries.filter(({ kind }) => kind === "directory").map(pathOf) ?? [];
-  const send = async () => {
+  const send2 = async () => {
     if (target !== here) await forEach((path) => move(bucket, path, join(target, last(path))));
   };
-  return /* @__PURE__ */ a(Ask, { title: words.list.moveTitle(titleOf2(task.paths)), action: words.list.moveHere, send, close, children: [
+  return /* @__PURE__ */ a(Ask, { title: words.list.moveTitle(titleOf2(task.paths)), action: words.list.moveHere, send: send2, close, children: [
     /* @__PURE__ */ a("div", { class: "row", children: [
       /* @__PURE__ */ a("button", { type: "button", disabled: !target, onClick: () => setTarget(parent(target)), children: t.folderAbove }),
       /* @__PURE__ */ a("b", { role: "status", children: target ? `${labelOf(bucket)}/${safe(decode(target))}` : labelOf(bucket) })
@@ -2164,8 +2475,8 @@ var Consequence = ({ bucket, task: { paths, isFile } }) => {
 var Remove = (props) => {
   const title = t.deleteFileTitle(titleOf2(props.task.paths));
   const { progress, forEach } = useBatch(props);
-  const send = () => forEach((path) => remove(props.bucket, path, props.task.isFile));
-  return /* @__PURE__ */ a(Ask, { title, action: title, isFinal: true, send, close: props.close, children: [
+  const send2 = () => forEach((path) => remove(props.bucket, path, props.task.isFile));
+  return /* @__PURE__ */ a(Ask, { title, action: title, isFinal: true, send: send2, close: props.close, children: [
     props.task.paths.length > 1 && /* @__PURE__ */ a("p", { children: listed(props.task.paths.slice(0, MAX_NAMES + 1).map(nameOf2)) }),
     /* @__PURE__ */ a(Consequence, { ...props }),
     progress
@@ -2354,14 +2665,14 @@ var Days = ({ bucket, changes, first, last: last2 }) => {
   }
   const days = [...byDay].toSorted(([a2], [b]) => a2 < b ? 1 : -1);
   const shown = new Set(days.flatMap(([, ofDay]) => ofDay).slice(0, most));
-  const ends = [first, last2 || dayOf(now.value), ...byDay.keys()].filter(Boolean).toSorted();
+  const ends3 = [first, last2 || dayOf(now.value), ...byDay.keys()].filter(Boolean).toSorted();
   return /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a(
       ActivityChart,
       {
         counts: days.map(([day, { length }]) => [day, length]),
-        first: ends[0] ?? "",
-        last: ends.at(-1) ?? ""
+        first: ends3[0] ?? "",
+        last: ends3.at(-1) ?? ""
       }
     ),
     days.filter(([, [newest2]]) => newest2 && shown.has(newest2)).map(([day, ofDay]) => /* @__PURE__ */ a("section", { class: "card day", children: [
@@ -2385,6 +2696,428 @@ var OneChange = ({ bucket, change: { line: line2, notes } }) => /* @__PURE__ */ 
     notes.map((note) => /* @__PURE__ */ a(OneNote, { line: note }, note.txid))
   ] }),
   /* @__PURE__ */ a("small", { children: safe(namesOf(line2.by ?? [], t.who)) })
+] });
+
+// src/calls/alert.ts
+var EVERY = 3;
+var TONES = 40;
+var tone = () => {
+  if (!("AudioContext" in globalThis) || navigator.userActivation?.hasBeenActive === false) return () => void 0;
+  const sound = new AudioContext();
+  const source = new OscillatorNode(sound, { frequency: 440 });
+  const volume = new GainNode(sound, { gain: 0 });
+  for (let at = 0; at < TONES * EVERY; at += EVERY) {
+    volume.gain.setTargetAtTime(0.15, at, 0.02);
+    volume.gain.setTargetAtTime(0, at + 1, 0.02);
+  }
+  source.connect(volume).connect(sound.destination);
+  source.start();
+  return () => void sound.close();
+};
+var notify = (title, tag) => {
+  const isUnseen = document.visibilityState !== "visible" || !document.hasFocus();
+  if (!isUnseen || !ringsHidden.value || globalThis.Notification?.permission !== "granted") return null;
+  try {
+    const note = new Notification(title, { tag, requireInteraction: true });
+    note.addEventListener("click", () => focus());
+    return note;
+  } catch {
+    return null;
+  }
+};
+var alertOf = (title, id) => {
+  const endTone = tone();
+  const note = notify(title, id);
+  return () => {
+    endTone();
+    note?.close();
+  };
+};
+
+// src/calls/connection.ts
+var GATHERING = 3e3;
+var AFTER_RELAY = 150;
+var TIMEOUT = 15e3;
+var configuration = (relay) => {
+  const { url: urls = "", username, credential, always } = relay ?? {};
+  return {
+    bundlePolicy: "max-bundle",
+    iceServers: username && credential ? [{ urls, username, credential }] : [],
+    iceTransportPolicy: always ? "relay" : "all"
+  };
+};
+var Connection = class {
+  #peer;
+  /** It carries the state of the camera, and closes when the other side hangs up. */
+  #channel;
+  #relay;
+  #listener;
+  #hasRelay = false;
+  #hasRoute = false;
+  #wasConnected = false;
+  #timer;
+  constructor(relay, listener) {
+    if (!("RTCPeerConnection" in globalThis)) throw problem("oldBrowser");
+    if (relay?.always && relay.problem) throw problem("deadRelay", relay.problem);
+    this.#relay = relay;
+    this.#listener = listener;
+    this.#peer = new RTCPeerConnection(configuration(relay));
+    this.#channel = this.#peer.createDataChannel("call", { negotiated: true, id: 0 });
+    this.#channel.addEventListener("open", () => this.#tellCamera());
+    this.#channel.addEventListener("message", ({ data }) => listener.camera(data === "camera"));
+    this.#channel.addEventListener("close", () => this.#wasConnected && this.#closed());
+    this.#peer.addEventListener("iceconnectionstatechange", () => {
+      this.#hasRoute ||= this.#peer.iceConnectionState === "connected";
+    });
+    this.#peer.addEventListener("connectionstatechange", () => this.#changed());
+  }
+  /** The other side's sound or picture. */
+  received(kind) {
+    const track = this.#transceiver(kind)?.receiver.track;
+    return new MediaStream(track ? [track] : []);
+  }
+  /** It always has a place for a picture, so that the camera needs no further letter. */
+  async offer(own3) {
+    for (const kind of ["audio", "video"]) this.#peer.addTransceiver(kind);
+    return this.#describe(own3);
+  }
+  async answer(sdp, own3) {
+    await this.#take({ type: "offer", sdp });
+    for (const transceiver of this.#peer.getTransceivers()) transceiver.direction = "sendrecv";
+    return this.#describe(own3);
+  }
+  async accept(sdp) {
+    await this.#take({ type: "answer", sdp });
+    this.expect();
+  }
+  /** From now on, the other side should be there. */
+  expect() {
+    clearTimeout(this.#timer);
+    if (this.#peer.connectionState !== "connected") this.#timer = setTimeout(() => this.#fail(), TIMEOUT);
+  }
+  async setCamera(track) {
+    await this.#transceiver("video")?.sender.replaceTrack(track);
+    this.#tellCamera();
+  }
+  close() {
+    clearTimeout(this.#timer);
+    this.#peer.close();
+  }
+  #transceiver(kind) {
+    return this.#peer.getTransceivers().find(({ receiver }) => receiver.track.kind === kind);
+  }
+  #tellCamera() {
+    if (this.#channel.readyState === "open") this.#channel.send(this.#transceiver("video")?.sender.track ? "camera" : "");
+  }
+  #take(description) {
+    return this.#peer.setRemoteDescription(description).catch((error) => {
+      throw problem("malformed", String(error));
+    });
+  }
+  async #describe(own3) {
+    await Promise.all(own3.getTracks().map((track) => this.#transceiver(track.kind)?.sender.replaceTrack(track)));
+    const gathered = new Promise((resolve) => {
+      setTimeout(resolve, GATHERING);
+      this.#peer.addEventListener("icecandidate", ({ candidate }) => {
+        this.#hasRelay ||= candidate?.type === "relay";
+        if (!candidate || this.#hasRelay) setTimeout(resolve, candidate ? AFTER_RELAY : 0);
+      });
+    });
+    await this.#peer.setLocalDescription();
+    await gathered;
+    if (this.#relay?.always && !this.#hasRelay) throw problem("deadRelay");
+    return this.#peer.localDescription?.sdp ?? "";
+  }
+  #changed() {
+    const state = this.#peer.connectionState;
+    if (state === "failed") return this.#fail();
+    this.#wasConnected ||= state === "connected";
+    if (this.#wasConnected) this.expect();
+    return this.#listener.connected(state === "connected");
+  }
+  #closed() {
+    this.#listener.ended(["disconnected", "failed"].includes(this.#peer.iceConnectionState) ? "lost" : null);
+  }
+  #fail() {
+    const isRefused = this.#hasRoute && this.#peer.connectionState === "failed";
+    const noRoute = this.#relay ? this.#hasRelay ? "relayRefuses" : "deadRelay" : "noRoute";
+    this.#listener.ended(this.#wasConnected ? "lost" : isRefused ? "wrongKey" : noRoute);
+  }
+};
+
+// src/calls/call.ts
+var RINGING = 6e4;
+var present = y2(null);
+var lastEnd = y2(null);
+var silenced = y2([]);
+var silence = (id) => {
+  if (!silenced.value.includes(id)) silenced.value = [...silenced.value, id];
+};
+var send = async (who, call3, re) => {
+  const options = { method: "POST", json: { call: call3, re }, keepalive: call3.step === "end" };
+  return (await ask(`/v1/messages/${encodeURIComponent(who)}`, options)).messages[0]?.id ?? "";
+};
+var decline = async ({ who, id }) => {
+  await send(who, { step: "end" }, id);
+  silence(id);
+};
+var Call = class _Call {
+  who;
+  phase = y2("starting");
+  /** The id of the offer, when the other side can know of this call. */
+  id = y2("");
+  isMuted = y2(false);
+  camera = y2(null);
+  seesThem = y2(false);
+  connection = null;
+  #microphone = null;
+  #isOver = false;
+  /** What is undone at the end. */
+  #undo = [];
+  constructor(who) {
+    present.value?.hangUp();
+    this.who = who;
+    lastEnd.value = null;
+    present.value = this;
+    hasCalled.value = true;
+    this.#undo.push(listenHidden(), recentCalls.subscribe(() => this.#follow()));
+  }
+  static dial(who, video) {
+    const call3 = new _Call(who);
+    call3.#run(async () => {
+      if ((await ask("/v1/boxes")).used.length === 0) throw problem("noOwnBox");
+      const [connection, own3] = await call3.#open(video);
+      await call3.#tell({ step: "offer", video, sdp: await connection.offer(own3) }, "ringing");
+      setTimeout(() => call3.phase.value === "ringing" && call3.hangUp("noAnswer"), RINGING);
+    });
+  }
+  static answer({ who, id, theirs }, video) {
+    const call3 = new _Call(who);
+    call3.seesThem.value = theirs?.video ?? false;
+    call3.#run(async () => {
+      const [connection, own3] = await call3.#open(video);
+      const sdp = await connection.answer(theirs?.sdp ?? "", own3);
+      await call3.#tell({ step: "answer", video, sdp }, "connecting", id).catch((error) => {
+        throw error instanceof Failure && error.kind === "refused" ? problem("over", error.message) : error;
+      });
+      connection.expect();
+    });
+  }
+  /** Without a connection, only a letter can tell the other side. */
+  hangUp(why) {
+    if (!this.#isOver && this.id.value && this.phase.value !== "connected") this.#cancel(this.id.value);
+    this.#end(why);
+  }
+  setMuted(isMuted) {
+    this.isMuted.value = isMuted;
+    for (const track of this.#microphone?.getTracks() ?? []) track.enabled = !isMuted;
+  }
+  async setCamera(isOn) {
+    const stream = isOn ? await this.#capture(false, true) : null;
+    release(this.camera.value);
+    this.camera.value = stream;
+    await this.connection?.setCamera(stream?.getVideoTracks()[0] ?? null);
+  }
+  #run(work) {
+    work().catch((error) => this.hangUp(notice(error)));
+  }
+  #goOn() {
+    if (this.#isOver) throw new Failure("cancelled", "cancelled");
+  }
+  /** The browser may ask its user for longer than the call lasts. */
+  async #capture(audio, video) {
+    this.#goOn();
+    const stream = await capture({ audio, video });
+    if (this.#isOver) release(stream);
+    this.#goOn();
+    this.#undo.push(() => release(stream));
+    return stream;
+  }
+  /** The devices come first, because a browser offers usable addresses only to a page that may use them. */
+  async #open(video) {
+    const own3 = await this.#capture(true, video);
+    this.#microphone = new MediaStream(own3.getAudioTracks());
+    this.camera.value = video ? new MediaStream(own3.getVideoTracks()) : null;
+    const { relay = null } = await ask("/v1/settings");
+    this.#goOn();
+    this.connection = new Connection(relay, {
+      connected: (isConnected) => {
+        if (isConnected || this.phase.value === "connected") this.phase.value = isConnected ? "connected" : "interrupted";
+      },
+      camera: (isOn) => {
+        this.seesThem.value = isOn;
+      },
+      // The other side finds out by itself, and says why.
+      ended: (why) => this.#end(why ? problem(why) : "hungUp")
+    });
+    return [this.connection, own3];
+  }
+  async #tell(step, next, offer) {
+    this.#goOn();
+    const sent = await send(this.who, step, offer);
+    if (offer) silence(offer);
+    if (this.#isOver) this.#cancel(offer ?? sent);
+    this.#goOn();
+    this.id.value = offer ?? sent;
+    if (this.phase.value === "starting") this.phase.value = next;
+    this.#follow();
+  }
+  #cancel(id) {
+    send(this.who, { step: "end" }, id).catch(notice);
+  }
+  #follow() {
+    const known = recentCalls.value.find(({ id }) => id === this.id.value);
+    if (!known || this.#isOver) return;
+    const { state, theirs, mine, delivery } = known;
+    if (state === "declined") this.#end("declined");
+    else if (state === "ended" || state === "missed") this.#end(mine && state === "missed" ? "noAnswer" : "hungUp");
+    else if (delivery === "failed") this.#end(problem("notDelivered", known.problem ?? ""));
+    else if (this.phase.value === "ringing" && theirs) {
+      this.phase.value = "connecting";
+      this.seesThem.value = theirs.video ?? false;
+      this.#run(async () => this.connection?.accept(theirs.sdp ?? ""));
+    } else if (this.phase.value === "ringing") {
+      const other = incoming.value.find(({ who }) => who === this.who);
+      if (other) silence(other.id);
+      if (other && other.id < known.id) _Call.answer(other, this.camera.value !== null);
+    }
+  }
+  #end(why) {
+    if (this.#isOver) return;
+    this.#isOver = true;
+    this.connection?.close();
+    for (const undo of this.#undo) undo();
+    present.value = null;
+    lastEnd.value = why ? { who: this.who, why } : null;
+  }
+};
+addEventListener("pagehide", () => present.value?.hangUp());
+
+// src/screens/call-parts.tsx
+var CallTrouble = ({ failure }) => {
+  const text2 = words2.problems[failure?.kind];
+  if (!text2 || failure?.message) return /* @__PURE__ */ a(Trouble, { failure, text: text2, isOpen: !text2 });
+  return /* @__PURE__ */ a("div", { class: "trouble", role: "alert", children: /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "bad", children: text2 }) }) });
+};
+var minutes = (seconds) => `${Math.floor(seconds / 60)}:${String(Math.floor(seconds % 60)).padStart(2, "0")}`;
+var Clock = () => {
+  const [seconds, setSeconds] = s(0);
+  y(() => {
+    const began = performance.now();
+    const timer = setInterval(() => setSeconds((performance.now() - began) / 1e3), 250);
+    return () => clearInterval(timer);
+  }, []);
+  return /* @__PURE__ */ a("span", { role: "timer", children: minutes(seconds) });
+};
+var Live = ({ kind, stream, label }) => {
+  const player = _(null);
+  y(() => {
+    if (player.current) player.current.srcObject = stream();
+  }, []);
+  if (kind === "audio") return /* @__PURE__ */ a("audio", { ref: player, autoPlay: true, "aria-label": label });
+  return /* @__PURE__ */ a("video", { ref: player, class: kind, autoPlay: true, playsInline: true, muted: true, "aria-label": label });
+};
+var InBrowser = ({ who, label }) => /* @__PURE__ */ a("a", { class: "button", href: `/ui/${link("messages", encodeURIComponent(who))}`, target: "_blank", rel: "noreferrer", children: label });
+
+// src/screens/call.tsx
+var conversationOf = (who) => link("messages", encodeURIComponent(who));
+var Calls = () => {
+  const call3 = present.value;
+  const isSettling = (who) => call3?.who === who && ["starting", "ringing"].includes(call3.phase.value);
+  const offer = incoming.value.find(({ id, who }) => !silenced.value.includes(id) && !isSettling(who));
+  y(() => () => present.value?.hangUp(), []);
+  return /* @__PURE__ */ a($, { children: [
+    call3 && /* @__PURE__ */ a(Going, { call: call3 }),
+    lastEnd.value && !offer && /* @__PURE__ */ a(Ended, { end: lastEnd.value }),
+    offer && /* @__PURE__ */ a(Ringing, { offer }, offer.id)
+  ] });
+};
+var Ringing = ({ offer }) => {
+  const box = _(null);
+  const { busy, failure, run } = useWork();
+  const title = words2.call.isCalling(safe(offer.who));
+  const end3 = lastEnd.value;
+  y(() => {
+    box.current?.showModal();
+    box.current?.querySelector("h2")?.focus();
+    return alertOf(title, offer.id);
+  }, []);
+  return /* @__PURE__ */ a("dialog", { ref: box, class: "ringing", onCancel: () => silence(offer.id), "aria-label": title, children: [
+    /* @__PURE__ */ a("h2", { tabIndex: -1, children: title }),
+    /* @__PURE__ */ a("p", { children: offer.theirs?.video ? words2.call.video : words2.call.voice }),
+    present.value && /* @__PURE__ */ a("p", { children: words2.call.endsOther(safe(present.value.who)) }),
+    /* @__PURE__ */ a(CallTrouble, { failure: failure ?? (end3?.who === offer.who && typeof end3.why === "object" ? end3.why : null) }),
+    /* @__PURE__ */ a("div", { class: "row", children: [
+      isInWindow ? /* @__PURE__ */ a(InBrowser, { who: offer.who, label: words2.call.answerInBrowser }) : /* @__PURE__ */ a($, { children: [
+        /* @__PURE__ */ a("button", { type: "button", class: "main", disabled: busy, onClick: () => Call.answer(offer, false), children: words2.call.answer }),
+        /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: () => Call.answer(offer, true), children: words2.call.answerVideo })
+      ] }),
+      /* @__PURE__ */ a("button", { type: "button", class: "danger", disabled: busy, onClick: () => run(() => decline(offer)), children: words2.call.decline })
+    ] })
+  ] });
+};
+var Progress = ({ call: call3 }) => {
+  const phase = call3.phase.value;
+  const known = recentCalls.value.find(({ id }) => id === call3.id.value);
+  if (phase === "connected")
+    return /* @__PURE__ */ a(Mark, { state: "ok", children: /* @__PURE__ */ a("a", { href: `${conversationOf(call3.who)}/code`, children: words2.call.encrypted(safe(call3.who)) }) });
+  if (phase === "ringing" && known?.problem) return /* @__PURE__ */ a(Mark, { state: "warn", children: words2.call.waits(safe(known.problem)) });
+  const hasArrived = phase === "ringing" && known?.delivery === "received";
+  return /* @__PURE__ */ a(Mark, { state: "busy", children: words2.phases[hasArrived ? "arrived" : phase] });
+};
+var Going = ({ call: call3 }) => {
+  const { busy, failure, run } = useWork();
+  const { who, connection } = call3;
+  const camera = call3.camera.value;
+  const isMuted = call3.isMuted.value;
+  const isThere = connection && ["connected", "interrupted"].includes(call3.phase.value);
+  const isStarting = call3.phase.value === "starting";
+  const title = words2.call.with(safe(who));
+  y(() => {
+    const warn2 = (event) => event.preventDefault();
+    addEventListener("beforeunload", warn2);
+    return () => removeEventListener("beforeunload", warn2);
+  }, []);
+  return /* @__PURE__ */ a("section", { class: "banner call", "aria-label": title, children: [
+    /* @__PURE__ */ a("p", { children: [
+      /* @__PURE__ */ a("b", { children: [
+        title,
+        " ",
+        isThere && /* @__PURE__ */ a(Clock, {})
+      ] }),
+      /* @__PURE__ */ a("span", { role: "status", children: /* @__PURE__ */ a(Progress, { call: call3 }) })
+    ] }),
+    /* @__PURE__ */ a("div", { class: "row", children: [
+      /* @__PURE__ */ a("button", { type: "button", "aria-pressed": isMuted, disabled: isStarting, onClick: () => call3.setMuted(!isMuted), children: words2.call.mute }),
+      /* @__PURE__ */ a(
+        "button",
+        {
+          type: "button",
+          "aria-pressed": camera !== null,
+          disabled: busy || isStarting,
+          onClick: () => run(() => call3.setCamera(!camera)),
+          children: words2.call.camera
+        }
+      ),
+      /* @__PURE__ */ a("button", { type: "button", class: "danger", onClick: () => call3.hangUp(), children: words2.call.hangUp })
+    ] }),
+    /* @__PURE__ */ a(CallTrouble, { failure }),
+    /* @__PURE__ */ a("div", { class: "pictures", children: [
+      isThere && /* @__PURE__ */ a(Live, { kind: "audio", stream: () => connection.received("audio"), label: safe(who) }, "sound"),
+      isThere && call3.seesThem.value && /* @__PURE__ */ a(Live, { kind: "video", stream: () => connection.received("video"), label: safe(who) }, "theirs"),
+      camera && /* @__PURE__ */ a(Live, { kind: "own", stream: () => camera, label: t.mail.you }, camera.id)
+    ] })
+  ] });
+};
+var dismiss = () => {
+  lastEnd.value = null;
+};
+var Ended = ({ end: { who, why } }) => /* @__PURE__ */ a("section", { class: "banner call", "aria-label": words2.call.with(safe(who)), children: [
+  typeof why === "string" ? /* @__PURE__ */ a("p", { role: "status", children: /* @__PURE__ */ a("b", { children: words2.ends[why](safe(who)) }) }) : /* @__PURE__ */ a(CallTrouble, { failure: why }),
+  /* @__PURE__ */ a("div", { class: "row", children: [
+    (why === "noAnswer" || why === "declined") && /* @__PURE__ */ a("a", { class: "button", href: `${conversationOf(who)}/record`, onClick: dismiss, children: words2.call.leaveRecording }),
+    /* @__PURE__ */ a("button", { type: "button", onClick: dismiss, children: t.close })
+  ] })
 ] });
 
 // src/screens/check.tsx
@@ -2673,7 +3406,7 @@ var newFolder2 = {
 };
 
 // src/texts/stake.ts
-var words2 = language === "de" ? de_stake_exports : en_stake_exports;
+var words3 = language === "de" ? de_stake_exports : en_stake_exports;
 
 // src/screens/readers.tsx
 var Readers = ({ bucket, nodes, show, done }) => {
@@ -2689,48 +3422,48 @@ var Readers = ({ bucket, nodes, show, done }) => {
   const isHome = nodes.some((node) => node.own && node.name === bucket.home);
   return /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a(Trouble, { failure, again: reload }),
-    data?.readers.length === 0 && /* @__PURE__ */ a("div", { children: words2.readers.none }),
+    data?.readers.length === 0 && /* @__PURE__ */ a("div", { children: words3.readers.none }),
     data?.readers.map((name) => {
       const copy = bucket.copies.find(({ node }) => node === name);
-      return /* @__PURE__ */ a("div", { children: copy ? show(copy) : /* @__PURE__ */ a(Mark, { state: "none", children: words2.readers.noCopy(name) }) }, name);
+      return /* @__PURE__ */ a("div", { children: copy ? show(copy) : /* @__PURE__ */ a(Mark, { state: "none", children: words3.readers.noCopy(name) }) }, name);
     }),
     data && isHome && /* @__PURE__ */ a(Choose2, { now: data, others: nodes.filter((node) => !node.own), save })
   ] });
 };
 var Choose2 = ({ now: now2, others, save }) => {
-  const send = (field) => save(others.filter((node) => field(`reader-${node.number}`)).map((node) => node.name));
+  const send2 = (field) => save(others.filter((node) => field(`reader-${node.number}`)).map((node) => node.name));
   return /* @__PURE__ */ a(
     AskButton,
     {
-      label: words2.readers.choose,
-      title: words2.readers.title(now2.bucket),
-      action: words2.readers.save,
-      send,
+      label: words3.readers.choose,
+      title: words3.readers.title(now2.bucket),
+      action: words3.readers.save,
+      send: send2,
       children: [
         /* @__PURE__ */ a("fieldset", { children: [
-          /* @__PURE__ */ a("legend", { children: words2.readers.text }),
+          /* @__PURE__ */ a("legend", { children: words3.readers.text }),
           others.map((node) => /* @__PURE__ */ a("label", { class: "tick", children: [
             /* @__PURE__ */ a("input", { type: "checkbox", name: `reader-${node.number}`, defaultChecked: now2.readers.includes(node.name) }),
             node.name
           ] }, node.number))
         ] }),
-        /* @__PURE__ */ a("p", { children: words2.readers.keeps })
+        /* @__PURE__ */ a("p", { children: words3.readers.keeps })
       ]
     }
   );
 };
 
 // src/screens/requests.tsx
-var titleOf3 = ({ kind }) => words2.requests.kinds[kind] ?? words2.requests.otherKind;
+var titleOf3 = ({ kind }) => words3.requests.kinds[kind] ?? words3.requests.otherKind;
 var linkTo2 = (shortId) => link("computers", "request", shortId);
 var requestIn = (failure) => failure?.kind === "not-final" ? /\brequest ([\da-f]{8,})\b/.exec(failure.message)?.[1] ?? null : null;
 var Requested = ({ title, shortId, afterwards, close }) => /* @__PURE__ */ a(Dialog, { title, close, children: [
   /* @__PURE__ */ a("p", { role: "status", children: [
-    words2.requests.made(shortId),
+    words3.requests.made(shortId),
     "."
   ] }),
   afterwards && /* @__PURE__ */ a("p", { children: afterwards }),
-  /* @__PURE__ */ a("a", { class: "button main", href: linkTo2(shortId), onClick: close, children: words2.requests.show })
+  /* @__PURE__ */ a("a", { class: "button main", href: linkTo2(shortId), onClick: close, children: words3.requests.show })
 ] });
 var Requests = ({ own: own3 }) => {
   const { data, failure, reload } = useData(() => ask("/v1/requests"), []);
@@ -2741,9 +3474,9 @@ var Requests = ({ own: own3 }) => {
   };
   return /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a(Trouble, { failure, again: reload }),
-    /* @__PURE__ */ a("p", { role: "status", children: last2?.is_done && /* @__PURE__ */ a(Mark, { state: "ok", children: words2.requests.isDone(last2.request.short_id) }) }),
-    !!data?.requests.length && /* @__PURE__ */ a("section", { "aria-label": words2.requests.title, children: [
-      /* @__PURE__ */ a("h2", { children: words2.requests.title }),
+    /* @__PURE__ */ a("p", { role: "status", children: last2?.is_done && /* @__PURE__ */ a(Mark, { state: "ok", children: words3.requests.isDone(last2.request.short_id) }) }),
+    !!data?.requests.length && /* @__PURE__ */ a("section", { "aria-label": words3.requests.title, children: [
+      /* @__PURE__ */ a("h2", { children: words3.requests.title }),
       /* @__PURE__ */ a("ul", { class: "requests", children: data.requests.map((request2) => /* @__PURE__ */ a(Card, { request: request2, mayAgree: request2.waiting.includes(own3), answered }, request2.id)) })
     ] })
   ] });
@@ -2751,7 +3484,7 @@ var Requests = ({ own: own3 }) => {
 var Wording = ({ request: request2 }) => /* @__PURE__ */ a($, { children: [
   /* @__PURE__ */ a("p", { class: "note written", lang: "en", children: safe(request2.text) }),
   /* @__PURE__ */ a("p", { class: "big", children: [
-    words2.requests.code,
+    words3.requests.code,
     ": ",
     /* @__PURE__ */ a("code", { children: request2.short_id })
   ] })
@@ -2768,13 +3501,13 @@ var Card = ({ request: request2, mayAgree, answered }) => {
   return /* @__PURE__ */ a("li", { class: "card", children: [
     /* @__PURE__ */ a("h3", { ref: heading, tabIndex: -1, children: titleOf3(request2) }),
     /* @__PURE__ */ a(Wording, { request: request2 }),
-    /* @__PURE__ */ a("p", { children: words2.requests.agreed(request2.agreed.join(", ") || words2.requests.nobody) }),
-    /* @__PURE__ */ a("p", { children: words2.requests.waiting(request2.waiting.join(", ")) }),
+    /* @__PURE__ */ a("p", { children: words3.requests.agreed(request2.agreed.join(", ") || words3.requests.nobody) }),
+    /* @__PURE__ */ a("p", { children: words3.requests.waiting(request2.waiting.join(", ")) }),
     /* @__PURE__ */ a(Trouble, { failure, isOpen: true }),
     /* @__PURE__ */ a("div", { class: "row", children: [
-      request2.own && /* @__PURE__ */ a(Mark, { state: "ok", children: words2.requests.ownAgreed }),
-      request2.own && /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: () => run(() => answer(request2, "DELETE").then(answered)), children: words2.requests.takeBack }),
-      !request2.own && mayAgree && /* @__PURE__ */ a("button", { type: "button", class: "main", onClick: () => setAsks(true), children: words2.requests.agree })
+      request2.own && /* @__PURE__ */ a(Mark, { state: "ok", children: words3.requests.ownAgreed }),
+      request2.own && /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: () => run(() => answer(request2, "DELETE").then(answered)), children: words3.requests.takeBack }),
+      !request2.own && mayAgree && /* @__PURE__ */ a("button", { type: "button", class: "main", onClick: () => setAsks(true), children: words3.requests.agree })
     ] }),
     asks && /* @__PURE__ */ a(Agree, { request: request2, answered, close: () => setAsks(false) })
   ] });
@@ -2783,16 +3516,16 @@ var Agree = ({ request: request2, answered, close }) => /* @__PURE__ */ a(
   Ask,
   {
     title: titleOf3(request2),
-    action: words2.requests.agree,
+    action: words3.requests.agree,
     send: () => answer(request2, "PUT").then(answered),
     close,
     children: [
       /* @__PURE__ */ a(Wording, { request: request2 }),
-      /* @__PURE__ */ a("p", { children: words2.requests.compare }),
-      /* @__PURE__ */ a("p", { children: request2.kind === "switch" ? words2.requests.switchIsFinal : words2.requests.isFinal }),
+      /* @__PURE__ */ a("p", { children: words3.requests.compare }),
+      /* @__PURE__ */ a("p", { children: request2.kind === "switch" ? words3.requests.switchIsFinal : words3.requests.isFinal }),
       /* @__PURE__ */ a("label", { class: "tick", children: [
         /* @__PURE__ */ a("input", { type: "checkbox", required: true }),
-        words2.requests.compared
+        words3.requests.compared
       ] })
     ]
   }
@@ -2813,12 +3546,12 @@ var Copies = ({ nodes, isStaked }) => {
     /* @__PURE__ */ a("h2", { children: t.whichWhere }),
     /* @__PURE__ */ a(Trouble, { failure, again: reload }),
     data && buckets.length === 0 && /* @__PURE__ */ a("p", { children: t.noSharedFolder }),
-    isStaked && buckets.length > 0 && /* @__PURE__ */ a("p", { children: words2.readers.explained }),
+    isStaked && buckets.length > 0 && /* @__PURE__ */ a("p", { children: words3.readers.explained }),
     buckets.length > 0 && /* @__PURE__ */ a("table", { class: "boxed tight", children: [
       /* @__PURE__ */ a("thead", { children: /* @__PURE__ */ a("tr", { children: [
         /* @__PURE__ */ a("th", { scope: "col", children: t.folder }),
         /* @__PURE__ */ a("th", { scope: "col", children: t.changedOn }),
-        /* @__PURE__ */ a("th", { scope: "col", children: isStaked ? words2.readers.column : t.copiesOn }),
+        /* @__PURE__ */ a("th", { scope: "col", children: isStaked ? words3.readers.column : t.copiesOn }),
         /* @__PURE__ */ a("th", { scope: "col", children: /* @__PURE__ */ a("span", { class: "unseen", children: t.more }) })
       ] }) }),
       /* @__PURE__ */ a("tbody", { children: buckets.map((bucket) => /* @__PURE__ */ a(Row, { bucket, nodes, isStaked, done: reload }, bucket.bucket)) })
@@ -2888,7 +3621,7 @@ var hand = async (name, node) => {
 var HandOver = ({ bucket, others, close, done }) => {
   const { busy, failure, run } = useWork();
   const [chosen2, setChosen] = s(others[0]?.name ?? "");
-  const send = (event) => {
+  const send2 = (event) => {
     event.preventDefault();
     run(async () => {
       await hand(bucket.bucket, chosen2);
@@ -2898,7 +3631,7 @@ var HandOver = ({ bucket, others, close, done }) => {
   };
   const shortId = requestIn(failure);
   if (shortId) return /* @__PURE__ */ a(Requested, { title: t.handOverTitle(labelOf(bucket.bucket)), shortId, close });
-  return /* @__PURE__ */ a(Dialog, { title: t.handOverTitle(labelOf(bucket.bucket)), close, children: /* @__PURE__ */ a("form", { onSubmit: send, children: [
+  return /* @__PURE__ */ a(Dialog, { title: t.handOverTitle(labelOf(bucket.bucket)), close, children: /* @__PURE__ */ a("form", { onSubmit: send2, children: [
     /* @__PURE__ */ a("label", { children: [
       t.handTo,
       /* @__PURE__ */ a("select", { value: chosen2, onChange: (event) => setChosen(event.currentTarget.value), children: others.map((node) => /* @__PURE__ */ a("option", { value: node.name, children: node.name }, node.name)) })
@@ -3155,7 +3888,7 @@ var leave2 = {
 };
 
 // src/texts/shards.ts
-var words3 = language === "de" ? de_shards_exports : en_shards_exports;
+var words4 = language === "de" ? de_shards_exports : en_shards_exports;
 
 // src/screens/join.tsx
 var LINE = /^(?:wizefs join )?((?:[\w.-]+|\[[\da-f:.]+\]):\d{1,5}\/[1-9A-HJ-NP-Za-km-z]{40,60})$/i;
@@ -3183,7 +3916,7 @@ var Join = () => {
         " ",
         /* @__PURE__ */ a("a", { href: link("folders"), children: t.folders })
       ] }),
-      /* @__PURE__ */ a("p", { children: words3.join.keepsFolders })
+      /* @__PURE__ */ a("p", { children: words4.join.keepsFolders })
     ] }),
     data?.buckets.length === 0 && (!begun || hasFailed) && /* @__PURE__ */ a(Line, { begun: (host) => setBegun({ host, pid }) })
   ] });
@@ -3192,9 +3925,9 @@ var NotJoined = ({ failure }) => {
   const shortId = requestIn(failure);
   if (!shortId) return /* @__PURE__ */ a(Trouble, { failure });
   return /* @__PURE__ */ a("p", { class: "banner", role: "status", children: [
-    words2.requests.made(shortId),
+    words3.requests.made(shortId),
     ". ",
-    words2.requests.joinAgain
+    words3.requests.joinAgain
   ] });
 };
 var Line = ({ begun }) => {
@@ -3203,7 +3936,7 @@ var Line = ({ begun }) => {
   const [name, setName] = s("");
   const found = invitationIn(text2);
   const invitation = found && !isForShard(found) ? found : null;
-  const send = (event) => {
+  const send2 = (event) => {
     event.preventDefault();
     run(async () => {
       const { host } = await post("/v1/nodes/join", {
@@ -3215,7 +3948,7 @@ var Line = ({ begun }) => {
     });
   };
   const isByHand = failure?.kind === "unsupported" && invitation;
-  return /* @__PURE__ */ a("form", { class: "narrow", onSubmit: send, children: [
+  return /* @__PURE__ */ a("form", { class: "narrow", onSubmit: send2, children: [
     /* @__PURE__ */ a("p", { children: t.joinText }),
     /* @__PURE__ */ a("label", { children: [
       t.joinLine,
@@ -3230,7 +3963,7 @@ var Line = ({ begun }) => {
         }
       )
     ] }),
-    /* @__PURE__ */ a("p", { role: "status", children: text2.trim() && !invitation && /* @__PURE__ */ a(Mark, { state: "bad", children: found ? words3.join.isForShard : t.noInvitation }) }),
+    /* @__PURE__ */ a("p", { role: "status", children: text2.trim() && !invitation && /* @__PURE__ */ a(Mark, { state: "bad", children: found ? words4.join.isForShard : t.noInvitation }) }),
     /* @__PURE__ */ a("label", { children: [
       t.nameOfComputer,
       /* @__PURE__ */ a(
@@ -3256,7 +3989,7 @@ var Line = ({ begun }) => {
 var de_offsite_exports = {};
 __export(de_offsite_exports, {
   add: () => add,
-  problems: () => problems,
+  problems: () => problems3,
   remove: () => remove2,
   store: () => store2
 });
@@ -3280,7 +4013,7 @@ var store2 = {
   wasDamaged: (count) => `Beschädigte Objekte im Speicher: ${count}`,
   isRepaired: "Alle wurden neu gesendet."
 };
-var problems = {
+var problems3 = {
   unreachable: "Der Speicher antwortet nicht",
   unauthorised: "Der Speicher lehnt den Schlüssel ab",
   busy: "Ein anderer Computer benutzt diesen Speicher",
@@ -3312,7 +4045,7 @@ var remove2 = {
 var en_offsite_exports = {};
 __export(en_offsite_exports, {
   add: () => add2,
-  problems: () => problems2,
+  problems: () => problems4,
   remove: () => remove3,
   store: () => store3
 });
@@ -3336,7 +4069,7 @@ var store3 = {
   wasDamaged: (count) => `Damaged objects in the store: ${count}`,
   isRepaired: "All of them were sent again."
 };
-var problems2 = {
+var problems4 = {
   unreachable: "The store does not answer",
   unauthorised: "The store refuses the key",
   busy: "Another computer uses this store",
@@ -3365,18 +4098,18 @@ var remove3 = {
 };
 
 // src/texts/offsite.ts
-var words4 = language === "de" ? de_offsite_exports : en_offsite_exports;
+var words5 = language === "de" ? de_offsite_exports : en_offsite_exports;
 
 // src/screens/offsite-add.tsx
 var FILE = "wizefs.rescue";
-var problemOf = ({ kind }) => !goneSince.value && words4.problems[kind] || words4.problems.failed;
+var problemOf = ({ kind }) => !goneSince.value && words5.problems[kind] || words5.problems.failed;
 var isS3 = (address) => /^\s*https?:/i.test(address);
-var AddStore = ({ present, done, close }) => {
+var AddStore = ({ present: present2, done, close }) => {
   const { busy, failure, run } = useWork();
-  const [address, setAddress] = s(present ?? "");
+  const [address, setAddress] = s(present2 ?? "");
   const [added, setAdded] = s(null);
   if (added) return /* @__PURE__ */ a(Recovery, { added, close });
-  const send = (event) => {
+  const send2 = (event) => {
     event.preventDefault();
     const form = new FormData(event.currentTarget);
     const [id, secret, region2] = ["id", "secret", "region"].map((name) => form.get(name)?.trim());
@@ -3384,34 +4117,34 @@ var AddStore = ({ present, done, close }) => {
 ${secret}` : null, region: region2 || null };
     run(() => ask("/v1/offsite", { method: "PUT", json }).then(setAdded).finally(done));
   };
-  const title = present ? isS3(present) ? words4.add.change : words4.add.keep : words4.add.title;
-  const isOfStore = !!failure && failure.kind !== "failed" && failure.kind in words4.problems;
-  return /* @__PURE__ */ a(Dialog, { title, close, children: /* @__PURE__ */ a("form", { onSubmit: send, autocomplete: "off", children: [
+  const title = present2 ? isS3(present2) ? words5.add.change : words5.add.keep : words5.add.title;
+  const isOfStore = !!failure && failure.kind !== "failed" && failure.kind in words5.problems;
+  return /* @__PURE__ */ a(Dialog, { title, close, children: /* @__PURE__ */ a("form", { onSubmit: send2, autocomplete: "off", children: [
     /* @__PURE__ */ a("label", { children: [
-      words4.add.address,
+      words5.add.address,
       /* @__PURE__ */ a(
         "input",
         {
           value: address,
           required: true,
-          readOnly: !!present,
+          readOnly: !!present2,
           spellcheck: false,
           onInput: (event) => setAddress(event.currentTarget.value)
         }
       )
     ] }),
-    !present && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: words4.add.example }) }),
+    !present2 && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: words5.add.example }) }),
     isS3(address) && /* @__PURE__ */ a($, { children: [
       /* @__PURE__ */ a("label", { children: [
-        words4.add.id,
-        /* @__PURE__ */ a("input", { name: "id", required: !present, spellcheck: false })
+        words5.add.id,
+        /* @__PURE__ */ a("input", { name: "id", required: !present2, spellcheck: false })
       ] }),
       /* @__PURE__ */ a("label", { children: [
-        words4.add.secret,
-        /* @__PURE__ */ a("input", { name: "secret", type: "password", required: !present })
+        words5.add.secret,
+        /* @__PURE__ */ a("input", { name: "secret", type: "password", required: !present2 })
       ] }),
       /* @__PURE__ */ a("label", { children: [
-        words4.add.region,
+        words5.add.region,
         /* @__PURE__ */ a("input", { name: "region", spellcheck: false })
       ] })
     ] }),
@@ -3428,18 +4161,18 @@ var Recovery = ({ added, close }) => {
     saveAs(FILE, added.recovery ?? "");
     setSaved(true);
   };
-  return /* @__PURE__ */ a(Dialog, { title: words4.add.keep, close, children: [
+  return /* @__PURE__ */ a(Dialog, { title: words5.add.keep, close, children: [
     /* @__PURE__ */ a("p", { children: [
-      words4.add.keepText,
+      words5.add.keepText,
       " ",
-      isS3(added.store) && words4.add.keepKey
+      isS3(added.store) && words5.add.keepKey
     ] }),
-    added.present.length > 0 && /* @__PURE__ */ a("p", { children: words4.add.present(added.present.join(", ")) }),
-    !added.conditional && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words4.add.isWeak }) }),
-    /* @__PURE__ */ a("p", { children: words4.add.rescue }),
+    added.present.length > 0 && /* @__PURE__ */ a("p", { children: words5.add.present(added.present.join(", ")) }),
+    !added.conditional && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words5.add.isWeak }) }),
+    /* @__PURE__ */ a("p", { children: words5.add.rescue }),
     /* @__PURE__ */ a(Command, { text: `wizefs offsite rescue ${FILE}${isS3(added.store) ? " --keyfile KEY" : ""}` }),
     /* @__PURE__ */ a("div", { class: "row", children: [
-      /* @__PURE__ */ a("button", { type: "button", class: "main", onClick: save, children: words4.add.keep }),
+      /* @__PURE__ */ a("button", { type: "button", class: "main", onClick: save, children: words5.add.keep }),
       /* @__PURE__ */ a("button", { type: "button", disabled: !isSaved, onClick: close, children: t.close })
     ] })
   ] });
@@ -3450,55 +4183,55 @@ var Offsite = ({ status, reload }) => {
   const [adds, setAdds] = s(false);
   const { offsite } = status;
   useProgress(!!offsite, reload);
-  return /* @__PURE__ */ a("section", { "aria-label": words4.store.title, children: [
-    /* @__PURE__ */ a("h2", { children: words4.store.title }),
+  return /* @__PURE__ */ a("section", { "aria-label": words5.store.title, children: [
+    /* @__PURE__ */ a("h2", { children: words5.store.title }),
     offsite ? /* @__PURE__ */ a(Store, { store: offsite, ledger: status.ledger, reload, change: () => setAdds(true) }) : /* @__PURE__ */ a($, { children: [
-      /* @__PURE__ */ a("p", { children: words4.store.why }),
-      /* @__PURE__ */ a("button", { type: "button", onClick: () => setAdds(true), children: words4.add.title })
+      /* @__PURE__ */ a("p", { children: words5.store.why }),
+      /* @__PURE__ */ a("button", { type: "button", onClick: () => setAdds(true), children: words5.add.title })
     ] }),
     adds && /* @__PURE__ */ a(AddStore, { present: offsite?.store ?? null, done: reload, close: () => setAdds(false) })
   ] });
 };
 var Standing2 = ({ store: store4, ledger }) => {
   if (store4.problem) return /* @__PURE__ */ a(Mark, { state: "bad", children: problemOf(store4.problem) });
-  if (isLate(store4)) return /* @__PURE__ */ a(Mark, { state: "warn", children: words4.store.isLate });
-  if (!store4.time) return /* @__PURE__ */ a(Mark, { state: "busy", children: words4.store.isFirst });
-  if (store4.lacks.length > 0) return /* @__PURE__ */ a(Mark, { state: "warn", children: words4.store.lacks });
+  if (isLate(store4)) return /* @__PURE__ */ a(Mark, { state: "warn", children: words5.store.isLate });
+  if (!store4.time) return /* @__PURE__ */ a(Mark, { state: "busy", children: words5.store.isFirst });
+  if (store4.lacks.length > 0) return /* @__PURE__ */ a(Mark, { state: "warn", children: words5.store.lacks });
   const isBehind = store4.block !== ledger.height || ledger.pending + ledger.unsettled > 0;
-  return isBehind ? /* @__PURE__ */ a(Mark, { state: "busy", children: words4.store.isSending }) : /* @__PURE__ */ a(Mark, { state: "ok", children: words4.store.isComplete });
+  return isBehind ? /* @__PURE__ */ a(Mark, { state: "busy", children: words5.store.isSending }) : /* @__PURE__ */ a(Mark, { state: "ok", children: words5.store.isComplete });
 };
-var Said2 = ({ problem }) => /* @__PURE__ */ a("details", { open: true, children: [
+var Said2 = ({ problem: problem2 }) => /* @__PURE__ */ a("details", { open: true, children: [
   /* @__PURE__ */ a("summary", { children: t.details }),
-  /* @__PURE__ */ a("p", { lang: "en", children: safeText(problem.message) }),
-  problem.hint && /* @__PURE__ */ a("p", { lang: "en", children: safeText(problem.hint) })
+  /* @__PURE__ */ a("p", { lang: "en", children: safeText(problem2.message) }),
+  problem2.hint && /* @__PURE__ */ a("p", { lang: "en", children: safeText(problem2.hint) })
 ] });
 var Facts = ({ store: store4 }) => /* @__PURE__ */ a($, { children: [
   store4.problem && /* @__PURE__ */ a(Said2, { problem: store4.problem }),
   store4.lacks.length > 0 && /* @__PURE__ */ a("ul", { lang: "en", children: store4.lacks.map((line2) => /* @__PURE__ */ a("li", { children: safe(line2) }, line2)) }),
-  store4.same_disk && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words4.store.sameDisk }) }),
+  store4.same_disk && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words5.store.sameDisk }) }),
   /* @__PURE__ */ a("p", { class: "copy", children: /* @__PURE__ */ a("code", { children: safe(store4.store ?? "") }) }),
   store4.time && /* @__PURE__ */ a("p", { children: [
-    words4.store.last,
+    words5.store.last,
     " ",
     /* @__PURE__ */ a(Moment, { of: store4.time })
   ] }),
   /* @__PURE__ */ a("p", { children: [
-    words4.store.has(size(store4.bytes)),
+    words5.store.has(size(store4.bytes)),
     ". ",
-    store4.only_there > 0 && words4.store.onlyThere(size(store4.only_there))
+    store4.only_there > 0 && words5.store.onlyThere(size(store4.only_there))
   ] }),
   store4.checked && /* @__PURE__ */ a("p", { children: [
-    words4.store.checked,
+    words5.store.checked,
     " ",
     /* @__PURE__ */ a(Moment, { of: store4.checked })
   ] })
 ] });
-var Findings = ({ checked: { damaged, lost, problem } }) => {
-  if (damaged.length === 0) return /* @__PURE__ */ a(Mark, { state: "ok", children: words4.store.isIntact });
+var Findings = ({ checked: { damaged, lost, problem: problem2 } }) => {
+  if (damaged.length === 0) return /* @__PURE__ */ a(Mark, { state: "ok", children: words5.store.isIntact });
   return /* @__PURE__ */ a($, { children: [
-    /* @__PURE__ */ a(Mark, { state: "warn", children: words4.store.wasDamaged(damaged.length) }),
+    /* @__PURE__ */ a(Mark, { state: "warn", children: words5.store.wasDamaged(damaged.length) }),
     " ",
-    lost.length === 0 && !problem && words4.store.isRepaired
+    lost.length === 0 && !problem2 && words5.store.isRepaired
   ] });
 };
 var Store = ({
@@ -3528,21 +4261,21 @@ var Store = ({
     /* @__PURE__ */ a("p", { role: "status", children: checked && !store4.problem && /* @__PURE__ */ a(Findings, { checked }) }),
     !store4.problem && /* @__PURE__ */ a(Trouble, { failure, text: failure ? problemOf(failure) : void 0, isOpen: true }),
     /* @__PURE__ */ a("div", { class: "row", children: [
-      /* @__PURE__ */ a("button", { type: "button", class: "main", disabled: busy, onClick: () => work("/v1/offsite/sync"), children: words4.store.send }),
-      /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: () => work("/v1/offsite/check?read=true"), children: words4.store.check }),
-      /* @__PURE__ */ a("button", { type: "button", onClick: change2, children: store4.store?.startsWith("/") ? words4.add.keep : words4.add.change }),
-      /* @__PURE__ */ a("button", { type: "button", onClick: () => setRemoves(true), children: words4.remove.title }),
-      busy && /* @__PURE__ */ a(Mark, { state: "busy", children: words4.store.isWorking(size(moved)) })
+      /* @__PURE__ */ a("button", { type: "button", class: "main", disabled: busy, onClick: () => work("/v1/offsite/sync"), children: words5.store.send }),
+      /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: () => work("/v1/offsite/check?read=true"), children: words5.store.check }),
+      /* @__PURE__ */ a("button", { type: "button", onClick: change2, children: store4.store?.startsWith("/") ? words5.add.keep : words5.add.change }),
+      /* @__PURE__ */ a("button", { type: "button", onClick: () => setRemoves(true), children: words5.remove.title }),
+      busy && /* @__PURE__ */ a(Mark, { state: "busy", children: words5.store.isWorking(size(moved)) })
     ] }),
     removes && /* @__PURE__ */ a(
       Ask,
       {
-        title: words4.remove.title,
-        action: words4.remove.title,
+        title: words5.remove.title,
+        action: words5.remove.title,
         isFinal: true,
         send: () => all("/v1/offsite", { method: "DELETE" }).then(reload),
         close: () => setRemoves(false),
-        children: /* @__PURE__ */ a("p", { children: words4.remove.text })
+        children: /* @__PURE__ */ a("p", { children: words5.remove.text })
       }
     )
   ] });
@@ -3554,11 +4287,11 @@ var NotJoined2 = ({ failure }) => {
   const shortId = requestIn(failure);
   if (shortId)
     return /* @__PURE__ */ a("p", { class: "banner", role: "status", children: [
-      words2.requests.made(shortId),
+      words3.requests.made(shortId),
       ". ",
-      words3.join.afterRequest
+      words4.join.afterRequest
     ] });
-  return /* @__PURE__ */ a(Trouble, { failure, text: failure && isAway(failure) ? words3.join.isAway : void 0, isOpen: true });
+  return /* @__PURE__ */ a(Trouble, { failure, text: failure && isAway(failure) ? words4.join.isAway : void 0, isOpen: true });
 };
 var JoinMain = ({ shard, done, close }) => {
   const { busy, failure, run } = useWork();
@@ -3567,22 +4300,22 @@ var JoinMain = ({ shard, done, close }) => {
   const [again, setAgain] = s(false);
   const invitation = invitationIn(text2);
   const fits = !!invitation && isForShard(invitation);
-  const send = (event) => {
+  const send2 = (event) => {
     event.preventDefault();
     const json = { invitation, name: shard?.name ?? (name.trim() || null), again };
     run(() => ask("/v1/main", { method: "PUT", json }).then(close).finally(done));
   };
-  const title = shard ? words3.join.anew : words3.join.title;
-  return /* @__PURE__ */ a(Dialog, { title, close, children: /* @__PURE__ */ a("form", { onSubmit: send, autocomplete: "off", children: [
-    shard && /* @__PURE__ */ a("p", { children: words3.join.anewText }),
-    /* @__PURE__ */ a("p", { children: words3.join.text }),
+  const title = shard ? words4.join.anew : words4.join.title;
+  return /* @__PURE__ */ a(Dialog, { title, close, children: /* @__PURE__ */ a("form", { onSubmit: send2, autocomplete: "off", children: [
+    shard && /* @__PURE__ */ a("p", { children: words4.join.anewText }),
+    /* @__PURE__ */ a("p", { children: words4.join.text }),
     /* @__PURE__ */ a("label", { children: [
-      words3.join.line,
+      words4.join.line,
       /* @__PURE__ */ a("input", { value: text2, required: true, spellcheck: false, onInput: (event) => setText(event.currentTarget.value) })
     ] }),
-    /* @__PURE__ */ a("p", { role: "status", children: text2.trim() && !fits && /* @__PURE__ */ a(Mark, { state: "bad", children: invitation ? words3.join.isForComputer : t.noInvitation }) }),
-    shard ? /* @__PURE__ */ a(Tick, { label: words3.join.again, is: again, set: setAgain }) : /* @__PURE__ */ a("label", { children: [
-      words3.join.name,
+    /* @__PURE__ */ a("p", { role: "status", children: text2.trim() && !fits && /* @__PURE__ */ a(Mark, { state: "bad", children: invitation ? words4.join.isForComputer : t.noInvitation }) }),
+    shard ? /* @__PURE__ */ a(Tick, { label: words4.join.again, is: again, set: setAgain }) : /* @__PURE__ */ a("label", { children: [
+      words4.join.name,
       /* @__PURE__ */ a(
         "input",
         {
@@ -3592,7 +4325,7 @@ var JoinMain = ({ shard, done, close }) => {
         }
       )
     ] }),
-    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: shard ? words3.join.againMeans : words3.join.means }) }),
+    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: shard ? words4.join.againMeans : words4.join.means }) }),
     /* @__PURE__ */ a(NotJoined2, { failure }),
     /* @__PURE__ */ a("div", { class: "row", children: [
       /* @__PURE__ */ a("button", { type: "submit", class: "main", disabled: busy || !fits, children: title }),
@@ -3617,10 +4350,10 @@ var Confirm = ({ title, url: url2, afterRequest, done, close, children }) => {
     ] })
   ] });
 };
-var End = ({ name, ...ending }) => /* @__PURE__ */ a(Confirm, { title: words3.end.title(safe(name)), url: `/v1/shards/${encodeURIComponent(name)}`, ...ending, children: /* @__PURE__ */ a("p", { children: words3.end.text(safe(name)) }) });
-var Leave = ({ shard, ...ending }) => /* @__PURE__ */ a(Confirm, { title: words3.leave.title, url: "/v1/main", afterRequest: words3.leave.afterRequest, ...ending, children: [
-  /* @__PURE__ */ a("p", { children: words3.leave.text }),
-  shard.unanchored > 0 && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words3.leave.anchorFirst }) })
+var End = ({ name, ...ending }) => /* @__PURE__ */ a(Confirm, { title: words4.end.title(safe(name)), url: `/v1/shards/${encodeURIComponent(name)}`, ...ending, children: /* @__PURE__ */ a("p", { children: words4.end.text(safe(name)) }) });
+var Leave = ({ shard, ...ending }) => /* @__PURE__ */ a(Confirm, { title: words4.leave.title, url: "/v1/main", afterRequest: words4.leave.afterRequest, ...ending, children: [
+  /* @__PURE__ */ a("p", { children: words4.leave.text }),
+  shard.unanchored > 0 && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words4.leave.anchorFirst }) })
 ] });
 
 // src/screens/shard-list.tsx
@@ -3633,10 +4366,10 @@ var AllShards = ({ shard }) => {
     setLoadedFor(state);
   }, [state]);
   return /* @__PURE__ */ a($, { children: [
-    /* @__PURE__ */ a("h3", { children: words3.list.title }),
-    !data && !failure && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "busy", children: words3.list.isLoading }) }),
+    /* @__PURE__ */ a("h3", { children: words4.list.title }),
+    !data && !failure && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "busy", children: words4.list.isLoading }) }),
     failure && (isAway(failure) || failure.kind === "refused") ? /* @__PURE__ */ a("p", { class: "command", children: [
-      /* @__PURE__ */ a(Mark, { state: "none", children: isAway(failure) ? words3.list.isAway : words3.list.isRefused }),
+      /* @__PURE__ */ a(Mark, { state: "none", children: isAway(failure) ? words4.list.isAway : words4.list.isRefused }),
       /* @__PURE__ */ a("button", { type: "button", onClick: reload, children: t.tryAgain })
     ] }) : /* @__PURE__ */ a(Trouble, { failure, again: reload }),
     data && !failure && /* @__PURE__ */ a(ShardCards, { shards: data.shards, own: shard.name })
@@ -3644,30 +4377,30 @@ var AllShards = ({ shard }) => {
 };
 var ShardCards = ({ shards: shards3, ...rest }) => /* @__PURE__ */ a("ul", { class: "cards shards", children: shards3.map((shard) => /* @__PURE__ */ a(Card2, { shard, ...rest }, shard.name)) });
 var LastAnchor = ({ of }) => of.anchored ? /* @__PURE__ */ a("p", { children: [
-  words3.list.last,
+  words4.list.last,
   " ",
   /* @__PURE__ */ a(Time, { of: of.anchored }),
   /* @__PURE__ */ a("br", {}),
-  words3.list.size(t.entries(of.transactions, number(of.transactions)))
+  words4.list.size(t.entries(of.transactions, number(of.transactions)))
 ] }) : null;
-var Restarts = ({ count }) => count > 0 ? /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words3.list.restarts(count) }) }) : null;
+var Restarts = ({ count }) => count > 0 ? /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words4.list.restarts(count) }) }) : null;
 var Card2 = ({ shard, own: own3, ended }) => {
   const [asks, setAsks] = s(false);
   const name = safe(shard.name);
   const Heading = own3 ? "h4" : "h3";
   return /* @__PURE__ */ a("li", { class: "card", children: [
     /* @__PURE__ */ a(Heading, { children: name }),
-    shard.name === own3 && /* @__PURE__ */ a("p", { class: "where", children: words3.list.isOwn }),
-    shard.ended && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "none", children: words3.list.hasEnded }) }),
-    shard.anchored ? /* @__PURE__ */ a(LastAnchor, { of: shard }) : /* @__PURE__ */ a("p", { children: words3.own.never }),
+    shard.name === own3 && /* @__PURE__ */ a("p", { class: "where", children: words4.list.isOwn }),
+    shard.ended && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "none", children: words4.list.hasEnded }) }),
+    shard.anchored ? /* @__PURE__ */ a(LastAnchor, { of: shard }) : /* @__PURE__ */ a("p", { children: words4.own.never }),
     /* @__PURE__ */ a(Restarts, { count: shard.restarts }),
-    shard.buckets.length > 0 && /* @__PURE__ */ a("p", { children: words3.list.folders(safe(shard.buckets.map((one) => one.name).join(", "))) }),
+    shard.buckets.length > 0 && /* @__PURE__ */ a("p", { children: words4.list.folders(safe(shard.buckets.map((one) => one.name).join(", "))) }),
     shard.url && /* @__PURE__ */ a("p", { class: "where", children: [
-      words3.list.at,
+      words4.list.at,
       " ",
       /* @__PURE__ */ a("code", { children: safe(shard.url) })
     ] }),
-    ended && !shard.ended && /* @__PURE__ */ a("div", { class: "row", children: /* @__PURE__ */ a(More, { label: t.moreOf(name), children: /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks(true), children: words3.end.action }) }) }),
+    ended && !shard.ended && /* @__PURE__ */ a("div", { class: "row", children: /* @__PURE__ */ a(More, { label: t.moreOf(name), children: /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks(true), children: words4.end.action }) }) }),
     asks && ended && /* @__PURE__ */ a(End, { name: shard.name, done: ended, close: () => setAsks(false) })
   ] });
 };
@@ -3681,19 +4414,19 @@ var Shards = ({ status, isStaked, reload }) => {
     setLeft(reply);
     reload();
   };
-  return /* @__PURE__ */ a("section", { "aria-label": words3.shards.title, children: [
-    /* @__PURE__ */ a("h2", { children: words3.shards.title }),
+  return /* @__PURE__ */ a("section", { "aria-label": words4.shards.title, children: [
+    /* @__PURE__ */ a("h2", { children: words4.shards.title }),
     /* @__PURE__ */ a("div", { role: "status", children: left && !shard && /* @__PURE__ */ a(Left, { warning: left.warning }) }),
     shard ? /* @__PURE__ */ a(AsShard, { shard, pending: ledger.pending, changed }) : /* @__PURE__ */ a(AsMain, { isStaked, joined: () => changed(null) })
   ] });
 };
 var Left = ({ warning }) => /* @__PURE__ */ a("div", { class: "banner", children: [
   /* @__PURE__ */ a("p", { children: [
-    words3.leave.isDone,
+    words4.leave.isDone,
     "."
   ] }),
   warning && /* @__PURE__ */ a($, { children: [
-    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words3.leave.stillListed }) }),
+    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words4.leave.stillListed }) }),
     /* @__PURE__ */ a("p", { lang: "en", children: safeText(warning) })
   ] })
 ] });
@@ -3703,19 +4436,19 @@ var AsMain = ({ isStaked, joined }) => {
   const close = () => setAsks(null);
   const shards3 = data && !data.own ? data.shards : [];
   const isMain = shards3.some((shard) => !shard.ended);
-  const sees = isStaked ? `${words3.invite.needsOthers} ${words3.invite.sees}` : words3.invite.sees;
+  const sees = isStaked ? `${words4.invite.needsOthers} ${words4.invite.sees}` : words4.invite.sees;
   return /* @__PURE__ */ a($, { children: [
-    /* @__PURE__ */ a("p", { children: isMain ? words3.shards.isMain : words3.shards.why }),
+    /* @__PURE__ */ a("p", { children: isMain ? words4.shards.isMain : words4.shards.why }),
     /* @__PURE__ */ a("div", { class: "row", children: [
-      /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks("invite"), children: words3.invite.title }),
-      data && !isMain && /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks("join"), children: words3.join.title })
+      /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks("invite"), children: words4.invite.title }),
+      data && !isMain && /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks("join"), children: words4.join.title })
     ] }),
     /* @__PURE__ */ a(Trouble, { failure, again: reload }),
     shards3.length > 0 && /* @__PURE__ */ a($, { children: [
       /* @__PURE__ */ a(ShardCards, { shards: shards3, ended: reload }),
       /* @__PURE__ */ a(Key, { version: String(isStaked) })
     ] }),
-    asks === "invite" && /* @__PURE__ */ a(Invite, { url: "/v1/shards", texts: { ...words3.invite, sees }, close }),
+    asks === "invite" && /* @__PURE__ */ a(Invite, { url: "/v1/shards", texts: { ...words4.invite, sees }, close }),
     asks === "join" && /* @__PURE__ */ a(JoinMain, { done: joined, close })
   ] });
 };
@@ -3729,24 +4462,24 @@ var AsShard = ({ shard, pending, changed }) => {
   if (failure && shard.problem && known !== failure) setKnown(failure);
   return /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a("div", { class: "card", children: [
-      /* @__PURE__ */ a("p", { children: words3.own.is(safe(shard.name), safe(shard.main)) }),
+      /* @__PURE__ */ a("p", { children: words4.own.is(safe(shard.name), safe(shard.main)) }),
       /* @__PURE__ */ a("div", { role: "status", children: /* @__PURE__ */ a(Standing3, { shard, pending }) }),
       shard.problem && /* @__PURE__ */ a(Problem, { problem: shard.problem }),
       shard.unanchored_since && /* @__PURE__ */ a("p", { children: [
-        words3.own.since,
+        words4.own.since,
         " ",
         /* @__PURE__ */ a(Moment, { of: shard.unanchored_since }),
         ". ",
-        !shard.problem && words3.own.soon
+        !shard.problem && words4.own.soon
       ] }),
       /* @__PURE__ */ a(LastAnchor, { of: shard }),
       /* @__PURE__ */ a(Restarts, { count: shard.restarts }),
       !shard.problem && known !== failure && /* @__PURE__ */ a(Trouble, { failure, isOpen: true }),
       /* @__PURE__ */ a("div", { class: "row", children: [
-        /* @__PURE__ */ a("button", { type: "button", class: "main", disabled: busy, onClick: anchor, children: words3.own.anchor }),
-        shard.problem && /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks("join"), children: words3.join.anew }),
-        /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks("leave"), children: words3.leave.title }),
-        busy && /* @__PURE__ */ a(Mark, { state: "busy", children: words3.own.isAnchoring })
+        /* @__PURE__ */ a("button", { type: "button", class: "main", disabled: busy, onClick: anchor, children: words4.own.anchor }),
+        shard.problem && /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks("join"), children: words4.join.anew }),
+        /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks("leave"), children: words4.leave.title }),
+        busy && /* @__PURE__ */ a(Mark, { state: "busy", children: words4.own.isAnchoring })
       ] })
     ] }),
     /* @__PURE__ */ a(AllShards, { shard }),
@@ -3756,41 +4489,41 @@ var AsShard = ({ shard, pending, changed }) => {
   ] });
 };
 var Anchoring = ({ shard, pending }) => {
-  const { unanchored, problem } = shard;
+  const { unanchored, problem: problem2 } = shard;
   if (unanchored > 0)
-    return /* @__PURE__ */ a(Mark, { state: problem ? "warn" : "busy", children: words3.own.unanchored(unanchored, number(unanchored)) });
-  if (!shard.anchored) return /* @__PURE__ */ a(Mark, { state: "warn", children: words3.own.never });
-  if (problem) return null;
-  return pending > 0 ? /* @__PURE__ */ a(Mark, { state: "busy", children: words3.own.notFinal }) : /* @__PURE__ */ a(Mark, { state: "ok", children: words3.own.isAnchored });
+    return /* @__PURE__ */ a(Mark, { state: problem2 ? "warn" : "busy", children: words4.own.unanchored(unanchored, number(unanchored)) });
+  if (!shard.anchored) return /* @__PURE__ */ a(Mark, { state: "warn", children: words4.own.never });
+  if (problem2) return null;
+  return pending > 0 ? /* @__PURE__ */ a(Mark, { state: "busy", children: words4.own.notFinal }) : /* @__PURE__ */ a(Mark, { state: "ok", children: words4.own.isAnchored });
 };
 var Standing3 = ({ shard, pending }) => /* @__PURE__ */ a($, { children: [
   /* @__PURE__ */ a("p", { class: "big", children: /* @__PURE__ */ a(Anchoring, { shard, pending }) }),
-  shard.old_keys > 0 && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words3.own.oldKeys(shard.old_keys) }) })
+  shard.old_keys > 0 && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words4.own.oldKeys(shard.old_keys) }) })
 ] });
-var Problem = ({ problem }) => {
-  const other = problem.kind === "refused" ? words3.own.isRefused : words3.own.hasFailed;
+var Problem = ({ problem: problem2 }) => {
+  const other = problem2.kind === "refused" ? words4.own.isRefused : words4.own.hasFailed;
   return /* @__PURE__ */ a("div", { class: "trouble", role: "alert", children: [
-    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "bad", children: isAway(problem) ? words3.own.isAway : other }) }),
-    isAway(problem) && /* @__PURE__ */ a("p", { children: words3.own.isAwayText }),
-    problem.kind === "refused" && /* @__PURE__ */ a("p", { children: words3.own.isRefusedText }),
-    /* @__PURE__ */ a("details", { open: !isAway(problem), children: [
+    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "bad", children: isAway(problem2) ? words4.own.isAway : other }) }),
+    isAway(problem2) && /* @__PURE__ */ a("p", { children: words4.own.isAwayText }),
+    problem2.kind === "refused" && /* @__PURE__ */ a("p", { children: words4.own.isRefusedText }),
+    /* @__PURE__ */ a("details", { open: !isAway(problem2), children: [
       /* @__PURE__ */ a("summary", { children: t.details }),
-      /* @__PURE__ */ a("p", { lang: "en", children: safeText(problem.message) }),
-      problem.hint && /* @__PURE__ */ a("p", { lang: "en", children: safeText(problem.hint) })
+      /* @__PURE__ */ a("p", { lang: "en", children: safeText(problem2.message) }),
+      problem2.hint && /* @__PURE__ */ a("p", { lang: "en", children: safeText(problem2.hint) })
     ] })
   ] });
 };
 var Key = ({ version }) => {
   const { data, failure, reload } = useData(() => ask("/v1/main/policy"), [version], false);
   return /* @__PURE__ */ a($, { children: [
-    /* @__PURE__ */ a("h3", { children: words3.key.title }),
-    /* @__PURE__ */ a("p", { children: words3.key.text }),
+    /* @__PURE__ */ a("h3", { children: words4.key.title }),
+    /* @__PURE__ */ a("p", { children: words4.key.text }),
     /* @__PURE__ */ a(Trouble, { failure, again: reload }),
     data && /* @__PURE__ */ a("p", { class: "command", children: [
       /* @__PURE__ */ a("code", { children: safeText(data.policy.trim()) }),
       " ",
-      /* @__PURE__ */ a(CopyButton, { text: data.policy.trim(), label: words3.key.copy }),
-      /* @__PURE__ */ a("button", { type: "button", onClick: () => saveAs("main-chain.vkey", data.policy), children: words3.key.save })
+      /* @__PURE__ */ a(CopyButton, { text: data.policy.trim(), label: words4.key.copy }),
+      /* @__PURE__ */ a("button", { type: "button", onClick: () => saveAs("main-chain.vkey", data.policy), children: words4.key.save })
     ] })
   ] });
 };
@@ -3802,11 +4535,11 @@ var Amount = ({ most }) => /* @__PURE__ */ a($, { children: [
     t.amount,
     /* @__PURE__ */ a("input", { name: "amount", type: "number", min: 1, max: most, defaultValue: String(Math.min(USUAL, most)), required: true })
   ] }),
-  /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: words2.coins.free(t.coins(most)) }) })
+  /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: words3.coins.free(t.coins(most)) }) })
 ] });
 var GiveCoins = ({ stake: stake3, nodes, reload }) => {
-  const send = (field) => post(`/v1/wallets/${OWN}/send`, { to: field("to"), amount: Number(field("amount")) }).then(reload);
-  return /* @__PURE__ */ a(AskButton, { title: words2.coins.give, action: t.send, disabled: stake3.coins === 0, send, children: [
+  const send2 = (field) => post(`/v1/wallets/${OWN}/send`, { to: field("to"), amount: Number(field("amount")) }).then(reload);
+  return /* @__PURE__ */ a(AskButton, { title: words3.coins.give, action: t.send, disabled: stake3.coins === 0, send: send2, children: [
     /* @__PURE__ */ a("label", { children: [
       t.handTo,
       /* @__PURE__ */ a("select", { name: "to", children: nodes.filter((node) => !node.own).map((node) => /* @__PURE__ */ a("option", { value: node.wallet, children: node.name }, node.number)) })
@@ -3817,17 +4550,17 @@ var GiveCoins = ({ stake: stake3, nodes, reload }) => {
 var LockCoins = ({ stake: stake3, reload }) => {
   const own3 = stake3.nodes.find((node) => node.own);
   if (!own3?.may_vote) return null;
-  const title = own3.locked > 0 ? words2.coins.lockMore : words2.coins.lock;
-  const send = (field) => post("/v1/stake", { amount: Number(field("amount")) }).then(reload);
-  return /* @__PURE__ */ a(AskButton, { title, action: words2.coins.lock, disabled: stake3.coins === 0, send, children: [
-    /* @__PURE__ */ a("p", { children: words2.coins.lockText }),
+  const title = own3.locked > 0 ? words3.coins.lockMore : words3.coins.lock;
+  const send2 = (field) => post("/v1/stake", { amount: Number(field("amount")) }).then(reload);
+  return /* @__PURE__ */ a(AskButton, { title, action: words3.coins.lock, disabled: stake3.coins === 0, send: send2, children: [
+    /* @__PURE__ */ a("p", { children: words3.coins.lockText }),
     /* @__PURE__ */ a(Amount, { most: stake3.coins })
   ] });
 };
 var GiveUp = ({ stake: stake3, reload }) => {
   const own3 = stake3.nodes.find((node) => node.own);
   if (!own3?.locked || own3.returns) return null;
-  const { giveUp, giveUpText, unlock, unlockText } = words2.coins;
+  const { giveUp, giveUpText, unlock, unlockText } = words3.coins;
   const [title, text2] = stake3.is_staked ? [giveUp, giveUpText] : [unlock, unlockText];
   return /* @__PURE__ */ a(AskButton, { title, action: title, isFinal: true, send: () => ask("/v1/stake", { method: "DELETE" }).then(reload), children: /* @__PURE__ */ a("p", { children: text2 }) });
 };
@@ -3839,25 +4572,25 @@ var Steps = ({ stake: stake3, nodes, reload }) => {
   const voters = stake3.nodes.filter((node) => node.may_vote);
   const [hasBegun] = s(voters.some((node) => node.locked > 0));
   return /* @__PURE__ */ a($, { children: [
-    /* @__PURE__ */ a("p", { children: words2.stake.why }),
+    /* @__PURE__ */ a("p", { children: words3.stake.why }),
     /* @__PURE__ */ a("details", { open: hasBegun, children: [
-      /* @__PURE__ */ a("summary", { children: words2.stake.how }),
-      /* @__PURE__ */ a("p", { children: words2.stake.needs }),
-      voters.length < FEWEST ? /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "none", children: words2.stake.tooFew(voters.length) }) }) : /* @__PURE__ */ a("ol", { class: "steps", children: [
+      /* @__PURE__ */ a("summary", { children: words3.stake.how }),
+      /* @__PURE__ */ a("p", { children: words3.stake.needs }),
+      voters.length < FEWEST ? /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "none", children: words3.stake.tooFew(voters.length) }) }) : /* @__PURE__ */ a("ol", { class: "steps", children: [
         /* @__PURE__ */ a("li", { children: [
-          /* @__PURE__ */ a("p", { children: words2.stake.giveStep }),
-          /* @__PURE__ */ a("p", { children: words2.coins.free(t.coins(stake3.coins)) }),
+          /* @__PURE__ */ a("p", { children: words3.stake.giveStep }),
+          /* @__PURE__ */ a("p", { children: words3.coins.free(t.coins(stake3.coins)) }),
           /* @__PURE__ */ a(GiveCoins, { stake: stake3, nodes, reload })
         ] }),
         /* @__PURE__ */ a("li", { children: [
-          /* @__PURE__ */ a("p", { children: words2.stake.lockStep }),
+          /* @__PURE__ */ a("p", { children: words3.stake.lockStep }),
           /* @__PURE__ */ a(Locked, { voters }),
           /* @__PURE__ */ a("div", { class: "row", children: [
             /* @__PURE__ */ a(LockCoins, { stake: stake3, reload }),
             /* @__PURE__ */ a(GiveUp, { stake: stake3, reload })
           ] })
         ] }),
-        /* @__PURE__ */ a("li", { children: /* @__PURE__ */ a("p", { children: words2.stake.agreeStep }) })
+        /* @__PURE__ */ a("li", { children: /* @__PURE__ */ a("p", { children: words3.stake.agreeStep }) })
       ] })
     ] })
   ] });
@@ -3869,27 +4602,27 @@ var Locked = ({ voters }) => {
     voters.map((node) => /* @__PURE__ */ a("div", { children: /* @__PURE__ */ a(Mark, { state: stakeOf(node) > 0 ? "ok" : "none", children: [
       node.name,
       ": ",
-      stakeOf(node) > 0 ? t.coins(node.locked) : words2.stake.notLocked
+      stakeOf(node) > 0 ? t.coins(node.locked) : words3.stake.notLocked
     ] }) }, node.name)),
-    heavy && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words2.stake.tooHeavy(heavy.name) }) })
+    heavy && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words3.stake.tooHeavy(heavy.name) }) })
   ] });
 };
 
 // src/screens/stake.tsx
 var MIB = 1024 * 1024;
-var Stake = (props) => /* @__PURE__ */ a("section", { class: "card", "aria-label": words2.stake.title, children: [
-  /* @__PURE__ */ a("h2", { children: words2.stake.title }),
+var Stake = (props) => /* @__PURE__ */ a("section", { class: "card", "aria-label": words3.stake.title, children: [
+  /* @__PURE__ */ a("h2", { children: words3.stake.title }),
   props.stake.is_staked ? /* @__PURE__ */ a(Voting, { ...props }) : /* @__PURE__ */ a(Steps, { ...props })
 ] });
 var StandsStill = ({ stake: stake3 }) => {
   const missing = stake3.nodes.filter((node) => node.weight > 0 && (node.own ? stake3.abstains : !node.reachable));
-  return /* @__PURE__ */ a(Mark, { state: "warn", children: words2.stake.standsStill(missing.map((node) => node.name).join(", ")) });
+  return /* @__PURE__ */ a(Mark, { state: "warn", children: words3.stake.standsStill(missing.map((node) => node.name).join(", ")) });
 };
 var Voting = ({ stake: stake3, nodes, reload }) => /* @__PURE__ */ a($, { children: [
-  /* @__PURE__ */ a("p", { children: words2.stake.rule }),
-  /* @__PURE__ */ a("p", { children: stake3.may_fail > 0 ? /* @__PURE__ */ a(Mark, { state: "ok", children: words2.stake.mayFail(stake3.may_fail) }) : /* @__PURE__ */ a(Mark, { state: "warn", children: words2.stake.noneMayFail }) }),
+  /* @__PURE__ */ a("p", { children: words3.stake.rule }),
+  /* @__PURE__ */ a("p", { children: stake3.may_fail > 0 ? /* @__PURE__ */ a(Mark, { state: "ok", children: words3.stake.mayFail(stake3.may_fail) }) : /* @__PURE__ */ a(Mark, { state: "warn", children: words3.stake.noneMayFail }) }),
   /* @__PURE__ */ a(Weights, { stake: stake3 }),
-  /* @__PURE__ */ a("p", { children: words2.coins.free(t.coins(stake3.coins)) }),
+  /* @__PURE__ */ a("p", { children: words3.coins.free(t.coins(stake3.coins)) }),
   /* @__PURE__ */ a("div", { class: "row", children: [
     /* @__PURE__ */ a(GiveCoins, { stake: stake3, nodes, reload }),
     /* @__PURE__ */ a(LockCoins, { stake: stake3, reload }),
@@ -3902,9 +4635,9 @@ var Weights = ({ stake: stake3 }) => {
   const total = stake3.nodes.reduce((sum, node) => sum + node.weight, 0);
   return /* @__PURE__ */ a("table", { class: "tight", children: [
     /* @__PURE__ */ a("thead", { children: /* @__PURE__ */ a("tr", { children: [
-      /* @__PURE__ */ a("th", { scope: "col", children: words2.stake.computer }),
-      /* @__PURE__ */ a("th", { scope: "col", children: words2.stake.weight }),
-      /* @__PURE__ */ a("th", { scope: "col", children: words2.stake.today })
+      /* @__PURE__ */ a("th", { scope: "col", children: words3.stake.computer }),
+      /* @__PURE__ */ a("th", { scope: "col", children: words3.stake.weight }),
+      /* @__PURE__ */ a("th", { scope: "col", children: words3.stake.today })
     ] }) }),
     /* @__PURE__ */ a("tbody", { children: stake3.nodes.map((node) => /* @__PURE__ */ a("tr", { children: [
       /* @__PURE__ */ a("th", { scope: "row", children: [
@@ -3915,7 +4648,7 @@ var Weights = ({ stake: stake3 }) => {
         ] })
       ] }),
       /* @__PURE__ */ a("td", { children: [
-        node.weight > 0 ? `${number(node.weight)} (${Math.round(node.weight * 100 / total)} %)` : words2.stake.noVote,
+        node.weight > 0 ? `${number(node.weight)} (${Math.round(node.weight * 100 / total)} %)` : words3.stake.noVote,
         /* @__PURE__ */ a(Uncounted, { node })
       ] }),
       /* @__PURE__ */ a("td", { children: node.today < stake3.allowance ? size(node.today) : /* @__PURE__ */ a(Mark, { state: "warn", children: size(node.today) }) })
@@ -3925,21 +4658,21 @@ var Weights = ({ stake: stake3 }) => {
 var Uncounted = ({ node }) => {
   if (node.locked <= node.weight) return null;
   return /* @__PURE__ */ a("div", { children: /* @__PURE__ */ a("small", { children: node.returns ? /* @__PURE__ */ a($, { children: [
-    words2.stake.returns,
+    words3.stake.returns,
     " ",
     /* @__PURE__ */ a(Time, { of: node.returns })
-  ] }) : words2.stake.notCounted(number(node.locked - node.weight)) }) });
+  ] }) : words3.stake.notCounted(number(node.locked - node.weight)) }) });
 };
 var requestAllowance = async (field) => {
   const { request: request2 } = await post("/v1/requests", { allowance: Number(field("allowance")) * MIB });
   location.hash = linkTo2(request2.short_id);
 };
 var Allowance = ({ allowance: allowance3 }) => /* @__PURE__ */ a($, { children: [
-  /* @__PURE__ */ a("h3", { children: words2.allowance.title }),
-  /* @__PURE__ */ a("p", { children: words2.allowance.text(size(allowance3)) }),
-  /* @__PURE__ */ a(AskButton, { title: words2.allowance.request, action: words2.allowance.send, send: requestAllowance, children: [
+  /* @__PURE__ */ a("h3", { children: words3.allowance.title }),
+  /* @__PURE__ */ a("p", { children: words3.allowance.text(size(allowance3)) }),
+  /* @__PURE__ */ a(AskButton, { title: words3.allowance.request, action: words3.allowance.send, send: requestAllowance, children: [
     /* @__PURE__ */ a("label", { children: [
-      words2.allowance.field,
+      words3.allowance.field,
       /* @__PURE__ */ a(
         "input",
         {
@@ -3952,29 +4685,29 @@ var Allowance = ({ allowance: allowance3 }) => /* @__PURE__ */ a($, { children: 
         }
       )
     ] }),
-    /* @__PURE__ */ a("p", { children: words2.allowance.needsOthers })
+    /* @__PURE__ */ a("p", { children: words3.allowance.needsOthers })
   ] })
 ] });
 var Key2 = ({ line: line2 }) => /* @__PURE__ */ a($, { children: [
-  /* @__PURE__ */ a("h3", { children: words2.key.title }),
-  /* @__PURE__ */ a("p", { children: words2.key.text }),
+  /* @__PURE__ */ a("h3", { children: words3.key.title }),
+  /* @__PURE__ */ a("p", { children: words3.key.text }),
   /* @__PURE__ */ a("p", { class: "command", children: [
     /* @__PURE__ */ a("code", { children: line2 }),
     " ",
-    /* @__PURE__ */ a(CopyButton, { text: line2, label: words2.key.copy })
+    /* @__PURE__ */ a(CopyButton, { text: line2, label: words3.key.copy })
   ] })
 ] });
-var Abstains = ({ stake: stake3, reload }) => /* @__PURE__ */ a("section", { class: "card", "aria-label": words2.abstaining.title, children: [
-  /* @__PURE__ */ a("h2", { children: words2.abstaining.title }),
-  /* @__PURE__ */ a("p", { children: words2.abstaining.why }),
+var Abstains = ({ stake: stake3, reload }) => /* @__PURE__ */ a("section", { class: "card", "aria-label": words3.abstaining.title, children: [
+  /* @__PURE__ */ a("h2", { children: words3.abstaining.title }),
+  /* @__PURE__ */ a("p", { children: words3.abstaining.why }),
   !stake3.has_quorum && /* @__PURE__ */ a(
     AskButton,
     {
-      title: words2.abstaining.vote,
-      action: words2.abstaining.vote,
+      title: words3.abstaining.vote,
+      action: words3.abstaining.vote,
       isFinal: true,
       send: () => post("/v1/stake/vote").then(reload),
-      children: /* @__PURE__ */ a("p", { children: words2.abstaining.risk })
+      children: /* @__PURE__ */ a("p", { children: words3.abstaining.risk })
     }
   )
 ] });
@@ -3988,7 +4721,7 @@ var Computers = () => {
   const nodes = data?.nodes ?? [];
   const stake3 = useStake(nodes);
   const isStaked = !!stake3.data?.is_staked;
-  const sees = isStaked ? words2.stake.inviteSees : t.inviteSees;
+  const sees = isStaked ? words3.stake.inviteSees : t.inviteSees;
   const texts = { title: t.addComputer, text: t.inviteText, line: t.inviteLine, sees };
   return /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a("header", { class: "head", children: [
@@ -4021,7 +4754,7 @@ var Several = ({ nodes, loaded, pending, done }) => {
   const moves = stake3?.is_staked ? stake3.has_quorum : hasMajority(nodes);
   return /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a("p", { class: "big", children: moves ? /* @__PURE__ */ a(Finality, { pending }) : /* @__PURE__ */ a(TooFew, { stake: stake3 }) }),
-    isStaked && !moves && /* @__PURE__ */ a("p", { children: words2.stake.keptHere }),
+    isStaked && !moves && /* @__PURE__ */ a("p", { children: words3.stake.keptHere }),
     stake3?.abstains && /* @__PURE__ */ a(Abstains, { stake: stake3, reload }),
     /* @__PURE__ */ a(Requests, { own: nodes.find((node) => node.own)?.name ?? "" }),
     /* @__PURE__ */ a("ul", { class: "cards", children: nodes.map((node) => /* @__PURE__ */ a(Card3, { node, done }, node.number)) }),
@@ -4088,7 +4821,7 @@ var GoOnAlone = ({ isStaked, done }) => {
     /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks(true), children: t.goOnAlone }),
     asks && /* @__PURE__ */ a(Dialog, { title: t.goOnAlone, close: () => setAsks(false), children: [
       /* @__PURE__ */ a("p", { children: t.goOnAloneText }),
-      isStaked && /* @__PURE__ */ a("p", { children: words2.stake.endsVoting }),
+      isStaked && /* @__PURE__ */ a("p", { children: words3.stake.endsVoting }),
       /* @__PURE__ */ a(Trouble, { failure }),
       /* @__PURE__ */ a("div", { class: "row", children: [
         /* @__PURE__ */ a("button", { type: "button", class: "danger", disabled: busy, onClick: recover, children: t.goOnAlone }),
@@ -4179,7 +4912,7 @@ var Messages = () => {
     busy && /* @__PURE__ */ a(Mark, { state: "busy", children: t.hashing }),
     failure?.kind === "passphrase" ? /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("a", { href: link("folders"), children: t.mail.locked }) }) : /* @__PURE__ */ a(Trouble, { failure, again: reload }),
     /* @__PURE__ */ a(Trouble, { failure: unopened, isOpen: true }),
-    data?.problems?.map((problem) => /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: safe(problem) }) }, problem)),
+    data?.problems?.map((problem2) => /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: safe(problem2) }) }, problem2)),
     data?.contacts.length === 0 && /* @__PURE__ */ a("p", { class: "empty", children: t.mail.nobodyYet }),
     /* @__PURE__ */ a("ul", { class: "cards", children: data?.contacts.map((contact) => /* @__PURE__ */ a(Person, { contact }, contact.name)) }),
     /* @__PURE__ */ a(Shares, {}),
@@ -4211,13 +4944,13 @@ var MyCard = ({ close }) => /* @__PURE__ */ a(Ask, { title: t.mail.myCard, actio
 var LARGEST_CARD = 1 << 20;
 var AddContact = ({ stranger, close }) => {
   const [file, setFile] = s(void 0);
-  const send = async (field) => {
+  const send2 = async (field) => {
     if (file && file.size > LARGEST_CARD) throw new Failure("too-large", "this file is too large for a card");
     const who = encodeURIComponent(field("name").trim());
     await ask(`/v1/contacts/${who}`, { method: "PUT", json: { card: file ? await textOf(file) : stranger } });
     go("messages", who);
   };
-  return /* @__PURE__ */ a(Ask, { title: t.mail.addContact, action: t.mail.add, send, close, children: [
+  return /* @__PURE__ */ a(Ask, { title: t.mail.addContact, action: t.mail.add, send: send2, close, children: [
     !stranger && /* @__PURE__ */ a("label", { children: [
       t.mail.theirCard,
       /* @__PURE__ */ a("input", { type: "file", required: true, onChange: (event) => setFile(event.currentTarget.files?.[0]) })
@@ -4252,25 +4985,100 @@ var Shares = () => {
 var Box = () => {
   const { data, reload } = useData(() => ask("/v1/boxes"), []);
   const [asks, setAsks] = s(false);
-  const send = (field) => post("/v1/boxes", {
+  const send2 = (field) => post("/v1/boxes", {
     line: field("line").replace(/wizefs box use|'/g, "").trim()
   }).then(reload);
   return data && /* @__PURE__ */ a("section", { class: "card", children: [
     /* @__PURE__ */ a("h2", { children: t.mail.box }),
     data.used.length === 0 && /* @__PURE__ */ a("p", { children: t.mail.noBox }),
-    data.used.map(({ id, at, problem }) => /* @__PURE__ */ a("p", { children: [
-      /* @__PURE__ */ a(Mark, { state: problem ? "warn" : "ok", children: t.mail.waitsAt(safe(at)) }),
+    data.used.map(({ id, at, problem: problem2 }) => /* @__PURE__ */ a("p", { children: [
+      /* @__PURE__ */ a(Mark, { state: problem2 ? "warn" : "ok", children: t.mail.waitsAt(safe(at)) }),
       " ",
-      problem && safe(problem)
+      problem2 && safe(problem2)
     ] }, id)),
     /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks(true), children: t.mail.chooseBox }),
-    asks && /* @__PURE__ */ a(Ask, { title: t.mail.chooseBox, action: t.save, send, close: () => setAsks(false), children: [
+    asks && /* @__PURE__ */ a(Ask, { title: t.mail.chooseBox, action: t.save, send: send2, close: () => setAsks(false), children: [
       /* @__PURE__ */ a("p", { children: t.mail.boxText }),
       /* @__PURE__ */ a(Command, { text: "wizefs box add NAME" }),
       /* @__PURE__ */ a("label", { children: [
         t.mail.boxLine,
         /* @__PURE__ */ a("input", { name: "line", required: true, spellcheck: false })
       ] })
+    ] })
+  ] });
+};
+
+// src/screens/speak.tsx
+var Speak = ({ contact: { name: who, box }, folder, done }) => {
+  const { busy, failure, run } = useWork();
+  const [running, setRunning] = s(null);
+  const isShown = _(true);
+  const row = _(null);
+  const isCalling = present.value !== null;
+  const draft = drafts.value.get(who);
+  y(() => isCalling ? running?.stop() : running?.stop, [running, isCalling]);
+  y(
+    () => () => {
+      isShown.current = false;
+    },
+    []
+  );
+  y(() => {
+    if (route.value.rest[1] === "record") row.current?.querySelector("button")?.focus();
+  }, [route.value]);
+  const begin = async (video) => {
+    const begun = await record(who, video, () => setRunning(null));
+    if (isShown.current) setRunning(begun);
+    else begun.stop();
+  };
+  const dial = async (video) => {
+    if (!box) throw problem("noBox");
+    Call.dial(who, video);
+  };
+  const actions = [
+    [words2.record.voice, () => begin(false)],
+    [words2.record.video, () => begin(true)],
+    [words2.call.start, () => dial(false)],
+    [words2.call.startVideo, () => dial(true)]
+  ];
+  if (running) return /* @__PURE__ */ a(Recording2, { running });
+  return /* @__PURE__ */ a($, { children: [
+    draft && /* @__PURE__ */ a(Unsent, { who, draft, send: () => sendDraft(who, draft, folder).then(done) }, draft.name),
+    /* @__PURE__ */ a("div", { class: "row", ref: row, children: actions.slice(draft ? 2 : 0).map(
+      ([label, act]) => isInWindow ? /* @__PURE__ */ a(InBrowser, { who, label }, label) : /* @__PURE__ */ a("button", { type: "button", disabled: busy || isCalling, onClick: () => run(act), children: label }, label)
+    ) }),
+    /* @__PURE__ */ a(CallTrouble, { failure })
+  ] });
+};
+var useFocus = () => {
+  const button = _(null);
+  y(() => button.current?.focus(), []);
+  return button;
+};
+var Recording2 = ({ running: { stream, stop } }) => /* @__PURE__ */ a("section", { class: "banner call", "aria-label": words2.record.running, children: [
+  /* @__PURE__ */ a("p", { children: [
+    /* @__PURE__ */ a("b", { children: [
+      words2.record.running,
+      " ",
+      /* @__PURE__ */ a(Clock, {})
+    ] }),
+    /* @__PURE__ */ a("small", { children: words2.record.atMost(minutes(LONGEST)) })
+  ] }),
+  /* @__PURE__ */ a("div", { class: "row", children: /* @__PURE__ */ a("button", { ref: useFocus(), type: "button", class: "danger", onClick: stop, children: words2.record.stop }) }),
+  /* @__PURE__ */ a("div", { class: "pictures", children: stream.getVideoTracks().length > 0 && /* @__PURE__ */ a(Live, { kind: "own", stream: () => stream, label: t.mail.you }) })
+] });
+var Unsent = ({ who, draft, send: send2 }) => {
+  const { busy, failure, run } = useWork();
+  const url2 = A(() => URL.createObjectURL(draft.content), []);
+  y(() => () => URL.revokeObjectURL(url2), []);
+  const Player = recorded(draft.name) === "video" ? "video" : "audio";
+  return /* @__PURE__ */ a("section", { class: "card", "aria-label": words2.record.unsent, children: [
+    /* @__PURE__ */ a("b", { children: words2.record.unsent }),
+    /* @__PURE__ */ a(Player, { class: "preview", src: url2, controls: true, "aria-label": words2.record.unsent }),
+    /* @__PURE__ */ a(CallTrouble, { failure }),
+    /* @__PURE__ */ a("div", { class: "row", children: [
+      /* @__PURE__ */ a("button", { ref: useFocus(), type: "button", class: "main", disabled: busy, onClick: () => run(send2), children: t.send }),
+      /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: () => discard(who), children: words2.record.discard })
     ] })
   ] });
 };
@@ -4286,7 +5094,7 @@ var Conversation = ({ who }) => {
   const newest2 = data?.messages.at(-1);
   y(() => {
     if (newest2 && !newest2.mine) localStorage.setItem(SEEN + newest2.from, newest2.id);
-    if (count === PAGE2) scrollTo(0, document.body.scrollHeight);
+    if (count === PAGE2 && route.value.rest[1] !== "code") scrollTo(0, document.body.scrollHeight);
   }, [newest2?.id, contact?.name]);
   return /* @__PURE__ */ a("div", { class: "talk", children: [
     /* @__PURE__ */ a("header", { class: "head", children: /* @__PURE__ */ a("nav", { "aria-label": t.path, class: "crumbs", children: [
@@ -4297,11 +5105,14 @@ var Conversation = ({ who }) => {
     contact && /* @__PURE__ */ a(About, { who, contact }),
     /* @__PURE__ */ a(Trouble, { failure, again: reload }),
     [...data?.problems ?? [], ...leftOut.value?.who === decode(who) ? leftOut.value.problems : []].map(
-      (problem) => /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: safe(problem) }) }, problem)
+      (problem2) => /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: safe(problem2) }) }, problem2)
     ),
     data?.messages.length === count && /* @__PURE__ */ a("button", { type: "button", onClick: () => setCount(count * 2), children: t.mail.older }),
-    data && /* @__PURE__ */ a("ol", { "aria-live": "polite", "aria-relevant": "additions", children: data.messages.map((message) => /* @__PURE__ */ a(Letter, { message, reload }, message.id)) }),
-    contact && !contact.request && /* @__PURE__ */ a(Write, { who, done: reload })
+    data && /* @__PURE__ */ a("ol", { "aria-live": "polite", "aria-relevant": "additions", children: data.messages.map(
+      (message) => message.call ? /* @__PURE__ */ a(CallLine, { message }, message.id) : /* @__PURE__ */ a(Letter, { message, folder: data.folder, reload }, message.id)
+    ) }),
+    contact && !contact.request && /* @__PURE__ */ a(Write, { who, done: reload }),
+    contact?.address && !contact.request && data?.folder && /* @__PURE__ */ a(Speak, { contact, folder: data.folder, done: reload })
   ] });
 };
 var About = ({ who, contact }) => {
@@ -4309,7 +5120,13 @@ var About = ({ who, contact }) => {
   const close = () => setAsks(null);
   const remove4 = () => ask(`/v1/contacts/${who}`, { method: "DELETE" }).then(() => go("messages"));
   const { title, text: text2 } = contact.request ? t.mail.refuse : t.mail.remove;
-  return /* @__PURE__ */ a("details", { open: contact.request, children: [
+  const box = _(null);
+  y(() => {
+    if (route.value.rest[1] !== "code" || !box.current) return;
+    box.current.open = true;
+    scrollTo(0, 0);
+  }, [route.value]);
+  return /* @__PURE__ */ a("details", { ref: box, open: contact.request, children: [
     /* @__PURE__ */ a("summary", { children: t.mail.whoIsIt }),
     contact.request && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: t.mail.stranger(safe(contact.card_name ?? "")) }) }),
     contact.code && /* @__PURE__ */ a("p", { children: [
@@ -4333,7 +5150,7 @@ var Write = ({ who, done }) => {
   const { busy, failure, run } = useWork();
   const isReady = !busy && (text2.trim() !== "" || files.length > 0);
   const without = (file) => files.filter((other) => placeOf(other) !== placeOf(file));
-  const send = () => run(async () => {
+  const send2 = () => run(async () => {
     await post(`/v1/messages/${who}`, { text: text2, files });
     setText("");
     setFiles([]);
@@ -4349,7 +5166,7 @@ var Write = ({ who, done }) => {
           value: text2,
           readOnly: busy,
           onInput: (event) => setText(event.currentTarget.value),
-          onKeyDown: (event) => event.key === "Enter" && event.ctrlKey && isReady && send()
+          onKeyDown: (event) => event.key === "Enter" && event.ctrlKey && isReady && send2()
         }
       )
     ] }),
@@ -4360,7 +5177,7 @@ var Write = ({ who, done }) => {
     ] }, placeOf(file))),
     /* @__PURE__ */ a(Trouble, { failure, isOpen: true }),
     /* @__PURE__ */ a("div", { class: "row", children: [
-      /* @__PURE__ */ a("button", { type: "button", class: "main", disabled: !isReady, onClick: send, children: t.send }),
+      /* @__PURE__ */ a("button", { type: "button", class: "main", disabled: !isReady, onClick: send2, children: t.send }),
       /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: () => setAttaches(true), children: t.mail.attach })
     ] }),
     attaches && /* @__PURE__ */ a(Attach, { take: (file) => setFiles([...without(file), file]), close: () => setAttaches(false) })
@@ -4506,7 +5323,7 @@ var accept = async (bucket, changes) => {
   );
   for (let from = 0; from < paths.length; from += MOST3) {
     const reply = await post(`/v1/buckets/${bucket}/accept`, { paths: paths.slice(from, from + MOST3) });
-    left.push(...reply.left.map(({ problem }) => safe(problem)));
+    left.push(...reply.left.map(({ problem: problem2 }) => safe(problem2)));
   }
   if (left.length > 0) throw new Failure("not-accepted", left.join("; "));
 };
@@ -4700,7 +5517,7 @@ var CheckAll = () => {
       result?.ok && /* @__PURE__ */ a(Mark, { state: "ok", children: t.ledgerFine(number(result.transactions)) }),
       result && !result.ok && /* @__PURE__ */ a(Mark, { state: "bad", children: t.ledgerDamaged(result.problems.length) })
     ] }),
-    result?.problems.slice(0, 20).map((problem) => /* @__PURE__ */ a("p", { children: safe(problem.problem) }, problem.problem)),
+    result?.problems.slice(0, 20).map((problem2) => /* @__PURE__ */ a("p", { children: safe(problem2.problem) }, problem2.problem)),
     /* @__PURE__ */ a(Trouble, { failure })
   ] });
 };
@@ -4957,6 +5774,57 @@ var Result = ({ found }) => {
   ] });
 };
 
+// src/screens/call-settings.tsx
+var Ring = () => {
+  const [permission, setPermission] = s(globalThis.Notification?.permission);
+  const change2 = (isOn) => {
+    setRingsHidden(isOn);
+    if (isOn) void globalThis.Notification?.requestPermission().then(setPermission);
+  };
+  if (!isSecureContext) return /* @__PURE__ */ a("p", { children: words2.problems.needsTls });
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a(Tick, { label: words2.settings.ring, is: ringsHidden.value, set: change2 }),
+    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: words2.settings.ringText }) }),
+    ringsHidden.value && permission !== "granted" && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words2.settings.noNotifications }) })
+  ] });
+};
+var CallSettings = ({ relay, reload }) => {
+  const { busy, failure, run } = useWork();
+  const save = (field) => {
+    const json = { url: field("url"), secret: field("secret"), always: field("always") !== "" };
+    return ask("/v1/relay", { method: "PUT", json }).then(reload);
+  };
+  const remove4 = () => ask("/v1/relay", { method: "DELETE" }).then(reload);
+  const { settings: settings3 } = words2;
+  return /* @__PURE__ */ a("section", { class: "card", children: [
+    /* @__PURE__ */ a("h2", { children: settings3.title }),
+    !isInWindow && /* @__PURE__ */ a(Ring, {}),
+    /* @__PURE__ */ a("h3", { children: settings3.relay }),
+    !relay && /* @__PURE__ */ a("p", { children: settings3.noRelay }),
+    relay?.url && /* @__PURE__ */ a("p", { children: (relay.always ? settings3.usedAlways : settings3.used)(safe(relay.url)) }),
+    relay?.problem && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "bad", children: safe(relay.problem) }) }),
+    /* @__PURE__ */ a(Trouble, { failure, isOpen: true }),
+    /* @__PURE__ */ a("div", { class: "row", children: [
+      /* @__PURE__ */ a(AskButton, { title: relay ? settings3.change : settings3.add, action: t.save, send: save, children: [
+        /* @__PURE__ */ a("p", { children: settings3.relayText }),
+        /* @__PURE__ */ a("label", { children: [
+          settings3.address,
+          /* @__PURE__ */ a("input", { name: "url", required: true, spellcheck: false, placeholder: "turn:example.org:3478", defaultValue: relay?.url })
+        ] }),
+        /* @__PURE__ */ a("label", { children: [
+          relay ? settings3.newSecret : settings3.secret,
+          /* @__PURE__ */ a("input", { name: "secret", type: "password", required: !relay, autocomplete: "off" })
+        ] }),
+        /* @__PURE__ */ a("label", { class: "tick", children: [
+          /* @__PURE__ */ a("input", { name: "always", type: "checkbox", defaultChecked: relay?.always }),
+          settings3.always
+        ] })
+      ] }),
+      relay && /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: () => run(remove4), children: settings3.remove })
+    ] })
+  ] });
+};
+
 // src/screens/commands.tsx
 var COMMANDS = {
   archive: "wizefs create NAME --kind lz",
@@ -4989,16 +5857,16 @@ var Users = () => {
   const { busy, failure: unsaved, run } = useWork();
   const [isAdding, setIsAdding] = s(false);
   const [added, setAdded] = s(null);
-  const record = (isWanted) => run(() => ask(URL2, { method: "PUT", json: { record_who: isWanted } }).then(reload));
+  const record4 = (isWanted) => run(() => ask(URL2, { method: "PUT", json: { record_who: isWanted } }).then(reload));
   const add3 = async (field) => {
     const name = field("name");
     if (data?.users.some((user) => user.name === name)) throw new Failure("user-exists", name);
     setAdded(await ask(urlOf(name), { method: "PUT" }));
     reload();
   };
-  const words5 = t.people;
+  const words6 = t.people;
   return /* @__PURE__ */ a("section", { class: "card", children: [
-    /* @__PURE__ */ a("h2", { children: words5.title }),
+    /* @__PURE__ */ a("h2", { children: words6.title }),
     /* @__PURE__ */ a("label", { class: "tick", children: [
       /* @__PURE__ */ a(
         "input",
@@ -5006,18 +5874,18 @@ var Users = () => {
           type: "checkbox",
           checked: !!data?.record_who,
           disabled: busy || !data,
-          onChange: (event) => record(event.currentTarget.checked)
+          onChange: (event) => record4(event.currentTarget.checked)
         }
       ),
-      words5.record
+      words6.record
     ] }),
-    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: words5.recordText }) }),
+    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: words6.recordText }) }),
     /* @__PURE__ */ a(Trouble, { failure: unsaved ?? failure }),
-    /* @__PURE__ */ a("h3", { children: words5.users }),
-    /* @__PURE__ */ a("p", { children: words5.usersText }),
+    /* @__PURE__ */ a("h3", { children: words6.users }),
+    /* @__PURE__ */ a("p", { children: words6.usersText }),
     !!data?.users.length && /* @__PURE__ */ a("ul", { class: "results", children: data.users.map((user) => /* @__PURE__ */ a(One, { user, reload }, user.name)) }),
-    /* @__PURE__ */ a("div", { class: "row", children: /* @__PURE__ */ a("button", { type: "button", onClick: () => setIsAdding(true), children: words5.add }) }),
-    isAdding && /* @__PURE__ */ a(Ask, { title: words5.add, action: words5.addNow, send: add3, close: () => setIsAdding(false), children: [
+    /* @__PURE__ */ a("div", { class: "row", children: /* @__PURE__ */ a("button", { type: "button", onClick: () => setIsAdding(true), children: words6.add }) }),
+    isAdding && /* @__PURE__ */ a(Ask, { title: words6.add, action: words6.addNow, send: add3, close: () => setIsAdding(false), children: [
       /* @__PURE__ */ a("label", { children: [
         t.name,
         /* @__PURE__ */ a(
@@ -5032,7 +5900,7 @@ var Users = () => {
         )
       ] }),
       /* @__PURE__ */ a("p", { id: "user-name", children: /* @__PURE__ */ a("small", { children: t.witnesses.nameRule }) }),
-      /* @__PURE__ */ a("p", { children: words5.nameText })
+      /* @__PURE__ */ a("p", { children: words6.nameText })
     ] }),
     added && !isAdding && /* @__PURE__ */ a(Token, { user: added, close: () => setAdded(null) })
   ] });
@@ -5045,7 +5913,7 @@ var Token = ({ user, close }) => /* @__PURE__ */ a(Dialog, { title: t.people.tok
 var One = ({ user, reload }) => {
   const [isAsked, setIsAsked] = s(false);
   const remove4 = () => ask(urlOf(user.name), { method: "DELETE" }).then(reload);
-  const words5 = t.people;
+  const words6 = t.people;
   const name = safe(user.name);
   return /* @__PURE__ */ a("li", { children: [
     /* @__PURE__ */ a("div", { class: "finding", children: [
@@ -5054,15 +5922,15 @@ var One = ({ user, reload }) => {
         " ",
         /* @__PURE__ */ a("small", { children: [
           "(",
-          words5.added,
+          words6.added,
           " ",
           /* @__PURE__ */ a(Time, { of: user.added }),
           ")"
         ] })
       ] }),
-      user.removed ? /* @__PURE__ */ a(Mark, { state: "none", children: words5.removed }) : /* @__PURE__ */ a("button", { type: "button", "aria-label": words5.removeOne(name), onClick: () => setIsAsked(true), children: words5.remove })
+      user.removed ? /* @__PURE__ */ a(Mark, { state: "none", children: words6.removed }) : /* @__PURE__ */ a("button", { type: "button", "aria-label": words6.removeOne(name), onClick: () => setIsAsked(true), children: words6.remove })
     ] }),
-    isAsked && /* @__PURE__ */ a(Ask, { title: words5.removeOne(name), action: words5.remove, isFinal: true, send: remove4, close: () => setIsAsked(false), children: /* @__PURE__ */ a("p", { children: words5.removeText }) })
+    isAsked && /* @__PURE__ */ a(Ask, { title: words6.removeOne(name), action: words6.remove, isFinal: true, send: remove4, close: () => setIsAsked(false), children: /* @__PURE__ */ a("p", { children: words6.removeText }) })
   ] });
 };
 
@@ -5077,16 +5945,16 @@ var Witnessing = () => {
     setShown(log);
     reload();
   };
-  const words5 = t.witnessing;
+  const words6 = t.witnessing;
   const logs = data?.logs ?? [];
   const isUnreachable = !!status && !status.node.sites;
   return /* @__PURE__ */ a("section", { class: "card", children: [
-    /* @__PURE__ */ a("h2", { children: words5.title }),
-    /* @__PURE__ */ a("p", { children: words5.explained }),
+    /* @__PURE__ */ a("h2", { children: words6.title }),
+    /* @__PURE__ */ a("p", { children: words6.explained }),
     logs.length > 0 && isUnreachable && /* @__PURE__ */ a(Unreachable, {}),
     logs.length > 0 && /* @__PURE__ */ a("ul", { class: "results", children: logs.map((log) => /* @__PURE__ */ a(One2, { log, show, reload }, log.log)) }),
     /* @__PURE__ */ a(Trouble, { failure }),
-    /* @__PURE__ */ a("div", { class: "row", children: /* @__PURE__ */ a("button", { type: "button", onClick: () => setIsAdding(true), children: words5.begin }) }),
+    /* @__PURE__ */ a("div", { class: "row", children: /* @__PURE__ */ a("button", { type: "button", onClick: () => setIsAdding(true), children: words6.begin }) }),
     isAdding && /* @__PURE__ */ a(Begin, { isUnreachable, done: show, close: () => setIsAdding(false) }),
     shown && !isAdding && /* @__PURE__ */ a(
       ForOwner,
@@ -5107,7 +5975,7 @@ var Unreachable = () => /* @__PURE__ */ a($, { children: [
 var One2 = ({ log, show, reload }) => {
   const [asks, setAsks] = s(null);
   const close = () => setAsks(null);
-  const words5 = t.witnessing;
+  const words6 = t.witnessing;
   const name = safe(log.name);
   const again = async () => {
     const begun = await witnessFor({ who: log.name, again: true });
@@ -5118,19 +5986,19 @@ var One2 = ({ log, show, reload }) => {
   const action = (label, act) => /* @__PURE__ */ a("button", { type: "button", class: "plain", "aria-label": `${label}: ${name}`, onClick: act, children: label });
   return /* @__PURE__ */ a("li", { children: [
     /* @__PURE__ */ a("b", { children: name }),
-    /* @__PURE__ */ a("p", { children: log.size > 0 ? /* @__PURE__ */ a(Mark, { state: "ok", children: words5.signed(log.size) }) : /* @__PURE__ */ a(Mark, { state: "none", children: words5.notAsked }) }),
+    /* @__PURE__ */ a("p", { children: log.size > 0 ? /* @__PURE__ */ a(Mark, { state: "ok", children: words6.signed(log.size) }) : /* @__PURE__ */ a(Mark, { state: "none", children: words6.notAsked }) }),
     log.conflict && /* @__PURE__ */ a("p", { children: [
-      /* @__PURE__ */ a(Mark, { state: "warn", children: words5.conflict }),
+      /* @__PURE__ */ a(Mark, { state: "warn", children: words6.conflict }),
       " ",
       /* @__PURE__ */ a("code", { children: safe(log.conflict) })
     ] }),
     /* @__PURE__ */ a("div", { class: "actions", children: [
-      action(words5.showKey, () => show(log)),
-      action(words5.again, () => setAsks("again")),
-      action(words5.end, () => setAsks("end"))
+      action(words6.showKey, () => show(log)),
+      action(words6.again, () => setAsks("again")),
+      action(words6.end, () => setAsks("end"))
     ] }),
-    asks === "again" && /* @__PURE__ */ a(Ask, { title: `${words5.again}: ${name}`, action: words5.again, isFinal: true, send: again, close, children: /* @__PURE__ */ a("p", { children: words5.againText }) }),
-    asks === "end" && /* @__PURE__ */ a(Ask, { title: `${words5.end}: ${name}`, action: words5.end, isFinal: true, send: end3, close, children: /* @__PURE__ */ a("p", { children: words5.endText }) })
+    asks === "again" && /* @__PURE__ */ a(Ask, { title: `${words6.again}: ${name}`, action: words6.again, isFinal: true, send: again, close, children: /* @__PURE__ */ a("p", { children: words6.againText }) }),
+    asks === "end" && /* @__PURE__ */ a(Ask, { title: `${words6.end}: ${name}`, action: words6.end, isFinal: true, send: end3, close, children: /* @__PURE__ */ a("p", { children: words6.endText }) })
   ] });
 };
 var ForOwner = ({ log, close }) => /* @__PURE__ */ a(Dialog, { title: t.witnessing.isWitness(safe(log.name)), close, children: [
@@ -5146,7 +6014,7 @@ var Begin = ({ isUnreachable, done, close }) => {
   const [who, setWho] = s("");
   const [hadOtherKey, setHadOtherKey] = s(false);
   const [again, setAgain] = s(false);
-  const send = async (field) => {
+  const send2 = async (field) => {
     try {
       done(await witnessFor({ who: field("key") || who, at: field("at").trim() || null, again }));
     } catch (error) {
@@ -5155,26 +6023,26 @@ var Begin = ({ isUnreachable, done, close }) => {
     }
   };
   const contacts = data?.contacts.filter(({ request: request2, address }) => !request2 && address) ?? [];
-  const words5 = t.witnessing;
-  return /* @__PURE__ */ a(Ask, { title: words5.begin, action: words5.beginNow, send, close, children: [
+  const words6 = t.witnessing;
+  return /* @__PURE__ */ a(Ask, { title: words6.begin, action: words6.beginNow, send: send2, close, children: [
     isUnreachable && /* @__PURE__ */ a(Unreachable, {}),
     /* @__PURE__ */ a("label", { children: [
-      words5.forWhom,
+      words6.forWhom,
       /* @__PURE__ */ a("select", { value: who, required: true, onChange: (event) => setWho(event.currentTarget.value), children: [
         /* @__PURE__ */ a("option", { value: "" }),
         contacts.map(({ name }) => /* @__PURE__ */ a("option", { value: name, children: safe(name) }, name)),
-        /* @__PURE__ */ a("option", { value: BY_KEY, children: words5.noContact })
+        /* @__PURE__ */ a("option", { value: BY_KEY, children: words6.noContact })
       ] })
     ] }),
     who === BY_KEY && /* @__PURE__ */ a("label", { children: [
-      words5.keyOfLog,
+      words6.keyOfLog,
       /* @__PURE__ */ a("input", { name: "key", required: true, spellcheck: false })
     ] }),
     /* @__PURE__ */ a("label", { children: [
-      words5.reachedAt,
+      words6.reachedAt,
       /* @__PURE__ */ a("input", { name: "at", type: "url", placeholder: "https://example.org", required: isUnreachable })
     ] }),
-    hadOtherKey && /* @__PURE__ */ a(Tick, { label: words5.newKey, is: again, set: setAgain })
+    hadOtherKey && /* @__PURE__ */ a(Tick, { label: words6.newKey, is: again, set: setAgain })
   ] });
 };
 
@@ -5216,6 +6084,7 @@ var Settings = () => {
     /* @__PURE__ */ a(Title, { children: t.screens.settings }),
     /* @__PURE__ */ a(Look, {}),
     /* @__PURE__ */ a(Trouble, { failure: failure ?? unsaved, again: reload }),
+    data && /* @__PURE__ */ a(CallSettings, { relay: data.relay ?? null, reload }),
     /* @__PURE__ */ a(Witnesses, {}),
     /* @__PURE__ */ a(Witnessing, {}),
     /* @__PURE__ */ a(Users, {}),
@@ -5229,9 +6098,9 @@ var Settings = () => {
     /* @__PURE__ */ a(Commands, {})
   ] });
 };
-var Start = ({ settings, busy, change: change2 }) => {
+var Start = ({ settings: settings3, busy, change: change2 }) => {
   const { data } = useData(() => ask("/v1/buckets"), []);
-  const connected = settings.mount;
+  const connected = settings3.mount;
   const offered = data?.buckets.filter((bucket) => typeof bucket.locked !== "boolean") ?? [];
   const toggle = (name, wanted2) => {
     change2({ mount: wanted2 ? [...connected, name] : connected.filter((other) => other !== name) });
@@ -5243,14 +6112,14 @@ var Start = ({ settings, busy, change: change2 }) => {
         "input",
         {
           type: "checkbox",
-          checked: settings.login === true,
-          disabled: busy || settings.login === null,
+          checked: settings3.login === true,
+          disabled: busy || settings3.login === null,
           onChange: (event) => change2({ login: event.currentTarget.checked })
         }
       ),
       t.startAtLogin
     ] }),
-    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: settings.login === null ? t.noLogin : t.loginWhy }) }),
+    /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: settings3.login === null ? t.noLogin : t.loginWhy }) }),
     /* @__PURE__ */ a("fieldset", { children: [
       /* @__PURE__ */ a("legend", { children: t.connectAtStart }),
       offered.map(({ origin }) => /* @__PURE__ */ a("label", { class: "tick", children: [
@@ -5271,37 +6140,37 @@ var Start = ({ settings, busy, change: change2 }) => {
       /* @__PURE__ */ a(
         "select",
         {
-          value: String(settings.verify_every),
+          value: String(settings3.verify_every),
           disabled: busy,
           onChange: (event) => change2({ verify_every: Number(event.currentTarget.value) }),
-          children: [.../* @__PURE__ */ new Set([0, 1, 7, 30, settings.verify_every])].map((days) => /* @__PURE__ */ a("option", { value: String(days), children: t.everyDays(days) }, days))
+          children: [.../* @__PURE__ */ new Set([0, 1, 7, 30, settings3.verify_every])].map((days) => /* @__PURE__ */ a("option", { value: String(days), children: t.everyDays(days) }, days))
         }
       )
     ] })
   ] });
 };
-var Addresses = ({ settings }) => /* @__PURE__ */ a("section", { class: "card", children: [
+var Addresses = ({ settings: settings3 }) => /* @__PURE__ */ a("section", { class: "card", children: [
   /* @__PURE__ */ a("h2", { children: t.thisNode }),
   /* @__PURE__ */ a("dl", { children: [
     /* @__PURE__ */ a("div", { children: [
       /* @__PURE__ */ a("dt", { children: t.rootFolder }),
-      /* @__PURE__ */ a("dd", { children: /* @__PURE__ */ a("code", { children: settings.root }) })
+      /* @__PURE__ */ a("dd", { children: /* @__PURE__ */ a("code", { children: settings3.root }) })
     ] }),
     /* @__PURE__ */ a("div", { children: [
       /* @__PURE__ */ a("dt", { children: "REST" }),
-      /* @__PURE__ */ a("dd", { children: /* @__PURE__ */ a("code", { children: settings.rest ?? t.off }) })
+      /* @__PURE__ */ a("dd", { children: /* @__PURE__ */ a("code", { children: settings3.rest ?? t.off }) })
     ] }),
     /* @__PURE__ */ a("div", { children: [
       /* @__PURE__ */ a("dt", { children: "gRPC" }),
-      /* @__PURE__ */ a("dd", { children: /* @__PURE__ */ a("code", { children: settings.grpc ?? t.off }) })
+      /* @__PURE__ */ a("dd", { children: /* @__PURE__ */ a("code", { children: settings3.grpc ?? t.off }) })
     ] }),
     /* @__PURE__ */ a("div", { children: [
       /* @__PURE__ */ a("dt", { children: t.token }),
-      /* @__PURE__ */ a("dd", { children: settings.token ? t.on : t.off })
+      /* @__PURE__ */ a("dd", { children: settings3.token ? t.on : t.off })
     ] }),
     /* @__PURE__ */ a("div", { children: [
       /* @__PURE__ */ a("dt", { children: t.users }),
-      /* @__PURE__ */ a("dd", { children: settings.users ? settings.users.join(", ") : t.everybody })
+      /* @__PURE__ */ a("dd", { children: settings3.users ? settings3.users.join(", ") : t.everybody })
     ] })
   ] }),
   /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: t.changedInConf }) })
@@ -5316,15 +6185,15 @@ var draftOf = (given) => {
   const items = given.map(({ file, path }) => ({ file, path: path.slice(top.length) })).filter(({ path }) => !isHidden(path));
   if (items.length === 0) throw new Failure("no-files", "there is no file to publish");
   if (items.length > MOST_FILES) throw new Failure("too-large", "a site has at most 100,000 files");
-  const words5 = top.toLowerCase().normalize("NFD").replace(/\p{M}/gu, "").match(/[a-z0-9]+/g) ?? [];
-  return { name: words5.join("-"), items, hidden: given.length - items.length, base: null };
+  const words6 = top.toLowerCase().normalize("NFD").replace(/\p{M}/gu, "").match(/[a-z0-9]+/g) ?? [];
+  return { name: words6.join("-"), items, hidden: given.length - items.length, base: null };
 };
 var Sites = () => {
   const { data, failure, reload } = useData(() => ask("/v1/sites"), []);
   const { failure: unread, run } = useWork();
-  const [draft, setDraft] = s(null);
+  const [draft, setDraft2] = s(null);
   const [last2, setLast] = s(null);
-  const take = (items) => run(async () => setDraft(draftOf(await items)));
+  const take = (items) => run(async () => setDraft2(draftOf(await items)));
   const drop = (event) => {
     event.preventDefault();
     if (event.dataTransfer) take(dropped(event.dataTransfer).then(({ items }) => items));
@@ -5346,7 +6215,7 @@ var Sites = () => {
       !!last2?.hidden && /* @__PURE__ */ a("p", { children: t.sites.hiddenLeftOut(last2.hidden) }),
       last2?.base && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: t.sites.linksLeave(safe(last2.base)) }) })
     ] }),
-    last2?.base && /* @__PURE__ */ a("button", { type: "button", onClick: () => setDraft(last2), children: t.sites.keepLinks }),
+    last2?.base && /* @__PURE__ */ a("button", { type: "button", onClick: () => setDraft2(last2), children: t.sites.keepLinks }),
     /* @__PURE__ */ a("ul", { class: "cards", children: data?.sites.map((site) => /* @__PURE__ */ a(Card4, { site, reload }, site.name)) }),
     /* @__PURE__ */ a("details", { children: [
       /* @__PURE__ */ a("summary", { children: t.sites.forOthers }),
@@ -5355,7 +6224,7 @@ var Sites = () => {
       /* @__PURE__ */ a("p", { children: t.sites.followText }),
       /* @__PURE__ */ a(Command, { text: "wizefs follow https://blog.example.org/" })
     ] }),
-    draft && data && /* @__PURE__ */ a(Publish, { draft, sites: data.sites, close: () => setDraft(null), done })
+    draft && data && /* @__PURE__ */ a(Publish, { draft, sites: data.sites, close: () => setDraft2(null), done })
   ] });
 };
 var Card4 = ({ site, reload }) => {
@@ -5384,7 +6253,7 @@ var Publish = ({
   y(() => () => stop.abort(), []);
   const bytes = items.reduce((sum, { file }) => sum + file.size, 0);
   const replaces = sites.some((site) => site.name === name && site.filled && !site.from);
-  const send = async () => {
+  const send2 = async () => {
     const form = new FormData();
     for (const { file, path } of items) form.append("filename", file, encode(path));
     const url2 = `/v1/sites/${name}${base ? `?base=${encodeURIComponent(base)}` : ""}`;
@@ -5392,7 +6261,7 @@ var Publish = ({
     done({ name, items, hidden, base: JSON.parse(reply).links_to ?? null });
   };
   const title = t.sites.publishTitle(t.files(items.length, number(items.length)), size(bytes));
-  return /* @__PURE__ */ a(Ask, { title, action: replaces ? t.sites.replace(name) : t.sites.publish, send, close, children: [
+  return /* @__PURE__ */ a(Ask, { title, action: replaces ? t.sites.replace(name) : t.sites.publish, send: send2, close, children: [
     /* @__PURE__ */ a("label", { children: [
       t.sites.name,
       /* @__PURE__ */ a(
@@ -5426,15 +6295,15 @@ var StakeNotices = ({ addsFolder }) => {
   ] });
 };
 var Halted = ({ stake: stake3 }) => /* @__PURE__ */ a("div", { class: "banner", children: [
-  /* @__PURE__ */ a("p", { children: stake3.has_quorum ? /* @__PURE__ */ a(Mark, { state: "warn", children: words2.abstaining.title }) : /* @__PURE__ */ a(StandsStill, { stake: stake3 }) }),
+  /* @__PURE__ */ a("p", { children: stake3.has_quorum ? /* @__PURE__ */ a(Mark, { state: "warn", children: words3.abstaining.title }) : /* @__PURE__ */ a(StandsStill, { stake: stake3 }) }),
   /* @__PURE__ */ a("p", { children: [
-    !stake3.has_quorum && words2.stake.keptHere,
+    !stake3.has_quorum && words3.stake.keptHere,
     " ",
-    /* @__PURE__ */ a("a", { href: link("computers"), children: words2.stake.show })
+    /* @__PURE__ */ a("a", { href: link("computers"), children: words3.stake.show })
   ] })
 ] });
 var Waiting = ({ request: request2 }) => /* @__PURE__ */ a("div", { class: "banner", children: [
-  /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words2.requests.waitsForYou }) }),
+  /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words3.requests.waitsForYou }) }),
   /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("a", { href: linkTo2(request2.short_id), children: [
     titleOf3(request2),
     " (",
@@ -5443,8 +6312,8 @@ var Waiting = ({ request: request2 }) => /* @__PURE__ */ a("div", { class: "bann
   ] }) })
 ] });
 var SeenByAll = () => /* @__PURE__ */ a("div", { class: "banner", children: [
-  /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words2.newFolder.isSeen }) }),
-  /* @__PURE__ */ a("p", { children: words2.newFolder.encrypt })
+  /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: words3.newFolder.isSeen }) }),
+  /* @__PURE__ */ a("p", { children: words3.newFolder.encrypt })
 ] });
 
 // src/screens/token.tsx
@@ -5529,7 +6398,7 @@ var Users2 = ({ token, begin }) => /* @__PURE__ */ a("section", { class: "card",
 ] });
 var Change = ({ token, step: { op, to }, people, close, done }) => {
   const [warnedOf, setWarnedOf] = s(null);
-  const send = async (field) => {
+  const send2 = async (field) => {
     const typed = field("to").trim();
     if (op === "give" && typed !== warnedOf) {
       const { warning } = await ask(`/v1/token-receivers/${encodeURIComponent(typed)}`);
@@ -5549,7 +6418,7 @@ var Change = ({ token, step: { op, to }, people, close, done }) => {
     done();
   };
   const { title, text: text2 } = t.tokens[op];
-  return /* @__PURE__ */ a(Ask, { title: titleOf(token), action: title, isFinal: op === "give" || op === "burn", send, close, children: [
+  return /* @__PURE__ */ a(Ask, { title: titleOf(token), action: title, isFinal: op === "give" || op === "burn", send: send2, close, children: [
     /* @__PURE__ */ a("p", { children: text2 }),
     (op === "give" || op === "lend") && /* @__PURE__ */ a("label", { children: [
       t.tokens.toWhom,
@@ -5635,10 +6504,10 @@ var erasure = (kept, { mode, days, space }) => {
   return kept.mode === "on" && ((days ?? Infinity) < kept.days || (space ?? Infinity) < kept.space) ? "on" : null;
 };
 var Limits = ({ kept, reload }) => {
-  const [draft, setDraft] = s({});
+  const [draft, setDraft2] = s({});
   const [asks, setAsks] = s(null);
   const { busy, state, change: change2 } = useChange(kept.bucket, () => {
-    setDraft({});
+    setDraft2({});
     reload();
   });
   const mode = draft.mode ?? kept.mode;
@@ -5663,13 +6532,13 @@ var Limits = ({ kept, reload }) => {
         min: 0,
         step: name === "days" ? 1 : "any",
         value: draft[name] ?? value,
-        onInput: (event) => setDraft({ ...draft, [name]: event.currentTarget.value })
+        onInput: (event) => setDraft2({ ...draft, [name]: event.currentTarget.value })
       }
     )
   ] });
   return /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a("form", { onSubmit: submit, children: [
-      /* @__PURE__ */ a(Mode, { kept, mode, choose: (chosen2) => setDraft({ ...draft, mode: chosen2 }) }),
+      /* @__PURE__ */ a(Mode, { kept, mode, choose: (chosen2) => setDraft2({ ...draft, mode: chosen2 }) }),
       mode === "on" && field("days", kept.days),
       mode !== "off" && field("space", Number((kept.space / GIB).toPrecision(3))),
       state,
@@ -5793,7 +6662,7 @@ var Send = ({ wallet, close, done }) => {
   const coins3 = /^[1-9]\d{0,14}$/.test(amount) ? Number(amount) : 0;
   const rest = wallet.balance - coins3;
   const isValid = isAddress(to) && coins3 > 0 && rest >= 0;
-  const send = (event) => {
+  const send2 = (event) => {
     event.preventDefault();
     run(async () => {
       const given = wallet.sealed ? { passphrase } : {};
@@ -5802,7 +6671,7 @@ var Send = ({ wallet, close, done }) => {
       done();
     });
   };
-  return /* @__PURE__ */ a(Dialog, { title: t.sendFrom(wallet.name), close, children: /* @__PURE__ */ a("form", { onSubmit: send, children: [
+  return /* @__PURE__ */ a(Dialog, { title: t.sendFrom(wallet.name), close, children: /* @__PURE__ */ a("form", { onSubmit: send2, children: [
     /* @__PURE__ */ a(Receiver, { to, setTo }),
     /* @__PURE__ */ a("label", { children: [
       t.amount,
@@ -5907,6 +6776,7 @@ var Came = ({ name, coins: coins3 }) => {
 };
 export {
   Activity,
+  Calls,
   Check,
   Computers,
   Conversation,

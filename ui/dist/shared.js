@@ -272,31 +272,8 @@ n = { __e: function(n3, t5, r4, i4) {
   return n3.__v.__b - t5.__v.__b;
 }, e = /* @__PURE__ */ Symbol(), l = /(PointerCapture)$|Capture$/i, c = 0, a = {}, s = 0;
 
-// src/settings.ts
-var LANGUAGE = "wizefs-language";
-var SCHEME = "wizefs-scheme";
-var scheme = () => {
-  const kept = localStorage.getItem(SCHEME);
-  return kept === "light" || kept === "dark" ? kept : "system";
-};
-var applyScheme = () => {
-  document.documentElement.dataset["scheme"] = scheme();
-};
-var setScheme = (wanted3) => {
-  localStorage.setItem(SCHEME, wanted3);
-  applyScheme();
-};
-
-// src/texts.ts
-var LANGUAGES = { en: "English", de: "Deutsch" };
-var wanted = [localStorage.getItem(LANGUAGE) ?? "", ...navigator.languages];
-var known = wanted.map((tag) => tag.split("-")[0] ?? "").find((tag) => tag in LANGUAGES);
-var language = known ?? "en";
-var region = navigator.languages.find((tag) => tag.startsWith(language)) ?? language;
-var t2 = (await import(`/ui/${language}.js`))[language];
-
 // node_modules/preact/hooks/dist/hooks.mjs
-var t3;
+var t2;
 var r2;
 var u2;
 var o2 = Object.is;
@@ -309,7 +286,7 @@ var v2 = e2.diffed;
 var l2 = e2.__c;
 var h2 = e2.unmount;
 function m2(n3) {
-  var u4 = t3++;
+  var u4 = t2++;
   e2.__h && e2.__h(r2, u4, i2 || n3), i2 = 0;
   var o5 = r2.__H || (r2.__H = { __: [], __h: [] });
   return o5.__[u4] || (o5.__[u4] = {});
@@ -378,7 +355,7 @@ e2.__k = x2, e2.__r = function(n3) {
   var u4 = n3.__c, o5 = u4.__H;
   o5 && (r2 == u4 ? u4.__h = [] : (o5.__h.some(z2), o5.__h.some(B2)), o5.__h = [], o5.__.some(function(n4) {
     n4.__N && (n4.__ = n4.__N), n4.u = n4.__N = void 0;
-  })), r2 = u4, t3 = 0;
+  })), r2 = u4, t2 = 0;
 }, e2.diffed = function(n3) {
   v2 && v2(n3);
   var t5 = n3.__c;
@@ -441,7 +418,7 @@ function D2(n3, t5) {
 
 // node_modules/@preact/signals-core/dist/signals-core.module.js
 var i3 = /* @__PURE__ */ Symbol.for("preact-signals");
-function t4() {
+function t3() {
   if (!(e3 > 1)) {
     var i4, t5 = false;
     !(function() {
@@ -486,7 +463,7 @@ function n2(i4) {
   try {
     return i4();
   } finally {
-    t4();
+    t3();
   }
 }
 var r3;
@@ -626,7 +603,7 @@ Object.defineProperty(l3.prototype, "value", { get: function() {
     try {
       for (var n3 = this.t; void 0 !== n3; n3 = n3.x) n3.t.N();
     } finally {
-      t4();
+      t3();
     }
   }
 } });
@@ -754,7 +731,7 @@ function O3(i4) {
       throw t5;
     } finally {
       o3 = r4;
-      t4();
+      t3();
     }
   }
 }
@@ -771,7 +748,7 @@ function g3(i4) {
   try {
     if (8 & this.f) m3(this);
   } finally {
-    t4();
+    t3();
   }
 }
 function S2(i4, t5) {
@@ -1200,8 +1177,8 @@ var useTicket = async (ticket) => {
   }
 };
 var begin = async (place = "") => {
-  const ticket = /^#ticket=([0-9a-f]+)$/.exec(location.hash)?.[1];
-  if (ticket) history.replaceState(null, "", location.pathname + place);
+  const [, ticket, named2] = /^#ticket=([0-9a-f]+)(\/.*)?$/.exec(location.hash) ?? [];
+  if (ticket) history.replaceState(null, "", location.pathname + (named2 ? `#${named2}` : place));
   setToken(sessionStorage.getItem(KEPT) ?? "");
   if (ticket) await useTicket(ticket);
   if (await isIn()) {
@@ -1230,6 +1207,7 @@ var notice = (error) => {
 
 // src/live.ts
 var news = y3(0);
+var letters = y3(0);
 var now = y3(Date.now());
 var stream = null;
 var pause = (milliseconds) => new Promise((resolve) => {
@@ -1255,8 +1233,10 @@ var ring = () => {
 var listen = async (ended) => {
   const reply2 = await request("/v1/events", { signal: ended });
   ring();
+  letters.value += 1;
   for await (const event of pieces(reply2, "\n\n")) {
     if (event.includes("event:")) ring();
+    if (/^event: ?message$/m.test(event)) letters.value += 1;
   }
 };
 var follow = async () => {
@@ -1274,13 +1254,22 @@ var follow = async () => {
     await pause(1e3);
   }
 };
+var hiddenListeners = 0;
 var look = () => {
-  const isWanted = document.visibilityState === "visible" && access.value === "open";
+  const isWanted = (document.visibilityState === "visible" || hiddenListeners > 0) && access.value === "open";
   if (isWanted && !stream) void follow();
   if (!isWanted) {
     stream?.abort();
     stream = null;
   }
+};
+var listenHidden = () => {
+  hiddenListeners += 1;
+  look();
+  return () => {
+    hiddenListeners -= 1;
+    look();
+  };
 };
 var followNode = () => {
   document.addEventListener("visibilitychange", look);
@@ -1292,21 +1281,21 @@ var followNode = () => {
 var useProgress = (isGoing, reload) => {
   y2(() => {
     if (!isGoing) return void 0;
-    const timer = setInterval(() => {
+    const timer2 = setInterval(() => {
       if (document.visibilityState === "visible") reload();
     }, 1e3);
-    return () => clearInterval(timer);
+    return () => clearInterval(timer2);
   }, [isGoing]);
 };
 var REST = 3;
 var MOST_REST = 5e3;
-var keepFresh = async (loader, load, show) => {
+var keepFresh = async (loader, load2, show) => {
   loader.isLoading = true;
   while (loader.isStale && !loader.isOver) {
     await inView();
     loader.isStale = false;
     const began = performance.now();
-    const [data, failure] = await load().then(
+    const [data, failure] = await load2().then(
       (found) => [found, null],
       (error) => [null, notice(error)]
     );
@@ -1315,7 +1304,7 @@ var keepFresh = async (loader, load, show) => {
   }
   loader.isLoading = false;
 };
-var useData = (load, needs, isLive = true) => {
+var useData = (load2, needs, isLive = true) => {
   const [state, setState] = s2({ loader: null, data: null, failure: null });
   const [again, setAgain] = s2(0);
   const loader = A2(() => ({ isLoading: false, isStale: false, isOver: false }), [JSON.stringify(needs)]);
@@ -1328,7 +1317,7 @@ var useData = (load, needs, isLive = true) => {
   y2(() => {
     loader.isStale = true;
     if (loader.isLoading) return;
-    void keepFresh(loader, load, (data, failure) => {
+    void keepFresh(loader, load2, (data, failure) => {
       setState((old) => ({ loader, data: failure && old.loader === loader ? old.data : data, failure }));
     });
   }, [loader, again, isLive ? news.value : 0]);
@@ -1336,6 +1325,82 @@ var useData = (load, needs, isLive = true) => {
   const isShown = state.loader === loader;
   return { data: isShown ? state.data : null, failure: isShown ? state.failure : null, reload };
 };
+
+// src/calls/recent.ts
+var RINGS = "wizefs-rings";
+var AGAIN = 5e3;
+var recentCalls = y3([]);
+var incoming = p3(() => recentCalls.value.filter(({ mine, state }) => !mine && state === "ringing"));
+var hasCalled = y3(false);
+var ringsHidden = y3(localStorage.getItem(RINGS) !== null);
+var setRingsHidden = (isOn) => {
+  if (isOn) localStorage.setItem(RINGS, "");
+  else localStorage.removeItem(RINGS);
+  ringsHidden.value = isOn;
+};
+var isLoading = false;
+var isStale = false;
+var timer;
+var load = async () => {
+  isStale = true;
+  if (isLoading) return;
+  isLoading = true;
+  clearTimeout(timer);
+  while (isStale) {
+    isStale = false;
+    try {
+      recentCalls.value = (await ask("/v1/calls")).calls;
+    } catch (error) {
+      notice(error);
+      recentCalls.value = [];
+    }
+  }
+  isLoading = false;
+  if (incoming.value.length > 0) hasCalled.value = true;
+  if (recentCalls.value.some(({ state }) => state === "ringing")) timer = setTimeout(load, AGAIN);
+};
+var listenInOneTab = () => {
+  const wanted3 = new AbortController();
+  const listen2 = () => new Promise((resolve) => {
+    if (wanted3.signal.aborted) return resolve();
+    const end = listenHidden();
+    return wanted3.signal.addEventListener("abort", () => resolve(end()));
+  });
+  navigator.locks?.request(RINGS, { signal: wanted3.signal }, listen2).catch(() => void 0);
+  return () => wanted3.abort();
+};
+var followCalls = () => {
+  letters.subscribe((count) => count > 0 && void load());
+  addEventListener("storage", () => {
+    ringsHidden.value = localStorage.getItem(RINGS) !== null;
+  });
+  x3(() => ringsHidden.value && access.value === "open" ? listenInOneTab() : void 0);
+  const isRinging = p3(() => incoming.value.length > 0);
+  x3(() => isRinging.value ? listenHidden() : void 0);
+};
+
+// src/settings.ts
+var LANGUAGE = "wizefs-language";
+var SCHEME = "wizefs-scheme";
+var scheme = () => {
+  const kept = localStorage.getItem(SCHEME);
+  return kept === "light" || kept === "dark" ? kept : "system";
+};
+var applyScheme = () => {
+  document.documentElement.dataset["scheme"] = scheme();
+};
+var setScheme = (wanted3) => {
+  localStorage.setItem(SCHEME, wanted3);
+  applyScheme();
+};
+
+// src/texts.ts
+var LANGUAGES = { en: "English", de: "Deutsch" };
+var wanted = [localStorage.getItem(LANGUAGE) ?? "", ...navigator.languages];
+var known = wanted.map((tag) => tag.split("-")[0] ?? "").find((tag) => tag in LANGUAGES);
+var language = known ?? "en";
+var region = navigator.languages.find((tag) => tag.startsWith(language)) ?? language;
+var t4 = (await import(`/ui/${language}.js`))[language];
 
 // node_modules/preact/jsx-runtime/dist/jsxRuntime.mjs
 var f4 = /* @__PURE__ */ Symbol.for("pv");
@@ -1819,7 +1884,7 @@ var STEPS = [
 ];
 var ago = (time, now2) => {
   let value = (Date.parse(time) - now2) / 1e3;
-  if (Math.abs(value) < 5) return t2.justNow;
+  if (Math.abs(value) < 5) return t4.justNow;
   for (const [unit, next] of STEPS) {
     if (Math.abs(value) < next) return relative().format(Math.round(value), unit);
     value /= next;
@@ -1833,7 +1898,7 @@ var weekday = (time) => weekdays().format(time);
 var clock = (time) => clocks().format(new Date(time));
 var exact = (time) => {
   const date = new Date(time);
-  return t2.checker.localAndUtc(
+  return t4.checker.localAndUtc(
     dates().format(date),
     date.toISOString().replace("T", " ").replace(/\.\d+Z$/, "")
   );
@@ -1924,7 +1989,7 @@ var Title = ({ children }) => {
   y2(() => title.current?.focus({ preventScroll: true }), []);
   const isGone = goneSince.value !== null;
   y2(() => {
-    document.title = isGone ? t2.nodeGone : `${title.current?.textContent} - wizefs`;
+    document.title = isGone ? t4.nodeGone : `${title.current?.textContent} - wizefs`;
   });
   return /* @__PURE__ */ a4("h1", { ref: title, tabIndex: -1, children });
 };
@@ -1935,11 +2000,11 @@ var Trouble = ({
   isOpen
 }) => {
   if (!failure || failure.kind === "cancelled") return null;
-  const known2 = text ?? t2.kinds[failure.kind] ?? t2.kinds.failed;
+  const known2 = text ?? t4.kinds[failure.kind] ?? t4.kinds.failed;
   return /* @__PURE__ */ a4("div", { class: "trouble", role: "alert", children: [
     /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "bad", children: known2 }) }),
     /* @__PURE__ */ a4("details", { open: isOpen, children: [
-      /* @__PURE__ */ a4("summary", { children: t2.details }),
+      /* @__PURE__ */ a4("summary", { children: t4.details }),
       /* @__PURE__ */ a4("p", { class: "copy", children: [
         safeText(failure.message),
         " ",
@@ -1947,7 +2012,7 @@ var Trouble = ({
       ] }),
       failure.hint && /* @__PURE__ */ a4("p", { class: "copy", children: safeText(failure.hint) })
     ] }),
-    again && /* @__PURE__ */ a4("button", { type: "button", onClick: again, children: t2.tryAgain })
+    again && /* @__PURE__ */ a4("button", { type: "button", onClick: again, children: t4.tryAgain })
   ] });
 };
 var useWork = () => {
@@ -1971,7 +2036,7 @@ var Dialog = ({ title, close, children }) => {
   return /* @__PURE__ */ a4("dialog", { ref: box, onCancel: close, "aria-label": title, children: [
     /* @__PURE__ */ a4("header", { children: [
       /* @__PURE__ */ a4("h2", { children: title }),
-      /* @__PURE__ */ a4("button", { type: "button", class: "plain", onClick: close, children: t2.close })
+      /* @__PURE__ */ a4("button", { type: "button", class: "plain", onClick: close, children: t4.close })
     ] }),
     children
   ] });
@@ -1983,8 +2048,8 @@ var Said = ({ text, done }) => {
   y2(() => {
     say(text);
     if (done) return void 0;
-    const timer = setInterval(() => say(latest.current), 5e3);
-    return () => clearInterval(timer);
+    const timer2 = setInterval(() => say(latest.current), 5e3);
+    return () => clearInterval(timer2);
   }, [done, done && text]);
   return /* @__PURE__ */ a4("p", { class: "unseen", role: "status", children: said });
 };
@@ -1996,12 +2061,12 @@ var CopyButton = ({ text, label }) => {
       (error) => notice(failureOf(error))
     );
   };
-  return /* @__PURE__ */ a4("button", { type: "button", onClick: copy, children: copied ? t2.copied : label });
+  return /* @__PURE__ */ a4("button", { type: "button", onClick: copy, children: copied ? t4.copied : label });
 };
 var Command = ({ text }) => /* @__PURE__ */ a4("p", { class: "command", children: [
   /* @__PURE__ */ a4("code", { children: safeText(text) }),
   " ",
-  /* @__PURE__ */ a4(CopyButton, { text, label: t2.copy })
+  /* @__PURE__ */ a4(CopyButton, { text, label: t4.copy })
 ] });
 var More = ({ label, children }) => {
   const box = _2(null);
@@ -2020,7 +2085,7 @@ var More = ({ label, children }) => {
   return (
     // The element is a button and its list by itself; the handlers only close it.
     /* @__PURE__ */ a4("details", { class: "more", ref: box, onFocusOut: leave, onKeyDown: key, children: [
-      /* @__PURE__ */ a4("summary", { "aria-label": label, children: t2.more }),
+      /* @__PURE__ */ a4("summary", { "aria-label": label, children: t4.more }),
       /* @__PURE__ */ a4("div", { onClick: close, children })
     ] })
   );
@@ -2063,7 +2128,7 @@ var explained = (failure) => {
   if (failure.kind !== "usage") return failure;
   if (failure.message.includes("is in the future")) return new Failure("in-future", failure.message);
   const created = /was created, in block \d+ at (\S+)$/.exec(failure.message)?.[1];
-  return created ? new Failure("before-folder", t2.past.begins(local(created))) : failure;
+  return created ? new Failure("before-folder", t4.past.begins(local(created))) : failure;
 };
 var momentOf = (bucket, at, watch) => work(`/v1/buckets/${bucket}/moment?${atQuery(at)}`, {}, ({ progress }) => watch(progress.files)).catch(
   (error) => {
@@ -2108,7 +2173,7 @@ var Ask = ({ title, action, isFinal, send: send2, close, children }) => {
     /* @__PURE__ */ a4(Trouble, { failure, isOpen: true }),
     /* @__PURE__ */ a4("div", { class: "row", children: [
       /* @__PURE__ */ a4("button", { type: "submit", class: isFinal ? "danger" : "main", disabled: busy, children: action }),
-      /* @__PURE__ */ a4("button", { type: "button", onClick: close, children: t2.cancel })
+      /* @__PURE__ */ a4("button", { type: "button", onClick: close, children: t4.cancel })
     ] })
   ] }) });
 };
@@ -2345,23 +2410,23 @@ var PassphraseField = ({ label, value, change: change2, isNew, isShown }) => {
   ] });
 };
 var Weakness = ({ passphrase }) => {
-  const letters = Array.from(passphrase.normalize("NFC").trim());
-  const isWeak = passphrase !== "" && (letters.length < 12 || new Set(letters).size < 5);
-  return /* @__PURE__ */ a4("p", { role: "status", children: isWeak && /* @__PURE__ */ a4(Mark, { state: "warn", children: t2.passphraseWeak }) });
+  const letters2 = Array.from(passphrase.normalize("NFC").trim());
+  const isWeak = passphrase !== "" && (letters2.length < 12 || new Set(letters2).size < 5);
+  return /* @__PURE__ */ a4("p", { role: "status", children: isWeak && /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.passphraseWeak }) });
 };
 var useNewPassphrase = () => {
   const [first, setFirst] = s2("");
   const [again, setAgain] = s2("");
   const [isShown, setShown] = s2(false);
   const fields = /* @__PURE__ */ a4($, { children: [
-    /* @__PURE__ */ a4(PassphraseField, { label: t2.newPassphrase, value: first, change: setFirst, isNew: true, isShown }),
+    /* @__PURE__ */ a4(PassphraseField, { label: t4.newPassphrase, value: first, change: setFirst, isNew: true, isShown }),
     /* @__PURE__ */ a4(Weakness, { passphrase: first }),
-    /* @__PURE__ */ a4(PassphraseField, { label: t2.passphraseAgain, value: again, change: setAgain, isNew: true, isShown }),
+    /* @__PURE__ */ a4(PassphraseField, { label: t4.passphraseAgain, value: again, change: setAgain, isNew: true, isShown }),
     /* @__PURE__ */ a4("label", { class: "tick", children: [
       /* @__PURE__ */ a4("input", { type: "checkbox", checked: isShown, onChange: (event) => setShown(event.currentTarget.checked) }),
-      t2.showPassphrase
+      t4.showPassphrase
     ] }),
-    /* @__PURE__ */ a4("p", { role: "status", children: again !== "" && first !== again && /* @__PURE__ */ a4(Mark, { state: "bad", children: t2.passphrasesDiffer }) })
+    /* @__PURE__ */ a4("p", { role: "status", children: again !== "" && first !== again && /* @__PURE__ */ a4(Mark, { state: "bad", children: t4.passphrasesDiffer }) })
   ] });
   return { fields, chosen: first !== "" && first === again ? first : null };
 };
@@ -2378,8 +2443,8 @@ var Unlock = ({ bucket, done, open }) => {
     done();
   };
   return /* @__PURE__ */ a4($, { children: [
-    /* @__PURE__ */ a4("button", { type: "button", class: "main", onClick: () => setAsks(true), children: t2.unlock }),
-    asks && /* @__PURE__ */ a4(Dialog, { title: t2.unlockTitle(labelOf(bucket)), close, children: isLost ? /* @__PURE__ */ a4(WithFile, { bucket, open: connect, done: finish, close }) : /* @__PURE__ */ a4(WithPassphrase, { open: connect, done: finish, close, lost: () => setLost(true) }) })
+    /* @__PURE__ */ a4("button", { type: "button", class: "main", onClick: () => setAsks(true), children: t4.unlock }),
+    asks && /* @__PURE__ */ a4(Dialog, { title: t4.unlockTitle(labelOf(bucket)), close, children: isLost ? /* @__PURE__ */ a4(WithFile, { bucket, open: connect, done: finish, close }) : /* @__PURE__ */ a4(WithPassphrase, { open: connect, done: finish, close, lost: () => setLost(true) }) })
   ] });
 };
 var WithPassphrase = ({ open, done, close, lost }) => {
@@ -2393,13 +2458,13 @@ var WithPassphrase = ({ open, done, close, lost }) => {
     });
   };
   return /* @__PURE__ */ a4("form", { onSubmit: send2, children: [
-    /* @__PURE__ */ a4(PassphraseField, { label: t2.passphrase, value: passphrase, change: setPassphrase }),
+    /* @__PURE__ */ a4(PassphraseField, { label: t4.passphrase, value: passphrase, change: setPassphrase }),
     /* @__PURE__ */ a4(Trouble, { failure }),
     /* @__PURE__ */ a4("div", { class: "row", children: [
-      /* @__PURE__ */ a4("button", { type: "submit", class: "main", disabled: busy, children: t2.unlock }),
-      /* @__PURE__ */ a4("button", { type: "button", onClick: close, children: t2.cancel })
+      /* @__PURE__ */ a4("button", { type: "submit", class: "main", disabled: busy, children: t4.unlock }),
+      /* @__PURE__ */ a4("button", { type: "button", onClick: close, children: t4.cancel })
     ] }),
-    /* @__PURE__ */ a4("button", { type: "button", class: "plain", onClick: lost, children: t2.passphraseForgotten })
+    /* @__PURE__ */ a4("button", { type: "button", class: "plain", onClick: lost, children: t4.passphraseForgotten })
   ] });
 };
 var refused = (error, instead) => {
@@ -2426,13 +2491,13 @@ var WithFile = ({ bucket, open, done, close }) => {
     });
   };
   return /* @__PURE__ */ a4("form", { onSubmit: send2, children: [
-    /* @__PURE__ */ a4("p", { children: t2.withFileText }),
+    /* @__PURE__ */ a4("p", { children: t4.withFileText }),
     /* @__PURE__ */ a4("label", { children: [
-      t2.recoveryFile,
+      t4.recoveryFile,
       /* @__PURE__ */ a4("input", { type: "file", onChange: (event) => setFile(event.currentTarget.files?.[0] ?? null) })
     ] }),
     !file && /* @__PURE__ */ a4("label", { children: [
-      t2.typeRecoveryKey,
+      t4.typeRecoveryKey,
       /* @__PURE__ */ a4(
         "textarea",
         {
@@ -2449,8 +2514,8 @@ var WithFile = ({ bucket, open, done, close }) => {
     fields,
     /* @__PURE__ */ a4(Trouble, { failure }),
     /* @__PURE__ */ a4("div", { class: "row", children: [
-      /* @__PURE__ */ a4("button", { type: "submit", class: "main", disabled: busy || !key || !chosen2, children: t2.unlock }),
-      /* @__PURE__ */ a4("button", { type: "button", onClick: close, children: t2.cancel })
+      /* @__PURE__ */ a4("button", { type: "submit", class: "main", disabled: busy || !key || !chosen2, children: t4.unlock }),
+      /* @__PURE__ */ a4("button", { type: "button", onClick: close, children: t4.cancel })
     ] })
   ] });
 };
@@ -2470,13 +2535,13 @@ var ChangePassphrase = ({ bucket, close }) => {
       setDone(true);
     });
   };
-  return /* @__PURE__ */ a4(Dialog, { title: t2.changePassphrase, close, children: isDone ? /* @__PURE__ */ a4("p", { role: "status", children: /* @__PURE__ */ a4(Mark, { state: "ok", children: t2.passphraseChanged(labelOf(bucket)) }) }) : /* @__PURE__ */ a4("form", { onSubmit: send2, children: [
-    /* @__PURE__ */ a4(PassphraseField, { label: t2.oldPassphrase, value: old, change: setOld }),
+  return /* @__PURE__ */ a4(Dialog, { title: t4.changePassphrase, close, children: isDone ? /* @__PURE__ */ a4("p", { role: "status", children: /* @__PURE__ */ a4(Mark, { state: "ok", children: t4.passphraseChanged(labelOf(bucket)) }) }) : /* @__PURE__ */ a4("form", { onSubmit: send2, children: [
+    /* @__PURE__ */ a4(PassphraseField, { label: t4.oldPassphrase, value: old, change: setOld }),
     fields,
     /* @__PURE__ */ a4(Trouble, { failure }),
     /* @__PURE__ */ a4("div", { class: "row", children: [
-      /* @__PURE__ */ a4("button", { type: "submit", class: "main", disabled: busy || !chosen2, children: t2.changePassphrase }),
-      /* @__PURE__ */ a4("button", { type: "button", onClick: close, children: t2.cancel })
+      /* @__PURE__ */ a4("button", { type: "submit", class: "main", disabled: busy || !chosen2, children: t4.changePassphrase }),
+      /* @__PURE__ */ a4("button", { type: "button", onClick: close, children: t4.cancel })
     ] })
   ] }) });
 };
@@ -2518,7 +2583,7 @@ var Witnesses = () => {
     title.current?.focus();
     title.current?.parentElement?.scrollIntoView({ block: "nearest" });
   }, [isWanted]);
-  const words = t2.witnesses;
+  const words = t4.witnesses;
   const all2 = data?.witnesses ?? [];
   const offersDigiCert = data && !all2.some(({ name }) => name === DIGICERT);
   return /* @__PURE__ */ a4("section", { class: "card", children: [
@@ -2541,7 +2606,7 @@ var Witnesses = () => {
 var Failing = ({ witness }) => /* @__PURE__ */ a4("p", { children: [
   /* @__PURE__ */ a4("a", { href: WITNESSES, children: witness.name }),
   ": ",
-  /* @__PURE__ */ a4(Mark, { state: "warn", children: t2.witnesses.failed }),
+  /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.witnesses.failed }),
   " ",
   /* @__PURE__ */ a4("small", { children: [
     "(",
@@ -2553,7 +2618,7 @@ var One = ({ witness, reload }) => {
   const { name, url, confirmed_time: time, unconfirmed, problem } = witness;
   const [isAsked2, setIsAsked] = s2(false);
   const remove = () => ask(`${URL2}/${name}`, { method: "DELETE" }).then(reload);
-  const words = t2.witnesses;
+  const words = t4.witnesses;
   return /* @__PURE__ */ a4("li", { children: [
     /* @__PURE__ */ a4("div", { class: "finding", children: [
       /* @__PURE__ */ a4("span", { children: [
@@ -2602,7 +2667,7 @@ var Another = ({ done, close }) => {
     await add(field("name"), { url: field("url").trim(), ...file && { ca: await pemOf(file) }, ...key && { key } });
     done();
   };
-  const words = t2.witnesses;
+  const words = t4.witnesses;
   return /* @__PURE__ */ a4(Ask, { title: words.addAnother, action: words.add, send: send2, close, children: [
     /* @__PURE__ */ a4("label", { children: [
       words.name,
@@ -2632,14 +2697,14 @@ var MoreOfFolder = (place) => {
   const [exports, setExports] = s2(false);
   if (!folder || folder.locked) return null;
   return /* @__PURE__ */ a4($, { children: [
-    /* @__PURE__ */ a4(More, { label: t2.moreOf(nameOf(place)), children: /* @__PURE__ */ a4("button", { type: "button", onClick: () => setExports(true), children: t2.evidence.title }) }),
+    /* @__PURE__ */ a4(More, { label: t4.moreOf(nameOf(place)), children: /* @__PURE__ */ a4("button", { type: "button", onClick: () => setExports(true), children: t4.evidence.title }) }),
     exports && /* @__PURE__ */ a4(Export, { ...place, isEncrypted: folder.locked === false, close: () => setExports(false) })
   ] });
 };
 var nameOf = ({ bucket, path }) => path ? join(labelOf(bucket), safe(decode(path))) : labelOf(bucket);
 var Export = ({ close, ...props }) => {
   const [begun, setBegun] = s2(null);
-  return /* @__PURE__ */ a4(Dialog, { title: t2.evidence.title, close, children: [
+  return /* @__PURE__ */ a4(Dialog, { title: t4.evidence.title, close, children: [
     begun ? /* @__PURE__ */ a4(Saving, { ...begun }) : /* @__PURE__ */ a4(Question, { ...props, done: setBegun }),
     /* @__PURE__ */ a4(ForRecipient, {})
   ] });
@@ -2671,7 +2736,7 @@ var Question = ({ isEncrypted, done, ...place }) => {
       done({ passphrase, partial, differs, home });
     });
   };
-  const words = t2.evidence;
+  const words = t4.evidence;
   const lacks = !!failure && LACKING.has(failure.kind);
   return /* @__PURE__ */ a4("form", { onSubmit: send2, autocomplete: "off", children: [
     /* @__PURE__ */ a4("p", { children: [
@@ -2685,7 +2750,7 @@ var Question = ({ isEncrypted, done, ...place }) => {
     isEncrypted && /* @__PURE__ */ a4("p", { children: words.plain }),
     /* @__PURE__ */ a4(Tick, { label: words.encrypt, is: encrypts, set: setEncrypts }),
     encrypts && /* @__PURE__ */ a4($, { children: [
-      /* @__PURE__ */ a4(PassphraseField, { label: t2.passphrase, value: chosen2, change: setChosen, isNew: true, isShown: true }),
+      /* @__PURE__ */ a4(PassphraseField, { label: t4.passphrase, value: chosen2, change: setChosen, isNew: true, isShown: true }),
       /* @__PURE__ */ a4(Weakness, { passphrase: chosen2 }),
       /* @__PURE__ */ a4("p", { role: "status", children: isTooLong ? /* @__PURE__ */ a4(Mark, { state: "bad", children: words.tooLong }) : /* @__PURE__ */ a4("small", { children: words.encryptText }) })
     ] }),
@@ -2702,28 +2767,28 @@ var Confirmed = () => {
   const { data } = useData(() => ask("/v1/witnesses"), []);
   if (!data) return null;
   const working = data.witnesses.filter(({ problem }) => !problem).map(({ name }) => name);
-  if (working.length > 0) return /* @__PURE__ */ a4("p", { children: t2.evidence.asked(working.join(", ")) });
+  if (working.length > 0) return /* @__PURE__ */ a4("p", { children: t4.evidence.asked(working.join(", ")) });
   return /* @__PURE__ */ a4("p", { children: [
-    /* @__PURE__ */ a4(Mark, { state: "warn", children: data.witnesses.length > 0 ? t2.evidence.witnessesFail : t2.evidence.noWitness }),
+    /* @__PURE__ */ a4(Mark, { state: "warn", children: data.witnesses.length > 0 ? t4.evidence.witnessesFail : t4.evidence.noWitness }),
     " ",
-    /* @__PURE__ */ a4("a", { href: WITNESSES, children: t2.witnesses.title })
+    /* @__PURE__ */ a4("a", { href: WITNESSES, children: t4.witnesses.title })
   ] });
 };
 var Saving = ({ passphrase, partial, differs, home }) => {
   const first = _2(null);
   y2(() => first.current?.focus(), []);
   return /* @__PURE__ */ a4($, { children: [
-    /* @__PURE__ */ a4("p", { ref: first, tabIndex: -1, children: /* @__PURE__ */ a4(Mark, { state: partial ? "warn" : "ok", children: partial ? t2.evidence.begunPartial : t2.evidence.begun }) }),
-    differs !== null && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "warn", children: t2.evidence.differs(safe(differs) || "/") }) }),
-    home && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "warn", children: t2.evidence.home(home) }) }),
-    /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4("small", { children: t2.evidence.breaksOff }) }),
-    passphrase && /* @__PURE__ */ a4("p", { children: t2.evidence.keepPassphrase }),
+    /* @__PURE__ */ a4("p", { ref: first, tabIndex: -1, children: /* @__PURE__ */ a4(Mark, { state: partial ? "warn" : "ok", children: partial ? t4.evidence.begunPartial : t4.evidence.begun }) }),
+    differs !== null && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.evidence.differs(safe(differs) || "/") }) }),
+    home && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.evidence.home(home) }) }),
+    /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4("small", { children: t4.evidence.breaksOff }) }),
+    passphrase && /* @__PURE__ */ a4("p", { children: t4.evidence.keepPassphrase }),
     passphrase && /* @__PURE__ */ a4(Command, { text: passphrase })
   ] });
 };
 var ForRecipient = () => {
   const { data, failure, reload } = useData(() => ask("/v1/log/policy"), [], false);
-  const words = t2.evidence;
+  const words = t4.evidence;
   return /* @__PURE__ */ a4($, { children: [
     /* @__PURE__ */ a4("h3", { children: words.recipient }),
     /* @__PURE__ */ a4("p", { children: words.keyText }),
@@ -2742,34 +2807,34 @@ var ForRecipient = () => {
 
 // src/screens/tokens.tsx
 var titleOf = (token2) => safe(token2.name) || short(token2.sha256);
-var ownerOf = (token2) => token2.wallet ? t2.tokens.yours(token2.wallet) : t2.tokens.ownedBy(safe(token2.owner_name ?? token2.owner));
+var ownerOf = (token2) => token2.wallet ? t4.tokens.yours(token2.wallet) : t4.tokens.ownedBy(safe(token2.owner_name ?? token2.owner));
 var Tokens = ({ after }) => {
   const { data, failure, reload } = useData(() => ask(`/v1/tokens?n=120${after && `&after=${after}`}`), [after]);
   const { busy, failure: unread, run } = useWork();
   return /* @__PURE__ */ a4($, { children: [
     /* @__PURE__ */ a4("header", { class: "head", children: [
-      /* @__PURE__ */ a4(Title, { children: t2.screens.tokens }),
-      /* @__PURE__ */ a4(Choose, { label: t2.tokens.lookUp, take: ([file]) => run(async () => go("token", await digest(file))) })
+      /* @__PURE__ */ a4(Title, { children: t4.screens.tokens }),
+      /* @__PURE__ */ a4(Choose, { label: t4.tokens.lookUp, take: ([file]) => run(async () => go("token", await digest(file))) })
     ] }),
-    /* @__PURE__ */ a4("p", { children: t2.tokens.explained }),
-    busy && /* @__PURE__ */ a4(Mark, { state: "busy", children: t2.hashing }),
+    /* @__PURE__ */ a4("p", { children: t4.tokens.explained }),
+    busy && /* @__PURE__ */ a4(Mark, { state: "busy", children: t4.hashing }),
     /* @__PURE__ */ a4(Trouble, { failure: failure ?? unread, again: reload }),
     data?.tokens.length === 0 && /* @__PURE__ */ a4("div", { class: "empty", children: [
-      /* @__PURE__ */ a4("p", { children: t2.tokens.howTo }),
-      /* @__PURE__ */ a4("a", { class: "button", href: link("folders"), children: t2.chooseInFolders })
+      /* @__PURE__ */ a4("p", { children: t4.tokens.howTo }),
+      /* @__PURE__ */ a4("a", { class: "button", href: link("folders"), children: t4.chooseInFolders })
     ] }),
     /* @__PURE__ */ a4("ul", { class: "cards", children: data?.tokens.map((token2) => /* @__PURE__ */ a4("li", { class: "card", children: [
       /* @__PURE__ */ a4("h2", { children: /* @__PURE__ */ a4("a", { href: link("token", token2.sha256), children: titleOf(token2) }) }),
       /* @__PURE__ */ a4("p", { children: ownerOf(token2) }),
-      /* @__PURE__ */ a4("p", { class: "where", children: t2.tokens.seatsTaken(token2.users.length, token2.seats) })
+      /* @__PURE__ */ a4("p", { class: "where", children: t4.tokens.seatsTaken(token2.users.length, token2.seats) })
     ] }, token2.sha256)) }),
-    data?.next && /* @__PURE__ */ a4("a", { class: "button", href: link("tokens", data.next), children: t2.tokens.next })
+    data?.next && /* @__PURE__ */ a4("a", { class: "button", href: link("tokens", data.next), children: t4.tokens.next })
   ] });
 };
 var TokenLink = ({ sha256: sha2562 }) => {
   const { data } = useData(() => ask(`/v1/tokens/${sha2562}`), [sha2562], false);
   return data && /* @__PURE__ */ a4("p", { children: [
-    /* @__PURE__ */ a4("a", { href: link("token", sha2562), children: t2.tokens.hasToken(titleOf(data)) }),
+    /* @__PURE__ */ a4("a", { href: link("token", sha2562), children: t4.tokens.hasToken(titleOf(data)) }),
     ". ",
     ownerOf(data)
   ] });
@@ -2787,19 +2852,19 @@ var Mint = ({ bucket, path, close }) => {
     };
     go("token", (await post("/v1/tokens", wanted3)).sha256);
   };
-  return /* @__PURE__ */ a4(Ask, { title: t2.tokens.mint, action: t2.tokens.mintNow, send: send2, close, children: [
-    /* @__PURE__ */ a4("p", { children: t2.tokens.mintText }),
+  return /* @__PURE__ */ a4(Ask, { title: t4.tokens.mint, action: t4.tokens.mintNow, send: send2, close, children: [
+    /* @__PURE__ */ a4("p", { children: t4.tokens.mintText }),
     /* @__PURE__ */ a4("label", { children: [
-      t2.tokens.title,
+      t4.tokens.title,
       /* @__PURE__ */ a4("input", { name: "title", required: true, defaultValue: decode(last(path)) })
     ] }),
     /* @__PURE__ */ a4("label", { children: [
-      t2.tokens.seats,
+      t4.tokens.seats,
       /* @__PURE__ */ a4("input", { name: "seats", type: "number", required: true, min: 0, max: 64, defaultValue: "1" })
     ] }),
     isEncrypted && /* @__PURE__ */ a4("label", { class: "tick", children: [
       /* @__PURE__ */ a4("input", { type: "checkbox", name: "open", required: true }),
-      t2.tokens.reveals
+      t4.tokens.reveals
     ] })
   ] });
 };
@@ -2814,7 +2879,7 @@ var useChange = (bucket, done) => {
     await work(url, { method: "PUT", json }, (line) => setProgress(line.progress));
     done();
   });
-  const text = t2.keeping.storing(progress.files, size(progress.bytes));
+  const text = t4.keeping.storing(progress.files, size(progress.bytes));
   const state = busy ? /* @__PURE__ */ a4($, { children: [
     /* @__PURE__ */ a4(Said, { text, done: false }),
     /* @__PURE__ */ a4("p", { "aria-hidden": "true", children: /* @__PURE__ */ a4(Mark, { state: "busy", children: text }) })
@@ -2822,7 +2887,7 @@ var useChange = (bucket, done) => {
   return { busy, state, change: change2 };
 };
 var NotKept = ({ bucket, problem }) => /* @__PURE__ */ a4($, { children: [
-  /* @__PURE__ */ a4(Mark, { state: "warn", children: t2.keeping.problem }),
+  /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.keeping.problem }),
   " ",
   /* @__PURE__ */ a4("small", { children: [
     "(",
@@ -2830,7 +2895,7 @@ var NotKept = ({ bucket, problem }) => /* @__PURE__ */ a4($, { children: [
     ")"
   ] }),
   " ",
-  /* @__PURE__ */ a4("a", { href: link("versions", bucket), children: t2.seeIt })
+  /* @__PURE__ */ a4("a", { href: link("versions", bucket), children: t4.seeIt })
 ] });
 var Keeping = ({ folder, done }) => {
   const { origin, versions } = folder;
@@ -2838,16 +2903,16 @@ var Keeping = ({ folder, done }) => {
   const invites = versions?.is_undecided && folder.kind !== "zip" && !folder.importing && !busy;
   return /* @__PURE__ */ a4($, { children: [
     versions?.problem && !busy && !folder.importing && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(NotKept, { bucket: origin, problem: versions.problem }) }),
-    versions?.hold && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "none", children: t2.keeping.isHeld(safe(versions.hold.reason)) }) }),
+    versions?.hold && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "none", children: t4.keeping.isHeld(safe(versions.hold.reason)) }) }),
     invites && /* @__PURE__ */ a4("div", { class: "banner", children: [
       /* @__PURE__ */ a4("p", { children: [
-        t2.keeping.invitation,
+        t4.keeping.invitation,
         " ",
-        /* @__PURE__ */ a4("small", { children: t2.keeping.switchOnTakes(size(folder.bytes)) })
+        /* @__PURE__ */ a4("small", { children: t4.keeping.switchOnTakes(size(folder.bytes)) })
       ] }),
       /* @__PURE__ */ a4("div", { class: "row", children: [
-        /* @__PURE__ */ a4("button", { type: "button", onClick: () => change2({ mode: "on" }), children: t2.keeping.switchOn }),
-        !versions.hold && /* @__PURE__ */ a4("button", { type: "button", class: "plain", onClick: () => change2({ mode: "off" }), children: t2.noThanks })
+        /* @__PURE__ */ a4("button", { type: "button", onClick: () => change2({ mode: "on" }), children: t4.keeping.switchOn }),
+        !versions.hold && /* @__PURE__ */ a4("button", { type: "button", class: "plain", onClick: () => change2({ mode: "off" }), children: t4.noThanks })
       ] })
     ] }),
     state
@@ -2862,9 +2927,9 @@ var OneDisk = ({ status: { offsite, nodes } }) => {
   const isAlone = (nodes?.length ?? 0) < 2 && (!offsite || offsite.same_disk);
   if (!isBehind && !isAlone) return null;
   return /* @__PURE__ */ a4("p", { children: [
-    isBehind ? /* @__PURE__ */ a4(Mark, { state: "warn", children: t2.storeIsBehind }) : t2.oneDisk,
+    isBehind ? /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.storeIsBehind }) : t4.oneDisk,
     " ",
-    /* @__PURE__ */ a4("a", { href: link("computers"), children: offsite ? t2.seeStore : t2.addStore })
+    /* @__PURE__ */ a4("a", { href: link("computers"), children: offsite ? t4.seeStore : t4.addStore })
   ] });
 };
 
@@ -2888,6 +2953,22 @@ export {
   all,
   upload,
   fileUrl,
+  access,
+  begin,
+  goOn,
+  endAll,
+  notice,
+  now,
+  listenHidden,
+  followNode,
+  useProgress,
+  useData,
+  recentCalls,
+  incoming,
+  hasCalled,
+  ringsHidden,
+  setRingsHidden,
+  followCalls,
   sha256,
   digest,
   LANGUAGE,
@@ -2897,7 +2978,7 @@ export {
   LANGUAGES,
   language,
   region,
-  t2 as t,
+  t4 as t,
   number,
   size,
   local,
@@ -2909,15 +2990,6 @@ export {
   safe,
   safeText,
   short,
-  access,
-  begin,
-  goOn,
-  endAll,
-  notice,
-  now,
-  followNode,
-  useProgress,
-  useData,
   loadBuckets,
   useLabels,
   plainLabelOf,

@@ -54,6 +54,7 @@ export type Request = {
   json?: unknown;
   headers?: Record<string, string>;
   signal?: AbortSignal;
+  keepalive?: boolean;
   /** What a status means if the reply does not say it. */
   kinds?: Record<number, string>;
 };

@@ -1,7 +1,8 @@
 // The frame around every screen: menu, search field, and what is said when the node or the session is gone.
 import type { JSX } from 'preact';
-import { useRef, useState } from 'preact/hooks';
+import { useEffect, useRef, useState } from 'preact/hooks';
 import { awaited, goneSince } from './api.ts';
+import { hasCalled } from './calls/recent.ts';
 import { digest } from './hash.ts';
 import { useLabels } from './labels.ts';
 import { useData } from './live.ts';
@@ -16,7 +17,7 @@ import { Recovery } from './screens/recovery.tsx';
 import { Restore } from './screens/restore.tsx';
 import { Status } from './screens/status.tsx';
 import { Tokens } from './screens/tokens.tsx';
-import { access, endAll, goOn } from './session.ts';
+import { access, endAll, goOn, notice } from './session.ts';
 import { t } from './texts.ts';
 import { UploadBar } from './upload-bar.tsx';
 
@@ -59,6 +60,13 @@ const LaterScreen = (): JSX.Element => {
   return (
     (data && LATER.get(screen)?.(data, first, others)) ?? <Trouble failure={failure} again={() => location.reload()} />
   );
+};
+
+/** It also loads in a hidden tab, which must ring. */
+const LaterCalls = (): JSX.Element | null => {
+  const [later, setLater] = useState<typeof import('./later.ts') | null>(null);
+  useEffect(() => void import('./later.ts').then(setLater, notice), []);
+  return later && <later.Calls />;
 };
 
 const Screen = (): JSX.Element => {
@@ -188,6 +196,7 @@ export const App = (): JSX.Element => {
           <UploadBar />
         </div>
         <Gone />
+        {hasCalled.value && <LaterCalls />}
         <Screen />
         <Restore />
       </main>

@@ -1,5 +1,6 @@
 // The screens that the first load does without: later.js.
 export { Activity } from './screens/activity.tsx';
+export { Calls } from './screens/call.tsx';
 export { Check } from './screens/check.tsx';
 export { Computers } from './screens/computers.tsx';
 export { Conversation } from './screens/conversation.tsx';

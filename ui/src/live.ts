@@ -1,4 +1,4 @@
-// What happens in the node, as it happens. Nothing is asked while the page is hidden.
+// What happens in the node, as it happens. Nothing is asked while the page is hidden, except for calls.
 import { signal } from '@preact/signals';
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import { type Failure, goneSince, pieces, request } from './api.ts';
@@ -6,6 +6,9 @@ import { access, notice } from './session.ts';
 
 /** Changes at most twice a second while something happens. */
 export const news = signal(0);
+
+/** Changes at once when a conversation may have changed. */
+export const letters = signal(0);
 
 /** The present time, for relative times on the screen. */
 export const now = signal(Date.now());
@@ -41,9 +44,11 @@ const listen = async (ended: AbortSignal): Promise<void> => {
   const reply = await request('/v1/events', { signal: ended });
   // What has happened before is loaded again.
   ring();
+  letters.value += 1;
   for await (const event of pieces(reply, '\n\n')) {
     // Other pieces only show that the connection is alive.
     if (event.includes('event:')) ring();
+    if (/^event: ?message$/m.test(event)) letters.value += 1;
   }
 };
 
@@ -63,13 +68,25 @@ const follow = async (): Promise<void> => {
   }
 };
 
+let hiddenListeners = 0;
+
 const look = (): void => {
-  const isWanted = document.visibilityState === 'visible' && access.value === 'open';
+  const isWanted = (document.visibilityState === 'visible' || hiddenListeners > 0) && access.value === 'open';
   if (isWanted && !stream) void follow();
   if (!isWanted) {
     stream?.abort();
     stream = null;
   }
+};
+
+/** Keep the events open while the page is hidden. Returns what ends that. */
+export const listenHidden = (): (() => void) => {
+  hiddenListeners += 1;
+  look();
+  return () => {
+    hiddenListeners -= 1;
+    look();
+  };
 };
 
 export const followNode = (): void => {

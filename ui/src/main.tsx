@@ -1,5 +1,6 @@
 import { render } from 'preact';
 import { App } from './app.tsx';
+import { followCalls } from './calls/recent.ts';
 import { followNode } from './live.ts';
 import { followAddress } from './route.ts';
 import { begin, notice } from './session.ts';
@@ -16,6 +17,7 @@ const start = async (): Promise<void> => {
   await begin();
   followAddress();
   followNode();
+  followCalls();
 };
 
 // A new link in an open page, as the desktop's window sends it: the page stays where it is.

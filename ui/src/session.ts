@@ -56,10 +56,13 @@ const useTicket = async (ticket: string): Promise<void> => {
   }
 };
 
-/** Take the ticket out of the address, before anything else can read it there, and open the session. `place` is shown then. */
+/**
+ * Take the ticket out of the address, before anything else can read it there, and open the session. `place` is shown then, unless
+ * the address names one behind the ticket.
+ */
 export const begin = async (place = ''): Promise<void> => {
-  const ticket = /^#ticket=([0-9a-f]+)$/.exec(location.hash)?.[1];
-  if (ticket) history.replaceState(null, '', location.pathname + place);
+  const [, ticket, named] = /^#ticket=([0-9a-f]+)(\/.*)?$/.exec(location.hash) ?? [];
+  if (ticket) history.replaceState(null, '', location.pathname + (named ? `#${named}` : place));
   setToken(sessionStorage.getItem(KEPT) ?? '');
   if (ticket) await useTicket(ticket);
   if (await isIn()) {

@@ -133,10 +133,13 @@ export const authorityIn = async (t, node) => {
 };
 
 /** Debian's Chromium, or the one that CHROMIUM names. */
-export const launch = () =>
+export const browserProgram = process.env.CHROMIUM ?? '/usr/bin/chromium';
+
+export const launch = (executablePath = browserProgram, more = []) =>
   chromium.launch({
-    executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium',
+    executablePath,
     args: [
+      ...more,
       '--disable-gpu',
       '--disable-quic',
       '--no-first-run',

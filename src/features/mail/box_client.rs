@@ -53,7 +53,7 @@ impl BoxClient {
         Ok(BoxClient { address, host: Mutex::new(host), web, stopping, cancelled: None, progress: Arc::default() })
     }
 
-    /// Requests also end with [`Kind::Stopping`] when this signal changes.
+    /// Requests also end with [`Kind::Stopping`] when this signal changes or ends.
     pub(crate) fn until(self, signal: watch::Receiver<()>) -> BoxClient {
         BoxClient { cancelled: Some(signal), ..self }
     }
@@ -171,13 +171,13 @@ impl BoxClient {
     /// Wait for `work`, unless nothing is sent for the time `patience`.
     fn within<T>(&self, patience: Duration, work: impl Future<Output = T>) -> Result<T> {
         let mut stopping = self.stopping.clone();
-        let cancelled = async { self.cancelled.clone()?.changed().await.ok() };
+        let cancelled = async { Some(self.cancelled.clone()?.changed().await) };
         let silence = async { while timeout(patience, self.progress.notified()).await.is_ok() {} };
         self.web.block_on(async {
             tokio::select! {
                 biased;
                 _ = stopping.wait_for(|stopping| *stopping) => Err(Error::new(Kind::Stopping, "the node is stopping")),
-                Some(()) = cancelled => Err(Error::new(Kind::Stopping, "the request was cancelled")),
+                Some(_) = cancelled => Err(Error::new(Kind::Stopping, "the request was cancelled")),
                 done = work => Ok(done),
                 () = silence => Err(self.failed(Kind::Unreachable, "does not answer in time")),
             }

@@ -160,7 +160,7 @@ impl Store<'_> {
             address: card.map(|card| card.address.clone()),
             r#box: card.and_then(|card| card.r#box.clone()),
             code: card.map(|card| check_code(&card.key, own.public())),
-            last: self.conversation(person, None, 1)?.messages.pop(),
+            last: self.conversation(person, None, 1)?.messages.pop().map(|shown| shown.message),
         })
     }
 }

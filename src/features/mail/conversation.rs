@@ -1,6 +1,7 @@
 //! Reads conversations. A message is the note `TIME-ID.json`, and files with other endings say what became of it.
 
 use super::Mail;
+use super::calls::Outcome;
 use super::contacts::{OTHERS, PASSPHRASE, Person};
 use super::courier::Errand;
 use super::store::{Store, time_name};
@@ -39,6 +40,11 @@ impl<'a> Filed<'a> {
         self.path(kind.ending())
     }
 
+    /// Whether it came into this bucket at or after the time with this name.
+    pub(super) fn came_since(&self, time_name: &str) -> bool {
+        self.stem.as_str() >= time_name
+    }
+
     /// Whether the person wrote it. A name may have belonged to somebody else before.
     pub(super) fn is_theirs(&self) -> bool {
         self.note.from == self.person.address()
@@ -62,7 +68,13 @@ pub(super) fn no_message(id: &str) -> Error {
 impl Store<'_> {
     /// `TIME-ID` of each message, oldest first.
     pub(super) fn stems(&self, person: &Person) -> Result<Vec<String>> {
-        Ok(self.list(&person.folder, ".json")?.iter().filter_map(|item| stem_of(&item.name)).collect())
+        self.stems_since(&person.folder, "")
+    }
+
+    /// The same for the messages in a folder that came at or after the time with this name.
+    pub(super) fn stems_since(&self, folder: &str, time_name: &str) -> Result<Vec<String>> {
+        let found = self.list_if(folder, &|name| name >= time_name && name.ends_with(".json"))?;
+        Ok(found.iter().filter_map(|item| stem_of(&item.name)).collect())
     }
 
     fn note_at(&self, path: &str) -> Result<Option<Signed<Note>>> {
@@ -85,10 +97,11 @@ impl Store<'_> {
         if let Some(why) = self.read(&filed.path(FAILED))? {
             return Ok((Delivery::Failed, Some(why.trim_end().to_owned())));
         }
+        let who = filed.person.name.clone();
         Ok(match filed.note.by_hand {
             true => (Delivery::ByHand, None),
             false if self.has(&filed.path(POSTED))? => (Delivery::Posted, None),
-            false => (Delivery::Waiting, self.mail().problem_of(&Errand::Deliver(filed.person.name.clone()))),
+            false => (Delivery::Waiting, self.mail().problem_of(&Errand::posting(who, filed.note.call().is_some()))),
         })
     }
 
@@ -128,18 +141,26 @@ impl Store<'_> {
     }
 
     /// The newest `most` messages after the one with the id `after`. A damaged message does not hide the others.
-    pub(super) fn conversation(&self, person: &Person, after: Option<&str>, most: usize) -> Result<api::Messages> {
+    pub(super) fn conversation(&self, person: &Person, after: Option<&str>, most: usize) -> Result<api::Conversation> {
         let stems = self.stems(person)?;
         let behind = |id| stems.iter().position(|stem| stem.ends_with(&format!("-{id}"))).ok_or_else(|| no_message(id));
         let first = after.map(behind).transpose()?.map_or(0, |at| at + 1).max(stems.len().saturating_sub(most));
-        let mut found = api::Messages::of(Vec::new());
+        let (mut messages, mut problems, mut steps) = (Vec::new(), Vec::new(), Vec::new());
         for stem in stems.into_iter().skip(first) {
-            match self.filed(person, stem).and_then(|filed| self.message(&filed)) {
-                Ok(message) => found.messages.push(message),
-                Err(error) => found.problems.push(error.message),
+            match self.filed(person, stem).and_then(|filed| Ok((self.message(&filed)?, filed))) {
+                Ok((message, filed)) => {
+                    let call = filed.note.call().cloned();
+                    steps.extend(call.is_some().then_some(filed));
+                    messages.push(api::MessageOrCall { message, call, call_state: None });
+                }
+                Err(error) => problems.push(error.message),
             }
         }
-        Ok(found)
+        let now = jiff::Timestamp::now();
+        for (shown, step) in messages.iter_mut().filter(|shown| shown.call.is_some()).zip(&steps) {
+            shown.call_state = Outcome::of(step, &steps, now).map(|outcome| outcome.state);
+        }
+        Ok(api::Conversation { v: api::V, messages, problems, folder: Some(self.at(person.folder.clone())) })
     }
 }
 
@@ -148,10 +169,10 @@ impl Mail<'_> {
     ///
     /// # Errors
     /// [`Kind::NotFound`] for the person or the id; [`Kind::Passphrase`] while the bucket of messages is locked.
-    pub(crate) fn messages(&self, who: &str, after: Option<&str>, most: usize) -> Result<api::Messages> {
+    pub(crate) fn messages(&self, who: &str, after: Option<&str>, most: usize) -> Result<api::Conversation> {
         let (store, person) = self.known_person(who)?;
         let mut found = store.conversation(&person, after, most)?;
-        found.messages.retain(|message| message.who == who);
+        found.messages.retain(|shown| shown.message.who == who);
         Ok(found)
     }
 
@@ -164,7 +185,8 @@ impl Mail<'_> {
         let Some(store) = self.message_store()? else { return Ok(all) };
         for person in store.people()?.into_iter().chain([Person::other(PASSPHRASE)]) {
             let found = store.conversation(&person, None, usize::MAX)?;
-            all.messages.extend(found.messages.into_iter().filter(|message| message.mine && !message.files.is_empty()));
+            let messages = found.messages.into_iter().map(|shown| shown.message);
+            all.messages.extend(messages.filter(|message| message.mine && !message.files.is_empty()));
             all.problems.extend(found.problems);
         }
         all.messages.sort_by(|one, other| one.time.cmp(&other.time));

@@ -7,6 +7,7 @@ use crate::error::{Kind, Result};
 use crate::features::mail::box_client::BoxClient;
 use crate::features::mail::format::box_protocol::{BoxAddress, Listed};
 use crate::features::mail::format::keys::Keys;
+use crate::features::mail::format::letter::Note;
 use crate::features::mail::format::now;
 use crate::http::blocking;
 use crate::node::{Node, Role};
@@ -24,6 +25,8 @@ const SHORTEST: Duration = Duration::from_millis(250);
 const WORKERS: usize = 32;
 /// After this many letters that cannot be fetched, the others wait for the next attempt.
 const FAILURES: usize = 8;
+/// A letter with a step of a call has at most this many bytes. Calls overtake letters that have more together.
+const CALL_BYTES: u64 = 128 << 10;
 
 /// The work of one worker.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -32,6 +35,14 @@ pub(super) enum Errand {
     Fetch(String),
     /// Post the letters for this contact.
     Deliver(String),
+    /// Post the steps of calls for this contact.
+    Call(String),
+}
+
+impl Errand {
+    pub(super) fn posting(who: String, is_call: bool) -> Errand {
+        if is_call { Errand::Call(who) } else { Errand::Deliver(who) }
+    }
 }
 
 /// How an errand went so far.
@@ -103,7 +114,7 @@ impl Mail<'_> {
         }
         let me = self.me()?;
         let next = me.remove_due()?;
-        let deliveries = me.store.queued()?.into_iter().map(|queued| Errand::Deliver(queued.who));
+        let deliveries = me.store.queued()?.into_iter().map(|queued| queued.errand());
         Ok((me.keys.boxes.iter().cloned().map(Errand::Fetch).chain(deliveries).collect(), next))
     }
 
@@ -138,7 +149,7 @@ impl Mail<'_> {
         let seen = self.state.errands.lock().get_mut(errand).and_then(|attempts| attempts.seen.take());
         let result = match errand {
             Errand::Fetch(line) => self.empty_box(line, seen),
-            Errand::Deliver(who) => self.deliver(who).map(|()| None),
+            Errand::Deliver(who) | Errand::Call(who) => self.deliver(who, errand).map(|()| None),
         };
         let mut errands = self.state.errands.lock();
         let attempts = errands.entry(errand.clone()).or_default();
@@ -148,7 +159,7 @@ impl Mail<'_> {
             Err(error) => {
                 if before.is_none() && self.node.role() != Role::Command && !self.node.is_stopping() {
                     tracing::warn!("messages wait: {error}");
-                    if let Errand::Deliver(who) = errand {
+                    if let Errand::Deliver(who) | Errand::Call(who) = errand {
                         self.mail_changed(who, None);
                     }
                 }
@@ -183,7 +194,8 @@ impl Mail<'_> {
         let (listing, before, contacts) = match seen {
             None => (client.list(secret, "")?, BTreeSet::new(), self.state.contacts_changed.subscribe()),
             Some(Seen { tag, postponed, contacts }) => {
-                match BoxClient::new(address, self.node.stopping())?.until(contacts.clone()).list(secret, &tag) {
+                match BoxClient::new(address.clone(), self.node.stopping())?.until(contacts.clone()).list(secret, &tag)
+                {
                     Err(error) if error.kind == Kind::Stopping => return Ok(None),
                     listing => (listing?, postponed, contacts),
                 }
@@ -193,9 +205,24 @@ impl Mail<'_> {
         if !is_used || self.store_of(BucketRole::Messages).is_none() {
             return Ok(None);
         }
+        let (old, new): (Vec<_>, Vec<_>) = listing.letters.into_iter().partition(|it| before.contains(&it.letter));
+        let mut postponed = std::thread::scope(|scope| {
+            // Its end stops the other thread.
+            let (_fetching, has_ended) = watch::channel(());
+            if new.iter().map(|listed| listed.size).fold(0, u64::saturating_add) > CALL_BYTES {
+                scope.spawn(|| self.take_calls(address, secret, has_ended));
+            }
+            self.take_letters(&client, secret, new)
+        })?;
+        postponed.extend(old.into_iter().map(|listed| listed.letter));
+        Ok(Some(Seen { tag: listing.tag, postponed, contacts }))
+    }
+
+    /// Fetch letters in their order. Returns those that are postponed.
+    fn take_letters(&self, client: &BoxClient, secret: &str, letters: Vec<Listed>) -> Result<BTreeSet<String>> {
         let (mut postponed, mut failures) = (BTreeSet::new(), Vec::new());
-        for listed in listing.letters {
-            match if before.contains(&listed.letter) { Ok(false) } else { self.take_letter(&client, secret, &listed) } {
+        for listed in letters {
+            match self.take_letter(client, secret, &listed, &|_| true) {
                 Ok(true) => {}
                 Ok(false) => drop(postponed.insert(listed.letter)),
                 // Its sender has taken it back.
@@ -205,14 +232,38 @@ impl Mail<'_> {
                 Err(error) => return Err(error),
             }
         }
-        failures.pop().map_or(Ok(Some(Seen { tag: listing.tag, postponed, contacts })), Err)
+        failures.pop().map_or(Ok(postponed), Err)
     }
 
-    /// Store a letter, and only then delete it from the box. Returns false if it is postponed.
-    fn take_letter(&self, client: &BoxClient, secret: &str, listed: &Listed) -> Result<bool> {
+    /// Fetch the steps of calls while another thread is busy with the box. Other letters stay, because their order matters.
+    fn take_calls(&self, address: BoxAddress, secret: &str, has_ended: watch::Receiver<()>) {
+        let Ok(client) = BoxClient::new(address, self.node.stopping()) else { return };
+        let (client, mut tag, mut opened) = (client.until(has_ended), String::new(), BTreeSet::new());
+        while let Ok(listing) = client.list(secret, &tag) {
+            let small = listing.letters.iter().filter(|listed| listed.size <= CALL_BYTES);
+            for listed in small.filter(|listed| opened.insert(listed.letter.clone())) {
+                // The other thread comes to this letter too, and reports a failure.
+                let taken = self.take_letter(&client, secret, listed, &|note| note.call().is_some());
+                if taken.is_err_and(|error| error.kind != Kind::NotFound) {
+                    return;
+                }
+            }
+            tag = listing.tag;
+            std::thread::sleep(SHORTEST);
+        }
+    }
+
+    /// Store a letter, and only then delete it from the box. Returns false if it is postponed, or not wanted.
+    fn take_letter(
+        &self,
+        client: &BoxClient,
+        secret: &str,
+        listed: &Listed,
+        is_wanted: &dyn Fn(&Note) -> bool,
+    ) -> Result<bool> {
         let me = self.me()?;
         let mut download = client.fetch(secret, listed)?;
-        match (me.receive(&mut download, false), download.failure) {
+        match (me.receive(&mut download, false, is_wanted), download.failure) {
             (Ok(_), _) => {}
             (Err(_), Some(error)) | (Err(Refusal::Failed(error)), None) => return Err(error),
             (Err(Refusal::Invalid(error)), None) => tracing::warn!(why = ?error.message, "a letter is refused"),

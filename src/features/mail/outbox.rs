@@ -1,8 +1,10 @@
-//! `.outbox`: sealed letters that wait until the box of their recipient takes them. Those for one person leave in order.
+//! `.outbox`: sealed letters that wait until the box of their recipient takes them. Those for one person leave in order, but
+//! the steps of calls do not wait for the others.
 
 use super::Mail;
 use super::contacts::Person;
 use super::conversation::{FAILED, Filed, POSTED};
+use super::courier::Errand;
 use super::identity::Me;
 use super::store::{Store, time_name};
 use crate::error::{Error, Kind, Result};
@@ -16,6 +18,8 @@ use crate::node::errors;
 use std::io::Read;
 
 const OUTBOX: &str = ".outbox";
+/// The kind in the name of a message that is a step of a call.
+const CALL: &str = "call";
 
 /// A waiting letter. Its file is called `TIME_KIND_ID_DEADLINE_WHO`.
 pub(super) struct Queued {
@@ -24,15 +28,23 @@ pub(super) struct Queued {
     id: String,
     /// When the share ends or the recipient's key is destroyed, in seconds since 1970.
     deadline: i64,
-    pub(super) who: String,
+    who: String,
+    is_call: bool,
 }
 
 impl Queued {
     fn parse(name: &str) -> Option<Queued> {
         let [_, kind, id, deadline, who] = name.splitn(5, '_').collect::<Vec<_>>()[..] else { return None };
-        let kind = NoteKind::ALL.into_iter().find(|known| known.ending() == kind)?;
+        let is_call = kind == CALL;
+        let known = NoteKind::ALL.into_iter().find(|known| known.ending() == kind);
+        let kind = if is_call { NoteKind::Message } else { known? };
         let path = format!("{OUTBOX}/{name}");
-        Some(Queued { path, kind, id: id.to_owned(), deadline: deadline.parse().ok()?, who: who.to_owned() })
+        Some(Queued { path, kind, id: id.to_owned(), deadline: deadline.parse().ok()?, who: who.to_owned(), is_call })
+    }
+
+    /// The errand that posts it.
+    pub(super) fn errand(&self) -> Errand {
+        Errand::posting(self.who.clone(), self.is_call)
     }
 }
 
@@ -76,7 +88,8 @@ impl Me<'_> {
     ) -> Result<()> {
         let (recipient, destroyed) = card.recipient_at(now());
         let deadline = note.end().map_or(destroyed, |end| end.min(destroyed));
-        let (time, kind) = (time_name(jiff::Timestamp::now()), note.kind.ending());
+        let time = time_name(jiff::Timestamp::now());
+        let kind = if note.call().is_some() { CALL } else { note.kind.ending() };
         let path = format!("{OUTBOX}/{time}_{kind}_{}_{deadline}_{who}", note.id);
         let mut content = letter::compose(note, &self.card, files);
         self.store.put_pending(&path, &mut sealing::seal(&sealing::recipient(recipient)?, &mut content)?)?;
@@ -100,7 +113,8 @@ impl Me<'_> {
         let mut filed = store.carried(person, queued);
         if queued.kind == NoteKind::Message && matches!(filed, Ok(None)) {
             // Its note is being written, or the node was killed before that.
-            drop(store.mail().state.sealing.lock());
+            let state = store.mail().state;
+            drop(if queued.is_call { &state.calling } else { &state.sealing }.lock());
             filed = store.carried(person, queued);
         }
         let filed = match filed {
@@ -134,13 +148,13 @@ impl Me<'_> {
 }
 
 impl Mail<'_> {
-    /// Post everything that waits for one contact.
-    pub(super) fn deliver(&self, who: &str) -> Result<()> {
+    /// Post everything that waits for one contact and belongs to this errand.
+    pub(super) fn deliver(&self, who: &str, errand: &Errand) -> Result<()> {
         let (me, (_, person)) = (self.me()?, self.known_person(who)?);
         let address =
             person.box_address().ok_or_else(|| Error::new(Kind::NotFound, format!("{who} has no box now")))?;
         let client = BoxClient::new(address, self.node.stopping())?;
-        let waiting: Vec<Queued> = me.store.queued()?.into_iter().filter(|queued| queued.who == who).collect();
+        let waiting: Vec<Queued> = me.store.queued()?.into_iter().filter(|queued| queued.errand() == *errand).collect();
         // Taking back comes first, because it must not wait behind a letter for which the box has no room.
         for ended in waiting.iter().filter(|queued| queued.kind == NoteKind::Ended) {
             let claim = me.claim(NoteKind::Message, ended);

@@ -23,7 +23,7 @@ const STRANGER_BYTES: u64 = 1 << 20;
 pub(super) enum Refusal {
     /// It never will be.
     Invalid(Error),
-    /// It is more than a stranger may send.
+    /// It is more than a stranger may send, or it is not wanted yet.
     Postponed,
     /// This node cannot store it now.
     Failed(Error),
@@ -37,11 +37,19 @@ impl From<Error> for Refusal {
 
 impl Me<'_> {
     /// Store a letter, unless it is there already. Returns the message that it is, or that it is about.
-    pub(super) fn receive(&self, sealed: &mut dyn Read, by_hand: bool) -> Result<Option<api::Message>, Refusal> {
+    pub(super) fn receive(
+        &self,
+        sealed: &mut dyn Read,
+        by_hand: bool,
+        is_wanted: &dyn Fn(&Note) -> bool,
+    ) -> Result<Option<api::Message>, Refusal> {
         let (store, node) = (&self.store, self.store.node);
         let mut letter =
             Letter::open(sealed, &self.keys.identities(now()), &self.card.address).map_err(Refusal::Invalid)?;
         let note = letter.note.clone();
+        if !is_wanted(&note) {
+            return Err(Refusal::Postponed);
+        }
         let mut turn = Mail::of(node).state.turn.lock();
         let person = match self.sender(&letter.card)? {
             Some(person) => person,
@@ -58,6 +66,10 @@ impl Me<'_> {
             parking_lot::MutexGuard::unlocked(&mut turn, || self.read_files(&person, &mut letter, keeps_files))
                 .or_else(|refusal| self.discard_files(&person, &note.id).map_err(Refusal::Failed).and(Err(refusal)))?;
             self.file(&person, &note)?;
+            // A call does not wait for its receipt.
+            if is_new && note.call().is_some() {
+                node.report_message(&person.name, Some(&note.id));
+            }
         }
         let Some(filed) = store.find(&person, &note.id)? else { return Ok(None) };
         self.apply(&filed, &note)?;
@@ -224,7 +236,7 @@ impl Mail<'_> {
     /// # Errors
     /// [`Kind::Unauthorised`] if it is sealed for somebody else; [`Kind::Damaged`] if it is forged or changed.
     pub(crate) fn open_letter(&self, sealed: &mut dyn Read) -> Result<api::Messages> {
-        match self.me()?.receive(sealed, true) {
+        match self.me()?.receive(sealed, true, &|_| true) {
             Ok(message) => Ok(api::Messages::of(message.into_iter().collect())),
             Err(Refusal::Invalid(error) | Refusal::Failed(error)) => Err(error),
             Err(Refusal::Postponed) => Err(Error::new(Kind::Internal, "a letter that came by hand was postponed")),

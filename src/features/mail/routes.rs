@@ -1,6 +1,7 @@
 //! `/v1` routes about contacts, messages and boxes. [`super::public_routes`] serves strangers.
 
 use super::Mail;
+use super::format::letter::text_of;
 use crate::api::{self, Boxes, ContactChanged, Messages};
 use crate::error::{Error, Kind, Result};
 use crate::http::auth::InPerson;
@@ -19,7 +20,7 @@ pub(crate) fn routes() -> Routes {
     let own_card = about("Your card, which is made on first use").body::<api::CardRequest>();
     let new_contact = about("Add a contact; needs node.sock or a session").body::<api::NewContact>();
     let conversation = about("A conversation, oldest first").query::<MessagesQuery>();
-    let new_message = about("Send text and files").body::<api::NewMessage>();
+    let new_message = about("Send text and files, or a step of a call").body::<api::NewMessageOrCall>();
     let letter = about("Open a sealed letter that came by hand").upload("application/octet-stream");
     let new_box = about("Keep a box for somebody; needs node.sock or a session").body::<api::NewBox>();
     let used_box = about("Fetch from a box; needs node.sock or a session").body::<api::BoxLine>();
@@ -33,7 +34,7 @@ pub(crate) fn routes() -> Routes {
             remove_contact,
             about("Remove a contact").reply::<ContactChanged>(),
         )
-        .get("/v1/messages/{who}", messages, conversation.reply::<Messages>())
+        .get("/v1/messages/{who}", messages, conversation.reply::<api::Conversation>())
         .post(
             "/v1/messages/{who}",
             Changes::NoBucket,
@@ -41,6 +42,7 @@ pub(crate) fn routes() -> Routes {
             new_message.reply::<Messages>().warning(crate::http::IF_WEAK),
         )
         .delete("/v1/messages/{who}/{id}", Changes::NoBucket, end, about("End a share").reply::<Messages>())
+        .get("/v1/calls", calls, about("The calls of the last minutes").reply::<api::RecentCalls>())
         .get("/v1/shares", shares, about("Your messages that have files").reply::<Messages>())
         .put("/v1/letters", Changes::NoBucket, open, letter.reply::<Messages>())
         .post(
@@ -107,8 +109,15 @@ async fn messages(State(node): Shared, uri: Uri, QueryParams(query): QueryParams
 
 async fn send(State(node): Shared, uri: Uri, sent: Sent) -> Response {
     answer(move || {
-        let new: api::NewMessage = sent.json()?;
-        let messages = Mail::of(&node).send_message(&text_at(&uri, 2), &new)?;
+        let api::NewMessageOrCall { message: new, call, re } = sent.json()?;
+        let (mail, who) = (Mail::of(&node), text_at(&uri, 2));
+        let messages = match call {
+            None => mail.send_message(&who, &new)?,
+            Some(call) if new.files.is_empty() && (new.text.is_empty() || new.text == text_of(call.step)) => {
+                mail.send_call(&who, call, re.as_deref())?
+            }
+            Some(_) => return Err(Error::new(Kind::Usage, "a step of a call has no text and no files").without_hint()),
+        };
         Ok(crate::http::warn_if_weak(messages, new.passphrase.as_ref().map(api::Passphrase::bytes)))
     })
     .await
@@ -116,6 +125,10 @@ async fn send(State(node): Shared, uri: Uri, sent: Sent) -> Response {
 
 async fn end(State(node): Shared, uri: Uri) -> Response {
     answer(move || Mail::of(&node).end_share(&text_at(&uri, 2), &text_at(&uri, 3))).await
+}
+
+async fn calls(State(node): Shared) -> Response {
+    answer(move || Mail::of(&node).recent_calls()).await
 }
 
 async fn shares(State(node): Shared) -> Response {

@@ -46,7 +46,12 @@ impl<'a> Store<'a> {
 
     /// The entries of a folder whose names contain `part`, sorted. A missing folder has none.
     pub(super) fn list(&self, folder: &str, part: &str) -> Result<Vec<Item>> {
-        let wanted = Part { wants: &|name| name.to_str().is_some_and(|name| name.contains(part)), ..Part::ALL };
+        self.list_if(folder, &|name| name.contains(part))
+    }
+
+    /// The same for the entries whose names are wanted.
+    pub(super) fn list_if(&self, folder: &str, is_wanted: &dyn Fn(&str) -> bool) -> Result<Vec<Item>> {
+        let wanted = Part { wants: &|name| name.to_str().is_some_and(is_wanted), ..Part::ALL };
         let listed = self.node.bucket(&self.bucket)?.fs()?.list_part(&bucket_path(folder.as_bytes())?, &wanted);
         let (found, _) = if_there(listed.map_err(errors::fs))?.unwrap_or_default();
         let items = found.iter().filter_map(|found| {

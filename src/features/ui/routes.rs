@@ -3,6 +3,7 @@
 use super::archive::ZIP;
 use super::{Ui, assets};
 use crate::api;
+use crate::http::auth::InPerson;
 use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{answer, bucket_at, json, segment};
@@ -19,6 +20,8 @@ pub(crate) fn routes() -> Routes {
     let offering =
         about("Make an address at which files and folders can be fetched once as a zip archive, without a token");
     let labelling = about("Choose the name under which the interface of this machine shows a bucket");
+    let naming = about("Name the relay for calls; needs node.sock or a session");
+    let unnaming = about("Use no relay for calls; needs node.sock or a session");
     assets::routes()
         .post(
             "/v1/archives",
@@ -36,8 +39,10 @@ pub(crate) fn routes() -> Routes {
         .get("/v1/samples", samples, about("One value a minute for a day").reply::<api::Samples>())
         .get("/v1/doctor", doctor, about("What wizefs doctor finds").reply::<api::Doctor>())
         .post("/v1/doctor/fix", Changes::NoBucket, fix, about("Repair what is safe to repair").reply::<api::Doctor>())
-        .get("/v1/settings", settings, about("The settings in force").reply::<api::Settings>())
+        .get("/v1/settings", settings, about("The settings in force").reply::<api::SettingsReply>())
         .patch("/v1/settings", Changes::NoBucket, change_settings, change.reply::<api::Settings>())
+        .put("/v1/relay", Changes::NoBucket, set_relay, naming.body::<api::NewRelay>().reply::<api::SettingsReply>())
+        .delete("/v1/relay", Changes::NoBucket, remove_relay, unnaming.reply::<api::SettingsReply>())
         .get(
             "/v1/places",
             places,
@@ -86,7 +91,15 @@ async fn fix(State(node): State<Arc<Node>>) -> Response {
 }
 
 async fn settings(State(node): State<Arc<Node>>) -> Response {
-    answer(move || Ok(node.settings())).await
+    answer(move || Ok(Ui::of(&node).settings())).await
+}
+
+async fn set_relay(State(node): State<Arc<Node>>, _: InPerson, sent: Sent) -> Response {
+    answer(move || Ui::of(&node).set_relay(Some(&sent.json()?))).await
+}
+
+async fn remove_relay(State(node): State<Arc<Node>>, _: InPerson) -> Response {
+    answer(move || Ui::of(&node).set_relay(None)).await
 }
 
 async fn change_settings(State(node): State<Arc<Node>>, sent: Sent) -> Response {

@@ -1,33 +1,34 @@
 // The conversation with one person.
 import type { JSX } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
-import type { Contact, Contacts, FileAt, Messages } from '../api-types.ts';
+import { useEffect, useRef, useState } from 'preact/hooks';
+import type { Contact, Contacts, FileAt, Conversation as Talk } from '../api-types.ts';
 import { ask, post } from '../api.ts';
 import { Ask } from '../form.tsx';
 import { safe } from '../format.ts';
 import { useData } from '../live.ts';
 import { Mark, Title, Trouble, useWork } from '../parts.tsx';
 import { decode } from '../path.ts';
-import { go, link } from '../route.ts';
+import { go, link, route } from '../route.ts';
 import { t } from '../texts.ts';
 import { Attach } from './attach.tsx';
 import { leftOut } from './give.tsx';
-import { ANYBODY, Letter, SEEN, nameOf } from './letter.tsx';
+import { ANYBODY, CallLine, Letter, SEEN, nameOf } from './letter.tsx';
 import { AddContact } from './messages.tsx';
+import { Speak } from './speak.tsx';
 
 const PAGE = 50;
 
 /** `who` is percent-encoded. */
 export const Conversation = ({ who }: { who: string }): JSX.Element => {
   const [count, setCount] = useState(PAGE);
-  const { data, failure, reload } = useData(() => ask<Messages>(`/v1/messages/${who}?n=${count}`), [who, count]);
+  const { data, failure, reload } = useData(() => ask<Talk>(`/v1/messages/${who}?n=${count}`), [who, count]);
   const contact = useData(() => ask<Contacts>('/v1/contacts'), []).data?.contacts.find(
     ({ name }) => name === decode(who),
   );
   const newest = data?.messages.at(-1);
   useEffect(() => {
     if (newest && !newest.mine) localStorage.setItem(SEEN + newest.from, newest.id);
-    if (count === PAGE) scrollTo(0, document.body.scrollHeight);
+    if (count === PAGE && route.value.rest[1] !== 'code') scrollTo(0, document.body.scrollHeight);
   }, [newest?.id, contact?.name]);
   return (
     <div class="talk">
@@ -54,12 +55,19 @@ export const Conversation = ({ who }: { who: string }): JSX.Element => {
       )}
       {data && (
         <ol aria-live="polite" aria-relevant="additions">
-          {data.messages.map((message) => (
-            <Letter key={message.id} message={message} reload={reload} />
-          ))}
+          {data.messages.map((message) =>
+            message.call ? (
+              <CallLine key={message.id} message={message} />
+            ) : (
+              <Letter key={message.id} message={message} folder={data.folder} reload={reload} />
+            ),
+          )}
         </ol>
       )}
       {contact && !contact.request && <Write who={who} done={reload} />}
+      {contact?.address && !contact.request && data?.folder && (
+        <Speak contact={contact} folder={data.folder} reload={reload} />
+      )}
     </div>
   );
 };
@@ -69,8 +77,14 @@ const About = ({ who, contact }: { who: string; contact: Contact }): JSX.Element
   const close = (): void => setAsks(null);
   const remove = (): Promise<void> => ask(`/v1/contacts/${who}`, { method: 'DELETE' }).then(() => go('messages'));
   const { title, text } = contact.request ? t.mail.refuse : t.mail.remove;
+  const box = useRef<HTMLDetailsElement>(null);
+  useEffect(() => {
+    if (route.value.rest[1] !== 'code' || !box.current) return;
+    box.current.open = true;
+    scrollTo(0, 0);
+  }, [route.value]);
   return (
-    <details open={contact.request}>
+    <details ref={box} open={contact.request}>
       <summary>{t.mail.whoIsIt}</summary>
       {contact.request && (
         <p>

@@ -1,15 +1,18 @@
 // One message of a conversation: its text, its files, and how far it has come.
-import type { JSX } from 'preact';
+import { Fragment, type JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import type { FileAt, Message, MessageFile } from '../api-types.ts';
+import type { FileAt, Message, MessageFile, MessageOrCall } from '../api-types.ts';
 import { ask, fileUrl, request } from '../api.ts';
+import { recorded } from '../calls/recording.ts';
 import { Ask } from '../form.tsx';
 import { local, number, safe, safeText, size } from '../format.ts';
 import { Command, Mark, Moment, Trouble, useWork } from '../parts.tsx';
 import { encode, last } from '../path.ts';
 import { link } from '../route.ts';
 import { saveAs } from '../save.ts';
+import { words } from '../texts/calls.ts';
 import { t } from '../texts.ts';
+import { Preview } from './preview.tsx';
 
 /** The recipient of files that a passphrase opens. */
 export const ANYBODY = 'passphrase';
@@ -57,7 +60,44 @@ const Attached = ({ file: { name, at, range, proven, size: bytes } }: { file: Me
   </p>
 );
 
-export const Letter = ({ message, reload }: { message: Message; reload: () => void }): JSX.Element => {
+/** A recording is loaded only after a click. The sender has it in the folder of the conversation. */
+const Recording = ({ file, folder }: { file: MessageFile; folder: FileAt | null | undefined }): JSX.Element | null => {
+  const [plays, setPlays] = useState(false);
+  const kind = recorded(file.name);
+  const at = file.at ?? (folder && { ...folder, path: `${folder.path}/${file.name}` });
+  if (!kind || !at) return null;
+  if (plays) return <Preview bucket={at.bucket} path={encode(at.path)} bytes={file.size} blake3={null} plays />;
+  return (
+    <button type="button" onClick={() => setPlays(true)}>
+      {words.record.play[kind]}
+    </button>
+  );
+};
+
+/** A call is one line. The notes of its answer and its end only change what that line says. */
+export const CallLine = ({ message }: { message: MessageOrCall }): JSX.Element | null => {
+  const { who, mine, call, call_state: state, time, note } = message;
+  if (!state) return null;
+  const isMissed = state === 'missed';
+  return (
+    <li class={mine ? 'card mine' : 'card'}>
+      <p class="where">
+        <b>{mine ? t.mail.you : nameOf(who)}</b> <Moment of={time} />
+      </p>
+      <p class="command">
+        {call?.video ? words.call.video : words.call.voice}
+        <Mark state={isMissed && !mine ? 'warn' : 'none'}>{words.states[isMissed && mine ? 'unanswered' : state]}</Mark>
+        <a class="where" href={linkTo(note)}>
+          {t.mail.note}
+        </a>
+      </p>
+    </li>
+  );
+};
+
+type LetterProps = { message: Message; folder: FileAt | null | undefined; reload: () => void };
+
+export const Letter = ({ message, folder, reload }: LetterProps): JSX.Element => {
   const { id, who, mine, text, files, sealed, state, ended } = message;
   const [ends, setEnds] = useState(false);
   const end = (): Promise<void> =>
@@ -73,7 +113,10 @@ export const Letter = ({ message, reload }: { message: Message; reload: () => vo
         </p>
       )}
       {files.map((file) => (
-        <Attached key={file.name} file={file} />
+        <Fragment key={file.name}>
+          <Attached file={file} />
+          <Recording file={file} folder={mine ? folder : null} />
+        </Fragment>
       ))}
       <p class="where">
         <Delivery message={message} />

@@ -2,6 +2,7 @@
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { Failure, fileUrl, request } from '../api.ts';
+import { recorded } from '../calls/recording.ts';
 import { safe, safeText, size } from '../format.ts';
 import { Trouble } from '../parts.tsx';
 import { atQuery } from '../past.ts';
@@ -46,7 +47,8 @@ export const contentOf = (reply: Response): Promise<ArrayBuffer> =>
 
 const load = async (bucket: string, path: string, bytes: number, at?: string): Promise<Shown | null> => {
   const name = last(path).toLowerCase();
-  const [kind, media] = TYPES[name.split('.').at(-1) ?? ''] ?? ['text', 'text/plain'];
+  const [usual, media] = TYPES[name.split('.').at(-1) ?? ''] ?? ['text', 'text/plain'];
+  const kind = recorded(last(path)) === 'voice' ? 'sound' : usual;
   const url = fileUrl(bucket, path) + (at ? `?${atQuery(at)}` : '');
   if (kind !== 'text') {
     if (bytes > MOST || (kind === 'pdf' && !navigator.pdfViewerEnabled)) return null;
@@ -59,10 +61,10 @@ const load = async (bucket: string, path: string, bytes: number, at?: string): P
   return file && { kind, url: '', file, tag: isWhole && !at ? reply.headers.get('etag') : null };
 };
 
-/** With `at`, it shows the file at that WHEN, and nothing can be changed. */
-type Props = { bucket: string; path: string; bytes: number; blake3: string | null; at?: string };
+/** With `at`, it shows the file at that WHEN, and nothing can be changed. With `plays`, sound and film begin at once. */
+type Props = { bucket: string; path: string; bytes: number; blake3: string | null; at?: string; plays?: boolean };
 
-export const Preview = ({ bucket, path, bytes, blake3, at }: Props): JSX.Element | null => {
+export const Preview = ({ bucket, path, bytes, blake3, at, plays }: Props): JSX.Element | null => {
   const [shown, setShown] = useState<Shown | null>(null);
   const [failure, setFailure] = useState<Failure | null>(null);
   const [saves, setSaves] = useState(0);
@@ -91,7 +93,7 @@ export const Preview = ({ bucket, path, bytes, blake3, at }: Props): JSX.Element
   if (!shown)
     return (
       <p>
-        <small>{t.noPreview}</small>
+        <small>{plays && bytes <= MOST ? t.loading : t.noPreview}</small>
       </p>
     );
   switch (shown.kind) {
@@ -100,9 +102,9 @@ export const Preview = ({ bucket, path, bytes, blake3, at }: Props): JSX.Element
     case 'pdf':
       return <iframe class="preview" src={shown.url} title={name} />;
     case 'sound':
-      return <audio class="preview" src={shown.url} controls aria-label={name} />;
+      return <audio class="preview" src={shown.url} controls autoPlay={plays} aria-label={name} />;
     case 'film':
-      return <video class="preview" src={shown.url} controls aria-label={name} />;
+      return <video class="preview" src={shown.url} controls autoPlay={plays} aria-label={name} />;
     default:
       return <Text bucket={bucket} path={path} label={name} shown={shown} bytes={bytes} />;
   }

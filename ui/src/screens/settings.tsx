@@ -1,7 +1,7 @@
 // Settings of this browser and of the node. What can only be set where the node is started is shown to read.
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import type { Buckets, Settings as NodeSettings } from '../api-types.ts';
+import type { Buckets, SettingsReply as NodeSettings } from '../api-types.ts';
 import { ask } from '../api.ts';
 import { labelOf } from '../labels.ts';
 import { useData } from '../live.ts';
@@ -9,6 +9,7 @@ import { Title, Trouble, useWork } from '../parts.tsx';
 import { endAll } from '../session.ts';
 import { LANGUAGE, type Scheme, scheme, setScheme } from '../settings.ts';
 import { LANGUAGES, language, t } from '../texts.ts';
+import { CallSettings } from './call-settings.tsx';
 import { Commands } from './commands.tsx';
 import { Users } from './users.tsx';
 import { Witnesses } from './witnesses.tsx';
@@ -63,6 +64,7 @@ export const Settings = (): JSX.Element => {
       <Title>{t.screens.settings}</Title>
       <Look />
       <Trouble failure={failure ?? unsaved} again={reload} />
+      {data && <CallSettings relay={data.relay ?? null} reload={reload} />}
       <Witnesses />
       <Witnessing />
       <Users />

@@ -5,6 +5,7 @@ use super::content::FileNote;
 use super::sealing::{Identities, Sealed, damaged};
 use super::signed::{Document, Signed};
 use super::{invalid, is_hex};
+use crate::api::{Call, CallStep};
 use crate::error::{Error, Kind, Result};
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -15,6 +16,8 @@ use std::io::{self, BufRead, BufReader, Cursor, Read};
 pub(crate) const MAGIC: &str = "wizefs.invalid/letter@v1\n";
 /// The longest text, in bytes.
 pub(crate) const TEXT_BYTES: usize = 64 << 10;
+/// The longest session description of a call, in bytes.
+pub(crate) const SDP_BYTES: usize = 32 << 10;
 /// The most files in a letter.
 pub(crate) const FILES: usize = 1000;
 /// The longest note, in bytes. Most of it are the proofs of files.
@@ -76,6 +79,23 @@ pub(crate) struct Note {
     pub(crate) until: Option<String>,
     pub(crate) by_hand: bool,
     pub(crate) files: Vec<FileNote>,
+    /// Read it with [`Note::call`].
+    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "call_if_known")]
+    pub(crate) call: Option<Call>,
+}
+
+/// A letter with a step of another form is still a message.
+fn call_if_known<'de, D: serde::Deserializer<'de>>(field: D) -> Result<Option<Call>, D::Error> {
+    Ok(serde_json::from_value(serde_json::Value::deserialize(field)?).ok())
+}
+
+/// The text of a note with this step. Programs that know no calls show it.
+pub(crate) fn text_of(step: CallStep) -> &'static str {
+    match step {
+        CallStep::Offer => "I am calling you",
+        CallStep::Answer => "I am answering your call",
+        CallStep::End => "I have hung up",
+    }
 }
 
 impl Document for Note {
@@ -102,6 +122,12 @@ impl Document for Note {
 }
 
 impl Note {
+    /// The step of a call that this note is. A note that says anything else is a message, so that nothing in it stays unseen.
+    pub(crate) fn call(&self) -> Option<&Call> {
+        let is_plain = self.kind == NoteKind::Message && self.files.is_empty() && !self.by_hand && self.until.is_none();
+        self.call.as_ref().filter(|call| is_plain && self.text == text_of(call.step) && call.sdp.len() <= SDP_BYTES)
+    }
+
     /// When the share ends, in seconds since 1970.
     pub(crate) fn end(&self) -> Option<i64> {
         self.until.as_ref()?.parse().ok().map(Timestamp::as_second)

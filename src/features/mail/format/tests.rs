@@ -104,6 +104,26 @@ fn a_forged_note_a_note_for_another_and_a_changed_file_are_refused() {
 }
 
 #[test]
+fn a_note_is_a_step_of_a_call_only_if_it_says_nothing_else() {
+    let is_call = |more: serde_json::Value| {
+        let mut note = serde_json::json!({"text": "I am calling you", "call": {"step": "offer", "sdp": "v=0"}});
+        note.as_object_mut().unwrap().extend(more.as_object().unwrap().clone());
+        serde_json::from_value::<Note>(note).unwrap().call().is_some()
+    };
+    assert!(is_call(serde_json::json!({})));
+    for more in [
+        serde_json::json!({"text": "You owe me money"}),
+        serde_json::json!({"by_hand": true}),
+        serde_json::json!({"kind": "received"}),
+        serde_json::json!({"call": 7}),
+        serde_json::json!({"call": {"step": "hold"}}),
+        serde_json::json!({"call": {"step": "offer", "sdp": "x".repeat(40_000)}}),
+    ] {
+        assert!(!is_call(more));
+    }
+}
+
+#[test]
 fn the_length_of_a_short_text_is_hidden() {
     let (ann, bob) = (somebody(), somebody());
     let lengths = [1, 1000].map(|length| {

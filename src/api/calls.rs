@@ -1,0 +1,151 @@
+//! Types for calls between contacts. The browser carries sound and picture, and messages carry offer and answer.
+
+use super::{FileAt, Message, NewMessage};
+use serde::{Deserialize, Serialize};
+
+/// What a message does to a call.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum CallStep {
+    /// Begins it.
+    Offer,
+    /// Takes it.
+    Answer,
+    /// Declines or cancels it.
+    End,
+}
+
+/// One step of a call, as it is signed.
+#[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct Call {
+    /// The step.
+    pub(crate) step: CallStep,
+    /// Whether the sender's camera is on.
+    #[serde(default)]
+    pub(crate) video: bool,
+    /// The session description of WebRTC, with all candidates. At most 32 KiB.
+    #[serde(default)]
+    pub(crate) sdp: String,
+}
+
+/// A message, or a step of a call.
+#[derive(Debug, Deserialize, utoipa::ToSchema)]
+pub(crate) struct NewMessageOrCall {
+    /// The message. A step of a call has nothing of it.
+    #[serde(flatten)]
+    pub(crate) message: NewMessage,
+    /// The step.
+    pub(crate) call: Option<Call>,
+    /// For an answer or an end: the id of the offer.
+    pub(crate) re: Option<String>,
+}
+
+/// What became of an offer.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum CallState {
+    /// It can be answered now.
+    Ringing,
+    /// It was answered. The node does not learn whether the browsers connect, or when they hang up.
+    Answered,
+    /// It was answered, and then one side gave up.
+    Ended,
+    /// The called side has declined it.
+    Declined,
+    /// The caller has given up, or it is too old.
+    Missed,
+}
+
+/// A message in its conversation.
+#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct MessageOrCall {
+    /// The message.
+    #[serde(flatten)]
+    pub(crate) message: Message,
+    /// Only if it is a step of a call.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) call: Option<Call>,
+    /// Only for an offer.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) call_state: Option<CallState>,
+}
+
+/// Messages with one person, oldest first.
+#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct Conversation {
+    /// [`super::V`].
+    pub(crate) v: u32,
+    /// The messages.
+    pub(crate) messages: Vec<MessageOrCall>,
+    /// What could not be read.
+    pub(crate) problems: Vec<String>,
+    /// The folder of the conversation. Recordings are stored there.
+    pub(crate) folder: Option<FileAt>,
+}
+
+/// A call of the last minutes.
+#[derive(Debug, Serialize, utoipa::ToSchema)]
+pub(crate) struct RecentCall {
+    /// The id of the offer.
+    pub(crate) id: String,
+    /// The contact.
+    pub(crate) who: String,
+    /// Whether this root has called.
+    pub(crate) mine: bool,
+    /// What became of it.
+    pub(crate) state: CallState,
+    /// The contact's offer or answer, whose signature is checked.
+    pub(crate) theirs: Option<Call>,
+    /// How far the offer has come.
+    pub(crate) delivery: super::Delivery,
+    /// Why it waits, or has failed.
+    pub(crate) problem: Option<String>,
+}
+
+/// The calls of the last minutes.
+#[derive(Debug, Serialize, utoipa::ToSchema)]
+pub(crate) struct RecentCalls {
+    /// [`super::V`].
+    pub(crate) v: u32,
+    /// The calls.
+    pub(crate) calls: Vec<RecentCall>,
+}
+
+/// A TURN server through which calls can go.
+#[derive(Debug, Deserialize, utoipa::ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct NewRelay {
+    /// Its address, such as `turn:example.org:3478`.
+    pub(crate) url: String,
+    /// Its `static-auth-secret`. Without one, the present secret stays.
+    #[serde(default)]
+    pub(crate) secret: String,
+    /// Use only the relay, so that contacts do not learn your addresses.
+    #[serde(default)]
+    pub(crate) always: bool,
+}
+
+/// The relay as a browser needs it. The secret stays in the node.
+#[derive(Debug, Serialize, utoipa::ToSchema)]
+pub(crate) struct Relay {
+    /// Its address.
+    pub(crate) url: String,
+    /// Whether calls use only the relay.
+    pub(crate) always: bool,
+    /// The name of a login for 12 hours.
+    pub(crate) username: Option<String>,
+    /// Its password.
+    pub(crate) credential: Option<String>,
+    /// Why there is no login.
+    pub(crate) problem: Option<String>,
+}
+
+/// What is in force, with the relay.
+#[derive(Debug, Serialize, utoipa::ToSchema)]
+pub(crate) struct SettingsReply {
+    /// The other settings.
+    #[serde(flatten)]
+    pub(crate) settings: super::Settings,
+    /// The relay for calls.
+    pub(crate) relay: Option<Relay>,
+}
