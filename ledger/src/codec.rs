@@ -114,6 +114,12 @@ impl TreePath {
         }
     }
 
+    /// This path and the directories above it, without the root.
+    pub(crate) fn ancestors(&self) -> impl Iterator<Item = TreePath> {
+        let all = std::iter::successors(Some(self.clone()), |path| Some(path.split()?.0));
+        all.take_while(|path| !path.is_root())
+    }
+
     /// `name` in this directory; `None` if that is not a valid path.
     pub fn join(&self, name: &[u8]) -> Option<TreePath> {
         let mut bytes = self.0.clone();

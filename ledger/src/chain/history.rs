@@ -4,6 +4,7 @@
 //! rename to its path, or to a directory above it, it continues at the old path. Trails that arrive at the same path are joined.
 //! Positions are indexes in the log; pending transactions have the indexes that would follow.
 
+mod directory;
 mod saves;
 
 use std::collections::BTreeMap;
@@ -246,10 +247,8 @@ impl Timeline<'_> {
     /// The last position before `before` of a transaction that names a path or a directory above it.
     fn last_touching(&self, bucket: &BucketId, path: &TreePath, before: u64) -> Result<Option<u64>> {
         let mut last = None;
-        let mut path = Some(path.clone());
-        while let Some(here) = path.filter(|path| !path.is_root()) {
+        for here in path.ancestors() {
             last = last.max(self.last_naming(bucket, &here, before)?);
-            path = here.split().map(|(parent, _)| parent);
         }
         Ok(last)
     }
@@ -303,31 +302,6 @@ impl Timeline<'_> {
                 return Ok(());
             }
         }
-    }
-
-    /// The history of a directory and everything below it, newest first.
-    fn of_directory(&mut self, bucket: &BucketId, directory: &TreePath, step: &mut Step<'_>) -> Result<()> {
-        let mut prefixes = vec![directory.clone()];
-        self.of_bucket(bucket, Order::NewestFirst, None, &mut |at, logged| {
-            let Some(transaction) = logged.as_ref().and_then(|logged| logged.transaction.as_ref()) else {
-                return step(at, None);
-            };
-            let Some(file) = transaction.file() else {
-                // The root directory also has the creation and deletion of the bucket.
-                return step(at, logged.filter(|_| directory.is_root()));
-            };
-            let (path, other) = file.op.paths();
-            let inside = |path: &TreePath| prefixes.iter().any(|prefix| path.below(prefix).is_some());
-            let ours = inside(path) || other.is_some_and(inside);
-            let came_from = |(to, from): (&TreePath, &TreePath)| {
-                prefixes.iter().filter_map(|prefix| prefix.rebased(to, from)).collect::<Vec<_>>()
-            };
-            let earlier: Vec<TreePath> = file.op.moves().into_iter().flat_map(came_from).collect();
-            prefixes.extend(earlier);
-            prefixes.sort_unstable();
-            prefixes.dedup();
-            step(at, logged.filter(|_| ours))
-        })
     }
 }
 

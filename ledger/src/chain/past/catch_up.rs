@@ -14,7 +14,7 @@ use super::rows::{Rows, prefix};
 use super::search::{Search, block_of};
 use super::{Past, StoreResult};
 use crate::chain::{Current, Ledger, LedgerError, Result};
-use crate::codec::decode;
+use crate::codec::{TreePath, decode};
 use crate::hash::BucketId;
 use crate::state::{Look, Overlay, Sealed};
 use crate::store::{Batch, Column, StoreError};
@@ -101,13 +101,18 @@ impl Index {
         }
     }
 
-    /// The status of the rows. Rows that have none, or that belong to another chain, are removed first.
+    /// The status of the rows, unless they have none, or belong to another chain.
+    fn valid_status(&self, ledger: &Ledger) -> Result<Option<Status>> {
+        let status = ledger.read(self.rows(ledger).status())?.and_then(|bytes| decode::<Status>(&bytes).ok());
+        let Some(status) = status.filter(|status| status.format == FORMAT) else { return Ok(None) };
+        let block = ledger.read(block_of(&*ledger.store, status.end.saturating_sub(1)))?;
+        Ok((block.hash() == status.block).then_some(status))
+    }
+
+    /// The status of the rows. Rows that are not valid are removed first.
     fn status(&mut self, ledger: &Ledger) -> Result<Status> {
         let rows = self.rows(ledger);
-        let status = ledger.read(rows.status())?.and_then(|bytes| decode::<Status>(&bytes).ok());
-        if let Some(status) = status.filter(|status| status.format == FORMAT)
-            && ledger.read(block_of(rows.store, status.end.saturating_sub(1)))?.hash() == status.block
-        {
+        if let Some(status) = self.valid_status(ledger)? {
             self.recount.get_or_insert(Recount { part: 0..status.end, expected: status.count });
             return Ok(status);
         }
@@ -200,6 +205,15 @@ impl Ledger {
                 return Ok(None);
             }
         }
+    }
+
+    /// The position up to which a bucket's past is indexed now, and the transactions before it that name a path below
+    /// `directory`. The position is 0 if there is no index.
+    pub(in crate::chain) fn indexed_below(&self, bucket: &BucketId, directory: &TreePath) -> Result<(u64, Vec<u64>)> {
+        let index = self.pasts.of(bucket);
+        let index = index.lock();
+        let Some(status) = index.valid_status(self)? else { return Ok((0, Vec::new())) };
+        Ok((status.end, self.read(index.rows(self).below(directory))?))
     }
 
     /// Remove the index of a bucket's past. The next [`Ledger::past`] builds it again.

@@ -1,7 +1,7 @@
 //! Replays the transactions of one bucket into the rows of its past, with the rules of the state.
 
 use std::cell::RefCell;
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 use std::ops::{ControlFlow, Range};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -22,7 +22,7 @@ use crate::store::{Batch, Column, Read, StoreError, SyncMode, Visitor};
 use crate::transaction::{Body, FileBody, FileOp, Nodes, Transaction};
 
 /// Version of the rows. Those of another version are dropped.
-pub(super) const FORMAT: u8 = 1;
+pub(super) const FORMAT: u8 = 2;
 /// Transactions that are replayed at once, and rows from which they are written.
 pub(super) const BATCH: usize = 4_096;
 /// Rows that stay in memory while the disk does not take them.
@@ -69,6 +69,8 @@ pub(super) struct Replay<'a> {
     pub(super) status: Status,
     /// The entries that were read or set since the last write.
     cache: RefCell<HashMap<Name, Option<Found>>>,
+    /// For each directory, the transactions since the last write that name a path below it.
+    below: BTreeMap<TreePath, Vec<u64>>,
     /// The last block that was read, because the next transaction is often in it too.
     block: Option<Block>,
 }
@@ -95,7 +97,7 @@ pub(super) fn has_room(ledger: &Ledger) -> bool {
 
 impl<'a> Replay<'a> {
     pub(super) fn new(ledger: &'a Ledger, rows: Rows<'a>, status: Status) -> Replay<'a> {
-        Replay { ledger, rows, status, cache: RefCell::default(), block: None }
+        Replay { ledger, rows, status, cache: RefCell::default(), below: BTreeMap::new(), block: None }
     }
 
     /// Replay the next batch of the transactions before `end`, and write its rows.
@@ -120,6 +122,9 @@ impl<'a> Replay<'a> {
     pub(super) fn write(&mut self) -> StoreResult<()> {
         let ledger = self.ledger;
         self.status.block = self.block_of(self.status.end.saturating_sub(1))?.hash();
+        for (directory, indexes) in std::mem::take(&mut self.below) {
+            self.rows.add_below(&directory, &indexes);
+        }
         self.rows.set_status(encode(&self.status));
         self.cache.get_mut().clear();
         if has_room(ledger) && ledger.check_health().is_ok() && !ledger.stalled.load(Ordering::Acquire) {
@@ -151,6 +156,12 @@ impl<'a> Replay<'a> {
         let txid = Transaction::id(&bytes);
         if bucket_of(&txid, &transaction) != Some(self.rows.bucket) {
             return Ok(());
+        }
+        if let Some(file) = transaction.file() {
+            let (path, other) = file.op.paths();
+            for directory in std::iter::once(path).chain(other).flat_map(|path| path.ancestors().skip(1)) {
+                self.below.entry(directory).or_default().push(index);
+            }
         }
         let time_us = transaction.time_us().unwrap_or_default();
         let step = Step { index, txid, time_us: time_us.max(self.block_of(index)?.header.time_us) };

@@ -2,6 +2,7 @@
 //!
 //! ```text
 //! (nothing)                          the status of the replay; without it, the other rows do not count
+//! d | hash of a path | first index   the transactions of one batch that name a path below this one
 //! e | directory | name | 0 | !index  what a transaction left at this name
 //! g | index | put                    a content that left the tree
 //! m | !index                         permission bits of the root
@@ -18,7 +19,7 @@ use borsh::{BorshDeserialize, BorshSerialize};
 
 use super::{Removed, Replaced, StoreResult};
 use crate::codec::{TreePath, encode};
-use crate::hash::BucketId;
+use crate::hash::{BucketId, Hash};
 use crate::state::{DirectoryId, Entry, Layered, Overlay, View, stored};
 use crate::store::{Column, Read, StoreError, Visitor};
 
@@ -27,6 +28,7 @@ pub(super) const PAGE: usize = 1_024;
 /// A listing steps over this many rows of one name. After that it seeks, because a file may have been saved very often.
 const STEPS: usize = 16;
 
+const BELOW: u8 = b'd';
 const ENTRY: u8 = b'e';
 const REPLACED: u8 = b'g';
 const ROOT_MODE: u8 = b'm';
@@ -287,6 +289,25 @@ impl Rows<'_> {
             Ok(if found.is_some() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) })
         })?;
         Ok(found)
+    }
+
+    fn below_prefix(&self, directory: &TreePath) -> Vec<u8> {
+        self.key(BELOW, &[&Hash::of(&[directory.as_bytes()]).0[..16]])
+    }
+
+    /// The log indexes of the transactions that name a path below this one.
+    pub(super) fn below(&self, directory: &TreePath) -> StoreResult<Vec<u64>> {
+        let mut indexes = Vec::new();
+        self.scan(&self.below_prefix(directory), b"", |_, value| {
+            indexes.extend(stored::<Vec<u64>>(value)?);
+            Ok(ControlFlow::Continue(()))
+        })?;
+        Ok(indexes)
+    }
+
+    pub(super) fn add_below(&mut self, directory: &TreePath, indexes: &Vec<u64>) {
+        let first = indexes.first().copied().unwrap_or_default();
+        self.write([&self.below_prefix(directory)[..], &first.to_be_bytes()].concat(), Some(encode(indexes)));
     }
 
     fn write(&mut self, key: Vec<u8>, value: Option<Vec<u8>>) {

@@ -200,3 +200,54 @@ fn a_file_that_goes_to_and_fro_is_followed_in_as_many_steps_as_it_went() {
     assert_eq!(visited(Order::OldestFirst, Some(end - 3), usize::MAX), (6, txids[txids.len() - 3..].to_vec()));
     assert_eq!(visited(Order::OldestFirst, None, 7), (7, Vec::new()));
 }
+
+proptest! {
+    #![proptest_config(ProptestConfig::with_cases(96))]
+    #[test]
+    fn a_directory_has_the_same_history_with_and_without_an_index(
+        ops in prop::collection::vec((some_op(), 0..6_u8), 1..60),
+    ) {
+        let (mut fixture, mut paths) = (Fixture::new(), BTreeSet::new());
+        for (op, then) in ops.into_iter().filter(|(op, _)| op.check_shape().is_ok()) {
+            let (path, other) = op.paths();
+            paths.extend([Some(path), other].into_iter().flatten().flat_map(TreePath::ancestors));
+            let drafts = fixture.drafts(vec![op]);
+            let submitted = fixture.ledger.submit(&options().wallet, drafts, &[]);
+            prop_assert!(matches!(submitted, Ok(_) | Err(LedgerError::Refused(_))));
+            if then < 3 {
+                fixture.seal();
+            }
+            if then < 2 {
+                fixture.ledger.past(&fixture.bucket, &mut |_| ControlFlow::Continue(())).unwrap();
+            }
+        }
+        let all = || paths.iter().map(|path| of(&fixture, &path.to_string(), Order::NewestFirst)).collect::<Vec<_>>();
+        let indexed = all();
+        fixture.ledger.drop_past(&fixture.bucket).unwrap();
+        prop_assert_eq!(indexed, all());
+    }
+}
+
+#[test]
+fn the_history_of_a_directory_reads_those_of_others_only_once() {
+    let mut fixture = Fixture::new();
+    let mut ours = fixture.submit(vec![put("old/docs/a", 1), put("old/docs/deep/b", 2), put("old/docs/a", 3)]);
+    fixture.submit(vec![rename("old", "new")]);
+    fixture.submit((0..500).map(|number| put(&format!("new/other/{number}"), 4)).collect());
+    ours.extend(fixture.submit(vec![put("new/docs/c", 5)]));
+    fixture.seal();
+    let looked = || {
+        let (mut looked, history) = (0, History::Path(fixture.bucket, path("new/docs")));
+        let count = &mut |_| {
+            looked += 1;
+            ControlFlow::Continue(())
+        };
+        fixture.ledger.visit_history(&history, Order::NewestFirst, None, count).unwrap();
+        looked
+    };
+    assert_eq!(of(&fixture, "new/docs", Order::OldestFirst), ours);
+    assert_eq!(looked(), ours.len() + 1);
+    fixture.ledger.forget(&ours.remove(0)).unwrap();
+    assert_eq!(of(&fixture, "new/docs", Order::OldestFirst), ours);
+    assert_eq!(looked(), ours.len() + 1);
+}
