@@ -3,6 +3,7 @@
 //! For each directory, the entries of the ledger and those of the backing are merged by name. A difference is checked again after
 //! the ledger has caught up, because programs may be working at the same time.
 
+mod ahead;
 mod changes;
 mod kept;
 mod recorded;
@@ -28,7 +29,7 @@ use std::ops::ControlFlow;
 use std::os::unix::ffi::OsStrExt;
 use std::time::{Duration, Instant};
 use std::vec::IntoIter;
-use wizefs_fs::{AnyBucket, ArchiveCheck, BucketPath, Found, FoundKind, FsError};
+use wizefs_fs::{AnyBucket, ArchiveCheck, BucketPath, ContentCheck, Found, FoundKind, FsError};
 use wizefs_ledger::{Cause, Content, Entry, EntryNode, Leaf};
 
 /// The shortest time between two progress reports.
@@ -137,6 +138,8 @@ struct Level {
     path: BucketPath,
     recorded: Peekable<IntoIter<(Vec<u8>, Entry)>>,
     found: Peekable<IntoIter<Found>>,
+    /// The next ones, with the content of those that are hashed already. The first is last.
+    ahead: Vec<(Child, Option<ContentCheck>)>,
 }
 
 /// A path, and what the ledger and the backing have there.
@@ -145,7 +148,17 @@ type Child = (BucketPath, Option<Entry>, Option<Found>);
 impl Level {
     fn new(path: BucketPath) -> Level {
         let (recorded, found) = (Vec::new().into_iter().peekable(), Vec::new().into_iter().peekable());
-        Level { path, recorded, found }
+        Level { path, recorded, found, ahead: Vec::new() }
+    }
+
+    fn next(&mut self, fs: &AnyBucket) -> Result<Option<(Child, Option<ContentCheck>)>> {
+        if self.ahead.is_empty() {
+            let next = std::iter::from_fn(|| self.next_child().transpose());
+            let children = next.take(ahead::NAMES).collect::<Result<Vec<_>>>()?;
+            let checks = ahead::check_all(fs, &children);
+            self.ahead = children.into_iter().zip(checks).rev().collect();
+        }
+        Ok(self.ahead.pop())
     }
 
     fn next_child(&mut self) -> Result<Option<Child>> {
@@ -193,7 +206,7 @@ impl Check<'_> {
             let error = Error::new(Kind::FileMissing, format!("there is no {path} in {}", self.bucket.name));
             return Err(error.hint(format!("wizefs list {} shows the files", self.bucket.name)));
         }
-        match self.path(path, entry, found)? {
+        match self.path(path, entry, found, None)? {
             ControlFlow::Continue(true) => self.directory(path),
             ControlFlow::Continue(false) => Ok(ControlFlow::Continue(())),
             ControlFlow::Break(()) => Ok(ControlFlow::Break(())),
@@ -239,11 +252,11 @@ impl Check<'_> {
                 }
             }
             let Some(level) = levels.last_mut() else { return Ok(ControlFlow::Continue(())) };
-            let Some((path, entry, found)) = level.next_child()? else {
+            let Some(((path, entry, found), checked)) = level.next(self.fs)? else {
                 levels.pop();
                 continue;
             };
-            match self.path(&path, entry, found)? {
+            match self.path(&path, entry, found, checked)? {
                 ControlFlow::Continue(true) => next = Some(path),
                 ControlFlow::Continue(false) => {}
                 ControlFlow::Break(()) => return Ok(ControlFlow::Break(())),
@@ -280,7 +293,13 @@ impl Check<'_> {
     }
 
     /// Compare what is at `path`. Returns whether it is a folder whose contents must be compared.
-    fn path(&mut self, path: &BucketPath, entry: Option<Entry>, found: Option<Found>) -> Result<ControlFlow<(), bool>> {
+    fn path(
+        &mut self,
+        path: &BucketPath,
+        entry: Option<Entry>,
+        found: Option<Found>,
+        checked: Option<ContentCheck>,
+    ) -> Result<ControlFlow<(), bool>> {
         if entry.is_none() && found.as_ref().is_some_and(|found| found.kind == FoundKind::Special) {
             return Ok(ControlFlow::Continue(false));
         }
@@ -292,7 +311,7 @@ impl Check<'_> {
         let is_dir = entry.as_ref().is_some_and(Entry::is_directory)
             || found.as_ref().is_some_and(|found| found.kind == FoundKind::Directory);
         let read_before = self.summary.bytes;
-        let verdict = self.verdict(path, entry.as_ref(), found.as_ref())?;
+        let verdict = self.verdict(path, entry.as_ref(), found.as_ref(), checked)?;
         let (verdict, entry) = match verdict {
             Verdict::Ok | Verdict::Pending => (verdict, entry),
             _ => {
@@ -300,7 +319,7 @@ impl Check<'_> {
                 self.fs.drain().map_err(errors::fs)?;
                 let entry = self.entry(path)?;
                 let found = self.fs.inspect(path).map_err(errors::fs)?;
-                let verdict = self.verdict(path, entry.as_ref(), found.as_ref())?;
+                let verdict = self.verdict(path, entry.as_ref(), found.as_ref(), None)?;
                 (self.in_copy(path, verdict)?, entry)
             }
         };
@@ -326,7 +345,13 @@ impl Check<'_> {
         (self.emit)(&VerifyLine::Progress(VerifyProgress { v: api::V, files, bytes }))
     }
 
-    fn verdict(&mut self, path: &BucketPath, entry: Option<&Entry>, found: Option<&Found>) -> Result<Verdict> {
+    fn verdict(
+        &mut self,
+        path: &BucketPath,
+        entry: Option<&Entry>,
+        found: Option<&Found>,
+        checked: Option<ContentCheck>,
+    ) -> Result<Verdict> {
         let (entry, found) = match (entry, found) {
             (None, None) => return Ok(Verdict::Ok),
             (Some(_), None) => return Ok(Verdict::Missing),
@@ -354,7 +379,7 @@ impl Check<'_> {
                 }
                 Ok(verdict)
             }
-            (EntryNode::Leaf(leaf), FoundKind::File) => self.file(path, leaf, found, has_mode),
+            (EntryNode::Leaf(leaf), FoundKind::File) => self.file(path, leaf, found, has_mode, checked),
             (node, kind) => Ok(Verdict::Damaged {
                 fields: vec!["kind"],
                 expected: if matches!(node, EntryNode::Directory { .. }) { "directory" } else { "file" }.to_owned(),
@@ -415,8 +440,17 @@ impl Check<'_> {
         }
     }
 
-    fn file(&mut self, path: &BucketPath, leaf: &Leaf, found: &Found, has_mode: bool) -> Result<Verdict> {
-        if let Some(verdict) = self.unreported(path) {
+    fn file(
+        &mut self,
+        path: &BucketPath,
+        leaf: &Leaf,
+        found: &Found,
+        has_mode: bool,
+        checked: Option<ContentCheck>,
+    ) -> Result<Verdict> {
+        if checked.is_none()
+            && let Some(verdict) = self.unreported(path)
+        {
             return Ok(verdict);
         }
         let Content::File { size, hashes } = &leaf.content else {
@@ -428,7 +462,7 @@ impl Check<'_> {
             });
         };
         let Some(hashes) = hashes else { return self.unhashed(path, leaf.cause, *size, found) };
-        let checked = match self.fs.check_content(path, &hashes.blake3) {
+        let checked = match checked.map_or_else(|| self.fs.check_content(path, &hashes.blake3), Ok) {
             Err(error) if error.errno() == rustix::io::Errno::NOENT => return Ok(Verdict::Missing),
             // Content that cannot be read counts as different: a member with a wrong checksum, a bad block of the disk, a file
             // of another user.
@@ -477,6 +511,12 @@ impl Check<'_> {
     ) -> Result<ControlFlow<()>> {
         let summary = &mut *self.summary;
         summary.files += u64::from(!is_dir);
+        if matches!(verdict, Verdict::Ok) {
+            summary.ok += u64::from(!is_dir);
+            if !self.detail.verbose || is_dir {
+                return Ok(ControlFlow::Continue(()));
+            }
+        }
         let logged = match entry {
             Some(entry) => self.node.ledger().transaction(&entry.content_txid()).map_err(errors::ledger)?,
             None => None,
@@ -494,13 +534,7 @@ impl Check<'_> {
             size: leaf.and_then(|leaf| leaf.content.file()).map(|(size, _)| self.bucket.content_size(size)),
         };
         let line = match verdict {
-            Verdict::Ok => {
-                summary.ok += u64::from(!is_dir);
-                if !self.detail.verbose || is_dir {
-                    return Ok(ControlFlow::Continue(()));
-                }
-                VerifyLine::Ok(line)
-            }
+            Verdict::Ok => VerifyLine::Ok(line),
             Verdict::Damaged { fields, expected, found, ranges } => {
                 summary.damaged += 1;
                 line.fields = fields.into_iter().map(str::to_owned).collect();

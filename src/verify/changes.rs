@@ -108,7 +108,7 @@ fn own_differences(node: &Node, name: &BucketName, path: &BucketPath) -> Result<
         stuck: None,
     };
     let (entry, found) = (check.entry(&stored)?, check.fs.inspect(&stored).map_err(errors::fs)?);
-    let _has_contents = check.path(&stored, entry, found)?;
+    let _has_contents = check.path(&stored, entry, found, None)?;
     Ok(findings)
 }
 

@@ -277,6 +277,11 @@ impl LoopbackBucket {
     /// # Errors
     /// As [`LoopbackBucket::open_file`].
     pub fn open_settled(&self, path: &BucketPath, most: u64) -> FsResult<Option<File>> {
+        Ok(self.open_at_rest(path, most)?.map(|(file, _)| file).filter(|_| !self.is_undelivered(path)))
+    }
+
+    /// As [`LoopbackBucket::open_settled`], but the ledger may not have the last change yet.
+    fn open_at_rest(&self, path: &BucketPath, most: u64) -> FsResult<Option<(File, Stat)>> {
         let file = self.open_readable(path)?;
         let stat = Stat::of_fd(&file)?;
         if stat.kind != Kind::File || stat.size > most {
@@ -285,7 +290,7 @@ impl LoopbackBucket {
         let inodes = &self.recorder.inodes;
         let inode = inodes.find(inodes.ino_of(&stat));
         let settled = inode.is_none_or(|inode| inode.writing.try_lock().is_some_and(|writing| writing.dirty.is_none()));
-        Ok((settled && !self.is_undelivered(path)).then_some(file))
+        Ok(settled.then_some((file, stat)))
     }
 
     /// Open the file at `path`, whose content must have this size and BLAKE3 hash. It is checked while it is read.
@@ -304,14 +309,26 @@ impl LoopbackBucket {
     /// # Errors
     /// The error of opening or reading; busy if the file kept changing.
     pub fn check_content(&self, path: &BucketPath, expected: &[u8; 32]) -> FsResult<ContentCheck> {
-        /// How often a file is read if a program keeps writing it.
-        const TRIES: usize = 3;
         let file = self.open_file(path)?;
         self.wait_for_tick(&Stat::of_fd(&file)?);
+        self.check_open(path, &file, expected)
+    }
+
+    /// As [`LoopbackBucket::check_content`], for a regular file of at most `most` bytes that is at rest. Returns `None` for any
+    /// other, and after an error. It needs fewer system calls than asking for each of these conditions.
+    pub fn check_if_settled(&self, path: &BucketPath, expected: &[u8; 32], most: u64) -> Option<ContentCheck> {
+        let (file, stat) = self.open_at_rest(path, most).ok()??;
+        self.wait_for_tick(&stat);
+        self.check_open(path, &file, expected).ok()
+    }
+
+    fn check_open(&self, path: &BucketPath, file: &File, expected: &[u8; 32]) -> FsResult<ContentCheck> {
+        /// How often a file is read if a program keeps writing it.
+        const TRIES: usize = 3;
         for _ in 0..TRIES {
             let began_ns = i64::try_from(now_us()).unwrap_or(i64::MAX).saturating_mul(1000);
-            let stat = Stat::of_fd(&file)?;
-            let Some(hashed) = self.recorder.outboards.hash_again(&file, stat.size)? else {
+            let stat = Stat::of_fd(file)?;
+            let Some(hashed) = self.recorder.outboards.hash_again(file, stat.size)? else {
                 continue;
             };
             let hashes = hashed.hashes;
@@ -323,7 +340,7 @@ impl LoopbackBucket {
                 Vec::new()
             } else {
                 let id = self.recorder.inodes.id_of(&stat);
-                self.recorder.outboards.damaged_ranges(id.0, &file, expected)?
+                self.recorder.outboards.damaged_ranges(id.0, file, expected)?
             };
             return Ok(ContentCheck { size: stat.size, hashes, ranges });
         }
