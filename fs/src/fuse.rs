@@ -3,6 +3,7 @@
 mod acl;
 mod adapter;
 mod burst;
+mod contents;
 mod control;
 mod convert;
 mod features;

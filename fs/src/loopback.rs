@@ -90,7 +90,7 @@ impl LoopbackFs {
 
     /// The inode at `name`. Counts a lookup of the kernel.
     fn entry(&self, parent: &Arc<Inode>, name: &OsStr) -> FsResult<Attr> {
-        let (inode, stat) = self.recorder.inodes.open_name(parent, name)?;
+        let (inode, stat) = self.recorder.inodes.look_up(parent, name)?;
         self.recorder.inodes.hold(&inode);
         Ok(self.attr(&inode, stat))
     }
@@ -358,6 +358,8 @@ impl LoopbackFs {
         if writable {
             self.recorder.end_write(&handle.inode, flushed);
             self.end_unseen(&handle.inode);
+        } else {
+            self.recorder.queue.note_reader();
         }
     }
 

@@ -102,6 +102,28 @@ fn the_kernel_keeps_what_was_written_into_an_encrypted_bucket() {
     root.run("unmount docs").expect(0);
 }
 
+// docs: SEMANTICS#caches
+#[test]
+fn without_passthrough_a_content_is_read_again_only_after_a_change() {
+    let Some(root) = TestRoot::with_fuse() else { return };
+    let mut create = root.command(&["create", "docs", "--mount"]);
+    assert!(create.env("WIZEFS_PASSTHROUGH", "off").output().unwrap().status.success());
+    for number in 0..10 {
+        let file = root.mnt("docs", &number.to_string());
+        fs::write(&file, [number; 8192]).unwrap();
+        root.run("sync").expect(0);
+        assert_eq!(fs::read(&file).unwrap(), [number; 8192]);
+    }
+    let reads = requests(&root).get("read").copied().unwrap_or(0);
+    assert!(reads < 5, "{reads} requests to read");
+    let mut behind = File::options().write(true).open(root.path("buckets/docs/data/0")).unwrap();
+    let time = behind.metadata().unwrap().modified().unwrap();
+    behind.write_all(&[7; 8192]).and_then(|()| behind.set_modified(time)).unwrap();
+    drop(behind);
+    assert_eq!(fs::read(root.mnt("docs", "0")).unwrap(), [7; 8192]);
+    root.run("unmount docs").expect(0);
+}
+
 // docs: SEMANTICS#direct-reads-and-writes
 #[test]
 fn data_passes_through_the_node_on_request() {

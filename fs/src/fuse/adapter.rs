@@ -51,6 +51,7 @@ impl Filesystem for Adapter {
 
     fn forget(&self, _req: &Request, ino: INodeNo, nlookup: u64) {
         self.backings.forgotten(Ino(ino.0));
+        self.contents.forgotten(Ino(ino.0));
         self.listings.forgotten(Ino(ino.0));
         self.vfs.forget(Ino(ino.0), nlookup);
     }
@@ -266,6 +267,9 @@ impl Filesystem for Adapter {
         self.running.released(Ino(ino.0), flags.0);
         self.backings.closed(Fh(fh.0));
         self.vfs.release(Fh(fh.0));
+        if flags.0 & libc::O_ACCMODE != libc::O_RDONLY {
+            self.contents.written(Ino(ino.0), || Some(self.vfs.getattr(Ino(ino.0)).ok()?.stat));
+        }
         reply.ok();
     }
 

@@ -5,6 +5,7 @@
 
 use super::acl::Plain;
 use super::burst::Burst;
+use super::contents::Contents;
 use super::control::Control;
 use super::fusermount;
 use super::holders::{Holder, holders};
@@ -216,6 +217,7 @@ fn adapter(vfs: Arc<dyn Vfs>, trust: CachePolicy, replay: Arc<Replay>, options: 
         trust,
         checked: is_checked(options),
         backings: Backings::new(trust.exclusive),
+        contents: Contents::default(),
         listings: Listings::default(),
         running: Running::default(),
         plain: Plain::default(),

@@ -9,6 +9,7 @@ use fuser::{BackingId, Errno, FileHandle, FopenFlags, Generation, ReplyCreate, R
 use std::io;
 use std::os::fd::OwnedFd;
 use std::sync::Arc;
+use std::time::Instant;
 
 impl Adapter {
     pub(super) fn open_file(&self, ino: Ino, flags: i32, who: Caller, reply: ReplyOpen) {
@@ -20,7 +21,14 @@ impl Adapter {
             Ok(opened) => opened,
             Err(error) => return reply.error(code(&error)),
         };
-        let kept = if opened.is_unchanged { FopenFlags::FOPEN_KEEP_CACHE } else { FopenFlags::empty() };
+        let is_cached = opened.backing.is_none() && !self.trust.immutable;
+        let is_as_seen =
+            || self.vfs.getattr(ino).is_ok_and(|attr| self.contents.opened(ino, &attr.stat, Instant::now()));
+        let kept = if opened.is_unchanged || (is_cached && is_as_seen()) {
+            FopenFlags::FOPEN_KEEP_CACHE
+        } else {
+            FopenFlags::empty()
+        };
         let (fh, answer) = (FileHandle(opened.fh.0), open_flags(&self.trust, flags) | kept);
         let way = self.way(ino, &opened, |fd| reply.open_backing(fd));
         if way.is_ok() {
@@ -39,6 +47,9 @@ impl Adapter {
             Ok(made) => made,
             Err(error) => return reply.error(code(&error)),
         };
+        if opened.backing.is_none() {
+            self.contents.opened(attr.ino, &attr.stat, Instant::now());
+        }
         let (fh, answer) = (FileHandle(opened.fh.0), open_flags(&self.trust, flags));
         // The name and the attributes are cached for the same time. The first write invalidates the attributes anyway.
         let (ttl, file, generation) = (&self.trust.ttl, file_attr(&attr), Generation(attr.generation));

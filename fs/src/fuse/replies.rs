@@ -1,6 +1,7 @@
 //! Turns results of the [`Vfs`] into replies of fuser.
 
 use super::acl;
+use super::contents::Contents;
 use super::convert::{NOTHING, code, file_attr, file_type};
 use super::inotify::Replay;
 use super::listings::Listings;
@@ -25,6 +26,7 @@ pub(super) struct Adapter {
     /// The kernel checks permissions.
     pub(super) checked: bool,
     pub(super) backings: Backings,
+    pub(super) contents: Contents,
     pub(super) listings: Listings,
     pub(super) running: Running,
     pub(super) plain: acl::Plain,

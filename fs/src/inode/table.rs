@@ -276,6 +276,21 @@ impl InodeTable {
         Ok((self.adopt(parent, name, &stat, Some(fd)), stat))
     }
 
+    /// As [`InodeTable::open_name`], for the kernel. A file that is open already costs one system call instead of three.
+    pub(crate) fn look_up(&self, parent: &Arc<Inode>, name: &OsStr) -> FsResult<(Arc<Inode>, Stat)> {
+        let stat = match Stat::of_name(&*parent.fd()?, name) {
+            Err(error) if error.errno() == Errno::NOENT => return Err(error),
+            stat => stat.ok().filter(|stat| stat.kind == Kind::File && stat.dev == parent.backing.0),
+        };
+        match stat.and_then(|stat| Some((self.find(self.ino_of(&stat))?, stat))) {
+            Some((inode, stat)) if inode.is_open() && inode.is_still(&stat) => {
+                inode.add_name(parent, name);
+                Ok((inode, stat))
+            }
+            _ => self.open_name(parent, name),
+        }
+    }
+
     /// Refuse a directory that is mounted somewhere below itself, because it would have no end and no path.
     fn refuse_loop(&self, parent: &Arc<Inode>, name: &OsStr, stat: &Stat) -> FsResult<()> {
         let ino = self.ino_of(stat);

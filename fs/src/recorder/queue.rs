@@ -23,6 +23,8 @@ const CALM: Duration = Duration::from_millis(20);
 const LATE: Duration = Duration::from_secs(4);
 /// or this many files are waiting.
 const BACKLOG_MAX: usize = 16_384;
+/// From this many waiting files on, hashing takes so long that it also waits for programs that only read.
+const BATCH_MIN: usize = 256;
 /// A file that changes all the time is hashed at most once in this many times its hash time,
 const REHASH_FACTOR: u32 = 10;
 /// but at least this often.
@@ -41,8 +43,8 @@ pub struct Queue {
 struct QueueState {
     ready: VecDeque<Arc<Inode>>,
     later: BTreeMap<(Instant, u64), Arc<Inode>>,
-    /// When a file was last added to `later`.
-    last_push: Option<Instant>,
+    /// When a file was last closed, as far as that delays hashing.
+    last_close: Option<Instant>,
     /// All files in `ready` and `later`, so that each waits only once.
     waiting: HashMap<u64, Waiting>,
     /// Number of bytes that will be hashed soon.
@@ -76,8 +78,16 @@ impl Queue {
         // A file that is not hashed soon must not make programs wait.
         let bytes = if due > now + REST { 0 } else { inode.stat().map_or(0, |stat| stat.size.min(FILE_BYTES_MAX)) };
         let mut state = self.state.lock();
-        state.last_push = Some(now);
+        state.last_close = Some(now);
         state.push_later(inode, due, bytes, &self.work);
+    }
+
+    /// A program has closed a file that it has only read.
+    pub(crate) fn note_reader(&self) {
+        let mut state = self.state.lock();
+        if state.later.len() >= BATCH_MIN {
+            state.last_close = Some(Instant::now());
+        }
     }
 
     fn push_ready(&self, inode: &Arc<Inode>) {
@@ -203,7 +213,7 @@ impl QueueState {
     /// When the first resting file may be hashed.
     fn next_turn(&self, now: Instant) -> Option<Instant> {
         let ((due, _), _) = self.later.first_key_value()?;
-        let calm = self.last_push.map_or(now, |last| last + CALM);
+        let calm = self.last_close.map_or(now, |last| last + CALM);
         if self.later.len() >= BACKLOG_MAX || self.bytes >= WAITING_BYTES_MAX / 2 {
             return Some(*due);
         }

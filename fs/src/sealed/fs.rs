@@ -123,7 +123,6 @@ impl ReadFs for SealedFs {
     }
 
     fn forget(&self, ino: Ino, lookups: u64) {
-        self.files.forgotten(ino);
         self.inner.forget(ino, lookups);
     }
 
@@ -140,9 +139,7 @@ impl ReadFs for SealedFs {
         self.opened(ino, |file| {
             if flags & libc::O_TRUNC == 0 {
                 self.expect_known_content(ino)?;
-                let opened = self.inner.open(ino, stored_flags(flags), who)?;
-                let is_unchanged = self.inner.getattr(ino).is_ok_and(|now| self.files.is_as_seen(ino, &now.stat));
-                return Ok(Opened { is_unchanged, ..opened });
+                return self.inner.open(ino, stored_flags(flags), who);
             }
             self.recognize(ino);
             let mut content = file.content.write();
@@ -163,15 +160,8 @@ impl ReadFs for SealedFs {
     }
 
     fn release(&self, fh: Fh) {
-        let written = self.inner.handle(fh).ok().filter(|handle| handle.writable()).map(|handle| handle.inode.clone());
         self.files.closed(fh);
         self.inner.release(fh);
-        // The kernel has in its cache what was written through it.
-        if let Some(inode) = written
-            && let Ok(stat) = inode.stat()
-        {
-            self.files.is_as_seen(inode.ino, &stat);
-        }
     }
 
     fn lseek(&self, fh: Fh, offset: i64, whence: i32) -> FsResult<i64> {

@@ -3,7 +3,6 @@
 use super::content::Content;
 use super::disk::Disk;
 use crate::error::{FsError, FsResult};
-use crate::stat::Stat;
 use crate::vfs::{Fh, Ino};
 use parking_lot::{Mutex, RwLock};
 use rustix::io::Errno;
@@ -43,8 +42,6 @@ impl OpenFile {
 pub(super) struct OpenFiles {
     handles: RwLock<HashMap<u64, (Ino, Arc<OpenFile>)>>,
     files: Mutex<HashMap<Ino, (Arc<OpenFile>, usize)>>,
-    /// Change time and length of the stored files whose content the kernel may have in its cache.
-    seen: Mutex<HashMap<Ino, (i64, u64)>>,
 }
 
 impl OpenFiles {
@@ -87,17 +84,6 @@ impl OpenFiles {
         if let Some((ino, _)) = handle {
             self.left(ino);
         }
-    }
-
-    /// Whether the kernel saw the file with these attributes last. From now on it has seen them.
-    pub(super) fn is_as_seen(&self, ino: Ino, stat: &Stat) -> bool {
-        let now = (stat.ctime_ns, stat.size);
-        self.seen.lock().insert(ino, now) == Some(now)
-    }
-
-    /// The kernel has dropped the file from its cache.
-    pub(super) fn forgotten(&self, ino: Ino) {
-        self.seen.lock().remove(&ino);
     }
 
     /// The size of the content of an open file. The stored file may be longer during a write.
