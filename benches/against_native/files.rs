@@ -129,6 +129,13 @@ pub(crate) fn read_small(job: &Job<'_>) -> Result<u64> {
     Ok(job.load.small_files)
 }
 
+pub(crate) fn stat_small(job: &Job<'_>) -> Result<u64> {
+    for number in 0..job.load.small_files {
+        fs::symlink_metadata(small(job.dir, number))?;
+    }
+    Ok(job.load.small_files)
+}
+
 pub(crate) fn unlink_small(job: &Job<'_>) -> Result<u64> {
     for number in 0..job.load.small_files {
         fs::remove_file(small(job.dir, number))?;

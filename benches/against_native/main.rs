@@ -10,13 +10,17 @@
 //! - `--rounds N`, `--only WORD` (workloads and lines with this word), `--quick` (small loads, one round, for CI).
 //! - `--million`, or `--million N`: also measure the memory of a node after a walk over N files, and after the kernel has
 //!   forgotten them.
+//! - `--first`: only the work that is done once, right after writing.
+//! - `--checks`: only compare `verify` with `sha256sum`, and `log` in two buckets.
 //! - `--versions`: only compare a bucket that keeps versions with one that does not.
 //! - `WIZEFS_BENCH_PASSTHROUGH_HP` names a built `passthrough_hp` of libfuse 3.17 or newer.
 //!
 //! File systems that are not installed are named and left out. If this runs as root, the kernel's caches are dropped before each
-//! workload called cold. Times are never asserted, because they depend on the machine.
+//! workload called cold. Run it as an ordinary user too, who gets no passthrough. Times are never asserted, because they depend on the machine.
 
+mod checks;
 mod files;
+mod first;
 mod lag;
 mod machine;
 mod million;
@@ -45,7 +49,16 @@ struct Options {
     tree: Option<PathBuf>,
     only: String,
     million: Option<u64>,
-    versions: bool,
+    part: Part,
+}
+
+/// What is measured.
+#[derive(PartialEq)]
+enum Part {
+    Mounts,
+    FirstPasses,
+    Versions,
+    Checks,
 }
 
 fn options() -> Result<Options> {
@@ -56,7 +69,7 @@ fn options() -> Result<Options> {
         tree: None,
         only: String::new(),
         million: None,
-        versions: false,
+        part: Part::Mounts,
     };
     let mut args = std::env::args().skip(1).peekable();
     while let Some(arg) = args.next() {
@@ -69,7 +82,9 @@ fn options() -> Result<Options> {
         match arg.as_str() {
             "--rounds" => options.rounds = value()?.parse::<usize>()?.max(1),
             "--quick" => (options.rounds, options.load) = (1, Load::QUICK),
-            "--versions" => options.versions = true,
+            "--first" => options.part = Part::FirstPasses,
+            "--versions" => options.part = Part::Versions,
+            "--checks" => options.part = Part::Checks,
             "--dir" => options.dirs.push(value()?.into()),
             "--tree" => options.tree = Some(value()?.into()),
             "--only" => options.only = value()?,
@@ -97,15 +112,44 @@ fn main() -> Result<()> {
 /// Run everything in one directory.
 fn bench(options: &Options, dir: &std::path::Path) -> Result<()> {
     let base = tempfile::Builder::new().prefix("wizefs-bench-").tempdir_in(dir)?;
-    let material = Material::make(options.tree.as_deref(), &base.path().join("material"), &options.load)?;
-    if options.versions {
-        return versions::compare(options, base.path(), &material);
+    let material = |name, load| Material::make(options.tree.as_deref(), &base.path().join(name), load);
+    match options.part {
+        Part::Checks => return checks::compare(options, base.path()),
+        Part::Versions => return versions::compare(options, base.path(), &material("material", &options.load)?),
+        Part::Mounts | Part::FirstPasses => {}
     }
     let node = Node::start(&base.path().join("root"))?;
     let encrypted = Node::start_encrypted(&base.path().join("encrypted"))?;
     let indirect = Node::start_indirect(&base.path().join("indirect"))?;
     let places = places::all(base.path(), &[("wizefs", &node), (INDIRECT, &indirect), (ENCRYPTED, &encrypted)])?;
-    let mut report = Report::default();
+    let load = options.load.for_first_passes();
+    let report = first::measure(options, &places, &load, &material("first-material", &load)?)?;
+    report.print(
+        &format!("First passes: {}", machine::describe(base.path())?),
+        &places,
+        (options, &load),
+        &first::PAIRS,
+    )?;
+    if options.part == Part::Mounts {
+        repeat(options, base.path(), &places, &node, &material("material", &options.load)?)?;
+    }
+    drop(places);
+    [node, encrypted, indirect].into_iter().try_for_each(Node::stop)?;
+    match options.million {
+        Some(files) => million::walk(&base.path().join("million"), files),
+        None => Ok(()),
+    }
+}
+
+/// Measure the work on files that are recorded, which is repeated if it is short.
+fn repeat(
+    options: &Options,
+    base: &std::path::Path,
+    places: &[Place<'_>],
+    node: &Node,
+    material: &Material,
+) -> Result<()> {
+    let mut report = Report::of(&WORKLOADS);
     let mut names = 0_u32..;
     for round in 0..options.rounds {
         for workload in WORKLOADS.iter().filter(|workload| workload.name.contains(&options.only)) {
@@ -115,8 +159,8 @@ fn bench(options: &Options, dir: &std::path::Path) -> Result<()> {
                 eprintln!("round {} of {}: {} in {}", round + 1, options.rounds, workload.name, place.name());
                 let dir = place.dir().join(format!("work-{}", names.next().unwrap_or_default()));
                 std::fs::create_dir(&dir)?;
-                let job = Job { dir: &dir, load: &options.load, material: &material };
-                measure(workload, place, &node, &job, &mut report)?;
+                let job = Job { dir: &dir, load: &options.load, material };
+                measure(workload, place, node, &job, &mut report)?;
                 std::fs::remove_dir_all(&dir)?;
                 place.settle()?;
             }
@@ -126,18 +170,15 @@ fn bench(options: &Options, dir: &std::path::Path) -> Result<()> {
     let mut lags = Vec::new();
     for round in 0..options.rounds {
         eprintln!("round {} of {}: settle lag", round + 1, options.rounds);
-        lags.push(lag::settle_lag(&node, &options.load, &format!("lag{round}"))?);
+        lags.push(lag::settle_lag(node, &options.load, &format!("lag{round}"))?);
     }
-    report.print(&machine::describe(base.path())?, &places, options, material.files())?;
-    lag::print(&lags, peak_of_all)?;
-    drop(places);
-    node.stop()?;
-    encrypted.stop()?;
-    indirect.stop()?;
-    match options.million {
-        Some(files) => million::walk(&base.path().join("million"), files),
-        None => Ok(()),
-    }
+    report.print(
+        &format!("Repeated work: {}", machine::describe(base)?),
+        places,
+        (options, &options.load),
+        &first::PAIRS,
+    )?;
+    lag::print(&lags, peak_of_all)
 }
 
 /// Measure one workload in one place. Its input is created before and is on the disk. A bucket has recorded everything before the
@@ -155,6 +196,6 @@ fn measure(workload: &Workload, place: &Place<'_>, node: &Node, job: &Job<'_>, r
     if place.name() == "wizefs" {
         report.asked(workload, steps, &asked, &node.requests()?);
     }
-    report.add(workload, place.name(), time, place.settle()?);
+    report.add(workload, place.name(), time, Some(place.settle()?));
     Ok(())
 }

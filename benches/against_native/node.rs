@@ -92,6 +92,11 @@ impl Node {
         Ok(serde_json::from_str(&self.wizefs(&["status", "--json"])?)?)
     }
 
+    /// Run a command about the bucket, or about what is `below` it.
+    pub(crate) fn in_bucket(&self, command: &str, below: &str) -> Result<String> {
+        self.wizefs(&[command, &format!("{BUCKET}{below}")])
+    }
+
     /// The kernel's requests to the mount so far.
     pub(crate) fn requests(&self) -> Result<Requests> {
         Ok(serde_json::from_value(self.status()?["requests"][BUCKET].take())?)

@@ -101,6 +101,8 @@ pub(crate) fn make_repository(tree: &Path, repository: &Path) -> Result<()> {
 
 pub(crate) fn clone_repository(job: &Job<'_>) -> Result<()> {
     said(git(job.dir).args(["clone", "--quiet", "--no-local"]).arg(&job.material.repository).arg("clone"))?;
+    // git reads each file again that is from the same second as its index. That would punish the places that clone quickly.
+    std::thread::sleep(std::time::Duration::from_millis(1100));
     git_status(job).map(drop)
 }
 

@@ -1,8 +1,8 @@
 //! Medians, ratios and means, as tables in Markdown.
 
 use crate::node::Requests;
-use crate::places::{ENCRYPTED, INDIRECT, Place};
-use crate::work::{WORKLOADS, Workload};
+use crate::places::Place;
+use crate::work::{Load, Workload};
 use crate::{Options, Result};
 use std::collections::HashMap;
 use std::io::Write;
@@ -12,17 +12,21 @@ use std::time::Duration;
 type Asked = (u64, Vec<(String, u64)>);
 
 /// The measurements.
-#[derive(Default)]
 pub(crate) struct Report {
+    workloads: &'static [Workload],
     /// The seconds of each round for each workload and place, and how long the recording continued after it.
-    times: HashMap<(&'static str, &'static str), Vec<(f64, f64)>>,
+    times: HashMap<(&'static str, &'static str), Vec<(f64, Option<f64>)>>,
     /// The steps of each workload, and the kernel's requests to the node during them, in the last round.
     asked: HashMap<&'static str, Asked>,
 }
 
 impl Report {
-    pub(crate) fn add(&mut self, workload: &Workload, place: &'static str, time: Duration, settled: Duration) {
-        let times = (time.as_secs_f64(), settled.as_secs_f64());
+    pub(crate) fn of(workloads: &'static [Workload]) -> Report {
+        Report { workloads, times: HashMap::new(), asked: HashMap::new() }
+    }
+
+    pub(crate) fn add(&mut self, workload: &Workload, place: &'static str, time: Duration, settled: Option<Duration>) {
+        let times = (time.as_secs_f64(), settled.map(|settled| settled.as_secs_f64()));
         self.times.entry((workload.name, place)).or_default().push(times);
     }
 
@@ -41,7 +45,7 @@ impl Report {
     }
 
     fn lag(&self, workload: &Workload) -> Option<f64> {
-        median(self.times.get(&(workload.name, "wizefs"))?.iter().map(|(_, lag)| *lag).collect())
+        median(self.times.get(&(workload.name, "wizefs"))?.iter().filter_map(|(_, lag)| *lag).collect())
     }
 
     /// The speed of a place relative to another one.
@@ -51,7 +55,7 @@ impl Report {
 
     /// Geometric mean over all workloads that were measured in both places.
     fn mean_speed(&self, place: &'static str, of: &'static str) -> Option<f64> {
-        let speeds: Vec<f64> = WORKLOADS.iter().filter_map(|workload| self.speed(workload, place, of)).collect();
+        let speeds: Vec<f64> = self.workloads.iter().filter_map(|workload| self.speed(workload, place, of)).collect();
         let sum: f64 = speeds.iter().map(|speed| speed.ln()).sum();
         (!speeds.is_empty()).then(|| (sum / speeds.len() as f64).exp())
     }
@@ -61,33 +65,30 @@ impl Report {
         &self,
         machine: &str,
         places: &[Place<'_>],
-        options: &Options,
-        tree_files: usize,
+        (options, load): (&Options, &Load),
+        pairs: &[(&'static str, &'static str)],
     ) -> Result<()> {
         let mut out = std::io::stdout().lock();
         let others: Vec<&'static str> = places.iter().map(Place::name).filter(|name| *name != "native").collect();
-        let load = &options.load;
         writeln!(out, "### {machine}\n")?;
         writeln!(
             out,
-            "Medians of {} interleaved rounds; a tree of {tree_files} files, {} files of 4 KiB, one of {} MiB, {} random accesses, {} \
-             transactions.\nRatios are speeds: 1 is as fast as the directory itself, more is faster.\n",
-            options.rounds, load.small_files, load.large_mib, load.random, load.rows
+            "Medians of {} interleaved rounds; a tree of {} files, {} files of 4 KiB, one of {} MiB, {} random \
+             accesses.\nRatios are speeds: 1 is as fast as the directory itself, more is faster.\n",
+            options.rounds, load.tree_files, load.small_files, load.large_mib, load.random
         )?;
         self.print_speeds(&mut out, &others)?;
         writeln!(out)?;
-        for other in ["bindfs", "gocryptfs", "passthrough_hp"] {
-            self.print_comparison(&mut out, "wizefs", other)?;
+        for (place, other) in pairs.iter().chain([&("wizefs", "passthrough_hp")]) {
+            self.print_comparison(&mut out, place, other)?;
         }
-        for other in ["gocryptfs", INDIRECT] {
-            self.print_comparison(&mut out, ENCRYPTED, other)?;
-        }
-        self.print_requests(&mut out)
+        if self.asked.is_empty() { Ok(writeln!(out)?) } else { self.print_requests(&mut out) }
     }
 
     /// Compare two places in the mean, and in the workload that is worst for the first one.
     fn print_comparison(&self, out: &mut impl Write, place: &'static str, other: &'static str) -> Result<()> {
-        let speeds = WORKLOADS.iter().filter_map(|workload| Some((self.speed(workload, place, other)?, workload.name)));
+        let speeds =
+            self.workloads.iter().filter_map(|workload| Some((self.speed(workload, place, other)?, workload.name)));
         let slowest = speeds.min_by(|one, other| one.0.total_cmp(&other.0));
         if let (Some(mean), Some((least, name))) = (self.mean_speed(place, other), slowest) {
             writeln!(out, "- {place} / {other}: {mean:.2} in the geometric mean, and at least {least:.2} ({name})")?;
@@ -98,7 +99,7 @@ impl Report {
     fn print_speeds(&self, out: &mut impl Write, others: &[&'static str]) -> Result<()> {
         writeln!(out, "| workload | native, s | {} | floor | recording lags, s |", others.join(" | "))?;
         writeln!(out, "|---|--:|{}--:|--:|", "--:|".repeat(others.len()))?;
-        let measured = WORKLOADS.iter().filter(|workload| self.seconds(workload, "native").is_some());
+        let measured = self.workloads.iter().filter(|workload| self.seconds(workload, "native").is_some());
         for workload in measured {
             write!(out, "| {} | {} |", workload.name, number(self.seconds(workload, "native")))?;
             for other in others {
@@ -110,13 +111,13 @@ impl Report {
         for other in others {
             write!(out, " {} |", ratio(self.mean_speed(other, "native")))?;
         }
-        writeln!(out, " 0.50 | |")?;
+        writeln!(out, " | |")?;
         Ok(())
     }
 
     fn print_requests(&self, out: &mut impl Write) -> Result<()> {
         writeln!(out, "\n| workload | requests for each step | of these |\n|---|--:|---|")?;
-        for workload in &WORKLOADS {
+        for workload in self.workloads {
             let Some((steps, requests)) = self.asked.get(workload.name) else { continue };
             let each = |count: u64| count as f64 / (*steps).max(1) as f64;
             let kinds = requests.iter().filter(|(_, count)| each(*count) >= 0.01);

@@ -61,6 +61,11 @@ const fn cold(name: &'static str, prepare: fn(&Job<'_>) -> Result<()>, run: fn(&
     Workload { name, floor: None, cold: true, prepare, run }
 }
 
+/// A step that needs no input of its own.
+pub(crate) const fn first(name: &'static str, run: fn(&Job<'_>) -> Result<u64>) -> Workload {
+    warm(name, 0.0, nothing, run)
+}
+
 fn nothing(_: &Job<'_>) -> Result<()> {
     Ok(())
 }
