@@ -96,7 +96,11 @@ fn open_in_browser(address: String, place: Option<String>) {
     if address.starts_with("http://") || address.starts_with("https://") {
         std::thread::spawn(move || {
             let link = place.and_then(|place| Some(node::link().ok()? + &place));
-            if !Command::new("xdg-open").arg(link.as_ref().unwrap_or(&address)).status().is_ok_and(|status| status.success()) {
+            if !Command::new("xdg-open")
+                .arg(link.as_ref().unwrap_or(&address))
+                .status()
+                .is_ok_and(|status| status.success())
+            {
                 News::new(texts().no_browser, &address).show();
             }
         });

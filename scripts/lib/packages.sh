@@ -50,6 +50,7 @@ missing_packages() {
     has mkfs.btrfs || echo btrfs-progs
     has node && has npm || echo nodejs npm
     has chromium || echo chromium
+    has nft || echo nftables
     has turnserver || echo coturn
     # pjdfstest is linked with this library.
     [ -e /usr/include/sys/acl.h ] || echo libacl1-dev

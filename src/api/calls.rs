@@ -26,6 +26,16 @@ pub(crate) struct Call {
     /// The session description of WebRTC, with all candidates. At most 32 KiB.
     #[serde(default)]
     pub(crate) sdp: String,
+    /// In an offer: the address of the caller's relay. The called browser asks it for its own public address.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) relay: Option<String>,
+}
+
+impl Call {
+    /// The bytes of its texts.
+    pub(crate) fn bytes(&self) -> usize {
+        self.sdp.len() + self.relay.as_ref().map_or(0, String::len)
+    }
 }
 
 /// A message, or a step of a call.

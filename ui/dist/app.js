@@ -42,6 +42,7 @@ import {
   goOn,
   goneSince,
   hasCalled,
+  hasUnsent,
   inBase64,
   labelOf,
   language,
@@ -1107,7 +1108,8 @@ var Closed = () => {
   return /* @__PURE__ */ a("main", { id: "main", class: "closed", children: [
     /* @__PURE__ */ a(Title, { children: isUsed ? t.linkUsed : t.noSession }),
     /* @__PURE__ */ a("p", { children: isUsed ? t.linkUsedText : t.noSessionText }),
-    /* @__PURE__ */ a(Command, { text: "wizefs ui" }),
+    hasUnsent.value && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: t.keepTab }) }),
+    /* @__PURE__ */ a(Command, { text: hasUnsent.value ? "wizefs ui --print" : "wizefs ui" }),
     /* @__PURE__ */ a(Trouble, { failure }),
     isUsed && /* @__PURE__ */ a("div", { class: "row", children: [
       /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: () => run(endAll), children: t.signOutAll }),

@@ -571,6 +571,7 @@ var de = {
   moreOf: (name) => `Mehr zu ${name}`,
   nodeGone: "wizefs antwortet nicht",
   startIt: "Diese Seite macht weiter, sobald es wieder da ist. Wählen Sie wizefs im Menü Ihres Desktops, oder geben Sie ein:",
+  keepTab: "In diesem Tab ist eine Aufnahme, die noch nicht gesendet ist. Fügen Sie den neuen Link hier ein, um sie zu behalten.",
   noSession: "Öffnen Sie diese Seite aus wizefs",
   noSessionText: "Diese Seite gehört dem Benutzer, der wizefs gestartet hat. Wählen Sie wizefs im Menü Ihres Desktops, oder geben Sie ein:",
   linkUsed: "Dieser Link wurde schon benutzt",

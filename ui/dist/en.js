@@ -568,6 +568,7 @@ var en = {
   moreOf: (name) => `More for ${name}`,
   nodeGone: "wizefs does not answer",
   startIt: "This page continues when it is back. Choose wizefs in the menu of your desktop, or type:",
+  keepTab: "This tab has a recording that is not sent yet. To keep it, paste the new link into this tab.",
   noSession: "Open this page from wizefs",
   noSessionText: "This page belongs to the user who runs wizefs. Choose wizefs in the menu of your desktop, or type:",
   linkUsed: "This link was used already",

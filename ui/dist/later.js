@@ -53,6 +53,7 @@ import {
   go,
   goneSince,
   hasCalled,
+  hasUnsent,
   iconOf,
   inBase64,
   incoming,
@@ -1315,6 +1316,7 @@ var NAME = /^(voice|video)-\d{8}T\d{6}Z-[0-9a-f]{4}\.(webm|m4a|mp4)$/;
 var drafts = y2(/* @__PURE__ */ new Map());
 var setDraft = (who, draft) => {
   drafts.value = new Map(drafts.value).set(who, draft);
+  hasUnsent.value = [...drafts.value.values()].some(Boolean);
 };
 var recorded = (name) => NAME.exec(name)?.[1];
 var nameFor = (video, type) => {
@@ -1362,7 +1364,7 @@ var sendDraft = async (who, { content, name }, folder) => {
   }
   discard(who);
 };
-addEventListener("beforeunload", (event) => [...drafts.value.values()].some(Boolean) && warn(event));
+addEventListener("beforeunload", (event) => hasUnsent.value && warn(event));
 
 // src/screens/editor.tsx
 var drafts2 = y2(/* @__PURE__ */ new Map());
@@ -2051,7 +2053,7 @@ var ends = {
   noAnswer: (who) => `Keine Antwort von ${who}`
 };
 var states = {
-  ringing: "Klingelt",
+  ringing: "Ruft an",
   answered: "Angenommen",
   ended: "Angenommen",
   declined: "Abgelehnt",
@@ -2072,6 +2074,7 @@ var problems = {
   noRoute: "Ihre Computer erreichen einander nicht. Benutzen Sie dasselbe Netz oder VPN, oder tragen Sie in den Einstellungen ein Relay ein.",
   deadRelay: "Ihr Relay antwortet nicht oder lehnt die Anmeldung ab: Prüfen Sie Adresse und Geheimnis in den Einstellungen.",
   relayRefuses: "Das Relay verbindet Ihre Computer nicht: Bitten Sie den Betreiber, die Ports für Anrufe zu öffnen.",
+  callBack: "Ihr Relay allein verbindet keinen eingehenden Anruf: Rufen Sie zurück, oder lassen Sie den Kontakt es auch eintragen.",
   wrongKey: "Der Anruf wurde gestoppt, weil der Schlüssel eines Computers nicht zum signierten Anruf passt: Versuchen Sie ein anderes Netz.",
   malformed: "Ihr Browser versteht den anderen nicht: Aktualisieren Sie beide, und versuchen Sie es noch einmal.",
   lost: "Die Verbindung ist abgerissen: Rufen Sie noch einmal an.",
@@ -2099,7 +2102,7 @@ var settings = {
   add: "Ein Relay eintragen",
   change: "Das Relay ändern",
   remove: "Kein Relay benutzen",
-  relayText: "Ein Relay ist ein TURN-Server wie coturn. Es reicht Anrufe weiter und kann nicht mithören. Es genügt, wenn eine Seite eines hat.",
+  relayText: "Ein Relay ist ein TURN-Server wie coturn. Es reicht Anrufe weiter und kann nicht mithören. Wer anruft, braucht es.",
   address: "Seine Adresse",
   secret: "Sein Geheimnis (static-auth-secret)",
   newSecret: "Sein Geheimnis, falls es sich geändert hat",
@@ -2149,7 +2152,7 @@ var ends2 = {
   noAnswer: (who) => `No answer from ${who}`
 };
 var states2 = {
-  ringing: "Ringing",
+  ringing: "Calling",
   answered: "Answered",
   ended: "Answered",
   declined: "Declined",
@@ -2170,6 +2173,7 @@ var problems2 = {
   noRoute: "Your computers cannot reach each other. Use the same network or VPN, or add a relay in Settings.",
   deadRelay: "Your relay does not answer, or refuses the login: check its address and its secret in Settings.",
   relayRefuses: "The relay does not connect your computers: ask its owner to open its ports for calls.",
+  callBack: "Your relay alone cannot connect a call that you get: call back, or let the contact add it too.",
   wrongKey: "The call was stopped, because a computer's key did not match its signed call: try another network.",
   malformed: "Your browser does not understand the other one: update both, and try again.",
   lost: "The connection was lost: call again.",
@@ -2197,7 +2201,7 @@ var settings2 = {
   add: "Add a relay",
   change: "Change the relay",
   remove: "Use no relay",
-  relayText: "A relay is a TURN server, such as coturn. It passes calls on, and cannot listen. One side with a relay is enough.",
+  relayText: "A relay is a TURN server, such as coturn. It passes calls on, and cannot listen. The one who calls needs it.",
   address: "Its address",
   secret: "Its secret (static-auth-secret)",
   newSecret: "Its secret, if that has changed",
@@ -2738,11 +2742,15 @@ var alertOf = (title, id) => {
 var GATHERING = 3e3;
 var AFTER_RELAY = 150;
 var TIMEOUT = 15e3;
-var configuration = (relay) => {
+var stunOf = (offer) => {
+  const [, secure, host, port = ""] = /^turn(s?):([\w.-]+|\[[\da-f:.]+\])(:\d+)?(\?.*)?$/.exec(offer?.relay ?? "") ?? [];
+  return host ? [{ urls: `stun:${host}${secure ? "" : port}` }] : [];
+};
+var configuration = (relay, offer) => {
   const { url: urls = "", username, credential, always } = relay ?? {};
   return {
     bundlePolicy: "max-bundle",
-    iceServers: username && credential ? [{ urls, username, credential }] : [],
+    iceServers: username && credential ? [{ urls, username, credential }] : stunOf(offer),
     iceTransportPolicy: always ? "relay" : "all"
   };
 };
@@ -2756,12 +2764,13 @@ var Connection = class {
   #hasRoute = false;
   #wasConnected = false;
   #timer;
-  constructor(relay, listener) {
+  /** `offer` is that of the other side, if it has called. */
+  constructor(relay, offer, listener) {
     if (!("RTCPeerConnection" in globalThis)) throw problem("oldBrowser");
     if (relay?.always && relay.problem) throw problem("deadRelay", relay.problem);
     this.#relay = relay;
     this.#listener = listener;
-    this.#peer = new RTCPeerConnection(configuration(relay));
+    this.#peer = new RTCPeerConnection(configuration(relay, offer));
     this.#channel = this.#peer.createDataChannel("call", { negotiated: true, id: 0 });
     this.#channel.addEventListener("open", () => this.#tellCamera());
     this.#channel.addEventListener("message", ({ data }) => listener.camera(data === "camera"));
@@ -2779,7 +2788,8 @@ var Connection = class {
   /** It always has a place for a picture, so that the camera needs no further letter. */
   async offer(own3) {
     for (const kind of ["audio", "video"]) this.#peer.addTransceiver(kind);
-    return this.#describe(own3);
+    const sdp = await this.#describe(own3);
+    return { sdp, relay: this.#hasRelay ? this.#relay?.url ?? null : null };
   }
   async answer(sdp, own3) {
     await this.#take({ type: "offer", sdp });
@@ -2807,7 +2817,8 @@ var Connection = class {
     return this.#peer.getTransceivers().find(({ receiver }) => receiver.track.kind === kind);
   }
   #tellCamera() {
-    if (this.#channel.readyState === "open") this.#channel.send(this.#transceiver("video")?.sender.track ? "camera" : "");
+    if (this.#channel.readyState === "open")
+      this.#channel.send(this.#transceiver("video")?.sender.track ? "camera" : "");
   }
   #take(description) {
     return this.#peer.setRemoteDescription(description).catch((error) => {
@@ -2820,7 +2831,8 @@ var Connection = class {
       setTimeout(resolve, GATHERING);
       this.#peer.addEventListener("icecandidate", ({ candidate }) => {
         this.#hasRelay ||= candidate?.type === "relay";
-        if (!candidate || this.#hasRelay) setTimeout(resolve, candidate ? AFTER_RELAY : 0);
+        const isEnough = this.#relay ? this.#hasRelay : candidate?.type === "srflx";
+        if (!candidate || isEnough) setTimeout(resolve, candidate ? AFTER_RELAY : 0);
       });
     });
     await this.#peer.setLocalDescription();
@@ -2840,7 +2852,8 @@ var Connection = class {
   }
   #fail() {
     const isRefused = this.#hasRoute && this.#peer.connectionState === "failed";
-    const noRoute = this.#relay ? this.#hasRelay ? "relayRefuses" : "deadRelay" : "noRoute";
+    const withRelay = this.#peer.localDescription?.type === "offer" ? "relayRefuses" : "callBack";
+    const noRoute = this.#relay ? this.#hasRelay ? withRelay : "deadRelay" : "noRoute";
     this.#listener.ended(this.#wasConnected ? "lost" : isRefused ? "wrongKey" : noRoute);
   }
 };
@@ -2880,14 +2893,17 @@ var Call = class _Call {
     lastEnd.value = null;
     present.value = this;
     hasCalled.value = true;
-    this.#undo.push(listenHidden(), recentCalls.subscribe(() => this.#follow()));
+    this.#undo.push(
+      listenHidden(),
+      recentCalls.subscribe(() => this.#follow())
+    );
   }
   static dial(who, video) {
     const call3 = new _Call(who);
     call3.#run(async () => {
       if ((await ask("/v1/boxes")).used.length === 0) throw problem("noOwnBox");
-      const [connection, own3] = await call3.#open(video);
-      await call3.#tell({ step: "offer", video, sdp: await connection.offer(own3) }, "ringing");
+      const [connection, own3] = await call3.#open(video, null);
+      await call3.#tell({ step: "offer", video, ...await connection.offer(own3) }, "ringing");
       setTimeout(() => call3.phase.value === "ringing" && call3.hangUp("noAnswer"), RINGING);
     });
   }
@@ -2895,7 +2911,7 @@ var Call = class _Call {
     const call3 = new _Call(who);
     call3.seesThem.value = theirs?.video ?? false;
     call3.#run(async () => {
-      const [connection, own3] = await call3.#open(video);
+      const [connection, own3] = await call3.#open(video, theirs ?? null);
       const sdp = await connection.answer(theirs?.sdp ?? "", own3);
       await call3.#tell({ step: "answer", video, sdp }, "connecting", id).catch((error) => {
         throw error instanceof Failure && error.kind === "refused" ? problem("over", error.message) : error;
@@ -2934,15 +2950,16 @@ var Call = class _Call {
     return stream;
   }
   /** The devices come first, because a browser offers usable addresses only to a page that may use them. */
-  async #open(video) {
+  async #open(video, offer) {
     const own3 = await this.#capture(true, video);
     this.#microphone = new MediaStream(own3.getAudioTracks());
     this.camera.value = video ? new MediaStream(own3.getVideoTracks()) : null;
     const { relay = null } = await ask("/v1/settings");
     this.#goOn();
-    this.connection = new Connection(relay, {
+    this.connection = new Connection(relay, offer, {
       connected: (isConnected) => {
-        if (isConnected || this.phase.value === "connected") this.phase.value = isConnected ? "connected" : "interrupted";
+        if (isConnected || this.phase.value === "connected")
+          this.phase.value = isConnected ? "connected" : "interrupted";
       },
       camera: (isOn) => {
         this.seesThem.value = isOn;
@@ -2999,6 +3016,11 @@ var CallTrouble = ({ failure }) => {
   if (!text2 || failure?.message) return /* @__PURE__ */ a(Trouble, { failure, text: text2, isOpen: !text2 });
   return /* @__PURE__ */ a("div", { class: "trouble", role: "alert", children: /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "bad", children: text2 }) }) });
 };
+var SESSION_CHECK = 2e3;
+var useSessionCheck = () => y(() => {
+  const timer = setInterval(() => ask("/v1/trace").catch(notice), SESSION_CHECK);
+  return () => clearInterval(timer);
+}, []);
 var minutes = (seconds) => `${Math.floor(seconds / 60)}:${String(Math.floor(seconds % 60)).padStart(2, "0")}`;
 var Clock = () => {
   const [seconds, setSeconds] = s(0);
@@ -3025,6 +3047,7 @@ var Calls = () => {
   const call3 = present.value;
   const isSettling = (who) => call3?.who === who && ["starting", "ringing"].includes(call3.phase.value);
   const offer = incoming.value.find(({ id, who }) => !silenced.value.includes(id) && !isSettling(who));
+  y(dismissNews, [route.value]);
   y(() => () => present.value?.hangUp(), []);
   return /* @__PURE__ */ a($, { children: [
     call3 && /* @__PURE__ */ a(Going, { call: call3 }),
@@ -3038,6 +3061,7 @@ var Ringing = ({ offer }) => {
   const title = words2.call.isCalling(safe(offer.who));
   const end3 = lastEnd.value;
   y(() => {
+    dismissNews();
     box.current?.showModal();
     box.current?.querySelector("h2")?.focus();
     return alertOf(title, offer.id);
@@ -3073,6 +3097,7 @@ var Going = ({ call: call3 }) => {
   const isThere = connection && ["connected", "interrupted"].includes(call3.phase.value);
   const isStarting = call3.phase.value === "starting";
   const title = words2.call.with(safe(who));
+  useSessionCheck();
   y(() => {
     const warn2 = (event) => event.preventDefault();
     addEventListener("beforeunload", warn2);
@@ -3111,6 +3136,9 @@ var Going = ({ call: call3 }) => {
 };
 var dismiss = () => {
   lastEnd.value = null;
+};
+var dismissNews = () => {
+  if (lastEnd.value?.why === "hungUp") dismiss();
 };
 var Ended = ({ end: { who, why } }) => /* @__PURE__ */ a("section", { class: "banner call", "aria-label": words2.call.with(safe(who)), children: [
   typeof why === "string" ? /* @__PURE__ */ a("p", { role: "status", children: /* @__PURE__ */ a("b", { children: words2.ends[why](safe(who)) }) }) : /* @__PURE__ */ a(CallTrouble, { failure: why }),
@@ -5009,7 +5037,7 @@ var Box = () => {
 };
 
 // src/screens/speak.tsx
-var Speak = ({ contact: { name: who, box }, folder, done }) => {
+var Speak = ({ contact: { name: who, box }, folder, reload }) => {
   const { busy, failure, run } = useWork();
   const [running, setRunning] = s(null);
   const isShown = _(true);
@@ -5043,7 +5071,7 @@ var Speak = ({ contact: { name: who, box }, folder, done }) => {
   ];
   if (running) return /* @__PURE__ */ a(Recording2, { running });
   return /* @__PURE__ */ a($, { children: [
-    draft && /* @__PURE__ */ a(Unsent, { who, draft, send: () => sendDraft(who, draft, folder).then(done) }, draft.name),
+    draft && /* @__PURE__ */ a(Unsent, { who, draft, send: () => sendDraft(who, draft, folder).then(reload) }, draft.name),
     /* @__PURE__ */ a("div", { class: "row", ref: row, children: actions.slice(draft ? 2 : 0).map(
       ([label, act]) => isInWindow ? /* @__PURE__ */ a(InBrowser, { who, label }, label) : /* @__PURE__ */ a("button", { type: "button", disabled: busy || isCalling, onClick: () => run(act), children: label }, label)
     ) }),
@@ -5052,21 +5080,27 @@ var Speak = ({ contact: { name: who, box }, folder, done }) => {
 };
 var useFocus = () => {
   const button = _(null);
-  y(() => button.current?.focus(), []);
+  y(() => {
+    button.current?.focus();
+    button.current?.scrollIntoView({ block: "center" });
+  }, []);
   return button;
 };
-var Recording2 = ({ running: { stream, stop } }) => /* @__PURE__ */ a("section", { class: "banner call", "aria-label": words2.record.running, children: [
-  /* @__PURE__ */ a("p", { children: [
-    /* @__PURE__ */ a("b", { children: [
-      words2.record.running,
-      " ",
-      /* @__PURE__ */ a(Clock, {})
+var Recording2 = ({ running: { stream, stop } }) => {
+  useSessionCheck();
+  return /* @__PURE__ */ a("section", { class: "banner call", "aria-label": words2.record.running, children: [
+    /* @__PURE__ */ a("p", { children: [
+      /* @__PURE__ */ a("b", { children: [
+        words2.record.running,
+        " ",
+        /* @__PURE__ */ a(Clock, {})
+      ] }),
+      /* @__PURE__ */ a("small", { children: words2.record.atMost(minutes(LONGEST)) })
     ] }),
-    /* @__PURE__ */ a("small", { children: words2.record.atMost(minutes(LONGEST)) })
-  ] }),
-  /* @__PURE__ */ a("div", { class: "row", children: /* @__PURE__ */ a("button", { ref: useFocus(), type: "button", class: "danger", onClick: stop, children: words2.record.stop }) }),
-  /* @__PURE__ */ a("div", { class: "pictures", children: stream.getVideoTracks().length > 0 && /* @__PURE__ */ a(Live, { kind: "own", stream: () => stream, label: t.mail.you }) })
-] });
+    /* @__PURE__ */ a("div", { class: "row", children: /* @__PURE__ */ a("button", { ref: useFocus(), type: "button", class: "danger", onClick: stop, children: words2.record.stop }) }),
+    /* @__PURE__ */ a("div", { class: "pictures", children: stream.getVideoTracks().length > 0 && /* @__PURE__ */ a(Live, { kind: "own", stream: () => stream, label: t.mail.you }) })
+  ] });
+};
 var Unsent = ({ who, draft, send: send2 }) => {
   const { busy, failure, run } = useWork();
   const url2 = A(() => URL.createObjectURL(draft.content), []);
@@ -5112,7 +5146,7 @@ var Conversation = ({ who }) => {
       (message) => message.call ? /* @__PURE__ */ a(CallLine, { message }, message.id) : /* @__PURE__ */ a(Letter, { message, folder: data.folder, reload }, message.id)
     ) }),
     contact && !contact.request && /* @__PURE__ */ a(Write, { who, done: reload }),
-    contact?.address && !contact.request && data?.folder && /* @__PURE__ */ a(Speak, { contact, folder: data.folder, done: reload })
+    contact?.address && !contact.request && data?.folder && /* @__PURE__ */ a(Speak, { contact, folder: data.folder, reload })
   ] });
 };
 var About = ({ who, contact }) => {
@@ -5809,7 +5843,16 @@ var CallSettings = ({ relay, reload }) => {
         /* @__PURE__ */ a("p", { children: settings3.relayText }),
         /* @__PURE__ */ a("label", { children: [
           settings3.address,
-          /* @__PURE__ */ a("input", { name: "url", required: true, spellcheck: false, placeholder: "turn:example.org:3478", defaultValue: relay?.url })
+          /* @__PURE__ */ a(
+            "input",
+            {
+              name: "url",
+              required: true,
+              spellcheck: false,
+              placeholder: "turn:example.org:3478",
+              defaultValue: relay?.url
+            }
+          )
         ] }),
         /* @__PURE__ */ a("label", { children: [
           relay ? settings3.newSecret : settings3.secret,

@@ -1332,6 +1332,7 @@ var AGAIN = 5e3;
 var recentCalls = y3([]);
 var incoming = p3(() => recentCalls.value.filter(({ mine, state }) => !mine && state === "ringing"));
 var hasCalled = y3(false);
+var hasUnsent = y3(false);
 var ringsHidden = y3(localStorage.getItem(RINGS) !== null);
 var setRingsHidden = (isOn) => {
   if (isOn) localStorage.setItem(RINGS, "");
@@ -2966,6 +2967,7 @@ export {
   recentCalls,
   incoming,
   hasCalled,
+  hasUnsent,
   ringsHidden,
   setRingsHidden,
   followCalls,

@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { awaited, goneSince } from './api.ts';
-import { hasCalled } from './calls/recent.ts';
+import { hasCalled, hasUnsent } from './calls/recent.ts';
 import { digest } from './hash.ts';
 import { useLabels } from './labels.ts';
 import { useData } from './live.ts';
@@ -150,7 +150,12 @@ const Closed = (): JSX.Element => {
     <main id="main" class="closed">
       <Title>{isUsed ? t.linkUsed : t.noSession}</Title>
       <p>{isUsed ? t.linkUsedText : t.noSessionText}</p>
-      <Command text="wizefs ui" />
+      {hasUnsent.value && (
+        <p>
+          <Mark state="warn">{t.keepTab}</Mark>
+        </p>
+      )}
+      <Command text={hasUnsent.value ? 'wizefs ui --print' : 'wizefs ui'} />
       <Trouble failure={failure} />
       {isUsed && (
         <div class="row">

@@ -169,6 +169,17 @@ test('a hidden tab rings if its user allows that, and a hidden caller is connect
   await bob.getByText(/ann has hung up|The connection was lost/).waitFor();
 });
 
+test('the end of the session switches the devices off, and a recording stays', async (ann) => {
+  await click(ann, 'Record video');
+  await until('a second is recorded', async () => (await ann.getByRole('timer').textContent()) > '0:00');
+  await ann.route('**/v1/**', (route) => route.fulfill({ status: 401 }));
+  await says(ann, 'This tab has a recording that is not sent yet');
+  await isOff(ann);
+  await ann.unrouteAll();
+  await ann.goto(net.ann.node.link());
+  await click(ann, 'Discard');
+});
+
 test('two calls at once become one', async (ann, bob) => {
   let waiting = 0;
   for (const page of [ann, bob]) {
@@ -229,9 +240,9 @@ test(
   { permissions: [] },
 );
 
-test('without a direct way, a call needs the relay of one side', async (ann, bob, t) => {
-  net.isolate('on');
-  t.after(() => net.isolate('off'));
+test('between two homes, a call needs the relay of the caller', async (ann, bob, t) => {
+  net.isolate(true);
+  t.after(() => net.isolate(false));
   await connect(ann, bob);
   for (const page of [ann, bob]) await says(page, 'Your computers cannot reach each other');
   assert.deepEqual(await look(ann, 'no-route'), []);
@@ -258,7 +269,7 @@ test('without a direct way, a call needs the relay of one side', async (ann, bob
   // A relay that refuses the login does not stop a call that has a direct way.
   net.ann.node.file('root/node.conf', JSON.stringify({ relay: { url: HUB, 'secret-file': 'wrong' } }));
   net.ann.node.file('root/wrong', 'south');
-  net.isolate('off');
+  net.isolate(false);
   await connect(ann, bob);
   await flows(bob);
   await click(bob, 'Hang up');

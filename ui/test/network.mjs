@@ -100,6 +100,17 @@ const startRelay = async (hub, ends) => {
   await until('the relay listens', () => hub.shell('ss -Hlun').includes(':3478'));
 };
 
+/** As at home: others see another address than the browser knows, and can only reply. */
+const behindRouter = (hub, host, isOn) => {
+  const outside = `${host.address}0`;
+  hub.shell(`ip route replace ${outside} via ${host.address}`);
+  const rules = `table ip router {
+    chain leaving { type nat hook postrouting priority 100; oif eth0 meta l4proto udp snat to ${outside}; }
+    chain arriving { type filter hook input priority 0; iif eth0 meta l4proto udp ct state new drop; }
+  }`;
+  host.shell(isOn ? `echo '${rules}' | nft -f -` : 'nft flush ruleset');
+};
+
 export const network = async () => {
   const ends = [];
   const end = async () => {
@@ -121,8 +132,7 @@ export const network = async () => {
     }
     ann.node.run('contact', 'add', 'bob', join(hub.node.home, 'bob'));
     bob.node.run('contact', 'add', 'ann', join(hub.node.home, 'ann'));
-    /** Both then reach only the third host, as two homes behind their routers do. */
-    const isolate = (state) => hub.shell(`for port in ann bob; do bridge link set dev $port isolated ${state}; done`);
+    const isolate = (isOn) => [ann, bob].forEach((host) => behindRouter(hub, host, isOn));
     return { hub, ann, bob, isolate, startRelay: () => startRelay(hub, ends), end };
   } catch (error) {
     await end();

@@ -90,7 +90,7 @@ impl Mail<'_> {
     /// [`Kind::Usage`]; [`Kind::TooLarge`]; [`Kind::Refused`] without boxes, and if the call is over or answered.
     pub(super) fn send_call(&self, who: &str, call: Call, re: Option<&str>) -> Result<api::Messages> {
         let usage = |text: &str| Err(Error::new(Kind::Usage, text).without_hint());
-        if call.sdp.len() > SDP_BYTES {
+        if call.bytes() > SDP_BYTES {
             return Err(Error::new(Kind::TooLarge, "a session description has at most 32 KiB").without_hint());
         }
         if call.sdp.is_empty() != (call.step == CallStep::End) {

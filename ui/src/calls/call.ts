@@ -65,8 +65,8 @@ export class Call {
     const call = new Call(who);
     call.#run(async () => {
       if ((await ask<Boxes>('/v1/boxes')).used.length === 0) throw problem('noOwnBox');
-      const [connection, own] = await call.#open(video);
-      await call.#tell({ step: 'offer', video, sdp: await connection.offer(own) }, 'ringing');
+      const [connection, own] = await call.#open(video, null);
+      await call.#tell({ step: 'offer', video, ...(await connection.offer(own)) }, 'ringing');
       setTimeout(() => call.phase.value === 'ringing' && call.hangUp('noAnswer'), RINGING);
     });
   }
@@ -75,7 +75,7 @@ export class Call {
     const call = new Call(who);
     call.seesThem.value = theirs?.video ?? false;
     call.#run(async () => {
-      const [connection, own] = await call.#open(video);
+      const [connection, own] = await call.#open(video, theirs ?? null);
       const sdp = await connection.answer(theirs?.sdp ?? '', own);
       await call.#tell({ step: 'answer', video, sdp }, 'connecting', id).catch((error: unknown) => {
         throw error instanceof Failure && error.kind === 'refused' ? problem('over', error.message) : error;
@@ -121,13 +121,13 @@ export class Call {
   }
 
   /** The devices come first, because a browser offers usable addresses only to a page that may use them. */
-  async #open(video: boolean): Promise<[Connection, MediaStream]> {
+  async #open(video: boolean, offer: Step | null): Promise<[Connection, MediaStream]> {
     const own = await this.#capture(true, video);
     this.#microphone = new MediaStream(own.getAudioTracks());
     this.camera.value = video ? new MediaStream(own.getVideoTracks()) : null;
     const { relay = null } = await ask<SettingsReply>('/v1/settings');
     this.#goOn();
-    this.connection = new Connection(relay, {
+    this.connection = new Connection(relay, offer, {
       connected: (isConnected) => {
         if (isConnected || this.phase.value === 'connected')
           this.phase.value = isConnected ? 'connected' : 'interrupted';

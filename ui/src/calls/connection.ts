@@ -1,5 +1,5 @@
 // The connection between two browsers. It accepts only the key whose fingerprint is in the signed description of the other side.
-import type { Relay } from '../api-types.ts';
+import type { Call, Relay } from '../api-types.ts';
 import { type Problem, problem } from './devices.ts';
 
 /** All candidates go into one letter. These are the longest waits for them, and after the first one of a relay, in milliseconds. */
@@ -16,11 +16,21 @@ export type Listener = {
   ended: (problem: Problem | null) => void;
 };
 
-const configuration = (relay: Relay | null): RTCConfiguration => {
+/**
+ * A relay passes on only what comes from the addresses in the answer. So a browser behind a router asks the caller's relay for its
+ * public address, which needs no login.
+ */
+const stunOf = (offer: Call | null): RTCIceServer[] => {
+  const [, secure, host, port = ''] =
+    /^turn(s?):([\w.-]+|\[[\da-f:.]+\])(:\d+)?(\?.*)?$/.exec(offer?.relay ?? '') ?? [];
+  return host ? [{ urls: `stun:${host}${secure ? '' : port}` }] : [];
+};
+
+const configuration = (relay: Relay | null, offer: Call | null): RTCConfiguration => {
   const { url: urls = '', username, credential, always } = relay ?? {};
   return {
     bundlePolicy: 'max-bundle',
-    iceServers: username && credential ? [{ urls, username, credential }] : [],
+    iceServers: username && credential ? [{ urls, username, credential }] : stunOf(offer),
     iceTransportPolicy: always ? 'relay' : 'all',
   };
 };
@@ -36,12 +46,13 @@ export class Connection {
   #wasConnected = false;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
-  constructor(relay: Relay | null, listener: Listener) {
+  /** `offer` is that of the other side, if it has called. */
+  constructor(relay: Relay | null, offer: Call | null, listener: Listener) {
     if (!('RTCPeerConnection' in globalThis)) throw problem('oldBrowser');
     if (relay?.always && relay.problem) throw problem('deadRelay', relay.problem);
     this.#relay = relay;
     this.#listener = listener;
-    this.#peer = new RTCPeerConnection(configuration(relay));
+    this.#peer = new RTCPeerConnection(configuration(relay, offer));
     this.#channel = this.#peer.createDataChannel('call', { negotiated: true, id: 0 });
     this.#channel.addEventListener('open', () => this.#tellCamera());
     this.#channel.addEventListener('message', ({ data }) => listener.camera(data === 'camera'));
@@ -59,9 +70,10 @@ export class Connection {
   }
 
   /** It always has a place for a picture, so that the camera needs no further letter. */
-  async offer(own: MediaStream): Promise<string> {
+  async offer(own: MediaStream): Promise<Pick<Call, 'sdp' | 'relay'>> {
     for (const kind of ['audio', 'video']) this.#peer.addTransceiver(kind);
-    return this.#describe(own);
+    const sdp = await this.#describe(own);
+    return { sdp, relay: this.#hasRelay ? (this.#relay?.url ?? null) : null };
   }
 
   async answer(sdp: string, own: MediaStream): Promise<string> {
@@ -112,7 +124,8 @@ export class Connection {
       setTimeout(resolve, GATHERING);
       this.#peer.addEventListener('icecandidate', ({ candidate }) => {
         this.#hasRelay ||= candidate?.type === 'relay';
-        if (!candidate || this.#hasRelay) setTimeout(resolve, candidate ? AFTER_RELAY : 0);
+        const isEnough = this.#relay ? this.#hasRelay : candidate?.type === 'srflx';
+        if (!candidate || isEnough) setTimeout(resolve, candidate ? AFTER_RELAY : 0);
       });
     });
     await this.#peer.setLocalDescription();
@@ -136,7 +149,8 @@ export class Connection {
   #fail(): void {
     // With a route, only the keys can have failed.
     const isRefused = this.#hasRoute && this.#peer.connectionState === 'failed';
-    const noRoute = this.#relay ? (this.#hasRelay ? 'relayRefuses' : 'deadRelay') : 'noRoute';
+    const withRelay = this.#peer.localDescription?.type === 'offer' ? 'relayRefuses' : 'callBack';
+    const noRoute = this.#relay ? (this.#hasRelay ? withRelay : 'deadRelay') : 'noRoute';
     this.#listener.ended(this.#wasConnected ? 'lost' : isRefused ? 'wrongKey' : noRoute);
   }
 }

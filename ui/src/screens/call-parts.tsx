@@ -1,10 +1,11 @@
 // What calls and recordings both show.
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import type { Failure } from '../api.ts';
+import { type Failure, ask } from '../api.ts';
 import type { Problem } from '../calls/devices.ts';
 import { Mark, Trouble } from '../parts.tsx';
 import { link } from '../route.ts';
+import { notice } from '../session.ts';
 import { words } from '../texts/calls.ts';
 
 export const CallTrouble = ({ failure }: { failure: Failure | null }): JSX.Element => {
@@ -18,6 +19,15 @@ export const CallTrouble = ({ failure }: { failure: Failure | null }): JSX.Eleme
     </div>
   );
 };
+
+/** While devices are on, the page asks this often whether its session has ended, in milliseconds. */
+const SESSION_CHECK = 2000;
+
+export const useSessionCheck = (): void =>
+  useEffect(() => {
+    const timer = setInterval(() => ask('/v1/trace').catch(notice), SESSION_CHECK);
+    return () => clearInterval(timer);
+  }, []);
 
 export const minutes = (seconds: number): string =>
   `${Math.floor(seconds / 60)}:${String(Math.floor(seconds % 60)).padStart(2, '0')}`;

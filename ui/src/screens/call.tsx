@@ -8,10 +8,10 @@ import { isInWindow } from '../calls/devices.ts';
 import { incoming, recentCalls } from '../calls/recent.ts';
 import { safe } from '../format.ts';
 import { Mark, useWork } from '../parts.tsx';
-import { link } from '../route.ts';
+import { link, route } from '../route.ts';
 import { words } from '../texts/calls.ts';
 import { t } from '../texts.ts';
-import { CallTrouble, Clock, InBrowser, Live } from './call-parts.tsx';
+import { CallTrouble, Clock, InBrowser, Live, useSessionCheck } from './call-parts.tsx';
 
 const conversationOf = (who: string): string => link('messages', encodeURIComponent(who));
 
@@ -19,6 +19,7 @@ export const Calls = (): JSX.Element => {
   const call = present.value;
   const isSettling = (who: string): boolean => call?.who === who && ['starting', 'ringing'].includes(call.phase.value);
   const offer = incoming.value.find(({ id, who }) => !silenced.value.includes(id) && !isSettling(who));
+  useEffect(dismissNews, [route.value]);
   // Nothing stays on when the session ends.
   useEffect(() => () => present.value?.hangUp(), []);
   return (
@@ -37,6 +38,7 @@ const Ringing = ({ offer }: { offer: RecentCall }): JSX.Element => {
   const title = words.call.isCalling(safe(offer.who));
   const end = lastEnd.value;
   useEffect(() => {
+    dismissNews();
     box.current?.showModal();
     box.current?.querySelector('h2')?.focus();
     return alertOf(title, offer.id);
@@ -90,6 +92,7 @@ const Going = ({ call }: { call: Call }): JSX.Element => {
   const isThere = connection && ['connected', 'interrupted'].includes(call.phase.value);
   const isStarting = call.phase.value === 'starting';
   const title = words.call.with(safe(who));
+  useSessionCheck();
   useEffect(() => {
     const warn = (event: Event): void => event.preventDefault();
     addEventListener('beforeunload', warn);
@@ -135,6 +138,11 @@ const Going = ({ call }: { call: Call }): JSX.Element => {
 
 const dismiss = (): void => {
   lastEnd.value = null;
+};
+
+/** A failure stays, because its sentence may lead to another screen. */
+const dismissNews = (): void => {
+  if (lastEnd.value?.why === 'hungUp') dismiss();
 };
 
 const Ended = ({ end: { who, why } }: { end: End }): JSX.Element => (

@@ -9,7 +9,7 @@ import { useWork } from '../parts.tsx';
 import { route } from '../route.ts';
 import { words } from '../texts/calls.ts';
 import { t } from '../texts.ts';
-import { CallTrouble, Clock, InBrowser, Live, minutes } from './call-parts.tsx';
+import { CallTrouble, Clock, InBrowser, Live, minutes, useSessionCheck } from './call-parts.tsx';
 
 type Props = { contact: Contact; folder: FileAt; reload: () => void };
 
@@ -78,24 +78,27 @@ const useFocus = (): { current: HTMLButtonElement | null } => {
   return button;
 };
 
-const Recording = ({ running: { stream, stop } }: { running: Running }): JSX.Element => (
-  <section class="banner call" aria-label={words.record.running}>
-    <p>
-      <b>
-        {words.record.running} <Clock />
-      </b>
-      <small>{words.record.atMost(minutes(LONGEST))}</small>
-    </p>
-    <div class="row">
-      <button ref={useFocus()} type="button" class="danger" onClick={stop}>
-        {words.record.stop}
-      </button>
-    </div>
-    <div class="pictures">
-      {stream.getVideoTracks().length > 0 && <Live kind="own" stream={() => stream} label={t.mail.you} />}
-    </div>
-  </section>
-);
+const Recording = ({ running: { stream, stop } }: { running: Running }): JSX.Element => {
+  useSessionCheck();
+  return (
+    <section class="banner call" aria-label={words.record.running}>
+      <p>
+        <b>
+          {words.record.running} <Clock />
+        </b>
+        <small>{words.record.atMost(minutes(LONGEST))}</small>
+      </p>
+      <div class="row">
+        <button ref={useFocus()} type="button" class="danger" onClick={stop}>
+          {words.record.stop}
+        </button>
+      </div>
+      <div class="pictures">
+        {stream.getVideoTracks().length > 0 && <Live kind="own" stream={() => stream} label={t.mail.you} />}
+      </div>
+    </section>
+  );
+};
 
 const Unsent = ({ who, draft, send }: { who: string; draft: Draft; send: () => Promise<void> }): JSX.Element => {
   const { busy, failure, run } = useWork();

@@ -36,7 +36,7 @@ export const ends: typeof en.ends = {
 };
 
 export const states: typeof en.states = {
-  ringing: 'Klingelt',
+  ringing: 'Ruft an',
   answered: 'Angenommen',
   ended: 'Angenommen',
   declined: 'Abgelehnt',
@@ -62,6 +62,8 @@ export const problems: typeof en.problems = {
   deadRelay:
     'Ihr Relay antwortet nicht oder lehnt die Anmeldung ab: Prüfen Sie Adresse und Geheimnis in den Einstellungen.',
   relayRefuses: 'Das Relay verbindet Ihre Computer nicht: Bitten Sie den Betreiber, die Ports für Anrufe zu öffnen.',
+  callBack:
+    'Ihr Relay allein verbindet keinen eingehenden Anruf: Rufen Sie zurück, oder lassen Sie den Kontakt es auch eintragen.',
   wrongKey:
     'Der Anruf wurde gestoppt, weil der Schlüssel eines Computers nicht zum signierten Anruf passt: Versuchen Sie ein anderes Netz.',
   malformed: 'Ihr Browser versteht den anderen nicht: Aktualisieren Sie beide, und versuchen Sie es noch einmal.',
@@ -94,7 +96,7 @@ export const settings: typeof en.settings = {
   change: 'Das Relay ändern',
   remove: 'Kein Relay benutzen',
   relayText:
-    'Ein Relay ist ein TURN-Server wie coturn. Es reicht Anrufe weiter und kann nicht mithören. Es genügt, wenn eine Seite eines hat.',
+    'Ein Relay ist ein TURN-Server wie coturn. Es reicht Anrufe weiter und kann nicht mithören. Wer anruft, braucht es.',
   address: 'Seine Adresse',
   secret: 'Sein Geheimnis (static-auth-secret)',
   newSecret: 'Sein Geheimnis, falls es sich geändert hat',

@@ -187,6 +187,8 @@ export const de: Texts = {
   nodeGone: 'wizefs antwortet nicht',
   startIt:
     'Diese Seite macht weiter, sobald es wieder da ist. Wählen Sie wizefs im Menü Ihres Desktops, oder geben Sie ein:',
+  keepTab:
+    'In diesem Tab ist eine Aufnahme, die noch nicht gesendet ist. Fügen Sie den neuen Link hier ein, um sie zu behalten.',
   noSession: 'Öffnen Sie diese Seite aus wizefs',
   noSessionText:
     'Diese Seite gehört dem Benutzer, der wizefs gestartet hat. Wählen Sie wizefs im Menü Ihres Desktops, oder geben Sie ein:',

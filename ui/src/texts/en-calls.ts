@@ -36,7 +36,7 @@ export const ends = {
 
 /** What the conversation says of a call. */
 export const states = {
-  ringing: 'Ringing',
+  ringing: 'Calling',
   answered: 'Answered',
   ended: 'Answered',
   declined: 'Declined',
@@ -59,6 +59,7 @@ export const problems = {
   noRoute: 'Your computers cannot reach each other. Use the same network or VPN, or add a relay in Settings.',
   deadRelay: 'Your relay does not answer, or refuses the login: check its address and its secret in Settings.',
   relayRefuses: 'The relay does not connect your computers: ask its owner to open its ports for calls.',
+  callBack: 'Your relay alone cannot connect a call that you get: call back, or let the contact add it too.',
   wrongKey: "The call was stopped, because a computer's key did not match its signed call: try another network.",
   malformed: 'Your browser does not understand the other one: update both, and try again.',
   lost: 'The connection was lost: call again.',
@@ -89,7 +90,7 @@ export const settings = {
   change: 'Change the relay',
   remove: 'Use no relay',
   relayText:
-    'A relay is a TURN server, such as coturn. It passes calls on, and cannot listen. One side with a relay is enough.',
+    'A relay is a TURN server, such as coturn. It passes calls on, and cannot listen. The one who calls needs it.',
   address: 'Its address',
   secret: 'Its secret (static-auth-secret)',
   newSecret: 'Its secret, if that has changed',

@@ -125,7 +125,7 @@ impl Note {
     /// The step of a call that this note is. A note that says anything else is a message, so that nothing in it stays unseen.
     pub(crate) fn call(&self) -> Option<&Call> {
         let is_plain = self.kind == NoteKind::Message && self.files.is_empty() && !self.by_hand && self.until.is_none();
-        self.call.as_ref().filter(|call| is_plain && self.text == text_of(call.step) && call.sdp.len() <= SDP_BYTES)
+        self.call.as_ref().filter(|call| is_plain && self.text == text_of(call.step) && call.bytes() <= SDP_BYTES)
     }
 
     /// When the share ends, in seconds since 1970.
