@@ -21,6 +21,17 @@ fn copies(root: &TestRoot, bucket: &str) -> Value {
     root.run(&format!("bucket copies {bucket} --json")).expect(0).json()
 }
 
+#[test]
+fn a_machine_that_has_not_heard_of_a_bucket_yet_is_not_called_unreachable() {
+    // A machine gets its first blocks a moment after it has joined.
+    let roots = joined(vec![TestRoot::new(), TestRoot::new()], &["office", "lab"]);
+    for bucket in ["a", "b", "c"] {
+        roots[0].run(&format!("create {bucket}")).expect(0);
+        let reply = copies(&roots[0], bucket);
+        assert!(reply["nodes"][1]["complete"].is_boolean(), "{reply}");
+    }
+}
+
 // docs: CLUSTER#files-that-stay-open
 #[test]
 fn an_idle_open_database_comes_back_from_a_copy() {

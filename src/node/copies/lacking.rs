@@ -34,12 +34,16 @@ impl Copies<'_> {
         let steps = self.state.updated.load(Ordering::Relaxed) + self.links().received();
         let progress = steps + meter::HASHED_BYTES.load(Ordering::Relaxed) / HASHED_STEP;
         let rounds = self.state.rounds.load(Ordering::Relaxed);
+        let whole = Lack { path: TreePath::root(), problem: None };
+        let Some(bucket) = self.node.ledger.bucket(id).map_err(errors::ledger)? else {
+            // The block that creates the bucket has not arrived yet. An error would make this node look unreachable.
+            return Ok(Lacking { rounds, progress, count: 1, paths: vec![whole], ..Lacking::default() });
+        };
         let mut paths = self.lacking(id, if contents_only { MOST_COUNTED } else { MOST_NAMED })?;
         let is_unmarked = paths.is_empty();
         if contents_only {
             paths.retain(|lack| !self.has_content(id, lack).unwrap_or(false));
         }
-        let bucket = self.bucket_by_id(id)?.1;
         let is_unwanted = self.node.ledger.is_staked() && !self.has_files_of(&bucket);
         let unwanted = is_unwanted.then(|| "it copies the bucket only after it has mounted it once".to_owned());
         let is_home = bucket.record.owner == *self.node.wallet.public() && !self.is_behind(id)?;
@@ -51,7 +55,7 @@ impl Copies<'_> {
         let failure = self.state.failures.lock().get(id).cloned().or(lasting);
         if is_unmarked && failure.is_none() && self.copied(id)? < Some(self.end_of(id)?) {
             // It has not looked at the newest changes yet.
-            paths.push(Lack { path: TreePath::root(), problem: None });
+            paths.push(whole);
         }
         let count = paths.len().max(failure.iter().len()) as u64;
         paths.truncate(MOST_NAMED);
