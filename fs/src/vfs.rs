@@ -150,6 +150,10 @@ pub trait Kernel: std::fmt::Debug + Send + Sync {
     fn name_changed(&self, dir: Ino, name: &OsStr);
     /// The attributes of `ino` have changed.
     fn attributes_changed(&self, ino: Ino);
+    /// The content of `ino` has changed, even if its attributes do not show that. The next `open` must read it again.
+    fn content_changed(&self, ino: Ino) {
+        self.attributes_changed(ino);
+    }
     /// Whether requests are waiting. One of them may be a `close` from which a program has already returned.
     fn is_busy(&self) -> bool;
 }

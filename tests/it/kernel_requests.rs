@@ -124,6 +124,32 @@ fn without_passthrough_a_content_is_read_again_only_after_a_change() {
     root.run("unmount docs").expect(0);
 }
 
+// docs: SEMANTICS#caches
+#[test]
+fn a_change_through_a_mapping_behind_the_mount_is_read_although_no_time_shows_it() {
+    let Some(root) = TestRoot::with_fuse() else { return };
+    fs::create_dir(root.outside().join("shared")).unwrap();
+    for args in [&["create", "docs", "--mount"][..], &["create", "work", "--from", "shared", "--mount"]] {
+        assert!(root.command(args).env("WIZEFS_PASSTHROUGH", "off").output().unwrap().status.success());
+    }
+    // The second write finds the page dirty, so the disk does not learn of it.
+    let script = "import mmap, sys
+with open(sys.argv[1], 'r+b') as file, mmap.mmap(file.fileno(), 0) as view:
+    view[0:1] = b'1'; assert open(sys.argv[2]).read() == '1aa'; view[0:1] = b'2'";
+    for (name, backing) in [("docs", root.path("buckets/docs/data")), ("work", root.outside().join("shared"))] {
+        let file = root.mnt(name, "f");
+        fs::write(&file, "aaa").unwrap();
+        root.run("sync").expect(0);
+        let mut python = std::process::Command::new("python3");
+        assert!(python.args(["-c", script]).arg(backing.join("f")).arg(&file).status().unwrap().success());
+        if name == "docs" {
+            root.run("accept docs/f").expect(0);
+        }
+        assert_eq!(fs::read_to_string(&file).unwrap(), "2aa", "{name}");
+        root.run(&format!("unmount {name}")).expect(0);
+    }
+}
+
 // docs: SEMANTICS#direct-reads-and-writes
 #[test]
 fn data_passes_through_the_node_on_request() {

@@ -79,6 +79,9 @@ impl LoopbackBucket {
                 self.recorder.add_actors(inode, &meanwhile.without(&self.recorder.acting(Cause::Put)));
             }
         });
+        if let Some(kernel) = self.recorder.kernel() {
+            kernel.content_changed(inode.ino);
+        }
         Ok(accepted?.number)
     }
 

@@ -46,7 +46,7 @@ impl Contents {
         }
     }
 
-    /// The kernel has dropped the file.
+    /// The kernel has dropped the file, or must drop it at the next `open`.
     pub(super) fn forgotten(&self, ino: Ino) {
         self.0.lock().remove(&ino);
     }

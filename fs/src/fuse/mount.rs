@@ -109,7 +109,9 @@ impl AnyBucket {
         options.read_only |= self.is_read_only();
         fill_reserve();
         let (watch, replay) = (Watch::default(), Arc::new(Replay::default()));
-        let session = start(self, (watch.clone(), replay.clone()), mountpoint, &options)?;
+        let adapter = adapter(self.vfs(), self.trust(), replay.clone(), &options);
+        let contents = Arc::clone(&adapter.contents);
+        let session = start(self, adapter, watch.clone(), mountpoint, &options)?;
         let entry = top_at(mountpoint);
         let device = entry.as_ref().map(|entry| entry.device);
         if let Some(device) = device {
@@ -125,7 +127,7 @@ impl AnyBucket {
         });
         let replayer = target.map(Replayer::start).transpose()?;
         let notifier = session.notifier();
-        self.served_to(Some(Arc::new(Mounted { notifier, control, replayer: replayer.clone() })));
+        self.served_to(Some(Arc::new(Mounted { notifier, control, contents, replayer: replayer.clone() })));
         let (bucket, mountpoint, session) = (self.clone(), mountpoint.to_owned(), Some(session));
         let notify_unmounted = |bucket: &AnyBucket| bucket.served_to(None);
         Ok(Mount { bucket, notify_unmounted, mountpoint, entry, watch, replayer, session })
@@ -157,6 +159,7 @@ pub fn mount_immutable<T: ReadFs + 'static>(
 struct Mounted {
     notifier: Notifier,
     control: Option<Control>,
+    contents: Arc<Contents>,
     replayer: Option<Arc<Replayer>>,
 }
 
@@ -183,6 +186,11 @@ impl Kernel for Mounted {
         }
     }
 
+    fn content_changed(&self, ino: Ino) {
+        self.contents.forgotten(ino);
+        self.attributes_changed(ino);
+    }
+
     fn is_busy(&self) -> bool {
         self.control.as_ref().and_then(Control::waiting) != Some(0)
     }
@@ -191,11 +199,11 @@ impl Kernel for Mounted {
 /// Mount, find out whether the kernel can read backing files itself, and start to answer requests.
 fn start(
     bucket: &AnyBucket,
-    (watch, replay): (Watch, Arc<Replay>),
+    adapter: Adapter,
+    watch: Watch,
     mountpoint: &Path,
     options: &MountOptions,
 ) -> FsResult<BackgroundSession> {
-    let adapter = adapter(bucket.vfs(), bucket.trust(), replay, options);
     let session = mounted(adapter, watch, mountpoint, options)?;
     // The kernel would read what is stored.
     let is_sealed = matches!(bucket, AnyBucket::Sealed(_));
@@ -217,7 +225,7 @@ fn adapter(vfs: Arc<dyn Vfs>, trust: CachePolicy, replay: Arc<Replay>, options: 
         trust,
         checked: is_checked(options),
         backings: Backings::new(trust.exclusive),
-        contents: Contents::default(),
+        contents: Arc::default(),
         listings: Listings::default(),
         running: Running::default(),
         plain: Plain::default(),

@@ -21,7 +21,8 @@ impl Adapter {
             Ok(opened) => opened,
             Err(error) => return reply.error(code(&error)),
         };
-        let is_cached = opened.backing.is_none() && !self.trust.immutable;
+        // Another program can change a shared folder through a mapping, which need not change any time.
+        let is_cached = opened.backing.is_none() && self.trust.exclusive && !self.trust.immutable;
         let is_as_seen =
             || self.vfs.getattr(ino).is_ok_and(|attr| self.contents.opened(ino, &attr.stat, Instant::now()));
         let kept = if opened.is_unchanged || (is_cached && is_as_seen()) {

@@ -26,7 +26,7 @@ pub(super) struct Adapter {
     /// The kernel checks permissions.
     pub(super) checked: bool,
     pub(super) backings: Backings,
-    pub(super) contents: Contents,
+    pub(super) contents: Arc<Contents>,
     pub(super) listings: Listings,
     pub(super) running: Running,
     pub(super) plain: acl::Plain,

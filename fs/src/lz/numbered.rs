@@ -195,6 +195,11 @@ impl Kernel for NumberedKernel {
             self.kernel.attributes_changed(ino);
         }
     }
+    fn content_changed(&self, ino: Ino) {
+        if let Some(ino) = self.outward(ino) {
+            self.kernel.content_changed(ino);
+        }
+    }
     fn is_busy(&self) -> bool {
         self.kernel.is_busy()
     }

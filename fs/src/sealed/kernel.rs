@@ -31,6 +31,10 @@ impl Kernel for OpenedNames {
         self.kernel.attributes_changed(ino);
     }
 
+    fn content_changed(&self, ino: Ino) {
+        self.kernel.content_changed(ino);
+    }
+
     fn is_busy(&self) -> bool {
         self.kernel.is_busy()
     }
