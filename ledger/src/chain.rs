@@ -150,7 +150,7 @@ pub enum History {
     All,
     /// Those of one bucket, including its creation and deletion.
     Bucket(BucketId),
-    /// Those of one path, followed through renames of it and of directories above it. For a directory, also those below it.
+    /// Those of one path, followed through renames of it and of directories above it. For a present or former directory, also those below it.
     Path(BucketId, TreePath),
 }
 

@@ -17,7 +17,7 @@ use std::ffi::OsString;
 #[command(after_help = "\
 Examples:
   wizefs log docs -n 20                   the last 20 changes of a bucket
-  wizefs log docs/src/main.rs             one file, including its earlier names
+  wizefs log docs/src                     a folder or a file, including its earlier names
   wizefs log --follow --json              every transaction as it becomes final, as JSON")]
 pub struct Args {
     /// A bucket, or a path in it [default: the whole chain]

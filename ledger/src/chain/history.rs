@@ -265,12 +265,30 @@ impl Timeline<'_> {
         self.of_path(bucket, path, replaced, step)
     }
 
-    /// The history of the present or former file at a path, newest first.
+    /// The history of what is or was at a path, newest first.
     fn of_path(&mut self, bucket: &BucketId, path: &TreePath, replaced: Replaced, step: &mut Step<'_>) -> Result<()> {
         let entry = if path.is_root() { None } else { self.ledger.entry(bucket, path)? };
-        if path.is_root() || entry.is_some_and(|entry| entry.is_directory()) {
-            return self.of_directory(bucket, path, step);
-        }
+        let is_directory = match entry {
+            Some(entry) => entry.is_directory(),
+            None => path.is_root() || (replaced == Replaced::Ends && self.was_directory(bucket, path)?),
+        };
+        if is_directory { self.of_directory(bucket, path, step) } else { self.of_file(bucket, path, replaced, step) }
+    }
+
+    /// Whether the last thing at a path was a directory. Renames do not say what they move, so this looks before them.
+    fn was_directory(&mut self, bucket: &BucketId, path: &TreePath) -> Result<bool> {
+        let mut was_directory = false;
+        self.of_file(bucket, path, Replaced::Ends, &mut |_, logged| {
+            let file = logged.as_ref().and_then(|logged| logged.transaction.as_ref()?.file());
+            let Some(file) = file.filter(|file| file.op.moves().is_empty()) else { return ControlFlow::Continue(()) };
+            was_directory = matches!(file.op, FileOp::Mkdir { .. } | FileOp::Rmdir { .. });
+            ControlFlow::Break(())
+        })?;
+        Ok(was_directory)
+    }
+
+    /// The history of the present or former file at a path, newest first.
+    fn of_file(&mut self, bucket: &BucketId, path: &TreePath, replaced: Replaced, step: &mut Step<'_>) -> Result<()> {
         // Sorted by the position where each trail continues. From there back, only its path matters.
         let mut trails: BTreeMap<u64, Trails> = BTreeMap::new();
         let (mut before, mut moved) = (self.end(), Trails::from([(path.clone(), true)]));

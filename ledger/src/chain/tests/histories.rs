@@ -87,6 +87,19 @@ fn exchanged_and_removed_files_keep_their_histories() {
 }
 
 #[test]
+fn a_directory_that_is_gone_keeps_the_history_of_its_files() {
+    let made = vec![mkdir("d", 0o755), mkdir("d/s", 0o755), put("d/s/a", 1), put("other", 2)];
+    let removed = vec![remove("d/s/a"), FileOp::Rmdir { path: path("d/s") }];
+    at_every_cut([made.clone(), removed].concat(), |fixture, txids| {
+        assert_eq!(of(fixture, "d/s", Order::OldestFirst), pick(txids, &[1, 2, 4, 5]));
+    });
+    at_every_cut([made, vec![rename("d", "e")]].concat(), |fixture, txids| {
+        assert_eq!(of(fixture, "d", Order::OldestFirst), pick(txids, &[0, 1, 2, 4]));
+        assert_eq!(of(fixture, "d/s", Order::OldestFirst), pick(txids, &[1, 2]));
+    });
+}
+
+#[test]
 fn whole_histories_page_in_both_orders() {
     let mut fixture = Fixture::new();
     fixture.submit((0..9).map(|n| put(&format!("f{n}"), n)).collect());
@@ -111,7 +124,7 @@ fn whole_histories_page_in_both_orders() {
 }
 
 /// The history of a file by the simplest walk: each trail separately, examining every transaction before it.
-fn plainly(fixture: &Fixture, of: &TreePath) -> Vec<TxId> {
+fn plainly(fixture: &Fixture, of: &TreePath) -> Vec<Logged> {
     let all = fixture.ledger.history(&History::Bucket(fixture.bucket), Order::OldestFirst, None, usize::MAX).unwrap();
     let mut trails = vec![(of.clone(), true, all.len())];
     let (mut seen, mut found) = (BTreeSet::new(), BTreeSet::new());
@@ -133,7 +146,7 @@ fn plainly(fixture: &Fixture, of: &TreePath) -> Vec<TxId> {
         }
         trails.extend(on.into_iter().map(|(path, whole)| (path, whole, at)));
     }
-    found.into_iter().rev().map(|at| all[at].txid).collect()
+    found.into_iter().rev().map(|at| all[at].clone()).collect()
 }
 
 proptest! {
@@ -159,11 +172,15 @@ proptest! {
             }
         }
         for path in paths {
-            if fixture.ledger.entry(&fixture.bucket, &path).unwrap().is_some_and(|entry| entry.is_directory()) {
+            let (plain, text) = (plainly(&fixture, &path), path.to_string());
+            let expected: Vec<TxId> = plain.iter().map(|logged| logged.txid).collect();
+            let mut ops = plain.iter().filter_map(|logged| Some(&logged.transaction.as_ref()?.file()?.op));
+            let was_directory = matches!(ops.find(|op| op.moves().is_empty()), Some(FileOp::Mkdir { .. } | FileOp::Rmdir { .. }));
+            if fixture.ledger.entry(&fixture.bucket, &path).unwrap().map_or(was_directory, |entry| entry.is_directory()) {
+                let whole = of(&fixture, &text, Order::NewestFirst);
+                prop_assert!(expected.iter().all(|txid| whole.contains(txid)));
                 continue;
             }
-            let expected = plainly(&fixture, &path);
-            let text = path.to_string();
             prop_assert_eq!(&of(&fixture, &text, Order::NewestFirst), &expected);
             let newest = fixture.ledger.history(&History::Path(fixture.bucket, path), Order::NewestFirst, None, 2).unwrap();
             prop_assert!(expected.iter().take(2).eq(newest.iter().map(|logged| &logged.txid)));
