@@ -74,7 +74,9 @@ pub(crate) fn spread(dir: &Path) -> Result<()> {
 
 /// The simplest file system over FUSE.
 fn bindfs(backing: &Path, mountpoint: &Path) -> Result<()> {
-    said(Command::new("bindfs").arg(backing).arg(mountpoint)).map(drop)
+    // An ordinary user may not open a mount to others.
+    let private = (!rustix::process::geteuid().is_root()).then_some("--no-allow-other");
+    said(Command::new("bindfs").args(private).arg(backing).arg(mountpoint)).map(drop)
 }
 
 /// Mount an encrypted directory, with a passphrase that costs no time.

@@ -11,11 +11,14 @@ use std::time::Duration;
 /// The steps of a workload, and the requests during them, the most frequent first.
 type Asked = (u64, Vec<(String, u64)>);
 
+/// The seconds of a round, and how long the recording continued after it.
+type Round = (f64, Option<f64>);
+
 /// The measurements.
 pub(crate) struct Report {
     workloads: &'static [Workload],
-    /// The seconds of each round for each workload and place, and how long the recording continued after it.
-    times: HashMap<(&'static str, &'static str), Vec<(f64, Option<f64>)>>,
+    /// The rounds of each workload in each place.
+    times: HashMap<(&'static str, &'static str), Vec<Round>>,
     /// The steps of each workload, and the kernel's requests to the node during them, in the last round.
     asked: HashMap<&'static str, Asked>,
 }
