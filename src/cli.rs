@@ -18,16 +18,16 @@ Buckets:  create (c)   delete (d)   mount (m)   unmount (u)   list (ls)   check
           bucket       compact
 Files:    put (p)      get (g)      remove (r)  search
 Versions: versions     diff         restore     offsite
-Ledger:   log          verify       accept      sync          integrity
-          block        mine         forget
+Ledger:   log          verify       accept      repair        sync
+          integrity    block        mine        forget
 Evidence: proof        export       witness     note          user         key
 People:   contact      share        open        chat          box
 Sites:    publish      follow
 Coins:    wallet       send         token
 Node:     ui           node         stop          status        doctor
           login
-Nodes:    invite       join         leave         nodes
-          hand         recover      repair        stake         agree        shards
+Cluster:  invite       join         leave       nodes         hand
+          recover      stake        agree       shards
 Help:     help         completions  man";
 
 /// The examples below the help.
@@ -37,8 +37,10 @@ Examples:
   wizefs create work --from ~/work         adopt a folder of yours, in place
   wizefs put report.pdf docs               store a file, mounted or not
   wizefs log docs                          what changed, and when
+  wizefs restore docs --at 1h              bring back what was there an hour ago
   wizefs sync && wizefs verify docs        compare every byte with the ledger
   wizefs proof docs/a.txt -o a.proof       a proof for others: wizefs verify a.txt --proof a.proof
+  wizefs ui                                the same in your browser, and calls with contacts
 
 Global options and options of the node have variables: --root is WIZEFS_ROOT, --listen is WIZEFS_LISTEN, and so on.
 Help for a command: wizefs COMMAND --help. Help with a problem: wizefs doctor.";

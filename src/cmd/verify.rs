@@ -30,7 +30,8 @@ Exit code 27 means that the proof is valid, but signed by nobody you trust: give
 log, which its owner finds in `wizefs status --json`. Under stake, give it the line of `wizefs nodes --policy` instead. \
 The line of `wizefs shards --policy` accepts every shard of a main chain, so read the name, or give --shard. With --range, FILE contains only those bytes.
 
-With --export, a whole package is checked in the same way. Exit code 1 means that it leaves out contents.
+With --export, a whole package is checked in the same way. Exit code 1 means that it leaves out contents. \
+--passfile and --extpass open an encrypted package; an encrypted bucket must be mounted instead.
 
 Examples:
   wizefs verify                                        all buckets
