@@ -56,7 +56,9 @@ def seaweedfs(weed: str, folder: Path) -> Iterator[int]:
     try:
         signed = ["curl", "-sf", "--aws-sigv4", "aws:amz:us-east-1:s3", "-u", f"{KEY}:{SECRET}", "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD"]
         bucket = f"http://127.0.0.1:{ports['s3.port']}/archive"
-        for request in [["-X", "PUT", bucket], ["-X", "PUT", "-d", "up", f"{bucket}/up"]]:
+        write = ["-X", "PUT", "-d", "up", f"{bucket}/up"]
+        # The second write to a new server takes about 20 s, because it waits for more volumes.
+        for request in [["-X", "PUT", bucket], write, write]:
             while subprocess.run(signed + request, stdout=subprocess.DEVNULL, check=False).returncode != 0:
                 if server.poll() is not None:
                     sys.exit((folder / "log").read_text(encoding="utf-8"))
