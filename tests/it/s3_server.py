@@ -29,12 +29,18 @@ from urllib.parse import parse_qs, urlsplit
 KEY, SECRET = "AKIDEXAMPLE", "secret/of+the/test"
 PR_SET_PDEATHSIG = 1
 PAGE = 2
+START_TIMEOUT = 240
+
+
+def sockets_of(port: int) -> list[Path]:
+    """SeaweedFS also listens on a socket that is named after a port. It cannot replace one that another user has left."""
+    return list(Path("/tmp").glob(f"seaweedfs-*-grpc-{port}.sock"))
 
 
 def free_ports(count: int) -> list[int]:
     with contextlib.ExitStack() as stack:
-        listeners = [stack.enter_context(socket.create_server(("127.0.0.1", 0))) for _ in range(count)]
-        return [listener.getsockname()[1] for listener in listeners]
+        ports = (stack.enter_context(socket.create_server(("127.0.0.1", 0))).getsockname()[1] for _ in itertools.count())
+        return list(itertools.islice((port for port in ports if not sockets_of(port)), count))
 
 
 @contextlib.contextmanager
@@ -46,7 +52,7 @@ def seaweedfs(weed: str, folder: Path) -> Iterator[int]:
     (folder / "s3.json").write_text(json.dumps({"identities": [identity]}), encoding="ascii")
     names = [f"{part}.port{kind}" for part in ["s3", "master", "volume", "filer"] for kind in ["", ".grpc"]]
     ports = dict(zip(names, free_ports(len(names))))
-    line = [weed, "server", f"-dir={folder}/data", "-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-master.telemetry=false", "-s3"]
+    line = [weed, "-logtostderr=true", "server", f"-dir={folder}/data", "-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-master.telemetry=false", "-s3"]
     line += ["-s3.port.iceberg=0", f"-s3.config={folder}/s3.json", "-s3.domainName=localhost", "-master.volumeSizeLimitMB=256"]
     line += ["-volume.max=100", f"-filer.localSocket={folder}/filer.sock", f"-s3.localSocket={folder}/s3.sock"]
     line += [f"-{name}={port}" for name, port in ports.items()]
@@ -54,19 +60,22 @@ def seaweedfs(weed: str, folder: Path) -> Iterator[int]:
         end_with_parent = lambda: ctypes.CDLL(None).prctl(PR_SET_PDEATHSIG, signal.SIGKILL)
         server = subprocess.Popen(line, cwd=folder, stdout=log, stderr=log, preexec_fn=end_with_parent)  # noqa: PLW1509
     try:
-        signed = ["curl", "-sf", "--aws-sigv4", "aws:amz:us-east-1:s3", "-u", f"{KEY}:{SECRET}", "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD"]
+        signed = ["curl", "-sfm60", "--aws-sigv4", "aws:amz:us-east-1:s3", "-u", f"{KEY}:{SECRET}", "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD"]
         bucket = f"http://127.0.0.1:{ports['s3.port']}/archive"
+        deadline = time.monotonic() + START_TIMEOUT
         write = ["-X", "PUT", "-d", "up", f"{bucket}/up"]
         # The second write to a new server takes about 20 s, because it waits for more volumes.
         for request in [["-X", "PUT", bucket], write, write]:
             while subprocess.run(signed + request, stdout=subprocess.DEVNULL, check=False).returncode != 0:
-                if server.poll() is not None:
+                if server.poll() is not None or time.monotonic() > deadline:
                     sys.exit((folder / "log").read_text(encoding="utf-8"))
                 time.sleep(0.2)
         yield ports["s3.port"]
     finally:
         server.kill()
         server.wait()
+        for path in itertools.chain.from_iterable(map(sockets_of, ports.values())):
+            path.unlink()
 
 
 def paged(listing: bytes, query: dict[str, list[str]]) -> bytes:
