@@ -155,7 +155,7 @@ impl Level {
         if self.ahead.is_empty() {
             let next = std::iter::from_fn(|| self.next_child().transpose());
             let children = next.take(ahead::NAMES).collect::<Result<Vec<_>>>()?;
-            let checks = ahead::check_all(fs, &children);
+            let checks = ahead::check_all(fs, &self.path, &children);
             self.ahead = children.into_iter().zip(checks).rev().collect();
         }
         Ok(self.ahead.pop())

@@ -21,6 +21,13 @@ use std::os::fd::OwnedFd;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+/// How a file is opened for reading. A link is not followed, and a pipe is not waited for.
+const READ_FLAGS: OFlags = OFlags::RDONLY.union(OFlags::NOFOLLOW).union(OFlags::NONBLOCK).union(OFlags::CLOEXEC);
+
+fn now_ns() -> i64 {
+    i64::try_from(now_us()).unwrap_or(i64::MAX).saturating_mul(1000)
+}
+
 /// What is at a path.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Found {
@@ -266,8 +273,7 @@ impl LoopbackBucket {
     /// As [`LoopbackBucket::open_file`], if the permission bits allow it.
     fn open_readable(&self, path: &BucketPath) -> FsResult<File> {
         let (parent, name) = path.split_last().ok_or(Errno::ISDIR)?;
-        let flags = OFlags::RDONLY | OFlags::NOFOLLOW | OFlags::NONBLOCK | OFlags::CLOEXEC;
-        let file = rustix::fs::openat(&*self.dir_at(&parent)?, name, flags, Mode::empty());
+        let file = rustix::fs::openat(&*self.dir_at(&parent)?, name, READ_FLAGS, Mode::empty());
         Ok(file.map_err(|errno| FsError::os(path.to_string(), errno))?.into())
     }
 
@@ -277,20 +283,15 @@ impl LoopbackBucket {
     /// # Errors
     /// As [`LoopbackBucket::open_file`].
     pub fn open_settled(&self, path: &BucketPath, most: u64) -> FsResult<Option<File>> {
-        Ok(self.open_at_rest(path, most)?.map(|(file, _)| file).filter(|_| !self.is_undelivered(path)))
+        let file = self.open_readable(path)?;
+        Ok((self.is_at_rest(&Stat::of_fd(&file)?, most) && !self.is_undelivered(path)).then_some(file))
     }
 
-    /// As [`LoopbackBucket::open_settled`], but the ledger may not have the last change yet.
-    fn open_at_rest(&self, path: &BucketPath, most: u64) -> FsResult<Option<(File, Stat)>> {
-        let file = self.open_readable(path)?;
-        let stat = Stat::of_fd(&file)?;
-        if stat.kind != Kind::File || stat.size > most {
-            return Ok(None);
-        }
+    /// Whether this is a regular file of at most `most` bytes that is hashed. The ledger may not have its last change yet.
+    fn is_at_rest(&self, stat: &Stat, most: u64) -> bool {
         let inodes = &self.recorder.inodes;
-        let inode = inodes.find(inodes.ino_of(&stat));
-        let settled = inode.is_none_or(|inode| inode.writing.try_lock().is_some_and(|writing| writing.dirty.is_none()));
-        Ok(settled.then_some((file, stat)))
+        let is_hashed = |inode: Arc<Inode>| inode.writing.try_lock().is_some_and(|writing| writing.dirty.is_none());
+        stat.kind == Kind::File && stat.size <= most && inodes.find(inodes.ino_of(stat)).is_none_or(is_hashed)
     }
 
     /// Open the file at `path`, whose content must have this size and BLAKE3 hash. It is checked while it is read.
@@ -309,47 +310,69 @@ impl LoopbackBucket {
     /// # Errors
     /// The error of opening or reading; busy if the file kept changing.
     pub fn check_content(&self, path: &BucketPath, expected: &[u8; 32]) -> FsResult<ContentCheck> {
-        let file = self.open_file(path)?;
-        self.wait_for_tick(&Stat::of_fd(&file)?);
-        self.check_open(path, &file, expected)
-    }
-
-    /// As [`LoopbackBucket::check_content`], for a regular file of at most `most` bytes that is at rest. Returns `None` for any
-    /// other, and after an error. It needs fewer system calls than asking for each of these conditions.
-    pub fn check_if_settled(&self, path: &BucketPath, expected: &[u8; 32], most: u64) -> Option<ContentCheck> {
-        let (file, stat) = self.open_at_rest(path, most).ok()??;
-        self.wait_for_tick(&stat);
-        self.check_open(path, &file, expected).ok()
-    }
-
-    fn check_open(&self, path: &BucketPath, file: &File, expected: &[u8; 32]) -> FsResult<ContentCheck> {
         /// How often a file is read if a program keeps writing it.
         const TRIES: usize = 3;
+        let file = self.open_file(path)?;
+        self.wait_for_tick(&Stat::of_fd(&file)?);
         for _ in 0..TRIES {
-            let began_ns = i64::try_from(now_us()).unwrap_or(i64::MAX).saturating_mul(1000);
-            let stat = Stat::of_fd(file)?;
-            let Some(hashed) = self.recorder.outboards.hash_again(file, stat.size)? else {
-                continue;
-            };
-            let hashes = hashed.hashes;
-            let ranges = if hashes.blake3 == *expected {
-                // A second change within the same clock step would not be visible.
-                if began_ns.saturating_sub(stat.ctime_ns) > TICK_NS {
-                    self.recognized(path, &stat, &hashes);
-                }
-                Vec::new()
-            } else {
-                let id = self.recorder.inodes.id_of(&stat);
-                self.recorder.outboards.damaged_ranges(id.0, file, expected)?
-            };
-            return Ok(ContentCheck { size: stat.size, hashes, ranges });
+            let began_ns = now_ns();
+            if let Some(checked) = self.check_once(path, &file, &Stat::of_fd(&file)?, began_ns, expected)? {
+                return Ok(checked);
+            }
         }
         Err(FsError::Busy(format!("{path} changed while it was read")))
     }
 
+    /// Open a folder, and get a quick [`LoopbackBucket::check_content`] for the regular files in it that are at rest and have at
+    /// most `most` bytes. That returns `None` for any other path, and after an error.
+    ///
+    /// # Errors
+    /// The folder cannot be opened.
+    pub fn checker_in(
+        &self,
+        folder: &BucketPath,
+        most: u64,
+    ) -> FsResult<impl Fn(&BucketPath, &[u8; 32]) -> Option<ContentCheck> + Sync> {
+        let dir = self.dir_at(folder)?;
+        Ok(move |path: &BucketPath, expected: &[u8; 32]| {
+            let (_, name) = path.split_last().filter(|(parent, _)| parent == folder)?;
+            let file = File::from(rustix::fs::openat(&*dir, name, READ_FLAGS, Mode::empty()).ok()?);
+            let began_ns = now_ns();
+            let stat = Stat::of_fd(&file).ok()?;
+            if !self.is_at_rest(&stat, most) || began_ns.saturating_sub(stat.ctime_ns) <= TICK_NS {
+                return None;
+            }
+            self.check_once(path, &file, &stat, began_ns, expected).ok()?
+        })
+    }
+
+    /// Hash a file that had these attributes just after `began_ns`. Returns `None` if it has become shorter.
+    fn check_once(
+        &self,
+        path: &BucketPath,
+        file: &File,
+        stat: &Stat,
+        began_ns: i64,
+        expected: &[u8; 32],
+    ) -> FsResult<Option<ContentCheck>> {
+        let Some(hashed) = self.recorder.outboards.hash_again(file, stat.size)? else { return Ok(None) };
+        let hashes = hashed.hashes;
+        let ranges = if hashes.blake3 == *expected {
+            // A second change within the same clock step would not be visible.
+            if began_ns.saturating_sub(stat.ctime_ns) > TICK_NS {
+                self.recognized(path, stat, &hashes);
+            }
+            Vec::new()
+        } else {
+            let id = self.recorder.inodes.id_of(stat);
+            self.recorder.outboards.damaged_ranges(id.0, file, expected)?
+        };
+        Ok(Some(ContentCheck { size: stat.size, hashes, ranges }))
+    }
+
     /// Wait for the next clock step if another program has just changed a file. Otherwise it could not be recognised.
     fn wait_for_tick(&self, stat: &Stat) {
-        let age_ns = i64::try_from(now_us()).unwrap_or(i64::MAX).saturating_mul(1000).saturating_sub(stat.ctime_ns);
+        let age_ns = now_ns().saturating_sub(stat.ctime_ns);
         let row = || self.recorder.inode_row(self.recorder.inodes.id_of(stat)).ok().flatten();
         if (0..=TICK_NS).contains(&age_ns) && !row().is_some_and(|row| row.matches(stat)) {
             std::thread::sleep(Duration::from_nanos(TICK_NS.unsigned_abs()));
