@@ -27,6 +27,7 @@ pub mod node;
 pub mod notary;
 mod offsite;
 mod package;
+mod parallel;
 pub mod passphrase;
 pub mod peer;
 mod port;

@@ -259,6 +259,22 @@ fn kill_each_round(change: &str) {
     }
 }
 
+/// Several threads make these files, in more than one batch.
+#[test]
+fn many_files_with_shared_contents_come_back_into_a_write_protected_folder() {
+    const LIST: &str = "list() { (cd papers; find . -type f -printf '%p %m %T@\\n' -exec sha256sum {} + -o -printf '%p %m\\n' | sort); }";
+    let root = TestRoot::new();
+    root.shell(&format!(
+        "{LIST}; mkdir -p papers/closed
+        for n in $(seq 600); do echo $((n % 200)) > papers/closed/$n; done
+        head -c 2M /dev/urandom > papers/scan; cp papers/scan papers/closed; chmod 444 papers/closed/1*; chmod 555 papers/closed
+        wizefs create docs --from papers; wizefs offsite add store --recovery rescue; wizefs sync --offsite; wizefs stop
+        list > before; chmod -R u+w root papers; rm -r root papers
+        wizefs offsite rescue rescue; list | diff before -; wizefs verify --versions
+        wizefs stop; chmod u+w papers/closed"
+    ));
+}
+
 // docs: OFFSITE#when-it-is-sent
 #[test]
 fn a_kill_at_each_step_of_a_round_leaves_a_store_that_can_be_rescued() {

@@ -2,7 +2,7 @@
 
 use parking_lot::Mutex;
 use std::borrow::Cow;
-use zstd::bulk::Compressor;
+use zstd::bulk::{Compressor, Decompressor};
 
 /// The BLAKE3 of a piece or of a whole content, or the hash of a list below the top one.
 pub(super) type Id = [u8; 32];
@@ -21,6 +21,8 @@ const ENTRY_BYTES: usize = 40;
 
 /// Compressors that no thread uses now, because a new one takes longer than a small piece.
 static COMPRESSORS: Mutex<Vec<Compressor<'static>>> = Mutex::new(Vec::new());
+/// The same for reading.
+static DECOMPRESSORS: Mutex<Vec<Decompressor<'static>>> = Mutex::new(Vec::new());
 
 /// What a body is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, borsh::BorshSerialize, borsh::BorshDeserialize)]
@@ -122,5 +124,9 @@ pub(super) fn entries(body: &[u8]) -> impl Iterator<Item = Entry> {
 
 /// The piece in a frame, if it has at most `size` bytes.
 pub(super) fn decompress(frame: &[u8], size: usize) -> Option<Vec<u8>> {
-    zstd::bulk::decompress(frame, size.min(MAX_PIECE_BYTES)).ok()
+    let idle = DECOMPRESSORS.lock().pop();
+    let mut decompressor = idle.or_else(|| Decompressor::new().ok())?;
+    let piece = decompressor.decompress(frame, size.min(MAX_PIECE_BYTES)).ok()?;
+    DECOMPRESSORS.lock().push(decompressor);
+    Some(piece)
 }

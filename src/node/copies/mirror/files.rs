@@ -5,9 +5,10 @@ use super::index::Origin;
 use super::{ARRIVING, Mirror, Problems, part_name};
 use crate::error::{Error, Kind, Result};
 use crate::node::copies::download::{Download, Room, SMALL_BYTES};
-use crate::node::copies::sink::ToDo;
+use crate::node::copies::sink::{self, ToDo};
 use crate::node::errors;
 use crate::node::versions::Versions;
+use crate::parallel::in_parallel;
 use crate::peer::Wanted;
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
@@ -48,8 +49,8 @@ impl Mirror<'_> {
             }
         }
         let mut missing: BTreeMap<[u8; 32], Vec<(&Item, Wanted)>> = BTreeMap::new();
-        for &(item, wanted) in files {
-            match self.reuse(item, wanted, &room) {
+        for (item, wanted, is_reused) in self.reuse_all(files, &room) {
+            match is_reused {
                 Ok(true) => {}
                 Ok(false) => missing.entry(wanted.blake3).or_default().push((item, wanted)),
                 Err(error) => drop(problems.insert(item.path.clone(), error)),
@@ -74,6 +75,21 @@ impl Mirror<'_> {
             }
         });
         problems
+    }
+
+    /// [`Mirror::reuse`] for each file. Those that replace nothing and are no hard links come first, on several threads. Files with
+    /// the same content share a thread, because they share its spare file.
+    fn reuse_all<'a>(&self, files: &[(&'a Item, Wanted)], room: &Room<'_>) -> Vec<(&'a Item, Wanted, Result<bool>)> {
+        let (mut new, mut others) = (BTreeMap::<[u8; 32], Vec<_>>::new(), Vec::new());
+        for file @ (item, wanted) in files {
+            let is_new = item.given.is_none() && item.old_mode.is_none();
+            if is_new { new.entry(wanted.blake3).or_default() } else { &mut others }.push(*file);
+        }
+        let reuse = |files: Vec<(&'a Item, Wanted)>| -> Vec<_> {
+            files.into_iter().map(|(item, wanted)| (item, wanted, self.reuse(item, wanted, room))).collect()
+        };
+        let new = in_parallel(new.into_values().collect(), |same| sink::following(|| reuse(same)));
+        new.into_iter().flatten().chain(reuse(others)).collect()
     }
 
     /// Give a file its content without the network. Returns whether that was possible.

@@ -2,7 +2,7 @@
 //!
 //! Files are read, because neither the ledger nor their attributes show damage or every edit behind the mount.
 
-use super::workers::{Meter, in_parallel};
+use super::workers::Meter;
 use super::{Job, content_of, is_key_file};
 use crate::error::{Error, Kind, Result};
 use crate::name::bucket_path;
@@ -10,6 +10,7 @@ use crate::node::copies::Copies;
 use crate::node::errors;
 use crate::node::files::ledger_paths::tree_path;
 use crate::node::past::{FOLDER_MODE, PastFound, PastTree, is_foreign};
+use crate::parallel::in_parallel;
 use rustix::io::Errno;
 use std::collections::BTreeMap;
 use std::ffi::OsStr;

@@ -2,7 +2,7 @@
 
 use super::compare::Difference;
 use super::steps::{Step, Steps};
-use super::workers::{Meter, in_parallel};
+use super::workers::Meter;
 use super::{Job, content_of, is_long_name_folder, unavailable};
 use crate::api;
 use crate::error::{Error, Kind, Result};
@@ -11,6 +11,7 @@ use crate::node::errors;
 use crate::node::files::ledger_paths::tree_path;
 use crate::node::past::{FOLDER_MODE, PastFound, is_foreign, is_unhashed, mode_of};
 use crate::node::versions::Versions;
+use crate::parallel::in_parallel;
 use std::collections::{BTreeMap, BTreeSet};
 use wizefs_fs::{BucketPath, FoundKind, Observed};
 use wizefs_ledger::Entry;

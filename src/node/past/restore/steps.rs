@@ -1,12 +1,13 @@
 //! Carries out the steps of a plan. Each leaves a tree from which the same restore can continue.
 
-use super::workers::{Meter, in_parallel};
+use super::workers::Meter;
 use super::{Job, content_of, is_long_name_folder};
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::node::copies::Copies;
 use crate::node::errors;
 use crate::node::past::PastFound;
+use crate::parallel::in_parallel;
 use std::collections::HashMap;
 use std::io::{self, Read};
 use wizefs_fs::{Attributes, BucketPath, FoundKind, FsError, Observed, Verified};

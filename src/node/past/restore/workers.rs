@@ -4,7 +4,6 @@ use crate::acting;
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::node::Node;
-use parking_lot::Mutex;
 use std::ops::ControlFlow;
 use std::panic::resume_unwind;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -65,17 +64,4 @@ impl Meter {
 /// The error if nobody waits for the result any more, or the node stops.
 pub(super) fn stopped() -> Error {
     Error::new(Kind::Failed, "the restore was stopped before its end")
-}
-
-/// Call `work` with each item, on several threads. The results have the order of the items.
-pub(super) fn in_parallel<I: Send, T: Send>(items: Vec<I>, work: impl Fn(I) -> T + Sync) -> Vec<T> {
-    let threads = std::thread::available_parallelism().map_or(1, usize::from).clamp(2, 8).min(items.len());
-    let items = Mutex::new(items.into_iter().enumerate());
-    let share = || std::iter::from_fn(|| items.lock().next()).map(|(at, item)| (at, work(item))).collect::<Vec<_>>();
-    let mut results: Vec<_> = std::thread::scope(|scope| {
-        let workers: Vec<_> = (0..threads).map(|_| scope.spawn(acting::carry(share))).collect();
-        workers.into_iter().flat_map(|worker| worker.join().unwrap_or_else(|panic| resume_unwind(panic))).collect()
-    });
-    results.sort_by_key(|(at, _)| *at);
-    results.into_iter().map(|(_, result)| result).collect()
 }
