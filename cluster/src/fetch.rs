@@ -40,9 +40,19 @@ impl Cluster {
             let block = MergedBlock::from_bytes(bytes).map_err(refused)?;
             if block.block.header.height > self.ledger.tip().header.height {
                 self.disk.run(|_| self.blocks.keep(&block)).map_err(refused)?;
+                self.check_ahead(block);
             }
         }
         Ok(())
+    }
+
+    /// If writers on this node wait, check a block while its entry is synced and committed. A failure happens again when the
+    /// block is applied, and is reported then.
+    fn check_ahead(&self, block: MergedBlock) {
+        if self.ledger.pending().count() > 0 {
+            let disk = Arc::clone(&self.disk);
+            tokio::spawn(async move { disk.run(|ledger| ledger.check_ahead(&block)) });
+        }
     }
 
     fn lacks(&self, ordered: &Ordered) -> bool {

@@ -21,7 +21,7 @@ use crate::log::Edge;
 use crate::mempool::{Mempool, Pending, Waiting};
 use crate::reserve::{FLOOR, LOW, PLENTY, Reserve};
 use crate::state::apply::{ApplyError, apply};
-use crate::state::{Layered, Sealed, View, map};
+use crate::state::{Layered, NodeCache, Sealed, View, map};
 use crate::store::rocks::RocksStore;
 use crate::store::{Column, Direction, Store, StoreError, Visitor, scan_prefix};
 use crate::transaction::{Nodes, Transaction};
@@ -205,6 +205,8 @@ pub struct Ledger {
     live: Mutex<Live>,
     /// The block that this node has proposed or checked last, so that adopting it does not repeat the work.
     checked: Mutex<Option<(Block, adopt::Checked)>>,
+    /// Used only under the sealer's lock.
+    node_cache: Mutex<NodeCache>,
     pasts: past::Indexes,
     /// Height of the last block that is known to be on the disk.
     synced: AtomicU64,

@@ -18,6 +18,7 @@ mod keys;
 mod leaf;
 pub(crate) mod map;
 mod node;
+mod node_cache;
 mod proof;
 pub(crate) mod shard;
 pub(crate) mod stake;
@@ -25,6 +26,7 @@ mod token;
 
 pub(crate) use keys::KeyRecord;
 pub use leaf::Leaf;
+pub(crate) use node_cache::NodeCache;
 pub(crate) use proof::MapProof;
 pub(crate) use token::TokenChange;
 pub use token::{Loan, Token};

@@ -208,6 +208,22 @@ impl Ledger {
         Ok(Adopted::Written(changes))
     }
 
+    /// Check a block that will probably be adopted next, so that adopting it only has to write. Nothing is done for a block that
+    /// does not follow the last one.
+    ///
+    /// # Errors
+    /// As [`Ledger::adopt`].
+    pub fn check_ahead(&self, merged: &MergedBlock) -> Result<()> {
+        self.revive()?;
+        let _sealer = self.sealer.lock();
+        self.check_health()?;
+        if merged.block.header.previous == self.tip().hash() {
+            let checked = self.check_once(merged, None)?;
+            *self.checked.lock() = Some((merged.block.clone(), checked));
+        }
+        Ok(())
+    }
+
     /// Returns the certificate if the block needs one.
     fn check_certificate<'a>(
         &self,
@@ -314,7 +330,8 @@ impl Ledger {
             let live = self.live.lock();
             (live.tip.clone(), live.edge.clone(), live.voters.clone())
         };
-        let parent = Parent { genesis: &self.genesis, tip: Some(&tip), edge, voters };
+        let cache = self.node_cache.lock();
+        let parent = Parent { genesis: &self.genesis, tip: Some(&tip), edge, voters, cache: cache.after(&tip.hash()) };
         let taken: Vec<&Waiting> = applied.taken.iter().collect();
         let laid = self.read(lay(&*self.store, parent, &taken, sealer, kind))?;
         Ok(Checked { applied, laid })

@@ -168,6 +168,7 @@ impl Ledger {
             synced: AtomicU64::new(live.tip.header.height),
             tip_file: Mutex::new(()),
             checked: Mutex::new(None),
+            node_cache: Mutex::default(),
             pasts: past::Indexes::default(),
             live: Mutex::new(live),
             arrived: Condvar::new(),

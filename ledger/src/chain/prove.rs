@@ -315,7 +315,8 @@ impl Ledger {
         let output = row::map_key(&row::output(&OutputRef { txid: logged.txid, index: 0 }));
         let updates = output.filter(|_| coinbase.reward > 0).map(|key| (key, None)).into_iter().collect();
         let mut batch = Batch::default();
-        let undone = map::update(&*self.store, header.height + 1, Some(header.state_root), updates, &mut batch);
+        let known = map::Known { root: Some(header.state_root), cache: None };
+        let undone = map::update(&*self.store, header.height + 1, known, updates, &mut batch);
         if self.read(undone)? != coinbase.previous_state {
             let what = format!("block {}: it adds more to the state than its coinbase", header.height);
             return self.read(Err(StoreError::Corrupt(what)));

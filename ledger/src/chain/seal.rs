@@ -9,7 +9,7 @@ use crate::log::put_tile;
 use parking_lot::MutexGuard;
 
 use crate::mine::stamp;
-use crate::state::{Look, row, stored_nodes};
+use crate::state::{Look, NodeCache, row, stored_nodes};
 use crate::store::{Batch, Read, SyncMode};
 use crate::transaction::{Coinbase, Envelope, Nodes, Version};
 use crate::voters::{Certificate, Voters};
@@ -23,6 +23,7 @@ pub(super) struct Parent<'a> {
     pub(super) edge: Edge,
     /// Those who vote on the block.
     pub(super) voters: Option<Voters>,
+    pub(super) cache: Option<&'a NodeCache>,
 }
 
 /// A block and everything that is written with it.
@@ -94,8 +95,10 @@ impl Ledger {
         let first_pending = sealed.last().map_or(first, |(last, _)| last + 1);
         let sealed = self.still_true(sealed.into_iter().map(|(_, waiting)| waiting).collect())?;
         let waiting: Vec<&Waiting> = sealed.iter().map(|waiting| &**waiting).collect();
-        let parent = Parent { genesis: &self.genesis, tip: Some(&tip), edge, voters };
+        let cache = self.node_cache.lock();
+        let parent = Parent { genesis: &self.genesis, tip: Some(&tip), edge, voters, cache: cache.after(&tip.hash()) };
         let made = assemble(&*self.store, parent, &waiting, &self.final_signer()?, &self.log_key);
+        drop(cache);
         self.write_block(made.map_err(|error| self.unread(error))?, first_pending, SyncMode::Synced)
     }
 
@@ -114,6 +117,7 @@ impl Ledger {
             made.batch.delete(Column::Mempool, number.to_be_bytes());
         }
         made.batch.put(Column::Meta, FIRST_PENDING, first_pending.to_be_bytes());
+        self.node_cache.lock().follow(&made.block.header, &made.batch);
         self.store.write(made.batch, mode).map_err(|error| self.failed(error))?;
         if mode == SyncMode::Synced {
             self.note_synced(&made.block);
@@ -157,7 +161,7 @@ pub(super) fn genesis_block(
     wallet: &Wallet,
     log_key: &LogKey,
 ) -> std::result::Result<Batch, StoreError> {
-    let parent = Parent { genesis, tip: None, edge: Edge::default(), voters: None };
+    let parent = Parent { genesis, tip: None, edge: Edge::default(), voters: None, cache: None };
     let mut made = assemble(read, parent, &[], wallet, log_key)?;
     made.batch.put(Column::Meta, GENESIS, encode(genesis));
     made.batch.put(Column::Meta, FIRST_PENDING, 0u64.to_be_bytes());
@@ -244,8 +248,8 @@ pub(super) fn lay(
     }
     let hashes: Vec<Hash> = leaves.iter().map(|leaf| leaf.txid).collect();
     parent.edge.append(&hashes, &mut |level, number, hashes| put_tile(&mut batch, level, number, hashes));
-    let previous = parent.tip.map(|tip| tip.header.state_root);
-    let state_root = write_state(read, height, previous, &leaves, &mut batch)?;
+    let known = map::Known { root: parent.tip.map(|tip| tip.header.state_root), cache: parent.cache };
+    let state_root = write_state(read, height, known, &leaves, &mut batch)?;
     let nodes = stated_nodes(&leaves)?;
     if let Some(nodes) = &nodes {
         rules::put_marker(&mut batch, nodes);
@@ -281,12 +285,11 @@ fn stated_nodes(leaves: &[&Waiting]) -> std::result::Result<Option<Nodes>, Store
     stated.and_then(|(_, value)| value.as_deref()).map(stored_nodes).transpose()
 }
 
-/// Write the combined effects of the transactions, where the last one wins, and update the state map. `previous` is the root of
-/// the map, if known.
+/// Write the combined effects of the transactions, where the last one wins, and update the state map.
 pub(crate) fn write_state(
     read: &dyn Read,
     height: u64,
-    previous: Option<Hash>,
+    known: map::Known<'_>,
     leaves: &[&Waiting],
     batch: &mut Batch,
 ) -> std::result::Result<Hash, StoreError> {
@@ -306,5 +309,5 @@ pub(crate) fn write_state(
         }
         updates.extend(key.map(|key| (key, value.cloned())));
     }
-    map::update(read, height, previous, updates, batch)
+    map::update(read, height, known, updates, batch)
 }

@@ -14,6 +14,7 @@ use crate::hash::{Hash, TxId};
 use crate::log::{Edge, put_tile};
 use crate::mempool::Waiting;
 use crate::state::apply::{At, apply_or_void};
+use crate::state::map::Known;
 use crate::state::{Layered, Overlay, Sealed};
 use crate::store::rocks::RocksStore;
 use crate::store::{Batch, Column, Read, Store, StoreError, SyncMode};
@@ -179,6 +180,6 @@ impl Rebuild<'_> {
             return Ok(None);
         }
         let leaves: Vec<&Waiting> = leaves.iter().collect();
-        write_state(self.store, block.header.height, None, &leaves, batch).map(Some)
+        write_state(self.store, block.header.height, Known::default(), &leaves, batch).map(Some)
     }
 }

@@ -283,7 +283,7 @@ mod tests {
                     .map(|(key, value)| (key, value.map(Vec::from)))
                     .filter(|(key, value)| value.is_some() || trie.get(key).is_some()).collect();
                 updates.push((Hash::of(&[b"coinbase", &[height as u8]]), Some(vec![height as u8])));
-                let previous = (height > 0).then(|| trie.root());
+                let previous = map::Known { root: (height > 0).then(|| trie.root()), cache: None };
                 for (key, value) in &updates {
                     match value {
                         Some(value) => trie.set(*key, Hash::of(&[value])),

@@ -3,14 +3,14 @@
 //! Only the last version is kept. A node has one row for its place in the tree, see [`super::node`].
 
 use std::cell::RefCell;
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeMap, HashMap};
 use std::ops::ControlFlow;
 
 use jmt::storage::{LeafNode, Node, NodeKey, TreeReader};
 use jmt::{JellyfishMerkleTree, KeyHash, OwnedValue, Version};
 use sha2::Sha256;
 
-use super::{MapProof, node};
+use super::{MapProof, NodeCache, node};
 use crate::codec::encode;
 use crate::hash::Hash;
 use crate::store::{Batch, Column, Direction, Read, StoreError};
@@ -35,12 +35,19 @@ impl jmt::SimpleHasher for MapHasher {
     }
 }
 
+/// What is known about the stored map without reading it.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Known<'a> {
+    /// The hash of the root.
+    pub(crate) root: Option<Hash>,
+    pub(crate) cache: Option<&'a NodeCache>,
+}
+
 /// Reads stored nodes, and compares each with the hash that its parent has for it. jmt trusts what it reads, and a root on top
 /// of damage would be signed.
 struct Nodes<'a> {
     read: &'a dyn Read,
-    /// The hash of the root, if known.
-    root: Option<Hash>,
+    known: Known<'a>,
     /// The inner nodes that were read, by the keys of their rows: the hashes of their children.
     parents: RefCell<HashMap<Vec<u8>, Children>>,
 }
@@ -51,7 +58,7 @@ type Children = Vec<(u8, Hash)>;
 impl Nodes<'_> {
     /// The hash that the parent of a node, or the caller, has for it; none if the parent was not read.
     fn expected(&self, row: &[u8]) -> Option<Hash> {
-        let Some((parent, place)) = node::parent(row) else { return self.root };
+        let Some((parent, place)) = node::parent(row) else { return self.known.root };
         let parents = self.parents.borrow();
         parents.get(&parent)?.iter().find(|(nibble, _)| *nibble == place).map(|(_, hash)| *hash)
     }
@@ -60,12 +67,14 @@ impl Nodes<'_> {
 impl TreeReader for Nodes<'_> {
     fn get_node_option(&self, key: &NodeKey) -> anyhow::Result<Option<Node>> {
         let row = node::key(key.nibble_path());
-        let Some(bytes) = self.read.get(Column::Nodes, &row)? else { return Ok(None) };
-        let (version, node) = read_node(&bytes)?;
+        let cached = self.known.cache.and_then(|cache| cache.get(&row));
+        let stored = if cached.is_none() { self.read.get(Column::Nodes, &row)? } else { None };
+        let Some(bytes) = cached.or(stored.as_deref()) else { return Ok(None) };
+        let (version, node) = read_node(bytes)?;
         if version != key.version() {
             return Ok(None);
         }
-        if self.expected(&row).is_some_and(|expected| expected != hash(&node)) {
+        if cached.is_none() && self.expected(&row).is_some_and(|expected| expected != hash(&node)) {
             return Err(corrupt("a node does not match its parent").into());
         }
         if let Node::Internal(inner) = &node {
@@ -89,16 +98,15 @@ impl TreeReader for Nodes<'_> {
 /// Sets the value hash of a key, or removes the key.
 pub(crate) type Update = (Hash, Option<Vec<u8>>);
 
-/// Apply the updates of a block, one for each key, to the map after the previous block, whose root is `previous` if known. The
-/// new nodes go into `batch`.
+/// Apply the updates of a block, one for each key, to the map after the previous block. The new nodes go into `batch`.
 pub(crate) fn update(
     read: &dyn Read,
     height: u64,
-    previous: Option<Hash>,
+    known: Known<'_>,
     updates: Vec<Update>,
     batch: &mut Batch,
 ) -> Result<Hash, StoreError> {
-    let nodes = Nodes { read, root: previous, parents: RefCell::default() };
+    let nodes = Nodes { read, known, parents: RefCell::default() };
     let tree = JellyfishMerkleTree::<_, MapHasher>::new(&nodes);
     let only_sets = updates.iter().all(|(_, value)| value.is_some());
     let done = if only_sets {
@@ -109,18 +117,14 @@ pub(crate) fn update(
         tree.put_value_set(updates.into_iter().map(|(key, value)| (KeyHash(key.0), value)), height)
     };
     let (root, changed) = done.map_err(|error| StoreError::Corrupt(format!("state map: {error:#}")))?;
-    let mut written = HashSet::new();
-    for (key, node) in changed.node_batch.nodes() {
-        let row = node::key(key.nibble_path());
-        batch.put(Column::Nodes, row.clone(), node::value(key.version(), node));
-        written.insert(row);
-    }
+    let mut rows = BTreeMap::new();
     for stale in &changed.stale_node_index_batch {
-        let row = node::key(stale.node_key.nibble_path());
-        if !written.contains(&row) {
-            batch.delete(Column::Nodes, row);
-        }
+        rows.insert(node::key(stale.node_key.nibble_path()), None);
     }
+    for (key, node) in changed.node_batch.nodes() {
+        rows.insert(node::key(key.nibble_path()), Some(node::value(key.version(), node)));
+    }
+    batch.rows.extend(rows.into_iter().map(|(key, value)| (Column::Nodes, key, value)));
     Ok(Hash(root.0))
 }
 

@@ -251,6 +251,42 @@ fn a_block_that_is_wrong_in_any_respect_is_refused_and_writes_nothing() {
 }
 
 #[test]
+fn checking_a_block_ahead_writes_nothing_and_vouches_for_no_other() {
+    let cluster = Cluster::new(3);
+    let bucket = create_as(cluster.ledger(1), &wallet(1), "docs");
+    cluster.ledger(1).submit(&wallet(1), vec![drafted(bucket, 1, put("a", 1))], &[]).unwrap();
+    let (good, rival) = (cluster.proposed_by(1).unwrap(), cluster.proposed_by(3).unwrap());
+    let (ledger, before) = (cluster.ledger(2), cluster.nodes[1].1.rows().0);
+    for (what, other) in altered(&good, ledger.genesis()) {
+        assert!(matches!(ledger.check_ahead(&other), Err(LedgerError::Refused(_))), "{what}");
+        ledger.check_ahead(&good).unwrap();
+        assert!(matches!(ledger.adopt(&other, &[]), Err(LedgerError::Refused(_))), "{what}");
+    }
+    assert!(cluster.nodes[1].1.rows().0 == before);
+    for (ledger, _) in &cluster.nodes {
+        ledger.check_ahead(&good).unwrap();
+        assert!(matches!(ledger.adopt(&rival, &[]).unwrap(), Adopted::Written(_)));
+        ledger.check_ahead(&good).unwrap();
+        assert_eq!(ledger.adopt(&good, &[]).unwrap(), Adopted::PassedOver);
+    }
+    cluster.assert_equal();
+}
+
+#[test]
+fn a_node_with_cached_nodes_of_the_state_map_writes_the_same_rows_as_one_that_has_just_started() {
+    let mut cluster = Cluster::new(2);
+    let bucket = create_as(cluster.ledger(1), &wallet(1), "docs");
+    let mut changes = 1..;
+    for (names, is_put) in [(0..300, true), (200..400, true), (0..390, false), (100..150, true), (390..400, false)] {
+        let op = |name: u32| if is_put { put(&name.to_string(), name as u8) } else { remove(&name.to_string()) };
+        let drafts = names.zip(&mut changes).map(|(name, change)| drafted(bucket, change, op(name)));
+        cluster.ledger(1).submit(&wallet(1), drafts.collect(), &[]).unwrap();
+        cluster.nodes[1] = open(cluster.nodes[1].1.rows(), 2);
+        cluster.settle();
+    }
+}
+
+#[test]
 fn a_lane_gives_what_is_right_and_ends_where_it_is_not() {
     let cluster = Cluster::new(2);
     let (ledger, author) = (cluster.ledger(2), wallet(2));
