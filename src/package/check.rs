@@ -10,6 +10,7 @@ use super::{AUDIT, BAG_INFO, BAGIT, FILES, GROWTH, LOG, MANIFEST, NAMES, PROOF, 
 use super::{Source, invalid, names};
 use crate::api::{self, EXPORT_KEY, ExportRecord, PackageVerdict, PackageWitness};
 use crate::error::{Error, Kind, Result};
+use crate::parallel::THREADS;
 use crate::proof_check;
 use crate::time_stamp::{MAX_REPLY, Roots};
 use base64::Engine;
@@ -162,17 +163,13 @@ fn in_parallel(count: usize, work: &(dyn Fn(usize) -> Result<()> + Sync)) -> Res
         numbers.find_map(|number| Some((number, work(number).err()?))).inspect(|_| next.store(count, Ordering::Relaxed))
     };
     let failures: Vec<_> = std::thread::scope(|scope| {
-        let threads: Vec<_> = (0..processors()).map(|_| scope.spawn(share)).collect();
+        let threads: Vec<_> = (0..*THREADS).map(|_| scope.spawn(share)).collect();
         threads
             .into_iter()
             .filter_map(|thread| thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
             .collect()
     });
     failures.into_iter().min_by_key(|(number, _)| *number).map_or(Ok(()), |(_, error)| Err(error))
-}
-
-fn processors() -> usize {
-    std::thread::available_parallelism().map_or(1, usize::from).min(8)
 }
 
 impl Package<'_> {

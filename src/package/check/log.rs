@@ -1,10 +1,11 @@
 //! Checks the excerpt of a package: that it is part of the signed log, its signatures, and the statements of its witnesses.
 
-use super::{Package, in_parallel, processors};
+use super::{Package, in_parallel};
 use crate::error::Result;
 use crate::package::excerpt::{FIRST_LINE, Line, Log, MAX_LINE};
 use crate::package::times::{Judged, Statement};
 use crate::package::{LOG, invalid};
+use crate::parallel::THREADS;
 use crate::proof_check;
 use sha2::{Digest, Sha256};
 use std::collections::{HashMap, HashSet};
@@ -92,7 +93,7 @@ impl Package<'_> {
 
     /// Each processor reads all entries, and checks its share, because a signature takes far longer than reading.
     fn check_signatures(&self, chain: &Hash) -> Result<()> {
-        let shares = processors();
+        let shares = *THREADS;
         in_parallel(shares, &|share| {
             let mut turns = (0..shares).cycle();
             self.entries(&mut |index, bytes, transaction| {

@@ -5,6 +5,7 @@ use crate::api::{self, DiffChange};
 use crate::error::{Error, Kind, Result};
 use crate::name::bucket_path;
 use crate::node::past::{Diff, PastFound, PastTree};
+use crate::parallel::in_parallel;
 use std::ops::ControlFlow;
 use wizefs_fs::BucketPath;
 
@@ -25,14 +26,18 @@ impl Job<'_> {
             ControlFlow::Continue(())
         })?;
         let named: Vec<_> = result.skipped.iter().map(|it| bucket_path(&it.path.bytes())).collect::<Result<_>>()?;
-        for (path, is_new) in changed {
+        let compare = |(path, is_new): (api::WirePath, bool)| -> Result<Option<(BucketPath, bool, bool)>> {
             let path = bucket_path(&path.bytes())?;
             let wanted = self.then.find(self.node, &path)?;
-            let found = after.find(self.node, &path)?;
-            if content(&wanted) == content(&found) || named.iter().any(|it| *it == path || is_below(&path, it)) {
+            let differs = content(&wanted) != content(&after.find(self.node, &path)?);
+            Ok(differs.then_some((path, is_new, wanted.is_some())))
+        };
+        for compared in in_parallel(changed, compare) {
+            let Some((path, is_new, is_wanted)) = compared? else { continue };
+            if named.iter().any(|it| *it == path || is_below(&path, it)) {
                 continue;
             }
-            if wanted.is_none() && !self.query.delete {
+            if !is_wanted && !self.query.delete {
                 result.newer += u64::from(is_new);
             } else {
                 let error = Error::new(Kind::Busy, "another program has just changed it");
