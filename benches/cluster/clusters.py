@@ -47,6 +47,19 @@ def post(url: str, body: str, timeout: float) -> bool:
         return False
 
 
+def answer(request: urllib.request.Request) -> bytes:
+    """The body of the reply, or nothing if the request fails."""
+    try:
+        with urllib.request.urlopen(request, timeout=5) as reply:
+            return bytes(reply.read())
+    except OSError:
+        return b""
+
+
+def padded(key: str) -> str:
+    return key.rjust(12, "0")
+
+
 class Cluster(ABC):
     """Members on loopback, which are numbered from 0."""
 
@@ -68,7 +81,7 @@ class Cluster(ABC):
 
     def put(self, at: int, key: str, timeout: float = 15) -> bool:
         """Whether a value of 1 KiB has become final. The key has at most 12 letters and digits."""
-        return post(self.url(at), self.body(at) % (key.rjust(12, "0"), "x" * self.letters(1024)), timeout)
+        return post(self.url(at), self.body(at) % (padded(key), "x" * self.letters(1024)), timeout)
 
     def letters(self, size: int) -> int:
         """The length in a request of a value of this size."""
@@ -110,6 +123,10 @@ class Cluster(ABC):
     @abstractmethod
     def position(self, at: int) -> int:
         """The number of writes that a member has."""
+
+    @abstractmethod
+    def has(self, at: int, author: int, key: str) -> bool:
+        """Whether a member has what was put through `author`. This asks over HTTP, so it takes little from the member's cores."""
 
     @abstractmethod
     def height(self, at: int) -> int:
@@ -166,6 +183,9 @@ class Wizefs(Cluster):
 
     def position(self, at: int) -> int:
         return int(self.ask(at, "status")["ledger"]["transactions"])
+
+    def has(self, at: int, author: int, key: str) -> bool:
+        return b"xxx" in answer(urllib.request.Request(f"{self.url(at)}/{NAMES[author]}/{padded(key)}"))
 
     def height(self, at: int) -> int:
         return int(self.ask(at, "status")["ledger"]["height"])
@@ -266,6 +286,10 @@ class Etcd(Cluster):
             return int(self.status(at)["header"].get("revision", 0))
         except OSError:
             return 0
+
+    def has(self, at: int, author: int, key: str) -> bool:
+        body = json.dumps({"key": padded(key), "serializable": True}).encode()
+        return b"xxx" in answer(urllib.request.Request(local(self.ports[at]) + "/v3/kv/range", body))
 
     def height(self, at: int) -> int:
         return int(self.status(at)["raftIndex"])

@@ -53,9 +53,10 @@ def catching_up(cluster: Cluster, leader: int) -> tuple[float, int]:
     before = cluster.position(away)
     cluster.kill(away)
     Load(cluster, leader, 256, SECONDS).result()
+    until("the last write", lambda: cluster.put(leader, "last"))
     missing, begun = cluster.position(leader) - before, time.monotonic()
     cluster.start(away)
-    until("it to catch up", lambda: cluster.position(away) >= before + missing)
+    until("it to catch up", lambda: cluster.has(away, leader, "last"))
     return missing / (time.monotonic() - begun), missing
 
 
