@@ -28,9 +28,17 @@ pub(crate) fn write_blocks(job: &Job<'_>) -> Result<u64> {
 
 /// Write files that neither compress nor repeat.
 pub(crate) fn write_synced(job: &Job<'_>) -> Result<u64> {
+    write_random_files(job, job.load.large_mib / 16)
+}
+
+/// As [`write_synced`], for so long that hashing cannot wait for the end.
+pub(crate) fn write_synced_for_long(job: &Job<'_>) -> Result<u64> {
+    write_random_files(job, job.load.large_mib / 2)
+}
+
+fn write_random_files(job: &Job<'_>, files: usize) -> Result<u64> {
     let mut random = blake3::Hasher::new().update(job.dir.as_os_str().as_encoded_bytes()).finalize_xof();
     let mut content = vec![0; 8 * MIB];
-    let files = job.load.large_mib / 16;
     for number in 0..files {
         random.fill(&mut content);
         let mut file = File::create(job.dir.join(number.to_string()))?;

@@ -18,7 +18,7 @@ pub(crate) fn compare(options: &Options, base: &Path, material: &Material) -> Re
     writeln!(out, "| workload | speed with versions | least | most | recording lags without, s | with, s |")?;
     writeln!(out, "|---|--:|--:|--:|--:|--:|")?;
     let mut names = 0_u32..;
-    for workload in WORKLOADS.iter().chain([&SYNCED_WRITES]).filter(|it| it.name.contains(&options.only)) {
+    for workload in WORKLOADS.iter().chain(&SYNCED_WRITES).filter(|it| it.name.contains(&options.only)) {
         let mut pairs = Vec::new();
         for round in 0..options.rounds {
             let mut pair = [(0.0, 0.0); 2];

@@ -70,9 +70,11 @@ fn nothing(_: &Job<'_>) -> Result<()> {
     Ok(())
 }
 
-/// The work that flatters versions least, because each of its bytes is written twice while it runs.
-pub(crate) const SYNCED_WRITES: Workload =
-    warm("random files of 8 MiB, each with fsync", 0.0, nothing, files::write_synced);
+/// The work that flatters versions least, because each of its bytes is written twice.
+pub(crate) const SYNCED_WRITES: [Workload; 2] = [
+    warm("random files of 8 MiB, each with fsync", 0.0, nothing, files::write_synced),
+    warm("eight times as many random files with fsync", 0.0, nothing, files::write_synced_for_long),
+];
 
 pub(crate) const WORKLOADS: [Workload; 19] = [
     warm("write 1 MiB blocks, fsync", 0.90, nothing, files::write_blocks),

@@ -17,12 +17,14 @@ const FILE_BYTES_MAX: u64 = WAITING_BYTES_MAX / 4;
 /// How long a file rests after its last writer before it is hashed. A program that writes a temporary file and renames it has
 /// finished by then, so that there is only one put, with the final name.
 const REST: Duration = Duration::from_millis(100);
-/// While programs are busy, hashing waits until no file was closed for this long, because it would take time from them,
+/// While programs are busy, hashing waits until no file was closed for at least this long, because it would take time from them,
 const CALM: Duration = Duration::from_millis(20);
 /// unless a file has waited for this long,
 const LATE: Duration = Duration::from_secs(4);
 /// or this many files are waiting.
 const BACKLOG_MAX: usize = 16_384;
+/// The bytes that a busy program writes in a millisecond, even to a slow disk. So the calm after a large file must be longer.
+const BUSY_BYTES_PER_MS: u64 = 50_000;
 /// From this many waiting files on, hashing takes so long that it also waits for programs that only read.
 const BATCH_MIN: usize = 256;
 /// A file that changes all the time is hashed at most once in this many times its hash time,
@@ -43,8 +45,8 @@ pub struct Queue {
 struct QueueState {
     ready: VecDeque<Arc<Inode>>,
     later: BTreeMap<(Instant, u64), Arc<Inode>>,
-    /// When a file was last closed, as far as that delays hashing.
-    last_close: Option<Instant>,
+    /// Until when programs count as busy.
+    busy_until: Option<Instant>,
     /// All files in `ready` and `later`, so that each waits only once.
     waiting: HashMap<u64, Waiting>,
     /// Number of bytes that will be hashed soon.
@@ -78,7 +80,7 @@ impl Queue {
         // A file that is not hashed soon must not make programs wait.
         let bytes = if due > now + REST { 0 } else { inode.stat().map_or(0, |stat| stat.size.min(FILE_BYTES_MAX)) };
         let mut state = self.state.lock();
-        state.last_close = Some(now);
+        state.note_close(now, bytes);
         state.push_later(inode, due, bytes, &self.work);
     }
 
@@ -86,7 +88,7 @@ impl Queue {
     pub(crate) fn note_reader(&self) {
         let mut state = self.state.lock();
         if state.later.len() >= BATCH_MIN {
-            state.last_close = Some(Instant::now());
+            state.note_close(Instant::now(), 0);
         }
     }
 
@@ -184,6 +186,12 @@ impl QueueState {
         self.waiting.len() >= WAITING_MAX || self.bytes >= WAITING_BYTES_MAX
     }
 
+    /// A program has closed a file, and may need as long for its next one. The last file of a burst waits only for its own rest.
+    fn note_close(&mut self, now: Instant, bytes: u64) {
+        let calm = Duration::from_millis(bytes / BUSY_BYTES_PER_MS).clamp(CALM, REST);
+        self.busy_until = self.busy_until.max(Some(now + calm));
+    }
+
     fn push_later(&mut self, inode: &Arc<Inode>, due: Instant, bytes: u64, work: &Condvar) {
         if self.waiting.contains_key(&inode.id.0) {
             return;
@@ -213,7 +221,7 @@ impl QueueState {
     /// When the first resting file may be hashed.
     fn next_turn(&self, now: Instant) -> Option<Instant> {
         let ((due, _), _) = self.later.first_key_value()?;
-        let calm = self.last_close.map_or(now, |last| last + CALM);
+        let calm = self.busy_until.unwrap_or(now);
         if self.later.len() >= BACKLOG_MAX || self.bytes >= WAITING_BYTES_MAX / 2 {
             return Some(*due);
         }
@@ -279,6 +287,22 @@ mod tests {
         let state = queue.state.lock();
         assert_eq!(state.ready.iter().map(|inode| inode.id).collect::<Vec<_>>(), [second.id]);
         assert_eq!(state.later.values().map(|inode| inode.id).collect::<Vec<_>>(), [third.id]);
+    }
+
+    #[test]
+    fn hashing_waits_longer_between_large_files_but_not_for_ever() {
+        let queue = waiting(1, 0);
+        let mut state = queue.state.lock();
+        let due = state.later.first_key_value().unwrap().0.0;
+        let mut turn_after = |closed: Duration, bytes: u64| {
+            state.note_close(due + closed, bytes);
+            state.next_turn(due + closed).unwrap() - due
+        };
+        assert_eq!(turn_after(Duration::ZERO, 4096), CALM);
+        assert_eq!(turn_after(Duration::ZERO, 3_000_000), Duration::from_millis(60));
+        assert_eq!(turn_after(Duration::ZERO, FILE_BYTES_MAX), REST);
+        assert_eq!(turn_after(CALM, 4096), REST);
+        assert_eq!(turn_after(LATE, FILE_BYTES_MAX), LATE);
     }
 
     #[test]
