@@ -73,6 +73,26 @@ fn a_copy_fetches_the_versions_that_it_has_missed() {
     assert_eq!((erased.get(lab), while_stopped[0].get(lab), while_stopped[0].get(office)), (14, 14, 0));
 }
 
+#[test]
+fn a_copy_gives_up_no_version_while_its_home_is_away() {
+    let roots = joined(vec![with_docs(""), TestRoot::new(), TestRoot::new()], &["office", "lab", "vault"]);
+    let [office, lab, vault] = &roots[..] else { unreachable!() };
+    office.run_long("sync docs --copies 3").expect(0);
+    let since = complete_since(office, lab, "docs");
+    vault.run("bucket versions docs off -y").expect(0);
+    lab.run_long("stop").expect(0);
+    let [first, second, present] = [1, 2, 3].map(|seed| Version::put(office, "docs/a", seed, 3000));
+    office.run_long("sync docs --copies 2").expect(0);
+    office.run_long("stop").expect(0);
+
+    lab.run("node").expect(0);
+    eventually("the present content", || present.get(lab) == 0);
+    assert_eq!((first.get(lab), second.get(lab)), (14, 14));
+    office.run("node").expect(0);
+    eventually("the missed versions", || first.get(lab) == 0 && second.get(lab) == 0);
+    assert_eq!(complete_since(office, lab, "docs"), since);
+}
+
 // docs: VERSIONS#holds
 #[test]
 fn a_hold_from_another_machine_binds_the_home() {
