@@ -214,14 +214,21 @@ impl Ledger {
     /// # Errors
     /// As [`Ledger::adopt`].
     pub fn check_ahead(&self, merged: &MergedBlock) -> Result<()> {
+        self.check_and_keep(merged).map(drop)
+    }
+
+    /// Check a block if it follows the last one, and keep the result for adopting it. Returns the value on which its voters vote.
+    pub(super) fn check_and_keep(&self, merged: &MergedBlock) -> Result<Option<Hash>> {
         self.revive()?;
         let _sealer = self.sealer.lock();
         self.check_health()?;
-        if merged.block.header.previous == self.tip().hash() {
-            let checked = self.check_once(merged, None)?;
-            *self.checked.lock() = Some((merged.block.clone(), checked));
+        if merged.block.header.previous != self.tip().hash() {
+            return Ok(None);
         }
-        Ok(())
+        let checked = self.check_once(merged, None)?;
+        let value = checked.value_of(&merged.block.header);
+        *self.checked.lock() = Some((merged.block.clone(), checked));
+        Ok(value)
     }
 
     /// Returns the certificate if the block needs one.
@@ -239,7 +246,7 @@ impl Ledger {
     }
 
     /// Check a block that follows the last one, unless this node has just proposed or checked exactly this one.
-    pub(super) fn check_once(&self, merged: &MergedBlock, signed: Option<Signed<'_>>) -> Result<Checked> {
+    fn check_once(&self, merged: &MergedBlock, signed: Option<Signed<'_>>) -> Result<Checked> {
         let header = &merged.block.header;
         let refused = |why: &str| LedgerError::Refused(format!("block {}: {why}", header.height));
         let sealer = self.read(Look(&Sealed(&*self.store)).signs_for(&header.sealer))?;

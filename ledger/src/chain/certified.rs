@@ -210,17 +210,8 @@ impl Ledger {
     /// # Errors
     /// [`LedgerError::Refused`] if it is not a valid next block; or see [`LedgerError`].
     pub fn check_proposal(&self, merged: &MergedBlock) -> Result<Hash> {
-        self.revive()?;
-        let _sealer = self.sealer.lock();
-        self.check_health()?;
-        let refused = || LedgerError::Refused("the block is not one for the next vote".into());
-        if merged.block.header.previous != self.tip().hash() || !merged.block.header.is_staked() {
-            return Err(refused());
-        }
-        let checked = self.check_once(merged, None)?;
-        let value = checked.value_of(&merged.block.header);
-        *self.checked.lock() = Some((merged.block.clone(), checked));
-        value.ok_or_else(refused)
+        let value = if merged.block.header.is_staked() { self.check_and_keep(merged)? } else { None };
+        value.ok_or_else(|| LedgerError::Refused("the block is not one for the next vote".into()))
     }
 
     /// The certificate of a block. None unless the machines have voted on it by stake.

@@ -109,22 +109,7 @@ impl Ledger {
     /// # Errors
     /// See [`OpenError`].
     pub fn open_store(store: Arc<dyn Store>, options: OpenOptions) -> std::result::Result<Ledger, OpenError> {
-        let genesis = match store.get(Column::Meta, GENESIS)? {
-            Some(bytes) => {
-                decode_versioned(&bytes).map_err(|error| OpenError::Damaged(format!("genesis parameters: {error}")))?
-            }
-            None if !options.create => return Err(OpenError::Absent),
-            // A new genesis block would overwrite the first block of another chain.
-            None if store.get(Column::Meta, TIP)?.is_some() => {
-                return Err(OpenError::Damaged("the genesis parameters are missing".into()));
-            }
-            None => {
-                let genesis = options.genesis()?;
-                let batch = super::seal::genesis_block(&*store, &genesis, &options.wallet, &options.log_key)?;
-                store.write(batch, crate::store::SyncMode::Synced)?;
-                genesis
-            }
-        };
+        let genesis = open_genesis(&*store, &options)?;
         let mut live = load(&*store, &genesis).map_err(|error| match error {
             StoreError::Corrupt(reason) => OpenError::Damaged(reason),
             other => OpenError::Store(other),
@@ -179,6 +164,26 @@ impl Ledger {
             plenty_at: AtomicU64::new(0),
             began: Instant::now(),
         })
+    }
+}
+
+/// Read the genesis parameters. An empty store gets them, and its first block, if `options` allow that.
+fn open_genesis(store: &dyn Store, options: &OpenOptions) -> std::result::Result<Genesis, OpenError> {
+    match store.get(Column::Meta, GENESIS)? {
+        Some(bytes) => {
+            decode_versioned(&bytes).map_err(|error| OpenError::Damaged(format!("genesis parameters: {error}")))
+        }
+        None if !options.create => Err(OpenError::Absent),
+        // A new genesis block would overwrite the first block of another chain.
+        None if store.get(Column::Meta, TIP)?.is_some() => {
+            Err(OpenError::Damaged("the genesis parameters are missing".into()))
+        }
+        None => {
+            let genesis = options.genesis()?;
+            let batch = super::seal::genesis_block(store, &genesis, &options.wallet, &options.log_key)?;
+            store.write(batch, crate::store::SyncMode::Synced)?;
+            Ok(genesis)
+        }
     }
 }
 
