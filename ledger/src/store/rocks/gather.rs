@@ -9,7 +9,7 @@ use crate::store::{Column, Store, StoreError};
 
 use super::{RocksStore, classify, handle};
 
-/// Table files below this size, in bytes, are merged when there are [`MANY`] of them.
+/// Table files below this size, in bytes, are merged when [`MANY`] of them follow each other.
 const SMALL: usize = 1 << 20;
 const MANY: usize = 64;
 /// RocksDB merges the newest files of a column in the background when there are four of them. A command that ends earlier
@@ -18,8 +18,8 @@ const BEHIND: usize = 8;
 const MERGING: Duration = Duration::from_secs(5);
 
 impl RocksStore {
-    /// Merge the small files that each opening leaves, because years of commands without a node would leave a million. Of the
-    /// columns that grow only at their end, RocksDB only moves them, because they do not overlap.
+    /// Merge the small files that each opening leaves, because years of commands without a node would leave a million. RocksDB
+    /// only moves files that do not overlap, as those of a column that grows at its end, and those with a single key.
     ///
     /// # Errors
     /// See [`StoreError`].
@@ -32,13 +32,14 @@ impl RocksStore {
         let files = db.live_files().map_err(classify)?;
         let mut compact = CompactOptions::default();
         compact.set_bottommost_level_compaction(BottommostLevelCompaction::Force);
-        for column in [Column::Transactions, Column::Blocks] {
+        for column in Column::ALL {
             let mut own: Vec<_> = files.iter().filter(|file| file.column_family_name == column.name()).collect();
-            own.sort_by(|one, other| one.end_key.cmp(&other.end_key));
-            let small: Vec<_> = own.iter().rev().take_while(|file| file.size < SMALL).collect();
-            if let Some(first) = small.last().filter(|_| small.len() >= MANY) {
-                let from = first.start_key.as_deref();
-                db.compact_range_cf_opt(handle(&db, column)?, from, None::<&[u8]>, &compact);
+            own.sort_by(|one, other| one.start_key.cmp(&other.start_key));
+            for small in own.split(|file| file.size >= SMALL).filter(|small| small.len() >= MANY) {
+                // The range stops where the last file begins, because that file can reach across many large ones.
+                let from = small[0].start_key.as_deref();
+                let to = small[small.len() - 1].start_key.as_deref();
+                db.compact_range_cf_opt(handle(&db, column)?, from, to, &compact);
             }
         }
         let newest = |column: Column| {

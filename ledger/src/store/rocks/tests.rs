@@ -30,3 +30,25 @@ fn damage_in_a_log_that_only_other_columns_need_is_noticed() {
     let part = RocksStore::open_existing_read_only(dir.path(), &[Column::Meta]);
     assert!(matches!(part, Err(StoreError::Corrupt(_))));
 }
+
+#[test]
+fn small_files_that_do_not_overlap_are_merged_in_every_column() {
+    let dir = tempfile::tempdir().unwrap();
+    let store = RocksStore::open(dir.path()).unwrap();
+    let files = || store.db().unwrap().live_files().unwrap().len();
+    for key in 0..70_u8 {
+        let db = store.db().unwrap();
+        for column in Column::ALL {
+            let column = handle(&db, column).unwrap();
+            db.put_cf(column, [key], [key]).unwrap();
+            db.flush_cf(column).unwrap();
+        }
+    }
+    store.db().unwrap().wait_for_compact(&rocksdb::WaitForCompactOptions::default()).unwrap();
+    assert_eq!(files(), 70 * Column::ALL.len());
+    store.gather().unwrap();
+    assert_eq!(files(), Column::ALL.len());
+    for column in Column::ALL {
+        assert!((0..70_u8).all(|key| store.get(column, &[key]).unwrap() == Some(vec![key])), "{column:?}");
+    }
+}
