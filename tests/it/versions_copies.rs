@@ -2,7 +2,7 @@
 
 use crate::agreement::eventually;
 use crate::boxes::later;
-use crate::cluster::{expect_one_history, joined, machines};
+use crate::cluster::{expect_one_history, joined, machines, status};
 use crate::root::TestRoot;
 use crate::versions_kept::{Version, files_with, packs, random, state, with_docs};
 use serde_json::{Value, json};
@@ -81,13 +81,19 @@ fn a_copy_gives_up_no_version_while_its_home_is_away() {
     let since = complete_since(office, lab, "docs");
     vault.run("bucket versions docs off -y").expect(0);
     lab.run_long("stop").expect(0);
-    let [first, second, present] = [1, 2, 3].map(|seed| Version::put(office, "docs/a", seed, 3000));
+    let first = Version::put(office, "docs/a", 1, 3000);
+    let then = status(office)["ledger"]["height"].to_string();
+    let [second, present] = [2, 3].map(|seed| Version::put(office, "docs/a", seed, 3000));
     office.run_long("sync docs --copies 2").expect(0);
     office.run_long("stop").expect(0);
 
     lab.run("node").expect(0);
     eventually("the present content", || present.get(lab) == 0);
     assert_eq!((first.get(lab), second.get(lab)), (14, 14));
+    for command in [format!("get a docs missed --at {then}"), format!("restore docs --at {then} --to out")] {
+        let said = lab.run_long(&command).expect(14).stderr;
+        assert!(said.contains("still fetches versions") && !said.contains("--force"), "{said}");
+    }
     office.run("node").expect(0);
     eventually("the missed versions", || first.get(lab) == 0 && second.get(lab) == 0);
     assert_eq!(complete_since(office, lab, "docs"), since);

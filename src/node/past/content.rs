@@ -133,9 +133,21 @@ impl PastTree {
         })
     }
 
+    /// The error for a content that this machine does not have. It has a hint only if the content may still arrive.
+    pub(super) fn lacking(&self, node: &Node, content: &str) -> Error {
+        if !Versions::of(node).is_fetching(&self.id) {
+            return Error::new(Kind::NOT_KEPT, format!("{content} is not kept"));
+        }
+        let hint = format!("this copy still fetches versions from its home; see wizefs bucket versions {}", self.name);
+        Error::new(Kind::NOT_KEPT, format!("{content} is not kept on this copy so far")).hint(hint)
+    }
+
     fn not_kept(&self, node: &Node, found: &PastFound) -> Error {
         let (name, path) = (&self.name, self.shown(found));
-        let error = Error::new(Kind::NOT_KEPT, format!("the content that {path} had {} is not kept", self.moment));
+        let error = self.lacking(node, &format!("the content that {path} had {}", self.moment));
+        if error.hint.is_some() {
+            return error;
+        }
         error.hint(match Versions::of(node).mode(&self.id) {
             VersionsMode::On => format!("wizefs versions {} shows which versions are kept", pasted(&path)),
             _ => format!("to keep versions from now on: wizefs bucket versions {name} on"),

@@ -313,7 +313,7 @@ fn refuse(problems: Vec<(String, Error)>) -> Result<()> {
         return Ok(());
     };
     let hint = match first.kind {
-        Kind::NOT_KEPT => Some("--force brings back the rest".to_owned()),
+        Kind::NOT_KEPT if first.hint.is_none() => Some("--force brings back the rest".to_owned()),
         Kind::Busy => Some("close the programs that use them, or skip these files with --force".to_owned()),
         Kind::FileExists => {
             Some("--to DIR restores into another folder, and --force gives these bytes up for good".to_owned())
@@ -337,12 +337,13 @@ fn refuse(problems: Vec<(String, Error)>) -> Result<()> {
 
 /// Why the content of a file cannot be read on this machine.
 fn unavailable(node: &Node, then: &PastTree, wanted: &PastFound) -> Result<Option<Error>> {
-    let why = match content_of(&wanted.entry) {
-        _ if is_unhashed(&wanted.entry) => "only its size was recorded then",
-        Some(Content::File { .. }) if !then.has_content(node, wanted)? => "its content of that moment is not kept",
-        _ => return Ok(None),
-    };
-    Ok(Some(Error::new(Kind::NOT_KEPT, why)))
+    Ok(match content_of(&wanted.entry) {
+        _ if is_unhashed(&wanted.entry) => Some(Error::new(Kind::NOT_KEPT, "only its size was recorded then")),
+        Some(Content::File { .. }) if !then.has_content(node, wanted)? => {
+            Some(then.lacking(node, "its content of that moment"))
+        }
+        _ => None,
+    })
 }
 
 fn content_of(entry: &Entry) -> Option<&Content> {

@@ -88,6 +88,12 @@ impl Versions<'_> {
         Ok(is_behind)
     }
 
+    /// Whether this is a copy that may still get replaced contents from its home.
+    pub(crate) fn is_fetching(&self, id: &BucketId) -> bool {
+        let is_behind = |repository: &Repository| self.is_behind(repository, &repository.tally()).unwrap_or(false);
+        self.mode(id) == VersionsMode::On && self.repository(id).is_ok_and(|repository| is_behind(&repository))
+    }
+
     /// A copy has tried all paths that changed before the log had this size.
     pub(in crate::node) fn copied(&self, id: &BucketId, size: u64) {
         if let Ok(repository) = self.repository(id) {
