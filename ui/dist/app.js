@@ -233,6 +233,19 @@ var leave = (origin, { encrypts, passphrase }, next) => {
   remember(origin, passphrase);
   return go("recovery", origin, next);
 };
+var isAdding = y2(false);
+var useAdding = () => {
+  const work2 = useWork();
+  const run = (add) => {
+    isAdding.value = true;
+    work2.run(
+      () => add().finally(() => {
+        isAdding.value = false;
+      })
+    );
+  };
+  return { ...work2, run };
+};
 var AddFolder = () => {
   const [isNew, setIsNew] = s(false);
   const [encrypts, setEncrypts] = s(false);
@@ -265,7 +278,7 @@ var AddFolder = () => {
   ] });
 };
 var NewFolder = ({ wanted: wanted2, children }) => {
-  const { busy, failure, run } = useWork();
+  const { busy, failure, run } = useAdding();
   const [name, setName] = s("");
   const send = (event) => {
     event.preventDefault();
@@ -289,7 +302,7 @@ var NewFolder = ({ wanted: wanted2, children }) => {
 };
 var Choose = ({ wanted: wanted2 }) => {
   const [path2, setPath] = s("");
-  const { busy, failure, run } = useWork();
+  const { busy, failure, run } = useAdding();
   const { data, failure: unread } = useData(
     () => ask(`/v1/places?path=${encodeURIComponent(path2)}`),
     [path2],
@@ -570,7 +583,7 @@ var Folders = () => {
   const { data, failure, reload } = useData(loadBuckets, []);
   const status = useData(loadStatus, []);
   useProgress(!!data?.buckets.some((bucket) => bucket.checking || bucket.importing?.progress), reload);
-  if (data?.buckets.length === 0) return /* @__PURE__ */ a(AddFolder, {});
+  if (data?.buckets.length === 0 || isAdding.value) return /* @__PURE__ */ a(AddFolder, {});
   return /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a("header", { class: "head", children: [
       /* @__PURE__ */ a(Title, { children: t.folders }),

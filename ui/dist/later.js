@@ -5152,7 +5152,11 @@ var Conversation = ({ who }) => {
 var About = ({ who, contact }) => {
   const [asks, setAsks] = s(null);
   const close = () => setAsks(null);
-  const remove4 = () => ask(`/v1/contacts/${who}`, { method: "DELETE" }).then(() => go("messages"));
+  const remove4 = async () => {
+    if (present.value?.who === contact.name) present.value.hangUp();
+    await ask(`/v1/contacts/${who}`, { method: "DELETE" });
+    go("messages");
+  };
   const { title, text: text2 } = contact.request ? t.mail.refuse : t.mail.remove;
   const box = _(null);
   y(() => {

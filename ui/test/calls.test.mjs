@@ -274,3 +274,13 @@ test('between two homes, a call needs the relay of the caller', async (ann, bob,
   await flows(bob);
   await click(bob, 'Hang up');
 });
+
+// This is the last test, because the others need the contact.
+test('removing the contact hangs up', async (ann, bob) => {
+  await connect(ann, bob);
+  for (const page of [ann, bob]) await flows(page);
+  await ann.getByText('Is this the right person?').click();
+  await click(ann, 'Remove the contact');
+  await click(ann.getByRole('dialog'), 'Remove the contact');
+  await says(bob, 'ann has hung up');
+});

@@ -64,6 +64,26 @@ test('a thousand files are recorded after one click', async (t) => {
   assert.deepEqual(await look(page, 'begun'), []);
 });
 
+test('the first folder is not listed before the page has finished adding it', async (t) => {
+  const node = new Node();
+  t.after(() => node.end());
+  node.file('Documents/a.txt', 'a');
+  const page = await open(browser, node.link());
+  const made = new Promise((resolve) => {
+    void page.route('**/v1/buckets?detached*', async (route) => resolve([route, await route.fetch()]));
+  });
+  const listed = page.waitForResponse(
+    async (reply) => reply.url().endsWith('/v1/buckets') && (await reply.json()).buckets.length === 1,
+  );
+  await page.getByRole('button', { name: 'Record Documents' }).click();
+  const [route, response] = await made;
+  await listed;
+  await look(page, 'adding');
+  assert.equal(await page.locator('h1').textContent(), 'Which folder do you want to be able to prove?');
+  await route.fulfill({ response });
+  await page.getByText('1 file recorded').first().waitFor();
+});
+
 test('a thousand files are recorded with the keyboard, also when the tab is closed', async (t) => {
   const node = withDocuments(t);
   const page = await open(browser, node.link());

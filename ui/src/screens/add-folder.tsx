@@ -1,4 +1,5 @@
 // "Which folder do you want to be able to prove?": one that is there, a zip archive, or a new one.
+import { signal } from '@preact/signals';
 import type { ComponentChildren, JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Place, Places } from '../api-types.ts';
@@ -54,6 +55,22 @@ const leave = (origin: string, { encrypts, passphrase }: Wanted, next: string): 
   return go('recovery', origin, next);
 };
 
+/** Whether this page is adding a folder. The node lists the folder before that is done. */
+export const isAdding = signal(false);
+
+const useAdding = (): ReturnType<typeof useWork> => {
+  const work = useWork();
+  const run = (add: () => Promise<unknown>): void => {
+    isAdding.value = true;
+    work.run(() =>
+      add().finally(() => {
+        isAdding.value = false;
+      }),
+    );
+  };
+  return { ...work, run };
+};
+
 export const AddFolder = (): JSX.Element => {
   const [isNew, setIsNew] = useState(false);
   const [encrypts, setEncrypts] = useState(false);
@@ -101,7 +118,7 @@ export const AddFolder = (): JSX.Element => {
 };
 
 const NewFolder = ({ wanted, children }: { wanted: Wanted; children: ComponentChildren }): JSX.Element => {
-  const { busy, failure, run } = useWork();
+  const { busy, failure, run } = useAdding();
   const [name, setName] = useState('');
   const send = (event: Event): void => {
     event.preventDefault();
@@ -131,7 +148,7 @@ const NewFolder = ({ wanted, children }: { wanted: Wanted; children: ComponentCh
 /** The folders of this computer, as the node sees them. */
 const Choose = ({ wanted }: { wanted: Wanted }): JSX.Element => {
   const [path, setPath] = useState('');
-  const { busy, failure, run } = useWork();
+  const { busy, failure, run } = useAdding();
   const { data, failure: unread } = useData(
     () => ask<Places>(`/v1/places?path=${encodeURIComponent(path)}`),
     [path],

@@ -3,6 +3,7 @@ import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { Contact, Contacts, FileAt, Conversation as Talk } from '../api-types.ts';
 import { ask, post } from '../api.ts';
+import { present } from '../calls/call.ts';
 import { Ask } from '../form.tsx';
 import { safe } from '../format.ts';
 import { useData } from '../live.ts';
@@ -75,7 +76,11 @@ export const Conversation = ({ who }: { who: string }): JSX.Element => {
 const About = ({ who, contact }: { who: string; contact: Contact }): JSX.Element => {
   const [asks, setAsks] = useState<'add' | 'remove' | null>(null);
   const close = (): void => setAsks(null);
-  const remove = (): Promise<void> => ask(`/v1/contacts/${who}`, { method: 'DELETE' }).then(() => go('messages'));
+  const remove = async (): Promise<void> => {
+    if (present.value?.who === contact.name) present.value.hangUp();
+    await ask(`/v1/contacts/${who}`, { method: 'DELETE' });
+    go('messages');
+  };
   const { title, text } = contact.request ? t.mail.refuse : t.mail.remove;
   const box = useRef<HTMLDetailsElement>(null);
   useEffect(() => {

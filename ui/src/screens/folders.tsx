@@ -21,7 +21,7 @@ import { FromOthers, loadStatus } from '../others.tsx';
 import { Dialog, Mark, More, Time, Title, Trouble, useWork } from '../parts.tsx';
 import { link } from '../route.ts';
 import { t } from '../texts.ts';
-import { AddFolder } from './add-folder.tsx';
+import { AddFolder, isAdding } from './add-folder.tsx';
 import { Export } from './export.tsx';
 import { Keeping } from './keeping.tsx';
 import { OneDisk } from './one-disk.tsx';
@@ -32,7 +32,7 @@ export const Folders = (): JSX.Element => {
   const { data, failure, reload } = useData(loadBuckets, []);
   const status = useData(loadStatus, []);
   useProgress(!!data?.buckets.some((bucket) => bucket.checking || bucket.importing?.progress), reload);
-  if (data?.buckets.length === 0) return <AddFolder />;
+  if (data?.buckets.length === 0 || isAdding.value) return <AddFolder />;
   return (
     <>
       <header class="head">
