@@ -121,13 +121,17 @@ fn both_styles_of_address_work_and_each_refusal_names_its_cause() {
 fn an_idle_node_makes_no_request_and_nobody_waits_for_a_store_that_stalls() {
     let Some(root) = TestRoot::with_fuse() else { return };
     let Some(server) = Server::start(&root) else { return };
-    root.shell(&format!("{} --every 1s; wizefs mount docs; wizefs sync --offsite", server.add("a")));
+    // No round begins by itself while the requests of one are counted.
+    root.shell(&format!("{} --every 1h; wizefs mount docs; wizefs sync --offsite", server.add("a")));
     server.requests();
-    pause(Duration::from_secs(4));
-    assert_eq!(server.requests(), "");
     root.shell("echo b > root/mnt/docs/b; wizefs sync --offsite");
     let round = server.requests();
     assert!(round.matches("PUT").count() == 2 && !round.contains("list"), "{round}");
+
+    root.shell(&format!("wizefs offsite add {}/a --keyfile s3.key --every 1s; wizefs sync --offsite", server.proxy));
+    server.requests();
+    pause(Duration::from_secs(4));
+    assert_eq!(server.requests(), "");
 
     server.behave("stall");
     root.shell("echo c > root/mnt/docs/c; wizefs sync --strict");
