@@ -37,23 +37,18 @@ def until(what: str, is_so: Callable[[], object], patience: float = 300) -> floa
     return time.monotonic() - begun
 
 
+def answer(url: str, body: str | None = None, timeout: float = 5) -> bytes | None:
+    """The body of the reply, or None if the request fails. A request with a body is a POST."""
+    try:
+        with urllib.request.urlopen(url, None if body is None else body.encode(), timeout) as reply:
+            return bytes(reply.read()) if reply.status == 200 else None
+    except OSError:
+        return None
+
+
 def post(url: str, body: str, timeout: float) -> bool:
     """Whether the request succeeds."""
-    try:
-        with urllib.request.urlopen(urllib.request.Request(url, body.encode(), method="POST"), timeout=timeout) as reply:
-            reply.read()
-            return bool(reply.status == 200)
-    except OSError:
-        return False
-
-
-def answer(request: urllib.request.Request) -> bytes:
-    """The body of the reply, or nothing if the request fails."""
-    try:
-        with urllib.request.urlopen(request, timeout=5) as reply:
-            return bytes(reply.read())
-    except OSError:
-        return b""
+    return answer(url, body, timeout) is not None
 
 
 def padded(key: str) -> str:
@@ -185,7 +180,7 @@ class Wizefs(Cluster):
         return int(self.ask(at, "status")["ledger"]["transactions"])
 
     def has(self, at: int, author: int, key: str) -> bool:
-        return b"xxx" in answer(urllib.request.Request(f"{self.url(at)}/{NAMES[author]}/{padded(key)}"))
+        return b"xxx" in (answer(f"{self.url(at)}/{NAMES[author]}/{padded(key)}") or b"")
 
     def height(self, at: int) -> int:
         return int(self.ask(at, "status")["ledger"]["height"])
@@ -288,8 +283,8 @@ class Etcd(Cluster):
             return 0
 
     def has(self, at: int, author: int, key: str) -> bool:
-        body = json.dumps({"key": padded(key), "serializable": True}).encode()
-        return b"xxx" in answer(urllib.request.Request(local(self.ports[at]) + "/v3/kv/range", body))
+        body = json.dumps({"key": padded(key), "serializable": True})
+        return b"xxx" in (answer(local(self.ports[at]) + "/v3/kv/range", body) or b"")
 
     def height(self, at: int) -> int:
         return int(self.status(at)["raftIndex"])
