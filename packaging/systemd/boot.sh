@@ -7,12 +7,14 @@ package=$1 folder=$2
 here=$(dirname "$(realpath "${BASH_SOURCE[0]}")")
 debian=$folder/debian
 mkdir -p "$folder"
-if [ ! -e "$folder/made" ]; then
-    rm -rf "$debian"
+# The container has no network, so it needs the dependencies of the package in advance.
+packages=systemd,systemd-sysv,dbus,curl,$(dpkg-deb --field "$package" Depends | sed -e 's/([^)]*)//g' -e 's/ //g')
+if [ ! -e "$folder/made" ] || [ "$(cat "$folder/made")" != "$packages" ]; then
+    rm -rf "$debian" "$folder/made"
     release=$(. /etc/os-release && echo "$VERSION_CODENAME")
-    debootstrap --variant=minbase --include=systemd,systemd-sysv,dbus,fuse3,curl "$release" "$debian" http://deb.debian.org/debian \
+    debootstrap --variant=minbase --include="$packages" "$release" "$debian" http://deb.debian.org/debian \
         >"$folder/debootstrap.log" 2>&1 || { tail -n 5 "$folder/debootstrap.log"; exit 1; }
-    touch "$folder/made"
+    echo "$packages" >"$folder/made"
 fi
 rm -rf "$debian/var/lib/wizefs" "$debian/root/said"
 install -m 644 "$package" "$debian/root/wizefs.deb"
@@ -29,7 +31,7 @@ TimeoutStartSec=300
 UNIT
 mkdir -p "$debian/etc/systemd/system/default.target.wants"
 ln -sf ../inside.service "$debian/etc/systemd/system/default.target.wants/inside.service"
-timeout 400 systemd-nspawn -D "$debian" --register=no --keep-unit --bind=/dev/fuse --property='DeviceAllow=/dev/fuse rwm' --boot \
-    </dev/null >"$folder/boot.log" 2>&1 || true
+timeout 400 systemd-nspawn -D "$debian" --register=no --keep-unit --bind=/dev/fuse --property='DeviceAllow=/dev/fuse rwm' \
+    --private-network --boot </dev/null >"$folder/boot.log" 2>&1 || true
 cat "$debian/root/said"
 [ "$(tail -n 1 "$debian/root/said")" = "all as it should be" ]

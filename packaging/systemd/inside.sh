@@ -28,6 +28,7 @@ mounted() { findmnt -n -t fuse.wizefs "$1" >/dev/null; }
 unmounted() { ! mounted "$1"; }
 pid() { systemctl show -p MainPID --value wizefs-node; }
 
+step "the only network is loopback" test "$(ls /sys/class/net)" = lo
 step "the package is installed" dpkg -i /root/wizefs.deb
 step "the node starts, and serves when systemctl returns" systemctl enable --now wizefs-node
 step "a bucket is made" wizefs create docs
