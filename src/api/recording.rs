@@ -53,6 +53,7 @@ pub(crate) struct BucketReply {
 
 /// `wizefs status`: all of [`super::Status`], and more.
 #[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+#[schema(as = Status)]
 pub(crate) struct StatusReply {
     /// [`super::V`].
     pub(crate) v: u32,

@@ -16,7 +16,7 @@ use utoipa::openapi::path::{HttpMethod, Operation, OperationBuilder, ParameterBu
 use utoipa::openapi::request_body::RequestBodyBuilder;
 use utoipa::openapi::schema::{AllOfBuilder, ComponentsBuilder, ObjectBuilder, Schema, SchemaFormat, SchemaType, Type};
 use utoipa::openapi::security::{Http, HttpAuthScheme, SecurityRequirement, SecurityScheme};
-use utoipa::openapi::{Content, InfoBuilder, KnownFormat, OpenApi, RefOr, Required, ResponseBuilder};
+use utoipa::openapi::{Content, InfoBuilder, KnownFormat, OpenApi, Ref, RefOr, Required, ResponseBuilder};
 use utoipa::{IntoParams, PartialSchema, ToSchema};
 
 /// The name of the token scheme in the document.
@@ -148,7 +148,11 @@ impl Routes {
         let about = "Buckets, their files and the ledger of a wizefs node. Routes outside /v1 are its predecessor's.";
         let info = InfoBuilder::new().title("wizefs").version(env!("CARGO_PKG_VERSION")).description(Some(about));
         let bearer = SecurityScheme::Http(Http::new(HttpAuthScheme::Bearer));
-        let components = ComponentsBuilder::new().schemas_from_iter(self.schemas).security_scheme(TOKEN, bearer);
+        let components = ComponentsBuilder::new()
+            .schemas_from_iter(self.schemas)
+            // Both names are released, and generated clients name a type after each.
+            .schema("StatusReply", Ref::from_schema_name("Status"))
+            .security_scheme(TOKEN, bearer);
         let mut document = OpenApi::new(info.build(), self.paths);
         document.components = Some(components.build());
         // A node may or may not require a token.
