@@ -2,7 +2,7 @@
 //!
 //! Calls only translate, like the routes of [`crate::rest`]. A failure has the status of its row in [`crate::error`].
 
-#[allow(clippy::all, unreachable_pub, reason = "made by prost and tonic")]
+#[allow(clippy::all, clippy::too_many_lines, unreachable_pub, reason = "made by prost and tonic")]
 pub mod generated;
 mod service;
 

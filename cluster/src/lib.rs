@@ -25,6 +25,10 @@ mod tests;
 mod to_master;
 mod unsynced;
 
+#[cfg(test)]
+#[path = "../../tests/it/seed.rs"]
+mod seed;
+
 pub use cluster::{Cluster, Listener, Timing, blocks_after};
 pub use message::{Message, PeerError, Peers, Reply, pack_lane, unpack_blocks, unpack_lane};
 pub use position::{LongestLog, Position};

@@ -1,6 +1,5 @@
 //! Simulates whole clusters in one thread. A simulated network and clock replace the real ones, and a seed determines
-//! delays, losses, partitions and crashes. `WIZEFS_SEEDS=1000` tries that many seeds; `WIZEFS_SEED=7` tries only that
-//! one.
+//! delays, losses, partitions and crashes. `WIZEFS_SEEDS=1000` tries that many seeds, from `WIZEFS_TEST_SEED` on.
 
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
@@ -353,17 +352,13 @@ async fn life(seed: u64) {
     trial.settle(&stated).await;
 }
 
-/// Run `life` with each seed. `WIZEFS_SEEDS` says how many there are, and `WIZEFS_SEED` chooses one.
+/// Run `life` with each seed. `WIZEFS_SEEDS` says how many there are.
 fn for_each_seed(life: impl Fn(u64) + std::panic::RefUnwindSafe) {
-    let wanted = |name: &str| std::env::var(name).ok().and_then(|number| number.parse::<u64>().ok());
-    let seeds = match wanted("WIZEFS_SEED") {
-        Some(seed) => seed..seed + 1,
-        None => 0..wanted("WIZEFS_SEEDS").unwrap_or(40),
-    };
-    for seed in seeds {
+    let count = std::env::var("WIZEFS_SEEDS").map_or(40, |count| count.parse().unwrap());
+    for seed in (crate::seed::seed()..).take(count) {
         let lived = std::panic::catch_unwind(|| life(seed));
         if let Err(panic) = lived {
-            eprintln!("WIZEFS_SEED={seed} repeats it");
+            eprintln!("WIZEFS_TEST_SEED={seed} WIZEFS_SEEDS=1 repeats it");
             std::panic::resume_unwind(panic);
         }
     }

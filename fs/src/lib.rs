@@ -54,6 +54,10 @@ pub mod vfs;
 pub mod writers;
 pub mod zip;
 
+#[cfg(test)]
+#[path = "../../tests/it/seed.rs"]
+mod seed;
+
 pub use actor::{Actor, Actors};
 pub use any_bucket::AnyBucket;
 pub use bucket::{

@@ -89,6 +89,10 @@ impl positioned_io::ReadAt for Content<'_> {
     }
 }
 
+#[cfg(test)]
+#[path = "../../tests/it/seed.rs"]
+mod seed;
+
 /// Random bytes and texts for tests. `WIZEFS_TEST_CASES` sets their number, and `WIZEFS_TEST_SEED` repeats them.
 #[cfg(test)]
 pub(crate) mod fuzzed {
@@ -98,8 +102,7 @@ pub(crate) mod fuzzed {
     /// One for each case.
     pub(crate) fn cases(usual: u64) -> impl Iterator<Item = Random> {
         let parameter = |name: &str| std::env::var(name).ok().and_then(|value| value.parse::<u64>().ok());
-        let seed = parameter("WIZEFS_TEST_SEED").unwrap_or_else(|| std::process::id().into());
-        println!("WIZEFS_TEST_SEED={seed}");
+        let seed = super::seed::seed();
         let count = parameter("WIZEFS_TEST_CASES").unwrap_or(usual);
         (0..count).map(move |case| Random(seed.wrapping_mul(0x9e37_79b9_7f4a_7c15).wrapping_add(case << 20)))
     }

@@ -41,9 +41,9 @@ fn an_archive_has_what_was_chosen_and_works_once() {
             kind,
             r#"mkdir -p $at/in/ä/empty; seq 99999 > $at/in/ä/a; ln -s a $at/in/ä/link; echo b > $at/in/b; echo c > $at/in/c; wizefs sync
             offer() { api archives -d "{\"bucket\":\"$docs\",\"folder\":{\"path\":\"in\"},\"paths\":[$1]}"; }
-            url=$(offer '{"path":"in/ä"},{"path":"in/b"}' | grep -o 'downloads/[^"]*'); api $url -OJ; never api $url
+            url=$(offer '{"path":"in/ä"},{"path":"in/b"}' | grep -o 'downloads/[^"]*'); api $url -OJ; never 22 api $url
             LC_ALL=C.UTF-8 unzip -q in.zip -d out; cp $at/in/c out; diff -r --no-dereference $at/in out
-            never offer '{"path":"in/ä/a"}'; never offer '{"path":"in/none"}'"#,
+            never 22 offer '{"path":"in/ä/a"}'; never 22 offer '{"path":"in/none"}'"#,
         );
     }
 }
@@ -54,7 +54,7 @@ fn damage_cuts_an_archive_off() {
         "docs",
         r#"seq 999999 > a; wizefs put a docs; stored=root/buckets/docs/data/a
         url=$(api archives -d '{"bucket":"docs","folder":{"path":""}}' | grep -o 'downloads/[^"]*')
-        printf X | dd of=$stored bs=1 seek=5000000 conv=notrunc; touch -r a $stored; never api $url -o docs.zip; never unzip -t docs.zip"#,
+        printf X | dd of=$stored bs=1 seek=5000000 conv=notrunc; touch -r a $stored; never 18 api $url -o docs.zip; never 9 unzip -t docs.zip"#,
     );
 }
 
@@ -77,8 +77,8 @@ fn a_label_is_kept_and_goes_with_its_bucket() {
     with_docs(
         "docs",
         r#"api buckets/docs/label -X PUT -d '{"label":"Договоры"}'; api buckets | grep '"labels":{"docs":"Договоры"}'
-        never api buckets/none/label -X PUT -d '{"label":"a"}'; never api buckets/docs/label -X PUT -d '{"label":"a\nb"}'
-        wizefs delete docs; wizefs create docs; api buckets > list; never grep labels list"#,
+        never 22 api buckets/none/label -X PUT -d '{"label":"a"}'; never 22 api buckets/docs/label -X PUT -d '{"label":"a\nb"}'
+        wizefs delete docs; wizefs create docs; api buckets > list; never 1 grep labels list"#,
     );
 }
 
@@ -89,6 +89,6 @@ fn the_fingerprint_of_a_key_is_the_same_for_its_owner_and_in_a_file() {
         digits=$({ cut -d+ -f1 key; cut -d+ -f3- key | base64 -d; } | sha256sum | cut -c1-24 | fold -w4 | paste -sd' '); grep "$digits" said
         printf '# mine\r\nlog %s\r\nquorum none\r\n' $(cat key) | iconv -t UTF-16 > saved
         test "$(wizefs --root none key saved)" = "$digits"; test "$(wizefs key other.key)" != "$digits"
-        cat key other.key > both; never wizefs key both; cut -c1-100 key > cut; never wizefs key cut"#,
+        cat key other.key > both; never 21 wizefs key both; cut -c1-100 key > cut; never 21 wizefs key cut"#,
     );
 }

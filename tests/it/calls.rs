@@ -164,9 +164,9 @@ fn a_call_overtakes_a_large_file_in_both_directions_and_a_text_does_not() {
     introduce(bob, "ann", ann);
     bob.run("node").expect(0);
     lines.iter().for_each(|line| line.is_slow.store(true, Ordering::SeqCst));
-    let send_large = "head -c 20M /dev/urandom > large; wizefs create docs; wizefs put large docs; wizefs node
+    let send_large = "noise 20M > large; wizefs create docs; wizefs put large docs; wizefs node
         wizefs chat bob large --with docs/large; wizefs chat bob behind";
-    shell(ann, send_large).expect(0);
+    ann.shell(send_large);
     for line in &lines {
         ann.wait_for("the large file", || line.has_trickled.load(Ordering::SeqCst));
         let id = &send(ann, "bob", "offer", None).unwrap();

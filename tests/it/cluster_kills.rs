@@ -4,10 +4,11 @@
 
 use crate::agreement::{Finals, eventually, expect_agreement};
 use crate::cluster::{expect_votes, joined};
-use crate::crash::{parameter, seed};
+use crate::crash::parameter;
 use crate::fold::walk;
 use crate::load::Random;
 use crate::root::TestRoot;
+use crate::seed::seed;
 use std::fs;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};

@@ -12,7 +12,6 @@ fn help_names_every_command_and_exits_well() {
     for word in ["create (c)", "mount (m)", "verify", "integrity", "Examples:", "Exit codes:"] {
         assert!(help.contains(word), "{word} is not in\n{help}");
     }
-    assert!(root.run("--version").expect(0).stdout.starts_with("wizefs "));
     assert!(root.run("mount --help").expect(0).stdout.contains("--notifypid"));
     let alone = root.run("").expect(2);
     assert!(alone.stdout.contains("Examples:"), "{alone:?}");
@@ -208,4 +207,17 @@ fn who_asks_for_none_of_a_log_is_not_told_that_there_is_nothing() {
     root.run("create docs").expect(0);
     assert_eq!(root.run("log docs -n 0").expect(0).stderr, "");
     assert!(root.run("log docs/none").expect(0).stderr.contains("the ledger has no transaction about docs/none"));
+}
+
+#[test]
+fn the_version_names_the_commit_that_the_build_was_given() {
+    let version = env!("CARGO_PKG_VERSION");
+    let expected = match std::env::var("WIZEFS_COMMIT") {
+        Ok(commit) if !commit.is_empty() => format!("wizefs {version} ({commit})\n"),
+        _ => format!("wizefs {version}\n"),
+    };
+
+    for flag in ["--version", "-V"] {
+        assert_eq!(TestRoot::new().run(flag).expect(0).stdout, expected);
+    }
 }

@@ -1,5 +1,6 @@
 //! Shell completion, with the requests that the shells make.
 
+use crate::places::wizefs_bin;
 use crate::root::{Ran, TestRoot};
 use std::fs;
 use std::path::Path;
@@ -15,7 +16,7 @@ fn bash(root: &TestRoot, words: &[&str]) -> Vec<String> {
          printf '%s\\n' \"${{COMPREPLY[@]}}\"",
         words.len()
     );
-    let program = Path::new(env!("CARGO_BIN_EXE_wizefs")).parent().unwrap();
+    let program = Path::new(wizefs_bin()).parent().unwrap();
     let mut shell = Command::new("bash");
     shell.args(["-c", &text]).env("PATH", format!("{}:{}", program.display(), std::env::var("PATH").unwrap()));
     shell.env("WIZEFS_ROOT", root.path("")).env("LC_ALL", "C.UTF-8").current_dir(root.outside());

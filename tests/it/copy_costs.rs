@@ -35,7 +35,7 @@ fn cost(roots: &[TestRoot], script: &str) -> u64 {
 fn only_changed_parts_and_new_contents_are_sent() {
     let Some(roots) = mounted_on(&["office", "lab"]) else { return };
     let copied = |name: &str| roots[1].path("buckets/docs/data").join(name).metadata().unwrap();
-    assert!(cost(&roots, "mkdir d; head -c 8M /dev/urandom > d/mail") > 8 << 20);
+    assert!(cost(&roots, "mkdir d; noise 8M > d/mail") > 8 << 20);
     for change in
         ["printf ab | dd of=d/mail bs=1 seek=5M conv=notrunc", "echo more >> d/mail", "truncate -s -20000 d/mail"]
     {
@@ -84,7 +84,7 @@ fn a_file_that_is_too_large_for_a_copy_stops_nothing_else() {
     }
     let roots = joined(roots, &["office", "lab", "vault"]);
     expect_votes(&roots[0], 3);
-    roots[0].shell("wizefs create docs; head -c 50M /dev/urandom > film; wizefs put film docs");
+    roots[0].shell("wizefs create docs; noise 50M > film; wizefs put film docs");
     for root in &roots[1..] {
         root.wait_for("the refusal", || fs::read_to_string(root.path("node.log")).unwrap().contains("no room for its"));
     }

@@ -1,12 +1,13 @@
 //! Random work on a home reaches its copies in random batches, and the home is lost at a random moment.
 //!
-//! `WIZEFS_TEST_LOSSES` sets how often the home is lost. Each run then makes new choices, unless `WIZEFS_TEST_SEED` repeats them.
+//! `WIZEFS_TEST_LOSSES` sets how often the home is lost.
 
 use crate::cluster::{expect_votes, joined};
-use crate::crash::{parameter, seed};
+use crate::crash::parameter;
 use crate::load::Random;
 use crate::random_tree::{RandomWork, Thing, Tree, tree_of};
 use crate::root::TestRoot;
+use crate::seed::seed;
 use rustix::process::Signal;
 use std::collections::BTreeSet;
 use std::ffi::OsStr;
@@ -95,7 +96,7 @@ fn run(kind: &str, options: &str, stored: &str) {
     fs::write(roots[0].outside().join("pass"), "correct horse battery staple\n").unwrap();
     roots[0].run_long(&format!("create docs {kind} {options}")).expect(0);
     let losses = parameter("WIZEFS_TEST_LOSSES");
-    let random = Random::new(losses.map_or(1, |_| seed()));
+    let random = Random::new(seed());
     let mut model = Model { stored: roots[0].path(stored), roots, random };
     for left in (0..=losses.unwrap_or(1)).rev() {
         model.roots[0].run_long(&format!("mount docs {options}")).expect(0);

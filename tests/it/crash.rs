@@ -4,6 +4,7 @@
 
 use crate::load::{Load, Random};
 use crate::root::{TestRoot, finish};
+use crate::seed::seed;
 use crate::wait::pause;
 use rustix::fs::{CWD, RenameFlags, renameat_with};
 use std::fs;
@@ -24,13 +25,6 @@ pub(crate) fn mount_again(root: &TestRoot, when: &str) {
 
 pub(crate) fn parameter(name: &str) -> Option<u64> {
     std::env::var(name).ok().map(|value| value.parse().unwrap())
-}
-
-/// A seed that differs between runs. It is printed with every failure.
-pub(crate) fn seed() -> u64 {
-    let seed = parameter("WIZEFS_TEST_SEED").unwrap_or_else(|| std::process::id().into());
-    eprintln!("WIZEFS_TEST_SEED={seed}");
-    seed
 }
 
 // docs: SEMANTICS#crashes

@@ -4,6 +4,7 @@ use crate::first_day::shell;
 use crate::grpc::{python, run_python};
 use crate::rest::Service;
 use crate::root::{PATIENCE, TestRoot};
+use crate::seed::seed;
 use crate::wait::wait_until;
 use crate::witnesses::{Authority, witness};
 use rustix::mount::{MountFlags, mount};
@@ -292,9 +293,10 @@ fn a_root_on_a_read_only_disk_is_checked_and_nothing_is_signed() {
 fn small_archive(root: &TestRoot, mib: u64) -> Option<PathBuf> {
     let small = root.outside().join("small");
     disk(&small, mib)?;
-    let script = "import os, zipfile; z = zipfile.ZipFile('small/a.zip', 'w'); z.writestr('first', '1')
-z.writestr('large', os.urandom(5 << 20)); z.writestr('larger', os.urandom(6 << 20)); z.close()";
-    shell(root.outside(), &format!("python3 -c \"{script}\""));
+    let script = "import random, sys, zipfile; random.seed(sys.argv[1])
+z = zipfile.ZipFile('small/a.zip', 'w'); z.writestr('first', '1')
+z.writestr('large', random.randbytes(5 << 20)); z.writestr('larger', random.randbytes(6 << 20)); z.close()";
+    shell(root.outside(), &format!("python3 -c \"{script}\" {}", seed()));
     root.run("create docs --kind lz --from small/a.zip").expect(0);
     Some(small)
 }

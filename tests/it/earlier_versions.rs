@@ -2,6 +2,8 @@
 //!
 //! `tests/data/README.md` describes the roots.
 
+mod history;
+
 use crate::cluster::nodes;
 use crate::partitions::Network;
 use crate::root::TestRoot;
@@ -9,11 +11,12 @@ use crate::share::shell;
 use crate::sites::Sites;
 use serde_json::{Value, json};
 use std::fs;
+use std::path::Path;
 use std::process::Command;
 
 const BUCKETS: [&str; 4] = ["docs", "work", "photos", "notes.zip"];
-/// The roots in `roots-078c19e.tar.zst`.
-const NAMES: [&str; 5] = ["ann", "bob", "office", "lab", "vault"];
+/// The roots in the archives that have several.
+const NAMES: [&str; 7] = ["ann", "bob", "office", "lab", "vault", "court", "branch"];
 
 /// Unpack an archive around `root`, and make its folder `name` the root. The configuration is changed from `written_in` to there.
 fn unpack(root: &TestRoot, archive: &str, written_in: &str, name: &str) {
@@ -21,18 +24,38 @@ fn unpack(root: &TestRoot, archive: &str, written_in: &str, name: &str) {
     let mut unpack = Command::new("bsdtar");
     // The reserve of each ledger is 64 MiB of zeros, which `-S` does not write.
     unpack.args(["--strip-components", "1", "-xpSf", &archive]).current_dir(root.outside());
+    let folder = written_in.strip_prefix("/var/tmp/").unwrap();
     for other in NAMES.iter().filter(|other| **other != name) {
-        unpack.arg(format!("--exclude=wizefs-parts/{other}"));
+        unpack.arg(format!("--exclude={folder}/{other}"));
     }
     assert!(unpack.status().unwrap().success());
     fs::rename(root.outside().join(name), root.path("")).unwrap();
     let configured =
         fs::read_dir(root.path("buckets")).unwrap().map(|bucket| bucket.unwrap().path().join("wizefs.conf"));
     for path in configured.chain([root.path("wizedb.conf")]) {
-        let text = fs::read_to_string(&path).unwrap();
-        assert!(text.contains(written_in), "{text}");
-        let text = text.replace(&format!("{written_in}/{name}"), &format!("{written_in}/root"));
-        fs::write(&path, text.replace(written_in, root.outside().to_str().unwrap())).unwrap();
+        relocate(root, &path, written_in, name);
+    }
+}
+
+/// Replace the absolute paths in a configuration file by those of the test.
+fn relocate(root: &TestRoot, file: &Path, written_in: &str, name: &str) {
+    let text = fs::read_to_string(file).unwrap();
+    assert!(text.contains(written_in), "{text}");
+    let text = text.replace(&format!("{written_in}/{name}"), &format!("{written_in}/root"));
+    fs::write(file, text.replace(written_in, root.outside().to_str().unwrap())).unwrap();
+}
+
+/// The ports of the machines are on their chain, so they need a private network.
+fn loopback_network() -> Option<Network> {
+    match Network::new() {
+        Ok(network) => {
+            network.ip("link set lo up");
+            Some(network)
+        }
+        Err(e) => {
+            eprintln!("SKIPPED: this test needs a network namespace: {e}");
+            None
+        }
     }
 }
 
@@ -48,9 +71,9 @@ pub(crate) fn unpacked() -> Option<TestRoot> {
     crashed("c4bf21e")
 }
 
-/// Fill `root` with one of the five roots of 078c19e.
-fn named(root: TestRoot, name: &str) -> TestRoot {
-    unpack(&root, "roots-078c19e", "/var/tmp/wizefs-parts", name);
+/// Fill `root` with one of the five roots of this commit.
+fn named(root: TestRoot, commit: &str, name: &str) -> TestRoot {
+    unpack(&root, &format!("roots-{commit}"), "/var/tmp/wizefs-parts", name);
     root
 }
 
@@ -139,8 +162,10 @@ fn expect_proofs(root: &TestRoot) {
     fs::write(root.outside().join("keys"), vkey).unwrap();
     let verified = root.run("verify said/v --proof said/v.tlog-proof --policy keys --json").expect(0).json();
     assert_eq!((&verified["signer"], &verified["state"]["standing"]), (&json!("trusted"), &json!("current")));
+    let checkpoint = fs::read_to_string(root.outside().join("said/checkpoint")).unwrap();
+    let size: u64 = checkpoint.lines().nth(1).unwrap().parse().unwrap();
     let grown = root.run("witness -o said/checkpoint --json").expect(0).json();
-    assert_eq!(grown["since"], 72);
+    assert_eq!(grown["since"], size);
 }
 
 /// No transaction is invalid, and no file differs from what was recorded.
@@ -158,9 +183,8 @@ fn a_root_of_an_earlier_version_opens_whole_and_is_used_on() {
     expect_usable(&root);
 }
 
-#[test]
-fn a_root_of_078c19e_opens_whole_and_is_used_on() {
-    let Some(root) = crashed("078c19e") else { return };
+fn a_root_opens_whole_and_is_used_on(commit: &str) {
+    let Some(root) = crashed(commit) else { return };
     expect_usable(&root);
 }
 
@@ -216,10 +240,9 @@ fn expect_same_log(root: &TestRoot, name: &str, local: &[&str]) {
     }
 }
 
-#[test]
-fn the_log_and_the_encrypted_bucket_of_078c19e_are_whole() {
+fn the_log_and_the_encrypted_bucket_are_whole(commit: &str) {
     let Some(root) = TestRoot::with_fuse() else { return };
-    let ann = named(root, "ann");
+    let ann = named(root, commit, "ann");
     ann.run("get Übung/plan.txt diary -").expect(12);
     ann.run("mount diary --passfile pass").expect(0);
     expect_same_log(&ann, "log.ann", &[]);
@@ -234,9 +257,8 @@ fn the_log_and_the_encrypted_bucket_of_078c19e_are_whole() {
     expect_whole(&ann, 0);
 }
 
-#[test]
-fn the_site_of_078c19e_is_served_and_followed() {
-    let sites = Sites::start(named(TestRoot::new(), "ann"), "");
+fn the_site_is_served_and_followed(commit: &str) {
+    let sites = Sites::start(named(TestRoot::new(), commit, "ann"), "");
     let page = fs::read_to_string(sites.root().outside().join("public/index.html")).unwrap();
     let (status, _, body) = sites.get("blog.localhost", "/", "");
     assert_eq!((status, &body), (200, &page));
@@ -246,18 +268,16 @@ fn the_site_of_078c19e_is_served_and_followed() {
     assert_eq!(reader.run("get index.html copy -").expect(0).stdout, page);
 }
 
-#[test]
-fn the_token_of_078c19e_is_still_lent() {
-    let ann = named(TestRoot::new(), "ann");
+fn the_token_is_still_lent(commit: &str) {
+    let ann = named(TestRoot::new(), commit, "ann");
     let old = said(&ann, "token").remove(0);
     let new = ann.run("token show plan.txt --json").expect(0).json();
     assert!(holds(&old, &new), "{old} is now {new}");
 }
 
-#[test]
-fn the_letter_of_078c19e_opens_and_the_rotated_key_signs_the_next() {
-    let ann = named(TestRoot::new(), "ann");
-    let bob = named(TestRoot::new(), "bob");
+fn the_letter_opens_and_the_rotated_key_signs_the_next(commit: &str) {
+    let ann = named(TestRoot::new(), commit, "ann");
+    let bob = named(TestRoot::new(), commit, "bob");
     shell(&bob, "wizefs open said/plan.age - | cmp - plan.txt").expect(0);
     // Bob has the card from before the rotation.
     let old = said(&ann, "ann.card").remove(0);
@@ -273,15 +293,9 @@ fn the_letter_of_078c19e_opens_and_the_rotated_key_signs_the_next() {
     expect_whole(&bob, 0);
 }
 
-#[test]
-fn each_machine_of_the_cluster_of_078c19e_can_be_read() {
-    // The ports of the machines are on their chain, so they need a network of their own.
-    let network = match Network::new() {
-        Ok(network) => network,
-        Err(e) => return eprintln!("SKIPPED: this test needs a network namespace: {e}"),
-    };
-    network.ip("link set lo up");
-    let roots = ["office", "lab", "vault"].map(|name| named(TestRoot::new(), name));
+fn each_machine_of_the_cluster_can_be_read(commit: &str) {
+    let Some(network) = loopback_network() else { return };
+    let roots = ["office", "lab", "vault"].map(|name| named(TestRoot::new(), commit, name));
     network.within(|| {
         for root in &roots {
             root.run("node").expect(0);
@@ -298,3 +312,29 @@ fn each_machine_of_the_cluster_of_078c19e_can_be_read() {
         }
     });
 }
+
+/// A module for each function, with one test for each release.
+macro_rules! for_each_release {
+    ($($check:ident),*) => {$(
+        mod $check {
+            #[test]
+            fn of_078c19e() {
+                super::$check("078c19e");
+            }
+
+            #[test]
+            fn of_e8cf72c() {
+                super::$check("e8cf72c");
+            }
+        }
+    )*};
+}
+
+for_each_release!(
+    a_root_opens_whole_and_is_used_on,
+    the_log_and_the_encrypted_bucket_are_whole,
+    the_site_is_served_and_followed,
+    the_token_is_still_lent,
+    the_letter_opens_and_the_rotated_key_signs_the_next,
+    each_machine_of_the_cluster_can_be_read
+);

@@ -1,6 +1,7 @@
 //! Encrypted buckets: create, mount, lock, change the passphrase, and what a person with the disk finds.
 
 use crate::root::{Ran, TestRoot, finish};
+use crate::seed::seed;
 use crate::suites::{NOT_ASKED, fsx, passes_as_on_the_plain_disk, suite};
 use crate::uploads::most_memory;
 use std::fs;
@@ -234,7 +235,8 @@ fn no_kill_takes_what_was_synced() {
     let (mut expected, notes) = (vec![0; 64_000], root.outside().join("notes"));
     let file = root.mnt("safe", "file");
     root.run("mount safe --passfile pass").expect(0);
-    for seed in 0..kills {
+    let first = seed();
+    for seed in first..first + kills {
         let mut writer = Command::new("python3");
         writer.args(["-c", WRITER]).arg(&file).arg(seed.to_string()).arg(&notes);
         let writer = writer.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
@@ -266,7 +268,7 @@ fn fsx_finds_no_difference_in_an_encrypted_bucket() {
     let Some(root) = root_with_safe() else { return };
     let Some(program) = suite("fsx") else { return };
     root.run("mount safe --passfile pass").expect(0);
-    fsx(&program, &root, &root.mnt("safe", "file"), 20_000, 1);
+    fsx(&program, &root, &root.mnt("safe", "file"), 20_000, seed());
     root.run("verify safe").expect(0);
     root.run("unmount safe").expect(0);
 }

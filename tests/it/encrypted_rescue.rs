@@ -12,7 +12,7 @@ same() { diff -r --no-dereference files m; }
 echo "correct horse" > pass; mkdir -p m files/d/empty
 long=$(printf %0200d 0); mkdir files/$long; echo deep > files/$long/$long
 echo one > files/d/a; chmod 664 files/d/a; echo two > files/secret; chmod 600 files/secret; ln files/secret files/again
-head -c 300000 /dev/urandom > files/film; ln -s d/a files/link; ln -s secret files/other
+noise 300000 > files/film; ln -s d/a files/link; ln -s secret files/other
 wizefs create safe --encrypt --passfile pass --from files --recovery key
 "#;
 
@@ -66,7 +66,7 @@ fn damage_is_neither_passed_nor_served_before_it_is_accepted() {
 #[test]
 fn an_older_version_is_neither_passed_nor_served_before_it_is_accepted() {
     check(
-        "cp $(stored) old; up; head -c 300000 /dev/urandom > m/film; down; cp old $(stored); up
+        "cp $(stored) old; up; noise 300000 new > m/film; down; cp old $(stored); up
         for mode in 600 644; do
             chmod $mode m/film; exits 26 wizefs verify safe; wizefs sync; exits 26 wizefs verify safe
             exits 1 head -c 1 m/film; exits 26 wizefs get film safe -

@@ -1,6 +1,7 @@
 //! Every exit code, from a real command.
 
 use crate::cluster::{machines, put};
+use crate::places::wizefs_bin;
 use crate::proofs::recorded;
 use crate::root::{Ran, TestRoot, finish};
 use rustix::process::{Pid, Signal, kill_process};
@@ -26,7 +27,7 @@ fn check(root: &TestRoot, line: &str, code: i32, kind: &str) {
 #[track_caller]
 fn script(root: &TestRoot, words: &[&str], text: &str) -> Ran {
     let mut shell = Command::new(words[0]);
-    shell.args(&words[1..]).args(["bash", "-uc", text]).env("WIZEFS", env!("CARGO_BIN_EXE_wizefs")).current_dir("/");
+    shell.args(&words[1..]).args(["bash", "-uc", text]).env("WIZEFS", wizefs_bin()).current_dir("/");
     shell
         .env("WIZEFS_ROOT", root.path(""))
         .env("WIZEFS_LISTEN", "off")
@@ -277,7 +278,7 @@ fn exit_61_is_what_one_may_not_do() {
         fs::set_permissions(root.outside(), Permissions::from_mode(0o755)).unwrap();
         // Copy the program to a place where every user may run it.
         let program = root.outside().join("wizefs");
-        fs::copy(env!("CARGO_BIN_EXE_wizefs"), &program).unwrap();
+        fs::copy(wizefs_bin(), &program).unwrap();
         let nobody = ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"];
         script(&root, &nobody, &format!("exec {} status --json", program.display()))
     } else {

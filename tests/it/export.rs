@@ -3,9 +3,9 @@
 use crate::boxes::quick_root;
 use crate::cluster::{expect_one_history, machines};
 use crate::disk_full::disk;
+use crate::places::top;
 use crate::rest::Service;
 use crate::root::TestRoot;
-use crate::structure::top;
 use crate::witnesses::Authority;
 use serde_json::{Value, json};
 use std::fs;
@@ -95,11 +95,11 @@ fn other_programs_unpack_and_accept_a_package_with_odd_names() {
     root.shell(&format!(
         "{ODD_NAMES}
         wizefs export docs plain; wizefs export docs open.zip; wizefs export docs locked.zip --aes --passfile pass
-        unzip -q open.zip; 7z x -p\"$(cat pass)\" locked.zip; never 7z t -pwrong locked.zip
+        unzip -q open.zip; 7z x -p\"$(cat pass)\" locked.zip; never 2 7z t -pwrong locked.zip
         for bag in plain open locked; do
             '{}' --validate $bag; (cd $bag; sha256sum -c manifest-sha256.txt tagmanifest-sha256.txt); diff -r plain/data $bag/data
         done
-        7z l -slt locked.zip >listing; never grep -E '^CRC = [0-9A-F]*[1-9A-F]' listing; grep '<td>&lt;b&gt;<br>' plain/report.html",
+        7z l -slt locked.zip >listing; never 1 grep -E '^CRC = [0-9A-F]*[1-9A-F]' listing; grep '<td>&lt;b&gt;<br>' plain/report.html",
         bagit.display()
     ));
     for package in ["plain", "open", "open.zip", "locked", "locked.zip --passfile pass"] {
@@ -154,7 +154,7 @@ fn a_part_has_the_changes_that_lead_to_it_and_no_other_names() {
         cd $top; wizefs export docs/clients/ann part; wizefs export docs/clients/ann/letter one; wizefs export docs whole
         text() { cat $1/*.* ; sed -n 's/^entry //p' $1/evidence/log.txt | while read -r line; do base64 -d <<<$line; done; }
         text part >part.txt; text one >one.txt; text whole >whole.txt
-        never grep -a -e secret -e roberta part.txt one.txt; never grep -a -e secretbucket -e secretfile -e secretnote whole.txt",
+        never 1 grep -a -e secret -e roberta part.txt one.txt; never 1 grep -a -e secretbucket -e secretfile -e secretnote whole.txt",
     );
     assert_eq!(
         column(&root, "part/files.csv", "path"),
@@ -215,7 +215,7 @@ fn a_content_that_cannot_be_had_fails_the_export_unless_it_may_be_partial() {
     let rest = Service::start(root);
     assert_eq!(rest.bytes(&format!("/v1/buckets/docs/export?at={}", then.trim())).0, 410);
     rest.root.shell(&format!(
-        "never curl -fsS -o cut.zip http://{}/v1/buckets/docs/export; never unzip -t cut.zip",
+        "never 18 curl -fsS -o cut.zip http://{}/v1/buckets/docs/export; never 9 unzip -t cut.zip",
         rest.address
     ));
 }
@@ -224,7 +224,7 @@ fn a_content_that_cannot_be_had_fails_the_export_unless_it_may_be_partial() {
 fn a_full_disk_leaves_nothing() {
     let root = quick_root();
     let Some(()) = disk(&root.outside().join("small"), 1) else { return };
-    root.shell("wizefs create docs; head -c 3000000 /dev/urandom >a; wizefs put a docs");
+    root.shell("wizefs create docs; noise 3000000 >a; wizefs put a docs");
     for name in ["case", "case.zip"] {
         assert_eq!(root.run_long(&format!("export docs small/{name} --json")).error().1, "no-space");
         assert!(is_nothing_left(&root));
@@ -269,7 +269,7 @@ fn a_copy_exports_the_history_of_two_homes_and_a_new_key_with_the_signatures_of_
     office.shell("wizefs hand docs lab; wizefs put a docs/c -m handed; wizefs sync --copies 2");
     expect_one_history(&[office, lab]);
     office.shell("wizefs witness list --policy >keys; wizefs export docs case 2>said; grep 'is changed on lab' said");
-    lab.shell("wizefs export docs case 2>said; never grep 'is changed on' said");
+    lab.shell("wizefs export docs case 2>said; never 1 grep 'is changed on' said");
     let users = column(office, "case/audit.csv", "user");
     assert!(users.split(' ').all(|user| user.contains('@') && !user.ends_with("@lab")), "{users}");
     assert_eq!(json!([verdict(office, "case", 0)["files"], verdict(office, "case", 0)["complete"]]), json!([3, true]));
@@ -313,7 +313,7 @@ fn a_browser_fetches_an_encrypted_package_once_without_a_token() {
 #[test]
 fn a_package_in_the_exported_folder_does_not_have_itself() {
     let Some(root) = mounted("") else { return };
-    root.shell("cp keys docs; wizefs export docs docs/case 2>said; never grep differs said; cp -r docs/case .");
+    root.shell("cp keys docs; wizefs export docs docs/case 2>said; never 1 grep differs said; cp -r docs/case .");
     assert_eq!(column(&root, "case/audit.csv", "path"), "keys");
 }
 
@@ -322,8 +322,8 @@ fn the_owner_hears_of_known_differences_and_the_auditor_of_a_new_beginning() {
     let root = quick_root();
     root.shell(
         "wizefs create docs; wizefs witness list --policy >keys; wizefs put keys docs; wizefs export docs old; wizefs delete docs --yes
-        sleep 1; wizefs create docs; wizefs put keys docs; wizefs export docs new 2>said; never grep differs said
-        echo late >root/buckets/docs/data/late; never wizefs verify docs",
+        sleep 1; wizefs create docs; wizefs put keys docs; wizefs export docs new 2>said; never 1 grep differs said
+        echo late >root/buckets/docs/data/late; never 26 wizefs verify docs",
     );
     assert!(verdict(&root, "old", 0)["created"].as_str() < verdict(&root, "new", 0)["created"].as_str());
     assert!(root.run("export docs late").expect(0).stderr.contains("for example at late:"));
@@ -339,7 +339,7 @@ fn the_owner_hears_of_changes_that_no_check_has_seen() {
         root.shell(&format!(
             "mkdir -p own/sub own/other; echo 1 >own/sub/a; wizefs create docs --from own; wizefs sync
             wizefs export docs before >first 2>said; {change}
-            wizefs export docs/other part --partial 2>>said; wizefs export docs past --partial --at $(head -1 first) 2>>said; never grep differs said"
+            wizefs export docs/other part --partial 2>>said; wizefs export docs past --partial --at $(head -1 first) 2>>said; never 1 grep differs said"
         ));
         for (number, target) in ["docs", "docs/sub", "docs --at now"].iter().enumerate() {
             let said = root.run(&format!("export {target} case{number} --partial")).expect(0).stderr;
@@ -352,7 +352,7 @@ fn the_owner_hears_of_changes_that_no_check_has_seen() {
 fn an_archive_compresses_only_what_becomes_smaller() {
     let root = quick_root();
     root.shell(
-        "mkdir own; seq 200000 >own/text; (head -c 100000 /dev/zero; head -c 900000 /dev/urandom) >own/film; echo secret >pass
+        "mkdir own; seq 200000 >own/text; (head -c 100000 /dev/zero; noise 900000) >own/film; echo secret >pass
         wizefs create docs --from own; wizefs witness list --policy >keys
         wizefs export docs open.zip; wizefs export docs locked.zip --aes --passfile pass
         unzip -v open.zip >listing; grep 'Stored.*data/film' listing; grep 'Defl.*data/text' listing
@@ -370,7 +370,7 @@ fn a_file_that_is_damaged_in_its_middle_is_exported_while_one_source_has_it() {
     for (damaged, exit) in [(pack, 0), (file, 0), (&format!("{pack} {file}"), 26)] {
         let root = quick_root();
         root.shell(&format!(
-            "head -c 3000000 /dev/urandom >a; wizefs create docs; wizefs put a docs; wizefs sync
+            "noise 3000000 >a; wizefs create docs; wizefs put a docs; wizefs sync
             for one in {damaged}; do test -f $one; printf damage | dd of=$one bs=1 seek=2000000 conv=notrunc; done"
         ));
         let said = root.run("export docs case").expect(exit).stderr;

@@ -5,6 +5,7 @@
 
 use crate::disk_full::disk;
 use crate::failing_disk::library;
+use crate::places::wizefs_bin;
 use crate::root::{PATIENCE, Ran, TestRoot, finish};
 use rustix::io::Errno;
 use rustix::mount::{MountFlags, mount};
@@ -383,11 +384,11 @@ fn who_shares_a_descriptor_writes_on_while_the_other_closes_it() {
 const ORDINARY: &str = r#"
 "$W" create docs --mount
 cd "$WIZEFS_ROOT/mnt/docs"
-echo content >file && echo more >>file && mkdir dir && ln file dir/link && mv file dir/moved && chmod 640 dir/moved
-[ "$(stat -c %U dir/moved)" = nobody ] && [ "$(cat dir/link)" = "$(printf 'content\nmore')" ]
-ln -s dir/moved name && truncate -s 3 dir/link && [ "$(cat name)" = con ]
+echo content >file; echo more >>file; mkdir dir; ln file dir/link; mv file dir/moved; chmod 640 dir/moved
+[ "$(stat -c %U dir/moved)" = nobody ]; [ "$(cat dir/link)" = "$(printf 'content\nmore')" ]
+ln -s dir/moved name; truncate -s 3 dir/link; [ "$(cat name)" = con ]
 python3 -c 'import mmap, os; fd = os.open("mapped", os.O_RDWR | os.O_CREAT); os.truncate(fd, 4096); mmap.mmap(fd, 4096)[0:3] = b"abc"'
-cd / && "$W" sync && "$W" verify docs && "$W" unmount docs && "$W" verify docs
+cd /; "$W" sync; "$W" verify docs; "$W" unmount docs; "$W" verify docs
 "$W" log docs --json
 "#;
 
@@ -403,7 +404,7 @@ fn by_an_ordinary_user(root: &TestRoot, script: &str) -> Option<Ran> {
     fs::set_permissions(root.outside(), fs::Permissions::from_mode(0o755)).unwrap();
     // Copy the program to a place where every user may run it. Open the device to every user, as on most systems.
     let program = root.outside().join("wizefs");
-    fs::copy(env!("CARGO_BIN_EXE_wizefs"), &program).unwrap();
+    fs::copy(wizefs_bin(), &program).unwrap();
     let fuse = fs::metadata("/dev/fuse").unwrap();
     assert!(fuse.file_type().is_char_device());
     let made =
@@ -443,23 +444,23 @@ fn a_node_without_privilege_does_it_all_itself() {
 const CLOSED: &str = r#"
 "$W" create docs --kind lz --mount
 cd "$WIZEFS_ROOT/mnt/docs"
-mkdir 0600 0000 0555 && echo content >read-only && chmod 444 read-only
-for dir in 0600 0000 0555; do echo content >$dir/file && mkdir $dir/sub && echo more >$dir/sub/more; done
-"$W" sync && chmod 0600 0600 && chmod 0000 0000 && chmod 0555 0555
-cd / && "$W" sync && "$W" unmount docs
+mkdir 0600 0000 0555; echo content >read-only; chmod 444 read-only
+for dir in 0600 0000 0555; do echo content >$dir/file; mkdir $dir/sub; echo more >$dir/sub/more; done
+"$W" sync; chmod 0600 0600; chmod 0000 0000; chmod 0555 0555
+cd /; "$W" sync; "$W" unmount docs
 archive="$WIZEFS_ROOT/buckets/docs/docs.zip"
 [ "$(unzip -p "$archive" 0000/sub/more 0600/file read-only | sort | tr '\n' ' ')" = "content content more " ]
 [ "$(zipinfo "$archive" 0000/ | cut -c1-10)" = d--------- ]
-"$W" mount docs && cd "$WIZEFS_ROOT/mnt/docs"
-[ "$(cat read-only 0555/file)" = "$(printf 'content\ncontent')" ] && echo new >new
-(umask 0777 && echo secret >secret)
-cd / && kill -9 "$("$W" status --json | python3 -c 'import json, sys; print(json.load(sys.stdin)["node"]["pid"])')"
-"$W" mount docs && cd "$WIZEFS_ROOT/mnt/docs"
+"$W" mount docs; cd "$WIZEFS_ROOT/mnt/docs"
+[ "$(cat read-only 0555/file)" = "$(printf 'content\ncontent')" ]; echo new >new
+(umask 0777; echo secret >secret)
+cd /; kill -9 "$("$W" status --json | python3 -c 'import json, sys; print(json.load(sys.stdin)["node"]["pid"])')"
+"$W" mount docs; cd "$WIZEFS_ROOT/mnt/docs"
 [ "$(stat -c %a 0600 0000 0555 read-only secret | tr '\n' ' ')" = "600 0 555 444 0 " ]
 [ "$(cat read-only new)" = "$(printf 'content\nnew')" ]
-cd / && "$W" unmount docs && "$W" mount docs && cd "$WIZEFS_ROOT/mnt/docs"
-chmod 755 0600 0000 0555 && chmod 600 secret && [ "$(cat secret 0000/sub/more 0600/file)" = "$(printf 'secret\nmore\ncontent')" ]
-cd / && "$W" unmount docs && "$W" verify docs && unzip -tqq "$archive" && [ ! -e "$archive.lzfs" ]
+cd /; "$W" unmount docs; "$W" mount docs; cd "$WIZEFS_ROOT/mnt/docs"
+chmod 755 0600 0000 0555; chmod 600 secret; [ "$(cat secret 0000/sub/more 0600/file)" = "$(printf 'secret\nmore\ncontent')" ]
+cd /; "$W" unmount docs; "$W" verify docs; unzip -tqq "$archive"; [ ! -e "$archive.lzfs" ]
 "#;
 
 // docs: ARCHIVES#permissions-in-the-stage

@@ -149,7 +149,7 @@ fn after_a_kill_the_next_command_clears_the_mount_and_the_files_are_there() {
 #[test]
 fn kills_while_programs_write_lose_nothing_beneath() {
     let Some((root, tree)) = adopted() else { return };
-    let mut random = Random::new(crate::crash::seed());
+    let mut random = Random::new(crate::seed::seed());
     root.run("mount work --in-place").expect(0);
     let load = Load::start(&tree, 3, random.next());
     for kill in 0..6 {

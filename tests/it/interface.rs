@@ -2,10 +2,8 @@
 
 use crate::rest::Service;
 use crate::root::{TestRoot, finish};
-use crate::structure::{expect_none, top};
 use std::fs;
 use std::os::unix::process::CommandExt;
-use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 /// A user who is not the one of the tests, if these may become another.
@@ -227,24 +225,4 @@ fn the_node_can_be_started_at_login() {
     assert!(!left[0].exists() && link.exists() && !root.outside().join("the second").exists());
     assert!(shell("wizefs --root new login on").stderr.contains("/moved also starts"));
     assert!(root.outside().join("new").is_dir(), "the unit needs the folder");
-}
-
-/// What would make text of users part of a page.
-const MARKUP: [&str; 5] = ["innerHTML", "dangerouslySetInnerHTML", "eval(", "document.write", "insertAdjacentHTML"];
-
-fn scripts(folder: &Path, found: &mut Vec<PathBuf>) {
-    for entry in fs::read_dir(folder).unwrap() {
-        let path = entry.unwrap().path();
-        if path.is_dir() { scripts(&path, found) } else { found.push(path) }
-    }
-}
-
-#[test]
-fn the_interface_makes_no_markup_of_text() {
-    let mut files = Vec::new();
-    scripts(&top().join("ui/src"), &mut files);
-    assert!(files.len() > 30, "{} files", files.len());
-    let text = |path: &PathBuf| fs::read_to_string(path).unwrap();
-    let found = files.iter().filter(|path| MARKUP.iter().any(|word| text(path).contains(word)));
-    expect_none("text of users is never markup", found.map(|path| path.display().to_string()).collect());
 }

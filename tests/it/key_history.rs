@@ -3,11 +3,12 @@
 
 use crate::agreement::{Finals, expect_agreement, master};
 use crate::cluster::{expect_votes, machines};
-use crate::crash::{parameter, seed};
+use crate::crash::parameter;
 use crate::load::Random;
 use crate::pairs::keys;
 use crate::rest::Service;
 use crate::root::TestRoot;
+use crate::seed::seed;
 use std::collections::HashSet;
 use std::io::{self, Read, Write};
 use std::net::TcpStream;

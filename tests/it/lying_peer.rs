@@ -2,9 +2,9 @@
 
 use crate::agreement::{Finals, eventually, expect_agreement, put_finally};
 use crate::cluster::{expect_votes, machines, put, status};
-use crate::crash::seed;
 use crate::load::Random;
 use crate::root::TestRoot;
+use crate::seed::seed;
 use http_body_util::{BodyExt, Full};
 use hyper::body::{Bytes, Incoming};
 use hyper::client::conn::http2::SendRequest;

@@ -1,9 +1,10 @@
 //! Writable archives with the real program: a folder for programs, and a complete zip file for others at the same time.
 
-use crate::crash::{mount_again, parameter, seed};
+use crate::crash::{mount_again, parameter};
 use crate::first_day::shell;
 use crate::load::{Load, Random};
 use crate::root::TestRoot;
+use crate::seed::seed;
 use std::fs::{self, File};
 use std::io::{Read, Seek, SeekFrom, Write};
 use std::os::unix::fs::{FileExt, PermissionsExt, symlink};
@@ -227,9 +228,9 @@ fn programs_work_in_it() {
     let mount = root.mnt("docs", "");
     shell(
         &mount,
-        "git init -q repo && cd repo && git config user.email a@b && git config user.name n && git config gc.auto 0
-         for i in $(seq 1 60); do echo $i > file$i; done; git add . && git commit -qm one && git mv file1 moved && git commit -qam two
-         cd .. && git clone -q repo clone && git -C clone fsck --full --strict && test -z \"$(git -C clone status --porcelain)\"",
+        "git init -q repo; cd repo; git config user.email a@b; git config user.name n; git config gc.auto 0
+         for i in $(seq 1 60); do echo $i > file$i; done; git add .; git commit -qm one; git mv file1 moved; git commit -qam two
+         cd ..; git clone -q repo clone; git -C clone fsck --full --strict; test -z \"$(git -C clone status --porcelain)\"",
     );
     let db =
         "sqlite3 db 'create table if not exists t(a); insert into t values(1),(2); delete from t where a=1; vacuum;'

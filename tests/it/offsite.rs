@@ -8,8 +8,8 @@ mod space;
 use crate::agreement::eventually;
 use crate::cluster::{invite, put, status};
 use crate::failing_disk::library;
+use crate::places::top;
 use crate::root::{Ran, TestRoot, finish};
-use crate::structure::top;
 use crate::witnesses::with_clock;
 use serde_json::{Value, json};
 use std::fs;
@@ -66,7 +66,7 @@ fn a_root_with_all_kinds_of_buckets_an_erasure_and_a_rotation_burns_and_comes_ba
     root.shell(&format!(
         "{DECRYPTED}; {RECORD}
         echo 'four words are enough' > pass; echo 'four other words here' > new-pass
-        mkdir -p papers/sub/empty; seq 5000 > papers/sub/table; head -c 900000 /dev/urandom > papers/scan; ln -s scan papers/link
+        mkdir -p papers/sub/empty; seq 5000 > papers/sub/table; noise 900000 > papers/scan; ln -s scan papers/link
         truncate -s 30M papers/holes; chmod 400 papers/scan; chmod 750 papers; (cd papers; zip -qr ../old.zip sub; zip -qr ../live.zip sub)
         wizefs create docs --mount; wizefs create adopted --from papers; wizefs create old.zip --kind zip --from old.zip
         wizefs create live.zip --kind lz --from live.zip; wizefs create safe --encrypt --passfile pass --mount
@@ -74,10 +74,10 @@ fn a_root_with_all_kinds_of_buckets_an_erasure_and_a_rotation_burns_and_comes_ba
         wizefs offsite add store --recovery rescue 2>&1 | grep 'old.zip keeps its present contents'
         echo plain-content > root/mnt/docs/plain-name; echo private-content > root/mnt/docs/private-name; wizefs sync --offsite
         rm root/mnt/docs/private-name; echo second > root/mnt/docs/report; wizefs sync --offsite
-        never grep -rqa -e plain-name -e plain-content -e report store
+        never 1 grep -rqa -e plain-name -e plain-content -e report store
         decrypted > all; grep -qa private-content all
         for txid in $(wizefs log docs/private-name --json | grep -o '\"txid\":\"[0-9a-f]*' | cut -d'\"' -f4); do wizefs forget --yes $txid; done
-        decrypted > all; grep -qa plain-content all; never grep -qa -e private-content -e private-name all
+        decrypted > all; grep -qa plain-content all; never 1 grep -qa -e private-content -e private-name all
         wizefs bucket passwd safe --passfile pass --new-passfile new-pass; wizefs wallet rotate default; wizefs user add ann
         echo third > root/mnt/docs/report; wizefs sync --offsite; echo fourth > root/mnt/docs/report; wizefs sync
         wizefs unmount docs; wizefs unmount safe; record > before; wizefs proof docs/report -o report.proof; wizefs witness -o checkpoint
@@ -93,7 +93,7 @@ fn a_root_with_all_kinds_of_buckets_an_erasure_and_a_rotation_burns_and_comes_ba
         wizefs verify root/mnt/docs/report --proof report.proof --policy keys
         for bucket in docs adopted live.zip safe; do echo more > root/mnt/$bucket/new; done
         wizefs sync --strict --offsite; wizefs verify; wizefs offsite check --read
-        wizefs log --json > log; never grep foreign log"
+        wizefs log --json > log; never 1 grep foreign log"
     ));
     let (again, _) = drill(&root, 0);
     assert_eq!(again.run("get new adopted -").expect(0).stdout, "more\n");
@@ -200,7 +200,7 @@ fn erased_contents_leave_the_store_or_the_command_says_that_they_stay() {
         wizefs create gone; wizefs create now --versions present
         store secret-one a docs; store later a docs; store secret-two b gone; store secret-three c now; store later c now
         mv store away; wizefs forget --yes --content docs/a 2>&1 | grep 'still has'; mv away store
-        wizefs delete gone; wizefs sync --offsite; decrypted > all; grep -qa later all; never grep -a secret- all
+        wizefs delete gone; wizefs sync --offsite; decrypted > all; grep -qa later all; never 1 grep -a secret- all
         wizefs offsite check --read"
     ));
     assert_eq!(drill(&root, 0).0.run("get c now -").expect(0).stdout, "later\n");
@@ -267,7 +267,7 @@ fn many_files_with_shared_contents_come_back_into_a_write_protected_folder() {
     root.shell(&format!(
         "{LIST}; mkdir -p papers/closed
         for n in $(seq 600); do echo $((n % 200)) > papers/closed/$n; done
-        head -c 2M /dev/urandom > papers/scan; cp papers/scan papers/closed; chmod 444 papers/closed/1*; chmod 555 papers/closed
+        noise 2M > papers/scan; cp papers/scan papers/closed; chmod 444 papers/closed/1*; chmod 555 papers/closed
         wizefs create docs --from papers; wizefs offsite add store --recovery rescue; wizefs sync --offsite; wizefs stop
         list > before; chmod -R u+w root papers; rm -r root papers
         wizefs offsite rescue rescue; list | diff before -; wizefs verify --versions

@@ -2,6 +2,7 @@
 
 use crate::rest::Service;
 use crate::root::{TestRoot, finish_within};
+use crate::seed::seed;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::Duration;
@@ -64,6 +65,24 @@ fn the_document_reports_what_programs_made_of_it_must_know() {
     assert_eq!(document["components"]["securitySchemes"]["token"]["scheme"], "bearer");
     assert_eq!(document["security"], serde_json::json!([{}, {"token": []}]));
     assert!(!text.contains("\"items\":false"), "a schema that is only true or false is newer than many programs");
+}
+
+/// Generated clients name a type after each schema.
+#[test]
+fn released_schemas_keep_their_names() {
+    let rest = Service::start(TestRoot::new());
+    let (_, text) = rest.ask("GET", "/openapi.json", "", "");
+    let document: serde_json::Value = serde_json::from_str(&text).unwrap();
+    let schemas = &document["components"]["schemas"];
+
+    for name in include_str!("../data/released/schemas.txt").split_whitespace() {
+        assert!(schemas[name].is_object(), "{name} is gone");
+    }
+
+    let reply = &document["paths"]["/v1/status"]["get"]["responses"]["200"]["content"]["application/json"]["schema"];
+    assert_eq!(reply["$ref"], "#/components/schemas/Status");
+    assert_eq!(schemas["StatusReply"], *reply);
+    assert!(schemas["Status"]["properties"]["not_recording"].is_object());
 }
 
 /// References in the document to parts that do not exist.
@@ -131,7 +150,7 @@ fn schemathesis_finds_no_failure_of_the_server() {
             "--phases",
             "examples,coverage,fuzzing",
         ])
-        .args(["--max-examples", &examples, "--request-timeout", "20", "--seed", "1", "--no-color"])
+        .args(["--max-examples", &examples, "--request-timeout", "20", "--seed", &seed().to_string(), "--no-color"])
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
         .spawn()

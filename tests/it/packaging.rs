@@ -1,5 +1,6 @@
 //! Installing and starting wizefs: the helper of mount(8), systemd units, the Debian package, and the needs of a container.
 
+use crate::places::wizefs_bin;
 use crate::root::{PATIENCE, Ran, TestRoot, finish, finish_within};
 use std::fs;
 use std::os::unix::fs::symlink;
@@ -26,7 +27,7 @@ fn other(root: &TestRoot, program: &Path, args: &[&str]) -> Ran {
 /// A link to the program with the name of the helper.
 fn helper(root: &TestRoot) -> PathBuf {
     let link = root.outside().join("mount.wizefs");
-    symlink(env!("CARGO_BIN_EXE_wizefs"), &link).unwrap();
+    symlink(wizefs_bin(), &link).unwrap();
     link
 }
 
@@ -96,7 +97,7 @@ fn mount_finds_the_helper_for_a_line_of_fstab() {
         mount -t fuse.wizefs -o {options} docs {place}
         cat {place}/b
         umount {place}",
-        program = env!("CARGO_BIN_EXE_wizefs"),
+        program = wizefs_bin(),
         place = place.display(),
     );
     let shell = Path::new("/usr/bin/unshare");
@@ -121,7 +122,7 @@ fn units_are_as_systemd_wants_them() {
         assert!(text.contains("=/usr/bin/wizefs "), "{unit}");
         // With %I, wizefs@my-docs would mean a bucket called my/docs.
         assert!(!text.contains("%I"), "{unit}: names of buckets need no escaping");
-        let here = text.replace("/usr/bin/wizefs", env!("CARGO_BIN_EXE_wizefs"));
+        let here = text.replace("/usr/bin/wizefs", wizefs_bin());
         fs::write(root.path().join(unit), here).unwrap();
     }
     let units = units.map(|unit| root.path().join(unit));
@@ -135,7 +136,7 @@ fn the_program_needs_only_the_libraries_of_a_bare_image() {
     // Libraries in debian:bookworm-slim, from the packages libc6, libgcc-s1 and libstdc++6.
     const THERE: [&str; 6] =
         ["linux-vdso.so.1", "libstdc++.so.6", "libgcc_s.so.1", "libm.so.6", "libc.so.6", "/lib64/ld-linux-x86-64.so.2"];
-    let ran = Command::new("ldd").arg(env!("CARGO_BIN_EXE_wizefs")).output().unwrap();
+    let ran = Command::new("ldd").arg(wizefs_bin()).output().unwrap();
     let text = String::from_utf8(ran.stdout).unwrap();
     let needed = text.lines().filter_map(|line| line.split_whitespace().next());
     let missing: Vec<&str> = needed.filter(|name| !THERE.contains(name)).collect();
@@ -152,7 +153,7 @@ fn the_package_holds_a_program_that_works() {
     let Some(root) = TestRoot::with_fuse() else { return };
     let out = root.outside().join("out");
     fs::create_dir(&out).unwrap();
-    let args = [env!("CARGO_BIN_EXE_wizefs"), out.to_str().unwrap()];
+    let args = [wizefs_bin(), out.to_str().unwrap()];
     // Compressing the package can take more than a minute beside other tests.
     let built = finish_within(PATIENCE * 15, start_other(&root, &top().join("packaging/deb.sh"), &args));
     let package = built.expect(0).stdout.trim().to_owned();
@@ -240,9 +241,9 @@ fn installs_and_leaves_nothing(root: &TestRoot, package: &str) {
     // Call the program by its name, and mount(8), which finds the helper itself.
     let used = format!(
         "set -e
-        wizefs create inst && echo content > f && wizefs put f inst --quiet
+        wizefs create inst; echo content > f; wizefs put f inst --quiet
         mount -t wizefs inst {place} -o listen=off,grpc-listen=off,root=$WIZEFS_ROOT
-        cat {place}/f && wizefs status && umount {place}",
+        cat {place}/f; wizefs status; umount {place}",
         place = place.display()
     );
     assert!(shell(&used).expect(0).stdout.contains("content"));

@@ -1,7 +1,7 @@
 //! Types the commands of the README and the tutorial into a shell, after those of `./start.sh`, and on the same root folder.
 
+use crate::places::{top, wizefs_bin};
 use crate::root::{Ran, TestRoot, finish};
-use crate::structure::top;
 use std::fs;
 use std::os::unix::fs::symlink;
 use std::path::Path;
@@ -61,7 +61,7 @@ impl Reader {
         fs::create_dir_all(home.join(".local/share/wize/fs")).unwrap();
         symlink(home.join(".local/share/wize/fs"), root.path("").components().as_path()).unwrap();
         fs::create_dir_all(home.join(".cache/wizefs-target")).unwrap();
-        let built = Path::new(env!("CARGO_BIN_EXE_wizefs")).parent().unwrap();
+        let built = Path::new(wizefs_bin()).parent().unwrap();
         symlink(built, home.join(".cache/wizefs-target/release")).unwrap();
         Reader { root }
     }

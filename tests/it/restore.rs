@@ -136,7 +136,7 @@ fn damage_that_no_attribute_shows_is_not_called_as_it_was() {
     let Some(root) = mounted("") else { return };
     script(
         &root,
-        r#"head -c 300000 /dev/urandom | tee good > m/a; B=$(block); D=root/buckets/docs/data
+        r#"noise 300000 | tee good > m/a; B=$(block); D=root/buckets/docs/data
         touch -r $D/a time; printf rot | dd of=$D/a bs=1 seek=200000 conv=notrunc; touch -r time $D/a
         refuses 11 restore docs --at $B; wizefs restore docs/a --force; cmp good m/a; wizefs verify docs"#,
     );
@@ -163,7 +163,7 @@ fn a_file_for_which_the_packs_have_no_room_is_not_replaced() {
     let Some(root) = mounted("") else { return };
     script(
         &root,
-        r#"echo one > m/a; B=$(block); wizefs bucket versions docs --space 2M; head -c 3M /dev/urandom > m/a
+        r#"echo one > m/a; B=$(block); wizefs bucket versions docs --space 2M; noise 3M > m/a
         refuses 11 restore docs --at $B; says 'no room'
         wizefs bucket versions docs --space 1G; was=$(state m); ends 0 restore docs --at $B; has m/a one
         undo; [ "$(state m)" = "$was" ]"#,
@@ -186,7 +186,7 @@ fn force_does_not_give_up_the_only_copy_of_a_wanted_content() {
     let Some(root) = mounted("--versions off") else { return };
     script(
         &root,
-        r#"for f in a b c; do head -c 200000 /dev/urandom > m/$f; done; first=$(state m); B=$(block)
+        r#"for f in a b c; do noise 200000 m/$f > m/$f; done; first=$(state m); B=$(block)
         mv m/a m/x; mv m/b m/a; mv m/x m/b; mv m/c m/d; chmod 600 m/d
         wizefs restore docs --at $B --delete --force; [ "$(state m)" = "$first" ]
         [ -z "$(find root/replaced -type f)" ]
@@ -280,7 +280,7 @@ fn what_a_program_changes_during_a_restore_is_named() {
 #[test]
 fn damaged_packs_neither_give_wrong_bytes_nor_count_as_a_copy() {
     let Some(root) = mounted("") else { return };
-    let first = "for f in old new; do head -c 9000 /dev/urandom > $f; done; echo first > m/a; cp old m/b; block > B";
+    let first = "for f in old new; do noise 9000 $f > $f; done; echo first > m/a; cp old m/b; block > B";
     script(&root, &format!("{first}; cp new m/a; echo second > m/b; wizefs sync"));
     let buckets = fs::read_dir(root.path("versions")).unwrap().map(|entry| entry.unwrap().path());
     let packs = buckets.filter_map(|bucket| fs::read_dir(bucket).ok()).flatten().map(|entry| entry.unwrap().path());

@@ -2,10 +2,10 @@
 //!
 //! `WIZEFS_TEST_SEED` chooses another history.
 
-use crate::crash::parameter;
 use crate::load::Random;
 use crate::random_tree::{RandomWork, Tree, tree_of};
 use crate::root::TestRoot;
+use crate::seed::seed;
 use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
@@ -23,12 +23,12 @@ fn history(root: &TestRoot, mount: &Path, random: &mut Random) -> Vec<(u64, Tree
     (0..MOMENTS).map(moment).collect()
 }
 
-/// `begin` creates the bucket `name`, and mounts it at `place`.
-fn restores_and_undoes_each_moment(name: &str, seed: u64, begin: &str) {
+/// `begin` creates the bucket `name`, and mounts it at `place`. Each `case` has its own history.
+fn restores_and_undoes_each_moment(name: &str, case: u64, begin: &str) {
     let Some(root) = TestRoot::with_fuse() else { return };
     root.shell(&format!("mkdir place tree; echo correct horse > pass; {begin}"));
-    let (mount, mut random) =
-        (root.outside().join("place"), Random::new(parameter("WIZEFS_TEST_SEED").unwrap_or(seed)));
+    let mount = root.outside().join("place");
+    let mut random = Random::new(seed() * case);
     let moments = history(&root, &mount, &mut random);
     assert!(moments.iter().any(|(_, tree)| tree.len() > 5), "{moments:?}");
     // Returns the block of the undo.

@@ -1,5 +1,7 @@
 //! A root folder for one test, the commands that run in it, and the clean-up.
 
+use crate::places::wizefs_bin;
+use crate::seed::seed;
 use crate::wait::wait_until;
 use rustix::process::{Pid, Signal, kill_process};
 use std::ffi::OsStr;
@@ -102,7 +104,7 @@ impl TestRoot {
 
     /// A wizefs command with these arguments, in this root, without ports.
     pub(crate) fn command(&self, args: &[impl AsRef<OsStr>]) -> Command {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_wizefs"));
+        let mut command = Command::new(wizefs_bin());
         for (name, _) in std::env::vars_os().filter(|(name, _)| name.as_encoded_bytes().starts_with(b"WIZEFS_")) {
             command.env_remove(name);
         }
@@ -138,12 +140,17 @@ impl TestRoot {
         finish_within(PATIENCE * 15, self.start(line))
     }
 
-    /// Run a script of bash that must succeed. It finds the program as `wizefs`. `never COMMAND` ends it if that succeeds, which `!` does not.
+    /// Run a script of bash that must succeed. It can use the functions of `functions.sh`.
     #[track_caller]
     pub(crate) fn shell(&self, script: &str) -> Ran {
+        self.try_shell(script).expect(0)
+    }
+
+    #[track_caller]
+    fn try_shell(&self, script: &str) -> Ran {
         let program = self.command(&[""]);
         let mut shell = Command::new("bash");
-        let script = format!("wizefs() {{ \"$0\" \"$@\"; }}; never() {{ ! \"$@\"; }}; umask 022; set -x\n{script}");
+        let script = format!("{}noise_seed={}; umask 022; set -x\n{script}", include_str!("functions.sh"), seed());
         shell.args(["-euo", "pipefail", "-c", &script]).arg(program.get_program()).current_dir(self.outside());
         for (name, value) in program.get_envs() {
             match value {
@@ -152,7 +159,7 @@ impl TestRoot {
             };
         }
         let child = shell.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
-        finish_within(PATIENCE * 15, child).expect(0)
+        finish_within(PATIENCE * 15, child)
     }
 
     /// Start a command line that continues to run.
@@ -283,4 +290,23 @@ impl Drop for TestRoot {
         // The folder may contain write-protected ones. A test that has failed may leave what cannot be removed.
         drop(wizefs_fs::remove_tree(self.outside()));
     }
+}
+
+#[test]
+fn never_accepts_only_the_expected_exit_code() {
+    let root = TestRoot::new();
+    root.shell("never 6 wizefs list nosuch");
+    for wrong in ["6 wizefs lsit nosuch", "6 wizfes list nosuch", "1 grep a nosuch", "1 true", "0 true", "wizefs false"]
+    {
+        root.try_shell(&format!("never {wrong}; true")).expect(1);
+    }
+}
+
+#[test]
+fn noise_depends_only_on_its_arguments_and_the_seed() {
+    TestRoot::new().shell(
+        "noise 1K a > a; noise 1K a | cmp - a; test $(wc -c < a) = 1024; test $(gzip < a | wc -c) -gt 1024
+        noise 1K b > b; never 1 cmp a b
+        noise_seed=other noise 1K a > c; never 1 cmp a c",
+    );
 }

@@ -2,12 +2,13 @@
 
 use crate::agreement::eventually;
 use crate::cluster::{expect_votes, machines, put, status};
-use crate::crash::{parameter, seed};
+use crate::crash::parameter;
 use crate::earlier_versions::unpacked;
 use crate::follow::Server;
 use crate::load::Random;
 use crate::lying_peer::{ask, connect, place, runtime};
 use crate::root::{TestRoot, finish};
+use crate::seed::seed;
 use crate::sites::{Sites, write};
 use crate::stake::{Consortium, agree, expect_final, requested};
 use crate::wait::pause;
@@ -97,7 +98,7 @@ fn a_released_root_joins_while_it_is_mounted_and_nothing_of_its_files_leaves_it(
         hash.as_bytes()[..16].chunks(2).map(|pair| format!("\\x{}", str::from_utf8(pair).unwrap())).collect();
     let search = format!("LC_ALL=C grep -rqaP -D skip 'secret-name|photos|{bytes}'");
     lab.shell(&format!("{search} root/ledger"));
-    main.shell(&format!("wizefs integrity; wizefs stop; never env {search} root"));
+    main.shell(&format!("wizefs integrity; wizefs stop; never 1 env {search} root"));
 }
 
 // docs: SHARDS#joining

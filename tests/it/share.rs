@@ -92,7 +92,7 @@ fn a_passphrase_works_with_age_in_both_directions() {
 #[test]
 fn a_folder_for_a_passphrase_is_one_archive_and_needs_few_descriptors() {
     TestRoot::new().shell(
-        "mkdir -p plans/sub; for n in $(seq 300); do echo $n > plans/sub/ä$n; done; head -c 1M /dev/urandom > plans/big
+        "mkdir -p plans/sub; for n in $(seq 300); do echo $n > plans/sub/ä$n; done; noise 1M > plans/big
         touch -d 2019-03-04 plans/big; mkdir all; cp -a plans all; wizefs create docs --from all
         printf '\\xef\\xbb\\xbfa blank at the end \\r\\n' > pass
         (ulimit -n 256; wizefs share docs/plans --passphrase --passfile pass); test $(ls *.age | wc -l) = 1
@@ -110,9 +110,9 @@ fn keys_of_ssh_are_recipients_and_unusable_keys_are_named() {
         wizefs share docs/plan.pdf ed25519.pub; age -d -i ed25519 plan.pdf.age | cmp - plan.pdf
         wizefs share docs/plan.pdf \"$(cat rsa.pub)\" -o r.age; age -d -i rsa r.age | cmp - plan.pdf
         wizefs contact add eve ed25519.pub; wizefs share docs/plan.pdf eve -o e.age; age -d -i ed25519 e.age | cmp - plan.pdf
-        never wizefs share docs/plan.pdf ecdsa.pub 2> said; grep 'age takes ssh-ed25519' said
-        never wizefs share docs/plan.pdf age1qqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqq5cu47z 2> said; grep mistyped said
-        wizefs share --json > list; never grep 'at home' list; test $(grep -o '\"id\"' list | wc -l) = 3",
+        never 2 wizefs share docs/plan.pdf ecdsa.pub 2> said; grep 'age takes ssh-ed25519' said
+        never 2 wizefs share docs/plan.pdf age1qqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqq5cu47z 2> said; grep mistyped said
+        wizefs share --json > list; never 1 grep 'at home' list; test $(grep -o '\"id\"' list | wc -l) = 3",
     );
 }
 
@@ -122,7 +122,7 @@ fn a_file_for_many_recipients_opens_or_the_limit_is_named() {
         "age-keygen -o key 2> /dev/null; age-keygen -y key > one
         for count in 400 2000; do yes $(cat one) | head -n $count > all || true; age -R all -o $count.age plan.pdf; done
         wizefs open 400.age - -i key | cmp - plan.pdf
-        never wizefs open 2000.age -i key 2> said; grep 'too many recipients' said",
+        never 1 wizefs open 2000.age -i key 2> said; grep 'too many recipients' said",
     );
 }
 
@@ -130,8 +130,8 @@ fn a_file_for_many_recipients_opens_or_the_limit_is_named() {
 fn a_token_does_not_go_silently_to_a_contact_with_another_chain() {
     let (ann, _bob) = pair();
     ann.shell(
-        "wizefs token mint docs/plan.pdf; wizefs wallet new own; wizefs token give plan.pdf own -q 2> said; never grep 'another chain' said
-        echo n | never script -qec \"$0 token give plan.pdf bob\" log; grep 'bob has another chain' log
+        "wizefs token mint docs/plan.pdf; wizefs wallet new own; wizefs token give plan.pdf own -q 2> said; never 1 grep 'another chain' said
+        echo n | never 1 script -qec \"$0 token give plan.pdf bob\" log; grep 'bob has another chain' log
         wizefs token show plan.pdf | grep 'owner.*[ (]own'
         wizefs token give plan.pdf bob -q 2> said; grep 'bob has another chain' said",
     );

@@ -2,9 +2,10 @@
 //!
 //! `WIZEFS_SOAK_MINUTES` sets the duration; without it, this test does nothing. `WIZEFS_TEST_SEED` repeats the choices of a run.
 
-use crate::crash::{expect_history, mount_again, parameter, seed};
+use crate::crash::{expect_history, mount_again, parameter};
 use crate::load::{Load, Random};
 use crate::root::TestRoot;
+use crate::seed::seed;
 use crate::suites::{fsx, suite};
 use std::fs;
 use std::time::{Duration, Instant};

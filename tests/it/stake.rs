@@ -4,8 +4,9 @@ use crate::cluster::{expect_one_history, expect_votes, invite, put};
 use crate::cluster_kills::{copy, make_tree};
 use crate::fold::walk;
 use crate::load::Random;
+use crate::places::top;
 use crate::root::{Ran, TestRoot};
-use crate::structure::top;
+use crate::seed::seed;
 use serde_json::{Value, json};
 use std::fs;
 
@@ -156,7 +157,7 @@ fn the_switch_of_the_manual_runs_while_folders_are_copied_into_a_mount() {
     let all = Consortium::under_raft();
     let (office, tree) = (&all.roots[0], auditor.outside().join("tree"));
     office.run("create docs --mount").expect(0);
-    make_tree(&tree, &mut Random::new(1));
+    make_tree(&tree, &mut Random::new(seed()));
     fs::write(auditor.outside().join("report.pdf"), "the report").unwrap();
     let page = fs::read_to_string(top().join("docs/STAKE.md")).unwrap();
     let mut steps: Vec<(&str, &str, String)> = Vec::new();

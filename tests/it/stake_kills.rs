@@ -5,10 +5,11 @@
 use crate::agreement::{Finals, eventually, expect_agreement};
 use crate::cluster::{expect_one_history, invite, put};
 use crate::cluster_kills::{FILES, copy, count, make_tree};
-use crate::crash::{parameter, seed};
+use crate::crash::parameter;
 use crate::fold::walk;
 use crate::load::Random;
 use crate::root::{TestRoot, finish};
+use crate::seed::seed;
 use crate::stake::{Consortium, NAMES, expect_final, stakes};
 use crate::wait::pause;
 use serde_json::json;

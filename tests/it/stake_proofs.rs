@@ -2,12 +2,12 @@
 
 use crate::cluster::{expect_one_history, status};
 use crate::follow::Server;
+use crate::places::top;
 use crate::proofs::python;
 use crate::root::{Ran, TestRoot};
 use crate::share::{give, introduce, plan};
 use crate::sites::write;
 use crate::stake::{Consortium, agree, expect_final, request};
-use crate::structure::top;
 use crate::witnesses::{Authority, witness};
 use serde_json::{Value, json};
 use std::fs;

@@ -4,6 +4,7 @@
 
 use crate::disk_full::disk;
 use crate::root::{PATIENCE, Ran, TestRoot, finish_within};
+use crate::seed::seed;
 use std::collections::BTreeMap;
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
@@ -142,12 +143,12 @@ fn fsx_finds_no_difference() {
     let Some(program) = suite("fsx") else { return };
     let operations = std::env::var("WIZEFS_TEST_FSX").map_or(20_000, |value| value.parse().unwrap());
     root.run("create docs --mount").expect(0);
-    fsx(&program, &root, &root.mnt("docs", "file"), operations, 1);
+    fsx(&program, &root, &root.mnt("docs", "file"), operations, seed());
     root.expect_clean("after fsx");
     root.expect_log_is_backing("docs");
     // Run it once more while `sync` reads the contents between its operations.
     std::thread::scope(|scope| {
-        let busy = scope.spawn(|| fsx(&program, &root, &root.mnt("docs", "other"), operations / 4, 2));
+        let busy = scope.spawn(|| fsx(&program, &root, &root.mnt("docs", "other"), operations / 4, seed() + 1));
         while !busy.is_finished() {
             root.run("sync").expect(0);
         }

@@ -2,6 +2,7 @@
 //!
 //! script(1) provides the terminal.
 
+use crate::places::wizefs_bin;
 use crate::root::{Ran, TestRoot, finish};
 use rustix::process::{Pid, Signal, kill_process};
 use std::fs;
@@ -11,7 +12,7 @@ use std::process::{Child, Command, Stdio};
 
 /// Run a command line on a separate terminal, with these variables. Its standard input is what is written to the child.
 fn on_terminal(root: &TestRoot, line: &str, variables: &[(&str, &str)]) -> Child {
-    let program = Path::new(env!("CARGO_BIN_EXE_wizefs")).parent().unwrap();
+    let program = Path::new(wizefs_bin()).parent().unwrap();
     let path = format!("{}:{}", program.display(), std::env::var("PATH").unwrap());
     let mut command = Command::new("script");
     for (name, _) in std::env::vars_os().filter(|(name, _)| name.as_encoded_bytes().starts_with(b"WIZEFS_")) {

@@ -3,6 +3,7 @@
 use crate::agreement::{Finals, eventually, expect_agreement};
 use crate::cluster::expect_votes;
 use crate::curl::curl;
+use crate::places::wizefs_bin;
 use crate::root::{Ran, TestRoot, finish_within};
 use std::fs;
 use std::path::Path;
@@ -14,7 +15,7 @@ const PATIENCE: Duration = Duration::from_secs(300);
 
 /// Type a line into a shell of a machine.
 fn typed(root: &TestRoot, line: &str) -> Ran {
-    let programs = Path::new(env!("CARGO_BIN_EXE_wizefs")).parent().unwrap();
+    let programs = Path::new(wizefs_bin()).parent().unwrap();
     let path = format!("{}:{}", programs.display(), std::env::var("PATH").unwrap());
     // The shell has the environment of a command in this root.
     let environment = root.command(&["version"]);

@@ -1,6 +1,7 @@
 //! A cluster of the released program is updated machine by machine. `./start.sh soak` builds that program.
 
 use crate::agreement::{Finals, eventually, expect_agreement};
+use crate::places::wizefs_bin;
 use crate::root::{PATIENCE, Ran, TestRoot, finish_within};
 use crate::rules::{stamp_of_a_put, under_load};
 use std::fs;
@@ -57,7 +58,7 @@ fn programs() -> Option<(PathBuf, PathBuf)> {
         );
         return None;
     };
-    Some((released.into(), env!("CARGO_BIN_EXE_wizefs").into()))
+    Some((released.into(), wizefs_bin().into()))
 }
 
 #[test]

@@ -4,10 +4,11 @@
 //! worst case for the packs. `WIZEFS_TEST_SEED` repeats the choices of a run, `WIZEFS_TEST_LOAD_KILLS` changes the number of kills.
 
 use crate::boxes::quick_root;
-use crate::crash::{parameter, seed};
+use crate::crash::parameter;
 use crate::failing_disk::library;
 use crate::load::Random;
 use crate::root::{Ran, TestRoot, finish};
+use crate::seed::seed;
 use crate::versions_kept::{Version, packs, random, state, with_docs};
 use crate::wait::pause;
 use serde_json::Value;

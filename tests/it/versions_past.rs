@@ -213,7 +213,7 @@ fn without_versions_only_contents_that_are_still_there_come_back() {
 #[test]
 fn damaged_packs_give_no_byte_unless_the_present_file_has_them() {
     let root = TestRoot::new();
-    root.shell("wizefs create docs; for f in a b; do head -c 600000 /dev/urandom > $f; wizefs put $f docs; done");
+    root.shell("wizefs create docs; for f in a b; do noise 600000 $f > $f; wizefs put $f docs; done");
     let then = root.run("sync --json").expect(0).json()["height"].clone();
     put(&root, "b", "replaced");
     for pack in root.shell("ls root/versions/*/[0-9]*").stdout.lines().map(|pack| root.outside().join(pack)) {

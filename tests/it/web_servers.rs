@@ -78,11 +78,11 @@ fn a_proxy_is_used_and_a_lost_host_name_is_named() {
     let nginx = Nginx::start(sites.root(), &settings.replace("NODE", &sites.open));
     sites.root().shell(&format!(
         "mkdir site; echo a > site/index.html; wizefs publish ./site blog; wizefs contact card -o own.card; reader='wizefs --root reader'
-        never $reader follow http://{0}/ copy 2> said; grep 'proxy_set_header Host' said
-        never $reader follow http://blog.abc.onion/ 2> said; grep 'only be reached through Tor' said
-        all_proxy=socks5://{0} never $reader follow http://blog.abc.onion/ 2> said; grep 'only be reached through Tor' said
-        http_proxy=http://u:secret@127.0.0.1:1 never $reader follow http://blog.example.test/ 2> said
-        grep 'through the proxy' said; never grep secret said
+        never 60 $reader follow http://{0}/ copy 2> said; grep 'proxy_set_header Host' said
+        never 60 $reader follow http://blog.abc.onion/ 2> said; grep 'only be reached through Tor' said
+        all_proxy=socks5://{0} never 60 $reader follow http://blog.abc.onion/ 2> said; grep 'only be reached through Tor' said
+        http_proxy=http://u:secret@127.0.0.1:1 never 60 $reader follow http://blog.example.test/ 2> said
+        grep 'through the proxy' said; never 1 grep secret said
         export http_proxy=http://{0}; $reader follow http://blog.example.test/; $reader follow http://blog.abc.onion/ onion
         $reader contact add ann 'http://blog.example.test/.well-known/wizefs/card?dl=1'; grep -q 'card?dl=1' access",
         nginx.plain
@@ -104,7 +104,7 @@ fn a_large_letter_passes_a_web_server_with_its_defaults() {
     bob.shell(&format!("{trusting}; {line}"));
     introduce(&ann, "bob", &bob);
     ann.shell(&format!(
-        "{trusting}; head -c 2500K /dev/urandom > plan; wizefs create docs; wizefs put plan docs
+        "{trusting}; noise 2500K > plan; wizefs create docs; wizefs put plan docs
         wizefs share docs/plan bob 2>&1 | grep 'is in the box'; wizefs contact card -o ann.card"
     ));
     bob.shell(&format!(
@@ -124,7 +124,7 @@ fn a_letter_waits_if_the_web_server_refuses_its_parts_too() {
     let nginx = Nginx::start(&host.root, &settings);
     give_box(&host, &format!("bob --at http://{}", nginx.plain), &bob);
     introduce(&ann, "bob", &bob);
-    ann.shell("head -c 600K /dev/urandom > plan; wizefs create docs; wizefs put plan docs; wizefs share docs/plan bob");
+    ann.shell("noise 600K > plan; wizefs create docs; wizefs put plan docs; wizefs share docs/plan bob");
     assert_eq!(each(&ann, "bob", "state"), ["waiting"]);
     assert!(each(&ann, "bob", "problem")[0].contains("web server"));
     let card = bob.run("contact card --json").expect(0).json();

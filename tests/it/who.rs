@@ -45,7 +45,7 @@ fn a_change_in_a_mount_names_its_account_and_program_and_a_foreign_one_nobody() 
     root.run("accept docs/foreign").expect(0);
     assert_eq!(by(&root, "docs/foreign", "via"), json!(["command"]));
     root.run("proof docs/a -o proof").expect(0);
-    root.shell("sed -n 's/^extra //p' proof | base64 -d >entry; never grep -a '\"via\"' entry; wizefs integrity");
+    root.shell("sed -n 's/^extra //p' proof | base64 -d >entry; never 1 grep -a '\"via\"' entry; wizefs integrity");
 }
 
 #[test]
@@ -212,7 +212,7 @@ fn notes_and_names_are_erased_from_the_disk_unless_a_hold_protects_them() {
     assert_eq!(erased.each_ref().map(forget), [1; 3]);
     root.run("bucket hold docs --end").expect(0);
     assert_eq!(erased.each_ref().map(forget), [0; 3]);
-    root.shell(&format!("never grep -rlaF -e {name} -e {first} -e {second} root/ledger root/buckets"));
+    root.shell(&format!("never 1 grep -rlaF -e {name} -e {first} -e {second} root/ledger root/buckets"));
     put("again");
     let lines = log(root, "docs/a");
     let seen = lines.iter().map(|line| json!([line["op"], line["by"][0]["user"]]));

@@ -1,10 +1,10 @@
 // Two people exchange cards, messages and files, and a third one has only a browser.
 import { armor } from 'age-encryption';
 import assert from 'node:assert/strict';
-import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { after, before } from 'node:test';
 import { Node, launch, look, open, press, saved, test } from './node.mjs';
+import { noise } from './seed.mjs';
 
 let browser;
 before(async () => {
@@ -107,7 +107,7 @@ test('a first message goes by hand, and the next ones through a mailbox, with fi
 });
 
 test('somebody with only a browser opens a file that is sealed with a passphrase', async (t) => {
-  const content = randomBytes(200_000);
+  const content = noise(200_000);
   const [node, page] = await person(t, content);
   await give(page, 'Somebody without wizefs');
   await page.getByLabel('Passphrase that').fill('Grüße aus Köln');

@@ -1,6 +1,5 @@
 // Earlier versions are opened, proven and brought back, and a folder says what it keeps.
 import assert from 'node:assert/strict';
-import { randomBytes } from 'node:crypto';
 import {
   chmodSync,
   closeSync,
@@ -16,6 +15,7 @@ import {
 import { join } from 'node:path';
 import { after, before } from 'node:test';
 import { Node, hold, launch, look, open, press, saved, test, until } from './node.mjs';
+import { noise } from './seed.mjs';
 
 let browser;
 before(async () => {
@@ -302,7 +302,7 @@ test('an older folder is invited to keep versions, and its settings and hold are
   await press(page, 'Save');
   await press(page, 'Lower the limits');
   await says(page, 'of 1 MiB are used');
-  node.run('put', node.file('large.bin', randomBytes(3 << 20)), 'case');
+  node.run('put', node.file('large.bin', noise(3 << 20)), 'case');
   await says(page, 'Not all contents are kept');
   await press(page, 'Begin a hold');
   await dialog.getByLabel('Reason').fill('Case 17');

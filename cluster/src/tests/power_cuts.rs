@@ -54,7 +54,7 @@ impl Trial {
 #[test]
 fn no_confirmed_value_and_no_block_is_lost_when_the_power_of_all_nodes_is_cut() {
     let mut lost = 0;
-    for seed in 30..36 {
+    for seed in (crate::seed::seed()..).take(6) {
         let lost = &mut lost;
         simulate(seed, || async move {
             let mut chance = StdRng::seed_from_u64(seed);
@@ -123,7 +123,7 @@ fn a_block_is_sent_during_the_sync_of_the_master_and_is_final_only_after_it() {
 
 #[test]
 fn a_master_that_has_lost_an_entry_which_it_sent_does_not_continue_its_term() {
-    for seed in 39..45 {
+    for seed in (crate::seed::seed()..).take(6) {
         simulate(seed, || async move {
             let mut trial = Trial::new(seed, 3, 0).await;
             order_without_sync(&mut trial).await;

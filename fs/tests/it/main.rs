@@ -17,6 +17,8 @@ mod operations;
 mod random_operations;
 mod restoring;
 mod sealed;
+#[path = "../../../tests/it/seed.rs"]
+mod seed;
 #[path = "../../../zip/tests/it/wait.rs"]
 mod wait;
 mod zip;

@@ -28,7 +28,7 @@ fn a_check_finds_each_deleted_or_changed_object_and_sends_it_again() {
         assert!(found.stderr.contains("all are sent again"), "{found:?}");
         root.run_long("offsite check --read").expect(0);
     }
-    root.shell("rm -r store/*/*; never wizefs offsite check; wizefs offsite check --read");
+    root.shell("rm -r store/*/*; never 26 wizefs offsite check; wizefs offsite check --read");
     drill(&root, 0).0.run("verify").expect(0);
     assert!(offsite(&root)["problem"].is_null());
 }
@@ -59,7 +59,7 @@ fn a_rescue_gives_the_state_before_a_gap_and_names_the_files_of_a_lost_pack() {
     root.shell("rm $(ls store/steps/* | tail -2 | head -1)");
     let (new, ran) = drill(&root, 26);
     assert!(ran.stderr.contains("later changes may be missing"), "{ran:?}");
-    new.shell("wizefs verify; wizefs get b docs -; never wizefs get c docs -; ls store/packs > packs; never wizefs sync --offsite");
+    new.shell("wizefs verify; wizefs get b docs -; never 11 wizefs get c docs -; ls store/packs > packs; never 1 wizefs sync --offsite");
     new.shell("wizefs stop; ls store/packs | cmp - packs; wizefs offsite remove; wizefs offsite add next --recovery next.rescue");
 
     root.shell("rm -r store; cp -a whole store; rm $(ls store/packs/* | tail -1)");
@@ -84,12 +84,12 @@ fn a_rescue_gives_the_state_before_a_gap_and_names_the_files_of_a_lost_pack() {
 #[test]
 fn age_and_the_reader_of_packs_get_a_content_back() {
     let root = with_store();
-    let page = std::fs::read_to_string(crate::structure::top().join("docs/OFFSITE.md")).unwrap();
+    let page = std::fs::read_to_string(crate::places::top().join("docs/OFFSITE.md")).unwrap();
     let recipe =
         page.split("## Without wizefs").nth(1).unwrap().split("```sh\n").nth(1).unwrap().split("```").next().unwrap();
     let hash = blake3::hash(b"a");
     root.shell(&format!(
         "mv rescue office.rescue; ln -s {}/tests .; BLAKE3={hash}; {recipe}cmp a content",
-        crate::structure::top().display()
+        crate::places::top().display()
     ));
 }

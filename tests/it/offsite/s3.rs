@@ -3,8 +3,8 @@
 use super::{is_killed_at, offsite};
 use crate::agreement::eventually;
 use crate::cluster::put;
+use crate::places::top;
 use crate::root::TestRoot;
-use crate::structure::top;
 use crate::wait::pause;
 use crate::witnesses::with_clock;
 use std::fs;
@@ -76,7 +76,7 @@ fn everything_comes_back_through_lost_answers_refusals_and_odd_listings() {
             "{added}"
         );
         root.shell(&format!(
-            "for name in b c d; do head -c 3M /dev/urandom > $name; wizefs put $name docs; wizefs sync --offsite; done
+            "for name in b c d; do noise 3M $name > $name; wizefs put $name docs; wizefs sync --offsite; done
             wizefs offsite check --read; new='wizefs --root {behaviour}'
             $new offsite rescue {behaviour}.rescue --keyfile s3.key; $new get d docs - | cmp - d; $new verify; $new stop
             wizefs put a docs"
@@ -109,8 +109,8 @@ fn both_styles_of_address_work_and_each_refusal_names_its_cause() {
     put(&root, "docs", "b").expect(0);
     assert!(with_clock(&root, -7200, "sync --offsite").expect(60).stderr.contains("clock"));
     root.shell(&format!(
-        "wizefs sync --offsite; never grep -rqa X-Amz-Signature root/node.log; rm -r root
-        never wizefs offsite rescue rescue --keyfile wrong.key; never test -e root
+        "wizefs sync --offsite; never 1 grep -rqa X-Amz-Signature root/node.log; rm -r root
+        never 61 wizefs offsite rescue rescue --keyfile wrong.key; never 1 test -e root
         printf 'Access key ID,Secret access key\\r\\n%s,%s\\r\\n' $(cat s3.key) > key.csv
         wizefs offsite rescue rescue --keyfile key.csv --from 'http://127.0.0.1:{port}/archive/Büro 1/a+b/'; wizefs get b docs -"
     ));

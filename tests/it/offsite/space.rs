@@ -18,7 +18,7 @@ fn outgrown(count: u64) -> TestRoot {
     root.shell(&format!(
         "wizefs bucket versions docs --space 40M --days 0
         for n in $(seq {count}); do
-            head -c 8M /dev/urandom > big; sha256sum < big >> sums; wizefs put big docs; wizefs sync --offsite
+            noise 8M $n > big; sha256sum < big >> sums; wizefs put big docs; wizefs sync --offsite
         done"
     ));
     root
@@ -39,7 +39,7 @@ fn all_versions_come_back_through_a_small_space_also_after_a_rescue() {
     root.shell("mv store away");
     assert!(root.run(&format!("get big docs - --at {first}")).expect(60).stderr.contains("offsite store"));
     root.run_long("offsite remove").expect(60);
-    root.shell("wizefs bucket hold docs Case; never wizefs offsite remove --force; wizefs bucket hold docs --end");
+    root.shell("wizefs bucket hold docs Case; never 13 wizefs offsite remove --force; wizefs bucket hold docs --end");
     root.shell(&format!(
         "{ALL_COME_BACK}; wizefs put a docs/other; wizefs verify --versions; mv away store
         for pack in root/versions/*/0*; do printf XY | dd of=$pack bs=1 seek=100000 conv=notrunc; done
@@ -74,8 +74,10 @@ fn packs_that_only_the_store_has_are_erased_or_reported_as_lost() {
 #[test]
 fn a_file_that_is_larger_than_the_space_is_sent_in_turns() {
     let root = with_store();
-    root.shell("wizefs bucket versions docs --space 20M; head -c 50M /dev/urandom > big; wizefs put big docs; wizefs sync --offsite --strict");
-    root.shell("wizefs offsite add store --every 1s; head -c 50M /dev/urandom > big; wizefs put big docs");
+    root.shell(
+        "wizefs bucket versions docs --space 20M; noise 50M > big; wizefs put big docs; wizefs sync --offsite --strict",
+    );
+    root.shell("wizefs offsite add store --every 1s; noise 50M new > big; wizefs put big docs");
     eventually("the node to send it", || {
         let status = offsite(&root);
         status["bytes"].as_u64() > Some(100 << 20) && status["lacks"][0].is_null()

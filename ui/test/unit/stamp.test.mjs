@@ -1,6 +1,7 @@
 // The reader of time stamps, against damaged and hostile bytes.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { SEED } from '../seed.mjs';
 import { load } from '../checker.mjs';
 import { ISSUER, ROOT, STAMPED, certificate, der, issuing, signerUnder, stampOf } from '../verdicts/stamps.mjs';
 
@@ -27,7 +28,7 @@ const verdictOn = async (reply, text = TEXT) => {
   }
 };
 
-/** Numbers below a bound, the same in each run. */
+/** Numbers below a bound, the same for each seed. */
 const seeded = (seed) => {
   let state = seed;
   return (bound) => {
@@ -49,7 +50,7 @@ const mutated = (reply, next) => {
 };
 
 test('no change of a stamp gives another trusted time or name, or breaks the reader', async () => {
-  const next = seeded(3161);
+  const next = seeded(3160 + SEED);
   const more = [der(0x30, der(2, 0))];
   for (const options of [{ more }, { signer: signerUnder(ISSUER, { key: 2048 }), salt: 32 }]) {
     const reply = stampOf(TEXT, options);

@@ -11,5 +11,7 @@ mod handmade;
 mod hostile_archives;
 mod members;
 mod members_of_others;
+#[path = "../../../tests/it/seed.rs"]
+mod seed;
 mod shown;
 mod wait;

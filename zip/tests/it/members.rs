@@ -181,7 +181,7 @@ fn check_places(file: &Path, passphrase: Option<&str>, member: &str, expect: &[u
     let fs = read(File::open(file).unwrap(), passphrase).unwrap();
     let shown = walk(&fs)[member];
     let members = [fs.member(shown.number).unwrap(), fs.member(shown.number).unwrap()];
-    let mut state = 7_u64;
+    let mut state = crate::seed::seed();
     for round in 0..60 {
         state = state.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);
         let at = (state >> 33) as usize % (expect.len() + 10);

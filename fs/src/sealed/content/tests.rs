@@ -257,7 +257,7 @@ impl History {
 #[test]
 fn a_kill_or_a_power_cut_leaves_a_file_that_opens_with_all_that_was_synced() {
     let histories = std::env::var("WIZEFS_TEST_HISTORIES").map_or(300, |count| count.parse().unwrap());
-    for seed in 1..=histories {
+    for seed in (crate::seed::seed()..).take(histories) {
         let mut history = History::new(seed);
         for _ in 0..1 + history.random.below(8) {
             if history.random.below(5) == 0 {

@@ -217,7 +217,7 @@ fn what_was_put_is_read_and_checked_in_pieces() {
 #[test]
 fn contents_behave_as_on_a_plain_directory() {
     let (sealed, plain) = (Driver::new(), Driven::<LOOPBACK>::new());
-    let mut state = 88_172_645_463_325_252_u64;
+    let mut state = 88_172_645_463_325_252 ^ crate::seed::seed();
     let mut below = |end: u64| {
         state ^= state << 13;
         state ^= state >> 7;

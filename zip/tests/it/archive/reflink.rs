@@ -28,7 +28,7 @@ fn large_archive_costs_the_change(place: &Path) {
 }
 
 fn edits_do_what_a_model_says(folder: &Path, policy: Policy) {
-    let mut runner = TestRunner::deterministic();
+    let mut runner = TestRunner::default();
     for case in 0..12 {
         let place = folder.join(format!("{case}-{}.zip", policy.reflink));
         Archive::create(&place).unwrap();

@@ -3,7 +3,7 @@
 //! Every section with a promise has a test, and every section that a test names (`// docs: SEMANTICS#rename`) exists. So do the
 //! targets of links, and the functions in ARCHITECTURE.md.
 
-use crate::structure::{Source, expect_none, sources, top};
+use crate::sources::{Source, expect_none, sources, top};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::PathBuf;

@@ -1,12 +1,10 @@
 //! Rules of ARCHITECTURE.md: which packages may depend on each other, where heavy crates may be used, and the form of files.
 
+use crate::sources::{Source, expect_none, sources, top, walk};
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-
-/// Maximum number of lines between the first and the last line of a function.
-const FUNCTION_LINES: usize = 70;
 
 /// The crates that a package must never depend on.
 const FORBIDDEN: [(&str, &[&str]); 4] = [
@@ -50,78 +48,6 @@ const UNFINISHED: [&str; 10] = [
     "<<<<<<< ",
     ">>>>>>> ",
 ];
-
-/// One source file.
-pub(crate) struct Source {
-    /// Its path from the top of the repository.
-    pub(crate) path: String,
-    pub(crate) text: String,
-    /// Whether it is compiled only for tests.
-    is_test: bool,
-}
-
-impl Source {
-    /// What is compiled into programs: the text up to a module of tests.
-    pub(crate) fn program(&self) -> &str {
-        if self.is_test { "" } else { self.text.split("#[cfg(test)]\nmod tests {").next().unwrap() }
-    }
-
-    /// The files of modules that are declared only for tests.
-    fn test_modules(&self) -> Vec<PathBuf> {
-        let path = Path::new(&self.path);
-        let dir = match path.file_stem().and_then(|stem| stem.to_str()) {
-            Some("lib" | "main" | "mod") => path.parent().unwrap().to_owned(),
-            _ => path.with_extension(""),
-        };
-        let declared = self.text.split("#[cfg(test)]\n").skip(1).filter_map(|rest| rest.lines().next());
-        let names = declared.filter_map(|line| line.strip_suffix(';')?.split_once("mod ").map(|(_, name)| name));
-        names.map(|name| dir.join(format!("{name}.rs"))).collect()
-    }
-}
-
-pub(crate) fn top() -> &'static Path {
-    Path::new(env!("CARGO_MANIFEST_DIR"))
-}
-
-/// Every Rust file except this one, which contains what it forbids, and the one generated from proto/wizefs.proto.
-pub(crate) fn sources() -> Vec<Source> {
-    let mut found = Vec::new();
-    for room in ["src", "desktop/src", "cluster", "fs", "zip", "ledger", "tests", "examples", "benches"] {
-        walk(&top().join(room), &mut found);
-    }
-    found.retain(|path| !path.ends_with("it/structure.rs") && !path.ends_with("grpc/generated.rs"));
-    assert!(found.len() > 100, "only {} files found", found.len());
-    let read = |path: PathBuf| {
-        let text = fs::read_to_string(&path).unwrap();
-        let path = path.strip_prefix(top()).unwrap().to_str().unwrap().to_owned();
-        Source { is_test: format!("/{path}").contains("/tests/"), path, text }
-    };
-    let mut sources: Vec<Source> = found.into_iter().map(read).collect();
-    let test_modules: Vec<PathBuf> = sources.iter().flat_map(Source::test_modules).collect();
-    for source in &mut sources {
-        source.is_test |= test_modules.iter().any(|module| module == Path::new(&source.path));
-    }
-    sources
-}
-
-fn walk(dir: &Path, found: &mut Vec<PathBuf>) {
-    for entry in fs::read_dir(dir).unwrap() {
-        let path = entry.unwrap().path();
-        if path.is_dir() {
-            if !path.ends_with("target") {
-                walk(&path, found);
-            }
-        } else if path.extension().is_some_and(|extension| extension == "rs") {
-            found.push(path);
-        }
-    }
-}
-
-/// Fail with everything that was found, not only with the first.
-#[track_caller]
-pub(crate) fn expect_none(rule: &str, found: Vec<String>) {
-    assert!(found.is_empty(), "{rule}:\n  {}", found.join("\n  "));
-}
 
 /// The packages of the workspace, according to cargo.
 fn packages() -> Vec<serde_json::Value> {
@@ -178,7 +104,7 @@ fn every_dependency_is_used() {
 
 /// The crates that are compiled, each with its version and features.
 fn compiled(what: &[&str]) -> BTreeSet<String> {
-    let shown = ["tree", "--offline", "--no-dedupe", "--prefix=none", "--format={p} {f}"];
+    let shown = ["tree", "--locked", "--no-dedupe", "--prefix=none", "--format={p} {f}"];
     let output = Command::new(env!("CARGO")).args(shown).args(what).current_dir(top()).output().unwrap();
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     String::from_utf8(output.stdout).unwrap().lines().map(str::to_owned).collect()
@@ -224,27 +150,45 @@ fn files_open_with_what_they_are_for() {
 }
 
 #[test]
-fn functions_are_short() {
-    let mut found = Vec::new();
-    for source in sources() {
-        let lines: Vec<&str> = source.text.lines().collect();
-        for (start, line) in lines.iter().enumerate().filter(|(_, line)| is_function(line)) {
-            let indent = &line[..line.len() - line.trim_start().len()];
-            let end = lines[start..].iter().position(|line| *line == format!("{indent}}}"));
-            if let Some(length) = end.filter(|length| *length > FUNCTION_LINES && line.ends_with(['{', '('])) {
-                found.push(format!("{}:{}: a function of {length} lines", source.path, start + 1));
-            }
-        }
-    }
-    expect_none("a function has at most 70 lines", found);
+fn only_generated_code_may_have_long_functions() {
+    let found = sources().into_iter().filter(|source| source.text.contains("clippy::too_many_lines"));
+    let paths: Vec<String> = found.map(|source| source.path).collect();
+    assert_eq!(paths, ["src/grpc.rs"], "split the function instead");
 }
 
-/// Whether a line begins a function, in the format of rustfmt.
-fn is_function(line: &str) -> bool {
-    let mut words = line.split_whitespace().skip_while(|word| {
-        word.starts_with("pub") || ["in", "async", "unsafe", "const", "extern", "\"C\""].contains(word)
-    });
-    words.next() == Some("fn")
+#[test]
+fn tests_take_the_program_and_their_seed_from_the_run() {
+    let mut files = Vec::new();
+    for folder in ["tests/it", "fs/tests", "ledger/tests", "zip/tests/it", "ui/test"] {
+        walk(&top().join(folder), &mut files);
+    }
+    files.retain(|path| path.extension().is_some_and(|extension| extension == "rs" || extension == "mjs"));
+    files.retain(|path| !path.ends_with("it/places.rs"));
+
+    let words = ["CARGO_BIN_EXE", "urandom", "$RANDOM", "Math.random", "randomBytes", "TestRunner::deterministic"];
+    expect_none("use `wizefs_bin`, `seed` and `noise`", occurrences(&files, &words));
+}
+
+#[test]
+fn the_interface_makes_no_markup_of_text() {
+    let mut files = Vec::new();
+    walk(&top().join("ui/src"), &mut files);
+
+    let words = ["innerHTML", "dangerouslySetInnerHTML", "eval(", "document.write", "insertAdjacentHTML"];
+    expect_none("text of users is never markup", occurrences(&files, &words));
+}
+
+/// Which of the files contain which of the words.
+fn occurrences(files: &[PathBuf], words: &[&str]) -> Vec<String> {
+    assert!(files.len() > 30, "only {} files", files.len());
+    let mut found = Vec::new();
+    for path in files {
+        let text = fs::read_to_string(path).unwrap();
+        for word in words.iter().filter(|word| text.contains(*word)) {
+            found.push(format!("{}: {word}", path.display()));
+        }
+    }
+    found
 }
 
 #[test]

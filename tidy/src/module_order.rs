@@ -1,6 +1,6 @@
 //! Modules depend on each other in one direction only, so that each can be understood after those it uses.
 
-use crate::structure::{Source, expect_none, sources};
+use crate::sources::{Source, expect_none, sources};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Where the modules of a package are; `zip/` has two rooms of them.

@@ -1,7 +1,7 @@
 //! Rules of ARCHITECTURE.md for `src/`: features stay out of the core, and each job has one owner.
 
 use crate::module_order::{code, heads};
-use crate::structure::{expect_none, sources};
+use crate::sources::{expect_none, sources};
 use std::collections::BTreeSet;
 
 /// The folders of the core.

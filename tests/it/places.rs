@@ -1,0 +1,16 @@
+//! Where the tests find the program and the sources.
+
+use std::path::Path;
+use std::sync::LazyLock;
+
+/// The program under test. The full run compiles the tests unoptimised, and names the optimised program in `WIZEFS_BIN`.
+pub(crate) fn wizefs_bin() -> &'static str {
+    static CHOSEN: LazyLock<Option<String>> =
+        LazyLock::new(|| std::env::var_os("WIZEFS_BIN").map(|path| path.into_string().unwrap()));
+    CHOSEN.as_deref().unwrap_or(env!("CARGO_BIN_EXE_wizefs"))
+}
+
+/// The top of the repository.
+pub(crate) fn top() -> &'static Path {
+    Path::new(env!("CARGO_MANIFEST_DIR"))
+}
