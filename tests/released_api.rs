@@ -1,7 +1,8 @@
 //! Programs that were written against a release still compile.
 //!
 //! `data/released/` uses each public path, function, field and variant of all five packages, with the types that rustdoc gave for that
-//! release. The file of c4bf21e has only what differs from 078c19e. Do not change a line to make it compile: bring the item back.
+//! release. The files of c4bf21e and e8cf72c have only the lines that 078c19e lacks. Those of e8cf72c also build each struct and
+//! match each enum that other programs can. Do not change a line to make it compile: bring the item back.
 
 #![allow(
     deprecated,
@@ -20,6 +21,7 @@ macro_rules! field {
 
 include!("data/released/078c19e.inc");
 include!("data/released/c4bf21e.inc");
+include!("data/released/e8cf72c.inc");
 
 #[test]
 fn a_claim_of_c4bf21e_is_checked() {

@@ -4,3 +4,4 @@
 #![allow(clippy::all, reason = "the lines are generated")]
 
 include!("../../tests/data/released/078c19e-zip.inc");
+include!("../../tests/data/released/e8cf72c-zip.inc");
