@@ -3,6 +3,8 @@ FROM rust:1.95-bookworm AS build
 RUN apt-get update && apt-get install -y --no-install-recommends clang libclang-dev && rm -rf /var/lib/apt/lists/*
 WORKDIR /wizefs
 COPY . .
+# For `wizefs --version`. The context has no .git.
+ARG WIZEFS_COMMIT
 RUN cargo build --release --locked --bin wizefs \
     && strip --strip-unneeded -o /usr/local/bin/wizefs target/release/wizefs
 

@@ -2,7 +2,9 @@
 # also visible outside the container, below $WIZEFS_DATA/mnt.
 services:
   wizefs:
-    build: .
+    build:
+      context: .
+      args: [WIZEFS_COMMIT]
     image: wizefs
     container_name: wizefs
     init: true

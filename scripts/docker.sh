@@ -19,7 +19,7 @@ if docker compose version >/dev/null 2>&1; then
     docker compose up --build --detach
 else
     # The same as compose.yaml.
-    docker build -t wizefs .
+    docker build --build-arg WIZEFS_COMMIT -t wizefs .
     docker rm -f wizefs >/dev/null 2>&1 || true
     docker run -d --name wizefs --init --network host --device /dev/fuse --cap-add SYS_ADMIN \
         --env WIZEFS_USERS --security-opt apparmor=unconfined --restart unless-stopped --stop-timeout 60 \

@@ -6,6 +6,7 @@ use clap::error::ErrorKind;
 use clap::{CommandFactory, Parser};
 use clap_complete::CompleteEnv;
 use std::ffi::OsString;
+use std::io::Write;
 use std::path::PathBuf;
 use std::process::ExitCode;
 use wizefs::cli::{Command, CommandLine, fstab};
@@ -29,7 +30,22 @@ fn main() -> ExitCode {
     }
     match CommandLine::try_parse() {
         Ok(cli) => ExitCode::from(run(cli)),
+        Err(error) if error.kind() == ErrorKind::DisplayVersion => show_version(),
         Err(error) => usage(&error),
+    }
+}
+
+/// Print the version, and the commit if the build knows it. The library does not read the commit, or each commit would recompile it.
+fn show_version() -> ExitCode {
+    let version = env!("CARGO_PKG_VERSION");
+    let line = match option_env!("WIZEFS_COMMIT") {
+        None | Some("") => format!("wizefs {version}"),
+        Some(commit) => format!("wizefs {version} ({commit})"),
+    };
+
+    match writeln!(std::io::stdout(), "{line}") {
+        Ok(()) => ExitCode::SUCCESS,
+        Err(_) => ExitCode::FAILURE,
     }
 }
 
@@ -94,7 +110,7 @@ fn show_help() -> ExitCode {
     }
 }
 
-/// Print help, version or a usage error as clap does. If JSON was requested, an error is one JSON line.
+/// Print help or a usage error as clap does. If JSON was requested, an error is one JSON line.
 fn usage(error: &clap::Error) -> ExitCode {
     if matches!(error.kind(), ErrorKind::MissingSubcommand | ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand)
         && std::env::args_os().len() <= 1
