@@ -3,7 +3,7 @@
 #   ./start.sh          builds wizefs, creates and mounts the bucket `docs`, and prints where it is
 #   ./start.sh cluster  three nodes with one history on this machine, and what to try; with --stake, four that vote by stake;
 #                       with --shards, a main chain and two shards
-#   ./start.sh check    checks format and lints, and runs the tests that need neither a mount nor RocksDB
+#   ./start.sh check    runs the structure checks, the lints, the tests near your change, and one journey
 #   ./start.sh test     runs all checks, as CI does; with a word, only the tests whose names contain it
 #   ./start.sh env      prints the settings for cargo by hand: eval "$(./start.sh env)"
 #   ./start.sh ui       builds the interface from ui/src: run it after changes there, and after a merge; needs Node.js 20

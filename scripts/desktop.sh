@@ -8,5 +8,6 @@ source scripts/lib/interface.sh
 
 prepare build
 build
+gate "desktop build" build_desktop
 step "interface in its window" test_desktop
 report

@@ -8,6 +8,7 @@ source scripts/lib/tools.sh
 source scripts/lib/checks.sh
 source scripts/lib/interface.sh
 
+use_seed $((SRANDOM % 999999999 + 1))
 prepare test
 install_test_tools
 step "install the packages of ui/" enter_ui
@@ -32,6 +33,6 @@ step "build $release" build_release
 step "the program" cargo test --release --locked --test it -- --nocapture \
     soak suites listing openapi encrypted cluster_kills copy_model key_history faulty kills_under_load large_tree updates:: \
     versions_kills versions_space stake_kills shards::kills offsite::space
-WIZEFS_TEST_ALL_PLACES=1 step "the journey in every combination" rust_tests --package wizefs -- journey::
+WIZEFS_TEST_ALL_PLACES=1 step "the journey in every combination" rust_tests --package wizefs --tests -- journey::
 step "the libraries" cargo test --release --locked --workspace --exclude wizefs --no-fail-fast -- --show-output
 report

@@ -7,39 +7,49 @@ source scripts/lib/steps.sh
 source scripts/lib/tools.sh
 source scripts/lib/checks.sh
 source scripts/lib/interface.sh
+source scripts/lib/changes.sh
 
-prepare test
+use_seed 1
 
 if [ $# -gt 0 ]; then
     # nextest knows only some of the options of `cargo test`.
     [[ " $*" != *" -"* ]] || WIZEFS_NEXTEST=0
+    prepare test
     use_quick_build
-    step "tests" rust_tests --workspace -- "$@"
+    step "tests" rust_tests --workspace --tests -- "$@"
     report
     exit
 fi
 
+gate "structure and manual" check_structure
+prepare test
 if ! has_fuse; then
     [ "${WIZEFS_REQUIRE_FUSE:-0}" != 1 ] || die "/dev/fuse is required and cannot be opened"
     say "NO /dev/fuse: every test with a mount is skipped"
 fi
-# Tests with random input get the same input every time, so that a failure comes from the change. `soak` tries new input.
-export PROPTEST_RNG_SEED="${PROPTEST_RNG_SEED:-1}"
 before=$(left_behind)
 
 lint
-step "documentation" check_docs
-step "code made from proto/wizefs.proto" check_generated
-step "interface made from ui/src" check_ui
-step "dependencies" check_dependencies
+gate "interface made from ui/src" check_ui
+gate "code made from proto/wizefs.proto" check_generated
+gate "dependencies" check_dependencies
+gate "documentation" check_docs
+gate "desktop build" build_desktop
 install_test_tools
-step "build" cargo test "${cargo_options[@]}" --workspace --no-run
-stop_if_failed
-step "tests" rust_tests --workspace --
-step "tests in the documentation" doc_tests --workspace
-step "build without the tests" build
+
+# Only the program is optimised. The tests are compiled unoptimised, and run that program.
+gate "build the program" build
+export WIZEFS_BIN="$wizefs"
+use_quick_build
+gate "build the tests" build_tests
+
+step "tests" rust_tests --tests --
+remember_failed_tests
+step "tests in the documentation" doc_tests
 step "interface in a browser" test_ui
 step "interface in its window" test_desktop
 step "examples" run_examples
 step "nothing left behind" nothing_left_behind "$before"
+
 report
+remember_pass

@@ -6,11 +6,18 @@ source scripts/lib/packages.sh
 export CARGO_TARGET_DIR="${CARGO_TARGET_DIR:-${XDG_CACHE_HOME:-${HOME:?}/.cache}/wizefs-target}"
 wizefs="$CARGO_TARGET_DIR/release/wizefs"
 rust_needed=1.95
+own_packages=(wizefs wizefs-{cluster,fs,ledger,zip})
 
 say() { printf '%s\n' "$*"; }
 die() { printf 'start.sh: %s\n' "$*" >&2; exit 1; }
 has() { command -v "$1" >/dev/null 2>&1; }
 has_fuse() { [ -r /dev/fuse ] && [ -w /dev/fuse ]; }
+
+# For `wizefs --version`. Without git, the caller may name the commit.
+if [ -z "${WIZEFS_COMMIT:-}" ] && [ -e .git ]; then
+    WIZEFS_COMMIT=$(git describe --always --dirty --abbrev=8 --exclude '*' 2>/dev/null) || true
+fi
+export WIZEFS_COMMIT="${WIZEFS_COMMIT:-}"
 
 # Prepare a build. The argument is `build`, or `test` to prepare what the tests need as well.
 prepare() {
@@ -48,13 +55,14 @@ cargo_options=(--release --locked)
 # ordinary build. The unoptimised program goes into a separate folder, so that nobody uses it by mistake.
 use_quick_build() {
     local package setting
-    for package in wizefs wizefs-{cluster,fs,ledger,zip}; do
+    for package in "${own_packages[@]}"; do
         for setting in opt-level=0 incremental=true codegen-units=256; do
             cargo_options+=(--config "profile.release.package.$package.$setting")
         done
     done
     cargo_options+=(--target-dir "$CARGO_TARGET_DIR/quick")
     export CARGO_BUILD_BUILD_DIR="$CARGO_TARGET_DIR"
+    wizefs="${WIZEFS_BIN:-$CARGO_TARGET_DIR/quick/release/wizefs}"
 }
 
 # Print a value of `wizefs status --json`, which is one line without spaces between its tokens.

@@ -13,22 +13,48 @@ check_shell() {
 
 # Lint every Python file, and check the types of those that have annotations.
 check_python() {
-    install_python lint ruff==0.17.8 mypy==2.5.0 || return
-    "$tools/lint/bin/ruff" check --quiet --no-cache . &&
-        "$tools/lint/bin/mypy" --strict --no-error-summary --cache-dir /dev/null benches/versions/run.py tests/it/authority.py &&
-        "$tools/lint/bin/mypy" --strict --no-error-summary --cache-dir /dev/null benches/evidence/run.py &&
-        "$tools/lint/bin/mypy" --strict --no-error-summary --cache-dir /dev/null benches/offsite/run.py tests/it/s3_server.py &&
-        "$tools/lint/bin/mypy" --strict --no-error-summary --cache-dir /dev/null benches/cluster
+    local mypy=("$tools/lint/bin/mypy" --strict --no-error-summary --cache-dir "$tools/lint/cache")
+    install_python lint ruff==0.17.8 mypy==2.5.0
+    "$tools/lint/bin/ruff" check --quiet --no-cache .
+    "${mypy[@]}" benches/versions/run.py tests/it/authority.py
+    "${mypy[@]}" benches/evidence/run.py scripts/released_api.py
+    "${mypy[@]}" benches/offsite/run.py tests/it/s3_server.py
+    "${mypy[@]}" benches/cluster
+}
+
+# This needs neither RocksDB nor the tools of the tests, so it can run before `prepare`.
+check_structure() {
+    install_missing linker
+    find_rust
+    RUST_BACKTRACE=0 cargo test --quiet --locked --package wizefs-tidy --target-dir "$CARGO_TARGET_DIR/tidy"
+}
+
+# The quick build is incremental, and all jobs share its results.
+check_clippy() {
+    use_quick_build
+    cargo clippy "${cargo_options[@]}" --workspace --all-targets -- -D warnings
 }
 
 lint() {
-    step "format" cargo fmt --all --check
-    step "shellcheck" check_shell
-    step "ruff and mypy" check_python
-    step "clippy" cargo clippy "${cargo_options[@]}" --workspace --all-targets -- -D warnings
+    gate "format" cargo fmt --all --check
+    gate "clippy" check_clippy
+    gate "shellcheck" check_shell
+    gate "ruff and mypy" check_python
 }
 
-# rust_tests CARGO-OPTION... -- [WORD...] runs all tests but those in the documentation.
+# use_seed DEFAULT gives all random tests one seed. With a fixed one, a failure comes from the change and not from new input.
+use_seed() {
+    export WIZEFS_TEST_SEED="${WIZEFS_TEST_SEED:-$1}"
+    [[ "$WIZEFS_TEST_SEED" =~ ^[1-9][0-9]{0,8}$ ]] || die "WIZEFS_TEST_SEED must be a number from 1 to 999999999"
+    export PROPTEST_RNG_SEED="${PROPTEST_RNG_SEED:-$WIZEFS_TEST_SEED}"
+    say "WIZEFS_TEST_SEED=$WIZEFS_TEST_SEED"
+}
+
+build_tests() { cargo test "${cargo_options[@]}" --no-run "$@"; }
+
+has_nextest() { [ "${WIZEFS_NEXTEST:-1}" = 1 ] && cargo nextest --version >/dev/null 2>&1; }
+
+# rust_tests CARGO-OPTION... -- [WORD...] runs the tests that the options choose, such as --tests.
 rust_tests() {
     local runner=env
     if [ "$(id -u)" = 0 ] && unshare --mount true; then
@@ -37,18 +63,21 @@ rust_tests() {
         [ "${WIZEFS_REQUIRE_FUSE:-0}" != 1 ] || die "the tests of an ordinary user need a mount namespace"
         say "SKIPPED: no test runs as an ordinary user, because no mount namespace can be made"
     fi
-    if [ "${WIZEFS_NEXTEST:-1}" = 1 ] && cargo nextest --version >/dev/null 2>&1; then
-        cargo nextest run "${cargo_options[@]}" --tests --config "target.'cfg(unix)'.runner = ['$runner']" "$@"
+    if has_nextest; then
+        cargo nextest run "${cargo_options[@]}" --config "target.'cfg(unix)'.runner = ['$runner']" "$@"
     else
         # cargo has no time limit for one test, so each program of tests gets one.
-        cargo test "${cargo_options[@]}" --tests --no-fail-fast \
+        cargo test "${cargo_options[@]}" --no-fail-fast \
             --config "target.'cfg(unix)'.runner = ['timeout', '--foreground', '--verbose', '1h', '$runner']" "$@" --show-output
     fi
 }
 
-doc_tests() { cargo test "${cargo_options[@]}" --doc --no-fail-fast "$@"; }
+doc_tests() { cargo test "${cargo_options[@]}" --doc --no-fail-fast; }
 
-check_docs() { RUSTDOCFLAGS="-D warnings" cargo doc --release --locked --workspace --no-deps; }
+check_docs() {
+    use_quick_build
+    RUSTDOCFLAGS="-D warnings" cargo doc "${cargo_options[@]}" --no-deps
+}
 
 # src/grpc contains the code that is generated from proto/, so that a build does not need the compiler.
 check_generated() {
@@ -68,7 +97,7 @@ check_dependencies() {
 
 # Run the programs of examples/, which are built with the tests.
 run_examples() {
-    local examples="$CARGO_TARGET_DIR/release/examples"
+    local examples="$CARGO_TARGET_DIR/quick/release/examples"
     temporary_root
     "$examples/ledger_only"
     "$examples/mount_and_record"

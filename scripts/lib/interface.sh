@@ -26,13 +26,14 @@ check_ui() {
     node --test --test-reporter=spec test/unit/*.test.mjs
 }
 
-# People's ways through the interface, in a real browser and against a real node.
+# People's ways through the interface, in a real browser and against a real node: test_ui [FILE...]
 test_ui() {
     enter_ui
+    [ $# -gt 0 ] || set -- test/*.test.mjs
     has "${CHROMIUM:-chromium}" || tool_is_missing "chromium is missing (apt-get install chromium)"
     say "pictures of each screen: $CARGO_TARGET_DIR/ui"
     WIZEFS="$wizefs" WIZEFS_PICTURES="$CARGO_TARGET_DIR/ui" \
-        node --test --test-reporter=spec --test-concurrency="$(nproc)" test/*.test.mjs
+        node --test --test-reporter=spec --test-concurrency="$(nproc)" "$@"
 }
 
 # The window is not in the workspace, because it needs WebKitGTK. Clippy runs as its compiler, so its dependencies are compiled once.
@@ -48,7 +49,6 @@ build_desktop() {
 
 test_desktop() {
     local program="$CARGO_TARGET_DIR/tools/desktop/release/wizefs-desktop"
-    build_desktop
     desktop/test.py "$wizefs" "$program" "$CARGO_TARGET_DIR/ui"
     say "program  $program"
     has dpkg-deb || tool_is_missing "dpkg-deb is missing, so the window has no package"

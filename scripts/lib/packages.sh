@@ -11,9 +11,10 @@ has_libclang() {
 # Print the missing packages that the given job needs.
 missing_packages() {
     local PATH="$PATH:/usr/sbin:/sbin"
+    has cc || echo gcc libc6-dev
+    [ "$1" != linker ] || return 0
     has fusermount3 || echo fuse3
     has g++ || echo g++
-    has cc || echo gcc
     has make || echo make
     has_libclang || echo clang libclang-dev
     if [ "$1" = desktop ]; then

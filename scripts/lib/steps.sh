@@ -58,16 +58,18 @@ tool_is_missing() {
     exit 0
 }
 
-# Print the `skips` or the `failures` of the step with this index.
+# Print the `skips`, `failures`, `failed-names` or `times` of the step with this index.
 extract() { LC_ALL=C awk -v want="$1" -v step="${step_names[$2]}" -f scripts/lib/summary.awk "${step_logs[$2]}"; }
 
 summary() {
-    local i skips failed=
+    local i skips slowest failed=
     printf '\n== summary; the logs are in %s\n' "$logs"
     for i in "${!step_names[@]}"; do
         printf '%-6s %5d s  %s\n' "$(verdict "${step_statuses[i]}")" "${step_seconds[i]}" "${step_names[i]}"
         grep -aE '^(test result: | +Summary \[|ℹ (pass|fail) )' "${step_logs[i]}" | sed 's/^ */                  /' || true
     done
+    slowest=$(for i in "${!step_names[@]}"; do extract times "$i"; done | LC_ALL=C sort -rn | sed -n 1,20p)
+    [ -z "$slowest" ] || printf '\n== slowest tests\n%s\n' "$slowest"
     skips=$(for i in "${!step_names[@]}"; do extract skips "$i"; done)
     printf '\n== skipped\n%s\n' "${skips:-nothing}"
     for i in "${!step_names[@]}"; do
@@ -77,6 +79,7 @@ summary() {
         extract failures "$i"
     done
     say ""
+    [ -z "${WIZEFS_TEST_SEED:-}" ] || say "WIZEFS_TEST_SEED=$WIZEFS_TEST_SEED"
     [ -z "$failed" ] || { say "FAILED:$failed"; return 1; }
     say "everything ${skips:+that ran }passed in $SECONDS s"
 }
@@ -84,5 +87,8 @@ summary() {
 # Print and save the summary. It fails if a step has failed.
 report() { summary | tee "$logs/summary.log"; }
 
-# End the job if the last step has failed.
-stop_if_failed() { [ "${step_statuses[-1]}" = 0 ] || report; }
+# gate NAME COMMAND... is a step whose failure ends the job.
+gate() {
+    step "$@"
+    [ "${step_statuses[-1]}" = 0 ] || report
+}

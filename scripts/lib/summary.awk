@@ -1,4 +1,4 @@
-# Prints the skips or the failures in the log of a step: awk -v want=skips|failures -v step=NAME -f summary.awk LOG
+# Extracts results from the log of a step: awk -v want=skips|failures|failed-names|times -v step=NAME -f summary.awk LOG
 # It reads the output of nextest, `cargo test --show-output` and `node --test`. Of any other failure, it prints the end.
 
 # Of a long output, print the beginning and the end.
@@ -8,6 +8,8 @@ function print_output(    i) {
         else if (i == 61) print "[" count - 200 " more lines are in the log]"
     }
 }
+
+function print_time(seconds, name) { printf "%7.1f s  %s\n", seconds, name }
 
 # End the output of one test, and begin that of the next. Between tests, the name is empty.
 function begin_test(name, has_failed) {
@@ -33,6 +35,8 @@ function begin_test(name, has_failed) {
 /^ *[A-Z][A-Z +-]* \[[ >0-9.]*s\] / && !nextest_ended {
     is_fine = $1 ~ /^(PASS|LEAK|SLOW|TERMINATING)$/
     begin_test($(NF - 1) " " $NF (is_fine ? "" : " (" $1 ")"), !is_fine)
+    if (want == "failed-names" && !is_fine) print $NF
+    if (want == "times" && match($0, /\[ *[0-9.]+s\]/)) print_time(substr($0, RSTART + 1, RLENGTH - 3), test)
     next
 }
 /^────/ || /^  (stdout|stderr|output) (─|-)/ || /^    (running 1 test|failures:|test result: .*)$/ { next }
@@ -40,12 +44,20 @@ function begin_test(name, has_failed) {
 # cargo test: the outputs follow when all tests of a program have ended. They are lost if the program is killed.
 /^test .* has been running for over / { unexplained[$2] = "did not end" }
 /^test .* \.\.\. ok$/ { delete unexplained[$2] }
-/^test [^ ]* \.\.\. FAILED$/ { unexplained[$2] = "failed" }
+/^test [^ ]* \.\.\. FAILED$/ {
+    unexplained[$2] = "failed"
+    if (want == "failed-names") print $2
+}
 /^(successes:$|failures:$|test result: )/ { begin_test("", 0); section = $1 }
 /^---- .* stdout ----$/ { begin_test(substr($0, 6, length($0) - 17), section == "failures:"); next }
 /^  process didn't exit successfully/ && want == "failures" { print "\n---" substr($0, 2) }
 
 # node --test: the failures are at the end.
+want == "times" && !node_ended && /^ *(✔|✖) / && match($0, / \([0-9.]+ms\)$/) {
+    name = substr($0, 1, RSTART - 1)
+    sub(/^ *[^ ]+/, "ui:", name)
+    print_time(substr($0, RSTART + 2, RLENGTH - 5) / 1000, name)
+}
 /^✖ failing tests:/ { node_ended = 1; next }
 node_ended && /^test at / { next }
 node_ended && sub(/^✖ /, "") { begin_test($0, 1); next }
