@@ -89,6 +89,6 @@ fn the_fingerprint_of_a_key_is_the_same_for_its_owner_and_in_a_file() {
         digits=$({ cut -d+ -f1 key; cut -d+ -f3- key | base64 -d; } | sha256sum | cut -c1-24 | fold -w4 | paste -sd' '); grep "$digits" said
         printf '# mine\r\nlog %s\r\nquorum none\r\n' $(cat key) | iconv -t UTF-16 > saved
         test "$(wizefs --root none key saved)" = "$digits"; test "$(wizefs key other.key)" != "$digits"
-        cat key other.key > both; never 21 wizefs key both; cut -c1-100 key > cut; never 21 wizefs key cut"#,
+        cat key other.key > both; never 2 wizefs key both; cut -c1-100 key > cut; never 2 wizefs key cut"#,
     );
 }

@@ -122,7 +122,7 @@ fn a_file_for_many_recipients_opens_or_the_limit_is_named() {
         "age-keygen -o key 2> /dev/null; age-keygen -y key > one
         for count in 400 2000; do yes $(cat one) | head -n $count > all || true; age -R all -o $count.age plan.pdf; done
         wizefs open 400.age - -i key | cmp - plan.pdf
-        never 1 wizefs open 2000.age -i key 2> said; grep 'too many recipients' said",
+        never 9 wizefs open 2000.age -i key 2> said; grep 'too many recipients' said",
     );
 }
 

@@ -129,7 +129,7 @@ fn a_home_cannot_take_the_key_of_old_versions_away() {
     let block = status(office)["ledger"]["height"].clone();
     office.shell("wizefs bucket passwd safe --passfile pass --new-passfile next; wizefs sync safe --copies 2");
     lab.shell(&format!(
-        "wizefs sync; never 1 wizefs mount safe --passfile pass; wizefs mount safe --at {block} --passfile pass
+        "wizefs sync; never 12 wizefs mount safe --passfile pass; wizefs mount safe --at {block} --passfile pass
         grep -x first root/mnt/safe@{block}/a; wizefs unmount safe@{block}"
     ));
 }

@@ -78,7 +78,7 @@ fn a_proxy_is_used_and_a_lost_host_name_is_named() {
     let nginx = Nginx::start(sites.root(), &settings.replace("NODE", &sites.open));
     sites.root().shell(&format!(
         "mkdir site; echo a > site/index.html; wizefs publish ./site blog; wizefs contact card -o own.card; reader='wizefs --root reader'
-        never 60 $reader follow http://{0}/ copy 2> said; grep 'proxy_set_header Host' said
+        never 11 $reader follow http://{0}/ copy 2> said; grep 'proxy_set_header Host' said
         never 60 $reader follow http://blog.abc.onion/ 2> said; grep 'only be reached through Tor' said
         all_proxy=socks5://{0} never 60 $reader follow http://blog.abc.onion/ 2> said; grep 'only be reached through Tor' said
         http_proxy=http://u:secret@127.0.0.1:1 never 60 $reader follow http://blog.example.test/ 2> said

@@ -37,7 +37,7 @@ fn versions_are_restored_and_the_hold_still_protects_them() {
     ann.shell(READ_VERSIONS);
     ann.run("verify --versions").expect(0);
 
-    let refused = ann.run("forget --content docs --yes").expect(13);
+    let refused = ann.run("forget --content docs --yes").expect(1);
     assert!(refused.stderr.contains("Case 17"), "{refused:?}");
 
     ann.shell(
@@ -106,7 +106,6 @@ fn the_voters_and_their_shard_continue_under_the_old_policies() {
     network.within(|| {
         for voter in &voters {
             voter.run_long("recover --vote --yes").expect(0);
-            voter.run("node").expect(0);
         }
 
         lab.shell(

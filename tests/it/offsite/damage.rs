@@ -59,7 +59,7 @@ fn a_rescue_gives_the_state_before_a_gap_and_names_the_files_of_a_lost_pack() {
     root.shell("rm $(ls store/steps/* | tail -2 | head -1)");
     let (new, ran) = drill(&root, 26);
     assert!(ran.stderr.contains("later changes may be missing"), "{ran:?}");
-    new.shell("wizefs verify; wizefs get b docs -; never 11 wizefs get c docs -; ls store/packs > packs; never 1 wizefs sync --offsite");
+    new.shell("wizefs verify; wizefs get b docs -; never 11 wizefs get c docs -; ls store/packs > packs; never 26 wizefs sync --offsite");
     new.shell("wizefs stop; ls store/packs | cmp - packs; wizefs offsite remove; wizefs offsite add next --recovery next.rescue");
 
     root.shell("rm -r store; cp -a whole store; rm $(ls store/packs/* | tail -1)");

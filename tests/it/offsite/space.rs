@@ -39,7 +39,7 @@ fn all_versions_come_back_through_a_small_space_also_after_a_rescue() {
     root.shell("mv store away");
     assert!(root.run(&format!("get big docs - --at {first}")).expect(60).stderr.contains("offsite store"));
     root.run_long("offsite remove").expect(60);
-    root.shell("wizefs bucket hold docs Case; never 13 wizefs offsite remove --force; wizefs bucket hold docs --end");
+    root.shell("wizefs bucket hold docs Case; never 1 wizefs offsite remove --force; wizefs bucket hold docs --end");
     root.shell(&format!(
         "{ALL_COME_BACK}; wizefs put a docs/other; wizefs verify --versions; mv away store
         for pack in root/versions/*/0*; do printf XY | dd of=$pack bs=1 seek=100000 conv=notrunc; done
