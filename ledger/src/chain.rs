@@ -364,7 +364,9 @@ impl Ledger {
     }
 
     fn poison(&self, reason: String) {
-        tracing::error!(reason, "the ledger takes no more writes");
+        if self.live.lock().poisoned.is_none() {
+            tracing::error!(reason, "the ledger takes no more writes");
+        }
         self.live.lock().poisoned.get_or_insert(reason);
         self.room.notify_all();
         self.arrived.notify_all();

@@ -218,6 +218,9 @@ pub trait Store: Read + Send + Sync {
     /// See [`StoreError`].
     fn purge(&self, beginnings: &[(Column, Vec<u8>)]) -> Result<(), StoreError>;
 
+    /// Forget what was read before, so that a check sees the files.
+    fn drop_cache(&self) {}
+
     /// Free bytes on the disk of the store; `None` if that has no meaning.
     fn free_space(&self) -> Option<u64>;
 }

@@ -335,6 +335,7 @@ impl Ledger {
         progress: &mut dyn FnMut(crate::fsck::Progress) -> ControlFlow<()>,
     ) -> Result<crate::fsck::Report> {
         let (mut report, dir) = (Ok(crate::fsck::Report::default()), self.dir.as_deref());
+        self.store.drop_cache();
         let done = self.store.snapshot(&mut |read| report = crate::fsck::check(read, dir, progress));
         self.read(done)?;
         let mut report = report.map_err(unmade)?;

@@ -421,6 +421,10 @@ impl Store for RocksStore {
         Ok(())
     }
 
+    fn drop_cache(&self) {
+        self.tables.drop_cache();
+    }
+
     /// After a failed write, RocksDB refuses every write until it is reopened. That replays the complete records of its
     /// write-ahead log, drops a torn one, and writes everything to new files.
     fn recover(&self) -> Result<(), StoreError> {

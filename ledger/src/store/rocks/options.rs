@@ -66,6 +66,13 @@ impl Tables {
         Tables { budget, cache: Cache::new_lru_cache(budget.cache) }
     }
 
+    pub(super) fn drop_cache(&self) {
+        // The clone is a handle of the same cache.
+        let mut cache = self.cache.clone();
+        cache.set_capacity(0);
+        cache.set_capacity(self.budget.cache);
+    }
+
     /// The options of a column; none for RocksDB's default column, which is empty.
     pub(super) fn options(&self, column: Option<Column>) -> Options {
         let mut table = BlockBasedOptions::default();

@@ -52,3 +52,23 @@ fn small_files_that_do_not_overlap_are_merged_in_every_column() {
         assert!((0..70_u8).all(|key| store.get(column, &[key]).unwrap() == Some(vec![key])), "{column:?}");
     }
 }
+
+#[test]
+fn damage_behind_the_cache_is_found_once_that_is_dropped() {
+    let dir = tempfile::tempdir().unwrap();
+    let store = RocksStore::open(dir.path()).unwrap();
+    let mut batch = Batch::default();
+    batch.put(Column::State, "key", "value");
+    store.write(batch, SyncMode::Synced).unwrap();
+    store.compact().unwrap();
+    store.get(Column::State, b"key").unwrap();
+
+    let files = store.db().unwrap().live_files().unwrap();
+    let table = files.iter().find(|file| file.column_family_name == Column::State.name()).unwrap();
+    let mut table = File::options().write(true).open(dir.path().join(&table.name[1..])).unwrap();
+    table.write_all(b"rot").unwrap();
+    store.get(Column::State, b"key").unwrap();
+
+    store.drop_cache();
+    assert!(matches!(store.get(Column::State, b"key"), Err(StoreError::Corrupt(_))));
+}
