@@ -1,11 +1,11 @@
-//! Replaces a file in one step, so that a crash leaves the old content or the new one.
+//! Temporary files. New content gets its name in one step, so that a crash leaves the old content or the new one.
 
-use rustix::fs::{AtFlags, RenameFlags};
+use rustix::fs::{AtFlags, CWD, Mode, OFlags, RenameFlags};
 use rustix::io::Errno;
-use std::fs::{self, File};
+use std::fs::{self, DirBuilder, File};
 use std::io::{self, ErrorKind, Write};
 use std::os::fd::BorrowedFd;
-use std::os::unix::fs::OpenOptionsExt;
+use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 
 /// Replace or create a file durably, through `PATH.tmp`. The caller is the only writer of `path`.
@@ -31,43 +31,134 @@ pub(crate) fn rename(folder: BorrowedFd<'_>, temporary: &Path, name: &Path, forc
     }?)
 }
 
-/// New content that is on the disk under a temporary name. It is removed unless it is committed.
+/// A hidden name. It is random, because a killed command may have left a file, and process ids repeat.
+pub(crate) fn temporary_name(purpose: &str) -> io::Result<String> {
+    Ok(format!(".wizefs-{purpose}-{:016x}", u64::from_le_bytes(crate::random::bytes()?)))
+}
+
+fn create_new(path: &Path, mode: u32) -> io::Result<File> {
+    File::options().read(true).write(true).create_new(true).mode(mode).open(path)
+}
+
+/// An empty file on the disk of `folder`, of which nothing stays after a crash.
+pub(crate) fn nameless_file(folder: &Path) -> io::Result<File> {
+    match rustix::fs::open(folder, OFlags::TMPFILE | OFlags::RDWR | OFlags::CLOEXEC, Mode::RUSR | Mode::WUSR) {
+        // Not every file system has this flag.
+        Err(Errno::OPNOTSUPP) => {}
+        opened => return Ok(opened?.into()),
+    }
+
+    let path = folder.join(temporary_name("spool")?);
+    let file = create_new(&path, 0o600)?;
+    fs::remove_file(path)?;
+    Ok(file)
+}
+
+/// A new file or folder under a temporary name. It is removed unless it is committed.
 pub(crate) struct Replacement {
     temporary: PathBuf,
+    /// `None` once the content is on the disk.
+    unsynced: Option<File>,
     is_committed: bool,
 }
 
 impl Replacement {
+    fn new(temporary: PathBuf) -> Replacement {
+        Replacement { temporary, unsynced: None, is_committed: false }
+    }
+
     /// Write the content to a new file. A file that a crash left there is removed first, because it may have another mode.
     pub(crate) fn write(temporary: &Path, bytes: &[u8], mode: u32) -> io::Result<Replacement> {
-        let create = || File::options().write(true).create_new(true).mode(mode).open(temporary);
+        let create = || create_new(temporary, mode);
         let mut file = match create() {
             Err(e) if e.kind() == ErrorKind::AlreadyExists => fs::remove_file(temporary).and_then(|()| create())?,
             created => created?,
         };
-        let replacement = Replacement { temporary: temporary.to_owned(), is_committed: false };
+        let replacement = Replacement::new(temporary.to_owned());
         file.write_all(bytes)?;
         file.sync_all()?;
         Ok(replacement)
     }
 
-    /// Give the content its name, and sync the folder.
+    /// The same under a random name, for a path that other processes may write too.
+    pub(crate) fn write_beside(path: &Path, bytes: &[u8], mode: u32) -> io::Result<Replacement> {
+        Replacement::write(&path.with_file_name(temporary_name("new")?), bytes, mode)
+    }
+
+    /// An empty file that only its owner can read, and its handle.
+    pub(crate) fn file_beside(path: &Path, purpose: &str) -> io::Result<(Replacement, File)> {
+        let temporary = path.with_file_name(temporary_name(purpose)?);
+        let file = create_new(&temporary, 0o600)?;
+
+        let mut replacement = Replacement::new(temporary);
+        replacement.unsynced = Some(file.try_clone()?);
+        Ok((replacement, file))
+    }
+
+    /// An empty folder that only its owner can read.
+    pub(crate) fn folder_beside(path: &Path, purpose: &str) -> io::Result<Replacement> {
+        let temporary = path.with_file_name(temporary_name(purpose)?);
+        DirBuilder::new().mode(0o700).create(&temporary)?;
+
+        let mut replacement = Replacement::new(temporary);
+        replacement.unsynced = Some(File::open(&replacement.temporary)?);
+        Ok(replacement)
+    }
+
+    pub(crate) fn path(&self) -> &Path {
+        &self.temporary
+    }
+
+    /// Give the content its name durably.
     pub(crate) fn commit(mut self, path: &Path) -> io::Result<()> {
+        self.sync()?;
         fs::rename(&self.temporary, path)?;
         self.is_committed = true;
-        match File::open(path.with_file_name(".")).and_then(|folder| folder.sync_all()) {
-            // A user's folder may be write-only, or on a file system that cannot sync folders.
-            Err(e) if matches!(e.raw_os_error(), Some(libc::EACCES | libc::EINVAL)) => Ok(()),
-            synced => synced,
+        sync_folder_of(path)
+    }
+
+    /// The same, unless the name is taken.
+    pub(crate) fn commit_new(self, path: &Path) -> io::Result<()> {
+        self.sync()?;
+        self.rename_new(path)?;
+        sync_folder_of(path)
+    }
+
+    /// Give the content a name that is not taken, without waiting for the disk.
+    pub(crate) fn rename_new(mut self, path: &Path) -> io::Result<()> {
+        rename(CWD, &self.temporary, path, false)?;
+        self.is_committed = true;
+        Ok(())
+    }
+
+    fn sync(&self) -> io::Result<()> {
+        match &self.unsynced {
+            Some(folder) if folder.metadata()?.is_dir() => Ok(rustix::fs::syncfs(folder)?),
+            Some(file) => file.sync_all(),
+            None => Ok(()),
         }
+    }
+}
+
+fn sync_folder_of(path: &Path) -> io::Result<()> {
+    match File::open(path.with_file_name(".")).and_then(|folder| folder.sync_all()) {
+        // A user's folder may be write-only, or on a file system that cannot sync folders.
+        Err(e) if matches!(e.raw_os_error(), Some(libc::EACCES | libc::EINVAL)) => Ok(()),
+        synced => synced,
     }
 }
 
 impl Drop for Replacement {
     fn drop(&mut self) {
-        if !self.is_committed
-            && let Err(error) = fs::remove_file(&self.temporary)
-        {
+        if self.is_committed {
+            return;
+        }
+
+        let removed = match fs::remove_file(&self.temporary) {
+            Err(e) if e.kind() == ErrorKind::IsADirectory => fs::remove_dir_all(&self.temporary),
+            removed => removed,
+        };
+        if let Err(error) = removed {
             tracing::debug!(%error, "cannot remove {}", self.temporary.display());
         }
     }

@@ -7,28 +7,11 @@ pub mod fstab;
 
 use crate::cmd;
 use crate::error::{EXIT_BY_SIGNAL, EXIT_CODES, Kind};
+use crate::terminal::commands::GROUPS;
 use clap::builder::FalseyValueParser;
-use clap::{ArgAction, Args, ColorChoice, CommandFactory, Parser, Subcommand};
+use clap::{ArgAction, Args, ColorChoice, Parser, Subcommand};
 use std::ffi::OsString;
 use std::path::PathBuf;
-
-/// The list of commands in the help, in the order in which a new user needs them.
-const GROUPS: &str = "\
-Buckets:  create (c)   delete (d)   mount (m)   unmount (u)   list (ls)   check
-          bucket       compact
-Files:    put (p)      get (g)      remove (r)  search
-Versions: versions     diff         restore     offsite
-Ledger:   log          verify       accept      repair        sync
-          integrity    block        mine        forget
-Evidence: proof        export       witness     note          user         key
-People:   contact      share        open        chat          box
-Sites:    publish      follow
-Coins:    wallet       send         token
-Node:     ui           node         stop          status        doctor
-          login
-Cluster:  invite       join         leave       nodes         hand
-          recover      stake        agree       shards
-Help:     help         completions  man";
 
 /// The examples below the help.
 pub(crate) const EXAMPLES: &str = "\
@@ -108,26 +91,6 @@ pub struct Cli {
     /// What to do.
     #[command(subcommand)]
     pub command: Command,
-}
-
-impl CommandLine {
-    /// Add this flag to each wizefs command in a text, unless the text sends the reader to another machine.
-    pub(crate) fn with_flag(text: &str, flag: &str) -> String {
-        if text.starts_with("on ") || text.contains(" there: ") {
-            return text.to_owned();
-        }
-        let program = CommandLine::command();
-        let mut words = text.split(' ').peekable();
-        let mut typed = Vec::new();
-        while let Some(word) = words.next() {
-            typed.push(word);
-            // The word wizefs alone is only part of a sentence.
-            if word == "wizefs" && words.peek().is_some_and(|next| program.find_subcommand(next).is_some()) {
-                typed.push(flag);
-            }
-        }
-        typed.join(" ")
-    }
 }
 
 /// Flags that stand before or after the command.
@@ -210,6 +173,12 @@ pub enum AnyCommand {
     Offsite(cmd::offsite::Args),
     /// Print the key that checks your proofs, and its fingerprint
     Key(cmd::key::Args),
+    /// List what needs attention, or acknowledge a problem
+    Problems(cmd::problems::Args),
+    /// Run a command when a problem begins or ends
+    Notify(cmd::alerts::NotifyArgs),
+    /// Fetch an address regularly while all is well
+    Heartbeat(cmd::alerts::HeartbeatArgs),
 }
 
 impl AnyCommand {
@@ -382,11 +351,12 @@ impl Command {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use clap::CommandFactory;
 
     #[test]
     fn commands_in_a_text_are_given_a_flag() {
         fn check(text: &str, expect: &str) {
-            assert_eq!(CommandLine::with_flag(text, "--root /r"), expect);
+            assert_eq!(crate::terminal::commands::with_flag(text, "--root /r"), expect);
         }
         check("wizefs mount docs", "wizefs --root /r mount docs");
         check("x: wizefs d a, or wizefs ls", "x: wizefs --root /r d a, or wizefs --root /r ls");

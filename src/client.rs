@@ -339,6 +339,7 @@ impl Client {
         if let Some(note) = self.note.lock().clone() {
             request.headers_mut().insert(NOTE_FIELD, note);
         }
+        let uri = request.uri().clone();
         let reply = match &self.transport {
             Transport::Own { router, .. } => match router.clone().oneshot(request).await {
                 Ok(reply) => reply,
@@ -355,8 +356,28 @@ impl Client {
         let status = reply.status();
         let bytes = reply.into_body().collect().await.map_err(broken)?.to_bytes();
         match serde_json::from_slice::<ErrorBody>(&bytes) {
-            Ok(body) => Err(explain_old_node(body.into())),
+            Ok(body) => Err(self.explain_old_node(uri, body.into()).await),
             Err(_) => Err(Error::new(Kind::Internal, format!("the node answered {status}"))),
+        }
+    }
+
+    /// A node that was started before an update does not have the newer routes.
+    async fn explain_old_node(&self, uri: hyper::Uri, error: Error) -> Error {
+        let may_be_new =
+            ["/v1/buckets/", "/v1/problems", "/v1/alerts"].iter().any(|start| uri.path().starts_with(start));
+        if error.kind != Kind::NotFound || !may_be_new || matches!(self.transport, Transport::Own { .. }) {
+            return error;
+        }
+
+        // A route that exists answers 405. If the question fails, the first error is the better one.
+        let probe = Request::options(uri).header(hyper::header::HOST, "localhost").body(Body::empty());
+        let Ok(probe) = probe else { return error };
+        match self.send_over_socket(None, probe).await {
+            Ok(reply) if reply.status() == hyper::StatusCode::NOT_FOUND => {
+                Error::new(Kind::Unsupported, "the running node is older than this command, and does not know it")
+                    .hint("stop the node, and try again: wizefs stop")
+            }
+            _ => error,
         }
     }
 
@@ -441,15 +462,6 @@ pub(crate) fn decode_line<T: DeserializeOwned>(line: &[u8]) -> Result<T> {
         Ok(body) => Err(body.into()),
         Err(_) => decode(line),
     }
-}
-
-/// A node that was started before an update does not have the newer routes.
-fn explain_old_node(error: Error) -> Error {
-    if error.kind != Kind::NotFound || !error.message.starts_with("there is nothing at /v1/buckets/") {
-        return error;
-    }
-    Error::new(Kind::Unsupported, "the running node is older than this command, and does not know it")
-        .hint("stop the node, and try again: wizefs stop")
 }
 
 fn broken(error: impl std::fmt::Display) -> Error {

@@ -2,6 +2,7 @@
 
 pub mod accept;
 pub mod agree;
+pub(crate) mod alerts;
 pub mod block;
 pub mod boxes;
 pub mod bucket;
@@ -36,6 +37,7 @@ pub mod nodes;
 pub mod note;
 pub(crate) mod offsite;
 pub mod open;
+pub(crate) mod problems;
 pub mod proof;
 pub mod publish;
 pub mod put;
@@ -205,6 +207,12 @@ pub fn run_any(context: &Context, command: &AnyCommand) -> Result<u8> {
         AnyCommand::Shards(args) => in_root(&|| shards::run(context, args)),
         AnyCommand::Key(args) if args.file.is_some() => key::run(context, args).map(|()| 0),
         AnyCommand::Key(args) => in_root(&|| key::run(context, args)),
+        AnyCommand::Notify(args) => in_root(&|| alerts::notify(context, args)),
+        AnyCommand::Heartbeat(args) => in_root(&|| alerts::heartbeat(context, args)),
+        AnyCommand::Problems(args) => {
+            refuse_missing_root(context, Some(Kind::BucketUnknown))?;
+            restart_if_stopping(context, problems::run(context, args))
+        }
         AnyCommand::Offsite(args) if args.makes_root() => offsite::run(context, args).map(|()| 0),
         AnyCommand::Offsite(args) => in_root(&|| offsite::run(context, args)),
     }
@@ -238,6 +246,13 @@ fn restart_if_stopping(context: &Context, result: Result<u8>) -> Result<u8> {
         }
         result => result,
     }
+}
+
+/// Parse the value of `--every`.
+fn seconds(text: &str) -> Result<u32, String> {
+    let duration = || u32::try_from(text.parse::<jiff::SignedDuration>().ok()?.as_secs()).ok();
+    let seconds = text.parse().ok().or_else(duration).filter(|seconds| (1..=86_400).contains(seconds));
+    seconds.ok_or_else(|| "expected a time from 1s to 24h, such as 10s, 5m or 1h".to_owned())
 }
 
 /// The folder that was given with `--root`, if it does not exist, because it may be mistyped.

@@ -281,7 +281,7 @@ impl Config {
             names,
             users: flags.users.iter().filter(|name| !name.is_empty()).cloned().collect(),
             mount: file.mount,
-            verify_every: file.verify_every,
+            verify_every: file.verify_every.unwrap_or(0),
         })
     }
 }

@@ -4,6 +4,7 @@
 
 pub(crate) mod dav;
 pub(crate) mod export;
+pub(crate) mod health;
 pub(crate) mod mail;
 pub(crate) mod offsite;
 pub(crate) mod shards;
@@ -13,21 +14,38 @@ pub(crate) mod ui;
 pub(crate) mod values;
 pub(crate) mod witnesses;
 
-use crate::http::blocking;
+use crate::api::StatusReply;
+use crate::error::Result;
 use crate::http::openapi::Routes;
 use crate::node::Node;
+use crate::node::health::mass_changes;
+use crate::problem::Problem;
 use crate::root::Root;
+use crate::runner::Worker;
+use crate::verify::scheduled;
 use std::sync::Arc;
-use std::time::Duration;
 use tokio::task::JoinHandle;
 
-/// How often a node looks whether a witness or an anchor is due.
-const TICK: Duration = Duration::from_secs(5);
+/// The workers of a node that serves, in the order of their last rounds.
+static WORKERS: [&Worker<Node>; 11] = [
+    &witnesses::ASKER,
+    &shards::ANCHORER,
+    &offsite::SENDER,
+    &offsite::CHECKER,
+    &scheduled::CHECKER,
+    &crate::verify::MOUNTS,
+    &mass_changes::DETECTOR,
+    &ui::SAMPLER,
+    &health::INSPECTOR,
+    &health::NOTIFIER,
+    &health::HEARTBEAT,
+];
 
 /// What the features of one node keep in memory.
 pub(crate) struct Features {
     dav: dav::State,
     export: export::State,
+    health: health::State,
     mail: mail::State,
     offsite: offsite::State,
     shards: shards::State,
@@ -44,6 +62,7 @@ impl Features {
         Features {
             dav: dav::State::new(),
             export: export::State::default(),
+            health: health::State::open(root),
             mail: mail::State::default(),
             offsite: offsite::State::default(),
             shards: shards::State::default(),
@@ -59,6 +78,7 @@ impl Features {
 pub(crate) fn routes() -> Routes {
     let others = [
         export::routes(),
+        health::routes(),
         offsite::routes(),
         shards::routes(),
         sites::routes(),
@@ -70,33 +90,43 @@ pub(crate) fn routes() -> Routes {
     others.into_iter().fold(mail::routes(), Routes::merge)
 }
 
-/// Start the tasks of the features. They end when the node stops.
-pub(crate) fn spawn(node: &Arc<Node>) -> Vec<JoinHandle<()>> {
-    vec![
-        tokio::spawn(mail::carry_mail(Arc::clone(node))),
-        tokio::spawn(ui::sample_until_stopped(Arc::clone(node))),
-        tokio::spawn(confirm_until_stopped(Arc::clone(node))),
-        tokio::spawn(offsite::send_until_stopped(Arc::clone(node))),
-    ]
+/// Start to carry mail. The task ends when the node stops.
+pub(crate) fn spawn(node: &Arc<Node>) -> JoinHandle<()> {
+    tokio::spawn(mail::carry_mail(Arc::clone(node)))
 }
 
-/// Have the witnesses and the main chain confirm the log when that is due, until the node stops. Neither waits for the other.
-async fn confirm_until_stopped(node: Arc<Node>) {
-    let mut stopping = node.stopping();
-    while tokio::time::timeout(TICK, stopping.wait_for(|is_stopping| *is_stopping)).await.is_err() {
-        let (witnessed, shard) = (Arc::clone(&node), Arc::clone(&node));
-        let asked = blocking(move || witnesses::Witnesses::of(&witnessed).due_round());
-        let (asked, anchored) = tokio::join!(asked, blocking(move || shards::Shards::of(&shard).due_round()));
-        if let Err(error) = asked.and(anchored) {
-            // `status` reports this too, and it would fill the log.
-            tracing::debug!(%error, "the log is not confirmed");
-        }
-    }
+pub(crate) fn start_workers(node: &Node) -> Result<()> {
+    mass_changes::request_all(node);
+    // The charts begin with the start.
+    node.runner().wake(&ui::SAMPLER);
+    WORKERS.into_iter().try_for_each(|worker| node.runner().start(worker))
 }
 
 /// The last work of the features, when the changes of a node that stops are sealed.
 pub(crate) fn finish(node: &Node) {
-    witnesses::Witnesses::of(node).last_round();
-    shards::Shards::of(node).last_round();
-    offsite::Offsite::of(node).last_round();
+    for worker in WORKERS {
+        node.runner().finish(worker, node);
+    }
+}
+
+/// Add the features to a status, and return their problems.
+fn inspect(node: &Node, status: &mut StatusReply) -> Vec<Problem> {
+    let results = [
+        ("witness", "no witness is asked", witnesses::Witnesses::of(node).inspect(status)),
+        ("shard", "nothing is anchored", shards::Shards::of(node).inspect(status)),
+        ("offsite", "nothing is sent offsite", offsite::Offsite::of(node).inspect(status)),
+    ];
+
+    let mut found = mail::Mail::of(node).problems();
+    for (area, consequence, result) in results {
+        match result {
+            Ok(problems) => found.extend(problems),
+            Err(error) => {
+                let problem = Problem::unreadable(area, area, consequence, &error);
+                status.node.problem.get_or_insert(problem.message.clone());
+                found.push(problem);
+            }
+        }
+    }
+    found
 }

@@ -20,6 +20,7 @@ use axum::response::Response;
 use generated::wize_fs_service_server::{SERVICE_NAME, WizeFsServiceServer};
 use http_body_util::BodyExt;
 use service::Service;
+use std::io::ErrorKind;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tonic::codec::CompressionEncoding;
@@ -160,7 +161,10 @@ fn paced(request: Request) -> Request {
 /// tonic treats a request that its client cancelled as complete, so half a file would be stored as the whole. To prevent that,
 /// wrap the error of such a body in a type that tonic does not recognise.
 fn unbroken(body: Body) -> Body {
-    Body::new(body.map_err(|e| std::io::Error::other(format!("the request was interrupted: {e}"))))
+    Body::new(body.map_err(|e| {
+        let kind = if body::is_too_slow(&e) { ErrorKind::TimedOut } else { ErrorKind::Other };
+        std::io::Error::new(kind, format!("the request was interrupted: {e}"))
+    }))
 }
 
 fn too_large() -> Status {

@@ -2,13 +2,13 @@
 //!
 //! docs/OPERATIONS.md lists the names.
 
-use crate::api::{MountState, OffsiteStatus, Status, VersionsState, Witness};
+use crate::api::{MountState, OffsiteStatus, StatusReply, VersionsState, Witness};
 use crate::error::{Error, Kind, Result};
-use crate::node::Node;
 use crate::node::cluster::Cluster;
 pub use crate::node::counters::Counters;
 use crate::node::counters::{Request, Verified};
-use crate::node::versions::Versions;
+use crate::node::{AtStart, Node};
+use crate::problem::{Code, Problem};
 use prometheus_client::encoding::{EncodeMetric, MetricEncoder, NoLabelSet, text};
 use prometheus_client::metrics::MetricType;
 use prometheus_client::metrics::gauge::ConstGauge;
@@ -26,22 +26,23 @@ pub const MEDIA_TYPE: &str = "application/openmetrics-text; version=1.0.0; chars
 /// # Errors
 /// As [`Node::status`].
 pub fn text(node: &Node) -> Result<String> {
-    text_with(node, &[], None)
+    text_of(node, AtStart::of(node).status()?)
 }
 
-/// As [`text()`], with the metrics of these witnesses, and of the offsite store.
-pub(crate) fn text_with(node: &Node, asked: &[Witness], store: Option<&OffsiteStatus>) -> Result<String> {
+/// As [`text()`], from a status that also has the features and the problems.
+pub(crate) fn text_of(node: &Node, status: StatusReply) -> Result<String> {
     let mut registry = Registry::default();
-    let status = node.status()?;
     let version = Info::new([("version", status.node.version.clone())]);
     registry.register("wizefs_build", "The program", version);
     let problem = Values::gauge([(vec![], u64::from(status.node.problem.is_some()))]);
     registry.register("wizefs_problem", "1 while something prevents the node from working: see wizefs status", problem);
+    let listed = status.problems.as_deref().unwrap_or_default();
+    problems(&mut registry, listed);
     ledger(&mut registry, &status);
     buckets(&mut registry, &status);
-    versions(&mut registry, node, &status);
-    witnesses(&mut registry, asked);
-    offsite(&mut registry, store);
+    versions(&mut registry, &status);
+    witnesses(&mut registry, &status.witnesses, listed);
+    offsite(&mut registry, status.offsite.as_ref(), listed);
     mounts(&mut registry);
     let received = Values::counter([(vec![], Cluster::of(node).links().received())]);
     registry.register("wizefs_copy_received_bytes", "Bytes of files that other machines have sent", received);
@@ -54,7 +55,20 @@ pub(crate) fn text_with(node: &Node, asked: &[Witness], store: Option<&OffsiteSt
     Ok(text)
 }
 
-fn ledger(registry: &mut Registry, status: &Status) {
+/// The encoder does not escape the value of a label.
+fn label(value: &str) -> String {
+    value.replace('\\', "\\\\").replace('"', "\\\"").replace('\n', "\\n")
+}
+
+fn problems(registry: &mut Registry, listed: &[Problem]) {
+    let series = listed.iter().map(|problem| {
+        let severity = problem.severity.as_str().to_owned();
+        (vec![("code", problem.code.clone()), ("subject", label(&problem.subject)), ("severity", severity)], 1)
+    });
+    registry.register("wizefs_problems", "1 for each open problem: see wizefs problems", Values::gauge(series));
+}
+
+fn ledger(registry: &mut Registry, status: &StatusReply) {
     let ledger = &status.ledger;
     let mut gauge = |name: &str, help: &str, value: u64| {
         registry.register(name, help, Values::gauge([(vec![], value)]));
@@ -69,9 +83,9 @@ fn ledger(registry: &mut Registry, status: &Status) {
     registry.register("wizefs_ledger_transactions", "Transactions in blocks", transactions);
 }
 
-fn buckets(registry: &mut Registry, status: &Status) {
+fn buckets(registry: &mut Registry, status: &StatusReply) {
     let each = |value: &dyn Fn(&crate::api::BucketStatus) -> u64| {
-        let labelled = status.buckets.iter().map(|b| (vec![("bucket", b.origin.to_string())], value(b)));
+        let labelled = status.buckets.iter().map(|b| (vec![("bucket", b.status.origin.to_string())], value(&b.status)));
         Values::gauge(labelled)
     };
     let mounted = each(&|bucket| u64::from(bucket.state == MountState::Mounted));
@@ -80,9 +94,9 @@ fn buckets(registry: &mut Registry, status: &Status) {
     registry.register("wizefs_bucket_bytes", "Bytes of these files", each(&|bucket| bucket.bytes));
 }
 
-fn versions(registry: &mut Registry, node: &Node, status: &Status) {
-    let names = status.buckets.iter().map(|bucket| &bucket.origin);
-    let states: Vec<_> = names.filter_map(|name| Some((name, Versions::of(node).state(name).ok()?))).collect();
+fn versions(registry: &mut Registry, status: &StatusReply) {
+    let states: Vec<_> =
+        status.buckets.iter().filter_map(|bucket| Some((&bucket.status.origin, bucket.versions.as_ref()?))).collect();
     let each = |value: fn(&VersionsState) -> u64| {
         Values::gauge(states.iter().map(|(name, state)| (vec![("bucket", name.to_string())], value(state))))
     };
@@ -91,7 +105,11 @@ fn versions(registry: &mut Registry, node: &Node, status: &Status) {
     registry.register("wizefs_versions_bytes", "Bytes of the kept contents", each(|state| state.bytes));
 }
 
-fn witnesses(registry: &mut Registry, asked: &[Witness]) {
+fn witnesses(registry: &mut Registry, asked: &[Witness], listed: &[Problem]) {
+    // If the settings cannot be read, one series says so.
+    let unknown = [Witness { name: "?".to_owned(), problem: Some(String::new()), ..Witness::default() }];
+    let is_unknown = listed.iter().any(|problem| problem.is(Code::UNREADABLE) && problem.subject == "witness");
+    let asked = if is_unknown { &unknown } else { asked };
     let each = |value: fn(&Witness) -> u64| {
         Values::gauge(asked.iter().map(|witness| (vec![("witness", witness.name.clone())], value(witness))))
     };
@@ -101,12 +119,16 @@ fn witnesses(registry: &mut Registry, asked: &[Witness]) {
     registry.register("wizefs_witness_problem", help, each(|witness| witness.problem.is_some().into()));
 }
 
-fn offsite(registry: &mut Registry, store: Option<&OffsiteStatus>) {
+fn offsite(registry: &mut Registry, store: Option<&OffsiteStatus>, listed: &[Problem]) {
     let of = |value: fn(&OffsiteStatus) -> u64| Values::gauge(store.map(|store| (vec![], value(store))));
     let help = "How long a final change has waited for the offsite store";
     registry.register("wizefs_offsite_lag_seconds", help, of(|store| store.lag));
     let help = "1 while the offsite store has a problem, or lacks contents";
-    registry.register("wizefs_offsite_problem", help, of(|it| (it.problem.is_some() || !it.lacks.is_empty()).into()));
+    let has_problem = match store {
+        Some(store) => Some(store.problem.is_some() || !store.lacks.is_empty()),
+        None => listed.iter().any(|problem| problem.area == "offsite").then_some(true),
+    };
+    registry.register("wizefs_offsite_problem", help, Values::gauge(has_problem.map(|has| (vec![], has.into()))));
 }
 
 fn mounts(registry: &mut Registry) {
@@ -143,7 +165,7 @@ fn verified(registry: &mut Registry, verified: Verified) {
 }
 
 /// Standard metrics of a process.
-fn process(registry: &mut Registry, status: &Status) {
+fn process(registry: &mut Registry, status: &StatusReply) {
     let since = status.node.since.as_deref().and_then(|since| since.parse::<jiff::Timestamp>().ok());
     let since = since.map_or(0.0, |since| since.as_millisecond() as f64 / 1e3);
     registry.register("process_start_time_seconds", "When the node started", ConstGauge::new(since));

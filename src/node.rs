@@ -10,6 +10,7 @@ pub(crate) mod copies;
 pub(crate) mod counters;
 pub(crate) mod errors;
 pub(crate) mod files;
+pub(crate) mod health;
 mod listeners;
 mod mounts;
 pub(crate) mod past;
@@ -49,6 +50,7 @@ use crate::features::Features;
 use crate::name::BucketName;
 use crate::registry::Registry;
 use crate::root::{Root, RootLock};
+use crate::runner::{Runner, Worker};
 use crate::who::{Attribution, Users};
 use buckets::{encryption, findings, imports, removal};
 use chain::{events, keys, sealer};
@@ -64,7 +66,12 @@ use versions::Versions;
 use wallets::coins;
 use wizefs_fs::AnyBucket;
 use wizefs_fs::cipher::BucketKeys;
-use wizefs_ledger::{BucketId, Ledger, Owner, Space};
+use wizefs_ledger::{BucketId, Ledger, Owner};
+
+/// The workers that the core starts by itself.
+pub(crate) fn workers() -> impl Iterator<Item = &'static Worker<Node>> {
+    [&versions::KEEPER].into_iter().chain(cluster::WORKERS)
+}
 
 /// Why this process opened the root.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -103,6 +110,8 @@ pub struct Node {
     /// Folders that were covered by a mount that a killed node left.
     uncovered: Mutex<BTreeMap<BucketName, PathBuf>>,
     past_mounts: mounts::past::State,
+    runner: Runner<Node>,
+    health: health::State,
     sealer: sealer::Sealer,
     events: events::Events,
     cluster: cluster::State,
@@ -179,6 +188,11 @@ impl OpenBucket {
         self.keys.as_deref()
     }
 
+    /// Whether somebody waits to close or reopen the bucket. Long work should then release its guard.
+    pub(crate) fn is_awaited(&self) -> bool {
+        self.fs.try_read().is_none()
+    }
+
     /// Like [`OpenBucket::fs`], but returns `None` instead of waiting.
     fn fs_at_once(&self) -> Option<RwLockReadGuard<'_, AnyBucket>> {
         self.fs.try_read().filter(|_| !self.closed.load(Ordering::Acquire))
@@ -212,10 +226,13 @@ impl Node {
         phase("opening the ledger");
         let ledger = Arc::new(keys::open_ledger(&root, &registry, config.stamp_bits)?);
         let attribution = Attribution::new(Arc::clone(&ledger), crate::config::file::records_who(root.path())?);
+        let chosen = settings::Chosen::of(config)?;
         let node = Arc::new_cyclic(|node| Node {
             users: Arc::new(Users::open(&root)),
             attribution: Arc::new(attribution),
             numbering: Mutex::default(),
+            runner: Runner::new(Weak::clone(node), Box::new(api::now_us), root.health_file("tasks")),
+            health: health::State::default(),
             sealer: sealer::Sealer::new(node.clone()),
             events: events::Events::new(),
             cluster: cluster::State::new(&root, &ledger, config.peer_listen),
@@ -237,7 +254,7 @@ impl Node {
             detached: Mutex::new(Vec::new()),
             uncovered: Mutex::default(),
             past_mounts: mounts::past::State::default(),
-            chosen: settings::Chosen::of(config),
+            chosen,
             attempts: mounts::at_start::Attempts::new(role, &config.mount),
             checks: findings::Checks::default(),
             imports: imports::Imports::default(),
@@ -256,7 +273,9 @@ impl Node {
         PastMounts::of(&node).clear_dead();
         node.finish_rotations();
         node.sealer.start()?;
-        Versions::of(&node).start()?;
+        if role != Role::Command {
+            node.runner.start(&versions::KEEPER)?;
+        }
         Ok(node)
     }
 
@@ -273,6 +292,11 @@ impl Node {
     /// The states of the features. Only these can look inside.
     pub(crate) fn features(&self) -> &Features {
         &self.features
+    }
+
+    /// What runs the background work, and has its clock.
+    pub(crate) fn runner(&self) -> &Runner<Node> {
+        &self.runner
     }
 
     /// This node, for a task or thread that outlives the caller.
@@ -323,6 +347,7 @@ impl Node {
 
     /// Ask the server to stop the node.
     pub fn request_stop(&self) {
+        self.runner.stop();
         self.stop.send_replace(true);
     }
 
@@ -343,36 +368,8 @@ impl Node {
 
     /// Why the node accepts no writes, does not answer the kernel, or makes nothing final. `None` if it works.
     pub fn problem(&self) -> Option<String> {
-        self.own_problem().or_else(|| Cluster::of(self).missing_majority())
-    }
-
-    /// As [`Node::problem`], but only what is wrong with this machine.
-    fn own_problem(&self) -> Option<String> {
-        if let Some(why) = self.ledger.poisoned() {
-            return Some(format!("the ledger is damaged and accepts no changes: {why}"));
-        }
-        if let Some(why) = self.ledger.failing() {
-            return Some(format!("the disk holding the ledger fails: {why}"));
-        }
-        if let Some(why) = Cluster::of(self).trouble() {
-            return Some(why);
-        }
-        match self.ledger.space() {
-            Space::Ample => self.no_room().or_else(|| self.unanswered()),
-            Space::Reserve => Some("the disk of the ledger is almost full: you can only remove files".to_owned()),
-            Space::Full => Some("the disk of the ledger is full".to_owned()),
-        }
-    }
-
-    /// The ledger has a reserve, so it still works when no more files can be stored. So check the free space too.
-    fn no_room(&self) -> Option<String> {
-        /// With less free space than this, the disk counts as full.
-        const ROOM: u64 = 64 << 10;
-        let disk = rustix::fs::statvfs(self.root.path()).ok()?;
-        // Some blocks are reserved for the superuser.
-        let blocks = if rustix::process::geteuid().is_root() { disk.f_bfree } else { disk.f_bavail };
-        let is_full = blocks.saturating_mul(disk.f_frsize) < ROOM;
-        is_full.then(|| "the disk of the root folder is full".to_owned())
+        let first = health::blockers(self).into_iter().next().or_else(|| Cluster::of(self).stall())?;
+        Some(first.message)
     }
 
     /// The node at a glance.
@@ -428,7 +425,8 @@ impl Node {
     /// # Errors
     /// Something could not be settled or sealed. It stays pending until the next start.
     pub fn close(&self) -> Result<()> {
-        Versions::of(self).stop();
+        // Workers open buckets, so they end first.
+        self.runner.shut_down();
         let mut result = self.settle_within(Duration::ZERO);
         Versions::of(self).finish_command();
         for bucket in &self.open_buckets() {

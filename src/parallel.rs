@@ -2,6 +2,7 @@
 
 use crate::acting;
 use parking_lot::Mutex;
+use std::convert::Infallible;
 use std::panic::resume_unwind;
 use std::sync::LazyLock;
 
@@ -9,15 +10,80 @@ use std::sync::LazyLock;
 pub(crate) static THREADS: LazyLock<usize> =
     LazyLock::new(|| std::thread::available_parallelism().map_or(1, usize::from).clamp(2, 8));
 
-/// Call `work` with each item, on several threads. The results have the order of the items.
+/// Call `work` with each item, on all processors. The results have the order of the items.
 pub(crate) fn in_parallel<I: Send, T: Send>(items: Vec<I>, work: impl Fn(I) -> T + Sync) -> Vec<T> {
-    let threads = THREADS.min(items.len());
-    let items = Mutex::new(items.into_iter().enumerate());
-    let share = || std::iter::from_fn(|| items.lock().next()).map(|(at, item)| (at, work(item))).collect::<Vec<_>>();
-    let mut results: Vec<_> = std::thread::scope(|scope| {
-        let workers: Vec<_> = (0..threads).map(|_| scope.spawn(acting::carry(share))).collect();
-        workers.into_iter().flat_map(|worker| worker.join().unwrap_or_else(|panic| resume_unwind(panic))).collect()
+    map(*THREADS, items, work)
+}
+
+/// Call `work` with each item, on at most this many threads. The results have the order of the items.
+pub(crate) fn map<I, T: Send>(
+    threads: usize,
+    items: impl IntoIterator<Item = I, IntoIter: ExactSizeIterator + Send>,
+    work: impl Fn(I) -> T + Sync,
+) -> Vec<T> {
+    let Ok(results) = try_map(threads, items, |item| Ok::<T, Infallible>(work(item)));
+    results
+}
+
+/// As [`map`], but no item is begun after a failure. Returns the error of the first item that has failed.
+pub(crate) fn try_map<I, T: Send, E: Send>(
+    threads: usize,
+    items: impl IntoIterator<Item = I, IntoIter: ExactSizeIterator + Send>,
+    work: impl Fn(I) -> Result<T, E> + Sync,
+) -> Result<Vec<T>, E> {
+    let items = items.into_iter();
+    let threads = threads.min(items.len());
+    let queue = Mutex::new(Some(items.enumerate()));
+    let next = || queue.lock().as_mut()?.next();
+
+    let share = || {
+        let mut results = Vec::new();
+        while let Some((index, item)) = next() {
+            let result = work(item);
+            if result.is_err() {
+                *queue.lock() = None;
+            }
+            results.push((index, result));
+        }
+        results
+    };
+
+    let mut results = std::thread::scope(|scope| {
+        // This thread works too, so it does not matter if another one cannot be started.
+        let spawn = |_| std::thread::Builder::new().spawn_scoped(scope, acting::carry(share)).ok();
+        let others: Vec<_> = (1..threads).filter_map(spawn).collect();
+
+        let mut results = share();
+        for other in others {
+            results.extend(other.join().unwrap_or_else(|panic| resume_unwind(panic)));
+        }
+        results
     });
-    results.sort_by_key(|(at, _)| *at);
+    results.sort_by_key(|(index, _)| *index);
     results.into_iter().map(|(_, result)| result).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::sync::Barrier;
+
+    #[test]
+    fn items_run_side_by_side_and_keep_their_order() {
+        let all_three = Barrier::new(3);
+        let doubled = map(3, 0..9, |number| {
+            all_three.wait();
+            number * 2
+        });
+        assert_eq!(doubled, [0, 2, 4, 6, 8, 10, 12, 14, 16]);
+    }
+
+    #[test]
+    fn the_first_failure_ends_the_work() {
+        let result = try_map(4, 0..1000, |number| {
+            assert!(number < 14, "each thread stops at its first failure");
+            if number < 10 { Ok(number) } else { Err(number) }
+        });
+        assert_eq!(result, Err(10));
+    }
 }

@@ -8,6 +8,7 @@ mod connection;
 mod content;
 pub(crate) mod copying;
 mod discovery;
+mod fitness;
 mod instances;
 mod invitation;
 mod join;
@@ -121,4 +122,7 @@ pub(crate) struct Version {
     /// Whether this happened to the sender.
     #[serde(default)]
     pub(crate) set_back: bool,
+    /// Why the sender cannot write.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) impairment: Option<fitness::Impairment>,
 }

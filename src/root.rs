@@ -1,5 +1,6 @@
 //! The root folder: its layout, and the lock that allows one node at a time.
 
+pub(crate) mod problems;
 pub mod socket;
 
 use crate::error::{Error, Kind, Result};
@@ -55,6 +56,11 @@ impl Root {
     /// Why the last node could not finish its work when it stopped. It exists only then.
     pub(crate) fn stop_failure(&self) -> PathBuf {
         self.0.join("node.failure")
+    }
+
+    /// A file in which the node keeps what it knows about its health.
+    pub(crate) fn health_file(&self, name: &str) -> PathBuf {
+        self.path().join(format!("health.{name}"))
     }
 
     /// Key files, with mode 0600 in a folder of mode 0700.

@@ -13,6 +13,7 @@ use crate::api;
 use crate::config::{Config, Listen};
 use crate::error::{Error, Kind, Result};
 use crate::features;
+use crate::features::health::Health;
 use crate::grpc;
 use crate::http::auth::Guard;
 use crate::http::connections::{PATIENCE, Protocol, accept, reached, send_at_once};
@@ -27,23 +28,18 @@ use crate::verify;
 use crate::when::When;
 use axum::serve::ListenerExt;
 use background::Reporter;
-use std::convert::Infallible;
 use std::io::Write;
 use std::net::SocketAddr;
 use std::os::unix::fs::OpenOptionsExt;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use tokio::net::{TcpListener, TcpSocket, UnixListener};
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::watch;
 use tokio_rustls::TlsAcceptor;
 use wizefs_fs::meter::HASHED_BYTES;
 
-/// How often the node checks whether another program has unmounted a bucket, and whether a missing folder has come.
-const LOOK: Duration = Duration::from_secs(1);
-/// How often the node looks for a bucket that is due for a check.
-const CHECK_INTERVAL: Duration = Duration::from_secs(60);
 /// How often the node reports that a long recovery continues.
 const STILL: Duration = Duration::from_secs(3);
 
@@ -81,12 +77,15 @@ pub(crate) fn run_at(
     // The kernel says which permissions new files in a mount get. The node's own files have explicit modes.
     rustix::process::umask(rustix::fs::Mode::empty());
     let result = prepare(config, first.as_ref(), reporter).and_then(|(runtime, node)| {
+        Health::of(&node).note_start();
         let served = runtime.block_on(serve(config, &node, first.map(|first| (first, when)), reporter));
+        node.runner().shut_down();
         runtime.shutdown_timeout(PATIENCE);
         // Closing first hashes files that were written a moment ago, so it may need more time.
         let _patience = supervisor::more_time_while(|| HASHED_BYTES.load(Ordering::Relaxed));
         let closed = expect_unmounted(&node).and(node.close());
         note_failure(node.root(), closed.as_ref().err());
+        Health::of(&node).note_clean_stop();
         tracing::info!("ended");
         served.and_then(|signal| closed.map(|()| signal))
     });
@@ -207,7 +206,7 @@ async fn serve(config: &Config, node: &Arc<Node>, first: Option<First>, reporter
     // Sites are for everybody, and a proxy in front of this port adds TLS.
     let sites = sites.map(|tcp| rest(tcp, rest::site_router(Arc::clone(node), guard(Listen::Off)), None));
 
-    let tasks = features::spawn(node);
+    let mail = features::spawn(node);
     let result = match begin(node, first, reporter).await {
         Ok(ready) => {
             reporter.ready(ready);
@@ -219,7 +218,7 @@ async fn serve(config: &Config, node: &Arc<Node>, first: Option<First>, reporter
     node.request_stop();
     socket::remove(node.root().path());
     ended.send_replace(true);
-    for task in [Some(own), public, chain, keys, sites, grpc].into_iter().flatten().chain(tasks) {
+    for task in [Some(own), public, chain, keys, sites, grpc, Some(mail)].into_iter().flatten() {
         if task.await.is_err() {
             tracing::error!("a listener failed");
         }
@@ -253,6 +252,7 @@ async fn begin(node: &Arc<Node>, first: Option<First>, reporter: &Reporter) -> R
         Some(first) => Some(mount_first(Arc::clone(node), first, reporter).await?),
         None => None,
     };
+    features::start_workers(node)?;
     let own = Arc::clone(node);
     let mounting = tokio::task::spawn_blocking(move || {
         AtStart::of(&own).mount_all(&|name| verify::look_for_changes(&own, name));
@@ -264,7 +264,7 @@ async fn begin(node: &Arc<Node>, first: Option<First>, reporter: &Reporter) -> R
     drop(tokio::time::timeout(MOUNT_TIMEOUT, mounting).await);
     match mounted {
         Some(mounted) => to_json(&mounted),
-        None => to_json(&AtStart::of(node).status()?),
+        None => to_json(&Health::of(node).status()?),
     }
 }
 
@@ -374,32 +374,6 @@ async fn wait_for_end(node: &Arc<Node>, signals: &mut Signals, mut stopping: wat
     tokio::select! {
         number = signals.next(node) => Some(number),
         () = reached(&mut stopping) => None,
-        never = look_after_mounts(node) => match never {},
-    }
-}
-
-async fn look_after_mounts(node: &Arc<Node>) -> Infallible {
-    let mut look = tokio::time::interval(LOOK);
-    let mut next_check = Instant::now();
-    loop {
-        look.tick().await;
-        let is_due = next_check <= Instant::now();
-        if is_due {
-            next_check = Instant::now() + CHECK_INTERVAL;
-        }
-        let node = Arc::clone(node);
-        let looked = move || {
-            if is_due {
-                verify::check_due(&node)?;
-            }
-            AtStart::of(&node).mount_late(&|name| verify::look_for_changes(&node, name));
-            node.look_after_mounts()
-        };
-        match tokio::task::spawn_blocking(looked).await {
-            Ok(Ok(())) => {}
-            Ok(Err(e)) => tracing::error!("cannot clean up after an unmount: {e}"),
-            Err(e) => tracing::error!("looking after mounts failed: {e}"),
-        }
     }
 }
 
@@ -425,11 +399,12 @@ impl Protection {
                 let (acceptor, fingerprint) = tls::acceptor(node.root(), &names_of(config))?;
                 tracing::info!(%fingerprint, "certificate");
                 node.set_fingerprint(fingerprint);
+                node.set_certificate_expiry(tls::expiry(node.root())?);
                 Some(acceptor)
             }
         };
         let users = users::allowed(node.root(), &config.users)?;
-        node.set_habits(config.mount.clone(), config.verify_every, users.clone());
+        node.set_habits(config.mount.clone(), node.verify_every(), users.clone());
         Ok(Protection {
             token,
             names: config.names.clone(),

@@ -1,9 +1,10 @@
 //! A file without a name for what is fetched but not stored yet. It is gone when the command ends, however that happens.
 
+use crate::atomic_file::nameless_file;
 use crate::error::{Error, Kind, Result};
-use std::fs::{File, OpenOptions};
+use std::fs::File;
 use std::io::{self, Read};
-use std::os::unix::fs::{FileExt, OpenOptionsExt};
+use std::os::unix::fs::FileExt;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -22,13 +23,6 @@ pub struct Spooled {
     file: Arc<File>,
     at: u64,
     end: u64,
-}
-
-/// An empty file on the disk of `folder`. It has a name for a moment, because not every file system has `O_TMPFILE`.
-pub(crate) fn nameless_file(folder: &Path) -> io::Result<File> {
-    let path = folder.join(format!(".spool-{}", crate::random::text()?));
-    let file = OpenOptions::new().read(true).write(true).create_new(true).mode(0o600).open(&path)?;
-    std::fs::remove_file(path).map(|()| file)
 }
 
 impl Spool {

@@ -3,6 +3,7 @@
 //! On a terminal, times are relative and sizes have units; elsewhere, times are RFC 3339. Marks are ASCII if the locale is not
 //! UTF-8. Colours follow `--color`, NO_COLOR, CLICOLOR_FORCE and TERM=dumb (crate anstream removes them).
 
+pub(crate) mod commands;
 pub mod interrupt;
 mod progress;
 pub mod stdin;
@@ -12,7 +13,6 @@ pub use progress::{Measure, Progress};
 pub use table::Table;
 
 use crate::api::ErrorBody;
-use crate::cli::CommandLine;
 use crate::error::{Error, Kind, Result};
 use crate::name::{escape, pasted};
 use interrupt::unless_interrupted;
@@ -58,7 +58,7 @@ impl Terminal {
 
     /// A hint with the root folder in its commands.
     fn pasted(&self, hint: &str) -> String {
-        self.root.map_or_else(|| hint.to_owned(), |flag| CommandLine::with_flag(hint, flag))
+        self.root.map_or_else(|| hint.to_owned(), |flag| commands::with_flag(hint, flag))
     }
 
     /// Whether a person is there to answer.

@@ -6,7 +6,7 @@ mod signature;
 #[cfg(test)]
 mod tests;
 
-pub(crate) use certificate::Roots;
+pub(crate) use certificate::{Roots, expiry};
 
 use asn1::{BOOLEAN, Element, INTEGER, OCTETS, SEQUENCE, SET};
 use certificate::Certificate;

@@ -8,20 +8,24 @@ mod changes;
 mod kept;
 mod recorded;
 mod repair;
+mod resume;
+pub(crate) mod scheduled;
 
-pub(crate) use changes::{accept_reviewed, look_for_changes, review};
-pub(crate) use kept::check_due;
+pub(crate) use changes::{MOUNTS, accept_reviewed, look_for_changes, review};
 pub use kept::{begin, run_alone};
 pub use repair::repair;
 pub(crate) use repair::repair_all;
 
 use crate::api::{self, VerifyLine, VerifyPath, VerifyProgress, VerifySummary};
-use crate::error::{Error, Kind, Result};
+use crate::error::{Error, Kind, Result, listed};
 use crate::name::BucketName;
 use crate::node::copies::Copies;
 use crate::node::files::ledger_paths::tree_path;
+use crate::node::health::check_times::{CheckTimes, Target};
 use crate::node::{Finished, Node, OpenBucket, errors};
 use recorded::{expectation, symlink};
+use resume::Position;
+use std::cell::RefCell;
 use std::cmp::Ordering;
 use std::ffi::OsStr;
 use std::iter::Peekable;
@@ -56,61 +60,121 @@ pub fn run(
     detail: Tell,
     emit: &mut dyn FnMut(&VerifyLine) -> ControlFlow<()>,
 ) -> Result<()> {
-    let (start, time) = (Instant::now(), jiff::Timestamp::now().to_string());
-    let mut summary = VerifySummary { v: api::V, ..VerifySummary::default() };
-    let mut reported_at = start;
     let scopes = match scope {
         Some((name, path)) => vec![(name.clone(), path.clone())],
         None => node.bucket_names().into_iter().map(|name| (name, BucketPath::ROOT)).collect(),
     };
-    let mut left_out = None;
+
+    let mut pass = Pass::new(node, detail, emit);
     for (name, path) in scopes {
-        // Nobody needs a key to compare the copy of another machine's bucket.
-        let bucket = match node.stored_bucket(&name) {
+        match pass.bucket(&name, &path) {
+            Ok(ControlFlow::Continue(())) => {}
+            Ok(ControlFlow::Break(())) => return Ok(()),
             // The others are compared all the same.
-            Err(error) if scope.is_none() && error.kind == Kind::Passphrase => {
-                left_out = Some(error);
-                continue;
-            }
-            bucket => bucket?,
-        };
-        let (mut findings, before) = (Vec::new(), summary.files);
-        let mut emit = |line: &VerifyLine| {
-            findings.extend(kept::finding(line, &time));
-            emit(line)
-        };
+            Err(error) if scope.is_none() => pass.left_out.push(error),
+            Err(error) => return Err(error),
+        }
+    }
+    pass.finish()
+}
+
+/// One run through one or several buckets.
+struct Pass<'a> {
+    node: &'a Node,
+    detail: Tell,
+    emit: &'a mut dyn FnMut(&VerifyLine) -> ControlFlow<()>,
+    start: Instant,
+    time: String,
+    reported_at: Instant,
+    summary: VerifySummary,
+    position: Option<&'a RefCell<Position>>,
+    /// Why some parts were not compared.
+    left_out: Vec<Error>,
+}
+
+impl<'a> Pass<'a> {
+    fn new(node: &'a Node, detail: Tell, emit: &'a mut dyn FnMut(&VerifyLine) -> ControlFlow<()>) -> Pass<'a> {
+        let start = Instant::now();
+        let time = jiff::Timestamp::now().to_string();
+        let summary = VerifySummary { v: api::V, ..VerifySummary::default() };
+        Pass { node, detail, emit, start, time, reported_at: start, summary, position: None, left_out: Vec::new() }
+    }
+
+    /// Continue from a position, and keep it up to date.
+    fn resuming(self, position: &'a RefCell<Position>) -> Pass<'a> {
+        let Position { begun_us, passed, .. } = *position.borrow();
+        let summary = VerifySummary { files: passed, ok: passed, ..self.summary };
+        Pass { time: api::time_of(begun_us), summary, position: Some(position), ..self }
+    }
+
+    fn bucket(&mut self, name: &BucketName, path: &BucketPath) -> Result<ControlFlow<()>> {
+        let Pass { node, detail, position, .. } = *self;
+        // Nobody needs a key to compare the copy of another machine's bucket.
+        let bucket = node.stored_bucket(name)?;
         let used = bucket.fs()?;
         // Of an encrypted bucket, what is stored is compared: the ledger has stored paths and hashes.
         let fs = used.stored();
-        let stored = place_on_disk(&used, &path)?;
+        let stored = place_on_disk(&used, path)?;
         fs.drain().map_err(errors::fs)?;
-        let (emit, reported_at) = (&mut emit, &mut reported_at);
-        let mut check =
-            Check { node, bucket: &bucket, fs: &fs, detail, reported_at, emit, summary: &mut summary, stuck: None };
+
+        let before = if position.is_some() { 0 } else { self.summary.files };
+        let mut findings = Vec::new();
+        let mut check = Check {
+            node,
+            bucket: &bucket,
+            fs: &fs,
+            detail,
+            reported_at: &mut self.reported_at,
+            emit: &mut |line: &VerifyLine| {
+                findings.extend(kept::finding(line, &self.time));
+                (self.emit)(line)
+            },
+            summary: &mut self.summary,
+            position,
+            stuck: None,
+        };
         if check.start(&stored)?.is_break() {
-            return Ok(());
+            return Ok(ControlFlow::Break(()));
         }
-        left_out = left_out.or(check.stuck);
-        let files = summary.files - before;
+        self.left_out.extend(check.stuck);
+
         let differing = findings.iter().map(|finding| {
             let path = BucketPath::new(finding.path.bytes()).map_err(|e| Error::new(Kind::BadPath, e.to_string()))?;
             Ok(bucket.tree_path(&path)?.as_bytes().to_vec())
         });
         let differing = differing.collect::<Result<Vec<_>>>()?;
-        node.keep_findings(Finished { bucket: &name, path: &path, time: time.clone(), files, findings });
+
+        let files = self.summary.files - before;
+        node.keep_findings(Finished { bucket: name, path, time: self.time.clone(), files, findings });
         if path.is_root() {
+            CheckTimes::of(node).note(&Target::Files(name.clone()));
             Copies::of(node).note_checked(&bucket.id)?;
         }
-        Copies::of(node).fetch_again(&bucket.id, &differing)?;
+        Copies::of(node).fetch_again(&bucket.id, &differing).map(ControlFlow::Continue)
     }
-    let bad = summary.damaged + summary.missing + summary.foreign > 0;
-    let failure = if bad { Some(Kind::Damaged) } else { left_out.as_ref().map(|error| error.kind) };
-    summary.exit = failure.map_or(0, Kind::exit);
-    summary.seconds = start.elapsed().as_secs_f64();
-    node.counters.verified(&summary);
-    // At the end, it makes no difference whether the reader is still there.
-    let _ended = emit(&VerifyLine::Summary(summary));
-    left_out.filter(|_| !bad).map_or(Ok(()), Err)
+
+    fn finish(mut self) -> Result<()> {
+        // A locked bucket is the least serious reason.
+        self.left_out.sort_by_key(|error| error.kind == Kind::Passphrase);
+        let messages: Vec<String> = self.left_out.iter().map(|error| error.message.clone()).collect();
+        let left_out = self.left_out.into_iter().next().map(|first| Error { message: listed(&messages), ..first });
+
+        let mut summary = self.summary;
+        let bad = summary.damaged + summary.missing + summary.foreign > 0;
+        let failure = if bad { Some(Kind::Damaged) } else { left_out.as_ref().map(|error| error.kind) };
+        summary.exit = failure.map_or(0, Kind::exit);
+        summary.seconds = self.start.elapsed().as_secs_f64();
+        self.node.counters.verified(&summary);
+        // At the end, it makes no difference whether the reader is still there.
+        let _ended = (self.emit)(&VerifyLine::Summary(summary));
+
+        match left_out {
+            Some(error) if !bad => Err(error),
+            // Damage decides the exit code, but must not hide that a disk is absent.
+            Some(error) if error.kind == Kind::FileMissing => Err(Error { kind: Kind::Damaged, ..error }),
+            _ => Ok(()),
+        }
+    }
 }
 
 fn place_on_disk(fs: &AnyBucket, path: &BucketPath) -> Result<BucketPath> {
@@ -129,6 +193,7 @@ struct Check<'a> {
     reported_at: &'a mut Instant,
     emit: &'a mut dyn FnMut(&VerifyLine) -> ControlFlow<()>,
     summary: &'a mut VerifySummary,
+    position: Option<&'a RefCell<Position>>,
     /// Why a copy does not get the first path that it cannot update.
     stuck: Option<Error>,
 }
@@ -151,10 +216,21 @@ impl Level {
         Level { path, recorded, found, ahead: Vec::new() }
     }
 
-    fn next(&mut self, fs: &AnyBucket) -> Result<Option<(Child, Option<ContentCheck>)>> {
+    fn next(
+        &mut self,
+        fs: &AnyBucket,
+        position: Option<&RefCell<Position>>,
+    ) -> Result<Option<(Child, Option<ContentCheck>)>> {
         if self.ahead.is_empty() {
             let next = std::iter::from_fn(|| self.next_child().transpose());
-            let children = next.take(ahead::NAMES).collect::<Result<Vec<_>>>()?;
+            let has_passed = |(path, ..): &Child| position.is_some_and(|position| position.borrow().has_passed(path));
+            let children = next
+                .filter(|child| !child.as_ref().is_ok_and(has_passed))
+                .take(ahead::NAMES)
+                .collect::<Result<Vec<_>>>()?;
+            if position.is_some() {
+                ahead::drop_cache(fs, &children);
+            }
             let checks = ahead::check_all(fs, &self.path, &children);
             self.ahead = children.into_iter().zip(checks).rev().collect();
         }
@@ -252,7 +328,7 @@ impl Check<'_> {
                 }
             }
             let Some(level) = levels.last_mut() else { return Ok(ControlFlow::Continue(())) };
-            let Some(((path, entry, found), checked)) = level.next(self.fs)? else {
+            let Some(((path, entry, found), checked)) = level.next(self.fs, self.position)? else {
                 levels.pop();
                 continue;
             };
@@ -302,6 +378,9 @@ impl Check<'_> {
     ) -> Result<ControlFlow<(), bool>> {
         if entry.is_none() && found.as_ref().is_some_and(|found| found.kind == FoundKind::Special) {
             return Ok(ControlFlow::Continue(false));
+        }
+        if let Some(position) = self.position {
+            position.borrow_mut().advance(path, self.summary.ok);
         }
         if self.progress().is_break() {
             return Ok(ControlFlow::Break(()));
@@ -516,6 +595,9 @@ impl Check<'_> {
             if !self.detail.verbose || is_dir {
                 return Ok(ControlFlow::Continue(()));
             }
+        }
+        if let Some(position) = self.position {
+            position.borrow_mut().suspect(path);
         }
         let logged = match entry {
             Some(entry) => self.node.ledger().transaction(&entry.content_txid()).map_err(errors::ledger)?,

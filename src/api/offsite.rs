@@ -4,9 +4,6 @@ use super::ErrorFields;
 use crate::name::BucketName;
 use serde::{Deserialize, Serialize};
 
-/// After this many seconds without an upload, `status`, `doctor` and the interface warn.
-const LATE_SECONDS: u64 = 3600;
-
 /// The warning if the store lacks the block of a proof or a checkpoint.
 pub(crate) const UNSENT_PROOF: &str =
     "the offsite store lacks the end of this log, so a rescued ledger would seem to contradict this";
@@ -38,24 +35,6 @@ pub(crate) struct OffsiteStatus {
     pub(crate) sending: bool,
     /// Whether the store is a folder on the disk of the root.
     pub(crate) same_disk: bool,
-}
-
-impl OffsiteStatus {
-    /// What a person must know now, with what to do about it.
-    pub(crate) fn trouble(&self) -> Option<(String, Option<String>)> {
-        if let Some(problem) = &self.problem {
-            return Some((format!("offsite: {}", problem.message), problem.hint.clone()));
-        }
-        let hint =
-            if self.sending { "wizefs sync --offsite shows the progress" } else { "wizefs node starts to send them" };
-        let hours = if self.lag < 2 * LATE_SECONDS {
-            "an hour".to_owned()
-        } else {
-            format!("{} hours", self.lag / LATE_SECONDS)
-        };
-        (self.lag >= LATE_SECONDS)
-            .then(|| (format!("changes have waited {hours} for the offsite store"), Some(hint.to_owned())))
-    }
 }
 
 /// `wizefs offsite add`. With the address of the present store, it changes the rest.

@@ -81,6 +81,9 @@ pub(crate) struct StatusReply {
     /// Only if this root has an offsite store.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) offsite: Option<super::OffsiteStatus>,
+    /// What needs attention, as in `/v1/problems`. Missing means unknown.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) problems: Option<Vec<crate::problem::Problem>>,
 }
 
 /// `wizefs sync`.

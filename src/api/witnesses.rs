@@ -57,6 +57,9 @@ pub(crate) struct Witness {
     pub(crate) unconfirmed: u64,
     /// Why the last request has failed.
     pub(crate) problem: Option<String>,
+    /// What may help against that.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) hint: Option<String>,
 }
 
 impl Witness {

@@ -31,8 +31,8 @@ pub fn run(context: &Context, args: &Args) -> Result<u8> {
     let name = BucketName::new(&args.origin)?;
     let uri = format!("/v1/buckets/{}/check", segment(args.origin.as_bytes()));
     let mut checked: Checked = context.with_node(|client| client.get(&uri))?;
-    if let Some((text, hint)) = last_findings(&checked.bucket) {
-        checked.problems.push(format!("{text}: {hint}"));
+    if let Some(problem) = last_findings(&checked.bucket) {
+        checked.problems.push(format!("{}: {}", problem.message, problem.remedy));
         checked.ok = false;
     }
     let exit = if checked.ok { 0 } else { Kind::Failed.exit() };

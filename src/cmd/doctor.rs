@@ -2,12 +2,10 @@
 //!
 //! It changes nothing and also works before the first command. `--fix` repairs what is safe to repair.
 
+mod listed;
 mod machine;
-mod offsite;
 mod places;
-mod shard;
 mod versions;
-mod witnesses;
 
 use super::Context;
 use crate::api::V;
@@ -21,7 +19,7 @@ use serde::Serialize;
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 Checks the FUSE device and its helper, the folders and their permissions, free space, dead mounts, ports, the clock, the node, the \
-ledger and every bucket. Exit code 1 means that something prevents wizefs from working. Warnings do not count.
+ledger and every bucket. Exit code 1 means that something prevents wizefs from working. Warnings count only with --strict.
 
 --fix makes keys private, detaches dead mounts, rebuilds the index of the kept contents, and loads the FUSE module, if it is allowed to. The rest is up to you.
 
@@ -32,6 +30,9 @@ pub struct Args {
     /// Repair what is safe to repair
     #[arg(long)]
     fix: bool,
+    /// Fail on warnings too
+    #[arg(long)]
+    strict: bool,
     #[command(flatten)]
     listen: ListenArgs,
 }
@@ -49,31 +50,34 @@ enum Outcome {
 /// A check and its result.
 #[derive(Debug, Serialize)]
 struct Finding {
-    check: &'static str,
+    check: String,
     status: Outcome,
     message: String,
     hint: Option<String>,
+    /// If it is in the list of problems.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    code: Option<String>,
 }
 
 impl Finding {
-    fn ok(check: &'static str, message: impl Into<String>) -> Finding {
-        Finding { check, status: Outcome::Ok, message: message.into(), hint: None }
+    fn ok(check: &str, message: impl Into<String>) -> Finding {
+        Finding { check: check.to_owned(), status: Outcome::Ok, message: message.into(), hint: None, code: None }
     }
 
-    fn fixed(check: &'static str, message: impl Into<String>) -> Finding {
-        Finding { check, status: Outcome::Fixed, message: message.into(), hint: None }
+    fn fixed(check: &str, message: impl Into<String>) -> Finding {
+        Finding { status: Outcome::Fixed, ..Finding::ok(check, message) }
     }
 
-    fn warning(check: &'static str, message: impl Into<String>, hint: impl Into<String>) -> Finding {
-        Finding { check, status: Outcome::Warning, message: message.into(), hint: Some(hint.into()) }
+    fn warning(check: &str, message: impl Into<String>, hint: impl Into<String>) -> Finding {
+        Finding { status: Outcome::Warning, hint: Some(hint.into()), ..Finding::ok(check, message) }
     }
 
-    fn error(check: &'static str, message: impl Into<String>, hint: impl Into<String>) -> Finding {
-        Finding { check, status: Outcome::Error, message: message.into(), hint: Some(hint.into()) }
+    fn error(check: &str, message: impl Into<String>, hint: impl Into<String>) -> Finding {
+        Finding { status: Outcome::Error, ..Finding::warning(check, message, hint) }
     }
 
-    fn failed(check: &'static str, error: &crate::error::Error) -> Finding {
-        Finding { check, status: Outcome::Error, message: error.message.clone(), hint: error.hint.clone() }
+    fn failed(check: &str, error: &crate::error::Error) -> Finding {
+        Finding { status: Outcome::Error, hint: error.hint.clone(), ..Finding::ok(check, &error.message) }
     }
 }
 
@@ -96,7 +100,9 @@ pub fn run(context: &Context, args: &Args) -> Result<u8> {
         Ok(config) => found.extend(root(context, &config, args.fix)),
         Err(error) => found.push(Finding::failed("config", &error)),
     }
-    let bad = found.iter().any(|finding| finding.status == Outcome::Error);
+    let bad = found
+        .iter()
+        .any(|finding| finding.status == Outcome::Error || args.strict && finding.status == Outcome::Warning);
     let exit = if bad { Kind::Failed.exit() } else { 0 };
     if context.out.json {
         context.out.document(&Report { v: V, ok: !bad, checks: &found, exit })?;
@@ -108,10 +114,14 @@ pub fn run(context: &Context, args: &Args) -> Result<u8> {
 
 fn root(context: &Context, config: &Config, fix: bool) -> Vec<Finding> {
     let root = Root::new(&config.root);
-    let mut found = places::folders(&root);
-    found.extend(places::permissions(&root, fix));
-    found.extend(places::users(&root, fix));
+    let mut found = vec![places::folders(&root)];
+    if fix {
+        found.extend(places::make_private(&root));
+    }
     found.extend(places::node_and_ledger(context, config, &root, fix));
+    if found.iter().any(|finding| finding.check == "keys" && finding.status == Outcome::Fixed) {
+        found.retain(|finding| finding.check != "keys" || finding.status != Outcome::Ok);
+    }
     // A node that hangs or cannot start has its finding already.
     if fix && root.ledger().is_dir() && found.iter().all(|finding| finding.status != Outcome::Error) {
         found.extend(versions::reindex(context).unwrap_or_else(|error| vec![Finding::failed("versions", &error)]));
@@ -121,7 +131,7 @@ fn root(context: &Context, config: &Config, fix: bool) -> Vec<Finding> {
 
 fn show(out: &Terminal, found: &[Finding]) -> Result<()> {
     let width = found.iter().map(|finding| finding.check.len()).max().unwrap_or(0);
-    for Finding { check, status, message, hint } in found {
+    for Finding { check, status, message, hint, .. } in found {
         if out.quiet && matches!(status, Outcome::Ok | Outcome::Fixed) {
             continue;
         }

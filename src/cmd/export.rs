@@ -2,7 +2,7 @@
 
 use super::{Context, complete, moment};
 use crate::api::{Exported, PackageLine};
-use crate::atomic_file;
+use crate::atomic_file::Replacement;
 use crate::client::{Client, Part, ended_early, route};
 use crate::error::{Error, Kind, Result, listed};
 use crate::name::Target;
@@ -13,9 +13,7 @@ use crate::when::When;
 use clap_complete::engine::ArgValueCompleter;
 use std::cell::OnceCell;
 use std::ffi::OsString;
-use std::fs::{DirBuilder, File};
 use std::io;
-use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 
 /// Write a folder with its history and proofs, as evidence for somebody else.
@@ -56,12 +54,6 @@ pub struct Args {
     extpass: Option<String>,
 }
 
-/// A package under a temporary name. It is removed unless it gets its own.
-struct Unfinished<'a> {
-    path: PathBuf,
-    wanted: &'a Path,
-}
-
 fn cannot_write(path: &Path, error: &io::Error) -> Error {
     match error.kind() {
         io::ErrorKind::AlreadyExists => {
@@ -71,41 +63,12 @@ fn cannot_write(path: &Path, error: &io::Error) -> Error {
     }
 }
 
-impl<'a> Unfinished<'a> {
-    /// Fail early, and without a trace in a folder that is mounted.
-    fn check(wanted: &Path) -> io::Result<()> {
-        if wanted.symlink_metadata().is_ok() {
-            return Err(io::ErrorKind::AlreadyExists.into());
-        }
-        Ok(rustix::fs::access(std::path::absolute(wanted)?.with_file_name(""), rustix::fs::Access::WRITE_OK)?)
+/// Fail early, and without a trace in a folder that is mounted.
+fn expect_writable(wanted: &Path) -> io::Result<()> {
+    if wanted.symlink_metadata().is_ok() {
+        return Err(io::ErrorKind::AlreadyExists.into());
     }
-
-    /// Returns it open. Only its owner may read it, because the files of the bucket may be private.
-    fn create(wanted: &'a Path, is_archive: bool) -> io::Result<(Unfinished<'a>, File)> {
-        let path = wanted.with_file_name(format!(".wizefs-export-{}", crate::random::text()?));
-        let file = match is_archive {
-            true => File::options().write(true).create_new(true).mode(0o600).open(&path),
-            false => DirBuilder::new().mode(0o700).create(&path).and_then(|()| File::open(&path)),
-        };
-        let unfinished = Unfinished { path, wanted };
-        Ok((unfinished, file?))
-    }
-
-    fn commit(self, file: &File) -> io::Result<()> {
-        if file.metadata()?.is_dir() {
-            rustix::fs::syncfs(file)?
-        } else {
-            file.sync_all()?
-        }
-        atomic_file::rename(rustix::fs::CWD, &self.path, self.wanted, false)?;
-        File::open(std::path::absolute(&self.path)?.with_file_name(""))?.sync_all()
-    }
-}
-
-impl Drop for Unfinished<'_> {
-    fn drop(&mut self) {
-        drop(std::fs::remove_file(&self.path).or_else(|_| std::fs::remove_dir_all(&self.path)));
-    }
+    Ok(rustix::fs::access(std::path::absolute(wanted)?.with_file_name(""), rustix::fs::Access::WRITE_OK)?)
 }
 
 /// Write the package, and print its transaction id. After a failure, nothing is left.
@@ -119,7 +82,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     if args.aes && !is_archive {
         return Err(Error::new(Kind::Usage, "only an archive can be encrypted").hint("end its name with .zip"));
     }
-    Unfinished::check(&args.file).map_err(failed)?;
+    expect_writable(&args.file).map_err(failed)?;
     let passphrase = args.aes.then(|| passphrase(out, args)).transpose()?;
     let top = crate::package::names::top_folder(args.file.file_stem().unwrap_or_default().as_encoded_bytes());
     let exported = context.with_node(|client| {
@@ -130,17 +93,19 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         let uri = format!("{}?lines=true&partial={}{at}", route(&bucket, "export", &path), args.partial);
         let progress = Progress::start(out, format!("exporting {bucket}"), Measure::Bytes, None);
         let created = OnceCell::new();
+        let archive = OnceCell::new();
         let open = || -> io::Result<Box<dyn Sink + '_>> {
-            let new = Unfinished::create(&args.file, is_archive)?;
-            let (unfinished, file) = created.get_or_init(|| new);
-            Ok(match is_archive {
-                true => Box::new(Archive::new(file, &top, passphrase.as_ref().map(|it| &it[..]))),
-                false => Box::new(Folder::new(&unfinished.path)),
-            })
+            if !is_archive {
+                let folder = Replacement::folder_beside(&args.file, "export")?;
+                return Ok(Box::new(Folder::new(created.get_or_init(|| folder).path())));
+            }
+
+            let (unfinished, file) = Replacement::file_beside(&args.file, "export")?;
+            created.get_or_init(|| unfinished);
+            Ok(Box::new(Archive::new(archive.get_or_init(|| file), &top, passphrase.as_ref().map(|it| &it[..]))))
         };
         let exported = fetch(client, &uri, &open, &progress, &failed)?;
-        let (unfinished, file) = created.into_inner().ok_or_else(ended_early)?;
-        unfinished.commit(&file).map_err(failed)?;
+        created.into_inner().ok_or_else(ended_early)?.commit_new(&args.file).map_err(failed)?;
         super::offsite::flush(&context.out, client, crate::api::UNSENT_PROOF);
         Ok(exported)
     })?;

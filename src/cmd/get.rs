@@ -2,19 +2,17 @@
 
 use super::{Context, complete, moment, standing};
 use crate::api::{PastFile, Stored};
-use crate::atomic_file;
+use crate::atomic_file::Replacement;
 use crate::client::{Client, segment, segments};
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, bucket_path};
 use crate::terminal::{Measure, Progress, Terminal, size};
 use crate::when::When;
 use clap_complete::engine::ArgValueCompleter;
-use rustix::fs::CWD;
 use std::ffi::{OsStr, OsString};
-use std::fs::{File, OpenOptions};
+use std::fs::File;
 use std::io::{ErrorKind, IsTerminal, Write};
 use std::os::unix::ffi::OsStrExt;
-use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 
 /// Fetch a file, and compare it with the ledger.
@@ -184,9 +182,8 @@ fn print_result(context: &Context, fetched: &Fetched, dest: &str, stdout_used: b
 
 /// A file beside the destination. It gets its name when it is complete, and is removed otherwise.
 pub(super) struct Part {
-    path: PathBuf,
+    unfinished: Replacement,
     file: File,
-    kept: bool,
 }
 
 impl Part {
@@ -198,38 +195,24 @@ impl Part {
     }
 
     fn new(dest: &Path) -> Result<Part> {
-        let random = crate::random::bytes::<8>().map_err(|e| cannot_write(dest, &e))?;
-        // A random name, because a killed command may have left a file, and process numbers repeat: in a container, every time.
-        let path = dest.with_file_name(format!(".wizefs-get-{:016x}", u64::from_le_bytes(random)));
-        let mut options = OpenOptions::new();
-        options.write(true).create_new(true).mode(0o600);
-        let file = options.open(&path).map_err(|e| cannot_write(dest, &e))?;
-        Ok(Part { path, file, kept: false })
+        let (unfinished, file) = Replacement::file_beside(dest, "get").map_err(|e| cannot_write(dest, &e))?;
+        Ok(Part { unfinished, file })
     }
 
     pub(super) fn write(&mut self, chunk: &[u8]) -> Result<()> {
-        self.file.write_all(chunk).map_err(|e| cannot_write(&self.path, &e))
+        self.file.write_all(chunk).map_err(|e| cannot_write(self.unfinished.path(), &e))
     }
 
-    pub(super) fn keep(mut self, dest: &Path, mode: u32, force: bool) -> Result<()> {
+    pub(super) fn keep(self, dest: &Path, mode: u32, force: bool) -> Result<()> {
         let mode = rustix::fs::Mode::from_raw_mode(mode & 0o777);
         rustix::fs::fchmod(&self.file, mode).map_err(|e| cannot_write(dest, &e.into()))?;
-        atomic_file::rename(CWD, &self.path, dest, force).map_err(|e| match e.kind() {
+
+        // A power cut must not leave an empty file in the place of the old one.
+        let named = if force { self.unfinished.commit(dest) } else { self.unfinished.rename_new(dest) };
+        named.map_err(|e| match e.kind() {
             ErrorKind::AlreadyExists => exists(dest),
             _ => cannot_write(dest, &e),
-        })?;
-        self.kept = true;
-        Ok(())
-    }
-}
-
-impl Drop for Part {
-    fn drop(&mut self) {
-        if !self.kept
-            && let Err(e) = std::fs::remove_file(&self.path)
-        {
-            tracing::warn!(error = %e, file = %self.path.display(), "cannot remove an unfinished file");
-        }
+        })
     }
 }
 

@@ -124,7 +124,7 @@ fn join(context: &Context, args: &Args, config: &Config) -> Result<Joined> {
     })?;
     config::file::change(root.path(), &[Setting::PeerListen(Some(listen))])?;
     if is_new {
-        config::file::begin_to_record_who(root.path());
+        config::file::write_defaults(root.path());
     }
     Ok(joined)
 }

@@ -1,6 +1,6 @@
 //! `wizefs list`.
 
-use super::status::bucket_table;
+use super::status::{bucket_table, last_findings};
 use super::{Context, complete, missing_root, moment};
 use crate::api::{self, Buckets, BucketsReply, Entries, Entry, EntryState, PastEntries, PastEntry};
 use crate::client::{segment, segments};
@@ -69,7 +69,10 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
             context.out.hint("there are no buckets yet: wizefs create NAME");
             return Ok(());
         }
-        return bucket_table(&context.out, &found.list.buckets, &found.not_recording);
+        bucket_table(&context.out, &found.list.buckets, &found.not_recording)?;
+        super::problems::alert(&context.out, found.list.buckets.iter().filter_map(last_findings));
+        found.not_recording.iter().filter_map(|one| one.hint.as_deref()).for_each(|hint| context.out.hint(hint));
+        return Ok(());
     };
     let bucket = segment(target.bucket.as_str().as_bytes());
     let uri = format!("/v1/buckets/{bucket}/entries/{}", segments(target.path.as_bytes()));

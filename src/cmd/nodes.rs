@@ -79,7 +79,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
     }
     table.flush(out)?;
     staked.inspect(|reply| stake::say_tolerance(out, reply));
-    Ok(())
+    stake::alert_about_cluster(context)
 }
 
 fn add_address(context: &Context, name: &str, at: &str) -> Result<NodeList> {

@@ -102,8 +102,14 @@ pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
     match &args.what {
         None => context.with_node(|client| {
             show(&context.out, &client.get("/v1/offsite")?)?;
-            let stopped = client.get::<StatusReply>("/v1/status")?.not_recording;
-            stopped.iter().for_each(|bucket| context.out.warn(&format!("{bucket}, so its changes are not sent")));
+            let status: StatusReply = client.get("/v1/status")?;
+            if !context.out.json {
+                super::problems::alert_about(&context.out, &status, &["offsite"]);
+            }
+            status
+                .not_recording
+                .iter()
+                .for_each(|bucket| context.out.warn(&format!("{bucket}, so its changes are not sent")));
             Ok(())
         }),
         Some(What::Add(args)) => add::run(context, args),
@@ -134,7 +140,6 @@ fn show(out: &Terminal, status: &OffsiteStatus) -> Result<()> {
     if status.same_disk {
         out.warn(SAME_DISK);
     }
-    warn(out, status);
     Ok(())
 }
 
@@ -148,24 +153,9 @@ fn has(out: &Terminal, status: &OffsiteStatus) -> String {
     }
 }
 
-fn warn(out: &Terminal, status: &OffsiteStatus) {
-    if let Some((trouble, hint)) = status.trouble() {
-        out.alert(&trouble);
-        hint.iter().for_each(|hint| out.hint(hint));
-    } else if !status.sending {
-        out.warn("no node runs, so changes are not sent to the offsite store");
-        out.hint("wizefs node");
-    }
-}
-
 /// The lines of `wizefs status`.
 pub(super) fn show_status(out: &Terminal, status: &OffsiteStatus) -> Result<()> {
-    out.line(&format!("offsite {}   has {}", status.store.as_deref().unwrap_or_default(), has(out, status)))?;
-    if !status.lacks.is_empty() {
-        out.warn(&format!("the offsite store lacks {}", listed(&status.lacks)));
-    }
-    warn(out, status);
-    Ok(())
+    out.line(&format!("offsite {}   has {}", status.store.as_deref().unwrap_or_default(), has(out, status)))
 }
 
 /// Send all that is final. Fails if the store lacks a content of this bucket, or of any.

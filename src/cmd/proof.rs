@@ -272,8 +272,7 @@ fn download(client: &Client, uri: &str) -> Result<Vec<u8>> {
 pub(super) fn replace(path: &Path, bytes: &[u8], kind: &str) -> Result<()> {
     is_replaceable(path, kind)?;
     let cannot = |e: std::io::Error| Error::io(Kind::Failed, format!("cannot write {}", path.display()), &e);
-    let temporary = beside(path, &format!(".{}.tmp", std::process::id()));
-    Replacement::write(&temporary, bytes, 0o666).and_then(|new| new.commit(path)).map_err(cannot)
+    Replacement::write_beside(path, bytes, 0o666).and_then(|new| new.commit(path)).map_err(cannot)
 }
 
 fn exists_already(path: &Path) -> Error {

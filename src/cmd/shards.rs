@@ -90,16 +90,7 @@ pub(super) fn show_status(out: &Terminal, status: &ShardStatus) -> Result<()> {
     let last = time(&status.anchored).map(|time| format!("{} anchored   {time}", count(*transactions, "transaction")));
     let since = time(&status.unanchored_since).map(|time| format!(", the first {time}")).unwrap_or_default();
     let last = last.unwrap_or_else(|| "nothing anchored".to_owned());
-    out.line(&format!("shard   {name} of {main}   {last}   not anchored {unanchored}{since}"))?;
-    if let Some(problem) = &status.problem {
-        out.alert(&format!("the last anchor has failed: {}", problem.message));
-        problem.hint.iter().for_each(|hint| out.hint(hint));
-    }
-    if status.old_keys > 0 {
-        out.alert("a replaced key of a wallet may still spend on the main chain");
-        out.hint("wizefs sync --main");
-    }
-    Ok(())
+    out.line(&format!("shard   {name} of {main}   {last}   not anchored {unanchored}{since}"))
 }
 
 /// Say so if this history is a shard, and the text of a proof has no anchor.

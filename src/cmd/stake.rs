@@ -3,7 +3,6 @@
 use super::Context;
 use crate::api::{NewStake, RequestList, StakeReply};
 use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
 use crate::terminal::{Table, Terminal, count, size};
 use axum::http::Method;
 use wizefs_ledger::stake::MIN_VOTERS;
@@ -76,6 +75,7 @@ fn show(context: &Context, reply: &StakeReply) -> Result<()> {
         out.line(&format!("stake key  {key}"))?;
     }
     say_tolerance(out, reply);
+    alert_about_cluster(context)?;
     advise(context, reply)
 }
 
@@ -106,22 +106,13 @@ pub(super) fn say_tolerance(out: &Terminal, reply: &StakeReply) {
         0 => out.alert(&tolerance(reply)),
         _ => out.caption(&tolerance(reply)),
     }
-    warn_of_abstention(out, reply);
 }
 
-pub(super) fn warn_of_abstention(out: &Terminal, reply: &StakeReply) {
-    for node in reply.nodes.iter().filter(|node| node.abstains && node.weight > 0) {
-        out.alert(&format!(
-            "{} does not vote now, because its root folder is a copy: wizefs status there says more",
-            node.name
-        ));
-    }
-}
-
-pub(super) fn warn_of_frozen(out: &Terminal, name: &BucketName) {
-    out.alert(&format!(
-        "the copy of {name} stays as it was, because its home has deleted it, or has not named this machine as a reader"
-    ));
+/// Print the problems of the machines.
+pub(super) fn alert_about_cluster(context: &Context) -> Result<()> {
+    let status = context.with_node(|client| client.get("/v1/status"))?;
+    super::problems::alert_about(&context.out, &status, &["cluster", "ledger"]);
+    Ok(())
 }
 
 /// Say what comes next.

@@ -1,11 +1,12 @@
 //! `wizefs status`.
 
-use super::{Context, agree, offsite, shards, stake};
+use super::{Context, agree, offsite, problems, shards, stake};
 use crate::api::{
-    BucketReply, BucketStatus, CopyLine, CopyList, CopyState, MountState, NodeLine, NodeRole, NotRecording,
-    RequestList, StatusReply, Witness,
+    BucketReply, BucketStatus, MountState, NodeLine, NodeRole, NotRecording, RequestList, StatusReply, Witness,
 };
 use crate::error::{Result, listed};
+use crate::node::health::differing_files;
+use crate::problem::Problem;
 use crate::terminal::{Table, Terminal, count, short, size};
 
 /// Show the node, the ledger and the buckets.
@@ -27,22 +28,10 @@ pub fn run(context: &Context, _args: &Args) -> Result<()> {
     }
     let staked = (reply.nodes.len() > 1).then(|| stake::if_staked(context)).flatten();
     show(&context.out, &reply, staked.is_some())?;
-    if let Some(staked) = &staked {
-        stake::warn_of_abstention(&context.out, staked);
-        staked.frozen.iter().for_each(|name| stake::warn_of_frozen(&context.out, name));
-    }
-    if !reply.nodes.is_empty() && !reply.nodes.iter().any(|node| node.own) {
-        context.out.alert("this machine is no longer a node of the chain: it gets no blocks, and accepts no changes");
-    }
     if reply.nodes.len() > 1 {
         show_requests(context)?;
-        let list: CopyList = context.with_node(|client| client.get("/v1/nodes/copies"))?;
-        let is_complete = |copy: &CopyLine| copy.state == CopyState::Complete;
-        for bucket in list.buckets.iter().filter(|one| !one.copies.is_empty() && !one.copies.iter().any(is_complete)) {
-            let home = bucket.home.as_deref().unwrap_or("its home");
-            context.out.alert(&format!("no reachable machine besides {home} has all files of {}", bucket.bucket));
-        }
     }
+    problems::alert(&context.out, problems::of(&reply));
     Ok(())
 }
 
@@ -102,9 +91,6 @@ fn show(out: &Terminal, status: &StatusReply, is_staked: bool) -> Result<()> {
     show_witnesses(out, &status.witnesses)?;
     status.shard.iter().try_for_each(|shard| shards::show_status(out, shard))?;
     status.offsite.iter().try_for_each(|store| offsite::show_status(out, store))?;
-    if let Some(problem) = &node.problem {
-        out.alert(problem);
-    }
     if status.buckets.is_empty() {
         out.hint("there are no buckets yet: wizefs create NAME");
         return Ok(());
@@ -124,20 +110,15 @@ fn show_witnesses(out: &Terminal, witnesses: &[Witness]) -> Result<()> {
         };
         out.line(&format!("witness {} {confirmed}   unconfirmed {}", witness.name, witness.unconfirmed))?;
     }
-    witnesses.iter().filter_map(Witness::trouble).for_each(|trouble| out.alert(&trouble));
     Ok(())
 }
 
-/// Name holds and contents that are not kept, and the first bucket whose owner has not chosen yet.
+/// Name holds, and the first bucket whose owner has not chosen yet.
 fn show_versions(out: &Terminal, buckets: &[BucketReply]) {
     let states = buckets.iter().filter_map(|bucket| Some((&bucket.status.origin, bucket.versions.as_ref()?)));
     for (name, state) in states.clone() {
         if let Some(hold) = &state.hold {
             out.warn(&format!("{name} is under a hold: {}", hold.reason));
-        }
-        if let Some(problem) = &state.problem {
-            out.alert(&format!("{name}: {problem}"));
-            out.hint(&format!("wizefs bucket versions {name}"));
         }
     }
     let undecided: Vec<String> =
@@ -181,21 +162,11 @@ pub(super) fn bucket_table(out: &Terminal, buckets: &[BucketStatus], not_recordi
             ],
         )?;
     }
-    table.flush(out)?;
-    for (text, hint) in buckets.iter().filter_map(last_findings) {
-        out.alert(&text);
-        out.hint(&hint);
-    }
-    not_recording.iter().filter_map(|one| one.hint.as_deref()).for_each(|hint| out.hint(hint));
-    Ok(())
+    table.flush(out)
 }
 
-/// What the last check of a bucket has found, and a hint. `None` if it has found nothing.
-pub(super) fn last_findings(bucket: &BucketStatus) -> Option<(String, String)> {
-    let (name, checked) = (&bucket.origin, bucket.checked.as_ref()?);
-    let counts = [(checked.damaged, "damaged"), (checked.missing, "missing"), (checked.foreign, "foreign")];
-    let found: Vec<String> =
-        counts.iter().filter(|(number, _)| *number > 0).map(|(number, word)| format!("{number} {word}")).collect();
-    let text = format!("the last check of {name} found files that differ from the ledger: {}", found.join(", "));
-    (!found.is_empty()).then(|| (text, format!("wizefs verify {name} checks again, and names them")))
+/// What the last check of a bucket has found, if anything.
+pub(super) fn last_findings(bucket: &BucketStatus) -> Option<Problem> {
+    let checked = bucket.checked.as_ref()?;
+    differing_files(&bucket.origin, [checked.damaged, checked.missing, checked.foreign])
 }

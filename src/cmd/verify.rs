@@ -73,6 +73,9 @@ pub struct Args {
     /// Also read all kept contents of the bucket, and heal their damage from the present files
     #[arg(long, conflicts_with = "proof")]
     versions: bool,
+    /// Check nothing now, but let the node check files, versions and ledger every DAYS days; 0 for never
+    #[arg(long, value_name = "DAYS", conflicts_with_all = ["target", "verbose", "versions"], value_parser = clap::value_parser!(u32).range(..=3650))]
+    every: Option<u32>,
     #[command(flatten)]
     pass: PassArgs,
 }
@@ -89,6 +92,9 @@ impl Args {
 /// # Errors
 /// As `verify::run`.
 pub fn run(context: &Context, args: &Args) -> Result<u8> {
+    if let Some(days) = args.every {
+        return schedule(context, days).map(|()| 0);
+    }
     if let (Some(proof), Some(file)) = (&args.proof, &args.target) {
         return offline::run(context, args, Path::new(file), proof);
     }
@@ -96,6 +102,19 @@ pub fn run(context: &Context, args: &Args) -> Result<u8> {
         return package::run(context, args, Path::new(file));
     }
     compare_buckets(context, args).map_err(|error| package::suggest(error, args))
+}
+
+fn schedule(context: &Context, days: u32) -> Result<()> {
+    let change = crate::api::SettingsChange { mount: None, verify_every: Some(days), login: None };
+    let settings: crate::api::Settings =
+        context.with_node(|client| client.call(Method::PATCH, "/v1/settings", Some(&change)))?;
+
+    match days {
+        _ if context.out.json => context.out.document(&settings)?,
+        0 => context.out.done("regular checks are off"),
+        _ => context.out.done(&format!("a running node checks everything every {}", count(days.into(), "day"))),
+    }
+    Ok(())
 }
 
 fn compare_buckets(context: &Context, args: &Args) -> Result<u8> {
@@ -227,7 +246,9 @@ fn summarise(out: &Terminal, subject: &str, summary: &VerifySummary) -> Result<(
     let text = match findings(summary) {
         None => format!("{} {read}, all match the ledger", out.mark(true)),
         Some(found) if summary.exit == 0 => format!("! {read}: {} matching, {found}", summary.ok),
-        Some(found) if found.is_empty() => format!("! {read}: these match, but a locked bucket was not compared"),
+        Some(found) if found.is_empty() => {
+            format!("! {read}: these match, but a missing or locked bucket was not compared")
+        }
         Some(found) => format!("{read}: {found}"),
     };
     out.line(&format!("{text}   {:.2} s", summary.seconds))

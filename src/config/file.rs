@@ -17,6 +17,9 @@ const MODE: u32 = 0o644;
 /// The default for `witness-every`, in minutes.
 const WITNESS_EVERY: u32 = 60;
 
+/// The days between two checks in a new root.
+pub(crate) const VERIFY_EVERY: u32 = 30;
+
 /// One change at a time. The lock of the root folder keeps other processes away.
 static CHANGING: Mutex<()> = Mutex::new(());
 
@@ -40,8 +43,7 @@ pub(super) struct File {
     pub(super) insecure: bool,
     #[serde(default)]
     pub(super) mount: Vec<BucketName>,
-    #[serde(default)]
-    pub(super) verify_every: u32,
+    pub(super) verify_every: Option<u32>,
     #[serde(default)]
     witnesses: Vec<Witness>,
     witness_every: Option<u32>,
@@ -154,13 +156,28 @@ pub(crate) fn records_who(root: &Path) -> Result<bool> {
     read(root).map(|file| file.record_who == Some(true))
 }
 
-/// Let a new root record who makes a change, unless its owner has decided that already. The root works without it, too.
-pub(crate) fn begin_to_record_who(root: &Path) {
-    let decided = read(root).map(|file| file.record_who.is_some());
-    if let Err(error) =
-        decided.and_then(|is_decided| if is_decided { Ok(()) } else { change(root, &[Setting::RecordWho(true)]) })
-    {
-        tracing::warn!(%error, "names are not recorded");
+/// The days between two checks, if the file says it.
+pub(crate) fn verify_every(root: &Path) -> Result<Option<u32>> {
+    read(root).map(|file| file.verify_every)
+}
+
+/// Let a new root record who makes a change and check itself, unless its owner has decided otherwise.
+pub(crate) fn write_defaults(root: &Path) {
+    let write = || {
+        let file = read(root)?;
+        let mut defaults = Vec::new();
+        if file.record_who.is_none() {
+            defaults.push(Setting::RecordWho(true));
+        }
+        if file.verify_every.is_none() {
+            defaults.push(Setting::VerifyEvery(VERIFY_EVERY));
+        }
+        change(root, &defaults)
+    };
+
+    // The root works without them, and the file may be read-only on purpose.
+    if let Err(error) = write() {
+        tracing::warn!(%error, "names are not recorded, and nothing is checked");
     }
 }
 
@@ -220,7 +237,7 @@ mod tests {
             assert_eq!(read(root).unwrap().peer_listen.as_deref(), Some("127.0.0.1:2"));
             change(root, &[Setting::PeerListen(None), Setting::VerifyEvery(3)]).unwrap();
             let file = read(root).unwrap();
-            assert_eq!((file.peer_listen, file.verify_every, file.tls), (None, 3, true));
+            assert_eq!((file.peer_listen, file.verify_every, file.tls), (None, Some(3), true));
         }
     }
 

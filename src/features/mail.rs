@@ -47,6 +47,8 @@ pub(super) struct State {
     /// One bucket gets its role at a time.
     creating: Mutex<()>,
     errands: Mutex<BTreeMap<courier::Errand, courier::Attempts>>,
+    /// Why the errands are unknown, or old letters stay in their boxes.
+    planning_error: Mutex<Option<crate::error::Error>>,
     /// When strangers were removed, by address. What they wrote before that is deleted from the box too.
     dismissed: Mutex<BTreeMap<String, jiff::Timestamp>>,
     /// Changes when a contact is added or removed.

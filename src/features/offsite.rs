@@ -5,23 +5,26 @@
 
 mod check;
 mod journal;
+mod problems;
 mod rescue;
 mod round;
 mod routes;
 mod setup;
 mod workers;
 
+pub(super) use check::CHECKER;
 pub(crate) use rescue::{Rescue, rescue};
 pub(crate) use routes::routes;
 
 use crate::api::lines::Watch;
 use crate::api::{self, OffsiteStatus};
+use crate::clock::age;
 use crate::error::{Error, Kind, Result};
-use crate::http::blocking;
 use crate::node::versions::{Remote, Versions};
 use crate::node::{Node, Role, errors};
 use crate::offsite::settings::{self, Address, Settings};
 use crate::offsite::{self, Stop, Store};
+use crate::runner::{ONLY, Pace, Worker, only_if};
 use journal::{Health, Journal, Position};
 use parking_lot::{Mutex, MutexGuard};
 use std::os::unix::fs::MetadataExt;
@@ -53,14 +56,10 @@ pub(super) struct State {
 
 #[derive(Default, Clone, Copy)]
 struct Times {
-    /// When the last round began.
-    looked: Option<Instant>,
+    /// When the last successful round began.
+    looked_us: u64,
     /// When the last one began that has made a request.
-    sent: Option<Instant>,
-    /// When the last one has failed.
-    failed: Option<Instant>,
-    /// When the last check began.
-    checked: Option<Instant>,
+    sent_us: u64,
 }
 
 /// The store of a node.
@@ -70,22 +69,18 @@ pub(crate) struct Offsite<'a> {
     state: &'a State,
 }
 
-/// Make the rounds and the checks that are due, until the node stops. A check does not delay a round.
-pub(super) async fn send_until_stopped(node: Arc<Node>) {
-    let repeat = async |tick: Duration, work: fn(&Offsite<'_>) -> Result<()>| {
-        let mut stopping = node.stopping();
-        while tokio::time::timeout(tick, stopping.wait_for(|is_stopping| *is_stopping)).await.is_err() {
-            let node = Arc::clone(&node);
-            if settings::is_set(node.root())
-                && let Err(error) = blocking(move || work(&Offsite::of(&node))).await
-            {
-                // `status` reports this too, and it would fill the log.
-                tracing::debug!(%error, "the offsite store is not up to date");
-            }
-        }
-    };
-    tokio::join!(repeat(TICK, |offsite| offsite.due_round()), repeat(TICK * 10, |offsite| offsite.due_check()));
-}
+pub(super) static SENDER: Worker<Node> = Worker {
+    name: "offsite",
+    pace: Pace::every(TICK),
+    backoff: |node| {
+        let pause = Offsite::of(node).retry_pause();
+        pause..=pause
+    },
+    due: |node, now_us| Offsite::of(node).is_round_due(now_us).map(only_if),
+    run: |node, _| Offsite::of(node).background_round(),
+    problem: |_, error| problems::failed(error),
+    finish: Some(|node| Offsite::of(node).last_round()),
+};
 
 impl<'a> Offsite<'a> {
     pub(crate) fn of(node: &'a Node) -> Offsite<'a> {
@@ -119,21 +114,24 @@ impl<'a> Offsite<'a> {
     /// Send what is new, and keep the result for `status`. With `confirm`, the store is asked also if nothing is new.
     fn round(&self, stop: &Stop, confirm: bool) -> Result<()> {
         let _writing = self.lock(stop)?;
-        let (begun, mut has_asked) = (Instant::now(), true);
+        let begun_us = self.node.runner().now_us();
+        let mut has_asked = true;
         let done = self.journal(stop).and_then(|mut journal| {
             let done = round::run(&mut journal).and_then(|()| if confirm { journal.expect_writer() } else { Ok(()) });
             has_asked = journal.has_asked();
             done
         });
         let mut times = self.state.times.lock();
+        *times = match done {
+            Ok(()) => Times { looked_us: begun_us, sent_us: if has_asked { begun_us } else { times.sent_us } },
+            Err(_) => Times::default(),
+        };
+        drop(times);
         // One that was cut short says nothing about the store, and the next one continues at once.
         if done.is_err() && stop() {
-            (times.sent, times.looked) = (None, None);
             return done;
         }
-        (times.looked, times.failed) = (Some(begun), done.is_err().then(Instant::now));
-        times.sent = has_asked.then_some(begun).or(times.sent);
-        drop(times);
+        self.node.runner().report(&SENDER, ONLY, done.clone());
         let noted = match &done {
             Ok(()) if has_asked => {
                 let same_disk = self.is_on_same_disk();
@@ -145,25 +143,33 @@ impl<'a> Offsite<'a> {
         done.and(noted)
     }
 
-    fn due_round(&self) -> Result<()> {
-        let every = Duration::from_secs(Settings::expect(self.node.root())?.every.into());
-        let times = *self.state.times.lock();
-        let is_older = |time: Option<Instant>, age: Duration| time.is_none_or(|time| time.elapsed() >= age);
-        let is_behind = || Position::load(self.node.ledger()).is_ok_and(|at| !at.has_all_blocks(self.node.ledger()));
-        let is_due = match times.failed {
-            Some(_) if self.remote().is_crowded() => is_older(times.failed, URGENT_RETRY),
-            Some(_) => is_older(times.failed, every.min(RETRY)),
-            None => {
-                is_older(times.sent, every) && (is_older(times.looked, every) || is_behind())
-                    || self.remote().is_crowded()
-            }
-        };
-        // After a failure, only a request shows whether the store is back.
-        if is_due {
-            self.round(&self.until_stopping(), Health::load(self.node.ledger())?.failure.is_some())
-        } else {
-            Ok(())
+    fn is_round_due(&self, now_us: u64) -> Result<bool> {
+        let Some(settings) = Settings::load(self.node.root())? else { return Ok(false) };
+        let ledger = self.node.ledger();
+        if Health::load(ledger)?.failure.is_some() || self.remote().is_crowded() {
+            return Ok(true);
         }
+
+        let every = Duration::from_secs(settings.every.into());
+        let times = *self.state.times.lock();
+        if age(now_us, times.sent_us) < every {
+            return Ok(false);
+        }
+        Ok(age(now_us, times.looked_us) >= every || !Position::load(ledger)?.has_all_blocks(ledger))
+    }
+
+    fn retry_pause(&self) -> Duration {
+        match Settings::load(self.node.root()) {
+            Ok(Some(_)) if self.remote().is_crowded() => URGENT_RETRY,
+            Ok(Some(settings)) => RETRY.min(Duration::from_secs(settings.every.into())),
+            // `is_round_due` reports the error.
+            Ok(None) | Err(_) => RETRY,
+        }
+    }
+
+    fn background_round(&self) -> Result<()> {
+        // After a failure, only a request shows whether the store is back.
+        self.round(&self.until_stopping(), Health::load(self.node.ledger())?.failure.is_some())
     }
 
     /// Make a round that ends after `timeout`.
@@ -173,7 +179,7 @@ impl<'a> Offsite<'a> {
     }
 
     /// Send the last changes before a node ends.
-    pub(super) fn last_round(&self) {
+    fn last_round(&self) {
         if self.node.role() != Role::Command
             && settings::is_set(self.node.root())
             && let Err(error) = self.round_within(LAST_TIMEOUT)
@@ -256,7 +262,7 @@ impl<'a> Offsite<'a> {
             lacks: position.lacks,
             lag: waits_since_us.map_or(0, |since| api::now_us().saturating_sub(since) / 1_000_000),
             checked: health.checked_us.map(api::time_of),
-            problem: health.stopped.or(health.failure).or(suspect).or(health.damage),
+            problem: health.stopped.or(health.failure).or(suspect).or(health.damage).or_else(|| self.failed_check()),
             same_disk: health.same_disk,
             store: Some(settings.store),
             ..none

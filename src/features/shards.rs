@@ -13,6 +13,7 @@ mod routes;
 mod uplink;
 pub(crate) mod wire;
 
+pub(super) use anchors::ANCHORER;
 pub(crate) use main_chain::MainChain;
 pub(crate) use routes::routes;
 
@@ -34,8 +35,6 @@ pub(super) struct State {
     changing: Mutex<()>,
     /// When this node has last offered an anchor. Held until the answer is stored.
     anchoring: Mutex<Option<Instant>>,
-    /// When the last round has failed.
-    failed: Mutex<Option<Instant>>,
     /// Held while the row about the contact with the main chain is changed.
     noting: Mutex<()>,
     /// The node of the main chain that is asked first.

@@ -11,7 +11,7 @@ mod routes;
 mod samples;
 
 pub(super) use routes::routes;
-pub(super) use samples::sample_until_stopped;
+pub(super) use samples::SAMPLER;
 
 use crate::http::offers::Offers;
 use crate::node::Node;

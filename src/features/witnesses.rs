@@ -5,6 +5,7 @@
 
 mod ask;
 mod logs;
+mod problems;
 mod proofs;
 mod public;
 mod records;
@@ -12,6 +13,7 @@ mod rounds;
 mod routes;
 
 pub(crate) use public::{is_public, serve_public};
+pub(super) use rounds::ASKER;
 pub(crate) use routes::routes;
 
 use crate::api::{self, WitnessKind};
@@ -123,24 +125,18 @@ impl<'a> Witnesses<'a> {
         config::save(&path, login.as_bytes(), 0o600)
     }
 
-    /// As `standings`, for metrics, which must not fail. If the settings cannot be read, one entry says so.
-    pub(crate) fn standings_or_problem(&self) -> Vec<api::Witness> {
-        self.standings().unwrap_or_else(|error| {
-            let (name, problem) = ("?".to_owned(), Some(error.message));
-            vec![api::Witness { name, problem, ..api::Witness::default() }]
-        })
-    }
-
     /// The witnesses that this node asks, and how they are doing.
     pub(crate) fn standings(&self) -> Result<Vec<api::Witness>> {
         let describe = |witness: Witness| {
             let last = self.last_statement(&witness.name)?;
+            let failure = self.contact(&witness.name)?.failure;
             Ok(api::Witness {
                 kind: if witness.key.is_some() { WitnessKind::Cosigner } else { WitnessKind::Authority },
                 confirmed_size: last.map(|last| last.size),
                 confirmed_time: last.map(|last| api::time_of(last.time_us)),
                 unconfirmed: changes_since(self.node.ledger(), last.map_or(0, |last| last.size))?.count,
-                problem: self.contact(&witness.name)?.failure.map(|failure| failure.message),
+                hint: failure.as_ref().and_then(|failure| failure.hint.clone()),
+                problem: failure.map(|failure| failure.message),
                 name: witness.name,
                 url: witness.url,
             })

@@ -208,7 +208,7 @@ impl WizeFsService for Service {
 fn broken_off(e: &Status) -> Status {
     match e.code() {
         Code::OutOfRange => too_large(),
-        _ => status(&body::broken_off(e.message())),
+        _ => status(&body::broken_off(e, e.message())),
     }
 }
 

@@ -130,7 +130,7 @@ impl FromRequestParts<Arc<Node>> for Owner {
         opener(parts, node).filter(|opener| opener.via == "command").map(|_| Owner).ok_or_else(|| {
             let error = Error::new(
                 Kind::Unauthorised,
-                "only the owner of this node changes its users, or erases names and notes",
+                "only the owner of this node changes its users or alerts, or erases names and notes",
             );
             error.hint("use the command line, or a session that wizefs ui has opened")
         })
@@ -155,7 +155,7 @@ impl FromRequestParts<Arc<Node>> for InPerson {
         }
         let error = Error::new(
             Kind::Unauthorised,
-            "contacts, boxes, relays, witnesses and stores are changed on the command line or in the interface",
+            "problems, contacts, boxes, relays, witnesses and stores are changed on the command line or in the interface",
         );
         Err(error.hint("wizefs ui opens a session"))
     }

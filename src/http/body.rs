@@ -5,7 +5,7 @@ use axum::body::{Body, Bytes};
 use axum::extract::{FromRequest, FromRequestParts, Query, Request};
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, StatusCode, header};
-use axum::response::{IntoResponse, Response};
+use axum::response::Response;
 use futures_util::{StreamExt, TryStreamExt};
 use http_body_util::BodyExt;
 use parking_lot::Mutex;
@@ -76,9 +76,9 @@ impl Sent {
     pub(crate) async fn of(request: Request) -> Sent {
         Sent(Bytes::from_request(request, &()).await.map_err(|rejection| {
             let text = rejection.body_text();
-            match rejection.into_response().status() {
+            match rejection.status() {
                 StatusCode::PAYLOAD_TOO_LARGE => Error::new(Kind::TooLarge, "the body of the request is too large"),
-                _ if text.contains(SLOW) => Error::new(Kind::TooSlow, SLOW),
+                _ if is_too_slow(&rejection) => Error::new(Kind::TooSlow, SLOW),
                 _ => Error::new(Kind::Usage, format!("the body of the request cannot be read: {text}")),
             }
         }))
@@ -131,18 +131,18 @@ pub(crate) struct Upload {
 
 impl Upload {
     pub(crate) fn of_body(body: Body) -> Upload {
-        Upload::of_stream(TryStreamExt::map_err(body.into_data_stream(), |e| e.to_string()))
+        Upload::of_stream(TryStreamExt::map_err(body.into_data_stream(), |e| broken_off(&e, &e.to_string())))
     }
 
     /// Must be called on a thread of the runtime.
     pub(crate) fn of_stream(
-        stream: impl futures_util::Stream<Item = Result<Bytes, String>> + Send + Unpin + 'static,
+        stream: impl futures_util::Stream<Item = Result<Bytes>> + Send + Unpin + 'static,
     ) -> Upload {
         let failed = Arc::new(Mutex::new(None));
         let note = Arc::clone(&failed);
-        let stream = stream.map_err(move |text| {
-            *note.lock() = Some(broken_off(&text));
-            io::Error::other(text)
+        let stream = stream.map_err(move |error| {
+            *note.lock() = Some(error.clone());
+            io::Error::other(error)
         });
         Upload { reader: Box::new(SyncIoBridge::new(StreamReader::new(stream))), failed, waits: false }
     }
@@ -194,9 +194,15 @@ impl Read for Upload {
 
 const SLOW: &str = "the body of the request comes too slowly";
 
-/// The error for an upload that ended early.
-pub(crate) fn broken_off(text: &str) -> Error {
-    if text.contains(SLOW) {
+/// Whether a body has failed because of [`paced`].
+pub(crate) fn is_too_slow(error: &(dyn std::error::Error + 'static)) -> bool {
+    let mut causes = std::iter::successors(Some(error), |error| error.source());
+    causes.any(|cause| cause.downcast_ref::<io::Error>().is_some_and(|e| e.kind() == io::ErrorKind::TimedOut))
+}
+
+/// The error for an upload that ended early. `text` describes its cause.
+pub(crate) fn broken_off(cause: &(dyn std::error::Error + 'static), text: &str) -> Error {
+    if is_too_slow(cause) {
         return Error::new(Kind::TooSlow, SLOW);
     }
     Error::new(Kind::Usage, format!("the upload broke off: {text}"))
@@ -271,7 +277,8 @@ mod tests {
         on_runtime(async {
             let (_sender, mut body) = by_hand();
             let failure = body.frame().await.unwrap().unwrap_err();
-            assert!(failure.to_string().contains(SLOW), "{failure}");
+            assert!(is_too_slow(&failure), "{failure}");
+            assert!(is_too_slow(&tonic::Status::from_error(Box::new(failure))));
             assert!(body.frame().await.is_none(), "it ends with its failure");
         });
     }

@@ -79,7 +79,7 @@ impl Form {
         let Form { form, held, field, .. } = self;
         let note = held.clone();
         // Only the client can cause errors here, because the field reads nothing but its body.
-        let content = field.inspect_ok(move |_| note.understood()).map_err(|e| chain(&e));
+        let content = field.inspect_ok(move |_| note.understood()).map_err(|e| super::body::broken_off(&e, &chain(&e)));
         (Upload::of_stream(content), Rest(form, held))
     }
 }

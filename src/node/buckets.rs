@@ -15,7 +15,7 @@ use super::mounts::{in_place, mountpoint};
 use super::{Node, OpenBucket, errors};
 use crate::api;
 use crate::error::{Error, Kind, Result};
-use crate::name::{BucketKind, BucketName};
+use crate::name::{BucketKind, BucketName, pasted};
 use crate::registry::BucketConf;
 use conf::bucket_id;
 use parking_lot::{Mutex, RwLock, RwLockWriteGuard};
@@ -64,37 +64,60 @@ impl Node {
     /// [`Kind::BucketUnknown`], and configuration that cannot be read.
     pub fn check(&self, name: &BucketName) -> Result<api::Checked> {
         let status = self.bucket_status(name)?;
-        let (conf, problem) = self.conf_or_known(name)?;
-        let said = |error: Error| format!("{}: {}", error.message, error.hint.unwrap_or_default());
-        let mut problems: Vec<String> = problem.map(said).into_iter().collect();
+        let (conf, damage) = self.conf_or_known(name)?;
+        let mut problems: Vec<String> = self.flaws(&status)?.into_iter().map(|flaw| flaw.message).collect();
+        if let (Some(first), Some(hint)) = (problems.first_mut(), damage.and_then(|error| error.hint)) {
+            *first += &format!(": {hint}");
+        }
         if !self.is_in_place(&conf) && !backing::is_there(&conf)? {
             problems.push(format!("the backing {} is missing", conf.originpath.display()));
         }
-        if conf.importing {
-            problems.push("the import is unfinished".to_owned());
+        problems.extend(super::health::blockers(self).into_iter().take(1).map(|problem| problem.message));
+        let BucketConf { originpath: backing, adopted, .. } = conf;
+        Ok(api::Checked { v: api::V, ok: problems.is_empty(), bucket: status, backing, adopted, problems })
+    }
+
+    /// What is wrong with the description and the mount of a bucket, each with its remedy. A damaged description comes first.
+    pub(super) fn flaws(&self, status: &api::BucketStatus) -> Result<Vec<Error>> {
+        let name = &status.origin;
+        let (conf, damage) = self.conf_or_known(name)?;
+        let mut flaws = Vec::from_iter(damage);
+        let mut add = |message: &str, remedy: &str| flaws.push(Error::new(Kind::Failed, message).hint(remedy));
+        let mount = format!("wizefs mount {name}");
+
+        if let Some(import) = &status.importing {
+            let encrypt = if status.locked.is_some() { " --encrypt" } else { "" };
+            add("the import is unfinished", &format!("wizefs create {name}{encrypt} --from {}", pasted(&import.from)));
         }
+
         match self.ledger.bucket(&bucket_id(&conf)?).map_err(errors::ledger)? {
-            None => problems.push("the ledger does not know this bucket".to_owned()),
-            Some(known) if known.record.closed => problems.push("according to the ledger, it was deleted".to_owned()),
+            None => add("the ledger does not know this bucket", "restore the ledger that belongs to this root"),
+            Some(known) if known.record.closed => {
+                add(
+                    "according to the ledger, it was deleted",
+                    &format!("if you do not need its files: wizefs delete {name}"),
+                );
+            }
             Some(_) => {}
         }
+
         if status.locked == Some(true) && status.home.is_none() && self.has_unrecorded(name)? {
-            problems.push("its node was killed, and the last changes are recorded when it is mounted".to_owned());
+            add("its node was killed, and the last changes are recorded when it is mounted", &mount);
         }
         if let (api::MountState::Stale, Some(place)) = (status.state, &status.mountpoint) {
-            problems.push(format!("there is a dead mount at {}, left by a node that was killed", place.display()));
+            add(&format!("there is a dead mount at {}, left by a node that was killed", place.display()), &mount);
         }
         if let (api::MountState::Mounted, Some(place)) = (status.state, &status.mountpoint)
             && mountpoint::mounted_at(place)? != mountpoint::MountedThere::Wizefs
         {
-            problems.push(format!("the kernel has no wizefs mount at {}", place.display()));
+            add(&format!("the kernel has no wizefs mount at {}", place.display()), "unmount what covers it");
         }
-        if let Some(bucket) = self.open.lock().get(name) {
-            problems.extend(bucket.fs_at_once().and_then(|fs| fs.trouble()));
+
+        let open = self.open.lock().get(name).cloned();
+        if let Some(trouble) = open.and_then(|bucket| bucket.fs_at_once()?.trouble()) {
+            add(&trouble, "remove the cause; then unmount the bucket, and mount it again");
         }
-        problems.extend(self.own_problem());
-        let BucketConf { originpath: backing, adopted, .. } = conf;
-        Ok(api::Checked { v: api::V, ok: problems.is_empty(), bucket: status, backing, adopted, problems })
+        Ok(flaws)
     }
 
     /// Rewrite the archive of an lz bucket without holes.
@@ -137,6 +160,9 @@ impl Node {
     /// Return the bucket with these promises. If it is open with others, it is reopened.
     pub(super) fn bucket_with(&self, name: &BucketName, wanted: Option<Promises>) -> Result<Arc<OpenBucket>> {
         let known = self.open.lock().get(name).cloned();
+        if known.is_none() {
+            self.wait_for_disk(name);
+        }
         if wanted.is_none()
             && let Some(bucket) = known.filter(|bucket| !self.is_outdated(bucket))
         {
@@ -193,6 +219,14 @@ impl Node {
         });
         self.open.lock().insert(name.clone(), Arc::clone(&bucket));
         Ok(bucket)
+    }
+
+    /// Wait for a disk that hangs, without the lock that all other buckets need.
+    fn wait_for_disk(&self, name: &BucketName) {
+        let adopted = self.with_confs(|confs| confs.get(name).filter(|conf| conf.adopted).cloned());
+        if let Some(conf) = adopted {
+            let _reported_by_the_opening = rustix::fs::statvfs(&conf.originpath);
+        }
     }
 
     /// Whether another program has changed the archive of an open, unmounted bucket. If so, it must be reopened.

@@ -1,6 +1,7 @@
 //! The connection of this node with the others of its chain: the port between them, and blocks that they seal together.
 
 pub(crate) mod cosign;
+mod health;
 pub(super) mod membership;
 mod recovery;
 pub(super) mod rollback;
@@ -8,7 +9,7 @@ mod rules;
 mod tending;
 mod voting;
 
-use super::copies::Copies;
+use super::copies;
 use super::stake::{self, Stake};
 use super::{Node, errors};
 use crate::config;
@@ -17,6 +18,7 @@ use crate::config::file::Setting;
 use crate::error::{Error, Kind, Result};
 use crate::peer::{Invitations, Links, PeerKeys, Port};
 use crate::root::Root;
+use crate::runner::Worker;
 use parking_lot::{Mutex, RwLock};
 use std::net::SocketAddr;
 use std::pin::Pin;
@@ -32,8 +34,9 @@ use wizefs_ledger::{Draft, Ledger, Space, Standing, Statement};
 pub(super) const PATIENCE: Duration = Duration::from_secs(10);
 /// How long an unmount or a stopping node waits for the other nodes.
 pub(crate) const SHORT_PATIENCE: Duration = Duration::from_secs(2);
-/// How long the others must refuse this node until it says so. A new node is refused until all others have its block.
-const REFUSED: Duration = Duration::from_secs(15);
+
+/// The workers of a node that is not alone.
+pub(super) static WORKERS: [&Worker<Node>; 4] = [&rules::RAISER, &stake::DUTIES, &copies::COPIER, &copies::SURVEY];
 
 /// The port for the other nodes while it is being opened.
 pub(crate) type Opening = Pin<Box<dyn Future<Output = Result<Port>> + Send>>;
@@ -73,6 +76,7 @@ pub(super) struct State {
     refused: Mutex<Option<Instant>>,
     /// Whether [`tending::tend`] runs. A node that is alone does not need it.
     is_tended: AtomicBool,
+    decided: Mutex<stake::Decided>,
     /// The runtime for the connections to other nodes.
     runtime: OnceLock<Handle>,
     /// Opens the port. Not set on a node that only serves one command.
@@ -95,6 +99,7 @@ impl State {
             start_error: Mutex::default(),
             refused: Mutex::default(),
             is_tended: AtomicBool::new(false),
+            decided: Mutex::default(),
             runtime: OnceLock::new(),
             open: OnceLock::new(),
         }
@@ -136,34 +141,6 @@ impl<'a> Cluster<'a> {
     /// Note that blocks may be missing here, so that this node asks the others for them.
     pub(crate) fn look_for_blocks(&self) {
         self.state.is_behind.store(true, Ordering::Release);
-    }
-
-    /// Get the reason why this node no longer follows the others, if it does not.
-    pub(super) fn trouble(&self) -> Option<String> {
-        let is_refused = self.state.refused.lock().is_some_and(|since| since.elapsed() > REFUSED);
-        let text = "the other machines continued without this one. To return, run wizefs invite on one of them, and the line that \
-                    it prints here, with --again";
-        let trouble = self.state.trouble.lock().clone();
-        let set_back = self.state.links.is_set_back().then(|| rollback::TROUBLE.to_owned());
-        trouble.or(set_back).or_else(|| is_refused.then(|| text.to_owned())).or_else(|| self.sealing_trouble())
-    }
-
-    /// Get the reason why neither raft nor the voting runs, or why it cannot write, although this node should take part.
-    fn sealing_trouble(&self) -> Option<String> {
-        match (self.consensus(), self.voting()) {
-            (Some(cluster), _) => cluster.trouble(),
-            (_, Some(voting)) => voting.trouble().or_else(|| self.abstention()),
-            _ => self.state.start_error.lock().clone().filter(|_| self.has_others()),
-        }
-    }
-
-    /// Say that nothing becomes final, if this node has not heard of a master with a majority for some time.
-    pub(super) fn missing_majority(&self) -> Option<String> {
-        if self.is_staked() {
-            return Stake::of(self.node).obstacle().map(|why| format!("changes stay pending: {why}"));
-        }
-        let is_missing = self.has_others() && self.consensus()?.lacks_majority();
-        is_missing.then(|| "a majority of the machines is away or cannot write, so changes stay pending".to_owned())
     }
 
     /// Whether this node is one of several that vote by stake.
@@ -335,19 +312,22 @@ impl<'a> Cluster<'a> {
         config::file::change(self.node.root.path(), &[Setting::PeerListen(Some(wanted))])?;
         *self.state.listen.lock() = Listen::On(wanted);
         *self.state.port.lock() = Some(port);
-        self.begin_tending();
+        self.begin_tending()?;
         Ok(address)
     }
 
     /// Start to follow changes in the list of nodes, and to update copies, on the caller's runtime.
-    fn begin_tending(&self) {
+    fn begin_tending(&self) -> Result<()> {
         if !self.state.is_tended.swap(true, Ordering::AcqRel) {
             self.state.runtime.get_or_init(Handle::current);
             tokio::spawn(tending::tend(Weak::clone(&self.node.weak)));
-            tokio::spawn(rules::raise_when_known(Weak::clone(&self.node.weak)));
-            tokio::spawn(stake::do_duties(Weak::clone(&self.node.weak)));
-            Copies::of(self.node).start_copying();
+            WORKERS.into_iter().try_for_each(|worker| self.node.runner.start(worker))?;
         }
+        Ok(())
+    }
+
+    pub(super) fn decided_requests(&self) -> &'a Mutex<stake::Decided> {
+        &self.state.decided
     }
 
     /// Close the port, and keep it closed when the node restarts.
@@ -372,7 +352,7 @@ impl<'a> Cluster<'a> {
             self.open_port(None).await?;
         }
         if self.node.ledger.nodes().is_some() {
-            self.begin_tending();
+            self.begin_tending()?;
         }
         Ok(())
     }
@@ -408,7 +388,7 @@ impl<'a> Cluster<'a> {
     pub(crate) fn is_master(&self) -> bool {
         match self.node.ledger.standing() {
             Standing::Alone => true,
-            Standing::Together if self.is_staked() => self.voting().is_some() && self.missing_majority().is_none(),
+            Standing::Together if self.is_staked() => self.voting().is_some() && self.stall().is_none(),
             Standing::Together => self.consensus().is_some_and(|cluster| cluster.master() == Some(cluster.number())),
             Standing::Gone => false,
         }

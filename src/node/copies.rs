@@ -8,6 +8,7 @@ mod distrust;
 mod download;
 mod flaws;
 mod former_home;
+mod health;
 mod holders;
 mod lacking;
 mod list;
@@ -19,26 +20,30 @@ pub(super) mod sink;
 mod versions;
 mod waiting;
 
+pub(super) use health::SURVEY;
+
 use super::buckets::conf::bucket_id;
 use super::cluster::Cluster;
 use super::stake::Readers;
 use super::versions::Versions;
 use super::{Node, errors};
+use crate::clock::age;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketKind, BucketName};
 use crate::notary::Notary;
 use crate::peer::Links;
 use crate::peer::copying::Lack;
+use crate::problem::Problem;
 use crate::registry::BucketConf;
+use crate::runner::{ONLY, Pace, Worker, only_if};
 use mirror::{Pass, Problems};
 use parking_lot::Mutex;
 use sink::{Follower, seen_row};
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
-use tokio::sync::Notify;
 use wizefs_fs::{BucketPath, ChangeSink, LoopbackBucket};
 use wizefs_ledger::{Bucket, BucketId, History, Logged, Nodes, Order, TreePath};
 
@@ -54,10 +59,7 @@ const STUCK: Duration = Duration::from_secs(5);
 /// What the task that updates copies shares with the node.
 #[derive(Default)]
 pub(super) struct State {
-    /// Signalled when somebody waits for a copy.
-    wanted: Notify,
-    /// Signalled when the chain has a new block.
-    grown: Notify,
+    last_round: Mutex<Option<Round>>,
     /// Number of paths that were updated since the node started.
     updated: AtomicU64,
     /// Number of finished rounds through all buckets.
@@ -70,45 +72,31 @@ pub(super) struct State {
     served: AtomicU64,
     /// The buckets when the deleted ones were last removed.
     without_deleted: Mutex<deleted::Inventory>,
+    /// Which machines had which buckets when they were last asked.
+    survey: Mutex<Vec<crate::api::BucketCopies>>,
     metadata: compare::Comparisons,
     /// The inodes and contents that were saved before a foreign content replaced them.
     saved: Mutex<std::collections::BTreeSet<(u64, [u8; 32])>>,
 }
 
-/// Keep the copies on this node up to date with the chain, until the node stops.
-async fn keep(node: Weak<Node>, copying: Arc<State>) {
-    let (mut height, mut failed) = (None, None::<Instant>);
-    loop {
-        let grown = async {
-            tokio::time::sleep(REST).await;
-            tokio::time::timeout(LOOK, copying.grown.notified()).await
-        };
-        let is_woken = tokio::select! {
-            () = copying.wanted.notified() => true,
-            _ = grown => false,
-        };
-        let Some(node) = node.upgrade().filter(|node| !node.is_stopping()) else { return };
-        let now = node.ledger.tip().header.height;
-        if height == Some(now) && !is_woken && failed.is_none_or(|failed| failed.elapsed() < AGAIN) {
-            continue;
-        }
-        let worked = tokio::task::spawn_blocking(move || sink::following(|| Copies::of(&node).follow_others())).await;
-        failed = match worked {
-            Ok(Ok(true)) => None,
-            Ok(Ok(false)) => Some(Instant::now()),
-            Ok(Err(error)) => {
-                tracing::warn!(%error, "the copies of other nodes' files are out of date");
-                Some(Instant::now())
-            }
-            Err(error) => {
-                tracing::error!(%error, "copying ended early");
-                Some(Instant::now())
-            }
-        };
-        height = Some(now);
-        copying.rounds.fetch_add(1, Ordering::Relaxed);
-    }
+/// A pass through all buckets.
+#[derive(Clone, Copy)]
+struct Round {
+    height: u64,
+    ended_us: u64,
+    is_complete: bool,
 }
+
+/// Keeps the copies on this node up to date with the chain.
+pub(super) static COPIER: Worker<Node> = Worker {
+    name: "copies",
+    pace: Pace { rest: REST..=REST, ..Pace::every(LOOK) },
+    backoff: |_| REST..=AGAIN,
+    due: |node, now_us| Ok(only_if(Copies::of(node).is_round_due(now_us))),
+    run: |node, _| Copies::of(node).round(),
+    problem: |_, error| Problem::task_failed("copies", "the copies of other nodes' files are out of date", error),
+    finish: None,
+};
 
 /// The copies of buckets on this node and on the others.
 pub(crate) struct Copies<'a> {
@@ -125,19 +113,32 @@ impl<'a> Copies<'a> {
         Cluster::of(self.node).links()
     }
 
-    /// Start the task that updates the copies, on the caller's runtime.
-    pub(super) fn start_copying(&self) {
-        tokio::spawn(keep(Weak::clone(&self.node.weak), Arc::clone(self.state)));
+    fn is_round_due(&self, now_us: u64) -> bool {
+        let last = *self.state.last_round.lock();
+        match last {
+            None => true,
+            Some(last) => last.height != self.node.height() || !last.is_complete && age(now_us, last.ended_us) >= AGAIN,
+        }
+    }
+
+    fn round(&self) -> Result<()> {
+        let height = self.node.height();
+        let followed = sink::following(|| self.follow_others());
+        self.state.rounds.fetch_add(1, Ordering::Relaxed);
+
+        *self.state.last_round.lock() =
+            Some(Round { height, ended_us: self.node.runner.now_us(), is_complete: followed? });
+        Ok(())
     }
 
     /// Update the copies now.
     pub(super) fn wake_copying(&self) {
-        self.state.wanted.notify_one();
+        self.node.runner.hurry(&COPIER, ONLY);
     }
 
     /// Update the copies soon, because the chain has a new block.
     pub(super) fn notify_block(&self) {
-        self.state.grown.notify_one();
+        self.node.runner.wake(&COPIER);
     }
 
     /// Update all copies from the chain. Returns whether all of them are complete.

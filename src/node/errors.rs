@@ -11,6 +11,8 @@ use wizefs_ledger::{LedgerError, OpenError};
 /// What to do about a disk that fails.
 const FAILING: &str =
     "check the disk (dmesg): the ledger seems undamaged, and accepts changes again when the disk works";
+/// What to do about a missing permission. It also marks these errors, because [`Error`] and [`Kind`] cannot grow.
+const DENIED: &str = "check the owner: you cannot change files that root has created";
 
 /// Convert an error of a bucket.
 pub(crate) fn fs(error: FsError) -> Error {
@@ -33,7 +35,7 @@ pub(crate) fn fs(error: FsError) -> Error {
         FsError::Busy(_) => Kind::Busy,
         FsError::Interrupted => Kind::Failed,
     };
-    let is_denied = matches!(error, FsError::Os { errno: Errno::ACCESS, .. });
+    let is_denied = matches!(error, FsError::Os { errno: Errno::ACCESS | Errno::PERM, .. });
     let is_failing = matches!(error, FsError::Sink(SinkError::Failing(_)));
     let message = match error {
         FsError::Os { what, errno } => format!("{what}: {}", plain(&errno.into())),
@@ -43,7 +45,7 @@ pub(crate) fn fs(error: FsError) -> Error {
     if is_failing {
         return error.hint(FAILING);
     }
-    if is_denied { error.hint("check the owner: you cannot change files that root has created") } else { error }
+    if is_denied { error.hint(DENIED) } else { error }
 }
 
 /// Convert an error of a bucket, and say what could not be done.
@@ -55,8 +57,7 @@ pub(super) fn cannot(what: &str, name: &BucketName, path: &BucketPath, error: Fs
 
 /// Whether the file system has refused for lack of permission. That has no kind of its own, because exit codes must stay.
 pub(crate) fn is_denied(error: &Error) -> bool {
-    let is_reason = |errno: Errno| error.message.ends_with(&plain(&errno.into()));
-    error.kind == Kind::Failed && (is_reason(Errno::ACCESS) || is_reason(Errno::PERM))
+    error.hint.as_deref() == Some(DENIED)
 }
 
 /// The kind of a failure to get a pack from the offsite store.

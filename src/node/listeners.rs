@@ -13,6 +13,7 @@ pub(crate) struct Listeners {
     pub(crate) sites: Option<SocketAddr>,
     /// The fingerprint of the certificate, if clients on TCP use TLS.
     pub(crate) fingerprint: Option<String>,
+    pub(crate) certificate_expires_us: Option<u64>,
     /// Whether clients on TCP need a token.
     pub(crate) token: bool,
 }
@@ -21,6 +22,10 @@ impl Node {
     /// The listeners as they are now.
     pub(crate) fn listeners(&self) -> Listeners {
         self.listeners.lock().clone()
+    }
+
+    pub(crate) fn set_certificate_expiry(&self, time: jiff::Timestamp) {
+        self.listeners.lock().certificate_expires_us = Some(time.as_microsecond().unsigned_abs());
     }
 
     /// Set the address of REST.

@@ -198,6 +198,10 @@ impl Node {
         // Another request may mount the bucket again while its files are hashed.
         drop(one_at_a_time);
         let recorded = self.record(&hidden.bucket);
+        let is_encrypted = self.unlocked.lock().contains_key(name);
+        if is_encrypted {
+            super::health::mass_changes::before_locking(self, &hidden.bucket.id);
+        }
         let _one_at_a_time = self.lifecycle.lock();
         self.end_mount(hidden, recorded)
     }
@@ -376,13 +380,15 @@ impl Node {
     }
 
     /// Describe a request that a mount has not answered for a long time. The program that waits for it cannot be killed.
-    pub(super) fn unanswered(&self) -> Option<String> {
-        self.open_buckets().iter().find_map(|bucket| {
+    pub(super) fn unanswered(&self) -> Vec<(BucketName, String)> {
+        let describe = |bucket: &Arc<OpenBucket>| {
             let slot = bucket.mount.try_lock()?;
             let request = slot.as_ref()?.mount.unanswered(UNANSWERED)?;
             let (operation, pid, time) = (request.operation, request.pid, request.since.elapsed().as_secs());
-            Some(format!("{}: {operation} for process {pid} has not been answered for {time} s", bucket.name))
-        })
+            let message = format!("{}: {operation} for process {pid} has not been answered for {time} s", bucket.name);
+            Some((bucket.name.clone(), message))
+        };
+        self.open_buckets().iter().filter_map(describe).collect()
     }
 
     /// Clean up after mounts that another program has unmounted, and after detached ones whose last user is gone.

@@ -228,7 +228,7 @@ impl PastTree {
 }
 
 /// The keys of an encrypted bucket, which must be unlocked.
-fn keys_of(node: &Node, name: &BucketName, id: &BucketId) -> Result<Option<Arc<BucketKeys>>> {
+pub(super) fn keys_of(node: &Node, name: &BucketName, id: &BucketId) -> Result<Option<Arc<BucketKeys>>> {
     if !node.is_encrypted(id)? {
         return Ok(None);
     }

@@ -21,8 +21,13 @@ pub(super) struct Habits {
 pub(super) struct Chosen(Mutex<Habits>);
 
 impl Chosen {
-    pub(super) fn of(config: &Config) -> Chosen {
-        Chosen(Mutex::new(Habits { mount: config.mount.clone(), verify_every: config.verify_every, users: None }))
+    pub(super) fn of(config: &Config) -> Result<Chosen> {
+        // A new root gets its defaults after `config` was read.
+        let verify_every = match config.verify_every {
+            0 => config::file::verify_every(&config.root)?.unwrap_or(0),
+            days => days,
+        };
+        Ok(Chosen(Mutex::new(Habits { mount: config.mount.clone(), verify_every, users: None })))
     }
 
     /// The buckets that are mounted at each start.

@@ -5,7 +5,7 @@ mod readers;
 mod requests;
 mod wording;
 
-pub(super) use duties::do_duties;
+pub(super) use duties::{DUTIES, Decided};
 pub(crate) use readers::Readers;
 pub(crate) use requests::Requests;
 
@@ -21,6 +21,8 @@ use wizefs_ledger::{Draft, NodeRecord, Nodes, Role, Statement};
 
 /// A node that has waited this long for a block says that the chain stands still.
 const STALL: Duration = Duration::from_secs(10);
+/// After this time, a voter that answers but has not voted counts as missing.
+const VOTE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The stake of this node and of the others.
 pub(crate) struct Stake<'a> {
@@ -54,7 +56,7 @@ impl<'a> Stake<'a> {
             key: cluster.stake_key()?.map(|key| key.to_string()),
             allowance: ledger.allowance().map_err(errors::ledger)?,
             may_fail: ledger.voters().map_or(0, |voters| voters.may_fail()),
-            has_quorum: self.has_quorum(),
+            has_quorum: self.missing_voters(&self.silent_voters()).is_none(),
             abstains: cluster.abstains(),
             frozen: Copies::of(self.node).frozen(&nodes)?,
             coins: self.node.balance(&self.node.wallet.address())?,
@@ -127,16 +129,24 @@ impl<'a> Stake<'a> {
 
     /// Whether the voters that answer can make a block final.
     pub(super) fn has_quorum(&self) -> bool {
-        self.missing_voters().is_none()
+        self.missing_voters(&[]).is_none()
     }
 
-    /// The voters that are away or abstain, if the others cannot make a block final.
-    fn missing_voters(&self) -> Option<Vec<String>> {
+    /// The voters whose votes on the next block are overdue.
+    fn silent_voters(&self) -> Vec<u64> {
+        match Cluster::of(self.node).voting() {
+            Some(voting) if voting.waited() > VOTE_TIMEOUT => voting.silent_voters().unwrap_or_default(),
+            _ => Vec::new(),
+        }
+    }
+
+    /// The voters that are away, abstain or are `silent`, if the others cannot make a block final.
+    fn missing_voters(&self, silent: &[u64]) -> Option<Vec<String>> {
         let (cluster, voters) = (Cluster::of(self.node), self.node.ledger.voters()?);
         let nodes = self.node.ledger.nodes()?;
         let is_there =
             |node: &NodeRecord| node.wallet == *self.node.wallet.public() || cluster.links().heard(node.number).0;
-        let votes = |node: &NodeRecord| is_there(node) && !self.abstains(node);
+        let votes = |node: &NodeRecord| is_there(node) && !self.abstains(node) && !silent.contains(&node.number);
         let present: Vec<bool> = nodes.voters().map(votes).collect();
         let missing = nodes.voters().zip(&present).filter(|(_, is_there)| !**is_there);
         let has_quorum = voters.are_quorum(|place| present.get(place) == Some(&true));
@@ -145,22 +155,35 @@ impl<'a> Stake<'a> {
 
     /// Why the changes of this node do not become final under stake, if they do not.
     pub(super) fn obstacle(&self) -> Option<String> {
-        let waited = Cluster::of(self.node).voting()?.waited();
-        if let Some(missing) = self.missing_voters() {
-            return Some(format!(
+        let cluster = Cluster::of(self.node);
+        let voting = cluster.voting()?;
+        let with_causes = |text: String| {
+            let voters = cluster.others().into_iter().filter(|other| other.stake > 0);
+            let causes: Vec<String> = voters.filter_map(|other| cluster.fault_of(&other)).collect();
+            if causes.is_empty() { text } else { format!("{text} ({})", listed(&causes)) }
+        };
+
+        if let Some(missing) = self.missing_voters(&self.silent_voters()) {
+            return Some(with_causes(format!(
                 "a block needs more than two thirds of the stake, and no vote comes from {}",
                 listed(&missing)
-            ));
+            )));
         }
         if let Some(allowance) = self.used_up_allowance() {
             return Some(format!(
-                "this machine has used its allowance of {} for today (UTC). To ask for more: wizefs agree --allowance SIZE",
+                "this machine has used its allowance of {} for today (UTC). Another machine can ask for more: wizefs agree --allowance SIZE",
                 size(allowance)
             ));
         }
-        let text =
-            "no block has come for some time, although enough voters answer. Their clocks must agree within 30 seconds";
-        (waited > STALL).then(|| text.to_owned())
+        if voting.waited() <= STALL {
+            return None;
+        }
+
+        let text = match voting.silent_voters() {
+            Some(_) => "enough votes arrive, but no proposed block reaches the voters in time or is accepted by them",
+            None => "no block has taken the oldest pending transaction of this machine",
+        };
+        Some(with_causes(text.to_owned()))
     }
 
     /// The allowance, if the oldest pending transaction does not fit into it.

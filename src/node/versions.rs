@@ -21,6 +21,7 @@ mod sweep;
 mod tally;
 
 pub(crate) use hold::Holds;
+pub(super) use keeper::KEEPER;
 pub(crate) use remote::Remote;
 
 use super::buckets::conf::bucket_id;

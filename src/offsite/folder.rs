@@ -4,14 +4,13 @@
 
 use super::format::STEPS;
 use super::store::{Backend, MAX_OBJECT};
-use crate::atomic_file;
+use crate::atomic_file::Replacement;
 use crate::error::{Error, Kind, Result};
 use bytes::Bytes;
 use std::collections::BTreeMap;
 use std::fs::{self, DirBuilder, File};
-use std::io::{self, ErrorKind, Read, Write};
-use std::os::fd::AsFd;
-use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
+use std::io::{self, ErrorKind, Read};
+use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 use std::sync::Once;
 
@@ -86,10 +85,7 @@ impl Folder {
         });
         make(&unfinished).and_then(|()| make(folder))?;
         let (temporary, folder) = (unfinished.join(crate::random::text()?), File::open(folder)?);
-        let mut file = File::options().write(true).create_new(true).mode(0o600).open(&temporary)?;
-        let written = file.write_all(bytes).and_then(|()| file.sync_all());
-        let named = written.and_then(|()| atomic_file::rename(folder.as_fd(), &temporary, path, false));
-        let is_new = match named.inspect_err(|_| drop(fs::remove_file(&temporary))) {
+        let is_new = match Replacement::write(&temporary, bytes, 0o600)?.rename_new(path) {
             Err(e) if e.kind() == ErrorKind::AlreadyExists => false,
             named => named.map(|()| true)?,
         };

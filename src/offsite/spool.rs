@@ -17,7 +17,7 @@ fn failed(error: &io::Error) -> Error {
 
 impl Spool {
     pub(crate) fn new(folder: &Path) -> Result<Spool> {
-        Ok(Spool { file: crate::spool::nameless_file(folder).map_err(|e| failed(&e))?, lengths: Vec::new() })
+        Ok(Spool { file: crate::atomic_file::nameless_file(folder).map_err(|e| failed(&e))?, lengths: Vec::new() })
     }
 
     pub(crate) fn push(&mut self, object: &[u8]) -> Result<()> {

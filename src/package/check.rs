@@ -10,14 +10,12 @@ use super::{AUDIT, BAG_INFO, BAGIT, FILES, GROWTH, LOG, MANIFEST, NAMES, PROOF, 
 use super::{Source, invalid, names};
 use crate::api::{self, EXPORT_KEY, ExportRecord, PackageVerdict, PackageWitness};
 use crate::error::{Error, Kind, Result};
-use crate::parallel::THREADS;
 use crate::proof_check;
 use crate::time_stamp::{MAX_REPLY, Roots};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use sha2::{Digest, Sha256};
 use std::collections::{BTreeMap, HashMap, HashSet};
-use std::sync::atomic::{AtomicUsize, Ordering};
 use wizefs_ledger::{BucketId, Checkpoint, ConsistencyFile, Hash, Policy, Transaction};
 
 /// The longest line of a manifest or a table, in bytes. Two paths that are all escaped fit.
@@ -152,24 +150,6 @@ fn witnesses(statements: &[Judged]) -> Vec<PackageWitness> {
         (witness.statements, witness.last) = (witness.statements + 1, said.clone());
     }
     all.into_values().collect()
-}
-
-/// Call `work` with each number below `count`, on all processors. Returns the error for the smallest one.
-fn in_parallel(count: usize, work: &(dyn Fn(usize) -> Result<()> + Sync)) -> Result<()> {
-    let next = AtomicUsize::new(0);
-    let share = || {
-        let mut numbers =
-            std::iter::repeat_with(|| next.fetch_add(1, Ordering::Relaxed)).take_while(|number| *number < count);
-        numbers.find_map(|number| Some((number, work(number).err()?))).inspect(|_| next.store(count, Ordering::Relaxed))
-    };
-    let failures: Vec<_> = std::thread::scope(|scope| {
-        let threads: Vec<_> = (0..*THREADS).map(|_| scope.spawn(share)).collect();
-        threads
-            .into_iter()
-            .filter_map(|thread| thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
-            .collect()
-    });
-    failures.into_iter().min_by_key(|(number, _)| *number).map_or(Ok(()), |(_, error)| Err(error))
 }
 
 impl Package<'_> {

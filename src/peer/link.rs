@@ -2,6 +2,7 @@
 
 use super::connection::{Sender, Shared, Traffic};
 use super::discovery::{Candidates, unknown_address};
+use super::fitness::{Fitness, Impairment};
 use super::instances::Instances;
 use super::names::Names;
 use super::{PROTOCOL, PeerKeys, Version};
@@ -124,6 +125,7 @@ pub(super) struct Link {
     height: Mutex<Option<u64>>,
     /// The newest rules that its program knows, as it last reported.
     rules: Mutex<u32>,
+    fitness: Mutex<Fitness>,
     /// The highest block that it ever reported.
     pub(super) highest: Mutex<u64>,
     /// Held while `highest` is written to the ledger.
@@ -224,6 +226,10 @@ impl Links {
         (is_reachable, *link.height.lock())
     }
 
+    pub(crate) fn fitness(&self, number: u64) -> Fitness {
+        *self.link(number).fitness.lock()
+    }
+
     /// Get the newest rules that the program of a node knows, as it last reported; 0 if it has not reported any.
     pub(crate) fn rules_of(&self, number: u64) -> u32 {
         *self.link(number).rules.lock()
@@ -255,6 +261,7 @@ impl Links {
             instance: self.instance,
             known_height: self.highest(to),
             set_back: self.is_set_back() || self.abstains.load(Ordering::Acquire),
+            impairment: Impairment::of(&self.ledger),
         }
     }
 
@@ -284,6 +291,7 @@ impl Links {
             self.reported(number, version.height);
         }
         *link.rules.lock() = version.rules;
+        link.fitness.lock().impairment = version.impairment;
         *link.heard.lock() = Some(Instant::now());
         *link.height.lock() = Some(version.height);
         if let Some(address) = address {
@@ -314,6 +322,7 @@ impl Links {
         // The other node has read its clock at some time between the question and the answer.
         let off = own.time_us.saturating_sub(version.time_us).max(version.time_us.saturating_sub(now_us()));
         let off = Duration::from_micros(off);
+        self.link(number).fitness.lock().skew = off;
         if off > CLOCK_OFF {
             tracing::warn!(node = number, "its clock differs from this one's by {:.1} s", off.as_secs_f64());
         }

@@ -3,10 +3,8 @@
 use crate::api;
 use crate::api::lines;
 use crate::error::{Error, Kind, Result, listed};
-use crate::features::offsite::Offsite;
-use crate::features::shards::Shards;
+use crate::features::health::Health;
 use crate::features::ui::Ui;
-use crate::features::witnesses::Witnesses;
 use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{IF_WEAK, answer, blocking, bucket_at, json, warn_if_weak};
@@ -89,23 +87,7 @@ fn synced() -> crate::http::openapi::About {
 }
 
 async fn status(State(node): State<Arc<Node>>) -> Response {
-    answer(move || {
-        let mut status = AtStart::of(&node).status()?;
-        match Witnesses::of(&node).standings() {
-            Ok(witnesses) => status.witnesses = witnesses,
-            Err(error) => _ = status.node.problem.get_or_insert(format!("no witness is asked: {error}")),
-        }
-        match Shards::of(&node).status() {
-            Ok(shard) => status.shard = shard,
-            Err(error) => _ = status.node.problem.get_or_insert(format!("nothing is anchored: {error}")),
-        }
-        match Offsite::of(&node).status() {
-            Ok(offsite) => status.offsite = offsite.store.is_some().then_some(offsite),
-            Err(error) => _ = status.node.problem.get_or_insert(format!("nothing is sent offsite: {error}")),
-        }
-        Ok(status)
-    })
-    .await
+    answer(move || Health::of(&node).status()).await
 }
 
 async fn list(State(node): State<Arc<Node>>) -> Response {

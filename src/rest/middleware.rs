@@ -52,7 +52,7 @@ async fn check(State(public): State<Arc<Public>>, request: Request, next: Next) 
         Some(refusal) => refusal,
         None => {
             let via = if dav::is_dav(request.uri().path()) { "dav" } else { "rest" };
-            let client = may_record(&request).then(|| guard.client(&request, via));
+            let client = needs_client(&request).then(|| guard.client(&request, via));
             pass(node, client, body::paced(request), next).await
         }
     };
@@ -68,14 +68,15 @@ pub(super) async fn site(node: Arc<Node>, name: Option<String>, request: Request
     reply
 }
 
-/// Whether a request may lead to a transaction. Only then is its client looked up. An export is signed, although it is fetched.
-fn may_record(request: &Request) -> bool {
-    !request.method().is_safe() || request.uri().path().split('/').nth(4) == Some("export")
+/// Whether the client of a request is looked up: if it may lead to a transaction, as an export does, or reads secrets of the owner.
+fn needs_client(request: &Request) -> bool {
+    let path = request.uri().path();
+    !request.method().is_safe() || path.split('/').nth(4) == Some("export") || path == "/v1/alerts"
 }
 
 async fn pass_command(State(node): State<Arc<Node>>, request: Request, next: Next) -> Response {
     let process = request.extensions().get::<Process>().copied();
-    let client = may_record(&request).then(|| process.unwrap_or_else(Process::own).actor());
+    let client = needs_client(&request).then(|| process.unwrap_or_else(Process::own).actor());
     pass(&node, client, request, next).await
 }
 

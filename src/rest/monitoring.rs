@@ -1,8 +1,7 @@
 //! Routes for operators: `/healthz`, `/readyz`, `/metrics`, `/v1/trace`.
 
 use crate::api;
-use crate::features::offsite::Offsite;
-use crate::features::witnesses::Witnesses;
+use crate::features::health::Health;
 use crate::http::body::Sent;
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{blocking, json};
@@ -38,11 +37,7 @@ async fn readyz(State(node): State<Arc<Node>>) -> Response {
 }
 
 async fn scrape(State(node): State<Arc<Node>>) -> Response {
-    let text = move || {
-        let offsite = Offsite::of(&node).status().ok().filter(|status| status.store.is_some());
-        metrics::text_with(&node, &Witnesses::of(&node).standings_or_problem(), offsite.as_ref())
-    };
-    match blocking(text).await {
+    match blocking(move || metrics::text_of(&node, Health::of(&node).status()?)).await {
         Ok(text) => ([(header::CONTENT_TYPE, metrics::MEDIA_TYPE)], text).into_response(),
         Err(error) => error.into_response(),
     }

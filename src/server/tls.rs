@@ -59,6 +59,15 @@ pub fn acceptor(root: &Root, names: &[String]) -> Result<(TlsAcceptor, String)> 
     Ok((TlsAcceptor::from(Arc::new(config)), fingerprint))
 }
 
+/// When the certificate of a root expires.
+pub(super) fn expiry(root: &Root) -> Result<jiff::Timestamp> {
+    let path = root.path().join("tls/cert.pem");
+    let unusable =
+        || Error::new(Kind::ConfigParse, format!("{} has no certificate with an expiry date", path.display()));
+    let certificate = CertificateDer::from_pem_slice(pem(&path)?.as_bytes()).map_err(|_| unusable())?;
+    crate::time_stamp::expiry(&certificate).map_err(|_| unusable())
+}
+
 /// The same for gRPC, which uses only HTTP/2.
 pub fn for_grpc(acceptor: &TlsAcceptor) -> TlsAcceptor {
     let mut config = ServerConfig::clone(acceptor.config());

@@ -65,6 +65,18 @@ impl<'a> Certificate<'a> {
     }
 }
 
+/// When a certificate in DER expires.
+pub(crate) fn expiry(certificate: &[u8]) -> Result<Timestamp> {
+    const UTC_TIME: u8 = 0x17;
+
+    let end = Certificate(Element::parse(certificate)?).field(3)?.at(&[1])?;
+    if end.tag != UTC_TIME {
+        return end.time();
+    }
+    let century: &[u8] = if end.body.first() < Some(&b'5') { b"20" } else { b"19" };
+    Element { tag: super::asn1::GENERALIZED_TIME, body: &[century, end.body].concat(), ..end }.time()
+}
+
 /// The certificates that are trusted for time stamps.
 #[derive(Debug, Clone)]
 pub(crate) struct Roots(Vec<TrustAnchor<'static>>);

@@ -2,7 +2,6 @@
 
 use super::Child;
 use std::sync::LazyLock;
-use std::sync::atomic::{AtomicUsize, Ordering};
 use wizefs_fs::{AnyBucket, BucketPath, ContentCheck, FoundKind};
 
 /// How many names are taken at once.
@@ -16,7 +15,7 @@ static THREADS: LazyLock<usize> = LazyLock::new(|| std::thread::available_parall
 
 /// What each child of a folder contains, if it is a small file at rest that the ledger has with hashes.
 pub(super) fn check_all(fs: &AnyBucket, folder: &BucketPath, children: &[Child]) -> Vec<Option<ContentCheck>> {
-    let mut checks = vec![None; children.len()];
+    let checks = vec![None; children.len()];
     let AnyBucket::Loopback(fs) = fs else { return checks };
     let Some(Ok(checker)) = (!children.is_empty()).then(|| fs.checker_in(folder, FILE_BYTES)) else { return checks };
     let check = |(path, entry, found): &Child| {
@@ -24,18 +23,20 @@ pub(super) fn check_all(fs: &AnyBucket, folder: &BucketPath, children: &[Child])
         let (_, blake3) = entry.as_ref()?.leaf()?.content.file()?;
         checker(path, &blake3?)
     };
-    let next = AtomicUsize::new(0);
-    let work = || {
-        let taken = std::iter::repeat_with(|| next.fetch_add(1, Ordering::Relaxed));
-        taken.map_while(|at| Some((at, check(children.get(at)?)))).collect::<Vec<_>>()
-    };
-    std::thread::scope(|scope| {
-        let more = 1..(*THREADS).min(children.len() / NAMES_PER_THREAD);
-        let threads: Vec<_> = more.filter_map(|_| std::thread::Builder::new().spawn_scoped(scope, work).ok()).collect();
-        // A file without a result is checked later.
-        for (at, check) in work().into_iter().chain(threads.into_iter().filter_map(|it| it.join().ok()).flatten()) {
-            checks[at] = check;
+    crate::parallel::map(THREADS.min(children.len() / NAMES_PER_THREAD), children, check)
+}
+
+/// Drop these files from the page cache, so that a scheduled check reads the disk. A server may cache a file for months.
+pub(super) fn drop_cache(fs: &AnyBucket, children: &[Child]) {
+    let AnyBucket::Loopback(fs) = fs else { return };
+    for (path, _, found) in children {
+        let is_file = found.as_ref().is_some_and(|found| found.kind == FoundKind::File);
+        // The check itself reports a file that cannot be opened.
+        if is_file
+            && let Ok(file) = fs.open_file(path)
+            && let Err(error) = rustix::fs::fadvise(file, 0, None, rustix::fs::Advice::DontNeed)
+        {
+            tracing::debug!(%error, "a file is checked in the cache");
         }
-    });
-    checks
+    }
 }

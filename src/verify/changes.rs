@@ -2,13 +2,31 @@
 
 use super::{Check, Tell, kept, place_on_disk, run};
 use crate::api::{self, ChangeKind, ReviewedPath, Unread, VerifyLine, VerifySummary};
+use crate::clock::SECOND;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, bucket_path};
 use crate::node::{AtStart, Finished, Foreign, Node, errors};
+use crate::problem::Problem;
+use crate::runner::{Pace, Worker, only_if};
 use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::time::Instant;
 use wizefs_fs::{AnyBucket, BucketPath};
+
+/// Mounts and checks the folders whose disks come late, and cleans up after mounts that other programs have ended.
+pub(crate) static MOUNTS: Worker<Node> = Worker {
+    name: "mounts",
+    pace: Pace::every(SECOND),
+    backoff: |_| SECOND..=SECOND,
+    due: |_, _| Ok(only_if(true)),
+    run: |node, _| {
+        AtStart::of(node).mount_late(&|name| look_for_changes(&node.to_arc(), name));
+        // The error comes once, and the next opening of the bucket recovers its changes.
+        node.look_after_mounts().inspect_err(|error| tracing::error!("cannot clean up after an unmount: {error}"))
+    },
+    problem: |_, error| Problem::task_failed("mounts", "cannot clean up after an unmount", error),
+    finish: None,
+};
 
 /// After an adopted folder that is wanted at each start was mounted, look in a thread of its own whether anything in it was touched.
 /// Only then is it checked, because that reads every byte.
@@ -20,7 +38,7 @@ pub(crate) fn look_for_changes(node: &Arc<Node>, name: &BucketName) {
     let own = (Arc::clone(node), name.clone());
     let begun = std::thread::Builder::new().name("changes".to_owned()).spawn(move || {
         let (node, name) = own;
-        kept::lower_priority();
+        crate::runner::lower_priority(kept::LOW_PRIORITY);
         // What cannot be looked at is named by the check.
         if Foreign::of(&node, &name).and_then(|foreign| foreign.exist()).unwrap_or(true)
             && let Err(error) = kept::run_noted(&node, &name, &BucketPath::ROOT)
@@ -105,6 +123,7 @@ fn own_differences(node: &Node, name: &BucketName, path: &BucketPath) -> Result<
             ControlFlow::Continue(())
         },
         summary: &mut VerifySummary::default(),
+        position: None,
         stuck: None,
     };
     let (entry, found) = (check.entry(&stored)?, check.fs.inspect(&stored).map_err(errors::fs)?);

@@ -229,6 +229,9 @@ fn json_has_the_fields_that_the_page_promises() {
     check("node", "node");
     check("stop", "stop");
     check("doctor", "doctor --listen off");
+    check("notify", "notify");
+    check("heartbeat", "heartbeat");
+    check("problems", "problems --ack not-recording tree");
     check("man", "man pages");
     check("completions", "completions bash");
     check("delete", "delete tree");

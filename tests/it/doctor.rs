@@ -107,6 +107,7 @@ fn doctor_and_status_say_what_the_last_check_found() {
     let said = root.run("status --quiet").expect(0).stderr;
     assert!(said.contains(found), "{said}");
     root.shell("cp -a a b lab; rm lab/c; wizefs verify lab");
-    assert!(root.run("doctor").stdout.contains("all in order"));
+    let said = root.run("doctor").stdout;
+    assert!(!said.contains("last check") && said.contains("not recording"), "{said}");
     assert!(!root.run("status").expect(0).stderr.contains("last check"));
 }

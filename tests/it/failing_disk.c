@@ -1,6 +1,6 @@
 /* Preloaded into a node: while the file $FAILING exists, one call fails on files below /ledger/. The file contains its name and
  * the number of the error, such as "fdatasync 5". With a negative number, the call works, but takes that many milliseconds more.
- * $FAILING_PATH chooses other files, by a part of their path. */
+ * With 0, it hangs until the file is removed. $FAILING_PATH chooses other files, by a part of their path. */
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <errno.h>
@@ -24,6 +24,10 @@ static int fails(const char *call, const char *path) {
 	ssize_t n = syscall(SYS_read, fd, text, sizeof text - 1);
 	syscall(SYS_close, fd);
 	if (n <= 0 || sscanf(text, "%31s %d", name, &error) != 2 || strcmp(name, call)) return 0;
+	if (error == 0) {
+		while (!access(trigger, F_OK)) usleep(10000);
+		return 0;
+	}
 	if (error < 0) {
 		struct timespec delay = {-error / 1000, -error % 1000 * 1000000L};
 		nanosleep(&delay, NULL);

@@ -152,7 +152,7 @@ fn verify_gives_no_tick_while_a_bucket_is_locked() {
     let root = TestRoot::new();
     root.shell("echo 'four words are enough' >pass; wizefs create safe --encrypt --passfile pass; wizefs create a; wizefs put pass a");
     let said = root.run("verify").expect(12).stdout;
-    assert!(said.starts_with('!') && said.contains("a locked bucket was not compared"), "{said}");
+    assert!(said.starts_with('!') && said.contains("locked bucket was not compared"), "{said}");
     assert_eq!(root.run("verify --json").expect(12).json()["exit"], 12);
 }
 

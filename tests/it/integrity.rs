@@ -153,12 +153,7 @@ fn a_damaged_node_of_the_state_map_is_named_by_the_block_that_wrote_it() {
         fs::write(root.outside().join(name), name).unwrap();
         root.run(&format!("put {name} docs")).expect(0);
     }
-    let rows = Rows::of(&root);
-    // The deepest node, which is a leaf.
-    let key = rows.last(Column::Nodes, |_, _| true);
-    let block = u64::from_be_bytes(*rows.get(Column::Nodes, &key).first_chunk().unwrap());
-    rows.flip(Column::Nodes, &key, |n| n - 1);
-    drop(rows);
+    let block = damage_state(&root);
     root.run("node").expect(0);
     let report = root.run("integrity --json").expect(26).json();
     let first = &report["problems"][0];
@@ -179,4 +174,14 @@ fn a_check_reports_how_far_it_is() {
     assert_eq!((status, last["ok"].as_bool(), last["exit"].as_u64()), (200, Some(true), Some(0)), "{lines}");
     let (_, whole) = rest.ask("GET", "/v1/integrity", "", "");
     assert_eq!(serde_json::from_str::<Value>(&whole).unwrap(), last);
+}
+
+/// Flip a bit in the state map of a stopped node. Returns the block that has written it.
+pub(crate) fn damage_state(root: &TestRoot) -> u64 {
+    let rows = Rows::of(root);
+    // The deepest node, which is a leaf.
+    let key = rows.last(Column::Nodes, |_, _| true);
+    let block = u64::from_be_bytes(*rows.get(Column::Nodes, &key).first_chunk().unwrap());
+    rows.flip(Column::Nodes, &key, |n| n - 1);
+    block
 }

@@ -84,6 +84,7 @@ mod permissions;
 mod places;
 mod postman;
 mod predecessor;
+mod problems;
 mod programs;
 mod proofs;
 mod put_and_get;

@@ -4,8 +4,8 @@ import schemathesis
 
 # A followed log does not end. The other fields would adopt, read or mount paths of the machine that runs this test.
 NEVER = {"follow", "from", "passfile", "mountpoint", "login"}
-# The doctor repairs the machine.
-OUTSIDE = {"/v1/doctor/fix"}
+# The doctor repairs the machine. The alerts would run invented commands, and fetch invented addresses.
+OUTSIDE = {"/v1/doctor/fix", "/v1/alerts"}
 # These are only tried with invented names, because the other requests need the existing buckets.
 ENDS = {"/v1/buckets/{bucket}", "/buckets/{bucket}"}
 

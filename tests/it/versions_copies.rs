@@ -141,8 +141,8 @@ fn a_copy_keeps_its_versions_for_its_days_after_the_home_has_deleted_the_bucket(
     later(lab, 29, "bucket versions docs").expect(0);
     assert_eq!(versions[0][0].get(lab), 0);
     lab.run_long("stop").expect(0);
-    later(lab, 31, "bucket versions docs").expect(0);
-    assert_eq!(fs::read_dir(lab.path("versions")).unwrap().count(), 0);
+    later(lab, 31, "node").expect(0);
+    eventually("the versions to expire", || fs::read_dir(lab.path("versions")).unwrap().count() == 0);
 }
 
 #[test]

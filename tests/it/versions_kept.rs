@@ -233,6 +233,8 @@ fn the_buckets_of_an_earlier_version_keep_nothing_until_their_owner_says_so() {
         let state = root.run(&format!("bucket versions {bucket} on --json")).expect(0).json();
         assert!(state["bytes"] != 0 && state["complete_since"].is_u64() && state["problem"].is_null(), "{state}");
     }
+    root.run("verify --every 30").expect(0);
+    root.run("verify --versions").expect(0);
     assert!(!root.run("status").expect(0).stderr.contains("versions"));
     let since = root.run("log docs/a -n 1 --json").expect(0).json()["block"].clone();
     Version::put(&root, "docs/a", 3, 3000);

@@ -1,13 +1,19 @@
-/* Preloaded into a node: its clock is $CLOCK_OFF seconds ahead. */
+/* Preloaded into a node: its clock is $CLOCK_OFF seconds ahead, or as many as the file $CLOCK_FILE has bytes at the moment. */
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <time.h>
 
 int clock_gettime(clockid_t id, struct timespec *at) {
 	__typeof__(&clock_gettime) real = (__typeof__(&clock_gettime))dlsym(RTLD_NEXT, "clock_gettime");
-	const char *off = getenv("CLOCK_OFF");
 	int failed = real(id, at);
-	if (!failed && off && id == CLOCK_REALTIME) at->tv_sec += atoi(off);
-	return failed;
+	if (failed || id != CLOCK_REALTIME) return failed;
+
+	const char *off = getenv("CLOCK_OFF");
+	const char *file = getenv("CLOCK_FILE");
+	struct stat found;
+	if (off) at->tv_sec += atoi(off);
+	if (file && !stat(file, &found)) at->tv_sec += found.st_size;
+	return 0;
 }

@@ -9,10 +9,11 @@ use std::fs;
 use std::path::PathBuf;
 
 /// The pages with promises, and the sections of each that no test here can check.
-const PROMISES: [(&str, &[&str]); 11] = [
+const PROMISES: [(&str, &[&str]); 12] = [
     ("ARCHIVES", &[]),
     ("EVIDENCE", &[]),
     ("MESSAGES", &[]),
+    ("MONITORING", &[]),
     ("OFFSITE", &["against-ransomware"]),
     ("OPERATIONS", &["container"]),
     ("SECURITY", &["what-is-not-proven", "reporting-a-problem"]),

@@ -158,6 +158,16 @@ impl Engine {
         self.failure.as_ref().map(|(why, _)| why.as_str())
     }
 
+    /// The numbers of the voters from which no vote on the next block has come, in this round or the one before. `None` while this
+    /// node does not vote on one.
+    pub fn silent_voters(&self) -> Option<Vec<u64>> {
+        let seen = &self.voting.as_ref()?.host.seen;
+        let places = || (0..=u8::MAX).zip(self.roster.voters.iter().copied());
+        let (own, _) = places().find(|(_, node)| *node == self.me)?;
+        let recent = seen.last_round_of(own)?.saturating_sub(1);
+        Some(places().filter(|(place, _)| seen.last_round_of(*place) < Some(recent)).map(|(_, node)| node).collect())
+    }
+
     /// Take a packet from the node with this number. Call [`Engine::poll`] after one or several.
     pub fn receive(&mut self, from: u64, Packet { height, content }: Packet, now: Now) {
         if let Some(last) = self.former.get(&from).copied().filter(|last| height < *last) {

@@ -32,6 +32,11 @@ impl Seen {
         self.first.get(&(voter, message.round, message.kind))
     }
 
+    /// The last round in which a voter has signed anything.
+    pub(super) fn last_round_of(&self, voter: u8) -> Option<u32> {
+        self.first.keys().rfind(|(signer, ..)| *signer == voter).map(|(_, round, _)| *round)
+    }
+
     /// Whether a voter of this height has signed it, and may sign such a message.
     pub(super) fn is_genuine(&self, Signed { voter, signed }: &Signed) -> bool {
         let (message, context) = (&signed.message, &self.context);

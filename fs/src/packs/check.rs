@@ -29,6 +29,8 @@ pub struct Checked {
     pub bytes: u64,
     /// The number of records that were damaged or missing.
     pub damaged: u64,
+    /// In a report of progress, the number from which [`Packs::check_from`] can continue after a crash.
+    pub next_pack: u64,
 }
 
 /// Read from `start` on. What is missing, or what the disk cannot read, becomes zeros.
@@ -249,6 +251,14 @@ impl Packs {
     /// # Errors
     /// [`FsError::Interrupted`] if `progress` breaks; the packs or the index cannot be read.
     pub fn check(&self, progress: &mut dyn FnMut(&Checked) -> ControlFlow<()>) -> FsResult<Checked> {
+        self.check_from(0, progress)
+    }
+
+    /// As [`Packs::check`], without reading the packs whose numbers are below `first`.
+    ///
+    /// # Errors
+    /// The same errors.
+    pub fn check_from(&self, first: u64, progress: &mut dyn FnMut(&Checked) -> ControlFlow<()>) -> FsResult<Checked> {
         let sweeping = self.sweeping.lock();
         self.has_losses().and_then(|_| self.sync())?;
         let mut missing = 0;
@@ -262,8 +272,17 @@ impl Packs {
             Ok(())
         })?;
         drop(sweeping);
-        let keys: Vec<PackKey> = self.names()?.into_iter().map(|(key, _)| key).collect();
-        let checked = self.check_packs(&keys, progress)?;
+        let packs = self.names()?.into_iter().filter_map(|(_, name)| super::parse_name(&name));
+        let (numbers, keys): (Vec<u64>, Vec<PackKey>) = packs.filter(|(number, _)| *number >= first).unzip();
+        let mut numbers = numbers.into_iter();
+        let mut next_pack = first;
+        let checked = self.check_packs(&keys, &mut |so_far| {
+            // A repair is synced only at the end, so a crash must not skip its pack.
+            if so_far.damaged == 0 {
+                next_pack = numbers.next().unwrap_or(next_pack);
+            }
+            progress(&Checked { next_pack, ..*so_far })
+        })?;
         Ok(Checked { damaged: checked.damaged + missing, ..checked })
     }
 

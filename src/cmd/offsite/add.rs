@@ -30,21 +30,14 @@ pub(super) struct Args {
     #[arg(long, value_name = "FILE")]
     recovery: Option<PathBuf>,
     /// The time between two uploads, such as 10s, 5m or 1h [default: 60s]
-    #[arg(long, value_name = "TIME", value_parser = seconds)]
+    #[arg(long, value_name = "TIME", value_parser = crate::cmd::seconds)]
     every: Option<u32>,
     #[command(flatten)]
     access: Access,
 }
 
-fn seconds(text: &str) -> Result<u32, String> {
-    let duration = || u32::try_from(text.parse::<jiff::SignedDuration>().ok()?.as_secs()).ok();
-    let seconds = text.parse().ok().or_else(duration).filter(|seconds| (1..=86_400).contains(seconds));
-    seconds.ok_or_else(|| "expected a time from 1s to 24h, such as 10s, 5m or 1h".to_owned())
-}
-
 fn write(path: &Path, text: &str) -> Result<Replacement> {
-    let temporary = path.with_added_extension(format!("{}.tmp", std::process::id()));
-    let written = Replacement::write(&temporary, text.as_bytes(), 0o600);
+    let written = Replacement::write_beside(path, text.as_bytes(), 0o600);
     written.map_err(|e| Error::io(Kind::Failed, format!("cannot write {}", path.display()), &e))
 }
 

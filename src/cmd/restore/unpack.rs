@@ -61,8 +61,8 @@ fn attributes_of(entry: &TreeEntry) -> Result<Attributes> {
 
 impl<'a> Destination<'a> {
     pub(super) fn new(top: &'a Path, force: bool) -> Result<Destination<'a>> {
-        let random = crate::random::bytes::<8>().map_err(|e| Error::io(Kind::Internal, "cannot draw a name", &e))?;
-        let temporary = format!(".wizefs-restore-{}", crate::api::hex(&random)).into();
+        let name = atomic_file::temporary_name("restore");
+        let temporary = name.map_err(|e| Error::io(Kind::Internal, "cannot draw a name", &e))?.into();
         Ok(Destination { top, force, folders: Vec::new(), temporary, arriving: None })
     }
 

@@ -148,9 +148,9 @@ fn added(out: &Terminal, all: &Witnesses, name: &str) -> Result<()> {
     let Some(witness) = all.witnesses.iter().find(|witness| witness.name == name) else { return Ok(()) };
     if let Some(problem) = &witness.problem {
         let error = Error::new(Kind::Failed, format!("{name} is added, but does not confirm the log: {problem}"));
-        let root = if problem.contains("no trusted root") { "name its root certificate with --ca; " } else { "" };
+        let advice = witness.hint.as_ref().map(|hint| format!("{hint}; ")).unwrap_or_default();
         return Err(
-            error.hint(format!("{root}wizefs witness now asks again, and wizefs witness remove {name} ends that"))
+            error.hint(format!("{advice}wizefs witness now asks again, and wizefs witness remove {name} ends that"))
         );
     }
     let every = if all.every == 60 {

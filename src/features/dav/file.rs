@@ -136,7 +136,7 @@ impl Writing {
             match receiver.as_mut()?.recv().await {
                 Some(Some(piece)) => Some((Ok(piece), receiver)),
                 Some(None) => None,
-                None => Some((Err("the client went away".to_owned()), None)),
+                None => Some((Err(Error::new(Kind::Usage, "the client went away")), None)),
             }
         });
         let mut upload = Upload::of_stream(pieces.boxed());

@@ -3,6 +3,7 @@
 use super::Mail;
 use super::receive::Refusal;
 use crate::api::{self, BucketRole};
+use crate::clock::DAY;
 use crate::error::{Kind, Result};
 use crate::features::mail::box_client::BoxClient;
 use crate::features::mail::format::box_protocol::{BoxAddress, Listed};
@@ -11,6 +12,7 @@ use crate::features::mail::format::letter::Note;
 use crate::features::mail::format::now;
 use crate::http::blocking;
 use crate::node::{Node, Role};
+use crate::problem::{Code, Problem};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -120,13 +122,14 @@ impl Mail<'_> {
 
     /// The errands to begin now, and the time until the next look.
     fn plan_mail(&self) -> (Vec<Errand>, Duration) {
-        let swept = self.sweep_boxes().inspect_err(|error| tracing::warn!("old letters stay in boxes: {error}"));
-        let (mut wanted, due) = self.errands().unwrap_or_else(|error| {
-            if error.kind != Kind::Passphrase {
-                tracing::warn!("messages wait: {error}");
-            }
-            (BTreeSet::new(), i64::MAX)
-        });
+        let swept = self.sweep_boxes();
+        let errands = self.errands();
+
+        // A locked bucket of messages is no fault.
+        let mut errors = swept.as_ref().err().into_iter().chain(errands.as_ref().err());
+        *self.state.planning_error.lock() = errors.find(|error| error.kind != Kind::Passphrase).cloned();
+
+        let (mut wanted, due) = errands.unwrap_or((BTreeSet::new(), i64::MAX));
         let seconds = due.min(swept.unwrap_or(i64::MAX)).saturating_sub(now()).max(1);
         let mut pause = Duration::from_secs(seconds.unsigned_abs()).min(LONGEST);
         let mut errands = self.state.errands.lock();
@@ -169,6 +172,27 @@ impl Mail<'_> {
                 attempts.failing = Some((since, error.message));
             }
         }
+    }
+
+    /// The boxes and contacts that cannot be reached. Their hosts may be switched off overnight.
+    pub(in crate::features) fn problems(&self) -> Vec<Problem> {
+        let mut found = Vec::new();
+        for (errand, attempts) in self.state.errands.lock().iter() {
+            let Some((_, why)) = &attempts.failing else { continue };
+            let (subject, what) = match errand {
+                Errand::Fetch(_) => ("", "messages are not fetched".to_owned()),
+                Errand::Deliver(who) | Errand::Call(who) => {
+                    (who.as_str(), format!("messages for {who} are not delivered"))
+                }
+            };
+            let remedy = "check the network, and ask the host of that box to start it; the node retries by itself";
+            found.push(Problem::new(Code::MAIL_FAILED, subject, format!("{what}: {why}"), remedy).after(DAY));
+        }
+
+        if let Some(error) = &*self.state.planning_error.lock() {
+            found.push(Problem::task_failed("mail", "messages wait", error));
+        }
+        found
     }
 
     /// Why the last attempt has failed.

@@ -4,28 +4,51 @@ use super::journal::{self, Health, Journal, Position};
 use super::{Offsite, round, workers};
 use crate::api::lines::Watch;
 use crate::api::{self, ErrorBody, OffsiteChecked};
+use crate::clock::{HOUR, WEEK, age};
 use crate::error::{Error, Kind, Result};
-use crate::node::errors;
 use crate::node::versions::Remote;
+use crate::node::{Node, errors};
 use crate::offsite::format::{BASES, Base, PACKS, PackName, StoredPack, step_name};
 use crate::offsite::rebuild::Contents;
 use crate::offsite::settings::{self, Settings};
 use crate::offsite::{Stop, Store, damaged};
 use crate::root::Root;
+use crate::runner::{ONLY, Pace, Worker, only_if};
 use crate::terminal::count;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 /// The time between two checks that nobody has asked for.
-const INTERVAL: Duration = Duration::from_secs(7 * 86_400);
-/// One that has failed is repeated after this time.
-const RETRY: Duration = Duration::from_secs(3600);
+pub(super) const INTERVAL: Duration = WEEK;
 /// Such a check reads one of this many packs.
 const SAMPLE: usize = 100;
 /// The folder in which the ledger is made again.
 const FOLDER: &str = "check";
+
+/// It is a separate worker, so that a check does not delay an upload.
+pub(in crate::features) static CHECKER: Worker<Node> = Worker {
+    name: "offsite-check",
+    pace: Pace::every(Duration::from_secs(5)),
+    backoff: |_| HOUR..=HOUR,
+    due: |node, now_us| Offsite::of(node).is_check_due(now_us).map(only_if),
+    run: |node, _| {
+        let offsite = Offsite::of(node);
+        offsite.check_until(&offsite.until_stopping(), Depth::Sample).map(drop)
+    },
+    problem: |_, error| super::problems::failed(&as_failed_check(error)),
+    finish: None,
+};
+
+fn as_failed_check(error: &Error) -> Error {
+    let retry = "if the right store is connected, this uploads what it has lost: wizefs offsite check";
+    let hint = match &error.hint {
+        Some(hint) => format!("{hint}; {retry}"),
+        None => retry.to_owned(),
+    };
+    Error::new(error.kind, format!("the last check has failed: {error}")).hint(hint)
+}
 
 /// How much of the store is read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -44,20 +67,32 @@ fn finding<T>(result: Result<T>) -> Result<Option<String>> {
 }
 
 impl Offsite<'_> {
-    pub(super) fn due_check(&self) -> Result<()> {
-        let health = Health::load(self.node.ledger())?;
-        let age = Duration::from_micros(api::now_us().saturating_sub(health.checked_us.unwrap_or(health.since_us)));
-        let is_tried = self.state.times.lock().checked.is_some_and(|time| time.elapsed() < RETRY);
-        if age < INTERVAL || is_tried || health.stopped.is_some() {
-            return Ok(());
+    fn is_check_due(&self, now_us: u64) -> Result<bool> {
+        if !settings::is_set(self.node.root()) {
+            return Ok(false);
         }
-        self.state.times.lock().checked = Some(Instant::now());
-        self.check_until(&self.until_stopping(), Depth::Sample).map(drop)
+        let health = Health::load(self.node.ledger())?;
+        Ok(health.stopped.is_none() && age(now_us, health.checked_us.unwrap_or(health.since_us)) >= INTERVAL)
+    }
+
+    /// Why the check that is due has not succeeded.
+    pub(super) fn failed_check(&self) -> Option<api::ErrorFields> {
+        let error = self.node.runner().failures(&CHECKER, self.node).remove(ONLY)?;
+        Some(ErrorBody::from(&as_failed_check(&error)).error)
     }
 
     pub(super) fn check(&self, depth: Depth, watch: Watch<'_>) -> Result<OffsiteChecked> {
         Settings::expect(self.node.root())?;
-        self.watched(watch, |stop| self.check_until(stop, depth))
+        self.watched(watch, |stop| {
+            let checked = self.check_until(stop, depth);
+            if let Err(error) = &checked
+                && !stop()
+            {
+                // The next round asks the store again, and so ends this if the store is back.
+                Health::change(self.node, |health| health.failure = Some(ErrorBody::from(error).error))?;
+            }
+            checked
+        })
     }
 
     fn check_until(&self, stop: &Stop, depth: Depth) -> Result<OffsiteChecked> {

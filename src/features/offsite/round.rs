@@ -81,6 +81,7 @@ impl Round<'_, '_> {
         files.extend(
             adopted
                 .iter()
+                .filter(|(name, _)| !crate::node::health::is_hanging(self.journal.offsite.node, name))
                 .filter_map(|(name, path)| Some((format!("buckets/{name}/{TOP}"), small_files::top_of(path)?))),
         );
         Ok(files)

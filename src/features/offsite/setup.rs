@@ -80,6 +80,7 @@ impl Offsite<'_> {
             None => self.begin(&store, &address, &stop, save)?,
         };
         *self.state.times.lock() = Times::default();
+        self.node.runner().forget(&super::SENDER, crate::runner::ONLY);
         let buckets = self.node.buckets()?;
         Ok(OffsiteAdded {
             v: api::V,

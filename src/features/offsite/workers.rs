@@ -1,7 +1,7 @@
 //! Runs requests to the store side by side.
 
 use crate::error::{Error, Kind, Result};
-use parking_lot::Mutex;
+use crate::parallel;
 use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::time::Duration;
 
@@ -12,20 +12,7 @@ const INTERVAL: Duration = Duration::from_millis(100);
 
 /// Do `work` for each item, and return the results in their order. After a failure, no further one is begun.
 pub(super) fn each<I: Sync, T: Send>(items: &[I], work: impl Fn(&I) -> Result<T> + Sync) -> Result<Vec<T>> {
-    let (next, results) = (Mutex::new(0..items.len()), Mutex::new(Vec::new()));
-    std::thread::scope(|scope| {
-        for _ in 0..WORKERS.min(items.len()) {
-            scope.spawn(|| {
-                for at in std::iter::from_fn(|| next.lock().next()) {
-                    let result = work(&items[at]).inspect_err(|_| *next.lock() = 0..0);
-                    results.lock().push((at, result));
-                }
-            });
-        }
-    });
-    let mut results = results.into_inner();
-    results.sort_by_key(|(at, _)| *at);
-    results.into_iter().map(|(_, result)| result).collect()
+    parallel::try_map(WORKERS, items, work)
 }
 
 /// Do `work` on another thread, and call `report` from time to time meanwhile.

@@ -4,10 +4,13 @@ use super::uplink::{LastAnchor, Session, TIMEOUT, Uplink, passed_on};
 use super::wire::{Position, Proven, Question};
 use super::{Shards, own_origin};
 use crate::api;
+use crate::clock::{HOUR, age, timestamp};
 use crate::error::{Error, Kind, Result};
 use crate::node::chain::changes::{changes_since, first_change_since};
 use crate::node::cluster::Cluster;
-use crate::node::{Role, errors};
+use crate::node::{Node, Role, errors};
+use crate::problem::{Code, Problem};
+use crate::runner::{ONLY, Pace, Worker, only_if};
 use std::ops::ControlFlow;
 use std::time::{Duration, Instant};
 use wizefs_ledger::Space;
@@ -21,6 +24,7 @@ const MIN_INTERVAL: Duration = Duration::from_secs(1);
 const LAST_TIMEOUT: Duration = Duration::from_secs(4);
 /// How often an anchor is offered, if other machines of this shard come first.
 const TRIES: usize = 3;
+const SYNC: &str = "wizefs sync --main";
 const ROWS: &str = "anchor";
 
 /// What an attempt to anchor has to reach.
@@ -39,19 +43,49 @@ impl From<ProvenAnchor> for LastAnchor {
     }
 }
 
+/// Anchors the changes that have waited for a minute.
+pub(in crate::features) static ANCHORER: Worker<Node> = Worker {
+    name: "anchors",
+    pace: Pace::every(Duration::from_secs(5)),
+    backoff: |_| DELAY..=DELAY,
+    due: |node, _| Ok(only_if(Uplink::of(Shards::of(node))?.is_some())),
+    run: |node, _| Shards::of(node).anchor_older(DELAY, TIMEOUT),
+    problem: |_, error| failed(error),
+    finish: Some(|node| Shards::of(node).last_round()),
+};
+
+fn failed(error: &Error) -> Problem {
+    let remedy = match &error.hint {
+        Some(hint) => format!("{hint}; then retry: {SYNC}"),
+        None => SYNC.to_owned(),
+    };
+    Problem::new(Code::ANCHOR_FAILED, "", format!("the last anchor has failed: {error}"), remedy)
+}
+
 impl Shards<'_> {
-    /// Anchor the changes that have waited for a minute.
-    pub(crate) fn due_round(&self) -> Result<()> {
-        if self.state.failed.lock().is_some_and(|failed| failed.elapsed() < DELAY) {
-            return Ok(());
+    /// Add this shard to a status, and return its problems.
+    pub(in crate::features) fn inspect(&self, status: &mut api::StatusReply) -> Result<Vec<Problem>> {
+        status.shard = self.status()?;
+        let Some(shard) = &status.shard else { return Ok(Vec::new()) };
+        let waits_since = first_change_since(self.node.ledger(), shard.transactions)?;
+        let mut found = Vec::new();
+
+        if let Some(error) = shard.problem.clone() {
+            found.push(failed(&api::ErrorBody { error }.into()));
+        } else if let Some(since_us) = waits_since.filter(|since| age(self.node.runner().now_us(), *since) > HOUR) {
+            let message = format!("the changes since {} are not anchored", timestamp(since_us));
+            found.push(Problem::new(Code::ANCHOR_FAILED, "", message, SYNC));
         }
-        let done = self.anchor_older(DELAY, TIMEOUT);
-        *self.state.failed.lock() = done.is_err().then(Instant::now);
-        done
+
+        if shard.old_keys > 0 {
+            let message = "a replaced key of a wallet may still spend on the main chain";
+            found.push(Problem::new(Code::ANCHOR_FAILED, "keys", message, SYNC));
+        }
+        Ok(found)
     }
 
     /// Anchor the last changes before a node ends.
-    pub(crate) fn last_round(&self) {
+    fn last_round(&self) {
         if self.node.role() != Role::Command
             && let Err(error) = self.anchor_older(Duration::ZERO, LAST_TIMEOUT)
         {
@@ -66,7 +100,9 @@ impl Shards<'_> {
         let is_young = |time_us: u64| u128::from(api::now_us().abs_diff(time_us)) < age.as_micros();
         let is_met = |size: u64| Ok(first_change_since(ledger, size)?.is_none_or(is_young));
         let until = Instant::now() + timeout;
-        if is_met(uplink.contact()?.last.unwrap_or_default().size)? {
+        let contact = uplink.contact()?;
+        // After a failure, only a request shows whether the main chain is back.
+        if contact.problem.is_none() && is_met(contact.last.unwrap_or_default().size)? {
             return uplink.pass_handovers(until);
         }
         uplink.anchor(Goal { is_met: &is_met, may_restart: false, until })?;
@@ -77,6 +113,7 @@ impl Shards<'_> {
     pub(super) fn sync(&self) -> Result<api::ShardStatus> {
         let uplink = self.uplink()?;
         uplink.anchor_all(false)?;
+        self.node.runner().report(&ANCHORER, ONLY, Ok(()));
         uplink.status()
     }
 }

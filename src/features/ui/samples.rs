@@ -3,13 +3,12 @@
 use super::Ui;
 use crate::api::{self, Sample, Samples};
 use crate::error::Result;
-use crate::http::blocking;
-use crate::http::connections::reached;
 use crate::metrics::resident_memory;
 use crate::node::Node;
+use crate::problem::Problem;
+use crate::runner::{Pace, Worker, only_if};
 use parking_lot::Mutex;
 use std::collections::VecDeque;
-use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 /// Between two samples.
@@ -21,12 +20,16 @@ const KEPT: usize = 24 * 60;
 pub(crate) struct State(Mutex<(Option<Instant>, VecDeque<Sample>)>);
 
 impl Ui<'_> {
+    fn is_sample_due(&self) -> bool {
+        self.state.samples.0.lock().0.is_none_or(|last| last.elapsed() >= INTERVAL)
+    }
+
     /// Keep a sample if the last one is a minute old. Returns whether it was.
     ///
     /// # Errors
     /// The ledger cannot be read.
     pub(crate) fn take_sample(&self) -> Result<bool> {
-        if self.state.samples.0.lock().0.is_some_and(|last| last.elapsed() < INTERVAL) {
+        if !self.is_sample_due() {
             return Ok(false);
         }
         let (status, (free, _)) = (self.node.status()?, self.node.free_space()?);
@@ -54,20 +57,12 @@ impl Ui<'_> {
     }
 }
 
-/// Take samples until the node stops.
-pub(crate) async fn sample_until_stopped(node: Arc<Node>) {
-    let mut stopping = node.stopping();
-    let sampling = async {
-        loop {
-            let node = Arc::clone(&node);
-            if let Err(error) = blocking(move || Ui::of(&node).take_sample()).await {
-                tracing::warn!(%error, "the charts lack a sample");
-            }
-            tokio::time::sleep(INTERVAL).await;
-        }
-    };
-    tokio::select! {
-        () = sampling => {}
-        () = reached(&mut stopping) => {}
-    }
-}
+pub(in crate::features) static SAMPLER: Worker<Node> = Worker {
+    name: "samples",
+    pace: Pace::every(Duration::from_secs(1)),
+    backoff: |_| INTERVAL..=INTERVAL,
+    due: |node, _| Ok(only_if(Ui::of(node).is_sample_due())),
+    run: |node, _| Ui::of(node).take_sample().map(drop),
+    problem: |_, error| Problem::task_failed("samples", "the charts lack a sample", error),
+    finish: None,
+};

@@ -5,7 +5,7 @@ use crate::api;
 use crate::config::file::Witness;
 use crate::error::{Error, Kind, Result};
 use crate::node::cluster::Cluster;
-use crate::node::{Role, errors};
+use crate::node::errors;
 use crate::time_stamp::{self, Fault, MAX_REPLY, Nonce, Roots, Stamp};
 use crate::web::{WebClient, cause, unreachable};
 use reqwest::{Method, StatusCode, header};
@@ -30,6 +30,8 @@ pub(super) struct Contact {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub(super) struct Failure {
     pub(super) message: String,
+    #[serde(default)]
+    pub(super) hint: Option<String>,
     pub(super) time_us: u64,
     /// The number of failures in a row.
     pub(super) count: u32,
@@ -114,13 +116,16 @@ impl Witnesses<'_> {
     }
 
     fn note_outcome(&self, name: &str, contact: Contact, outcome: Result<()>) -> Result<()> {
+        self.node.runner().report(&super::ASKER, name, outcome.clone());
         let failure = outcome.err().map(|error| {
-            // A command prints the failure itself.
-            if self.node.role() != Role::Command {
-                tracing::warn!(witness = name, %error, "the time of the log is not confirmed");
-            }
             let count = contact.failure.as_ref().map_or(1, |failure| failure.count.saturating_add(1));
-            Failure { is_fork: error.kind == Kind::Precondition, message: error.message, time_us: api::now_us(), count }
+            Failure {
+                is_fork: error.kind == Kind::Precondition,
+                message: error.message,
+                hint: error.hint,
+                time_us: api::now_us(),
+                count,
+            }
         });
         self.save_contact(name, &Contact { failure, ..contact })
     }
@@ -190,7 +195,11 @@ impl Request<'_> {
             true => stamp.check(text, &roots),
             false => Err(Fault::Wrong("answers another request")),
         });
-        checked.map_err(|(Fault::Wrong(why) | Fault::Unchecked(why))| failed(format!("its time stamp {why}")))?;
+        checked.map_err(|fault| match fault {
+            Fault::Wrong(why) => failed(format!("its time stamp {why}")),
+            Fault::Unchecked(why) => failed(format!("its time stamp {why}"))
+                .hint("if it has a private root certificate, name that with --ca"),
+        })?;
         Ok(reply)
     }
 
@@ -262,11 +271,5 @@ impl Request<'_> {
 
 /// Call `work` for all items at the same time, so that a silent witness delays no other.
 pub(super) fn at_once<I: Sync, T: Send>(items: &[I], work: impl Fn(&I) -> T + Sync) -> Vec<T> {
-    std::thread::scope(|scope| {
-        let threads: Vec<_> = items.iter().map(|item| scope.spawn(|| work(item))).collect();
-        threads
-            .into_iter()
-            .map(|thread| thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
-            .collect()
-    })
+    crate::parallel::map(items.len(), items, work)
 }

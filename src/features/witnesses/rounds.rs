@@ -2,28 +2,39 @@
 
 use super::Witnesses;
 use super::ask::{Failure, at_once};
-use crate::api;
+use crate::clock::{HOUR, MINUTE, age};
 use crate::config::file::{self, Witness};
 use crate::error::{Error, Kind, Result};
-use crate::node::Role;
 use crate::node::chain::changes::{Changes, changes_since};
+use crate::node::{Node, Role};
+use crate::runner::{Pace, Worker, backoff};
+use std::ops::RangeInclusive;
 use std::time::Duration;
 use wizefs_ledger::Space;
 
 const MINUTE_US: u64 = 60_000_000;
 /// An idle log is confirmed again after this time, which shows that the earlier statements existed while their keys were good.
 const RENEWAL_US: u64 = 90 * 24 * 60 * MINUTE_US;
-/// The pause after failures doubles up to this.
-const MAX_BACKOFF_US: u64 = 60 * MINUTE_US;
+const BACKOFF: RangeInclusive<Duration> = MINUTE..=HOUR;
 const TIMEOUT: Duration = Duration::from_secs(15);
 /// The timeout of the round when the node stops.
 const LAST_TIMEOUT: Duration = Duration::from_secs(4);
 
+/// Its subjects are the names of witnesses. All are asked at once, so that a silent one delays no other.
+pub(in crate::features) static ASKER: Worker<Node> = Worker {
+    name: "witnesses",
+    pace: Pace { turn: Duration::ZERO, ..Pace::every(Duration::from_secs(5)) },
+    backoff: |_| BACKOFF,
+    due: |node, now_us| Witnesses::of(node).due(now_us),
+    run: |node, name| Witnesses::of(node).ask_in_background(name),
+    problem: |name, error| super::problems::failed(name, &error.message),
+    finish: Some(|node| Witnesses::of(node).last_round()),
+};
+
 impl Failure {
-    /// Whether the witness is left alone for now.
+    /// Whether a proof leaves the witness alone for now.
     pub(super) fn is_recent(&self, now_us: u64) -> bool {
-        let pause = MINUTE_US.saturating_mul(1 << self.count.clamp(1, 16).saturating_sub(1)).min(MAX_BACKOFF_US);
-        self.is_fork || now_us.abs_diff(self.time_us) < pause
+        self.is_fork || age(now_us, self.time_us) < backoff(&BACKOFF, self.count)
     }
 }
 
@@ -33,7 +44,7 @@ fn is_due(now_us: u64, every: u32, last_us: u64, changes: Changes, failure: Opti
     let since_last = now_us.abs_diff(last_us);
     let has_changes = changes.count > 0 && now_us.abs_diff(changes.since_us) >= MINUTE_US;
     let is_wanted = since_last >= RENEWAL_US || has_changes && since_last >= u64::from(every) * MINUTE_US;
-    failure.map_or(is_wanted, |failure| !failure.is_recent(now_us))
+    failure.map_or(is_wanted, |failure| !failure.is_fork)
 }
 
 impl Witnesses<'_> {
@@ -61,12 +72,15 @@ impl Witnesses<'_> {
         synced.map_err(|error| Error { message: format!("not all changes are confirmed: {error}"), ..error })
     }
 
-    /// Ask the witnesses for which `is_chosen` holds. It gets the time of the last statement.
-    fn round(&self, timeout: Duration, is_chosen: impl Fn(u32, u64, Changes, Option<&Failure>) -> bool) -> Result<()> {
+    /// The witnesses for which `is_chosen` holds. It gets the time of the last statement.
+    pub(super) fn chosen(
+        &self,
+        is_chosen: impl Fn(u32, u64, Changes, Option<&Failure>) -> bool,
+    ) -> Result<Vec<Witness>> {
         let file::Witnesses { all, every } = file::witnesses(self.node.root().path())?;
         // Neither an answer nor a failure could be stored, so each round would ask again.
         if all.is_empty() || self.node.ledger().space() != Space::Ample || self.node.ledger().poisoned().is_some() {
-            return Ok(());
+            return Ok(Vec::new());
         }
         let mut chosen = Vec::new();
         for witness in all {
@@ -75,21 +89,31 @@ impl Witnesses<'_> {
                 (changes_since(self.node.ledger(), last.size)?, self.contact(&witness.name)?.failure);
             chosen.extend(is_chosen(every, last.time_us, changes, failure.as_ref()).then_some(witness));
         }
-        self.ask_all(&chosen, timeout)
+        Ok(chosen)
     }
 
-    /// Ask the witnesses that are due.
-    pub(crate) fn due_round(&self) -> Result<()> {
-        self.round(TIMEOUT, |every, last_us, changes, failure| is_due(api::now_us(), every, last_us, changes, failure))
+    fn due(&self, now_us: u64) -> Result<Vec<String>> {
+        let due = self.chosen(|every, last_us, changes, failure| is_due(now_us, every, last_us, changes, failure))?;
+        Ok(due.into_iter().map(|witness| witness.name).collect())
+    }
+
+    fn ask_in_background(&self, name: &str) -> Result<()> {
+        let Some(witness) = self.all()?.into_iter().find(|witness| witness.name == name) else { return Ok(()) };
+        self.ask_all(&[witness], TIMEOUT)?;
+
+        match self.contact(name)?.failure {
+            Some(failure) => Err(Error::new(Kind::Failed, failure.message)),
+            None => Ok(()),
+        }
     }
 
     /// Have the last changes confirmed before a node ends.
-    pub(crate) fn last_round(&self) {
+    fn last_round(&self) {
         let has_changes = |_, _, changes: Changes, failure: Option<&Failure>| {
             changes.count > 0 && failure.is_none_or(|failure| !failure.is_fork)
         };
         if self.node.role() != Role::Command
-            && let Err(error) = self.round(LAST_TIMEOUT, has_changes)
+            && let Err(error) = self.chosen(has_changes).and_then(|chosen| self.ask_all(&chosen, LAST_TIMEOUT))
         {
             tracing::warn!(%error, "the witnesses were not asked");
         }
@@ -106,9 +130,19 @@ mod tests {
     fn check(last: i64, change: Option<i64>, failure: Option<(i64, u32, bool)>, expect: bool) {
         let time = |minutes: i64| NOW.saturating_add_signed(-minutes * MINUTE_US as i64);
         let changes = change.map(|change| Changes { count: 1, since_us: time(change) }).unwrap_or_default();
-        let failed =
-            failure.map(|(at, count, is_fork)| Failure { message: String::new(), time_us: time(at), count, is_fork });
-        assert_eq!(is_due(NOW, 60, time(last), changes, failed.as_ref()), expect, "{last} {change:?} {failure:?}");
+        let failed = failure.map(|(at, count, is_fork)| Failure {
+            message: String::new(),
+            hint: None,
+            time_us: time(at),
+            count,
+            is_fork,
+        });
+        let is_paused = failed.as_ref().is_some_and(|failure| failure.is_recent(NOW));
+        assert_eq!(
+            is_due(NOW, 60, time(last), changes, failed.as_ref()) && !is_paused,
+            expect,
+            "{last} {change:?} {failure:?}"
+        );
     }
 
     #[test]

@@ -74,7 +74,7 @@ pub(in crate::node) fn make(kind: BucketKind, backing: &Path) -> Result<()> {
 ///
 /// # Errors
 /// The configuration has an unknown kind.
-pub(super) fn is_there(conf: &BucketConf) -> Result<bool> {
+pub(in crate::node) fn is_there(conf: &BucketConf) -> Result<bool> {
     Ok(match conf.kind()? {
         BucketKind::Loopback => conf.originpath.is_dir(),
         BucketKind::Zip | BucketKind::Lz => conf.originpath.is_file(),

@@ -75,7 +75,7 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::BucketUnknown`]; the ledger cannot be read.
-    pub(super) fn conf_or_known(&self, name: &BucketName) -> Result<(BucketConf, Option<Error>)> {
+    pub(in crate::node) fn conf_or_known(&self, name: &BucketName) -> Result<(BucketConf, Option<Error>)> {
         // A separate statement, so that the lock of the registry is released before the ledger is asked.
         let written = self.registry.lock().bucket(name).and_then(|conf| conf.kind().map(|_known| conf));
         let error = match written {

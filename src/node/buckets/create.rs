@@ -52,6 +52,7 @@ impl Node {
         versions: Option<api::VersionsMode>,
         progress: &mut dyn FnMut(api::Progress) -> ControlFlow<()>,
     ) -> Result<api::Created> {
+        let _running = self.imports.begin(&request.origin);
         let is_new_copy = request.passphrase.is_some() && !self.registry.lock().contains(&request.origin);
         // This reads every folder, so it comes before the lock.
         if let Some(from) = request.from.as_ref().filter(|_| is_new_copy && Rescue::of_request(request).is_none()) {

@@ -1,10 +1,10 @@
 //! What the last check of each bucket has found. It is kept in `buckets/ORIGIN/findings`, so that it outlives the node.
 
 use crate::api::{self, CheckSummary, Difference, EntryState, Finding, Findings, Progress, WirePath};
-use crate::atomic_file::replace_file;
+use crate::error::{Error, Result};
 use crate::name::BucketName;
 use crate::node::Node;
-use crate::text_file;
+use crate::state_file;
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
@@ -27,6 +27,8 @@ pub(in crate::node) struct Checks {
 struct Check {
     last: Option<Arc<Findings>>,
     running: Option<Progress>,
+    /// Why the saved findings are unknown, until the next check of the whole bucket.
+    unreadable: Option<Error>,
 }
 
 /// A finished check of a path, or of the whole bucket.
@@ -145,9 +147,27 @@ impl Node {
         if let Some(last) = known.last {
             return (last, known.running);
         }
-        let read = std::fs::read(self.findings_file(name)).ok().and_then(|text| text_file::json(&text).ok());
-        let last = Arc::new(read.unwrap_or_else(|| none(name)));
-        (Arc::clone(self.checks.all.lock().entry(name.clone()).or_default().last.get_or_insert(last)), known.running)
+        let read = state_file::load::<Option<Findings>>(&self.findings_file(name));
+        let mut all = self.checks.all.lock();
+        let check = all.entry(name.clone()).or_default();
+        let last = check.last.get_or_insert_with(|| {
+            check.unreadable = read.as_ref().err().cloned();
+            Arc::new(read.unwrap_or_default().unwrap_or_else(|| none(name)))
+        });
+        (Arc::clone(last), known.running)
+    }
+
+    /// The numbers of paths that checks have found damaged, missing and foreign.
+    pub(in crate::node) fn count_findings(&self, name: &BucketName) -> Result<[u64; 3]> {
+        let (last, _) = self.last_check(name);
+        if let Some(all) = &last.checked {
+            return Ok([all.damaged, all.missing, all.foreign]);
+        }
+
+        match self.checks.all.lock().get(name).and_then(|check| check.unreadable.clone()) {
+            Some(error) => Err(error.hint(format!("wizefs verify {name}"))),
+            None => Ok(counts(&last.findings)),
+        }
     }
 
     /// Keep what a check has found.
@@ -173,10 +193,7 @@ impl Node {
         let is_encrypted = self.unlocked.lock().contains_key(&name);
         let lasting =
             if is_encrypted { Findings { findings: Vec::new(), ..findings.clone() } } else { findings.clone() };
-        let written = serde_json::to_vec(&lasting)
-            .map_err(std::io::Error::from)
-            .and_then(|text| replace_file(&file, &text, 0o600));
-        if let Err(error) = written {
+        if let Err(error) = state_file::save(&file, &lasting) {
             tracing::warn!(bucket = %name, %error, "the result of the check is forgotten when the node ends");
         }
         self.checks.all.lock().entry(name.clone()).or_default().last = Some(Arc::new(findings));

@@ -8,8 +8,8 @@ use crate::registry::BucketConf;
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
-use std::sync::Arc;
 use std::sync::mpsc::{SyncSender, sync_channel};
+use std::sync::{Arc, Weak};
 
 /// How many paths are named of those that an import could not read.
 const MOST_NAMED: usize = 20;
@@ -19,10 +19,26 @@ const MOST_NAMED: usize = 20;
 pub(in crate::node) struct Imports {
     /// How far each one is, or why it has failed.
     unfinished: Mutex<BTreeMap<BucketName, Result<Progress, String>>>,
+    /// Those at which somebody works, also for a command that waits.
+    running: Mutex<BTreeMap<BucketName, Weak<()>>>,
     incomplete: Mutex<BTreeMap<BucketName, api::NotImported>>,
 }
 
 impl Imports {
+    /// The import counts as running until the result is dropped.
+    pub(super) fn begin(&self, name: &BucketName) -> Arc<()> {
+        let mut running = self.running.lock();
+        running.retain(|_, guard| guard.strong_count() > 0);
+
+        let guard = running.get(name).and_then(Weak::upgrade).unwrap_or_default();
+        running.insert(name.clone(), Arc::downgrade(&guard));
+        guard
+    }
+
+    pub(in crate::node) fn is_running(&self, name: &BucketName) -> bool {
+        self.running.lock().get(name).is_some_and(|guard| guard.strong_count() > 0)
+    }
+
     /// Forget the import of a bucket that is removed.
     pub(super) fn forget(&self, name: &BucketName) {
         self.unfinished.lock().remove(name);

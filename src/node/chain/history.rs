@@ -8,6 +8,7 @@ use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::buckets::conf::bucket_id;
 use crate::node::files::ledger_paths::{opened_transaction, tree_path};
+use crate::node::health::check_times::{CheckTimes, Target};
 use crate::node::versions::{Holds, Versions};
 use crate::node::{Node, errors};
 use crate::notary::Notary;
@@ -307,7 +308,11 @@ impl Node {
             each(replayed(progress))?;
             self.unless_stopping()
         });
-        Ok(integrity_of(report.map_err(errors::ledger)?))
+        let report = report.map_err(errors::ledger)?;
+        if !report.cancelled {
+            CheckTimes::of(self).note(&Target::Ledger);
+        }
+        Ok(integrity_of(report))
     }
 
     fn unless_stopping(&self) -> ControlFlow<()> {

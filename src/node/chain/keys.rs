@@ -28,7 +28,7 @@ pub(in crate::node) fn open_ledger(root: &Root, registry: &Registry, stamp_bits:
         return Err(Error::new(Kind::LedgerDamaged, text).hint(hint));
     }
     if is_first {
-        crate::config::file::begin_to_record_who(root.path());
+        crate::config::file::write_defaults(root.path());
     }
     let wallet = key(&root.wallets().join(wallets::DEFAULT), is_first, Wallet::load, Wallet::generate, Wallet::save)?;
     let log_path = if is_first { begun.clone() } else { root.log_key() };

@@ -6,6 +6,7 @@
 use crate::error::{Error, Kind, Result};
 use crate::node::cluster::Cluster;
 use crate::node::cluster::{self, rollback};
+use crate::node::health::mass_changes::DETECTOR;
 use crate::node::versions::Versions;
 use crate::node::{Node, errors};
 use crate::peer::Links;
@@ -48,6 +49,8 @@ pub(super) struct Shared {
     /// Counts blocks, for requests that follow the log.
     blocks: Mutex<u64>,
     sealed: Condvar,
+    /// Why the thread could not seal its last block.
+    failure: Mutex<Option<Error>>,
 }
 
 #[derive(Default)]
@@ -60,6 +63,10 @@ struct Wanted {
 impl Sealer {
     pub(in crate::node) fn new(node: Weak<Node>) -> Sealer {
         Sealer { node, shared: Arc::default(), thread: Mutex::default(), sealing: Mutex::default() }
+    }
+
+    pub(in crate::node) fn failure(&self) -> Option<Error> {
+        self.shared.failure.lock().clone()
     }
 
     /// Start the thread.
@@ -152,6 +159,7 @@ impl Sealer {
     pub(in crate::node) fn sealed(&self, node: &Node, changes: &[(BucketId, u64)]) {
         for (id, last) in changes {
             Versions::of(node).changed(id);
+            node.runner.request(&DETECTOR, &id.to_string());
             if let Some(bucket) = node.open_bucket(id)
                 && let Some(fs) = bucket.fs_at_once()
             {
@@ -224,7 +232,9 @@ fn run(node: &Weak<Node>, shared: &Shared) {
     let mut rest = Duration::ZERO;
     while gather(shared, pause, rest) {
         let Some(node) = node.upgrade() else { return };
-        match sync_blocks(&node).and_then(|()| node.sealer.seal(&node, cluster::SHORT_PATIENCE)) {
+        let sealed = sync_blocks(&node).and_then(|()| node.sealer.seal(&node, cluster::SHORT_PATIENCE));
+        *shared.failure.lock() = sealed.clone().err();
+        match sealed {
             Ok(()) => {
                 let took = *node.sealer.sealing.lock();
                 pause = (took * PAUSE_FACTOR).clamp(INTERVAL, INTERVAL_MAX);

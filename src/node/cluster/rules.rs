@@ -1,34 +1,28 @@
 //! The rules of the chain: the master raises them once every node has a program that knows them.
 
-use super::{Cluster, beside};
+use super::Cluster;
+use crate::clock::SECOND;
 use crate::error::{Error, Kind, Result, listed};
 use crate::node::Node;
 use crate::peer::Asking;
-use std::sync::Weak;
-use std::time::Duration;
+use crate::problem::Problem;
+use crate::runner::{Pace, Worker, only_if};
 use wizefs_ledger::{Nodes, RULES};
 
-/// Interval between checks whether all nodes know the rules of this program.
-const INTERVAL: Duration = Duration::from_secs(1);
+/// Raises the rules as soon as this node is the master, and all nodes know them.
+pub(super) static RAISER: Worker<Node> = Worker {
+    name: "rules",
+    pace: Pace::every(SECOND),
+    backoff: |_| SECOND..=SECOND,
+    due: |node, _| Ok(only_if(can_raise(&Cluster::of(node)))),
+    run: |node, _| raise(&Cluster::of(node)),
+    problem: |_, error| Problem::task_failed("rules", "cannot raise the rules of the chain", error),
+    finish: None,
+};
 
-/// Raise the rules as soon as this node is the master, and all nodes know them. Ends when the chain has them.
-pub(super) async fn raise_when_known(node: Weak<Node>) {
-    loop {
-        tokio::time::sleep(INTERVAL).await;
-        let Some(node) = node.upgrade().filter(|node| !node.is_stopping()) else { return };
-        let Some(nodes) = node.ledger.nodes() else { continue };
-        if nodes.rules >= RULES {
-            return;
-        }
-        let cluster = Cluster::of(&node);
-        let is_master = cluster.has_others() && cluster.consensus().is_some() && cluster.is_master();
-        if is_master
-            && are_known(&cluster, &nodes)
-            && let Err(error) = beside(move || raise(&Cluster::of(&node))).await
-        {
-            tracing::warn!(%error, "cannot raise the rules of the chain yet");
-        }
-    }
+fn can_raise(cluster: &Cluster<'_>) -> bool {
+    let Some(nodes) = cluster.node.ledger.nodes().filter(|nodes| nodes.rules < RULES) else { return false };
+    cluster.has_others() && cluster.consensus().is_some() && cluster.is_master() && are_known(cluster, &nodes)
 }
 
 impl Cluster<'_> {

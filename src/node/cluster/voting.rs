@@ -35,8 +35,10 @@ struct Reports {
     evidence: Mutex<Vec<DoubleSignature>>,
     /// Why the engine pauses.
     trouble: Mutex<Option<String>>,
-    /// Since when this node has had pending transactions, and no new block.
+    /// Since when this node has had pending transactions or an open vote, and no new block.
     waits_since: Mutex<Option<Instant>>,
+    /// The voters whose votes on the next block do not arrive. `None` without an open vote.
+    silent: Mutex<Option<Vec<u64>>>,
 }
 
 /// A node from which packets come.
@@ -116,7 +118,11 @@ impl Voting {
         self.reports.trouble.lock().as_ref().map(|why| format!("this node cannot vote: {why}"))
     }
 
-    /// How long this node has had pending transactions, and no new block.
+    pub(in crate::node) fn silent_voters(&self) -> Option<Vec<u64>> {
+        self.reports.silent.lock().clone()
+    }
+
+    /// How long this node has had pending transactions or an open vote, and no new block.
     pub(in crate::node) fn waited(&self) -> Duration {
         self.reports.waits_since.lock().map_or(Duration::ZERO, |since| since.elapsed())
     }

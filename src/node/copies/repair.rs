@@ -5,7 +5,6 @@ use super::download::{Download, unless_full};
 use super::mirror::FOLDER_MODE;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, pasted};
-use crate::node::buckets::conf::bucket_id;
 use crate::node::cluster::Cluster;
 use crate::node::copies::sink::{self, Marks, ToDo};
 use crate::node::files::conditions::Conditional;
@@ -34,16 +33,6 @@ impl Copies<'_> {
     /// Whether this node has only a copy of the bucket.
     pub(crate) fn is_copy(&self, id: &BucketId) -> Result<bool> {
         Ok(self.node.ledger.local(&sink::seen_row(id)).map_err(errors::ledger)?.is_some())
-    }
-
-    /// Whether this node has had a copy of the bucket for this number of days. All bytes of a copy were compared when they arrived.
-    pub(crate) fn has_old_copy(&self, name: &BucketName, days: u32) -> bool {
-        let is_copy = self.node.conf(name).and_then(|conf| self.is_copy(&bucket_id(&conf)?)).unwrap_or(false);
-        let made = || {
-            let made = std::fs::metadata(self.node.registry.lock().state_dir(name).join("wizefs.conf"));
-            made.and_then(|made| made.modified()).ok()?.elapsed().ok()
-        };
-        is_copy && made().is_some_and(|age| age >= Duration::from_secs(u64::from(days) * 86_400))
     }
 
     /// Whether a copy has not been updated at a path since the last change there.

@@ -81,15 +81,14 @@ thread_local! {
 
 /// Do `work`, which updates copies from the chain. Nothing else may change them.
 pub(crate) fn following<T>(work: impl FnOnce() -> T) -> T {
-    /// Resets the flag even if the work panics, because threads are reused.
-    struct Ended;
+    /// Restores the flag even if the work panics, because threads are reused and calls are nested.
+    struct Ended(bool);
     impl Drop for Ended {
         fn drop(&mut self) {
-            FOLLOWS.set(false);
+            FOLLOWS.set(self.0);
         }
     }
-    FOLLOWS.set(true);
-    let _ended = Ended;
+    let _ended = Ended(FOLLOWS.replace(true));
     wizefs_fs::ignoring_write_protection(work)
 }
 

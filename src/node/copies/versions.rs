@@ -9,8 +9,6 @@ use crate::node::cluster::Cluster;
 use crate::node::errors;
 use crate::peer::Wanted;
 use crate::peer::copying::{Keeping, Source};
-use rustix::fs::{Mode, OFlags};
-use std::fs::File;
 use std::io::{Cursor, Read, Seek};
 use wizefs_ledger::{Bucket, TreePath};
 
@@ -65,9 +63,7 @@ impl Copies<'_> {
             let fs = open.fs().ok()?.stored();
             fs.open_file(&super::mirror::bucket_path(path).ok()?).ok()
         };
-        // It has no name, so that nothing of it stays after a crash.
-        let file = rustix::fs::open(folder, OFlags::TMPFILE | OFlags::RDWR | OFlags::CLOEXEC, Mode::RUSR | Mode::WUSR);
-        let mut file = File::from(file.map_err(|errno| errors::fs(errno.into()))?);
+        let mut file = crate::atomic_file::nameless_file(folder).map_err(|error| errors::fs(error.into()))?;
         download.assemble(&file, present().as_ref(), &room)?;
         file.rewind().map_err(|error| errors::fs(error.into()))?;
         Ok(Box::new(file))

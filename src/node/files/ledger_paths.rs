@@ -13,7 +13,7 @@ pub(crate) fn tree_path(path: &BucketPath) -> Result<TreePath> {
 }
 
 /// The path as its owner knows it.
-pub(super) fn opened(keys: &BucketKeys, stored: &TreePath) -> TreePath {
+pub(in crate::node) fn opened(keys: &BucketKeys, stored: &TreePath) -> TreePath {
     let opened = BucketPath::new(stored.as_bytes()).map(|stored| keys.opened_path(&stored));
     opened.ok().and_then(|path| TreePath::new(path.as_bytes()).ok()).unwrap_or_else(|| stored.clone())
 }

@@ -280,6 +280,7 @@ impl<'n> AtStart<'n> {
             witnesses: Vec::new(),
             shard: None,
             offsite: None,
+            problems: None,
         })
     }
 

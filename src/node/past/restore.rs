@@ -19,6 +19,7 @@ use crate::name::{BucketName, pasted};
 use crate::node::copies::Copies;
 use crate::node::files::ledger_paths::tree_path;
 use crate::node::files::replaced::Replaced;
+use crate::node::health::mass_changes;
 use crate::node::versions::Versions;
 use crate::node::{Node, errors};
 use compare::Place;
@@ -107,9 +108,11 @@ impl Restore<'_> {
             return Err(workers::stopped());
         }
         let mut progress = |progress| report(RestoreLine::Progress { progress, plan: None });
-        let taken = Meter::watch(node, &mut progress, |meter| job.take_all(&plan.steps, meter, &mut result));
-        drop(fs);
-        let finished = self.finish(&job, &mut result, &mut progress);
+        let (taken, finished) = mass_changes::exempting(node, name, || {
+            let taken = Meter::watch(node, &mut progress, |meter| job.take_all(&plan.steps, meter, &mut result));
+            drop(fs);
+            (taken, self.finish(&job, &mut result, &mut progress))
+        });
         if taken.is_ok() && finished.is_ok() && result.skipped.len() == plan.skipped.len() {
             saved.discard();
         }
@@ -118,6 +121,9 @@ impl Restore<'_> {
         taken.and(finished).map_err(|error| Error { message: with_saved(error.message), ..error }.hint(undo))?;
         if let Some(first) = result.skipped.first_mut() {
             first.problem = with_saved(std::mem::take(&mut first.problem));
+        }
+        if self.path.is_root() && result.skipped.is_empty() {
+            mass_changes::note_undone(node, name, job.then.end);
         }
         node.forget_findings(name, &job.put_right(&plan, &result));
         Ok(result)

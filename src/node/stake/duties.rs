@@ -3,9 +3,10 @@
 use super::{Requests, state};
 use crate::api::now_us;
 use crate::error::{Kind, Result};
-use crate::node::cluster::{Cluster, beside};
+use crate::node::cluster::Cluster;
 use crate::node::{Node, errors};
-use std::sync::Weak;
+use crate::problem::Problem;
+use crate::runner::{Pace, Worker, only_if};
 use std::time::{Duration, Instant};
 use wizefs_ledger::stake::{Action, StakeOp, UNBONDING_US};
 use wizefs_ledger::{Draft, Hash, Standing};
@@ -18,24 +19,21 @@ const GRACE: Duration = Duration::from_secs(2);
 const FETCH_DELAY_US: u64 = 60_000_000;
 
 /// The decided requests, each with the time at which this node states it.
-type Decided = Vec<(Hash, Instant)>;
+pub(in crate::node) type Decided = Vec<(Hash, Instant)>;
 
-/// Do the duties of a node, until it stops.
-pub(in crate::node) async fn do_duties(node: Weak<Node>) {
-    let mut decided = Decided::new();
-    loop {
-        tokio::time::sleep(INTERVAL).await;
-        let Some(node) = node.upgrade().filter(|node| !node.is_stopping()) else { return };
-        if node.ledger.standing() == Standing::Gone {
-            continue;
-        }
-        let before = std::mem::take(&mut decided);
-        match beside(move || do_due(&node, &before)).await {
-            Ok(still) => decided = still,
-            Err(error) => tracing::debug!(%error, "a statement about stake has to wait"),
-        }
-    }
-}
+pub(in crate::node) static DUTIES: Worker<Node> = Worker {
+    name: "stake",
+    pace: Pace::every(INTERVAL),
+    backoff: |_| INTERVAL..=INTERVAL,
+    due: |node, _| Ok(only_if(node.ledger.standing() != Standing::Gone)),
+    run: |node, _| {
+        let mut decided = Cluster::of(node).decided_requests().lock();
+        *decided = do_due(node, &std::mem::take(&mut decided))?;
+        Ok(())
+    },
+    problem: |_, error| Problem::task_failed("stake", "a statement about stake is not recorded", error),
+    finish: None,
+};
 
 fn do_due(node: &Node, before: &Decided) -> Result<Decided> {
     let cluster = Cluster::of(node);

@@ -8,6 +8,7 @@ use crate::api::{self, VersionsMode};
 use crate::error::Result;
 use crate::name::BucketName;
 use crate::node::errors;
+use crate::node::health::check_times::{CheckTimes, Target};
 use std::ops::ControlFlow;
 use wizefs_fs::FsError;
 use wizefs_fs::packs::Checked;
@@ -48,11 +49,27 @@ impl Versions<'_> {
     /// # Errors
     /// The packs cannot be read.
     pub(crate) fn check(&self, name: &BucketName, watch: Watch<'_>) -> Result<api::PacksChecked> {
+        let checked = self.check_from(name, 0, &|_| ControlFlow::Continue(()), watch)?;
+        CheckTimes::of(self.node).note(&Target::Versions(name.clone()));
+        Ok(checked)
+    }
+
+    /// As [`Versions::check`], from the pack with this number on. `reach` gets the number from which a later check can continue.
+    pub(crate) fn check_from(
+        &self,
+        name: &BucketName,
+        first_pack: u64,
+        reach: &dyn Fn(u64) -> ControlFlow<()>,
+        watch: Watch<'_>,
+    ) -> Result<api::PacksChecked> {
         let repository = self.repository(&self.named(name)?)?;
         repository.close_contents();
-        let checked = repository.packs.check(&mut |so_far| match self.node.is_stopping() {
-            true => ControlFlow::Break(()),
-            false => watch(api::Progress { files: 0, bytes: so_far.bytes }),
+        let checked = repository.packs.check_from(first_pack, &mut |so_far| {
+            reach(so_far.next_pack)?;
+            match self.node.is_stopping() {
+                true => ControlFlow::Break(()),
+                false => watch(api::Progress { files: 0, bytes: so_far.bytes }),
+            }
         });
         let Checked { bytes, damaged, .. } = checked.map_err(|error| match error {
             FsError::Interrupted => stopped(),

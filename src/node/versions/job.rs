@@ -132,9 +132,16 @@ impl<'a> Job<'a> {
             return Ok(());
         }
         self.make_room(Needed::default())?;
+        let unkept = self.repository.tally().unkept;
         let needed = self.fill(effort)?;
         if needed.total > 0 && self.make_room(needed)? {
             self.fill(effort)?;
+        }
+
+        // A piece that was stored again for a present file may also complete earlier versions.
+        let tally = self.repository.tally();
+        if tally.missed > 0 && tally.unkept < unkept {
+            self.recount()?;
         }
         Ok(())
     }

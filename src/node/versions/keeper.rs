@@ -1,126 +1,83 @@
-//! The keeper: one thread that runs jobs for the buckets that have changed, and from time to time for all. A node inside a command has
-//! no such thread, and does that work before it closes.
+//! The keeper: the worker that runs jobs for the buckets that have changed, and from time to time for all. A node inside a command
+//! has no workers, and does that work before it closes.
 
 use super::job::{Effort, Job};
 use super::{Versions, unwatched};
 use crate::api::VersionsMode;
+use crate::clock::{MINUTE, SECOND, age};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketKind;
 use crate::node::{Node, Role};
-use parking_lot::{Condvar, Mutex};
+use crate::problem::Problem;
+use crate::runner::{Pace, Worker};
+use parking_lot::Mutex;
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
-use std::sync::{Arc, Weak};
-use std::thread::JoinHandle;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use wizefs_ledger::BucketId;
 
 /// All buckets are looked at this often, because other programs fill the disk too.
-const INTERVAL: Duration = Duration::from_secs(60);
-/// The bounds of the pause before a round. Within them, it is four times as long as the last round took.
-const PAUSE: (Duration, Duration) = (Duration::from_millis(500), Duration::from_secs(10));
-/// The nice value of the thread, so that programs in the mounts come first.
-const NICENESS: i32 = 10;
+const INTERVAL: Duration = MINUTE;
+const POLL: Duration = Duration::from_millis(500);
+
+/// Its subjects are the ids of buckets.
+pub(in crate::node) static KEEPER: Worker<Node> = Worker {
+    name: "keeper",
+    pace: Pace { rest: POLL..=Duration::from_secs(10), nice: 10, ..Pace::every(POLL) },
+    backoff: |_| SECOND..=Duration::from_secs(10),
+    due: |node, now_us| Ok(Versions::of(node).due_for_periodic_job(now_us)),
+    run: |node, subject| Versions::of(node).keep(&id_of(subject)?),
+    problem: |_, error| Problem::task_failed("versions", "the versions are not up to date", error),
+    finish: None,
+};
 
 #[derive(Default)]
-pub(super) struct Keeper {
-    shared: Arc<Shared>,
-    thread: Mutex<Option<JoinHandle<()>>>,
-}
+pub(super) struct Keeper(Mutex<Round>);
 
+/// The last look at all buckets.
 #[derive(Default)]
-struct Shared {
-    wanted: Mutex<Wanted>,
-    signal: Condvar,
+struct Round {
+    begun_us: u64,
+    left: BTreeSet<BucketId>,
 }
 
-#[derive(Default)]
-struct Wanted {
-    changed: BTreeSet<BucketId>,
-    end: bool,
-}
-
-impl Keeper {
-    fn end(&self) {
-        self.shared.wanted.lock().end = true;
-        self.shared.signal.notify_all();
-        // The last reference to the node may be the keeper's own.
-        let thread = self.thread.lock().take().filter(|thread| thread.thread().id() != std::thread::current().id());
-        if thread.is_some_and(|thread| thread.join().is_err()) {
-            tracing::error!("the keeper panicked");
-        }
-    }
-}
-
-impl Drop for Keeper {
-    fn drop(&mut self) {
-        self.end();
-    }
-}
-
-impl Shared {
-    /// Wait for a change or until `due`, and then for `pause`. Returns the changed buckets, or `None` at the end.
-    fn next_round(&self, due: Instant, pause: Duration) -> Option<BTreeSet<BucketId>> {
-        let mut wanted = self.wanted.lock();
-        self.signal.wait_while_until(&mut wanted, |wanted| wanted.changed.is_empty() && !wanted.end, due);
-        self.signal.wait_while_for(&mut wanted, |wanted| !wanted.end, pause);
-        (!wanted.end).then(|| std::mem::take(&mut wanted.changed))
-    }
-}
-
-fn run(node: &Weak<Node>, shared: &Shared) {
-    if let Err(error) = rustix::process::setpriority_process(None, NICENESS) {
-        tracing::debug!(%error, "the keeper runs at normal priority");
-    }
-    let mut due = Instant::now();
-    let mut pause = PAUSE.0;
-    while let Some(mut buckets) = shared.next_round(due, pause) {
-        let Some(node) = node.upgrade() else { return };
-        let versions = Versions::of(&node);
-        let start = Instant::now();
-        let effort = if start < due { Effort::Background } else { Effort::Periodic };
-        if effort == Effort::Periodic {
-            buckets.extend(versions.all());
-            due = start + INTERVAL;
-        }
-        for id in buckets {
-            match versions.tend_in_background(&id, effort, shared) {
-                Err(error) if error.kind == Kind::Stopping => versions.changed(&id),
-                Err(error) => tracing::debug!(bucket = %id, %error, "the versions are not up to date"),
-                Ok(()) => {}
-            }
-        }
-        pause = (start.elapsed() * 4).clamp(PAUSE.0, PAUSE.1);
-    }
+fn id_of(subject: &str) -> Result<BucketId> {
+    subject.parse().map_err(|_| Error::new(Kind::Internal, format!("{subject} is not the id of a bucket")))
 }
 
 impl Versions<'_> {
-    /// Start the keeper, unless the node serves only one command.
-    ///
-    /// # Errors
-    /// The thread cannot be started.
-    pub(in crate::node) fn start(&self) -> Result<()> {
+    fn due_for_periodic_job(&self, now_us: u64) -> Vec<String> {
+        // A command reports the state of the versions as it finds it.
         if self.node.role == Role::Command {
-            return Ok(());
+            return Vec::new();
         }
-        let keeper = &self.node.versions.keeper;
-        let (node, shared) = (Weak::clone(&self.node.weak), Arc::clone(&keeper.shared));
-        let thread = std::thread::Builder::new().name("keeper".to_owned()).spawn(move || run(&node, &shared));
-        *keeper.thread.lock() = Some(thread.map_err(|e| Error::io(Kind::Failed, "cannot start the keeper", &e))?);
-        Ok(())
+
+        let mut round = self.node.versions.keeper.0.lock();
+        if age(now_us, round.begun_us) >= INTERVAL {
+            *round = Round { begun_us: now_us, left: self.all() };
+        }
+        round.left.iter().map(BucketId::to_string).collect()
     }
 
-    /// End the keeper. This comes before the buckets are closed, because it opens them.
-    pub(in crate::node) fn stop(&self) {
-        self.node.versions.keeper.end();
+    fn keep(&self, id: &BucketId) -> Result<()> {
+        let is_periodic = self.node.versions.keeper.0.lock().left.contains(id);
+        let effort = if is_periodic { Effort::Periodic } else { Effort::Background };
+
+        match self.tend_in_background(id, effort) {
+            // A folder of which the ledger knows nothing belongs to no bucket.
+            Err(error) if error.kind == Kind::BucketUnknown => {}
+            result => result?,
+        }
+
+        if is_periodic {
+            self.node.versions.keeper.0.lock().left.remove(id);
+        }
+        Ok(())
     }
 
     /// A bucket has new final transactions, or its packs have lost records.
     pub(in crate::node) fn changed(&self, id: &BucketId) {
-        let shared = &self.node.versions.keeper.shared;
-        if shared.wanted.lock().changed.insert(*id) {
-            shared.signal.notify_all();
-        }
+        self.node.runner.request(&KEEPER, &id.to_string());
     }
 
     /// All first files of a bucket are recorded. A read-only archive is hashed without the packs, so its members are stored now. A
@@ -140,9 +97,8 @@ impl Versions<'_> {
             return;
         }
         self.finish_erasures();
-        let buckets = std::mem::take(&mut self.node.versions.keeper.shared.wanted.lock().changed);
-        for id in buckets {
-            if let Err(error) = self.tend(&id, Effort::Changes) {
+        for id in self.node.runner.requested(&KEEPER) {
+            if let Err(error) = id_of(&id).and_then(|id| self.tend(&id, Effort::Changes)) {
                 tracing::debug!(bucket = %id, %error, "the versions are not up to date");
             }
         }
@@ -152,9 +108,9 @@ impl Versions<'_> {
         Job::begin(*self, &*self.repository(id)?, &unwatched)?.tend(effort)
     }
 
-    fn tend_in_background(&self, id: &BucketId, effort: Effort, shared: &Shared) -> Result<()> {
+    fn tend_in_background(&self, id: &BucketId, effort: Effort) -> Result<()> {
         let repository = self.repository(id)?;
-        let watch = |_| match repository.is_awaited() || shared.wanted.lock().end {
+        let watch = |_| match repository.is_awaited() || self.node.runner.is_stopped() {
             true => ControlFlow::Break(()),
             false => ControlFlow::Continue(()),
         };

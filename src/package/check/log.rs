@@ -1,11 +1,11 @@
 //! Checks the excerpt of a package: that it is part of the signed log, its signatures, and the statements of its witnesses.
 
-use super::{Package, in_parallel};
+use super::Package;
 use crate::error::Result;
 use crate::package::excerpt::{FIRST_LINE, Line, Log, MAX_LINE};
 use crate::package::times::{Judged, Statement};
 use crate::package::{LOG, invalid};
-use crate::parallel::THREADS;
+use crate::parallel::{THREADS, try_map};
 use crate::proof_check;
 use sha2::{Digest, Sha256};
 use std::collections::{HashMap, HashSet};
@@ -94,7 +94,7 @@ impl Package<'_> {
     /// Each processor reads all entries, and checks its share, because a signature takes far longer than reading.
     fn check_signatures(&self, chain: &Hash) -> Result<()> {
         let shares = *THREADS;
-        in_parallel(shares, &|share| {
+        try_map(*THREADS, 0..shares, |share| -> Result<()> {
             let mut turns = (0..shares).cycle();
             self.entries(&mut |index, bytes, transaction| {
                 if turns.next() != Some(share) {
@@ -105,6 +105,7 @@ impl Package<'_> {
                     transaction.chain == *chain && transaction.author().is_some() && transaction.signature_holds(bytes);
                 if holds { Ok(()) } else { Err(invalid(format!("entry {index} in {LOG} is not signed for this log"))) }
             })
-        })
+        })?;
+        Ok(())
     }
 }

@@ -1,6 +1,6 @@
 //! Compares `files.csv`, the manifest and the files of a package with the folder that its history gives.
 
-use super::{MAX_LINE, Package, in_parallel};
+use super::{MAX_LINE, Package};
 use crate::api::{self, PackageFacts};
 use crate::error::Result;
 use crate::package::names::is_name_of;
@@ -8,6 +8,7 @@ use crate::package::table::{self, FILES_HEAD};
 use crate::package::trail::{Payload, Trail};
 use crate::package::tree::Entry;
 use crate::package::{FILES, MANIFEST, invalid, manifest_line};
+use crate::parallel::{THREADS, try_map};
 use sha2::{Digest, Sha256};
 use std::collections::HashMap;
 use wizefs_fs::cipher::commitment;
@@ -71,7 +72,7 @@ impl Package<'_> {
     }
 
     pub(super) fn check_contents(&self, payloads: &[(Payload, u64)]) -> Result<()> {
-        in_parallel(payloads.len(), &|at| {
+        try_map(*THREADS, 0..payloads.len(), |at| -> Result<()> {
             let (Payload { name, sha256, .. }, size) = &payloads[at];
             let differs = || invalid(format!("{name} differs from the recorded content"));
             let mut left = *size;
@@ -81,6 +82,7 @@ impl Package<'_> {
                 Ok(())
             })?;
             if left == 0 && found == *sha256 { Ok(()) } else { Err(differs()) }
-        })
+        })?;
+        Ok(())
     }
 }

@@ -134,7 +134,9 @@ impl Driver {
             }
         }
         *self.reports.trouble.lock() = self.engine.trouble().map(str::to_owned);
-        let is_waiting = self.ledger.pending().first < self.ready;
+        let silent = self.engine.silent_voters();
+        let is_waiting = silent.is_some() || self.ledger.pending().first < self.ready;
+        *self.reports.silent.lock() = silent;
         let mut since = self.reports.waits_since.lock();
         *since = is_waiting.then(|| since.filter(|_| !has_grown).unwrap_or_else(Instant::now));
         has_asked

@@ -1,0 +1,97 @@
+//! `wizefs problems`, and how other commands show that list.
+
+use super::Context;
+use crate::api::{Acknowledgement, ProblemList, StatusReply};
+use crate::error::{Error, Kind, Result};
+use crate::problem::{Problem, Severity};
+use crate::terminal::Terminal;
+use axum::http::Method;
+
+/// List what needs attention, or acknowledge a problem.
+#[derive(Debug, clap::Args)]
+#[command(after_help = "\
+status, doctor, the interface, the log and the metrics show the same list. Exit code 1 means that it is not empty. \
+An acknowledged problem returns if its message changes.
+
+Examples:
+  wizefs problems
+  wizefs problems --ack mass-change docs   the files were deleted on purpose")]
+pub struct Args {
+    /// Accept the problem with this code instead of repairing it
+    #[arg(long, value_name = "CODE")]
+    ack: Option<String>,
+    /// With --ack: the subject, if several problems have that code
+    #[arg(value_name = "SUBJECT", requires = "ack")]
+    subject: Option<String>,
+}
+
+pub(super) fn run(context: &Context, args: &Args) -> Result<u8> {
+    let out = &context.out;
+    let list: ProblemList = context.with_node(|client| match args.ack.clone() {
+        Some(code) => client.call(
+            Method::POST,
+            "/v1/problems/acknowledge",
+            Some(&Acknowledgement { code, subject: args.subject.clone() }),
+        ),
+        None => client.get("/v1/problems"),
+    })?;
+
+    match &args.ack {
+        _ if out.json => out.document(&list)?,
+        Some(code) => out.done(&format!("{code} is acknowledged")),
+        None => show(out, &list)?,
+    }
+    Ok(if args.ack.is_some() || list.problems.is_empty() { 0 } else { Kind::Failed.exit() })
+}
+
+fn show(out: &Terminal, list: &ProblemList) -> Result<()> {
+    let title = |problem: &Problem| format!("{} {}", problem.code, problem.subject).trim_end().to_owned();
+
+    for problem in &list.problems {
+        let mark = if problem.severity == Severity::Error { out.mark(false) } else { "!" };
+        out.line(&format!("{mark} {}   began {}", title(problem), out.time(&problem.since)))?;
+        out.line(&format!("  {}", problem.message))?;
+        out.hint(&problem.remedy);
+    }
+    if out.quiet {
+        return Ok(());
+    }
+
+    if list.problems.is_empty() {
+        out.line(&format!("{} no open problems", out.mark(true)))?;
+    }
+    for problem in &list.acknowledged {
+        out.line(&format!("{} {}   acknowledged: {}", out.dash(), title(problem), problem.message))?;
+    }
+    Ok(())
+}
+
+/// The problems in a status. A node that was started before an update has no list.
+pub(super) fn of(status: &StatusReply) -> Vec<Problem> {
+    if let Some(problems) = &status.problems {
+        return problems.clone();
+    }
+
+    let (severity, why) = match &status.node.problem {
+        Some(problem) => (Severity::Error, problem.as_str()),
+        None => (Severity::Warning, "it cannot list its problems"),
+    };
+    let error = Error::new(Kind::Unsupported, why).hint("restart it: wizefs stop, then start it again");
+    vec![Problem { severity, ..Problem::unreadable("node", "", "the running node is older than this command", &error) }]
+}
+
+/// Print problems beside the result of another command.
+pub(super) fn alert(out: &Terminal, problems: impl IntoIterator<Item = Problem>) {
+    for problem in problems {
+        out.alert(&problem.message);
+        out.hint(&problem.remedy);
+    }
+}
+
+/// Print the problems of some areas.
+pub(super) fn alert_about(out: &Terminal, status: &StatusReply, areas: &[&str]) {
+    alert(
+        out,
+        of(status).into_iter().filter(|problem| status.problems.is_none() || areas.contains(&problem.area.as_str())),
+    );
+}

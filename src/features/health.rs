@@ -1,0 +1,198 @@
+//! The one list of problems, which every display shows, and the hooks that report it to a person.
+//!
+//! Each part of the node finds its own problems. The `book` gives them a start, an end and an acknowledgement, and remembers what was
+//! announced. `notify` and `heartbeat` are the hooks, and `settings` configures them.
+
+mod book;
+mod heartbeat;
+mod notify;
+mod routes;
+mod settings;
+mod unclean;
+
+pub(super) use heartbeat::HEARTBEAT;
+pub(super) use notify::NOTIFIER;
+pub(crate) use routes::routes;
+
+use crate::api::{self, Acknowledgement, ProblemList, StatusReply};
+use crate::clock::{MINUTE, SECOND};
+use crate::error::{Error, Result};
+use crate::name::BucketName;
+use crate::node::health::{self, mass_changes, pack_damage};
+use crate::node::{AtStart, Node, Role};
+use crate::problem::{Code, Problem};
+use crate::root::Root;
+use crate::runner::{Pace, Worker, only_if};
+use crate::state_file;
+use crate::verify::scheduled;
+use book::Book;
+use parking_lot::Mutex;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+
+const BOOK_FILE: &str = "problems";
+const INTERVAL: Duration = Duration::from_secs(5);
+
+/// Updates the list while nobody looks at it.
+pub(super) static INSPECTOR: Worker<Node> = Worker {
+    name: "health",
+    pace: Pace { rest: SECOND..=MINUTE, ..Pace::every(INTERVAL) },
+    backoff: |_| INTERVAL..=MINUTE,
+    due: |_, _| Ok(only_if(true)),
+    run: |node, _| {
+        Health::of(node).list();
+        Ok(())
+    },
+    problem: |_, error| Problem::task_failed("health", "problems are not noticed", error),
+    finish: None,
+};
+
+pub(super) struct State {
+    kept: Mutex<Kept>,
+    /// The number of inspections that have begun.
+    inspections: AtomicU64,
+    /// Held while the settings of the hooks are changed.
+    configuring: Mutex<()>,
+    started_us: u64,
+}
+
+struct Kept {
+    book: Book,
+    /// What its file has. `None` if that is damaged.
+    saved: Option<Book>,
+    save_error: Option<Error>,
+    /// The newest inspection in the book.
+    inspection: u64,
+}
+
+impl State {
+    pub(super) fn open(root: &Root) -> State {
+        unclean::notice(root);
+
+        // Every problem is found again. Without the book, they only get a new start, and are announced once more.
+        let loaded = state_file::load::<Book>(&root.health_file(BOOK_FILE));
+        let saved = loaded.inspect_err(|error| tracing::info!(%error, "the list of problems begins again")).ok();
+
+        let kept = Kept { book: saved.clone().unwrap_or_default(), saved, save_error: None, inspection: 0 };
+        State {
+            kept: Mutex::new(kept),
+            inspections: AtomicU64::new(0),
+            configuring: Mutex::default(),
+            started_us: api::now_us(),
+        }
+    }
+}
+
+#[derive(Clone, Copy)]
+pub(crate) struct Health<'a> {
+    node: &'a Node,
+    state: &'a State,
+}
+
+impl<'a> Health<'a> {
+    pub(crate) fn of(node: &'a Node) -> Health<'a> {
+        Health { node, state: &node.features().health }
+    }
+
+    /// The status of the node and its features, with their problems.
+    pub(crate) fn status(&self) -> Result<StatusReply> {
+        let (status, list) = self.inspect();
+        Ok(StatusReply { problems: Some(list.problems), ..status? })
+    }
+
+    /// The problems as they are now. What cannot be read is one of them.
+    pub(crate) fn list(&self) -> ProblemList {
+        self.inspect().1
+    }
+
+    fn inspect(&self) -> (Result<StatusReply>, ProblemList) {
+        let node = self.node;
+        let inspection = self.state.inspections.fetch_add(1, Ordering::AcqRel) + 1;
+
+        let mut found = health::blockers(node);
+        let mut status = AtStart::of(node).status();
+        match &mut status {
+            Ok(status) => {
+                found.extend(health::inspect(node, status));
+                found.extend(scheduled::inspect(node, status));
+                found.extend(super::inspect(node, status));
+            }
+            Err(error) => found.push(Problem::unreadable("node", "", "the state of the node is unknown", error)),
+        }
+        found.extend(self.own_problems());
+
+        for worker in crate::node::workers().chain(super::WORKERS) {
+            for (subject, error) in node.runner().failures(worker, node) {
+                let problem = (worker.problem)(&subject, &error);
+                if !book::is_unknown(&problem, &found) {
+                    found.push(problem);
+                }
+            }
+        }
+
+        let list = self.change_book(|kept| {
+            // A slow inspection must not undo a later one.
+            if inspection > kept.inspection {
+                kept.inspection = inspection;
+                kept.book.update(found, node.runner().now_us());
+            }
+            if node.role() != Role::Command {
+                kept.book.log();
+            }
+            kept.book.list()
+        });
+        (status, list)
+    }
+
+    fn own_problems(&self) -> Vec<Problem> {
+        let mut found = Vec::from_iter(unclean::inspect(self.node));
+
+        if let Some(error) = &self.state.kept.lock().save_error {
+            found.push(Problem::task_failed("problems", "the list of problems is not saved", error));
+        }
+        match self.settings() {
+            Err(error) => found.push(Problem::unreadable("alerts", "alerts", "nobody is notified of problems", &error)),
+            Ok(settings) if settings.has_hook() && self.node.role() == Role::Command => {
+                let message = "no node runs, so nobody is notified of problems";
+                found.push(Problem::new(Code::NOTIFY_FAILED, "", message, "wizefs node"));
+            }
+            Ok(_) => {}
+        }
+        found
+    }
+
+    /// Use the book, and save it if it has changed.
+    fn change_book<T>(&self, change: impl FnOnce(&mut Kept) -> T) -> T {
+        let mut kept = self.state.kept.lock();
+        let result = change(&mut kept);
+
+        kept.save_error = None;
+        if kept.saved.as_ref() != Some(&kept.book) {
+            match state_file::save(&self.node.root().health_file(BOOK_FILE), &kept.book) {
+                Ok(()) => kept.saved = Some(kept.book.clone()),
+                Err(error) => kept.save_error = Some(error),
+            }
+        }
+        result
+    }
+
+    fn acknowledge(&self, wanted: &Acknowledgement) -> Result<ProblemList> {
+        self.list();
+        let problem = self.change_book(|kept| kept.book.acknowledge(wanted))?;
+
+        // These are events, of which nothing remains.
+        if problem.is(Code::MASS_CHANGE) {
+            mass_changes::acknowledge(self.node, &BucketName::new(&problem.subject)?)?;
+        } else if problem.is(Code::VERSIONS_DAMAGED) {
+            pack_damage::acknowledge(self.node, &BucketName::new(&problem.subject)?)?;
+        } else if problem.is(Code::UNCLEAN_STOP) {
+            unclean::acknowledge(self.node.root())?;
+        }
+
+        let list = self.list();
+        match self.state.kept.lock().save_error.clone() {
+            Some(error) => Err(error),
+            None => Ok(list),
+        }
+    }
+}

@@ -1,0 +1,123 @@
+//! `ROOT/alerts.conf`: the command and the address that hear of problems.
+//!
+//! Both may contain secrets, and others can read `node.conf`. The file is not in the offsite store, because a rescued copy that sends
+//! heartbeats would hide the death of the original.
+
+use super::{HEARTBEAT, Health, NOTIFIER};
+use crate::api::{self, Alerts, AlertsChange};
+use crate::clock::timestamp;
+use crate::error::{Error, Kind, Result};
+use crate::name::pasted;
+use crate::runner::ONLY;
+use crate::state_file;
+use crate::web::web_url;
+use serde::{Deserialize, Serialize};
+use std::os::unix::fs::MetadataExt;
+use std::path::PathBuf;
+
+const MAX_COMMAND: usize = 4096;
+
+#[derive(Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields, rename_all = "kebab-case")]
+pub(super) struct Settings {
+    pub(super) notify: Option<String>,
+    pub(super) heartbeat: Option<String>,
+    /// In seconds.
+    pub(super) heartbeat_every: u32,
+}
+
+impl Default for Settings {
+    fn default() -> Settings {
+        Settings { notify: None, heartbeat: None, heartbeat_every: 3600 }
+    }
+}
+
+impl Settings {
+    pub(super) fn has_hook(&self) -> bool {
+        self.notify.is_some() || self.heartbeat.is_some()
+    }
+
+    /// Why they cannot be used.
+    fn flaw(&self) -> Option<&'static str> {
+        if self
+            .notify
+            .as_ref()
+            .is_some_and(|command| command.trim().is_empty() || command.len() > MAX_COMMAND || command.contains('\0'))
+        {
+            Some("a command has 1 to 4,096 bytes, and no zero byte")
+        } else if self.heartbeat.as_deref().is_some_and(|address| web_url(address).is_none()) {
+            Some("an address begins with http:// or https://, and has no user or password")
+        } else if !(1..=86_400).contains(&self.heartbeat_every) {
+            Some("the time between two heartbeats is from 1 second to 24 hours")
+        } else {
+            None
+        }
+    }
+}
+
+impl Health<'_> {
+    fn settings_file(&self) -> PathBuf {
+        self.node.root().path().join("alerts.conf")
+    }
+
+    pub(super) fn settings(&self) -> Result<Settings> {
+        let path = self.settings_file();
+        // `load` reports a file that cannot be opened.
+        if path.metadata().is_ok_and(|found| found.mode() & 0o022 != 0) {
+            let error = Error::new(Kind::ConfigOpen, format!("others can change the command in {}", path.display()));
+            return Err(error.hint(format!("read the file, and then run: chmod 600 {}", pasted(&path))));
+        }
+
+        let settings: Settings = state_file::load(&path).map_err(|error| {
+            error.hint("repair the file; or remove it, and run wizefs notify and wizefs heartbeat again")
+        })?;
+        match settings.flaw() {
+            Some(flaw) => Err(crate::config::unreadable(&path, &flaw)),
+            None => Ok(settings),
+        }
+    }
+
+    /// A node with a hook does not end with its last mount.
+    pub(super) fn stay_for_hooks(&self) {
+        // Settings that cannot be read are in the list of problems.
+        if self.settings().is_ok_and(|settings| settings.has_hook()) {
+            self.node.stay();
+        }
+    }
+
+    pub(super) fn alerts(&self) -> Result<Alerts> {
+        let Settings { notify, heartbeat, heartbeat_every } = self.settings()?;
+        let last_heartbeat = self.node.runner().last_success(&HEARTBEAT, ONLY).map(timestamp);
+        Ok(Alerts { v: api::V, notify, heartbeat, heartbeat_every, last_heartbeat })
+    }
+
+    pub(super) fn configure(&self, change: &AlertsChange) -> Result<Alerts> {
+        let _one_at_a_time = self.state.configuring.lock();
+        let old = self.settings()?;
+        let choose = |new: &Option<String>, old: &Option<String>| match new.as_deref().map(str::trim) {
+            None => old.clone(),
+            Some("") => None,
+            Some(text) => Some(text.to_owned()),
+        };
+
+        let new = Settings {
+            notify: choose(&change.notify, &old.notify),
+            heartbeat: choose(&change.heartbeat, &old.heartbeat),
+            heartbeat_every: change.heartbeat_every.unwrap_or(old.heartbeat_every),
+        };
+        if let Some(flaw) = new.flaw() {
+            return Err(Error::new(Kind::Usage, flaw).without_hint());
+        }
+        state_file::save(&self.settings_file(), &new)?;
+        self.stay_for_hooks();
+
+        if new.notify != old.notify {
+            self.change_book(|kept| kept.book.forget_announcements());
+            self.node.runner().forget(&NOTIFIER, ONLY);
+        }
+        if change.heartbeat.is_some() {
+            self.node.runner().forget(&HEARTBEAT, ONLY);
+        }
+        self.alerts()
+    }
+}

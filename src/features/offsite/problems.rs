@@ -1,0 +1,60 @@
+//! The problems of the offsite store.
+
+use super::journal::Health;
+use super::{Offsite, check};
+use crate::api::{ErrorBody, StatusReply};
+use crate::clock::{DAY, HOUR, age, timestamp};
+use crate::error::{Error, Result, listed};
+use crate::problem::{Code, Problem};
+use crate::terminal::count;
+
+const SYNC: &str = "wizefs sync --offsite";
+
+pub(super) fn failed(error: &Error) -> Problem {
+    let remedy = match &error.hint {
+        Some(hint) => format!("{hint}; then retry: {SYNC}"),
+        None => SYNC.to_owned(),
+    };
+    Problem::new(Code::BACKUP_FAILED, "", format!("offsite: {error}"), remedy)
+}
+
+impl Offsite<'_> {
+    /// Add the store to a status, and return its problems.
+    pub(in crate::features) fn inspect(&self, status: &mut StatusReply) -> Result<Vec<Problem>> {
+        let store = self.status()?;
+        let Some(settings) = super::Settings::load(self.node.root())? else { return Ok(Vec::new()) };
+        let mut found = Vec::new();
+
+        let behind = |message: &str, remedy: &str| Problem::new(Code::BACKUP_BEHIND, "", message, remedy);
+        if let Some(error) = store.problem.clone() {
+            found.push(failed(&ErrorBody { error }.into()));
+        } else if store.lag >= HOUR.as_secs() + u64::from(settings.every) {
+            let hours = count(store.lag / HOUR.as_secs(), "hour");
+            found.push(behind(&format!("changes have waited {hours} for the offsite store"), SYNC));
+        } else if !store.sending {
+            found.push(behind("no node runs, so changes are not sent to the offsite store", "wizefs node"));
+        } else if store.block.is_none() {
+            found.push(behind("the first upload to the offsite store is not finished", SYNC));
+        }
+
+        if !store.lacks.is_empty() {
+            let message = format!("the offsite store lacks {}", listed(&store.lacks));
+            found.push(Problem::new(
+                Code::BACKUP_INCOMPLETE,
+                "",
+                message,
+                format!("remove the cause, and run: {SYNC}"),
+            ));
+        }
+
+        let health = Health::load(self.node.ledger())?;
+        let checked_us = health.checked_us.unwrap_or(health.since_us);
+        if age(self.node.runner().now_us(), checked_us) > check::INTERVAL + 3 * DAY {
+            let message = format!("the offsite store has not been checked since {}", timestamp(checked_us));
+            found.push(Problem::new(Code::BACKUP_UNCHECKED, "", message, "wizefs offsite check"));
+        }
+
+        status.offsite = Some(store);
+        Ok(found)
+    }
+}

@@ -1,0 +1,139 @@
+//! The problems of this node in its cluster, and of the other machines.
+
+use super::{Cluster, rollback};
+use crate::clock::MINUTE;
+use crate::error::{Result, listed};
+use crate::node::errors;
+use crate::node::stake::Stake;
+use crate::problem::{Code, Problem};
+use std::time::Duration;
+use wizefs_ledger::{NodeRecord, Standing};
+
+/// How long the others must refuse this node until it says so. A new node is refused until all others have its block.
+const REFUSED: Duration = Duration::from_secs(15);
+/// A machine may be away for this long, as during a restart of its node.
+const RESTART: Duration = Duration::from_secs(20);
+
+const REJOIN: &str = "run wizefs invite on another machine, and the line that it prints here, with --again";
+
+impl Cluster<'_> {
+    /// Why this node does not follow the others, or cannot seal with them.
+    pub(in crate::node) fn exclusion(&self) -> Option<Problem> {
+        let excluded = |message: &str, remedy: &str| Some(Problem::new(Code::NODE_EXCLUDED, "", message, remedy));
+
+        if let Some(why) = &*self.state.trouble.lock() {
+            return excluded(why, REJOIN);
+        }
+        if self.state.links.is_set_back() {
+            if self.is_staked() {
+                return excluded(&format!("{}. It does not vote until then", rollback::TROUBLE), super::seat::HINT);
+            }
+            return excluded(rollback::TROUBLE, rollback::HINT);
+        }
+        if self.state.refused.lock().is_some_and(|since| since.elapsed() > REFUSED) {
+            return excluded(&format!("the other machines continued without this one. To return, {REJOIN}"), REJOIN);
+        }
+
+        let trouble = match (self.consensus(), self.voting()) {
+            (Some(cluster), _) => cluster.trouble(),
+            (_, Some(voting)) => voting.trouble(),
+            _ => self.state.start_error.lock().clone().filter(|_| self.has_others()),
+        };
+        match trouble {
+            Some(why) => {
+                excluded(&why, "check the free space, dmesg and node.log. The node continues by itself when it can")
+            }
+            None => excluded(&self.abstention()?, super::seat::HINT),
+        }
+    }
+
+    /// Why nothing becomes final, if that is so.
+    pub(in crate::node) fn stall(&self) -> Option<Problem> {
+        let message = if self.is_staked() {
+            format!("changes stay pending: {}", Stake::of(self.node).obstacle()?)
+        } else if self.has_others() && self.consensus()?.lacks_majority() {
+            let mut message = "a majority of the machines is away or cannot write, so changes stay pending".to_owned();
+            let causes: Vec<String> = self.others().iter().filter_map(|other| self.fault_of(other)).collect();
+            if !causes.is_empty() {
+                message += &format!(": {}", listed(&causes));
+            }
+            message
+        } else {
+            return None;
+        };
+
+        let remedy = "remove that cause, and the chain continues by itself; wizefs nodes shows the machines. \
+            If they are gone for good: wizefs recover --help";
+        Some(Problem::new(Code::CHAIN_STALLED, "", message, remedy))
+    }
+
+    /// What the greetings of another machine show to be wrong with it, as a sentence.
+    pub(in crate::node) fn fault_of(&self, other: &NodeRecord) -> Option<String> {
+        let links = self.links();
+        let name = &other.name;
+
+        if !links.heard(other.number).0 {
+            return Some(format!("{name} does not answer"));
+        }
+        if links.has_no_voice(other.number) {
+            return Some(format!("{name} does not vote now, because its root folder is a copy"));
+        }
+        links.fitness(other.number).describe(name.as_str())
+    }
+
+    /// A machine may answer, and still commit no blocks.
+    fn lag_of(&self, other: &NodeRecord) -> Result<Option<String>> {
+        let Some(height) = self.links().heard(other.number).1 else { return Ok(None) };
+        let Some(next) = self.node.ledger.block(height.saturating_add(1)).map_err(errors::ledger)? else {
+            return Ok(None);
+        };
+
+        if Duration::from_micros(self.node.runner.now_us().saturating_sub(next.header.time_us)) < MINUTE {
+            return Ok(None);
+        }
+        Ok(Some(format!("{} answers, but has not committed the newest blocks", other.name)))
+    }
+
+    fn machine_down(&self, other: &NodeRecord, message: String) -> Problem {
+        let links = self.links();
+        let name = &other.name;
+        let answers = links.heard(other.number).0;
+
+        let remedy = if answers && links.fitness(other.number).is_only_skewed() {
+            "run date on both machines, and set the wrong clock: sudo timedatectl set-ntp true".to_owned()
+        } else {
+            format!("on {name}, start the node if it is stopped, and run wizefs doctor")
+        };
+
+        // A node that has heard nobody since its start does not know that all is well.
+        let has_heard_nobody = self.others().iter().all(|other| links.heard(other.number) == (false, None));
+        let is_certain = answers && self.fault_of(other).is_some();
+        let tolerance = if is_certain || has_heard_nobody { Duration::ZERO } else { RESTART };
+        Problem::new(Code::MACHINE_DOWN, name, message, remedy).after(tolerance)
+    }
+
+    pub(in crate::node) fn problems(&self) -> Vec<Problem> {
+        if self.node.ledger.standing() == Standing::Gone {
+            let message = "this machine is no longer a node of the chain: it gets no blocks, and accepts no changes";
+            return vec![Problem::new(Code::MACHINE_DOWN, "", message, format!("to return, {REJOIN}"))];
+        }
+
+        let mut found = Vec::from_iter(self.stall());
+        for other in self.others() {
+            let name = &other.name;
+            let fault = match self.fault_of(&other) {
+                Some(fault) => Ok(Some(fault)),
+                None => self.lag_of(&other),
+            };
+
+            match fault {
+                Ok(None) => {}
+                Ok(Some(message)) => found.push(self.machine_down(&other, message)),
+                Err(error) => {
+                    found.push(Problem::unreadable("cluster", name, &format!("the state of {name} is unknown"), &error))
+                }
+            }
+        }
+        found
+    }
+}

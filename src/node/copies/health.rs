@@ -1,0 +1,92 @@
+//! The problems of the copies on this machine, and of the copies that the others keep for it.
+
+use super::Copies;
+use crate::api::{CopyState, StatusReply};
+use crate::clock::MINUTE;
+use crate::error::{Kind, Result};
+use crate::node::cluster::Cluster;
+use crate::node::{Node, errors};
+use crate::problem::{Code, Problem};
+use crate::runner::{Pace, Worker, only_if};
+use std::time::Duration;
+
+const INTERVAL: Duration = Duration::from_secs(15);
+/// A copy may be behind for this long, as while a large file arrives.
+const COPYING: Duration = Duration::from_secs(600);
+
+/// Asks the other machines for their copies, so that no display waits for the network.
+pub(in crate::node) static SURVEY: Worker<Node> = Worker {
+    name: "copy-survey",
+    pace: Pace::every(INTERVAL),
+    backoff: |_| INTERVAL..=MINUTE,
+    due: |node, _| Ok(only_if(Cluster::of(node).has_others())),
+    run: |node, _| {
+        *node.copies.survey.lock() = Copies::of(node).copy_list()?.buckets;
+        Ok(())
+    },
+    problem: |_, error| Problem::task_failed("copy-survey", "the state of the copies is unknown", error),
+    finish: None,
+};
+
+impl Copies<'_> {
+    pub(in crate::node) fn inspect(&self, status: &StatusReply) -> Result<Vec<Problem>> {
+        let Some(nodes) = self.node.ledger.nodes().filter(|_| Cluster::of(self.node).has_others()) else {
+            return Ok(Vec::new());
+        };
+        let mut found = Vec::new();
+        let incomplete = |name: &str, message: String| {
+            Problem::new(
+                Code::COPY_INCOMPLETE,
+                name,
+                message,
+                format!("see what is missing, and why: wizefs bucket copies {name}"),
+            )
+        };
+
+        for name in self.frozen(&nodes)? {
+            let why = "its home has deleted it, or has not named this machine as a reader";
+            let remedy = format!("ask its home; if you do not need this copy: wizefs delete {name}");
+            found.push(Problem::new(
+                Code::COPY_INCOMPLETE,
+                &name,
+                format!("the copy of {name} stays as it was, because {why}"),
+                remedy,
+            ));
+        }
+
+        for bucket in self.node.ledger.buckets().map_err(errors::ledger)? {
+            let name = bucket.record.name.as_str();
+            if let Some(why) = self.failure_of(&bucket.id) {
+                found.push(
+                    incomplete(name, format!("the copy of {name} on this machine is out of date: {why}")).after(MINUTE),
+                );
+            }
+        }
+
+        let is_reachable = |name: &str| status.nodes.iter().any(|node| node.name == name && node.reachable);
+        for surveyed in self.state.survey.lock().iter().filter(|surveyed| !surveyed.copies.is_empty()) {
+            let reachable: Vec<CopyState> =
+                surveyed.copies.iter().filter(|copy| is_reachable(&copy.node)).map(|copy| copy.state).collect();
+            if reachable.contains(&CopyState::Complete) {
+                continue;
+            }
+
+            let name = surveyed.bucket.as_str();
+            let home = surveyed.home.as_deref().unwrap_or("its home");
+            let problem = incomplete(name, format!("no reachable machine besides {home} has all files of {name}"));
+            found.push(if reachable.is_empty() { problem } else { problem.after(COPYING) });
+        }
+        Ok(found)
+    }
+
+    /// Why the last update of a copy here has failed. A file that has changed again is no failure.
+    fn failure_of(&self, id: &wizefs_ledger::BucketId) -> Option<String> {
+        if let Some(why) = self.state.failures.lock().get(id) {
+            return Some(why.clone());
+        }
+
+        let problems = self.state.problems.lock();
+        let first = problems.get(id)?.values().find(|error| !matches!(error.kind, Kind::Busy | Kind::Stopping))?;
+        Some(first.message.clone())
+    }
+}

@@ -1,0 +1,132 @@
+//! Finds the problems of the core: the ledger, the disks, the buckets and the cluster.
+
+mod backings;
+mod buckets;
+pub(crate) mod check_times;
+pub(crate) mod mass_changes;
+pub(crate) mod pack_damage;
+
+pub(crate) use buckets::differing_files;
+
+use super::Node;
+use super::cluster::Cluster;
+use super::copies::Copies;
+use crate::api::StatusReply;
+use crate::clock::{DAY, MINUTE, timestamp};
+use crate::name::BucketName;
+use crate::problem::{Code, Problem};
+use crate::root;
+use parking_lot::Mutex;
+use std::sync::atomic::AtomicU64;
+use std::time::Duration;
+use wizefs_ledger::Space;
+
+const CHECK_DISK: &str = "dmesg may show what is wrong with the disk. The node continues by itself when it works again";
+/// A certificate is a problem from this long before it expires.
+const RENEW_BEFORE: Duration = DAY.saturating_mul(14);
+
+#[derive(Default)]
+pub(super) struct State {
+    probes: backings::Probes,
+    /// Held while a file about mass changes is read and written.
+    mass_changes: Mutex<()>,
+    /// The size of the log when all buckets were last queued for a look at mass changes.
+    requested_size: AtomicU64,
+    /// Held while the time of a check is written.
+    check_times: Mutex<()>,
+}
+
+/// What keeps this machine from accepting writes, the most important first. `/readyz` asks this, so it reads no bucket's disk.
+pub(crate) fn blockers(node: &Node) -> Vec<Problem> {
+    let mut found = Vec::new();
+
+    if let Some(why) = node.ledger.poisoned() {
+        let message = format!("the ledger is damaged and accepts no changes: {why}");
+        found.push(Problem::new(Code::LEDGER_DAMAGED, "", message, "see the damage and its repair: wizefs integrity"));
+    }
+    if let Some(why) = node.ledger.failing() {
+        found.push(Problem::new(
+            Code::DISK_FAILING,
+            "",
+            format!("the disk holding the ledger fails: {why}"),
+            CHECK_DISK,
+        ));
+    }
+
+    found.extend(Cluster::of(node).exclusion());
+
+    let full = match node.ledger.space() {
+        Space::Full => Some("the disk of the ledger is full"),
+        Space::Reserve => Some("the disk of the ledger is almost full: you can only remove files"),
+        Space::Ample if has_no_room(node) => Some("the disk of the root folder is full"),
+        Space::Ample => None,
+    };
+    if let Some(message) = full {
+        found.push(Problem::new(Code::DISK_SPACE, "", message, "free some space").fatal());
+    }
+
+    for (bucket, message) in node.unanswered() {
+        found.push(Problem::new(Code::BUCKET_HANGS, bucket, message, CHECK_DISK));
+    }
+    found
+}
+
+/// Whether the disk of a bucket is known not to answer. Work on all buckets leaves that one out.
+pub(crate) fn is_hanging(node: &Node, name: &BucketName) -> bool {
+    node.health.probes.is_hanging(name)
+}
+
+/// The ledger has a reserve, so it still works when no more files can be stored.
+fn has_no_room(node: &Node) -> bool {
+    /// With less free space than this, the disk counts as full.
+    const ROOM: u64 = 64 << 10;
+
+    // `root::problems` reports this error.
+    let Ok(disk) = rustix::fs::statvfs(node.root.path()) else { return false };
+    // Some blocks are reserved for the superuser.
+    let blocks = if rustix::process::geteuid().is_root() { disk.f_bfree } else { disk.f_bavail };
+    blocks.saturating_mul(disk.f_frsize) < ROOM
+}
+
+/// The problems of the core that `blockers` does not have.
+pub(crate) fn inspect(node: &Node, status: &StatusReply) -> Vec<Problem> {
+    let mut found = root::problems::inspect(&node.root);
+    let now_us = node.runner.now_us();
+
+    // The cluster may know a better cause.
+    if let Some(error) = node.sealer.failure().filter(|_| status.node.problem.is_none()) {
+        found.push(Problem::task_failed("sealer", "changes stay pending, because no block can be sealed", &error));
+    }
+
+    let head_us = node.ledger.tip().header.time_us;
+    if Duration::from_micros(head_us.saturating_sub(now_us)) > MINUTE {
+        let message = format!("the newest block is from the future: {}", timestamp(head_us));
+        let remedy = "set the clock on each machine: sudo timedatectl set-ntp true. If it is right now, new blocks may keep that time until it has come";
+        found.push(Problem::new(Code::CLOCK_WRONG, "", message, remedy));
+    }
+
+    found.extend(certificate(node, now_us));
+    found.extend(Cluster::of(node).problems());
+    match Copies::of(node).inspect(status) {
+        Ok(problems) => found.extend(problems),
+        Err(error) => {
+            found.push(Problem::unreadable("cluster", "cluster", "the state of the copies is unknown", &error))
+        }
+    }
+    found.extend(buckets::inspect(node, status));
+    found
+}
+
+fn certificate(node: &Node, now_us: u64) -> Option<Problem> {
+    let expires_us = node.listeners().certificate_expires_us?;
+    if Duration::from_micros(expires_us.saturating_sub(now_us)) > RENEW_BEFORE {
+        return None;
+    }
+
+    let has_expired = expires_us < now_us;
+    let verb = if has_expired { "expired" } else { "expires" };
+    let message = format!("the TLS certificate {verb} at {}", timestamp(expires_us));
+    let remedy =
+        format!("replace cert.pem and key.pem in {}, and restart the node", node.root.path().join("tls").display());
+    Some(Problem { level: has_expired.into(), ..Problem::new(Code::CERTIFICATE_EXPIRES, "", message, remedy) })
+}

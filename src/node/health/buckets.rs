@@ -1,0 +1,106 @@
+//! The problems of each bucket.
+
+use super::{backings, mass_changes, pack_damage};
+use crate::api::{BucketReply, NotRecording, NotRecordingReason, StatusReply};
+use crate::clock::MINUTE;
+use crate::error::{Kind, Result};
+use crate::name::BucketName;
+use crate::node::Node;
+use crate::node::versions::Versions;
+use crate::problem::{Code, Problem};
+
+/// One look at a bucket.
+type Inspection = fn(&Node, &BucketReply) -> Result<Option<Problem>>;
+
+/// Each with its area. One that fails hides no other.
+const INSPECTIONS: [(&str, Inspection); 6] = [
+    ("buckets", structure),
+    ("buckets", |node, bucket| backings::inspect(node, &node.conf_or_known(&bucket.status.origin)?.0)),
+    ("buckets", |node, bucket| Ok(differing_files(&bucket.status.origin, node.count_findings(&bucket.status.origin)?))),
+    ("buckets", |node, bucket| mass_changes::inspect(node, &bucket.status.origin)),
+    ("versions", versions),
+    ("versions", |node, bucket| pack_damage::inspect(node, &bucket.status.origin)),
+];
+
+pub(super) fn inspect(node: &Node, status: &StatusReply) -> Vec<Problem> {
+    let mut found: Vec<Problem> = status.not_recording.iter().map(not_recording).collect();
+
+    for bucket in &status.buckets {
+        let name = &bucket.status.origin;
+        for (area, inspection) in INSPECTIONS {
+            match inspection(node, bucket) {
+                Ok(problem) => found.extend(problem),
+                // It has just been deleted.
+                Err(error) if error.kind == Kind::BucketUnknown => {}
+                Err(error) => {
+                    found.push(Problem::unreadable(area, name, &format!("the state of {name} is unknown"), &error))
+                }
+            }
+        }
+    }
+    found
+}
+
+fn not_recording(stopped: &NotRecording) -> Problem {
+    let remedy = stopped.hint.as_deref().unwrap_or("see node.log");
+    let problem = Problem::new(Code::NOT_RECORDING, &stopped.bucket, stopped.to_string(), remedy);
+    match stopped.reason {
+        NotRecordingReason::Mounting => problem.after(MINUTE),
+        _ => problem,
+    }
+}
+
+fn is_importing(node: &Node, bucket: &BucketReply) -> bool {
+    bucket.status.importing.is_some() && node.imports.is_running(&bucket.status.origin)
+}
+
+fn structure(node: &Node, bucket: &BucketReply) -> Result<Option<Problem>> {
+    let name = &bucket.status.origin;
+    let flaws = node.flaws(&bucket.status)?;
+    let Some(first) = flaws.first().filter(|_| !is_importing(node, bucket)) else { return Ok(None) };
+
+    let messages: Vec<&str> = flaws.iter().map(|flaw| flaw.message.as_str()).collect();
+    let remedy = first.hint.clone().unwrap_or_else(|| format!("wizefs check {name}"));
+    Ok(Some(Problem::new(Code::BUCKET_BROKEN, name, format!("{name}: {}", messages.join("; ")), remedy)))
+}
+
+/// The problem of a bucket with these numbers of damaged, missing and foreign paths.
+pub(crate) fn differing_files(name: &BucketName, counts: [u64; 3]) -> Option<Problem> {
+    let mut parts = Vec::new();
+    for (number, word) in counts.into_iter().zip(["damaged", "missing", "foreign"]) {
+        if number > 0 {
+            parts.push(format!("{number} {word}"));
+        }
+    }
+    if parts.is_empty() {
+        return None;
+    }
+
+    let message = format!("the last check of {name} found files that differ from the ledger: {}", parts.join(", "));
+    let remedy = format!(
+        "wizefs verify {name} names them. To restore the recorded files: wizefs repair {name}. To keep the changes: wizefs accept {name} --all"
+    );
+    Some(Problem { level: counts.iter().sum(), ..Problem::new(Code::FILES_DIFFER, name, message, remedy) })
+}
+
+fn versions(node: &Node, bucket: &BucketReply) -> Result<Option<Problem>> {
+    let name = &bucket.status.origin;
+    if is_importing(node, bucket) || bucket.status.problem.is_some() {
+        return Ok(None);
+    }
+
+    // The status has no place for the error.
+    let state = match &bucket.versions {
+        Some(state) => state,
+        None => &Versions::of(node).state(name)?,
+    };
+    let Some(why) = &state.problem else { return Ok(None) };
+
+    let remedy = match state.not_kept {
+        0 => format!("wizefs versions {name}/PATH shows which versions of a file are kept"),
+        _ => format!(
+            "wizefs bucket versions {name} --space SIZE allows more space, and wizefs forget --content {name} frees some"
+        ),
+    };
+    Ok(Some(Problem::new(Code::VERSIONS_MISSING, name, format!("{name}: {why}"), remedy)))
+}

@@ -1,0 +1,119 @@
+//! When the files, the versions and the ledger were last checked, by the node or by a command.
+
+use crate::clock::modified_us;
+use crate::error::{Error, Kind, Result};
+use crate::name::BucketName;
+use crate::node::buckets::conf::bucket_id;
+use crate::node::copies::Copies;
+use crate::node::{Node, errors};
+use crate::state_file;
+use std::fmt;
+use std::io::ErrorKind;
+use std::path::PathBuf;
+use std::str::FromStr;
+
+/// The name of a bucket has no blank, so it differs from these.
+const LEDGER: &str = "the ledger";
+const VERSIONS_OF: &str = "the versions of ";
+
+/// What a check reads.
+pub(crate) enum Target {
+    Files(BucketName),
+    Versions(BucketName),
+    Ledger,
+}
+
+impl fmt::Display for Target {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Target::Files(name) => write!(f, "{name}"),
+            Target::Versions(name) => write!(f, "{VERSIONS_OF}{name}"),
+            Target::Ledger => f.write_str(LEDGER),
+        }
+    }
+}
+
+impl FromStr for Target {
+    type Err = Error;
+
+    fn from_str(subject: &str) -> Result<Target> {
+        match subject.strip_prefix(VERSIONS_OF) {
+            Some(name) => BucketName::new(name).map(Target::Versions),
+            None if subject == LEDGER => Ok(Target::Ledger),
+            None => BucketName::new(subject).map(Target::Files),
+        }
+    }
+}
+
+pub(crate) struct CheckTimes<'a> {
+    node: &'a Node,
+}
+
+impl<'a> CheckTimes<'a> {
+    pub(crate) fn of(node: &'a Node) -> CheckTimes<'a> {
+        CheckTimes { node }
+    }
+
+    fn file(&self, target: &Target, what: &str) -> PathBuf {
+        let of_bucket = |name, part| self.node.registry.lock().state_dir(name).join(format!("{part}-{what}"));
+        match target {
+            Target::Files(name) => of_bucket(name, "files"),
+            Target::Versions(name) => of_bucket(name, "versions"),
+            Target::Ledger => self.node.root.health_file(&format!("ledger-{what}")),
+        }
+    }
+
+    /// The file in which an unfinished check keeps its position.
+    pub(crate) fn bookmark(&self, target: &Target) -> PathBuf {
+        self.file(target, "checking")
+    }
+
+    pub(crate) fn last(&self, target: &Target) -> Result<Option<u64>> {
+        let Target::Files(name) = target else { return state_file::load(&self.file(target, "checked")) };
+
+        self.node.count_findings(name)?;
+        let Some(checked) = &self.node.last_check(name).0.checked else { return Ok(None) };
+        let time: jiff::Timestamp = checked.time.parse().map_err(|e| Error::new(Kind::ConfigParse, format!("{e}")))?;
+        Ok(Some(time.as_microsecond().unsigned_abs()))
+    }
+
+    /// When it came to this machine.
+    pub(crate) fn created(&self, target: &Target) -> Result<u64> {
+        let (Target::Files(name) | Target::Versions(name)) = target else {
+            let first = self.node.ledger.block(0).map_err(errors::ledger)?;
+            return Ok(first.map_or(0, |block| block.header.time_us));
+        };
+
+        let id = bucket_id(&self.node.conf(name)?)?;
+        if !Copies::of(self.node).is_copy(&id)? {
+            return Ok(self.node.logged(&id)?.map_or(0, |creation| creation.time_us));
+        }
+        let conf = self.node.registry.lock().state_dir(name).join("wizefs.conf");
+        Ok(modified_us(&conf.metadata().map_err(|e| Error::io(Kind::ConfigOpen, conf.display(), &e))?))
+    }
+
+    /// A whole check has ended.
+    pub(crate) fn save(&self, target: &Target) -> Result<()> {
+        let bookmark = self.bookmark(target);
+        let checked = self.file(target, "checked");
+        let _one_at_a_time = self.node.health.check_times.lock();
+
+        if let Err(e) = std::fs::remove_file(&bookmark)
+            && e.kind() != ErrorKind::NotFound
+        {
+            return Err(Error::io(Kind::ConfigSave, format!("cannot remove {}", bookmark.display()), &e));
+        }
+        match target {
+            // Its findings have the time.
+            Target::Files(_) => Ok(()),
+            _ => state_file::save(&checked, &self.node.runner.now_us()),
+        }
+    }
+
+    /// As [`CheckTimes::save`], for a command that must also work on a full disk. The check then stays due.
+    pub(crate) fn note(&self, target: &Target) {
+        if let Err(error) = self.save(target) {
+            tracing::debug!(%error, "the time of the check is not saved");
+        }
+    }
+}

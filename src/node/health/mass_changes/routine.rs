@@ -1,0 +1,170 @@
+//! Recognises the work of builds and version control, which replace many files every day.
+//!
+//! A program can choose any name, so this is no defence against an attacker who knows wizefs.
+
+use crate::api::Actor;
+use crate::clock::age;
+use crate::error::{Error, Kind, Result};
+use crate::node::files::ledger_paths::tree_path;
+use crate::node::{Node, errors};
+use std::collections::HashMap;
+use std::time::Duration;
+use wizefs_fs::cipher::BucketKeys;
+use wizefs_ledger::{Entry, Past, Replaced, TreePath};
+
+/// Only tools write into these folders.
+const TOOL_FOLDERS: &str =
+    ".git .hg .svn .jj .cache .gradle .next .tox .venv .mypy_cache __pycache__ node_modules CMakeFiles";
+/// These are generated if they are at the top of a project, or anywhere in a repository.
+const OUTPUT_FOLDERS: &str = "build _build _site bin coverage dist htmlcov obj out target venv";
+/// A folder with one of these is a project.
+const PROJECT_FILES: &str =
+    ".git Makefile CMakeLists.txt Cargo.toml package.json pom.xml build.gradle pyproject.toml meson.build";
+const GENERATED_EXTENSIONS: &str = "o lo d a so rlib rmeta class pyc gcda gcno";
+/// What these write can be built again, whoever deletes it.
+const COMPILERS: &str =
+    "as ld ld.bfd ld.gold lld cc1 cc1plus clang rustc rustdoc cargo javac go cmake ninja hugo esbuild doxygen";
+const OTHER_VERSION_CONTROL: &str = "hg svn jj";
+/// A checkout, pull, reset or stash writes one of these. `git status`, `git commit` and `git clean` do not.
+const HEADS: [&str; 2] = [".git/HEAD", ".git/ORIG_HEAD"];
+/// The longest time between that write and the change of a file.
+const CHECKOUT: Duration = Duration::from_secs(120);
+
+pub(super) enum Verdict {
+    Loss,
+    Routine,
+    /// It may be part of a checkout that has not ended.
+    TooEarly,
+}
+
+fn is_listed(list: &str, name: &[u8]) -> bool {
+    list.split(' ').any(|listed| listed.as_bytes() == name)
+}
+
+/// Whether all actors have used such a program. Its name may have a target or a version, as in `x86_64-linux-gnu-as` or `clang-14`.
+fn have_used(actors: &[Actor], programs: &str) -> bool {
+    let is_one = |name: &str| name.split('-').any(|part| is_listed(programs, part.as_bytes()));
+    !actors.is_empty() && actors.iter().all(|actor| actor.program.as_deref().is_some_and(is_one))
+}
+
+/// The folders above a path, the nearest first, each with the next name on the way to it.
+fn steps_above(path: &TreePath) -> Vec<(TreePath, Vec<u8>)> {
+    let mut steps = Vec::new();
+    let mut rest = path.clone();
+    while let Some((folder, name)) = rest.split() {
+        steps.push((folder.clone(), name.to_vec()));
+        rest = folder;
+    }
+    steps
+}
+
+/// All paths here are decrypted.
+pub(super) struct Routine<'a> {
+    node: &'a Node,
+    past: &'a Past,
+    pub(super) keys: Option<&'a BucketKeys>,
+    /// Whether a folder is a project.
+    projects: HashMap<TreePath, bool>,
+}
+
+impl<'a> Routine<'a> {
+    pub(super) fn new(node: &'a Node, past: &'a Past, keys: Option<&'a BucketKeys>) -> Routine<'a> {
+        Routine { node, past, keys, projects: HashMap::new() }
+    }
+
+    fn entry(&self, folder: &TreePath, below: &str, end: u64) -> Result<Option<Entry>> {
+        let separator = if folder.is_root() { "" } else { "/" };
+        let path = crate::name::bucket_path(&[folder.as_bytes(), separator.as_bytes(), below.as_bytes()].concat())?;
+        let stored = match self.keys {
+            Some(keys) => keys.stored_path(&path).map_err(|e| Error::new(Kind::BadPath, e.to_string()))?,
+            None => path,
+        };
+        self.past.entry(&self.node.ledger, end, &tree_path(&stored)?).map_err(errors::ledger)
+    }
+
+    fn is_project(&mut self, folder: &TreePath, end: u64) -> Result<bool> {
+        if let Some(known) = self.projects.get(folder) {
+            return Ok(*known);
+        }
+
+        let mut is_project = false;
+        for name in PROJECT_FILES.split(' ') {
+            is_project = is_project || self.entry(folder, name, end)?.is_some();
+        }
+        self.projects.insert(folder.clone(), is_project);
+        Ok(is_project)
+    }
+
+    /// Whether its name or its place shows that a tool has made the file.
+    pub(super) fn is_generated(&mut self, path: &TreePath, end: u64) -> Result<bool> {
+        let steps = steps_above(path);
+        let Some(((_, name), folders)) = steps.split_first() else { return Ok(false) };
+
+        let extension = name.split(|byte| *byte == b'.').skip(1).last();
+        if extension.is_some_and(|extension| is_listed(GENERATED_EXTENSIONS, extension)) {
+            return Ok(true);
+        }
+
+        let mut is_in_output = false;
+        for (above, name) in folders {
+            let is_output = is_listed(OUTPUT_FOLDERS, name);
+            if is_listed(TOOL_FOLDERS, name) || is_output && self.is_project(above, end)? {
+                return Ok(true);
+            }
+            if is_in_output && self.entry(above, ".git", end)?.is_some() {
+                return Ok(true);
+            }
+            is_in_output |= is_output;
+        }
+        Ok(false)
+    }
+
+    /// Judge a change by `actors` to a content of `authors`.
+    pub(super) fn judge(
+        &self,
+        path: &TreePath,
+        row: &Replaced,
+        actors: &[Actor],
+        authors: &[Actor],
+    ) -> Result<Verdict> {
+        if have_used(actors, OTHER_VERSION_CONTROL) || have_used(actors, COMPILERS) || have_used(authors, COMPILERS) {
+            return Ok(Verdict::Routine);
+        }
+        if have_used(actors, "git") {
+            // git can also delete files that it has never stored.
+            let verdict = if have_used(authors, "git") { None } else { self.judge_by_repository(path, row)? };
+            return Ok(verdict.unwrap_or(Verdict::Routine));
+        }
+        // A file server hides the program of its client.
+        if actors.iter().any(|actor| actor.program.as_deref().is_some_and(|name| name != "smbd")) {
+            return Ok(Verdict::Loss);
+        }
+
+        // The program is unknown, as in every encrypted bucket.
+        Ok(self.judge_by_repository(path, row)?.unwrap_or(Verdict::Loss))
+    }
+
+    /// Whether a change belongs to a checkout. `None` if the path is in no repository.
+    fn judge_by_repository(&self, path: &TreePath, row: &Replaced) -> Result<Option<Verdict>> {
+        let end = self.past.end();
+        for (folder, _) in steps_above(path) {
+            let Some(repository) = self.entry(&folder, ".git", end)? else { continue };
+            // The heads of a worktree or a submodule are elsewhere.
+            if repository.leaf().is_some() {
+                return Ok(Some(Verdict::Routine));
+            }
+
+            for head in HEADS {
+                let Some(head) = self.entry(&folder, head, end)? else { continue };
+                let written_us = self.node.logged(&head.txid)?.map_or(0, |logged| logged.time_us);
+                if Duration::from_micros(row.time_us.abs_diff(written_us)) < CHECKOUT {
+                    return Ok(Some(Verdict::Routine));
+                }
+            }
+
+            let may_continue = age(self.node.runner.now_us(), row.time_us) < CHECKOUT;
+            return Ok(Some(if may_continue { Verdict::TooEarly } else { Verdict::Loss }));
+        }
+        Ok(None)
+    }
+}

@@ -1,0 +1,60 @@
+//! What the greetings of a node show about its ledger and its clock.
+
+use serde::{Deserialize, Serialize};
+use std::time::Duration;
+use wizefs_ledger::{Ledger, Space};
+
+/// Voters refuse a block whose time differs from their clock by more than this.
+const MAX_SKEW: Duration = Duration::from_secs(30);
+
+/// Why a node cannot write. It sends no text, because the machines may not trust one another.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Impairment {
+    LedgerDamaged,
+    DiskFull,
+    DiskFailing,
+    /// A cause that only a later version knows.
+    #[serde(other)]
+    Unknown,
+}
+
+impl Impairment {
+    pub(super) fn of(ledger: &Ledger) -> Option<Impairment> {
+        if ledger.poisoned().is_some() {
+            Some(Impairment::LedgerDamaged)
+        } else if ledger.space() != Space::Ample {
+            Some(Impairment::DiskFull)
+        } else if ledger.failing().is_some() {
+            Some(Impairment::DiskFailing)
+        } else {
+            None
+        }
+    }
+}
+
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct Fitness {
+    pub(super) impairment: Option<Impairment>,
+    /// Its clock differs from the one here by at least this much.
+    pub(super) skew: Duration,
+}
+
+impl Fitness {
+    pub(crate) fn is_only_skewed(self) -> bool {
+        self.impairment.is_none() && self.skew > MAX_SKEW
+    }
+
+    pub(crate) fn describe(self, name: &str) -> Option<String> {
+        Some(match self.impairment {
+            Some(Impairment::LedgerDamaged) => format!("the ledger of {name} is damaged"),
+            Some(Impairment::DiskFull) => format!("the disk of {name} is full"),
+            Some(Impairment::DiskFailing) => format!("the disk of {name} fails"),
+            Some(Impairment::Unknown) => format!("{name} cannot write"),
+            None if self.is_only_skewed() => {
+                format!("the clocks of {name} and this machine differ by more than {} seconds", MAX_SKEW.as_secs())
+            }
+            None => return None,
+        })
+    }
+}

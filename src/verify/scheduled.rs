@@ -1,0 +1,212 @@
+//! Checks the files, the versions and the ledger regularly, and says when that does not happen.
+
+use super::resume::Position;
+use super::{Pass, Tell, kept, place_on_disk};
+use crate::api::{self, BucketStatus, StatusReply, VerifyLine};
+use crate::clock::{DAY, HOUR, MINUTE, WEEK, age, timestamp};
+use crate::config::file::VERIFY_EVERY;
+use crate::error::{Error, Kind, Result};
+use crate::name::{BucketName, bucket_path};
+use crate::node::Node;
+use crate::node::health::check_times::{CheckTimes, Target};
+use crate::node::health::pack_damage;
+use crate::node::versions::Versions;
+use crate::problem::{Code, Problem};
+use crate::runner::{Pace, Worker, postponed};
+use crate::state_file;
+use std::cell::{Cell, RefCell};
+use std::ops::ControlFlow;
+use std::time::{Duration, Instant};
+use wizefs_fs::BucketPath;
+
+/// A kill loses at most this much of a check.
+const SAVE_INTERVAL: Duration = Duration::from_secs(5);
+
+/// Its subjects are the names of a [`Target`].
+pub(crate) static CHECKER: Worker<Node> = Worker {
+    name: "check",
+    pace: Pace { turn: Duration::from_secs(600), nice: kept::LOW_PRIORITY, ..Pace::every(Duration::from_secs(10)) },
+    backoff: |_| MINUTE..=HOUR,
+    due,
+    run: |node, subject| run(node, &subject.parse()?),
+    problem: failed,
+    finish: None,
+};
+
+fn command(target: &Target) -> String {
+    match target {
+        Target::Files(name) => format!("wizefs verify {name}"),
+        Target::Versions(name) => format!("wizefs verify {name} --versions"),
+        Target::Ledger => "wizefs integrity".to_owned(),
+    }
+}
+
+fn failed(subject: &str, error: &Error) -> Problem {
+    match subject.parse() {
+        Ok(target) => {
+            let remedy = format!("remove the cause, and run: {}", command(&target));
+            Problem::new(Code::CHECK_FAILED, subject, format!("the check of {subject} has failed: {error}"), remedy)
+        }
+        // It is the failure of `due`, which has no subject.
+        Err(_) => Problem::unreadable("checks", "checks", "nothing is checked", error),
+    }
+}
+
+/// The schedule of one target.
+struct Plan {
+    target: Target,
+    interval: Duration,
+    /// When it was last checked, or else created.
+    since_us: u64,
+    was_checked: bool,
+    is_locked: bool,
+}
+
+impl Plan {
+    fn of(node: &Node, target: Target, days: u32) -> Plan {
+        let times = CheckTimes::of(node);
+        // If the time is unknown, the check is overdue. It then writes the time again, or fails with the cause.
+        let last = times.last(&target).unwrap_or(Some(0));
+        let since_us = last.unwrap_or_else(|| times.created(&target).unwrap_or(0));
+        Plan { target, interval: days * DAY, since_us, was_checked: last.is_some(), is_locked: false }
+    }
+
+    fn is_due(&self, now_us: u64) -> bool {
+        // All was read when it was recorded. But somebody who asks for frequent checks wants to see the first one.
+        let lead = if self.was_checked { Duration::ZERO } else { WEEK };
+        !self.is_locked && age(now_us, self.since_us) + lead >= self.interval
+    }
+
+    fn overdue(&self, now_us: u64) -> Option<Problem> {
+        if age(now_us, self.since_us) <= self.interval + self.interval.min(WEEK) {
+            return None;
+        }
+
+        let target = &self.target;
+        let last = match self.since_us {
+            0 => "the time of the last one is unknown".to_owned(),
+            _ if !self.was_checked => "there has been none".to_owned(),
+            since_us => format!("the last one was at {}", timestamp(since_us)),
+        };
+        let remedy =
+            if self.is_locked { format!("unlock it for a while: wizefs mount {target}") } else { command(target) };
+        Some(Problem::new(Code::CHECK_OVERDUE, target, format!("the check of {target} is overdue: {last}"), remedy))
+    }
+}
+
+fn plans<'a>(node: &Node, buckets: impl Iterator<Item = &'a BucketStatus>) -> Vec<Plan> {
+    let chosen = node.verify_every();
+    let mut plans = Vec::new();
+    if chosen > 0 {
+        plans.push(Plan::of(node, Target::Ledger, chosen));
+    }
+
+    for bucket in buckets.filter(|bucket| bucket.importing.is_none() && bucket.problem.is_none()) {
+        // Another machine relies on a copy, so that is checked in any case. It needs no key.
+        let is_copy = bucket.home.is_some();
+        let days = if is_copy && !(1..VERIFY_EVERY).contains(&chosen) { VERIFY_EVERY } else { chosen };
+        if days == 0 {
+            continue;
+        }
+
+        let is_locked = bucket.locked == Some(true) && !is_copy;
+        plans.push(Plan { is_locked, ..Plan::of(node, Target::Files(bucket.origin.clone()), days) });
+        plans.push(Plan::of(node, Target::Versions(bucket.origin.clone()), days));
+    }
+    plans
+}
+
+fn due(node: &Node, now_us: u64) -> Result<Vec<String>> {
+    let plans = plans(node, node.buckets()?.iter());
+    Ok(plans.iter().filter(|plan| plan.is_due(now_us)).map(|plan| plan.target.to_string()).collect())
+}
+
+pub(crate) fn inspect(node: &Node, status: &StatusReply) -> Vec<Problem> {
+    let now_us = node.runner().now_us();
+    let plans = plans(node, status.buckets.iter().map(|bucket| &bucket.status));
+    let mut found: Vec<Problem> = plans.iter().filter_map(|plan| plan.overdue(now_us)).collect();
+
+    if node.verify_every() == 0 {
+        let message = "nothing is checked regularly, so damage to files, versions or the ledger stays unnoticed";
+        found.push(Problem::new(Code::CHECKS_OFF, "", message, format!("wizefs verify --every {VERIFY_EVERY}")));
+    }
+    found
+}
+
+fn run(node: &Node, target: &Target) -> Result<()> {
+    let checked = match target {
+        Target::Files(name) => kept::as_only_check(node, name, || check_files(node, name)),
+        Target::Versions(name) => check_versions(node, name),
+        // Damage stops the ledger, and is a problem of its own.
+        Target::Ledger => node.integrity(&mut |_| ControlFlow::Continue(())).map(drop),
+    };
+
+    match checked {
+        Ok(()) if node.is_stopping() => Err(postponed()),
+        // Without the saved time, the check would begin again at once.
+        Ok(()) => CheckTimes::of(node).save(target),
+        Err(error) if error.kind == Kind::Busy => Err(postponed()),
+        Err(error) => Err(error),
+    }
+}
+
+/// The file with the position of an unfinished check. Without it, the check begins again, so its errors only cost time.
+struct Bookmark {
+    path: std::path::PathBuf,
+    saved: Cell<Instant>,
+}
+
+impl Bookmark {
+    fn of(node: &Node, target: &Target) -> Bookmark {
+        Bookmark { path: CheckTimes::of(node).bookmark(target), saved: Cell::new(Instant::now()) }
+    }
+
+    fn load<T: serde::de::DeserializeOwned>(&self) -> Option<T> {
+        state_file::load(&self.path).unwrap_or_default()
+    }
+
+    /// Save a position from time to time, and before the check stops.
+    fn reach(&self, position: &impl serde::Serialize, must_stop: bool) -> ControlFlow<()> {
+        if must_stop || self.saved.get().elapsed() >= SAVE_INTERVAL {
+            if let Err(error) = state_file::save(&self.path, position) {
+                tracing::debug!(%error, "the check cannot continue after a restart");
+            }
+            self.saved.set(Instant::now());
+        }
+        if must_stop { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+    }
+}
+
+fn check_files(node: &Node, name: &BucketName) -> Result<()> {
+    let bookmark = Bookmark::of(node, &Target::Files(name.clone()));
+    let bucket = node.stored_bucket(name)?;
+    let mut position = bookmark.load().unwrap_or_else(|| Position::new(node.runner().now_us()));
+
+    // The result replaces all findings, also those that a command has made in the part that is skipped.
+    for finding in node.findings(name).findings {
+        position.suspect(&place_on_disk(&*bucket.fs()?, &bucket_path(&finding.path.bytes())?)?);
+    }
+
+    let position = RefCell::new(position);
+    let mut emit = |line: &VerifyLine| {
+        let VerifyLine::Progress(so_far) = line else { return ControlFlow::Continue(()) };
+        node.note_check(name, Some(api::Progress { files: so_far.files, bytes: so_far.bytes }), false);
+        // A mount, an unmount or a delete must not wait for hours.
+        bookmark.reach(&*position.borrow(), node.is_stopping() || bucket.is_awaited())
+    };
+
+    let mut pass = Pass::new(node, Tell { verbose: false, progress: true }, &mut emit).resuming(&position);
+    match pass.bucket(name, &BucketPath::ROOT)? {
+        ControlFlow::Break(()) => Err(postponed()),
+        ControlFlow::Continue(()) => pass.finish(),
+    }
+}
+
+fn check_versions(node: &Node, name: &BucketName) -> Result<()> {
+    let bookmark = Bookmark::of(node, &Target::Versions(name.clone()));
+    let first_pack = bookmark.load().unwrap_or(0);
+
+    let reach = |next_pack: u64| bookmark.reach(&next_pack, node.is_stopping());
+    let checked = Versions::of(node).check_from(name, first_pack, &reach, &crate::node::versions::unwatched)?;
+    pack_damage::note(node, &checked)
+}

@@ -1,0 +1,40 @@
+//! The scheduled checks of files, versions and ledger.
+
+use super::Office;
+use crate::root::TestRoot;
+
+#[test]
+fn a_new_root_is_checked_every_30_days() {
+    TestRoot::new().shell("wizefs create docs; wizefs problems; wizefs doctor > found; grep 'every 30 days' found");
+}
+
+// docs: MONITORING#scheduled-checks
+#[test]
+fn a_missing_disk_stops_no_other_check() {
+    let office = Office::new();
+    office.shell(
+        "adopt; wizefs create work; wizefs put a work; wizefs stop
+        mv disk away; rm root/buckets/{docs,work}/data/a; pass_days 31; wizefs node",
+    );
+
+    office.wait_for_problem("check-failed", "usb");
+    office.wait_for_problem("files-differ", "docs");
+    office.wait_for_problem("files-differ", "work");
+    office.shell("never 26 wizefs verify > found; grep docs/a found; grep work/a found");
+}
+
+#[test]
+fn a_hanging_disk_stops_no_other_check() {
+    let office = Office::new();
+    let Some(()) = super::table::adopt_from_other_node(&office) else { return };
+    office.shell(
+        "wizefs create work; wizefs put a work; wizefs stop; rm root/buckets/work/data/a; wizefs node
+        kill -STOP $(cat $other_root/node.lock); pass_days 31",
+    );
+
+    office.wait_for("the check of work", || {
+        office.shell("truncate -s +600 clock");
+        office.problem("files-differ", "work").is_some()
+    });
+    office.shell("kill -CONT $(cat $other_root/node.lock)");
+}

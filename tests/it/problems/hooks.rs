@@ -1,0 +1,104 @@
+//! `notify` and `heartbeat`.
+
+use super::Office;
+use crate::rest::Service;
+use crate::root::TestRoot;
+use std::io::{BufRead, BufReader, Write};
+use std::net::TcpListener;
+use std::sync::mpsc::{Receiver, channel};
+
+// docs: MONITORING#notify
+#[test]
+fn a_problem_keeps_its_start_over_a_restart_and_is_repeated_weekly() {
+    let office = Office::new();
+    let hears = |events: &[&str]| office.wait_for("the hook", || office.events("checks-off", "") == events);
+
+    office.shell("wizefs verify --every 0");
+    let before = office.wait_for_problem("checks-off", "");
+    hears(&["began"]);
+
+    office.shell("wizefs stop; pass_days 8; wizefs node");
+    assert_eq!(office.problem("checks-off", ""), Some(before));
+    hears(&["began", "continues"]);
+
+    office.shell("acknowledge; wizefs stop; wizefs node; wizefs problems");
+    hears(&["began", "continues", "acknowledged"]);
+}
+
+#[test]
+fn a_message_is_data_and_never_shell_text() {
+    let office = Office::new();
+    office.shell(
+        r#"wizefs notify 'cat >> ../heard; printf %s $WIZEFS_PROBLEM_SUMMARY >> ../heard; echo end >> ../heard'
+        touch root/wallets/$'$(touch hit)`touch hit`\'";touch hit;\nBcc: x'"#,
+    );
+
+    office.wait_for("the hook", || office.read("heard").ends_with("end\n"));
+    office.shell("grep -F '$(touch hit)' heard; never 1 grep ^Bcc heard; test ! -e root/hit");
+}
+
+#[test]
+fn a_token_cannot_read_or_set_the_hooks() {
+    let service = Service::start(TestRoot::new());
+    for (method, path) in [("GET", "/v1/alerts"), ("PATCH", "/v1/alerts"), ("POST", "/v1/alerts/notify")] {
+        let token = service.root.run(&format!("user add {method}")).expect(0).stdout;
+        let head = format!("Authorization: Bearer {}\r\n", token.trim());
+        assert_eq!(service.ask("GET", "/v1/problems", &head, "").0, 200);
+        assert_eq!(service.ask(method, path, &head, r#"{"notify":"true"}"#).0, 403, "{method}");
+    }
+}
+
+/// The address of a monitoring service, and the first line of each request to it.
+fn monitor() -> (String, Receiver<String>) {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let address = listener.local_addr().unwrap().to_string();
+    let (sender, requests) = channel();
+
+    std::thread::spawn(move || {
+        for mut stream in listener.incoming().flatten() {
+            let head: Vec<String> =
+                BufReader::new(&stream).lines().map(Result::unwrap).take_while(|line| !line.is_empty()).collect();
+            sender.send(head[0].clone()).unwrap();
+            stream.write_all(b"HTTP/1.1 204 No Content\r\nConnection: close\r\n\r\n").unwrap();
+        }
+    });
+    (address, requests)
+}
+
+// docs: MONITORING#heartbeat
+#[test]
+fn the_heartbeat_is_sent_only_while_all_is_well() {
+    let office = Office::new();
+    let (address, requests) = monitor();
+
+    office.shell(&format!("wizefs verify --every 0; wizefs heartbeat http://{address}/secret"));
+    for weeks in 1..=3 {
+        office.wait_for("the hook", || office.events("checks-off", "").len() >= weeks);
+        office.shell("wizefs notify --test; pass_days 8");
+    }
+    assert!(requests.try_recv().is_err());
+
+    office.shell("wizefs verify --every 30");
+    office.wait_for("a heartbeat", || requests.try_recv().is_ok_and(|line| line == "GET /secret HTTP/1.1"));
+    office.shell("never 1 grep secret root/node.log");
+}
+
+#[test]
+fn a_node_with_a_hook_outlasts_its_mounts_and_is_missed() {
+    let Some(root) = TestRoot::with_fuse() else { return };
+    root.shell(
+        "wizefs create docs --mount; wizefs notify true; wizefs unmount docs; wizefs problems
+        wizefs stop; never 1 wizefs problems > listed; grep 'no node runs' listed",
+    );
+}
+
+#[test]
+fn new_damage_after_a_partial_repair_is_announced() {
+    let office = Office::new();
+    office.shell("touch root/buckets/docs/data/{b,c,d}; never 26 wizefs verify");
+    office.wait_for("the hook", || office.events("files-differ", "docs") == ["began"]);
+
+    office.shell("rm root/buckets/docs/data/{b,c}; never 26 wizefs verify; never 1 wizefs problems");
+    office.shell("rm root/buckets/docs/data/a; never 26 wizefs verify");
+    office.wait_for("the hook", || office.events("files-differ", "docs") == ["began", "began"]);
+}

@@ -1,0 +1,362 @@
+//! Causes each kind of problem, finds it in every display and in the hook, and ends it with its own remedy.
+
+use super::Office;
+use crate::disk_full::disk;
+use crate::integrity::damage_state;
+use crate::root::TestRoot;
+use rustix::process::Signal;
+use serde_json::Value;
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::Path;
+
+struct Row {
+    code: &'static str,
+    subject: &'static str,
+    /// What a script cannot do. `None` skips the row.
+    prepare: fn(&Office) -> Option<()>,
+    cause: &'static str,
+    repair: &'static str,
+}
+
+const DEFAULT: Row = Row { code: "", subject: "", prepare: |_| Some(()), cause: "", repair: "" };
+
+fn needs_fuse(_: &Office) -> Option<()> {
+    TestRoot::with_fuse().map(drop)
+}
+
+/// The bucket nas, whose disk is a mount of the other node.
+pub(super) fn adopt_from_other_node(office: &Office) -> Option<()> {
+    needs_fuse(office)?;
+    office.shell("other create deep --mount; nas=$other_root/mnt/deep/nas; mkdir $nas; wizefs create nas --from $nas");
+    Some(())
+}
+
+/// Each row is a test.
+macro_rules! rows {
+    ($($name:ident { $($field:ident: $value:expr,)* })*) => {
+        const ROWS: &[Row] = &[$(rows!(@one $($field: $value,)*)),*];
+        $(#[test]
+        fn $name() {
+            rows!(@one $($field: $value,)*).run();
+        })*
+    };
+    (@one $($field:ident: $value:expr,)*) => {{
+        let mut row = DEFAULT;
+        $(row.$field = $value;)*
+        row
+    }};
+}
+
+impl Row {
+    fn run(&self) {
+        let Row { code, subject, .. } = *self;
+        let office = Office::new();
+        self.expect_in_displays(&office, false);
+
+        let Some(()) = (self.prepare)(&office) else { return };
+        office.shell(self.cause);
+        let problem = office.wait_for_problem(code, subject);
+        assert!(problem["since"].as_str().unwrap().parse::<jiff::Timestamp>().is_ok(), "{problem}");
+        self.expect_in_displays(&office, true);
+
+        // A broken hook cannot hear of itself.
+        let can_hear = code != "notify-failed";
+        let is_last_event =
+            |wanted: &[&str]| office.events(code, subject).pop().is_some_and(|last| wanted.contains(&&*last));
+        office.wait_for("the hook to hear the beginning", || !can_hear || is_last_event(&["began", "continues"]));
+
+        office.shell(self.repair);
+        office.wait_for("the end", || office.problem(code, subject).is_none());
+        self.expect_in_displays(&office, false);
+        office.wait_for("the hook to hear the end", || !can_hear || is_last_event(&["ended", "acknowledged"]));
+    }
+
+    fn expect_in_displays(&self, office: &Office, is_open: bool) {
+        let Row { code, subject, .. } = *self;
+        let has_it =
+            |list: &Value| list.as_array().unwrap().iter().any(|it| it["code"] == code && it["subject"] == subject);
+
+        let status = office.root.run("status --json").expect(0).json();
+        assert_eq!(has_it(&status["problems"]), is_open, "{status}");
+
+        let of_interface = office.shell("get /v1/problems").json();
+        assert_eq!(has_it(&of_interface["problems"]), is_open, "{of_interface}");
+
+        let metrics = office.shell("get /metrics").stdout;
+        assert_eq!(
+            metrics.contains(&format!("wizefs_problems{{code={code:?},subject={subject:?},")),
+            is_open,
+            "{metrics}"
+        );
+
+        let log = office.read("root/node.log");
+        let last_line = log.lines().rfind(|line| line.contains(&format!("code={code:?} subject={subject:?}")));
+        assert_eq!(last_line.is_some_and(|line| line.contains("problem: ")), is_open, "{log}");
+
+        let doctor = office.root.run("doctor --strict --json");
+        assert_eq!(doctor.stdout.contains(&format!("\"code\":{code:?}")), is_open, "{doctor:?}");
+
+        if is_open {
+            doctor.expect(1);
+            assert!(office.root.run("problems").expect(1).stdout.contains(code));
+            let printed = office.root.run("status").expect(0);
+            assert!(printed.stderr.contains(&office.read("remedy")), "{printed:?}");
+        }
+    }
+}
+
+// docs: MONITORING#the-list-of-problems, MONITORING#codes
+#[test]
+fn each_code_has_a_row_a_line_in_the_manual_and_a_title_in_the_interface() {
+    let read = |path: &str| fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join(path)).unwrap();
+    let source = read("src/problem.rs");
+    let definitions = source.lines().filter(|line| line.contains(": Code = "));
+    let codes: BTreeSet<&str> = definitions.map(|line| line.split('"').nth(1).unwrap()).collect();
+
+    assert_eq!(codes, ROWS.iter().map(|row| row.code).collect());
+    for code in codes {
+        assert!(read("docs/MONITORING.md").contains(&format!("| `{code}` |")), "{code}");
+        assert!(read("ui/src/texts/en-problems.ts").replace('\'', "").contains(&format!(" {code}: ")), "{code}");
+    }
+}
+
+rows! {
+    damaged_ledger {
+        code: "ledger-damaged",
+        prepare: |office| {
+            office.shell("for name in b c d; do wizefs put a docs/$name; done; wizefs stop");
+            damage_state(&office.root);
+            Some(())
+        },
+        cause: "pass_days 31; wizefs node",
+        repair: "never 26 follow 'wizefs integrity' 2> remedy; wizefs stop; follow 'wizefs integrity --rebuild'; wizefs node",
+    }
+    failing_disk {
+        code: "disk-failing",
+        cause: "echo write 5 > failing; never 1 wizefs put a docs/b",
+        repair: "advises 'continues by itself'; rm failing",
+    }
+    full_data_disk {
+        code: "disk-space",
+        subject: "usb",
+        prepare: |office| disk(&office.root.outside().join("disk"), 4),
+        cause: "adopt; never 1 cat /dev/zero > disk/filler",
+        repair: "advises 'free some space'; rm disk/filler",
+    }
+    clock_set_back {
+        code: "clock-wrong",
+        cause: "pass_days 1; wizefs put a docs/b; : > clock",
+        repair: "advises 'set the clock'; pass_days 1",
+    }
+    readable_keys {
+        code: "keys-exposed",
+        subject: "wallets",
+        cause: "chmod 755 root/wallets",
+        repair: "follow 'chmod .*'",
+    }
+    old_root_without_users {
+        code: "ports-open",
+        cause: "rm root/users",
+        repair: "follow 'wizefs doctor --fix'",
+    }
+    damaged_offsite_settings {
+        code: "unreadable",
+        subject: "offsite",
+        cause: "add_store; cp -a root/offsite saved; echo '{' > root/offsite/settings",
+        repair: "cp saved/settings root/offsite",
+    }
+    list_that_cannot_be_saved {
+        code: "task-failed",
+        subject: "problems",
+        cause: "mkdir root/health.problems.tmp; wizefs verify --every 0",
+        repair: "rmdir root/health.problems.tmp",
+    }
+    killed_node {
+        code: "unclean-stop",
+        prepare: |office| {
+            office.root.kill_node();
+            Some(())
+        },
+        cause: "wizefs node",
+        repair: "advises 'ends after a day'; pass_days 1",
+    }
+    old_certificate {
+        code: "certificate-expires",
+        cause: "certify_for_days 20; pass_days 7",
+        repair: "advises 'replace cert.pem and key.pem'; certify_for_days 90",
+    }
+    damaged_bucket_settings {
+        code: "bucket-broken",
+        subject: "docs",
+        cause: "wizefs stop; echo '{' > root/buckets/docs/wizefs.conf; wizefs node",
+        repair: "advises away; wizefs stop; mv root/buckets/docs/wizefs.conf .; wizefs node",
+    }
+    unplugged_disk {
+        code: "bucket-missing",
+        subject: "usb",
+        cause: "adopt; mv disk away",
+        repair: "advises 'mount its disk'; mv away disk",
+    }
+    hanging_disk {
+        code: "bucket-hangs",
+        subject: "nas",
+        prepare: |office| {
+            adopt_from_other_node(office)?;
+            office.other.signal(Signal::STOP);
+            Some(())
+        },
+        repair: "advises 'continues by itself'; kill -CONT $(cat $other_root/node.lock)",
+    }
+    dead_data_disk {
+        code: "disk-failing",
+        subject: "nas",
+        prepare: |office| {
+            adopt_from_other_node(office)?;
+            office.other.kill_node();
+            Some(())
+        },
+        repair: "advises 'mount its disk'; other mount deep",
+    }
+    unmounted_folder {
+        code: "not-recording",
+        subject: "usb",
+        prepare: needs_fuse,
+        cause: "adopt",
+        repair: "follow 'wizefs mount [^(]*'",
+    }
+    rotten_file {
+        code: "files-differ",
+        subject: "docs",
+        cause: "file=root/buckets/docs/data/a; touch -r $file time; echo fIrst > $file; touch -r time $file; pass_days 31",
+        repair: "never 26 follow 'wizefs verify docs'; follow 'wizefs repair docs'",
+    }
+    overwritten_files {
+        code: "mass-change",
+        subject: "docs",
+        prepare: needs_fuse,
+        cause: "wizefs mount docs; write_files root/mnt/docs good; wizefs sync; write_files root/mnt/docs bad; wizefs sync",
+        repair: "sed -i 's/ (/ --yes (/' remedy; follow 'wizefs restore [^(]*'; never 1 grep -r bad root/mnt/docs",
+    }
+    no_space_for_versions {
+        code: "versions-missing",
+        subject: "docs",
+        cause: "wizefs bucket versions docs --space 1M; noise 3M > big; wizefs put big docs",
+        repair: "sed -i s/SIZE/1G/ remedy; follow 'wizefs bucket versions docs --space 1G'",
+    }
+    rotten_old_version {
+        code: "versions-damaged",
+        subject: "docs",
+        cause: "noise 1M > b; wizefs put b docs; wizefs remove b docs; wizefs stop
+            pack=$(find root/versions -type f -size +900k); chmod u+w $pack
+            echo rot | dd of=$pack bs=1 seek=500000 conv=notrunc; pass_days 31; wizefs node",
+        repair: "advises 'check the disk'; acknowledge",
+    }
+    old_root_without_checks {
+        code: "checks-off",
+        cause: "wizefs stop; rm root/node.conf; wizefs node",
+        repair: "follow 'wizefs verify --every 30'",
+    }
+    bucket_that_stays_locked {
+        code: "check-overdue",
+        subject: "safe",
+        prepare: needs_fuse,
+        cause: "echo 'a long passphrase' > pass; wizefs create safe --encrypt --passfile pass; wizefs stop; pass_days 40; wizefs node",
+        repair: "advises 'wizefs mount safe'; wizefs mount safe --passfile pass",
+    }
+    disk_away_during_its_check {
+        code: "check-failed",
+        subject: "usb",
+        cause: "adopt; wizefs stop; mv disk away; pass_days 31; wizefs node",
+        repair: "mv away disk; follow 'wizefs verify usb'",
+    }
+    unplugged_store {
+        code: "backup-failed",
+        cause: "add_store; mv store away; wizefs put a docs/b",
+        repair: "advises 'its disk is mounted'; mv away store; follow 'wizefs sync --offsite'",
+    }
+    wiped_store {
+        code: "backup-failed",
+        cause: "add_store; rm -r store; pass_days 8",
+        repair: "follow 'wizefs offsite remove'; rm rescue; add_store",
+    }
+    slow_store {
+        code: "backup-behind",
+        cause: "wizefs stop; FAILING_PATH=/store/ wizefs node; add_store
+            echo write 0 > failing; wizefs put a docs/b; pass_days 1",
+        repair: "rm failing; follow 'wizefs sync --offsite'",
+    }
+    bucket_without_versions {
+        code: "backup-incomplete",
+        cause: "add_store; wizefs create scratch --versions off; wizefs put a scratch",
+        repair: "wizefs bucket versions scratch on; follow 'wizefs sync --offsite'",
+    }
+    store_away_for_weeks {
+        code: "backup-unchecked",
+        cause: "add_store; mv store away; pass_days 14",
+        repair: "mv away store; follow 'wizefs offsite check'",
+    }
+    stopped_witness {
+        code: "witness-failed",
+        subject: "friend",
+        cause: r#"serve other; eval "$(other witness for $(vkey wizefs))"; other stop; wizefs put a docs/b; pass_days 1"#,
+        repair: "serve other; follow 'wizefs witness now'",
+    }
+    cosigned_log_with_two_histories {
+        code: "witness-conflict",
+        subject: "ann",
+        cause: r#"wizefs stop; serve wizefs; other create docs; other contact card -o card; wizefs contact add ann card
+            paste_on_other "$(wizefs witness for ann)"; cp -a $other_root fork
+            other put a docs/b; other witness now; other_root=fork
+            for name in c d e; do other put a docs/$name; never 1 other witness now; done"#,
+        repair: "acknowledge",
+    }
+    stopped_main_chain {
+        code: "anchor-failed",
+        cause: r#"eval "$(other invite --shard --at 127.0.0.1:0) --as branch"; other stop; wizefs put a docs/b"#,
+        repair: "other node; follow 'wizefs sync --main'",
+    }
+    stopped_mail_host {
+        code: "mail-failed",
+        prepare: |office| {
+            office.shell(r#"serve other; eval "$(other box add ann)"; other stop"#);
+            office.wait_for("a day without mail", || office.shell("pass_days 1; get /v1/problems").stdout.contains("mail-failed"));
+            Some(())
+        },
+        repair: "advises 'retries by itself'; serve other",
+    }
+    no_majority {
+        code: "chain-stalled",
+        cause: r#"wizefs stop; mv root/alerts.conf .; rm -r root; eval "$(other invite --at 127.0.0.1:0) --as lab"
+            mv alerts.conf root; other stop"#,
+        repair: "advises 'continues by itself'; other node",
+    }
+    root_restored_from_an_old_copy {
+        code: "node-excluded",
+        cause: "join_other; wizefs stop; other stop; cp -a root old; rm -r root; mv old root; wizefs node",
+        repair: "advises 'start the other machines'; other node",
+    }
+    stopped_machine {
+        code: "machine-down",
+        subject: "lab",
+        cause: "join_other; other stop",
+        repair: "advises 'on lab, start the node'; other node",
+    }
+    only_copy_away {
+        code: "copy-incomplete",
+        subject: "docs",
+        cause: "join_other; other stop",
+        repair: "follow 'wizefs bucket copies docs' > copies; grep lab copies; other node",
+    }
+    broken_hook {
+        code: "notify-failed",
+        cause: "touch deaf; wizefs verify --every 0",
+        repair: "rm deaf; follow 'wizefs notify --test'",
+    }
+    stopped_monitor {
+        code: "heartbeat-failed",
+        cause: "other node --listen 127.0.0.1:0 --json | sed 's/.*\"rest\":\"\\([^\"]*\\)\".*/\\1/' > address
+            other stop; wizefs heartbeat http://$(cat address)/healthz",
+        repair: "other node --listen $(cat address); follow 'wizefs heartbeat --test'",
+    }
+}
