@@ -5,16 +5,15 @@ import {
   Command,
   Dialog,
   Export,
-  Failing,
   Failure,
   Icon,
   J,
   Keeping,
   Mark,
   More,
-  NotKept,
-  OneDisk,
   PassphraseField,
+  ProblemLine,
+  Problems,
   Said,
   Tick,
   Time,
@@ -70,6 +69,7 @@ import {
   useData,
   useLabels,
   useNewPassphrase,
+  useProblems,
   useProgress,
   useWork,
   wanted,
@@ -401,25 +401,12 @@ var Status = () => {
   const { data, failure, reload } = useData(loadStatus, []);
   const node = data?.node;
   const ledger = data?.ledger;
-  const stopped = data?.not_recording ?? [];
-  const lacking = data?.buckets.filter(({ versions, importing }) => versions?.problem && !importing) ?? [];
-  const failing = data?.witnesses?.filter(({ problem }) => problem) ?? [];
+  const list = useProblems();
   return /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a(Title, { children: t.screens.status }),
     /* @__PURE__ */ a(Trouble, { failure, again: reload }),
-    node && /* @__PURE__ */ a("p", { class: "big", children: node.problem ? /* @__PURE__ */ a(Mark, { state: "bad", children: safe(node.problem) }) : stopped.length > 0 ? /* @__PURE__ */ a(Mark, { state: "warn", children: t.foldersNotRecording(stopped.length) }) : lacking.length > 0 ? /* @__PURE__ */ a(Mark, { state: "warn", children: t.keeping.problem }) : failing.length > 0 ? /* @__PURE__ */ a(Mark, { state: "warn", children: t.witnesses.problem }) : /* @__PURE__ */ a(Mark, { state: "ok", children: t.nodeWorks }) }),
+    /* @__PURE__ */ a(Problems, { list }),
     /* @__PURE__ */ a(FromOthers, {}),
-    stopped.map((why) => /* @__PURE__ */ a("p", { children: [
-      /* @__PURE__ */ a("a", { href: link("folders"), children: why.bucket }),
-      ": ",
-      /* @__PURE__ */ a(Stopped, { why })
-    ] }, why.bucket)),
-    lacking.map(({ origin, versions }) => /* @__PURE__ */ a("p", { children: [
-      origin,
-      ": ",
-      /* @__PURE__ */ a(NotKept, { bucket: origin, problem: versions?.problem ?? "" })
-    ] }, origin)),
-    failing.map((witness) => /* @__PURE__ */ a(Failing, { witness }, witness.name)),
     node && ledger && /* @__PURE__ */ a("dl", { children: [
       /* @__PURE__ */ a("div", { children: [
         /* @__PURE__ */ a("dt", { children: t.version }),
@@ -440,7 +427,7 @@ var Status = () => {
     ] }),
     data && /* @__PURE__ */ a(Checkpoint, { status: data, done: reload }),
     /* @__PURE__ */ a(Day, {}),
-    /* @__PURE__ */ a(DoctorList, {})
+    list.data && /* @__PURE__ */ a(DoctorList, { listed: list.data.problems })
   ] });
 };
 var Checkpoint = ({ status, done }) => {
@@ -498,8 +485,9 @@ var Findings = ({ checks }) => /* @__PURE__ */ a("ul", { class: "results", child
     /* @__PURE__ */ a("small", { children: safe(check.hint) })
   ] })
 ] }, check.check + check.message)) });
-var DoctorList = () => {
-  const { data, failure, reload } = useData(() => ask("/v1/doctor"), [], false);
+var DoctorList = ({ listed }) => {
+  const keys = listed.map(({ code, subject }) => code + subject);
+  const { data, failure, reload } = useData(() => ask("/v1/doctor"), keys, false);
   const { busy, failure: unfixed, run } = useWork();
   const fix = () => run(async () => {
     await post("/v1/doctor/fix");
@@ -507,11 +495,12 @@ var DoctorList = () => {
   });
   const checks = data?.checks ?? [];
   const bad = checks.filter((check) => STATES[check.status] !== "ok");
+  const unlisted = bad.filter((check) => !listed.some(({ message }) => message === check.message));
   const fine = checks.filter((check) => STATES[check.status] === "ok");
   return /* @__PURE__ */ a("section", { "aria-label": t.doctor, children: [
     /* @__PURE__ */ a("h2", { children: t.doctor }),
     /* @__PURE__ */ a(Trouble, { failure: failure ?? unfixed, again: reload }),
-    bad.length > 0 && /* @__PURE__ */ a(Findings, { checks: bad }),
+    unlisted.length > 0 && /* @__PURE__ */ a(Findings, { checks: unlisted }),
     bad.length > 0 && /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: fix, children: t.fix }),
     fine.length > 0 && /* @__PURE__ */ a("details", { children: [
       /* @__PURE__ */ a("summary", { children: t.checksFine(fine.length) }),
@@ -578,6 +567,17 @@ var LoginOffer = () => {
   ] });
 };
 
+// src/screens/one-disk.tsx
+var OneDisk = ({ status: { offsite, nodes } }) => {
+  const isAlone = (nodes?.length ?? 0) < 2 && (!offsite || offsite.same_disk);
+  if (!isAlone) return null;
+  return /* @__PURE__ */ a("p", { children: [
+    t.oneDisk,
+    " ",
+    /* @__PURE__ */ a("a", { href: link("computers"), children: offsite ? t.seeStore : t.addStore })
+  ] });
+};
+
 // src/screens/folders.tsx
 var Folders = () => {
   const { data, failure, reload } = useData(loadBuckets, []);
@@ -592,6 +592,7 @@ var Folders = () => {
     /* @__PURE__ */ a(Trouble, { failure, again: reload }),
     data && /* @__PURE__ */ a(FromOthers, {}),
     data && /* @__PURE__ */ a("p", { children: t.checkExplained }),
+    /* @__PURE__ */ a(ProblemLine, {}),
     data && status.data && /* @__PURE__ */ a(OneDisk, { status: status.data }),
     /* @__PURE__ */ a("ul", { class: "cards", children: data?.buckets.map((bucket) => /* @__PURE__ */ a(
       Card,
@@ -886,10 +887,10 @@ var Plan = ({ what, plan, agree, again, close }) => {
 };
 
 // src/screens/restore.tsx
-var explained = (error, request2) => {
+var explained = (error, request2, awaitsStart) => {
   if (request2.aborted) return new Failure("interrupted", "it was stopped");
   const failure = notice(error);
-  return failure.message.startsWith("nothing was restored") ? new Failure("other-plan", failure.message) : failure;
+  return awaitsStart && failure.kind === "busy" ? new Failure("other-plan", failure.message) : failure;
 };
 var useRun = ({ bucket, path: path2, at }) => {
   const [run, setRun] = s({ isDry: true });
@@ -905,13 +906,17 @@ var useRun = ({ bucket, path: path2, at }) => {
     };
     setRun({ isDry });
     const query = `${atQuery(at)}&delete=${removes}&force=true&${isDry ? "dry_run=true" : `plan_id=${planId}`}`;
+    let awaitsStart = !isDry;
     work(
       `${routeOf(bucket, "restore", path2)}?${query}`,
       { method: "POST", signal: own.signal },
-      ({ progress, plan }) => add(plan ? { progress, plan } : { progress })
+      ({ progress, plan }) => {
+        if (plan) awaitsStart = false;
+        add(plan ? { progress, plan } : { progress });
+      }
     ).then(
       (result) => add({ result }),
-      (error) => add({ failure: explained(error, own.signal) })
+      (error) => add({ failure: explained(error, own.signal, awaitsStart) })
     );
   };
   return { run, start: start2, stop };

@@ -29,6 +29,54 @@ var evidence = {
   saveChecker: "Diese Seite speichern"
 };
 
+// src/texts/de-problems.ts
+var health = {
+  count: (count) => count === 1 ? "1 Problem braucht Ihre Hilfe" : `${count} Probleme brauchen Ihre Hilfe`,
+  unknown: "Der Zustand von wizefs ist unbekannt",
+  show: "Probleme ansehen",
+  since: "Beginn:",
+  remedy: "Abhilfe:",
+  acknowledge: "Zur Kenntnis nehmen",
+  acknowledged: (count) => `${count} ${count === 1 ? "Problem" : "Probleme"} zur Kenntnis genommen`,
+  titles: {
+    "ledger-damaged": "Das Protokoll ist beschädigt",
+    "disk-failing": "Die Platte meldet Fehler",
+    "disk-space": "Auf einer Platte geht der Platz aus",
+    "clock-wrong": "Die Uhr geht falsch",
+    "keys-exposed": "Andere Benutzer können die Schlüssel lesen",
+    "ports-open": "Andere Benutzer können wizefs ohne Token benutzen",
+    unreadable: "wizefs kann einen Teil seines Zustands nicht lesen",
+    "task-failed": "Eine Hintergrundaufgabe schlägt fehl",
+    "unclean-stop": "wizefs wurde nicht sauber beendet",
+    "certificate-expires": "Das Zertifikat muss erneuert werden",
+    "bucket-broken": "Der Ordner ist nicht benutzbar",
+    "bucket-missing": "Die Dateien des Ordners sind nicht da",
+    "bucket-hangs": "Die Platte des Ordners antwortet nicht",
+    "not-recording": "Der Ordner wird nicht aufgezeichnet",
+    "files-differ": "Dateien weichen vom Protokoll ab",
+    "mass-change": "Viele Dateien wurden überschrieben oder gelöscht",
+    "versions-missing": "Nicht alle Inhalte werden aufbewahrt",
+    "versions-damaged": "Fassungen waren beschädigt",
+    "checks-off": "Dateien werden nicht regelmäßig geprüft",
+    "check-overdue": "Eine regelmäßige Prüfung ist überfällig",
+    "check-failed": "Eine regelmäßige Prüfung ist fehlgeschlagen",
+    "backup-failed": "Der externe Speicher bekommt Ihre Änderungen nicht",
+    "backup-behind": "Die Sicherung ist veraltet",
+    "backup-incomplete": "Die Sicherung ist unvollständig",
+    "backup-unchecked": "Die Sicherung konnte nicht geprüft werden",
+    "witness-failed": "Ein Zeuge bestätigt die Zeit nicht",
+    "witness-conflict": "Ein bezeugter Rechner hat zwei Geschichten vorgelegt",
+    "anchor-failed": "Die Geschichte wird nicht verankert",
+    "mail-failed": "Nachrichten werden nicht zugestellt",
+    "chain-stalled": "Änderungen werden nicht endgültig",
+    "node-excluded": "Dieser Computer kann nicht mit den anderen arbeiten",
+    "machine-down": "Ein Computer arbeitet nicht mit",
+    "copy-incomplete": "Eine Kopie ist unvollständig",
+    "notify-failed": "Benachrichtigungen kommen nicht an",
+    "heartbeat-failed": "Das Lebenszeichen kann nicht gesendet werden"
+  }
+};
+
 // src/texts/de-sharing.ts
 var sites = {
   explained: "Eine Website ist ein Ordner mit Seiten, die wizefs im Browser zeigt. Sie können später nachweisen, was wann auf jeder Seite stand.",
@@ -376,7 +424,6 @@ var witnesses = {
   unconfirmed: (count) => `Noch nicht bestätigt: ${count.toLocaleString("de")} ${count === 1 ? "Änderung" : "Änderungen"}`,
   lastSuccess: "letzte Bestätigung:",
   failed: "Die letzte Anfrage ist gescheitert",
-  problem: "Ein Zeuge bestätigt die Zeit nicht",
   remove: "Entfernen",
   removeOne: (name) => `${name} entfernen`,
   removeText: "Dieser Zeuge wird nicht mehr gefragt. Was er bestätigt hat, bleibt aufgezeichnet und steht in Ihren Nachweisen.",
@@ -594,7 +641,6 @@ var de = {
     passphrase: "Er wartet auf seine Passphrase.",
     failed: "Er ließ sich nicht verbinden:"
   },
-  foldersNotRecording: (count) => `${count} Ordner ${one2(count, "wird", "werden")} nicht aufgezeichnet`,
   notImported: (count, shown) => `${shown} ${one2(count, "Eintrag wurde", "Einträge wurden")} ausgelassen`,
   noThanks: "Nein, danke",
   lastChecked: "Zuletzt geprüft",
@@ -626,7 +672,6 @@ var de = {
   neverChecked: "Aufgezeichnet und seitdem nicht geprüft",
   oneDisk: "Alles liegt nur auf einer Platte.",
   addStore: "An einem zweiten Ort aufbewahren",
-  storeIsBehind: "Der externe Speicher bekommt Ihre Änderungen nicht",
   seeStore: "Speicher ansehen",
   checkExplained: "Öffnen Sie einen Ordner, um seine Dateien zu sehen oder eine nachzuweisen. Jetzt prüfen vergleicht jedes Byte darin mit dem, was aufgezeichnet wurde.",
   allMatches: "Alles stimmt überein",
@@ -879,7 +924,14 @@ var de = {
   doctor: "Ist dieser Computer bereit?",
   fix: "Beheben, was behoben werden kann",
   checksFine: (count) => `${count} ${one2(count, "Punkt ist", "Punkte sind")} in Ordnung`,
+  health,
   checks: {
+    alerts: "Benachrichtigungen",
+    checks: "Regelmäßige Prüfungen",
+    cluster: "Andere Computer",
+    mail: "Nachrichten",
+    offsite: "Externer Speicher",
+    shard: "Verankerung",
     buckets: "Ordner",
     clock: "Uhr",
     config: "Einstellungen",

@@ -29,6 +29,55 @@ var evidence = {
   saveChecker: "Save that page"
 };
 
+// src/texts/en-problems.ts
+var health = {
+  count: (count) => count === 1 ? "1 problem needs attention" : `${count} problems need attention`,
+  unknown: "The state of wizefs is unknown",
+  show: "Show the problems",
+  since: "Began:",
+  remedy: "What to do:",
+  acknowledge: "Acknowledge",
+  acknowledged: (count) => count === 1 ? "1 acknowledged problem" : `${count} acknowledged problems`,
+  /** By the codes of src/problem.rs. */
+  titles: {
+    "ledger-damaged": "The ledger is damaged",
+    "disk-failing": "The disk reports errors",
+    "disk-space": "A disk is running out of space",
+    "clock-wrong": "The clock is wrong",
+    "keys-exposed": "Other users can read the keys",
+    "ports-open": "Other users can use wizefs without a token",
+    unreadable: "wizefs cannot read a part of its state",
+    "task-failed": "A background task fails",
+    "unclean-stop": "wizefs was not shut down cleanly",
+    "certificate-expires": "The certificate must be renewed",
+    "bucket-broken": "The folder cannot be used",
+    "bucket-missing": "The files of the folder are not there",
+    "bucket-hangs": "The disk of the folder does not respond",
+    "not-recording": "The folder is not recording",
+    "files-differ": "Files differ from the ledger",
+    "mass-change": "Many files were overwritten or deleted",
+    "versions-missing": "Not all contents are kept",
+    "versions-damaged": "Versions were damaged",
+    "checks-off": "Files are not checked regularly",
+    "check-overdue": "A regular check is overdue",
+    "check-failed": "A regular check has failed",
+    "backup-failed": "The offsite store does not get your changes",
+    "backup-behind": "The backup is out of date",
+    "backup-incomplete": "The backup is incomplete",
+    "backup-unchecked": "The backup could not be checked",
+    "witness-failed": "A witness does not confirm the time",
+    "witness-conflict": "A witnessed node has shown two histories",
+    "anchor-failed": "The history is not anchored",
+    "mail-failed": "Messages are not delivered",
+    "chain-stalled": "Changes do not become final",
+    "node-excluded": "This computer cannot work with the others",
+    "machine-down": "A computer does not take part",
+    "copy-incomplete": "A copy is incomplete",
+    "notify-failed": "Notifications are not delivered",
+    "heartbeat-failed": "The heartbeat cannot be sent"
+  }
+};
+
 // src/texts/en-sharing.ts
 var sites = {
   explained: "A site is a folder of web pages that wizefs shows in browsers. You can prove later what each page said, and when.",
@@ -373,7 +422,6 @@ var witnesses = {
   unconfirmed: (count) => `Not confirmed yet: ${count.toLocaleString("en")} ${count === 1 ? "change" : "changes"}`,
   lastSuccess: "last confirmation:",
   failed: "The last request has failed",
-  problem: "A witness does not confirm the time",
   remove: "Remove",
   removeOne: (name) => `Remove ${name}`,
   removeText: "This witness is no longer asked. What it has confirmed stays in the ledger and in your proofs.",
@@ -591,7 +639,6 @@ var en = {
     passphrase: "It waits for its passphrase.",
     failed: "It could not be connected:"
   },
-  foldersNotRecording: (count) => `${count} ${one2(count, "folder is", "folders are")} not recording`,
   notImported: (count, shown) => `${shown} ${one2(count, "entry was", "entries were")} left out`,
   noThanks: "No, thanks",
   lastChecked: "Last checked",
@@ -623,7 +670,6 @@ var en = {
   neverChecked: "Recorded, and not checked since",
   oneDisk: "Everything exists on one disk only.",
   addStore: "Keep it in a second place",
-  storeIsBehind: "The offsite store does not get your changes",
   seeStore: "Look at the store",
   checkExplained: "Open a folder to see its files, or to make a proof of one. Check now compares every byte in it with what was recorded.",
   allMatches: "Everything matches",
@@ -876,7 +922,14 @@ var en = {
   doctor: "Is this computer ready?",
   fix: "Fix what can be fixed",
   checksFine: (count) => one2(count, "One thing is as it should be", `${count} things are as they should be`),
+  health,
   checks: {
+    alerts: "Notifications",
+    checks: "Regular checks",
+    cluster: "Other computers",
+    mail: "Messages",
+    offsite: "Offsite store",
+    shard: "Anchoring",
     buckets: "Folders",
     clock: "Clock",
     config: "Settings",

@@ -18,6 +18,7 @@ import {
   Moment,
   More,
   MoreOfFolder,
+  ProblemTitle,
   Said,
   Tick,
   Time,
@@ -57,7 +58,6 @@ import {
   iconOf,
   inBase64,
   incoming,
-  isLate,
   join,
   labelOf,
   language,
@@ -3484,7 +3484,7 @@ var Choose2 = ({ now: now2, others, save }) => {
 // src/screens/requests.tsx
 var titleOf3 = ({ kind }) => words3.requests.kinds[kind] ?? words3.requests.otherKind;
 var linkTo2 = (shortId) => link("computers", "request", shortId);
-var requestIn = (failure) => failure?.kind === "not-final" ? /\brequest ([\da-f]{8,})\b/.exec(failure.message)?.[1] ?? null : null;
+var requestIn = (failure) => failure?.kind === "not-final" ? /\bwizefs agree ([\da-f]{8,})\b/.exec(failure.hint ?? "")?.[1] ?? null : null;
 var Requested = ({ title, shortId, afterwards, close }) => /* @__PURE__ */ a(Dialog, { title, close, children: [
   /* @__PURE__ */ a("p", { role: "status", children: [
     words3.requests.made(shortId),
@@ -4027,7 +4027,6 @@ var store2 = {
   isComplete: "Der Speicher hat alles",
   isSending: "Die neuesten Änderungen werden gesendet",
   isFirst: "Die erste Übertragung ist nicht fertig",
-  isLate: "Änderungen warten seit mehr als einer Stunde",
   lacks: "Dem Speicher fehlen Dateien",
   sameDisk: "Der Speicher liegt auf derselben Platte wie Ihre Ordner, also kann beides zusammen verloren gehen",
   last: "Letzte Übertragung:",
@@ -4083,7 +4082,6 @@ var store3 = {
   isComplete: "The store has everything",
   isSending: "The newest changes are being sent",
   isFirst: "The first upload is not finished",
-  isLate: "Changes have waited for more than an hour",
   lacks: "The store lacks some files",
   sameDisk: "The store is on the same disk as your folders, so both can be lost together",
   last: "Last upload:",
@@ -4213,18 +4211,19 @@ var Offsite = ({ status, reload }) => {
   useProgress(!!offsite, reload);
   return /* @__PURE__ */ a("section", { "aria-label": words5.store.title, children: [
     /* @__PURE__ */ a("h2", { children: words5.store.title }),
-    offsite ? /* @__PURE__ */ a(Store, { store: offsite, ledger: status.ledger, reload, change: () => setAdds(true) }) : /* @__PURE__ */ a($, { children: [
+    offsite ? /* @__PURE__ */ a(Store, { store: offsite, status, reload, change: () => setAdds(true) }) : /* @__PURE__ */ a($, { children: [
       /* @__PURE__ */ a("p", { children: words5.store.why }),
       /* @__PURE__ */ a("button", { type: "button", onClick: () => setAdds(true), children: words5.add.title })
     ] }),
     adds && /* @__PURE__ */ a(AddStore, { present: offsite?.store ?? null, done: reload, close: () => setAdds(false) })
   ] });
 };
-var Standing2 = ({ store: store4, ledger }) => {
+var Standing2 = ({ store: store4, status: { ledger, problems: problems5 } }) => {
+  const listed2 = problems5?.find(({ area }) => area === "offsite");
   if (store4.problem) return /* @__PURE__ */ a(Mark, { state: "bad", children: problemOf(store4.problem) });
-  if (isLate(store4)) return /* @__PURE__ */ a(Mark, { state: "warn", children: words5.store.isLate });
-  if (!store4.time) return /* @__PURE__ */ a(Mark, { state: "busy", children: words5.store.isFirst });
+  if (!store4.time && !listed2) return /* @__PURE__ */ a(Mark, { state: "busy", children: words5.store.isFirst });
   if (store4.lacks.length > 0) return /* @__PURE__ */ a(Mark, { state: "warn", children: words5.store.lacks });
+  if (listed2) return /* @__PURE__ */ a(ProblemTitle, { problem: listed2 });
   const isBehind = store4.block !== ledger.height || ledger.pending + ledger.unsettled > 0;
   return isBehind ? /* @__PURE__ */ a(Mark, { state: "busy", children: words5.store.isSending }) : /* @__PURE__ */ a(Mark, { state: "ok", children: words5.store.isComplete });
 };
@@ -4264,7 +4263,7 @@ var Findings = ({ checked: { damaged, lost, problem: problem2 } }) => {
 };
 var Store = ({
   store: store4,
-  ledger,
+  status,
   reload,
   change: change2
 }) => {
@@ -4284,7 +4283,7 @@ var Store = ({
     reload();
   });
   return /* @__PURE__ */ a("div", { class: "card", children: [
-    /* @__PURE__ */ a("p", { class: "big", role: "status", children: (store4.problem || !failure) && /* @__PURE__ */ a(Standing2, { store: store4, ledger }) }),
+    /* @__PURE__ */ a("p", { class: "big", role: "status", children: (store4.problem || !failure) && /* @__PURE__ */ a(Standing2, { store: store4, status }) }),
     /* @__PURE__ */ a(Facts, { store: store4 }),
     /* @__PURE__ */ a("p", { role: "status", children: checked && !store4.problem && /* @__PURE__ */ a(Findings, { checked }) }),
     !store4.problem && /* @__PURE__ */ a(Trouble, { failure, text: failure ? problemOf(failure) : void 0, isOpen: true }),

@@ -1199,9 +1199,13 @@ var endAll = async () => {
   keep("");
   access.value = await isIn() ? "open" : "closed";
 };
+var closeIfEnded = async () => {
+  const isOpen = await isIn().catch(() => true);
+  if (!isOpen) access.value = "closed";
+};
 var notice = (error) => {
   const failure = failureOf(error);
-  if (failure.kind === "unauthorised") access.value = "closed";
+  if (failure.kind === "unauthorised") void closeIfEnded();
   return failure;
 };
 
@@ -2125,15 +2129,19 @@ var work = async (path, options, watch) => {
   }
   throw new Failure("interrupted", "the reply ended before its result");
 };
-var explained = (failure) => {
-  if (failure.kind !== "usage") return failure;
-  if (failure.message.includes("is in the future")) return new Failure("in-future", failure.message);
-  const created = /was created, in block \d+ at (\S+)$/.exec(failure.message)?.[1];
-  return created ? new Failure("before-folder", t4.past.begins(local(created))) : failure;
+var explained = async (failure, bucket, at) => {
+  if (failure.kind !== "usage" || !/^\d{4}-/.test(at)) return failure;
+  const time = Date.parse(at);
+  if (time > Date.now()) return new Failure("in-future", failure.message);
+  const [creation] = await all(`${routeOf(bucket, "log", "")}?from=0&n=1`);
+  if (creation && time < Date.parse(creation.time)) {
+    return new Failure("before-folder", t4.past.begins(local(creation.time)));
+  }
+  return failure;
 };
 var momentOf = (bucket, at, watch) => work(`/v1/buckets/${bucket}/moment?${atQuery(at)}`, {}, ({ progress }) => watch(progress.files)).catch(
-  (error) => {
-    throw explained(failureOf(error));
+  async (error) => {
+    throw await explained(failureOf(error), bucket, at);
   }
 );
 var useFolder = (bucket) => {
@@ -2604,17 +2612,6 @@ var Witnesses = () => {
     isAdding && /* @__PURE__ */ a4(Another, { done: reload, close: () => setIsAdding(false) })
   ] });
 };
-var Failing = ({ witness }) => /* @__PURE__ */ a4("p", { children: [
-  /* @__PURE__ */ a4("a", { href: WITNESSES, children: witness.name }),
-  ": ",
-  /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.witnesses.failed }),
-  " ",
-  /* @__PURE__ */ a4("small", { children: [
-    "(",
-    safe(witness.problem ?? ""),
-    ")"
-  ] })
-] });
 var One = ({ witness, reload }) => {
   const { name, url, confirmed_time: time, unconfirmed, problem } = witness;
   const [isAsked2, setIsAsked] = s2(false);
@@ -2920,17 +2917,82 @@ var Keeping = ({ folder, done }) => {
   ] });
 };
 
-// src/screens/one-disk.tsx
-var LATE_SECONDS = 3600;
-var isLate = (store2) => store2.lag >= LATE_SECONDS;
-var OneDisk = ({ status: { offsite, nodes } }) => {
-  const isBehind = !!offsite && (!!offsite.problem || isLate(offsite));
-  const isAlone = (nodes?.length ?? 0) < 2 && (!offsite || offsite.same_disk);
-  if (!isBehind && !isAlone) return null;
+// src/screens/problems.tsx
+var RELOAD_MILLISECONDS = 1e4;
+var useProblems = () => {
+  const loaded = useData(() => ask("/v1/problems"), []);
+  y2(() => {
+    const timer2 = setInterval(loaded.reload, RELOAD_MILLISECONDS);
+    return () => clearInterval(timer2);
+  }, []);
+  return loaded;
+};
+var stateOf = ({ severity }) => severity === "error" ? "bad" : "warn";
+var ProblemTitle = ({ problem }) => {
+  const titles = t4.health.titles;
+  return /* @__PURE__ */ a4(Mark, { state: stateOf(problem), children: titles[problem.code] ?? problem.code });
+};
+var placeOf = ({ code, area, subject }) => {
+  if (code === "files-differ") return link("findings", subject);
+  if (code === "mass-change") return link("activity", subject);
+  if (area === "versions") return link("versions", subject);
+  if (area === "buckets") return link("folders");
+  if (area === "witness") return WITNESSES;
+  if (area === "mail") return link("messages");
+  return ["offsite", "cluster", "shard"].includes(area) ? link("computers") : null;
+};
+var Item = ({ problem, reload }) => {
+  const { code, subject } = problem;
+  const { busy, failure, run } = useWork();
+  const place = placeOf(problem);
+  const acknowledge = () => run(() => post("/v1/problems/acknowledge", { code, subject }).then(reload));
+  return /* @__PURE__ */ a4("li", { "data-problem": code, children: [
+    /* @__PURE__ */ a4("div", { class: "finding", children: [
+      /* @__PURE__ */ a4("span", { children: [
+        /* @__PURE__ */ a4(ProblemTitle, { problem }),
+        " ",
+        place ? /* @__PURE__ */ a4("a", { href: place, children: safe(subject) || t4.seeIt }) : safe(subject)
+      ] }),
+      reload && problem.can_acknowledge && /* @__PURE__ */ a4("button", { type: "button", disabled: busy, onClick: acknowledge, children: t4.health.acknowledge })
+    ] }),
+    /* @__PURE__ */ a4("p", { lang: "en", children: safe(problem.message) }),
+    /* @__PURE__ */ a4("small", { children: [
+      t4.health.remedy,
+      " ",
+      /* @__PURE__ */ a4("span", { lang: "en", children: safe(problem.remedy) }),
+      /* @__PURE__ */ a4("br", {}),
+      t4.health.since,
+      " ",
+      /* @__PURE__ */ a4(Time, { of: problem.since })
+    ] }),
+    /* @__PURE__ */ a4(Trouble, { failure })
+  ] });
+};
+var Headline = ({ list: { data, failure } }) => {
+  if (failure) return /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.health.unknown });
+  if (!data) return null;
+  const [worst] = data.problems;
+  if (!worst) return /* @__PURE__ */ a4(Mark, { state: "ok", children: t4.nodeWorks });
+  return /* @__PURE__ */ a4(Mark, { state: stateOf(worst), children: t4.health.count(data.problems.length) });
+};
+var Problems = ({ list }) => {
+  const { problems = [], acknowledged = [] } = list.data ?? {};
+  return /* @__PURE__ */ a4($, { children: [
+    /* @__PURE__ */ a4("p", { class: "big", children: /* @__PURE__ */ a4(Headline, { list }) }),
+    problems.length > 0 && /* @__PURE__ */ a4("ul", { class: "results", children: problems.map((problem) => /* @__PURE__ */ a4(Item, { problem, reload: list.reload }, problem.code + problem.subject)) }),
+    acknowledged.length > 0 && /* @__PURE__ */ a4("details", { children: [
+      /* @__PURE__ */ a4("summary", { children: t4.health.acknowledged(acknowledged.length) }),
+      /* @__PURE__ */ a4("ul", { class: "results", children: acknowledged.map((problem) => /* @__PURE__ */ a4(Item, { problem }, problem.code + problem.subject)) })
+    ] })
+  ] });
+};
+var ProblemLine = () => {
+  const list = useProblems();
+  if (!list.data?.problems.length) return null;
   return /* @__PURE__ */ a4("p", { children: [
-    isBehind ? /* @__PURE__ */ a4(Mark, { state: "warn", children: t4.storeIsBehind }) : t4.oneDisk,
+    /* @__PURE__ */ a4(Headline, { list }),
     " ",
-    /* @__PURE__ */ a4("a", { href: link("computers"), children: offsite ? t4.seeStore : t4.addStore })
+    /* @__PURE__ */ a4("a", { href: link("status"), children: t4.health.show })
   ] });
 };
 
@@ -3054,7 +3116,6 @@ export {
   MOST_SAVED_NOTE,
   WITNESSES,
   Witnesses,
-  Failing,
   MoreOfFolder,
   Export,
   titleOf,
@@ -3063,8 +3124,9 @@ export {
   TokenLink,
   Mint,
   useChange,
-  NotKept,
   Keeping,
-  isLate,
-  OneDisk
+  useProblems,
+  ProblemTitle,
+  Problems,
+  ProblemLine
 };

@@ -1,7 +1,7 @@
 // Requests about the past of a folder, and about what it keeps.
 import { signal } from '@preact/signals';
-import type { BucketReply, Moment, Progress, StatusReply } from './api-types.ts';
-import { Failure, type Request, ask, failureOf, lines } from './api.ts';
+import type { BucketReply, LogEntry, Moment, Progress, StatusReply } from './api-types.ts';
+import { Failure, type Request, all, ask, failureOf, lines } from './api.ts';
 import { local } from './format.ts';
 import { useData } from './live.ts';
 import { link } from './route.ts';
@@ -31,19 +31,24 @@ export const work = async <T extends object, Line = { progress: Progress }>(
   throw new Failure('interrupted', 'the reply ended before its result');
 };
 
-/** The node has one kind for every WHEN that it refuses, so its message tells them apart. */
-const explained = (failure: Failure): Failure => {
-  if (failure.kind !== 'usage') return failure;
-  if (failure.message.includes('is in the future')) return new Failure('in-future', failure.message);
-  const created = /was created, in block \d+ at (\S+)$/.exec(failure.message)?.[1];
-  return created ? new Failure('before-folder', t.past.begins(local(created))) : failure;
+/** The node has one kind for every WHEN that it refuses, so the time itself tells them apart. */
+const explained = async (failure: Failure, bucket: string, at: string): Promise<Failure> => {
+  if (failure.kind !== 'usage' || !/^\d{4}-/.test(at)) return failure;
+  const time = Date.parse(at);
+  if (time > Date.now()) return new Failure('in-future', failure.message);
+
+  const [creation] = await all<LogEntry>(`${routeOf(bucket, 'log', '')}?from=0&n=1`);
+  if (creation && time < Date.parse(creation.time)) {
+    return new Failure('before-folder', t.past.begins(local(creation.time)));
+  }
+  return failure;
 };
 
 /** The moment that a WHEN means. `watch` hears how much of a long history is read. */
 export const momentOf = (bucket: string, at: string, watch: (entries: number) => void): Promise<Moment> =>
   work<Moment>(`/v1/buckets/${bucket}/moment?${atQuery(at)}`, {}, ({ progress }) => watch(progress.files)).catch(
-    (error: unknown) => {
-      throw explained(failureOf(error));
+    async (error: unknown) => {
+      throw await explained(failureOf(error), bucket, at);
     },
   );
 

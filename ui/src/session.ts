@@ -88,9 +88,16 @@ export const endAll = async (): Promise<void> => {
   access.value = (await isIn()) ? 'open' : 'closed';
 };
 
+/** A store or a witness that refuses a key is `unauthorised` too, so the node is asked. */
+const closeIfEnded = async (): Promise<void> => {
+  // If the node does not answer, the page says so already.
+  const isOpen = await isIn().catch(() => true);
+  if (!isOpen) access.value = 'closed';
+};
+
 /** What a screen does with a failure: a session that has ended leads to the page that says so. */
 export const notice = (error: unknown): Failure => {
   const failure = failureOf(error);
-  if (failure.kind === 'unauthorised') access.value = 'closed';
+  if (failure.kind === 'unauthorised') void closeIfEnded();
   return failure;
 };

@@ -53,9 +53,10 @@ test('a store is set up in one form, and its recovery file brings everything bac
   await part(page).getByText('there is no store in').first().waitFor();
   assert.equal(await part(page).locator('.mark.ok').count(), 0);
   await visit(page, 'Folders');
+  await page.getByRole('link', { name: 'Show the problems' }).click();
   await page.getByText('The offsite store does not get your changes').waitFor();
   assert.deepEqual(await look(page, 'offsite-behind'), []);
-  await page.getByRole('link', { name: 'Look at the store' }).click();
+  await page.locator('[data-problem=backup-failed]').getByRole('link').click();
   renameSync(`${store}.away`, store);
   await click(page, 'Send now');
   await part(page).getByText('The store has everything').waitFor();

@@ -44,7 +44,7 @@ test('a folder is connected again, and its changes of the meantime are accepted 
   node.run('unmount', 'Records');
   appendFileSync(files[1], ' and more');
   await page.getByRole('link', { name: 'Status' }).click();
-  await page.getByText('1 folder is not recording').waitFor();
+  await page.getByText('The folder is not recording').waitFor();
   assert.deepEqual(await look(page, 'status-not-recording'), []);
   await page.getByRole('link', { name: 'Records' }).click();
   await page.getByRole('button', { name: 'Connect' }).waitFor();

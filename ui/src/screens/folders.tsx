@@ -25,6 +25,7 @@ import { AddFolder, isAdding } from './add-folder.tsx';
 import { Export } from './export.tsx';
 import { Keeping } from './keeping.tsx';
 import { OneDisk } from './one-disk.tsx';
+import { ProblemLine } from './problems.tsx';
 import { ChangePassphrase, Unlock, inBase64 } from './passphrase.tsx';
 import { LeftOut, LoginQuestion, Stopped, connect } from './recording.tsx';
 
@@ -44,6 +45,7 @@ export const Folders = (): JSX.Element => {
       <Trouble failure={failure} again={reload} />
       {data && <FromOthers />}
       {data && <p>{t.checkExplained}</p>}
+      <ProblemLine />
       {data && status.data && <OneDisk status={status.data} />}
       <ul class="cards">
         {data?.buckets.map((bucket) => (

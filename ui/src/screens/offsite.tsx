@@ -10,7 +10,7 @@ import { Mark, Moment, Trouble, useWork } from '../parts.tsx';
 import { t } from '../texts.ts';
 import { words } from '../texts/offsite.ts';
 import { AddStore, problemOf } from './offsite-add.tsx';
-import { isLate } from './one-disk.tsx';
+import { ProblemTitle } from './problems.tsx';
 
 type Props = { status: StatusReply; reload: () => void };
 
@@ -23,7 +23,7 @@ export const Offsite = ({ status, reload }: Props): JSX.Element => {
     <section aria-label={words.store.title}>
       <h2>{words.store.title}</h2>
       {offsite ? (
-        <Store store={offsite} ledger={status.ledger} reload={reload} change={() => setAdds(true)} />
+        <Store store={offsite} status={status} reload={reload} change={() => setAdds(true)} />
       ) : (
         <>
           <p>{words.store.why}</p>
@@ -37,14 +37,15 @@ export const Offsite = ({ status, reload }: Props): JSX.Element => {
   );
 };
 
-type StandingProps = { store: OffsiteStatus; ledger: StatusReply['ledger'] };
+type StandingProps = { store: OffsiteStatus; status: StatusReply };
 
-/** The tick needs all blocks, all contents, and a last upload that has worked. */
-const Standing = ({ store, ledger }: StandingProps): JSX.Element => {
+/** The tick needs all blocks, all contents, and no listed problem. */
+const Standing = ({ store, status: { ledger, problems } }: StandingProps): JSX.Element => {
+  const listed = problems?.find(({ area }) => area === 'offsite');
   if (store.problem) return <Mark state="bad">{problemOf(store.problem)}</Mark>;
-  if (isLate(store)) return <Mark state="warn">{words.store.isLate}</Mark>;
-  if (!store.time) return <Mark state="busy">{words.store.isFirst}</Mark>;
+  if (!store.time && !listed) return <Mark state="busy">{words.store.isFirst}</Mark>;
   if (store.lacks.length > 0) return <Mark state="warn">{words.store.lacks}</Mark>;
+  if (listed) return <ProblemTitle problem={listed} />;
   const isBehind = store.block !== ledger.height || ledger.pending + ledger.unsettled > 0;
   return isBehind ? (
     <Mark state="busy">{words.store.isSending}</Mark>
@@ -107,7 +108,7 @@ const Findings = ({ checked: { damaged, lost, problem } }: { checked: OffsiteChe
 
 const Store = ({
   store,
-  ledger,
+  status,
   reload,
   change,
 }: StandingProps & { reload: () => void; change: () => void }): JSX.Element => {
@@ -130,7 +131,7 @@ const Store = ({
   return (
     <div class="card">
       <p class="big" role="status">
-        {(store.problem || !failure) && <Standing store={store} ledger={ledger} />}
+        {(store.problem || !failure) && <Standing store={store} status={status} />}
       </p>
       <Facts store={store} />
       <p role="status">{checked && !store.problem && <Findings checked={checked} />}</p>

@@ -14,9 +14,9 @@ export const titleOf = ({ kind }: RequestLine): string => words.requests.kinds[k
 
 export const linkTo = (shortId: string): string => link('computers', 'request', shortId);
 
-/** The short id of the request that the node has made in place of a change. Null for any other failure. */
+/** The short id of the request that the node has made in place of a change, from the command that agrees to it. */
 export const requestIn = (failure: Failure | null): string | null =>
-  failure?.kind === 'not-final' ? (/\brequest ([\da-f]{8,})\b/.exec(failure.message)?.[1] ?? null) : null;
+  failure?.kind === 'not-final' ? (/\bwizefs agree ([\da-f]{8,})\b/.exec(failure.hint ?? '')?.[1] ?? null) : null;
 
 type RequestedProps = { title: string; shortId: string; afterwards?: string | undefined; close: () => void };
 

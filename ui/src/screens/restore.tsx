@@ -19,11 +19,11 @@ type Run = { isDry: boolean; progress?: Progress; plan?: RestorePlan; result?: R
 
 type Runner = { run: Run; start: (isDry: boolean, removes: boolean, planId?: string) => void; stop: () => void };
 
-const explained = (error: unknown, request: AbortSignal): Failure => {
+const explained = (error: unknown, request: AbortSignal, awaitsStart: boolean): Failure => {
   if (request.aborted) return new Failure('interrupted', 'it was stopped');
   const failure = notice(error);
   // A forced restore is refused only if its plan is not the agreed one.
-  return failure.message.startsWith('nothing was restored') ? new Failure('other-plan', failure.message) : failure;
+  return awaitsStart && failure.kind === 'busy' ? new Failure('other-plan', failure.message) : failure;
 };
 
 const useRun = ({ bucket, path, at }: Wanted): Runner => {
@@ -41,13 +41,17 @@ const useRun = ({ bucket, path, at }: Wanted): Runner => {
     setRun({ isDry });
     // With force, the node lists what it skips. It follows only the plan that the person has agreed to.
     const query = `${atQuery(at)}&delete=${removes}&force=true&${isDry ? 'dry_run=true' : `plan_id=${planId}`}`;
+    let awaitsStart = !isDry;
     work<Restored, Line>(
       `${routeOf(bucket, 'restore', path)}?${query}`,
       { method: 'POST', signal: own.signal },
-      ({ progress, plan }) => add(plan ? { progress, plan } : { progress }),
+      ({ progress, plan }) => {
+        if (plan) awaitsStart = false;
+        add(plan ? { progress, plan } : { progress });
+      },
     ).then(
       (result) => add({ result }),
-      (error: unknown) => add({ failure: explained(error, own.signal) }),
+      (error: unknown) => add({ failure: explained(error, own.signal, awaitsStart) }),
     );
   };
   return { run, start, stop };

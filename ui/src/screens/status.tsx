@@ -1,59 +1,27 @@
 // Can the node work? What was kept outside, how the day went, and what wizefs doctor finds.
 import type { JSX } from 'preact';
-import type { Doctor, DoctorCheck, Sample, Samples, StatusReply } from '../api-types.ts';
+import type { Doctor, DoctorCheck, NodeProblem, Sample, Samples, StatusReply } from '../api-types.ts';
 import { ask, post, request } from '../api.ts';
 import { number, safe, size } from '../format.ts';
 import { useData } from '../live.ts';
 import { FromOthers, loadStatus } from '../others.tsx';
 import { Mark, type State, Time, Title, Trouble, useWork } from '../parts.tsx';
-import { link } from '../route.ts';
 import { saveAs } from '../save.ts';
 import { t } from '../texts.ts';
 import { Chart } from '../chart.tsx';
-import { NotKept } from './keeping.tsx';
-import { Stopped } from './recording.tsx';
-import { Failing } from './witnesses.tsx';
+import { Problems, useProblems } from './problems.tsx';
 
 export const Status = (): JSX.Element => {
   const { data, failure, reload } = useData(loadStatus, []);
   const node = data?.node;
   const ledger = data?.ledger;
-  const stopped = data?.not_recording ?? [];
-  const lacking = data?.buckets.filter(({ versions, importing }) => versions?.problem && !importing) ?? [];
-  const failing = data?.witnesses?.filter(({ problem }) => problem) ?? [];
+  const list = useProblems();
   return (
     <>
       <Title>{t.screens.status}</Title>
       <Trouble failure={failure} again={reload} />
-      {node && (
-        <p class="big">
-          {node.problem ? (
-            <Mark state="bad">{safe(node.problem)}</Mark>
-          ) : stopped.length > 0 ? (
-            <Mark state="warn">{t.foldersNotRecording(stopped.length)}</Mark>
-          ) : lacking.length > 0 ? (
-            <Mark state="warn">{t.keeping.problem}</Mark>
-          ) : failing.length > 0 ? (
-            <Mark state="warn">{t.witnesses.problem}</Mark>
-          ) : (
-            <Mark state="ok">{t.nodeWorks}</Mark>
-          )}
-        </p>
-      )}
+      <Problems list={list} />
       <FromOthers />
-      {stopped.map((why) => (
-        <p key={why.bucket}>
-          <a href={link('folders')}>{why.bucket}</a>: <Stopped why={why} />
-        </p>
-      ))}
-      {lacking.map(({ origin, versions }) => (
-        <p key={origin}>
-          {origin}: <NotKept bucket={origin} problem={versions?.problem ?? ''} />
-        </p>
-      ))}
-      {failing.map((witness) => (
-        <Failing key={witness.name} witness={witness} />
-      ))}
       {node && ledger && (
         <dl>
           <div>
@@ -76,7 +44,7 @@ export const Status = (): JSX.Element => {
       )}
       {data && <Checkpoint status={data} done={reload} />}
       <Day />
-      <DoctorList />
+      {list.data && <DoctorList listed={list.data.problems} />}
     </>
   );
 };
@@ -163,8 +131,10 @@ const Findings = ({ checks }: { checks: DoctorCheck[] }): JSX.Element => (
   </ul>
 );
 
-const DoctorList = (): JSX.Element => {
-  const { data, failure, reload } = useData(() => ask<Doctor>('/v1/doctor'), [], false);
+/** The checks of the installation. Problems that are `listed` above are not repeated. */
+const DoctorList = ({ listed }: { listed: NodeProblem[] }): JSX.Element => {
+  const keys = listed.map(({ code, subject }) => code + subject);
+  const { data, failure, reload } = useData(() => ask<Doctor>('/v1/doctor'), keys, false);
   const { busy, failure: unfixed, run } = useWork();
   const fix = (): void =>
     run(async () => {
@@ -173,12 +143,13 @@ const DoctorList = (): JSX.Element => {
     });
   const checks = data?.checks ?? [];
   const bad = checks.filter((check) => STATES[check.status] !== 'ok');
+  const unlisted = bad.filter((check) => !listed.some(({ message }) => message === check.message));
   const fine = checks.filter((check) => STATES[check.status] === 'ok');
   return (
     <section aria-label={t.doctor}>
       <h2>{t.doctor}</h2>
       <Trouble failure={failure ?? unfixed} again={reload} />
-      {bad.length > 0 && <Findings checks={bad} />}
+      {unlisted.length > 0 && <Findings checks={unlisted} />}
       {bad.length > 0 && (
         <button type="button" disabled={busy} onClick={fix}>
           {t.fix}

@@ -76,14 +76,6 @@ export const Witnesses = (): JSX.Element => {
   );
 };
 
-/** For the status screen. */
-export const Failing = ({ witness }: { witness: Witness }): JSX.Element => (
-  <p>
-    <a href={WITNESSES}>{witness.name}</a>: <Mark state="warn">{t.witnesses.failed}</Mark>{' '}
-    <small>({safe(witness.problem ?? '')})</small>
-  </p>
-);
-
 const One = ({ witness, reload }: { witness: Witness; reload: () => void }): JSX.Element => {
   const { name, url, confirmed_time: time, unconfirmed, problem } = witness;
   const [isAsked, setIsAsked] = useState(false);

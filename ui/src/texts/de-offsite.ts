@@ -7,7 +7,6 @@ export const store: typeof en.store = {
   isComplete: 'Der Speicher hat alles',
   isSending: 'Die neuesten Änderungen werden gesendet',
   isFirst: 'Die erste Übertragung ist nicht fertig',
-  isLate: 'Änderungen warten seit mehr als einer Stunde',
   lacks: 'Dem Speicher fehlen Dateien',
   sameDisk: 'Der Speicher liegt auf derselben Platte wie Ihre Ordner, also kann beides zusammen verloren gehen',
   last: 'Letzte Übertragung:',

@@ -26,7 +26,6 @@ export const witnesses: typeof en.witnesses = {
     `Noch nicht bestätigt: ${count.toLocaleString('de')} ${count === 1 ? 'Änderung' : 'Änderungen'}`,
   lastSuccess: 'letzte Bestätigung:',
   failed: 'Die letzte Anfrage ist gescheitert',
-  problem: 'Ein Zeuge bestätigt die Zeit nicht',
   remove: 'Entfernen',
   removeOne: (name) => `${name} entfernen`,
   removeText:

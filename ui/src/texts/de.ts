@@ -1,5 +1,6 @@
 // Alle Texte auf Deutsch.
 import { evidence } from './de-export.ts';
+import { health } from './de-problems.ts';
 import { mail, sites, tokens } from './de-sharing.ts';
 import { keeping, past, restore } from './de-versions.ts';
 import { notes, people, who } from './de-who.ts';
@@ -214,7 +215,6 @@ export const de: Texts = {
     passphrase: 'Er wartet auf seine Passphrase.',
     failed: 'Er ließ sich nicht verbinden:',
   },
-  foldersNotRecording: (count) => `${count} Ordner ${one(count, 'wird', 'werden')} nicht aufgezeichnet`,
   notImported: (count, shown) => `${shown} ${one(count, 'Eintrag wurde', 'Einträge wurden')} ausgelassen`,
   noThanks: 'Nein, danke',
   lastChecked: 'Zuletzt geprüft',
@@ -249,7 +249,6 @@ export const de: Texts = {
   neverChecked: 'Aufgezeichnet und seitdem nicht geprüft',
   oneDisk: 'Alles liegt nur auf einer Platte.',
   addStore: 'An einem zweiten Ort aufbewahren',
-  storeIsBehind: 'Der externe Speicher bekommt Ihre Änderungen nicht',
   seeStore: 'Speicher ansehen',
   checkExplained:
     'Öffnen Sie einen Ordner, um seine Dateien zu sehen oder eine nachzuweisen. Jetzt prüfen vergleicht jedes Byte darin mit dem, was aufgezeichnet wurde.',
@@ -544,7 +543,14 @@ export const de: Texts = {
   doctor: 'Ist dieser Computer bereit?',
   fix: 'Beheben, was behoben werden kann',
   checksFine: (count) => `${count} ${one(count, 'Punkt ist', 'Punkte sind')} in Ordnung`,
+  health,
   checks: {
+    alerts: 'Benachrichtigungen',
+    checks: 'Regelmäßige Prüfungen',
+    cluster: 'Andere Computer',
+    mail: 'Nachrichten',
+    offsite: 'Externer Speicher',
+    shard: 'Verankerung',
     buckets: 'Ordner',
     clock: 'Uhr',
     config: 'Einstellungen',

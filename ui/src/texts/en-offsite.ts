@@ -6,7 +6,6 @@ export const store = {
   isComplete: 'The store has everything',
   isSending: 'The newest changes are being sent',
   isFirst: 'The first upload is not finished',
-  isLate: 'Changes have waited for more than an hour',
   lacks: 'The store lacks some files',
   sameDisk: 'The store is on the same disk as your folders, so both can be lost together',
   last: 'Last upload:',

@@ -24,7 +24,6 @@ export const witnesses = {
     `Not confirmed yet: ${count.toLocaleString('en')} ${count === 1 ? 'change' : 'changes'}`,
   lastSuccess: 'last confirmation:',
   failed: 'The last request has failed',
-  problem: 'A witness does not confirm the time',
   remove: 'Remove',
   removeOne: (name: string) => `Remove ${name}`,
   removeText: 'This witness is no longer asked. What it has confirmed stays in the ledger and in your proofs.',

@@ -1,5 +1,6 @@
 // All texts in English. Another language has the same fields; one that is missing does not compile.
 import { evidence } from './en-export.ts';
+import { health } from './en-problems.ts';
 import { mail, sites, tokens } from './en-sharing.ts';
 import { keeping, past, restore } from './en-versions.ts';
 import { notes, people, who } from './en-who.ts';
@@ -209,7 +210,6 @@ export const en = {
     passphrase: 'It waits for its passphrase.',
     failed: 'It could not be connected:',
   },
-  foldersNotRecording: (count: number) => `${count} ${one(count, 'folder is', 'folders are')} not recording`,
   notImported: (count: number, shown: string) => `${shown} ${one(count, 'entry was', 'entries were')} left out`,
   noThanks: 'No, thanks',
   lastChecked: 'Last checked',
@@ -244,7 +244,6 @@ export const en = {
   neverChecked: 'Recorded, and not checked since',
   oneDisk: 'Everything exists on one disk only.',
   addStore: 'Keep it in a second place',
-  storeIsBehind: 'The offsite store does not get your changes',
   seeStore: 'Look at the store',
   checkExplained:
     'Open a folder to see its files, or to make a proof of one. Check now compares every byte in it with what was recorded.',
@@ -532,7 +531,14 @@ export const en = {
   doctor: 'Is this computer ready?',
   fix: 'Fix what can be fixed',
   checksFine: (count: number) => one(count, 'One thing is as it should be', `${count} things are as they should be`),
+  health,
   checks: {
+    alerts: 'Notifications',
+    checks: 'Regular checks',
+    cluster: 'Other computers',
+    mail: 'Messages',
+    offsite: 'Offsite store',
+    shard: 'Anchoring',
     buckets: 'Folders',
     clock: 'Clock',
     config: 'Settings',
