@@ -180,6 +180,7 @@ def with_a_tray(home, bus):
     (home / "root/buckets/case/data/report.txt").write_text("changed")
     wizefs("verify", "case", check=False)
     until("damage is reported", lambda: ("case", "Some files are not what was recorded") in Panel.notes)
+    until("it is a problem", lambda: any(title == "wizefs needs attention" and "case" in text for title, text in Panel.notes))
     assert start(DESKTOP).wait(TIMEOUT) == 0
     shows("Folders")
     menu = dbus.Interface(bus.get_object(Panel.icons[0], "/MenuBar"), "com.canonical.dbusmenu")

@@ -1,4 +1,4 @@
-//! Turns events of the node into notifications of the desktop.
+//! Turns events and problems of the node into notifications of the desktop.
 
 use crate::texts::texts;
 use crate::{Message, node};
@@ -9,6 +9,8 @@ use tao::event_loop::EventLoopProxy;
 
 /// The pause between two attempts to reach a node that has stopped.
 const AGAIN: Duration = Duration::from_secs(2);
+/// The pause between two requests for the list of problems.
+const PROBLEMS_EVERY: Duration = Duration::from_secs(10);
 
 #[derive(Debug)]
 pub(crate) struct News {
@@ -44,6 +46,7 @@ impl News {
 
 /// Follow the node until this program ends. The node may stop and start at any time.
 pub(crate) fn follow(main: EventLoopProxy<Message>) {
+    std::thread::spawn(follow_problems);
     std::thread::spawn(move || {
         let mut ringing = Vec::new();
         loop {
@@ -61,6 +64,26 @@ pub(crate) fn follow(main: EventLoopProxy<Message>) {
             std::thread::sleep(AGAIN);
         }
     });
+}
+
+/// Announce each problem once, whether or not the window is open.
+fn follow_problems() {
+    let mut announced: Vec<String> = Vec::new();
+    loop {
+        if let Some(list) = json_at("/v1/problems")
+            && let Some(problems) = list["problems"].as_array()
+        {
+            let key = |problem: &Value| format!("{} {} {}", problem["code"], problem["subject"], problem["severity"]);
+            let new = problems.iter().filter(|problem| !announced.contains(&key(problem)));
+            let messages: Vec<&str> = new.filter_map(|problem| problem["message"].as_str()).collect();
+
+            if !messages.is_empty() {
+                News::new(texts().needs_attention, &messages.join("\n")).show();
+            }
+            announced = problems.iter().map(key).collect();
+        }
+        std::thread::sleep(PROBLEMS_EVERY);
+    }
 }
 
 /// The calls that have begun to ring. `ringing` has the ids of those that were announced.

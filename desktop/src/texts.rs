@@ -12,6 +12,7 @@ pub(crate) struct Texts {
     pub(crate) differs: &'static str,
     pub(crate) recorded: &'static str,
     pub(crate) not_recorded: &'static str,
+    pub(crate) needs_attention: &'static str,
     pub(crate) is_calling: &'static str,
     pub(crate) answer: &'static str,
 }
@@ -28,6 +29,7 @@ const ENGLISH: Texts = Texts {
     differs: "Some files are not what was recorded",
     recorded: "Everything is recorded",
     not_recorded: "Recording has stopped",
+    needs_attention: "wizefs needs attention",
     is_calling: "is calling",
     answer: "Open wizefs to answer",
 };
@@ -44,6 +46,7 @@ const GERMAN: Texts = Texts {
     differs: "Manche Dateien sind nicht das, was aufgezeichnet wurde",
     recorded: "Alles ist aufgezeichnet",
     not_recorded: "Das Aufzeichnen ist stehen geblieben",
+    needs_attention: "wizefs braucht Ihre Hilfe",
     is_calling: "ruft an",
     answer: "Öffnen Sie wizefs, um anzunehmen",
 };
