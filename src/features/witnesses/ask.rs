@@ -271,5 +271,9 @@ impl Request<'_> {
 
 /// Call `work` for all items at the same time, so that a silent witness delays no other.
 pub(super) fn at_once<I: Sync, T: Send>(items: &[I], work: impl Fn(&I) -> T + Sync) -> Vec<T> {
-    crate::parallel::map(items.len(), items, work)
+    crate::parallel::map(items.len(), items, |item| {
+        // A record of the client would be a change that the witness has not confirmed.
+        let _nobody = wizefs_fs::Actors::default().act();
+        work(item)
+    })
 }
