@@ -310,11 +310,12 @@ fn an_older_node_is_never_asked_for_the_past() {
     let commands =
         ["get a docs - --at 1", "list docs --at 1", "list docs --deleted", "diff docs 1", "mount docs --at 1"];
     let node = std::thread::spawn(move || {
-        for _ in commands {
+        // After a 404, a command asks whether the route exists.
+        for method in ["GET", "OPTIONS"].repeat(commands.len()) {
             let (mut stream, _) = socket.accept().unwrap();
             let mut request = [0; 4096];
             let length = stream.read(&mut request).unwrap();
-            assert!(request[..length].starts_with(b"GET /v1/buckets/docs/moment?"));
+            assert!(request[..length].starts_with(format!("{method} /v1/buckets/docs/moment?").as_bytes()));
             let body =
                 r#"{"error":{"exit":1,"kind":"not-found","message":"there is nothing at /v1/buckets/docs/moment"}}"#;
             write!(stream, "HTTP/1.1 404 Not Found\r\ncontent-length: {}\r\n\r\n{body}", body.len()).unwrap();

@@ -333,7 +333,12 @@ rows! {
     }
     root_restored_from_an_old_copy {
         code: "node-excluded",
-        cause: "join_other; wizefs stop; other stop; cp -a root old; rm -r root; mv old root; wizefs node",
+        prepare: |office| {
+            office.shell("join_other");
+            office.root.wait_for("the file by which a copy is noticed", || office.root.path("ledger/place").exists());
+            Some(())
+        },
+        cause: "wizefs stop; other stop; cp -a root old; rm -r root; mv old root; wizefs node",
         repair: "advises 'start the other machines'; other node",
     }
     stopped_machine {
