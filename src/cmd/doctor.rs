@@ -57,11 +57,20 @@ struct Finding {
     /// If it is in the list of problems.
     #[serde(skip_serializing_if = "Option::is_none")]
     code: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    subject: Option<String>,
 }
 
 impl Finding {
     fn ok(check: &str, message: impl Into<String>) -> Finding {
-        Finding { check: check.to_owned(), status: Outcome::Ok, message: message.into(), hint: None, code: None }
+        Finding {
+            check: check.to_owned(),
+            status: Outcome::Ok,
+            message: message.into(),
+            hint: None,
+            code: None,
+            subject: None,
+        }
     }
 
     fn fixed(check: &str, message: impl Into<String>) -> Finding {

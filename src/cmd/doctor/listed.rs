@@ -21,6 +21,7 @@ impl From<Problem> for Finding {
             message: problem.message,
             hint: Some(problem.remedy),
             code: Some(problem.code),
+            subject: Some(problem.subject),
         }
     }
 }

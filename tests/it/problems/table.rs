@@ -95,7 +95,11 @@ impl Row {
         assert_eq!(last_line.is_some_and(|line| line.contains("problem: ")), is_open, "{log}");
 
         let doctor = office.root.run("doctor --strict --json");
-        assert_eq!(doctor.stdout.contains(&format!("\"code\":{code:?}")), is_open, "{doctor:?}");
+        assert_eq!(
+            doctor.stdout.contains(&format!("\"code\":{code:?},\"subject\":{subject:?}")),
+            is_open,
+            "{doctor:?}"
+        );
 
         if is_open {
             doctor.expect(1);
