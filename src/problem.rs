@@ -145,7 +145,7 @@ impl Problem {
         Problem { area: area.to_owned(), ..problem }
     }
 
-    /// Background work has failed that has no code of its own. Such work is retried soon, so a short failure does not count.
+    /// The failure of background work without its own code. Such work is retried soon, so a short failure does not count.
     pub(crate) fn task_failed(task: &str, consequence: &str, error: &Error) -> Problem {
         let remedy = error.hint.as_deref().unwrap_or("see node.log; a running node retries by itself");
         Problem::new(Code::TASK_FAILED, task, format!("{consequence}: {error}"), remedy).after(crate::clock::MINUTE)

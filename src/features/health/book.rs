@@ -201,7 +201,7 @@ impl Book {
             Err(Error::new(kind, message).hint("wizefs problems lists them, with their remedies"))
         };
         match &mut matching[..] {
-            [] => refuse(Kind::NotFound, format!("there is no such problem with the code {code}")),
+            [] => refuse(Kind::NotFound, format!("no matching problem has the code {code}")),
             [entry] if !entry.problem.can_acknowledge => {
                 refuse(Kind::Refused, format!("{code} ends only when it is repaired"))
             }

@@ -125,7 +125,7 @@ impl Mail<'_> {
         let swept = self.sweep_boxes();
         let errands = self.errands();
 
-        // A locked bucket of messages is no fault.
+        // A locked bucket of messages is not an error.
         let mut errors = swept.as_ref().err().into_iter().chain(errands.as_ref().err());
         *self.state.planning_error.lock() = errors.find(|error| error.kind != Kind::Passphrase).cloned();
 

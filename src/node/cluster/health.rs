@@ -114,7 +114,7 @@ impl Cluster<'_> {
 
     pub(in crate::node) fn problems(&self) -> Vec<Problem> {
         if self.node.ledger.standing() == Standing::Gone {
-            let message = "this machine is no longer a node of the chain: it gets no blocks, and accepts no changes";
+            let message = "this machine was removed from the cluster: it gets no blocks, and accepts no changes";
             return vec![Problem::new(Code::MACHINE_DOWN, "", message, format!("to return, {REJOIN}"))];
         }
 

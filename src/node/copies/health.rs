@@ -79,7 +79,7 @@ impl Copies<'_> {
         Ok(found)
     }
 
-    /// Why the last update of a copy here has failed. A file that has changed again is no failure.
+    /// Why the last update of a copy here has failed. A file that has changed again does not count.
     fn failure_of(&self, id: &wizefs_ledger::BucketId) -> Option<String> {
         if let Some(why) = self.state.failures.lock().get(id) {
             return Some(why.clone());

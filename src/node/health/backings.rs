@@ -43,7 +43,7 @@ fn look(conf: &BucketConf, covered: Option<Arc<LoopbackFs>>) -> Result<Backing> 
         Some(covered) => covered.getxattr(Ino::ROOT, ATTRIBUTE.as_ref()).err().map(|error| error.errno()),
         None => getxattr(&conf.originpath, ATTRIBUTE, &mut [0_u8; 1]).err(),
     };
-    // A healthy disk says that there is no such attribute.
+    // A healthy disk returns ENODATA.
     if let Some(errno @ (Errno::IO | Errno::NOTCONN | Errno::STALE)) = refusal {
         return Ok(Backing::Fails(errno));
     }

@@ -1,6 +1,6 @@
 //! Recognises the work of builds and version control, which replace many files every day.
 //!
-//! A program can choose any name, so this is no defence against an attacker who knows wizefs.
+//! A program can choose any name, so this does not stop an attacker who knows wizefs.
 
 use crate::api::Actor;
 use crate::clock::age;
@@ -21,7 +21,7 @@ const OUTPUT_FOLDERS: &str = "build _build _site bin coverage dist htmlcov obj o
 const PROJECT_FILES: &str =
     ".git Makefile CMakeLists.txt Cargo.toml package.json pom.xml build.gradle pyproject.toml meson.build";
 const GENERATED_EXTENSIONS: &str = "o lo d a so rlib rmeta class pyc gcda gcno";
-/// What these write can be built again, whoever deletes it.
+/// Their output can be rebuilt, whoever deletes it.
 const COMPILERS: &str =
     "as ld ld.bfd ld.gold lld cc1 cc1plus clang rustc rustdoc cargo javac go cmake ninja hugo esbuild doxygen";
 const OTHER_VERSION_CONTROL: &str = "hg svn jj";

@@ -1,0 +1,116 @@
+//! One run through one or several buckets. It saves the findings of each, and ends with one summary.
+
+use super::resume::Position;
+use super::{Check, Tell, kept, place_on_disk};
+use crate::api::{self, VerifyLine, VerifySummary};
+use crate::error::{Error, Kind, Result, listed};
+use crate::name::BucketName;
+use crate::node::copies::Copies;
+use crate::node::health::check_times::{CheckTimes, Target};
+use crate::node::{Finished, Node, errors};
+use std::cell::RefCell;
+use std::ops::ControlFlow;
+use std::time::Instant;
+use wizefs_fs::BucketPath;
+
+pub(super) struct Pass<'a> {
+    node: &'a Node,
+    detail: Tell,
+    emit: &'a mut dyn FnMut(&VerifyLine) -> ControlFlow<()>,
+    start: Instant,
+    time: String,
+    reported_at: Instant,
+    summary: VerifySummary,
+    position: Option<&'a RefCell<Position>>,
+    /// Why some parts were not compared.
+    pub(super) left_out: Vec<Error>,
+}
+
+impl<'a> Pass<'a> {
+    pub(super) fn new(
+        node: &'a Node,
+        detail: Tell,
+        emit: &'a mut dyn FnMut(&VerifyLine) -> ControlFlow<()>,
+    ) -> Pass<'a> {
+        let start = Instant::now();
+        let time = jiff::Timestamp::now().to_string();
+        let summary = VerifySummary { v: api::V, ..VerifySummary::default() };
+        Pass { node, detail, emit, start, time, reported_at: start, summary, position: None, left_out: Vec::new() }
+    }
+
+    /// Continue from a position, and keep it up to date.
+    pub(super) fn resuming(self, position: &'a RefCell<Position>) -> Pass<'a> {
+        let Position { begun_us, passed, .. } = *position.borrow();
+        let summary = VerifySummary { files: passed, ok: passed, ..self.summary };
+        Pass { time: api::time_of(begun_us), summary, position: Some(position), ..self }
+    }
+
+    pub(super) fn bucket(&mut self, name: &BucketName, path: &BucketPath) -> Result<ControlFlow<()>> {
+        let Pass { node, detail, position, .. } = *self;
+        // Nobody needs a key to compare the copy of another machine's bucket.
+        let bucket = node.stored_bucket(name)?;
+        let used = bucket.fs()?;
+        // Of an encrypted bucket, what is stored is compared: the ledger has stored paths and hashes.
+        let fs = used.stored();
+        let stored = place_on_disk(&used, path)?;
+        fs.drain().map_err(errors::fs)?;
+
+        let before = if position.is_some() { 0 } else { self.summary.files };
+        let mut findings = Vec::new();
+        let mut check = Check {
+            node,
+            bucket: &bucket,
+            fs: &fs,
+            detail,
+            reported_at: &mut self.reported_at,
+            emit: &mut |line: &VerifyLine| {
+                findings.extend(kept::finding(line, &self.time));
+                (self.emit)(line)
+            },
+            summary: &mut self.summary,
+            position,
+            stuck: None,
+        };
+        if check.start(&stored)?.is_break() {
+            return Ok(ControlFlow::Break(()));
+        }
+        self.left_out.extend(check.stuck);
+
+        let differing = findings.iter().map(|finding| {
+            let path = BucketPath::new(finding.path.bytes()).map_err(|e| Error::new(Kind::BadPath, e.to_string()))?;
+            Ok(bucket.tree_path(&path)?.as_bytes().to_vec())
+        });
+        let differing = differing.collect::<Result<Vec<_>>>()?;
+
+        let files = self.summary.files - before;
+        node.keep_findings(Finished { bucket: name, path, time: self.time.clone(), files, findings });
+        if path.is_root() {
+            CheckTimes::of(node).note(&Target::Files(name.clone()));
+            Copies::of(node).note_checked(&bucket.id)?;
+        }
+        Copies::of(node).fetch_again(&bucket.id, &differing).map(ControlFlow::Continue)
+    }
+
+    pub(super) fn finish(mut self) -> Result<()> {
+        // A locked bucket is the least serious reason.
+        self.left_out.sort_by_key(|error| error.kind == Kind::Passphrase);
+        let messages: Vec<String> = self.left_out.iter().map(|error| error.message.clone()).collect();
+        let left_out = self.left_out.into_iter().next().map(|first| Error { message: listed(&messages), ..first });
+
+        let mut summary = self.summary;
+        let bad = summary.damaged + summary.missing + summary.foreign > 0;
+        let failure = if bad { Some(Kind::Damaged) } else { left_out.as_ref().map(|error| error.kind) };
+        summary.exit = failure.map_or(0, Kind::exit);
+        summary.seconds = self.start.elapsed().as_secs_f64();
+        self.node.counters.verified(&summary);
+        // At the end, it makes no difference whether the reader is still there.
+        let _ended = (self.emit)(&VerifyLine::Summary(summary));
+
+        match left_out {
+            Some(error) if !bad => Err(error),
+            // Damage decides the exit code, but must not hide that a disk is absent.
+            Some(error) if error.kind == Kind::FileMissing => Err(Error { kind: Kind::Damaged, ..error }),
+            _ => Ok(()),
+        }
+    }
+}
