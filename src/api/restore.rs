@@ -14,6 +14,8 @@ pub(crate) struct RestoreQuery {
     pub(crate) at: Option<String>,
     /// Also remove what was not there then.
     pub(crate) delete: bool,
+    /// Undo the changes of this account: leave the files that only other accounts have saved since then.
+    pub(crate) by: Option<String>,
     /// Replace bytes that are not kept, and skip what cannot be brought back.
     pub(crate) force: bool,
     /// The `plan_id` of a dry run. The restore refuses if it would change other paths, or give up other files.
@@ -68,6 +70,9 @@ pub(crate) struct Restored {
     /// The number of pipes, sockets and devices that stay. The ledger does not say whether they were there then.
     #[serde(default)]
     pub(crate) special: u64,
+    /// The paths that stay because of `by`. Absent if there is none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) of_others: Vec<WirePath>,
     /// The number of files whose bytes were given up, because `force` was given. An undo does not bring them back.
     pub(crate) lost: u64,
     /// Those files. Absent if there is none.

@@ -69,6 +69,11 @@ impl Actor {
         self.user.as_deref().filter(|_| self.uid.is_none())
     }
 
+    /// The name of its account or token, or else its uid.
+    pub(crate) fn account(&self) -> Option<String> {
+        self.user.clone().or_else(|| Some(self.uid?.to_string()))
+    }
+
     /// Several in words, such as `ann (soffice.bin), root (cp, login bob)`.
     pub(crate) fn list(all: &[Actor]) -> String {
         all.iter().map(Actor::to_string).collect::<Vec<_>>().join(", ")

@@ -12,6 +12,7 @@ use crate::terminal::{Measure, Progress, Terminal, count};
 use crate::when::When;
 use axum::http::Method;
 use clap_complete::engine::ArgValueCompleter;
+use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use std::ffi::OsString;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
@@ -44,6 +45,9 @@ pub struct Args {
     /// Also remove what was not there then
     #[arg(long, conflicts_with = "to")]
     delete: bool,
+    /// Undo only this account's changes: leave the files that others have saved since then
+    #[arg(long, value_name = "ACCOUNT", conflicts_with = "to", requires = "at")]
+    by: Option<String>,
     /// Replace bytes that are not kept, and skip what cannot be brought back
     #[arg(long)]
     force: bool,
@@ -75,7 +79,11 @@ impl Request<'_> {
         let at = self.at.as_ref().map(|at| format!("&at={at}")).unwrap_or_default();
         let delete = if self.args.delete { "&delete=true" } else { "" };
         let plan_id = self.plan_id.as_ref().map(|id| format!("&plan_id={id}")).unwrap_or_default();
-        format!("{}?force={force}&dry_run={dry_run}{delete}{at}{plan_id}", route(bucket, name, path))
+        let by = match &self.args.by {
+            Some(account) => format!("&by={}", utf8_percent_encode(account.trim(), NON_ALPHANUMERIC)),
+            None => String::new(),
+        };
+        format!("{}?force={force}&dry_run={dry_run}{delete}{at}{by}{plan_id}", route(bucket, name, path))
     }
 
     /// `ORIGIN[/PATH]`.
@@ -189,6 +197,10 @@ fn warn_of_limits(out: &Terminal, result: &Restored) {
         let paths: Vec<_> = result.were_open.iter().map(|path| path.text().to_owned()).collect();
         out.alert(&format!("being written at that moment, so the content may be an earlier one: {}", listed(&paths)));
     }
+    if !result.of_others.is_empty() {
+        let paths: Vec<String> = result.of_others.iter().map(|path| path.text().to_owned()).collect();
+        out.warn(&format!("not restored, because other accounts have saved them since: {}", listed(&paths)));
+    }
     if result.lost > 0 {
         let files = count(result.lost, "file");
         let paths: Vec<_> = result.lost_paths.iter().map(|path| path.text().to_owned()).collect();
@@ -219,7 +231,9 @@ fn print_result(out: &Terminal, request: &Request<'_>, result: &Restored) -> Res
     let is_exact = result.newer + result.special == 0 && result.were_open.is_empty() && !result.moment.may_hide_files;
     let text = match &request.args.to {
         Some(folder) => format!("{what} {moment}: {done} to {}", folder.display()),
-        None if !is_exact || !result.skipped.is_empty() => format!("{what}: {done}, as {moment}"),
+        None if !is_exact || request.args.by.is_some() || !result.skipped.is_empty() => {
+            format!("{what}: {done}, as {moment}")
+        }
         None if changes(result) == 0 => format!("{what} is as it was {moment}: nothing had to be changed"),
         None => format!("{what} is as it was {moment}: {done}"),
     };

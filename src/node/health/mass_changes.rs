@@ -8,7 +8,7 @@ mod scan;
 use crate::api::{Actor, VersionsMode};
 use crate::clock::{HOUR, MINUTE, timestamp};
 use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
+use crate::name::{BucketName, pasted};
 use crate::node::versions::Versions;
 use crate::node::{Node, errors};
 use crate::problem::{Code, Problem};
@@ -123,10 +123,14 @@ pub(in crate::node) fn exempting<T>(node: &Node, name: &BucketName, restore: imp
     result
 }
 
-/// The whole bucket is again as it was before this index.
-pub(in crate::node) fn note_undone(node: &Node, name: &BucketName, end: u64) {
+/// The changes from this index on are undone in the whole bucket: all, or only those of one account.
+pub(in crate::node) fn note_undone(node: &Node, name: &BucketName, end: u64, only_of: Option<&str>) {
     let noted = change(node, name, |watch| {
-        watch.bursts.retain(|burst| burst.first < end);
+        for burst in std::mem::take(&mut watch.bursts) {
+            if burst.first < end || only_of.is_some() && only_account_at(node, burst.first)?.as_deref() != only_of {
+                watch.bursts.push(burst);
+            }
+        }
         Ok(())
     });
     if let Err(error) = noted {
@@ -157,6 +161,13 @@ fn account_at(node: &Node, index: u64) -> Result<String> {
     Ok(account_of(&actors_of(node, &mut Records::default(), &logged_at(node, index)?)?))
 }
 
+/// The account of a transaction as `restore --by` takes it, if it has exactly one.
+fn only_account_at(node: &Node, index: u64) -> Result<Option<String>> {
+    let actors = actors_of(node, &mut Records::default(), &logged_at(node, index)?)?;
+    let first = actors.first().and_then(Actor::account);
+    Ok(if actors.iter().all(|actor| actor.account() == first) { first } else { None })
+}
+
 pub(super) fn inspect(node: &Node, name: &BucketName) -> Result<Option<Problem>> {
     let mut watch: Watch = state_file::load(&file(node, name))?;
     // The ledger may have been restored from an older copy.
@@ -164,7 +175,11 @@ pub(super) fn inspect(node: &Node, name: &BucketName) -> Result<Option<Problem>>
     let Some((first, later)) = watch.bursts.split_first() else { return Ok(None) };
 
     let restore = |burst: &Burst| -> Result<String> {
-        Ok(format!("wizefs restore {name} --at {}", logged_at(node, burst.before)?.txid))
+        let mut command = format!("wizefs restore {name} --at {}", logged_at(node, burst.before)?.txid);
+        if let Some(account) = only_account_at(node, burst.first)? {
+            command += &format!(" --by {}", pasted(account));
+        }
+        Ok(command)
     };
     let describe = |burst: &Burst| -> Result<String> {
         let account = account_at(node, burst.first)?;
@@ -176,9 +191,11 @@ pub(super) fn inspect(node: &Node, name: &BucketName) -> Result<Option<Problem>>
     for burst in &later[later.len().saturating_sub(MAX_NAMED)..] {
         message += &format!("; later, {} (to undo only that: {})", describe(burst)?, restore(burst)?);
     }
+
+    let whose = if only_account_at(node, first.first)?.is_some() { "that account's" } else { "everybody's" };
     let remedy = match Versions::of(node).state(name)?.mode {
         VersionsMode::On => format!(
-            "if that was not intended, stop the program, and restore the files. This also reverts later edits by other people, \
+            "if that was not intended, stop the program, and restore the files. This also reverts {whose} later edits, \
             unless you name only the affected folder: {}",
             restore(first)?
         ),

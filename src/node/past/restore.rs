@@ -5,6 +5,7 @@
 
 mod compare;
 mod export;
+mod others;
 mod plan;
 mod recheck;
 mod steps;
@@ -93,7 +94,9 @@ impl Restore<'_> {
         }
         if plan.steps.all().next().is_none() {
             drop(fs);
-            return self.finish(&job, &mut planned, &mut progress).map(|()| planned);
+            self.finish(&job, &mut planned, &mut progress)?;
+            self.note_undone(&job, &planned);
+            return Ok(planned);
         }
         let saved = Replaced::new(node, name)?;
         let only_copies = &plan.steps.only_copies;
@@ -122,11 +125,17 @@ impl Restore<'_> {
         if let Some(first) = result.skipped.first_mut() {
             first.problem = with_saved(std::mem::take(&mut first.problem));
         }
-        if self.path.is_root() && result.skipped.is_empty() {
-            mass_changes::note_undone(node, name, job.then.end);
-        }
+        self.note_undone(&job, &result);
         node.forget_findings(name, &job.put_right(&plan, &result));
         Ok(result)
+    }
+
+    /// End the mass changes that this restore has undone.
+    fn note_undone(&self, job: &Job<'_>, result: &api::Restored) {
+        if self.path.is_root() && result.skipped.is_empty() {
+            let only_of = self.query.by.as_deref().filter(|_| !result.of_others.is_empty());
+            mass_changes::note_undone(self.node, self.name, job.then.end, only_of);
+        }
     }
 
     /// Make the changes final, and add those of other programs to `result`.
@@ -215,7 +224,8 @@ impl Job<'_> {
         let highest = missing.iter().find(is_named).map_or_else(|| path.clone(), |folder| self.opened(&folder.path));
         let mut differences: Vec<_> = missing.into_iter().map(Into::into).collect();
         differences.extend(self.compare(top, meter)?);
-        let plan = self.plan(differences, meter)?;
+        let of_others = self.leave_work_of_others(&mut differences)?;
+        let plan = Plan { of_others, ..self.plan(differences, meter)? };
         self.refuse_unless_forced(&plan)?;
         Ok((plan, highest))
     }
@@ -271,6 +281,7 @@ impl Job<'_> {
         api::Restored {
             newer: plan.newer,
             special: plan.special,
+            of_others: plan.of_others.iter().map(|path| (&self.opened(path)).into()).collect(),
             lost: plan.lost.len() as u64,
             lost_paths: plan.lost.iter().map(|(path, _)| (&self.opened(path)).into()).collect(),
             not_undone: plan.unrecorded.len() as u64,
@@ -301,6 +312,7 @@ fn empty_result(then: &PastTree, query: &api::RestoreQuery) -> api::Restored {
         folders: 0,
         newer: 0,
         special: 0,
+        of_others: Vec::new(),
         lost: 0,
         lost_paths: Vec::new(),
         skipped: Vec::new(),

@@ -11,6 +11,9 @@ other() { WIZEFS_ROOT="${other_root:?}" wizefs "$@"; }
 
 get() { curl -fsS --unix-socket "$here/root/node.sock" "http://localhost$1"; }
 
+# Print a text field of the JSON on standard input.
+field() { sed "s/.*\"$1\":\"\\([^\"]*\\)\".*/\\1/"; }
+
 pass_days() { truncate -s "+$(($1 * 86400))" "$here/clock"; }
 
 # Check that the remedy of the last problem has this text.
@@ -34,10 +37,10 @@ join_other() { paste_on_other "$(wizefs invite --at 127.0.0.1:0 --as office)" --
 serve() {
     [ -e address ] || echo 127.0.0.1:0 >address
     "$1" node --json --site-listen "$(cat address)" >status
-    sed 's/.*"sites":"\([^"]*\)".*/\1/' status >address
+    field sites <status >address
 }
 
-vkey() { "$1" status --json | sed 's/.*"vkey":"\([^"]*\)".*/\1/'; }
+vkey() { "$1" status --json | field vkey; }
 
 add_store() {
     wizefs offsite add store --recovery rescue

@@ -81,3 +81,30 @@ fn the_remedy_goes_back_before_the_originals_were_renamed() {
     office.wait_for_problem("mass-change", "docs");
     office.shell("sed -i 's/ (/ --yes (/' remedy; follow 'wizefs restore [^(]*'; never 1 grep bad root/mnt/docs/*.txt");
 }
+
+#[test]
+fn the_remedy_leaves_the_later_work_of_a_colleague() {
+    let Some(_) = TestRoot::with_fuse() else { return };
+    let office = Office::new();
+    office.shell(
+        r#"wizefs user record on; wizefs stop; wizefs node --listen 127.0.0.1:0 --json | field rest > address
+        wizefs user add ann --json | field token > token
+        wizefs mount docs; write_files root/mnt/docs good; wizefs sync
+        write_files root/mnt/docs bad; echo pay > root/mnt/docs/ransom; mkdir root/mnt/docs/new; wizefs sync
+        for path in a new/b; do
+            curl -fsS -X PUT -d ann -H "Authorization: Bearer $(cat token)" http://$(cat address)/v1/buckets/docs/files/$path
+        done"#,
+    );
+    office.wait_for_problem("mass-change", "docs");
+
+    office.shell(
+        "$(grep -o 'wizefs restore docs --at [0-9a-f]*' remedy) --by misspelt 2> said; grep 'not restored' said",
+    );
+    assert!(office.problem("mass-change", "docs").is_some());
+
+    office.shell(
+        "sed -i 's/ (/ --delete (/' remedy; follow 'wizefs restore [^(]*'
+        cd root/mnt/docs; never 1 grep -r -e bad -e pay .; test $(cat a new/b) = annann",
+    );
+    assert!(office.problem("mass-change", "docs").is_none());
+}

@@ -364,7 +364,7 @@ rows! {
     }
     stopped_monitor {
         code: "heartbeat-failed",
-        cause: "other node --listen 127.0.0.1:0 --json | sed 's/.*\"rest\":\"\\([^\"]*\\)\".*/\\1/' > address
+        cause: "other node --listen 127.0.0.1:0 --json | field rest > address
             other stop; wizefs heartbeat http://$(cat address)/healthz",
         repair: "other node --listen $(cat address); follow 'wizefs heartbeat --test'",
     }

@@ -6,6 +6,7 @@ use crate::error::{Error, Kind, Result};
 use crate::name::bucket_path;
 use crate::node::past::{Diff, PastFound, PastTree};
 use crate::parallel::in_parallel;
+use crate::who::Records;
 use std::ops::ControlFlow;
 use wizefs_fs::BucketPath;
 
@@ -29,7 +30,14 @@ impl Job<'_> {
         let compare = |(path, is_new): (api::WirePath, bool)| -> Result<Option<(BucketPath, bool, bool)>> {
             let path = bucket_path(&path.bytes())?;
             let wanted = self.then.find(self.node, &path)?;
-            let differs = content(&wanted) != content(&after.find(self.node, &path)?);
+            let found = after.find(self.node, &path)?;
+            let differs = content(&wanted) != content(&found);
+            if differs
+                && let (Some(account), Some(found)) = (&self.query.by, &found)
+                && self.is_by_others(&found.entry, account, &mut Records::default())?
+            {
+                return Ok(None);
+            }
             Ok(differs.then_some((path, is_new, wanted.is_some())))
         };
         for compared in in_parallel(changed, compare) {
