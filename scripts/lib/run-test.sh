@@ -22,22 +22,25 @@ mounts | while read -r place; do umount --lazy --no-canonicalize "$(printf '%b' 
 
 is_open() { [[ "$(stat -Lc %A "$1")" == *[xt] ]]; }
 
-# Print the highest folder above a path that other users cannot enter.
+# Print the folders above these paths that other users cannot enter, the highest first.
 closed_above() {
-    local folder="$1" closed=
-    while folder="${folder%/*}" && [ -n "$folder" ]; do
-        is_open "$folder" || closed="$folder"
+    local folder folders=()
+    for folder in "$@"; do
+        while [[ "$folder" == /*/* ]] && folder="${folder%/*}"; do
+            [ ! -d "$folder" ] || folders=("$folder" "${folders[@]}")
+        done
     done
-    printf '%s' "$closed"
+    find -H "${folders[@]}" -maxdepth 0 ! -perm -o=x
 }
 
 # Let everybody reach these files and folders, although they may be in the home of root. The rest of that home is hidden.
 open_ways_to() {
-    local path closed fd
+    local path closed all_closed fd
     local -A fds=() hidden=()
+    mapfile -t all_closed < <(closed_above "$@")
     for path in "$@"; do
         [[ -e "$path" && "$path" == /* && -z "${fds[$path]:-}" ]] || continue
-        closed=$(closed_above "$path")
+        for closed in "${all_closed[@]}" ''; do [[ "$path" != "$closed"/* ]] || break; done
         [ -n "$closed" ] || continue
         exec {fd}<"$path"
         fds[$path]=$fd

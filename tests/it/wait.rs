@@ -2,16 +2,23 @@
 
 use std::time::{Duration, Instant};
 
-/// The time between two checks.
+/// The shortest time between two checks.
 const INTERVAL: Duration = Duration::from_millis(10);
 
 /// Repeat the check until it succeeds.
 #[track_caller]
 pub(crate) fn wait_until(what: &str, timeout: Duration, mut is_so: impl FnMut() -> bool) {
     let start = Instant::now();
-    while !is_so() {
+    loop {
+        let begun = Instant::now();
+        if is_so() {
+            return;
+        }
         assert!(start.elapsed() < timeout, "waited {timeout:?} in vain for {what}");
-        pause(INTERVAL);
+
+        // A check that starts a program would keep a core busy during a long wait.
+        let rest = (4 * begun.elapsed()).min(start.elapsed() / 10);
+        pause(rest.clamp(INTERVAL, 20 * INTERVAL));
     }
 }
 

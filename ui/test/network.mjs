@@ -42,7 +42,7 @@ class Host {
   }
 
   browser(...flags) {
-    const script = this.node.file('browser', `#!/bin/sh\nexec nsenter ${this.enter} ${browserProgram} "$@"\n`);
+    const script = this.node.file('browser', `#!/bin/sh\nexec nsenter ${this.enter} "${browserProgram}" "$@"\n`);
     chmodSync(script, 0o755);
     return launch(script, ['--deny-permission-prompts', ...flags]);
   }

@@ -132,8 +132,7 @@ export const authorityIn = async (t, node) => {
   return { url, ca: join(node.home, 'authority/ca.pem'), root: node.read('authority/ca.pem') };
 };
 
-/** Debian's Chromium, or the one that CHROMIUM names. */
-export const browserProgram = process.env.CHROMIUM ?? '/usr/bin/chromium';
+export const browserProgram = fileURLToPath(new URL('chromium.sh', import.meta.url));
 
 export const launch = (executablePath = browserProgram, more = []) =>
   chromium.launch({
