@@ -23,6 +23,7 @@ struct State {
     heard: Option<Instant>,
     /// When a majority last followed a master, as far as this node knows. At first it is the start of this node.
     majority: Instant,
+    has_seen_majority: bool,
     is_withdrawn: bool,
 }
 
@@ -45,6 +46,7 @@ impl Contacts {
             round_trip: Duration::ZERO,
             heard: None,
             majority: Instant::now(),
+            has_seen_majority: false,
             is_withdrawn: false,
         }))
     }
@@ -85,7 +87,14 @@ impl Contacts {
     /// Note that a majority followed a master this long ago.
     pub(crate) fn note_majority(&self, ago: Duration) {
         let mut state = self.0.lock();
-        state.majority = Instant::now().checked_sub(ago).map_or(state.majority, |time| time.max(state.majority));
+        if let Some(time) = Instant::now().checked_sub(ago).filter(|time| *time > state.majority) {
+            state.majority = time;
+            state.has_seen_majority = true;
+        }
+    }
+
+    pub(crate) fn has_seen_majority(&self) -> bool {
+        self.0.lock().has_seen_majority
     }
 
     /// Get the round trip to the master, or to the voters while there is no master.

@@ -70,6 +70,12 @@ impl Cluster {
         self.contacts.since_majority() > MAJORITY_TIMEOUT
     }
 
+    /// Whether this node has heard of a master with a majority since its start.
+    #[doc(hidden)]
+    pub fn has_seen_majority(&self) -> bool {
+        self.contacts.has_seen_majority()
+    }
+
     /// Confirm that this node is the master, and wait until it has applied everything that was ordered before.
     pub(crate) async fn confirm_office(&self) -> Result<(), PeerError> {
         let refused = |error: &dyn std::fmt::Display| PeerError::Refused(error.to_string());

@@ -16,6 +16,12 @@ const RESTART: Duration = Duration::from_secs(20);
 
 const REJOIN: &str = "run wizefs invite on another machine, and the line that it prints here, with --again";
 
+fn stalled(message: String) -> Problem {
+    let remedy = "remove that cause, and the chain continues by itself; wizefs nodes shows the machines. \
+        If they are gone for good: wizefs recover --help";
+    Problem::new(Code::CHAIN_STALLED, "", message, remedy)
+}
+
 impl Cluster<'_> {
     /// Why this node does not follow the others, or cannot seal with them.
     pub(in crate::node) fn exclusion(&self) -> Option<Problem> {
@@ -49,22 +55,19 @@ impl Cluster<'_> {
 
     /// Why nothing becomes final, if that is so.
     pub(in crate::node) fn stall(&self) -> Option<Problem> {
-        let message = if self.is_staked() {
-            format!("changes stay pending: {}", Stake::of(self.node).obstacle()?)
-        } else if self.has_others() && self.consensus()?.lacks_majority() {
-            let mut message = "a majority of the machines is away or cannot write, so changes stay pending".to_owned();
-            let causes: Vec<String> = self.others().iter().filter_map(|other| self.fault_of(other)).collect();
-            if !causes.is_empty() {
-                message += &format!(": {}", listed(&causes));
-            }
-            message
-        } else {
-            return None;
-        };
+        if self.is_staked() {
+            return Some(stalled(format!("changes stay pending: {}", Stake::of(self.node).obstacle()?)));
+        }
+        (self.has_others() && self.consensus()?.lacks_majority()).then(|| self.majority_problem())
+    }
 
-        let remedy = "remove that cause, and the chain continues by itself; wizefs nodes shows the machines. \
-            If they are gone for good: wizefs recover --help";
-        Some(Problem::new(Code::CHAIN_STALLED, "", message, remedy))
+    fn majority_problem(&self) -> Problem {
+        let mut message = "a majority of the machines is away or cannot write, so changes stay pending".to_owned();
+        let causes: Vec<String> = self.others().iter().filter_map(|other| self.fault_of(other)).collect();
+        if !causes.is_empty() {
+            message += &format!(": {}", listed(&causes));
+        }
+        stalled(message)
     }
 
     /// What the greetings of another machine show to be wrong with it, as a sentence.
@@ -119,6 +122,12 @@ impl Cluster<'_> {
         }
 
         let mut found = Vec::from_iter(self.stall());
+        // A stall from before a restart stays listed until a majority is seen.
+        let is_undecided = self.has_others() && self.consensus().is_some_and(|raft| !raft.has_seen_majority());
+        if is_undecided && !self.is_staked() {
+            found.push(self.majority_problem().after(Duration::MAX));
+        }
+
         for other in self.others() {
             let name = &other.name;
             let fault = match self.fault_of(&other) {
