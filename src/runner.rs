@@ -133,6 +133,19 @@ impl<C: Send + Sync + 'static> Runner<C> {
         self.shared.spawn(worker.name, move || driver.drive())
     }
 
+    /// Do some work at once, with the priority of a worker. The shutdown waits for it. `failed` gets its error or its panic.
+    pub(crate) fn run_once(
+        &self,
+        worker: &'static Worker<C>,
+        work: impl FnOnce() -> Result<()> + Send + 'static,
+        failed: impl FnOnce(Error) + Send + 'static,
+    ) -> Result<()> {
+        self.shared.spawn(worker.name, move || {
+            lower_priority(worker.pace.nice);
+            guarded(work).unwrap_or_else(failed);
+        })
+    }
+
     /// Make a subject due, from the next poll until a run succeeds.
     pub(crate) fn request(&self, worker: &Worker<C>, subject: &str) {
         self.shared.lane(worker.name).schedule.lock().request(subject);
@@ -272,7 +285,7 @@ fn guarded<T>(work: impl FnOnce() -> Result<T>) -> Result<T> {
 }
 
 /// Give this thread, and those that it starts, a nice value.
-pub(crate) fn lower_priority(nice: i32) {
+fn lower_priority(nice: i32) {
     if let Err(error) = rustix::process::setpriority_process(None, nice) {
         // The process may have a lower priority already.
         tracing::debug!(%error, "the thread keeps its priority");

@@ -55,22 +55,19 @@ struct Finding {
     message: String,
     hint: Option<String>,
     /// If it is in the list of problems.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    code: Option<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    subject: Option<String>,
+    #[serde(flatten)]
+    listed: Option<Box<ProblemId>>,
+}
+
+#[derive(Debug, Serialize)]
+struct ProblemId {
+    code: String,
+    subject: String,
 }
 
 impl Finding {
     fn ok(check: &str, message: impl Into<String>) -> Finding {
-        Finding {
-            check: check.to_owned(),
-            status: Outcome::Ok,
-            message: message.into(),
-            hint: None,
-            code: None,
-            subject: None,
-        }
+        Finding { check: check.to_owned(), status: Outcome::Ok, message: message.into(), hint: None, listed: None }
     }
 
     fn fixed(check: &str, message: impl Into<String>) -> Finding {

@@ -16,6 +16,7 @@ use super::{Node, OpenBucket, errors};
 use crate::api::{self, TxStatus};
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, pasted};
+use crate::node::health::check_times::CheckTimes;
 use conditions::{Conditional, Conditions};
 use ledger_paths::sha256_of;
 use rustix::io::Errno;
@@ -276,6 +277,7 @@ impl Node {
             // A file that is replaced again and again can differ several times. It only counts if the record is still the same.
             doubts += usize::from(now.stored.txid == recorded.stored.txid);
             if doubts == DOUBTS {
+                CheckTimes::of(self).note_damage(name);
                 let text = format!("{name}/{path} differs from the ledger");
                 let hint = format!("wizefs verify {}", pasted(format!("{name}/{path}")));
                 return Err(Error::new(Kind::Damaged, text).hint(hint));

@@ -1,6 +1,6 @@
 //! Finds what has changed in a folder while it was not recording.
 
-use super::{Check, Tell, kept, place_on_disk, run};
+use super::{Check, Tell, kept, place_on_disk, run, scheduled};
 use crate::api::{self, ChangeKind, ReviewedPath, Unread, VerifyLine, VerifySummary};
 use crate::clock::SECOND;
 use crate::error::{Error, Kind, Result};
@@ -9,7 +9,6 @@ use crate::node::{AtStart, Finished, Foreign, Node, errors};
 use crate::problem::Problem;
 use crate::runner::{Pace, Worker, only_if};
 use std::ops::ControlFlow;
-use std::sync::Arc;
 use std::time::Instant;
 use wizefs_fs::{AnyBucket, BucketPath};
 
@@ -20,7 +19,7 @@ pub(crate) static MOUNTS: Worker<Node> = Worker {
     backoff: |_| SECOND..=SECOND,
     due: |_, _| Ok(only_if(true)),
     run: |node, _| {
-        AtStart::of(node).mount_late(&|name| look_for_changes(&node.to_arc(), name));
+        AtStart::of(node).mount_late(&|name| look_for_changes(node, name));
         // The error comes once, and the next opening of the bucket recovers its changes.
         node.look_after_mounts().inspect_err(|error| tracing::error!("cannot clean up after an unmount: {error}"))
     },
@@ -30,26 +29,24 @@ pub(crate) static MOUNTS: Worker<Node> = Worker {
 
 /// After an adopted folder that is wanted at each start was mounted, look in a thread of its own whether anything in it was touched.
 /// Only then is it checked, because that reads every byte.
-pub(crate) fn look_for_changes(node: &Arc<Node>, name: &BucketName) {
+pub(crate) fn look_for_changes(node: &Node, name: &BucketName) {
     let is_wanted = AtStart::of(node).has(name) && Foreign::of(node, name).is_ok_and(|foreign| foreign.is_possible());
-    if !is_wanted || !node.note_check(name, Some(api::Progress { files: 0, bytes: 0 }), true) {
+    if !is_wanted {
         return;
     }
-    let own = (Arc::clone(node), name.clone());
-    let begun = std::thread::Builder::new().name("changes".to_owned()).spawn(move || {
-        let (node, name) = own;
-        crate::runner::lower_priority(kept::LOW_PRIORITY);
+    // Otherwise a check runs already.
+    let Ok(checking) = kept::Checking::begin(node, name) else { return };
+
+    let begun = scheduled::run_now(node, name, move |node, name| {
+        let _checking = checking;
         // What cannot be looked at is named by the check.
-        if Foreign::of(&node, &name).and_then(|foreign| foreign.exist()).unwrap_or(true)
-            && let Err(error) = kept::run_noted(&node, &name, &BucketPath::ROOT)
-        {
-            tracing::warn!(bucket = %name, %error, "the check has stopped");
+        if Foreign::of(node, name).and_then(|foreign| foreign.exist()).unwrap_or(true) {
+            kept::run_noted(node, name, &BucketPath::ROOT)?;
         }
-        node.note_check(&name, None, false);
+        Ok(())
     });
     if let Err(error) = begun {
         tracing::warn!(bucket = %name, %error, "cannot look for changes");
-        node.note_check(name, None, false);
     }
 }
 

@@ -1,17 +1,15 @@
 //! Checks that the node makes by itself, and what is kept of a check.
 
-use super::{Tell, run};
+use super::{Tell, run, scheduled};
 use crate::api::{self, Difference, Finding, VerifyLine, VerifyPath};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::Node;
-use crate::node::versions::Versions;
+use crate::node::health::pack_damage;
+use crate::node::versions::{Versions, unwatched};
 use std::ops::ControlFlow;
 use std::sync::Arc;
 use wizefs_fs::BucketPath;
-
-/// The priority of checks, as `nice` has it. Programs and downloads come first.
-pub(super) const LOW_PRIORITY: i32 = 15;
 
 /// What is kept of a line.
 pub(super) fn finding(line: &VerifyLine, time: &str) -> Option<Finding> {
@@ -30,24 +28,26 @@ pub(super) fn finding(line: &VerifyLine, time: &str) -> Option<Finding> {
 /// # Errors
 /// As [`run`]; [`Kind::Busy`] if a check of this bucket runs already.
 pub fn run_alone(node: &Node, name: &BucketName, path: &BucketPath) -> Result<()> {
-    as_only_check(node, name, || run_noted(node, name, path))
+    let _checking = Checking::begin(node, name)?;
+    run_noted(node, name, path)
 }
 
 /// Shows a bucket as being checked, until it is dropped, also by a panic.
-struct Checking<'a>(&'a Node, &'a BucketName);
+pub(super) struct Checking(Arc<Node>, BucketName);
 
-impl Drop for Checking<'_> {
-    fn drop(&mut self) {
-        self.0.note_check(self.1, None, false);
+impl Checking {
+    pub(super) fn begin(node: &Node, name: &BucketName) -> Result<Checking> {
+        if !node.note_check(name, Some(api::Progress { files: 0, bytes: 0 }), true) {
+            return Err(Error::new(Kind::Busy, format!("{name} is being checked")).hint("wait until that has ended"));
+        }
+        Ok(Checking(node.to_arc(), name.clone()))
     }
 }
 
-pub(super) fn as_only_check(node: &Node, name: &BucketName, check: impl FnOnce() -> Result<()>) -> Result<()> {
-    if !node.note_check(name, Some(api::Progress { files: 0, bytes: 0 }), true) {
-        return Err(Error::new(Kind::Busy, format!("{name} is being checked")).hint("wait until that has ended"));
+impl Drop for Checking {
+    fn drop(&mut self) {
+        self.0.note_check(&self.1, None, false);
     }
-    let _checking = Checking(node, name);
-    check()
 }
 
 /// Make a check whose beginning the caller has noted, and note how far it is.
@@ -65,15 +65,8 @@ pub(super) fn run_noted(node: &Node, name: &BucketName, path: &BucketPath) -> Re
 /// # Errors
 /// The thread cannot be started.
 pub fn begin(node: &Arc<Node>, name: &BucketName) -> Result<()> {
-    let (name, node) = (name.clone(), Arc::clone(node));
-    let begun = std::thread::Builder::new().name("check".to_owned()).spawn(move || {
-        crate::runner::lower_priority(LOW_PRIORITY);
-        let go_on = |_| if node.is_stopping() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) };
-        let checked =
-            run_alone(&node, &name, &BucketPath::ROOT).and_then(|()| Versions::of(&node).check(&name, &go_on));
-        if let Err(error) = checked {
-            tracing::warn!(bucket = %name, %error, "the check has stopped");
-        }
-    });
-    begun.map(drop).map_err(|e| Error::io(Kind::Internal, "cannot start the check", &e))
+    scheduled::run_now(node, name, |node, name| {
+        run_alone(node, name, &BucketPath::ROOT)?;
+        pack_damage::note(node, &Versions::of(node).check(name, &unwatched)?)
+    })
 }

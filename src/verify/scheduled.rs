@@ -25,7 +25,7 @@ const SAVE_INTERVAL: Duration = Duration::from_secs(5);
 /// Its subjects are the names of a [`Target`].
 pub(crate) static CHECKER: Worker<Node> = Worker {
     name: "check",
-    pace: Pace { turn: Duration::from_secs(600), nice: kept::LOW_PRIORITY, ..Pace::every(Duration::from_secs(10)) },
+    pace: Pace { turn: Duration::from_secs(600), nice: 15, ..Pace::every(Duration::from_secs(10)) },
     backoff: |_| MINUTE..=HOUR,
     due,
     run: |node, subject| run(node, &subject.parse()?),
@@ -59,6 +59,8 @@ struct Plan {
     /// When it was last checked, or else created.
     since_us: u64,
     was_checked: bool,
+    /// Whether a check was interrupted or requested.
+    is_unfinished: bool,
     is_locked: bool,
 }
 
@@ -68,13 +70,14 @@ impl Plan {
         // If the time is unknown, the check is overdue. It then writes the time again, or fails with the cause.
         let last = times.last(&target).unwrap_or(Some(0));
         let since_us = last.unwrap_or_else(|| times.created(&target).unwrap_or(0));
-        Plan { target, interval: days * DAY, since_us, was_checked: last.is_some(), is_locked: false }
+        let is_unfinished = times.bookmark(&target).exists();
+        Plan { target, interval: days * DAY, since_us, was_checked: last.is_some(), is_unfinished, is_locked: false }
     }
 
     fn is_due(&self, now_us: u64) -> bool {
         // All was read when it was recorded. But somebody who asks for frequent checks wants to see the first one.
         let lead = if self.was_checked { Duration::ZERO } else { WEEK };
-        !self.is_locked && age(now_us, self.since_us) + lead >= self.interval
+        !self.is_locked && (self.is_unfinished || age(now_us, self.since_us) + lead >= self.interval)
     }
 
     fn overdue(&self, now_us: u64) -> Option<Problem> {
@@ -135,7 +138,7 @@ pub(crate) fn inspect(node: &Node, status: &StatusReply) -> Vec<Problem> {
 
 fn run(node: &Node, target: &Target) -> Result<()> {
     let checked = match target {
-        Target::Files(name) => kept::as_only_check(node, name, || check_files(node, name)),
+        Target::Files(name) => check_files(node, name),
         Target::Versions(name) => check_versions(node, name),
         // Damage stops the ledger, and is a problem of its own.
         Target::Ledger => node.integrity(&mut |_| ControlFlow::Continue(())).map(drop),
@@ -148,6 +151,25 @@ fn run(node: &Node, target: &Target) -> Result<()> {
         Err(error) if error.kind == Kind::Busy => Err(postponed()),
         Err(error) => Err(error),
     }
+}
+
+/// Start a check of a bucket in the background. If it does not finish, the schedule takes it over, and lists a lasting failure.
+pub(super) fn run_now(
+    node: &Node,
+    name: &BucketName,
+    check: impl FnOnce(&Node, &BucketName) -> Result<()> + Send + 'static,
+) -> Result<()> {
+    let for_check = (node.to_arc(), name.clone());
+    let for_failure = for_check.clone();
+
+    let failed = move |error: Error| {
+        let (node, name) = for_failure;
+        if error.kind != Kind::Busy {
+            tracing::warn!(bucket = %name, %error, "the check has stopped");
+            CheckTimes::of(&node).request(&Target::Files(name));
+        }
+    };
+    node.runner().run_once(&CHECKER, move || check(&for_check.0, &for_check.1), failed)
 }
 
 /// The file with the position of an unfinished check. Without it, the check begins again, so its errors only cost time.
@@ -178,6 +200,7 @@ impl Bookmark {
 }
 
 fn check_files(node: &Node, name: &BucketName) -> Result<()> {
+    let _checking = kept::Checking::begin(node, name)?;
     let bookmark = Bookmark::of(node, &Target::Files(name.clone()));
     let bucket = node.stored_bucket(name)?;
     let mut position = bookmark.load().unwrap_or_else(|| Position::new(node.runner().now_us()));

@@ -294,6 +294,9 @@ impl Packs {
         let mut checked = Checked::default();
         self.each_pack(keys, &mut |key, records| {
             let Some(mut file) = self.open_pack(key)? else { return Ok(()) };
+            // The page cache may hide damage of the disk for months.
+            rustix::fs::fadvise(&file, 0, None, rustix::fs::Advice::DontNeed)?;
+
             for (id, location) in records {
                 checked.bytes += u64::from(location.length);
                 let (read, is_renewed) = self.read_healed(&mut file, &id, &location)?;

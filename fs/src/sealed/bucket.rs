@@ -42,6 +42,12 @@ impl SealedBucket {
         Self::open_in_boot(options, secret, sink, boot_id.trim())
     }
 
+    /// Whether a program has read a damaged file. This is true at most once while the bucket is open.
+    #[doc(hidden)]
+    pub fn take_damage_notice(&self) -> bool {
+        self.fs.damage.lock().as_mut().is_some_and(std::mem::take)
+    }
+
     /// As [`LoopbackBucket::open_in_boot`].
     ///
     /// # Errors

@@ -30,6 +30,8 @@ pub struct SealedFs {
     pub(super) set_aside: SetAside,
     /// Held while the directory of a long name is made or removed.
     pub(super) long_names: Mutex<()>,
+    /// Set by the first read that finds damage, with whether that is still to be reported.
+    pub(super) damage: Mutex<Option<bool>>,
 }
 
 /// The flags with which the stored file is opened: a part of a record is written together with the rest of it, and the end of the
@@ -47,7 +49,15 @@ impl SealedFs {
         keys: Arc<BucketKeys>,
         set_aside: SetAside,
     ) -> Self {
-        Self { inner, keys, recorder, set_aside, files: OpenFiles::default(), long_names: Mutex::default() }
+        Self {
+            inner,
+            keys,
+            recorder,
+            set_aside,
+            files: OpenFiles::default(),
+            long_names: Mutex::default(),
+            damage: Mutex::default(),
+        }
     }
 
     fn shown(&self, mut attr: Attr) -> FsResult<Attr> {
@@ -152,7 +162,11 @@ impl ReadFs for SealedFs {
     fn read(&self, fh: Fh, offset: u64, buf: &mut [u8]) -> FsResult<usize> {
         let (file, handle) = (self.files.get(fh)?, self.inner.handle(fh)?);
         let stored = handle.file()?;
-        file.read(stored, |content| content.read(&self.keys, stored, offset, buf))
+        let read = file.read(stored, |content| content.read(&self.keys, stored, offset, buf));
+        if matches!(read, Err(FsError::Damaged(_))) {
+            self.damage.lock().get_or_insert(true);
+        }
+        read
     }
 
     fn flush(&self, fh: Fh) -> FsResult<()> {

@@ -423,6 +423,19 @@ impl Store for RocksStore {
 
     fn drop_cache(&self) {
         self.tables.drop_cache();
+
+        let drop_pages = |entry: std::io::Result<std::fs::DirEntry>| -> std::io::Result<()> {
+            let path = entry?.path();
+            // Closing the file LOCK would release its lock.
+            if path.extension().is_some_and(|extension| extension == "sst") {
+                rustix::fs::fadvise(std::fs::File::open(path)?, 0, None, rustix::fs::Advice::DontNeed)?;
+            }
+            Ok(())
+        };
+        // A compaction may delete a table meanwhile. The reads that follow report any other error.
+        for entry in std::fs::read_dir(&self.dir).into_iter().flatten() {
+            drop(drop_pages(entry));
+        }
     }
 
     /// After a failed write, RocksDB refuses every write until it is reopened. That replays the complete records of its

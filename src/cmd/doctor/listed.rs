@@ -20,8 +20,7 @@ impl From<Problem> for Finding {
             status,
             message: problem.message,
             hint: Some(problem.remedy),
-            code: Some(problem.code),
-            subject: Some(problem.subject),
+            listed: Some(Box::new(super::ProblemId { code: problem.code, subject: problem.subject })),
         }
     }
 }

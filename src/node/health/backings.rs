@@ -52,6 +52,10 @@ fn look(conf: &BucketConf, covered: Option<Arc<LoopbackFs>>) -> Result<Backing> 
         return covered.statfs(Ino::ROOT).map(Backing::On).map_err(errors::fs);
     }
     if !backing::is_there(conf)? {
+        if refusal == Some(Errno::ACCESS) {
+            let error = Error::io(Kind::Failed, conf.originpath.display(), &Errno::ACCESS.into());
+            return Err(error.hint("give the node's user permission to enter the folders on that path"));
+        }
         return Ok(Backing::Missing);
     }
     statvfs(&conf.originpath)

@@ -1,5 +1,6 @@
 //! The problems of each bucket.
 
+use super::check_times::CheckTimes;
 use super::{backings, mass_changes, pack_damage};
 use crate::api::{BucketReply, NotRecording, NotRecordingReason, StatusReply};
 use crate::clock::MINUTE;
@@ -8,6 +9,7 @@ use crate::name::BucketName;
 use crate::node::Node;
 use crate::node::versions::Versions;
 use crate::problem::{Code, Problem};
+use wizefs_fs::AnyBucket;
 
 /// One look at a bucket.
 type Inspection = fn(&Node, &BucketReply) -> Result<Option<Problem>>;
@@ -16,7 +18,7 @@ type Inspection = fn(&Node, &BucketReply) -> Result<Option<Problem>>;
 const INSPECTIONS: [(&str, Inspection); 6] = [
     ("buckets", structure),
     ("buckets", |node, bucket| backings::inspect(node, &node.conf_or_known(&bucket.status.origin)?.0)),
-    ("buckets", |node, bucket| Ok(differing_files(&bucket.status.origin, node.count_findings(&bucket.status.origin)?))),
+    ("buckets", files),
     ("buckets", |node, bucket| mass_changes::inspect(node, &bucket.status.origin)),
     ("versions", versions),
     ("versions", |node, bucket| pack_damage::inspect(node, &bucket.status.origin)),
@@ -64,6 +66,20 @@ fn structure(node: &Node, bucket: &BucketReply) -> Result<Option<Problem>> {
     Ok(Some(Problem::new(Code::BUCKET_BROKEN, name, format!("{name}: {}", messages.join("; ")), remedy)))
 }
 
+fn files(node: &Node, bucket: &BucketReply) -> Result<Option<Problem>> {
+    let name = &bucket.status.origin;
+    let open = node.open.lock().get(name).cloned();
+    let has_notice = match open.as_ref().and_then(|open| open.fs_at_once()).as_deref() {
+        Some(AnyBucket::Sealed(encrypted)) => encrypted.take_damage_notice(),
+        _ => false,
+    };
+    if has_notice {
+        CheckTimes::of(node).note_damage(name);
+    }
+
+    Ok(differing_files(name, node.count_findings(name)?))
+}
+
 /// The problem of a bucket with these numbers of damaged, missing and foreign paths.
 pub(crate) fn differing_files(name: &BucketName, counts: [u64; 3]) -> Option<Problem> {
     let mut parts = Vec::new();
@@ -98,6 +114,7 @@ fn versions(node: &Node, bucket: &BucketReply) -> Result<Option<Problem>> {
 
     let remedy = match state.not_kept {
         0 => format!("wizefs versions {name}/PATH shows which versions of a file are kept"),
+        _ if Versions::of(node).has_unreadable_files(name)? => format!("wizefs verify {name} names those files"),
         _ => format!(
             "wizefs bucket versions {name} --space SIZE allows more space, and wizefs forget --content {name} frees some"
         ),

@@ -68,6 +68,23 @@ impl<'a> CheckTimes<'a> {
         self.file(target, "checking")
     }
 
+    /// Make a check due before its time. It counts as unfinished, so the request survives a restart.
+    pub(crate) fn request(&self, target: &Target) {
+        if let Err(error) = state_file::save(&self.bookmark(target), &None::<()>) {
+            // A full or failing disk is listed by itself.
+            tracing::info!(%error, "the check of {target} keeps its usual time");
+        }
+    }
+
+    /// A reader has found a damaged file. A check lists it, and any others.
+    pub(in crate::node) fn note_damage(&self, name: &BucketName) {
+        let is_listed = self.node.count_findings(name).is_ok_and(|[damaged, ..]| damaged > 0);
+        let is_running = self.node.last_check(name).1.is_some();
+        if !is_listed && !is_running {
+            self.request(&Target::Files(name.clone()));
+        }
+    }
+
     pub(crate) fn last(&self, target: &Target) -> Result<Option<u64>> {
         let Target::Files(name) = target else { return state_file::load(&self.file(target, "checked")) };
 

@@ -114,6 +114,11 @@ impl Versions<'_> {
         self.state_of(&repository)
     }
 
+    /// Whether contents are missing because of their files, and not for lack of space.
+    pub(in crate::node) fn has_unreadable_files(&self, name: &BucketName) -> Result<bool> {
+        Ok(matches!(self.repository(&self.named(name)?)?.tally().obstacle, Obstacle::Unreadable))
+    }
+
     /// As [`Versions::state`], up to the last block, and with the bytes of replaced contents.
     ///
     /// # Errors

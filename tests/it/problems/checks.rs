@@ -38,3 +38,32 @@ fn a_hanging_disk_stops_no_other_check() {
     });
     office.shell("kill -CONT $(cat $other_root/node.lock)");
 }
+
+#[test]
+fn a_hanging_disk_stops_no_upload_of_other_buckets() {
+    let office = Office::new();
+    let Some(()) = super::table::adopt_from_other_node(&office) else { return };
+    office.shell("add_store; kill -STOP $(cat $other_root/node.lock)");
+    office.wait_for_problem("bucket-hangs", "nas");
+
+    office.shell("noise 1M > b; wizefs put b docs");
+    office.wait_for("the upload", || !office.shell("find store -type f -size +900k").stdout.is_empty());
+    office.shell("kill -CONT $(cat $other_root/node.lock)");
+}
+
+#[test]
+fn the_page_cache_hides_no_damage_of_the_disk() {
+    let office = Office::new();
+    let disk =
+        "truncate -s 16M image; mkdir disk; mkfs.ext4 -q image && mount -o loop image disk && echo mounted; true";
+    if office.shell(disk).stdout.is_empty() {
+        return eprintln!("SKIPPED, this test needs to mount a loop device");
+    }
+
+    office.shell(
+        "echo a-needle > a; adopt; sync -f disk; cat disk/usb/a
+        rot image $(grep -abo a-needle image | cut -d: -f1); pass_days 31",
+    );
+    office.wait_for_problem("files-differ", "usb");
+    office.shell("wizefs stop; umount disk");
+}

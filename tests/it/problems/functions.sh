@@ -42,6 +42,9 @@ serve() {
 
 vkey() { "$1" status --json | field vkey; }
 
+# rot FILE OFFSET changes some bytes.
+rot() { echo rot | dd of="$1" bs=1 seek="$2" conv=notrunc; }
+
 add_store() {
     wizefs offsite add store --recovery rescue
     wizefs sync --offsite

@@ -102,3 +102,13 @@ fn new_damage_after_a_partial_repair_is_announced() {
     office.shell("rm root/buckets/docs/data/a; never 26 wizefs verify");
     office.wait_for("the hook", || office.events("files-differ", "docs") == ["began", "began"]);
 }
+
+#[test]
+fn a_second_crash_is_announced_too() {
+    let office = Office::new();
+    for crashes in 1..=2 {
+        office.root.kill_node();
+        office.shell("wizefs node");
+        office.wait_for("the message", || office.events("unclean-stop", "") == vec!["began"; crashes]);
+    }
+}

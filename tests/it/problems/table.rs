@@ -235,6 +235,21 @@ rows! {
         cause: "file=root/buckets/docs/data/a; touch -r $file time; echo fIrst > $file; touch -r time $file; pass_days 31",
         repair: "never 26 follow 'wizefs verify docs'; follow 'wizefs repair docs'",
     }
+    damage_found_by_get {
+        code: "files-differ",
+        subject: "docs",
+        cause: "echo fIrst > root/buckets/docs/data/a; rm a; never 26 wizefs get a docs",
+        repair: "follow 'wizefs repair docs'",
+    }
+    damage_found_in_an_encrypted_mount {
+        code: "files-differ",
+        subject: "safe",
+        prepare: needs_fuse,
+        cause: "echo 'a long passphrase' > pass; wizefs create safe --encrypt --passfile pass --mount
+            noise 100K > root/mnt/safe/b; wizefs unmount safe; rot $(find root/buckets/safe/data -size +90k) 5000
+            wizefs mount safe --passfile pass; never 1 cat root/mnt/safe/b > /dev/null",
+        repair: "follow 'wizefs repair safe'",
+    }
     overwritten_files {
         code: "mass-change",
         subject: "docs",
@@ -253,7 +268,7 @@ rows! {
         subject: "docs",
         cause: "noise 1M > b; wizefs put b docs; wizefs remove b docs; wizefs stop
             pack=$(find root/versions -type f -size +900k); chmod u+w $pack
-            echo rot | dd of=$pack bs=1 seek=500000 conv=notrunc; pass_days 31; wizefs node",
+            rot $pack 500000; pass_days 31; wizefs node",
         repair: "advises 'check the disk'; acknowledge",
     }
     old_root_without_checks {
@@ -333,7 +348,8 @@ rows! {
         code: "chain-stalled",
         cause: r#"wizefs stop; mv root/alerts.conf .; rm -r root; eval "$(other invite --at 127.0.0.1:0) --as lab"
             mv alerts.conf root; other stop"#,
-        repair: "advises 'continues by itself'; other node",
+        repair: "wizefs stop; wizefs node; never 1 wizefs problems > listed; grep chain-stalled listed
+            advises 'continues by itself'; other node",
     }
     root_restored_from_an_old_copy {
         code: "node-excluded",
