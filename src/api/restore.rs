@@ -14,7 +14,7 @@ pub(crate) struct RestoreQuery {
     pub(crate) at: Option<String>,
     /// Also remove what was not there then.
     pub(crate) delete: bool,
-    /// Undo the changes of this account: leave the files that only other accounts have saved since then.
+    /// Restore only the paths that this account has changed, unless others have saved them since.
     pub(crate) by: Option<String>,
     /// Replace bytes that are not kept, and skip what cannot be brought back.
     pub(crate) force: bool,

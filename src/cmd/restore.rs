@@ -45,7 +45,7 @@ pub struct Args {
     /// Also remove what was not there then
     #[arg(long, conflicts_with = "to")]
     delete: bool,
-    /// Undo only this account's changes: leave the files that others have saved since then
+    /// Restore only the paths that this account has changed, unless others have saved them since
     #[arg(long, value_name = "ACCOUNT", conflicts_with = "to", requires = "at")]
     by: Option<String>,
     /// Replace bytes that are not kept, and skip what cannot be brought back

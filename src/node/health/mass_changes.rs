@@ -6,9 +6,11 @@ mod routine;
 mod scan;
 
 use crate::api::{Actor, VersionsMode};
-use crate::clock::{HOUR, MINUTE, timestamp};
+use crate::clock::{HOUR, MINUTE, age, timestamp};
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, pasted};
+use crate::node::cluster::Cluster;
+use crate::node::copies::Copies;
 use crate::node::versions::Versions;
 use crate::node::{Node, errors};
 use crate::problem::{Code, Problem};
@@ -16,6 +18,7 @@ use crate::runner::{Pace, Worker, postponed};
 use crate::state_file;
 use crate::who::Records;
 use burst::THRESHOLD;
+use routine::Routine;
 use scan::Scan;
 use serde::{Deserialize, Serialize};
 use std::ops::{ControlFlow, RangeInclusive};
@@ -44,7 +47,7 @@ pub(crate) static DETECTOR: Worker<Node> = Worker {
         }
         Ok(Vec::new())
     },
-    run: |node, id| examine(node, id, &|| node.is_stopping()),
+    run: |node, id| examine(node, id, None),
     problem: |_, error| Problem::task_failed("mass-changes", "mass changes are not noticed", error),
     finish: Some(finish),
 };
@@ -123,21 +126,6 @@ pub(in crate::node) fn exempting<T>(node: &Node, name: &BucketName, restore: imp
     result
 }
 
-/// The changes from this index on are undone in the whole bucket: all, or only those of one account.
-pub(in crate::node) fn note_undone(node: &Node, name: &BucketName, end: u64, only_of: Option<&str>) {
-    let noted = change(node, name, |watch| {
-        for burst in std::mem::take(&mut watch.bursts) {
-            if burst.first < end || only_of.is_some() && only_account_at(node, burst.first)?.as_deref() != only_of {
-                watch.bursts.push(burst);
-            }
-        }
-        Ok(())
-    });
-    if let Err(error) = noted {
-        tracing::debug!(%error, "the mass change stays until it is acknowledged");
-    }
-}
-
 fn logged_at(node: &Node, index: u64) -> Result<Logged> {
     let found = node.ledger.transaction_at(index).map_err(errors::ledger)?;
     found.ok_or_else(|| Error::new(Kind::NotFound, format!("the ledger has no transaction {index}")))
@@ -189,14 +177,14 @@ pub(super) fn inspect(node: &Node, name: &BucketName) -> Result<Option<Problem>>
 
     let mut message = describe(first)?;
     for burst in &later[later.len().saturating_sub(MAX_NAMED)..] {
-        message += &format!("; later, {} (to undo only that: {})", describe(burst)?, restore(burst)?);
+        message += &format!("; later, {} (to undo that: {})", describe(burst)?, restore(burst)?);
     }
 
     let whose = if only_account_at(node, first.first)?.is_some() { "that account's" } else { "everybody's" };
     let remedy = match Versions::of(node).state(name)?.mode {
         VersionsMode::On => format!(
-            "if that was not intended, stop the program, and restore the files. This also reverts {whose} later edits, \
-            unless you name only the affected folder: {}",
+            "if that was not intended, stop the program, and undo {whose} changes since then: {} \
+            (--dry-run shows the effect). Then check the files and the owners of their folders, and acknowledge this",
             restore(first)?
         ),
         _ => format!(
@@ -212,17 +200,19 @@ pub(super) fn inspect(node: &Node, name: &BucketName) -> Result<Option<Problem>>
 pub(in crate::node) fn before_locking(node: &Node, id: &BucketId) {
     let deadline = Instant::now() + UNMOUNT_TIMEOUT;
     let id = id.to_string();
-    node.runner.report(&DETECTOR, &id, examine(node, &id, &|| Instant::now() > deadline));
+    node.runner.report(&DETECTOR, &id, examine(node, &id, Some(deadline)));
 }
 
 fn finish(node: &Node) {
     let deadline = Instant::now() + LAST_TIMEOUT;
     for id in node.runner.requested(&DETECTOR) {
-        node.runner.report(&DETECTOR, &id, examine(node, &id, &|| Instant::now() > deadline));
+        node.runner.report(&DETECTOR, &id, examine(node, &id, Some(deadline)));
     }
 }
 
-fn examine(node: &Node, id: &str, must_stop: &dyn Fn() -> bool) -> Result<()> {
+/// With a deadline, this is the last look before the bucket is closed.
+fn examine(node: &Node, id: &str, deadline: Option<Instant>) -> Result<()> {
+    let must_stop = &|| deadline.map_or_else(|| node.is_stopping(), |deadline| Instant::now() > deadline);
     let conf = node.with_confs(|confs| confs.values().find(|conf| conf.id == id).cloned());
     // wizefs itself replaces the files of sites, messages and boxes.
     let Some(conf) = conf.filter(|conf| conf.site.is_none() && conf.role.is_none()) else { return Ok(()) };
@@ -235,13 +225,8 @@ fn examine(node: &Node, id: &str, must_stop: &dyn Fn() -> bool) -> Result<()> {
         return Ok(());
     }
 
-    if crate::node::copies::Copies::of(node).home_of(&conf)?.is_some() {
-        // Its home reports these changes. They must not be reported again if the bucket is handed to this machine.
-        return change(node, name, |watch| {
-            watch.from = Some(node.ledger.size());
-            watch.examined = watch.from;
-            Ok(())
-        });
+    if let Some(home) = Copies::of(node).home_of(&conf)? {
+        return leave_to_home(node, name, id, &home);
     }
 
     let keys = match crate::node::past::keys_of(node, name, &id) {
@@ -256,7 +241,36 @@ fn examine(node: &Node, id: &str, must_stop: &dyn Fn() -> bool) -> Result<()> {
 
     // A restore may have begun since, and `past` may have its first changes.
     let watch = Watch { from, ..state_file::load(&file(node, name))? };
-    Scan::new(node, &past, watch, keys.as_deref()).run(name, must_stop)
+    let routine = Routine::new(node, &past, keys.as_deref(), deadline.is_none());
+    Scan::new(node, &past, watch, routine).run(name, must_stop)
+}
+
+/// Skip the changes of a copy that its home has had a minute to report. The others are examined if this machine takes over.
+fn leave_to_home(node: &Node, name: &BucketName, id: BucketId, home: &str) -> Result<()> {
+    let cluster = Cluster::of(node);
+    if !cluster.others().iter().any(|other| other.name.as_str() == home && cluster.links().heard(other.number).0) {
+        return Err(postponed());
+    }
+
+    let now_us = node.runner.now_us();
+    let end = node.ledger.size();
+    let mut from = end;
+    let visited = node.ledger.visit_history(&History::Bucket(id), Order::NewestFirst, None, &mut |logged| {
+        let Some(Logged { index: Some(index), time_us, .. }) = logged else { return flow(true) };
+        let is_recent = age(now_us, time_us) < MINUTE;
+        if is_recent {
+            from = index;
+        }
+        flow(is_recent)
+    });
+    visited.map_err(errors::ledger)?;
+
+    change(node, name, |watch| {
+        watch.from = watch.from.filter(|known| *known <= end).max(Some(from));
+        watch.examined = watch.from;
+        Ok(())
+    })?;
+    if from < end { Err(postponed()) } else { Ok(()) }
 }
 
 fn flow(continues: bool) -> ControlFlow<()> {

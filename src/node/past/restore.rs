@@ -3,9 +3,9 @@
 //! `compare` finds the differences, `plan` refuses what would fail or lose bytes, and `steps` makes the changes. All of them work
 //! with stored paths and contents. `recheck` finds what others have changed meanwhile. `export` sends a tree to a client instead.
 
+mod account;
 mod compare;
 mod export;
-mod others;
 mod plan;
 mod recheck;
 mod steps;
@@ -23,6 +23,7 @@ use crate::node::files::replaced::Replaced;
 use crate::node::health::mass_changes;
 use crate::node::versions::Versions;
 use crate::node::{Node, errors};
+use account::Footprint;
 use compare::Place;
 use plan::Plan;
 use std::ops::ControlFlow;
@@ -94,9 +95,7 @@ impl Restore<'_> {
         }
         if plan.steps.all().next().is_none() {
             drop(fs);
-            self.finish(&job, &mut planned, &mut progress)?;
-            self.note_undone(&job, &planned);
-            return Ok(planned);
+            return self.finish(&job, &mut planned, &mut progress).map(|()| planned);
         }
         let saved = Replaced::new(node, name)?;
         let only_copies = &plan.steps.only_copies;
@@ -125,17 +124,8 @@ impl Restore<'_> {
         if let Some(first) = result.skipped.first_mut() {
             first.problem = with_saved(std::mem::take(&mut first.problem));
         }
-        self.note_undone(&job, &result);
         node.forget_findings(name, &job.put_right(&plan, &result));
         Ok(result)
-    }
-
-    /// End the mass changes that this restore has undone.
-    fn note_undone(&self, job: &Job<'_>, result: &api::Restored) {
-        if self.path.is_root() && result.skipped.is_empty() {
-            let only_of = self.query.by.as_deref().filter(|_| !result.of_others.is_empty());
-            mass_changes::note_undone(self.node, self.name, job.then.end, only_of);
-        }
     }
 
     /// Make the changes final, and add those of other programs to `result`.
@@ -224,7 +214,10 @@ impl Job<'_> {
         let highest = missing.iter().find(is_named).map_or_else(|| path.clone(), |folder| self.opened(&folder.path));
         let mut differences: Vec<_> = missing.into_iter().map(Into::into).collect();
         differences.extend(self.compare(top, meter)?);
-        let of_others = self.leave_work_of_others(&mut differences)?;
+        let of_others = match Footprint::of(self)? {
+            Some(footprint) => footprint.narrow(&mut differences),
+            None => Vec::new(),
+        };
         let plan = Plan { of_others, ..self.plan(differences, meter)? };
         self.refuse_unless_forced(&plan)?;
         Ok((plan, highest))

@@ -12,7 +12,8 @@ fn only_the_deletion_counts(create: &str) {
         git init -q $here/origin
         (cd $here/origin; write_files src one; commit one; write_files src two; commit two)
         git clone -q $here/origin project; wizefs sync
-        git -C project checkout -q one; wizefs sync
+        git -C project checkout -q one; write_files bare.git/objects blob; wizefs sync; rm -r bare.git
+        truncate -s +180 $here/clock; git -C project checkout -q two; wizefs sync
         for round in 1 2; do write_files project/build $round html; write_files objects $round o; wizefs sync; done
         rm -r project/build objects; write_files letters dear; wizefs sync
         chmod 600 letters/*; mv letters post; wizefs sync; pass_days 1; cp -a . $here/before
@@ -25,7 +26,7 @@ fn only_the_deletion_counts(create: &str) {
     let message = problem["message"].as_str().unwrap();
     assert!(message.starts_with(account.trim()) && !message.contains("later"), "{message}");
 
-    office.shell("sed -i 's/ (/ --yes (/' remedy; follow 'wizefs restore [^(]*'; diff -r before root/mnt/work");
+    office.shell("follow 'wizefs restore [^(]*'; diff -r before root/mnt/work");
 }
 
 // docs: MONITORING#mass-changes
@@ -79,7 +80,7 @@ fn the_remedy_goes_back_before_the_originals_were_renamed() {
     );
 
     office.wait_for_problem("mass-change", "docs");
-    office.shell("sed -i 's/ (/ --yes (/' remedy; follow 'wizefs restore [^(]*'; never 1 grep bad root/mnt/docs/*.txt");
+    office.shell("follow 'wizefs restore [^(]*'; never 1 grep bad root/mnt/docs/*.txt");
 }
 
 #[test]
@@ -89,22 +90,63 @@ fn the_remedy_leaves_the_later_work_of_a_colleague() {
     office.shell(
         r#"wizefs user record on; wizefs stop; wizefs node --listen 127.0.0.1:0 --json | field rest > address
         wizefs user add ann --json | field token > token
-        wizefs mount docs; write_files root/mnt/docs good; wizefs sync
+        wizefs put a docs/wal; wizefs mount docs; write_files root/mnt/docs good; wizefs sync
         write_files root/mnt/docs bad; echo pay > root/mnt/docs/ransom; mkdir root/mnt/docs/new; wizefs sync
-        for path in a new/b; do
-            curl -fsS -X PUT -d ann -H "Authorization: Bearer $(cat token)" http://$(cat address)/v1/buckets/docs/files/$path
-        done"#,
+        as_ann() { curl -fsS -H "Authorization: Bearer $(cat token)" "$@"; }
+        files=http://$(cat address)/v1/buckets/docs/files
+        for path in a new/b; do as_ann -X PUT -d ann $files/$path; done
+        as_ann -X DELETE $files/wal; as_ann -X PUT -d ann $files/1.txt; as_ann -T root/mnt/docs/2.txt $files/2.txt"#,
     );
     office.wait_for_problem("mass-change", "docs");
 
     office.shell(
-        "$(grep -o 'wizefs restore docs --at [0-9a-f]*' remedy) --by misspelt 2> said; grep 'not restored' said",
+        "sed -i 's/ (/ --delete (/' remedy; follow 'wizefs restore [^(]*' 2> said; grep 'not restored.*: 1.txt$' said
+        cd root/mnt/docs; never 1 grep -r -e bad -e pay .; test $(cat a new/b 1.txt) = annannann; test ! -e wal",
     );
-    assert!(office.problem("mass-change", "docs").is_some());
+    assert!(office.root.run("restore docs --at 1s --by misspelt").stderr.contains("is recorded for misspelt"));
+}
 
+#[test]
+fn the_remedy_restores_a_repository_that_was_deleted_first() {
+    let Some(_) = TestRoot::with_fuse() else { return };
+    let office = Office::new();
     office.shell(
-        "sed -i 's/ (/ --delete (/' remedy; follow 'wizefs restore [^(]*'
-        cd root/mnt/docs; never 1 grep -r -e bad -e pay .; test $(cat a new/b) = annann",
+        "wizefs mount docs; cd root/mnt/docs; write_files data one; git init -q; wizefs sync; pass_days 1
+        cp -a . $here/before; rm -r .git data; wizefs sync",
     );
-    assert!(office.problem("mass-change", "docs").is_none());
+
+    office.wait_for_problem("mass-change", "docs");
+    office.shell("follow 'wizefs restore [^(]*'; diff -r before root/mnt/docs");
+}
+
+#[test]
+fn a_second_burst_on_newer_files_gets_its_own_restore() {
+    let Some(_) = TestRoot::with_fuse() else { return };
+    let office = Office::new();
+    office.shell(
+        "wizefs mount docs; cd root/mnt/docs
+        for name in old new; do write_files $name text; wizefs sync; rm -r $name; wizefs sync; done",
+    );
+
+    office.wait_for("the second burst", || office.shell("get /v1/problems | tee remedy").stdout.contains("later, "));
+    office.shell(
+        "sed -i 's/.*to undo that: //' remedy; follow '^wizefs restore [^)]*'; test -e root/mnt/docs/new/250.txt",
+    );
+}
+
+#[test]
+fn git_clean_counts_also_after_a_reset() {
+    counts(
+        "wizefs create work --mount; cd root/mnt/work; git init -q; wizefs sync
+        git -c user.name=a -c user.email=a@example.org commit -q --allow-empty -m one; wizefs sync; pass_days 1
+        write_files data sum; wizefs sync; git reset -q --hard; git clean -qfd",
+    );
+}
+
+#[test]
+fn the_machine_that_takes_over_reports_what_the_home_had_no_time_for() {
+    counts(
+        "join_other; other create work --mount; write_files $other_root/mnt/work/data sum; other sync
+        rm -r $other_root/mnt/work/data; other unmount work; other hand work office",
+    );
 }

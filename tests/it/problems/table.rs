@@ -255,7 +255,7 @@ rows! {
         subject: "docs",
         prepare: needs_fuse,
         cause: "wizefs mount docs; write_files root/mnt/docs good; wizefs sync; write_files root/mnt/docs bad; wizefs sync",
-        repair: "sed -i 's/ (/ --yes (/' remedy; follow 'wizefs restore [^(]*'; never 1 grep -r bad root/mnt/docs",
+        repair: "follow 'wizefs restore [^(]*'; never 1 grep -r bad root/mnt/docs; acknowledge",
     }
     no_space_for_versions {
         code: "versions-missing",

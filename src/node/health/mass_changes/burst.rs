@@ -25,6 +25,8 @@ pub(super) struct Loss {
 pub(super) struct Found {
     pub(super) first: u64,
     pub(super) first_displaced: u64,
+    /// The index at which the newest of its contents had been written.
+    pub(super) last_written: u64,
     pub(super) files: usize,
     pub(super) last_us: u64,
 }
@@ -54,6 +56,7 @@ pub(super) fn find(losses: &[Loss]) -> Option<Found> {
             return Some(Found {
                 first: lost.first()?.index,
                 first_displaced,
+                last_written: lost.iter().map(|loss| loss.written).max()?,
                 files: lost.len(),
                 last_us: lost.last()?.time_us,
             });

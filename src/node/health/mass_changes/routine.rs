@@ -12,9 +12,9 @@ use std::time::Duration;
 use wizefs_fs::cipher::BucketKeys;
 use wizefs_ledger::{Entry, Past, Replaced, TreePath};
 
-/// Only tools write into these folders.
+/// Only tools write into these folders, and into those whose names end with `.git`.
 const TOOL_FOLDERS: &str =
-    ".git .hg .svn .jj .cache .gradle .next .tox .venv .mypy_cache __pycache__ node_modules CMakeFiles";
+    ".hg .svn .jj .cache .gradle .next .tox .venv .mypy_cache __pycache__ node_modules CMakeFiles";
 /// These are generated if they are at the top of a project, or anywhere in a repository.
 const OUTPUT_FOLDERS: &str = "build _build _site bin coverage dist htmlcov obj out target venv";
 /// A folder with one of these is a project.
@@ -27,7 +27,9 @@ const COMPILERS: &str =
 const OTHER_VERSION_CONTROL: &str = "hg svn jj";
 /// A checkout, pull, reset or stash writes one of these. `git status`, `git commit` and `git clean` do not.
 const HEADS: [&str; 2] = [".git/HEAD", ".git/ORIG_HEAD"];
-/// The longest time between that write and the change of a file.
+/// A commit, a stash or the copying of a repository writes one of these.
+const COMMITS: [&str; 3] = [".git/COMMIT_EDITMSG", ".git/refs/stash", ".git/config"];
+/// The longest time between such a write and the change of a file.
 const CHECKOUT: Duration = Duration::from_secs(120);
 
 pub(super) enum Verdict {
@@ -47,6 +49,11 @@ fn have_used(actors: &[Actor], programs: &str) -> bool {
     !actors.is_empty() && actors.iter().all(|actor| actor.program.as_deref().is_some_and(is_one))
 }
 
+/// A file server hides the program of its client.
+fn has_program(actors: &[Actor]) -> bool {
+    actors.iter().any(|actor| actor.program.as_deref().is_some_and(|name| name != "smbd"))
+}
+
 /// The folders above a path, the nearest first, each with the next name on the way to it.
 fn steps_above(path: &TreePath) -> Vec<(TreePath, Vec<u8>)> {
     let mut steps = Vec::new();
@@ -63,13 +70,15 @@ pub(super) struct Routine<'a> {
     node: &'a Node,
     past: &'a Past,
     pub(super) keys: Option<&'a BucketKeys>,
+    /// Whether programs can still work in the bucket.
+    is_open: bool,
     /// Whether a folder is a project.
     projects: HashMap<TreePath, bool>,
 }
 
 impl<'a> Routine<'a> {
-    pub(super) fn new(node: &'a Node, past: &'a Past, keys: Option<&'a BucketKeys>) -> Routine<'a> {
-        Routine { node, past, keys, projects: HashMap::new() }
+    pub(super) fn new(node: &'a Node, past: &'a Past, keys: Option<&'a BucketKeys>, is_open: bool) -> Routine<'a> {
+        Routine { node, past, keys, is_open, projects: HashMap::new() }
     }
 
     fn entry(&self, folder: &TreePath, below: &str, end: u64) -> Result<Option<Entry>> {
@@ -108,7 +117,7 @@ impl<'a> Routine<'a> {
         let mut is_in_output = false;
         for (above, name) in folders {
             let is_output = is_listed(OUTPUT_FOLDERS, name);
-            if is_listed(TOOL_FOLDERS, name) || is_output && self.is_project(above, end)? {
+            if name.ends_with(b".git") || is_listed(TOOL_FOLDERS, name) || is_output && self.is_project(above, end)? {
                 return Ok(true);
             }
             if is_in_output && self.entry(above, ".git", end)?.is_some() {
@@ -131,21 +140,54 @@ impl<'a> Routine<'a> {
             return Ok(Verdict::Routine);
         }
         if have_used(actors, "git") {
+            if have_used(authors, "git") {
+                return Ok(Verdict::Routine);
+            }
             // git can also delete files that it has never stored.
-            let verdict = if have_used(authors, "git") { None } else { self.judge_by_repository(path, row)? };
-            return Ok(verdict.unwrap_or(Verdict::Routine));
+            return Ok(self.judge_by_repository(path, row, has_program(authors))?.unwrap_or(Verdict::Routine));
         }
-        // A file server hides the program of its client.
-        if actors.iter().any(|actor| actor.program.as_deref().is_some_and(|name| name != "smbd")) {
+        if has_program(actors) {
             return Ok(Verdict::Loss);
         }
 
         // The program is unknown, as in every encrypted bucket.
-        Ok(self.judge_by_repository(path, row)?.unwrap_or(Verdict::Loss))
+        Ok(self.judge_by_repository(path, row, false)?.unwrap_or(Verdict::Loss))
     }
 
-    /// Whether a change belongs to a checkout. `None` if the path is in no repository.
-    fn judge_by_repository(&self, path: &TreePath, row: &Replaced) -> Result<Option<Verdict>> {
+    fn is_near_checkout(&self, repository: &TreePath, row: &Replaced) -> Result<bool> {
+        let latest_us = row.time_us.saturating_add(CHECKOUT.as_secs() * 1_000_000);
+        let end = self.past.end_at_time(&self.node.ledger, latest_us).map_err(errors::ledger)?;
+
+        for head in HEADS {
+            let Some(head) = self.entry(repository, head, end.unwrap_or(row.index))? else { continue };
+            let written_us = self.node.logged(&head.txid)?.map_or(0, |logged| logged.time_us);
+            if Duration::from_micros(row.time_us.abs_diff(written_us)) <= CHECKOUT {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// Whether this deleted a file that was written after the last commit or stash, so that git cannot have stored it.
+    fn is_untracked(&self, repository: &TreePath, row: &Replaced) -> Result<bool> {
+        if self.past.entry(&self.node.ledger, self.past.end(), &row.path).map_err(errors::ledger)?.is_some() {
+            return Ok(false);
+        }
+
+        let written_us = self.node.logged(&row.put)?.map_or(0, |logged| logged.time_us);
+        for mark in COMMITS {
+            let Some(mark) = self.entry(repository, mark, self.past.end())? else { continue };
+            let stored_us = self.node.logged(&mark.txid)?.map_or(0, |logged| logged.time_us);
+            // A copy of a repository writes its files in any order.
+            if Duration::from_micros(written_us.saturating_sub(stored_us)) < CHECKOUT {
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+
+    /// Whether a change belongs to a checkout. `None` if the path is in no repository. `is_by_hand`: git has not written the content.
+    fn judge_by_repository(&self, path: &TreePath, row: &Replaced, is_by_hand: bool) -> Result<Option<Verdict>> {
         let end = self.past.end();
         for (folder, _) in steps_above(path) {
             let Some(repository) = self.entry(&folder, ".git", end)? else { continue };
@@ -154,15 +196,14 @@ impl<'a> Routine<'a> {
                 return Ok(Some(Verdict::Routine));
             }
 
-            for head in HEADS {
-                let Some(head) = self.entry(&folder, head, end)? else { continue };
-                let written_us = self.node.logged(&head.txid)?.map_or(0, |logged| logged.time_us);
-                if Duration::from_micros(row.time_us.abs_diff(written_us)) < CHECKOUT {
-                    return Ok(Some(Verdict::Routine));
-                }
+            if is_by_hand && self.is_untracked(&folder, row)? {
+                return Ok(Some(Verdict::Loss));
+            }
+            if self.is_near_checkout(&folder, row)? {
+                return Ok(Some(Verdict::Routine));
             }
 
-            let may_continue = age(self.node.runner.now_us(), row.time_us) < CHECKOUT;
+            let may_continue = self.is_open && age(self.node.runner.now_us(), row.time_us) < CHECKOUT;
             return Ok(Some(if may_continue { Verdict::TooEarly } else { Verdict::Loss }));
         }
         Ok(None)

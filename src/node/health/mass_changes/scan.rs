@@ -1,6 +1,6 @@
 //! Reads which contents have left a bucket since the last scan, and saves the bursts among them.
 
-use super::burst::{self, Loss, WINDOW};
+use super::burst::{self, Found, Loss, WINDOW};
 use super::routine::{Routine, Verdict};
 use super::{Burst, Watch, account_at, account_of, actors_of, change, flow, logged_at};
 use crate::clock::{DAY, MINUTE, age};
@@ -11,8 +11,13 @@ use crate::node::{Node, errors};
 use crate::runner::postponed;
 use crate::who::Records;
 use std::collections::BTreeMap;
-use wizefs_fs::cipher::BucketKeys;
+use std::time::{Duration, UNIX_EPOCH};
 use wizefs_ledger::{Cause, FileOp, Logged, Past, Replaced};
+
+/// Changes with shorter pauses between them belong to one command.
+const PAUSE: Duration = Duration::from_secs(10);
+/// A job that rewrites its files again and again gets no more bursts than this in a day.
+const MAX_PER_DAY: usize = 3;
 
 pub(super) struct Scan<'a> {
     node: &'a Node,
@@ -25,8 +30,7 @@ pub(super) struct Scan<'a> {
 }
 
 impl<'a> Scan<'a> {
-    pub(super) fn new(node: &'a Node, past: &'a Past, watch: Watch, keys: Option<&'a BucketKeys>) -> Scan<'a> {
-        let routine = Routine::new(node, past, keys);
+    pub(super) fn new(node: &'a Node, past: &'a Past, watch: Watch, routine: Routine<'a>) -> Scan<'a> {
         Scan { node, past, watch, routine, records: Records::default(), losses: BTreeMap::new() }
     }
 
@@ -49,13 +53,10 @@ impl<'a> Scan<'a> {
         });
         visited.map_err(errors::ledger)?;
 
-        let mut bursts = Vec::new();
+        let mut bursts = self.watch.bursts.clone();
         let mut from = end;
         for (account, losses) in &self.losses {
-            if let Some(found) = burst::find(losses) {
-                let before = self.restore_point(account, found.first_displaced)?;
-                bursts.push((Burst { first: found.first, before, files: found.files, last_us: found.last_us }, losses));
-            }
+            let losses = self.collect_bursts(account, losses.clone(), &mut bursts)?;
             let newest_us = losses.last().map_or(now_us, |last| last.time_us);
             if let Some(recent) = losses.iter().find(|loss| age(newest_us, loss.time_us) <= WINDOW)
                 && (result.is_err() || age(now_us, newest_us) <= WINDOW)
@@ -63,15 +64,41 @@ impl<'a> Scan<'a> {
                 from = from.min(recent.index);
             }
         }
-        bursts.sort_by_key(|(burst, _)| burst.first);
+        bursts.sort_by_key(|burst| burst.first);
 
         change(node, name, |watch| {
-            watch.from = Some(if bursts.is_empty() { from } else { end });
+            // They were acknowledged during the scan.
+            if watch.bursts != self.watch.bursts {
+                return Err(postponed());
+            }
+            watch.from = Some(if bursts == watch.bursts { from } else { end });
             watch.examined = Some(end);
             watch.restores.retain(|times| result.is_err() || age(now_us, *times.start()) < 2 * DAY);
-            bursts.into_iter().try_for_each(|(burst, losses)| add_burst(node, watch, burst, losses))
+            watch.bursts = bursts;
+            Ok(())
         })?;
         result
+    }
+
+    /// Add the losses of an account to the bursts whose restore brings them back, and to new ones. Returns the other losses.
+    fn collect_bursts(&self, account: &str, mut losses: Vec<Loss>, bursts: &mut Vec<Burst>) -> Result<Vec<Loss>> {
+        let mut recent = 0;
+        for known in bursts.iter_mut() {
+            if account_at(self.node, known.first)? == account {
+                known.absorb(&mut losses);
+                recent += usize::from(age(self.node.runner.now_us(), known.last_us) < DAY);
+            }
+        }
+
+        while recent < MAX_PER_DAY
+            && let Some(found) = burst::find(&losses)
+        {
+            let before = self.restore_point(account, &found)?;
+            losses.retain(|loss| loss.index >= found.first && loss.written >= found.first);
+            bursts.push(Burst { first: found.first, before, files: found.files, last_us: found.last_us });
+            recent += 1;
+        }
+        Ok(if recent < MAX_PER_DAY { losses } else { Vec::new() })
     }
 
     /// Count a content that has left the tree, unless that is harmless.
@@ -91,7 +118,7 @@ impl<'a> Scan<'a> {
             FileOp::Accept(_) => true,
             // Only the mode or the time has changed.
             FileOp::Put(put) if put.content.file() == Some((row.size, Some(row.blake3))) => true,
-            _ => body.cause == Cause::Put && self.watch.restores.iter().any(|times| times.contains(&logged.time_us)),
+            _ => body.cause == Cause::Put && self.may_be_restore(logged.time_us),
         };
         if is_harmless {
             return Ok(());
@@ -114,6 +141,12 @@ impl<'a> Scan<'a> {
         }
     }
 
+    fn may_be_restore(&self, time_us: u64) -> bool {
+        // Releases before 0.2.0 did not note their restores.
+        let is_unwatched = self.watch.from.is_none() && UNIX_EPOCH + Duration::from_micros(time_us) < self.node.since;
+        is_unwatched || self.watch.restores.iter().any(|times| times.contains(&time_us))
+    }
+
     /// The index at which a content was renamed shortly before its loss.
     fn recent_rename(&self, row: &Replaced, put: &Logged) -> Result<Option<u64>> {
         let entry = self.past.entry(&self.node.ledger, row.index, &row.path).map_err(errors::ledger)?;
@@ -125,39 +158,76 @@ impl<'a> Scan<'a> {
         Ok(renamed.index.filter(|_| !is_save && age(row.time_us, renamed.time_us) <= WINDOW))
     }
 
-    /// The transaction before a burst. Ransomware renames its victims, and a rename is recorded sooner than a new content.
-    fn restore_point(&self, account: &str, first: u64) -> Result<u64> {
-        let begun_us = logged_at(self.node, first)?.time_us;
-        let mut point = first;
+    /// The first change of the command that caused a burst. `rm -r` may reach files that do not count, such as `.git`, before others.
+    fn first_loss(&self, account: &str, found: &Found) -> Result<u64> {
+        let ledger = &self.node.ledger;
+        let mut first = found.first_displaced;
+        let mut time_us = logged_at(self.node, first)?.time_us;
+        let earliest_us = time_us.saturating_sub(WINDOW.as_secs() * 1_000_000);
+        let from = self.past.end_at_time(ledger, earliest_us).map_err(errors::ledger)?;
 
-        while let Some(index) = self.past.last_before(&self.node.ledger, point).map_err(errors::ledger)? {
-            point = index;
-            let logged = logged_at(self.node, index)?;
-            let body = logged.transaction.as_ref().and_then(|transaction| transaction.file());
-            // A rename that replaces a file is how editors save.
-            let is_rename = body.is_some_and(|body| matches!(body.op, FileOp::Rename { .. }) && body.prior.is_none());
-            if !is_rename || age(begun_us, logged.time_us) > MINUTE || account_at(self.node, index)? != account {
+        let mut earlier = Vec::new();
+        let visited = self.past.replaced(ledger, from.unwrap_or(0), &mut |row| {
+            earlier.extend((row.index < first).then_some((row.index, row.put)));
+            flow(row.index < first)
+        });
+        visited.map_err(errors::ledger)?;
+
+        // The restore must not go back to a time at which a lost content did not exist yet.
+        let mut last_written = found.last_written;
+        for (index, put) in earlier.into_iter().rev() {
+            let lost_us = logged_at(self.node, index)?.time_us;
+            if index <= last_written || Duration::from_micros(time_us.saturating_sub(lost_us)) > PAUSE {
                 break;
             }
+            if account_at(self.node, index)? == account {
+                first = index;
+                time_us = lost_us;
+                last_written = last_written.max(self.node.logged(&put)?.and_then(|put| put.index).unwrap_or(0));
+            }
         }
-        Ok(point)
+        Ok(first)
+    }
+
+    /// The transaction before a burst. Ransomware renames its victims, and a rename is recorded sooner than a new content.
+    fn restore_point(&self, account: &str, found: &Found) -> Result<u64> {
+        let ledger = &self.node.ledger;
+        let mut first = self.first_loss(account, found)?;
+        let begun_us = logged_at(self.node, first)?.time_us;
+        let mut position = first;
+
+        while let Some(index) = self.past.last_before(ledger, position).map_err(errors::ledger)? {
+            position = index;
+            let logged = logged_at(self.node, index)?;
+            if index <= found.last_written || age(begun_us, logged.time_us) > MINUTE {
+                break;
+            }
+            if account_at(self.node, index)? != account {
+                continue;
+            }
+
+            let Some(body) = logged.transaction.as_ref().and_then(|transaction| transaction.file()) else { break };
+            match body.op {
+                // A rename that replaces a file is how editors save.
+                FileOp::Rename { .. } if body.prior.is_none() => first = index,
+                FileOp::Remove { .. } | FileOp::Rmdir { .. } if age(begun_us, logged.time_us) <= PAUSE => first = index,
+                _ => break,
+            }
+        }
+        Ok(self.past.last_before(ledger, first).map_err(errors::ledger)?.unwrap_or(first))
     }
 }
 
-/// Add a burst, or extend the one that it continues.
-fn add_burst(node: &Node, watch: &mut Watch, new: Burst, losses: &[Loss]) -> Result<()> {
-    let begun_us = logged_at(node, new.first)?.time_us;
-    let account = account_at(node, new.first)?;
-
-    for known in watch.bursts.iter_mut().filter(|known| age(begun_us, known.last_us) <= WINDOW) {
-        if account_at(node, known.first)? == account {
-            // The same files may be hit again, so only older contents are added.
-            let is_further = |loss: &&Loss| loss.written < known.first && loss.time_us > known.last_us;
-            known.files = new.files.max(known.files + losses.iter().filter(is_further).count());
-            known.last_us = new.last_us;
-            return Ok(());
-        }
+impl Burst {
+    /// Take the losses that continue this burst.
+    fn absorb(&mut self, losses: &mut Vec<Loss>) {
+        losses.retain(|loss| {
+            let continues = loss.written < self.first && age(loss.time_us, self.last_us) <= WINDOW;
+            if continues {
+                self.files += 1;
+                self.last_us = loss.time_us;
+            }
+            !continues
+        });
     }
-    watch.bursts.push(new);
-    Ok(())
 }

@@ -1,12 +1,11 @@
 //! Finds what other programs have changed during a restore. The steps notice that only for their own paths, and only once.
 
-use super::{Job, content_of, plan::is_below};
+use super::{Footprint, Job, content_of, plan::is_below};
 use crate::api::{self, DiffChange};
 use crate::error::{Error, Kind, Result};
 use crate::name::bucket_path;
 use crate::node::past::{Diff, PastFound, PastTree};
 use crate::parallel::in_parallel;
-use crate::who::Records;
 use std::ops::ControlFlow;
 use wizefs_fs::BucketPath;
 
@@ -27,14 +26,14 @@ impl Job<'_> {
             ControlFlow::Continue(())
         })?;
         let named: Vec<_> = result.skipped.iter().map(|it| bucket_path(&it.path.bytes())).collect::<Result<_>>()?;
+        let footprint = Footprint::of(self)?;
         let compare = |(path, is_new): (api::WirePath, bool)| -> Result<Option<(BucketPath, bool, bool)>> {
             let path = bucket_path(&path.bytes())?;
             let wanted = self.then.find(self.node, &path)?;
             let found = after.find(self.node, &path)?;
             let differs = content(&wanted) != content(&found);
-            if differs
-                && let (Some(account), Some(found)) = (&self.query.by, &found)
-                && self.is_by_others(&found.entry, account, &mut Records::default())?
+            if let Some(footprint) = &footprint
+                && !footprint.covers(after.stored_path(&path)?.as_bytes(), found.as_ref().map(|found| &found.entry))
             {
                 return Ok(None);
             }
