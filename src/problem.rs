@@ -52,6 +52,7 @@ impl Code {
     pub(crate) const DISK_SPACE: Code = acceptable(warning("disk-space", "disk"));
     pub(crate) const CLOCK_WRONG: Code = acceptable(error("clock-wrong", "clock"));
     pub(crate) const KEYS_EXPOSED: Code = error("keys-exposed", "keys");
+    pub(crate) const KEYS_DAMAGED: Code = error("keys-damaged", "keys");
     pub(crate) const PORTS_OPEN: Code = acceptable(warning("ports-open", "users"));
 
     pub(crate) const UNREADABLE: Code = error("unreadable", "node");
@@ -71,6 +72,7 @@ impl Code {
     pub(crate) const CHECKS_OFF: Code = acceptable(warning("checks-off", "checks"));
     pub(crate) const CHECK_OVERDUE: Code = acceptable(warning("check-overdue", "checks"));
     pub(crate) const CHECK_FAILED: Code = acceptable(warning("check-failed", "checks"));
+    pub(crate) const REPLICA_DAMAGED: Code = acceptable(warning("replica-damaged", "checks"));
 
     pub(crate) const BACKUP_FAILED: Code = warning("backup-failed", "offsite");
     pub(crate) const BACKUP_BEHIND: Code = warning("backup-behind", "offsite");

@@ -96,6 +96,8 @@ struct Check<'a> {
     emit: &'a mut dyn FnMut(&VerifyLine) -> ControlFlow<()>,
     summary: &'a mut VerifySummary,
     position: Option<&'a RefCell<Position>>,
+    /// Whether files are dropped from the page cache first.
+    reads_disk: bool,
     /// Why a copy does not get the first path that it cannot update.
     stuck: Option<Error>,
 }
@@ -122,6 +124,7 @@ impl Level {
         &mut self,
         fs: &AnyBucket,
         position: Option<&RefCell<Position>>,
+        reads_disk: bool,
     ) -> Result<Option<(Child, Option<ContentCheck>)>> {
         if self.ahead.is_empty() {
             let next = std::iter::from_fn(|| self.next_child().transpose());
@@ -130,7 +133,7 @@ impl Level {
                 .filter(|child| !child.as_ref().is_ok_and(has_passed))
                 .take(ahead::NAMES)
                 .collect::<Result<Vec<_>>>()?;
-            if position.is_some() {
+            if reads_disk {
                 ahead::drop_cache(fs, &children);
             }
             let checks = ahead::check_all(fs, &self.path, &children);
@@ -230,7 +233,7 @@ impl Check<'_> {
                 }
             }
             let Some(level) = levels.last_mut() else { return Ok(ControlFlow::Continue(())) };
-            let Some(((path, entry, found), checked)) = level.next(self.fs, self.position)? else {
+            let Some(((path, entry, found), checked)) = level.next(self.fs, self.position, self.reads_disk)? else {
                 levels.pop();
                 continue;
             };
@@ -301,13 +304,23 @@ impl Check<'_> {
                 let entry = self.entry(path)?;
                 let found = self.fs.inspect(path).map_err(errors::fs)?;
                 let verdict = self.verdict(path, entry.as_ref(), found.as_ref(), None)?;
-                (self.in_copy(path, verdict)?, entry)
+                let is_changing = !matches!(verdict, Verdict::Ok) && self.has_changed(path, entry.as_ref())?;
+                (if is_changing { Verdict::Pending } else { self.in_copy(path, verdict)? }, entry)
             }
         };
         Ok(match self.report(path, entry.as_ref(), verdict, is_dir)? {
             ControlFlow::Continue(()) => ControlFlow::Continue(is_dir && !unreadable),
             ControlFlow::Break(()) => ControlFlow::Break(()),
         })
+    }
+
+    /// Whether a program has changed the path since the ledger had this entry. The two sides are not read at the same moment.
+    fn has_changed(&self, path: &BucketPath, entry: Option<&Entry>) -> Result<bool> {
+        self.fs.drain().map_err(errors::fs)?;
+        match (entry, self.entry(path)?) {
+            (None, None) => Ok(self.fs.inspect(path).map_err(errors::fs)?.is_none()),
+            (before, now) => Ok(before.map(|entry| entry.txid) != now.map(|entry| entry.txid)),
+        }
     }
 
     /// Mark the file at `path`, which matches the ledger, as recognised. It may have been restored from a copy.

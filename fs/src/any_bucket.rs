@@ -539,6 +539,12 @@ impl AnyBucket {
         }
     }
 
+    /// Why a changed file cannot be hashed, if there is one.
+    #[doc(hidden)]
+    pub fn settle_failure(&self) -> Option<rustix::io::Errno> {
+        self.inner()?.recorder().settle_failures.lock().values().next().copied()
+    }
+
     /// As [`LoopbackBucket::unsettled`].
     pub fn unsettled(&self) -> u64 {
         match self {

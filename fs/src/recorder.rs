@@ -71,6 +71,8 @@ pub struct Recorder {
     pub shared: bool,
     /// Whether the kernel reads and writes files itself. Then a writer is seen only when it opens and when it is released.
     pub(crate) through: AtomicBool,
+    /// The last errors of the files that cannot be hashed, by their ids.
+    pub(crate) settle_failures: Mutex<HashMap<u64, Errno>>,
     /// Fills files and directories of the backing on demand.
     pub(crate) behind: OnceLock<OnDemand>,
     /// Files that are being received.
@@ -150,6 +152,7 @@ impl Recorder {
             leases: parts.leases,
             shared: parts.shared,
             through: AtomicBool::new(false),
+            settle_failures: Mutex::default(),
             behind: OnceLock::new(),
             staged: Staged::default(),
             kernel: RwLock::new(None),

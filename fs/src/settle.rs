@@ -62,7 +62,13 @@ impl Recorder {
         crate::stream::yield_to_programs();
         let mut pauses: BTreeMap<u64, Duration> = BTreeMap::new();
         while let Some((inode, since)) = self.queue.pop() {
-            let outcome = self.settle(&inode, false).unwrap_or_else(|error| {
+            let outcome = self.settle(&inode, false);
+            match &outcome {
+                Ok(_) => self.settle_failures.lock().remove(&inode.id.0),
+                Err(error) => self.settle_failures.lock().insert(inode.id.0, error.errno()),
+            };
+
+            let outcome = outcome.unwrap_or_else(|error| {
                 tracing::warn!(ino = inode.ino.0, %error, "cannot settle a file, trying again");
                 if error.is_exhausted() {
                     self.inodes.relieve();

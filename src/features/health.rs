@@ -18,7 +18,7 @@ use crate::api::{self, Acknowledgement, ProblemList, StatusReply};
 use crate::clock::{MINUTE, SECOND};
 use crate::error::{Error, Result};
 use crate::name::BucketName;
-use crate::node::health::{self, mass_changes, pack_damage};
+use crate::node::health::{self, incidents, mass_changes};
 use crate::node::{AtStart, Node, Role};
 use crate::problem::{Code, Problem};
 use crate::root::Root;
@@ -183,8 +183,8 @@ impl<'a> Health<'a> {
         // These are events, of which nothing remains.
         if problem.is(Code::MASS_CHANGE) {
             mass_changes::acknowledge(self.node, &BucketName::new(&problem.subject)?)?;
-        } else if problem.is(Code::VERSIONS_DAMAGED) {
-            pack_damage::acknowledge(self.node, &BucketName::new(&problem.subject)?)?;
+        } else if problem.is(Code::VERSIONS_DAMAGED) || problem.is(Code::REPLICA_DAMAGED) {
+            incidents::acknowledge(self.node, &problem)?;
         } else if problem.is(Code::UNCLEAN_STOP) {
             unclean::acknowledge(self.node.root())?;
         }

@@ -3,8 +3,8 @@
 mod backings;
 mod buckets;
 pub(crate) mod check_times;
+pub(crate) mod incidents;
 pub(crate) mod mass_changes;
-pub(crate) mod pack_damage;
 
 pub(crate) use buckets::differing_files;
 
@@ -12,13 +12,14 @@ use super::Node;
 use super::cluster::Cluster;
 use super::copies::Copies;
 use crate::api::StatusReply;
-use crate::clock::{DAY, MINUTE, timestamp};
+use crate::clock::{DAY, MINUTE, SECOND, age, timestamp};
+use crate::error::Result;
 use crate::name::BucketName;
 use crate::problem::{Code, Problem};
 use crate::root;
 use parking_lot::Mutex;
 use std::sync::atomic::AtomicU64;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use wizefs_ledger::Space;
 
 const CHECK_DISK: &str = "dmesg may show what is wrong with the disk. The node continues by itself when it works again";
@@ -34,6 +35,10 @@ pub(super) struct State {
     requested_size: AtomicU64,
     /// Held while the time of a check is written.
     check_times: Mutex<()>,
+    /// Held while the file of incidents is read and written.
+    incidents: Mutex<()>,
+    /// The number of the oldest pending transaction, and when it was first seen: by the clock, and as an instant.
+    oldest_pending: Mutex<Option<(u64, u64, Instant)>>,
 }
 
 /// What keeps this machine from accepting writes, the most important first. `/readyz` asks this, so it reads no bucket's disk.
@@ -114,7 +119,40 @@ pub(crate) fn inspect(node: &Node, status: &StatusReply) -> Vec<Problem> {
         }
     }
     found.extend(buckets::inspect(node, status));
+    found.extend(incidents::inspect(node));
+
+    if let Err(error) = expect_keys(node) {
+        let remedy = "restore that file from a copy before the node stops, because it cannot start without it. \
+            The offsite store has it too: wizefs offsite rescue --help";
+        found.push(Problem::new(Code::KEYS_DAMAGED, "", error.message, remedy));
+    }
+    if is_stuck(node, now_us) && status.node.problem.is_none() {
+        let message = "changes have been pending for more than ten minutes, so they are neither final nor backed up";
+        found.push(Problem::new(Code::CHAIN_STALLED, "", message, format!("see node.log; {CHECK_DISK}")));
+    }
     found
+}
+
+/// Fail unless the root has the keys with which the node runs.
+pub(crate) fn expect_keys(node: &Node) -> Result<()> {
+    super::keys::expect_saved(&node.root, &node.ledger)
+}
+
+/// Whether the oldest pending change does not move. A disk that hangs gives no error.
+fn is_stuck(node: &Node, now_us: u64) -> bool {
+    let pending = node.ledger.pending();
+    let mut oldest = node.health.oldest_pending.lock();
+
+    match *oldest {
+        // The clock alone also jumps when a laptop wakes up.
+        Some((first, seen_us, seen)) if first == pending.first && pending.count() > 0 => {
+            age(now_us, seen_us) > 10 * MINUTE && seen.elapsed() > 10 * SECOND
+        }
+        _ => {
+            *oldest = (pending.count() > 0).then(|| (pending.first, now_us, Instant::now()));
+            false
+        }
+    }
 }
 
 fn certificate(node: &Node, now_us: u64) -> Option<Problem> {

@@ -1,6 +1,7 @@
 //! Hashes the next small files of a folder on several cores. Their verdicts are made afterwards, in their order.
 
 use super::Child;
+use std::os::fd::AsFd;
 use std::sync::LazyLock;
 use wizefs_fs::{AnyBucket, BucketPath, ContentCheck, FoundKind};
 
@@ -26,17 +27,20 @@ pub(super) fn check_all(fs: &AnyBucket, folder: &BucketPath, children: &[Child])
     crate::parallel::map(THREADS.min(children.len() / NAMES_PER_THREAD), children, check)
 }
 
-/// Drop these files from the page cache, so that a scheduled check reads the disk. A server may cache a file for months.
+/// Drop these files from the page cache, so that a check reads the disk. A server may cache a file for months.
 pub(super) fn drop_cache(fs: &AnyBucket, children: &[Child]) {
     let AnyBucket::Loopback(fs) = fs else { return };
     for (path, _, found) in children {
-        let is_file = found.as_ref().is_some_and(|found| found.kind == FoundKind::File);
-        // The check itself reports a file that cannot be opened.
-        if is_file
-            && let Ok(file) = fs.open_file(path)
-            && let Err(error) = rustix::fs::fadvise(file, 0, None, rustix::fs::Advice::DontNeed)
-        {
-            tracing::debug!(%error, "a file is checked in the cache");
+        if found.as_ref().is_some_and(|found| found.kind == FoundKind::File) {
+            drop_pages(fs.open_file(path));
         }
+    }
+}
+
+pub(super) fn drop_pages<E>(opened: Result<impl AsFd, E>) {
+    // The check itself reports a file that cannot be opened.
+    let Ok(file) = opened else { return };
+    if let Err(error) = rustix::fs::fadvise(file, 0, None, rustix::fs::Advice::DontNeed) {
+        tracing::debug!(%error, "a file is checked in the cache");
     }
 }

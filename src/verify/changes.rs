@@ -121,6 +121,7 @@ fn own_differences(node: &Node, name: &BucketName, path: &BucketPath) -> Result<
         },
         summary: &mut VerifySummary::default(),
         position: None,
+        reads_disk: false,
         stuck: None,
     };
     let (entry, found) = (check.entry(&stored)?, check.fs.inspect(&stored).map_err(errors::fs)?);

@@ -5,8 +5,7 @@ use crate::api::{self, Difference, Finding, VerifyLine, VerifyPath};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::Node;
-use crate::node::health::pack_damage;
-use crate::node::versions::{Versions, unwatched};
+use crate::node::health::check_times::Target;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 use wizefs_fs::BucketPath;
@@ -67,6 +66,6 @@ pub(super) fn run_noted(node: &Node, name: &BucketName, path: &BucketPath) -> Re
 pub fn begin(node: &Arc<Node>, name: &BucketName) -> Result<()> {
     scheduled::run_now(node, name, |node, name| {
         run_alone(node, name, &BucketPath::ROOT)?;
-        pack_damage::note(node, &Versions::of(node).check(name, &unwatched)?)
+        scheduled::run(node, &Target::Versions(name.clone()))
     })
 }

@@ -1,7 +1,7 @@
 //! One run through one or several buckets. It saves the findings of each, and ends with one summary.
 
 use super::resume::Position;
-use super::{Check, Tell, kept, place_on_disk};
+use super::{Check, Tell, ahead, kept, place_on_disk};
 use crate::api::{self, VerifyLine, VerifySummary};
 use crate::error::{Error, Kind, Result, listed};
 use crate::name::BucketName;
@@ -9,9 +9,10 @@ use crate::node::copies::Copies;
 use crate::node::health::check_times::{CheckTimes, Target};
 use crate::node::{Finished, Node, errors};
 use std::cell::RefCell;
+use std::fs::File;
 use std::ops::ControlFlow;
 use std::time::Instant;
-use wizefs_fs::BucketPath;
+use wizefs_fs::{AnyBucket, BucketPath};
 
 pub(super) struct Pass<'a> {
     node: &'a Node,
@@ -20,7 +21,7 @@ pub(super) struct Pass<'a> {
     start: Instant,
     time: String,
     reported_at: Instant,
-    summary: VerifySummary,
+    pub(super) summary: VerifySummary,
     position: Option<&'a RefCell<Position>>,
     /// Why some parts were not compared.
     pub(super) left_out: Vec<Error>,
@@ -55,6 +56,14 @@ impl<'a> Pass<'a> {
         let stored = place_on_disk(&used, path)?;
         fs.drain().map_err(errors::fs)?;
 
+        let reads_disk = position.is_some() || CheckTimes::of(node).is_cache_old(name);
+        if reads_disk
+            && matches!(fs, AnyBucket::Lz(_) | AnyBucket::Zip(_))
+            && let Some(archive) = node.with_confs(|confs| confs.get(name).cloned())
+        {
+            ahead::drop_pages(File::open(archive.originpath));
+        }
+
         let before = if position.is_some() { 0 } else { self.summary.files };
         let mut findings = Vec::new();
         let mut check = Check {
@@ -69,6 +78,7 @@ impl<'a> Pass<'a> {
             },
             summary: &mut self.summary,
             position,
+            reads_disk,
             stuck: None,
         };
         if check.start(&stored)?.is_break() {
@@ -85,7 +95,9 @@ impl<'a> Pass<'a> {
         let files = self.summary.files - before;
         node.keep_findings(Finished { bucket: name, path, time: self.time.clone(), files, findings });
         if path.is_root() {
-            CheckTimes::of(node).note(&Target::Files(name.clone()));
+            if reads_disk {
+                CheckTimes::of(node).note(&Target::Files(name.clone()));
+            }
             Copies::of(node).note_checked(&bucket.id)?;
         }
         Copies::of(node).fetch_again(&bucket.id, &differing).map(ControlFlow::Continue)

@@ -8,19 +8,24 @@ use crate::config::file::VERIFY_EVERY;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, bucket_path};
 use crate::node::Node;
+use crate::node::copies::Copies;
 use crate::node::health::check_times::{CheckTimes, Target};
-use crate::node::health::pack_damage;
+use crate::node::health::incidents;
 use crate::node::versions::Versions;
 use crate::problem::{Code, Problem};
 use crate::runner::{Pace, Worker, postponed};
 use crate::state_file;
+use crate::terminal::count;
 use std::cell::{Cell, RefCell};
 use std::ops::ControlFlow;
 use std::time::{Duration, Instant};
 use wizefs_fs::BucketPath;
+use wizefs_fs::packs::Checked;
 
 /// A kill loses at most this much of a check.
 const SAVE_INTERVAL: Duration = Duration::from_secs(5);
+
+const CHECK_DISK: &str = "check the disk of the root folder, with dmesg and smartctl";
 
 /// Its subjects are the names of a [`Target`].
 pub(crate) static CHECKER: Worker<Node> = Worker {
@@ -55,6 +60,7 @@ fn failed(subject: &str, error: &Error) -> Problem {
 /// The schedule of one target.
 struct Plan {
     target: Target,
+    /// Zero if it is only checked on request.
     interval: Duration,
     /// When it was last checked, or else created.
     since_us: u64,
@@ -77,11 +83,12 @@ impl Plan {
     fn is_due(&self, now_us: u64) -> bool {
         // All was read when it was recorded. But somebody who asks for frequent checks wants to see the first one.
         let lead = if self.was_checked { Duration::ZERO } else { WEEK };
-        !self.is_locked && (self.is_unfinished || age(now_us, self.since_us) + lead >= self.interval)
+        let is_time = !self.interval.is_zero() && age(now_us, self.since_us) + lead >= self.interval;
+        !self.is_locked && (self.is_unfinished || is_time)
     }
 
     fn overdue(&self, now_us: u64) -> Option<Problem> {
-        if age(now_us, self.since_us) <= self.interval + self.interval.min(WEEK) {
+        if self.interval.is_zero() || age(now_us, self.since_us) <= self.interval + self.interval.min(WEEK) {
             return None;
         }
 
@@ -99,18 +106,12 @@ impl Plan {
 
 fn plans<'a>(node: &Node, buckets: impl Iterator<Item = &'a BucketStatus>) -> Vec<Plan> {
     let chosen = node.verify_every();
-    let mut plans = Vec::new();
-    if chosen > 0 {
-        plans.push(Plan::of(node, Target::Ledger, chosen));
-    }
+    let mut plans = vec![Plan::of(node, Target::Ledger, chosen)];
 
     for bucket in buckets.filter(|bucket| bucket.importing.is_none() && bucket.problem.is_none()) {
         // Another machine relies on a copy, so that is checked in any case. It needs no key.
         let is_copy = bucket.home.is_some();
         let days = if is_copy && !(1..VERIFY_EVERY).contains(&chosen) { VERIFY_EVERY } else { chosen };
-        if days == 0 {
-            continue;
-        }
 
         let is_locked = bucket.locked == Some(true) && !is_copy;
         plans.push(Plan { is_locked, ..Plan::of(node, Target::Files(bucket.origin.clone()), days) });
@@ -136,7 +137,7 @@ pub(crate) fn inspect(node: &Node, status: &StatusReply) -> Vec<Problem> {
     found
 }
 
-fn run(node: &Node, target: &Target) -> Result<()> {
+pub(super) fn run(node: &Node, target: &Target) -> Result<()> {
     let checked = match target {
         Target::Files(name) => check_files(node, name),
         Target::Versions(name) => check_versions(node, name),
@@ -219,17 +220,40 @@ fn check_files(node: &Node, name: &BucketName) -> Result<()> {
     };
 
     let mut pass = Pass::new(node, Tell { verbose: false, progress: true }, &mut emit).resuming(&position);
-    match pass.bucket(name, &BucketPath::ROOT)? {
-        ControlFlow::Break(()) => Err(postponed()),
-        ControlFlow::Continue(()) => pass.finish(),
+    if pass.bucket(name, &BucketPath::ROOT)?.is_break() {
+        return Err(postponed());
     }
+
+    // A copy fetches these files again, and then its findings are gone.
+    let lost = pass.summary.damaged + pass.summary.missing;
+    if lost > 0 && Copies::of(node).is_copy(&bucket.id)? {
+        let message = format!("{} in the copy of {name} on this machine", count(lost, "damaged or missing file"));
+        incidents::note(node, &Problem::new(Code::REPLICA_DAMAGED, name, message, CHECK_DISK), node.runner().now_us())?;
+    }
+    pass.finish()
 }
 
 fn check_versions(node: &Node, name: &BucketName) -> Result<()> {
     let bookmark = Bookmark::of(node, &Target::Versions(name.clone()));
     let first_pack = bookmark.load().unwrap_or(0);
+    let begun_us = node.runner().now_us();
 
-    let reach = |next_pack: u64| bookmark.reach(&next_pack, node.is_stopping());
+    let note = |pieces: u64, outcome: &str| {
+        let message = format!("{} in the versions of {name}{outcome}", count(pieces, "damaged piece"));
+        incidents::note(node, &Problem::new(Code::VERSIONS_DAMAGED, name, message, CHECK_DISK), begun_us)
+    };
+    let noted = Cell::new(0);
+    let reach = |so_far: &Checked| {
+        // A damaged piece is dropped at once, so a check that resumes would not find it. After an error, the next pack tries again.
+        if so_far.damaged > noted.get() && note(so_far.damaged, "").is_ok() {
+            noted.set(so_far.damaged);
+        }
+        bookmark.reach(&so_far.next_pack, node.is_stopping())
+    };
+
     let checked = Versions::of(node).check_from(name, first_pack, &reach, &crate::node::versions::unwatched)?;
-    pack_damage::note(node, &checked)
+    if checked.damaged > 0 {
+        note(checked.damaged, &format!("; after the repair, it lacked {}", count(checked.not_kept, "version")))?;
+    }
+    Ok(())
 }

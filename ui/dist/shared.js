@@ -2919,8 +2919,12 @@ var Keeping = ({ folder, done }) => {
 
 // src/screens/problems.tsx
 var RELOAD_MILLISECONDS = 1e4;
+var TIMEOUT_MILLISECONDS = 2e4;
 var useProblems = () => {
-  const loaded = useData(() => ask("/v1/problems"), []);
+  const loaded = useData(
+    () => ask("/v1/problems", { signal: AbortSignal.timeout(TIMEOUT_MILLISECONDS) }),
+    []
+  );
   y2(() => {
     const timer2 = setInterval(loaded.reload, RELOAD_MILLISECONDS);
     return () => clearInterval(timer2);
@@ -2988,7 +2992,7 @@ var Problems = ({ list }) => {
 };
 var ProblemLine = () => {
   const list = useProblems();
-  if (!list.data?.problems.length) return null;
+  if (!list.failure && !list.data?.problems.length) return null;
   return /* @__PURE__ */ a4("p", { children: [
     /* @__PURE__ */ a4(Headline, { list }),
     " ",

@@ -28,6 +28,12 @@ test('problems appear without a reload, and end after a repair or an acknowledge
   chmodSync(join(node.root, 'wallets'), 0o700);
   await green.waitFor();
 
+  // The node hangs.
+  await page.route('**/v1/problems', () => {});
+  await page.getByText('The state of wizefs is unknown').waitFor({ timeout: 120_000 });
+  await page.unrouteAll();
+  await green.waitFor({ timeout: 120_000 });
+
   node.run('stop');
   await page.getByText('The state of wizefs is unknown').waitFor();
   assert.equal(await green.count(), 0);

@@ -281,7 +281,7 @@ impl Packs {
             if so_far.damaged == 0 {
                 next_pack = numbers.next().unwrap_or(next_pack);
             }
-            progress(&Checked { next_pack, ..*so_far })
+            progress(&Checked { next_pack, damaged: so_far.damaged + missing, ..*so_far })
         })?;
         Ok(Checked { damaged: checked.damaged + missing, ..checked })
     }

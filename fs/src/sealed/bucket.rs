@@ -42,10 +42,10 @@ impl SealedBucket {
         Self::open_in_boot(options, secret, sink, boot_id.trim())
     }
 
-    /// Whether a program has read a damaged file. This is true at most once while the bucket is open.
+    /// Whether a program has met another damaged file since the last call.
     #[doc(hidden)]
     pub fn take_damage_notice(&self) -> bool {
-        self.fs.damage.lock().as_mut().is_some_and(std::mem::take)
+        self.fs.damage.lock().as_mut().is_some_and(|(_, is_new)| std::mem::take(is_new))
     }
 
     /// As [`LoopbackBucket::open_in_boot`].

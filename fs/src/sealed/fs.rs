@@ -30,8 +30,8 @@ pub struct SealedFs {
     pub(super) set_aside: SetAside,
     /// Held while the directory of a long name is made or removed.
     pub(super) long_names: Mutex<()>,
-    /// Set by the first read that finds damage, with whether that is still to be reported.
-    pub(super) damage: Mutex<Option<bool>>,
+    /// The last file in which a program has met damage, and whether that is still to be reported.
+    pub(super) damage: Mutex<Option<(Ino, bool)>>,
 }
 
 /// The flags with which the stored file is opened: a part of a record is written together with the rest of it, and the end of the
@@ -57,6 +57,13 @@ impl SealedFs {
             files: OpenFiles::default(),
             long_names: Mutex::default(),
             damage: Mutex::default(),
+        }
+    }
+
+    pub(super) fn note_damage(&self, ino: Ino) {
+        let mut damage = self.damage.lock();
+        if damage.is_none_or(|(known, _)| known != ino) {
+            *damage = Some((ino, true));
         }
     }
 
@@ -164,7 +171,7 @@ impl ReadFs for SealedFs {
         let stored = handle.file()?;
         let read = file.read(stored, |content| content.read(&self.keys, stored, offset, buf));
         if matches!(read, Err(FsError::Damaged(_))) {
-            self.damage.lock().get_or_insert(true);
+            self.note_damage(handle.inode.ino);
         }
         read
     }

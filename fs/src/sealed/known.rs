@@ -57,7 +57,11 @@ impl SealedFs {
     /// # Errors
     /// `EIO`.
     pub(super) fn expect_known_content(&self, ino: Ino) -> FsResult<()> {
-        if self.recorder.vouches_for(&self.recorder.inodes.get(ino)?)? { Ok(()) } else { Err(foreign("the file")) }
+        if self.recorder.vouches_for(&self.recorder.inodes.get(ino)?)? {
+            return Ok(());
+        }
+        self.note_damage(ino);
+        Err(foreign("the file"))
     }
 
     /// Call this before a change of the file `ino`. Otherwise the change would make a restored file foreign.

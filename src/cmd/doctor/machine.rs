@@ -66,7 +66,8 @@ fn helper() -> Vec<Finding> {
         Finding::ok("fuse.conf", "user_allow_other is set: mount --allow-other works")
     } else {
         let text = "user_allow_other is not set: mount --allow-other will be refused";
-        Finding::warning("fuse.conf", text, ALLOW_OTHERS)
+        // Most users do not need it. A mount that fails without it is in the list of problems.
+        Finding { hint: Some(ALLOW_OTHERS.to_owned()), ..Finding::ok("fuse.conf", text) }
     };
     vec![Finding::ok("helper", text), others]
 }

@@ -81,7 +81,7 @@ pub(super) fn node_and_ledger(context: &Context, config: &Config, root: &Root, f
             found.push(Finding::ok("node", "not running"));
             found.extend(mounts(root, fix));
             found.extend(ports(config));
-            if root.ledger().is_dir() {
+            if root.ledger().is_dir() || root.log_key().exists() {
                 context
                     .with_node(|client| listed::of_node(client, root))
                     .map_err(|error| Finding::failed("ledger", &error))

@@ -30,7 +30,7 @@ struct Entry {
     /// When it had outlasted its tolerance.
     listed_us: Option<u64>,
     ended_us: Option<u64>,
-    /// The message that the owner has accepted. With another message, the problem counts again.
+    /// The message that the owner has accepted. While it has another one, the problem counts.
     acknowledged: Option<String>,
     /// When the hook last heard that it is open, and at which level.
     announced: Option<(u64, u64)>,
@@ -89,7 +89,6 @@ impl Entry {
         if age(now_us, self.since_us) >= problem.tolerance {
             self.listed_us.get_or_insert(now_us);
         }
-        self.acknowledged.take_if(|message| *message != problem.message);
         self.ended_us = None;
         self.is_logged &= problem.level <= self.level;
         self.level = problem.level;
@@ -103,12 +102,16 @@ impl Entry {
         self.problem = with_acknowledgement(saved);
     }
 
+    fn is_acknowledged(&self) -> bool {
+        self.problem.can_acknowledge && self.acknowledged.as_ref() == Some(&self.problem.message)
+    }
+
     fn is_present(&self) -> bool {
         self.listed_us.is_some() && self.ended_us.is_none()
     }
 
     fn is_open(&self) -> bool {
-        self.is_present() && self.acknowledged.is_none()
+        self.is_present() && !self.is_acknowledged()
     }
 
     /// One that has ended stays for a while, so that it keeps its start and its acknowledgement over a restart.
@@ -129,7 +132,7 @@ impl Entry {
         match self.announced {
             None if self.was_attempted || self.is_open() && has_settled(self.listed_us) => Some(Event::Began),
             None => None,
-            Some(_) if self.acknowledged.is_some() => Some(Event::Acknowledged),
+            Some(_) if self.is_acknowledged() => Some(Event::Acknowledged),
             Some(_) if has_settled(self.ended_us) && uptime >= WARM_UP => Some(Event::Ended),
             Some((_, level)) if self.is_open() && self.level > level => Some(Event::Began),
             Some((time_us, _)) if self.is_open() && age(now_us, time_us) >= WEEK => Some(Event::Continues),
@@ -178,7 +181,7 @@ impl Book {
             let Problem { code, subject, message, remedy, .. } = &entry.problem;
             if entry.is_logged {
                 tracing::warn!(code, subject, remedy, "problem: {}", escape(message));
-            } else if entry.acknowledged.is_some() {
+            } else if entry.is_acknowledged() {
                 tracing::info!(code, subject, "the problem is acknowledged");
             } else {
                 tracing::info!(code, subject, "the problem has ended");

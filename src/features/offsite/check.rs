@@ -6,12 +6,14 @@ use crate::api::lines::Watch;
 use crate::api::{self, ErrorBody, OffsiteChecked};
 use crate::clock::{HOUR, WEEK, age};
 use crate::error::{Error, Kind, Result};
+use crate::node::health::incidents;
 use crate::node::versions::Remote;
 use crate::node::{Node, errors};
 use crate::offsite::format::{BASES, Base, PACKS, PackName, StoredPack, step_name};
 use crate::offsite::rebuild::Contents;
 use crate::offsite::settings::{self, Settings};
 use crate::offsite::{Stop, Store, damaged};
+use crate::problem::{Code, Problem};
 use crate::root::Root;
 use crate::runner::{ONLY, Pace, Worker, only_if};
 use crate::terminal::count;
@@ -31,12 +33,9 @@ const FOLDER: &str = "check";
 pub(in crate::features) static CHECKER: Worker<Node> = Worker {
     name: "offsite-check",
     pace: Pace::every(Duration::from_secs(5)),
-    backoff: |_| HOUR..=HOUR,
+    backoff: |_| Duration::from_secs(5)..=HOUR,
     due: |node, now_us| Offsite::of(node).is_check_due(now_us).map(only_if),
-    run: |node, _| {
-        let offsite = Offsite::of(node);
-        offsite.check_until(&offsite.until_stopping(), Depth::Sample).map(drop)
-    },
+    run: |node, _| Offsite::of(node).check_in_background(),
     problem: |_, error| super::problems::failed(&as_failed_check(error)),
     finish: None,
 };
@@ -72,7 +71,20 @@ impl Offsite<'_> {
             return Ok(false);
         }
         let health = Health::load(self.node.ledger())?;
-        Ok(health.stopped.is_none() && age(now_us, health.checked_us.unwrap_or(health.since_us)) >= INTERVAL)
+        Ok(health.stopped.is_none() && age(now_us, health.read_us.unwrap_or(health.since_us)) >= INTERVAL)
+    }
+
+    fn check_in_background(&self) -> Result<()> {
+        let checked = self.check_until(&self.until_stopping(), Depth::Sample)?;
+        if checked.damaged.is_empty() {
+            return Ok(());
+        }
+
+        let message =
+            format!("{} in the offsite store", count(checked.damaged.len() as u64, "damaged or missing object"));
+        let remedy = "find out why the store loses data, and check all of it: wizefs offsite check --read";
+        let problem = Problem::new(Code::REPLICA_DAMAGED, "", message, remedy);
+        incidents::note(self.node, &problem, self.node.runner().now_us())
     }
 
     /// Why the check that is due has not succeeded.
@@ -90,6 +102,9 @@ impl Offsite<'_> {
             {
                 // The next round asks the store again, and so ends this if the store is back.
                 Health::change(self.node, |health| health.failure = Some(ErrorBody::from(error).error))?;
+            }
+            if checked.is_ok() {
+                self.node.runner().forget(&CHECKER, ONLY);
             }
             checked
         })
@@ -134,7 +149,13 @@ impl Offsite<'_> {
             ),
         };
         let damage = damage.map(|error| ErrorBody::from(&error).error);
-        Health::change(self.node, |health| (health.checked_us, health.damage) = (Some(api::now_us()), damage))?;
+        Health::change(self.node, |health| {
+            health.checked_us = Some(api::now_us());
+            health.damage = damage;
+            if depth != Depth::Listing {
+                health.read_us = health.checked_us;
+            }
+        })?;
         Ok(checked)
     }
 
@@ -167,14 +188,14 @@ impl Offsite<'_> {
         }
         let wanted: BTreeSet<u64> = (position.first..position.next).chain(position.claims.iter().copied()).collect();
         checked.objects = (wanted.len() + base.len()) as u64;
-        let is_read = |number: &u64| depth == Depth::All || !steps.contains(number) || *number + 1 == position.next;
+        let is_read = |number: &u64| depth != Depth::Listing || !steps.contains(number) || *number + 1 == position.next;
         let read: Vec<u64> = wanted.into_iter().filter(is_read).collect();
         let found = workers::each(&read, |number| finding(store.step(*number)))?;
         let lost: BTreeSet<u64> =
             read.iter().zip(&found).filter(|(_, it)| it.is_some()).map(|(number, _)| *number).collect();
         checked.damaged.extend(found.into_iter().flatten());
         for (name, part) in
-            base.iter().filter(|(name, part)| depth == Depth::All || parts.get(name) != Some(&part.size))
+            base.iter().filter(|(name, part)| depth != Depth::Listing || parts.get(name) != Some(&part.size))
         {
             checked.damaged.extend(finding(store.get_exact(name, &part.hash))?);
         }

@@ -100,6 +100,9 @@ pub(super) struct Health {
     /// What the last check has found.
     pub(super) damage: Option<ErrorFields>,
     pub(super) checked_us: Option<u64>,
+    /// When a check has last read objects, and not only listed them.
+    #[serde(default)]
+    pub(super) read_us: Option<u64>,
     /// When the store was added or rescued.
     pub(super) since_us: u64,
     /// Whether it was on the disk of the root in the last round. A disk that hangs must not keep `status` from answering.

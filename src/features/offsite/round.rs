@@ -72,6 +72,8 @@ pub(super) fn run(journal: &mut Journal<'_>) -> Result<()> {
 impl Round<'_, '_> {
     fn files(&self) -> Result<SmallFiles> {
         let mut files = small_files::read(self.journal.offsite.node.root())?;
+        // A damaged key would count as a rotation, and replace the good one in the store.
+        crate::node::health::expect_keys(self.journal.offsite.node)?;
         let peers = crate::peer::address_rows(self.ledger)?;
         let peers = borsh::to_vec(&peers).ok().filter(|_| !peers.is_empty());
         files.extend(peers.map(|bytes| (PEERS.to_owned(), SmallFile { mode: 0o600, bytes })));

@@ -22,7 +22,11 @@ impl Witnesses<'_> {
 
         for witness in &status.witnesses {
             if let Some(why) = &witness.problem {
-                found.push(failed(&witness.name, why));
+                let mut problem = failed(&witness.name, why);
+                if let Some(hint) = &witness.hint {
+                    problem.remedy = format!("{hint}; then {}", problem.remedy);
+                }
+                found.push(problem);
             }
         }
 

@@ -6,6 +6,7 @@ use crate::name::BucketName;
 use crate::node::Node;
 use crate::state_file;
 use parking_lot::Mutex;
+use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -29,6 +30,17 @@ struct Check {
     running: Option<Progress>,
     /// Why the saved findings are unknown, until the next check of the whole bucket.
     unreadable: Option<Error>,
+    /// From [`Saved::unnamed`], until the first check of the whole bucket.
+    unnamed: [u64; 3],
+}
+
+#[derive(Serialize, Deserialize)]
+struct Saved {
+    #[serde(flatten)]
+    findings: Findings,
+    /// The counts of an encrypted bucket of which only parts were checked.
+    #[serde(default)]
+    unnamed: [u64; 3],
 }
 
 /// A finished check of a path, or of the whole bucket.
@@ -55,6 +67,10 @@ fn is_in(finding: &Finding, path: &BucketPath) -> bool {
 fn counts(findings: &[Finding]) -> [u64; 3] {
     let count = |difference| findings.iter().filter(|found| found.difference == difference).count() as u64;
     [Difference::Damaged, Difference::Missing, Difference::Foreign].map(count)
+}
+
+fn at_least(counts: [u64; 3], least: [u64; 3]) -> [u64; 3] {
+    std::array::from_fn(|at| counts[at].max(least[at]))
 }
 
 impl Findings {
@@ -147,12 +163,14 @@ impl Node {
         if let Some(last) = known.last {
             return (last, known.running);
         }
-        let read = state_file::load::<Option<Findings>>(&self.findings_file(name));
+        let read = state_file::load::<Option<Saved>>(&self.findings_file(name));
         let mut all = self.checks.all.lock();
         let check = all.entry(name.clone()).or_default();
         let last = check.last.get_or_insert_with(|| {
             check.unreadable = read.as_ref().err().cloned();
-            Arc::new(read.unwrap_or_default().unwrap_or_else(|| none(name)))
+            let Ok(Some(saved)) = read else { return Arc::new(none(name)) };
+            check.unnamed = saved.unnamed;
+            Arc::new(saved.findings)
         });
         (Arc::clone(last), known.running)
     }
@@ -164,9 +182,10 @@ impl Node {
             return Ok([all.damaged, all.missing, all.foreign]);
         }
 
-        match self.checks.all.lock().get(name).and_then(|check| check.unreadable.clone()) {
+        let check = self.checks.all.lock().get(name).cloned().unwrap_or_default();
+        match check.unreadable {
             Some(error) => Err(error.hint(format!("wizefs verify {name}"))),
-            None => Ok(counts(&last.findings)),
+            None => Ok(at_least(counts(&last.findings), check.unnamed)),
         }
     }
 
@@ -191,8 +210,12 @@ impl Node {
         change(&mut findings);
         // The names of an encrypted bucket are written to no disk.
         let is_encrypted = self.unlocked.lock().contains_key(&name);
-        let lasting =
-            if is_encrypted { Findings { findings: Vec::new(), ..findings.clone() } } else { findings.clone() };
+        let mut lasting = Saved { findings: findings.clone(), unnamed: [0; 3] };
+        if is_encrypted {
+            let earlier = self.checks.all.lock().get(&name).map_or([0; 3], |check| check.unnamed);
+            lasting.unnamed = at_least(counts(&findings.findings), earlier);
+            lasting.findings.findings.clear();
+        }
         if let Err(error) = state_file::save(&file, &lasting) {
             tracing::warn!(bucket = %name, %error, "the result of the check is forgotten when the node ends");
         }

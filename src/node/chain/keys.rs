@@ -47,6 +47,25 @@ pub(in crate::node) fn open_ledger(root: &Root, registry: &Registry, stamp_bits:
     Ok(ledger)
 }
 
+/// Fail if the next start would not find the keys of this ledger.
+pub(in crate::node) fn expect_saved(root: &Root, ledger: &Ledger) -> Result<()> {
+    let wallet_path = root.wallets().join(wallets::DEFAULT);
+    let wallet = key(&wallet_path, false, Wallet::load, Wallet::generate, Wallet::save)?;
+    let log_key = key(&root.log_key(), false, LogKey::load, LogKey::generate, LogKey::save)?;
+
+    // A ledger that cannot be read is listed by itself.
+    let first = ledger.first_address(&wallet.address());
+    let wrong = if first.is_ok_and(|first| first != ledger.own().public().address()) {
+        wallet_path
+    } else if log_key.public() != ledger.genesis().log_key {
+        root.log_key()
+    } else {
+        return Ok(());
+    };
+    let message = format!("the key {} does not belong to this ledger", wrong.display());
+    Err(Error::new(Kind::ConfigParse, message).hint("restore it from a copy"))
+}
+
 /// Whether this root never had a chain. If a ledger has vanished, or its disk is not mounted, wizefs must not create a new one.
 /// The log key gets its final name when the chain exists, and buckets are created later.
 fn is_first_use(root: &Root, registry: &Registry, begun: &Path) -> Result<bool> {

@@ -1,7 +1,7 @@
 //! The problems of each bucket.
 
 use super::check_times::CheckTimes;
-use super::{backings, mass_changes, pack_damage};
+use super::{backings, mass_changes};
 use crate::api::{BucketReply, NotRecording, NotRecordingReason, StatusReply};
 use crate::clock::MINUTE;
 use crate::error::{Kind, Result};
@@ -21,7 +21,7 @@ const INSPECTIONS: [(&str, Inspection); 6] = [
     ("buckets", files),
     ("buckets", |node, bucket| mass_changes::inspect(node, &bucket.status.origin)),
     ("versions", versions),
-    ("versions", |node, bucket| pack_damage::inspect(node, &bucket.status.origin)),
+    ("buckets", hashing),
 ];
 
 pub(super) fn inspect(node: &Node, status: &StatusReply) -> Vec<Problem> {
@@ -78,6 +78,15 @@ fn files(node: &Node, bucket: &BucketReply) -> Result<Option<Problem>> {
     }
 
     Ok(differing_files(name, node.count_findings(name)?))
+}
+
+fn hashing(node: &Node, bucket: &BucketReply) -> Result<Option<Problem>> {
+    let name = &bucket.status.origin;
+    let open = node.open.lock().get(name).cloned();
+    let Some(why) = open.and_then(|open| open.fs_at_once()?.settle_failure()) else { return Ok(None) };
+
+    let message = format!("changed files of {name} are not recorded: {why}");
+    Ok(Some(Problem::new(Code::NOT_RECORDING, name, message, super::CHECK_DISK).after(MINUTE)))
 }
 
 /// The problem of a bucket with these numbers of damaged, missing and foreign paths.

@@ -1,6 +1,6 @@
 //! When the files, the versions and the ledger were last checked, by the node or by a command.
 
-use crate::clock::modified_us;
+use crate::clock::{DAY, age, modified_us};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::buckets::conf::bucket_id;
@@ -78,7 +78,7 @@ impl<'a> CheckTimes<'a> {
 
     /// A reader has found a damaged file. A check lists it, and any others.
     pub(in crate::node) fn note_damage(&self, name: &BucketName) {
-        let is_listed = self.node.count_findings(name).is_ok_and(|[damaged, ..]| damaged > 0);
+        let is_listed = self.node.count_findings(name).is_ok_and(|counts| counts != [0; 3]);
         let is_running = self.node.last_check(name).1.is_some();
         if !is_listed && !is_running {
             self.request(&Target::Files(name.clone()));
@@ -92,6 +92,17 @@ impl<'a> CheckTimes<'a> {
         let Some(checked) = &self.node.last_check(name).0.checked else { return Ok(None) };
         let time: jiff::Timestamp = checked.time.parse().map_err(|e| Error::new(Kind::ConfigParse, format!("{e}")))?;
         Ok(Some(time.as_microsecond().unsigned_abs()))
+    }
+
+    /// Whether a check by hand must bypass the page cache, because it replaces a scheduled one.
+    pub(crate) fn is_cache_old(&self, name: &BucketName) -> bool {
+        let target = Target::Files(name.clone());
+        let read_us = match state_file::load(&self.file(&target, "checked")) {
+            Ok(Some(read_us)) => read_us,
+            // An unknown time counts as long ago.
+            _ => self.created(&target).unwrap_or(0),
+        };
+        self.bookmark(&target).exists() || age(self.node.runner.now_us(), read_us) >= DAY
     }
 
     /// When it came to this machine.
@@ -109,7 +120,7 @@ impl<'a> CheckTimes<'a> {
         Ok(modified_us(&conf.metadata().map_err(|e| Error::io(Kind::ConfigOpen, conf.display(), &e))?))
     }
 
-    /// A whole check has ended.
+    /// A whole check has read the disk.
     pub(crate) fn save(&self, target: &Target) -> Result<()> {
         let bookmark = self.bookmark(target);
         let checked = self.file(target, "checked");
@@ -120,11 +131,7 @@ impl<'a> CheckTimes<'a> {
         {
             return Err(Error::io(Kind::ConfigSave, format!("cannot remove {}", bookmark.display()), &e));
         }
-        match target {
-            // Its findings have the time.
-            Target::Files(_) => Ok(()),
-            _ => state_file::save(&checked, &self.node.runner.now_us()),
-        }
+        state_file::save(&checked, &self.node.runner.now_us())
     }
 
     /// As [`CheckTimes::save`], for a command that must also work on a full disk. The check then stays due.

@@ -54,18 +54,18 @@ impl Versions<'_> {
         Ok(checked)
     }
 
-    /// As [`Versions::check`], from the pack with this number on. `reach` gets the number from which a later check can continue.
+    /// As [`Versions::check`], from the pack with this number on. `reach` gets the result so far after each pack.
     pub(crate) fn check_from(
         &self,
         name: &BucketName,
         first_pack: u64,
-        reach: &dyn Fn(u64) -> ControlFlow<()>,
+        reach: &dyn Fn(&Checked) -> ControlFlow<()>,
         watch: Watch<'_>,
     ) -> Result<api::PacksChecked> {
         let repository = self.repository(&self.named(name)?)?;
         repository.close_contents();
         let checked = repository.packs.check_from(first_pack, &mut |so_far| {
-            reach(so_far.next_pack)?;
+            reach(so_far)?;
             match self.node.is_stopping() {
                 true => ControlFlow::Break(()),
                 false => watch(api::Progress { files: 0, bytes: so_far.bytes }),

@@ -62,8 +62,13 @@ fn the_page_cache_hides_no_damage_of_the_disk() {
 
     office.shell(
         "echo a-needle > a; adopt; sync -f disk; cat disk/usb/a
-        rot image $(grep -abo a-needle image | cut -d: -f1); pass_days 31",
+        rot image $(grep -abo a-needle image | cut -d: -f1); pass_days 20; never 26 wizefs verify usb",
     );
     office.wait_for_problem("files-differ", "usb");
     office.shell("wizefs stop; umount disk");
+}
+
+#[test]
+fn doctor_does_not_take_a_lost_ledger_for_a_new_root() {
+    TestRoot::new().shell("wizefs create docs; rm -r root/ledger; never 1 wizefs doctor > found; grep 'is gone' found");
 }

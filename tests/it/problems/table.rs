@@ -159,6 +159,21 @@ rows! {
         cause: "chmod 755 root/wallets",
         repair: "follow 'chmod .*'",
     }
+    lost_key {
+        code: "keys-damaged",
+        cause: "add_store; mv root/wallets/default key; never 20 wizefs sync --offsite",
+        repair: "advises 'restore that file'; mv key root/wallets/default; wizefs sync --offsite",
+    }
+    hanging_ledger {
+        code: "chain-stalled",
+        prepare: |office| {
+            needs_fuse(office)?;
+            office.shell("wizefs mount docs; echo fdatasync 0 > failing; mkdir root/mnt/docs/new");
+            office.wait_for("the stall", || office.shell("truncate -s +60 clock; get /v1/problems").stdout.contains("stalled"));
+            Some(())
+        },
+        repair: "advises 'continues by itself'; rm failing",
+    }
     old_root_without_users {
         code: "ports-open",
         cause: "rm root/users",
@@ -229,6 +244,13 @@ rows! {
         cause: "adopt",
         repair: "follow 'wizefs mount [^(]*'",
     }
+    unreadable_new_file {
+        code: "not-recording",
+        subject: "docs",
+        prepare: needs_fuse,
+        cause: "wizefs stop; FAILING_PATH=/data/new wizefs node; wizefs mount docs; echo pread 5 > failing; noise 3M > root/mnt/docs/new",
+        repair: "advises 'continues by itself'; rm failing",
+    }
     rotten_file {
         code: "files-differ",
         subject: "docs",
@@ -238,7 +260,7 @@ rows! {
     damage_found_by_get {
         code: "files-differ",
         subject: "docs",
-        cause: "echo fIrst > root/buckets/docs/data/a; rm a; never 26 wizefs get a docs",
+        cause: "wizefs verify --every 0; echo fIrst > root/buckets/docs/data/a; rm a; never 26 wizefs get a docs",
         repair: "follow 'wizefs repair docs'",
     }
     damage_found_in_an_encrypted_mount {
@@ -249,6 +271,15 @@ rows! {
             noise 100K > root/mnt/safe/b; wizefs unmount safe; rot $(find root/buckets/safe/data -size +90k) 5000
             wizefs mount safe --passfile pass; never 1 cat root/mnt/safe/b > /dev/null",
         repair: "follow 'wizefs repair safe'",
+    }
+    encrypted_damage_before_a_restart {
+        code: "files-differ",
+        subject: "safe",
+        prepare: needs_fuse,
+        cause: "echo 'a long passphrase' > pass; wizefs create safe --encrypt --passfile pass --mount
+            noise 100K > root/mnt/safe/b; wizefs sync; rot $(find root/buckets/safe/data -size +90k) 5000
+            never 26 wizefs verify safe/b; wizefs stop; wizefs node",
+        repair: "wizefs mount safe --passfile pass; follow 'wizefs repair safe'",
     }
     overwritten_files {
         code: "mass-change",
@@ -288,6 +319,23 @@ rows! {
         subject: "usb",
         cause: "adopt; wizefs stop; mv disk away; pass_days 31; wizefs node",
         repair: "mv away disk; follow 'wizefs verify usb'",
+    }
+    rotten_base_in_the_store {
+        code: "replica-damaged",
+        cause: "add_store; base=$(find store/base* -type f -print -quit); chmod u+w $base; rot $base 100
+            pass_days 4; wizefs offsite check; pass_days 4",
+        repair: "follow 'wizefs offsite check --read'; acknowledge",
+    }
+    rotten_copy {
+        code: "replica-damaged",
+        subject: "far",
+        prepare: |office| {
+            office.shell("join_other; other create far; other put a far");
+            office.root.wait_for("the copy", || office.root.path("buckets/far/data/a").exists());
+            Some(())
+        },
+        cause: "wizefs verify far; rot root/buckets/far/data/a 0; pass_days 31",
+        repair: "advises 'check the disk'; acknowledge",
     }
     unplugged_store {
         code: "backup-failed",

@@ -11,10 +11,15 @@ import { t } from '../texts.ts';
 import { WITNESSES } from './witnesses.tsx';
 
 const RELOAD_MILLISECONDS = 10_000;
+/** A node that hangs must not leave its last answer on the screen. */
+const TIMEOUT_MILLISECONDS = 20_000;
 
 /** Problems begin and end without an event, so the list is also loaded at intervals. */
 export const useProblems = (): Loaded<ProblemList> => {
-  const loaded = useData(() => ask<ProblemList>('/v1/problems'), []);
+  const loaded = useData(
+    () => ask<ProblemList>('/v1/problems', { signal: AbortSignal.timeout(TIMEOUT_MILLISECONDS) }),
+    [],
+  );
   useEffect(() => {
     const timer = setInterval(loaded.reload, RELOAD_MILLISECONDS);
     return () => clearInterval(timer);
@@ -111,7 +116,7 @@ export const Problems = ({ list }: { list: Loaded<ProblemList> }): JSX.Element =
 /** The line on the first screen. */
 export const ProblemLine = (): JSX.Element | null => {
   const list = useProblems();
-  if (!list.data?.problems.length) return null;
+  if (!list.failure && !list.data?.problems.length) return null;
   return (
     <p>
       <Headline list={list} /> <a href={link('status')}>{t.health.show}</a>

@@ -75,6 +75,8 @@ fn an_acknowledged_or_announced_problem_is_announced_again_when_it_gets_worse() 
 
     book.acknowledge(&wanted).unwrap();
     assert_eq!(step(&mut book, 20, &[lacking("one")]), [Event::Acknowledged]);
+    // A command without a node may see another message.
+    book.update(vec![lacking("two")], 21_000_000);
     assert_eq!(step(&mut book, 30 * DAY, &[lacking("one")]), []);
     assert_eq!(book.list().problems, []);
 

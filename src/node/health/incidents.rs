@@ -1,0 +1,48 @@
+//! Damage that a check has repaired or given up. No inspection can find it again, so it is saved until it is acknowledged.
+
+use crate::clock::timestamp;
+use crate::error::Result;
+use crate::node::Node;
+use crate::problem::Problem;
+use crate::state_file;
+use serde::{Deserialize, Serialize};
+
+const FILE: &str = "incidents";
+
+#[derive(Serialize, Deserialize)]
+struct Incident {
+    problem: Problem,
+    /// When its check began. A later check makes it news again.
+    time_us: u64,
+}
+
+/// Replace or remove the incident with the code and the subject of `problem`.
+fn replace(node: &Node, problem: &Problem, new: Option<Incident>) -> Result<()> {
+    let path = node.root.health_file(FILE);
+    let _one_at_a_time = node.health.incidents.lock();
+    let mut all: Vec<Incident> = state_file::load(&path)?;
+
+    all.retain(|known| !known.problem.is_same(problem));
+    all.extend(new);
+    state_file::save(&path, &all)
+}
+
+pub(crate) fn note(node: &Node, problem: &Problem, time_us: u64) -> Result<()> {
+    replace(node, problem, Some(Incident { problem: problem.clone(), time_us }))
+}
+
+pub(crate) fn acknowledge(node: &Node, problem: &Problem) -> Result<()> {
+    replace(node, problem, None)
+}
+
+pub(super) fn inspect(node: &Node) -> Vec<Problem> {
+    let describe = |Incident { problem, time_us }: Incident| {
+        let message = format!("the check of {} found {}", timestamp(time_us), problem.message);
+        Problem { message, level: time_us, ..problem }
+    };
+
+    match state_file::load::<Vec<Incident>>(&node.root.health_file(FILE)) {
+        Ok(all) => all.into_iter().map(describe).collect(),
+        Err(error) => vec![Problem::unreadable("checks", FILE, "the results of some checks are unknown", &error)],
+    }
+}
