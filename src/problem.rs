@@ -93,6 +93,14 @@ impl Code {
     pub(crate) const HEARTBEAT_FAILED: Code = warning("heartbeat-failed", "alerts");
 }
 
+/// The remedy for failed work: what its error advises, and the command that repeats it.
+pub(crate) fn retry(hint: Option<&str>, command: &str) -> String {
+    match hint {
+        Some(hint) => format!("{hint}; then retry: {command}"),
+        None => command.to_owned(),
+    }
+}
+
 /// One entry of the list of problems. Its code and its subject identify it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[schema(as = NodeProblem)]

@@ -7,6 +7,7 @@ use crate::change::{ChangeSink, ContentWriter, Hashes};
 use crate::cipher::BucketKeys;
 use crate::error::{FsError, FsResult};
 use crate::hashing::{Hashed, Hashing};
+use crate::interrupt;
 use crate::meter::HASHED_BYTES;
 use crate::verified::{GROUP_BYTES, InnerHashes};
 use bao_tree::io::outboard::PostOrderOutboard;
@@ -164,7 +165,8 @@ impl Outboards {
     /// # Errors
     /// As there.
     pub(crate) fn hash_again(&self, file: &File, size: u64) -> FsResult<Option<Hashed<io::Sink>>> {
-        hash_by(self.hashing_to(io::sink()), file, size, &mut || true)
+        let hashed = hash_by(self.hashing_to(io::sink()), file, size, &mut || !interrupt::must_stop())?;
+        if hashed.is_none() && interrupt::must_stop() { Err(FsError::Interrupted) } else { Ok(hashed) }
     }
 
     /// Remove the files of a process that was killed while hashing. No other thread may hash here at the same time.

@@ -25,6 +25,7 @@ mod holes;
 pub mod import;
 pub mod inode;
 pub mod intent;
+mod interrupt;
 pub mod lease;
 pub mod listing;
 pub mod loopback;
@@ -73,6 +74,7 @@ pub use fuse::{
     users_of,
 };
 pub use import::{ImportProgress, Unread};
+pub use interrupt::interruptible;
 pub use lz::{LzBucket, LzFs};
 pub use memory::MemorySink;
 pub use owner_access::{ignoring_write_protection, remove_tree};

@@ -35,7 +35,7 @@ pub struct NotifyArgs {
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 The node fetches URL while its list of problems is empty. A monitoring service alerts you when the requests stop, \
-so this also reveals a machine that is dead.
+so this also reveals a dead server.
 
 Examples:
   wizefs heartbeat https://monitor.example.org/ping/office

@@ -65,7 +65,7 @@ pub(super) fn run_noted(node: &Node, name: &BucketName, path: &BucketPath) -> Re
 /// The thread cannot be started.
 pub fn begin(node: &Arc<Node>, name: &BucketName) -> Result<()> {
     scheduled::run_now(node, name, |node, name| {
-        run_alone(node, name, &BucketPath::ROOT)?;
+        scheduled::yielding(node, name, || run_alone(node, name, &BucketPath::ROOT))?;
         scheduled::run(node, &Target::Versions(name.clone()))
     })
 }

@@ -18,6 +18,7 @@ use crate::state_file;
 use crate::terminal::count;
 use std::cell::{Cell, RefCell};
 use std::ops::ControlFlow;
+use std::rc::Rc;
 use std::time::{Duration, Instant};
 use wizefs_fs::BucketPath;
 use wizefs_fs::packs::Checked;
@@ -166,11 +167,28 @@ pub(super) fn run_now(
     let failed = move |error: Error| {
         let (node, name) = for_failure;
         if error.kind != Kind::Busy {
-            tracing::warn!(bucket = %name, %error, "the check has stopped");
+            tracing::info!(bucket = %name, %error, "the check has stopped");
             CheckTimes::of(&node).request(&Target::Files(name));
         }
     };
     node.runner().run_once(&CHECKER, move || check(&for_check.0, &for_check.1), failed)
+}
+
+/// Postpone a check when its bucket is to be closed. An unmount cannot wait for a large file, and would leave the bucket unlocked.
+pub(super) fn yielding<T>(node: &Node, name: &BucketName, check: impl FnOnce() -> Result<T>) -> Result<T> {
+    let bucket = node.stored_bucket(name)?;
+    let node = node.to_arc();
+    let has_yielded = Rc::new(Cell::new(false));
+
+    let flag = Rc::clone(&has_yielded);
+    let must_stop = move || {
+        flag.set(flag.get() || node.is_stopping() || bucket.is_awaited());
+        flag.get()
+    };
+    match wizefs_fs::interruptible(must_stop, check) {
+        Err(_) if has_yielded.get() => Err(postponed()),
+        result => result,
+    }
 }
 
 /// The file with the position of an unfinished check. Without it, the check begins again, so its errors only cost time.
@@ -215,12 +233,11 @@ fn check_files(node: &Node, name: &BucketName) -> Result<()> {
     let mut emit = |line: &VerifyLine| {
         let VerifyLine::Progress(so_far) = line else { return ControlFlow::Continue(()) };
         node.note_check(name, Some(api::Progress { files: so_far.files, bytes: so_far.bytes }), false);
-        // A mount, an unmount or a delete must not wait for hours.
         bookmark.reach(&*position.borrow(), node.is_stopping() || bucket.is_awaited())
     };
 
     let mut pass = Pass::new(node, Tell { verbose: false, progress: true }, &mut emit).resuming(&position);
-    if pass.bucket(name, &BucketPath::ROOT)?.is_break() {
+    if yielding(node, name, || pass.bucket(name, &BucketPath::ROOT))?.is_break() {
         return Err(postponed());
     }
 

@@ -5,16 +5,13 @@ use super::{Offsite, check};
 use crate::api::{ErrorBody, StatusReply};
 use crate::clock::{DAY, HOUR, age, timestamp};
 use crate::error::{Error, Result, listed};
-use crate::problem::{Code, Problem};
+use crate::problem::{Code, Problem, retry};
 use crate::terminal::count;
 
 const SYNC: &str = "wizefs sync --offsite";
 
 pub(super) fn failed(error: &Error) -> Problem {
-    let remedy = match &error.hint {
-        Some(hint) => format!("{hint}; then retry: {SYNC}"),
-        None => SYNC.to_owned(),
-    };
+    let remedy = retry(error.hint.as_deref(), SYNC);
     Problem::new(Code::BACKUP_FAILED, "", format!("offsite: {error}"), remedy)
 }
 

@@ -9,7 +9,7 @@ use crate::error::{Error, Kind, Result};
 use crate::node::chain::changes::{changes_since, first_change_since};
 use crate::node::cluster::Cluster;
 use crate::node::{Node, Role, errors};
-use crate::problem::{Code, Problem};
+use crate::problem::{Code, Problem, retry};
 use crate::runner::{ONLY, Pace, Worker, only_if};
 use std::ops::ControlFlow;
 use std::time::{Duration, Instant};
@@ -55,10 +55,7 @@ pub(in crate::features) static ANCHORER: Worker<Node> = Worker {
 };
 
 fn failed(error: &Error) -> Problem {
-    let remedy = match &error.hint {
-        Some(hint) => format!("{hint}; then retry: {SYNC}"),
-        None => SYNC.to_owned(),
-    };
+    let remedy = retry(error.hint.as_deref(), SYNC);
     Problem::new(Code::ANCHOR_FAILED, "", format!("the last anchor has failed: {error}"), remedy)
 }
 

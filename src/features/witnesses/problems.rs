@@ -4,14 +4,14 @@ use super::Witnesses;
 use crate::api::StatusReply;
 use crate::clock::{HOUR, MINUTE, age};
 use crate::error::Result;
-use crate::problem::{Code, Problem};
+use crate::problem::{Code, Problem, retry};
 
-pub(super) fn failed(name: &str, why: &str) -> Problem {
+pub(super) fn failed(name: &str, why: &str, hint: Option<&str>) -> Problem {
     let message = match name {
         "" => format!("no witness is asked: {why}"),
         _ => format!("the witness {name} does not confirm the log: {why}"),
     };
-    Problem::new(Code::WITNESS_FAILED, name, message, "ask again: wizefs witness now")
+    Problem::new(Code::WITNESS_FAILED, name, message, retry(hint, "wizefs witness now"))
 }
 
 impl Witnesses<'_> {
@@ -22,11 +22,7 @@ impl Witnesses<'_> {
 
         for witness in &status.witnesses {
             if let Some(why) = &witness.problem {
-                let mut problem = failed(&witness.name, why);
-                if let Some(hint) = &witness.hint {
-                    problem.remedy = format!("{hint}; then {}", problem.remedy);
-                }
-                found.push(problem);
+                found.push(failed(&witness.name, why, witness.hint.as_deref()));
             }
         }
 
@@ -35,7 +31,7 @@ impl Witnesses<'_> {
             failure.is_none() && changes.count > 0 && age(now_us, changes.since_us) > every * MINUTE + HOUR
         })?;
         for witness in overdue {
-            found.push(failed(&witness.name, "it was not asked in time"));
+            found.push(failed(&witness.name, "it was not asked in time", None));
         }
 
         match self.logs() {

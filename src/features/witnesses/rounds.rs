@@ -27,7 +27,7 @@ pub(in crate::features) static ASKER: Worker<Node> = Worker {
     backoff: |_| BACKOFF,
     due: |node, now_us| Witnesses::of(node).due(now_us),
     run: |node, name| Witnesses::of(node).ask_in_background(name),
-    problem: |name, error| super::problems::failed(name, &error.message),
+    problem: |name, error| super::problems::failed(name, &error.message, error.hint.as_deref()),
     finish: Some(|node| Witnesses::of(node).last_round()),
 };
 

@@ -72,3 +72,17 @@ fn the_page_cache_hides_no_damage_of_the_disk() {
 fn doctor_does_not_take_a_lost_ledger_for_a_new_root() {
     TestRoot::new().shell("wizefs create docs; rm -r root/ledger; never 1 wizefs doctor > found; grep 'is gone' found");
 }
+
+#[test]
+fn an_unmount_locks_a_bucket_while_its_check_reads_a_large_file() {
+    let Some(_) = TestRoot::with_fuse() else { return };
+    let office = Office::new();
+    office.shell(
+        "echo 'a long passphrase' > pass; wizefs create safe --encrypt --passfile pass --mount
+        noise 1M > root/mnt/safe/large; wizefs sync; truncate -s 1T $(find root/buckets/safe/data -size +900k); pass_days 31",
+    );
+
+    let is_reading = "get /v1/buckets/safe/findings | grep 'checking.:{' || true";
+    office.wait_for("the check", || !office.shell(is_reading).stdout.is_empty());
+    office.shell("wizefs unmount safe; wizefs status --json | grep '\"locked\":true'");
+}
