@@ -231,7 +231,8 @@ fn print_result(out: &Terminal, request: &Request<'_>, result: &Restored) -> Res
     let is_exact = result.newer + result.special == 0 && result.were_open.is_empty() && !result.moment.may_hide_files;
     let text = match &request.args.to {
         Some(folder) => format!("{what} {moment}: {done} to {}", folder.display()),
-        None if !is_exact || request.args.by.is_some() || !result.skipped.is_empty() => {
+        None if request.args.by.is_some() => format!("{what}: {done}, as before the changes of that account"),
+        None if !is_exact || !result.skipped.is_empty() => {
             format!("{what}: {done}, as {moment}")
         }
         None if changes(result) == 0 => format!("{what} is as it was {moment}: nothing had to be changed"),

@@ -31,8 +31,8 @@ const POLL: Duration = Duration::from_secs(5);
 /// How long a node that stops looks at the last changes. The next one continues.
 const LAST_TIMEOUT: Duration = Duration::from_secs(2);
 const UNMOUNT_TIMEOUT: Duration = Duration::from_secs(10);
-/// A message names the first burst, and this many of the latest.
-const MAX_NAMED: usize = 3;
+/// A message names this many bursts. The others follow when these are acknowledged.
+const MAX_NAMED: usize = 10;
 
 /// Its subjects are the ids of buckets. Each block requests those that it has changed.
 pub(crate) static DETECTOR: Worker<Node> = Worker {
@@ -99,7 +99,9 @@ pub(crate) fn request_all(node: &Node) {
 
 pub(crate) fn acknowledge(node: &Node, name: &BucketName) -> Result<()> {
     change(node, name, |watch| {
-        watch.bursts.clear();
+        watch.bursts.drain(..MAX_NAMED.min(watch.bursts.len()));
+        // Their losses must not be found again.
+        watch.from = watch.from.max(watch.examined);
         Ok(())
     })
 }
@@ -176,15 +178,18 @@ pub(super) fn inspect(node: &Node, name: &BucketName) -> Result<Option<Problem>>
     };
 
     let mut message = describe(first)?;
-    for burst in &later[later.len().saturating_sub(MAX_NAMED)..] {
+    for burst in later.iter().take(MAX_NAMED - 1) {
         message += &format!("; later, {} (to undo that: {})", describe(burst)?, restore(burst)?);
+    }
+    if watch.bursts.len() > MAX_NAMED {
+        message += &format!("; {} more will be shown when you acknowledge these", watch.bursts.len() - MAX_NAMED);
     }
 
     let whose = if only_account_at(node, first.first)?.is_some() { "that account's" } else { "everybody's" };
     let remedy = match Versions::of(node).state(name)?.mode {
         VersionsMode::On => format!(
-            "if that was not intended, stop the program, and undo {whose} changes since then: {} \
-            (--dry-run shows the effect). Then check the files and the owners of their folders, and acknowledge this",
+            "if that was not intended, stop the program, restore, check the files and the owners of their folders, and acknowledge. \
+            This undoes {whose} changes since then, and with --delete also removes the new files: {}",
             restore(first)?
         ),
         _ => format!(

@@ -56,6 +56,8 @@ struct Job<'a> {
     stored: AnyBucket,
     files: Restoring,
     is_adopted: bool,
+    /// With `by`, it takes the place of `then`.
+    footprint: Option<Footprint>,
 }
 
 impl Restore<'_> {
@@ -81,10 +83,26 @@ impl Restore<'_> {
         }
         let now = PastTree::at(node, name, "now", &mut progress)?;
         // If the last changes cannot become final, no block has the state to which an undo goes back.
-        node.seal()?;
+        node.seal().map_err(|error| match error.kind {
+            Kind::NotFinal => Error {
+                message: format!("nothing was restored, because earlier changes are not final: {error}"),
+                ..error
+            },
+            _ => error,
+        })?;
+        let footprint = self.query.by.as_ref().map(|account| Footprint::of(node, account, &then, &now)).transpose()?;
         let fs = bucket.fs()?;
         let files = Restoring::of(&fs).map_err(|error| errors::cannot("restore", name, self.path, error))?;
-        let job = Job { node, query: self.query, then, now, stored: fs.stored(), files, is_adopted: bucket.adopted };
+        let job = Job {
+            node,
+            query: self.query,
+            then,
+            now,
+            stored: fs.stored(),
+            files,
+            is_adopted: bucket.adopted,
+            footprint,
+        };
         let (plan, top) = Meter::watch(node, &mut progress, |meter| job.plan_for(self.path, meter))?;
 
         let mut result = job.result_before(&plan, &top);
@@ -190,10 +208,19 @@ impl Restore<'_> {
 }
 
 impl Job<'_> {
+    /// What a path should have. `None` if the restore leaves it alone.
+    fn wanted_at(&self, path: &BucketPath) -> Result<Option<Option<PastFound>>> {
+        match &self.footprint {
+            Some(footprint) => Ok(footprint.wanted.get(self.then.stored_path(path)?.as_bytes()).cloned()),
+            None => self.then.find(self.node, path).map(Some),
+        }
+    }
+
     /// Make the plan for `path`, or refuse. Also returns the highest path that the plan changes.
     fn plan_for(&self, path: &BucketPath, meter: &Meter) -> Result<(Plan, BucketPath)> {
         let stored = self.then.stored_path(path)?;
-        let place = self.place(stored.as_bytes(), self.then.find(self.node, path)?)?;
+        let Some(wanted) = self.wanted_at(path)? else { return Ok((Plan::default(), path.clone())) };
+        let place = self.place(stored.as_bytes(), wanted)?;
         let mut missing = Vec::new();
         let top = match (&place.wanted, place.path.split_last()) {
             (None, _) if place.found.is_none() || !self.query.delete => {
@@ -214,11 +241,7 @@ impl Job<'_> {
         let highest = missing.iter().find(is_named).map_or_else(|| path.clone(), |folder| self.opened(&folder.path));
         let mut differences: Vec<_> = missing.into_iter().map(Into::into).collect();
         differences.extend(self.compare(top, meter)?);
-        let of_others = match Footprint::of(self)? {
-            Some(footprint) => footprint.narrow(&mut differences),
-            None => Vec::new(),
-        };
-        let plan = Plan { of_others, ..self.plan(differences, meter)? };
+        let plan = self.plan(differences, meter)?;
         self.refuse_unless_forced(&plan)?;
         Ok((plan, highest))
     }
@@ -230,8 +253,7 @@ impl Job<'_> {
         for folder in std::iter::successors(folder_of(path), folder_of) {
             let stored_path = tree_path(&folder)?;
             // A version may have been in other folders.
-            let node = EntryNode::Directory { id: self.then.id, mode: None };
-            let implied = Entry { version: EntryVersion::V1, txid: self.then.id, node };
+            let implied = implied_folder(&self.then);
             let entry = self.then.entry(self.node, &stored_path)?.filter(Entry::is_directory).unwrap_or(implied);
             let place = self.place(folder.as_bytes(), Some(PastFound { stored_path, entry, was_open: false }))?;
             match &place.found {
@@ -271,10 +293,15 @@ impl Job<'_> {
 
     /// The result without any step. `top` is the highest path that the plan changes.
     fn result_before(&self, plan: &Plan, top: &BucketPath) -> api::Restored {
+        let of_others = self.footprint.iter().flat_map(|footprint| &footprint.of_others);
+        let of_others = of_others.flat_map(|path| BucketPath::new(&path[..])).map(|path| self.opened(&path));
         api::Restored {
             newer: plan.newer,
             special: plan.special,
-            of_others: plan.of_others.iter().map(|path| (&self.opened(path)).into()).collect(),
+            of_others: of_others
+                .filter(|path| path == top || plan::is_below(path, top))
+                .map(|path| (&path).into())
+                .collect(),
             lost: plan.lost.len() as u64,
             lost_paths: plan.lost.iter().map(|(path, _)| (&self.opened(path)).into()).collect(),
             not_undone: plan.unrecorded.len() as u64,
@@ -292,6 +319,10 @@ impl Job<'_> {
         let opened = changed.map(|path| self.opened(path));
         opened.filter(|path| !skipped.contains(path.as_bytes())).map(|path| (&path).into()).collect()
     }
+}
+
+fn implied_folder(tree: &PastTree) -> Entry {
+    Entry { version: EntryVersion::V1, txid: tree.id, node: EntryNode::Directory { id: tree.id, mode: None } }
 }
 
 fn empty_result(then: &PastTree, query: &api::RestoreQuery) -> api::Restored {

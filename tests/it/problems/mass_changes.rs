@@ -95,13 +95,17 @@ fn the_remedy_leaves_the_later_work_of_a_colleague() {
         as_ann() { curl -fsS -H "Authorization: Bearer $(cat token)" "$@"; }
         files=http://$(cat address)/v1/buckets/docs/files
         for path in a new/b; do as_ann -X PUT -d ann $files/$path; done
-        as_ann -X DELETE $files/wal; as_ann -X PUT -d ann $files/1.txt; as_ann -T root/mnt/docs/2.txt $files/2.txt"#,
+        as_ann -X DELETE $files/wal; as_ann -X PUT -d ann $files/1.txt; as_ann -T root/mnt/docs/2.txt $files/2.txt
+        for path in old/hit old/gone; do as_ann -X PUT -d ann $files/$path; done
+        echo bad > root/mnt/docs/old/hit; rm root/mnt/docs/old/gone; wizefs sync
+        as_ann -X MOVE -H 'Destination: /dav/docs/moved' http://$(cat address)/dav/docs/old"#,
     );
     office.wait_for_problem("mass-change", "docs");
 
     office.shell(
         "sed -i 's/ (/ --delete (/' remedy; follow 'wizefs restore [^(]*' 2> said; grep 'not restored.*: 1.txt$' said
-        cd root/mnt/docs; never 1 grep -r -e bad -e pay .; test $(cat a new/b 1.txt) = annannann; test ! -e wal",
+        cd root/mnt/docs; never 1 grep -r -e bad -e pay .; test $(cat a new/b 1.txt) = annannann; test ! -e wal
+        test $(cat moved/hit moved/gone) = annann; test ! -e old",
     );
     assert!(office.root.run("restore docs --at 1s --by misspelt").stderr.contains("is recorded for misspelt"));
 }

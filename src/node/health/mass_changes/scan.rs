@@ -71,8 +71,8 @@ impl<'a> Scan<'a> {
             if watch.bursts != self.watch.bursts {
                 return Err(postponed());
             }
-            watch.from = Some(if bursts == watch.bursts { from } else { end });
-            watch.examined = Some(end);
+            watch.from = Some(from);
+            watch.examined = watch.examined.filter(|known| *known <= self.past.end()).max(Some(end));
             watch.restores.retain(|times| result.is_err() || age(now_us, *times.start()) < 2 * DAY);
             watch.bursts = bursts;
             Ok(())
@@ -85,7 +85,7 @@ impl<'a> Scan<'a> {
         let mut recent = 0;
         for known in bursts.iter_mut() {
             if account_at(self.node, known.first)? == account {
-                known.absorb(&mut losses);
+                known.absorb(&mut losses, self.watch.examined.unwrap_or(0));
                 recent += usize::from(age(self.node.runner.now_us(), known.last_us) < DAY);
             }
         }
@@ -158,6 +158,12 @@ impl<'a> Scan<'a> {
         Ok(renamed.index.filter(|_| !is_save && age(row.time_us, renamed.time_us) <= WINDOW))
     }
 
+    /// Whether the account has made a change, alone or while a colleague had the file open.
+    fn has_part(&self, account: &str, index: u64) -> Result<bool> {
+        let actors = actors_of(self.node, &mut Records::default(), &logged_at(self.node, index)?)?;
+        Ok(account_of(&actors) == account || actors.chunks(1).any(|one| account_of(one) == account))
+    }
+
     /// The first change of the command that caused a burst. `rm -r` may reach files that do not count, such as `.git`, before others.
     fn first_loss(&self, account: &str, found: &Found) -> Result<u64> {
         let ledger = &self.node.ledger;
@@ -180,7 +186,7 @@ impl<'a> Scan<'a> {
             if index <= last_written || Duration::from_micros(time_us.saturating_sub(lost_us)) > PAUSE {
                 break;
             }
-            if account_at(self.node, index)? == account {
+            if self.has_part(account, index)? {
                 first = index;
                 time_us = lost_us;
                 last_written = last_written.max(self.node.logged(&put)?.and_then(|put| put.index).unwrap_or(0));
@@ -202,7 +208,7 @@ impl<'a> Scan<'a> {
             if index <= found.last_written || age(begun_us, logged.time_us) > MINUTE {
                 break;
             }
-            if account_at(self.node, index)? != account {
+            if !self.has_part(account, index)? {
                 continue;
             }
 
@@ -211,6 +217,8 @@ impl<'a> Scan<'a> {
                 // A rename that replaces a file is how editors save.
                 FileOp::Rename { .. } if body.prior.is_none() => first = index,
                 FileOp::Remove { .. } | FileOp::Rmdir { .. } if age(begun_us, logged.time_us) <= PAUSE => first = index,
+                // Such as a ransom note.
+                FileOp::Put(_) | FileOp::Mkdir { .. } if body.prior.is_none() => {}
                 _ => break,
             }
         }
@@ -219,15 +227,16 @@ impl<'a> Scan<'a> {
 }
 
 impl Burst {
-    /// Take the losses that continue this burst.
-    fn absorb(&mut self, losses: &mut Vec<Loss>) {
+    /// Take the losses that belong to this burst. Those before `examined` are counted already.
+    fn absorb(&mut self, losses: &mut Vec<Loss>, examined: u64) {
         losses.retain(|loss| {
-            let continues = loss.written < self.first && age(loss.time_us, self.last_us) <= WINDOW;
-            if continues {
+            let is_in_time = loss.time_us <= self.last_us || age(loss.time_us, self.last_us) <= WINDOW;
+            let belongs = loss.written < self.first && is_in_time;
+            if belongs && loss.index >= examined {
                 self.files += 1;
                 self.last_us = loss.time_us;
             }
-            !continues
+            !belongs
         });
     }
 }

@@ -1,133 +1,216 @@
-//! `restore --by`: limits a restore to the paths that one account has changed.
+//! `restore --by`: finds the paths that one account has changed, and what each of them had just before.
 
-use super::compare::Difference;
-use super::{Job, content_of};
+use super::{content_of, implied_folder};
 use crate::error::{Error, Kind, Result};
-use crate::node::errors;
+use crate::node::past::{PastFound, PastTree};
+use crate::node::{Node, errors};
 use crate::who::Records;
-use std::collections::HashSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
-use wizefs_fs::BucketPath;
-use wizefs_ledger::{Content, Entry, FileOp, History, Logged, Order, TreePath};
+use wizefs_ledger::{Entry, FileOp, History, Logged, Order, Put, TreePath};
 
-/// What the account has done since the moment of the restore. All paths are the stored ones.
+/// All paths are the stored ones.
 #[derive(Default)]
 pub(super) struct Footprint {
-    paths: HashSet<Vec<u8>>,
-    /// The paths that it has moved or removed, with all below them.
-    trees: HashSet<Vec<u8>>,
-    /// The contents that it has written. They stay its own when somebody else changes their mode.
-    contents: HashSet<[u8; 32]>,
-    /// The contents that others have recorded.
-    other_contents: HashSet<[u8; 32]>,
+    /// What each path should have, with the folders above them.
+    pub(super) wanted: BTreeMap<Vec<u8>, Option<PastFound>>,
+    /// The paths of the account that stay, because others have saved them since.
+    pub(super) of_others: BTreeSet<Vec<u8>>,
 }
 
-fn hash_of(content: &Content) -> Option<[u8; 32]> {
-    match content {
-        Content::File { hashes, .. } => hashes.map(|hashes| hashes.blake3),
-        Content::Symlink { target } => Some(blake3::hash(target).into()),
-    }
+fn path_of(bytes: &[u8]) -> Result<TreePath> {
+    TreePath::new(bytes).map_err(|e| Error::new(Kind::BadPath, e.to_string()))
 }
 
-/// The folders above a path, without the root.
-fn folders_of(path: &[u8]) -> impl Iterator<Item = &[u8]> {
-    (0..path.len()).filter(|at| path[*at] == b'/').map(|at| &path[..at])
-}
-
-fn key(path: &TreePath) -> Vec<u8> {
-    path.as_bytes().to_vec()
+/// The new name of `path`, which is at or below `from`.
+fn moved(path: &[u8], from: &TreePath, to: &TreePath) -> Vec<u8> {
+    [to.as_bytes(), &path[from.as_bytes().len()..]].concat()
 }
 
 impl Footprint {
-    /// `None` if the restore names no account.
-    pub(super) fn of(job: &Job<'_>) -> Result<Option<Footprint>> {
-        let Some(account) = &job.query.by else { return Ok(None) };
-        let mut footprint = Footprint::default();
-        let mut records = Records::default();
+    /// The changes of an account between two moments.
+    pub(super) fn of(node: &Node, account: &str, then: &PastTree, now: &PastTree) -> Result<Footprint> {
+        let mut replay = Replay { node, account, now, records: Records::default(), found: Footprint::default() };
         let mut result = Ok(());
 
-        let history = History::Bucket(job.then.id);
-        let visited = job.node.ledger.visit_history(&history, Order::OldestFirst, Some(job.then.end), &mut |logged| {
-            let Some(logged) = logged else { return ControlFlow::Continue(()) };
-            result = records.of(&job.node.attribution, &logged).map(|record| {
-                let mut actors = record.iter().flat_map(|record| &record.by);
-                footprint.add(&logged, actors.any(|actor| actor.account().as_ref() == Some(account)));
+        let visited =
+            node.ledger.visit_history(&History::Bucket(now.id), Order::OldestFirst, Some(then.end), &mut |logged| {
+                result = logged.map_or(Ok(()), |logged| replay.add(&logged));
+                if result.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
             });
-            if result.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
-        });
-        visited.and(result).map_err(errors::ledger)?;
+        visited.map_err(errors::ledger)?;
+        result?;
 
-        if footprint.paths.is_empty() {
-            let name = &job.then.name;
-            let error = Error::new(Kind::NotFound, format!("no change of {name} since then is recorded for {account}"));
-            return Err(error.hint(format!("wizefs log {name} shows the accounts")));
+        if replay.found.wanted.is_empty() && replay.found.of_others.is_empty() {
+            let error =
+                Error::new(Kind::NotFound, format!("no change of {} since then is recorded for {account}", now.name));
+            return Err(error.hint(format!("wizefs log {} shows the accounts", now.name)));
         }
-        Ok(Some(footprint))
+        replay.add_folders()?;
+        Ok(replay.found)
     }
 
-    fn add(&mut self, logged: &Logged, is_own: bool) {
-        let Some(body) = logged.transaction.as_ref().and_then(|transaction| transaction.file()) else { return };
+    /// The paths below a folder, each with its rest after that folder.
+    fn below<'a>(&'a self, folder: &[u8]) -> impl Iterator<Item = (&'a [u8], &'a [u8])> + use<'a> {
+        let start = if folder.is_empty() { Vec::new() } else { [folder, b"/"].concat() };
+        let later = self.wanted.range(start.clone()..).filter(|(path, _)| !path.is_empty());
+        later.map_while(move |(path, _)| Some((&path[..], path.strip_prefix(&start[..])?)))
+    }
 
+    pub(super) fn children<'a>(&'a self, folder: &[u8]) -> impl Iterator<Item = &'a [u8]> + use<'a> {
+        self.below(folder).filter(|(_, rest)| !rest.contains(&b'/')).map(|(path, _)| path)
+    }
+}
+
+/// Reads the history, oldest first.
+struct Replay<'a> {
+    node: &'a Node,
+    account: &'a str,
+    now: &'a PastTree,
+    records: Records,
+    found: Footprint,
+}
+
+impl Replay<'_> {
+    fn add(&mut self, logged: &Logged) -> Result<()> {
+        let body = logged.transaction.as_ref().and_then(|transaction| transaction.file());
+        let (Some(body), Some(index)) = (body, logged.index.filter(|index| *index < self.now.end)) else {
+            return Ok(());
+        };
+        let record = self.records.of(&self.node.attribution, logged).map_err(errors::ledger)?;
+        let accounts: Vec<String> =
+            record.iter().flat_map(|record| &record.by).filter_map(|actor| actor.account()).collect();
+
+        if accounts.iter().any(|account| account == self.account) {
+            return self.add_own(&body.op, index);
+        }
         match &body.op {
-            FileOp::Put(put) | FileOp::Accept(put) if is_own => {
-                self.paths.insert(key(&put.path));
-                self.contents.extend(hash_of(&put.content));
-            }
-            FileOp::Put(put) | FileOp::Accept(put) => self.other_contents.extend(hash_of(&put.content)),
-            _ if !is_own => {}
-            FileOp::Mkdir { path, .. } | FileOp::Rmdir { path } => self.paths.extend([key(path)]),
-            FileOp::Remove { path } => self.add_tree(path),
-            FileOp::Rename { from: a, to: b } | FileOp::Exchange { a, b } => {
-                self.add_tree(a);
-                self.add_tree(b);
-            }
-        }
-    }
-
-    fn add_tree(&mut self, path: &TreePath) {
-        self.paths.insert(key(path));
-        self.trees.insert(key(path));
-    }
-
-    fn has_path(&self, path: &[u8]) -> bool {
-        self.paths.contains(path) || folders_of(path).any(|folder| self.trees.contains(folder))
-    }
-
-    /// Whether the path should be restored, if it has this entry now.
-    pub(super) fn covers(&self, path: &[u8], entry: Option<&Entry>) -> bool {
-        let hash = entry.and_then(content_of).and_then(hash_of);
-        let is_of_others =
-            hash.is_some_and(|hash| self.other_contents.contains(&hash) && !self.contents.contains(&hash));
-        self.has_path(path) && !is_of_others
-    }
-
-    /// Keep only the differences to undo. Returns the paths of the account that stay, because others have saved them since.
-    pub(super) fn narrow(&self, differences: &mut Vec<Difference>) -> Vec<BucketPath> {
-        let is_covered = |it: &Difference| self.covers(it.path.as_bytes(), it.recorded.as_ref());
-        let mut of_others = Vec::new();
-        let mut needed_folders = HashSet::new();
-        let mut occupied_folders = HashSet::new();
-
-        for difference in differences.iter() {
-            let folders = folders_of(difference.path.as_bytes()).map(<[u8]>::to_vec);
-            if !is_covered(difference) {
-                if self.has_path(difference.path.as_bytes()) && !difference.has_wanted {
-                    of_others.push(difference.path.clone());
+            FileOp::Put(put) | FileOp::Accept(put) if !accounts.is_empty() => self.add_save(put, index)?,
+            FileOp::Rename { from, to } => self.follow(from, to),
+            FileOp::Remove { path } => {
+                // An editor moves the old file aside, and deletes it. It must not come back under that name.
+                let known = self.found.wanted.get(path.as_bytes()).and_then(Option::as_ref);
+                if let Some(known) = known.filter(|known| known.stored_path != *path) {
+                    self.found.of_others.insert(known.stored_path.as_bytes().to_vec());
+                    self.found.wanted.remove(path.as_bytes());
                 }
-                occupied_folders.extend(folders.filter(|_| difference.present.is_some()));
-            } else if difference.wanted.is_some() {
-                needed_folders.extend(folders);
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+
+    fn add_own(&mut self, op: &FileOp, index: u64) -> Result<()> {
+        match op {
+            FileOp::Put(Put { path, .. })
+            | FileOp::Accept(Put { path, .. })
+            | FileOp::Mkdir { path, .. }
+            | FileOp::Rmdir { path } => self.touch(path.as_bytes(), index),
+            FileOp::Remove { path } => self.touch_tree(path, path, index),
+            FileOp::Rename { from: a, to: b } | FileOp::Exchange { a, b } => {
+                self.touch_tree(a, b, index)?;
+                self.touch_tree(b, a, index)
             }
         }
+    }
 
-        differences.retain(|difference| {
-            let path = difference.path.as_bytes();
-            if difference.wanted.as_ref().is_some_and(|wanted| wanted.entry.is_directory()) {
-                is_covered(difference) || difference.present.is_none() && needed_folders.contains(path)
-            } else {
-                is_covered(difference) && !occupied_folders.contains(path)
-            }
+    fn before(&self, path: &[u8], index: u64) -> Result<Option<PastFound>> {
+        let path = path_of(path)?;
+        let tree = PastTree { end: index, ..self.now.clone() };
+        tree.entry(self.node, &path)?.map(|entry| tree.found(self.node, path, entry)).transpose()
+    }
+
+    /// Remember what a path had before the account first changed it.
+    fn touch(&mut self, path: &[u8], index: u64) -> Result<()> {
+        if !self.found.wanted.contains_key(path) {
+            self.found.wanted.insert(path.to_vec(), self.before(path, index)?);
+            self.found.of_others.remove(path);
+        }
+        Ok(())
+    }
+
+    fn touch_tree(&mut self, from: &TreePath, to: &TreePath, index: u64) -> Result<()> {
+        let mut paths = vec![from.clone()];
+        let walked = self.now.past.walk(&self.node.ledger, index, from, &mut |path, _| {
+            paths.push(path.clone());
+            ControlFlow::Continue(())
         });
-        of_others
+        walked.map_err(errors::ledger)?;
+
+        for path in paths {
+            self.touch(path.as_bytes(), index)?;
+            self.touch(&moved(path.as_bytes(), from, to), index)?;
+        }
+        Ok(())
+    }
+
+    /// Another account has recorded a file. A change of its mode, or an earlier restore, is not new work.
+    fn add_save(&mut self, put: &Put, index: u64) -> Result<()> {
+        let path = put.path.as_bytes();
+        let Some(wanted) = self.found.wanted.get(path) else { return Ok(()) };
+        let is_same =
+            |found: &Option<PastFound>| found.as_ref().is_some_and(|it| content_of(&it.entry) == Some(&put.content));
+
+        if !is_same(wanted) && !is_same(&self.before(path, index)?) {
+            self.leave(path);
+        }
+        Ok(())
+    }
+
+    fn leave(&mut self, path: &[u8]) {
+        self.found.of_others.extend(self.found.wanted.remove_entry(path).map(|(path, _)| path));
+    }
+
+    /// Another account has renamed something. The files are restored under their new names.
+    fn follow(&mut self, from: &TreePath, to: &TreePath) {
+        if !self.found.wanted.contains_key(from.as_bytes()) {
+            self.leave(to.as_bytes());
+        }
+
+        let below = self.found.below(from.as_bytes()).map(|(path, _)| path);
+        let paths: Vec<Vec<u8>> = below.chain([from.as_bytes()]).map(<[u8]>::to_vec).collect();
+        for path in paths {
+            let new = moved(&path, from, to);
+            if !self.found.wanted.contains_key(&new)
+                && let Some(wanted) = self.found.wanted.remove(&path)
+            {
+                self.found.wanted.insert(new, wanted);
+            }
+        }
+    }
+
+    /// Add the folders that lead to the paths, and keep new folders in which something stays. The deepest come first.
+    fn add_folders(&mut self) -> Result<()> {
+        let mut left: BTreeSet<Vec<u8>> = self.found.wanted.keys().cloned().collect();
+        let mut needed = BTreeSet::new();
+
+        while let Some(bytes) = left.pop_last() {
+            let path = path_of(&bytes)?;
+            let present = self.before(&bytes, self.now.end)?;
+            let mut wanted = match self.found.wanted.remove(&bytes) {
+                Some(wanted) if wanted.is_some() || !self.is_occupied(&path, present.as_ref())? => wanted,
+                _ => present.clone(),
+            };
+
+            let is_folder = |found: &PastFound| found.entry.is_directory();
+            if needed.contains(&bytes) && !wanted.as_ref().is_some_and(is_folder) {
+                let implied = PastFound { stored_path: path.clone(), entry: implied_folder(self.now), was_open: false };
+                wanted = present.filter(is_folder).or(Some(implied));
+            }
+            if let Some((folder, _)) = path.split() {
+                left.insert(folder.as_bytes().to_vec());
+                needed.extend(wanted.is_some().then(|| folder.as_bytes().to_vec()));
+            }
+            self.found.wanted.insert(bytes, wanted);
+        }
+        Ok(())
+    }
+
+    /// Whether this is a folder with an entry that the account has not changed.
+    fn is_occupied(&self, path: &TreePath, present: Option<&PastFound>) -> Result<bool> {
+        let Some(id) = present.map(|found| &found.entry).and_then(Entry::directory_id) else { return Ok(false) };
+        let children =
+            self.now.past.children(&self.node.ledger, self.now.end, &id, b"", usize::MAX).map_err(errors::ledger)?;
+        Ok(children.iter().any(|(name, _)| !self.found.wanted.contains_key(&[path.as_bytes(), b"/", name].concat())))
     }
 }

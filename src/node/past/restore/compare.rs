@@ -107,9 +107,18 @@ impl Job<'_> {
         for (path, entry) in self.entries_in(&self.now, &folder.path, folder.recorded.as_ref())? {
             places.entry(path).or_default().recorded = Some(entry);
         }
-        for (path, entry) in self.entries_in(&self.then, &folder.path, wanted)? {
-            let wanted = self.then.found(self.node, tree_path(&path)?, entry)?;
-            places.entry(path).or_default().wanted = Some(wanted);
+        if let Some(footprint) = &self.footprint {
+            places.retain(|path, _| footprint.wanted.contains_key(path.as_bytes()));
+            for path in footprint.children(folder.path.as_bytes()) {
+                if let Some(wanted) = &footprint.wanted[path] {
+                    places.entry(bucket_path(path)?).or_default().wanted = Some(wanted.clone());
+                }
+            }
+        } else {
+            for (path, entry) in self.entries_in(&self.then, &folder.path, wanted)? {
+                let wanted = self.then.found(self.node, tree_path(&path)?, entry)?;
+                places.entry(path).or_default().wanted = Some(wanted);
+            }
         }
         places.retain(|path, _| !is_key_file(&self.then, path));
         Ok(places.into_iter().map(|(path, place)| Place { path, ..place }).collect())

@@ -35,8 +35,6 @@ pub(super) struct Plan {
     pub(super) newer: u64,
     /// The number of pipes, sockets and devices that stay.
     pub(super) special: u64,
-    /// The paths that stay, because other accounts have saved them.
-    pub(super) of_others: Vec<BucketPath>,
 }
 
 impl Plan {

@@ -1,6 +1,6 @@
 //! Finds what other programs have changed during a restore. The steps notice that only for their own paths, and only once.
 
-use super::{Footprint, Job, content_of, plan::is_below};
+use super::{Job, content_of, plan::is_below};
 use crate::api::{self, DiffChange};
 use crate::error::{Error, Kind, Result};
 use crate::name::bucket_path;
@@ -26,17 +26,10 @@ impl Job<'_> {
             ControlFlow::Continue(())
         })?;
         let named: Vec<_> = result.skipped.iter().map(|it| bucket_path(&it.path.bytes())).collect::<Result<_>>()?;
-        let footprint = Footprint::of(self)?;
         let compare = |(path, is_new): (api::WirePath, bool)| -> Result<Option<(BucketPath, bool, bool)>> {
             let path = bucket_path(&path.bytes())?;
-            let wanted = self.then.find(self.node, &path)?;
-            let found = after.find(self.node, &path)?;
-            let differs = content(&wanted) != content(&found);
-            if let Some(footprint) = &footprint
-                && !footprint.covers(after.stored_path(&path)?.as_bytes(), found.as_ref().map(|found| &found.entry))
-            {
-                return Ok(None);
-            }
+            let Some(wanted) = self.wanted_at(&path)? else { return Ok(None) };
+            let differs = content(&wanted) != content(&after.find(self.node, &path)?);
             Ok(differs.then_some((path, is_new, wanted.is_some())))
         };
         for compared in in_parallel(changed, compare) {
