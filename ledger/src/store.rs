@@ -218,6 +218,14 @@ pub trait Store: Read + Send + Sync {
     /// See [`StoreError`].
     fn purge(&self, beginnings: &[(Column, Vec<u8>)]) -> Result<(), StoreError>;
 
+    /// Write the rows that are in memory to new files, and read the files that only a start reads.
+    ///
+    /// # Errors
+    /// [`StoreError::Corrupt`] if the store would not open again.
+    fn check_files(&self) -> Result<(), StoreError> {
+        Ok(())
+    }
+
     /// Forget what was read before, so that a check sees the files.
     fn drop_cache(&self) {}
 

@@ -73,6 +73,9 @@ pub(crate) struct Restored {
     /// The paths that stay because of `by`. Absent if there is none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) of_others: Vec<WirePath>,
+    /// With `by`: the account that has restored, which is the `by` of an undo.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) undo_by: Option<String>,
     /// The number of files whose bytes were given up, because `force` was given. An undo does not bring them back.
     pub(crate) lost: u64,
     /// Those files. Absent if there is none.
@@ -98,8 +101,13 @@ pub(crate) struct Restored {
 impl Restored {
     /// The command that undoes the changes, as a hint.
     pub(crate) fn undo_hint(&self) -> Option<String> {
+        let mut command = undo_command(&self.bucket, &self.undo_path.bytes(), self.undo?);
+        if let Some(account) = &self.undo_by {
+            command += &format!(" --by {}", pasted(account));
+        }
+
         let aim = if self.not_undone == 0 { "to undo this" } else { "to go back to what was recorded before" };
-        Some(format!("{aim}: {}", undo_command(&self.bucket, &self.undo_path.bytes(), self.undo?)))
+        Some(format!("{aim}: {command}"))
     }
 }
 

@@ -53,6 +53,8 @@ pub(super) struct State {
     inspections: AtomicU64,
     /// Held while the settings of the hooks are changed.
     configuring: Mutex<()>,
+    /// As it was last read. It reports the death of the disk that has the settings.
+    last_command: Mutex<Option<String>>,
     started_us: u64,
 }
 
@@ -78,6 +80,7 @@ impl State {
             kept: Mutex::new(kept),
             inspections: AtomicU64::new(0),
             configuring: Mutex::default(),
+            last_command: Mutex::default(),
             started_us: api::now_us(),
         }
     }
@@ -151,7 +154,9 @@ impl<'a> Health<'a> {
             found.push(Problem::task_failed("problems", "the list of problems is not saved", error));
         }
         match self.settings() {
-            Err(error) => found.push(Problem::unreadable("alerts", "alerts", "nobody is notified of problems", &error)),
+            Err(error) => {
+                found.push(Problem::unreadable("alerts", "alerts", "the settings of the alerts cannot be used", &error))
+            }
             Ok(settings) if settings.has_hook() && self.node.role() == Role::Command => {
                 let message = "no node runs, so nobody is notified of problems";
                 found.push(Problem::new(Code::NOTIFY_FAILED, "", message, "wizefs node"));

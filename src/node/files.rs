@@ -277,7 +277,7 @@ impl Node {
             // A file that is replaced again and again can differ several times. It only counts if the record is still the same.
             doubts += usize::from(now.stored.txid == recorded.stored.txid);
             if doubts == DOUBTS {
-                CheckTimes::of(self).note_damage(name);
+                CheckTimes::of(self).note_damage(name, Some(path));
                 let text = format!("{name}/{path} differs from the ledger");
                 let hint = format!("wizefs verify {}", pasted(format!("{name}/{path}")));
                 return Err(Error::new(Kind::Damaged, text).hint(hint));

@@ -121,9 +121,12 @@ pub(crate) fn inspect(node: &Node, status: &StatusReply) -> Vec<Problem> {
     found.extend(buckets::inspect(node, status));
     found.extend(incidents::inspect(node));
 
+    if let Err(error) = crate::config::file::verify_every(node.root.path()) {
+        found.push(Problem::unreadable("node", "settings", "the node cannot start again", &error));
+    }
     if let Err(error) = expect_keys(node) {
-        let remedy = "restore that file from a copy before the node stops, because it cannot start without it. \
-            The offsite store has it too: wizefs offsite rescue --help";
+        let remedy = "restore that file from your newest copy before the node stops, because it cannot start without it. \
+            The offsite store has it too, but rescue only a copy of that store, because a rescue takes it over";
         found.push(Problem::new(Code::KEYS_DAMAGED, "", error.message, remedy));
     }
     if is_stuck(node, now_us) && status.node.problem.is_none() {
@@ -135,7 +138,7 @@ pub(crate) fn inspect(node: &Node, status: &StatusReply) -> Vec<Problem> {
 
 /// Fail unless the root has the keys with which the node runs.
 pub(crate) fn expect_keys(node: &Node) -> Result<()> {
-    super::keys::expect_saved(&node.root, &node.ledger)
+    super::keys::expect_saved(node)
 }
 
 /// Whether the oldest pending change does not move. A disk that hangs gives no error.

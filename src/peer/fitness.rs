@@ -14,13 +14,13 @@ pub(crate) enum Impairment {
     LedgerDamaged,
     DiskFull,
     DiskFailing,
-    /// A cause that only a later version knows.
+    /// Any other cause, also one that only a later version knows.
     #[serde(other)]
     Unknown,
 }
 
 impl Impairment {
-    pub(super) fn of(ledger: &Ledger) -> Option<Impairment> {
+    pub(super) fn of(ledger: &Ledger, has_trouble: bool) -> Option<Impairment> {
         if ledger.poisoned().is_some() {
             Some(Impairment::LedgerDamaged)
         } else if ledger.space() != Space::Ample {
@@ -28,7 +28,7 @@ impl Impairment {
         } else if ledger.failing().is_some() {
             Some(Impairment::DiskFailing)
         } else {
-            None
+            has_trouble.then_some(Impairment::Unknown)
         }
     }
 }

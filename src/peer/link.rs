@@ -159,6 +159,8 @@ pub(crate) struct Links {
     pub(super) is_set_back: AtomicBool,
     /// Whether this node does not use its vote under stake, because it was set back.
     pub(crate) abstains: AtomicBool,
+    /// Whether the consensus of this node cannot write, as when its disk hangs.
+    pub(crate) has_trouble: AtomicBool,
     /// Set while this node votes although it was set back, because the others have no majority without it.
     pub(super) longest_log: Mutex<Option<LongestLog>>,
 }
@@ -177,6 +179,7 @@ impl Links {
             instance: now_us(),
             is_set_back: AtomicBool::new(false),
             abstains: AtomicBool::new(false),
+            has_trouble: AtomicBool::new(false),
             longest_log: Mutex::default(),
         });
         links.load_addresses();
@@ -261,7 +264,7 @@ impl Links {
             instance: self.instance,
             known_height: self.highest(to),
             set_back: self.is_set_back() || self.abstains.load(Ordering::Acquire),
-            impairment: Impairment::of(&self.ledger),
+            impairment: Impairment::of(&self.ledger, self.has_trouble.load(Ordering::Relaxed)),
         }
     }
 

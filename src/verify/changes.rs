@@ -41,7 +41,7 @@ pub(crate) fn look_for_changes(node: &Node, name: &BucketName) {
         let _checking = checking;
         // What cannot be looked at is named by the check.
         if Foreign::of(node, name).and_then(|foreign| foreign.exist()).unwrap_or(true) {
-            kept::run_noted(node, name, &BucketPath::ROOT)?;
+            scheduled::yielding(node, name, || kept::run_noted(node, name, &BucketPath::ROOT))?;
         }
         Ok(())
     });

@@ -335,10 +335,16 @@ impl Ledger {
         progress: &mut dyn FnMut(crate::fsck::Progress) -> ControlFlow<()>,
     ) -> Result<crate::fsck::Report> {
         let (mut report, dir) = (Ok(crate::fsck::Report::default()), self.dir.as_deref());
+        let can_write = self.space() == crate::Space::Ample && self.poisoned().is_none() && self.failing().is_none();
+        let files = if can_write { self.store.check_files() } else { Ok(()) };
         self.store.drop_cache();
         let done = self.store.snapshot(&mut |read| report = crate::fsck::check(read, dir, progress));
         self.read(done)?;
         let mut report = report.map_err(unmade)?;
+        // Any other error says nothing about the ledger, and the next write reports it.
+        if let Err(StoreError::Corrupt(why)) = files {
+            report.add(None, None, format!("the ledger would not open again: {why}"));
+        }
         if let Some(dir) = &self.dir {
             let _nobody_seals = self.sealer.lock();
             let _nobody_syncs = self.tip_file.lock();

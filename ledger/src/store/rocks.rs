@@ -227,6 +227,13 @@ fn classify(error: rocksdb::Error) -> StoreError {
     }
 }
 
+fn flush_all(db: &DB) -> Result<(), StoreError> {
+    let handles = Column::ALL.into_iter().map(|column| handle(db, column)).collect::<Result<Vec<_>, _>>()?;
+    let mut flush = FlushOptions::default();
+    flush.set_wait(true);
+    db.flush_cfs_opt(&handles, &flush).map_err(classify)
+}
+
 fn handle(db: &DB, column: Column) -> Result<&ColumnFamily, StoreError> {
     db.cf_handle(column.name()).ok_or_else(|| StoreError::Corrupt(format!("no column {}", column.name())))
 }
@@ -421,6 +428,22 @@ impl Store for RocksStore {
         Ok(())
     }
 
+    fn check_files(&self) -> Result<(), StoreError> {
+        // A quiet node may have months of history only in the write-ahead log, which nothing reads.
+        let db = self.db()?;
+        flush_all(&db)?;
+        DB::list_cf(&Options::default(), &self.dir).map_err(classify)?;
+
+        // An open table can still be read after its deletion. One that a compaction has just deleted is not in the second list.
+        let mut missing = db.live_files().map_err(classify)?;
+        missing.retain(|table| matches!(self.dir.join(table.name.trim_start_matches('/')).try_exists(), Ok(false)));
+        let live = db.live_files().map_err(classify)?;
+        match missing.iter().find(|table| live.iter().any(|other| other.name == table.name)) {
+            Some(table) => Err(StoreError::Corrupt(format!("its table {} is missing", table.name))),
+            None => Ok(()),
+        }
+    }
+
     fn drop_cache(&self) {
         self.tables.drop_cache();
 
@@ -477,10 +500,7 @@ impl Store for RocksStore {
         let db = self.db()?;
         let failures = || db.property_int_value(BACKGROUND_ERRORS).map(Option::unwrap_or_default).map_err(classify);
         let before = failures()?;
-        let handles = Column::ALL.into_iter().map(|column| handle(&db, column)).collect::<Result<Vec<_>, _>>()?;
-        let mut flush = FlushOptions::default();
-        flush.set_wait(true);
-        db.flush_cfs_opt(&handles, &flush).map_err(classify)?;
+        flush_all(&db)?;
         let mut compact = CompactOptions::default();
         compact.set_bottommost_level_compaction(BottommostLevelCompaction::Force);
         for (column, beginning) in beginnings {

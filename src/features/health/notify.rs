@@ -31,7 +31,7 @@ pub(in crate::features) static NOTIFIER: Worker<Node> = Worker {
     backoff: |_| 10 * SECOND..=15 * MINUTE,
     due: |node, _| {
         let health = Health::of(node);
-        Ok(only_if(!health.due_events().is_empty() && health.settings()?.notify.is_some()))
+        Ok(only_if(!health.due_events().is_empty() && health.command()?.is_some()))
     },
     run: |node, _| Health::of(node).deliver_due(),
     problem: |_, error| {
@@ -83,7 +83,7 @@ impl Health<'_> {
 
         // A message that the command refuses must not hold back the others.
         for (event, problem) in self.due_events() {
-            let Some(command) = self.settings()?.notify else { return Ok(()) };
+            let Some(command) = self.command()? else { return Ok(()) };
             if self.node.is_stopping() {
                 return Err(postponed());
             }
@@ -166,7 +166,8 @@ impl Health<'_> {
         shell
             .env("WIZEFS_PROBLEM_SUMMARY", summary)
             .env("WIZEFS_PROBLEM_JSON", serde_json::Value::from(json).to_string());
-        shell.env("WIZEFS_ROOT", root).env_remove("NOTIFY_SOCKET").current_dir(root).process_group(0);
+        let folder = if root.is_dir() { root } else { "/".as_ref() };
+        shell.env("WIZEFS_ROOT", root).env_remove("NOTIFY_SOCKET").current_dir(folder).process_group(0);
         shell.stdin(memory_file(&text, 0)?).stdout(Stdio::null()).stderr(errors.try_clone()?).spawn()
     }
 

@@ -73,7 +73,18 @@ impl Health<'_> {
         })?;
         match settings.flaw() {
             Some(flaw) => Err(crate::config::unreadable(&path, &flaw)),
-            None => Ok(settings),
+            None => {
+                self.state.last_command.lock().clone_from(&settings.notify);
+                Ok(settings)
+            }
+        }
+    }
+
+    /// The notify command; the last good one if the settings cannot be read.
+    pub(super) fn command(&self) -> Result<Option<String>> {
+        match self.settings() {
+            Ok(settings) => Ok(settings.notify),
+            Err(error) => self.state.last_command.lock().clone().map(Some).ok_or(error),
         }
     }
 

@@ -145,7 +145,7 @@ impl Offsite<'_> {
             Some(problem) => Some(summary(&format!(", which are not sent again: {}", problem.message))),
             None if checked.lost.is_empty() => None,
             None => Some(
-                summary(", and versions are lost").hint("wizefs bucket versions ORIGIN says which buckets lack some"),
+                summary(", and versions are lost").hint("wizefs bucket versions ORIGIN says which buckets lack some, and another wizefs offsite check ends this"),
             ),
         };
         let damage = damage.map(|error| ErrorBody::from(&error).error);

@@ -222,6 +222,7 @@ impl Request<'_> {
         let fork = || {
             let text = format!("it has seen {seen} entries that this history does not continue. Was it restored?");
             Error::new(Kind::Precondition, text)
+                .hint("if its owner accepts this history, they run witness for --again, and you add the new key")
         };
         let lines = match reply.0 {
             StatusCode::OK => String::from_utf8_lossy(&reply.1),

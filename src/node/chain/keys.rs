@@ -1,7 +1,7 @@
 //! The wallet `default` and the log key, which are created together with the chain, and the ledger that they open.
 
 use crate::error::{Error, Kind, Result};
-use crate::node::errors;
+use crate::node::{Node, errors};
 use crate::registry::Registry;
 use crate::root::Root;
 use crate::wallets;
@@ -48,21 +48,25 @@ pub(in crate::node) fn open_ledger(root: &Root, registry: &Registry, stamp_bits:
 }
 
 /// Fail if the next start would not find the keys of this ledger.
-pub(in crate::node) fn expect_saved(root: &Root, ledger: &Ledger) -> Result<()> {
+pub(in crate::node) fn expect_saved(node: &Node) -> Result<()> {
+    let Node { root, ledger, .. } = node;
+    // During a rotation, the file has the old key for a moment.
+    let settled = node.is_rotating.try_lock_for(crate::clock::SECOND).filter(|is_rotating| !**is_rotating);
     let wallet_path = root.wallets().join(wallets::DEFAULT);
     let wallet = key(&wallet_path, false, Wallet::load, Wallet::generate, Wallet::save)?;
     let log_key = key(&root.log_key(), false, LogKey::load, LogKey::generate, LogKey::save)?;
 
     // A ledger that cannot be read is listed by itself.
     let first = ledger.first_address(&wallet.address());
-    let wrong = if first.is_ok_and(|first| first != ledger.own().public().address()) {
+    let is_retired = settled.is_some() && ledger.final_key(wallet.public()).is_ok_and(|key| key != *wallet.public());
+    let wrong = if is_retired || first.is_ok_and(|first| first != ledger.own().public().address()) {
         wallet_path
     } else if log_key.public() != ledger.genesis().log_key {
         root.log_key()
     } else {
         return Ok(());
     };
-    let message = format!("the key {} does not belong to this ledger", wrong.display());
+    let message = format!("the key {} is not the current one of this ledger", wrong.display());
     Err(Error::new(Kind::ConfigParse, message).hint("restore it from a copy"))
 }
 

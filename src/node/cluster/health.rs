@@ -6,6 +6,7 @@ use crate::error::{Result, listed};
 use crate::node::errors;
 use crate::node::stake::Stake;
 use crate::problem::{Code, Problem};
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 use wizefs_ledger::{NodeRecord, Standing};
 
@@ -45,6 +46,7 @@ impl Cluster<'_> {
             (_, Some(voting)) => voting.trouble(),
             _ => self.state.start_error.lock().clone().filter(|_| self.has_others()),
         };
+        self.links().has_trouble.store(trouble.is_some(), Ordering::Relaxed);
         match trouble {
             Some(why) => {
                 excluded(&why, "check the free space, dmesg and node.log. The node continues by itself when it can")
@@ -128,7 +130,15 @@ impl Cluster<'_> {
             found.push(self.majority_problem().after(Duration::MAX));
         }
 
-        for other in self.others() {
+        let mut others = self.others();
+        let is_skewed = |other: &NodeRecord| self.links().fitness(other.number).is_only_skewed();
+        if others.len() > 1 && others.iter().all(is_skewed) {
+            let message = "the clock of this machine differs from those of all the others";
+            found.push(Problem::new(Code::CLOCK_WRONG, "", message, "set the clock: sudo timedatectl set-ntp true"));
+            others.retain(|other| !self.links().heard(other.number).0);
+        }
+
+        for other in others {
             let name = &other.name;
             let fault = match self.fault_of(&other) {
                 Some(fault) => Ok(Some(fault)),

@@ -39,6 +39,8 @@ struct Reports {
     waits_since: Mutex<Option<Instant>>,
     /// The voters whose votes on the next block do not arrive. `None` without an open vote.
     silent: Mutex<Option<Vec<u64>>>,
+    /// When the engine began its current step. A thread that hangs cannot report that itself.
+    busy_since: Mutex<Option<Instant>>,
 }
 
 /// A node from which packets come.
@@ -115,6 +117,11 @@ impl Voting {
     }
 
     pub(super) fn trouble(&self) -> Option<String> {
+        const HANG: Duration = Duration::from_secs(20);
+
+        if self.reports.busy_since.lock().is_some_and(|since| since.elapsed() > HANG) {
+            return Some("this node cannot vote: the disk holding the ledger does not answer".to_owned());
+        }
         self.reports.trouble.lock().as_ref().map(|why| format!("this node cannot vote: {why}"))
     }
 

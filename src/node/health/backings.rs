@@ -104,7 +104,11 @@ pub(super) fn inspect(node: &Node, conf: &BucketConf) -> Result<Option<Problem>>
         let Some(covered) = open_backing(node, name) else { return Ok(None) };
         node.health.probes.look(conf, Some(covered))?
     } else if conf.adopted {
-        node.health.probes.look(conf, None)?
+        match (node.health.probes.look(conf, None)?, open_backing(node, name)) {
+            // A disk that was mounted again is not the one that the bucket has open.
+            (Backing::On(_), Some(open)) => node.health.probes.look(conf, Some(open))?,
+            (at_path, _) => at_path,
+        }
     } else {
         look(conf, None)?
     };
@@ -117,7 +121,7 @@ pub(super) fn inspect(node: &Node, conf: &BucketConf) -> Result<Option<Problem>>
         }
         Backing::Fails(errno) => {
             let message = format!("{name}: the disk of {place} fails: {}", plain(&errno.into()));
-            let remedy = "see dmesg. Unmount the bucket, repair and mount its disk, and mount the bucket again";
+            let remedy = "see dmesg. Stop the node, repair and mount its disk, and start the node again";
             Ok(Some(Problem { area: "buckets".to_owned(), ..Problem::new(Code::DISK_FAILING, name, message, remedy) }))
         }
         Backing::Hangs => {

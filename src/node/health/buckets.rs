@@ -74,7 +74,7 @@ fn files(node: &Node, bucket: &BucketReply) -> Result<Option<Problem>> {
         _ => false,
     };
     if has_notice {
-        CheckTimes::of(node).note_damage(name);
+        CheckTimes::of(node).note_damage(name, None);
     }
 
     Ok(differing_files(name, node.count_findings(name)?))

@@ -11,6 +11,7 @@ use std::fmt;
 use std::io::ErrorKind;
 use std::path::PathBuf;
 use std::str::FromStr;
+use wizefs_fs::BucketPath;
 
 /// The name of a bucket has no blank, so it differs from these.
 const LEDGER: &str = "the ledger";
@@ -77,8 +78,11 @@ impl<'a> CheckTimes<'a> {
     }
 
     /// A reader has found a damaged file. A check lists it, and any others.
-    pub(in crate::node) fn note_damage(&self, name: &BucketName) {
-        let is_listed = self.node.count_findings(name).is_ok_and(|counts| counts != [0; 3]);
+    pub(in crate::node) fn note_damage(&self, name: &BucketName, path: Option<&BucketPath>) {
+        let is_listed = match path {
+            Some(path) => !self.node.findings(name).below(path).is_empty(),
+            None => self.node.count_findings(name).is_ok_and(|[damaged, ..]| damaged > 0),
+        };
         let is_running = self.node.last_check(name).1.is_some();
         if !is_listed && !is_running {
             self.request(&Target::Files(name.clone()));

@@ -197,7 +197,9 @@ pub(super) fn inspect(node: &Node, name: &BucketName) -> Result<Option<Problem>>
             To keep them from now on: wizefs bucket versions {name} on"
         ),
     };
-    let level = later.last().unwrap_or(first).first;
+    // Another burst is news, and so are twice as many files.
+    let files: usize = watch.bursts.iter().map(|burst| burst.files).sum();
+    let level = later.last().unwrap_or(first).first + u64::from((files / THRESHOLD).max(1).ilog2());
     Ok(Some(Problem { level, ..Problem::new(Code::MASS_CHANGE, name, message, remedy) }))
 }
 

@@ -82,14 +82,7 @@ impl Restore<'_> {
             return Err(error.hint("--to DIR writes its files into a folder"));
         }
         let now = PastTree::at(node, name, "now", &mut progress)?;
-        // If the last changes cannot become final, no block has the state to which an undo goes back.
-        node.seal().map_err(|error| match error.kind {
-            Kind::NotFinal => Error {
-                message: format!("nothing was restored, because earlier changes are not final: {error}"),
-                ..error
-            },
-            _ => error,
-        })?;
+        seal_before(node)?;
         let footprint = self.query.by.as_ref().map(|account| Footprint::of(node, account, &then, &now)).transpose()?;
         let fs = bucket.fs()?;
         let files = Restoring::of(&fs).map_err(|error| errors::cannot("restore", name, self.path, error))?;
@@ -321,6 +314,15 @@ impl Job<'_> {
     }
 }
 
+/// If the last changes cannot become final, no block has the state to which an undo goes back.
+fn seal_before(node: &Node) -> Result<()> {
+    node.seal().map_err(|error| match error.kind {
+        Kind::NotFinal => Error::new(error.kind, "nothing was restored, because earlier changes cannot become final")
+            .hint("wizefs problems names the cause; --to DIR restores into another folder meanwhile"),
+        _ => error,
+    })
+}
+
 fn implied_folder(tree: &PastTree) -> Entry {
     Entry { version: EntryVersion::V1, txid: tree.id, node: EntryNode::Directory { id: tree.id, mode: None } }
 }
@@ -342,6 +344,7 @@ fn empty_result(then: &PastTree, query: &api::RestoreQuery) -> api::Restored {
         skipped: Vec::new(),
         were_open: Vec::new(),
         undo: None,
+        undo_by: query.by.as_ref().and_then(|_| crate::who::describe(&crate::acting::client()).pop()?.account()),
         undo_path: (&BucketPath::ROOT).into(),
         not_undone: 0,
         dry_run: query.dry_run,

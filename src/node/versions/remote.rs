@@ -326,7 +326,12 @@ impl Remote<'_> {
             let entry = ledger.entry(&repository.id, &crate::node::files::ledger_paths::tree_path(&path)?);
             let content = entry.map_err(errors::ledger)?.and_then(|entry| entry.leaf()?.content.file());
             if content.is_some_and(|(_, blake3)| blake3.is_none()) {
-                found.push(format!("{name}/{}: still being written", open.opened_path(&path)));
+                // These lines are saved, logged and mailed, so they have no name of an encrypted file.
+                if open.keys.is_some() {
+                    found.push(format!("{name}: files that are still being written"));
+                    break;
+                }
+                found.push(format!("{name}/{path}: still being written"));
             }
         }
         Ok(found)

@@ -36,6 +36,7 @@ impl Node {
         if is_own {
             self.ledger.hold_key(new.clone());
         }
+        *self.is_rotating.lock() = true;
         let sent = self.state_handover(&Handover::sign(&old, &new));
         self.follow_rotations()?;
         Ok(api::Rotated { sent: sent?, wallet: self.wallet_named(&kept.name)? })

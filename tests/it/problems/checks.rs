@@ -86,3 +86,22 @@ fn an_unmount_locks_a_bucket_while_its_check_reads_a_large_file() {
     office.wait_for("the check", || !office.shell(is_reading).stdout.is_empty());
     office.shell("wizefs unmount safe; wizefs status --json | grep '\"locked\":true'");
 }
+
+#[test]
+fn a_check_of_the_ledger_replaces_its_write_ahead_log_and_reads_its_manifest() {
+    let office = Office::new();
+    office.shell("rot $(ls root/ledger/*.log | tail -1) 200; wizefs integrity");
+    office.root.kill_node();
+    office.shell("wizefs node; wizefs get a docs got; rot root/ledger/MANIFEST-* 200; never 26 wizefs integrity");
+}
+
+#[test]
+fn no_problem_has_the_name_of_an_encrypted_file() {
+    let Some(_) = TestRoot::with_fuse() else { return };
+    Office::new().shell(
+        "echo 'a long passphrase' > pass; wizefs create safe --encrypt --passfile pass --mount; add_store
+        while [ ! -e enough ]; do echo line; done 2> /dev/null > root/mnt/safe/patient &
+        for try in {1..50}; do wizefs sync --offsite || true; get /v1/problems > listed; grep 'being written' listed && break; done
+        touch enough; wait; grep 'being written' listed; never 1 grep patient listed root/node.log root/health.problems",
+    );
+}

@@ -164,6 +164,17 @@ rows! {
         cause: "add_store; mv root/wallets/default key; never 20 wizefs sync --offsite",
         repair: "advises 'restore that file'; mv key root/wallets/default; wizefs sync --offsite",
     }
+    retired_key {
+        code: "keys-damaged",
+        cause: "cp root/wallets/default old; wizefs wallet rotate default; cp root/wallets/default new; cp old root/wallets/default",
+        repair: "advises 'newest copy'; cp new root/wallets/default",
+    }
+    damaged_alert_settings {
+        code: "unreadable",
+        subject: "alerts",
+        cause: "cp root/alerts.conf saved; echo '{' > root/alerts.conf",
+        repair: "advises 'repair the file'; cp saved root/alerts.conf",
+    }
     hanging_ledger {
         code: "chain-stalled",
         prepare: |office| {
@@ -260,7 +271,8 @@ rows! {
     damage_found_by_get {
         code: "files-differ",
         subject: "docs",
-        cause: "wizefs verify --every 0; echo fIrst > root/buckets/docs/data/a; rm a; never 26 wizefs get a docs",
+        cause: "wizefs verify --every 0; touch root/buckets/docs/data/stray; never 26 wizefs verify docs
+            echo fIrst > root/buckets/docs/data/a; rm a; never 26 wizefs get a docs; wizefs accept docs/stray",
         repair: "follow 'wizefs repair docs'",
     }
     damage_found_in_an_encrypted_mount {

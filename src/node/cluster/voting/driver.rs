@@ -81,6 +81,7 @@ impl Driver {
                 Err(RecvTimeoutError::Disconnected) => return,
                 first => first.ok(),
             };
+            *self.reports.busy_since.lock() = Some(Instant::now());
             // The places are freed only after the engine's turn, so that one node cannot fill a whole batch.
             let mut places = Vec::new();
             for input in first.into_iter().chain(inputs.try_iter().take(MAX_BATCH)) {
@@ -99,7 +100,10 @@ impl Driver {
                     Input::End => return,
                 }
             }
-            while self.poll() {}
+            while self.poll() {
+                *self.reports.busy_since.lock() = Some(Instant::now());
+            }
+            *self.reports.busy_since.lock() = None;
         }
     }
 

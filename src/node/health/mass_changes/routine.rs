@@ -45,7 +45,10 @@ fn is_listed(list: &str, name: &[u8]) -> bool {
 
 /// Whether all actors have used such a program. Its name may have a target or a version, as in `x86_64-linux-gnu-as` or `clang-14`.
 fn have_used(actors: &[Actor], programs: &str) -> bool {
-    let is_one = |name: &str| name.split('-').any(|part| is_listed(programs, part.as_bytes()));
+    let is_one = |name: &str| {
+        let without_target = name.rsplit_once("-gnu-").map_or(name, |(_, rest)| rest);
+        is_listed(programs, without_target.split('-').next().unwrap_or_default().as_bytes())
+    };
     !actors.is_empty() && actors.iter().all(|actor| actor.program.as_deref().is_some_and(is_one))
 }
 
