@@ -6,6 +6,7 @@ use super::LoopbackBucket;
 use crate::error::{FsError, FsResult};
 use crate::inode::Inode;
 use crate::path::BucketPath;
+use crate::upload;
 use crate::vfs::{NODE, ReadFs, Vfs};
 use rustix::fs::RenameFlags;
 use rustix::io::Errno;
@@ -19,7 +20,8 @@ impl LoopbackBucket {
     /// `EEXIST`, `ENOENT`, `ENOTDIR`; the ledger accepts nothing.
     pub fn make_dir(&self, path: &BucketPath, mode: u32) -> FsResult<()> {
         let (dir, name) = self.place_for(path)?;
-        let made = self.fs.mkdir(dir.ino, name, mode, NODE).map_err(|e| with_path(path, e))?;
+        let mode = upload::mode_in(&*dir.fd()?, mode);
+        let made = self.fs.mkdir(dir.ino, name, mode, upload::creator()).map_err(|e| with_path(path, e))?;
         // `mkdir` counts a lookup for the kernel, but the kernel did not ask.
         self.fs.forget(made.ino, 1);
         self.notify_kernel(&dir, name);

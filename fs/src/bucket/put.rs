@@ -16,6 +16,7 @@ use crate::path::BucketPath;
 use crate::recorder::Expected;
 use crate::sparse;
 use crate::stat::{Kind, OWN_XATTRS, Stat};
+use crate::upload;
 use crate::vfs::ReadFs;
 use rustix::fs::{AtFlags, Gid, Mode, OFlags, Uid, XattrFlags};
 use rustix::io::Errno;
@@ -168,12 +169,15 @@ impl LoopbackBucket {
             let flags = OFlags::WRONLY | OFlags::CREATE | OFlags::EXCL | OFlags::CLOEXEC;
             // Writing a file clears its set-id bits.
             let old_mode = replaced.as_ref().map(|(_, stat)| stat.mode & 0o777);
-            let wanted = Mode::from_raw_mode(mode.or(old_mode).unwrap_or(NEW_MODE) & 0o7777);
             let fd = dir.fd()?;
+            let wanted = mode.or(old_mode).unwrap_or_else(|| upload::mode_in(&fd, NEW_MODE));
+            let wanted = Mode::from_raw_mode(wanted & 0o7777);
             let mut file = File::from(changing(&fd, || Ok(rustix::fs::openat(&*fd, name, flags, wanted)?))?);
             if let Some((inode, stat)) = &replaced {
                 let mode = if mode.is_none() { stat.mode & 0o777 } else { Stat::of_fd(&file)?.mode };
                 self.take_after(&file, inode, stat, mode)?;
+            } else {
+                upload::give_to_creator(&fd, &file)?;
             }
             let holes = match recorded {
                 Some(_) => Holes::Everywhere,

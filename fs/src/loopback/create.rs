@@ -14,6 +14,7 @@ use crate::owner_access::changing;
 use crate::recorder::{Expected, changed_meanwhile};
 use crate::stat::Stat;
 use crate::table::{self, Settled};
+use crate::upload;
 use crate::vfs::{Attr, Caller, Ino, NODE, Opened};
 use rustix::fs::{AtFlags, FileType, Mode, OFlags, RenameFlags};
 use rustix::io::Errno;
@@ -206,10 +207,11 @@ impl LoopbackFs {
     pub fn make_parent(&self, dir: &Arc<Inode>, name: &OsStr) -> FsResult<(u64, Arc<Inode>)> {
         let intent = Intent::Create { at: at(dir, name) };
         let fd = dir.fd()?;
-        let make = || Ok(rustix::fs::mkdirat(&*fd, name, Mode::from_raw_mode(0o755))?);
+        let make = || Ok(rustix::fs::mkdirat(&*fd, name, Mode::from_raw_mode(upload::mode_in(&fd, 0o755)))?);
         let (id, ()) = self.with_intent(intent, NODE, || changing(&fd, make))?;
         let inode = self.recorder.inodes.open_name(dir, name)?.0;
         inode.is_implied.store(true, std::sync::atomic::Ordering::Release);
+        upload::give_to_creator(&fd, &*inode.fd()?)?;
         Ok((id, inode))
     }
 

@@ -1,0 +1,57 @@
+//! The owner and the mode of what the node creates for a client. A program in the mount brings its own account and umask.
+
+use crate::error::FsResult;
+use crate::stat::Stat;
+use crate::vfs::{Caller, NODE};
+use rustix::fs::{AtFlags, Gid, Uid};
+use std::cell::Cell;
+use std::os::fd::{AsFd, AsRawFd, OwnedFd};
+
+thread_local! {
+    static UPLOADER: Cell<Option<Caller>> = const { Cell::new(None) };
+}
+
+/// Do `work`, whose new files and folders follow the default ACL of their folder, and get this uid and gid.
+#[doc(hidden)]
+pub fn uploading<T>(owner: Option<(u32, u32)>, work: impl FnOnce() -> T) -> T {
+    /// Restores the earlier value even if the work panics, because threads are reused.
+    struct Restore(Option<Caller>);
+    impl Drop for Restore {
+        fn drop(&mut self) {
+            UPLOADER.set(self.0);
+        }
+    }
+
+    let uploader = owner.map_or(NODE, |(uid, gid)| Caller { uid, gid, ..NODE });
+    let _restore = Restore(UPLOADER.replace(Some(uploader)));
+    work()
+}
+
+pub(crate) fn creator() -> Caller {
+    UPLOADER.get().unwrap_or(NODE)
+}
+
+/// The mode of a new entry of `dir`. `usual` has the umask 022, and a default ACL takes the place of the umask.
+pub(crate) fn mode_in(dir: &OwnedFd, usual: u32) -> u32 {
+    if UPLOADER.get().is_none() {
+        return usual;
+    }
+
+    // The descriptor may have O_PATH. An error means that there is no such ACL.
+    let path = format!("/proc/self/fd/{}", dir.as_raw_fd());
+    match rustix::fs::getxattr(path, "system.posix_acl_default", &mut [0_u8; 0]) {
+        Ok(_) => usual | 0o022,
+        Err(_) => usual,
+    }
+}
+
+/// Give a new entry of `dir` to the account of the upload, if there is one. A set-gid folder decides the group.
+pub(crate) fn give_to_creator(dir: &OwnedFd, new: impl AsFd) -> FsResult<()> {
+    let (uid, gid) = creator().owner();
+    if (uid, gid) == NODE.owner() {
+        return Ok(());
+    }
+
+    let gid = (Stat::of_fd(dir)?.mode & libc::S_ISGID == 0).then(|| Gid::from_raw(gid));
+    Ok(rustix::fs::chownat(new, "", Some(Uid::from_raw(uid)), gid, AtFlags::EMPTY_PATH)?)
+}
