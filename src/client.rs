@@ -364,7 +364,7 @@ impl Client {
     /// A node that was started before an update does not have the newer routes.
     async fn explain_old_node(&self, uri: hyper::Uri, error: Error) -> Error {
         let may_be_new =
-            ["/v1/buckets/", "/v1/problems", "/v1/alerts"].iter().any(|start| uri.path().starts_with(start));
+            ["/v1/buckets/", "/v1/problems", "/v1/alerts", "/v1/me"].iter().any(|start| uri.path().starts_with(start));
         if error.kind != Kind::NotFound || !may_be_new || matches!(self.transport, Transport::Own { .. }) {
             return error;
         }

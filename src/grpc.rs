@@ -7,7 +7,8 @@ pub mod generated;
 mod service;
 
 use crate::error::{Error, Kind};
-use crate::http::auth::Guard;
+use crate::http::access::{Access, Need};
+use crate::http::auth::{Guard, Refusal};
 use crate::http::body;
 use crate::http::connections::reached;
 use crate::node::Node;
@@ -112,17 +113,32 @@ async fn check(State((node, guard)): State<(Arc<Node>, Arc<Guard>)>, mut request
     if let Some(why) = guard.foreign(request.headers()) {
         return status(&Error::new(Kind::Unauthorised, why)).into_http();
     }
-    if !guard.knows_token(request.headers()) {
-        return Status::unauthenticated("this node requires a token: send the metadata authorization: Bearer TOKEN")
-            .into_http();
+    match guard.admit(&node, &mut request) {
+        Ok(()) => {}
+        Err(Refusal { error, asks_for_token: true }) => {
+            return Status::unauthenticated(format!("{error}: send the metadata authorization: Bearer TOKEN"))
+                .into_http();
+        }
+        Err(Refusal { error, .. }) => return status(&error).into_http(),
     }
-    if let Some(error) = guard.stranger(&request) {
+    if let Err(error) = Access::of(request.extensions()).expect(need_of(request.uri().path()), None) {
         return status(&error).into_http();
     }
     if node.is_stopping() {
         return status(&Error::new(Kind::Stopping, "the node is stopping")).into_http();
     }
     crate::acting::scope(crate::who::client(&guard.client(&request, "grpc")), next.run(request)).await
+}
+
+/// What an rpc requires. Those for files check the bucket of their message themselves.
+fn need_of(path: &str) -> Need {
+    match path.trim_start_matches('/').split_once('/') {
+        Some((SERVICE_NAME, "Get" | "GetStream" | "Put" | "PutStream" | "Remove")) => Need::ReadSome,
+        Some((service, _)) if service.starts_with("grpc.health.") || service.starts_with("grpc.reflection.") => {
+            Need::Any
+        }
+        _ => Need::Owner,
+    }
 }
 
 /// Count the reply by its gRPC status code.

@@ -2,6 +2,7 @@
 //!
 //! [`client`] sends requests to other web servers.
 
+pub(crate) mod access;
 pub(crate) mod auth;
 pub(crate) mod body;
 pub(crate) mod caller;
@@ -10,7 +11,9 @@ pub(crate) mod content;
 pub(crate) mod content_stream;
 pub(crate) mod form;
 pub(crate) mod forward;
+pub(crate) mod gate;
 mod hot_files;
+mod logins;
 pub(crate) mod offers;
 pub(crate) mod openapi;
 pub(crate) mod ranges;

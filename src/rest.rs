@@ -20,10 +20,12 @@ mod users;
 mod v0;
 mod v0_put;
 mod versions;
+mod visible;
 mod wallets;
 
 use crate::api;
 use crate::features::{self, dav, mail, values, witnesses};
+use crate::http::access::Need;
 use crate::http::forward::Sender;
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{json, openapi};
@@ -44,10 +46,11 @@ use std::sync::{Arc, LazyLock};
 /// All routes with their descriptions.
 fn routes() -> Routes {
     Routes::new()
-        .get("/openapi.json", openapi, about("This document").reply::<serde_json::Value>())
-        .post("/v1/stop", Changes::NoBucket, stop, about("End the node").reply::<api::Stopping>())
+        .get("/openapi.json", Need::Any, openapi, about("This document").reply::<serde_json::Value>())
+        .post("/v1/stop", Need::Owner, Changes::NoBucket, stop, about("End the node").reply::<api::Stopping>())
         .post(
             "/v1/stay",
+            Need::Owner,
             Changes::NoBucket,
             stay,
             about("Let the node stay after its last mount is gone").reply::<api::Staying>(),
@@ -116,7 +119,7 @@ pub fn site_router(node: Arc<Node>, guard: Arc<Guard>) -> Router {
 /// The predecessor's chain routes alone, as its own service had them.
 pub fn chain_router(node: Arc<Node>, guard: Arc<Guard>) -> Router {
     let routes = chain::routes()
-        .get("/", chain::home, about("A greeting with the chain's id").reply::<String>())
+        .get("/", Need::Any, chain::home, about("A greeting with the chain's id").reply::<String>())
         .router(&node, Sender::Client)
         .fallback(unknown_route);
     middleware::public(routes, node, guard, "chain")

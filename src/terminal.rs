@@ -112,7 +112,12 @@ impl Terminal {
     /// # Errors
     /// The terminal cannot be read; [`Kind::Signal`].
     pub fn confirm(&self, question: &str) -> Result<bool> {
-        let question = format!("{} [y/N] ", escape(question));
+        Ok(YES.contains(&self.ask(&format!("{question} [y/N]"))?.trim()))
+    }
+
+    /// Ask for one line, with its line end. It is empty at the end of the input.
+    pub(crate) fn ask(&self, question: &str) -> Result<String> {
+        let question = format!("{} ", escape(question));
         let read = unless_interrupted(move || {
             let mut answer = String::new();
             let mut asked = anstream::stderr();
@@ -121,8 +126,7 @@ impl Terminal {
         });
         // The next message starts on a new line.
         let answer = read.inspect_err(|_| talk(""))?;
-        let answer = answer.map_err(|e| Error::io(Kind::Failed, "cannot read the answer", &e))?;
-        Ok(YES.contains(&answer.trim()))
+        answer.map_err(|e| Error::io(Kind::Failed, "cannot read the answer", &e))
     }
 
     /// Print the id of what a command did, for scripts.

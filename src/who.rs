@@ -43,6 +43,21 @@ pub(crate) fn client(actor: &api::Actor) -> Actors {
     Actor::Client(serde_json::to_string(actor).unwrap_or_default().into()).into()
 }
 
+/// The account that owns the uploads of a client.
+pub(crate) fn upload_account(client: &Actors) -> Option<String> {
+    let [Actor::Client(json)] = client.as_slice() else { return None };
+    serde_json::from_str::<api::Actor>(json).ok()?.uploads_as
+}
+
+/// Create files or folders for the client of this thread.
+pub(crate) fn uploading<T>(create: impl FnOnce() -> T) -> crate::error::Result<T> {
+    let owner = match upload_account(&Actors::current()) {
+        Some(account) => Some(accounts::owner_ids(&account)?),
+        None => None,
+    };
+    Ok(wizefs_fs::uploading(owner, create))
+}
+
 /// The actors with the names of their accounts. Looking for a name may take a second.
 pub(crate) fn describe(actors: &Actors) -> Vec<api::Actor> {
     let describe = |actor: &Actor| {
@@ -58,7 +73,7 @@ pub(crate) fn describe(actors: &Actors) -> Vec<api::Actor> {
             let other = found.login.filter(|login| *login != uid);
             found.login_user = other.map(|login| accounts::name_of(login).unwrap_or_else(|| login.to_string()));
         }
-        found
+        api::Actor { uploads_as: None, ..found }
     };
     actors.as_slice().iter().map(describe).collect()
 }

@@ -57,6 +57,10 @@ pub(crate) struct Actor {
     /// The machine that has passed the request on.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) node: Option<String>,
+    /// The account that owns its uploads. It is not recorded.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(ignore)]
+    pub(crate) uploads_as: Option<String>,
 }
 
 impl Actor {
@@ -176,8 +180,52 @@ pub(crate) struct NewNote {
     pub(crate) txid: Option<String>,
 }
 
+/// What a token may do.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum, utoipa::ToSchema)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum UserRole {
+    /// Read the status, the problems and the metrics
+    Monitor,
+    /// Read files, versions, history and proofs
+    Read,
+    /// Also upload, move, delete and restore files, but erase no history
+    Write,
+    /// Everything, including paths of the machine and commands
+    Owner,
+}
+
+impl std::fmt::Display for UserRole {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(&format!("{self:?}").to_lowercase())
+    }
+}
+
+/// The limits of a token.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+#[serde(default, deny_unknown_fields)]
+pub(crate) struct Permissions {
+    /// Without one, the token can do almost everything, and has no other limit.
+    pub(crate) role: Option<UserRole>,
+    /// The only buckets that it can use. Empty for all.
+    pub(crate) buckets: Vec<crate::name::BucketName>,
+    /// The last day on which it works, such as 2027-03-31, in the time zone of the node.
+    pub(crate) until: Option<String>,
+    /// The account of the machine that owns its new files.
+    pub(crate) account: Option<String>,
+}
+
+/// The client of a request.
+#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+pub(crate) struct Me {
+    /// [`super::V`].
+    pub(crate) v: u32,
+    /// The name of its token, if it has one.
+    pub(crate) name: Option<String>,
+    pub(crate) permissions: Permissions,
+}
+
 /// Somebody who has a token with a name.
-#[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub(crate) struct User {
     /// What the history calls them.
     pub(crate) name: String,
@@ -185,6 +233,11 @@ pub(crate) struct User {
     pub(crate) added: String,
     /// The token no longer works. The name stays, because the history has it.
     pub(crate) removed: bool,
+    /// Its last day has passed.
+    #[serde(default)]
+    pub(crate) expired: bool,
+    #[serde(default)]
+    pub(crate) permissions: Permissions,
 }
 
 /// `wizefs user list`.

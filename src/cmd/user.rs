@@ -1,11 +1,13 @@
 //! `wizefs user`.
 
 use super::Context;
-use crate::api::{RecordWho, UserToken, Users};
+use crate::api::{Me, Permissions, RecordWho, UserRole, UserToken, Users};
 use crate::client::segment;
-use crate::error::Result;
+use crate::error::{Error, Kind, Result};
+use crate::name::BucketName;
 use crate::terminal::{Table, Terminal};
 use axum::http::Method;
+use std::io::IsTerminal;
 
 /// What to do if a root does not record names.
 pub(super) const NOT_RECORDED: &str = "this root does not record who makes a change; to begin: wizefs user record on";
@@ -14,10 +16,12 @@ pub(super) const NOT_RECORDED: &str = "this root does not record who makes a cha
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 The history names the accounts of this machine by itself. A scanner or a person on another machine needs a token with a name. \
-That token opens all buckets of this node over REST, WebDAV and gRPC.
+It works for REST, WebDAV, gRPC and the interface, within its role.
 
 Examples:
-  wizefs user add scanner                 print its token, only this once
+  wizefs user add scanner --role write --bucket scans
+  wizefs user add auditor --role read --until 2027-03-31
+  wizefs user set auditor --until 2027-06-30
   wizefs user remove scanner              the token stops working, and the history keeps the name
   wizefs user record on                   let an older root record names too")]
 pub struct Args {
@@ -32,6 +36,19 @@ enum Action {
         /// Up to 64 of a-z, 0-9, '.', '_' and '-'. A name is never given twice
         #[arg(value_name = "NAME")]
         name: String,
+        #[command(flatten)]
+        limits: Limits,
+    },
+    /// Change the role or the limits of a token. Those that you do not name stay
+    Set {
+        /// Its name
+        #[arg(value_name = "NAME")]
+        name: String,
+        #[command(flatten)]
+        limits: Limits,
+        /// First remove its buckets, its last day and its account
+        #[arg(long)]
+        reset: bool,
     },
     /// List the tokens with names
     List,
@@ -49,18 +66,84 @@ enum Action {
     },
 }
 
+#[derive(Debug, clap::Args)]
+struct Limits {
+    /// What the token may do
+    #[arg(long, value_name = "ROLE", ignore_case = true)]
+    role: Option<UserRole>,
+    /// A bucket that it may use; can be repeated [default: all]
+    #[arg(long, value_name = "ORIGIN")]
+    bucket: Vec<String>,
+    /// The last day on which it works, such as 2027-03-31
+    #[arg(long, value_name = "DAY")]
+    until: Option<String>,
+    /// The account of this machine that owns its new files
+    #[arg(long = "as", value_name = "ACCOUNT")]
+    account: Option<String>,
+}
+
+impl Limits {
+    fn applied_to(&self, old: Permissions) -> Result<Permissions> {
+        let buckets: Vec<BucketName> = self.bucket.iter().map(|name| BucketName::new(name)).collect::<Result<_>>()?;
+        Ok(Permissions {
+            role: self.role.or(old.role),
+            buckets: if buckets.is_empty() { old.buckets } else { buckets },
+            until: self.until.as_deref().map(|day| day.trim().to_owned()).or(old.until),
+            account: self.account.clone().or(old.account),
+        })
+    }
+}
+
+fn ask_for_role(out: &Terminal) -> Result<UserRole> {
+    let answer = out.ask("Role: monitor, read, write or owner? [write]")?;
+    if answer == "\n" {
+        return Ok(UserRole::Write);
+    }
+    clap::ValueEnum::from_str(answer.trim(), true).map_err(|_| {
+        Error::new(Kind::Usage, format!("{:?} is not a role", answer.trim())).hint("wizefs user add --help")
+    })
+}
+
+fn send<T: serde::de::DeserializeOwned>(context: &Context, uri: &str, permissions: &Permissions) -> Result<T> {
+    context.with_node(|client| {
+        // An older node lacks this route, and would make a token without limits.
+        if *permissions != Permissions::default() {
+            client.get::<Me>("/v1/me")?;
+        }
+        client.call(Method::PUT, uri, Some(permissions))
+    })
+}
+
 pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
     let out = &context.out;
     let uri = |name: &str| format!("/v1/users/{}", segment(name.as_bytes()));
     let list = || context.with_node(|client| client.get::<Users>("/v1/users"));
     let (users, done) = match args.action.as_ref().unwrap_or(&Action::List) {
-        Action::Add { name } => {
+        Action::Add { name, limits } => {
             let is_recorded = list()?.record_who;
-            return show_token(
-                out,
-                &context.with_node(|client| client.call(Method::PUT, &uri(name), None::<&()>))?,
-                is_recorded,
-            );
+            let mut permissions = limits.applied_to(Permissions::default())?;
+            if permissions.role.is_none() && out.is_interactive() && std::io::stdout().is_terminal() {
+                permissions.role = Some(ask_for_role(out)?);
+            }
+
+            let added: UserToken = send(context, &uri(name), &permissions)?;
+            if permissions.role.is_none() {
+                out.warn("without a role, this token can also erase history");
+                out.hint(&format!("wizefs user set {} --role write", added.name));
+            }
+            return show_token(out, &added, is_recorded);
+        }
+        Action::Set { name, limits, reset } => {
+            let old = match list()?.users.into_iter().find(|user| user.name.eq_ignore_ascii_case(name)) {
+                Some(user) if *reset => Permissions { role: user.permissions.role, ..Permissions::default() },
+                Some(user) => user.permissions,
+                None => {
+                    return Err(
+                        Error::new(Kind::NotFound, format!("no user is called {name}")).hint("wizefs user list")
+                    );
+                }
+            };
+            (send(context, &format!("{}/permissions", uri(name)), &limits.applied_to(old)?)?, None)
         }
         Action::List => (list()?, None),
         Action::Remove { name } => {
@@ -97,10 +180,21 @@ fn show_token(out: &Terminal, added: &UserToken, is_recorded: bool) -> Result<()
 }
 
 fn show_list(out: &Terminal, Users { record_who, users, .. }: &Users) -> Result<()> {
-    let mut table = Table::new(&["NAME", "ADDED", "TOKEN"], &[]);
+    let mut table = Table::new(&["NAME", "ADDED", "TOKEN", "ROLE", "BUCKETS", "UNTIL", "AS"], &[]);
     for user in users {
-        let token = if user.removed { "removed" } else { "works" };
-        table.row(out, vec![user.name.clone(), out.time(&user.added), token.to_owned()])?;
+        let token = match (user.removed, user.expired) {
+            (true, _) => "removed",
+            (_, true) => "expired",
+            _ => "works",
+        };
+        let Permissions { role, buckets, until, account } = user.permissions.clone();
+        let buckets: Vec<&str> = buckets.iter().map(BucketName::as_str).collect();
+
+        let mut row = vec![user.name.clone(), out.time(&user.added), token.to_owned()];
+        row.push(role.map_or("none".to_owned(), |role| role.to_string()));
+        row.push(if buckets.is_empty() { "all".to_owned() } else { buckets.join(",") });
+        row.extend([until, account].map(|limit| limit.unwrap_or_else(|| out.dash().to_owned())));
+        table.row(out, row)?;
     }
     table.flush(out)?;
     if !record_who {

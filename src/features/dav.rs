@@ -12,6 +12,7 @@ mod request;
 mod tree;
 
 use crate::error::{Error, Kind, Result};
+use crate::http::access::Access;
 use crate::http::body::{self, Upload};
 use crate::http::forward::{Home, Sender, at_home};
 use crate::http::{blocking, content, failure};
@@ -64,6 +65,12 @@ pub(crate) fn is_dav(path: &str) -> bool {
 
 /// Handle a WebDAV request, at the home of the bucket that it changes.
 pub(crate) async fn serve(node: Arc<Node>, sender: Sender, request: Request) -> Result<Response> {
+    if let Some(access) = request.extensions().get::<Access>()
+        && let Err(error) = request::expect_allowed(access, &request)
+    {
+        return Ok(crate::http::gate::refuse(request, error).await);
+    }
+
     let here = |request| answer(Arc::clone(&node), sender, request).map(IntoResponse::into_response);
     match request::changed_bucket(&request) {
         Some(bucket) => at_home(&node, sender, &bucket, request, here).await,
@@ -75,6 +82,7 @@ pub(crate) async fn serve(node: Arc<Node>, sender: Sender, request: Request) -> 
 /// folder, the crate deletes the files in it first, so a bucket would be empty before the refusal.
 async fn answer(node: Arc<Node>, sender: Sender, mut request: Request) -> Result<Response> {
     let (method, place) = (request.method().clone(), request::place(request.uri())?);
+    let access = Access::of(request.extensions());
     let changes = !matches!(method.as_str(), "GET" | "HEAD" | "OPTIONS" | "PROPFIND" | "LOCK" | "UNLOCK");
     if changes && request::is_top(&place) {
         return Err(Error::new(Kind::Unauthorised, "WebDAV cannot create, move or delete buckets"));
@@ -119,7 +127,7 @@ async fn answer(node: Arc<Node>, sender: Sender, mut request: Request) -> Result
         }
         _ => request = request::harmless(request).await?,
     }
-    let config = DavHandler::builder().filesystem(Box::new(Buckets { node: Arc::clone(&node), purpose, tops }));
+    let config = DavHandler::builder().filesystem(Box::new(Buckets { node: Arc::clone(&node), access, purpose, tops }));
     let mut reply = node.features().dav.handler.handle_with(config, request).await.map(Body::new);
     *reply.status_mut() = status(&method, reply.status());
     // The crate announces that it writes parts of files, which a bucket does not.
@@ -211,6 +219,7 @@ const MOST_LEVELS: usize = 128;
 #[derive(Clone)]
 struct Buckets {
     node: Arc<Node>,
+    access: Access,
     purpose: Purpose,
     /// The path of the request.
     tops: Vec<BucketPath>,
@@ -310,9 +319,15 @@ impl DavFileSystem for Buckets {
             return ready(Err(FsError::Forbidden)).boxed();
         }
         let (place, quoted) = (Place::of(path.as_bytes()), self.quotes_tags());
+        let access = self.access.clone();
         let listed = self.run(move |node| {
             let entries = match place.map_err(|error| dav_error(&error))? {
-                Place::Top => node.bucket_names().into_iter().map(|name| Named::bucket(name.as_str())).collect(),
+                Place::Top => node
+                    .bucket_names()
+                    .into_iter()
+                    .filter(|name| access.can_read(name))
+                    .map(|name| Named::bucket(name.as_str()))
+                    .collect(),
                 Place::In(name, path) => {
                     let listed = node.list(&name, &path).map_err(|error| dav_error(&error))?;
                     listed.entries.iter().filter_map(|entry| Named::of(entry, quoted)).collect::<Vec<_>>()
@@ -330,9 +345,12 @@ impl DavFileSystem for Buckets {
     fn metadata<'a>(&'a self, path: &'a DavPath) -> FsFuture<'a, Box<dyn DavMetaData>> {
         let (place, quoted) = (Place::of(path.as_bytes()), self.quotes_tags());
         let is_whole = self.is_whole(path);
+        let access = self.access.clone();
         self.run(move |node| {
             let meta = match place.map_err(|error| dav_error(&error))? {
                 Place::Top => Meta::folder(),
+                // The field `If` can name any path.
+                Place::In(name, _) if !access.can_read(&name) => return Err(FsError::NotFound),
                 Place::In(name, path) => {
                     let entry = node.entry_at(&name, &path).map_err(|error| dav_error(&error))?;
                     Meta::of(&entry, quoted).ok_or(FsError::NotFound)?
@@ -378,9 +396,11 @@ impl DavFileSystem for Buckets {
 
     fn get_quota(&self) -> FsFuture<'_, (u64, Option<u64>)> {
         let is_top = self.tops.iter().all(BucketPath::is_root);
+        let access = self.access.clone();
         self.run(move |node| {
             let buckets = node.buckets().map_err(|error| dav_error(&error))?;
-            let used = buckets.iter().map(|bucket| bucket.bytes).sum::<u64>();
+            let used =
+                buckets.iter().filter(|bucket| access.can_read(&bucket.origin)).map(|bucket| bucket.bytes).sum::<u64>();
             let (free, _) = node.free_space().map_err(|error| dav_error(&error))?;
             // The free space. The crate subtracts the used space, for which it takes the size of anything except the root.
             Ok((used, Some(if is_top { used.saturating_add(free) } else { free })))

@@ -8,6 +8,7 @@ use super::generated::{
 use super::{MESSAGE_CONTENT, REPLY_CONTENT, status, too_large};
 use crate::api;
 use crate::error::{Error, Kind, Result};
+use crate::http::access::{Access, Need};
 use crate::http::forward::Home;
 use crate::http::{blocking, body, content_stream};
 use crate::name::{BucketName, bucket_path};
@@ -70,8 +71,9 @@ impl Service {
     }
 
     /// Change a file at the home of its bucket. Returns the id of the transaction.
-    async fn change(&self, origin: &str, filename: &str, change: Change) -> Result<String> {
+    async fn change(&self, access: &Access, origin: &str, filename: &str, change: Change) -> Result<String> {
         let (name, path) = target(origin, filename)?;
+        access.expect(Need::Write, Some(&name))?;
         let route = format!("/v1/buckets/{name}/files/{}", api::url::segments(path.as_bytes()));
         let node = Arc::clone(&self.node);
         // No route has an empty path, so this node refuses it.
@@ -93,15 +95,17 @@ impl Service {
         Ok(txid.unwrap_or_default())
     }
 
-    async fn store(&self, origin: &str, filename: &str, content: Content) -> Reply<PutResponse> {
-        let txid = self.change(origin, filename, Change::Put(content)).await.map_err(|error| status(&error))?;
+    async fn store(&self, access: &Access, origin: &str, filename: &str, content: Content) -> Reply<PutResponse> {
+        let txid = self.change(access, origin, filename, Change::Put(content)).await.map_err(|error| status(&error))?;
         Ok(Response::new(PutResponse { executed: true, message: OK.to_owned(), txid }))
     }
 
     async fn fetch(&self, request: Request<GetRequest>) -> Result<(Recorded, Verified), Status> {
+        let access = Access::of(request.extensions());
         let GetRequest { filename, origin } = request.into_inner();
         let fetched = self.call(move |node| {
             let (name, path) = target(&origin, &filename)?;
+            access.expect(Need::Read, Some(&name))?;
             node.get(&name, &path)
         });
         fetched.await
@@ -136,14 +140,16 @@ impl WizeFsService for Service {
     }
 
     async fn put(&self, request: Request<PutRequest>) -> Reply<PutResponse> {
+        let access = Access::of(request.extensions());
         let PutRequest { filename, content, origin } = request.into_inner();
         if content.len() > MESSAGE_CONTENT {
             return Err(too_large());
         }
-        self.store(&origin, &filename, stream::iter([Ok(content)]).boxed()).await
+        self.store(&access, &origin, &filename, stream::iter([Ok(content)]).boxed()).await
     }
 
     async fn put_stream(&self, request: Request<Streaming<PutRequest>>) -> Reply<PutResponse> {
+        let access = Access::of(request.extensions());
         let mut parts = request.into_inner();
         let first = parts.message().await.map_err(|e| broken_off(&e))?;
         let Some(first) = first else {
@@ -165,7 +171,7 @@ impl WizeFsService for Service {
             Err(failed)
         });
         let all = stream::iter([Ok(content)]).chain(rest);
-        let stored = self.store(&origin, &filename, all.boxed()).await;
+        let stored = self.store(&access, &origin, &filename, all.boxed()).await;
         let fault = fault.lock().take();
         fault.map_or(stored, Err)
     }
@@ -198,8 +204,9 @@ impl WizeFsService for Service {
     }
 
     async fn remove(&self, request: Request<RemoveRequest>) -> Reply<RemoveResponse> {
+        let access = Access::of(request.extensions());
         let RemoveRequest { filename, origin } = request.into_inner();
-        let txid = self.change(&origin, &filename, Change::Remove).await.map_err(|error| status(&error))?;
+        let txid = self.change(&access, &origin, &filename, Change::Remove).await.map_err(|error| status(&error))?;
         Ok(Response::new(RemoveResponse { executed: true, message: OK.to_owned(), txid }))
     }
 }

@@ -4,9 +4,11 @@
 //! `Sec-Fetch-Site` reveal them, because a page cannot forge these; curl and programs send none, or ours. If a token is required,
 //! it must be there as well, as `Authorization: Bearer TOKEN` or as the password of `Basic`.
 
-use crate::api::Actor;
+use crate::api::{Actor, User, UserRole};
 use crate::error::{Error, Kind};
+use crate::http::access::Access;
 use crate::http::caller::Caller;
+use crate::http::logins::{FailedLogins, is_proxied};
 use crate::node::Node;
 use crate::node::Sessions;
 use crate::who::Users;
@@ -32,6 +34,23 @@ pub struct Guard {
     sessions: Arc<Sessions>,
     /// The tokens with names.
     named: Option<Arc<Users>>,
+    failed_logins: FailedLogins,
+}
+
+/// Why a client is not let in.
+pub(crate) struct Refusal {
+    pub(crate) error: Error,
+    /// Whether the client is asked for a token, with the status 401.
+    pub(crate) asks_for_token: bool,
+}
+
+/// What the token of a request is.
+enum Token {
+    Missing,
+    Unknown,
+    /// That of the node, or of a session that no named token has opened.
+    Unnamed,
+    Named(User),
 }
 
 impl Guard {
@@ -56,49 +75,99 @@ impl Guard {
 
     /// Whether a request with this head has the token, one with a name, or that of a session.
     pub fn knows_token(&self, headers: &HeaderMap) -> bool {
-        self.token.is_none() || self.has_token(headers)
+        self.token.is_none()
+            || match self.identify(headers) {
+                Token::Missing | Token::Unknown => false,
+                Token::Unnamed => true,
+                Token::Named(user) => !user.removed && !user.expired,
+            }
     }
 
-    fn has_token(&self, headers: &HeaderMap) -> bool {
-        token_in(headers).is_some_and(|given| {
-            self.token.is_some_and(|token| blake3::hash(&given) == token)
-                || self.sessions.knows(&given)
-                || self.name_of(&given).is_some()
-        })
-    }
+    fn identify(&self, headers: &HeaderMap) -> Token {
+        let Some(given) = token_in(headers) else { return Token::Missing };
+        if self.token.is_some_and(|token| blake3::hash(&given) == token) {
+            return Token::Unnamed;
+        }
 
-    fn name_of(&self, token: &[u8]) -> Option<String> {
-        self.named.as_ref()?.name_of(token)
+        // A session has the permissions that its token has now.
+        let user = match self.sessions.opener(&given).as_ref().map(Actor::token_name) {
+            Some(None) => return Token::Unnamed,
+            Some(Some(name)) => self.named.as_ref().and_then(|users| users.named(name)),
+            None => self.named.as_ref().and_then(|users| users.with_token(&given)),
+        };
+        user.map_or(Token::Unknown, Token::Named)
     }
 
     /// Who sends a request that is allowed. The user name of `Basic` is ignored, because anybody can choose it.
     pub(crate) fn client<B>(&self, request: &HttpRequest<B>, via: &str) -> Actor {
-        let token = token_in(request.headers()).unwrap_or_default();
-        if let Some(opener) = self.sessions.opener(&token) {
-            return Actor { via: "ui".to_owned(), ..opener };
+        let opener = self.sessions.opener(&token_in(request.headers()).unwrap_or_default());
+        let via = if opener.is_some() { "ui" } else { via };
+
+        match (Access::of(request.extensions()).user(), opener) {
+            (Some(user), _) => {
+                Actor { user: Some(user.name.clone()), uploads_as: user.permissions.account.clone(), ..Actor::via(via) }
+            }
+            (None, Some(opener)) => Actor { via: via.to_owned(), ..opener },
+            (None, None) => Actor { uid: local_user(request), ..Actor::via(via) },
         }
-        let user = self.name_of(&token);
-        let caller = request.extensions().get::<Arc<Caller>>().filter(|_| user.is_none());
-        Actor { uid: caller.and_then(|caller| caller.user()), user, ..Actor::via(via) }
     }
 
-    /// Why the client may not use this node: it has no token, or belongs to another user.
-    pub(crate) fn stranger<B>(&self, request: &HttpRequest<B>) -> Option<Error> {
-        if !self.knows_token(request.headers()) {
-            let error = Error::new(Kind::Unauthorised, "this node requires a token");
-            return Some(error.hint("send Authorization: Bearer TOKEN"));
+    /// Let a client in. A request with a named token gets its [`Access`].
+    pub(crate) fn admit<B>(&self, node: &Arc<Node>, request: &mut HttpRequest<B>) -> Result<(), Refusal> {
+        match self.identify(request.headers()) {
+            Token::Unnamed => Ok(()),
+            Token::Named(user) if user.removed || user.expired => {
+                let reason =
+                    format!("the token of {} {}", user.name, if user.removed { "is removed" } else { "has expired" });
+                self.failed_logins.log(request, &reason);
+                let error = Error::new(Kind::Unauthorised, reason).hint("ask the owner of the node for a new one");
+                Err(Refusal { error, asks_for_token: true })
+            }
+            Token::Named(user) => {
+                request.extensions_mut().insert(Access::new(node, user));
+                Ok(())
+            }
+            Token::Missing => self.admit_without_token(request),
+            Token::Unknown => {
+                self.admit_without_token(request).inspect_err(|_| self.failed_logins.log(request, "unknown token"))
+            }
         }
+    }
+
+    fn admit_without_token<B>(&self, request: &HttpRequest<B>) -> Result<(), Refusal> {
+        // An address that other machines can reach has a token, or is open on purpose.
+        if self.token.is_some() || !self.reachable && is_proxied(request) {
+            let message = if self.token.is_some() {
+                "this node requires a token"
+            } else {
+                "a request through a proxy needs a token"
+            };
+            let error = Error::new(Kind::Unauthorised, message).hint("send Authorization: Bearer TOKEN");
+            return Err(Refusal { error, asks_for_token: true });
+        }
+
         // The names of folders outside the buckets are for the node's own user alone.
         let own = (request.uri().path() == "/v1/places").then(|| vec![0, rustix::process::geteuid().as_raw()]);
-        let users = own.as_ref().or(self.users.as_ref()).filter(|_| self.token.is_none())?;
-        let user = request.extensions().get::<Arc<Caller>>().and_then(|caller| caller.user());
-        if user.is_some_and(|user| users.contains(&user)) || self.has_token(request.headers()) {
-            return None;
+        let Some(users) = own.as_ref().or(self.users.as_ref()) else { return Ok(()) };
+        let user = local_user(request);
+        if user.is_some_and(|user| users.contains(&user)) {
+            return Ok(());
         }
+
         let who = user.map_or("an unknown user".to_owned(), |user| format!("user {user}"));
-        let error = Error::new(Kind::Unauthorised, format!("{who} may not use this node: it serves its own user"));
-        Some(error.hint("its owner can add users to ROOT/users, or open a session with wizefs ui"))
+        let error = Error::new(Kind::Unauthorised, format!("{who} may not use this node: it serves its own user"))
+            .hint("its owner can make a token with wizefs user add, or open a session with wizefs ui");
+        Err(Refusal { error, asks_for_token: self.named.as_ref().is_some_and(|users| users.has_tokens()) })
     }
+}
+
+/// The account of this machine that sends a request. That of a proxy is not the client's.
+fn local_user<B>(request: &HttpRequest<B>) -> Option<u32> {
+    request.extensions().get::<Arc<Caller>>().filter(|_| !is_proxied(request))?.user()
+}
+
+fn has_owner_token(parts: &Parts) -> bool {
+    Access::of(&parts.extensions).role() == Some(UserRole::Owner)
 }
 
 /// The token of `Bearer`, or the password of `Basic`.
@@ -120,13 +189,17 @@ fn opener(parts: &Parts, node: &Node) -> Option<Actor> {
     command.cloned().or_else(|| node.sessions().opener(bearer(&parts.headers).as_bytes()))
 }
 
-/// A request of the command line, or of a session that it has opened. Anybody else could make a token with a colleague's name.
+/// A request of the command line, of a session that it has opened, or with the role `owner`.
+/// Anybody else could make a token with a colleague's name.
 pub(crate) struct Owner;
 
 impl FromRequestParts<Arc<Node>> for Owner {
     type Rejection = Error;
 
     async fn from_request_parts(parts: &mut Parts, node: &Arc<Node>) -> Result<Owner, Error> {
+        if has_owner_token(parts) {
+            return Ok(Owner);
+        }
         opener(parts, node).filter(|opener| opener.via == "command").map(|_| Owner).ok_or_else(|| {
             let error = Error::new(
                 Kind::Unauthorised,
@@ -143,14 +216,14 @@ pub(crate) fn bearer(headers: &HeaderMap) -> &str {
     field.and_then(|field| field.strip_prefix("Bearer ")).unwrap_or_default()
 }
 
-/// A request of the command line or of the interface. Only these say to which hosts the node connects.
+/// A request of the command line, of the interface, or with the role `owner`. Only these say to which hosts the node connects.
 pub(crate) struct InPerson;
 
 impl FromRequestParts<Arc<Node>> for InPerson {
     type Rejection = Error;
 
     async fn from_request_parts(parts: &mut Parts, node: &Arc<Node>) -> Result<InPerson, Error> {
-        if opener(parts, node).is_some_and(|opener| opener.token_name().is_none()) {
+        if has_owner_token(parts) || opener(parts, node).is_some_and(|opener| opener.token_name().is_none()) {
             return Ok(InPerson);
         }
         let error = Error::new(
@@ -180,19 +253,19 @@ fn is_visit(request: &Request) -> bool {
 
 impl Guard {
     /// The reply to requests that are not allowed.
-    pub(crate) fn refusal(&self, request: &Request) -> Option<Response> {
+    pub(crate) fn refusal(&self, node: &Arc<Node>, request: &mut Request) -> Option<Response> {
         let is_visit = is_visit(request);
         let foreign = if is_visit { self.foreign_host(request.headers()) } else { self.foreign(request.headers()) };
         if let Some(why) = foreign {
             return Some(Error::new(Kind::Unauthorised, why).into_response());
         }
-        if is_visit || is_open(request.uri().path()) { None } else { self.login(request) }
+        if is_visit || is_open(request.uri().path()) { None } else { self.login(node, request) }
     }
 
     /// The reply to a client who may not use this node.
-    pub(crate) fn login(&self, request: &Request) -> Option<Response> {
-        let error = self.stranger(request)?;
-        if self.token.is_none() {
+    pub(crate) fn login(&self, node: &Arc<Node>, request: &mut Request) -> Option<Response> {
+        let Refusal { error, asks_for_token } = self.admit(node, request).err()?;
+        if !asks_for_token {
             return Some(error.into_response());
         }
         let mut reply = super::failure(&error, StatusCode::UNAUTHORIZED);

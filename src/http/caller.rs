@@ -51,6 +51,10 @@ impl Caller {
         Caller { theirs, ours, user: Mutex::new(None) }
     }
 
+    pub(crate) fn address(&self) -> std::net::IpAddr {
+        self.theirs.ip().to_canonical()
+    }
+
     /// The client's user id; `None` if the kernel does not know it, for example because the client is on another machine.
     pub(crate) fn user(&self) -> Option<u32> {
         *self.user.lock().get_or_insert_with(|| {

@@ -2,15 +2,18 @@
 //!
 //! One declaration is both the route and its entry in the document, so that every route is documented.
 
+use super::access::Need;
 use super::forward::{Sender, route_at_home};
+use super::gate::{Gate, bucket_segment, refuse};
 use super::v0_failure::{self, Failed};
 use crate::api::ErrorBody;
 use crate::node::Node;
 use axum::Router;
-use axum::extract::DefaultBodyLimit;
+use axum::extract::{DefaultBodyLimit, Request};
 use axum::handler::Handler;
 use axum::middleware::from_fn;
 use axum::routing::{self, MethodRouter};
+use futures_util::FutureExt;
 use std::sync::Arc;
 use utoipa::openapi::path::{HttpMethod, Operation, OperationBuilder, ParameterBuilder, ParameterIn, Paths};
 use utoipa::openapi::request_body::RequestBodyBuilder;
@@ -44,7 +47,7 @@ pub(crate) enum Changes {
 pub(crate) struct Routes {
     router: Router<Arc<Node>>,
     /// The routes with [`Changes::Bucket`], and their paths.
-    at_home: Vec<(String, MethodRouter<Arc<Node>>)>,
+    at_home: Vec<(String, Need, MethodRouter<Arc<Node>>)>,
     paths: Paths,
     schemas: Schemas,
 }
@@ -54,67 +57,86 @@ impl Routes {
         Routes::default()
     }
 
-    pub(crate) fn get<H: Handler<T, Arc<Node>>, T: 'static>(self, path: &str, handler: H, about: About) -> Routes {
-        self.add(HttpMethod::Get, path, Changes::NoBucket, routing::get(handler), about)
+    pub(crate) fn get<H: Handler<T, Arc<Node>>, T: 'static>(
+        self,
+        path: &str,
+        need: Need,
+        handler: H,
+        about: About,
+    ) -> Routes {
+        self.add(
+            HttpMethod::Get,
+            path,
+            need,
+            Changes::NoBucket,
+            routing::get(Gate::new(need, path).before(handler)),
+            about,
+        )
     }
 
     pub(crate) fn put<H: Handler<T, Arc<Node>>, T: 'static>(
         self,
         path: &str,
+        need: Need,
         changes: Changes,
         handler: H,
         about: About,
     ) -> Routes {
-        self.add(HttpMethod::Put, path, changes, routing::put(handler), about)
+        self.add(HttpMethod::Put, path, need, changes, routing::put(Gate::new(need, path).before(handler)), about)
     }
 
     pub(crate) fn post<H: Handler<T, Arc<Node>>, T: 'static>(
         self,
         path: &str,
+        need: Need,
         changes: Changes,
         handler: H,
         about: About,
     ) -> Routes {
-        self.add(HttpMethod::Post, path, changes, routing::post(handler), about)
+        self.add(HttpMethod::Post, path, need, changes, routing::post(Gate::new(need, path).before(handler)), about)
     }
 
     pub(crate) fn patch<H: Handler<T, Arc<Node>>, T: 'static>(
         self,
         path: &str,
+        need: Need,
         changes: Changes,
         handler: H,
         about: About,
     ) -> Routes {
-        self.add(HttpMethod::Patch, path, changes, routing::patch(handler), about)
+        self.add(HttpMethod::Patch, path, need, changes, routing::patch(Gate::new(need, path).before(handler)), about)
     }
 
     pub(crate) fn delete<H: Handler<T, Arc<Node>>, T: 'static>(
         self,
         path: &str,
+        need: Need,
         changes: Changes,
         handler: H,
         about: About,
     ) -> Routes {
-        self.add(HttpMethod::Delete, path, changes, routing::delete(handler), about)
+        self.add(HttpMethod::Delete, path, need, changes, routing::delete(Gate::new(need, path).before(handler)), about)
     }
 
     fn add(
         mut self,
         method: HttpMethod,
         path: &str,
+        need: Need,
         changes: Changes,
         served: MethodRouter<Arc<Node>>,
         about: About,
     ) -> Routes {
         let served = served.layer(about.limit);
         if changes == Changes::Bucket {
-            self.at_home.push((path.to_owned(), served));
+            self.at_home.push((path.to_owned(), need, served));
         } else {
             self.router = self.router.route(path, served);
         }
         self.schemas.extend(about.schemas.iter().cloned());
         let shown = path.replace("{*", "{");
-        let operation = about.operation(&method, path);
+        let mut operation = about.operation(&method, path);
+        operation.extensions = Some([("x-role", need.role().to_string())].into_iter().collect());
         self.paths.add_path_operation(shown, vec![method], operation);
         self
     }
@@ -133,11 +155,15 @@ impl Routes {
             Sender::Client => self.router,
             Sender::Peer => Router::new(),
         };
-        for (path, served) in self.at_home {
-            let segment = path.split('/').skip(1).position(|part| part == "{bucket}");
-            let segment = segment.expect("invariant: a route that changes a bucket has it in its path");
+        for (path, need, served) in self.at_home {
+            let segment = bucket_segment(&path).expect("invariant: a route that changes a bucket has it in its path");
             let node = Arc::clone(node);
-            let layer = from_fn(move |request, next| route_at_home(Arc::clone(&node), sender, segment, request, next));
+            let gate = Gate::new(need, &path);
+            // The home does not know the token, so the request is checked before it is forwarded.
+            let layer = from_fn(move |request: Request, next| match gate.check(&request) {
+                Ok(()) => route_at_home(Arc::clone(&node), sender, segment, request, next).left_future(),
+                Err(error) => refuse(request, error).right_future(),
+            });
             router = router.route(&path, served.route_layer(layer));
         }
         router
@@ -250,9 +276,18 @@ impl About {
     }
 
     /// The body of the request is this JSON, whatever its content type.
-    pub(crate) fn body<T: ToSchema + 'static>(mut self) -> About {
+    pub(crate) fn body<T: ToSchema + 'static>(self) -> About {
+        self.json_body::<T>(Required::True)
+    }
+
+    /// The same, or the request has no body.
+    pub(crate) fn optional_body<T: ToSchema + 'static>(self) -> About {
+        self.json_body::<T>(Required::False)
+    }
+
+    fn json_body<T: ToSchema + 'static>(mut self, required: Required) -> About {
         let content = Content::new(Some(self.schema::<T>()));
-        let body = RequestBodyBuilder::new().content(JSON, content).required(Some(Required::True));
+        let body = RequestBodyBuilder::new().content(JSON, content).required(Some(required));
         self.operation = self.operation.request_body(Some(body.build()));
         self
     }

@@ -142,7 +142,7 @@ impl Node {
             self.require(conditions, &bucket, &fs, path)
         };
         let mut content = Conditional { content, wanted: &mut wanted, refused: None };
-        let stored = fs.put_with_time(path, mode, mtime_ns, &mut content);
+        let stored = crate::who::uploading(|| fs.put_with_time(path, mode, mtime_ns, &mut content))?;
         let stored = stored.map_err(|e| content.refused.unwrap_or_else(|| errors::cannot("store", name, path, e)))?;
         drop((turn, fs));
         let change = if stays_pending {

@@ -110,6 +110,7 @@ pub(crate) fn inspect(node: &Node, status: &StatusReply) -> Vec<Problem> {
         found.push(Problem::new(Code::CLOCK_WRONG, "", message, remedy));
     }
 
+    found.extend(node.users.problems());
     found.extend(certificate(node, now_us));
     found.extend(Cluster::of(node).problems());
     match Copies::of(node).inspect(status) {

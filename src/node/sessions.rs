@@ -129,6 +129,12 @@ impl Sessions {
         Some(opener.clone())
     }
 
+    /// End the session with this token. Returns how many there were.
+    pub(crate) fn end(&self, token: &[u8]) -> usize {
+        let hash = blake3::hash(token);
+        self.0.lock().tokens.extract_if(.., |(known, ..)| *known == hash).count()
+    }
+
     /// End the tickets and sessions that the token with this name has opened.
     pub(crate) fn end_of(&self, name: &str) {
         let mut kept = self.0.lock();
@@ -142,6 +148,14 @@ impl Sessions {
         let many = kept.tokens.len();
         *kept = Kept::default();
         many
+    }
+
+    /// The name of the token that has asked for a ticket.
+    pub(crate) fn token_of_ticket(&self, ticket: &str) -> Option<String> {
+        let hash = blake3::hash(ticket.as_bytes());
+        let kept = self.0.lock();
+        let (.., opener) = kept.tickets.iter().find(|(known, ..)| *known == hash)?;
+        opener.token_name().map(str::to_owned)
     }
 
     /// Whether this ticket opened a session already.

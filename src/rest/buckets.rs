@@ -1,10 +1,12 @@
 //! `/v1` routes about buckets and the node.
 
+use super::visible;
 use crate::api;
 use crate::api::lines;
 use crate::error::{Error, Kind, Result, listed};
 use crate::features::health::Health;
 use crate::features::ui::Ui;
+use crate::http::access::{Access, Need};
 use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{IF_WEAK, answer, blocking, bucket_at, json, warn_if_weak};
@@ -23,10 +25,11 @@ use utoipa::IntoParams;
 
 pub(super) fn routes() -> Routes {
     Routes::new()
-        .get("/v1/status", status, about("The node at a glance").reply::<api::StatusReply>())
-        .get("/v1/buckets", list, about("All buckets").reply::<api::BucketsReply>())
+        .get("/v1/status", Need::Any, status, about("The node at a glance").reply::<api::StatusReply>())
+        .get("/v1/buckets", Need::ReadSome, list, about("All buckets").reply::<api::BucketsReply>())
         .post(
             "/v1/buckets",
+            Need::Owner,
             Changes::LocalBucket,
             create,
             about("Create a bucket; with `from`, lines of progress come first")
@@ -38,25 +41,34 @@ pub(super) fn routes() -> Routes {
         )
         .delete(
             "/v1/buckets/{bucket}",
+            Need::Owner,
             Changes::LocalBucket,
             remove,
             about("Delete a bucket").query::<DeleteQuery>().reply::<api::Deleted>(),
         )
-        .get("/v1/buckets/{bucket}/check", check, about("Structure and mount state").reply::<api::Checked>())
+        .get(
+            "/v1/buckets/{bucket}/check",
+            Need::Owner,
+            check,
+            about("Structure and mount state").reply::<api::Checked>(),
+        )
         .post(
             "/v1/buckets/{bucket}/mount",
+            Need::Owner,
             Changes::LocalBucket,
             mount,
             about("Mount a bucket").query::<MountQuery>().body::<api::MountRequest>().reply::<api::Mounted>(),
         )
         .post(
             "/v1/buckets/{bucket}/unmount",
+            Need::Owner,
             Changes::LocalBucket,
             unmount,
             about("Unmount, then settle and seal").query::<UnmountQuery>().reply::<api::Unmounted>(),
         )
         .put(
             "/v1/buckets/{bucket}/passphrase",
+            Need::Owner,
             Changes::LocalBucket,
             passphrase,
             about("Change the passphrase of an encrypted bucket")
@@ -66,33 +78,35 @@ pub(super) fn routes() -> Routes {
         )
         .post(
             "/v1/buckets/{bucket}/recovery",
+            Need::Owner,
             Changes::LocalBucket,
             recovery,
             about("The recovery file of an encrypted bucket, which opens it without the passphrase")
                 .body::<api::RecoveryRequest>()
                 .reply::<api::Recovery>(),
         )
-        .post("/v1/buckets/{bucket}/sync", Changes::LocalBucket, sync_one, synced())
+        .post("/v1/buckets/{bucket}/sync", Need::Write, Changes::LocalBucket, sync_one, synced())
         .post(
             "/v1/buckets/{bucket}/compact",
+            Need::Owner,
             Changes::Bucket,
             compact,
             about("Rewrite the archive of an lz bucket without holes").reply::<api::Compacted>(),
         )
-        .post("/v1/sync", Changes::LocalBucket, sync_all, synced())
+        .post("/v1/sync", Need::Write, Changes::LocalBucket, sync_all, synced())
 }
 
 fn synced() -> crate::http::openapi::About {
     about("Make everything done so far final").query::<SyncQuery>().reply::<api::SyncReply>()
 }
 
-async fn status(State(node): State<Arc<Node>>) -> Response {
-    answer(move || Health::of(&node).status()).await
+async fn status(State(node): State<Arc<Node>>, access: Access) -> Response {
+    answer(move || Ok(visible::status(&access, Health::of(&node).status()?))).await
 }
 
-async fn list(State(node): State<Arc<Node>>) -> Response {
+async fn list(State(node): State<Arc<Node>>, access: Access) -> Response {
     answer(move || {
-        let reply = AtStart::of(&node).buckets()?;
+        let reply = visible::buckets(&access, AtStart::of(&node).buckets()?);
         let labels = Ui::of(&node).labels(reply.list.buckets.iter().map(|bucket| &bucket.origin));
         Ok(api::BucketsReply { labels, ..reply })
     })
@@ -100,11 +114,19 @@ async fn list(State(node): State<Arc<Node>>) -> Response {
 }
 
 /// JSON lines: the progress while a directory is adopted, then the bucket. If the client disconnects, the import stops.
-async fn create(State(node): State<Arc<Node>>, QueryParams(query): QueryParams<CreateQuery>, sent: Sent) -> Response {
+async fn create(
+    State(node): State<Arc<Node>>,
+    access: Access,
+    QueryParams(query): QueryParams<CreateQuery>,
+    sent: Sent,
+) -> Response {
     let request: api::Create = match sent.json() {
         Ok(request) => request,
         Err(error) => return error.into_response(),
     };
+    if let Err(error) = access.expect_paths(&[&request.from, &request.passfile, &request.recovery]) {
+        return error.into_response();
+    }
     let passphrase = request.passphrase.clone();
     let warned = move |line| warn_if_weak(line, passphrase.as_ref().map(api::Passphrase::bytes));
     if query.detached && request.from.is_some() {
@@ -172,6 +194,7 @@ struct MountQuery {
 }
 
 async fn mount(
+    access: Access,
     State(node): State<Arc<Node>>,
     uri: Uri,
     QueryParams(query): QueryParams<MountQuery>,
@@ -186,6 +209,7 @@ async fn mount(
     }
     answer(move || {
         let name = bucket_at(&uri, 2)?;
+        access.expect_paths(&[&request.mountpoint, &request.passfile])?;
         let mounts = AtStart::of(&node);
         let mounted = if query.at_start { mounts.add(&name, &request) } else { mounts.mount(&name, &request) }?;
         verify::look_for_changes(&node, &name);
@@ -194,12 +218,13 @@ async fn mount(
     .await
 }
 
-async fn passphrase(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response {
+async fn passphrase(State(node): State<Arc<Node>>, access: Access, uri: Uri, sent: Sent) -> Response {
     let request: api::NewPassphrase = match sent.json() {
         Ok(request) => request,
         Err(error) => return error.into_response(),
     };
     answer(move || {
+        access.expect_paths(&[&request.recovery])?;
         let changed = node.change_passphrase(&bucket_at(&uri, 2)?, &request)?;
         Ok(warn_if_weak(changed, Some(request.new.bytes())))
     })

@@ -5,6 +5,7 @@
 use crate::api;
 use crate::api::lines;
 use crate::error::{Error, Kind, Result};
+use crate::http::access::Need;
 use crate::http::body::Sent;
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{answer, blocking, json, segment};
@@ -24,46 +25,57 @@ use wizefs_ledger::{AddressHash, Block, Envelope, Hash, Logged, PublicKey, Signa
 
 pub(super) fn routes() -> Routes {
     Routes::new()
-        .get("/wallet/{address}", balance, about("Coins of an address").reply::<Value>())
-        .post("/wallet/new", Changes::NoBucket, new_wallet, about("A new key, which is not kept").reply::<Value>())
-        .get("/wallets/list", list_wallets, about("Addresses of the node's wallets").reply::<Value>())
+        .get("/wallet/{address}", Need::Owner, balance, about("Coins of an address").reply::<Value>())
+        .post(
+            "/wallet/new",
+            Need::Owner,
+            Changes::NoBucket,
+            new_wallet,
+            about("A new key, which is not kept").reply::<Value>(),
+        )
+        .get("/wallets/list", Need::Owner, list_wallets, about("Addresses of the node's wallets").reply::<Value>())
         .post(
             "/send",
+            Need::Owner,
             Changes::NoBucket,
             send,
             about("Send coins of the node's wallet").body::<SendRequest>().reply::<Value>(),
         )
         .post(
             "/prepare",
+            Need::Owner,
             Changes::NoBucket,
             prepare,
             about("Draft a transfer to be signed elsewhere").body::<Prepare>().reply::<Value>(),
         )
         .post(
             "/sign",
+            Need::Owner,
             Changes::NoBucket,
             sign,
             about("Submit the signature of a draft").body::<Sign>().reply::<Value>(),
         )
-        .get("/blockchain/print", print, about("Every block, newest first").reply::<Value>())
-        .get("/block/{*hash}", block, about("One block").reply::<Value>())
-        .get("/v1/wallets", wallets, about("The node's wallets").reply::<api::Wallets>())
-        .get("/v1/wallets/{name}", wallet, about("One wallet").reply::<api::Wallet>())
+        .get("/blockchain/print", Need::Owner, print, about("Every block, newest first").reply::<Value>())
+        .get("/block/{*hash}", Need::Owner, block, about("One block").reply::<Value>())
+        .get("/v1/wallets", Need::Owner, wallets, about("The node's wallets").reply::<api::Wallets>())
+        .get("/v1/wallets/{name}", Need::Owner, wallet, about("One wallet").reply::<api::Wallet>())
         .post(
             "/v1/transfers/draft",
+            Need::Owner,
             Changes::NoBucket,
             draft,
             about("A transfer to be signed").body::<api::TransferRequest>().reply::<api::TransferBytes>(),
         )
         .post(
             "/v1/transfers",
+            Need::Owner,
             Changes::NoBucket,
             transfer,
             about("Submit a signed transfer").body::<api::TransferBytes>().reply::<api::Sent>(),
         )
-        .get("/v1/blocks", tip, about("The newest block").reply::<api::Block>())
-        .get("/v1/blocks/{which}", one_block, about("One block, by height or hash").reply::<api::Block>())
-        .post("/v1/mine", Changes::NoBucket, mine, about("Seal now").reply::<api::Block>())
+        .get("/v1/blocks", Need::Read, tip, about("The newest block").reply::<api::Block>())
+        .get("/v1/blocks/{which}", Need::Read, one_block, about("One block, by height or hash").reply::<api::Block>())
+        .post("/v1/mine", Need::Owner, Changes::NoBucket, mine, about("Seal now").reply::<api::Block>())
 }
 
 /// A failure in the form of the predecessor: a status and a sentence.

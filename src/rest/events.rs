@@ -1,7 +1,9 @@
 //! `/v1/events`: server-sent events. After an interruption, `Last-Event-ID` (or `after`) continues after the last one.
 
+use super::visible::is_event_visible;
 use crate::api;
 use crate::error::Result;
+use crate::http::access::{Access, Need};
 use crate::http::blocking;
 use crate::http::body::QueryParams;
 use crate::http::openapi::{Routes, about};
@@ -25,7 +27,7 @@ pub(super) fn routes() -> Routes {
         .query::<WatchQuery>()
         .field("Last-Event-ID", "the id of the last event that came")
         .events::<api::Event>();
-    Routes::new().get("/v1/events", watch_events, watched)
+    Routes::new().get("/v1/events", Need::Any, watch_events, watched)
 }
 
 #[derive(Debug, Default, Deserialize, IntoParams)]
@@ -39,6 +41,7 @@ async fn watch_events(
     State(node): State<Arc<Node>>,
     QueryParams(query): QueryParams<WatchQuery>,
     headers: HeaderMap,
+    access: Access,
 ) -> Response {
     let last = headers.get("last-event-id").map(|value| String::from_utf8_lossy(value.as_bytes()).into_owned());
     let cursor = match last.or(query.after) {
@@ -48,7 +51,7 @@ async fn watch_events(
             Err(error) => return crate::error::Error::into_response(error),
         },
     };
-    let watcher = Watcher { bell: node.bell(), stopping: node.stopping(), node, cursor };
+    let watcher = Watcher { bell: node.bell(), stopping: node.stopping(), node, access, cursor };
     let batches = stream::unfold(watcher, |mut watcher| async {
         let batch = watcher.next().await?;
         Some((batch, watcher))
@@ -59,6 +62,7 @@ async fn watch_events(
 
 struct Watcher {
     node: Arc<Node>,
+    access: Access,
     cursor: Cursor,
     bell: watch::Receiver<u64>,
     stopping: watch::Receiver<bool>,
@@ -72,7 +76,8 @@ impl Watcher {
             self.bell.borrow_and_update();
             let (node, mut cursor) = (Arc::clone(&self.node), self.cursor);
             let looked = blocking(move || Ok((node.events_after(&mut cursor)?, cursor))).await;
-            let (news, cursor) = looked.inspect_err(|error| tracing::warn!("events end: {error}")).ok()?;
+            let (mut news, cursor) = looked.inspect_err(|error| tracing::warn!("events end: {error}")).ok()?;
+            news.retain(|(_, event)| is_event_visible(&self.access, event));
             let moved = cursor != self.cursor;
             self.cursor = cursor;
             if !news.is_empty() {

@@ -4,6 +4,7 @@ use super::notes::{noted, with_note};
 use super::past::tree_at;
 use crate::api;
 use crate::error::{Error, Kind, Result};
+use crate::http::access::Need;
 use crate::http::body::{QueryParams, Sent, Upload};
 use crate::http::openapi::{About, Changes, Routes, about};
 use crate::http::ranges::conditions;
@@ -30,16 +31,18 @@ pub(super) fn routes() -> Routes {
             .reply::<api::Listing>()
     };
     Routes::new()
-        .get("/v1/buckets/{bucket}/entries", list, listed())
-        .get("/v1/buckets/{bucket}/entries/", list, listed())
-        .get("/v1/buckets/{bucket}/entries/{*path}", list, listed())
+        .get("/v1/buckets/{bucket}/entries", Need::Read, list, listed())
+        .get("/v1/buckets/{bucket}/entries/", Need::Read, list, listed())
+        .get("/v1/buckets/{bucket}/entries/{*path}", Need::Read, list, listed())
         .get(
             "/v1/buckets/{bucket}/files/{*path}",
+            Need::Read,
             fetch,
             about_content("Fetch a file, compared with the ledger").query::<FetchQuery>(),
         )
         .put(
             "/v1/buckets/{bucket}/files/{*path}",
+            Need::Write,
             Changes::Bucket,
             store,
             conditional("Store a file, and replace an existing one")
@@ -50,12 +53,14 @@ pub(super) fn routes() -> Routes {
         )
         .delete(
             "/v1/buckets/{bucket}/files/{*path}",
+            Need::Write,
             Changes::Bucket,
             remove,
             conditional("Remove a file").query::<RemoveQuery>().reply::<api::Changed>(),
         )
         .post(
             "/v1/buckets/{bucket}/accept/{*path}",
+            Need::Owner,
             Changes::Bucket,
             accept,
             with_note(about("Sign a foreign state as your own"))
@@ -64,6 +69,7 @@ pub(super) fn routes() -> Routes {
         )
         .post(
             "/v1/buckets/{bucket}/accept",
+            Need::Owner,
             Changes::Bucket,
             accept_many,
             with_note(about("Sign the foreign states of several paths as your own"))
@@ -72,14 +78,15 @@ pub(super) fn routes() -> Routes {
         )
         .put(
             "/v1/buckets/{bucket}/restore/{*path}",
+            Need::Owner,
             Changes::Bucket,
             restore,
             about("Replace a file with a copy, only if that has the recorded content")
                 .upload(BYTES)
                 .reply::<api::RepairReply>(),
         )
-        .post("/v1/buckets/{bucket}/repair", Changes::LocalBucket, repair, about_repair())
-        .post("/v1/buckets/{bucket}/repair/{*path}", Changes::LocalBucket, repair, about_repair())
+        .post("/v1/buckets/{bucket}/repair", Need::Owner, Changes::LocalBucket, repair, about_repair())
+        .post("/v1/buckets/{bucket}/repair/{*path}", Need::Owner, Changes::LocalBucket, repair, about_repair())
 }
 
 const BYTES: &str = "application/octet-stream";

@@ -3,6 +3,7 @@
 use crate::api;
 use crate::api::{IntegrityLine, Replayed, VerifyLine, lines};
 use crate::error::Result;
+use crate::http::access::{Access, Need};
 use crate::http::auth::Owner;
 use crate::http::body::QueryParams;
 use crate::http::openapi::{About, Changes, Routes, about};
@@ -27,31 +28,39 @@ const PROGRESS_INTERVAL: Duration = Duration::from_millis(100);
 
 pub(super) fn routes() -> Routes {
     Routes::new()
-        .get("/v1/log", log, logged())
-        .get("/v1/buckets/{bucket}/log", log, logged())
-        .get("/v1/buckets/{bucket}/log/{*path}", log, logged())
-        .get("/v1/verify", verify_bytes, verified())
-        .get("/v1/buckets/{bucket}/verify", verify_bytes, verified())
-        .get("/v1/buckets/{bucket}/verify/{*path}", verify_bytes, verified())
+        .get("/v1/log", Need::Read, log, logged())
+        .get("/v1/buckets/{bucket}/log", Need::Read, log, logged())
+        .get("/v1/buckets/{bucket}/log/{*path}", Need::Read, log, logged())
+        .get("/v1/verify", Need::Owner, verify_bytes, verified())
+        .get("/v1/buckets/{bucket}/verify", Need::Read, verify_bytes, verified())
+        .get("/v1/buckets/{bucket}/verify/{*path}", Need::Read, verify_bytes, verified())
         .post(
             "/v1/buckets/{bucket}/verify",
+            Need::Write,
             Changes::LocalBucket,
             check_all,
             about("Let the node compare a whole bucket with the ledger, and answer at once").reply::<api::Findings>(),
         )
         .post(
             "/v1/buckets/{bucket}/verify/{*path}",
+            Need::Read,
             Changes::LocalBucket,
             check_one,
             about("Compare a path with the ledger, and keep the result").reply::<api::Findings>(),
         )
-        .get("/v1/buckets/{bucket}/findings", findings, about("What the last check has found").reply::<api::Findings>())
-        .get("/v1/buckets/{bucket}/changes", changes, reviewed())
-        .get("/v1/buckets/{bucket}/changes/{*path}", changes, reviewed())
-        .get("/v1/integrity", integrity, checked())
-        .get("/v1/search", search, found())
+        .get(
+            "/v1/buckets/{bucket}/findings",
+            Need::Read,
+            findings,
+            about("What the last check has found").reply::<api::Findings>(),
+        )
+        .get("/v1/buckets/{bucket}/changes", Need::Read, changes, reviewed())
+        .get("/v1/buckets/{bucket}/changes/{*path}", Need::Read, changes, reviewed())
+        .get("/v1/integrity", Need::Read, integrity, checked())
+        .get("/v1/search", Need::ReadSome, search, found())
         .post(
             "/v1/transactions/{txid}/forget",
+            Need::Owner,
             Changes::LocalBucket,
             forget,
             about("Erase the content of a transaction").query::<ForgetQuery>().reply::<api::ForgetReply>(),
@@ -218,12 +227,26 @@ struct LooseQuery {
 }
 
 async fn search(
+    access: Access,
     State(node): State<Arc<Node>>,
     QueryParams(query): QueryParams<SearchQuery>,
     QueryParams(LooseQuery { loose }): QueryParams<LooseQuery>,
-) -> Response {
-    match node.check_search_as(&query, loose) {
-        Ok(()) => lines::lines(move |lines| node.search_as(&query, loose, lines)),
-        Err(error) => error.into_response(),
+) -> Result<Response> {
+    if let Some(name) = &query.bucket {
+        access.expect(Need::Read, Some(&BucketName::new(name)?))?;
     }
+    node.check_search_as(&query, loose)?;
+
+    if query.bucket.is_some() || !access.is_filtered() {
+        return Ok(lines::lines(move |lines| node.search_as(&query, loose, lines)));
+    }
+    Ok(lines::lines(move |lines| {
+        let mut result = Ok(());
+        for name in node.bucket_names().into_iter().filter(|name| access.can_read(name)) {
+            let in_one = SearchQuery { pattern: query.pattern.clone(), bucket: Some(name.to_string()) };
+            // A locked bucket is named after the matches of the others.
+            result = result.and(node.search_as(&in_one, loose, lines));
+        }
+        result
+    }))
 }

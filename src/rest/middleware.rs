@@ -3,6 +3,7 @@
 use crate::api::Actor;
 use crate::error::{Error, Kind};
 use crate::features::{dav, sites};
+use crate::http::access::{Access, Need};
 use crate::http::auth::Guard;
 use crate::http::body;
 use crate::http::caller::Process;
@@ -36,24 +37,28 @@ pub(super) fn public(routes: Router<Arc<Node>>, node: Arc<Node>, guard: Arc<Guar
     routes.layer(from_fn_with_state(public, check)).with_state(node)
 }
 
-async fn check(State(public): State<Arc<Public>>, request: Request, next: Next) -> Response {
+async fn check(State(public): State<Arc<Public>>, mut request: Request, next: Next) -> Response {
     let Public { node, guard, service } = &*public;
     // The host decides first, so that no site reaches a route of the node.
     if *service == "rest"
         && let Some(name) = guard.site(request.headers())
     {
-        return match guard.login(&request) {
-            Some(refusal) => refusal,
-            None => site(Arc::clone(node), Some(name), request).await,
+        if let Some(refusal) = guard.login(node, &mut request) {
+            return refusal;
+        }
+        return match Access::of(request.extensions()).expect(Need::Read, None) {
+            Err(error) => error.into_response(),
+            Ok(()) => site(Arc::clone(node), Some(name), request).await,
         };
     }
     let (start, method) = (Instant::now(), request.method().clone());
-    let reply = match guard.refusal(&request) {
+    let reply = match guard.refusal(node, &mut request) {
         Some(refusal) => refusal,
         None => {
             let via = if dav::is_dav(request.uri().path()) { "dav" } else { "rest" };
             let client = needs_client(&request).then(|| guard.client(&request, via));
-            pass(node, client, body::paced(request), next).await
+            let access = Access::of(request.extensions());
+            access.watch(pass(node, client, body::paced(request), next).await)
         }
     };
     node.counters.answered(service, method.as_str(), reply.status().as_u16(), start.elapsed());

@@ -2,6 +2,7 @@
 
 use crate::api;
 use crate::features::health::Health;
+use crate::http::access::Need;
 use crate::http::body::Sent;
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{blocking, json};
@@ -15,11 +16,11 @@ use std::sync::Arc;
 pub(super) fn routes() -> Routes {
     let set = about("Change the log level").body::<api::TraceRequest>().reply::<api::Trace>();
     Routes::new()
-        .get("/healthz", healthz, about("Whether the process answers").media("text/plain"))
-        .get("/readyz", readyz, about("Whether the node accepts writes").media("text/plain"))
-        .get("/metrics", scrape, about("Metrics for Prometheus").media(metrics::MEDIA_TYPE))
-        .get("/v1/trace", filter, about("The log level").reply::<api::Trace>())
-        .put("/v1/trace", Changes::NoBucket, set_filter, set)
+        .get("/healthz", Need::Any, healthz, about("Whether the process answers").media("text/plain"))
+        .get("/readyz", Need::Any, readyz, about("Whether the node accepts writes").media("text/plain"))
+        .get("/metrics", Need::Monitor, scrape, about("Metrics for Prometheus").media(metrics::MEDIA_TYPE))
+        .get("/v1/trace", Need::Owner, filter, about("The log level").reply::<api::Trace>())
+        .put("/v1/trace", Need::Owner, Changes::NoBucket, set_filter, set)
 }
 
 /// The process answers.

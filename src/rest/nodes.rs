@@ -1,6 +1,7 @@
 //! `/v1/nodes`: the chain's nodes.
 
 use crate::api;
+use crate::http::access::Need;
 use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{answer, bucket_at, json, segment};
@@ -16,38 +17,44 @@ use std::sync::Arc;
 pub(super) fn routes() -> Routes {
     let invitation = about("Invite another machine to be a node of the chain");
     Routes::new()
-        .get("/v1/nodes", list, about("The chain's nodes").reply::<api::NodeList>())
-        .get("/v1/nodes/copies", copies, about("Which nodes have which bucket").reply::<api::CopyList>())
+        .get("/v1/nodes", Need::Owner, list, about("The chain's nodes").reply::<api::NodeList>())
+        .get("/v1/nodes/copies", Need::Owner, copies, about("Which nodes have which bucket").reply::<api::CopyList>())
         .get(
             "/v1/nodes/policy",
+            Need::ReadSome,
             policy,
             about("The nodes' keys, for verify --policy").query::<PolicyForm>().reply::<api::NodePolicy>(),
         )
         .post(
             "/v1/nodes/invite",
+            Need::Owner,
             Changes::NoBucket,
             invite,
             invitation.body::<api::InviteRequest>().reply::<api::Invited>(),
         )
         .post(
             "/v1/nodes/recover",
+            Need::Owner,
             Changes::NoBucket,
             recover,
             about("Continue without a lost majority").reply::<api::Recovered>(),
         )
         .put(
             "/v1/buckets/{bucket}/home",
+            Need::Owner,
             Changes::LocalBucket,
             hand,
             about("Make another node the home of a bucket").body::<api::HandRequest>().reply::<api::HandedReply>(),
         )
         .get(
             "/v1/buckets/{bucket}/copies",
+            Need::Owner,
             copies_of_bucket,
             about("The machines that have its files").reply::<api::CopiesReply>(),
         )
         .put(
             "/v1/buckets/{bucket}/copies",
+            Need::Owner,
             Changes::LocalBucket,
             set_copies,
             about("Choose how many machines must have its files")
@@ -56,12 +63,14 @@ pub(super) fn routes() -> Routes {
         )
         .post(
             "/v1/nodes/{name}/addresses",
+            Need::Owner,
             Changes::NoBucket,
             add_address,
             about("Say where a node can be reached").body::<api::AddressRequest>().reply::<api::AddressReply>(),
         )
         .delete(
             "/v1/nodes/{name}",
+            Need::Owner,
             Changes::NoBucket,
             remove,
             about("Remove a node from the chain").reply::<api::LeftNode>(),

@@ -2,6 +2,7 @@
 
 use crate::api::{self, NOTE_FIELD};
 use crate::error::{Error, Kind, Result};
+use crate::http::access::Need;
 use crate::http::body::Sent;
 use crate::http::openapi::{About, Changes, Routes, about};
 use crate::http::{answer, target};
@@ -15,8 +16,9 @@ use std::sync::Arc;
 
 pub(super) fn routes() -> Routes {
     let noting = || about("Say why a change was made").body::<api::NewNote>().reply::<api::Changed>();
-    Routes::new().post("/v1/buckets/{bucket}/notes", Changes::Bucket, add, noting()).post(
+    Routes::new().post("/v1/buckets/{bucket}/notes", Need::Write, Changes::Bucket, add, noting()).post(
         "/v1/buckets/{bucket}/notes/{*path}",
+        Need::Write,
         Changes::Bucket,
         add,
         noting(),

@@ -3,6 +3,7 @@
 
 use crate::api::{self, Working, lines};
 use crate::error::{Error, Kind, Result};
+use crate::http::access::{Access, Need};
 use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{About, Changes, Routes, about};
 use crate::http::{answer, blocking, bucket_at, segment, target};
@@ -23,6 +24,7 @@ pub(super) fn routes() -> Routes {
     Routes::new()
         .get(
             "/v1/buckets/{bucket}/moment",
+            Need::Read,
             moment,
             about("The moment that a WHEN means; lines of progress come first while the history is indexed")
                 .query::<MomentQuery>()
@@ -30,14 +32,21 @@ pub(super) fn routes() -> Routes {
         )
         .get(
             "/v1/buckets/{bucket}/versions/{*path}",
+            Need::Read,
             versions,
             about("The versions of a file, newest first").query::<VersionsQuery>().lines::<api::VersionLine>(),
         )
-        .get("/v1/buckets/{bucket}/diff", diff, compared())
-        .get("/v1/buckets/{bucket}/diff/{*path}", diff, compared())
-        .get("/v1/buckets/{bucket}/mounts", mounts, about("The mounts of the past").reply::<api::PastMountList>())
+        .get("/v1/buckets/{bucket}/diff", Need::Read, diff, compared())
+        .get("/v1/buckets/{bucket}/diff/{*path}", Need::Read, diff, compared())
+        .get(
+            "/v1/buckets/{bucket}/mounts",
+            Need::Owner,
+            mounts,
+            about("The mounts of the past").reply::<api::PastMountList>(),
+        )
         .post(
             "/v1/buckets/{bucket}/mounts",
+            Need::Owner,
             Changes::LocalBucket,
             mount,
             about("Mount a bucket as it was, read-only")
@@ -47,6 +56,7 @@ pub(super) fn routes() -> Routes {
         )
         .delete(
             "/v1/buckets/{bucket}/mounts/{block}",
+            Need::Owner,
             Changes::LocalBucket,
             unmount,
             about("Unmount a mount of the past").query::<UnmountQuery>().reply::<api::Unmounted>(),
@@ -139,6 +149,7 @@ async fn mounts(State(node): State<Arc<Node>>, uri: Uri) -> Response {
 }
 
 async fn mount(
+    access: Access,
     State(node): State<Arc<Node>>,
     uri: Uri,
     QueryParams(query): QueryParams<MomentQuery>,
@@ -146,6 +157,7 @@ async fn mount(
 ) -> Response {
     answer(move || {
         let request: api::MountRequest = sent.json()?;
+        access.expect_paths(&[&request.mountpoint, &request.passfile])?;
         if request.mountpoint.as_ref().is_some_and(|path| !path.is_absolute()) {
             return Err(Error::new(Kind::Mountpoint, "the mountpoint must be an absolute path"));
         }

@@ -6,6 +6,7 @@ use crate::error::{Error, Kind, Result};
 use crate::features::offsite::Offsite;
 use crate::features::shards::Shards;
 use crate::features::witnesses::Witnesses;
+use crate::http::access::Need;
 use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{answer, blocking, segment, target};
@@ -31,6 +32,7 @@ pub(super) fn routes() -> Routes {
     Routes::new()
         .get(
             "/v1/buckets/{bucket}/proof/{*path}",
+            Need::Read,
             prove,
             about("A C2SP tlog-proof of the present content, or of an earlier one")
                 .query::<ProofQuery>()
@@ -38,11 +40,13 @@ pub(super) fn routes() -> Routes {
         )
         .get(
             "/v1/buckets/{bucket}/slice/{*path}",
+            Need::Read,
             slice,
             about("A bao slice of some bytes").query::<Range>().media(BYTES),
         )
         .get(
             "/v1/log/since/{size}",
+            Need::ReadSome,
             since,
             about("A proof that the current log continues the one of this size")
                 .query::<SinceQuery>()
@@ -50,12 +54,13 @@ pub(super) fn routes() -> Routes {
         )
         .post(
             "/v1/log/witnessed",
+            Need::Owner,
             Changes::NoBucket,
             witnessed,
             about("Note that this checkpoint was saved elsewhere").text().reply::<api::Witnessed>(),
         )
-        .get("/log/checkpoint", checkpoint, about("The signed head of the log").media("text/plain"))
-        .get("/log/tile/{level}/{*number}", tile, about("Hashes of the log, or its entries").media(BYTES))
+        .get("/log/checkpoint", Need::ReadSome, checkpoint, about("The signed head of the log").media("text/plain"))
+        .get("/log/tile/{level}/{*number}", Need::Read, tile, about("Hashes of the log, or its entries").media(BYTES))
 }
 
 #[derive(Debug, Default, Deserialize, IntoParams)]

@@ -1,6 +1,7 @@
 //! `/v1` routes that bring back a file or folder as it was: in its bucket, or as a stream for another folder.
 
 use crate::api::{self, RestoreLine, RestoreQuery, lines};
+use crate::http::access::Need;
 use crate::http::body::QueryParams;
 use crate::http::openapi::{About, Changes, Routes, about};
 use crate::http::target;
@@ -13,10 +14,10 @@ use std::sync::Arc;
 
 pub(super) fn routes() -> Routes {
     Routes::new()
-        .post("/v1/buckets/{bucket}/restore", Changes::Bucket, restore, about_restore())
-        .post("/v1/buckets/{bucket}/restore/{*path}", Changes::Bucket, restore, about_restore())
-        .get("/v1/buckets/{bucket}/tree", tree, about_tree())
-        .get("/v1/buckets/{bucket}/tree/{*path}", tree, about_tree())
+        .post("/v1/buckets/{bucket}/restore", Need::Write, Changes::Bucket, restore, about_restore())
+        .post("/v1/buckets/{bucket}/restore/{*path}", Need::Write, Changes::Bucket, restore, about_restore())
+        .get("/v1/buckets/{bucket}/tree", Need::Read, tree, about_tree())
+        .get("/v1/buckets/{bucket}/tree/{*path}", Need::Read, tree, about_tree())
 }
 
 fn about_restore() -> About {

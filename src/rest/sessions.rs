@@ -2,6 +2,8 @@
 
 use crate::api;
 use crate::error::{Error, Kind, Result};
+use crate::http::access::{Access, Need};
+use crate::http::auth::bearer;
 use crate::http::body::Sent;
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{json, segment};
@@ -21,24 +23,34 @@ pub(super) fn routes() -> Routes {
     Routes::new()
         .post(
             "/v1/sessions",
+            Need::Any,
             Changes::NoBucket,
             ticket,
             about("Make a ticket, which opens one session").reply::<api::Ticket>(),
         )
         .delete(
             "/v1/sessions",
+            Need::Owner,
             Changes::NoBucket,
             end,
             about("End all sessions of browsers").reply::<api::SessionsEnded>(),
         )
-        .post("/v1/sessions/open", Changes::NoBucket, begin, open)
+        .delete(
+            "/v1/sessions/own",
+            Need::Any,
+            Changes::NoBucket,
+            end_own,
+            about("End the session of this request").reply::<api::SessionsEnded>(),
+        )
+        .post("/v1/sessions/open", Need::Any, Changes::NoBucket, begin, open)
         .post(
             "/v1/downloads",
+            Need::ReadSome,
             Changes::NoBucket,
             offer,
             download.body::<api::DatedDownloadRequest>().reply::<api::DownloadAddress>(),
         )
-        .get("/v1/downloads/{id}", fetch, files::about_content("Fetch a file from such an address"))
+        .get("/v1/downloads/{id}", Need::Any, fetch, files::about_content("Fetch a file from such an address"))
 }
 
 fn reply<T: serde::Serialize>(made: Result<T>) -> Response {
@@ -53,19 +65,27 @@ async fn end(State(node): State<Arc<Node>>) -> Response {
     json(&api::SessionsEnded { v: api::V, ended: node.sessions().end_all() })
 }
 
+async fn end_own(State(node): State<Arc<Node>>, headers: HeaderMap) -> Response {
+    json(&api::SessionsEnded { v: api::V, ended: node.sessions().end(bearer(&headers).as_bytes()) })
+}
+
 async fn begin(State(node): State<Arc<Node>>, sent: Sent) -> Response {
     let sessions = node.sessions();
     reply(sent.json().and_then(|asked: api::OpenSession| {
         if asked.end_all && sessions.was_used(&asked.ticket) {
-            sessions.end_all();
+            match sessions.token_of_ticket(&asked.ticket) {
+                Some(name) => sessions.end_of(&name),
+                None => drop(sessions.end_all()),
+            }
             return Ok(api::Session { v: api::V, token: None });
         }
         sessions.open(&asked.ticket).map(|token| api::Session { v: api::V, token: Some(token) })
     }))
 }
 
-async fn offer(State(node): State<Arc<Node>>, sent: Sent) -> Response {
+async fn offer(State(node): State<Arc<Node>>, access: Access, sent: Sent) -> Response {
     reply(sent.json().and_then(|api::DatedDownloadRequest { file: asked, at }| {
+        access.expect(Need::Read, Some(&asked.bucket))?;
         let bytes = match &asked.path.path_b64 {
             Some(text) => STANDARD.decode(text).map_err(|_| Error::new(Kind::BadPath, "the path is not base64"))?,
             None => asked.path.text().as_bytes().to_vec(),

@@ -2,6 +2,7 @@
 
 use crate::api;
 use crate::error::{Error, Kind, Result};
+use crate::http::access::Need;
 use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{answer, bucket_at, segment};
@@ -23,16 +24,38 @@ pub(super) fn routes() -> Routes {
     let naming = about("Name the machines that may have its files").body::<api::NewReaders>().reply::<api::Readers>();
     let allowance = agreed("Request another daily allowance").body::<api::NewAllowance>();
     Routes::new()
-        .get("/v1/stake", show, stake("The locked coins and the weights of all nodes").query::<Freshness>())
-        .post("/v1/stake", Changes::NoBucket, lock, stake("Lock coins of this node").body::<api::NewStake>())
-        .delete("/v1/stake", Changes::NoBucket, give_up, stake("Give up the vote of this node"))
-        .post("/v1/stake/vote", Changes::NoBucket, vote_again, stake("Vote although the root folder is a copy"))
-        .get("/v1/requests", list, about("The open requests").query::<Freshness>().reply::<api::RequestList>())
-        .post("/v1/requests", Changes::NoBucket, request_allowance, allowance)
-        .put("/v1/requests/{id}", Changes::NoBucket, agree, agreed("Agree to a request"))
-        .delete("/v1/requests/{id}", Changes::NoBucket, take_back, agreed("Take an agreement back"))
-        .get("/v1/buckets/{bucket}/readers", show_readers, readers("The machines that may have its files"))
-        .put("/v1/buckets/{bucket}/readers", Changes::LocalBucket, set_readers, naming)
+        .get(
+            "/v1/stake",
+            Need::ReadSome,
+            show,
+            stake("The locked coins and the weights of all nodes").query::<Freshness>(),
+        )
+        .post(
+            "/v1/stake",
+            Need::Owner,
+            Changes::NoBucket,
+            lock,
+            stake("Lock coins of this node").body::<api::NewStake>(),
+        )
+        .delete("/v1/stake", Need::Owner, Changes::NoBucket, give_up, stake("Give up the vote of this node"))
+        .post(
+            "/v1/stake/vote",
+            Need::Owner,
+            Changes::NoBucket,
+            vote_again,
+            stake("Vote although the root folder is a copy"),
+        )
+        .get(
+            "/v1/requests",
+            Need::Owner,
+            list,
+            about("The open requests").query::<Freshness>().reply::<api::RequestList>(),
+        )
+        .post("/v1/requests", Need::Owner, Changes::NoBucket, request_allowance, allowance)
+        .put("/v1/requests/{id}", Need::Owner, Changes::NoBucket, agree, agreed("Agree to a request"))
+        .delete("/v1/requests/{id}", Need::Owner, Changes::NoBucket, take_back, agreed("Take an agreement back"))
+        .get("/v1/buckets/{bucket}/readers", Need::Owner, show_readers, readers("The machines that may have its files"))
+        .put("/v1/buckets/{bucket}/readers", Need::Owner, Changes::LocalBucket, set_readers, naming)
 }
 
 #[derive(Debug, Default, Deserialize, IntoParams)]

@@ -3,11 +3,13 @@
 use crate::api;
 use crate::config::file::{self, Setting};
 use crate::error::Result;
+use crate::http::access::{Access, Need};
 use crate::http::auth::Owner;
 use crate::http::body::Sent;
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{answer, segment};
 use crate::node::Node;
+use crate::node::copies::Copies;
 use axum::extract::State;
 use axum::http::Uri;
 use axum::response::Response;
@@ -16,11 +18,15 @@ use std::sync::Arc;
 pub(super) fn routes() -> Routes {
     let listed = |summary| about(summary).reply::<api::Users>();
     let switching = listed("Begin or end to record who makes a change").body::<api::RecordWho>();
+    let adding = about("Make a token with a name").optional_body::<api::Permissions>();
+    let setting = listed("Replace the permissions of a token").body::<api::Permissions>();
     Routes::new()
-        .get("/v1/users", list, listed("The tokens with names, and whether names are recorded"))
-        .put("/v1/users", Changes::NoBucket, record, switching)
-        .put("/v1/users/{name}", Changes::NoBucket, add, about("Make a token with a name").reply::<api::UserToken>())
-        .delete("/v1/users/{name}", Changes::NoBucket, remove, listed("End a token, and its sessions"))
+        .get("/v1/me", Need::Any, me, about("The name and the permissions of the client").reply::<api::Me>())
+        .get("/v1/users", Need::Owner, list, listed("The tokens with names, and whether names are recorded"))
+        .put("/v1/users", Need::Owner, Changes::NoBucket, record, switching)
+        .put("/v1/users/{name}", Need::Owner, Changes::NoBucket, add, adding.reply::<api::UserToken>())
+        .put("/v1/users/{name}/permissions", Need::Owner, Changes::NoBucket, set, setting)
+        .delete("/v1/users/{name}", Need::Owner, Changes::NoBucket, remove, listed("End a token, and its sessions"))
 }
 
 fn name_in(uri: &Uri) -> String {
@@ -45,9 +51,36 @@ async fn record(State(node): State<Arc<Node>>, _: Owner, sent: Sent) -> Response
     .await
 }
 
-async fn add(State(node): State<Arc<Node>>, _: Owner, uri: Uri) -> Response {
+async fn me(access: Access) -> Response {
+    let name = access.user().map(|user| user.name.clone());
+    let permissions = access.user().map(|user| user.permissions.clone()).unwrap_or_default();
+    crate::http::json(&api::Me { v: api::V, name, permissions })
+}
+
+/// A mistyped bucket is refused, because the token would get a later bucket of that name.
+fn permissions_in(node: &Node, sent: &Sent) -> Result<api::Permissions> {
+    let permissions: api::Permissions = sent.json_or_default()?;
+    for name in &permissions.buckets {
+        Copies::of(node).known(name)?;
+    }
+    Ok(permissions)
+}
+
+async fn add(State(node): State<Arc<Node>>, _: Owner, uri: Uri, sent: Sent) -> Response {
     let name = name_in(&uri);
-    answer(move || Ok(api::UserToken { v: api::V, token: node.users().add(&name)?, name })).await
+    answer(move || {
+        let token = node.users().add(&name, permissions_in(&node, &sent)?)?;
+        Ok(api::UserToken { v: api::V, token, name })
+    })
+    .await
+}
+
+async fn set(State(node): State<Arc<Node>>, _: Owner, uri: Uri, sent: Sent) -> Response {
+    answer(move || {
+        node.users().set(&name_in(&uri), permissions_in(&node, &sent)?)?;
+        users(&node)
+    })
+    .await
 }
 
 async fn remove(State(node): State<Arc<Node>>, _: Owner, uri: Uri) -> Response {

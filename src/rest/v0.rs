@@ -5,6 +5,7 @@
 
 use crate::api;
 use crate::error::Result;
+use crate::http::access::Need;
 use crate::http::body::{Sent, Upload};
 use crate::http::form::Form;
 use crate::http::openapi::{Changes, Routes, about};
@@ -26,39 +27,67 @@ use utoipa::ToSchema;
 
 pub(super) fn routes() -> Routes {
     Routes::new()
-        .get("/", home, about("\"HOME\", or a page for people").reply::<String>())
-        .post("/", Changes::NoBucket, home, about("\"HOME\"").reply::<String>())
+        .get("/", Need::Any, home, about("\"HOME\", or a page for people").reply::<String>())
+        .post("/", Need::Any, Changes::NoBucket, home, about("\"HOME\"").reply::<String>())
         .post(
             "/state",
+            Need::Monitor,
             Changes::NoBucket,
             ping,
             about("Free storage in MiB and uptime in seconds").body::<Ping>().reply::<Pong>(),
         )
         .post(
             "/buckets",
+            Need::Owner,
             Changes::LocalBucket,
             create,
             about("Make a bucket").body::<Named>().status(201).reply::<Success>(),
         )
         .delete(
             "/buckets/{bucket}",
+            Need::Owner,
             Changes::LocalBucket,
             remove,
             about("Delete an unmounted bucket").reply::<Success>(),
         )
-        .post("/buckets/{bucket}/mount", Changes::LocalBucket, mount, about("Mount a bucket").reply::<Success>())
-        .post("/buckets/{bucket}/unmount", Changes::LocalBucket, unmount, about("Unmount a bucket").reply::<Success>())
-        .get("/buckets/{bucket}/state", state, about("Whether it exists and is mounted").reply::<State>())
+        .post(
+            "/buckets/{bucket}/mount",
+            Need::Owner,
+            Changes::LocalBucket,
+            mount,
+            about("Mount a bucket").reply::<Success>(),
+        )
+        .post(
+            "/buckets/{bucket}/unmount",
+            Need::Owner,
+            Changes::LocalBucket,
+            unmount,
+            about("Unmount a bucket").reply::<Success>(),
+        )
+        .get("/buckets/{bucket}/state", Need::Read, state, about("Whether it exists and is mounted").reply::<State>())
         .post(
             "/buckets/{bucket}/putfile",
+            Need::Write,
             Changes::Bucket,
             put_file,
             about("Store the file in a form").upload("multipart/form-data").reply::<Success>(),
         )
-        .post("/buckets/{bucket}/put", Changes::Bucket, put, about("Store a text").body::<Text>().reply::<Success>())
-        .get("/buckets/{bucket}/files/{*path}", fetch, files::about_content("Fetch a file, compared with the ledger"))
+        .post(
+            "/buckets/{bucket}/put",
+            Need::Write,
+            Changes::Bucket,
+            put,
+            about("Store a text").body::<Text>().reply::<Success>(),
+        )
+        .get(
+            "/buckets/{bucket}/files/{*path}",
+            Need::Read,
+            fetch,
+            files::about_content("Fetch a file, compared with the ledger"),
+        )
         .delete(
             "/buckets/{bucket}/files/{*path}",
+            Need::Write,
             Changes::Bucket,
             remove_file,
             about("Remove a file").reply::<Success>(),

@@ -2,6 +2,7 @@
 
 use crate::api::{self, Working, lines};
 use crate::error::Result;
+use crate::http::access::Need;
 use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{About, Changes, Routes, about};
 use crate::http::{answer, bucket_at, rest_of};
@@ -20,27 +21,31 @@ pub(super) fn routes() -> Routes {
     Routes::new()
         .get(
             "/v1/buckets/{bucket}/versions",
+            Need::Read,
             show,
             about("What this machine keeps of a bucket").reply::<api::VersionsReply>(),
         )
         .put(
             "/v1/buckets/{bucket}/versions",
+            Need::Owner,
             Changes::LocalBucket,
             configure,
             about("Choose what this machine keeps, and store or erase contents accordingly")
                 .body::<api::VersionsRequest>()
                 .lines::<Working<api::VersionsReply>>(),
         )
-        .get("/v1/buckets/{bucket}/hold", hold, held("The legal hold of a bucket"))
+        .get("/v1/buckets/{bucket}/hold", Need::Read, hold, held("The legal hold of a bucket"))
         .put(
             "/v1/buckets/{bucket}/hold",
+            Need::Owner,
             Changes::LocalBucket,
             begin_hold,
             held("Begin a legal hold").body::<api::HoldRequest>(),
         )
-        .delete("/v1/buckets/{bucket}/hold", Changes::LocalBucket, end_hold, held("End a legal hold"))
+        .delete("/v1/buckets/{bucket}/hold", Need::Owner, Changes::LocalBucket, end_hold, held("End a legal hold"))
         .post(
             "/v1/buckets/{bucket}/packs/verify",
+            Need::Owner,
             Changes::LocalBucket,
             check,
             about("Read all kept contents, and heal damage from the present files")
@@ -48,12 +53,13 @@ pub(super) fn routes() -> Routes {
         )
         .post(
             "/v1/buckets/{bucket}/packs/reindex",
+            Need::Owner,
             Changes::LocalBucket,
             reindex,
             about("Read the packs, and add what their index lacks").reply::<api::Reindexed>(),
         )
-        .post("/v1/buckets/{bucket}/packs/forget", Changes::LocalBucket, forget, about_forget())
-        .post("/v1/buckets/{bucket}/packs/forget/{*path}", Changes::LocalBucket, forget, about_forget())
+        .post("/v1/buckets/{bucket}/packs/forget", Need::Owner, Changes::LocalBucket, forget, about_forget())
+        .post("/v1/buckets/{bucket}/packs/forget/{*path}", Need::Owner, Changes::LocalBucket, forget, about_forget())
 }
 
 fn about_forget() -> About {

@@ -4,6 +4,7 @@ use crate::api;
 use crate::api::lines;
 use crate::error::{Error, Kind};
 use crate::features::shards::Shards;
+use crate::http::access::Need;
 use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{answer, segment};
@@ -18,22 +19,35 @@ use wizefs_ledger::AddressHash;
 
 pub(super) fn routes() -> Routes {
     Routes::new()
-        .get("/v1/heads", heads, about("Heads of blocks, newest first").query::<HeadsQuery>().reply::<api::Heads>())
-        .get("/v1/transactions/{txid}", transaction, about("A transaction").reply::<api::TransactionDetails>())
+        .get(
+            "/v1/heads",
+            Need::Read,
+            heads,
+            about("Heads of blocks, newest first").query::<HeadsQuery>().reply::<api::Heads>(),
+        )
+        .get(
+            "/v1/transactions/{txid}",
+            Need::Read,
+            transaction,
+            about("A transaction").reply::<api::TransactionDetails>(),
+        )
         .post(
             "/v1/wallets",
+            Need::Owner,
             Changes::NoBucket,
             create,
             about("Make a wallet").body::<api::NewWallet>().reply::<api::Wallet>().warning(crate::http::IF_WEAK),
         )
         .post(
             "/v1/wallets/{name}/send",
+            Need::Owner,
             Changes::NoBucket,
             send,
             about("Send coins of a wallet that the node keeps").body::<api::SendRequest>().reply::<api::Sent>(),
         )
         .get(
             "/v1/wallets/{name}/log",
+            Need::Owner,
             log,
             about("Transfers and rewards of a wallet or an address, newest first")
                 .query::<WalletLogQuery>()
@@ -41,6 +55,7 @@ pub(super) fn routes() -> Routes {
         )
         .post(
             "/v1/wallets/{name}/rotate",
+            Need::Owner,
             Changes::NoBucket,
             rotate,
             about("Give a wallet a new key").body::<api::WalletPassphrase>().reply::<api::RotatedReply>(),

@@ -1,8 +1,9 @@
 //! The names of the accounts of this machine. They may come from a directory service that does not answer.
 
+use crate::error::{Error, Kind, Result};
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
-use std::ffi::CStr;
+use std::ffi::{CStr, CString};
 use std::sync::mpsc::channel;
 use std::time::{Duration, Instant};
 
@@ -36,6 +37,32 @@ fn look_up(uid: u32) -> Option<String> {
     unsafe {
         libc::getpwuid_r(uid, account.as_mut_ptr(), buffer.as_mut_ptr(), buffer.len(), &raw mut found);
         found.as_ref().map(|account| CStr::from_ptr(account.pw_name).to_string_lossy().into_owned())
+    }
+}
+
+/// The uid and the gid of an account to which the node can give files.
+pub(super) fn owner_ids(name: &str) -> Result<(u32, u32)> {
+    let Some((uid, gid)) = ids_of(name) else {
+        return Err(Error::new(Kind::Usage, format!("this machine has no account {name:?}")).without_hint());
+    };
+
+    let own = rustix::process::geteuid();
+    if !own.is_root() && own.as_raw() != uid {
+        let message = format!("only a node that runs as root can give files to {name}");
+        return Err(Error::new(Kind::Refused, message).without_hint());
+    }
+    Ok((uid, gid))
+}
+
+fn ids_of(name: &str) -> Option<(u32, u32)> {
+    let name = CString::new(name).ok()?;
+    let mut buffer = vec![0; BUFFER_BYTES];
+    let mut account = std::mem::MaybeUninit::<libc::passwd>::uninit();
+    let mut found: *mut libc::passwd = std::ptr::null_mut();
+    // SAFETY: as in `look_up`, and `name` ends with a zero byte.
+    unsafe {
+        libc::getpwnam_r(name.as_ptr(), account.as_mut_ptr(), buffer.as_mut_ptr(), buffer.len(), &raw mut found);
+        found.as_ref().map(|account| (account.pw_uid, account.pw_gid))
     }
 }
 

@@ -1,10 +1,13 @@
 //! Tokens with names, for clients that have no account on this machine. `ROOT/user-tokens` keeps their hashes.
 
-use crate::api;
+use super::accounts;
+use crate::api::{self, Permissions, UserRole};
 use crate::config;
 use crate::error::{Error, Kind, Result};
+use crate::problem::{Code, Problem};
 use crate::root::Root;
 use crate::text_file;
+use jiff::civil::Date;
 use parking_lot::RwLock;
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
@@ -16,8 +19,79 @@ const MAX_USERS: usize = 10_000;
 struct Stored {
     name: String,
     added: String,
-    /// Of the token; none after its removal.
+    /// Of a token without a role; none after its removal.
     blake3: Option<String>,
+    /// Releases before 0.2.0 ignore this field, so they refuse the token instead of ignoring its limits.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    limited: Option<Limited>,
+}
+
+#[derive(Debug, Clone, Serialize, Deserialize)]
+struct Limited {
+    /// It stays after a removal, so that the token is refused and its client is not taken for a local account.
+    blake3: String,
+    is_removed: bool,
+    permissions: Permissions,
+}
+
+impl Stored {
+    fn hash(&self) -> Option<&str> {
+        match &self.limited {
+            Some(limited) => Some(&limited.blake3),
+            None => self.blake3.as_deref(),
+        }
+    }
+
+    fn set(&mut self, blake3: String, permissions: Permissions) {
+        if permissions.role.is_some() {
+            self.blake3 = None;
+            self.limited = Some(Limited { blake3, is_removed: false, permissions });
+        } else {
+            self.blake3 = Some(blake3);
+        }
+    }
+
+    fn describe(&self) -> api::User {
+        let (removed, permissions) = match &self.limited {
+            Some(limited) => (limited.is_removed, limited.permissions.clone()),
+            None => (self.blake3.is_none(), Permissions::default()),
+        };
+        let expired = permissions.until.as_deref().is_some_and(|day| !is_to_come(day));
+        api::User { name: self.name.clone(), added: self.added.clone(), removed, expired, permissions }
+    }
+}
+
+/// Whether this is today or a later day.
+fn is_to_come(day: &str) -> bool {
+    Date::strptime("%F", day).is_ok_and(|day| day >= jiff::Zoned::now().date())
+}
+
+fn check(permissions: &Permissions) -> Result<()> {
+    let Permissions { role, buckets, until, account } = permissions;
+    let refuse = |why: &str| Err(Error::new(Kind::Usage, why).without_hint());
+
+    match role {
+        None if *permissions != Permissions::default() => return refuse("a token with limits needs a role"),
+        Some(UserRole::Monitor | UserRole::Owner) if !buckets.is_empty() => {
+            return refuse("only the roles read and write can be limited to buckets");
+        }
+        Some(UserRole::Monitor | UserRole::Read) if account.is_some() => {
+            return refuse("this role uploads nothing, so it takes no account");
+        }
+        _ => {}
+    }
+    if let Some(day) = until.as_deref().filter(|day| !is_to_come(day)) {
+        return refuse(&format!("the last day must be today or later, in the form 2027-03-31, and not {day:?}"));
+    }
+    match account {
+        Some(account) => accounts::owner_ids(account).map(drop),
+        None => Ok(()),
+    }
+}
+
+fn entry<'a>(all: &'a mut [Stored], name: &str) -> Result<&'a mut Stored> {
+    let found = all.iter_mut().find(|user| user.name == name);
+    found.ok_or_else(|| Error::new(Kind::NotFound, format!("no user is called {name}")).hint("wizefs user list"))
 }
 
 /// The users of a node.
@@ -42,20 +116,40 @@ impl Users {
         Users { path, all: RwLock::new(all) }
     }
 
-    /// The name of a token that works.
-    pub(crate) fn name_of(&self, token: &[u8]) -> Option<String> {
+    /// The user of a token, which may be removed or expired.
+    pub(crate) fn with_token(&self, token: &[u8]) -> Option<api::User> {
         let hash = blake3::hash(token).to_hex();
-        let all = self.all.read();
-        all.iter().flatten().find(|user| user.blake3.as_deref() == Some(&hash)).map(|user| user.name.clone())
+        self.all.read().iter().flatten().find(|user| user.hash() == Some(&hash)).map(Stored::describe)
+    }
+
+    pub(crate) fn named(&self, name: &str) -> Option<api::User> {
+        self.all.read().iter().flatten().find(|user| user.name == name).map(Stored::describe)
+    }
+
+    pub(crate) fn has_tokens(&self) -> bool {
+        self.all.read().iter().flatten().any(|user| user.hash().is_some())
     }
 
     pub(crate) fn list(&self) -> Result<Vec<api::User>> {
-        let describe = |Stored { name, added, blake3 }| api::User { name, added, removed: blake3.is_none() };
-        Ok(self.all.read().clone()?.into_iter().map(describe).collect())
+        Ok(self.all.read().as_ref().map_err(Error::clone)?.iter().map(Stored::describe).collect())
+    }
+
+    pub(crate) fn problems(&self) -> Vec<Problem> {
+        let without_role = |api::User { name, .. }| {
+            let message = format!("the token of {name} has no role, so it can also erase history");
+            Problem::new(Code::TOKEN_WITHOUT_ROLE, &name, message, format!("wizefs user set {name} --role write"))
+        };
+        match self.list() {
+            Ok(all) => {
+                all.into_iter().filter(|it| !it.removed && it.permissions.role.is_none()).map(without_role).collect()
+            }
+            Err(error) => vec![Problem::unreadable("users", "tokens", "no named token works", &error)],
+        }
     }
 
     /// Returns the token.
-    pub(crate) fn add(&self, name: &str) -> Result<String> {
+    pub(crate) fn add(&self, name: &str, permissions: Permissions) -> Result<String> {
+        check(&permissions)?;
         if !api::is_plain_name(name) {
             let text = format!("a user cannot be called {name:?}: use up to 64 of a-z, 0-9, '.', '_' and '-'");
             return Err(Error::new(Kind::Usage, text).without_hint());
@@ -69,17 +163,40 @@ impl Users {
             if all.len() >= MAX_USERS {
                 return Err(Error::new(Kind::Refused, format!("a node has at most {MAX_USERS} users")).without_hint());
             }
-            let blake3 = Some(blake3::hash(token.as_bytes()).to_string());
-            all.push(Stored { name: name.to_owned(), added: api::time_of(api::now_us()), blake3 });
+            let mut user =
+                Stored { name: name.to_owned(), added: api::time_of(api::now_us()), blake3: None, limited: None };
+            user.set(blake3::hash(token.as_bytes()).to_string(), permissions);
+            all.push(user);
             Ok(())
         })?;
         Ok(token)
     }
 
-    pub(crate) fn remove(&self, name: &str) -> Result<()> {
-        let unknown = || Error::new(Kind::NotFound, format!("no user is called {name}")).hint("wizefs user list");
+    /// Replace all permissions of a token.
+    pub(crate) fn set(&self, name: &str, permissions: Permissions) -> Result<()> {
+        if permissions.role.is_none() {
+            return Err(Error::new(Kind::Usage, "the token needs a role").without_hint());
+        }
+        check(&permissions)?;
+
         self.change(|all| {
-            all.iter_mut().find(|user| user.name == name).map(|user| user.blake3 = None).ok_or_else(unknown)
+            let user = entry(all, name)?;
+            let Some(hash) = user.hash().filter(|_| !user.describe().removed) else {
+                return Err(Error::new(Kind::Refused, format!("the token of {name} is removed")).without_hint());
+            };
+            user.set(hash.to_owned(), permissions);
+            Ok(())
+        })
+    }
+
+    pub(crate) fn remove(&self, name: &str) -> Result<()> {
+        self.change(|all| {
+            let user = entry(all, name)?;
+            user.blake3 = None;
+            if let Some(limited) = &mut user.limited {
+                limited.is_removed = true;
+            }
+            Ok(())
         })
     }
 

@@ -97,6 +97,7 @@ mod rest;
 mod restart;
 mod restore;
 mod restore_model;
+mod roles;
 mod root;
 mod rotation;
 mod rules;

@@ -4,6 +4,7 @@ use super::tree::Tree;
 use super::{PREFIX, Place, is_dav};
 use crate::api::url::segments;
 use crate::error::{Error, Kind, Result};
+use crate::http::access::{Access, Need};
 use crate::http::body::Sent;
 use crate::http::rest_of;
 use crate::name::{BucketName, bucket_path};
@@ -74,6 +75,24 @@ pub(super) fn changed_bucket(request: &Request) -> Option<BucketName> {
         Place::Top => None,
         Place::In(name, _) => Some(name),
     }
+}
+
+/// Refuse a request that its token may not make. This comes before it is forwarded to a home.
+pub(super) fn expect_allowed(access: &Access, request: &Request) -> Result<()> {
+    let method = request.method().as_str();
+    let need = match method {
+        "GET" | "HEAD" | "OPTIONS" | "PROPFIND" | "COPY" => Need::Read,
+        "PUT" | "MKCOL" | "MOVE" | "DELETE" | "PROPPATCH" | "LOCK" | "UNLOCK" => Need::Write,
+        _ => Need::Owner,
+    };
+    let expect = |need: Need, place: BucketPath| match Place::of(place.as_bytes())? {
+        Place::In(name, _) => access.expect(need, Some(&name)),
+        Place::Top if need == Need::Read => access.expect(Need::ReadSome, None),
+        Place::Top => access.expect(Need::Owner, None),
+    };
+
+    expect(need, place(request.uri())?)?;
+    if matches!(method, "COPY" | "MOVE") { expect(Need::Write, destination(request.headers())?) } else { Ok(()) }
 }
 
 /// A COPY or MOVE.

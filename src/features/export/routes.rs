@@ -6,6 +6,7 @@ use crate::acting;
 use crate::api::lines::{self, Lines};
 use crate::api::{self, ExportQuery, PackageFile, PackageLine};
 use crate::error::Result;
+use crate::http::access::{Access, Need};
 use crate::http::body::{QueryParams, Sent};
 use crate::http::offers::Offers;
 use crate::http::openapi::{Changes, Routes, about};
@@ -46,10 +47,21 @@ pub(crate) fn routes() -> Routes {
         || about("Sign a package of evidence, and send it. A failure cuts it off").query::<ExportQuery>().media(ZIP);
     let offering = about("Make an address at which a package can be fetched once, without a token");
     Routes::new()
-        .get("/v1/buckets/{bucket}/export", export, exported())
-        .get("/v1/buckets/{bucket}/export/{*path}", export, exported())
-        .post("/v1/exports", Changes::NoBucket, offer, offering.body::<api::NewExport>().reply::<api::ExportAddress>())
-        .get("/v1/downloads/exports/{id}", download, about("Fetch a package from such an address").media(ZIP))
+        .get("/v1/buckets/{bucket}/export", Need::Read, export, exported())
+        .get("/v1/buckets/{bucket}/export/{*path}", Need::Read, export, exported())
+        .post(
+            "/v1/exports",
+            Need::ReadSome,
+            Changes::NoBucket,
+            offer,
+            offering.body::<api::NewExport>().reply::<api::ExportAddress>(),
+        )
+        .get(
+            "/v1/downloads/exports/{id}",
+            Need::Any,
+            download,
+            about("Fetch a package from such an address").media(ZIP),
+        )
 }
 
 impl Request {
@@ -85,9 +97,10 @@ async fn export(
 }
 
 /// The export is checked now, because a browser cannot say why a download has failed.
-async fn offer(extract::State(node): Shared, sent: Sent) -> Response {
+async fn offer(extract::State(node): Shared, access: Access, sent: Sent) -> Response {
     answer(move || {
         let api::NewExport { bucket, path, at, partial, passphrase } = sent.json()?;
+        access.expect(Need::Read, Some(&bucket))?;
         let passphrase = passphrase.map(|text| Secret::new(text.into_bytes()));
         passphrase.iter().try_for_each(|secret| check_passphrase(secret))?;
         let query = ExportQuery { at, partial, lines: false };

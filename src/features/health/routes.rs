@@ -2,6 +2,7 @@
 
 use super::Health;
 use crate::api::{Acknowledgement, Alerts, AlertsChange, ProblemList};
+use crate::http::access::Need;
 use crate::http::answer;
 use crate::http::auth::{InPerson, Owner};
 use crate::http::body::Sent;
@@ -15,18 +16,32 @@ pub(crate) fn routes() -> Routes {
     let problems = |summary| about(summary).reply::<ProblemList>();
     let hooks = |summary| about(summary).reply::<Alerts>();
     Routes::new()
-        .get("/v1/problems", list, problems("What needs attention"))
+        .get("/v1/problems", Need::Monitor, list, problems("What needs attention"))
         .post(
             "/v1/problems/acknowledge",
+            Need::Owner,
             Changes::NoBucket,
             acknowledge,
             problems("Accept a problem").body::<Acknowledgement>(),
         )
-        .get("/v1/alerts", alerts, hooks("The hooks that hear of problems"))
-        .patch("/v1/alerts", Changes::NoBucket, configure, hooks("Change the hooks").body::<AlertsChange>())
-        .post("/v1/alerts/notify", Changes::NoBucket, test_notify, hooks("Run the command with a test message"))
+        .get("/v1/alerts", Need::Owner, alerts, hooks("The hooks that hear of problems"))
+        .patch(
+            "/v1/alerts",
+            Need::Owner,
+            Changes::NoBucket,
+            configure,
+            hooks("Change the hooks").body::<AlertsChange>(),
+        )
+        .post(
+            "/v1/alerts/notify",
+            Need::Owner,
+            Changes::NoBucket,
+            test_notify,
+            hooks("Run the command with a test message"),
+        )
         .post(
             "/v1/alerts/heartbeat",
+            Need::Owner,
             Changes::NoBucket,
             test_heartbeat,
             hooks("Send one heartbeat, even with problems"),

@@ -4,6 +4,7 @@ use super::Mail;
 use super::format::letter::text_of;
 use crate::api::{self, Boxes, ContactChanged, Messages};
 use crate::error::{Error, Kind, Result};
+use crate::http::access::Need;
 use crate::http::auth::InPerson;
 use crate::http::body::{QueryParams, Sent, Upload, place};
 use crate::http::openapi::{Changes, Routes, about};
@@ -25,37 +26,52 @@ pub(crate) fn routes() -> Routes {
     let new_box = about("Keep a box for somebody; needs node.sock or a session").body::<api::NewBox>();
     let used_box = about("Fetch from a box; needs node.sock or a session").body::<api::BoxLine>();
     Routes::new()
-        .post("/v1/card", Changes::NoBucket, card, own_card.reply::<api::OwnCard>())
-        .get("/v1/contacts", contacts, about("Contacts, and strangers who have written").reply::<api::ContactsReply>())
-        .put("/v1/contacts/{who}", Changes::NoBucket, add_contact, new_contact.reply::<ContactChanged>())
+        .post("/v1/card", Need::Owner, Changes::NoBucket, card, own_card.reply::<api::OwnCard>())
+        .get(
+            "/v1/contacts",
+            Need::Owner,
+            contacts,
+            about("Contacts, and strangers who have written").reply::<api::ContactsReply>(),
+        )
+        .put("/v1/contacts/{who}", Need::Owner, Changes::NoBucket, add_contact, new_contact.reply::<ContactChanged>())
         .delete(
             "/v1/contacts/{who}",
+            Need::Owner,
             Changes::NoBucket,
             remove_contact,
             about("Remove a contact").reply::<ContactChanged>(),
         )
-        .get("/v1/messages/{who}", messages, conversation.reply::<api::Conversation>())
+        .get("/v1/messages/{who}", Need::Owner, messages, conversation.reply::<api::Conversation>())
         .post(
             "/v1/messages/{who}",
+            Need::Owner,
             Changes::NoBucket,
             send,
             new_message.reply::<Messages>().warning(crate::http::IF_WEAK),
         )
-        .delete("/v1/messages/{who}/{id}", Changes::NoBucket, end, about("End a share").reply::<Messages>())
-        .get("/v1/calls", calls, about("The calls of the last minutes").reply::<api::RecentCalls>())
-        .get("/v1/shares", shares, about("Your messages that have files").reply::<Messages>())
-        .put("/v1/letters", Changes::NoBucket, open, letter.reply::<Messages>())
+        .delete(
+            "/v1/messages/{who}/{id}",
+            Need::Owner,
+            Changes::NoBucket,
+            end,
+            about("End a share").reply::<Messages>(),
+        )
+        .get("/v1/calls", Need::Owner, calls, about("The calls of the last minutes").reply::<api::RecentCalls>())
+        .get("/v1/shares", Need::Owner, shares, about("Your messages that have files").reply::<Messages>())
+        .put("/v1/letters", Need::Owner, Changes::NoBucket, open, letter.reply::<Messages>())
         .post(
             "/v1/letters/exchange",
+            Need::Owner,
             Changes::NoBucket,
             exchange,
             about("Deliver and fetch once, if no node runs").reply::<Messages>(),
         )
-        .get("/v1/boxes", boxes, about("Boxes that this node keeps or uses").reply::<Boxes>())
-        .post("/v1/boxes", Changes::NoBucket, use_box, used_box.reply::<Boxes>())
-        .put("/v1/boxes/{name}", Changes::NoBucket, add_box, new_box.reply::<api::BoxLine>())
+        .get("/v1/boxes", Need::Owner, boxes, about("Boxes that this node keeps or uses").reply::<Boxes>())
+        .post("/v1/boxes", Need::Owner, Changes::NoBucket, use_box, used_box.reply::<Boxes>())
+        .put("/v1/boxes/{name}", Need::Owner, Changes::NoBucket, add_box, new_box.reply::<api::BoxLine>())
         .delete(
             "/v1/boxes/{name}",
+            Need::Owner,
             Changes::NoBucket,
             remove_box,
             about("Remove a box, or stop using one").reply::<Boxes>(),

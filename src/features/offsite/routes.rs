@@ -3,6 +3,7 @@
 use super::Offsite;
 use super::check::Depth;
 use crate::api::{self, Working, lines};
+use crate::http::access::Need;
 use crate::http::answer;
 use crate::http::auth::InPerson;
 use crate::http::body::{QueryParams, Sent};
@@ -21,12 +22,18 @@ pub(crate) fn routes() -> Routes {
     let flushing = about("Send what is new, for at most 10 seconds").reply::<api::OffsiteStatus>();
     let checking = about("Compare the store with what was sent, and repair it").query::<CheckQuery>();
     Routes::new()
-        .get("/v1/offsite", status, about("What the offsite store has").reply::<api::OffsiteStatus>())
-        .put("/v1/offsite", Changes::NoBucket, add, adding)
-        .delete("/v1/offsite", Changes::NoBucket, remove, removing.lines::<Working<api::OffsiteRemoved>>())
-        .post("/v1/offsite/sync", Changes::NoBucket, sync, sending)
-        .post("/v1/offsite/flush", Changes::NoBucket, flush, flushing)
-        .post("/v1/offsite/check", Changes::NoBucket, check, checking.lines::<Working<api::OffsiteChecked>>())
+        .get("/v1/offsite", Need::Owner, status, about("What the offsite store has").reply::<api::OffsiteStatus>())
+        .put("/v1/offsite", Need::Owner, Changes::NoBucket, add, adding)
+        .delete("/v1/offsite", Need::Owner, Changes::NoBucket, remove, removing.lines::<Working<api::OffsiteRemoved>>())
+        .post("/v1/offsite/sync", Need::Owner, Changes::NoBucket, sync, sending)
+        .post("/v1/offsite/flush", Need::Owner, Changes::NoBucket, flush, flushing)
+        .post(
+            "/v1/offsite/check",
+            Need::Owner,
+            Changes::NoBucket,
+            check,
+            checking.lines::<Working<api::OffsiteChecked>>(),
+        )
 }
 
 type Shared = State<Arc<Node>>;

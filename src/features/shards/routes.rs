@@ -3,6 +3,7 @@
 use super::{MainChain, Shards, name_of};
 use crate::api;
 use crate::error::Result;
+use crate::http::access::Need;
 use crate::http::auth::InPerson;
 use crate::http::body::Sent;
 use crate::http::openapi::{Changes, Routes, about};
@@ -24,25 +25,44 @@ pub(crate) fn routes() -> Routes {
     let paying = about("Hand a signed transfer to the main chain").body::<api::TransferBytes>().reply::<api::Sent>();
     let ending = |summary| about(summary).reply::<api::LeftShard>();
     Routes::new()
-        .get("/v1/shards", list, about("The shards of the main chain, or of this one").reply::<api::ShardList>())
-        .post("/v1/shards", Changes::NoBucket, invite, inviting)
-        .delete("/v1/shards/{name}", Changes::NoBucket, remove, ending("End the anchoring of a shard of this chain"))
+        .get(
+            "/v1/shards",
+            Need::Owner,
+            list,
+            about("The shards of the main chain, or of this one").reply::<api::ShardList>(),
+        )
+        .post("/v1/shards", Need::Owner, Changes::NoBucket, invite, inviting)
+        .delete(
+            "/v1/shards/{name}",
+            Need::Owner,
+            Changes::NoBucket,
+            remove,
+            ending("End the anchoring of a shard of this chain"),
+        )
         .get(
             "/v1/main/policy",
+            Need::ReadSome,
             policy,
             about("The key that checks the proofs of all shards").reply::<api::NodePolicy>(),
         )
-        .put("/v1/main", Changes::NoBucket, join, joining)
-        .delete("/v1/main", Changes::NoBucket, leave, ending("End the anchoring of this chain"))
-        .post("/v1/main/anchor", Changes::NoBucket, sync, about("Anchor all that is final").reply::<api::ShardStatus>())
-        .put("/v1/main/buckets", Changes::NoBucket, show, showing)
+        .put("/v1/main", Need::Owner, Changes::NoBucket, join, joining)
+        .delete("/v1/main", Need::Owner, Changes::NoBucket, leave, ending("End the anchoring of this chain"))
+        .post(
+            "/v1/main/anchor",
+            Need::Owner,
+            Changes::NoBucket,
+            sync,
+            about("Anchor all that is final").reply::<api::ShardStatus>(),
+        )
+        .put("/v1/main/buckets", Need::Owner, Changes::NoBucket, show, showing)
         .get(
             "/v1/main/wallets",
+            Need::Owner,
             wallets,
             about("The wallets, with their coins on the main chain").reply::<api::Wallets>(),
         )
-        .post("/v1/main/transfers/draft", Changes::NoBucket, draft, drafting.reply::<api::TransferBytes>())
-        .post("/v1/main/transfers", Changes::NoBucket, transfer, paying)
+        .post("/v1/main/transfers/draft", Need::Owner, Changes::NoBucket, draft, drafting.reply::<api::TransferBytes>())
+        .post("/v1/main/transfers", Need::Owner, Changes::NoBucket, transfer, paying)
 }
 
 type Shared = State<Arc<Node>>;

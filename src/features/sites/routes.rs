@@ -3,6 +3,7 @@
 use super::Sites;
 use crate::api;
 use crate::error::Result;
+use crate::http::access::Need;
 use crate::http::body::{self, QueryParams, Sent, Upload};
 use crate::http::form::Form;
 use crate::http::openapi::{Changes, Routes, about};
@@ -18,9 +19,10 @@ use std::sync::Arc;
 
 pub(crate) fn routes() -> Routes {
     Routes::new()
-        .get("/v1/sites", list, about("All sites").reply::<api::Sites>())
+        .get("/v1/sites", Need::Owner, list, about("All sites").reply::<api::Sites>())
         .put(
             "/v1/sites/{name}",
+            Need::Owner,
             Changes::LocalBucket,
             publish,
             about("Publish the files of a form as a site; the name of each file is its percent-encoded path")
@@ -30,6 +32,7 @@ pub(crate) fn routes() -> Routes {
         )
         .put(
             "/v1/buckets/{bucket}/site",
+            Need::Owner,
             Changes::LocalBucket,
             change,
             about("Make a bucket a site, or change what is noted about it")
@@ -38,6 +41,7 @@ pub(crate) fn routes() -> Routes {
         )
         .delete(
             "/v1/buckets/{bucket}/site",
+            Need::Owner,
             Changes::LocalBucket,
             end,
             about("Stop serving a site; its files stay").reply::<api::SiteChanged>(),

@@ -5,6 +5,7 @@ use crate::api::{self, TokenAction};
 use crate::error::{Error, Kind, Result};
 use crate::features::shards::Shards;
 use crate::features::witnesses::Witnesses;
+use crate::http::access::Need;
 use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{answer, blocking, segment};
@@ -23,30 +24,60 @@ pub(crate) fn routes() -> Routes {
     let minting = about("Give the content of a file a token").body::<api::MintRequest>();
     let preparing = about("Prepare a change for an owner who signs elsewhere").body::<api::PrepareToken>();
     Routes::new()
-        .get("/v1/tokens", list, about("Tokens, sorted by id").query::<TokensQuery>().reply::<api::Tokens>())
-        .post("/v1/tokens", Changes::LocalBucket, mint, minting.reply::<api::TokenChanged>())
-        .get("/v1/tokens/{sha256}", show, about("The token of a content").reply::<api::Token>())
-        .get("/v1/tokens/{sha256}/events", events, about("The history of a token").reply::<api::TokenEvents>())
-        .get("/v1/tokens/{sha256}/proof", proof, about("The proof of who owns a content").media("text/plain"))
+        .get(
+            "/v1/tokens",
+            Need::Owner,
+            list,
+            about("Tokens, sorted by id").query::<TokensQuery>().reply::<api::Tokens>(),
+        )
+        .post("/v1/tokens", Need::Owner, Changes::LocalBucket, mint, minting.reply::<api::TokenChanged>())
+        .get("/v1/tokens/{sha256}", Need::Owner, show, about("The token of a content").reply::<api::Token>())
+        .get(
+            "/v1/tokens/{sha256}/events",
+            Need::Owner,
+            events,
+            about("The history of a token").reply::<api::TokenEvents>(),
+        )
+        .get(
+            "/v1/tokens/{sha256}/proof",
+            Need::Owner,
+            proof,
+            about("The proof of who owns a content").media("text/plain"),
+        )
         .post(
             "/v1/tokens/{sha256}/give",
+            Need::Owner,
             Changes::NoBucket,
             action(TokenAction::Give),
             changes("Give a token to another owner").warning("Present if the receiver can do nothing with the token."),
         )
         .post(
             "/v1/tokens/{sha256}/lend",
+            Need::Owner,
             Changes::NoBucket,
             action(TokenAction::Lend),
             changes("Lend a token, or end a loan"),
         )
         .get(
             "/v1/token-receivers/{name}",
+            Need::Owner,
             receiver,
             about("Whether somebody can use a token").reply::<api::TokenReceiver>(),
         )
-        .post("/v1/tokens/{sha256}/burn", Changes::NoBucket, action(TokenAction::Burn), changes("End a token"))
-        .post("/v1/tokens/{sha256}/prepare", Changes::NoBucket, prepare, preparing.reply::<api::PreparedToken>())
+        .post(
+            "/v1/tokens/{sha256}/burn",
+            Need::Owner,
+            Changes::NoBucket,
+            action(TokenAction::Burn),
+            changes("End a token"),
+        )
+        .post(
+            "/v1/tokens/{sha256}/prepare",
+            Need::Owner,
+            Changes::NoBucket,
+            prepare,
+            preparing.reply::<api::PreparedToken>(),
+        )
 }
 
 #[derive(Debug, Default, Deserialize, IntoParams)]

@@ -1,6 +1,7 @@
 //! `/ui/`: the web interface. Its files are built from `ui/src`, checked in, and compiled into the program.
 
 use crate::error::{Error, Kind};
+use crate::http::access::Need;
 use crate::http::openapi::{Routes, about};
 use crate::http::segment;
 use axum::http::{HeaderMap, StatusCode, Uri, header};
@@ -41,8 +42,9 @@ const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; c
 
 pub(super) fn routes() -> Routes {
     let page = || about("The web interface").media("text/html");
-    Routes::new().get("/ui", begin, page()).get("/ui/", serve, page()).get(
+    Routes::new().get("/ui", Need::Any, begin, page()).get("/ui/", Need::Any, serve, page()).get(
         "/ui/{file}",
+        Need::Any,
         serve,
         about("A file of the web interface").media("*/*"),
     )

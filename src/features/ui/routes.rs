@@ -3,6 +3,7 @@
 use super::archive::ZIP;
 use super::{Ui, assets};
 use crate::api;
+use crate::http::access::{Access, Need};
 use crate::http::auth::InPerson;
 use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{Changes, Routes, about};
@@ -25,26 +26,46 @@ pub(crate) fn routes() -> Routes {
     assets::routes()
         .post(
             "/v1/archives",
+            Need::ReadSome,
             Changes::NoBucket,
             offer,
             offering.body::<api::NewArchive>().reply::<api::DownloadAddress>(),
         )
-        .get("/v1/downloads/archives/{id}", archive, about("Fetch an archive from such an address").media(ZIP))
+        .get(
+            "/v1/downloads/archives/{id}",
+            Need::Any,
+            archive,
+            about("Fetch an archive from such an address").media(ZIP),
+        )
         .put(
             "/v1/buckets/{bucket}/label",
+            Need::Owner,
             Changes::LocalBucket,
             label,
             labelling.body::<api::NewLabel>().reply::<api::NewLabel>(),
         )
-        .get("/v1/samples", samples, about("One value a minute for a day").reply::<api::Samples>())
-        .get("/v1/doctor", doctor, about("What wizefs doctor finds").reply::<api::Doctor>())
-        .post("/v1/doctor/fix", Changes::NoBucket, fix, about("Repair what is safe to repair").reply::<api::Doctor>())
-        .get("/v1/settings", settings, about("The settings in force").reply::<api::SettingsReply>())
-        .patch("/v1/settings", Changes::NoBucket, change_settings, change.reply::<api::Settings>())
-        .put("/v1/relay", Changes::NoBucket, set_relay, naming.body::<api::NewRelay>().reply::<api::SettingsReply>())
-        .delete("/v1/relay", Changes::NoBucket, remove_relay, unnaming.reply::<api::SettingsReply>())
+        .get("/v1/samples", Need::Monitor, samples, about("One value a minute for a day").reply::<api::Samples>())
+        .get("/v1/doctor", Need::Owner, doctor, about("What wizefs doctor finds").reply::<api::Doctor>())
+        .post(
+            "/v1/doctor/fix",
+            Need::Owner,
+            Changes::NoBucket,
+            fix,
+            about("Repair what is safe to repair").reply::<api::Doctor>(),
+        )
+        .get("/v1/settings", Need::Owner, settings, about("The settings in force").reply::<api::SettingsReply>())
+        .patch("/v1/settings", Need::Owner, Changes::NoBucket, change_settings, change.reply::<api::Settings>())
+        .put(
+            "/v1/relay",
+            Need::Owner,
+            Changes::NoBucket,
+            set_relay,
+            naming.body::<api::NewRelay>().reply::<api::SettingsReply>(),
+        )
+        .delete("/v1/relay", Need::Owner, Changes::NoBucket, remove_relay, unnaming.reply::<api::SettingsReply>())
         .get(
             "/v1/places",
+            Need::Path,
             places,
             about("Folders and archives of this machine; only for the node's own user, and with a token")
                 .query::<PlacesQuery>()
@@ -52,6 +73,7 @@ pub(crate) fn routes() -> Routes {
         )
         .post(
             "/v1/nodes/join",
+            Need::Owner,
             Changes::NoBucket,
             join,
             about("Join the chain of another machine; this node ends, and starts again")
@@ -60,9 +82,14 @@ pub(crate) fn routes() -> Routes {
         )
 }
 
-async fn offer(State(node): State<Arc<Node>>, sent: Sent) -> Response {
+async fn offer(State(node): State<Arc<Node>>, access: Access, sent: Sent) -> Response {
     let address = |id| api::DownloadAddress { v: api::V, url: format!("/v1/downloads/archives/{id}") };
-    answer(move || Ui::of(&node).offer_archive(sent.json()?).map(address)).await
+    answer(move || {
+        let new: api::NewArchive = sent.json()?;
+        access.expect(Need::Read, Some(&new.bucket))?;
+        Ui::of(&node).offer_archive(new).map(address)
+    })
+    .await
 }
 
 async fn archive(State(node): State<Arc<Node>>, uri: Uri) -> Response {

@@ -5,6 +5,7 @@
 use super::Values;
 use crate::api;
 use crate::error::{Error, Kind, Result};
+use crate::http::access::Need;
 use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{answer, blocking, json, rest_of};
@@ -28,16 +29,29 @@ pub(crate) fn routes() -> Routes {
     let newest = "The value of a key; empty when it has none";
     let ignored = "As POST /key: the path is ignored";
     Routes::new()
-        .get("/key", no_key, about("Refused: name a key").reply::<Pairs>())
-        .post("/key", Changes::NoBucket, store, about("Give keys new values; final on reply").body::<Pairs>())
-        .get("/key/", no_key, about("Refused: name a key").reply::<Pairs>())
-        .post("/key/", Changes::NoBucket, store, about(ignored).body::<Pairs>())
-        .post("/key/{*key}", Changes::NoBucket, store, about(ignored).body::<Pairs>())
-        .get("/key/{*key}", fetch, about(newest).query::<Level>().reply::<Pairs>())
-        .delete("/key/{*key}", Changes::NoBucket, remove, about("Remove a key").reply::<()>())
-        .post("/join", Changes::NoBucket, join, about("Refused: machines join by wizefs invite").body::<Joining>())
+        .get("/key", Need::Owner, no_key, about("Refused: name a key").reply::<Pairs>())
+        .post(
+            "/key",
+            Need::Owner,
+            Changes::NoBucket,
+            store,
+            about("Give keys new values; final on reply").body::<Pairs>(),
+        )
+        .get("/key/", Need::Owner, no_key, about("Refused: name a key").reply::<Pairs>())
+        .post("/key/", Need::Owner, Changes::NoBucket, store, about(ignored).body::<Pairs>())
+        .post("/key/{*key}", Need::Owner, Changes::NoBucket, store, about(ignored).body::<Pairs>())
+        .get("/key/{*key}", Need::Owner, fetch, about(newest).query::<Level>().reply::<Pairs>())
+        .delete("/key/{*key}", Need::Owner, Changes::NoBucket, remove, about("Remove a key").reply::<()>())
+        .post(
+            "/join",
+            Need::Owner,
+            Changes::NoBucket,
+            join,
+            about("Refused: machines join by wizefs invite").body::<Joining>(),
+        )
         .get(
             "/check",
+            Need::Monitor,
             check,
             about("Whether this node is the master, and a majority follows it").reply::<MasterCheck>(),
         )
@@ -45,8 +59,9 @@ pub(crate) fn routes() -> Routes {
 
 /// The routes of `--key-listen`. The additional paths have another meaning on the main address.
 pub(crate) fn listener_routes() -> Routes {
-    routes().get("/status", status, about("The nodes").reply::<Status>()).post(
+    routes().get("/status", Need::Owner, status, about("The nodes").reply::<Status>()).post(
         "/state",
+        Need::Monitor,
         Changes::NoBucket,
         ping,
         about("Free storage in MiB and uptime in seconds").reply::<Pong>(),

@@ -2,6 +2,7 @@
 
 use super::Witnesses;
 use crate::api;
+use crate::http::access::Need;
 use crate::http::auth::InPerson;
 use crate::http::body::Sent;
 use crate::http::openapi::{Changes, Routes, about};
@@ -17,17 +18,24 @@ pub(crate) fn routes() -> Routes {
     let adding = listed("Add a witness, and ask it").body::<api::NewWitness>();
     let cosigning = about("Begin or end to cosign another log");
     Routes::new()
-        .get("/v1/witnesses", list, listed("The witnesses that this node asks, and the logs that it cosigns"))
-        .post("/v1/witnesses", Changes::NoBucket, ask, listed("Ask all witnesses now"))
-        .put("/v1/witnesses/{name}", Changes::NoBucket, add, adding)
-        .delete("/v1/witnesses/{name}", Changes::NoBucket, remove, listed("Stop asking a witness"))
+        .get(
+            "/v1/witnesses",
+            Need::Owner,
+            list,
+            listed("The witnesses that this node asks, and the logs that it cosigns"),
+        )
+        .post("/v1/witnesses", Need::Owner, Changes::NoBucket, ask, listed("Ask all witnesses now"))
+        .put("/v1/witnesses/{name}", Need::Owner, Changes::NoBucket, add, adding)
+        .delete("/v1/witnesses/{name}", Need::Owner, Changes::NoBucket, remove, listed("Stop asking a witness"))
         .get(
             "/v1/log/policy",
+            Need::ReadSome,
             policy,
             about("A C2SP tlog-policy with the log, its nodes and its cosigners").reply::<api::NodePolicy>(),
         )
         .post(
             "/v1/witnessed",
+            Need::Owner,
             Changes::NoBucket,
             cosign,
             cosigning.body::<api::WitnessFor>().reply::<api::WitnessedLog>(),

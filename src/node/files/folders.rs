@@ -28,7 +28,8 @@ impl Node {
     /// [`Kind::FileExists`], [`Kind::FileMissing`] if the parent is missing, [`Kind::Unsupported`].
     pub fn make_dir(&self, name: &BucketName, path: &BucketPath) -> Result<()> {
         let bucket = self.bucket(name)?;
-        let made = bucket.fs()?.make_dir(path, 0o755);
+        let fs = bucket.fs()?;
+        let made = crate::who::uploading(move || fs.make_dir(path, 0o755))?;
         made.map_err(|e| errors::cannot("make", name, path, e))?;
         self.seal_or_keep()
     }

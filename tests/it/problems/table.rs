@@ -185,6 +185,12 @@ rows! {
         },
         repair: "advises 'continues by itself'; rm failing",
     }
+    old_token {
+        code: "token-without-role",
+        subject: "scanner",
+        cause: "wizefs user add scanner",
+        repair: "follow 'wizefs user set [^(]*'",
+    }
     old_root_without_users {
         code: "ports-open",
         cause: "rm root/users",

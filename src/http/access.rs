@@ -1,0 +1,138 @@
+//! What a client may do. Each route, rpc and WebDAV method declares its [`Need`], and [`Access::expect`] decides.
+
+use crate::api::{User, UserRole};
+use crate::error::{Error, Kind, Result};
+use crate::name::BucketName;
+use crate::node::Node;
+use axum::body::{Body, HttpBody};
+use axum::extract::FromRequestParts;
+use axum::http::request::Parts;
+use axum::http::{Extensions, header};
+use axum::response::Response;
+use futures_util::StreamExt;
+use std::convert::Infallible;
+use std::sync::Arc;
+
+/// What a request requires of a named token.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Need {
+    /// Any role. The handler leaves out the buckets that the client may not use.
+    Any,
+    /// The health of the whole node.
+    Monitor,
+    /// Reading the bucket of the request, or all buckets if it names none.
+    Read,
+    /// Reading some bucket. The handler checks or filters the buckets.
+    ReadSome,
+    /// Changing files in the bucket of the request, or in all buckets if it names none.
+    Write,
+    /// The role `owner`, or no role.
+    Owner,
+    /// A path of the machine. Only the role `owner` can name one.
+    Path,
+}
+
+impl Need {
+    /// The lowest role that has it.
+    pub(super) fn role(self) -> UserRole {
+        match self {
+            Need::Any | Need::Monitor => UserRole::Monitor,
+            Need::Read | Need::ReadSome => UserRole::Read,
+            Need::Write => UserRole::Write,
+            Need::Owner | Need::Path => UserRole::Owner,
+        }
+    }
+}
+
+/// The limits of a request. Only a named token has any. A request of another node was checked there, before it was forwarded.
+#[derive(Clone, Default)]
+pub(crate) struct Access(Option<(Arc<Node>, Arc<User>)>);
+
+impl Access {
+    pub(crate) fn new(node: &Arc<Node>, user: User) -> Access {
+        Access(Some((Arc::clone(node), Arc::new(user))))
+    }
+
+    pub(crate) fn of(extensions: &Extensions) -> Access {
+        extensions.get().cloned().unwrap_or_default()
+    }
+
+    pub(crate) fn user(&self) -> Option<&User> {
+        Some(&self.0.as_ref()?.1)
+    }
+
+    pub(crate) fn role(&self) -> Option<UserRole> {
+        self.user()?.permissions.role
+    }
+
+    /// Whether some buckets are hidden from the client.
+    pub(crate) fn is_filtered(&self) -> bool {
+        matches!(self.role(), Some(UserRole::Read | UserRole::Write))
+    }
+
+    pub(crate) fn allows(&self, need: Need, bucket: Option<&BucketName>) -> bool {
+        let Some((node, user)) = &self.0 else { return true };
+        let own = &user.permissions.buckets;
+        let is_in_scope = || match bucket {
+            // Messages and boxes are the owner's mail.
+            Some(name) if own.is_empty() => node.with_confs(|all| all.get(name).is_none_or(|conf| conf.role.is_none())),
+            Some(name) => own.contains(name),
+            None => own.is_empty(),
+        };
+
+        match (user.permissions.role, need) {
+            (Some(UserRole::Owner), _) | (_, Need::Any) => true,
+            (None, need) => need != Need::Path,
+            (Some(UserRole::Monitor), need) => need == Need::Monitor,
+            (_, Need::ReadSome) => true,
+            (_, Need::Monitor | Need::Read) | (Some(UserRole::Write), Need::Write) => is_in_scope(),
+            _ => false,
+        }
+    }
+
+    pub(crate) fn can_read(&self, bucket: &BucketName) -> bool {
+        self.allows(Need::Read, Some(bucket))
+    }
+
+    /// The refusal does not say whether the bucket exists.
+    pub(crate) fn expect(&self, need: Need, bucket: Option<&BucketName>) -> Result<()> {
+        let Some(user) = self.user().filter(|_| !self.allows(need, bucket)) else { return Ok(()) };
+
+        let scope = match (need, bucket) {
+            (Need::Path, _) => ", because it names a path of the machine",
+            (Need::Read | Need::Write, Some(_)) => " for this bucket",
+            (Need::Monitor | Need::Read | Need::Write, None) => " for all buckets",
+            _ => "",
+        };
+        let message =
+            format!("the token of {} may not do this: the request needs the role {}{scope}", user.name, need.role());
+        Err(Error::new(Kind::Unauthorised, message).hint("the owner of the node can change that with wizefs user set"))
+    }
+
+    /// Refuse a request with one of these paths, unless the client may name paths of the machine.
+    pub(crate) fn expect_paths(&self, paths: &[&Option<std::path::PathBuf>]) -> Result<()> {
+        if paths.iter().any(|path| path.is_some()) { self.expect(Need::Path, None) } else { Ok(()) }
+    }
+
+    /// Cut off an endless reply, such as that of events, when the token is removed, expires or changes.
+    pub(crate) fn watch(self, reply: Response) -> Response {
+        let has_length =
+            reply.body().size_hint().exact().is_some() || reply.headers().contains_key(header::CONTENT_LENGTH);
+        let Some((node, user)) = self.0.filter(|_| !has_length) else { return reply };
+
+        let users = Arc::clone(node.users());
+        let check = move |piece| match users.named(&user.name) {
+            Some(now) if now == *user => piece,
+            _ => Err(axum::Error::new("the permissions of the token have changed")),
+        };
+        reply.map(|body| Body::from_stream(body.into_data_stream().map(check)))
+    }
+}
+
+impl<S: Sync> FromRequestParts<S> for Access {
+    type Rejection = Infallible;
+
+    async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Access, Infallible> {
+        Ok(Access::of(&parts.extensions))
+    }
+}

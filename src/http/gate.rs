@@ -1,0 +1,63 @@
+//! Checks the [`Need`] of a route before its handler runs.
+
+use super::access::{Access, Need};
+use super::body::Upload;
+use super::{bucket_at, v0_failure};
+use crate::error::{Error, Result};
+use axum::extract::Request;
+use axum::handler::Handler;
+use axum::response::{IntoResponse, Response};
+use futures_util::future::{BoxFuture, Either};
+use std::convert::Infallible;
+
+#[derive(Clone, Copy)]
+pub(super) struct Gate {
+    need: Need,
+    /// The segment of the path that names the bucket.
+    segment: Option<usize>,
+}
+
+/// A handler behind its gate. A layer would cost allocations for each request.
+#[derive(Clone)]
+pub(super) struct Gated<H>(Gate, H);
+
+pub(super) fn bucket_segment(route: &str) -> Option<usize> {
+    route.split('/').skip(1).position(|part| part == "{bucket}")
+}
+
+impl Gate {
+    pub(super) fn new(need: Need, route: &str) -> Gate {
+        Gate { need, segment: bucket_segment(route) }
+    }
+
+    pub(super) fn before<H>(self, handler: H) -> Gated<H> {
+        Gated(self, handler)
+    }
+
+    pub(super) fn check(self, request: &Request) -> Result<()> {
+        let Some(access) = request.extensions().get::<Access>() else { return Ok(()) };
+        // A name that is not valid needs access to all buckets. Such a client gets the route's own error.
+        let bucket = self.segment.and_then(|segment| bucket_at(request.uri(), segment).ok());
+        access.expect(self.need, bucket.as_ref())
+    }
+}
+
+impl<H: Handler<T, S>, T, S> Handler<T, S> for Gated<H> {
+    type Future = Either<H::Future, BoxFuture<'static, Response>>;
+
+    fn call(self, request: Request, state: S) -> Self::Future {
+        match self.0.check(&request) {
+            Ok(()) => Either::Left(self.1.call(request, state)),
+            Err(error) => Either::Right(refuse(request, error)),
+        }
+    }
+}
+
+/// Answer with an error. The body is read first, because a client that still sends would miss the reason.
+pub(crate) fn refuse(request: Request, error: Error) -> BoxFuture<'static, Response> {
+    Box::pin(async move {
+        let (head, body) = request.into_parts();
+        let Err(error) = Upload::of_body(body).of_client(&head.headers).refuse::<Infallible>(error).await;
+        if v0_failure::is_used_at(head.uri.path()) { v0_failure::failure(&error) } else { error.into_response() }
+    })
+}

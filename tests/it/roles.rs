@@ -1,0 +1,125 @@
+//! Tokens with roles: what each can do over REST, WebDAV and gRPC, and how clients log in.
+
+mod logins;
+mod routes;
+
+use crate::boxes::quick_root;
+use crate::cluster::machines;
+use crate::grpc::python;
+use crate::rest::Service;
+use crate::root::TestRoot;
+
+/// A node with docs/a.txt and payroll/salary.txt, which have the same content.
+fn office() -> Service {
+    let root = quick_root();
+    root.shell(
+        "echo text > a.txt; wizefs create docs; wizefs create payroll; wizefs put a.txt docs; wizefs put a.txt payroll/salary.txt",
+    );
+    Service::start_with(root, "--grpc-listen 127.0.0.1:0")
+}
+
+/// Add a user, and return the header line with its token.
+fn user(root: &TestRoot, arguments: &str) -> String {
+    format!("Authorization: Bearer {}\r\n", root.run(&format!("user add {arguments}")).expect(0).stdout.trim())
+}
+
+#[test]
+fn each_webdav_method_needs_its_role_in_each_bucket() {
+    let rest = office();
+    let monitor = user(&rest.root, "monitor --role monitor");
+    let reader = user(&rest.root, "reader --role read --bucket docs");
+    let writer = user(&rest.root, "writer --role write --bucket docs");
+    let is_refused = |who: &str, method: &str, from: &str, to: &str| {
+        rest.ask(method, &format!("/dav/{from}"), &format!("{who}Depth: 0\r\nDestination: /dav/{to}\r\n"), "").0 == 403
+    };
+
+    for (at, method) in
+        "GET HEAD OPTIONS PROPFIND PUT COPY MOVE PROPPATCH LOCK UNLOCK MKCOL DELETE".split(' ').enumerate()
+    {
+        assert!(is_refused(&monitor, method, "docs/a.txt", "docs/b"), "{method}");
+        assert_eq!(is_refused(&reader, method, "docs/a.txt", "docs/b"), at >= 4, "{method}");
+        assert!(!is_refused(&writer, method, "docs/a.txt", "docs/b"), "{method}");
+        assert!(is_refused(&writer, method, "%70ayroll/salary.txt", "docs/b"), "{method}");
+    }
+    assert!(is_refused(&writer, "COPY", "docs/b", "payroll/b"));
+    assert_eq!(rest.ask("GET", "/dav/docs/%2e%2e/payroll/salary.txt", &writer, "").0, 400);
+
+    let listed = rest.ask("PROPFIND", "/dav/", &format!("{reader}Depth: 1\r\n"), "").1;
+    assert!(listed.contains("docs") && !listed.contains("payroll"), "{listed}");
+}
+
+#[test]
+fn each_rpc_needs_its_role_in_each_bucket() {
+    let Some(python) = python() else { return };
+    let rest = office();
+    let address = rest.root.run("status --json").json()["node"]["grpc"].clone();
+    let allowed = |arguments: &str| {
+        let script = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/roles/allowed_rpcs.py");
+        rest.root
+            .shell(&format!("'{}' '{script}' {address} docs $(wizefs user add {arguments})", python.display()))
+            .stdout
+    };
+
+    assert_eq!(allowed("monitor --role monitor").trim(), "");
+    assert_eq!(allowed("other --role write --bucket payroll").trim(), "");
+    assert_eq!(allowed("reader --role read").trim(), "Get GetStream");
+    assert_eq!(allowed("writer --role write --bucket docs").trim(), "Get GetStream Put PutStream Remove");
+    assert_eq!(allowed("owner --role owner").trim(), "Create Delete Get GetStream Mount Put PutStream Remove Unmount");
+}
+
+#[test]
+fn a_request_for_another_home_keeps_its_limits() {
+    let mut roots = machines(&["home", "desk"]);
+    roots[0].shell("wizefs create docs; wizefs create payroll");
+    let desk = roots.pop().unwrap();
+    desk.wait_for("the copies", || desk.run("list").stdout.contains("payroll"));
+    desk.run("stop").expect(0);
+    let rest = Service::start(desk);
+    let account =
+        if rustix::process::geteuid().is_root() { "daemon".to_owned() } else { roots[0].shell("id -un").stdout };
+    let ann = user(&rest.root, &format!("ann --role write --bucket docs --as {}", account.trim()));
+
+    rest.root.wait_for("the home", || rest.ask("PUT", "/dav/docs/a", &ann, "x").0 < 300);
+    assert_eq!(roots[0].shell("stat -c %U root/buckets/docs/data/a").stdout.trim(), account.trim());
+    assert!(!roots[0].run("log docs/a --json").stdout.contains("uploads_as"));
+
+    assert_eq!(rest.ask("PUT", "/v1/buckets/payroll/files/a", &ann, "x").0, 403);
+    assert_eq!(rest.ask("COPY", "/dav/docs/a", &format!("{ann}Destination: /dav/payroll/a\r\n"), "").0, 403);
+    assert_eq!(rest.ask("PUT", "/v1/buckets/docs/hold", &ann, r#"{"reason":"x"}"#).0, 403);
+}
+
+#[test]
+fn uploads_belong_to_their_account_and_follow_the_default_acl() {
+    if !rustix::process::geteuid().is_root() {
+        return eprintln!("SKIPPED, only root can give files away");
+    }
+    let Some(root) = TestRoot::with_fuse() else { return };
+    let rest = Service::start(root);
+    let scanner = user(&rest.root, "scanner --role write --as daemon");
+
+    for (bucket, flags) in [("plain", ""), ("safe", "--encrypt --passfile pass")] {
+        rest.root.shell(&format!(
+            "echo 'a long passphrase' > pass; wizefs create {bucket} {flags} --mount; cd root/mnt/{bucket}
+            install -d -g 61001 -m 2770 inbox; setfacl -d -m g::rwx,o::- inbox"
+        ));
+        assert_eq!(rest.ask("PUT", &format!("/dav/{bucket}/top"), &scanner, "x").0, 201);
+        assert_eq!(rest.ask("MKCOL", &format!("/dav/{bucket}/inbox/made"), &scanner, "").0, 201);
+        assert_eq!(rest.ask("PUT", &format!("/v1/buckets/{bucket}/files/inbox/implied/scan"), &scanner, "x").0, 200);
+
+        let found = rest.root.shell(&format!("cd root/mnt/{bucket}; stat -c %U:%g:%a top inbox/* inbox/*/* | xargs"));
+        assert_eq!(found.stdout, "daemon:1:644 daemon:61001:2770 daemon:61001:2770 daemon:61001:660\n");
+    }
+    rest.root.run("verify").expect(0);
+}
+
+#[test]
+fn limits_that_make_no_sense_are_refused_and_a_change_keeps_the_others() {
+    office().root.shell(
+        "for limits in '--bucket docs' '--role owner --bucket docs' '--role read --until 2001-01-01' '--role read --until soon' \
+            '--role write --as no-such-account'; do never 2 wizefs user add ann $limits; done
+        if wizefs user add ann --role read --bucket dosc; then exit 1; fi
+        wizefs user add ann --role READ --bucket docs --until 2999-01-01
+        wizefs user set ann --role write | grep 'write.*docs.*2999-01-01'
+        wizefs user set ann --reset | grep 'write.*all'",
+    );
+}
