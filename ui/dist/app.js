@@ -50,6 +50,8 @@ import {
   link,
   loadBuckets,
   local,
+  may,
+  maySee,
   notice,
   number,
   pathOf,
@@ -63,6 +65,7 @@ import {
   safe,
   saveAs,
   setLabel,
+  signIn,
   size,
   t,
   uploading,
@@ -91,9 +94,9 @@ var Menu = () => {
   const here = screen in t.screens ? screen : screen === "token" ? "tokens" : "folders";
   return /* @__PURE__ */ a("nav", { "aria-label": t.menu, class: isWhole ? "menu whole" : "menu", children: [
     /* @__PURE__ */ a("b", { children: "wizefs" }),
-    GROUPS.map(([group, places]) => /* @__PURE__ */ a($, { children: [
+    GROUPS.filter(([, places]) => places.some(maySee)).map(([group, places]) => /* @__PURE__ */ a($, { children: [
       group && /* @__PURE__ */ a("small", { children: t.groups[group] }),
-      places.map((id) => /* @__PURE__ */ a("a", { href: link(id), "aria-current": here === id ? "page" : void 0, onClick: () => setWhole(false), children: [
+      places.filter(maySee).map((id) => /* @__PURE__ */ a("a", { href: link(id), "aria-current": here === id ? "page" : void 0, onClick: () => setWhole(false), children: [
         /* @__PURE__ */ a(Icon, { name: id }),
         t.screens[id]
       ] }, id))
@@ -119,7 +122,7 @@ var Loaded = ({ addsFolder = false }) => {
   if (!data) return /* @__PURE__ */ a(Trouble, { failure, again: () => location.reload() });
   return /* @__PURE__ */ a(data.StakeNotices, { addsFolder });
 };
-var FromOthers = (props) => hasOthers.value ? /* @__PURE__ */ a(Loaded, { ...props }) : null;
+var FromOthers = (props) => hasOthers.value && may("owner") ? /* @__PURE__ */ a(Loaded, { ...props }) : null;
 
 // src/screens/recording.tsx
 var connect = (bucket, key = {}) => post(`/v1/buckets/${bucket}/mount?at_start=true`, key);
@@ -427,7 +430,7 @@ var Status = () => {
     ] }),
     data && /* @__PURE__ */ a(Checkpoint, { status: data, done: reload }),
     /* @__PURE__ */ a(Day, {}),
-    list.data && /* @__PURE__ */ a(DoctorList, { listed: list.data.problems })
+    may("owner") && list.data && /* @__PURE__ */ a(DoctorList, { listed: list.data.problems })
   ] });
 };
 var Checkpoint = ({ status, done }) => {
@@ -439,6 +442,7 @@ var Checkpoint = ({ status, done }) => {
     await request("/v1/log/witnessed", { method: "POST", body: note });
     done();
   });
+  if (!may("owner")) return null;
   return /* @__PURE__ */ a("section", { class: "card", children: [
     /* @__PURE__ */ a("h2", { children: t.checkpoint }),
     /* @__PURE__ */ a("p", { children: t.checkpointWhy }),
@@ -583,17 +587,17 @@ var Folders = () => {
   const { data, failure, reload } = useData(loadBuckets, []);
   const status = useData(loadStatus, []);
   useProgress(!!data?.buckets.some((bucket) => bucket.checking || bucket.importing?.progress), reload);
-  if (data?.buckets.length === 0 || isAdding.value) return /* @__PURE__ */ a(AddFolder, {});
+  if (may("owner") && (data?.buckets.length === 0 || isAdding.value)) return /* @__PURE__ */ a(AddFolder, {});
   return /* @__PURE__ */ a($, { children: [
     /* @__PURE__ */ a("header", { class: "head", children: [
       /* @__PURE__ */ a(Title, { children: t.folders }),
-      /* @__PURE__ */ a("a", { class: "button", href: link("add"), children: t.addFolder })
+      may("owner") && /* @__PURE__ */ a("a", { class: "button", href: link("add"), children: t.addFolder })
     ] }),
     /* @__PURE__ */ a(Trouble, { failure, again: reload }),
     data && /* @__PURE__ */ a(FromOthers, {}),
     data && /* @__PURE__ */ a("p", { children: t.checkExplained }),
-    /* @__PURE__ */ a(ProblemLine, {}),
-    data && status.data && /* @__PURE__ */ a(OneDisk, { status: status.data }),
+    may("monitor") && /* @__PURE__ */ a(ProblemLine, {}),
+    may("owner") && data && status.data && /* @__PURE__ */ a(OneDisk, { status: status.data }),
     /* @__PURE__ */ a("ul", { class: "cards", children: data?.buckets.map((bucket) => /* @__PURE__ */ a(
       Card,
       {
@@ -609,7 +613,7 @@ var Folders = () => {
       },
       bucket.origin
     )) }),
-    data && /* @__PURE__ */ a(LoginQuestion, {})
+    may("owner") && data && /* @__PURE__ */ a(LoginQuestion, {})
   ] });
 };
 var Differences = ({ origin, checked }) => {
@@ -658,7 +662,7 @@ var Card = ({ bucket, stopped, left, bypass, kept, reload }) => {
     /* @__PURE__ */ a(Description, { bucket, stopped, left, bypass }),
     kept && /* @__PURE__ */ a(Keeping, { folder: kept, done: reload }),
     /* @__PURE__ */ a(Trouble, { failure }),
-    /* @__PURE__ */ a("div", { class: "row", children: [
+    may("owner") && /* @__PURE__ */ a("div", { class: "row", children: [
       /* @__PURE__ */ a(FindingsLink, { bucket }),
       /* @__PURE__ */ a(MainAction, { bucket, isStopped: !!stopped, busy, act, reload }),
       /* @__PURE__ */ a(More, { label: t.moreOf(labelOf(origin)), children: [
@@ -727,7 +731,7 @@ var Description = ({ bucket, stopped, left, bypass }) => {
     left && /* @__PURE__ */ a(LeftOut, { left }),
     bucket.home && /* @__PURE__ */ a("p", { children: t.copyOf(bucket.home) }),
     bucket.problem && /* @__PURE__ */ a("p", { class: "bad", children: safe(bucket.problem) }),
-    state === "mounted" && /* @__PURE__ */ a("p", { class: "where", children: [
+    may("owner") && state === "mounted" && /* @__PURE__ */ a("p", { class: "where", children: [
       t.connected,
       " ",
       /* @__PURE__ */ a("code", { children: safe(mountpoint ?? "") })
@@ -982,6 +986,25 @@ var Undo = ({ what, done }) => {
   return /* @__PURE__ */ a("button", { type: "button", onClick: undo, children: t.restore.undo });
 };
 
+// src/screens/sign-in.tsx
+var SignIn = () => {
+  const { busy, failure, run } = useWork();
+  const submit = (event) => {
+    event.preventDefault();
+    const token = String(new FormData(event.target).get("token"));
+    run(() => signIn(token));
+  };
+  return /* @__PURE__ */ a("form", { class: "card", onSubmit: submit, children: [
+    /* @__PURE__ */ a("h2", { children: t.people.signInTitle }),
+    /* @__PURE__ */ a("label", { children: [
+      t.people.token,
+      /* @__PURE__ */ a("input", { name: "token", type: "password", required: true, pattern: "[ -~]+", autocomplete: "current-password" })
+    ] }),
+    failure?.kind === "unauthorised" ? /* @__PURE__ */ a("p", { role: "alert", children: /* @__PURE__ */ a(Mark, { state: "bad", children: t.people.wrongToken }) }) : /* @__PURE__ */ a(Trouble, { failure }),
+    /* @__PURE__ */ a("div", { class: "row", children: /* @__PURE__ */ a("button", { type: "submit", class: "main", disabled: busy, children: t.people.signIn }) })
+  ] });
+};
+
 // src/upload-bar.tsx
 var NOTICE_TIME = 1e4;
 var UploadBar = () => {
@@ -1060,6 +1083,7 @@ var Screen = () => {
   useLabels();
   const { screen, rest } = route.value;
   const [bucket = "", ...path2] = rest;
+  if (!maySee(screen)) return may("read") ? /* @__PURE__ */ a(Folders, {}) : /* @__PURE__ */ a(Status, {});
   switch (screen) {
     case "add":
       return /* @__PURE__ */ a(AddFolder, {});
@@ -1129,6 +1153,7 @@ var Closed = () => {
     hasUnsent.value && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "warn", children: t.keepTab }) }),
     /* @__PURE__ */ a(Command, { text: hasUnsent.value ? "wizefs ui --print" : "wizefs ui" }),
     /* @__PURE__ */ a(Trouble, { failure }),
+    !isUsed && /* @__PURE__ */ a(SignIn, {}),
     isUsed && /* @__PURE__ */ a("div", { class: "row", children: [
       /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: () => run(endAll), children: t.signOutAll }),
       /* @__PURE__ */ a("button", { type: "button", onClick: goOn, children: t.goOn })
@@ -1154,7 +1179,7 @@ var App = () => {
     /* @__PURE__ */ a(Menu, {}),
     /* @__PURE__ */ a("main", { id: "main", tabIndex: -1, children: [
       /* @__PURE__ */ a("div", { class: "top", children: [
-        /* @__PURE__ */ a(SearchField, {}),
+        may("read") && /* @__PURE__ */ a(SearchField, {}),
         /* @__PURE__ */ a(UploadBar, {})
       ] }),
       /* @__PURE__ */ a(Gone, {}),

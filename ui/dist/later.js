@@ -65,7 +65,10 @@ import {
   lines,
   link,
   listenHidden,
+  loadBuckets,
   local,
+  may,
+  me,
   minute,
   momentOf,
   notice,
@@ -93,6 +96,7 @@ import {
   setScheme,
   sha256,
   short,
+  signOut,
   size,
   start,
   t,
@@ -296,7 +300,7 @@ var Sentence = ({ line: line2 }) => {
   ] });
 };
 var Standing = ({ line: line2 }) => /* @__PURE__ */ a("small", { children: [
-  line2.block === null || line2.block === void 0 ? t.notFinal : /* @__PURE__ */ a("a", { href: link("ledger", "block", String(line2.block)), children: t.block(line2.block) }),
+  line2.block === null || line2.block === void 0 ? t.notFinal : /* @__PURE__ */ a(BlockLink, { block: line2.block, to: link("ledger", "block", String(line2.block)) }),
   ", ",
   signature(line2),
   line2.blake3 && /* @__PURE__ */ a($, { children: [
@@ -304,6 +308,7 @@ var Standing = ({ line: line2 }) => /* @__PURE__ */ a("small", { children: [
     /* @__PURE__ */ a("code", { title: line2.blake3, children: short(line2.blake3) })
   ] })
 ] });
+var BlockLink = ({ block, to }) => may("ledger") ? /* @__PURE__ */ a("a", { href: to, children: t.block(block) }) : /* @__PURE__ */ a($, { children: t.block(block) });
 
 // src/texts/de-files.ts
 var de_files_exports = {};
@@ -726,10 +731,10 @@ var Ticked = ({ bucket, folder, paths, isFile, isAll, begin }) => {
   return /* @__PURE__ */ a("div", { class: "row", role: "group", "aria-label": words.list.actions, children: [
     /* @__PURE__ */ a("b", { role: "status", children: words.list.ticked(number(paths.length)) }),
     /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: () => run(fetchAll), children: t.download }),
-    paths.length === 1 && button("rename", t.rename),
-    button("move", words.list.move),
-    button("give", t.mail.give),
-    button("delete", t.deleteFile),
+    may("write") && paths.length === 1 && button("rename", t.rename),
+    may("write") && button("move", words.list.move),
+    may("owner") && button("give", t.mail.give),
+    may("write") && button("delete", t.deleteFile),
     /* @__PURE__ */ a(Trouble, { failure, isOpen: true })
   ] });
 };
@@ -1498,7 +1503,7 @@ var Preview = ({ bucket, path, bytes, blake3, at, plays }) => {
 var Text = ({ bucket, path, label, shown: { file, tag }, bytes }) => file && /* @__PURE__ */ a($, { children: [
   /* @__PURE__ */ a("pre", { class: "preview", role: "region", "aria-label": label, tabIndex: 0, children: safeText(linesOf(file.text).join("\n")) }),
   bytes > EDITABLE && /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a("small", { children: t.beginning(size(TEXT)) }) }),
-  tag && /* @__PURE__ */ a("button", { type: "button", onClick: () => beginDraft(bucket, path, file, tag), children: t.edit })
+  may("write") && tag && /* @__PURE__ */ a("button", { type: "button", onClick: () => beginDraft(bucket, path, file, tag), children: t.edit })
 ] });
 
 // src/screens/compare.tsx
@@ -1612,9 +1617,18 @@ var Damage = ({ bucket, path, entry }) => {
   return /* @__PURE__ */ a("section", { class: "damage", "aria-label": t.state, children: [
     /* @__PURE__ */ a(Difference, { entry }),
     /* @__PURE__ */ a(Trouble, { failure }),
-    /* @__PURE__ */ a("div", { class: "row", children: [
+    may("owner") && /* @__PURE__ */ a("div", { class: "row", children: [
       isDamaged && /* @__PURE__ */ a("button", { type: "button", class: "main", disabled: busy, onClick: () => replace(() => repair(bucket, path)), children: t.restore.repair }),
-      entry.blake3 && /* @__PURE__ */ a("button", { type: "button", class: isDamaged ? "" : "main", disabled: busy, onClick: () => input.current?.click(), children: t.haveRightCopy }),
+      entry.blake3 && /* @__PURE__ */ a(
+        "button",
+        {
+          type: "button",
+          class: isDamaged ? "" : "main",
+          disabled: busy,
+          onClick: () => input.current?.click(),
+          children: t.haveRightCopy
+        }
+      ),
       /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: accept2, children: t.signIt }),
       /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: () => run(checkAgain), children: t.checkAgain })
     ] }),
@@ -1873,7 +1887,7 @@ var OneFile = ({ bucket, path, begin }) => {
         ", ",
         /* @__PURE__ */ a(StateOf, { entry })
       ] }),
-      entry.sha256 && /* @__PURE__ */ a(TokenLink, { sha256: entry.sha256 }),
+      may("owner") && entry.sha256 && /* @__PURE__ */ a(TokenLink, { sha256: entry.sha256 }),
       /* @__PURE__ */ a(Damage, { bucket, path, entry }),
       /* @__PURE__ */ a(Actions, { bucket, path, entry, begin }),
       entry.state !== "damaged" && /* @__PURE__ */ a(Preview, { bucket, path, bytes: entry.size, blake3: entry.blake3 ?? null })
@@ -1896,9 +1910,9 @@ var Actions = ({ bucket, path, entry, begin }) => {
     /* @__PURE__ */ a("div", { class: "row", children: [
       entry.blake3 && /* @__PURE__ */ a("button", { type: "button", class: entry.state === "damaged" ? "" : "main", disabled: busy, onClick: prove, children: t.makeProof }),
       /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: () => run(() => download(bucket, path)), children: t.download }),
-      entry.blake3 && button("give", t.mail.give),
-      /* @__PURE__ */ a(More, { label: t.moreOf(safe(decode(last(path)))), children: [
-        /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks("mint"), children: t.tokens.mint }),
+      may("owner") && entry.blake3 && button("give", t.mail.give),
+      may("write") && /* @__PURE__ */ a(More, { label: t.moreOf(safe(decode(last(path)))), children: [
+        may("owner") && /* @__PURE__ */ a("button", { type: "button", onClick: () => setAsks("mint"), children: t.tokens.mint }),
         button("rename", t.rename),
         button("move", words.list.move),
         button("delete", t.deleteFile)
@@ -1981,7 +1995,7 @@ var History = ({ bucket, path }) => {
   return /* @__PURE__ */ a("section", { "aria-label": t.history, onDragOver: (event) => event.preventDefault(), onDrop: drop, children: [
     /* @__PURE__ */ a("h3", { children: t.history }),
     /* @__PURE__ */ a(Trouble, { failure: failure ?? unread }),
-    takesNotes && /* @__PURE__ */ a(NewNote, { bucket, path, changes, done: reload }),
+    may("write") && takesNotes && /* @__PURE__ */ a(NewNote, { bucket, path, changes, done: reload }),
     /* @__PURE__ */ a(
       HistoryRows,
       {
@@ -2522,7 +2536,7 @@ var AboutVersions = ({ bucket, folder }) => {
       /* @__PURE__ */ a("a", { class: "button", href: link("activity", bucket, folder), children: words.activity.title }),
       /* @__PURE__ */ a(AsItWas, { bucket, folder, label: t.past.asItWas }),
       /* @__PURE__ */ a("a", { class: "button", href: link("deleted", bucket, folder), children: t.past.deletedFiles }),
-      /* @__PURE__ */ a("a", { class: "button", href: link("versions", bucket), children: t.keeping.title })
+      may("owner") && /* @__PURE__ */ a("a", { class: "button", href: link("versions", bucket), children: t.keeping.title })
     ] }),
     kept && /* @__PURE__ */ a(Keeping, { folder: kept, done: reload })
   ] });
@@ -2552,12 +2566,14 @@ var Head = ({ bucket, folder, done }) => {
   return /* @__PURE__ */ a("header", { class: "head", children: [
     /* @__PURE__ */ a(Crumbs, { bucket, folder }),
     /* @__PURE__ */ a("div", { class: "row", children: [
-      /* @__PURE__ */ a(AskButton, { title: t.newSubfolder, action: t.makeFolder, send: makeFolder2, children: /* @__PURE__ */ a("label", { children: [
-        t.name,
-        /* @__PURE__ */ a("input", { name: "name", required: true })
-      ] }) }),
-      /* @__PURE__ */ a(Choose, { label: t.addFiles, take: add3, isMain: true, multiple: true }),
-      /* @__PURE__ */ a(Choose, { label: t.addWholeFolder, take: add3, isFolder: true }),
+      may("write") && /* @__PURE__ */ a($, { children: [
+        /* @__PURE__ */ a(AskButton, { title: t.newSubfolder, action: t.makeFolder, send: makeFolder2, children: /* @__PURE__ */ a("label", { children: [
+          t.name,
+          /* @__PURE__ */ a("input", { name: "name", required: true })
+        ] }) }),
+        /* @__PURE__ */ a(Choose, { label: t.addFiles, take: add3, isMain: true, multiple: true }),
+        /* @__PURE__ */ a(Choose, { label: t.addWholeFolder, take: add3, isFolder: true })
+      ] }),
       /* @__PURE__ */ a(MoreOfFolder, { bucket, path: folder })
     ] }),
     /* @__PURE__ */ a(Trouble, { failure })
@@ -2576,13 +2592,13 @@ var Drop = ({
   const { failure, run } = useWork();
   const over = (event) => {
     event.preventDefault();
-    setIsOver(true);
+    setIsOver(may("write"));
   };
   const drop = (event) => {
     event.preventDefault();
     setIsOver(false);
     const files = event.dataTransfer && dropped(event.dataTransfer);
-    if (files) run(async () => store(bucket, folder, await files));
+    if (files && may("write")) run(async () => store(bucket, folder, await files));
   };
   return /* @__PURE__ */ a(
     "section",
@@ -5803,7 +5819,7 @@ var Result = ({ found }) => {
       found.time && /* @__PURE__ */ a(Time, { of: found.time }),
       found.block !== null && found.block !== void 0 && /* @__PURE__ */ a($, { children: [
         ", ",
-        /* @__PURE__ */ a("a", { href: link("ledger", "transaction", found.txid), children: t.block(found.block) })
+        /* @__PURE__ */ a(BlockLink, { block: found.block, to: link("ledger", "transaction", found.txid) })
       ] })
     ] }),
     " ",
@@ -5895,6 +5911,68 @@ var Commands = () => /* @__PURE__ */ a("details", { class: "card", children: [
   ] }, id)) })
 ] });
 
+// src/screens/permissions.tsx
+var summaryOf = ({ role, buckets = [], until, account: account2 }) => {
+  const words6 = t.people;
+  const parts = [role ? words6.roles[role] : words6.noRole, buckets.map(labelOf).join(", ")];
+  if (until) parts.push(`${words6.until}: ${until}`);
+  if (account2) parts.push(`${words6.account}: ${account2}`);
+  return parts.filter(Boolean).join(" · ");
+};
+var permissionsIn = (field) => {
+  const buckets = field("buckets").split(" ").filter(Boolean);
+  if (field("limited") && buckets.length === 0) throw new Failure("usage", t.people.chooseFolder);
+  return {
+    role: field("role"),
+    buckets,
+    until: field("until") || null,
+    account: field("account").trim() || null
+  };
+};
+var FolderFields = ({ before }) => {
+  const { data, failure } = useData(loadBuckets, []);
+  const [isLimited, setLimited] = s(before.length > 0);
+  const [chosen2, setChosen] = s(before);
+  const names = [.../* @__PURE__ */ new Set([...before, ...data?.buckets.map(({ origin }) => origin) ?? []])];
+  const toggle = (name) => setChosen(chosen2.includes(name) ? chosen2.filter((one) => one !== name) : [...chosen2, name]);
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a("label", { class: "tick", children: [
+      /* @__PURE__ */ a("input", { type: "checkbox", name: "limited", checked: isLimited, onChange: () => setLimited(!isLimited) }),
+      t.people.onlySome
+    ] }),
+    isLimited && /* @__PURE__ */ a("fieldset", { children: [
+      /* @__PURE__ */ a("legend", { children: t.folders }),
+      /* @__PURE__ */ a("input", { type: "hidden", name: "buckets", value: chosen2.join(" ") }),
+      /* @__PURE__ */ a(Trouble, { failure }),
+      names.map((name) => /* @__PURE__ */ a("label", { class: "tick", children: [
+        /* @__PURE__ */ a("input", { type: "checkbox", checked: chosen2.includes(name), onChange: () => toggle(name) }),
+        labelOf(name)
+      ] }, name))
+    ] })
+  ] });
+};
+var PermissionFields = ({ before }) => {
+  const [role, setRole] = s(before.role ?? "write");
+  const words6 = t.people;
+  return /* @__PURE__ */ a($, { children: [
+    /* @__PURE__ */ a("label", { children: [
+      words6.role,
+      /* @__PURE__ */ a("select", { name: "role", value: role, onChange: (event) => setRole(event.currentTarget.value), children: Object.entries(words6.roles).map(([value, text2]) => /* @__PURE__ */ a("option", { value, children: text2 }, value)) })
+    ] }),
+    (role === "read" || role === "write") && /* @__PURE__ */ a(FolderFields, { before: before.buckets ?? [] }),
+    /* @__PURE__ */ a("label", { children: [
+      words6.until,
+      " (optional)",
+      /* @__PURE__ */ a("input", { name: "until", type: "date", defaultValue: before.until ?? "" })
+    ] }),
+    (role === "write" || role === "owner") && /* @__PURE__ */ a("label", { children: [
+      words6.account,
+      " (optional)",
+      /* @__PURE__ */ a("input", { name: "account", autocapitalize: "off", defaultValue: before.account ?? "" })
+    ] })
+  ] });
+};
+
 // src/screens/users.tsx
 var URL2 = "/v1/users";
 var urlOf = (name) => `${URL2}/${encodeURIComponent(name)}`;
@@ -5907,7 +5985,7 @@ var Users = () => {
   const add3 = async (field) => {
     const name = field("name");
     if (data?.users.some((user) => user.name === name)) throw new Failure("user-exists", name);
-    setAdded(await ask(urlOf(name), { method: "PUT" }));
+    setAdded(await ask(urlOf(name), { method: "PUT", json: permissionsIn(field) }));
     reload();
   };
   const words6 = t.people;
@@ -5946,7 +6024,8 @@ var Users = () => {
         )
       ] }),
       /* @__PURE__ */ a("p", { id: "user-name", children: /* @__PURE__ */ a("small", { children: t.witnesses.nameRule }) }),
-      /* @__PURE__ */ a("p", { children: words6.nameText })
+      /* @__PURE__ */ a("p", { children: words6.nameText }),
+      /* @__PURE__ */ a(PermissionFields, { before: {} })
     ] }),
     added && !isAdding && /* @__PURE__ */ a(Token, { user: added, close: () => setAdded(null) })
   ] });
@@ -5961,6 +6040,11 @@ var One = ({ user, reload }) => {
   const remove4 = () => ask(urlOf(user.name), { method: "DELETE" }).then(reload);
   const words6 = t.people;
   const name = safe(user.name);
+  const { permissions = {} } = user;
+  const change2 = async (field) => {
+    await ask(`${urlOf(user.name)}/permissions`, { method: "PUT", json: permissionsIn(field) });
+    reload();
+  };
   return /* @__PURE__ */ a("li", { children: [
     /* @__PURE__ */ a("div", { class: "finding", children: [
       /* @__PURE__ */ a("span", { children: [
@@ -5972,8 +6056,15 @@ var One = ({ user, reload }) => {
           " ",
           /* @__PURE__ */ a(Time, { of: user.added }),
           ")"
+        ] }),
+        !user.removed && /* @__PURE__ */ a($, { children: [
+          /* @__PURE__ */ a("br", {}),
+          summaryOf(permissions),
+          " ",
+          user.expired && /* @__PURE__ */ a(Mark, { state: "warn", children: words6.expired })
         ] })
       ] }),
+      !user.removed && /* @__PURE__ */ a(AskButton, { title: words6.permissionsOf(name), label: words6.permissions, action: t.save, send: change2, children: /* @__PURE__ */ a(PermissionFields, { before: permissions }) }),
       user.removed ? /* @__PURE__ */ a(Mark, { state: "none", children: words6.removed }) : /* @__PURE__ */ a("button", { type: "button", "aria-label": words6.removeOne(name), onClick: () => setIsAsked(true), children: words6.remove })
     ] }),
     isAsked && /* @__PURE__ */ a(Ask, { title: words6.removeOne(name), action: words6.remove, isFinal: true, send: remove4, close: () => setIsAsked(false), children: /* @__PURE__ */ a("p", { children: words6.removeText }) })
@@ -6097,6 +6188,14 @@ var changeLanguage = (wanted2) => {
   localStorage.setItem(LANGUAGE, wanted2);
   location.reload();
 };
+var SignedIn = ({ name }) => {
+  const { busy, failure, run } = useWork();
+  return /* @__PURE__ */ a("div", { class: "finding", children: [
+    t.people.signedIn(name),
+    /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: () => run(signOut), children: t.people.signOut }),
+    /* @__PURE__ */ a(Trouble, { failure })
+  ] });
+};
 var Look = () => {
   const [colours, setColours] = s(scheme());
   const change2 = (wanted2) => {
@@ -6105,6 +6204,7 @@ var Look = () => {
   };
   return /* @__PURE__ */ a("section", { class: "card", children: [
     /* @__PURE__ */ a("h2", { children: t.thisBrowser }),
+    me.value?.name && /* @__PURE__ */ a(SignedIn, { name: me.value.name }),
     /* @__PURE__ */ a("label", { children: [
       t.language,
       /* @__PURE__ */ a("select", { value: language, onChange: (event) => changeLanguage(event.currentTarget.value), children: Object.entries(LANGUAGES).map(([tag, name]) => /* @__PURE__ */ a("option", { value: tag, lang: tag, children: name }, tag)) })
@@ -6119,7 +6219,11 @@ var Look = () => {
     ] })
   ] });
 };
-var Settings = () => {
+var Settings = () => may("owner") ? /* @__PURE__ */ a(AllSettings, {}) : /* @__PURE__ */ a($, { children: [
+  /* @__PURE__ */ a(Title, { children: t.screens.settings }),
+  /* @__PURE__ */ a(Look, {})
+] });
+var AllSettings = () => {
   const { data, failure, reload } = useData(() => ask("/v1/settings"), []);
   const { busy, failure: unsaved, run } = useWork();
   const change2 = (json) => run(async () => {

@@ -1133,6 +1133,22 @@ var upload = (path, content, options = {}) => new Promise((resolve, reject) => {
 });
 var fileUrl = (bucket, path) => `/v1/buckets/${bucket}/files/${path}`;
 
+// src/role.ts
+var me = y3(null);
+var may = (need) => {
+  const { role, buckets } = me.value?.permissions ?? {};
+  if (!role || role === "owner") return true;
+  if (role === "monitor") return need === "monitor";
+  if (need === "monitor" || need === "ledger") return !buckets?.length;
+  return need === "read" || need === role;
+};
+var SCREENS = [
+  ["monitor", "status"],
+  ["ledger", "ledger"],
+  ["read", "activity check deleted deleted-file deleted-folder file folders past past-file search"]
+];
+var maySee = (screen) => screen === "settings" || may(SCREENS.find(([, names]) => names.split(" ").includes(screen))?.[0] ?? "owner");
+
 // src/session.ts
 var KEPT = "wizefs-session";
 var access = y3("asking");
@@ -1159,7 +1175,7 @@ var askOtherTabs = () => new Promise((resolve) => {
 });
 var isIn = async () => {
   try {
-    await ask("/v1/trace");
+    me.value = await ask("/v1/me");
     return true;
   } catch (error) {
     if (failureOf(error).kind === "unauthorised") return false;
@@ -1188,6 +1204,18 @@ var begin = async (place = "") => {
   keep(usedTicket ? "" : await askOtherTabs());
   if (getToken() && await isIn()) access.value = "open";
   else access.value = usedTicket ? "used" : "closed";
+};
+var signIn = async (token2) => {
+  keep("");
+  const headers = { authorization: `Bearer ${token2.trim()}` };
+  const { ticket } = await ask("/v1/sessions", { method: "POST", headers });
+  await useTicket(ticket);
+  if (await isIn()) access.value = "open";
+};
+var signOut = async () => {
+  await ask("/v1/sessions/own", { method: "DELETE" });
+  keep("");
+  location.reload();
 };
 var goOn = () => {
   access.value = "open";
@@ -1375,7 +1403,7 @@ var listenInOneTab = () => {
   return () => wanted3.abort();
 };
 var followCalls = () => {
-  letters.subscribe((count) => count > 0 && void load());
+  letters.subscribe((count) => count > 0 && may("owner") && void load());
   addEventListener("storage", () => {
     ringsHidden.value = localStorage.getItem(RINGS) !== null;
   });
@@ -1923,7 +1951,7 @@ var loadBuckets = async () => {
   return reply2;
 };
 var useLabels = () => {
-  useData(async () => isAsked || loadBuckets(), [], false);
+  useData(async () => isAsked || !may("read") || loadBuckets(), [], false);
 };
 var plainLabelOf = (bucket) => labels.value.get(bucket) ?? bucket;
 var labelOf = (bucket) => safe(plainLabelOf(bucket));
@@ -2148,7 +2176,7 @@ var useFolder = (bucket) => {
   const { data, reload } = useData(() => ask("/v1/status"), []);
   return { folder: data?.buckets.find(({ origin }) => origin === bucket) ?? null, reload };
 };
-var canRestore = (folder) => !!folder && folder.kind !== "zip";
+var canRestore = (folder) => may("write") && !!folder && folder.kind !== "zip";
 var wanted2 = y3(null);
 
 // src/save.ts
@@ -2744,7 +2772,7 @@ var Question = ({ isEncrypted, done, ...place }) => {
       " ",
       path && words.part
     ] }),
-    /* @__PURE__ */ a4(Confirmed, {}),
+    may("owner") && /* @__PURE__ */ a4(Confirmed, {}),
     isEncrypted && /* @__PURE__ */ a4("p", { children: words.plain }),
     /* @__PURE__ */ a4(Tick, { label: words.encrypt, is: encrypts, set: setEncrypts }),
     encrypts && /* @__PURE__ */ a4($, { children: [
@@ -2893,12 +2921,12 @@ var NotKept = ({ bucket, problem }) => /* @__PURE__ */ a4($, { children: [
     ")"
   ] }),
   " ",
-  /* @__PURE__ */ a4("a", { href: link("versions", bucket), children: t4.seeIt })
+  may("owner") && /* @__PURE__ */ a4("a", { href: link("versions", bucket), children: t4.seeIt })
 ] });
 var Keeping = ({ folder, done }) => {
   const { origin, versions } = folder;
   const { busy, state, change: change2 } = useChange(origin, done);
-  const invites = versions?.is_undecided && folder.kind !== "zip" && !folder.importing && !busy;
+  const invites = may("owner") && versions?.is_undecided && folder.kind !== "zip" && !folder.importing && !busy;
   return /* @__PURE__ */ a4($, { children: [
     versions?.problem && !busy && !folder.importing && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(NotKept, { bucket: origin, problem: versions.problem }) }),
     versions?.hold && /* @__PURE__ */ a4("p", { children: /* @__PURE__ */ a4(Mark, { state: "none", children: t4.keeping.isHeld(safe(versions.hold.reason)) }) }),
@@ -2942,13 +2970,14 @@ var placeOf = ({ code, area, subject }) => {
   if (area === "versions") return link("versions", subject);
   if (area === "buckets") return link("folders");
   if (area === "witness") return WITNESSES;
+  if (code === "token-without-role") return link("settings");
   if (area === "mail") return link("messages");
   return ["offsite", "cluster", "shard"].includes(area) ? link("computers") : null;
 };
 var Item = ({ problem, reload }) => {
   const { code, subject } = problem;
   const { busy, failure, run } = useWork();
-  const place = placeOf(problem);
+  const place = may("owner") && placeOf(problem);
   const acknowledge = () => run(() => post("/v1/problems/acknowledge", { code, subject }).then(reload));
   return /* @__PURE__ */ a4("li", { "data-problem": code, children: [
     /* @__PURE__ */ a4("div", { class: "finding", children: [
@@ -2957,7 +2986,7 @@ var Item = ({ problem, reload }) => {
         " ",
         place ? /* @__PURE__ */ a4("a", { href: place, children: safe(subject) || t4.seeIt }) : safe(subject)
       ] }),
-      reload && problem.can_acknowledge && /* @__PURE__ */ a4("button", { type: "button", disabled: busy, onClick: acknowledge, children: t4.health.acknowledge })
+      may("owner") && reload && problem.can_acknowledge && /* @__PURE__ */ a4("button", { type: "button", disabled: busy, onClick: acknowledge, children: t4.health.acknowledge })
     ] }),
     /* @__PURE__ */ a4("p", { lang: "en", children: safe(problem.message) }),
     /* @__PURE__ */ a4("small", { children: [
@@ -3020,8 +3049,13 @@ export {
   all,
   upload,
   fileUrl,
+  me,
+  may,
+  maySee,
   access,
   begin,
+  signIn,
+  signOut,
   goOn,
   endAll,
   notice,

@@ -9,12 +9,14 @@ import { useData } from './live.ts';
 import { Menu } from './menu.tsx';
 import { Command, Mark, Time, Title, Trouble, useWork } from './parts.tsx';
 import { decode } from './path.ts';
+import { may, maySee } from './role.ts';
 import { go, route } from './route.ts';
 import { AddFolder } from './screens/add-folder.tsx';
 import { Begun } from './screens/begun.tsx';
 import { Folders } from './screens/folders.tsx';
 import { Recovery } from './screens/recovery.tsx';
 import { Restore } from './screens/restore.tsx';
+import { SignIn } from './screens/sign-in.tsx';
 import { Status } from './screens/status.tsx';
 import { Tokens } from './screens/tokens.tsx';
 import { access, endAll, goOn, notice } from './session.ts';
@@ -73,6 +75,7 @@ const Screen = (): JSX.Element => {
   useLabels();
   const { screen, rest } = route.value;
   const [bucket = '', ...path] = rest;
+  if (!maySee(screen)) return may('read') ? <Folders /> : <Status />;
   switch (screen) {
     case 'add':
       return <AddFolder />;
@@ -157,6 +160,7 @@ const Closed = (): JSX.Element => {
       )}
       <Command text={hasUnsent.value ? 'wizefs ui --print' : 'wizefs ui'} />
       <Trouble failure={failure} />
+      {!isUsed && <SignIn />}
       {isUsed && (
         <div class="row">
           <button type="button" disabled={busy} onClick={() => run(endAll)}>
@@ -197,7 +201,7 @@ export const App = (): JSX.Element => {
       <Menu />
       <main id="main" tabIndex={-1}>
         <div class="top">
-          <SearchField />
+          {may('read') && <SearchField />}
           <UploadBar />
         </div>
         <Gone />

@@ -4,6 +4,7 @@ import type { BucketsReply } from './api-types.ts';
 import { ask } from './api.ts';
 import { safe } from './format.ts';
 import { useData } from './live.ts';
+import { may } from './role.ts';
 
 const labels = signal(new Map<string, string>());
 let isAsked = false;
@@ -18,7 +19,7 @@ export const loadBuckets = async (): Promise<BucketsReply> => {
 
 /** Asks for the labels, unless the first screen has done so. */
 export const useLabels = (): void => {
-  useData(async () => isAsked || loadBuckets(), [], false);
+  useData(async () => isAsked || !may('read') || loadBuckets(), [], false);
 };
 
 /** The label as it was typed. */

@@ -2,6 +2,7 @@
 import { Fragment, type JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { Icon } from './icons.tsx';
+import { maySee } from './role.ts';
 import { link, route } from './route.ts';
 import { t } from './texts.ts';
 
@@ -20,10 +21,10 @@ export const Menu = (): JSX.Element => {
   return (
     <nav aria-label={t.menu} class={isWhole ? 'menu whole' : 'menu'}>
       <b>wizefs</b>
-      {GROUPS.map(([group, places]) => (
+      {GROUPS.filter(([, places]) => places.some(maySee)).map(([group, places]) => (
         <Fragment key={group}>
           {group && <small>{t.groups[group]}</small>}
-          {places.map((id) => (
+          {places.filter(maySee).map((id) => (
             <a key={id} href={link(id)} aria-current={here === id ? 'page' : undefined} onClick={() => setWhole(false)}>
               <Icon name={id} />
               {t.screens[id]}

@@ -5,6 +5,7 @@ import type { StatusReply } from './api-types.ts';
 import { ask } from './api.ts';
 import { useData } from './live.ts';
 import { Trouble } from './parts.tsx';
+import { may } from './role.ts';
 
 const hasOthers = signal(false);
 let isAsked = false;
@@ -30,4 +31,5 @@ const Loaded = ({ addsFolder = false }: Props): JSX.Element => {
   return <data.StakeNotices addsFolder={addsFolder} />;
 };
 
-export const FromOthers = (props: Props): JSX.Element | null => (hasOthers.value ? <Loaded {...props} /> : null);
+export const FromOthers = (props: Props): JSX.Element | null =>
+  hasOthers.value && may('owner') ? <Loaded {...props} /> : null;

@@ -4,6 +4,7 @@ import type { BucketReply, LogEntry, Moment, Progress, StatusReply } from './api
 import { Failure, type Request, all, ask, failureOf, lines } from './api.ts';
 import { local } from './format.ts';
 import { useData } from './live.ts';
+import { may } from './role.ts';
 import { link } from './route.ts';
 import { t } from './texts.ts';
 
@@ -59,7 +60,7 @@ export const useFolder = (bucket: string): { folder: BucketReply | null; reload:
 };
 
 /** Nothing can be brought back into an archive that can only be read. */
-export const canRestore = (folder: BucketReply | null): boolean => !!folder && folder.kind !== 'zip';
+export const canRestore = (folder: BucketReply | null): boolean => may('write') && !!folder && folder.kind !== 'zip';
 
 /** What somebody wants back. */
 export type Wanted = {

@@ -5,6 +5,7 @@ import type { LogEntry, LogLine } from './api-types.ts';
 import { number, safe, short, size } from './format.ts';
 import { labelOf } from './labels.ts';
 import { pathOf } from './path.ts';
+import { may } from './role.ts';
 import { link } from './route.ts';
 import { t } from './texts.ts';
 
@@ -85,7 +86,7 @@ export const Standing = ({ line }: { line: LogLine }): JSX.Element => (
     {line.block === null || line.block === undefined ? (
       t.notFinal
     ) : (
-      <a href={link('ledger', 'block', String(line.block))}>{t.block(line.block)}</a>
+      <BlockLink block={line.block} to={link('ledger', 'block', String(line.block))} />
     )}
     , {signature(line)}
     {line.blake3 && (
@@ -95,3 +96,6 @@ export const Standing = ({ line }: { line: LogLine }): JSX.Element => (
     )}
   </small>
 );
+
+export const BlockLink = ({ block, to }: { block: number; to: string }): JSX.Element =>
+  may('ledger') ? <a href={to}>{t.block(block)}</a> : <>{t.block(block)}</>;

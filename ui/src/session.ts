@@ -1,6 +1,8 @@
 // Who uses this page. The node may know that from the kernel; otherwise a link of `wizefs ui` opens a session.
 import { signal } from '@preact/signals';
+import type { Me } from './api-types.ts';
 import { Failure, ask, failureOf, getToken, post, setToken } from './api.ts';
+import { me } from './role.ts';
 
 const KEPT = 'wizefs-session';
 
@@ -37,7 +39,7 @@ const askOtherTabs = (): Promise<string> =>
 
 const isIn = async (): Promise<boolean> => {
   try {
-    await ask('/v1/trace');
+    me.value = await ask<Me>('/v1/me');
     return true;
   } catch (error) {
     if (failureOf(error).kind === 'unauthorised') return false;
@@ -72,6 +74,22 @@ export const begin = async (place = ''): Promise<void> => {
   keep(usedTicket ? '' : await askOtherTabs());
   if (getToken() && (await isIn())) access.value = 'open';
   else access.value = usedTicket ? 'used' : 'closed';
+};
+
+/** Open a session with a token. The browser keeps only the session, which ends by itself. */
+export const signIn = async (token: string): Promise<void> => {
+  keep('');
+  const headers = { authorization: `Bearer ${token.trim()}` };
+  const { ticket } = await ask<{ ticket: string }>('/v1/sessions', { method: 'POST', headers });
+  await useTicket(ticket);
+  if (await isIn()) access.value = 'open';
+};
+
+/** End the session of this browser. The reload drops all that the page has seen. */
+export const signOut = async (): Promise<void> => {
+  await ask('/v1/sessions/own', { method: 'DELETE' });
+  keep('');
+  location.reload();
 };
 
 /** Go on although the link was used before. */

@@ -3,6 +3,7 @@ import { computed, effect, signal } from '@preact/signals';
 import type { RecentCall, RecentCalls } from '../api-types.ts';
 import { ask } from '../api.ts';
 import { letters, listenHidden } from '../live.ts';
+import { may } from '../role.ts';
 import { access, notice } from '../session.ts';
 
 const RINGS = 'wizefs-rings';
@@ -65,7 +66,7 @@ const listenInOneTab = (): (() => void) => {
 };
 
 export const followCalls = (): void => {
-  letters.subscribe((count) => count > 0 && void load());
+  letters.subscribe((count) => count > 0 && may('owner') && void load());
   addEventListener('storage', () => {
     ringsHidden.value = localStorage.getItem(RINGS) !== null;
   });

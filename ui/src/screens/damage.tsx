@@ -5,6 +5,7 @@ import type { Entry, RepairReply } from '../api-types.ts';
 import { Failure, failureOf, post, upload } from '../api.ts';
 import { number, safe } from '../format.ts';
 import { Mark, Trouble, useWork } from '../parts.tsx';
+import { may } from '../role.ts';
 import { t } from '../texts.ts';
 
 /** Where in the file the damage is. A range too short to be seen is drawn wider. */
@@ -90,24 +91,31 @@ export const Damage = ({ bucket, path, entry }: { bucket: string; path: string; 
     <section class="damage" aria-label={t.state}>
       <Difference entry={entry} />
       <Trouble failure={failure} />
-      <div class="row">
-        {isDamaged && (
-          <button type="button" class="main" disabled={busy} onClick={() => replace(() => repair(bucket, path))}>
-            {t.restore.repair}
+      {may('owner') && (
+        <div class="row">
+          {isDamaged && (
+            <button type="button" class="main" disabled={busy} onClick={() => replace(() => repair(bucket, path))}>
+              {t.restore.repair}
+            </button>
+          )}
+          {entry.blake3 && (
+            <button
+              type="button"
+              class={isDamaged ? '' : 'main'}
+              disabled={busy}
+              onClick={() => input.current?.click()}
+            >
+              {t.haveRightCopy}
+            </button>
+          )}
+          <button type="button" disabled={busy} onClick={accept}>
+            {t.signIt}
           </button>
-        )}
-        {entry.blake3 && (
-          <button type="button" class={isDamaged ? '' : 'main'} disabled={busy} onClick={() => input.current?.click()}>
-            {t.haveRightCopy}
+          <button type="button" disabled={busy} onClick={() => run(checkAgain)}>
+            {t.checkAgain}
           </button>
-        )}
-        <button type="button" disabled={busy} onClick={accept}>
-          {t.signIt}
-        </button>
-        <button type="button" disabled={busy} onClick={() => run(checkAgain)}>
-          {t.checkAgain}
-        </button>
-      </div>
+        </div>
+      )}
       <input
         ref={input}
         type="file"

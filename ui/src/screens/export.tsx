@@ -10,6 +10,7 @@ import { useData } from '../live.ts';
 import { Command, CopyButton, Dialog, Mark, More, Trouble, useWork } from '../parts.tsx';
 import { useFolder } from '../past.ts';
 import { decode, join, named } from '../path.ts';
+import { may } from '../role.ts';
 import { save, saveAs } from '../save.ts';
 import { t } from '../texts.ts';
 import { PassphraseField, Weakness, randomPassphrase } from './passphrase.tsx';
@@ -91,7 +92,7 @@ const Question = ({ isEncrypted, done, ...place }: Props & { done: (begun: Begun
       <p>
         {words.explained(nameOf(place))} {moment && words.asOf(local(moment.time))} {path && words.part}
       </p>
-      <Confirmed />
+      {may('owner') && <Confirmed />}
       {isEncrypted && <p>{words.plain}</p>}
       <Tick label={words.encrypt} is={encrypts} set={setEncrypts} />
       {encrypts && (

@@ -9,6 +9,7 @@ import { useData } from '../live.ts';
 import { Dialog, Mark, Moment, More, Trouble, useWork } from '../parts.tsx';
 import { canRestore, routeOf, useFolder } from '../past.ts';
 import { decode, last, parent, pathOf } from '../path.ts';
+import { may } from '../role.ts';
 import { link } from '../route.ts';
 import { download } from '../save.ts';
 import { By, Standing, What } from '../sentence.tsx';
@@ -79,7 +80,7 @@ export const OneFile = ({ bucket, path, begin }: FileProps): JSX.Element => {
           <p>
             {size(entry.size)}, <StateOf entry={entry} />
           </p>
-          {entry.sha256 && <TokenLink sha256={entry.sha256} />}
+          {may('owner') && entry.sha256 && <TokenLink sha256={entry.sha256} />}
           <Damage bucket={bucket} path={path} entry={entry} />
           <Actions bucket={bucket} path={path} entry={entry} begin={begin} />
           {/* The node sends no damaged bytes. */}
@@ -124,15 +125,19 @@ const Actions = ({ bucket, path, entry, begin }: FileProps & { entry: Entry }): 
         <button type="button" disabled={busy} onClick={() => run(() => download(bucket, path))}>
           {t.download}
         </button>
-        {entry.blake3 && button('give', t.mail.give)}
-        <More label={t.moreOf(safe(decode(last(path))))}>
-          <button type="button" onClick={() => setAsks('mint')}>
-            {t.tokens.mint}
-          </button>
-          {button('rename', t.rename)}
-          {button('move', words.list.move)}
-          {button('delete', t.deleteFile)}
-        </More>
+        {may('owner') && entry.blake3 && button('give', t.mail.give)}
+        {may('write') && (
+          <More label={t.moreOf(safe(decode(last(path))))}>
+            {may('owner') && (
+              <button type="button" onClick={() => setAsks('mint')}>
+                {t.tokens.mint}
+              </button>
+            )}
+            {button('rename', t.rename)}
+            {button('move', words.list.move)}
+            {button('delete', t.deleteFile)}
+          </More>
+        )}
       </div>
       <Trouble failure={failure} />
       {asks === 'mint' && <Mint bucket={bucket} path={path} close={close} />}
@@ -255,7 +260,7 @@ export const History = ({ bucket, path }: { bucket: string; path: string }): JSX
     <section aria-label={t.history} onDragOver={(event) => event.preventDefault()} onDrop={drop}>
       <h3>{t.history}</h3>
       <Trouble failure={failure ?? unread} />
-      {takesNotes && <NewNote bucket={bucket} path={path} changes={changes} done={reload} />}
+      {may('write') && takesNotes && <NewNote bucket={bucket} path={path} changes={changes} done={reload} />}
       <HistoryRows
         bucket={bucket}
         path={path}

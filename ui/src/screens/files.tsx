@@ -8,6 +8,7 @@ import { labelOf } from '../labels.ts';
 import { Title, Trouble, useWork } from '../parts.tsx';
 import { useFolder } from '../past.ts';
 import { decode, encode, join, parent } from '../path.ts';
+import { may } from '../role.ts';
 import { link } from '../route.ts';
 import { t } from '../texts.ts';
 import { words } from '../texts/files.ts';
@@ -58,9 +59,11 @@ const AboutVersions = ({ bucket, folder }: { bucket: string; folder: string }): 
         <a class="button" href={link('deleted', bucket, folder)}>
           {t.past.deletedFiles}
         </a>
-        <a class="button" href={link('versions', bucket)}>
-          {t.keeping.title}
-        </a>
+        {may('owner') && (
+          <a class="button" href={link('versions', bucket)}>
+            {t.keeping.title}
+          </a>
+        )}
       </div>
       {kept && <Keeping folder={kept} done={reload} />}
     </div>
@@ -104,14 +107,18 @@ const Head = ({ bucket, folder, done }: { bucket: string; folder: string; done: 
     <header class="head">
       <Crumbs bucket={bucket} folder={folder} />
       <div class="row">
-        <AskButton title={t.newSubfolder} action={t.makeFolder} send={makeFolder}>
-          <label>
-            {t.name}
-            <input name="name" required />
-          </label>
-        </AskButton>
-        <Choose label={t.addFiles} take={add} isMain multiple />
-        <Choose label={t.addWholeFolder} take={add} isFolder />
+        {may('write') && (
+          <>
+            <AskButton title={t.newSubfolder} action={t.makeFolder} send={makeFolder}>
+              <label>
+                {t.name}
+                <input name="name" required />
+              </label>
+            </AskButton>
+            <Choose label={t.addFiles} take={add} isMain multiple />
+            <Choose label={t.addWholeFolder} take={add} isFolder />
+          </>
+        )}
         <MoreOfFolder bucket={bucket} path={folder} />
       </div>
       <Trouble failure={failure} />
@@ -138,13 +145,13 @@ const Drop = ({
   const { failure, run } = useWork();
   const over = (event: DragEvent): void => {
     event.preventDefault();
-    setIsOver(true);
+    setIsOver(may('write'));
   };
   const drop = (event: DragEvent): void => {
     event.preventDefault();
     setIsOver(false);
     const files = event.dataTransfer && dropped(event.dataTransfer);
-    if (files) run(async () => store(bucket, folder, await files));
+    if (files && may('write')) run(async () => store(bucket, folder, await files));
   };
   return (
     <section

@@ -19,6 +19,7 @@ import { labelOf, loadBuckets, plainLabelOf, setLabel } from '../labels.ts';
 import { useData, useProgress } from '../live.ts';
 import { FromOthers, loadStatus } from '../others.tsx';
 import { Dialog, Mark, More, Time, Title, Trouble, useWork } from '../parts.tsx';
+import { may } from '../role.ts';
 import { link } from '../route.ts';
 import { t } from '../texts.ts';
 import { AddFolder, isAdding } from './add-folder.tsx';
@@ -33,20 +34,22 @@ export const Folders = (): JSX.Element => {
   const { data, failure, reload } = useData(loadBuckets, []);
   const status = useData(loadStatus, []);
   useProgress(!!data?.buckets.some((bucket) => bucket.checking || bucket.importing?.progress), reload);
-  if (data?.buckets.length === 0 || isAdding.value) return <AddFolder />;
+  if (may('owner') && (data?.buckets.length === 0 || isAdding.value)) return <AddFolder />;
   return (
     <>
       <header class="head">
         <Title>{t.folders}</Title>
-        <a class="button" href={link('add')}>
-          {t.addFolder}
-        </a>
+        {may('owner') && (
+          <a class="button" href={link('add')}>
+            {t.addFolder}
+          </a>
+        )}
       </header>
       <Trouble failure={failure} again={reload} />
       {data && <FromOthers />}
       {data && <p>{t.checkExplained}</p>}
-      <ProblemLine />
-      {data && status.data && <OneDisk status={status.data} />}
+      {may('monitor') && <ProblemLine />}
+      {may('owner') && data && status.data && <OneDisk status={status.data} />}
       <ul class="cards">
         {data?.buckets.map((bucket) => (
           <Card
@@ -63,7 +66,7 @@ export const Folders = (): JSX.Element => {
           />
         ))}
       </ul>
-      {data && <LoginQuestion />}
+      {may('owner') && data && <LoginQuestion />}
     </>
   );
 };
@@ -145,34 +148,36 @@ const Card = ({ bucket, stopped, left, bypass, kept, reload }: CardProps): JSX.E
       <Description bucket={bucket} stopped={stopped} left={left} bypass={bypass} />
       {kept && <Keeping folder={kept} done={reload} />}
       <Trouble failure={failure} />
-      <div class="row">
-        <FindingsLink bucket={bucket} />
-        <MainAction bucket={bucket} isStopped={!!stopped} busy={busy} act={act} reload={reload} />
-        <More label={t.moreOf(labelOf(origin))}>
-          {isConnected && (
-            <button type="button" disabled={busy} onClick={request('unmount?not_at_start=true')}>
-              {isEncrypted ? t.lock : t.disconnect}
-            </button>
-          )}
-          {button('label', t.rename)}
-          {isEncrypted && button('passphrase', t.changePassphrase)}
-          {isEncrypted && (
-            <a class="button" href={link('recovery', origin, 'folders')}>
-              {t.saveRecovery}
+      {may('owner') && (
+        <div class="row">
+          <FindingsLink bucket={bucket} />
+          <MainAction bucket={bucket} isStopped={!!stopped} busy={busy} act={act} reload={reload} />
+          <More label={t.moreOf(labelOf(origin))}>
+            {isConnected && (
+              <button type="button" disabled={busy} onClick={request('unmount?not_at_start=true')}>
+                {isEncrypted ? t.lock : t.disconnect}
+              </button>
+            )}
+            {button('label', t.rename)}
+            {isEncrypted && button('passphrase', t.changePassphrase)}
+            {isEncrypted && (
+              <a class="button" href={link('recovery', origin, 'folders')}>
+                {t.saveRecovery}
+              </a>
+            )}
+            <a class="button" href={link('versions', origin)}>
+              {t.keeping.title}
             </a>
-          )}
-          <a class="button" href={link('versions', origin)}>
-            {t.keeping.title}
-          </a>
-          {!bucket.locked && button('export', t.evidence.title)}
-          {kind === 'lz' && (
-            <button type="button" disabled={busy} onClick={request('compact')}>
-              {t.compact}
-            </button>
-          )}
-          {!bucket.home && button('delete', t.deleteFolder)}
-        </More>
-      </div>
+            {!bucket.locked && button('export', t.evidence.title)}
+            {kind === 'lz' && (
+              <button type="button" disabled={busy} onClick={request('compact')}>
+                {t.compact}
+              </button>
+            )}
+            {!bucket.home && button('delete', t.deleteFolder)}
+          </More>
+        </div>
+      )}
       {asks === 'label' && <Rename bucket={origin} close={close} />}
       {asks === 'export' && <Export bucket={origin} path="" isEncrypted={isEncrypted} close={close} />}
       {asks === 'passphrase' && <ChangePassphrase bucket={origin} close={close} />}
@@ -259,7 +264,7 @@ const Description = ({ bucket, stopped, left, bypass }: Facts): JSX.Element => {
       {left && <LeftOut left={left} />}
       {bucket.home && <p>{t.copyOf(bucket.home)}</p>}
       {bucket.problem && <p class="bad">{safe(bucket.problem)}</p>}
-      {state === 'mounted' && (
+      {may('owner') && state === 'mounted' && (
         <p class="where">
           {t.connected} <code>{safe(mountpoint ?? '')}</code>
         </p>

@@ -5,6 +5,7 @@ import type { BucketReply, Progress, VersionsReply, VersionsRequest } from '../a
 import { safe, size } from '../format.ts';
 import { Mark, Said, Trouble, useWork } from '../parts.tsx';
 import { work } from '../past.ts';
+import { may } from '../role.ts';
 import { link } from '../route.ts';
 import { t } from '../texts.ts';
 
@@ -38,7 +39,7 @@ export const useChange = (bucket: string, done: () => void): Change => {
 export const NotKept = ({ bucket, problem }: { bucket: string; problem: string }): JSX.Element => (
   <>
     <Mark state="warn">{t.keeping.problem}</Mark> <small>({safe(problem)})</small>{' '}
-    <a href={link('versions', bucket)}>{t.seeIt}</a>
+    {may('owner') && <a href={link('versions', bucket)}>{t.seeIt}</a>}
   </>
 );
 
@@ -46,7 +47,7 @@ export const Keeping = ({ folder, done }: { folder: BucketReply; done: () => voi
   const { origin, versions } = folder;
   const { busy, state, change } = useChange(origin, done);
   // An archive that can only be read has nothing to lose.
-  const invites = versions?.is_undecided && folder.kind !== 'zip' && !folder.importing && !busy;
+  const invites = may('owner') && versions?.is_undecided && folder.kind !== 'zip' && !folder.importing && !busy;
   return (
     <>
       {versions?.problem && !busy && !folder.importing && (

@@ -7,6 +7,7 @@ import { safe, safeText, size } from '../format.ts';
 import { Trouble } from '../parts.tsx';
 import { atQuery } from '../past.ts';
 import { decode, last } from '../path.ts';
+import { may } from '../role.ts';
 import { notice } from '../session.ts';
 import { type TextFile, linesOf, readText } from '../text-file.ts';
 import { t } from '../texts.ts';
@@ -124,7 +125,7 @@ const Text = ({ bucket, path, label, shown: { file, tag }, bytes }: TextProps): 
           <small>{t.beginning(size(TEXT))}</small>
         </p>
       )}
-      {tag && (
+      {may('write') && tag && (
         <button type="button" onClick={() => beginDraft(bucket, path, file, tag)}>
           {t.edit}
         </button>

@@ -6,6 +6,7 @@ import { ask, post } from '../api.ts';
 import { safe } from '../format.ts';
 import { type Loaded, useData } from '../live.ts';
 import { Mark, type State, Time, Trouble, useWork } from '../parts.tsx';
+import { may } from '../role.ts';
 import { link } from '../route.ts';
 import { t } from '../texts.ts';
 import { WITNESSES } from './witnesses.tsx';
@@ -41,6 +42,7 @@ const placeOf = ({ code, area, subject }: NodeProblem): string | null => {
   if (area === 'versions') return link('versions', subject);
   if (area === 'buckets') return link('folders');
   if (area === 'witness') return WITNESSES;
+  if (code === 'token-without-role') return link('settings');
   if (area === 'mail') return link('messages');
   return ['offsite', 'cluster', 'shard'].includes(area) ? link('computers') : null;
 };
@@ -49,7 +51,7 @@ const placeOf = ({ code, area, subject }: NodeProblem): string | null => {
 const Item = ({ problem, reload }: { problem: NodeProblem; reload?: () => void }): JSX.Element => {
   const { code, subject } = problem;
   const { busy, failure, run } = useWork();
-  const place = placeOf(problem);
+  const place = may('owner') && placeOf(problem);
   const acknowledge = (): void => run(() => post('/v1/problems/acknowledge', { code, subject }).then(reload));
 
   return (
@@ -58,7 +60,7 @@ const Item = ({ problem, reload }: { problem: NodeProblem; reload?: () => void }
         <span>
           <ProblemTitle problem={problem} /> {place ? <a href={place}>{safe(subject) || t.seeIt}</a> : safe(subject)}
         </span>
-        {reload && problem.can_acknowledge && (
+        {may('owner') && reload && problem.can_acknowledge && (
           <button type="button" disabled={busy} onClick={acknowledge}>
             {t.health.acknowledge}
           </button>

@@ -9,6 +9,7 @@ import { useData } from '../live.ts';
 import { Mark, Time, Title, Trouble } from '../parts.tsx';
 import { pathOf } from '../path.ts';
 import { link } from '../route.ts';
+import { BlockLink } from '../sentence.tsx';
 import { t } from '../texts.ts';
 import { TokenLink } from './tokens.tsx';
 
@@ -109,7 +110,7 @@ const Result = ({ found }: { found: Match }): JSX.Element => {
         {found.time && <Time of={found.time} />}
         {found.block !== null && found.block !== undefined && (
           <>
-            , <a href={link('ledger', 'transaction', found.txid)}>{t.block(found.block)}</a>
+            , <BlockLink block={found.block} to={link('ledger', 'transaction', found.txid)} />
           </>
         )}
       </small>{' '}

@@ -6,7 +6,8 @@ import { ask } from '../api.ts';
 import { labelOf } from '../labels.ts';
 import { useData } from '../live.ts';
 import { Title, Trouble, useWork } from '../parts.tsx';
-import { endAll } from '../session.ts';
+import { may, me } from '../role.ts';
+import { endAll, signOut } from '../session.ts';
 import { LANGUAGE, type Scheme, scheme, setScheme } from '../settings.ts';
 import { LANGUAGES, language, t } from '../texts.ts';
 import { CallSettings } from './call-settings.tsx';
@@ -20,6 +21,19 @@ const changeLanguage = (wanted: string): void => {
   location.reload();
 };
 
+const SignedIn = ({ name }: { name: string }): JSX.Element => {
+  const { busy, failure, run } = useWork();
+  return (
+    <div class="finding">
+      {t.people.signedIn(name)}
+      <button type="button" disabled={busy} onClick={() => run(signOut)}>
+        {t.people.signOut}
+      </button>
+      <Trouble failure={failure} />
+    </div>
+  );
+};
+
 const Look = (): JSX.Element => {
   const [colours, setColours] = useState(scheme());
   const change = (wanted: Scheme): void => {
@@ -29,6 +43,7 @@ const Look = (): JSX.Element => {
   return (
     <section class="card">
       <h2>{t.thisBrowser}</h2>
+      {me.value?.name && <SignedIn name={me.value.name} />}
       <label>
         {t.language}
         <select value={language} onChange={(event) => changeLanguage(event.currentTarget.value)}>
@@ -51,7 +66,17 @@ const Look = (): JSX.Element => {
   );
 };
 
-export const Settings = (): JSX.Element => {
+export const Settings = (): JSX.Element =>
+  may('owner') ? (
+    <AllSettings />
+  ) : (
+    <>
+      <Title>{t.screens.settings}</Title>
+      <Look />
+    </>
+  );
+
+const AllSettings = (): JSX.Element => {
   const { data, failure, reload } = useData(() => ask<NodeSettings>('/v1/settings'), []);
   const { busy, failure: unsaved, run } = useWork();
   const change = (json: Partial<NodeSettings>): void =>

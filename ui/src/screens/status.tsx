@@ -9,6 +9,7 @@ import { Mark, type State, Time, Title, Trouble, useWork } from '../parts.tsx';
 import { saveAs } from '../save.ts';
 import { t } from '../texts.ts';
 import { Chart } from '../chart.tsx';
+import { may } from '../role.ts';
 import { Problems, useProblems } from './problems.tsx';
 
 export const Status = (): JSX.Element => {
@@ -44,13 +45,13 @@ export const Status = (): JSX.Element => {
       )}
       {data && <Checkpoint status={data} done={reload} />}
       <Day />
-      {list.data && <DoctorList listed={list.data.problems} />}
+      {may('owner') && list.data && <DoctorList listed={list.data.problems} />}
     </>
   );
 };
 
 /** A node can rewrite its own history, unless somebody else has a checkpoint of it. */
-export const Checkpoint = ({ status, done }: { status: StatusReply; done: () => void }): JSX.Element => {
+export const Checkpoint = ({ status, done }: { status: StatusReply; done: () => void }): JSX.Element | null => {
   const { busy, failure, run } = useWork();
   const { witnessed, witnessed_time: time } = status.ledger;
   const keep = (): void =>
@@ -60,6 +61,7 @@ export const Checkpoint = ({ status, done }: { status: StatusReply; done: () => 
       await request('/v1/log/witnessed', { method: 'POST', body: note });
       done();
     });
+  if (!may('owner')) return null;
   return (
     <section class="card">
       <h2>{t.checkpoint}</h2>

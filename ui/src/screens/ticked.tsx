@@ -2,6 +2,7 @@
 import type { JSX } from 'preact';
 import { number } from '../format.ts';
 import { Trouble, useWork } from '../parts.tsx';
+import { may } from '../role.ts';
 import { download, downloadArchive } from '../save.ts';
 import { t } from '../texts.ts';
 import { words } from '../texts/files.ts';
@@ -32,10 +33,10 @@ export const Ticked = ({ bucket, folder, paths, isFile, isAll, begin }: Props): 
       <button type="button" disabled={busy} onClick={() => run(fetchAll)}>
         {t.download}
       </button>
-      {paths.length === 1 && button('rename', t.rename)}
-      {button('move', words.list.move)}
-      {button('give', t.mail.give)}
-      {button('delete', t.deleteFile)}
+      {may('write') && paths.length === 1 && button('rename', t.rename)}
+      {may('write') && button('move', words.list.move)}
+      {may('owner') && button('give', t.mail.give)}
+      {may('write') && button('delete', t.deleteFile)}
       <Trouble failure={failure} isOpen />
     </div>
   );

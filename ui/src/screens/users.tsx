@@ -3,11 +3,12 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { UserToken, User, Users as Reply } from '../api-types.ts';
 import { Failure, ask } from '../api.ts';
-import { Ask, type Fields } from '../form.tsx';
+import { Ask, AskButton, type Fields } from '../form.tsx';
 import { safe } from '../format.ts';
 import { useData } from '../live.ts';
 import { Command, Dialog, Mark, Time, Trouble, useWork } from '../parts.tsx';
 import { t } from '../texts.ts';
+import { PermissionFields, permissionsIn, summaryOf } from './permissions.tsx';
 
 const URL = '/v1/users';
 
@@ -23,7 +24,7 @@ export const Users = (): JSX.Element => {
   const add = async (field: Fields): Promise<void> => {
     const name = field('name');
     if (data?.users.some((user) => user.name === name)) throw new Failure('user-exists', name);
-    setAdded(await ask<UserToken>(urlOf(name), { method: 'PUT' }));
+    setAdded(await ask<UserToken>(urlOf(name), { method: 'PUT', json: permissionsIn(field) }));
     reload();
   };
   const words = t.people;
@@ -73,6 +74,7 @@ export const Users = (): JSX.Element => {
             <small>{t.witnesses.nameRule}</small>
           </p>
           <p>{words.nameText}</p>
+          <PermissionFields before={{}} />
         </Ask>
       )}
       {added && !isAdding && <Token user={added} close={() => setAdded(null)} />}
@@ -95,6 +97,11 @@ const One = ({ user, reload }: { user: User; reload: () => void }): JSX.Element 
   const remove = (): Promise<void> => ask(urlOf(user.name), { method: 'DELETE' }).then(reload);
   const words = t.people;
   const name = safe(user.name);
+  const { permissions = {} } = user;
+  const change = async (field: Fields): Promise<void> => {
+    await ask(`${urlOf(user.name)}/permissions`, { method: 'PUT', json: permissionsIn(field) });
+    reload();
+  };
   return (
     <li>
       <div class="finding">
@@ -103,7 +110,18 @@ const One = ({ user, reload }: { user: User; reload: () => void }): JSX.Element 
           <small>
             ({words.added} <Time of={user.added} />)
           </small>
+          {!user.removed && (
+            <>
+              <br />
+              {summaryOf(permissions)} {user.expired && <Mark state="warn">{words.expired}</Mark>}
+            </>
+          )}
         </span>
+        {!user.removed && (
+          <AskButton title={words.permissionsOf(name)} label={words.permissions} action={t.save} send={change}>
+            <PermissionFields before={permissions} />
+          </AskButton>
+        )}
         {user.removed ? (
           <Mark state="none">{words.removed}</Mark>
         ) : (

@@ -1,0 +1,26 @@
+// What the token of this page allows. The node enforces that; the page only hides what would be refused.
+import { signal } from '@preact/signals';
+import type { Me } from './api-types.ts';
+
+export const me = signal<Me | null>(null);
+
+/** `ledger` is reading all folders. */
+export type Need = 'monitor' | 'read' | 'ledger' | 'write' | 'owner';
+
+export const may = (need: Need): boolean => {
+  const { role, buckets } = me.value?.permissions ?? {};
+  if (!role || role === 'owner') return true;
+  if (role === 'monitor') return need === 'monitor';
+  if (need === 'monitor' || need === 'ledger') return !buckets?.length;
+  return need === 'read' || need === role;
+};
+
+const SCREENS: [Need, string][] = [
+  ['monitor', 'status'],
+  ['ledger', 'ledger'],
+  ['read', 'activity check deleted deleted-file deleted-folder file folders past past-file search'],
+];
+
+/** Everybody has the settings of the browser. */
+export const maySee = (screen: string): boolean =>
+  screen === 'settings' || may(SCREENS.find(([, names]) => names.split(' ').includes(screen))?.[0] ?? 'owner');
