@@ -70,7 +70,7 @@ use wizefs_ledger::{BucketId, Ledger, Owner};
 
 /// The workers that the core starts by itself.
 pub(crate) fn workers() -> impl Iterator<Item = &'static Worker<Node>> {
-    [&versions::KEEPER].into_iter().chain(cluster::WORKERS)
+    [&versions::KEEPER, &health::certificate::RELOADER].into_iter().chain(cluster::WORKERS)
 }
 
 /// Why this process opened the root.

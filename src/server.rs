@@ -5,6 +5,7 @@
 //! remaining changes are settled and sealed.
 
 pub mod background;
+mod renewal;
 pub mod supervisor;
 pub mod tls;
 mod users;
@@ -395,13 +396,7 @@ impl Protection {
         }
         let tls = match config.tls {
             false => None,
-            true => {
-                let (acceptor, fingerprint) = tls::acceptor(node.root(), &names_of(config))?;
-                tracing::info!(%fingerprint, "certificate");
-                node.set_fingerprint(fingerprint);
-                node.set_certificate_expiry(tls::expiry(node.root())?);
-                Some(acceptor)
-            }
+            true => Some(renewal::acceptor(node, &names_of(config))?),
         };
         let users = users::allowed(node.root(), &config.users)?;
         node.set_habits(config.mount.clone(), node.verify_every(), users.clone());

@@ -2,6 +2,7 @@
 
 mod backings;
 mod buckets;
+pub(crate) mod certificate;
 pub(crate) mod check_times;
 pub(crate) mod incidents;
 pub(crate) mod mass_changes;
@@ -12,23 +13,23 @@ use super::Node;
 use super::cluster::Cluster;
 use super::copies::Copies;
 use crate::api::StatusReply;
-use crate::clock::{DAY, MINUTE, SECOND, age, timestamp};
+use crate::clock::{MINUTE, SECOND, age, timestamp};
 use crate::error::Result;
 use crate::name::BucketName;
 use crate::problem::{Code, Problem};
 use crate::root;
 use parking_lot::Mutex;
+use std::sync::OnceLock;
 use std::sync::atomic::AtomicU64;
 use std::time::{Duration, Instant};
 use wizefs_ledger::Space;
 
 const CHECK_DISK: &str = "dmesg may show what is wrong with the disk. The node continues by itself when it works again";
-/// A certificate is a problem from this long before it expires.
-const RENEW_BEFORE: Duration = DAY.saturating_mul(14);
 
 #[derive(Default)]
 pub(super) struct State {
     probes: backings::Probes,
+    reload_certificate: OnceLock<certificate::Reload>,
     /// Held while a file about mass changes is read and written.
     mass_changes: Mutex<()>,
     /// The size of the log when all buckets were last queued for a look at mass changes.
@@ -111,7 +112,7 @@ pub(crate) fn inspect(node: &Node, status: &StatusReply) -> Vec<Problem> {
     }
 
     found.extend(node.users.problems());
-    found.extend(certificate(node, now_us));
+    found.extend(certificate::inspect(node, now_us));
     found.extend(Cluster::of(node).problems());
     match Copies::of(node).inspect(status) {
         Ok(problems) => found.extend(problems),
@@ -157,18 +158,4 @@ fn is_stuck(node: &Node, now_us: u64) -> bool {
             false
         }
     }
-}
-
-fn certificate(node: &Node, now_us: u64) -> Option<Problem> {
-    let expires_us = node.listeners().certificate_expires_us?;
-    if Duration::from_micros(expires_us.saturating_sub(now_us)) > RENEW_BEFORE {
-        return None;
-    }
-
-    let has_expired = expires_us < now_us;
-    let verb = if has_expired { "expired" } else { "expires" };
-    let message = format!("the TLS certificate {verb} at {}", timestamp(expires_us));
-    let remedy =
-        format!("replace cert.pem and key.pem in {}, and restart the node", node.root.path().join("tls").display());
-    Some(Problem { level: has_expired.into(), ..Problem::new(Code::CERTIFICATE_EXPIRES, "", message, remedy) })
 }

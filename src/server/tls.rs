@@ -42,6 +42,13 @@ pub fn acceptor(root: &Root, names: &[String]) -> Result<(TlsAcceptor, String)> 
         }
         (false, _) => make(&folder, names)?,
     }
+    load(root)
+}
+
+/// As [`acceptor`], from files that exist.
+pub(super) fn load(root: &Root) -> Result<(TlsAcceptor, String)> {
+    let certificate = root.path().join("tls/cert.pem");
+    let key = root.path().join("tls/key.pem");
     let unreadable = |path: &Path, problem: &dyn std::fmt::Display| {
         Error::new(Kind::ConfigParse, format!("{} is not a usable PEM file: {problem}", path.display()))
     };

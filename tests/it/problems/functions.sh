@@ -67,6 +67,4 @@ certify_for_days() {
     mkdir -p root/tls
     openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=localhost -days "$1" \
         -keyout root/tls/key.pem -out root/tls/cert.pem
-    wizefs stop
-    wizefs node --tls --listen 127.0.0.1:0
 }

@@ -219,7 +219,7 @@ rows! {
     }
     old_certificate {
         code: "certificate-expires",
-        cause: "certify_for_days 20; pass_days 7",
+        cause: "certify_for_days 20; wizefs stop; wizefs node --tls --listen 127.0.0.1:0; pass_days 7",
         repair: "advises 'replace cert.pem and key.pem'; certify_for_days 90",
     }
     damaged_bucket_settings {

@@ -55,3 +55,15 @@ fn a_token_and_its_session_follow_a_new_role_and_expire() {
     rest.root.shell("truncate -s 0 clock; wizefs user remove ann");
     assert_eq!(put()[0], 401);
 }
+
+#[test]
+fn a_renewed_certificate_is_served_without_a_restart() {
+    let rest = Service::start_with(crate::boxes::quick_root(), "--tls");
+    rest.root.shell(
+        "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=renewed \
+            -keyout root/tls/key.pem -out root/tls/cert.pem",
+    );
+
+    let connect = format!("openssl s_client -connect {} < /dev/null", rest.address);
+    rest.root.wait_for("the new certificate", || rest.root.shell(&connect).stdout.contains("renewed"));
+}

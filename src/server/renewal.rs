@@ -1,0 +1,56 @@
+//! Serves a renewed certificate without a restart, which would take all mounts away.
+
+use super::tls;
+use crate::error::{Error, Kind, Result};
+use crate::node::Node;
+use crate::node::health::certificate;
+use parking_lot::{Mutex, RwLock};
+use std::sync::Arc;
+use tokio_rustls::TlsAcceptor;
+use tokio_rustls::rustls::ServerConfig;
+use tokio_rustls::rustls::server::{ClientHello, ResolvesServerCert};
+use tokio_rustls::rustls::sign::CertifiedKey;
+
+#[derive(Debug)]
+struct Renewed {
+    current: RwLock<Arc<dyn ResolvesServerCert>>,
+    /// The content of `cert.pem` when that was last loaded.
+    loaded: Mutex<Vec<u8>>,
+}
+
+impl ResolvesServerCert for Renewed {
+    fn resolve(&self, hello: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
+        self.current.read().resolve(hello)
+    }
+}
+
+impl Renewed {
+    /// The old certificate stays until the new one and its key match.
+    fn reload(&self, node: &Node) -> Result<()> {
+        let path = node.root().path().join("tls/cert.pem");
+        let content = std::fs::read(&path)
+            .map_err(|e| Error::io(Kind::ConfigOpen, format!("cannot read {}", path.display()), &e))?;
+        if content == *self.loaded.lock() {
+            return Ok(());
+        }
+
+        let (acceptor, fingerprint) = tls::load(node.root())?;
+        node.set_certificate_expiry(tls::expiry(node.root())?);
+        tracing::info!(%fingerprint, "certificate");
+        node.set_fingerprint(fingerprint);
+
+        *self.current.write() = Arc::clone(&acceptor.config().cert_resolver);
+        *self.loaded.lock() = content;
+        Ok(())
+    }
+}
+
+/// As [`tls::acceptor`], but it follows the files.
+pub(super) fn acceptor(node: &Node, names: &[String]) -> Result<TlsAcceptor> {
+    let mut config = ServerConfig::clone(tls::acceptor(node.root(), names)?.0.config());
+    let renewed = Arc::new(Renewed { current: RwLock::new(config.cert_resolver), loaded: Mutex::default() });
+    config.cert_resolver = Arc::<Renewed>::clone(&renewed);
+
+    certificate::watch(node, Box::new(move |node| renewed.reload(node)))?;
+    Ok(TlsAcceptor::from(Arc::new(config)))
+}
