@@ -73,9 +73,13 @@ impl Actor {
         self.user.as_deref().filter(|_| self.uid.is_none())
     }
 
-    /// The name of its account or token, or else its uid.
+    /// The name of its account or token, or else its uid; with `@MACHINE` if another one has forwarded the request.
     pub(crate) fn account(&self) -> Option<String> {
-        self.user.clone().or_else(|| Some(self.uid?.to_string()))
+        let name = self.user.clone().or_else(|| Some(self.uid?.to_string()))?;
+        match &self.node {
+            Some(node) => Some(format!("{name}@{node}")),
+            None => Some(name),
+        }
     }
 
     /// Several in words, such as `ann (soffice.bin), root (cp, login bob)`.

@@ -98,10 +98,12 @@ fn a_check_of_the_ledger_replaces_its_write_ahead_log_and_reads_its_manifest() {
 #[test]
 fn no_problem_has_the_name_of_an_encrypted_file() {
     let Some(_) = TestRoot::with_fuse() else { return };
-    Office::new().shell(
+    let office = Office::new();
+    // A file of so many holes is recorded without hashes, like one that never comes to rest.
+    office.shell(
         "echo 'a long passphrase' > pass; wizefs create safe --encrypt --passfile pass --mount; add_store
-        while [ ! -e enough ]; do echo line; done 2> /dev/null > root/mnt/safe/patient &
-        for try in {1..50}; do wizefs sync --offsite || true; get /v1/problems > listed; grep 'being written' listed && break; done
-        touch enough; wait; grep 'being written' listed; never 1 grep patient listed root/node.log root/health.problems",
+        exec 3> root/mnt/safe/patient; truncate -s 1T root/mnt/safe/patient; wizefs sync --offsite 3>&- || true
+        get /v1/problems > listed; grep 'being written' listed; never 1 grep patient listed root/node.log root/health.problems
+        truncate -s 0 root/mnt/safe/patient",
     );
 }
