@@ -121,7 +121,7 @@ async fn check(State((node, guard)): State<(Arc<Node>, Arc<Guard>)>, mut request
         }
         Err(Refusal { error, .. }) => return status(&error).into_http(),
     }
-    if let Err(error) = Access::of(request.extensions()).expect(need_of(request.uri().path()), None) {
+    if let Err(error) = Access::of(request.extensions()).require(need_of(request.uri().path()), None) {
         return status(&error).into_http();
     }
     if node.is_stopping() {

@@ -73,7 +73,7 @@ impl Service {
     /// Change a file at the home of its bucket. Returns the id of the transaction.
     async fn change(&self, access: &Access, origin: &str, filename: &str, change: Change) -> Result<String> {
         let (name, path) = target(origin, filename)?;
-        access.expect(Need::Write, Some(&name))?;
+        access.require(Need::Write, Some(&name))?;
         let route = format!("/v1/buckets/{name}/files/{}", api::url::segments(path.as_bytes()));
         let node = Arc::clone(&self.node);
         // No route has an empty path, so this node refuses it.
@@ -105,7 +105,7 @@ impl Service {
         let GetRequest { filename, origin } = request.into_inner();
         let fetched = self.call(move |node| {
             let (name, path) = target(&origin, &filename)?;
-            access.expect(Need::Read, Some(&name))?;
+            access.require(Need::Read, Some(&name))?;
             node.get(&name, &path)
         });
         fetched.await

@@ -1,4 +1,4 @@
-//! What a client may do. Each route, rpc and WebDAV method declares its [`Need`], and [`Access::expect`] decides.
+//! What a client may do. Each route, rpc and WebDAV method declares its [`Need`], and [`Access::require`] decides.
 
 use crate::api::{User, UserRole};
 use crate::error::{Error, Kind, Result};
@@ -95,7 +95,7 @@ impl Access {
     }
 
     /// The refusal does not say whether the bucket exists.
-    pub(crate) fn expect(&self, need: Need, bucket: Option<&BucketName>) -> Result<()> {
+    pub(crate) fn require(&self, need: Need, bucket: Option<&BucketName>) -> Result<()> {
         let Some(user) = self.user().filter(|_| !self.allows(need, bucket)) else { return Ok(()) };
 
         let scope = match (need, bucket) {
@@ -110,8 +110,8 @@ impl Access {
     }
 
     /// Refuse a request with one of these paths, unless the client may name paths of the machine.
-    pub(crate) fn expect_paths(&self, paths: &[&Option<std::path::PathBuf>]) -> Result<()> {
-        if paths.iter().any(|path| path.is_some()) { self.expect(Need::Path, None) } else { Ok(()) }
+    pub(crate) fn require_for_paths(&self, paths: &[&Option<std::path::PathBuf>]) -> Result<()> {
+        if paths.iter().any(|path| path.is_some()) { self.require(Need::Path, None) } else { Ok(()) }
     }
 
     /// Cut off an endless reply, such as that of events, when the token is removed, expires or changes.

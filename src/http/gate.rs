@@ -38,7 +38,7 @@ impl Gate {
         let Some(access) = request.extensions().get::<Access>() else { return Ok(()) };
         // A name that is not valid needs access to all buckets. Such a client gets the route's own error.
         let bucket = self.segment.and_then(|segment| bucket_at(request.uri(), segment).ok());
-        access.expect(self.need, bucket.as_ref())
+        access.require(self.need, bucket.as_ref())
     }
 }
 

@@ -124,7 +124,7 @@ async fn create(
         Ok(request) => request,
         Err(error) => return error.into_response(),
     };
-    if let Err(error) = access.expect_paths(&[&request.from, &request.passfile, &request.recovery]) {
+    if let Err(error) = access.require_for_paths(&[&request.from, &request.passfile, &request.recovery]) {
         return error.into_response();
     }
     let passphrase = request.passphrase.clone();
@@ -209,7 +209,7 @@ async fn mount(
     }
     answer(move || {
         let name = bucket_at(&uri, 2)?;
-        access.expect_paths(&[&request.mountpoint, &request.passfile])?;
+        access.require_for_paths(&[&request.mountpoint, &request.passfile])?;
         let mounts = AtStart::of(&node);
         let mounted = if query.at_start { mounts.add(&name, &request) } else { mounts.mount(&name, &request) }?;
         verify::look_for_changes(&node, &name);
@@ -224,7 +224,7 @@ async fn passphrase(State(node): State<Arc<Node>>, access: Access, uri: Uri, sen
         Err(error) => return error.into_response(),
     };
     answer(move || {
-        access.expect_paths(&[&request.recovery])?;
+        access.require_for_paths(&[&request.recovery])?;
         let changed = node.change_passphrase(&bucket_at(&uri, 2)?, &request)?;
         Ok(warn_if_weak(changed, Some(request.new.bytes())))
     })

@@ -233,7 +233,7 @@ async fn search(
     QueryParams(LooseQuery { loose }): QueryParams<LooseQuery>,
 ) -> Result<Response> {
     if let Some(name) = &query.bucket {
-        access.expect(Need::Read, Some(&BucketName::new(name)?))?;
+        access.require(Need::Read, Some(&BucketName::new(name)?))?;
     }
     node.check_search_as(&query, loose)?;
 

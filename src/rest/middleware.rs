@@ -46,7 +46,7 @@ async fn check(State(public): State<Arc<Public>>, mut request: Request, next: Ne
         if let Some(refusal) = guard.login(node, &mut request) {
             return refusal;
         }
-        return match Access::of(request.extensions()).expect(Need::Read, None) {
+        return match Access::of(request.extensions()).require(Need::Read, None) {
             Err(error) => error.into_response(),
             Ok(()) => site(Arc::clone(node), Some(name), request).await,
         };

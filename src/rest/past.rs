@@ -157,7 +157,7 @@ async fn mount(
 ) -> Response {
     answer(move || {
         let request: api::MountRequest = sent.json()?;
-        access.expect_paths(&[&request.mountpoint, &request.passfile])?;
+        access.require_for_paths(&[&request.mountpoint, &request.passfile])?;
         if request.mountpoint.as_ref().is_some_and(|path| !path.is_absolute()) {
             return Err(Error::new(Kind::Mountpoint, "the mountpoint must be an absolute path"));
         }

@@ -85,7 +85,7 @@ async fn begin(State(node): State<Arc<Node>>, sent: Sent) -> Response {
 
 async fn offer(State(node): State<Arc<Node>>, access: Access, sent: Sent) -> Response {
     reply(sent.json().and_then(|api::DatedDownloadRequest { file: asked, at }| {
-        access.expect(Need::Read, Some(&asked.bucket))?;
+        access.require(Need::Read, Some(&asked.bucket))?;
         let bytes = match &asked.path.path_b64 {
             Some(text) => STANDARD.decode(text).map_err(|_| Error::new(Kind::BadPath, "the path is not base64"))?,
             None => asked.path.text().as_bytes().to_vec(),

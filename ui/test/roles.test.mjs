@@ -49,7 +49,7 @@ test('an auditor reads and proves one folder, and can write after the owner allo
   await page.getByText('the text').waitFor();
   const changing = page.getByRole('button', { name: /^(Add files|Edit|Delete|Rename|Give)/, includeHidden: true });
   assert.equal(await changing.count(), 0);
-  await page.getByRole('button', { name: 'Make a proof' }).click();
+  await page.getByRole('button', { name: 'Make a proof', exact: true }).click();
   await saved(page, node, 'Save as one page');
   await page.keyboard.press('Escape');
   assert.deepEqual(await look(page, 'role-read'), []);

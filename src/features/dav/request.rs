@@ -86,9 +86,9 @@ pub(super) fn expect_allowed(access: &Access, request: &Request) -> Result<()> {
         _ => Need::Owner,
     };
     let expect = |need: Need, place: BucketPath| match Place::of(place.as_bytes())? {
-        Place::In(name, _) => access.expect(need, Some(&name)),
-        Place::Top if need == Need::Read => access.expect(Need::ReadSome, None),
-        Place::Top => access.expect(Need::Owner, None),
+        Place::In(name, _) => access.require(need, Some(&name)),
+        Place::Top if need == Need::Read => access.require(Need::ReadSome, None),
+        Place::Top => access.require(Need::Owner, None),
     };
 
     expect(need, place(request.uri())?)?;

@@ -100,7 +100,7 @@ async fn export(
 async fn offer(extract::State(node): Shared, access: Access, sent: Sent) -> Response {
     answer(move || {
         let api::NewExport { bucket, path, at, partial, passphrase } = sent.json()?;
-        access.expect(Need::Read, Some(&bucket))?;
+        access.require(Need::Read, Some(&bucket))?;
         let passphrase = passphrase.map(|text| Secret::new(text.into_bytes()));
         passphrase.iter().try_for_each(|secret| check_passphrase(secret))?;
         let query = ExportQuery { at, partial, lines: false };

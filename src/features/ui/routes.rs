@@ -86,7 +86,7 @@ async fn offer(State(node): State<Arc<Node>>, access: Access, sent: Sent) -> Res
     let address = |id| api::DownloadAddress { v: api::V, url: format!("/v1/downloads/archives/{id}") };
     answer(move || {
         let new: api::NewArchive = sent.json()?;
-        access.expect(Need::Read, Some(&new.bucket))?;
+        access.require(Need::Read, Some(&new.bucket))?;
         Ui::of(&node).offer_archive(new).map(address)
     })
     .await
