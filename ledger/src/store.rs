@@ -218,11 +218,11 @@ pub trait Store: Read + Send + Sync {
     /// See [`StoreError`].
     fn purge(&self, beginnings: &[(Column, Vec<u8>)]) -> Result<(), StoreError>;
 
-    /// Write the rows that are in memory to new files, and read the files that only a start reads.
+    /// Read the files that only a start reads. If it `can_write`, the rows in memory are written to new files first.
     ///
     /// # Errors
     /// [`StoreError::Corrupt`] if the store would not open again.
-    fn check_files(&self) -> Result<(), StoreError> {
+    fn check_files(&self, _can_write: bool) -> Result<(), StoreError> {
         Ok(())
     }
 

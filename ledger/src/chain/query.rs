@@ -336,7 +336,7 @@ impl Ledger {
     ) -> Result<crate::fsck::Report> {
         let (mut report, dir) = (Ok(crate::fsck::Report::default()), self.dir.as_deref());
         let can_write = self.space() == crate::Space::Ample && self.poisoned().is_none() && self.failing().is_none();
-        let files = if can_write { self.store.check_files() } else { Ok(()) };
+        let files = self.store.check_files(can_write);
         self.store.drop_cache();
         let done = self.store.snapshot(&mut |read| report = crate::fsck::check(read, dir, progress));
         self.read(done)?;

@@ -428,10 +428,12 @@ impl Store for RocksStore {
         Ok(())
     }
 
-    fn check_files(&self) -> Result<(), StoreError> {
+    fn check_files(&self, can_write: bool) -> Result<(), StoreError> {
         // A quiet node may have months of history only in the write-ahead log, which nothing reads.
         let db = self.db()?;
-        flush_all(&db)?;
+        if can_write {
+            flush_all(&db)?;
+        }
         DB::list_cf(&Options::default(), &self.dir).map_err(classify)?;
 
         // An open table can still be read after its deletion. One that a compaction has just deleted is not in the second list.

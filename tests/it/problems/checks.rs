@@ -107,3 +107,8 @@ fn no_problem_has_the_name_of_an_encrypted_file() {
         truncate -s 0 root/mnt/safe/patient",
     );
 }
+
+#[test]
+fn each_check_finds_a_deleted_table_that_is_still_open() {
+    Office::new().shell("wizefs integrity; rm root/ledger/*.sst; never 26 wizefs integrity; never 26 wizefs integrity");
+}
