@@ -134,7 +134,7 @@ impl Attribution {
     }
 
     /// The name of this machine, if the chain has others. Each has its own accounts, and a bucket may change its home.
-    fn own_name(&self) -> Option<String> {
+    pub(crate) fn own_name(&self) -> Option<String> {
         let nodes = self.ledger.nodes().filter(|nodes| nodes.list.len() > 1)?;
         nodes.of(self.ledger.own().public()).map(|own| own.name.to_string())
     }

@@ -73,7 +73,7 @@ impl Actor {
         self.user.as_deref().filter(|_| self.uid.is_none())
     }
 
-    /// The name of its account or token, or else its uid; with `@MACHINE` if another one has forwarded the request.
+    /// The name of its account or token, or else its uid; with `@MACHINE` in a cluster.
     pub(crate) fn account(&self) -> Option<String> {
         let name = self.user.clone().or_else(|| Some(self.uid?.to_string()))?;
         match &self.node {

@@ -154,3 +154,16 @@ fn the_machine_that_takes_over_reports_what_the_home_had_no_time_for() {
         rm -r $other_root/mnt/work/data; other unmount work; other hand work office",
     );
 }
+
+#[test]
+fn accounts_of_the_same_name_on_two_machines_are_undone_apart() {
+    let office = Office::new();
+    office.shell("wizefs user record on; join_other; wizefs put a docs/b; date +%FT%T.%6N%:z > before");
+    office.other.wait_for("the copy", || office.other.path("buckets/docs/data/b").exists());
+
+    office.shell(
+        "echo second > new; wizefs put new docs/a; other put new docs/b
+        wizefs restore docs --at $(cat before) --by $(id -un)@lab; grep first root/buckets/docs/data/b; grep second root/buckets/docs/data/a
+        wizefs restore docs/a --at $(cat before) --by $(id -un); grep first root/buckets/docs/data/a",
+    );
+}

@@ -8,7 +8,7 @@ pub(super) const THRESHOLD: usize = 200;
 pub(super) const WINDOW: Duration = Duration::from_secs(600);
 /// Up to this many losses before a pause are ordinary saves, and not the beginning of the burst after it.
 const FEW: usize = 10;
-const PAUSE: Duration = Duration::from_secs(30);
+const PAUSE: Duration = Duration::from_secs(120);
 
 /// A content that was overwritten or deleted.
 #[derive(Clone, Copy)]

@@ -1,6 +1,6 @@
 //! Reads which contents have left a bucket since the last scan, and saves the bursts among them.
 
-use super::burst::{self, Found, Loss, WINDOW};
+use super::burst::{self, Found, Loss, THRESHOLD, WINDOW};
 use super::routine::{Routine, Verdict};
 use super::{Burst, Watch, account_at, account_of, actors_of, change, flow, logged_at};
 use crate::clock::{DAY, MINUTE, age};
@@ -82,23 +82,30 @@ impl<'a> Scan<'a> {
 
     /// Add the losses of an account to the bursts whose restore brings them back, and to new ones. Returns the other losses.
     fn collect_bursts(&self, account: &str, mut losses: Vec<Loss>, bursts: &mut Vec<Burst>) -> Result<Vec<Loss>> {
-        let mut recent = 0;
+        // The first indexes of its bursts of the last day.
+        let mut recent = Vec::new();
         for known in bursts.iter_mut() {
             if account_at(self.node, known.first)? == account {
                 known.absorb(&mut losses, self.watch.examined.unwrap_or(0));
-                recent += usize::from(age(self.node.runner.now_us(), known.last_us) < DAY);
+                recent.extend((age(self.node.runner.now_us(), known.last_us) < DAY).then_some(known.first));
             }
         }
 
-        while recent < MAX_PER_DAY
-            && let Some(found) = burst::find(&losses)
-        {
+        while let Some(found) = burst::find(&losses) {
+            // Older files are another matter, and always get their burst.
+            let is_repeat = recent
+                .first()
+                .is_some_and(|first| losses.iter().filter(|loss| loss.written < *first).count() < THRESHOLD);
+            if is_repeat && recent.len() >= MAX_PER_DAY {
+                return Ok(Vec::new());
+            }
+
             let before = self.restore_point(account, &found)?;
             losses.retain(|loss| loss.index >= found.first && loss.written >= found.first);
             bursts.push(Burst { first: found.first, before, files: found.files, last_us: found.last_us });
-            recent += 1;
+            recent.push(found.first);
         }
-        Ok(if recent < MAX_PER_DAY { losses } else { Vec::new() })
+        Ok(losses)
     }
 
     /// Count a content that has left the tree, unless that is harmless.

@@ -30,7 +30,11 @@ fn moved(path: &[u8], from: &TreePath, to: &TreePath) -> Vec<u8> {
 impl Footprint {
     /// The changes of an account between two moments.
     pub(super) fn of(node: &Node, account: &str, then: &PastTree, now: &PastTree) -> Result<Footprint> {
-        let mut replay = Replay { node, account, now, records: Records::default(), found: Footprint::default() };
+        // In a cluster, each account is recorded with its machine.
+        let mut names = vec![account.to_owned()];
+        names.extend(node.attribution.own_name().map(|machine| format!("{account}@{machine}")));
+
+        let mut replay = Replay { node, names, now, records: Records::default(), found: Footprint::default() };
         let mut result = Ok(());
 
         let visited =
@@ -65,7 +69,8 @@ impl Footprint {
 /// Reads the history, oldest first.
 struct Replay<'a> {
     node: &'a Node,
-    account: &'a str,
+    /// The names under which the account is recorded.
+    names: Vec<String>,
     now: &'a PastTree,
     records: Records,
     found: Footprint,
@@ -81,7 +86,7 @@ impl Replay<'_> {
         let accounts: Vec<String> =
             record.iter().flat_map(|record| &record.by).filter_map(|actor| actor.account()).collect();
 
-        if accounts.iter().any(|account| account == self.account) {
+        if accounts.iter().any(|account| self.names.contains(account)) {
             return self.add_own(&body.op, index);
         }
         match &body.op {
