@@ -6190,7 +6190,7 @@ var changeLanguage = (wanted2) => {
 };
 var SignedIn = ({ name }) => {
   const { busy, failure, run } = useWork();
-  return /* @__PURE__ */ a("div", { class: "finding", children: [
+  return /* @__PURE__ */ a("div", { class: "row", children: [
     t.people.signedIn(name),
     /* @__PURE__ */ a("button", { type: "button", disabled: busy, onClick: () => run(signOut), children: t.people.signOut }),
     /* @__PURE__ */ a(Trouble, { failure })

@@ -24,7 +24,7 @@ const changeLanguage = (wanted: string): void => {
 const SignedIn = ({ name }: { name: string }): JSX.Element => {
   const { busy, failure, run } = useWork();
   return (
-    <div class="finding">
+    <div class="row">
       {t.people.signedIn(name)}
       <button type="button" disabled={busy} onClick={() => run(signOut)}>
         {t.people.signOut}
