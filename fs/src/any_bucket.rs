@@ -1,7 +1,7 @@
 //! A bucket of any kind, for callers that treat all kinds alike.
 
 use crate::bucket::{ContentCheck, Found, LoopbackBucket, Stored, SyncReport};
-use crate::change::Cause;
+use crate::change::{Cause, ChangeSink};
 use crate::error::{FsError, FsResult};
 use crate::import::{ImportProgress, Unread, Watch};
 use crate::listing::Part;
@@ -394,11 +394,21 @@ impl AnyBucket {
         self.inner().map_or(Ok(Vec::new()), |bucket| bucket.written())
     }
 
-    /// Close the files that are still open in a closed bucket whose last mount is gone. The kernel may end a detached mount before
-    /// it has sent the last release. The descriptor would then count as a writer for ever.
-    pub fn release_if_closed(&self) {
-        if let Some(bucket) = self.inner().filter(|bucket| bucket.recorder().stream.expect_running().is_err()) {
-            bucket.vfs().open_files().into_iter().for_each(|fh| self.vfs().release(fh));
+    /// Does nothing, because a mount closes its files when it ends. Programs may still call it.
+    #[doc(hidden)]
+    pub fn release_if_closed(&self) {}
+
+    /// Send all further changes to the sink that `next` returns, and set [`read_only`](crate::BucketOptions::read_only) as it says.
+    /// It is called when the present sink has all changes. Both sinks must have the same rows.
+    ///
+    /// # Errors
+    /// The present sink does not accept its changes, or `next` fails. The sink is not replaced then.
+    #[doc(hidden)]
+    pub fn replace_sink(&self, next: &dyn Fn() -> FsResult<(Arc<dyn ChangeSink>, bool)>) -> FsResult<()> {
+        match self.inner() {
+            Some(bucket) => bucket.replace_sink(next),
+            // A zip bucket has no changes.
+            None => next().map(drop),
         }
     }
 

@@ -43,6 +43,7 @@ use std::os::fd::OwnedFd;
 use std::os::unix::fs::{DirBuilderExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
@@ -86,7 +87,7 @@ pub struct LoopbackBucket {
     recorder: Arc<Recorder>,
     session: recover::Session,
     threads: Mutex<Vec<JoinHandle<()>>>,
-    read_only: bool,
+    read_only: AtomicBool,
     /// What the kernel may cache.
     trust: CachePolicy,
 }
@@ -150,13 +151,15 @@ impl LoopbackBucket {
         let (session, left) = recover::Session::begin(&options.state, boot_id)?;
         let left = left.adopted(options.adopted);
         let (intents, found) = Intents::open(&options.state.join("intents"), left.next_intent())?;
-        let outboards = Outboards::new(options.state.join("outboards"))?.recording_to(Arc::clone(&sink));
+        let outboards = Outboards::new(options.state.join("outboards"))?;
         outboards.sweep();
         let inodes = InodeTable::new(root)?;
         inodes.keep_devices(options.state.join("devices"))?;
+        let stream = Stream::start(sink)?;
+        let outboards = outboards.recording_to(stream.shared_sink());
         let recorder = Arc::new(Recorder::new(Parts {
             inodes,
-            stream: Stream::start(sink)?,
+            stream,
             intents,
             outboards,
             writers: Writers::new()?,
@@ -174,7 +177,7 @@ impl LoopbackBucket {
             recorder,
             session,
             threads: Mutex::new(Vec::new()),
-            read_only: options.read_only,
+            read_only: AtomicBool::new(options.read_only),
             trust: CachePolicy {
                 ttl: if exclusive { OWN_TTL } else { SHARED_TTL },
                 exclusive,
@@ -210,6 +213,25 @@ impl LoopbackBucket {
     /// The bucket has been mounted, or unmounted (`None`).
     pub(crate) fn served_to(&self, kernel: Option<Arc<dyn Kernel>>) {
         *self.recorder.kernel.write() = kernel;
+    }
+
+    /// See [`AnyBucket::replace_sink`](crate::AnyBucket::replace_sink).
+    pub(crate) fn replace_sink(&self, next: &dyn Fn() -> FsResult<(Arc<dyn ChangeSink>, bool)>) -> FsResult<()> {
+        let _numbering = self.recorder.numbering.lock();
+        self.persist()?;
+
+        let _no_changes = self.recorder.lock_names();
+        let last = self.recorder.stream.replace_sink(|| {
+            let (sink, read_only) = next()?;
+            self.read_only.store(read_only, Ordering::Release);
+            Ok(sink)
+        })?;
+        self.recorder.intents.renumber(last);
+        Ok(())
+    }
+
+    fn is_read_only(&self) -> bool {
+        self.read_only.load(Ordering::Acquire)
     }
 
     /// Record everything done so far. A file that is overwritten while it is hashed is reported by size. Returns when the

@@ -13,6 +13,7 @@ mod inotify;
 mod listings;
 mod mount;
 mod mountinfo;
+mod open_handles;
 mod opening;
 mod passthrough;
 mod replies;
@@ -21,5 +22,5 @@ mod watchdog;
 
 pub use holders::{Holder, users_of};
 pub use mount::{Mount, MountOptions, UnmountError, clear_stale_mount, mount_immutable};
-pub use mountinfo::{MountEntry, mount_table};
+pub use mountinfo::{MountEntry, mount_holding, mount_table};
 pub use watchdog::{Requests, Unanswered};

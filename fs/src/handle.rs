@@ -162,11 +162,6 @@ impl<T> HandleTable<T> {
         self.open.read().values().filter_map(|handle| pick(handle)).collect()
     }
 
-    /// The numbers of all open handles.
-    pub(crate) fn numbers(&self) -> Vec<Fh> {
-        self.open.read().keys().map(|number| Fh(*number)).collect()
-    }
-
     /// Close a number.
     pub fn remove(&self, fh: Fh) -> Option<Arc<T>> {
         self.open.write().remove(&fh.0)

@@ -190,6 +190,12 @@ impl Intents {
         }
     }
 
+    /// All reported changes are on the disk, and the next one gets the number after `last`.
+    pub(crate) fn renumber(&self, last: u64) {
+        self.retire(u64::MAX);
+        self.state.lock().sealed = last;
+    }
+
     /// Remove ended intents from the file at once, because they contain paths.
     ///
     /// # Errors

@@ -41,6 +41,7 @@ pub mod read_only;
 pub mod recorder;
 pub mod recover;
 mod removed;
+mod replaceable_sink;
 mod restoring;
 pub mod sealed;
 pub mod settle;
@@ -71,8 +72,8 @@ pub use change::{
 };
 pub use error::FsError;
 pub use fuse::{
-    Holder, Mount, MountEntry, MountOptions, Requests, Unanswered, UnmountError, clear_stale_mount, mount_table,
-    users_of,
+    Holder, Mount, MountEntry, MountOptions, Requests, Unanswered, UnmountError, clear_stale_mount, mount_holding,
+    mount_table, users_of,
 };
 pub use import::{ImportProgress, Unread};
 pub use interrupt::interruptible;

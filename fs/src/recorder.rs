@@ -87,6 +87,8 @@ pub struct Recorder {
     making: RwLock<()>,
     /// Every inode with unreported content, and who has taken part in that. Keeps them and their parents alive.
     dirty: Mutex<HashMap<Id, (Arc<Inode>, Actors)>>,
+    /// Held while the sink is replaced, because the numbers of two sinks cannot be compared.
+    pub(crate) numbering: Mutex<()>,
 }
 
 /// A callback that takes its argument by value.
@@ -152,6 +154,7 @@ impl Recorder {
             leases: parts.leases,
             shared: parts.shared,
             through: AtomicBool::new(false),
+            numbering: Mutex::default(),
             settle_failures: Mutex::default(),
             behind: OnceLock::new(),
             staged: Staged::default(),
@@ -468,6 +471,7 @@ impl Recorder {
     /// # Errors
     /// The error of the sink.
     pub fn end_sealed(&self) -> FsResult<()> {
+        let _same_sink = self.numbering.lock();
         let delivered = self.stream.delivered();
         let mut waits = false;
         self.stream.sink().unsealed(&mut |_| waits = true)?;

@@ -201,6 +201,21 @@ impl Restoring {
         })
     }
 
+    /// Set only the modification time of a file or folder.
+    ///
+    /// # Errors
+    /// As utimensat(2); the ledger accepts nothing.
+    #[doc(hidden)]
+    pub fn set_modified(&self, path: &BucketPath, time_ns: i64) -> FsResult<()> {
+        self.change(path, |_, _| {
+            let (inode, _) = self.inner.find(path)?;
+            let set = SetAttr { mtime: Some(SetTime::At(time_ns)), ..SetAttr::default() };
+            self.stored.vfs().setattr(inode.ino, None, set, NODE)?;
+            self.inner.recorder().attributes_changed(&inode);
+            Ok(())
+        })
+    }
+
     fn unchanged(&self, file: &Observed) -> FsResult<Arc<Inode>> {
         let (inode, _) = self.inner.find(&file.found.path)?;
         self.inner.recorder().check_name(Expected::Unchanged(&file.inode), Some((&inode, &inode.writing.lock())))?;

@@ -5,6 +5,7 @@ use crate::change::{Cause, Change, ChangeSink, Op, Row, SinkError};
 use crate::error::{FsError, FsResult};
 use crate::path::BucketPath;
 use crate::removed::Removed;
+use crate::replaceable_sink::ReplaceableSink;
 use parking_lot::{Condvar, Mutex, MutexGuard};
 use rustix::io::Errno;
 use std::collections::{BTreeMap, HashMap, VecDeque};
@@ -34,7 +35,7 @@ const RETRY: Duration = Duration::from_millis(250);
 /// Numbers the changes and sends them to the sink in order. It uses its own thread, because signing takes longer than most
 /// operations.
 pub struct Stream {
-    sink: Arc<dyn ChangeSink>,
+    sink: Arc<ReplaceableSink>,
     state: Mutex<State>,
     /// Wakes the delivery thread.
     work: Condvar,
@@ -110,7 +111,7 @@ impl Stream {
     pub fn start(sink: Arc<dyn ChangeSink>) -> FsResult<Arc<Self>> {
         let last = sink.last_number()?;
         let stream = Arc::new(Self {
-            sink,
+            sink: Arc::new(ReplaceableSink::new(sink)),
             state: Mutex::new(State {
                 last,
                 delivered: last,
@@ -137,6 +138,32 @@ impl Stream {
     /// The sink behind the stream. Rows not yet delivered are not visible there.
     pub fn sink(&self) -> &dyn ChangeSink {
         &*self.sink
+    }
+
+    /// As [`Stream::sink`], for a caller that keeps it.
+    pub(crate) fn shared_sink(&self) -> Arc<dyn ChangeSink> {
+        self.sink.clone()
+    }
+
+    /// Deliver what is queued, and continue with the sink that `next` returns, after its last number. Returns that number. The caller
+    /// holds the namespace lock.
+    pub(crate) fn replace_sink(&self, next: impl FnOnce() -> FsResult<Arc<dyn ChangeSink>>) -> FsResult<u64> {
+        let mut state = self.state.lock();
+        while !state.queue.is_empty() {
+            MutexGuard::unlocked(&mut state, || self.drain())?;
+        }
+
+        let sink = next()?;
+        state.last = sink.last_number()?;
+        state.delivered = state.last;
+        self.sink.replace(sink);
+        self.progress.notify_all();
+        Ok(state.last)
+    }
+
+    /// Whether the changes of programs still reach the ledger. They do not after the bucket was closed, or got another home.
+    pub(crate) fn records_programs(&self) -> bool {
+        self.expect_running().is_ok() && !matches!(self.sink.admits(), Err(SinkError::Elsewhere(_)))
     }
 
     /// Visit the paths of changes that are not in a sealed block yet, whether or not the sink has them.
@@ -320,7 +347,8 @@ impl Stream {
     /// The problem that prevents it.
     pub fn wait(&self, number: u64) -> FsResult<()> {
         let mut state = self.state.lock();
-        while state.delivered < number {
+        // A new sink may have lower numbers.
+        while state.delivered < number.min(state.last) {
             if let Some(problem) = &state.problem {
                 return Err(problem.clone().into());
             }

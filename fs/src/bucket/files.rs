@@ -82,7 +82,7 @@ const TICK_NS: i64 = 20_000_000;
 
 impl LoopbackBucket {
     pub(crate) fn admit_change(&self, frees: bool) -> FsResult<()> {
-        if self.read_only {
+        if self.is_read_only() {
             return Err(FsError::os("mounted read-only", Errno::ROFS));
         }
         self.recorder.stream.admit(frees)
@@ -384,7 +384,7 @@ impl LoopbackBucket {
     fn recognized(&self, path: &BucketPath, stat: &Stat, hashes: &Hashes) {
         let known = self.recorder.inode_row(self.recorder.inodes.id_of(stat));
         let is_known = |row: InodeRow| row.matches(stat) && row.links.len() >= stat.nlink as usize;
-        if self.read_only || known.is_ok_and(|row| row.is_some_and(is_known)) {
+        if self.is_read_only() || known.is_ok_and(|row| row.is_some_and(is_known)) {
             return;
         }
         let names = self.recorder.lock_names();
@@ -398,7 +398,7 @@ impl LoopbackBucket {
     /// # Errors
     /// The error of the sink or the backing.
     pub fn recognize(&self, path: &BucketPath) -> FsResult<()> {
-        if self.read_only {
+        if self.is_read_only() {
             return Ok(());
         }
         self.recorder.recognize(&self.recorder.lock_names(), path, None)

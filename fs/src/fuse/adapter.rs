@@ -32,6 +32,10 @@ impl Filesystem for Adapter {
         Ok(())
     }
 
+    fn destroy(&mut self) {
+        self.handles.release_all(&*self.vfs);
+    }
+
     fn lookup(&self, req: &Request, parent: INodeNo, name: &OsStr, reply: ReplyEntry) {
         if self.replay.is_at(req.pid(), Ino(parent.0), name) {
             return self.entry_before(Ino(parent.0), name, reply);
@@ -266,6 +270,7 @@ impl Filesystem for Adapter {
     ) {
         self.running.released(Ino(ino.0), flags.0);
         self.backings.closed(Fh(fh.0));
+        self.handles.files.lock().remove(&Fh(fh.0));
         self.vfs.release(Fh(fh.0));
         if flags.0 & libc::O_ACCMODE != libc::O_RDONLY {
             self.contents.written(Ino(ino.0), || Some(self.vfs.getattr(Ino(ino.0)).ok()?.stat));
@@ -283,7 +288,10 @@ impl Filesystem for Adapter {
             return reply.error(Errno::ENOSYS);
         }
         match self.vfs.opendir(Ino(ino.0)) {
-            Ok(fh) => reply.opened(FileHandle(fh.0), dir_flags(&self.trust)),
+            Ok(fh) => {
+                self.handles.directories.lock().insert(fh);
+                reply.opened(FileHandle(fh.0), dir_flags(&self.trust));
+            }
             Err(error) => reply.error(code(&error)),
         }
     }
@@ -324,6 +332,7 @@ impl Filesystem for Adapter {
     }
 
     fn releasedir(&self, _req: &Request, _ino: INodeNo, fh: FileHandle, _flags: OpenFlags, reply: ReplyEmpty) {
+        self.handles.directories.lock().remove(&Fh(fh.0));
         self.vfs.releasedir(Fh(fh.0));
         reply.ok();
     }

@@ -11,7 +11,8 @@ use super::fusermount;
 use super::holders::{Holder, holders};
 use super::inotify::{Replay, Replayer, Target};
 use super::listings::Listings;
-use super::mountinfo::{MountEntry, mount_table, top_at};
+use super::mountinfo::{MountEntry, mount_holding, mount_table, top_at};
+use super::open_handles::OpenHandles;
 use super::passthrough::{self, Backings};
 use super::replies::Adapter;
 use super::running_programs::Running;
@@ -25,7 +26,7 @@ use crate::vfs::{CachePolicy, Ino, Kernel, ReadFs, Vfs};
 use fuser::{BackgroundSession, Config, INodeNo, Notifier, Session, SessionACL};
 use rustix::fs::OFlags;
 use rustix::io::Errno;
-use rustix::mount::{MountFlags, UnmountFlags};
+use rustix::mount::{FsPickFlags, MountFlags, UnmountFlags, fsconfig_reconfigure, fsconfig_set_flag, fspick};
 use std::ffi::{CString, OsStr};
 use std::os::fd::{AsRawFd, OwnedFd};
 use std::path::{Path, PathBuf};
@@ -227,6 +228,7 @@ fn adapter(vfs: Arc<dyn Vfs>, trust: CachePolicy, replay: Arc<Replay>, options: 
         backings: Backings::new(trust.exclusive),
         contents: Arc::default(),
         listings: Listings::default(),
+        handles: OpenHandles::default(),
         running: Running::default(),
         plain: Plain::default(),
         replay,
@@ -384,8 +386,38 @@ impl<B> Mount<B> {
         table.iter().find(is_it).map(|entry| entry.mountpoint.clone())
     }
 
+    /// The mountpoint of another file system that hides this mount.
+    #[doc(hidden)]
+    pub fn cover(&self) -> Option<PathBuf> {
+        let table = mount_table().ok()?;
+        let visible = mount_holding(&table, &self.mountpoint_in(&table)?)?;
+        (visible.device != self.entry.as_ref()?.device).then(|| visible.mountpoint.clone())
+    }
+
+    /// Call `notify` when the mount has ended. Only the first function is kept.
+    #[doc(hidden)]
+    pub fn on_end(&self, notify: impl Fn() + Send + Sync + 'static) {
+        self.watch.on_end.get_or_init(|| Box::new(notify));
+    }
+
+    /// Set the kernel's flag `ro` or `rw` of a mount that was made for writing.
+    ///
+    /// # Errors
+    /// `EPERM` for an ordinary user; `EBUSY` while a file is open for writing, or the mount is not visible.
+    #[doc(hidden)]
+    pub fn set_read_only(&self, read_only: bool) -> FsResult<()> {
+        let mountpoint = self.present_mountpoint().filter(|_| self.cover().is_none()).ok_or(Errno::BUSY)?;
+        let context = fspick(rustix::fs::CWD, &mountpoint, FsPickFlags::FSPICK_CLOEXEC)?;
+        fsconfig_set_flag(&context, if read_only { "ro" } else { "rw" })?;
+        Ok(fsconfig_reconfigure(&context)?)
+    }
+
     /// Take it out of the table of mounts, unless another program has done that.
     fn remove_from(&self, mountpoint: &Path, lazy: bool) -> Result<(), Errno> {
+        // The kernel would unmount the cover.
+        if self.cover().is_some() {
+            return Err(Errno::BUSY);
+        }
         match unmount(mountpoint, lazy) {
             Err(Errno::INVAL | Errno::NOENT) if self.entry.is_none() || self.present_mountpoint().is_none() => Ok(()),
             unmounted => unmounted,
@@ -467,7 +499,9 @@ fn unmount(mountpoint: &Path, lazy: bool) -> Result<(), Errno> {
 /// # Errors
 /// The mount table cannot be read, or the mount cannot be detached.
 pub fn clear_stale_mount(mountpoint: &Path) -> FsResult<bool> {
-    let ours = mount_table()?.iter().any(|entry| entry.mountpoint == mountpoint && entry.bucket.is_some());
+    let table = mount_table()?;
+    let ours =
+        mount_holding(&table, mountpoint).is_some_and(|entry| entry.mountpoint == mountpoint && entry.bucket.is_some());
     // `statfs` always asks the daemon, but attributes may come from the kernel's cache. If the daemon dies during the request,
     // the kernel aborts the connection.
     let dead = || matches!(rustix::fs::statfs(mountpoint), Err(Errno::NOTCONN | Errno::CONNABORTED));

@@ -15,6 +15,7 @@ pub struct MountEntry {
     pub bucket: Option<String>,
     /// Mounts of one file system, as `mount --bind` makes them, differ in this number.
     pub(super) id: u64,
+    parent: u64,
     pub(super) device: u64,
 }
 
@@ -26,23 +27,45 @@ pub fn mount_table() -> std::io::Result<Vec<MountEntry>> {
     Ok(std::fs::read("/proc/self/mountinfo")?.split(|byte| *byte == b'\n').filter_map(parse).collect())
 }
 
-/// The topmost mount at `path`.
+/// The mount to which a path without symbolic links leads. Mounts that others cover do not count.
+#[doc(hidden)]
+pub fn mount_holding<'t>(table: &'t [MountEntry], path: &Path) -> Option<&'t MountEntry> {
+    let on_path: Vec<&MountEntry> = table.iter().filter(|entry| path.starts_with(&entry.mountpoint)).collect();
+    let parent_of = |entry: &MountEntry| {
+        let is_listed = entry.parent != entry.id && on_path.iter().any(|other| other.id == entry.parent);
+        is_listed.then_some(entry.parent)
+    };
+
+    let mut reached: Option<&MountEntry> = None;
+    loop {
+        let parent = reached.map(|entry| entry.id);
+        let children = on_path.iter().rev().filter(|entry| parent_of(entry) == parent);
+        // A lookup enters the first mount on its way.
+        match children.min_by_key(|entry| entry.mountpoint.as_os_str().len()) {
+            Some(child) => reached = Some(child),
+            None => return reached,
+        }
+    }
+}
+
+/// The mount that programs see at `path` itself.
 pub(super) fn top_at(path: &Path) -> Option<MountEntry> {
-    mount_table().ok()?.into_iter().rfind(|entry| entry.mountpoint == path)
+    mount_holding(&mount_table().ok()?, path).filter(|entry| entry.mountpoint == path).cloned()
 }
 
 fn parse(line: &[u8]) -> Option<MountEntry> {
     let text = |field| std::str::from_utf8(field).ok();
     let mut fields = line.split(|byte| *byte == b' ');
     let id = text(fields.next()?)?.parse().ok()?;
-    let (major, minor) = text(fields.nth(1)?)?.split_once(':')?;
+    let parent = text(fields.next()?)?.parse().ok()?;
+    let (major, minor) = text(fields.next()?)?.split_once(':')?;
     let device = makedev(major.parse().ok()?, minor.parse().ok()?);
     let mountpoint = unescape(fields.nth(1)?);
     let mut last = fields.skip_while(|field| *field != b"-").skip(1);
     let is_ours = last.next()? == b"fuse.wizefs";
     let source = String::from_utf8_lossy(last.next()?);
     let bucket = is_ours.then(|| source.trim_start_matches("wizefs:").to_owned());
-    Some(MountEntry { mountpoint, bucket, id, device })
+    Some(MountEntry { mountpoint, bucket, id, parent, device })
 }
 
 /// mountinfo writes space, tab, newline and backslash as three octal digits.
@@ -65,9 +88,25 @@ mod tests {
     use super::*;
 
     #[test]
+    fn a_covered_mount_holds_no_path() {
+        let mounts =
+            [(5, 1, "/"), (6, 5, "/srv/docs"), (7, 5, "/srv"), (9, 8, "/data"), (8, 5, "/data"), (2, 8, "/data/a")];
+        let table =
+            mounts.map(|(id, parent, at)| MountEntry { mountpoint: at.into(), bucket: None, id, parent, device: 0 });
+
+        for (path, id) in [("/srv/docs", 7), ("/data", 9), ("/data/a/b", 9), ("/database", 5)] {
+            assert_eq!(mount_holding(&table, Path::new(path)).unwrap().id, id, "{path}");
+        }
+        assert_eq!(mount_holding(&table[..2], Path::new("/srv/docs/a")).unwrap().id, 6);
+    }
+
+    #[test]
     fn mountinfo_is_understood() {
         let disk = parse(b"36 35 98:0 / /mnt\\040two rw,noatime master:1 - ext3 /dev/root rw").unwrap();
-        assert_eq!(disk, MountEntry { mountpoint: "/mnt two".into(), bucket: None, id: 36, device: makedev(98, 0) });
+        assert_eq!(
+            disk,
+            MountEntry { mountpoint: "/mnt two".into(), bucket: None, id: 36, parent: 35, device: makedev(98, 0) }
+        );
         let ours = parse(b"40 35 0:50 / /home/me/docs rw - fuse.wizefs wizefs:docs rw,user_id=0").unwrap();
         assert_eq!((ours.mountpoint.to_str(), ours.bucket.as_deref()), (Some("/home/me/docs"), Some("docs")));
         assert_eq!((parse(b""), parse(b"odd line")), (None, None));

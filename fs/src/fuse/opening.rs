@@ -76,10 +76,12 @@ impl Adapter {
         opened: &Opened,
         register: impl Fn(&OwnedFd) -> io::Result<BackingId>,
     ) -> Result<Option<Arc<IoPath>>, Errno> {
+        self.handles.files.lock().insert(opened.fh);
         let Some(backing) = &opened.backing else { return Ok(None) };
         match self.backings.opened(ino, opened.fh, backing, register) {
             Ok(way) => Ok(Some(way)),
             Err(error) => {
+                self.handles.files.lock().remove(&opened.fh);
                 self.vfs.release(opened.fh);
                 Err(Errno::from(error))
             }

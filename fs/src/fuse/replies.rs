@@ -5,6 +5,7 @@ use super::contents::Contents;
 use super::convert::{NOTHING, code, file_attr, file_type};
 use super::inotify::Replay;
 use super::listings::Listings;
+use super::open_handles::OpenHandles;
 use super::passthrough::Backings;
 use super::running_programs::Running;
 use crate::error::FsResult;
@@ -28,6 +29,7 @@ pub(super) struct Adapter {
     pub(super) backings: Backings,
     pub(super) contents: Arc<Contents>,
     pub(super) listings: Listings,
+    pub(super) handles: OpenHandles,
     pub(super) running: Running,
     pub(super) plain: acl::Plain,
     pub(super) replay: Arc<Replay>,

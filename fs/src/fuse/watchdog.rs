@@ -17,8 +17,8 @@ use std::ffi::OsStr;
 use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant, SystemTime};
 
 /// A request that is being answered.
@@ -62,10 +62,11 @@ thread_local! {
 }
 
 /// Observes the threads of a mount.
-#[derive(Debug, Clone, Default)]
+#[derive(Clone, Default)]
 pub(super) struct Watch {
     slots: Arc<Mutex<Vec<Slot>>>,
     ended: Arc<AtomicBool>,
+    pub(super) on_end: Arc<OnceLock<Box<dyn Fn() + Send + Sync>>>,
 }
 
 impl Watch {
@@ -145,6 +146,9 @@ impl<T: Filesystem> Filesystem for Watched<T> {
     fn destroy(&mut self) {
         self.inner.destroy();
         self.watch.ended.store(true, Ordering::Release);
+        if let Some(notify) = self.watch.on_end.get() {
+            notify();
+        }
     }
 
     // The kernel does not wait for a reply to this.

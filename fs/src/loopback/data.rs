@@ -67,11 +67,6 @@ impl LoopbackFs {
         self.files.filter_map(|handle| handle.writable().then(|| handle.inode.clone()))
     }
 
-    /// The numbers of the open files.
-    pub(crate) fn open_files(&self) -> Vec<Fh> {
-        self.files.numbers()
-    }
-
     /// The content is about to change through `handle`. It is not recorded until the result is dropped.
     fn begin_change<'a>(&self, handle: &'a FileHandle) -> FsResult<RwLockReadGuard<'a, ()>> {
         let writing = handle.writes.read();
@@ -80,8 +75,8 @@ impl LoopbackFs {
 
     /// A flushed handle is written again, through a duplicate descriptor or a mapping that outlives the `close`.
     fn written_again(&self, handle: &FileHandle) -> FsResult<()> {
-        // If the bucket was closed, its next opening finds the change. The pages of a mapping would be lost if this failed.
-        if !handle.flushed.load(Ordering::Acquire) || self.recorder.stream.expect_running().is_err() {
+        // If the bucket was closed or has moved, the change is found later. The pages of a mapping would be lost if this failed.
+        if !handle.flushed.load(Ordering::Acquire) || !self.recorder.stream.records_programs() {
             return Ok(());
         }
         // Counts this handle once more as a writer, which notes an intent if the content has been reported in the meantime. The
@@ -124,6 +119,9 @@ impl LoopbackFs {
 
     /// Report the content, and wait until the ledger has it. If other programs are still writing, report the size only.
     fn record_now(&self, handle: &FileHandle) -> FsResult<()> {
+        if handle.writable() && !self.recorder.stream.records_programs() {
+            return Err(Errno::ROFS.into());
+        }
         self.recorder.stream.expect_running()?;
         let mut outcome = Outcome::Changed;
         let is_hollow = self.recorder.is_hollow(&handle.inode);
