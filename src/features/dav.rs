@@ -4,6 +4,7 @@
 //! recorded, whether or not the bucket is mounted.
 
 mod conditions;
+mod dates;
 mod entry;
 mod file;
 mod locks;
@@ -92,6 +93,7 @@ async fn answer(node: Arc<Node>, sender: Sender, mut request: Request) -> Result
     request.headers_mut().remove("x-litmus");
     let mut purpose = Purpose::of(&method);
     let mut tops = vec![place.clone()];
+    let mut modified_ns: Option<i64> = None;
     match method.as_str() {
         "GET" | "HEAD" => {
             if let Some(reply) = download(&node, &place, request.headers()).await? {
@@ -121,11 +123,16 @@ async fn answer(node: Arc<Node>, sender: Sender, mut request: Request) -> Result
             purpose = blocking(move || transfer.purpose(&node)).await?;
         }
         "DELETE" if request::is_deep(request.headers()) => {
-            request = request::harmless(request).await?;
+            request = request::harmless(request).await?.map(Body::from);
             let (node, (name, path)) = (Arc::clone(&node), Place::of(place.as_bytes())?.inside()?);
             purpose = blocking(move || Purpose::of_delete(&node, &name, &path)).await?;
         }
-        _ => request = request::harmless(request).await?,
+        "PROPPATCH" => {
+            let patch = request::harmless(request).await?;
+            modified_ns = dates::requested(patch.body())?;
+            request = patch.map(Body::from);
+        }
+        _ => request = request::harmless(request).await?.map(Body::from),
     }
     let config = DavHandler::builder().filesystem(Box::new(Buckets { node: Arc::clone(&node), access, purpose, tops }));
     let mut reply = node.features().dav.handler.handle_with(config, request).await.map(Body::new);
@@ -134,7 +141,9 @@ async fn answer(node: Arc<Node>, sender: Sender, mut request: Request) -> Result
     if let Some(classes) = reply.headers_mut().get_mut("dav") {
         *classes = HeaderValue::from_static("1,2,3");
     }
-    Ok(reply)
+    let Some(time_ns) = modified_ns else { return Ok(reply) };
+    let (name, path) = Place::of(place.as_bytes())?.inside()?;
+    dates::apply(node, name, path, time_ns, reply).await
 }
 
 /// The status of a reply, where that of the crate is wrong.

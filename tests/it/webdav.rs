@@ -216,3 +216,32 @@ fn a_property_that_cannot_be_changed_is_refused_by_name() {
         update("<Win32FileAttributes xmlns=\"urn:schemas-microsoft-com:\">00000020</Win32FileAttributes>");
     assert_eq!((status, said.contains("200 OK")), (207, true), "{said}");
 }
+
+#[test]
+fn the_date_that_windows_sends_is_kept_unless_the_request_fails() {
+    let Some(root) = TestRoot::with_fuse() else { return };
+    let rest = Service::start(root);
+    let patch = |bucket: &str, date: &str, more: &str| {
+        let body = format!(
+            "<propertyupdate xmlns='DAV:' xmlns:Z='urn:schemas-microsoft-com:'><set><prop>\
+            <Z:Win32LastModifiedTime>{date}</Z:Win32LastModifiedTime>{more}</prop></set></propertyupdate>"
+        );
+        rest.ask("PROPPATCH", &format!("/dav/{bucket}/a"), "", &body).0
+    };
+
+    for (name, create, unlock) in
+        [("plain", "", ""), ("packed", "--kind lz", ""), ("safe", "--encrypt", "--passfile pass")]
+    {
+        rest.root.shell(&format!(
+            "echo 'four words are enough' > pass; wizefs create {name} {create} {unlock} --mount; wizefs put pass {name}/a; ls -l root/mnt/{name}"
+        ));
+        assert_eq!(patch(name, "Wed, 01 Jul 2020 10:00:00 GMT", ""), 207);
+        assert_eq!(patch(name, "Thu, 01 Jul 2021 10:00:00 GMT", "<D:getetag xmlns:D='DAV:'>refused</D:getetag>"), 207);
+        assert_eq!(patch(name, "yesterday", ""), 400);
+
+        let expect_date = format!("[ $(date -r root/mnt/{name}/a +%s) = 1593597600 ]");
+        rest.root.shell(&format!(
+            "{expect_date}; wizefs unmount {name}; wizefs mount {name} {unlock}; {expect_date}; wizefs verify {name}"
+        ));
+    }
+}

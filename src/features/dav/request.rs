@@ -194,14 +194,14 @@ const MOST_MARKS: usize = 512;
 ///
 /// # Errors
 /// [`Kind::Usage`]; as [`Sent::bytes`].
-pub(super) async fn harmless(request: Request) -> Result<Request> {
+pub(super) async fn harmless(request: Request) -> Result<Request<axum::body::Bytes>> {
     let (head, body) = request.into_parts();
     let bytes = Sent::of(Request::new(body)).await.bytes()?;
     if !is_harmless(&bytes) {
         let text = format!("the XML of the request has a document type, or more than {MOST_MARKS} marks");
         return Err(Error::new(Kind::Usage, text).without_hint());
     }
-    Ok(Request::from_parts(head, Body::from(bytes)))
+    Ok(Request::from_parts(head, bytes))
 }
 
 /// Counts everything that looks like the start of a tag. A document type is refused, because an entity could turn few tags into

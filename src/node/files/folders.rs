@@ -34,6 +34,16 @@ impl Node {
         self.seal_or_keep()
     }
 
+    /// Set the modification time of a file or folder. As after `touch`, the next put records it.
+    pub(crate) fn set_modified(&self, name: &BucketName, path: &BucketPath, time_ns: i64) -> Result<()> {
+        let bucket = self.bucket(name)?;
+        let fs = bucket.fs()?;
+        let stored = bucket.stored_path(path)?;
+
+        let set = wizefs_fs::Restoring::of(&fs).and_then(|files| files.set_modified(&stored, time_ns));
+        set.map_err(|e| errors::cannot("set the time of", name, path, e))
+    }
+
     /// Remove an empty folder. The change is final when this returns.
     ///
     /// # Errors
