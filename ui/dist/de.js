@@ -55,6 +55,8 @@ var health = {
     "bucket-missing": "Die Dateien des Ordners sind nicht da",
     "bucket-hangs": "Die Platte des Ordners antwortet nicht",
     "not-recording": "Der Ordner wird nicht aufgezeichnet",
+    "stray-files": "Dateien wurden außerhalb des eingehängten Ordners gespeichert",
+    "restart-needed": "Neustart nach einem Upgrade nötig",
     "files-differ": "Dateien weichen vom Protokoll ab",
     "mass-change": "Viele Dateien wurden überschrieben oder gelöscht",
     "versions-missing": "Nicht alle Inhalte werden aufbewahrt",

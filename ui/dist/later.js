@@ -1893,7 +1893,7 @@ var OneFile = ({ bucket, path, begin }) => {
       entry.state !== "damaged" && /* @__PURE__ */ a(Preview, { bucket, path, bytes: entry.size, blake3: entry.blake3 ?? null })
     ] }),
     (isAbsent || entry?.state === "damaged") && /* @__PURE__ */ a(Editor, { bucket, path, label: t.edit, tag: null, done: reload }),
-    /* @__PURE__ */ a(History, { bucket, path })
+    failure?.kind !== "passphrase" && /* @__PURE__ */ a(History, { bucket, path })
   ] });
 };
 var Actions = ({ bucket, path, entry, begin }) => {

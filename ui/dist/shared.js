@@ -1350,7 +1350,8 @@ var useData = (load2, needs, isLive = true) => {
     loader.isStale = true;
     if (loader.isLoading) return;
     void keepFresh(loader, load2, (data, failure) => {
-      setState((old) => ({ loader, data: failure && old.loader === loader ? old.data : data, failure }));
+      const keeps = failure && !["passphrase", "unauthorised", "bucket-unknown"].includes(failure.kind);
+      setState((old) => ({ loader, data: keeps && old.loader === loader ? old.data : data, failure }));
     });
   }, [loader, again, isLive ? news.value : 0]);
   const reload = () => setAgain((value) => value + 1);

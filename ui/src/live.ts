@@ -152,8 +152,9 @@ export const useData = <T>(load: () => Promise<T>, needs: readonly unknown[], is
     loader.isStale = true;
     if (loader.isLoading) return;
     void keepFresh(loader, load, (data, failure) => {
-      // After a failure, what was there before stays.
-      setState((old) => ({ loader, data: failure && old.loader === loader ? old.data : data, failure }));
+      // After a failure, what was there before stays, unless the user may no longer see it.
+      const keeps = failure && !['passphrase', 'unauthorised', 'bucket-unknown'].includes(failure.kind);
+      setState((old) => ({ loader, data: keeps && old.loader === loader ? old.data : data, failure }));
     });
   }, [loader, again, isLive ? news.value : 0]);
   const reload = (): void => setAgain((value) => value + 1);

@@ -93,7 +93,7 @@ export const OneFile = ({ bucket, path, begin }: FileProps): JSX.Element => {
       {(isAbsent || entry?.state === 'damaged') && (
         <Editor bucket={bucket} path={path} label={t.edit} tag={null} done={reload} />
       )}
-      <History bucket={bucket} path={path} />
+      {failure?.kind !== 'passphrase' && <History bucket={bucket} path={path} />}
     </Panel>
   );
 };
