@@ -268,6 +268,14 @@ pub enum Durability {
     Strict,
 }
 
+/// The part of the system that asks for a mount at each boot.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum, utoipa::ToSchema)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum WantedBy {
+    Fstab,
+    Unit,
+}
+
 /// `wizefs mount`.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(default)]

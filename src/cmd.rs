@@ -69,6 +69,7 @@ use crate::client::Client;
 use crate::config::{Config, Listen, ListenArgs};
 use crate::error::{Error, Kind, Result, listed};
 use crate::root::{Root, RootLock, socket};
+use crate::service::{self, PACKAGED_ROOT, Unit};
 use crate::terminal::Terminal;
 use std::os::unix::process::CommandExt;
 use std::path::PathBuf;
@@ -121,6 +122,11 @@ impl Context {
             // With several nodes, a change becomes final only while this node is connected with the others.
             return self.with_lasting_node(&ListenArgs::default(), work);
         }
+        if matches!(socket::connect(&config.root), Ok(None))
+            && let Some(unit) = Unit::of(&config.root)
+        {
+            unit.wait_if_starting();
+        }
         let client = Client::open(&config)?;
         if client.is_own() {
             self.warn_of_owner(&config);
@@ -135,6 +141,17 @@ impl Context {
 }
 
 impl Context {
+    /// The running node, for a command that would otherwise start one. The node of a packaged root is started through its unit.
+    fn running_node(&self, config: &Config) -> Result<Option<Client>> {
+        if let Some(client) = Client::running(config)? {
+            return Ok(Some(client));
+        }
+        let Some(unit) = Unit::of(&config.root) else { return Ok(None) };
+
+        unit.start()?;
+        Client::running(config)?.map(Some).ok_or_else(|| Error::new(Kind::Stopping, "the node is stopping"))
+    }
+
     /// Work with the running node, or start one that continues to run.
     ///
     /// # Errors
@@ -191,6 +208,7 @@ fn ended(context: &Context, signal: Option<u8>) -> Result<u8> {
 /// # Errors
 /// Any failure; its kind has the exit code.
 pub fn run_any(context: &Context, command: &AnyCommand) -> Result<u8> {
+    warn_of_packaged_root(context);
     let in_root = |run: &dyn Fn() -> Result<()>| {
         refuse_missing_root(context, Some(Kind::BucketUnknown))?;
         restart_if_stopping(context, run().map(|()| 0))
@@ -224,6 +242,14 @@ pub fn run_any(context: &Context, command: &AnyCommand) -> Result<u8> {
 /// Any failure; its kind has the exit code.
 pub fn run(context: &Context, command: &Command) -> Result<u8> {
     refuse_missing_root(context, command.needs_root())?;
+    if matches!(command, Command::Verify(args) if !args.is_offline()) {
+        // A new, empty root would pass.
+        let root = context.config()?.root;
+        if root.try_exists().is_ok_and(|is_there| !is_there) {
+            let error = Error::new(Kind::Root, format!("there is no root folder {}", root.display()));
+            return Err(error.hint("check --root and WIZEFS_ROOT, and whether its disk is mounted"));
+        }
+    }
     let result = run_once(context, command);
     if command.reads_once() { result } else { restart_if_stopping(context, result) }
 }
@@ -265,9 +291,34 @@ fn missing_root(context: &Context) -> Result<Option<PathBuf>> {
     Ok(root.try_exists().is_ok_and(|is_there| !is_there).then_some(root))
 }
 
+/// The default root, if the machine also has a packaged one, which the user may mean.
+fn beside_packaged_root(context: &Context) -> Option<PathBuf> {
+    if context.global.root.is_some() || !service::is_root(PACKAGED_ROOT) {
+        return None;
+    }
+    // The command reports this error, if it needs a root.
+    context.config().ok().map(|config| config.root).filter(|root| root != std::path::Path::new(PACKAGED_ROOT))
+}
+
+fn warn_of_packaged_root(context: &Context) {
+    if rustix::process::geteuid().is_root()
+        && !context.out.json
+        && let Some(own) = beside_packaged_root(context)
+    {
+        context.out.alert(&format!(
+            "using {}, not the server's root folder: for that, add --root {PACKAGED_ROOT}",
+            own.display()
+        ));
+    }
+}
+
 /// Refuse a command that needs an existing root folder if there is none, so that it does not create an empty one.
 fn refuse_missing_root(context: &Context, kind: Option<Kind>) -> Result<()> {
     let Some(kind) = kind else { return Ok(()) };
+    if let Some(own) = beside_packaged_root(context).filter(|own| !own.exists()) {
+        let error = Error::new(kind, format!("there is no root folder {}", own.display()));
+        return Err(error.hint(format!("for the server's root folder {PACKAGED_ROOT}, use sudo")));
+    }
     let Some(root) = missing_root(context)? else { return Ok(()) };
     let error = Error::new(kind, format!("there is no root folder {}", root.display()));
     Err(error.hint("check --root; wizefs create ORIGIN makes a root with its first bucket"))

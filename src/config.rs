@@ -12,6 +12,7 @@ use crate::api::{NodeStatus, Status};
 use crate::atomic_file::replace_file;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
+use crate::service::{self, PACKAGED_ROOT};
 use clap::builder::FalseyValueParser;
 use clap::{ArgAction, Parser};
 use std::ffi::OsString;
@@ -236,7 +237,13 @@ impl Config {
     /// # Errors
     /// [`Kind::Usage`] without a root folder, [`Kind::ConfigOpen`] or [`Kind::ConfigParse`] for a bad `node.conf`.
     pub fn load(root: Option<&Path>, flags: &ListenArgs) -> Result<Config> {
-        let root = resolve_root(root, std::env::var_os("HOME").map(PathBuf::from))?;
+        let chosen = resolve_root(root, std::env::var_os("HOME").map(PathBuf::from));
+        let is_packaged = root.is_none()
+            && rustix::process::geteuid().is_root()
+            && service::is_root(PACKAGED_ROOT)
+            && !chosen.as_ref().is_ok_and(service::is_root);
+        let root = if is_packaged { PathBuf::from(PACKAGED_ROOT) } else { chosen? };
+
         let file = file::read(&root)?;
         let address = |flag: Option<Listen>, text: &Option<String>, default| match flag {
             Some(listen) => Ok(listen),

@@ -27,13 +27,14 @@ use std::sync::Arc;
 use tokio::task::JoinHandle;
 
 /// The workers of a node that serves, in the order of their last rounds.
-static WORKERS: [&Worker<Node>; 11] = [
+static WORKERS: [&Worker<Node>; 12] = [
     &witnesses::ASKER,
     &shards::ANCHORER,
     &offsite::SENDER,
     &offsite::CHECKER,
     &scheduled::CHECKER,
-    &crate::verify::MOUNTS,
+    &crate::node::MOUNT_WATCHER,
+    &crate::verify::MOUNTER,
     &mass_changes::DETECTOR,
     &ui::SAMPLER,
     &health::INSPECTOR,

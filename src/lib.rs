@@ -41,6 +41,7 @@ pub mod rest;
 pub mod root;
 mod runner;
 pub mod server;
+mod service;
 pub mod site;
 mod spool;
 mod state_file;

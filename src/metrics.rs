@@ -7,7 +7,7 @@ use crate::error::{Error, Kind, Result};
 use crate::node::cluster::Cluster;
 pub use crate::node::counters::Counters;
 use crate::node::counters::{Request, Verified};
-use crate::node::{AtStart, Node};
+use crate::node::{Node, WantedMounts};
 use crate::problem::{Code, Problem};
 use prometheus_client::encoding::{EncodeMetric, MetricEncoder, NoLabelSet, text};
 use prometheus_client::metrics::MetricType;
@@ -26,7 +26,7 @@ pub const MEDIA_TYPE: &str = "application/openmetrics-text; version=1.0.0; chars
 /// # Errors
 /// As [`Node::status`].
 pub fn text(node: &Node) -> Result<String> {
-    text_of(node, AtStart::of(node).status()?)
+    text_of(node, WantedMounts::of(node).status()?)
 }
 
 /// As [`text()`], from a status that also has the features and the problems.

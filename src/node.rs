@@ -37,10 +37,12 @@ pub use files::listing::ListQuery;
 pub(crate) use files::order::Order;
 pub(crate) use files::replaced::Replaced;
 pub use files::search::SearchQuery;
-pub(crate) use mounts::at_start::AtStart;
+pub(crate) use mounts::ending::MOUNT_WATCHER;
 pub use mounts::in_place::uncovered;
 pub use mounts::mountpoint::{ALLOW_OTHERS, may_allow_other, our_mounts};
+pub(crate) use mounts::notes::MountNotes;
 pub(crate) use mounts::past::PastMounts;
+pub(crate) use mounts::wanted::WantedMounts;
 pub use sessions::{Download, Sessions};
 
 use crate::api;
@@ -124,7 +126,8 @@ pub struct Node {
     /// Notes get their numbers one at a time.
     numbering: Mutex<()>,
     chosen: settings::Chosen,
-    attempts: mounts::at_start::Attempts,
+    attempts: mounts::attempts::Attempts,
+    mount_notes: MountNotes,
     checks: findings::Checks,
     imports: imports::Imports,
     /// Transfers that wait for a signature.
@@ -160,6 +163,8 @@ pub struct OpenBucket {
     unused: AtomicU32,
     /// The bucket is closed. Callers that found it before may still hold it.
     closed: AtomicBool,
+    /// A mount has ended, and the bucket still has to be recorded and closed.
+    has_ended_mount: AtomicBool,
     options: Mutex<buckets::Promises>,
     mount: Mutex<Option<mounts::Mounted>>,
     /// Held while changes made through a mount are recorded. This takes long for large files, because they are hashed.
@@ -238,6 +243,7 @@ impl Node {
             cluster: cluster::State::new(&root, &ledger, config.peer_listen),
             copies: Arc::default(),
             versions: versions::State::default(),
+            mount_notes: MountNotes::open(&root),
             root,
             role,
             stays: AtomicBool::new(false),
@@ -255,7 +261,7 @@ impl Node {
             uncovered: Mutex::default(),
             past_mounts: mounts::past::State::default(),
             chosen,
-            attempts: mounts::at_start::Attempts::new(role, &config.mount),
+            attempts: mounts::attempts::Attempts::default(),
             checks: findings::Checks::default(),
             imports: imports::Imports::default(),
             prepared: coins::Prepared::default(),
@@ -274,6 +280,7 @@ impl Node {
         node.finish_rotations();
         node.sealer.start()?;
         if role != Role::Command {
+            WantedMounts::of(&node).plan_all();
             node.runner.start(&versions::KEEPER)?;
         }
         Ok(node)

@@ -59,12 +59,14 @@ impl Code {
     pub(crate) const UNREADABLE: Code = error("unreadable", "node");
     pub(crate) const TASK_FAILED: Code = warning("task-failed", "node");
     pub(crate) const UNCLEAN_STOP: Code = acceptable(warning("unclean-stop", "node"));
+    pub(crate) const RESTART_NEEDED: Code = acceptable(warning("restart-needed", "node"));
     pub(crate) const CERTIFICATE_EXPIRES: Code = warning("certificate-expires", "node");
 
     pub(crate) const BUCKET_BROKEN: Code = error("bucket-broken", "buckets");
     pub(crate) const BUCKET_MISSING: Code = acceptable(error("bucket-missing", "buckets"));
     pub(crate) const BUCKET_HANGS: Code = error("bucket-hangs", "buckets");
     pub(crate) const NOT_RECORDING: Code = acceptable(warning("not-recording", "buckets"));
+    pub(crate) const STRAY_FILES: Code = warning("stray-files", "buckets");
     pub(crate) const FILES_DIFFER: Code = warning("files-differ", "buckets");
     pub(crate) const MASS_CHANGE: Code = acceptable(warning("mass-change", "buckets"));
     pub(crate) const VERSIONS_MISSING: Code = acceptable(warning("versions-missing", "versions"));

@@ -9,6 +9,7 @@ mod files;
 mod history;
 mod middleware;
 mod monitoring;
+mod mounts;
 mod nodes;
 mod notes;
 mod past;
@@ -58,6 +59,7 @@ fn routes() -> Routes {
         .merge(monitoring::routes())
         .merge(openapi::failures())
         .merge(buckets::routes())
+        .merge(mounts::routes())
         .merge(events::routes())
         .merge(files::routes())
         .merge(history::routes())

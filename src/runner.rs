@@ -158,9 +158,16 @@ impl<C: Send + Sync + 'static> Runner<C> {
 
     /// Ask a worker now which subjects are due.
     pub(crate) fn wake(&self, worker: &Worker<C>) {
+        self.waker(worker)();
+    }
+
+    /// A function that does [`Runner::wake`], and does not keep the context alive.
+    pub(crate) fn waker(&self, worker: &Worker<C>) -> impl Fn() + Send + Sync + use<C> {
         let lane = self.shared.lane(worker.name);
-        lane.schedule.lock().is_woken = true;
-        lane.changed.notify_all();
+        move || {
+            lane.schedule.lock().is_woken = true;
+            lane.changed.notify_all();
+        }
     }
 
     /// Run a subject now, without its pause.

@@ -20,7 +20,7 @@ use crate::http::auth::Guard;
 use crate::http::connections::{PATIENCE, Protocol, accept, reached, send_at_once};
 use crate::name::BucketName;
 use crate::node::cluster::Cluster;
-use crate::node::{AtStart, Node, PastMounts, Role, Sessions, uncovered};
+use crate::node::{Node, PastMounts, Role, Sessions, WantedMounts, uncovered};
 use crate::port;
 use crate::rest;
 use crate::root::{Root, RootLock, locked, socket};
@@ -256,7 +256,7 @@ async fn begin(node: &Arc<Node>, first: Option<First>, reporter: &Reporter) -> R
     features::start_workers(node)?;
     let own = Arc::clone(node);
     let mounting = tokio::task::spawn_blocking(move || {
-        AtStart::of(&own).mount_all(&|name| verify::look_for_changes(&own, name));
+        WantedMounts::of(&own).mount_all(&|name| verify::look_for_changes(&own, name));
     });
     if !node.settings().mount.is_empty() {
         reporter.phase("mounting the buckets that are wanted at each start");
@@ -280,7 +280,7 @@ async fn mount_first(node: Arc<Node>, first: First, reporter: &Reporter) -> Resu
         if let Some(when) = when {
             return PastMounts::of(&node).mount(&bucket, &when.to_string(), &request);
         }
-        let mounted = AtStart::of(&node).mount(&bucket, &request)?;
+        let mounted = WantedMounts::of(&node).mount(&bucket, &request)?;
         verify::look_for_changes(&node, &bucket);
         Ok(api::MountReply { mounted, moment: None })
     });

@@ -12,7 +12,7 @@ mod repair;
 mod resume;
 pub(crate) mod scheduled;
 
-pub(crate) use changes::{MOUNTS, accept_reviewed, look_for_changes, review};
+pub(crate) use changes::{MOUNTER, accept_reviewed, look_for_changes, review};
 pub use kept::{begin, run_alone};
 pub use repair::repair;
 pub(crate) use repair::repair_all;

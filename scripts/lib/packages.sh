@@ -33,6 +33,7 @@ missing_packages() {
     has age || echo age
     has cadaver || echo cadaver
     has nginx || echo nginx-light
+    has smbd && has smbclient || echo samba samba-vfs-modules smbclient
     has ssh-keygen || echo openssh-client
     has curl || echo curl
     has openssl || echo openssl

@@ -95,6 +95,9 @@ pub fn arguments(given: impl IntoIterator<Item = OsString>) -> Result<Vec<OsStri
     // `df` and mountinfo show the source as wizefs:ORIGIN, so people copy it from there.
     let origin = origin.as_bytes().strip_prefix(b"wizefs:").unwrap_or(origin.as_bytes());
     let mut arguments: Vec<OsString> = ["--quiet", if fake { "check" } else { "mount" }].map(OsString::from).into();
+    if !fake {
+        arguments.push("--wanted-by=fstab".into());
+    }
     for option in options.iter().flat_map(|options| options.as_bytes().split(|byte| *byte == b',')) {
         let flag = flag(OsStr::from_bytes(option), sloppy)?;
         arguments.extend(flag.filter(|flag| !fake || flag.as_bytes().starts_with(b"--root=")));
@@ -146,21 +149,24 @@ mod tests {
             let arguments = arguments.map(|all| all.join(OsStr::new(" ")).into_string().unwrap());
             assert_eq!(arguments.as_deref(), expect, "{given}");
         }
-        check("docs /m", Some("--quiet mount -- docs /m"));
-        check("wizefs:docs /m -o rw", Some("--quiet mount -- docs /m"));
+        check("docs /m", Some("--quiet mount --wanted-by=fstab -- docs /m"));
+        check("wizefs:docs /m -o rw", Some("--quiet mount --wanted-by=fstab -- docs /m"));
         check(
             "docs /m -o ro,root=/var/lib/wizefs,nofail,_netdev,x-systemd.automount,durability=close",
-            Some("--quiet mount --read-only --root=/var/lib/wizefs --durability=close -- docs /m"),
+            Some("--quiet mount --wanted-by=fstab --read-only --root=/var/lib/wizefs --durability=close -- docs /m"),
         );
         check(
             "docs /m -n -o allow_other,grpc-listen=off",
-            Some("--quiet mount --allow-other --grpc-listen=off -- docs /m"),
+            Some("--quiet mount --wanted-by=fstab --allow-other --grpc-listen=off -- docs /m"),
         );
-        check("work /home/me/work -o in-place,nofail", Some("--quiet mount --in-place -- work /home/me/work"));
-        check("docs /m -t fuse.wizefs -v -oexclusive", Some("--quiet mount --exclusive -- docs /m"));
+        check(
+            "work /home/me/work -o in-place,nofail",
+            Some("--quiet mount --wanted-by=fstab --in-place -- work /home/me/work"),
+        );
+        check("docs /m -t fuse.wizefs -v -oexclusive", Some("--quiet mount --wanted-by=fstab --exclusive -- docs /m"));
         // What mount(8) passes for `users`.
-        check("docs /m -o rw,noexec,nosuid,nodev,users", Some("--quiet mount --noexec -- docs /m"));
-        check("docs /m -s -o nonsense,odd=1", Some("--quiet mount -- docs /m"));
+        check("docs /m -o rw,noexec,nosuid,nodev,users", Some("--quiet mount --wanted-by=fstab --noexec -- docs /m"));
+        check("docs /m -s -o nonsense,odd=1", Some("--quiet mount --wanted-by=fstab -- docs /m"));
         check("docs /m -f -o ro,root=/r", Some("--quiet check --root=/r -- docs"));
         check("docs /m -o nonsense", None);
         check("docs /m -o root", None);

@@ -1,8 +1,11 @@
 //! `wizefs mount`: asks the running node, or becomes the node.
 
+mod foreground;
+mod system;
+
 use super::{Context, complete, moment};
 use crate::api::{
-    BucketStatus, Buckets, Checked, Durability, MountReply, MountRequest, MountState, Mounted, Passphrase,
+    BucketStatus, Buckets, Checked, Durability, MountReply, MountRequest, MountState, Mounted, Passphrase, WantedBy,
 };
 use crate::client::{Client, segment};
 use crate::config::{Config, ListenArgs, autostart};
@@ -11,8 +14,9 @@ use crate::name::BucketName;
 use crate::node::{key_file, our_mounts};
 use crate::passphrase::PassArgs;
 use crate::root::{LOCK_PATIENCE, Root};
-use crate::server::background::{self, Reporter, exit_code};
+use crate::server::background::{self, exit_code};
 use crate::server::{self, FirstMount};
+use crate::service::Unit;
 use crate::terminal::count;
 use crate::when::When;
 use axum::http::Method;
@@ -51,6 +55,12 @@ pub struct Args {
     /// Mount the bucket as it was at WHEN, read-only and beside the present
     #[arg(long, value_name = "WHEN", conflicts_with_all = ["in_place", "at_start", "fg"])]
     at: Option<String>,
+    /// Use the folder that is now at the path of the adopted one, as after replacing its disk
+    #[arg(long, conflicts_with = "at")]
+    new_backing: bool,
+    /// Set by mount.wizefs and wizefs@.service
+    #[arg(long, hide = true, value_enum)]
+    wanted_by: Option<WantedBy>,
     /// Stay in the foreground
     #[arg(short, long)]
     fg: bool,
@@ -109,19 +119,26 @@ pub fn run(context: &Context, args: &Args) -> Result<u8> {
         passfile: args.passfile.as_deref().filter(|_| passphrase.is_none()).map(super::absolute).transpose()?,
         passphrase,
     };
-    if args.at_start {
-        return mount_at_start(context, args, &bucket, &request).map(|()| 0);
+    let first = FirstMount { bucket, request };
+
+    if args.new_backing {
+        let uri = format!("/v1/buckets/{}/backing", first.bucket);
+        context.with_lasting_node(&args.listen, |client| client.call::<Checked>(Method::POST, &uri, None::<&()>))?;
     }
-    if let Some(when) = when {
-        return mount_past(context, args, FirstMount { bucket, request }, when).map(|()| 0);
+    match (when, args.wanted_by) {
+        (Some(when), _) => mount_past(context, args, first, when)?,
+        _ if args.at_start => mount_at_start(context, args, &first)?,
+        _ if args.fg => return foreground::run(context, args, first),
+        (None, Some(by)) => system::run(context, args, by, first)?,
+        (None, None) => print_result(context, &mount(context, args, &first)?, args.notifypid)?,
     }
-    mount(context, &args.listen, &bucket, request, !args.fg, args.notifypid)
+    Ok(0)
 }
 
 /// Mount the past through the running node, or become the node in the background.
 fn mount_past(context: &Context, args: &Args, first: FirstMount, when: When) -> Result<()> {
     let config = context.serving_config(&args.listen)?;
-    let reply = match Client::running(&config)? {
+    let reply = match context.running_node(&config)? {
         Some(client) => {
             args.listen.agree(|| client.get("/v1/status"))?;
             let moment = moment::find(&context.out, &client, &first.bucket, &when)?;
@@ -134,17 +151,19 @@ fn mount_past(context: &Context, args: &Args, first: FirstMount, when: When) -> 
 }
 
 /// Mount through a node that stays, and let it remember the mount.
-fn mount_at_start(context: &Context, args: &Args, bucket: &BucketName, request: &MountRequest) -> Result<()> {
+fn mount_at_start(context: &Context, args: &Args, first: &FirstMount) -> Result<()> {
+    let bucket = &first.bucket;
     let uri = format!("/v1/buckets/{}", segment(bucket.as_str().as_bytes()));
     // A mistyped name must not start a node.
     context.with_node(|client| client.get::<Checked>(&format!("{uri}/check")))?;
     let mounted = context.with_lasting_node(&args.listen, |client| {
         args.listen.agree(|| client.get("/v1/status"))?;
-        client.call(Method::POST, &format!("{uri}/mount?at_start=true"), Some(request))
+        ask(client, first, "at_start=true")
     })?;
     print_result(context, &mounted, args.notifypid)?;
     context.out.done(&format!("{bucket} is mounted again whenever the node starts"));
-    if autostart::is_on_for(&context.config()?.root) == Some(false) {
+    let root = context.config()?.root;
+    if Unit::of(&root).is_none() && autostart::is_on_for(&root) == Some(false) {
         context.out.hint("wizefs login on starts the node when you log in");
     }
     Ok(())
@@ -170,37 +189,15 @@ fn passphrase(context: &Context, args: &Args, bucket: &BucketName) -> Result<Opt
     Ok(Some(Passphrase(given.read(&format!("the bucket {bucket}"))?.for_new())))
 }
 
-/// Mount through the running node. If there is none, become the node, in the background or in the foreground.
-///
-/// # Errors
-/// As [`run`].
-pub(super) fn mount(
-    context: &Context,
-    listen: &ListenArgs,
-    bucket: &BucketName,
-    request: MountRequest,
-    background: bool,
-    notify: Option<i32>,
-) -> Result<u8> {
-    let config = context.serving_config(listen)?;
-    if let Some(client) = Client::running(&config)? {
-        listen.agree(|| client.get("/v1/status"))?;
-        let asked = ask(context, &client, bucket, &request, notify);
-        if background {
-            return asked.map(|()| 0);
-        }
-        return match unmount_on_signal(&client, bucket, asked.and_then(|()| stay_with(&client, bucket))) {
-            Err(error) if error.kind.signal().is_some() => super::ended(context, error.kind.signal()),
-            stayed => stayed.map(|()| 0),
-        };
-    }
-    let first = FirstMount { bucket: bucket.clone(), request };
-    if !background {
-        let since = Instant::now();
-        context.warn_of_owner(&config);
-        return stay(context, &config, first, notify).map_err(|e| quicker(e, since));
-    }
-    print_result(context, &become_node(context, &config, first, None)?, notify).map(|()| 0)
+/// Mount through the running node. If there is none, start it.
+fn mount(context: &Context, args: &Args, first: &FirstMount) -> Result<MountReply> {
+    let config = context.serving_config(&args.listen)?;
+    let Some(client) = context.running_node(&config)? else {
+        return become_node(context, &config, first.clone(), None);
+    };
+
+    args.listen.agree(|| client.get("/v1/status"))?;
+    ask(&client, first, "")
 }
 
 /// Start the node in the background with its first mount, which is of the past if there is a WHEN.
@@ -224,16 +221,9 @@ fn quicker(error: Error, since: Instant) -> Error {
     }
 }
 
-fn ask(
-    context: &Context,
-    client: &Client,
-    bucket: &BucketName,
-    request: &MountRequest,
-    notify: Option<i32>,
-) -> Result<()> {
-    let uri = format!("/v1/buckets/{}/mount", segment(bucket.as_str().as_bytes()));
-    let mounted = client.call(Method::POST, &uri, Some(request))?;
-    print_result(context, &mounted, notify)
+fn ask(client: &Client, first: &FirstMount, query: &str) -> Result<MountReply> {
+    let uri = format!("/v1/buckets/{}/mount?{query}", segment(first.bucket.as_str().as_bytes()));
+    client.call(Method::POST, &uri, Some(&first.request))
 }
 
 /// Whether the bucket is already mounted there: mount(8) calls us again for lines of fstab that are mounted. After umount(8),
@@ -249,42 +239,6 @@ pub fn is_there(context: &Context, args: &Args) -> bool {
         one.origin.as_str() == args.origin && is_mounted
     };
     client.get::<Buckets>("/v1/buckets").is_ok_and(|found| found.buckets.iter().any(is_it))
-}
-
-/// Wait as long as the running node keeps the bucket mounted.
-fn stay_with(client: &Client, bucket: &BucketName) -> Result<()> {
-    let mounted = |one: &BucketStatus| one.origin == *bucket && one.state == MountState::Mounted;
-    let gone = |found: Buckets| !found.buckets.iter().any(mounted);
-    match client.watch("/v1/buckets", "unmount", gone) {
-        // The node has stopped, and its mounts are gone.
-        Err(e) if matches!(e.kind, Kind::Unreachable | Kind::Stopping) => Ok(()),
-        stayed => stayed,
-    }
-}
-
-/// A signal unmounts the bucket, as it does if the node itself is in the foreground.
-fn unmount_on_signal(client: &Client, bucket: &BucketName, stayed: Result<()>) -> Result<()> {
-    if stayed.as_ref().is_err_and(|e| e.kind.signal().is_some()) {
-        match super::unmount::unmount(client, bucket, "lazy=true") {
-            Err(e) if e.kind != Kind::NotMounted => return Err(e),
-            _ => {}
-        }
-    }
-    stayed
-}
-
-fn stay(context: &Context, config: &Config, first: FirstMount, notify: Option<i32>) -> Result<u8> {
-    let out = context.out;
-    let for_printing = Context { global: context.global.clone(), out };
-    let reporter = Reporter::foreground(move |ready| match serde_json::from_value(ready) {
-        Ok(mounted) => {
-            if let Err(e) = print_result(&for_printing, &mounted, notify) {
-                out.error(&e);
-            }
-        }
-        Err(e) => tracing::error!("cannot report that the folder is usable: {e}"),
-    });
-    super::ended(context, server::run(config, Some(first), &reporter)?)
 }
 
 fn print_result(context: &Context, reply: &MountReply, notify: Option<i32>) -> Result<()> {

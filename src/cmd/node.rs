@@ -7,6 +7,7 @@ use crate::config::ListenArgs;
 use crate::error::{Error, Kind, Result};
 use crate::root::Root;
 use crate::server::background::{self, Reporter, exit_code};
+use crate::service::Unit;
 use crate::{server, trace};
 use axum::http::Method;
 
@@ -47,6 +48,13 @@ pub fn run(context: &Context, args: &Args) -> Result<u8> {
             None => Err(server::already_running(&config)),
         };
     }
+    if args.fg {
+        Unit::require_inside(&config.root)?;
+    } else if Unit::of(&config.root).is_some()
+        && let Some(client) = context.running_node(&config)?
+    {
+        return after_start_of_unit(context, args, &client).map(|()| 0);
+    }
     if let Some(filter) = &args.trace {
         trace::set_filter(filter)?;
     }
@@ -63,6 +71,19 @@ pub fn run(context: &Context, args: &Args) -> Result<u8> {
         }
     });
     super::ended(context, server::run(&config, None, &reporter)?)
+}
+
+/// The unit does not get the options of this command.
+fn after_start_of_unit(context: &Context, args: &Args, client: &Client) -> Result<()> {
+    args.listen.agree(|| client.get("/v1/status")).map_err(|error| {
+        let error = Error::new(Kind::Usage, format!("this node runs as a systemd unit: {error}"));
+        error.hint("put the option into node.conf, and restart the unit")
+    })?;
+
+    match &args.trace {
+        Some(filter) => set_trace(context, client, filter),
+        None => print_result(context, client.get("/v1/status")?),
+    }
 }
 
 fn set_trace(context: &Context, client: &Client, filter: &str) -> Result<()> {

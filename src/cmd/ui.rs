@@ -56,7 +56,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         return save_page(context, file, assets::OPENER, "opens sealed files");
     }
     let config = context.serving_config(&args.listen)?;
-    let client = match Client::running(&config)? {
+    let client = match context.running_node(&config)? {
         Some(client) => {
             args.listen.agree(|| client.get("/v1/status"))?;
             client

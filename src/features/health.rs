@@ -19,7 +19,7 @@ use crate::clock::{MINUTE, SECOND};
 use crate::error::{Error, Result};
 use crate::name::BucketName;
 use crate::node::health::{self, incidents, mass_changes};
-use crate::node::{AtStart, Node, Role};
+use crate::node::{Node, Role, WantedMounts};
 use crate::problem::{Code, Problem};
 use crate::root::Root;
 use crate::runner::{Pace, Worker, only_if};
@@ -113,7 +113,7 @@ impl<'a> Health<'a> {
         let inspection = self.state.inspections.fetch_add(1, Ordering::AcqRel) + 1;
 
         let mut found = health::blockers(node);
-        let mut status = AtStart::of(node).status();
+        let mut status = WantedMounts::of(node).status();
         match &mut status {
             Ok(status) => {
                 found.extend(health::inspect(node, status));

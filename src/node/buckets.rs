@@ -5,6 +5,7 @@ pub(crate) mod conf;
 pub(super) mod create;
 pub(super) mod encryption;
 pub(super) mod findings;
+pub(super) mod identity;
 mod idle;
 pub(super) mod imports;
 pub(super) mod removal;
@@ -18,6 +19,7 @@ use crate::error::{Error, Kind, Result};
 use crate::name::{BucketKind, BucketName, pasted};
 use crate::registry::BucketConf;
 use conf::bucket_id;
+use identity::Backing;
 use parking_lot::{Mutex, RwLock, RwLockWriteGuard};
 use rustix::io::Errno;
 use std::sync::Arc;
@@ -71,6 +73,8 @@ impl Node {
         }
         if !self.is_in_place(&conf) && !backing::is_there(&conf)? {
             problems.push(format!("the backing {} is missing", conf.originpath.display()));
+        } else if let Some(problem) = super::health::inspect_identity(self, &conf) {
+            problems.push(problem.message);
         }
         problems.extend(super::health::blockers(self).into_iter().take(1).map(|problem| problem.message));
         let BucketConf { originpath: backing, adopted, .. } = conf;
@@ -107,10 +111,8 @@ impl Node {
         if let (api::MountState::Stale, Some(place)) = (status.state, &status.mountpoint) {
             add(&format!("there is a dead mount at {}, left by a node that was killed", place.display()), &mount);
         }
-        if let (api::MountState::Mounted, Some(place)) = (status.state, &status.mountpoint)
-            && mountpoint::mounted_at(place)? != mountpoint::MountedThere::Wizefs
-        {
-            add(&format!("the kernel has no wizefs mount at {}", place.display()), "unmount what covers it");
+        if let Some(error) = self.cover_of(name) {
+            add(&error.message, &error.hint.unwrap_or_default());
         }
 
         let open = self.open.lock().get(name).cloned();
@@ -149,12 +151,16 @@ impl Node {
     /// [`Kind::BucketUnknown`], and whatever prevents opening the bucket.
     pub fn bucket(&self, name: &BucketName) -> Result<Arc<OpenBucket>> {
         let bucket = self.stored_bucket(name)?;
-        if bucket.is_locked { Err(encryption::locked(name)) } else { Ok(bucket) }
+        if bucket.is_locked || self.has_lost_key(&bucket) { Err(encryption::locked(name)) } else { Ok(bucket) }
     }
 
     /// As [`Node::bucket`], also for the locked copy of an encrypted bucket. Its paths and contents are the stored ones.
     pub(crate) fn stored_bucket(&self, name: &BucketName) -> Result<Arc<OpenBucket>> {
-        self.bucket_with(name, None)
+        let bucket = self.bucket_with(name, None)?;
+        if self.has_lost_key(&bucket) && !Copies::of(self).follows(&self.conf(name)?)? {
+            return Err(encryption::locked(name));
+        }
+        Ok(bucket)
     }
 
     /// Return the bucket with these promises. If it is open with others, it is reopened.
@@ -212,6 +218,7 @@ impl Node {
             adopted: conf.adopted,
             unused: AtomicU32::new(0),
             closed: AtomicBool::new(false),
+            has_ended_mount: AtomicBool::new(false),
             options: Mutex::new(promises),
             mount: Mutex::new(None),
             recording: Mutex::new(()),
@@ -222,7 +229,7 @@ impl Node {
     }
 
     /// Wait for a disk that hangs, without the lock that all other buckets need.
-    fn wait_for_disk(&self, name: &BucketName) {
+    pub(super) fn wait_for_disk(&self, name: &BucketName) {
         let adopted = self.with_confs(|confs| confs.get(name).filter(|conf| conf.adopted).cloned());
         if let Some(conf) = adopted {
             let _reported_by_the_opening = rustix::fs::statvfs(&conf.originpath);
@@ -242,10 +249,7 @@ impl Node {
         if mountpoint::mounted_at(&mountpoint::real(&conf.originpath))? == mountpoint::MountedThere::Wizefs {
             return Err(in_place::covered(&conf.originpath));
         }
-        if !backing::is_there(conf)? {
-            let text = format!("the backing of {} is missing: {}", conf.origin, conf.originpath.display());
-            return Err(Error::new(Kind::FileMissing, text).hint("mount or restore it and try again"));
-        }
+        Backing::of(self, conf).before_opening()?;
         // Opening writes to the disk. If it is nearly full, the ledger's reserve is released, so that files can still be removed.
         self.ledger.ease().map_err(errors::ledger)?;
         let sink = Copies::of(self).sink_of(conf)?;
@@ -317,8 +321,8 @@ impl Node {
         if closed.is_ok() || matches!(&*fs, AnyBucket::Lz(_)) {
             self.open.lock().remove(name);
             // The locked copy of a bucket is closed because it was just unlocked.
-            if !bucket.is_locked && self.unlocked.lock().remove(name).is_some() {
-                self.forget_checks(name);
+            if !bucket.is_locked {
+                self.forget_key(name);
             }
             bucket.closed.store(true, Ordering::Release);
         }
@@ -327,7 +331,7 @@ impl Node {
 }
 
 /// Lock the file system of a bucket for exclusive use.
-fn alone(bucket: &OpenBucket) -> Result<RwLockWriteGuard<'_, AnyBucket>> {
+pub(super) fn alone(bucket: &OpenBucket) -> Result<RwLockWriteGuard<'_, AnyBucket>> {
     bucket.fs.try_write_for(USERS_PATIENCE).ok_or_else(|| {
         let error = Error::new(Kind::Busy, format!("{} is in use: files are being stored in it", bucket.name));
         error.hint("try again when the upload has ended")

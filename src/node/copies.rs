@@ -352,6 +352,11 @@ impl<'a> Copies<'a> {
         Ok(self.node.sealer.sink(self.node, Arc::new(notary), packs))
     }
 
+    /// Whether a bucket is changed only from the chain, because it is a copy or behind.
+    pub(super) fn follows(&self, conf: &BucketConf) -> Result<bool> {
+        Ok(self.home_of(conf)?.is_some() || self.is_behind(&bucket_id(conf)?)?)
+    }
+
     /// Get the name of a bucket's home, if that is another node.
     pub(super) fn home_of(&self, conf: &BucketConf) -> Result<Option<String>> {
         // A node that is alone has no copies.

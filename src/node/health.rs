@@ -7,11 +7,12 @@ pub(crate) mod check_times;
 pub(crate) mod incidents;
 pub(crate) mod mass_changes;
 
+pub(super) use backings::inspect_identity;
 pub(crate) use buckets::differing_files;
 
-use super::Node;
 use super::cluster::Cluster;
 use super::copies::Copies;
+use super::{Node, Role};
 use crate::api::StatusReply;
 use crate::clock::{MINUTE, SECOND, age, timestamp};
 use crate::error::Result;
@@ -19,6 +20,7 @@ use crate::name::BucketName;
 use crate::problem::{Code, Problem};
 use crate::root;
 use parking_lot::Mutex;
+use std::os::unix::fs::MetadataExt;
 use std::sync::OnceLock;
 use std::sync::atomic::AtomicU64;
 use std::time::{Duration, Instant};
@@ -111,6 +113,7 @@ pub(crate) fn inspect(node: &Node, status: &StatusReply) -> Vec<Problem> {
         found.push(Problem::new(Code::CLOCK_WRONG, "", message, remedy));
     }
 
+    found.extend(replaced_program(node));
     found.extend(node.users.problems());
     found.extend(certificate::inspect(node, now_us));
     found.extend(Cluster::of(node).problems());
@@ -136,6 +139,19 @@ pub(crate) fn inspect(node: &Node, status: &StatusReply) -> Vec<Problem> {
         found.push(Problem::new(Code::CHAIN_STALLED, "", message, format!("see node.log; {CHECK_DISK}")));
     }
     found
+}
+
+/// An upgrade does not restart the node, because that interrupts the programs in its mounts.
+fn replaced_program(node: &Node) -> Option<Problem> {
+    let program = std::fs::metadata("/proc/self/exe").ok()?;
+    if program.nlink() > 0 || node.role == Role::Command {
+        return None;
+    }
+
+    let message = "wizefs was upgraded, but the node still runs the old program";
+    let remedy =
+        "restart it when nobody works in its folders: systemctl restart wizefs-node, or wizefs stop; wizefs node";
+    Some(Problem::new(Code::RESTART_NEEDED, "", message, remedy))
 }
 
 /// Fail unless the root has the keys with which the node runs.

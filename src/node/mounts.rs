@@ -1,27 +1,35 @@
-//! Mounts of buckets: create, remove, find dead ones, and detach them when the node stops.
+//! Makes the mounts of buckets, says which there are, and clears dead ones.
 
-pub(super) mod at_start;
+pub(super) mod attempts;
+mod bare;
+pub(super) mod ending;
+pub(super) mod guard;
 pub(super) mod in_place;
 pub(super) mod mountpoint;
+pub(super) mod notes;
 pub(super) mod past;
+mod recording;
+mod switching;
+pub(super) mod wanted;
 
 use super::buckets::Promises;
-use super::buckets::conf::bucket_id;
 use super::buckets::create::continuing;
-use super::cluster::{Cluster, SHORT_PATIENCE};
+use super::buckets::identity::Backing;
 use super::copies::Copies;
-use super::{Node, OpenBucket, Role, errors};
+use super::{Node, OpenBucket, errors};
 use crate::api;
 use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
-use past::PastMounts;
-use std::cell::LazyCell;
+use crate::name::{BucketName, pasted};
+use crate::registry::BucketConf;
+use bare::BareFolder;
+use guard::Guard;
+use mountpoint::Place;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use std::time::Duration;
-use wizefs_fs::{AnyBucket, Mount, MountOptions, UnmountError, clear_stale_mount};
+use wanted::WantedMounts;
+use wizefs_fs::{AnyBucket, Mount, MountOptions, clear_stale_mount};
 
 /// How many threads answer the kernel for each mount: one more than there are processors, because one may wait for a disk.
 fn threads() -> usize {
@@ -39,9 +47,20 @@ pub(super) struct Mounted {
     ours: bool,
     /// The request that created it, without a passphrase.
     request: api::MountRequest,
+    /// The folder below it, unless that is its backing.
+    bare: Option<Arc<BareFolder>>,
 }
 
 impl Mounted {
+    pub(super) fn file_system(&self) -> AnyBucket {
+        self.mount.bucket().clone()
+    }
+
+    /// Whether it is read-only even at the bucket's home.
+    fn is_read_only(&self) -> bool {
+        self.request.read_only || self.mount.bucket().is_read_only()
+    }
+
     /// Where it is, or was last known to be.
     fn place(&self) -> PathBuf {
         self.mount.present_mountpoint().unwrap_or_else(|| self.path.clone())
@@ -53,21 +72,6 @@ impl Mounted {
     }
 }
 
-/// A bucket that was unmounted, and whose last changes are not recorded yet.
-struct Hidden {
-    bucket: Arc<OpenBucket>,
-    mountpoint: PathBuf,
-    detached: bool,
-}
-
-/// What an unmount has found.
-enum Unmounting {
-    /// A mount of this node.
-    Hidden(Hidden),
-    /// A dead mount of a killed node.
-    Stale(api::Unmounted),
-}
-
 impl Node {
     /// Mount a bucket. A dead mount of a killed node is detached first.
     ///
@@ -75,10 +79,25 @@ impl Node {
     /// [`Kind::BucketUnknown`], [`Kind::BucketImporting`], [`Kind::AlreadyMounted`], [`Kind::Mountpoint`],
     /// [`Kind::MountpointNotEmpty`], [`Kind::Fuse`].
     pub fn mount(&self, name: &BucketName, request: &api::MountRequest) -> Result<api::Mounted> {
-        Copies::of(self).expect_copy(name)?;
+        self.wait_for_files(name)?;
         let _one_at_a_time = self.lifecycle.lock();
+        self.mount_now(name, request)
+    }
+
+    /// Wait for the copy or the disk of a bucket, without the lock that all other mounts need.
+    fn wait_for_files(&self, name: &BucketName) -> Result<()> {
+        if self.mount_request(name).is_none() {
+            self.wait_for_disk(name);
+        }
+        Copies::of(self).expect_copy(name)
+    }
+
+    /// Like [`Node::mount`], for a caller that holds the lifecycle lock.
+    fn mount_now(&self, name: &BucketName, request: &api::MountRequest) -> Result<api::Mounted> {
+        // A script may call `umount` and then `mount` before the node has noticed.
+        self.notice_gone(name)?;
         let was_unlocked = self.unlocked.lock().contains_key(name);
-        let mounted = self.mount_now(name, request);
+        let mounted = self.try_mount(name, request);
         let open = self.open.lock().get(name).cloned();
         if let (Err(_), Some(bucket)) = (&mounted, open)
             && let Err(error) = self.end_promises(&bucket)
@@ -91,8 +110,7 @@ impl Node {
         mounted
     }
 
-    /// Like [`Node::mount`], for a caller that holds the lifecycle lock.
-    pub(super) fn mount_now(&self, name: &BucketName, request: &api::MountRequest) -> Result<api::Mounted> {
+    fn try_mount(&self, name: &BucketName, request: &api::MountRequest) -> Result<api::Mounted> {
         if self.is_stopping() {
             return Err(Error::new(Kind::Stopping, "the node is stopping"));
         }
@@ -101,27 +119,22 @@ impl Node {
             let text = format!("{name} is not completely imported");
             return Err(Error::new(Kind::BucketImporting, text).hint(continuing(&conf)));
         }
-        self.notice_gone(name)?;
-        if let (api::MountState::Mounted, place) = self.mount_state(name) {
-            let place = place.unwrap_or_default();
-            let text = format!("{name} is already mounted at {}", place.display());
-            return Err(Error::new(Kind::AlreadyMounted, text).hint(format!("wizefs unmount {name}")));
-        }
+        self.refuse_mounted(name)?;
         if request.allow_other && !mountpoint::may_allow_other() {
             let error =
                 Error::new(Kind::Fuse, format!("{name} cannot be mounted for other users: /etc/fuse.conf forbids it"));
             return Err(error.hint(mountpoint::ALLOW_OTHERS));
         }
         let conf = self.unlock_to_mount(conf, request)?;
-        // A copy is changed by the node, and by nobody else.
-        let is_copy = Copies::of(self).home_of(&conf)?.is_some() || Copies::of(self).is_behind(&bucket_id(&conf)?)?;
-        let read_only = request.read_only || is_copy;
-        let promises = match is_copy {
-            true => Promises::NONE,
-            false => Promises { durability: request.durability, read_only, exclusive: request.exclusive },
-        };
+
         let wanted = request.mountpoint.as_deref().or(request.in_place.then_some(&*conf.originpath));
         let cleared_stale = self.clear_stale(name, wanted)?;
+        let backing = Backing::of(self, &conf);
+        backing.require()?;
+        if conf.adopted && backing.is_replaced() {
+            self.close_bucket(name)?;
+        }
+
         let (place, bypassing) = if request.in_place {
             let place = in_place::prepare(&conf, request.mountpoint.as_deref())?;
             let bypassing = in_place::bypassing(&place.path);
@@ -129,155 +142,106 @@ impl Node {
         } else {
             (mountpoint::prepare(&self.root, name, &conf.originpath, wanted)?, Vec::new())
         };
-        let options = MountOptions {
-            allow_other: request.allow_other,
-            read_only,
-            noexec: request.noexec,
-            name: name.to_string(),
-            threads: threads(),
-        };
-        let bucket = self.show(name, (promises, request), options, &place).inspect_err(|_| {
-            remove_folder(&place.path, place.ours);
-        })?;
-        if !read_only && let Err(error) = self.restore_key_file(&conf, &bucket) {
-            tracing::warn!(bucket = %name, "one of its two key files is not as it was: {error}");
-        }
+        let is_copy = Copies::of(self).follows(&conf)?;
+        let bucket =
+            self.show(name, request, &place, is_copy).inspect_err(|_| remove_folder(&place.path, place.ours))?;
+
         tracing::info!(bucket = %name, mountpoint = %place.path.display(), "mounted");
         self.attempts.end(name);
-        self.keys_changed.send_replace(());
-        self.events.mounted(self.height(), name, &place.path, bucket.fs()?.is_read_only() || read_only);
-        Ok(api::Mounted {
+        Guard::of(self, name).move_strays();
+        WantedMounts::of(self).guard_if_wanted(name);
+        if is_copy {
+            self.show_read_only(name, true);
+        }
+        let read_only = self.announce(&conf, &bucket, &place.path, is_copy);
+
+        let recovered = std::mem::take(&mut *bucket.recovered.lock());
+        Ok(api::Mounted { cleared_stale, recovered, bypassing, ..self.mount_reply(name, place.path, read_only) })
+    }
+
+    fn mount_reply(&self, name: &BucketName, mountpoint: PathBuf, read_only: bool) -> api::Mounted {
+        api::Mounted {
             v: api::V,
             bucket: name.clone(),
-            mountpoint: place.path,
-            read_only: bucket.fs()?.is_read_only() || read_only,
+            mountpoint,
+            read_only,
             pid: std::process::id(),
-            cleared_stale,
-            recovered: std::mem::take(&mut *bucket.recovered.lock()),
+            cleared_stale: false,
+            recovered: 0,
             rest: self.listeners().rest.map(|address| address.to_string()),
-            bypassing,
-        })
+            bypassing: Vec::new(),
+        }
+    }
+
+    pub(super) fn refuse_mounted(&self, name: &BucketName) -> Result<()> {
+        let Some(place) = self.with_mount(name, Mounted::place) else { return Ok(()) };
+        if let Some(error) = self.cover_of(name) {
+            return Err(error);
+        }
+        let text = format!("{name} is already mounted at {}", place.display());
+        Err(Error::new(Kind::AlreadyMounted, text).hint(format!("wizefs unmount {name}")))
     }
 
     /// Open the bucket, note the mountpoint, and mount. If there is no mount at a noted mountpoint, the next start forgets it.
     fn show(
         &self,
         name: &BucketName,
-        (promises, request): (Promises, &api::MountRequest),
-        options: MountOptions,
-        place: &mountpoint::Place,
+        request: &api::MountRequest,
+        place: &Place,
+        is_copy: bool,
     ) -> Result<Arc<OpenBucket>> {
+        let is_own_place = WantedMounts::of(self).is_own_place(name, &place.path);
+        let bare = if request.in_place { None } else { Some(Arc::new(place.open(is_own_place)?)) };
+
+        // A copy is changed by the node. Its sink refuses programs, so that the same mount can accept them later.
+        let read_only = request.read_only && !is_copy;
+        let promises = Promises { durability: request.durability, read_only, exclusive: request.exclusive };
         let bucket = self.bucket_with(name, Some(promises))?;
+        let fs = bucket.fs()?.clone();
+
         // The mountpoint must be noted even on a full disk, because users need the mount to remove files.
         self.ledger.ease().map_err(errors::ledger)?;
         self.registry.lock().set_mountpoint(name, &place.path)?;
-        let mounted = bucket.fs()?.mount(&place.path, options);
-        match mounted {
-            Ok(mount) => {
-                let request = api::MountRequest { passphrase: None, ..request.clone() };
-                *bucket.mount.lock() = Some(Mounted { mount, path: place.path.clone(), ours: place.ours, request });
-                Ok(bucket)
-            }
-            Err(e) => {
-                self.registry.lock().clear_mountpoint(name);
-                Err(Error::new(Kind::Fuse, format!("cannot mount {name} at {}: {e}", place.path.display())))
-            }
-        }
-    }
 
-    /// Unmount a bucket, then settle and seal the changes made through the mount.
-    ///
-    /// # Errors
-    /// [`Kind::NotMounted`]; unless `lazy`, [`Kind::Busy`] names the processes that use it.
-    pub fn unmount(&self, name: &BucketName, lazy: bool) -> Result<api::Unmounted> {
-        let one_at_a_time = self.lifecycle.lock();
-        let hidden = match self.hide(name, lazy)? {
-            Unmounting::Stale(unmounted) => return Ok(unmounted),
-            Unmounting::Hidden(hidden) => hidden,
+        let api::MountRequest { allow_other, read_only, noexec, .. } = *request;
+        let options = MountOptions { allow_other, read_only, noexec, name: name.to_string(), threads: threads() };
+        let mounted = match bare.as_ref().filter(|_| !Guard::buckets_at(self, &place.path).is_empty()) {
+            Some(guarded) => guarded.while_writable(|| fs.mount(&place.path, options)),
+            None => fs.mount(&place.path, options),
         };
-        // Another request may mount the bucket again while its files are hashed.
-        drop(one_at_a_time);
-        let recorded = self.record(&hidden.bucket);
-        let is_encrypted = self.unlocked.lock().contains_key(name);
-        if is_encrypted {
-            super::health::mass_changes::before_locking(self, &hidden.bucket.id);
-        }
-        let _one_at_a_time = self.lifecycle.lock();
-        self.end_mount(hidden, recorded)
+        let mount = mounted.map_err(|e| {
+            self.registry.lock().clear_mountpoint(name);
+            Error::new(Kind::Fuse, format!("cannot mount {name} at {}: {e}", place.path.display()))
+        })?;
+
+        mount.on_end(self.runner.waker(&ending::MOUNT_WATCHER));
+        let request = api::MountRequest { passphrase: None, ..request.clone() };
+        *bucket.mount.lock() = Some(Mounted { mount, path: place.path.clone(), ours: place.ours, request, bare });
+        Ok(bucket)
     }
 
-    /// Like [`Node::unmount`], for a caller that holds the lifecycle lock.
-    pub(super) fn unmount_now(&self, name: &BucketName, lazy: bool) -> Result<api::Unmounted> {
-        match self.hide(name, lazy)? {
-            Unmounting::Stale(unmounted) => Ok(unmounted),
-            Unmounting::Hidden(hidden) => {
-                let recorded = self.record(&hidden.bucket);
-                self.end_mount(hidden, recorded)
-            }
+    /// Tell the clients whether a new or switched mount is read-only, and return that.
+    fn announce(&self, conf: &BucketConf, bucket: &OpenBucket, place: &Path, is_copy: bool) -> bool {
+        let name = &conf.origin;
+        let read_only = is_copy || self.with_mount(name, Mounted::is_read_only) == Some(true);
+        if !read_only && let Err(error) = self.restore_key_file(conf, bucket) {
+            tracing::warn!(bucket = %name, "one of its two key files is not as it was: {error}");
         }
+        self.keys_changed.send_replace(());
+        self.events.mounted(self.height(), name, place, read_only);
+        read_only
     }
 
-    /// Remove the mount of a bucket, or the dead one that a killed node left. For a caller that holds the lifecycle lock.
-    fn hide(&self, name: &BucketName, lazy: bool) -> Result<Unmounting> {
-        let known = self.registry.lock().mountpoint(name).map(Path::to_owned);
-        let known = known.or_else(|| self.uncovered.lock().remove(name));
-        if !self.registry.lock().contains(name) {
-            return Err(Error::new(Kind::BucketUnknown, format!("no bucket is called {name}")));
-        }
-        let open = self.open.lock().get(name).cloned();
-        let taken = open.and_then(|bucket| {
-            let mounted = bucket.mount.lock().take()?;
-            Some((bucket, mounted))
-        });
-        if let Some((bucket, mounted)) = taken {
-            let mountpoint = mounted.place();
-            let detached = self.take_away(&bucket, mounted, lazy)?;
-            return Ok(Unmounting::Hidden(Hidden { bucket, mountpoint, detached }));
-        }
-        let Some(mountpoint) = known else {
-            let error = Error::new(Kind::NotMounted, format!("{name} is not mounted"));
-            return Err(error.hint(format!("wizefs mount {name}")));
-        };
-        // In a copy of a root folder, the noted mountpoint may be that of the original.
-        if !self.clear_stale(name, None)? && mountpoint::mounted_at(&mountpoint)? == mountpoint::MountedThere::Wizefs {
-            let text = format!("{name} is not mounted: another node serves {}", mountpoint.display());
-            return Err(Error::new(Kind::NotMounted, text).hint(format!("wizefs mount {name}")));
-        }
-        let bucket = name.clone();
-        Ok(Unmounting::Stale(api::Unmounted { v: api::V, bucket, mountpoint, detached: false, node_ends: false }))
-    }
-
-    /// Settle and seal the changes made through a mount that is gone.
-    fn record(&self, bucket: &OpenBucket) -> Result<()> {
-        let recording = bucket.recording.lock();
-        // If the bucket was closed in between, that synced it.
-        let synced = bucket.fs().map_or(Ok(()), |fs| fs.sync().map(drop).map_err(errors::fs));
-        drop(recording);
-        synced.and(self.seal_or_wait(SHORT_PATIENCE))
-    }
-
-    /// Finish an unmount when all changes are recorded. For a caller that holds the lifecycle lock.
-    fn end_mount(&self, hidden: Hidden, recorded: Result<()>) -> Result<api::Unmounted> {
-        let Hidden { bucket, mountpoint, detached } = hidden;
-        let name = bucket.name.clone();
-        let is_mounted_again = bucket.mount.lock().is_some();
-        let recorded = recorded.and_then(|()| {
-            let is_closed = bucket.fs().is_ok_and(|fs| match &*fs {
-                AnyBucket::Sealed(_) => !PastMounts::of(self).has(&bucket.id),
-                other => matches!(other, AnyBucket::Lz(_)),
-            });
-            match is_closed {
-                _ if detached || is_mounted_again => Ok(()),
-                // An archive is complete now, so closing the bucket removes the stage beside it. An encrypted bucket gets locked.
-                true => unless_used(self.close_bucket(&name)),
-                false => unless_used(self.end_promises(&bucket)),
+    /// Let `findmnt` and `access` say whether a mount is that of a copy.
+    pub(super) fn show_read_only(&self, name: &BucketName, is_copy: bool) {
+        self.with_mount(name, |mounted| {
+            if !mounted.is_read_only()
+                && let Err(error) = mounted.mount.set_read_only(is_copy)
+            {
+                // Only root may do this. The copy refuses writes in any case.
+                tracing::debug!(bucket = %name, %error, "the flags of its mount are unchanged");
             }
         });
-        drop(bucket);
-        self.let_go(&name);
-        let node_ends = self.end_without_mounts();
-        recorded?;
-        Ok(api::Unmounted { v: api::V, bucket: name, mountpoint, detached, node_ends })
     }
 
     /// Reopen a bucket without the options of its last mount. After a read-only mount, for example, it accepts files again. For a
@@ -285,77 +249,38 @@ impl Node {
     fn end_promises(&self, bucket: &OpenBucket) -> Result<()> {
         let promises = *bucket.options.lock();
         let narrow = promises.read_only || promises.exclusive;
-        if narrow && bucket.mount.lock().is_none() && self.refuse_while_detached(&bucket.name).is_ok() {
+        if narrow && !self.is_served(&bucket.name) {
             self.bucket_with(&bucket.name, Some(Promises::NONE))?;
         }
         Ok(())
     }
 
-    /// Unmount a bucket. Returns whether the mount was only detached.
-    fn take_away(&self, bucket: &OpenBucket, mounted: Mounted, lazy: bool) -> Result<bool> {
-        let name = &bucket.name;
-        let path = mounted.place();
-        if mounted.request.in_place && path != mounted.path {
-            in_place::follow(&mut self.registry.lock(), name, &path);
-        }
-        if mounted.is_removed() {
-            // Otherwise it would look like the mount of a killed node while its end is awaited.
-            self.registry.lock().clear_mountpoint(name);
-        }
-        let Mounted { mount, ours, request, .. } = mounted;
-        let detached = match mount.unmount().map_err(|failed| *failed) {
-            Ok(None) => false,
-            Ok(Some(mount)) => {
-                tracing::info!(bucket = %name, "still in use: detached, or mounted by mount --bind or in another namespace");
-                self.detached.lock().push((name.clone(), mount));
-                true
-            }
-            Err((mount, UnmountError::Busy { .. })) if lazy => {
-                mount.detach().map_err(|e| Error::new(Kind::Fuse, format!("cannot detach {name}: {e}")))?;
-                self.detached.lock().push((name.clone(), mount));
-                true
-            }
-            Err((mount, error)) => {
-                *bucket.mount.lock() = Some(Mounted { mount, path, ours, request });
-                return Err(match error {
-                    UnmountError::Busy { holders, mounts } => busy(name.as_str(), &holders, &mounts),
-                    UnmountError::Failed(e) => Error::new(Kind::Fuse, format!("cannot unmount {name}: {e}")),
-                });
-            }
-        };
-        remove_folder(&path, ours);
-        self.registry.lock().clear_mountpoint(name);
-        tracing::info!(bucket = %name, detached, "unmounted");
-        self.events.unmounted(self.height(), name, &path, detached);
-        Ok(detached)
-    }
-
-    /// Unmount all buckets when the node stops. Mounts in use are detached.
-    pub fn unmount_all(&self) {
-        let _one_at_a_time = self.lifecycle.lock();
-        PastMounts::of(self).unmount_all();
-        for bucket in self.open_buckets() {
-            let Some(mounted) = bucket.mount.lock().take() else { continue };
-            if let Err(e) = self.take_away(&bucket, mounted, true) {
-                tracing::error!("cannot unmount while the node stops: {e}");
-            }
-        }
+    /// Look at the mount of a bucket, if it has one.
+    fn with_mount<T>(&self, name: &BucketName, look: impl FnOnce(&Mounted) -> T) -> Option<T> {
+        let open = self.open.lock().get(name).cloned()?;
+        let mounted = open.mount.lock();
+        mounted.as_ref().map(look)
     }
 
     /// Get the request that mounted a bucket, if it is mounted.
     pub(super) fn mount_request(&self, name: &BucketName) -> Option<api::MountRequest> {
-        let open = self.open.lock().get(name).cloned()?;
-        let mounted = open.mount.lock();
-        mounted.as_ref().map(|mounted| mounted.request.clone())
+        self.with_mount(name, |mounted| mounted.request.clone())
+    }
+
+    /// Whether programs can use a bucket through a mount, which may be detached.
+    pub(super) fn is_served(&self, name: &BucketName) -> bool {
+        self.mount_request(name).is_some() || self.refuse_while_detached(name).is_err()
+    }
+
+    /// The error of a bucket whose mount another file system hides.
+    pub(super) fn cover_of(&self, name: &BucketName) -> Option<Error> {
+        Some(covered(name, &self.with_mount(name, |mounted| mounted.mount.cover())??))
     }
 
     /// Whether the bucket is mounted, and where.
     pub(super) fn mount_state(&self, name: &BucketName) -> (api::MountState, Option<PathBuf>) {
-        let open = self.open.lock().get(name).cloned();
-        if let Some(bucket) = open
-            && let Some(mounted) = &*bucket.mount.lock()
-        {
-            return (api::MountState::Mounted, Some(mounted.place()));
+        if let Some(place) = self.with_mount(name, Mounted::place) {
+            return (api::MountState::Mounted, Some(place));
         }
         match self.registry.lock().mountpoint(name) {
             Some(path) => (api::MountState::Stale, Some(path.to_owned())),
@@ -363,11 +288,12 @@ impl Node {
         }
     }
 
-    /// As [`Node::mount_state`], for users: a mount that another program has removed does not count, even before it is cleaned up.
+    /// As [`Node::mount_state`], for users: a mount that another program has removed or covered does not count.
     pub(super) fn visible_mount_state(&self, name: &BucketName) -> (api::MountState, Option<PathBuf>) {
-        let open = self.open.lock().get(name).cloned();
-        let is_removed = open.is_some_and(|bucket| bucket.mount.lock().as_ref().is_some_and(Mounted::is_removed));
-        if is_removed { (api::MountState::Unmounted, None) } else { self.mount_state(name) }
+        match self.with_mount(name, |mounted| mounted.is_removed() || mounted.mount.cover().is_some()) {
+            Some(true) => (api::MountState::Unmounted, None),
+            _ => self.mount_state(name),
+        }
     }
 
     /// How many requests of each kind the kernel has sent to each mount.
@@ -389,85 +315,6 @@ impl Node {
             Some((bucket.name.clone(), message))
         };
         self.open_buckets().iter().filter_map(describe).collect()
-    }
-
-    /// Clean up after mounts that another program has unmounted, and after detached ones whose last user is gone.
-    ///
-    /// # Errors
-    /// Their changes could not be recorded.
-    pub fn look_after_mounts(&self) -> Result<()> {
-        self.let_unused_go();
-        let ended = {
-            let Some(_one_at_a_time) = self.lifecycle.try_lock() else { return Ok(()) };
-            let has_past_ended = PastMounts::of(self).remove_ended();
-            let ended = self.take_gone_away()?;
-            if has_past_ended && ended.is_empty() {
-                self.end_without_mounts();
-            }
-            ended
-        };
-        if ended.is_empty() {
-            return Ok(());
-        }
-        // If this fails, a node without mounts stops anyway, and the next one records the changes. The lock is free during the
-        // hashing, so that buckets can be mounted again.
-        let recorded = ended.iter().map(|bucket| self.record(bucket)).fold(Ok(()), Result::and);
-        let _one_at_a_time = self.lifecycle.lock();
-        for bucket in ended {
-            let name = bucket.name.clone();
-            unless_used(self.end_promises(&bucket))?;
-            drop(bucket);
-            self.let_go(&name);
-        }
-        self.end_without_mounts();
-        recorded
-    }
-
-    /// Clean up mounts that other programs have removed. Returns their buckets, whose changes are not recorded yet.
-    fn take_gone_away(&self) -> Result<Vec<Arc<OpenBucket>>> {
-        let mut ended = Vec::new();
-        let gone: Vec<_> = self.detached.lock().extract_if(.., |(_, mount)| mount.is_gone()).collect();
-        for (name, mut mount) in gone {
-            mount.wait();
-            if self.refuse_while_detached(&name).is_ok() {
-                mount.bucket().release_if_closed();
-            }
-            ended.extend(self.open.lock().get(&name).cloned());
-        }
-        // The table is read once, because it has a line for each mount.
-        let table = LazyCell::new(|| wizefs_fs::mount_table().unwrap_or_default());
-        let is_listed = |mounted: &Mounted| !mounted.mount.is_gone() && mounted.mount.mountpoint_in(&table).is_some();
-        for bucket in self.open_buckets() {
-            let gone = bucket.mount.lock().take_if(|mounted| !is_listed(mounted) && mounted.is_removed());
-            if let Some(mounted) = gone {
-                tracing::info!(bucket = %bucket.name, "unmounted by another program");
-                self.take_away(&bucket, mounted, false)?;
-                ended.push(bucket);
-            }
-        }
-        Ok(ended)
-    }
-
-    /// Clean up a mount that umount(8) has already removed, because a script may call `umount` and then `mount` before the next
-    /// periodic check. For a caller that holds the lifecycle lock.
-    fn notice_gone(&self, name: &BucketName) -> Result<()> {
-        let Some(bucket) = self.open.lock().get(name).cloned() else { return Ok(()) };
-        let gone = bucket.mount.lock().take_if(|mounted| mounted.is_removed());
-        let Some(mounted) = gone else { return Ok(()) };
-        self.take_away(&bucket, mounted, false).map(drop)
-    }
-
-    /// Stop a node that was started by a mount when its last mount is gone. Returns whether it stops.
-    fn end_without_mounts(&self) -> bool {
-        let mounted = self.open_buckets().iter().any(|bucket| bucket.mount.lock().is_some());
-        // The other nodes of its chain need it.
-        let is_needed = self.stays.load(Ordering::Acquire) || Cluster::of(self).address().is_some();
-        let stays = self.role != Role::Mounts || is_needed;
-        let ends = !stays && !mounted && self.detached.lock().is_empty() && PastMounts::of(self).is_empty();
-        if ends {
-            self.request_stop();
-        }
-        ends
     }
 
     /// Refuse to close or replace a bucket while programs still use a detached mount of it.
@@ -517,9 +364,13 @@ impl Node {
     }
 }
 
-/// Ignore that a bucket is busy because somebody stores a file in it. It is unmounted anyway, and stays open as it is.
-fn unless_used(ended: Result<()>) -> Result<()> {
-    ended.or_else(|error| if error.kind == Kind::Busy { Ok(()) } else { Err(error) })
+fn covered(name: &BucketName, cover: &Path) -> Error {
+    let text = format!("another file system was mounted at {}, and hides the mount of {name}", cover.display());
+    let hint = format!(
+        "umount {0}. If it belongs there, then run wizefs unmount {name}, mount it again, and mount {name}",
+        pasted(cover)
+    );
+    Error::new(Kind::Busy, text).hint(hint)
 }
 
 fn busy(name: &str, holders: &[wizefs_fs::Holder], mounts: &[String]) -> Error {

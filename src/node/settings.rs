@@ -1,6 +1,6 @@
 //! Settings that the interface shows and changes. They are in `node.conf`, beside those that only a start reads.
 
-use super::{AtStart, Node};
+use super::{Node, WantedMounts};
 use crate::api::{self, Settings, SettingsChange};
 use crate::config::autostart;
 use crate::config::file::Setting;
@@ -95,6 +95,10 @@ impl Node {
             chosen.mount = change.mount.clone().unwrap_or(std::mem::take(&mut chosen.mount));
             chosen.verify_every = change.verify_every.unwrap_or(chosen.verify_every);
         }
+        let wanted = WantedMounts::of(self);
+        for name in known.iter().chain(change.mount.iter().flatten()) {
+            wanted.update_guard(name);
+        }
         Ok(self.settings())
     }
 
@@ -105,6 +109,6 @@ impl Node {
 
     /// Mount the buckets that are wanted at each start. One that fails keeps no other from it.
     pub fn mount_wanted(&self) {
-        AtStart::of(self).mount_all(&|_| ());
+        WantedMounts::of(self).mount_all(&|_| ());
     }
 }

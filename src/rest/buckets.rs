@@ -9,13 +9,12 @@ use crate::features::ui::Ui;
 use crate::http::access::{Access, Need};
 use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{Changes, Routes, about};
-use crate::http::{IF_WEAK, answer, blocking, bucket_at, json, warn_if_weak};
+use crate::http::{IF_WEAK, answer, bucket_at, warn_if_weak};
 use crate::name::BucketName;
 use crate::node::copies::Copies;
 use crate::node::versions::Versions;
-use crate::node::{AtStart, Node, Started, errors};
+use crate::node::{Node, Started, WantedMounts, errors};
 use crate::notary::Notary;
-use crate::verify;
 use axum::extract::State;
 use axum::http::Uri;
 use axum::response::{IntoResponse, Response};
@@ -51,20 +50,6 @@ pub(super) fn routes() -> Routes {
             Need::Owner,
             check,
             about("Structure and mount state").reply::<api::Checked>(),
-        )
-        .post(
-            "/v1/buckets/{bucket}/mount",
-            Need::Owner,
-            Changes::LocalBucket,
-            mount,
-            about("Mount a bucket").query::<MountQuery>().body::<api::MountRequest>().reply::<api::Mounted>(),
-        )
-        .post(
-            "/v1/buckets/{bucket}/unmount",
-            Need::Owner,
-            Changes::LocalBucket,
-            unmount,
-            about("Unmount, then settle and seal").query::<UnmountQuery>().reply::<api::Unmounted>(),
         )
         .put(
             "/v1/buckets/{bucket}/passphrase",
@@ -106,7 +91,7 @@ async fn status(State(node): State<Arc<Node>>, access: Access) -> Response {
 
 async fn list(State(node): State<Arc<Node>>, access: Access) -> Response {
     answer(move || {
-        let reply = visible::buckets(&access, AtStart::of(&node).buckets()?);
+        let reply = visible::buckets(&access, WantedMounts::of(&node).buckets()?);
         let labels = Ui::of(&node).labels(reply.list.buckets.iter().map(|bucket| &bucket.origin));
         Ok(api::BucketsReply { labels, ..reply })
     })
@@ -186,38 +171,6 @@ async fn check(State(node): State<Arc<Node>>, uri: Uri) -> Response {
     }
 }
 
-#[derive(Debug, Default, Deserialize, IntoParams)]
-#[serde(default)]
-struct MountQuery {
-    /// Also mount it whenever the node starts. Without a mountpoint, an adopted folder is mounted over itself.
-    at_start: bool,
-}
-
-async fn mount(
-    access: Access,
-    State(node): State<Arc<Node>>,
-    uri: Uri,
-    QueryParams(query): QueryParams<MountQuery>,
-    sent: Sent,
-) -> Response {
-    let request: api::MountRequest = match sent.json() {
-        Ok(request) => request,
-        Err(error) => return error.into_response(),
-    };
-    if request.mountpoint.as_ref().is_some_and(|path| !path.is_absolute()) {
-        return Error::new(Kind::Mountpoint, "the mountpoint must be an absolute path").into_response();
-    }
-    answer(move || {
-        let name = bucket_at(&uri, 2)?;
-        access.require_for_paths(&[&request.mountpoint, &request.passfile])?;
-        let mounts = AtStart::of(&node);
-        let mounted = if query.at_start { mounts.add(&name, &request) } else { mounts.mount(&name, &request) }?;
-        verify::look_for_changes(&node, &name);
-        Ok(mounted)
-    })
-    .await
-}
-
 async fn passphrase(State(node): State<Arc<Node>>, access: Access, uri: Uri, sent: Sent) -> Response {
     let request: api::NewPassphrase = match sent.json() {
         Ok(request) => request,
@@ -233,30 +186,6 @@ async fn passphrase(State(node): State<Arc<Node>>, access: Access, uri: Uri, sen
 
 async fn recovery(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response {
     answer(move || node.recovery_of(&bucket_at(&uri, 2)?, &sent.json()?)).await
-}
-
-#[derive(Debug, Default, Deserialize, IntoParams)]
-#[serde(default)]
-struct UnmountQuery {
-    /// Detach it if programs use it.
-    lazy: bool,
-    /// Mount it at the start no more. Then it is no error if it is not mounted now.
-    not_at_start: bool,
-}
-
-async fn unmount(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): QueryParams<UnmountQuery>) -> Response {
-    let name = match bucket_at(&uri, 2) {
-        Ok(name) => name,
-        Err(error) => return error.into_response(),
-    };
-    let work = move || match query.not_at_start {
-        true => AtStart::of(&node).unmount(&name, query.lazy),
-        false => node.unmount(&name, query.lazy),
-    };
-    match blocking(work).await {
-        Ok(unmounted) => json(&unmounted),
-        Err(error) => error.into_response(),
-    }
 }
 
 #[derive(Debug, Default, Deserialize, IntoParams)]
@@ -282,7 +211,7 @@ impl SyncQuery {
             let error = Error::new(Kind::NOT_KEPT, format!("everything is final, but not kept: {}", listed(&problems)));
             return Err(error.hint(format!("wizefs bucket versions {}", first.bucket)));
         }
-        Ok(api::SyncReply { synced, not_recording: AtStart::of(node).not_recording_of(name)?, not_kept })
+        Ok(api::SyncReply { synced, not_recording: WantedMounts::of(node).not_recording_of(name)?, not_kept })
     }
 }
 

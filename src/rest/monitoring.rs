@@ -6,7 +6,7 @@ use crate::http::access::Need;
 use crate::http::body::Sent;
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{blocking, json};
-use crate::node::{AtStart, Node};
+use crate::node::{Node, WantedMounts};
 use crate::{metrics, trace};
 use axum::extract::State;
 use axum::http::{StatusCode, header};
@@ -30,7 +30,7 @@ async fn healthz() -> &'static str {
 
 /// The node accepts writes, its mounts answer, and those that are wanted at each start are there.
 async fn readyz(State(node): State<Arc<Node>>) -> Response {
-    match blocking(move || Ok(node.problem().or_else(|| AtStart::of(&node).problem()))).await {
+    match blocking(move || Ok(node.problem().or_else(|| WantedMounts::of(&node).problem()))).await {
         Ok(None) => "ready\n".into_response(),
         Ok(Some(problem)) => (StatusCode::SERVICE_UNAVAILABLE, format!("{problem}\n")).into_response(),
         Err(error) => error.into_response(),

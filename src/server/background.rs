@@ -179,6 +179,7 @@ pub fn start(root: &Root, slow: &dyn Fn(&str), node: impl FnOnce(Reporter) -> u8
         daemonize::Outcome::Child(child) => {
             drop(reader);
             close_inherited();
+            crate::terminal::interrupt::unblock();
             let reporter = Reporter::background(writer, STILL);
             let ready = child.map_err(|e| failed("cannot go to the background", &e));
             let code = match ready.and_then(|_| trace::to_file(&root.log_file())) {
@@ -228,7 +229,7 @@ fn listen(mut pipe: PipeReader, root: &Root, slow: &dyn Fn(&str)) -> Result<Valu
     let silent = |what: &str| {
         let log = root.log_file();
         Error::new(Kind::Background, format!("the background node {what}"))
-            .hint(format!("see {}, or use --fg", log.display()))
+            .hint(format!("see {}, or run wizefs node --fg", log.display()))
     };
     let (mut text, mut printed) = (Vec::new(), String::new());
     let start = Instant::now();

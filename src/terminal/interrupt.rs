@@ -9,11 +9,13 @@ use tokio::runtime::Runtime;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::oneshot;
 
+const ENDING: [i32; 4] = [libc::SIGINT, libc::SIGTERM, libc::SIGHUP, libc::SIGQUIT];
+
 thread_local! {
     /// The listeners stay from one wait to the next, because a signal that nobody listens for is lost.
     static LISTENERS: RefCell<Vec<(u8, Signal)>> = {
         let listen = |number: i32| Some((number as u8, signal(SignalKind::from_raw(number)).ok()?));
-        RefCell::new([libc::SIGINT, libc::SIGTERM, libc::SIGHUP, libc::SIGQUIT].into_iter().filter_map(listen).collect())
+        RefCell::new(ENDING.into_iter().filter_map(listen).collect())
     };
 }
 
@@ -43,6 +45,47 @@ pub fn unless_interrupted<T: Send + 'static>(work: impl FnOnce() -> T + Send + '
             signal = interrupted() => Err(signal),
         }
     })
+}
+
+/// While this lives, the signals that end a command stay pending. Unlike a handler, that needs no runtime, so the process can fork.
+pub(crate) struct Deferred(());
+
+pub(crate) fn defer() -> Deferred {
+    change_mask(libc::SIG_BLOCK);
+    Deferred(())
+}
+
+impl Deferred {
+    /// Hand the pending signals to the next [`interrupted`].
+    pub(crate) fn resume(self) -> Result<()> {
+        let runtime = runtime().map_err(|e| Error::io(Kind::Internal, "cannot start", &e))?;
+        let _entered = runtime.enter();
+        LISTENERS.with_borrow(|_installed| ());
+        Ok(())
+    }
+}
+
+impl Drop for Deferred {
+    fn drop(&mut self) {
+        unblock();
+    }
+}
+
+/// Let those signals through. A forked process inherits that they are blocked.
+pub(crate) fn unblock() {
+    change_mask(libc::SIG_UNBLOCK);
+}
+
+fn change_mask(how: i32) {
+    // SAFETY: the set is initialised before its use. These calls fail only for invalid numbers.
+    unsafe {
+        let mut set: libc::sigset_t = std::mem::zeroed();
+        libc::sigemptyset(&raw mut set);
+        for number in ENDING {
+            libc::sigaddset(&raw mut set, number);
+        }
+        libc::pthread_sigmask(how, &raw const set, std::ptr::null_mut());
+    }
 }
 
 /// The runtime of a command that asks a node.

@@ -5,32 +5,32 @@ use crate::api::{self, ChangeKind, ReviewedPath, Unread, VerifyLine, VerifySumma
 use crate::clock::SECOND;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, bucket_path};
-use crate::node::{AtStart, Finished, Foreign, Node, errors};
+use crate::node::{Finished, Foreign, Node, WantedMounts, errors};
 use crate::problem::Problem;
-use crate::runner::{Pace, Worker, only_if};
+use crate::runner::{Pace, Worker};
 use std::ops::ControlFlow;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 use wizefs_fs::{AnyBucket, BucketPath};
 
-/// Mounts and checks the folders whose disks come late, and cleans up after mounts that other programs have ended.
-pub(crate) static MOUNTS: Worker<Node> = Worker {
-    name: "mounts",
-    pace: Pace::every(SECOND),
+/// Makes the wanted mounts that have failed or disappeared, and checks their folders. Its subjects are buckets.
+pub(crate) static MOUNTER: Worker<Node> = Worker {
+    name: "mounter",
+    pace: Pace { rest: Duration::ZERO..=Duration::from_secs(10), turn: SECOND, ..Pace::every(SECOND) },
     backoff: |_| SECOND..=SECOND,
-    due: |_, _| Ok(only_if(true)),
-    run: |node, _| {
-        AtStart::of(node).mount_late(&|name| look_for_changes(node, name));
-        // The error comes once, and the next opening of the bucket recovers its changes.
-        node.look_after_mounts().inspect_err(|error| tracing::error!("cannot clean up after an unmount: {error}"))
+    due: |node, _| Ok(WantedMounts::of(node).due().iter().map(BucketName::to_string).collect()),
+    run: |node, name| {
+        WantedMounts::of(node).mount_if_due(&BucketName::new(name)?, &|name| look_for_changes(node, name));
+        Ok(())
     },
-    problem: |_, error| Problem::task_failed("mounts", "cannot clean up after an unmount", error),
+    problem: |name, error| Problem::task_failed("mounter", &format!("cannot mount {name}"), error),
     finish: None,
 };
 
 /// After an adopted folder that is wanted at each start was mounted, look in a thread of its own whether anything in it was touched.
 /// Only then is it checked, because that reads every byte.
 pub(crate) fn look_for_changes(node: &Node, name: &BucketName) {
-    let is_wanted = AtStart::of(node).has(name) && Foreign::of(node, name).is_ok_and(|foreign| foreign.is_possible());
+    let is_wanted =
+        WantedMounts::of(node).has(name) && Foreign::of(node, name).is_ok_and(|foreign| foreign.is_possible());
     if !is_wanted {
         return;
     }

@@ -15,3 +15,14 @@ never() {
 noise() {
     head -c "$1" /dev/zero | openssl enc -aes-128-ctr -nosalt -iter 1 -k "${noise_seed:?} $*"
 }
+
+# eventually COMMAND... repeats the command until it succeeds, and fails if it never does.
+eventually() {
+    for _ in $(seq 600); do
+        if "$@"; then return 0; fi
+        sleep 0.1
+    done
+    return 1
+}
+
+is_mounted() { findmnt --types fuse.wizefs --mountpoint "$PWD/$1"; }

@@ -296,7 +296,7 @@ fn a_moved_folder_whose_name_was_used_again_is_recorded_after_it_is_accepted() {
 
 // docs: OPERATIONS#mounting-at-each-start
 #[test]
-fn a_mount_that_was_detached_from_outside_is_not_recording() {
+fn a_detached_mount_returns_and_an_unmounted_one_is_not_recording() {
     let Some(root) = TestRoot::with_fuse() else { return };
     let work = folder(&root);
     root.run("create work --from cases/work").expect(0);
@@ -306,6 +306,8 @@ fn a_mount_that_was_detached_from_outside_is_not_recording() {
     rest.check("GET", "/readyz", "", (200, "ready"));
     let open = fs::File::open(work.join("a")).unwrap();
     root.shell("fusermount3 -uz cases/work");
+    root.wait_for("the remount", || not_recording(root).is_empty());
+    root.run("unmount work").expect(0);
     assert_eq!(not_recording(root), ["work unmounted"]);
     let status: Value = serde_json::from_str(&rest.ask("GET", "/v1/status", "", "").1).unwrap();
     assert_eq!(status["buckets"][0]["state"], "unmounted");

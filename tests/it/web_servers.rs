@@ -10,14 +10,14 @@ use std::net::{TcpListener, TcpStream};
 use std::process::{Child, Command};
 
 /// nginx on a loopback address of its own. `@plain` and `@secure` in its settings stand for its two ports.
-struct Nginx {
+pub(crate) struct Nginx {
     process: Child,
-    plain: String,
+    pub(crate) plain: String,
 }
 
 impl Nginx {
     /// It works in the folder outside the root, and leaves the certificate cert.pem there.
-    fn start(root: &TestRoot, settings: &str) -> Nginx {
+    pub(crate) fn start(root: &TestRoot, settings: &str) -> Nginx {
         let (folder, key) = (root.outside(), KeyPair::generate().unwrap());
         let [a, b, ..] = *blake3::hash(folder.as_os_str().as_encoded_bytes()).as_bytes();
         let ip = format!("127.{}.{b}.8", a | 1);

@@ -8,6 +8,7 @@ use crate::error::{Error, Kind, Result};
 use crate::name::{BucketKind, BucketName, pasted};
 use crate::node::cluster::{Cluster, membership};
 use crate::node::copies::Copies;
+use crate::node::mounts::guard::Guard;
 use crate::node::versions::Versions;
 use crate::node::{Node, errors};
 use crate::recovery_key;
@@ -133,7 +134,9 @@ impl Node {
             .flatten()
             .try_for_each(|path| text_of(path).map(drop))?;
         self.registry.lock().make_state_dir(name)?;
-        if !adopts {
+        if adopts {
+            Guard::release_at(self, &backing);
+        } else {
             backing::make(kind, &backing)?;
         }
         let mut conf = BucketConf::new(name.clone(), kind, backing, adopts);

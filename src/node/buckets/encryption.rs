@@ -18,6 +18,8 @@ use crate::registry::BucketConf;
 use crate::{recovery_key, text_file};
 use rustix::process::{DumpableBehavior, set_dumpable_behavior};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use wizefs_fs::cipher::BucketKeys;
 use wizefs_fs::sealed::{KEY_FILE, is_all_recorded};
 use wizefs_fs::{AnyBucket, BucketPath};
 use wizefs_ledger::{Bucket, BucketId, BucketKey, Content, Counts, EntryNode, KeyError, Leaf, TreePath};
@@ -182,9 +184,7 @@ impl Node {
             return Ok(None);
         }
         match self.key(&conf.origin) {
-            Err(_) if Copies::of(self).home_of(conf)?.is_some() || Copies::of(self).is_behind(&bucket_id(conf)?)? => {
-                Ok(None)
-            }
+            Err(_) if Copies::of(self).follows(conf)? => Ok(None),
             key => key.map(Some),
         }
     }
@@ -314,7 +314,8 @@ impl Node {
     /// # Errors
     /// Its own folder cannot be read.
     pub(in crate::node) fn has_unrecorded(&self, name: &BucketName) -> Result<bool> {
-        if Copies::of(self).is_copy(&bucket_id(&self.conf(name)?)?)? {
+        let is_open = self.open.lock().contains_key(name);
+        if is_open || Copies::of(self).is_copy(&bucket_id(&self.conf(name)?)?)? {
             return Ok(false);
         }
         let state = self.registry.lock().state_dir(name);
@@ -334,19 +335,33 @@ impl Node {
 
     /// Lock a bucket that was unlocked for something that failed or is done.
     pub(in crate::node) fn lock_again(&self, name: &BucketName) {
-        if self.unlocked.lock().contains_key(name)
+        let is_unlocked = self.unlocked.lock().contains_key(name);
+        if is_unlocked
+            && !self.is_served(name)
             && let Err(error) = self.close_bucket(name)
         {
-            tracing::warn!(bucket = %name, "still unlocked: {error}");
+            tracing::warn!(bucket = %name, "locked, but still open: {error}");
         }
-        self.lock_unopened(name);
+        if self.mount_request(name).is_none() {
+            self.forget_key(name);
+        }
     }
 
-    /// Lock a bucket that is not open.
-    fn lock_unopened(&self, name: &BucketName) {
-        if self.open.lock().get(name).is_none_or(|bucket| bucket.is_locked) {
-            self.unlocked.lock().remove(name);
+    /// Lock a bucket at once. Programs in a detached mount and requests that have begun can finish.
+    pub(in crate::node) fn forget_key(&self, name: &BucketName) {
+        if self.unlocked.lock().remove(name).is_some() {
+            self.forget_checks(name);
         }
+    }
+
+    /// Whether a bucket was locked, and is not closed yet.
+    pub(super) fn has_lost_key(&self, bucket: &OpenBucket) -> bool {
+        bucket.keys.is_some() && !self.unlocked.lock().contains_key(&bucket.name)
+    }
+
+    /// The keys of an encrypted bucket that is open and unlocked.
+    pub(in crate::node) fn unlocked_keys(&self, id: &BucketId) -> Option<Arc<BucketKeys>> {
+        self.open_bucket(id).filter(|bucket| !self.has_lost_key(bucket))?.keys.clone()
     }
 
     /// The recovery file of an encrypted bucket, for somebody who has its passphrase.

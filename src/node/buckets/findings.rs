@@ -209,7 +209,9 @@ impl Node {
         let mut findings = Findings::clone(&self.last_check(&name).0);
         change(&mut findings);
         // The names of an encrypted bucket are written to no disk.
-        let is_encrypted = self.unlocked.lock().contains_key(&name);
+        let is_locked = self.conf(&name).and_then(|conf| self.is_locked(&conf)).unwrap_or(Some(false));
+        let has_stored_names = self.open.lock().get(&name).is_some_and(|bucket| bucket.is_locked);
+        let is_encrypted = is_locked.is_some() && !has_stored_names;
         let mut lasting = Saved { findings: findings.clone(), unnamed: [0; 3] };
         if is_encrypted {
             let earlier = self.checks.all.lock().get(&name).map_or([0; 3], |check| check.unnamed);
@@ -220,6 +222,10 @@ impl Node {
             tracing::warn!(bucket = %name, %error, "the result of the check is forgotten when the node ends");
         }
         self.checks.all.lock().entry(name.clone()).or_default().last = Some(Arc::new(findings));
+        if is_encrypted && is_locked == Some(true) {
+            // It was locked during the check.
+            self.forget_checks(&name);
+        }
         self.events.verified(self.height(), &name, true);
     }
 

@@ -1,7 +1,7 @@
 //! Closes buckets that nobody uses. An open one has threads and descriptors, and keeps the owner of an adopted folder from removing
 //! its disk. A closed bucket is opened again when it is needed.
 
-use super::backing;
+use super::identity::Backing;
 use crate::api::MountState;
 use crate::error::Result;
 use crate::name::{BucketKind, BucketName};
@@ -24,6 +24,10 @@ impl OpenBucket {
         self.unused.store(0, Ordering::Relaxed);
     }
 
+    pub(in crate::node) fn is_archive(&self) -> bool {
+        matches!(self.fs_at_once().as_deref(), Some(AnyBucket::Lz(_) | AnyBucket::Zip(_)))
+    }
+
     fn is_adopted_folder(&self) -> bool {
         self.adopted && matches!(self.fs_at_once().as_deref(), Some(AnyBucket::Loopback(_)))
     }
@@ -34,7 +38,9 @@ impl Node {
     pub(in crate::node) fn let_unused_go(&self) {
         let mut unmounted = Vec::new();
         for bucket in self.open_buckets() {
-            if bucket.mount.try_lock().is_some_and(|mount| mount.is_none()) {
+            if bucket.mount.try_lock().is_some_and(|mount| mount.is_none())
+                && !bucket.has_ended_mount.load(Ordering::Acquire)
+            {
                 let looks = bucket.unused.fetch_add(1, Ordering::Relaxed).saturating_add(1);
                 unmounted.push((looks, bucket.is_adopted_folder(), bucket.name.clone()));
             }
@@ -62,7 +68,9 @@ impl Node {
             return Ok(false);
         }
         let conf = self.conf(name)?;
-        Ok(conf.kind()? == BucketKind::Loopback && backing::is_there(&conf)? && !self.has_unrecorded(name)?)
+        Ok(conf.kind()? == BucketKind::Loopback
+            && Backing::of(self, &conf).require().is_ok()
+            && !self.has_unrecorded(name)?)
     }
 
     /// Close a bucket, unless it is mounted, in use, or has changes that are not final. For a caller that holds the lifecycle lock.

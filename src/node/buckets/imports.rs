@@ -3,7 +3,7 @@
 use crate::api::{self, Importing, Progress};
 use crate::error::{Error, Result};
 use crate::name::BucketName;
-use crate::node::{AtStart, Node};
+use crate::node::{Node, WantedMounts};
 use crate::registry::BucketConf;
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
@@ -92,7 +92,7 @@ impl Node {
         let begun = std::thread::Builder::new().name("import".to_owned()).spawn(move || {
             if node.run_import((&request, versions), mount, &sender) && mount {
                 node.want_at_start(&request.origin);
-                AtStart::of(&node).attempt(&request.origin, request.passphrase.clone());
+                WantedMounts::of(&node).mount_imported(&request.origin, request.passphrase.clone());
             }
         });
         begun.map_err(|e| Error::io(crate::error::Kind::Internal, "cannot start the import", &e))?;

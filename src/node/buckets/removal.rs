@@ -6,7 +6,7 @@ use crate::error::{Error, Kind, Result};
 use crate::name::{BucketKind, BucketName};
 use crate::node::copies::Copies;
 use crate::node::versions::{Holds, Versions};
-use crate::node::{AtStart, Node, errors};
+use crate::node::{Node, WantedMounts, errors};
 use crate::notary::Notary;
 use crate::registry::{BucketConf, Registry};
 use crate::root::Root;
@@ -102,7 +102,7 @@ impl Node {
         drop(registry);
         self.forget_checks(name);
         self.imports.forget(name);
-        if let Err(error) = AtStart::of(self).remove(name) {
+        if let Err(error) = WantedMounts::of(self).remove(name) {
             tracing::warn!(bucket = %name, %error, "it is still among the buckets to mount at the start");
         }
         self.unlocked.lock().remove(name);

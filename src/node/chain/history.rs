@@ -499,7 +499,7 @@ impl Names {
         }
         let bucket = node.ledger.bucket(&id).map_err(errors::ledger)?;
         let name = bucket.map(|bucket| bucket.record.name.to_string());
-        let known = (name, node.open_bucket(&id).and_then(|bucket| bucket.keys.clone()));
+        let known = (name, node.unlocked_keys(&id));
         self.buckets.insert(id, known.clone());
         Ok(known)
     }

@@ -204,11 +204,12 @@ fn sync_blocks(node: &Node) -> Result<()> {
 /// there is nothing to sync, and the changes of other buckets are sealed anyway.
 fn persist(node: &Node, id: &BucketId) -> Result<()> {
     if let Some(bucket) = node.open_bucket(id) {
-        // The path of a folder that is mounted over itself leads to this node. A mounted bucket is never closed, so this waits
-        // only briefly.
-        let is_mounted = bucket.mount.lock().is_some();
-        let fs = if is_mounted { Some(bucket.fs.read()) } else { bucket.fs_at_once() };
-        if let Some(fs) = fs {
+        // The path of a folder that is mounted over itself leads to this node.
+        let mounted = bucket.mount.lock().as_ref().map(|mounted| mounted.file_system());
+        if let Some(fs) = mounted {
+            return fs.persist().map_err(errors::fs);
+        }
+        if let Some(fs) = bucket.fs_at_once() {
             return fs.persist().map_err(errors::fs);
         }
     }

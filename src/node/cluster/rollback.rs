@@ -189,7 +189,7 @@ impl Cluster<'_> {
         let Some(bucket) = self.node.ledger.bucket(id).map_err(errors::ledger)? else { return Ok(()) };
         let name = BucketName::new(bucket.record.name.as_str())?;
         let rows = [(sink::behind_row(id), Some(Vec::new()))];
-        Copies::of(self.node).reopen(&name, &|| self.node.ledger.write_local(&rows).map_err(errors::ledger))
+        self.node.switch_role(&name, &|| self.node.ledger.write_local(&rows).map_err(errors::ledger))
     }
 
     /// Forget what only a node needs that seals with others. A copy of its root folder does no harm then.

@@ -3,7 +3,6 @@
 //! Such a bucket is treated as a copy until it has all files that the other nodes can send. Only then can it be changed.
 
 use super::{Copies, mirror, sink};
-use crate::api;
 use crate::error::Result;
 use crate::name::BucketName;
 use crate::node::cluster::{Cluster, PATIENCE, SHORT_PATIENCE};
@@ -52,7 +51,7 @@ impl Copies<'_> {
         };
         if !is_ready()? {
             self.wait_for_copying(PATIENCE, &is_ready)?;
-            // The bucket is mounted again under this lock.
+            // The mount becomes writable under this lock.
             drop(self.node.lifecycle.lock());
         }
         Ok(())
@@ -65,7 +64,7 @@ impl Copies<'_> {
             // A file that was renamed later exists only here, so nothing may be removed.
             tracing::warn!(bucket = %name, "no other machine has its newer files: wizefs verify names them");
             self.note_unchecked(&bucket.id)?;
-            return self.reopen(name, &|| self.end_copy(name, &bucket.id)).map(|()| true);
+            return self.node.switch_role(name, &|| self.end_copy(name, &bucket.id)).map(|()| true);
         }
         let mut is_whole = self.follow_home(name, bucket)?;
         if !is_whole {
@@ -81,7 +80,7 @@ impl Copies<'_> {
         if !is_whole {
             self.note_unchecked(&bucket.id)?;
         }
-        self.reopen(name, &|| self.end_copy(name, &bucket.id))?;
+        self.node.switch_role(name, &|| self.end_copy(name, &bucket.id))?;
         tracing::info!(bucket = %name, is_whole, "changed on this node from now on");
         Ok(true)
     }
@@ -93,26 +92,6 @@ impl Copies<'_> {
         let greeted = others.iter().map(|other| async { timeout(SHORT_PATIENCE, links.greet(other.number)).await });
         let answers = Cluster::of(self.node).runtime()?.block_on(futures_util::future::join_all(greeted));
         Ok(answers.iter().all(|answer| matches!(answer, Ok(Ok(())))) || !self.was_set_back(bucket)?)
-    }
-
-    /// Close a bucket that becomes a copy, or stops being one, and run `change`. Afterwards, it is mounted as it was before.
-    pub(in crate::node) fn reopen(&self, name: &BucketName, change: &dyn Fn() -> Result<()>) -> Result<()> {
-        let _one_at_a_time = self.node.lifecycle.lock();
-        let (mounted, key) = (self.node.mount_request(name), self.node.key(name).ok());
-        if self.node.mount_state(name).0 != api::MountState::Unmounted {
-            self.node.unmount_now(name, true)?;
-        }
-        let opened_by_nobody = self.node.opening.lock();
-        let changed = self.node.close_unopened(name).and_then(|()| change());
-        drop(opened_by_nobody);
-        let Some(request) = mounted else { return changed };
-        let request = api::MountRequest { passfile: None, ..request };
-        let unlocked = key.map_or(Ok(()), |key| self.node.unlock_again(name, key));
-        if let Err(error) = unlocked.and_then(|()| self.node.mount_now(name, &request)) {
-            tracing::warn!(bucket = %name, %error, "not mounted again");
-            self.node.lock_again(name);
-        }
-        changed
     }
 
     /// Delete the rows that only copies have. The numbers of changes continue from the last one on the chain.

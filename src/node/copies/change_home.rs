@@ -64,7 +64,11 @@ impl Copies<'_> {
         let is_own = bucket.record.owner == *self.node.wallet.public();
         let _one_at_a_time = self.node.lifecycle.lock();
         if is_own {
-            self.node.close_bucket(name)?;
+            if self.node.is_served(name) {
+                self.node.stored_bucket(name)?.fs()?.sync().map_err(crate::node::errors::fs)?;
+            } else {
+                self.node.close_bucket(name)?;
+            }
             self.node.seal()?;
         }
         let time_us = api::now_us();

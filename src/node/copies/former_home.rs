@@ -17,7 +17,7 @@ use std::ops::ControlFlow;
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::Path;
-use wizefs_fs::{AnyBucket, BucketPath, Found, FoundKind, Mount};
+use wizefs_fs::{AnyBucket, BucketPath, Found, FoundKind};
 use wizefs_ledger::{Bucket, BucketId, Content, FileOp, History, Order, TreePath};
 
 /// Folder for the files of an archive until all of them are unpacked.
@@ -45,7 +45,7 @@ impl Copies<'_> {
             drop(fs);
             drop(used);
             drop(open);
-            return self.reopen(name, &|| self.become_folder(name, &bucket.id, &folder));
+            return self.node.switch_kind(name, &|| self.become_folder(name, &bucket.id, &folder));
         }
         self.node.leave_key(name)?;
         let to_do = differing.iter().map(|(found, _)| sink::to_do(&bucket.id, found.path.as_bytes(), ToDo::Read));
@@ -63,14 +63,12 @@ impl Copies<'_> {
         // With this row, the bucket also catches up if it is handed back meanwhile.
         let (ledger, row) = (&self.node.ledger, sink::behind_row(&bucket.id));
         if ledger.local(&row).map_err(errors::ledger)?.is_none() {
-            self.reopen(name, &|| ledger.write_local(&[(row.clone(), Some(Vec::new()))]).map_err(errors::ledger))?;
+            self.node.switch_role(name, &|| {
+                ledger.write_local(&[(row.clone(), Some(Vec::new()))]).map_err(errors::ledger)
+            })?;
         }
-        let bucket_of = |(other, mount): &(BucketName, Mount)| (other == name).then(|| mount.bucket().clone());
-        let detached: Vec<AnyBucket> = self.node.detached.lock().iter().filter_map(bucket_of).collect();
-        let mut written = Vec::new();
-        for fs in detached {
-            written.extend(fs.written().map_err(errors::fs)?);
-        }
+        self.node.wait_for_requests(name)?;
+        let mut written = self.node.stored_bucket(name)?.fs()?.written().map_err(errors::fs)?;
         if written.is_empty() {
             // A program may have outlived a killed node.
             written = self.node.stored_bucket(name)?.fs()?.stored().record().map_err(errors::fs)?.open_writers;
@@ -81,6 +79,7 @@ impl Copies<'_> {
             let text = format!("a program on this former home still writes {}, and must close that", listed(&files));
             return Err(Error::new(Kind::Busy, text));
         }
+        self.node.show_read_only(name, true);
         // Seal what is pending. Otherwise it would look as if it were on the chain. It comes too late to change
         // anything there.
         self.node.seal().map(drop)

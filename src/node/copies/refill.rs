@@ -67,7 +67,7 @@ impl Copies<'_> {
         if !is_whole {
             self.note_unchecked(&bucket.id)?;
         }
-        self.reopen(&name, &|| self.end_copy(&name, &bucket.id))
+        self.node.switch_role(&name, &|| self.end_copy(&name, &bucket.id))
     }
 
     /// The number of paths that were brought up to date since the node started.

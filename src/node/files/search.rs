@@ -175,7 +175,7 @@ impl Node {
         lines: &mut Lines,
     ) -> Result<ControlFlow<()>> {
         let mut flow = Ok(ControlFlow::Continue(()));
-        let keys = self.open_bucket(id).and_then(|bucket| bucket.keys.clone());
+        let keys = self.unlocked_keys(id);
         let walked = self.ledger.entries(id, &mut |path, entry| {
             let path = &keys.as_ref().map_or_else(|| path.clone(), |keys| opened(keys, path));
             let by_name = pattern.is_name(path.as_bytes());
@@ -252,7 +252,7 @@ impl Node {
         shown: &mut HashSet<Hash>,
         lines: &mut Lines,
     ) -> Result<()> {
-        let keys = self.open_bucket(id).and_then(|bucket| bucket.keys.clone());
+        let keys = self.unlocked_keys(id);
         if keys.is_none() && self.is_encrypted(id)? {
             return Ok(());
         }
@@ -322,7 +322,7 @@ impl Node {
     fn was_committed(&self, pattern: &Pattern, logged: &Logged) -> bool {
         let Some(file) = logged.transaction.as_ref().and_then(|transaction| transaction.file()) else { return false };
         let (FileOp::Put(put) | FileOp::Accept(put)) = &file.op else { return false };
-        let keys = self.open_bucket(&file.bucket).and_then(|bucket| bucket.keys.clone());
+        let keys = self.unlocked_keys(&file.bucket);
         pattern.is_committed(keys.as_deref(), &put.content)
     }
 }

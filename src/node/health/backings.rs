@@ -3,7 +3,7 @@
 use super::CHECK_DISK;
 use crate::error::{Error, Kind, Result, plain};
 use crate::name::{BucketKind, BucketName};
-use crate::node::buckets::backing;
+use crate::node::buckets::{backing, identity};
 use crate::node::{Node, errors};
 use crate::problem::{Code, Problem};
 use crate::registry::BucketConf;
@@ -114,7 +114,10 @@ pub(super) fn inspect(node: &Node, conf: &BucketConf) -> Result<Option<Problem>>
     };
 
     match backing {
-        Backing::On(disk) => inspect_disk(node, conf, &disk),
+        Backing::On(disk) => match inspect_identity(node, conf) {
+            None => inspect_disk(node, conf, &disk),
+            problem => Ok(problem),
+        },
         Backing::Missing => {
             let message = format!("{name}: the backing {place} is missing");
             Ok(Some(Problem::new(Code::BUCKET_MISSING, name, message, "connect and mount its disk, or restore it")))
@@ -129,6 +132,25 @@ pub(super) fn inspect(node: &Node, conf: &BucketConf) -> Result<Option<Problem>>
             Ok(Some(Problem::new(Code::BUCKET_HANGS, name, message, CHECK_DISK)))
         }
     }
+}
+
+pub(in crate::node) fn inspect_identity(node: &Node, conf: &BucketConf) -> Option<Problem> {
+    let name = &conf.origin;
+    if !conf.adopted || node.is_in_place(conf) {
+        return None;
+    }
+
+    let backing = identity::Backing::of(node, conf);
+    if let Err(error) = backing.require() {
+        return Some(Problem::new(Code::BUCKET_MISSING, name, error.message, error.hint.unwrap_or_default()));
+    }
+    if node.mount_request(name).is_some_and(|request| !request.in_place) && backing.is_replaced() {
+        let message =
+            format!("{} was replaced, but the mount of {name} still uses the old folder", conf.originpath.display());
+        let remedy = format!("wizefs unmount {name}, mount it again, and run wizefs verify {name}");
+        return Some(Problem::new(Code::BUCKET_MISSING, name, message, remedy));
+    }
+    None
 }
 
 fn inspect_disk(node: &Node, conf: &BucketConf, disk: &StatVfs) -> Result<Option<Problem>> {

@@ -204,7 +204,7 @@ pub(super) fn inspect(node: &Node, name: &BucketName) -> Result<Option<Problem>>
 }
 
 /// Look at the last changes of an encrypted bucket while their names can be read.
-pub(in crate::node) fn before_locking(node: &Node, id: &BucketId) {
+pub(in crate::node) fn before_closing(node: &Node, id: &BucketId) {
     let deadline = Instant::now() + UNMOUNT_TIMEOUT;
     let id = id.to_string();
     node.runner.report(&DETECTOR, &id, examine(node, &id, Some(deadline)));
@@ -236,7 +236,10 @@ fn examine(node: &Node, id: &str, deadline: Option<Instant>) -> Result<()> {
         return leave_to_home(node, name, id, &home);
     }
 
+    // A bucket that was just locked has its keys until it is closed.
+    let last_keys = node.open_bucket(&id).and_then(|bucket| bucket.keys.clone());
     let keys = match crate::node::past::keys_of(node, name, &id) {
+        Err(_) if last_keys.is_some() => last_keys,
         Err(error) if error.kind == Kind::Passphrase => {
             // Without names, a build counts too. That is better than silence until somebody unlocks the bucket.
             from = from.and(watch.examined);

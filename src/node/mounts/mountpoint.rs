@@ -1,5 +1,6 @@
 //! Where a bucket may be mounted, and what the kernel has mounted there.
 
+use super::bare::BareFolder;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, pasted};
 use crate::root::Root;
@@ -7,7 +8,7 @@ use std::fs::DirBuilder;
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
-use wizefs_fs::{MountEntry, mount_table};
+use wizefs_fs::{MountEntry, mount_holding, mount_table};
 
 /// What is mounted at `path` itself.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -35,11 +36,16 @@ fn lets_others_in(conf: &str) -> bool {
 
 /// Ask the kernel what is mounted at `path` itself.
 pub(in crate::node) fn mounted_at(path: &Path) -> Result<MountedThere> {
-    Ok(match table()?.into_iter().rfind(|entry| entry.mountpoint == path) {
+    Ok(match mount_holding(&table()?, path).filter(|entry| entry.mountpoint == path) {
         None => MountedThere::Nothing,
         Some(entry) if entry.bucket.is_some() => MountedThere::Wizefs,
         Some(_) => MountedThere::Other,
     })
+}
+
+/// The mountpoint of the file system that has `path`.
+pub(in crate::node) fn of_disk(path: &Path) -> Result<PathBuf> {
+    Ok(mount_holding(&table()?, path).map_or_else(|| "/".into(), |entry| entry.mountpoint.clone()))
 }
 
 /// All mountpoints of wizefs that this process sees, whichever node serves them.
@@ -82,7 +88,7 @@ pub(in crate::node) fn real(path: &Path) -> PathBuf {
 /// Check the mountpoint of `bucket`, and create the default one. The caller has already cleared a dead mount there.
 ///
 /// # Errors
-/// [`Kind::Mountpoint`], [`Kind::MountpointNotEmpty`] or [`Kind::AlreadyMounted`] say why it cannot be used.
+/// [`Kind::Mountpoint`] or [`Kind::AlreadyMounted`] say why it cannot be used.
 pub(super) fn prepare(root: &Root, bucket: &BucketName, backing: &Path, wanted: Option<&Path>) -> Result<Place> {
     prepare_with_default(root, bucket, backing, wanted, &root.mnt().join(bucket.as_str()))
 }
@@ -126,12 +132,25 @@ pub(super) fn prepare_with_default(
     if mounted_at(&real)? != MountedThere::Nothing {
         return refused(Kind::AlreadyMounted, format!("something is already mounted at {}", path.display()));
     }
-    let mut entries = std::fs::read_dir(&real)
-        .map_err(|e| Error::io(Kind::Mountpoint, format!("cannot look into the mountpoint {}", path.display()), &e))?;
-    if entries.next().is_some() {
-        return refused(Kind::MountpointNotEmpty, format!("the mountpoint {} is not empty", path.display()));
-    }
     Ok(Place { path: real, ours })
+}
+
+impl Place {
+    /// Open the folder.
+    ///
+    /// # Errors
+    /// [`Kind::MountpointNotEmpty`], unless it `may_have_files`.
+    pub(super) fn open(&self, may_have_files: bool) -> Result<BareFolder> {
+        let path = self.path.display();
+        let cannot =
+            |e: std::io::Error| Error::io(Kind::Mountpoint, format!("cannot look into the mountpoint {path}"), &e);
+
+        let bare = BareFolder::open(&self.path).map_err(cannot)?;
+        if !may_have_files && !bare.entries().map_err(cannot)?.is_empty() {
+            return Err(Error::new(Kind::MountpointNotEmpty, format!("the mountpoint {path} is not empty")));
+        }
+        Ok(bare)
+    }
 }
 
 /// Why a folder cannot be a mountpoint. A mount over the backing or the root's own folders would hide files that the node needs.
@@ -184,7 +203,7 @@ mod tests {
         std::fs::write(top.join("file"), "").unwrap();
         let check = |wanted: Option<&str>, expect: Option<Kind>| {
             let wanted = wanted.map(|path| top.join(path));
-            let place = prepare(&root, &name, &backing, wanted.as_deref());
+            let place = prepare(&root, &name, &backing, wanted.as_deref()).and_then(|place| place.open(false));
             assert_eq!(place.as_ref().err().map(|e| e.kind), expect, "{wanted:?} {place:?}");
         };
         check(None, None);

@@ -4,7 +4,7 @@
 //! that the next node can clear what a killed one left.
 
 use super::{busy, mountpoint, remove_folder, threads};
-use crate::api::{self, MountState};
+use crate::api::{self};
 use crate::config;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
@@ -185,6 +185,7 @@ impl<'n> PastMounts<'n> {
         let was_dead = clear_stale_mount(wanted.unwrap_or(&default)).map_err(errors::fs)?;
         let backing = node.registry.lock().backing(&bucket).unwrap_or_else(|| node.root.buckets());
         let place = mountpoint::prepare_with_default(&node.root, &bucket, &backing, wanted, &default)?;
+        place.open(false)?;
         let noted =
             Noted { bucket: bucket.clone(), block: moment.block, mountpoint: place.path, is_own_folder: place.ours };
         let options =
@@ -289,9 +290,7 @@ impl<'n> PastMounts<'n> {
                 mount.wait();
                 remove_folder(&mounted.noted.mountpoint, mounted.noted.is_own_folder);
             }
-            let is_mounted =
-                node.mount_state(name).0 == MountState::Mounted || node.refuse_while_detached(name).is_err();
-            if !is_mounted && !self.has(&mounted.fs.tree().id) && mounted.fs.tree().is_here(node) {
+            if !self.has(&mounted.fs.tree().id) && mounted.fs.tree().is_here(node) {
                 node.lock_again(name);
             }
         }

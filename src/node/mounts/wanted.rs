@@ -1,94 +1,241 @@
-//! Buckets that the node mounts whenever it starts, and why the changes in a bucket are not recorded.
+//! The list of wanted mounts. The node makes them when it starts, retries those that fail, and remounts those that disappear.
 //!
-//! `node.conf` lists the names. `buckets/ORIGIN/mount.json` has the place and the options of one that was mounted with `--at-start`.
+//! `--at-start` puts a name into `node.conf`, and its place and options into `buckets/ORIGIN/mount.json`. The requests of fstab and
+//! units are in [`MountNotes`](super::notes::MountNotes), and take precedence.
 
-use super::in_place;
-use super::mountpoint::real;
-use crate::api::{self, BucketStatus, MountRequest, MountState, NotRecording, NotRecordingReason};
+use super::guard::Guard;
+use super::mountpoint::{self, MountedThere, real};
+use super::{Mounted, in_place};
+use crate::api::{self, MountRequest, WantedBy};
 use crate::config::{self, unreadable};
 use crate::error::{Error, Kind, Result};
-use crate::name::{BucketKind, BucketName};
-use crate::node::versions::Versions;
-use crate::node::{Node, Role};
+use crate::name::BucketName;
+use crate::node::buckets::identity::Backing;
+use crate::node::copies::Copies;
+use crate::node::{Node, OpenBucket};
 use crate::text_file;
-use parking_lot::Mutex;
-use std::collections::BTreeMap;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
 
-/// The buckets that the node has not mounted since its start, although it should. `None` until it has tried.
-pub(in crate::node) struct Attempts(Mutex<BTreeMap<BucketName, Option<Error>>>);
-
-impl Attempts {
-    pub(in crate::node) fn new(role: Role, wanted: &[BucketName]) -> Attempts {
-        let due = wanted.iter().filter(|_| role != Role::Command);
-        Attempts(Mutex::new(due.map(|name| (name.clone(), None)).collect()))
-    }
-
-    /// The bucket is mounted, or no longer wanted.
-    pub(in crate::node) fn end(&self, name: &BucketName) {
-        self.0.lock().remove(name);
-    }
-}
+/// The pause before a remount. A script that has unmounted a bucket may be about to mount it, or to unmount its disk.
+const REMOUNT_PAUSE: Duration = Duration::from_secs(2);
 
 /// The mounts of a node that outlast it.
-pub(crate) struct AtStart<'n> {
-    node: &'n Node,
+pub(crate) struct WantedMounts<'n> {
+    pub(super) node: &'n Node,
 }
 
-impl<'n> AtStart<'n> {
-    pub(crate) fn of(node: &'n Node) -> AtStart<'n> {
-        AtStart { node }
+impl<'n> WantedMounts<'n> {
+    pub(crate) fn of(node: &'n Node) -> WantedMounts<'n> {
+        WantedMounts { node }
     }
 
-    /// Whether the node mounts this bucket when it starts.
+    pub(super) fn names(&self) -> Vec<BucketName> {
+        let mut names = self.node.chosen.mounts();
+        for name in self.node.mount_notes.names(|note| note.system.is_some()) {
+            if !names.contains(&name) {
+                names.push(name);
+            }
+        }
+        names
+    }
+
     pub(crate) fn has(&self, name: &BucketName) -> bool {
-        self.node.chosen.mounts().contains(name)
+        self.names().contains(name)
     }
 
-    /// Mount the buckets that are wanted, and call `mounted` for each that is. One that fails keeps no other from it.
+    /// Make all of them due, when the node starts.
+    pub(in crate::node) fn plan_all(&self) {
+        for name in self.names() {
+            self.node.attempts.plan(&name, None, Some(Duration::ZERO));
+        }
+    }
+
+    pub(crate) fn due(&self) -> Vec<BucketName> {
+        self.node.attempts.due()
+    }
+
+    /// Return when each wanted mount has been tried once. `mounted` is called after each success.
     pub(crate) fn mount_all(&self, mounted: &dyn Fn(&BucketName)) {
-        for name in self.node.chosen.mounts() {
-            // Somebody may have mounted it, and even unmounted it again, while the others were mounted.
-            let is_due = self.node.attempts.0.lock().contains_key(&name);
-            if is_due && !self.node.resume_import(&name) && self.attempt(&name, None) {
-                mounted(&name);
-            }
+        for name in self.names() {
+            self.mount_if_due(&name, mounted);
+        }
+        // A worker takes the others while one is slow.
+        while self.node.attempts.has_untried() && !self.node.is_stopping() {
+            std::thread::sleep(Duration::from_millis(20));
         }
     }
 
-    /// Try again to mount the buckets whose folder or mountpoint was missing, because a disk may come later than the node.
-    pub(crate) fn mount_late(&self, mounted: &dyn Fn(&BucketName)) {
-        let is_late = |error: &Error| matches!(error.kind, Kind::FileMissing | Kind::Mountpoint);
-        for name in self.node.chosen.mounts() {
-            let is_due = self.node.attempts.0.lock().get(&name).and_then(Option::as_ref).is_some_and(is_late);
-            if is_due && self.attempt(&name, None) {
-                mounted(&name);
+    pub(crate) fn mount_if_due(&self, name: &BucketName, mounted: &dyn Fn(&BucketName)) {
+        let node = self.node;
+        if !node.attempts.claim(name) {
+            return;
+        }
+
+        if node.conf(name).is_ok_and(|conf| conf.importing && conf.adopted) {
+            node.attempts.plan(name, None, None);
+            if node.resume_import(name) {
+                return;
             }
+        }
+        if self.attempt(name, None) {
+            mounted(name);
         }
     }
 
-    /// Mount a bucket for nobody who waits for the result, and keep the reason of a failure. Returns whether it is mounted.
-    pub(in crate::node) fn attempt(&self, name: &BucketName, passphrase: Option<api::Passphrase>) -> bool {
-        let Err(error) = self.add(name, &MountRequest { passphrase, ..MountRequest::default() }) else { return true };
-        let before = self.node.attempts.0.lock().insert(name.clone(), Some(error.clone())).flatten();
-        if before.is_none_or(|before| before.message != error.message) {
+    /// Mount a bucket whose import has just finished.
+    pub(in crate::node) fn mount_imported(&self, name: &BucketName, passphrase: Option<api::Passphrase>) {
+        self.node.attempts.plan(name, None, None);
+        self.attempt(name, passphrase);
+    }
+
+    /// Mount a bucket for nobody who waits for the result. Returns whether that has succeeded.
+    fn attempt(&self, name: &BucketName, passphrase: Option<api::Passphrase>) -> bool {
+        let node = self.node;
+        let waited = node.wait_for_files(name);
+        let _one_at_a_time = node.lifecycle.lock();
+        // Somebody may have mounted it, and even unmounted it again.
+        if node.attempts.error(name).is_none() || node.mount_request(name).is_some() {
+            node.attempts.end(name);
+            return false;
+        }
+
+        let mount = || -> Result<api::Mounted> {
+            waited?;
+            let passfile = node.mount_notes.get(name).system.and_then(|system| system.request.passfile);
+            node.mount_now(
+                name,
+                &self.completed(name, &MountRequest { passfile, passphrase, ..MountRequest::default() })?,
+            )
+        };
+        mount().map_err(|error| self.failed(name, error)).is_ok()
+    }
+
+    /// Keep the reason of a failure, and plan the retry.
+    fn failed(&self, name: &BucketName, error: Error) {
+        let node = self.node;
+        let place = self.place(name);
+        if let Ok(conf) = node.conf(name)
+            && place.as_ref() == Some(&conf.originpath)
+            && Backing::of(node, &conf).lacks_disk()
+        {
+            Guard::of(node, name).set_without_disk(&conf.originpath);
+        }
+
+        let needs_person = match error.kind {
+            Kind::Passphrase => true,
+            // A copy of a root must not take the place of the original while that restarts.
+            Kind::AlreadyMounted => {
+                place.is_some_and(|place| matches!(mountpoint::mounted_at(&place), Ok(MountedThere::Wizefs)))
+            }
+            _ => false,
+        };
+        let is_news = node.attempts.error(name).flatten().is_none_or(|before| before.message != error.message);
+        node.attempts.plan(name, Some(error.clone()), (!needs_person).then_some(Duration::ZERO));
+
+        if is_news {
             tracing::info!(bucket = %name, %error, "not mounted");
             // Open pages load the buckets again after each event.
-            self.node.events.imported(self.node.height(), name, true);
+            node.events.imported(node.height(), name, true);
         }
-        false
     }
 
-    /// Mount a bucket. If it is mounted at each start, a request without a place means the one that it has there.
+    /// Another program has ended the mount of a bucket.
+    pub(super) fn disappeared(&self, bucket: &OpenBucket, was_aborted: bool) {
+        let name = &bucket.name;
+        if !was_aborted {
+            // umount(8) is the regular end of a line of fstab.
+            self.node.mount_notes.change(name, |note| drop(note.system.take_if(|system| system.by == WantedBy::Fstab)));
+        }
+        // Whoever ejects an encrypted bucket wants it locked, even if the node knows its passfile.
+        if was_aborted || bucket.keys.is_none() {
+            self.retry(name);
+        }
+    }
+
+    /// Mount a bucket again soon, if it is wanted.
+    pub(super) fn retry(&self, name: &BucketName) {
+        if self.has(name) {
+            let error = Error::new(Kind::NotMounted, "it is not mounted");
+            self.node.attempts.plan(name, Some(error), Some(REMOUNT_PAUSE));
+        }
+    }
+
+    /// Somebody has asked the node to unmount a bucket. Returns whether fstab or a unit wanted it. Its mountpoint stays guarded.
+    pub(super) fn cancel(&self, name: &BucketName) -> bool {
+        self.node.attempts.end(name);
+        let was_wanted = self.node.mount_notes.get(name).system.is_some();
+        self.node.mount_notes.change(name, |note| note.system = None);
+        was_wanted
+    }
+
+    /// Where a wanted bucket belongs.
+    fn place(&self, name: &BucketName) -> Option<PathBuf> {
+        // The mount reports a damaged description.
+        let request = self.completed(name, &MountRequest::default()).ok().filter(|_| self.has(name))?;
+        match request.mountpoint {
+            Some(path) => Some(real(&path)),
+            None if request.in_place => self.node.registry.lock().backing(name),
+            None => Some(real(&self.node.root.mnt()).join(name.as_str())),
+        }
+    }
+
+    /// Whether a folder has been the lasting mountpoint of a bucket, so that files in it are strays.
+    pub(super) fn is_own_place(&self, name: &BucketName, path: &Path) -> bool {
+        let is_at_start = self.node.mount_notes.get(name).system.is_none() && self.place(name).as_deref() == Some(path);
+        is_at_start || Guard::of(self.node, name).path().as_deref() == Some(path)
+    }
+
+    /// Guard the mountpoint of a bucket that is mounted where it is wanted.
+    pub(super) fn guard_if_wanted(&self, name: &BucketName) {
+        if self.node.with_mount(name, |mounted| mounted.path.clone()) == self.place(name) {
+            Guard::of(self.node, name).set();
+        }
+    }
+
+    /// Follow a change of the list in `node.conf`.
+    pub(in crate::node) fn update_guard(&self, name: &BucketName) {
+        if self.has(name) {
+            self.guard_if_wanted(name);
+        } else {
+            self.node.attempts.end(name);
+            Guard::of(self.node, name).release();
+        }
+    }
+
+    /// Mount a bucket. If it is wanted, a request without a place means the one that it has in the list.
     ///
     /// # Errors
     /// As [`Node::mount`].
     pub(crate) fn mount(&self, name: &BucketName, request: &MountRequest) -> Result<api::Mounted> {
-        if self.has(name) {
-            self.node.mount(name, &self.completed(name, request)?)
-        } else {
-            self.node.mount(name, request)
+        self.node.mount(name, &self.resolved(name, request)?)
+    }
+
+    fn resolved(&self, name: &BucketName, request: &MountRequest) -> Result<MountRequest> {
+        if self.has(name) { self.completed(name, request) } else { Ok(request.clone()) }
+    }
+
+    /// Mount a bucket for fstab or a unit. After a failure, it stays wanted if its disk is missing, or if it has been at that place
+    /// before. Other failures may be typing errors.
+    pub(crate) fn add_for(&self, by: WantedBy, name: &BucketName, request: &MountRequest) -> Result<api::Mounted> {
+        let node = self.node;
+        let request = self.resolved(name, request)?;
+        let error = match self.mount_or_keep(name, &request, &request) {
+            Ok((mounted, _)) => {
+                node.mount_notes.want(name, by, &request);
+                self.guard_if_wanted(name);
+                return Ok(mounted);
+            }
+            Err(error) => error,
+        };
+
+        let _one_at_a_time = node.lifecycle.lock();
+        let is_known = request.mountpoint.as_ref().is_some_and(|path| self.is_own_place(name, &real(path)));
+        if (is_known || error.kind == Kind::FileMissing) && node.mount_request(name).is_none() {
+            node.mount_notes.want(name, by, &request);
+            self.failed(name, error.clone());
         }
+        Err(error)
     }
 
     /// Mount a bucket now and at each start. One that is mounted already stays as it is, unless the request asks for something else.
@@ -96,13 +243,9 @@ impl<'n> AtStart<'n> {
     /// # Errors
     /// As [`Node::mount`]; [`Kind::ConfigSave`].
     pub(crate) fn add(&self, name: &BucketName, request: &MountRequest) -> Result<api::Mounted> {
-        let completed = self.completed(name, request)?;
-        let (mounted, used) = match self.node.mount(name, &completed) {
-            Ok(mounted) => (mounted, completed),
-            Err(error) if error.kind == Kind::AlreadyMounted => self.present(name, request).ok_or(error)?,
-            Err(error) => return Err(error),
-        };
+        let (mounted, used) = self.mount_or_keep(name, &self.completed(name, request)?, request)?;
         let saved = self.save(name, &used).and_then(|()| self.node.chosen.want_mount(&self.node.root, name, true));
+        self.guard_if_wanted(name);
         let unsaved =
             |error: Error| Error { message: format!("{name} is mounted only until the node stops: {error}"), ..error };
         saved.map(|()| mounted).map_err(unsaved)
@@ -113,16 +256,15 @@ impl<'n> AtStart<'n> {
     /// # Errors
     /// As [`Node::unmount`]; [`Kind::ConfigSave`].
     pub(crate) fn unmount(&self, name: &BucketName, lazy: bool) -> Result<api::Unmounted> {
+        let is_known = self.has(name) || Guard::of(self.node, name).path().is_some();
         let unmounted = match self.node.unmount(name, lazy) {
-            Err(error) if matches!(error.kind, Kind::NotMounted | Kind::BucketUnknown) && self.has(name) => {
-                api::Unmounted {
-                    v: api::V,
-                    bucket: name.clone(),
-                    mountpoint: PathBuf::new(),
-                    detached: false,
-                    node_ends: false,
-                }
-            }
+            Err(error) if matches!(error.kind, Kind::NotMounted | Kind::BucketUnknown) && is_known => api::Unmounted {
+                v: api::V,
+                bucket: name.clone(),
+                mountpoint: PathBuf::new(),
+                detached: false,
+                node_ends: false,
+            },
             unmounted => unmounted?,
         };
         self.remove(name).map(|()| unmounted)
@@ -133,7 +275,8 @@ impl<'n> AtStart<'n> {
     /// # Errors
     /// [`Kind::ConfigSave`].
     pub(in crate::node) fn remove(&self, name: &BucketName) -> Result<()> {
-        self.node.attempts.end(name);
+        self.cancel(name);
+        Guard::of(self.node, name).release();
         self.node.chosen.want_mount(&self.node.root, name, false)?;
         let path = self.file(name);
         match std::fs::remove_file(&path) {
@@ -144,25 +287,28 @@ impl<'n> AtStart<'n> {
         }
     }
 
-    /// The mount that a bucket has, if it fulfils the request.
-    fn present(&self, name: &BucketName, request: &MountRequest) -> Option<(api::Mounted, MountRequest)> {
-        let used = self.node.mount_request(name)?;
-        if !is_plain(request) && options(request) != options(&used) {
-            return None;
-        }
-        let bucket = self.node.open.lock().get(name).cloned()?;
-        let mounted = api::Mounted {
-            v: api::V,
-            bucket: name.clone(),
-            mountpoint: self.node.mount_state(name).1?,
-            read_only: used.read_only || bucket.fs().ok()?.is_read_only(),
-            pid: std::process::id(),
-            cleared_stale: false,
-            recovered: 0,
-            rest: self.node.listeners().rest.map(|address| address.to_string()),
-            bypassing: Vec::new(),
+    /// Mount a bucket, unless its mount already fulfils what was `asked`. Also returns the request of the mount.
+    fn mount_or_keep(
+        &self,
+        name: &BucketName,
+        completed: &MountRequest,
+        asked: &MountRequest,
+    ) -> Result<(api::Mounted, MountRequest)> {
+        let node = self.node;
+        let error = match node.mount(name, completed) {
+            Ok(mounted) => return Ok((mounted, completed.clone())),
+            Err(error) if error.kind == Kind::AlreadyMounted => error,
+            Err(error) => return Err(error),
         };
-        Some((mounted, used))
+
+        let describe = |mounted: &Mounted| (mounted.request.clone(), mounted.place(), mounted.is_read_only());
+        match node.with_mount(name, describe) {
+            Some((used, place, read_only)) if is_plain(asked) || options(asked) == options(&used) => {
+                let read_only = read_only || Copies::of(node).follows(&node.conf(name)?)?;
+                Ok((node.mount_reply(name, place, read_only), used))
+            }
+            _ => Err(error),
+        }
     }
 
     /// A request without a place gets the saved one, and without options the saved ones. If no place is saved, an adopted folder is
@@ -172,9 +318,16 @@ impl<'n> AtStart<'n> {
         if request.mountpoint.is_some() || request.in_place {
             return Ok(request.clone());
         }
-        let saved = self.saved(name)?.unwrap_or_default();
-        let in_place = saved.mountpoint.is_none() && in_place::is_possible(&conf);
+        let saved = match self.node.mount_notes.get(name).system {
+            Some(system) => system.request,
+            None => {
+                let saved = self.saved(name)?.unwrap_or_default();
+                MountRequest { in_place: saved.mountpoint.is_none() && in_place::is_possible(&conf), ..saved }
+            }
+        };
+
         let MountRequest { passfile, passphrase, .. } = request.clone();
+        let in_place = saved.in_place;
         let options = if is_plain(request) { &saved } else { request };
         Ok(MountRequest { mountpoint: saved.mountpoint.clone(), in_place, passfile, passphrase, ..*options })
     }
@@ -199,113 +352,6 @@ impl<'n> AtStart<'n> {
             return Ok(());
         }
         config::save(&self.file(name), format!("{new:#}\n").as_bytes(), 0o600)
-    }
-
-    /// Of these buckets, those that are not mounted although programs can change their files, or although they should be.
-    pub(crate) fn not_recording(&self, buckets: &[BucketStatus]) -> Vec<NotRecording> {
-        let wanted = self.node.chosen.mounts();
-        let matters = |bucket: &&BucketStatus| {
-            let adopted = self.node.with_confs(|confs| confs.get(&bucket.origin).is_some_and(|conf| conf.adopted));
-            let is_exposed = adopted && bucket.kind != BucketKind::Zip && bucket.home.is_none();
-            let is_imported = bucket.importing.as_ref().is_some_and(|import| import.progress.is_some());
-            bucket.state != MountState::Mounted && !is_imported && (is_exposed || wanted.contains(&bucket.origin))
-        };
-        buckets.iter().filter(matters).map(|bucket| self.why(bucket, wanted.contains(&bucket.origin))).collect()
-    }
-
-    fn why(&self, bucket: &BucketStatus, is_wanted: bool) -> NotRecording {
-        let name = &bucket.origin;
-        let mount = format!("wizefs mount {name}");
-        let attempt = self.node.attempts.0.lock().get(name).cloned();
-        let (reason, why, hint) = match attempt {
-            _ if bucket.locked == Some(true) => {
-                (NotRecordingReason::Passphrase, "it waits for its passphrase".to_owned(), Some(mount))
-            }
-            Some(None) => (NotRecordingReason::Mounting, "it is being mounted".to_owned(), None),
-            Some(Some(error)) => (NotRecordingReason::Failed, error.message, error.hint.or(Some(mount))),
-            None if is_wanted && self.node.role == Role::Command => {
-                (NotRecordingReason::Unmounted, "no node is running".to_owned(), Some("wizefs node".to_owned()))
-            }
-            None => {
-                let hint = if is_wanted { mount } else { format!("{mount} --at-start") };
-                (NotRecordingReason::Unmounted, "it is not mounted".to_owned(), Some(hint))
-            }
-        };
-        NotRecording { bucket: name.clone(), reason, message: why, hint }
-    }
-
-    /// As [`AtStart::not_recording`], of one bucket or of all.
-    ///
-    /// # Errors
-    /// As [`Node::bucket_status`].
-    pub(crate) fn not_recording_of(&self, name: Option<&BucketName>) -> Result<Vec<NotRecording>> {
-        let buckets = match name {
-            Some(name) => vec![self.node.bucket_status(name)?],
-            None => self.node.buckets()?,
-        };
-        Ok(self.not_recording(&buckets))
-    }
-
-    /// A bucket that is wanted at each start and does not record. One that is being mounted or waits for a passphrase does not count,
-    /// because the node must stay in reach for that.
-    pub(crate) fn problem(&self) -> Option<String> {
-        let wanted = self.node.chosen.mounts();
-        let unmounted = wanted.iter().filter(|name| self.node.visible_mount_state(name).0 != MountState::Mounted);
-        let stopped = unmounted.filter_map(|name| self.not_recording_of(Some(name)).ok()?.pop());
-        let mut faults =
-            stopped.filter(|one| matches!(one.reason, NotRecordingReason::Failed | NotRecordingReason::Unmounted));
-        faults.next().map(|one| one.to_string())
-    }
-
-    /// The status of the node, with what it does not record.
-    ///
-    /// # Errors
-    /// As [`Node::status`].
-    pub(crate) fn status(&self) -> Result<api::StatusReply> {
-        let api::Status { v, node, ledger, buckets, nodes, requests } = self.node.status()?;
-        let not_recording = self.not_recording(&buckets);
-        let with_versions = |status: BucketStatus| api::BucketReply {
-            versions: Versions::of(self.node).state(&status.origin).ok(),
-            status,
-        };
-        let buckets = buckets.into_iter().map(with_versions).collect();
-        Ok(api::StatusReply {
-            v,
-            node,
-            ledger,
-            buckets,
-            nodes,
-            requests,
-            not_recording,
-            witnesses: Vec::new(),
-            shard: None,
-            offsite: None,
-            problems: None,
-        })
-    }
-
-    /// The buckets of the node, with what it does not record.
-    ///
-    /// # Errors
-    /// As [`Node::buckets`].
-    pub(crate) fn buckets(&self) -> Result<api::BucketsReply> {
-        let list = api::Buckets { v: api::V, buckets: self.node.buckets()? };
-        let not_imported = self.node.imports.not_imported();
-        let mounted_elsewhere = list.buckets.iter().filter_map(|bucket| self.elsewhere(bucket)).collect();
-        Ok(api::BucketsReply {
-            not_recording: self.not_recording(&list.buckets),
-            not_imported,
-            mounted_elsewhere,
-            labels: std::collections::BTreeMap::new(),
-            list,
-        })
-    }
-
-    fn elsewhere(&self, bucket: &BucketStatus) -> Option<api::MountedElsewhere> {
-        let conf = self.node.conf(&bucket.origin).ok().filter(in_place::is_possible)?;
-        let is_elsewhere = bucket.state == MountState::Mounted && !self.node.is_in_place(&conf);
-        is_elsewhere
-            .then(|| api::MountedElsewhere { bucket: conf.origin, folder: conf.originpath.display().to_string() })
     }
 }
 

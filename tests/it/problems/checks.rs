@@ -110,5 +110,6 @@ fn no_problem_has_the_name_of_an_encrypted_file() {
 
 #[test]
 fn each_check_finds_a_deleted_table_that_is_still_open() {
-    Office::new().shell("wizefs integrity; rm root/ledger/*.sst; never 26 wizefs integrity; never 26 wizefs integrity");
+    Office::new()
+        .shell("wizefs integrity; rm -f root/ledger/*.sst; never 26 wizefs integrity; never 26 wizefs integrity");
 }

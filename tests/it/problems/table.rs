@@ -268,6 +268,18 @@ rows! {
         cause: "wizefs stop; FAILING_PATH=/data/new wizefs node; wizefs mount docs; echo pread 5 > failing; noise 3M > root/mnt/docs/new",
         repair: "advises 'continues by itself'; rm failing",
     }
+    file_in_a_bare_mountpoint {
+        code: "stray-files",
+        subject: "docs",
+        prepare: needs_fuse,
+        cause: "mkdir m; wizefs mount docs m --at-start; wizefs stop; chmod u+w m; touch m/letter; wizefs node",
+        repair: "advises 'remove that folder'; cp docs.stray-*/letter m; rm -r docs.stray-*",
+    }
+    upgraded_program {
+        code: "restart-needed",
+        cause: "wizefs stop; cp \"$0\" program; (BASH_ARGV0=./program; wizefs node); rm program",
+        repair: "advises 'wizefs stop; wizefs node'; wizefs stop; wizefs node",
+    }
     rotten_file {
         code: "files-differ",
         subject: "docs",

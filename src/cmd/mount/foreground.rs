@@ -1,0 +1,71 @@
+//! `wizefs mount --fg`. The command is a client of the node, so that a signal ends its own mount and no other.
+
+use super::{Args, Context, mount, print_result, quicker};
+use crate::api::{BucketStatus, Buckets, MountState};
+use crate::client::Client;
+use crate::cmd::{ended, unmount};
+use crate::config::Config;
+use crate::error::{Error, Kind, Result};
+use crate::name::BucketName;
+use crate::node::our_mounts;
+use crate::server::background::Reporter;
+use crate::server::{self, FirstMount};
+use crate::terminal::interrupt;
+use std::time::Instant;
+
+pub(super) fn run(context: &Context, args: &Args, first: FirstMount) -> Result<u8> {
+    let config = context.serving_config(&args.listen)?;
+    let is_watched =
+        context.global.debug || ["NOTIFY_SOCKET", "WIZEFS_TRACE"].iter().any(|name| std::env::var_os(name).is_some());
+    if is_watched && context.running_node(&config)?.is_none() {
+        return be_the_node(context, &config, first, args.notifypid);
+    }
+
+    // A signal must not end this process between the mount and the wait.
+    let deferred = interrupt::defer();
+    let reply = mount(context, args, &first)?;
+    let client = Client::running(&config)?;
+    deferred.resume()?;
+
+    let Some(client) = client else { return print_result(context, &reply, args.notifypid).map(|()| 0) };
+    match print_result(context, &reply, args.notifypid).and_then(|()| wait_for_unmount(&client, &first.bucket)) {
+        Ok(()) => Ok(0),
+        Err(error) if matches!(error.kind, Kind::Unreachable | Kind::Stopping) => {
+            // A node that is still hashing has already unmounted.
+            let _may_time_out = client.wait_for_end();
+            if our_mounts()?.contains(&reply.mounted.mountpoint) {
+                let error = Error::new(Kind::Unreachable, "the node has ended without unmounting");
+                return Err(error.hint(format!("see node.log; wizefs mount {}", first.bucket)));
+            }
+            Ok(0)
+        }
+        Err(error) if error.kind.signal().is_some() => match unmount::unmount(&client, &first.bucket, "lazy=true") {
+            // A service manager sends its signal to the node too.
+            Err(e) if !matches!(e.kind, Kind::NotMounted | Kind::Unreachable | Kind::Stopping) => Err(e),
+            _ => ended(context, error.kind.signal()),
+        },
+        Err(error) => Err(error),
+    }
+}
+
+fn wait_for_unmount(client: &Client, bucket: &BucketName) -> Result<()> {
+    let is_mounted = |one: &BucketStatus| one.origin == *bucket && one.state == MountState::Mounted;
+    client.watch("/v1/buckets", "unmount", |found: Buckets| !found.buckets.iter().any(is_mounted))
+}
+
+/// Run the node in this process, for a service manager or a person who wants its log.
+fn be_the_node(context: &Context, config: &Config, first: FirstMount, notify: Option<i32>) -> Result<u8> {
+    let since = Instant::now();
+    context.warn_of_owner(config);
+
+    let for_printing = Context { global: context.global.clone(), out: context.out };
+    let reporter = Reporter::foreground(move |ready| match serde_json::from_value(ready) {
+        Ok(mounted) => {
+            if let Err(e) = print_result(&for_printing, &mounted, notify) {
+                for_printing.out.error(&e);
+            }
+        }
+        Err(e) => tracing::error!("cannot report that the folder is usable: {e}"),
+    });
+    ended(context, server::run(config, Some(first), &reporter).map_err(|e| quicker(e, since))?)
+}

@@ -1,0 +1,60 @@
+//! `wizefs mount` for a line of fstab or a unit, which put their mount on the node's list of wanted mounts.
+
+use super::{Args, Context, ask, become_node, is_there, print_result};
+use crate::api::{MountReply, WantedBy};
+use crate::config::Config;
+use crate::error::{Error, Kind, Result};
+use crate::node::MountNotes;
+use crate::root::{Root, RootLock};
+use crate::server::FirstMount;
+use crate::service::Unit;
+
+pub(super) fn run(context: &Context, args: &Args, by: WantedBy, mut first: FirstMount) -> Result<()> {
+    // The node needs the passfile to mount the bucket again after a crash.
+    first.request.passfile = args.passfile.as_deref().map(crate::cmd::absolute).transpose()?;
+
+    match request(context, args, by, &first) {
+        Ok(reply) => print_result(context, &reply, args.notifypid),
+        Err(error) if error.kind == Kind::AlreadyMounted && by == WantedBy::Fstab && is_there(context, args) => Ok(()),
+        // Only an active unit can be stopped, which takes the mount off the list.
+        Err(error) if error.kind == Kind::FileMissing && by == WantedBy::Unit => {
+            context.out.alert(&format!("{error}. The node mounts it when it is there"));
+            Ok(())
+        }
+        Err(error) => Err(error),
+    }
+}
+
+fn request(context: &Context, args: &Args, by: WantedBy, first: &FirstMount) -> Result<MountReply> {
+    let config = context.serving_config(&args.listen)?;
+    let is_running = match context.running_node(&config) {
+        Err(error) if error.kind == Kind::Background => return Err(leave_for_next_node(&config, by, first, error)),
+        client => client?.is_some(),
+    };
+
+    // Such a node ends with its last mount. One that waits for a disk is started below.
+    if !is_running
+        && let Err(error) = become_node(context, &config, first.clone(), None)
+        && error.kind != Kind::FileMissing
+    {
+        return Err(error);
+    }
+
+    context.with_lasting_node(&args.listen, |client| {
+        // The addresses of a unit are its own.
+        if Unit::of(&config.root).is_none() {
+            args.listen.agree(|| client.get("/v1/status"))?;
+        }
+        ask(client, first, if by == WantedBy::Fstab { "wanted_by=fstab" } else { "wanted_by=unit" })
+    })
+}
+
+/// systemd keeps trying to start the node, but does not repeat a mount that has failed.
+fn leave_for_next_node(config: &Config, by: WantedBy, first: &FirstMount, error: Error) -> Error {
+    let root = Root::new(&config.root);
+    // The error of the start is the one to report.
+    let Ok(_lock) = RootLock::wait(&root, || true) else { return error };
+
+    MountNotes::open(&root).want(&first.bucket, by, &first.request);
+    Error { message: format!("{error}. {} is mounted when the node has started", first.bucket), ..error }
+}

@@ -1,0 +1,221 @@
+//! Recognises an adopted folder. While its disk is absent, its path leads to another folder, which must not be used in its place.
+
+use super::backing;
+use super::conf::bucket_id;
+use crate::error::{Error, Kind, Result};
+use crate::name::{BucketKind, BucketName};
+use crate::node::mounts::guard::Guard;
+use crate::node::mounts::mountpoint::{self, MountedThere};
+use crate::node::{Node, errors};
+use crate::registry::BucketConf;
+use crate::state_file;
+use serde::{Deserialize, Serialize};
+use std::ffi::OsStr;
+use std::ops::ControlFlow;
+use std::os::unix::ffi::OsStrExt;
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
+use std::time::SystemTime;
+use wizefs_fs::AnyBucket;
+use wizefs_fs::vfs::{Ino, ReadFs};
+
+/// How many recorded files are looked for in a folder that may be a restored copy.
+const SAMPLE: usize = 64;
+
+/// The content of `buckets/ORIGIN/backing.json`. It has no device number, because that changes at a reboot.
+#[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
+struct Identity {
+    inode: u64,
+    created: Option<SystemTime>,
+    fsid: u64,
+    /// Where its file system is mounted.
+    disk: PathBuf,
+}
+
+impl Identity {
+    fn of(folder: &Path) -> Result<Identity> {
+        let cannot = |e: std::io::Error| Error::io(Kind::FileMissing, format!("cannot read {}", folder.display()), &e);
+        let metadata = std::fs::metadata(folder).map_err(cannot)?;
+        let file_system = rustix::fs::statvfs(folder).map_err(|errno| cannot(errno.into()))?;
+
+        Ok(Identity {
+            inode: metadata.ino(),
+            // Not every file system has this time.
+            created: metadata.created().ok().filter(|time| *time > SystemTime::UNIX_EPOCH),
+            fsid: file_system.f_fsid,
+            disk: mountpoint::of_disk(&mountpoint::real(folder))?,
+        })
+    }
+
+    fn is_on_disk_of(&self, other: &Identity) -> bool {
+        self.fsid == other.fsid && self.disk == other.disk
+    }
+}
+
+/// What the path of a backing leads to.
+#[derive(Debug, PartialEq, Eq)]
+enum Found {
+    /// The backing, or a restored copy of it.
+    Backing,
+    /// A new folder on the same disk, without the files.
+    Recreated,
+    OtherDisk,
+    /// Nothing is mounted where the disk of the backing was.
+    NoDisk(PathBuf),
+}
+
+/// The backing of one bucket.
+pub(in crate::node) struct Backing<'a> {
+    node: &'a Node,
+    conf: &'a BucketConf,
+}
+
+impl<'a> Backing<'a> {
+    pub(in crate::node) fn of(node: &'a Node, conf: &'a BucketConf) -> Backing<'a> {
+        Backing { node, conf }
+    }
+
+    /// Fail with [`Kind::FileMissing`] unless the path leads to the backing.
+    pub(in crate::node) fn require(&self) -> Result<()> {
+        self.judge(self.find()?)
+    }
+
+    /// Whether the path leads to a folder of the file system on which the backing's disk is usually mounted.
+    pub(in crate::node) fn lacks_disk(&self) -> bool {
+        matches!(self.find(), Ok(Found::NoDisk(_)))
+    }
+
+    /// Check the backing before it is opened. A recreated folder passes, so that `repair` can fill it.
+    pub(super) fn before_opening(&self) -> Result<()> {
+        match self.find()? {
+            Found::Backing => {
+                if let Err(error) = self.remember() {
+                    // A full disk must not keep the bucket closed. The next opening retries.
+                    tracing::warn!(bucket = %self.conf.origin, %error, "the identity of its folder is not saved");
+                }
+                Ok(())
+            }
+            Found::Recreated => Ok(()),
+            other => self.judge(other),
+        }
+    }
+
+    /// Whether the bucket is open, and its path now leads to another folder.
+    pub(in crate::node) fn is_replaced(&self) -> bool {
+        let Some(bucket) = self.node.open.lock().get(&self.conf.origin).cloned() else { return false };
+        let Some(AnyBucket::Loopback(open)) = bucket.fs_at_once().map(|fs| fs.clone()) else { return false };
+
+        match (open.vfs().getattr(Ino::ROOT), std::fs::metadata(&self.conf.originpath)) {
+            (Ok(old), Ok(new)) => (old.stat.dev, old.stat.ino) != (new.dev(), new.ino()),
+            _ => true,
+        }
+    }
+
+    fn is_adopted_folder(&self) -> Result<bool> {
+        Ok(self.conf.adopted && self.conf.kind()? == BucketKind::Loopback)
+    }
+
+    fn file(&self) -> PathBuf {
+        self.node.registry.lock().state_dir(&self.conf.origin).join("backing.json")
+    }
+
+    fn known(&self) -> Option<Identity> {
+        // Without it, the folder is recognised by its files.
+        state_file::load(&self.file()).unwrap_or_default()
+    }
+
+    fn remember(&self) -> Result<()> {
+        if !self.is_adopted_folder()? {
+            return Ok(());
+        }
+        let present = Some(Identity::of(&self.conf.originpath)?);
+        if present == self.known() { Ok(()) } else { state_file::save(&self.file(), &present) }
+    }
+
+    fn find(&self) -> Result<Found> {
+        let BucketConf { origin, originpath, .. } = self.conf;
+        if !backing::is_there(self.conf)? {
+            let text = format!("the backing of {origin} is missing: {}", originpath.display());
+            return Err(Error::new(Kind::FileMissing, text).hint("mount or restore it and try again"));
+        }
+        if !self.is_adopted_folder()? {
+            return Ok(Found::Backing);
+        }
+
+        // The bucket is just being mounted in place, or unmounted.
+        if mountpoint::mounted_at(&mountpoint::real(originpath))? == MountedThere::Wizefs {
+            return Ok(Found::Backing);
+        }
+
+        let present = Identity::of(originpath)?;
+        let Some(known) = self.known() else {
+            let (found, recorded) = self.sample()?;
+            return Ok(if found > 0 || recorded == 0 { Found::Backing } else { Found::Recreated });
+        };
+
+        // The top folders of two disks have the same inode, and may have been made in the same second.
+        let is_unique = known.created.is_some() && known.disk != mountpoint::real(originpath);
+        let is_same_inode = present.inode == known.inode && present.created == known.created;
+        if is_same_inode && (is_unique || present.is_on_disk_of(&known)) {
+            return Ok(Found::Backing);
+        }
+        // The files prove nothing here, because people leave an old copy below a mountpoint.
+        if present.disk != known.disk && mountpoint::mounted_at(&known.disk)? == MountedThere::Nothing {
+            return Ok(Found::NoDisk(known.disk));
+        }
+
+        let (found, recorded) = self.sample()?;
+        if 2 * found >= recorded {
+            return Ok(Found::Backing);
+        }
+        Ok(if present.is_on_disk_of(&known) { Found::Recreated } else { Found::OtherDisk })
+    }
+
+    /// How many of some recorded files are in the folder, and how many were looked for.
+    fn sample(&self) -> Result<(usize, usize)> {
+        let mut files: Vec<PathBuf> = Vec::new();
+        let visited = self.node.ledger.entries(&bucket_id(self.conf)?, &mut |path, entry| {
+            if entry.leaf().is_some() {
+                files.push(self.conf.originpath.join(OsStr::from_bytes(path.as_bytes())));
+            }
+            if files.len() < SAMPLE { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+        });
+        visited.map_err(errors::ledger)?;
+
+        Ok((files.iter().filter(|file| file.symlink_metadata().is_ok()).count(), files.len()))
+    }
+
+    fn judge(&self, found: Found) -> Result<()> {
+        let name = &self.conf.origin;
+        let folder = self.conf.originpath.display();
+        let why = match found {
+            Found::Backing => return Ok(()),
+            Found::Recreated => format!("{folder} is another folder, which lacks its files"),
+            Found::OtherDisk => format!("{folder} is on another disk, which lacks its files"),
+            Found::NoDisk(disk) => format!("no disk is mounted at {}", disk.display()),
+        };
+
+        let hint = format!(
+            "mount its disk, or put the folder back. If that is gone for good: wizefs mount {name} --new-backing; wizefs repair {name}"
+        );
+        Err(Error::new(Kind::FileMissing, format!("the backing of {name} is missing: {why}")).hint(hint))
+    }
+}
+
+impl Node {
+    /// Accept the folder that is now at the path of an adopted one.
+    pub(crate) fn accept_backing(&self, name: &BucketName) -> Result<()> {
+        let _one_at_a_time = self.lifecycle.lock();
+        let conf = self.conf(name)?;
+        let backing = Backing::of(self, &conf);
+        if !backing.is_adopted_folder()? {
+            return Err(Error::new(Kind::Unsupported, format!("{name} has not adopted a folder")));
+        }
+
+        self.refuse_mounted(name)?;
+        // The caller mounts it next, perhaps with other options.
+        self.attempts.end(name);
+        Guard::release_at(self, &conf.originpath);
+        backing.remember()
+    }
+}

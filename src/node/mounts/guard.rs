@@ -1,0 +1,204 @@
+//! Guards the mountpoint of a wanted mount, so that no write lands in it unnoticed while the mount is away.
+//!
+//! The folder loses its write permissions. Root ignores those, so its files are moved aside and reported. A lasting immutable flag
+//! would stop root too, but also an administrator who removes the folder.
+
+use super::bare::{BareFolder, WRITE_BITS};
+use super::mountpoint::{MountedThere, mounted_at};
+use super::notes::Guarded;
+use crate::error::{Error, Kind, Result, listed};
+use crate::name::{BucketName, pasted};
+use crate::node::Node;
+use crate::problem::{Code, Problem};
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+/// The guard of one bucket's mountpoint.
+pub(in crate::node) struct Guard<'a> {
+    node: &'a Node,
+    name: &'a BucketName,
+}
+
+impl<'a> Guard<'a> {
+    pub(in crate::node) fn of(node: &'a Node, name: &'a BucketName) -> Guard<'a> {
+        Guard { node, name }
+    }
+
+    /// Release a guarded folder that gets another use.
+    pub(in crate::node) fn release_at(node: &Node, path: &Path) {
+        for name in Guard::buckets_at(node, path) {
+            Guard::of(node, &name).release();
+        }
+    }
+
+    /// The buckets that guard this folder.
+    pub(super) fn buckets_at(node: &Node, path: &Path) -> Vec<BucketName> {
+        node.mount_notes.names(|note| note.guarded.as_ref().is_some_and(|guarded| guarded.path == path))
+    }
+
+    fn guarded(&self) -> Option<Guarded> {
+        self.node.mount_notes.get(self.name).guarded
+    }
+
+    pub(super) fn path(&self) -> Option<PathBuf> {
+        self.guarded().map(|guarded| guarded.path)
+    }
+
+    /// The place of the bucket's mount, and the folder below it. A mount over its own backing has none.
+    pub(super) fn below_mount(&self) -> Option<(PathBuf, Arc<BareFolder>)> {
+        self.node.with_mount(self.name, |mounted| Some((mounted.path.clone(), mounted.bare.clone()?)))?
+    }
+
+    /// The bare folder at `path`, unless it is missing or another mount covers it.
+    fn folder_at(&self, path: &Path) -> Option<Arc<BareFolder>> {
+        match self.below_mount() {
+            Some((place, bare)) if place == path => Some(bare),
+            _ if mounted_at(path).ok()? == MountedThere::Nothing => BareFolder::open(path).ok().map(Arc::new),
+            _ => None,
+        }
+    }
+
+    /// As [`Guard::folder_at`], if it is still the folder that was guarded.
+    fn same_folder(&self, guarded: &Guarded) -> Option<Arc<BareFolder>> {
+        self.folder_at(&guarded.path).filter(|bare| bare.inode().is_ok_and(|inode| inode == guarded.inode))
+    }
+
+    /// Guard the folder below the bucket's mount.
+    pub(super) fn set(&self) {
+        if let Some((path, bare)) = self.below_mount() {
+            self.set_on(&path, &bare);
+        }
+    }
+
+    /// Guard the empty folder that is at the path of an adopted one while its disk is absent.
+    pub(super) fn set_without_disk(&self, path: &Path) {
+        if let Some(bare) = self.folder_at(path)
+            && bare.entries().is_ok_and(|entries| entries.is_empty())
+        {
+            self.set_on(path, &bare);
+        }
+    }
+
+    fn set_on(&self, path: &Path, bare: &BareFolder) {
+        if self.path().is_some_and(|former| former != path) {
+            self.release();
+        }
+
+        let set = || -> io::Result<()> {
+            let inode = bare.inode()?;
+            let mode = bare.mode()?;
+            let earlier = self.guarded().filter(|guarded| guarded.inode == inode);
+            let removed_bits = mode & WRITE_BITS | earlier.map_or(0, |guarded| guarded.removed_bits);
+
+            let guarded = Guarded { path: path.to_owned(), inode, removed_bits };
+            self.node.mount_notes.change(self.name, |note| note.guarded = Some(guarded));
+            bare.set_mode(mode & !WRITE_BITS)
+        };
+        if let Err(error) = set() {
+            // It may belong to another user. Files in it are still reported.
+            tracing::debug!(bucket = %self.name, %error, "its mountpoint stays writable");
+        }
+    }
+
+    /// Give the folder its write permissions back.
+    pub(in crate::node) fn release(&self) {
+        let Some(guarded) = self.guarded() else { return };
+        if let Some(bare) = self.same_folder(&guarded)
+            && let Err(error) = bare.mode().and_then(|mode| bare.set_mode(mode | guarded.removed_bits))
+        {
+            tracing::warn!(folder = %guarded.path.display(), %error, "cannot restore the write permissions");
+        }
+        self.node.mount_notes.change(self.name, |note| note.guarded = None);
+    }
+
+    /// Move what is below the bucket's mount into a new folder beside it.
+    pub(super) fn move_strays(&self) {
+        let Some((path, bare)) = self.below_mount() else { return };
+        if bare.entries().is_ok_and(|entries| entries.is_empty()) {
+            return;
+        }
+
+        let time = jiff::Timestamp::now().strftime("%Y%m%dT%H%M%S%.3fZ");
+        let aside = path.with_file_name(format!("{}.stray-{time}", self.name));
+        // The note comes first, so that a crash cannot hide the files.
+        self.node.mount_notes.change(self.name, |note| {
+            note.strays.retain(|folder| folder.exists());
+            note.strays.push(aside.clone());
+        });
+        if let Err(error) = bare.while_writable(|| bare.move_entries(&aside)) {
+            // `inspect` reports them.
+            tracing::warn!(bucket = %self.name, %error, "files stay hidden below its mount");
+        }
+    }
+
+    /// Report the files that were written to the mountpoint, and are not in the bucket.
+    pub(in crate::node) fn inspect(&self) -> Result<Option<Problem>> {
+        let name = self.name;
+        let mut places: Vec<String> = Vec::new();
+        let mut remedies: Vec<String> = Vec::new();
+
+        for folder in self.node.mount_notes.get(name).strays {
+            if let Some(files) = describe(&folder, BareFolder::open(&folder).and_then(|bare| bare.entries()))? {
+                places.push(format!("{files} (moved to {})", folder.display()));
+                remedies.push(format!(
+                    "copy what you need from {} into the bucket, and remove that folder",
+                    pasted(&folder)
+                ));
+            }
+        }
+
+        let moved = places.len();
+        if let Some((path, bare)) = self.below_mount()
+            && let Some(files) = describe(&path, bare.entries())?
+        {
+            places.push(format!("{files} (hidden below the mount at {})", path.display()));
+            remedies.push(format!(
+                "restart the program that writes them. Run wizefs unmount {name}, move the files away, and mount it again"
+            ));
+        }
+        if let Some((path, bare)) = self.uncovered()
+            && let Some(files) = describe(&path, bare.entries())?
+        {
+            places.push(format!("{files} (in {})", path.display()));
+            remedies.push(format!(
+                "move the files out of {}, and mount the bucket. If it no longer belongs there: wizefs unmount {name} --not-at-start",
+                pasted(&path)
+            ));
+        }
+
+        if places.is_empty() {
+            return Ok(None);
+        }
+        let message =
+            format!("files were written to the bare mountpoint of {name}, and are not recorded: {}", places.join("; "));
+        let problem = Problem::new(Code::STRAY_FILES, name, message, remedies.join("; "));
+        Ok(Some(Problem { level: (moved + places.len()) as u64, ..problem }))
+    }
+
+    /// The guarded mountpoint, while nothing is mounted there.
+    fn uncovered(&self) -> Option<(PathBuf, Arc<BareFolder>)> {
+        let guarded = self.guarded()?;
+        if self.below_mount().is_some_and(|(place, _)| place == guarded.path) {
+            return None;
+        }
+
+        let backing = self.node.registry.lock().backing(self.name)?;
+        // When the disk of an adopted folder is there, its path leads to the bucket's own files.
+        let bare = if backing == guarded.path { self.same_folder(&guarded) } else { self.folder_at(&guarded.path) };
+        Some((guarded.path, bare?))
+    }
+}
+
+/// The first names in a folder, if it has any.
+fn describe(folder: &Path, entries: io::Result<Vec<std::ffi::OsString>>) -> Result<Option<String>> {
+    match entries {
+        Ok(entries) if entries.is_empty() => Ok(None),
+        Ok(entries) => {
+            let names: Vec<String> = entries.iter().map(|name| format!("{:?}", name.to_string_lossy())).collect();
+            Ok(Some(listed(&names)))
+        }
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+        Err(error) => Err(Error::io(Kind::Mountpoint, format!("cannot read {}", folder.display()), &error)),
+    }
+}

@@ -1,0 +1,120 @@
+//! Says which buckets are not recording, and why.
+
+use super::in_place;
+use super::wanted::WantedMounts;
+use crate::api::{self, BucketStatus, MountState, NotRecording, NotRecordingReason};
+use crate::error::{Kind, Result};
+use crate::name::{BucketKind, BucketName};
+use crate::node::Role;
+use crate::node::versions::Versions;
+
+impl WantedMounts<'_> {
+    /// Of these buckets, those that are not mounted although programs can change their files, or although they should be.
+    pub(crate) fn not_recording(&self, buckets: &[BucketStatus]) -> Vec<NotRecording> {
+        let wanted = self.names();
+        let matters = |bucket: &&BucketStatus| {
+            let adopted = self.node.with_confs(|confs| confs.get(&bucket.origin).is_some_and(|conf| conf.adopted));
+            let is_exposed = adopted && bucket.kind != BucketKind::Zip && bucket.home.is_none();
+            let is_imported = bucket.importing.as_ref().is_some_and(|import| import.progress.is_some());
+            bucket.state != MountState::Mounted && !is_imported && (is_exposed || wanted.contains(&bucket.origin))
+        };
+        buckets.iter().filter(matters).map(|bucket| self.why(bucket, wanted.contains(&bucket.origin))).collect()
+    }
+
+    fn why(&self, bucket: &BucketStatus, is_wanted: bool) -> NotRecording {
+        let name = &bucket.origin;
+        let mount = format!("wizefs mount {name}");
+        let attempt = self.node.cover_of(name).map(Some).or_else(|| self.node.attempts.error(name));
+        let (reason, why, hint) = match attempt {
+            _ if bucket.locked == Some(true) => {
+                (NotRecordingReason::Passphrase, "it waits for its passphrase".to_owned(), Some(mount))
+            }
+            Some(None) => (NotRecordingReason::Mounting, "it is being mounted".to_owned(), None),
+            Some(Some(error)) if error.kind != Kind::NotMounted => {
+                (NotRecordingReason::Failed, error.message, error.hint.or(Some(mount)))
+            }
+            None if is_wanted && self.node.role == Role::Command => {
+                (NotRecordingReason::Unmounted, "no node is running".to_owned(), Some("wizefs node".to_owned()))
+            }
+            _ => {
+                let hint = if is_wanted { mount } else { format!("{mount} --at-start") };
+                (NotRecordingReason::Unmounted, "it is not mounted".to_owned(), Some(hint))
+            }
+        };
+        NotRecording { bucket: name.clone(), reason, message: why, hint }
+    }
+
+    /// As [`WantedMounts::not_recording`], of one bucket or of all.
+    ///
+    /// # Errors
+    /// As [`Node::bucket_status`].
+    pub(crate) fn not_recording_of(&self, name: Option<&BucketName>) -> Result<Vec<NotRecording>> {
+        let buckets = match name {
+            Some(name) => vec![self.node.bucket_status(name)?],
+            None => self.node.buckets()?,
+        };
+        Ok(self.not_recording(&buckets))
+    }
+
+    /// A bucket that is wanted and does not record. One that is being mounted or waits for a passphrase does not count,
+    /// because the node must stay in reach for that.
+    pub(crate) fn problem(&self) -> Option<String> {
+        let wanted = self.names();
+        let unmounted = wanted.iter().filter(|name| self.node.visible_mount_state(name).0 != MountState::Mounted);
+        let stopped = unmounted.filter_map(|name| self.not_recording_of(Some(name)).ok()?.pop());
+        let mut faults =
+            stopped.filter(|one| matches!(one.reason, NotRecordingReason::Failed | NotRecordingReason::Unmounted));
+        faults.next().map(|one| one.to_string())
+    }
+
+    /// The status of the node, with what it does not record.
+    ///
+    /// # Errors
+    /// As [`Node::status`].
+    pub(crate) fn status(&self) -> Result<api::StatusReply> {
+        let api::Status { v, node, ledger, buckets, nodes, requests } = self.node.status()?;
+        let not_recording = self.not_recording(&buckets);
+        let with_versions = |status: BucketStatus| api::BucketReply {
+            versions: Versions::of(self.node).state(&status.origin).ok(),
+            status,
+        };
+        let buckets = buckets.into_iter().map(with_versions).collect();
+        Ok(api::StatusReply {
+            v,
+            node,
+            ledger,
+            buckets,
+            nodes,
+            requests,
+            not_recording,
+            witnesses: Vec::new(),
+            shard: None,
+            offsite: None,
+            problems: None,
+        })
+    }
+
+    /// The buckets of the node, with what it does not record.
+    ///
+    /// # Errors
+    /// As [`Node::buckets`].
+    pub(crate) fn buckets(&self) -> Result<api::BucketsReply> {
+        let list = api::Buckets { v: api::V, buckets: self.node.buckets()? };
+        let not_imported = self.node.imports.not_imported();
+        let mounted_elsewhere = list.buckets.iter().filter_map(|bucket| self.elsewhere(bucket)).collect();
+        Ok(api::BucketsReply {
+            not_recording: self.not_recording(&list.buckets),
+            not_imported,
+            mounted_elsewhere,
+            labels: std::collections::BTreeMap::new(),
+            list,
+        })
+    }
+
+    fn elsewhere(&self, bucket: &BucketStatus) -> Option<api::MountedElsewhere> {
+        let conf = self.node.conf(&bucket.origin).ok().filter(in_place::is_possible)?;
+        let is_elsewhere = bucket.state == MountState::Mounted && !self.node.is_in_place(&conf);
+        is_elsewhere
+            .then(|| api::MountedElsewhere { bucket: conf.origin, folder: conf.originpath.display().to_string() })
+    }
+}

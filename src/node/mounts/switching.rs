@@ -1,0 +1,105 @@
+//! Turns a bucket into a copy, or a copy into the bucket's home, while programs use its mount.
+
+use super::guard::Guard;
+use crate::error::{Error, Kind, Result};
+use crate::name::BucketName;
+use crate::node::buckets::alone;
+use crate::node::copies::Copies;
+use crate::node::{Node, OpenBucket, errors};
+use std::cell::Cell;
+use std::time::{Duration, Instant};
+use wizefs_fs::FsError;
+
+/// How long to wait for the requests that a mount is answering.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
+
+impl Node {
+    /// Run `change`, after which the bucket is a copy, or no longer one. Its mount stays, and refuses or accepts writes from then on.
+    pub(in crate::node) fn switch_role(&self, name: &BucketName, change: &dyn Fn() -> Result<()>) -> Result<()> {
+        let _one_at_a_time = self.lifecycle.lock();
+        let open = self.open.lock().get(name).cloned();
+        let Some(bucket) = open.filter(|_| self.is_served(name)) else { return self.while_closed(name, change) };
+
+        self.replace_sink(&bucket, change)?;
+        let conf = self.conf(name)?;
+        let is_copy = Copies::of(self).follows(&conf)?;
+        self.show_read_only(name, is_copy);
+        if let Some(place) = self.with_mount(name, super::Mounted::place) {
+            // A newer key file may have arrived.
+            if let Ok(key) = self.key(name) {
+                self.unlock_again(name, key)?;
+            }
+            self.announce(&conf, &bucket, &place, is_copy);
+        }
+        Ok(())
+    }
+
+    fn while_closed(&self, name: &BucketName, change: &dyn Fn() -> Result<()>) -> Result<()> {
+        let _opened_by_nobody = self.opening.lock();
+        self.close_unopened(name)?;
+        change()
+    }
+
+    fn replace_sink(&self, bucket: &OpenBucket, change: &dyn Fn() -> Result<()>) -> Result<()> {
+        let conf = self.conf(&bucket.name)?;
+        let is_mounted_read_only = self.mount_request(&bucket.name).is_some_and(|request| request.read_only);
+        let copies = Copies::of(self);
+        let next = || -> Result<_> {
+            change()?;
+            let read_only = is_mounted_read_only && !copies.follows(&conf)?;
+            bucket.options.lock().read_only = read_only;
+            Ok((copies.sink_of(&conf)?, read_only))
+        };
+
+        bucket.fs()?.record().map_err(errors::fs)?;
+        let failure: Cell<Option<Error>> = Cell::new(None);
+        let replaced = alone(bucket)?.replace_sink(&|| {
+            next().map_err(|error| {
+                failure.set(Some(error));
+                FsError::Interrupted
+            })
+        });
+        replaced.map_err(|error| failure.take().unwrap_or_else(|| errors::fs(error)))
+    }
+
+    /// Wait until the mount of a bucket has answered the requests that it has now. They may have been admitted before a switch.
+    pub(in crate::node) fn wait_for_requests(&self, name: &BucketName) -> Result<()> {
+        let start = Instant::now();
+        while self.with_mount(name, |mounted| mounted.mount.unanswered(start.elapsed())).flatten().is_some() {
+            if start.elapsed() > REQUEST_TIMEOUT {
+                return Err(Error::new(Kind::Busy, format!("a program is still changing {name}")));
+            }
+            std::thread::sleep(Duration::from_millis(1));
+        }
+        Ok(())
+    }
+
+    /// Run `change`, which turns an archive into a folder. That is another file system, so it needs a new mount. The mountpoint is
+    /// guarded in between.
+    pub(in crate::node) fn switch_kind(&self, name: &BucketName, change: &dyn Fn() -> Result<()>) -> Result<()> {
+        let _one_at_a_time = self.lifecycle.lock();
+        let guard = Guard::of(self, name);
+        let Some((_, bare)) = guard.below_mount() else { return self.while_closed(name, change) };
+
+        let was_guarded = guard.path().is_some();
+        guard.set();
+        bare.while_immutable(|| self.remount_after(name, change))?;
+        if !was_guarded {
+            guard.release();
+        }
+        Ok(())
+    }
+
+    fn remount_after(&self, name: &BucketName, change: &dyn Fn() -> Result<()>) -> Result<()> {
+        let Some((bucket, mounted)) = self.take_mount(name, |_| true) else { return self.while_closed(name, change) };
+        let request = crate::api::MountRequest { passfile: None, ..mounted.request.clone() };
+        self.take_away(&bucket, mounted, true)?;
+
+        let changed = self.finish_mount(bucket, None).and_then(|()| self.while_closed(name, change));
+        let mounted = self.mount_now(name, &request);
+        if mounted.is_err() {
+            super::wanted::WantedMounts::of(self).retry(name);
+        }
+        changed.and(mounted.map(drop))
+    }
+}

@@ -1,0 +1,113 @@
+//! The routes that mount and unmount buckets.
+
+use crate::api;
+use crate::error::{Error, Kind};
+use crate::http::access::{Access, Need};
+use crate::http::body::{QueryParams, Sent};
+use crate::http::openapi::{Changes, Routes, about};
+use crate::http::{answer, blocking, bucket_at, json};
+use crate::node::{Node, WantedMounts};
+use crate::verify;
+use axum::extract::State;
+use axum::http::Uri;
+use axum::response::{IntoResponse, Response};
+use serde::Deserialize;
+use std::sync::Arc;
+use utoipa::IntoParams;
+
+pub(super) fn routes() -> Routes {
+    Routes::new()
+        .post(
+            "/v1/buckets/{bucket}/mount",
+            Need::Owner,
+            Changes::LocalBucket,
+            mount,
+            about("Mount a bucket").query::<MountQuery>().body::<api::MountRequest>().reply::<api::Mounted>(),
+        )
+        .post(
+            "/v1/buckets/{bucket}/backing",
+            Need::Path,
+            Changes::LocalBucket,
+            accept_backing,
+            about("Accept the folder that is now at the path of an adopted one").reply::<api::Checked>(),
+        )
+        .post(
+            "/v1/buckets/{bucket}/unmount",
+            Need::Owner,
+            Changes::LocalBucket,
+            unmount,
+            about("Unmount, then settle and seal").query::<UnmountQuery>().reply::<api::Unmounted>(),
+        )
+}
+
+#[derive(Debug, Default, Deserialize, IntoParams)]
+#[serde(default)]
+struct MountQuery {
+    /// Also mount it whenever the node starts. Without a mountpoint, an adopted folder is mounted over itself.
+    at_start: bool,
+    /// Keep it mounted until it is unmounted or the machine reboots, also over restarts of the node.
+    #[param(inline)]
+    wanted_by: Option<api::WantedBy>,
+}
+
+async fn accept_backing(State(node): State<Arc<Node>>, uri: Uri) -> Response {
+    answer(move || {
+        let name = bucket_at(&uri, 2)?;
+        node.accept_backing(&name)?;
+        node.check(&name)
+    })
+    .await
+}
+
+async fn mount(
+    access: Access,
+    State(node): State<Arc<Node>>,
+    uri: Uri,
+    QueryParams(query): QueryParams<MountQuery>,
+    sent: Sent,
+) -> Response {
+    let request: api::MountRequest = match sent.json() {
+        Ok(request) => request,
+        Err(error) => return error.into_response(),
+    };
+    if request.mountpoint.as_ref().is_some_and(|path| !path.is_absolute()) {
+        return Error::new(Kind::Mountpoint, "the mountpoint must be an absolute path").into_response();
+    }
+    answer(move || {
+        let name = bucket_at(&uri, 2)?;
+        access.require_for_paths(&[&request.mountpoint, &request.passfile])?;
+        let mounts = WantedMounts::of(&node);
+        let mounted = match query.wanted_by {
+            _ if query.at_start => mounts.add(&name, &request)?,
+            Some(by) => mounts.add_for(by, &name, &request)?,
+            None => mounts.mount(&name, &request)?,
+        };
+        verify::look_for_changes(&node, &name);
+        Ok(mounted)
+    })
+    .await
+}
+
+#[derive(Debug, Default, Deserialize, IntoParams)]
+#[serde(default)]
+struct UnmountQuery {
+    /// Detach it if programs use it.
+    lazy: bool,
+    /// Mount it at the start no more. Then it is no error if it is not mounted now.
+    not_at_start: bool,
+}
+
+async fn unmount(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): QueryParams<UnmountQuery>) -> Response {
+    let name = match bucket_at(&uri, 2) {
+        Ok(name) => name,
+        Err(error) => return error.into_response(),
+    };
+    let work = move || match query.not_at_start {
+        true => WantedMounts::of(&node).unmount(&name, query.lazy),
+        false => node.unmount(&name, query.lazy),
+    };
+    match blocking(work).await {
+        Ok(unmounted) => json(&unmounted),
+        Err(error) => error.into_response(),
+    }
+}

@@ -1,0 +1,94 @@
+//! The roots of the Debian package. Their nodes run only as systemd units, so that they are restarted and have the unit's settings.
+
+use crate::error::{Error, Kind, Result};
+use crate::root::{LOCK_PATIENCE, Root, socket};
+use std::path::Path;
+use std::process::{Command, Output, Stdio};
+use std::time::{Duration, Instant};
+
+pub(crate) const PACKAGED_ROOT: &str = "/var/lib/wizefs";
+const UNITS: [(&str, &str); 2] = [(PACKAGED_ROOT, "wizefs-node"), ("/var/lib/wizefs-main", "wizefs-main")];
+
+/// Whether a node has been set up in this folder.
+pub(crate) fn is_root(folder: impl AsRef<Path>) -> bool {
+    Root::new(folder.as_ref()).ledger().exists()
+}
+
+/// The unit that runs the node of a root.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Unit {
+    root: &'static str,
+    name: &'static str,
+}
+
+impl Unit {
+    /// `None` for other roots, without systemd, and if the unit is masked or was given another root.
+    pub(crate) fn of(folder: &Path) -> Option<Unit> {
+        let real = |path: &Path| std::fs::canonicalize(path).unwrap_or_else(|_| path.to_owned());
+        let (root, name) = UNITS.into_iter().find(|(root, _)| real(Path::new(root)) == real(folder))?;
+
+        let variable = format!("WIZEFS_ROOT={root}");
+        let is_its_root = property(name, "Environment").split(' ').any(|found| found == variable);
+        is_its_root.then_some(Unit { root, name })
+    }
+
+    /// Start the node, and wait until it serves.
+    pub(crate) fn start(self) -> Result<()> {
+        let mut arguments = vec!["start", "--no-ask-password", self.name];
+        // The unit comes after local-fs.target, which may be waiting for the line of fstab that has called us.
+        if is_root(self.root) && property("local-fs.target", "ActiveState") != "active" && !is_shutting_down() {
+            arguments.push("--job-mode=ignore-dependencies");
+        }
+
+        let ran = systemctl(&arguments).map_err(|e| Error::io(Kind::Background, "cannot run systemctl", &e))?;
+        if ran.status.success() {
+            return Ok(());
+        }
+        let output = String::from_utf8_lossy(&ran.stderr);
+        let text = format!("cannot start {}: {}", self.name, output.lines().next().unwrap_or_default());
+        Err(Error::new(Kind::Background, text).hint(format!("sudo journalctl -e -u {}", self.name)))
+    }
+
+    /// Wait briefly for a node that systemd is about to start. A command that opened the root now would keep that node out.
+    pub(crate) fn wait_if_starting(self) {
+        let start = Instant::now();
+        while matches!(socket::connect(Path::new(self.root)), Ok(None))
+            && start.elapsed() < LOCK_PATIENCE
+            && property(self.name, "ActiveState") == "activating"
+        {
+            std::thread::sleep(Duration::from_millis(200));
+        }
+    }
+
+    /// Refuse to run the node in this process, unless it belongs to the unit or is the main process of an administrator's own.
+    pub(crate) fn require_inside(root: &Path) -> Result<()> {
+        if std::env::var("SYSTEMD_EXEC_PID").is_ok_and(|pid| pid == std::process::id().to_string()) {
+            return Ok(());
+        }
+        let Some(Unit { root, name }) = Unit::of(root) else { return Ok(()) };
+        if std::fs::read_to_string("/proc/self/cgroup").is_ok_and(|groups| groups.contains(&format!("/{name}.service")))
+        {
+            return Ok(());
+        }
+
+        let error = Error::new(Kind::RootLocked, format!("the node of {root} runs only as the unit {name}"));
+        Err(error.hint(format!("systemctl start {name}; journalctl -f -u {name}")))
+    }
+}
+
+fn is_shutting_down() -> bool {
+    systemctl(&["is-system-running"]).is_ok_and(|ran| ran.stdout.starts_with(b"stopping"))
+}
+
+/// Empty if systemd is not installed or not running.
+fn property(unit: &str, name: &str) -> String {
+    match systemctl(&["show", "--value", "--property", name, unit]) {
+        Ok(ran) => String::from_utf8_lossy(&ran.stdout).trim().to_owned(),
+        Err(_) => String::new(),
+    }
+}
+
+fn systemctl(arguments: &[&str]) -> std::io::Result<Output> {
+    // mount(8) removes PATH.
+    Command::new("/bin/systemctl").args(arguments).stdin(Stdio::null()).output()
+}

@@ -1,0 +1,122 @@
+//! Mounts that the node keeps up: remounts, late disks and bare mountpoints.
+
+use crate::root::TestRoot;
+
+const FUNCTIONS: &str = r#"ln -s "$0" mount.wizefs; mkdir m
+    crash() { kill -9 $(cat root/node.lock); flock root/node.lock true; }
+    says() { wizefs status 2>&1 | grep "$1"; }
+"#;
+
+fn run(script: &str) {
+    let Some(root) = TestRoot::with_fuse() else { return };
+    root.shell(&format!("{FUNCTIONS}{script}"));
+}
+
+/// The folder `data` is the mountpoint of a disk with the file `a`.
+fn run_with_disk(script: &str) {
+    if !rustix::process::geteuid().is_root() {
+        return eprintln!("SKIPPED, only root can mount a disk");
+    }
+    run(&format!(
+        "mkdir disk data; mount -t tmpfs -o size=8m tmpfs disk; mount --make-private disk
+        plug() {{ mount --bind disk data; }}; plug; echo one > data/a
+        {script}
+        wizefs stop; umount data disk"
+    ));
+}
+
+// docs: OPERATIONS#mounting-at-each-start
+#[test]
+fn a_mount_that_disappears_returns() {
+    for source in ["--at-start", "--wanted-by unit"] {
+        run(&format!(
+            "wizefs create docs; wizefs mount docs m --noexec {source}; echo one > m/a
+            fusermount3 -u m; eventually is_mounted m; findmnt m | grep noexec; grep one m/a"
+        ));
+    }
+}
+
+// docs: OPERATIONS#fstab
+#[test]
+fn a_line_of_fstab_outlasts_the_node_until_umount_or_a_reboot() {
+    run(r#"echo 'four words are enough' > pass; wizefs create docs --encrypt --passfile pass
+        ./mount.wizefs docs m -o passfile=pass; echo one > m/a
+        crash; wizefs node; grep one m/a
+        wizefs stop; wizefs node; grep one m/a
+        fusermount3 -u m; eventually never 1 grep fstab root/mounts.json; wizefs stop; wizefs node; never 1 is_mounted m
+
+        ./mount.wizefs docs m -o passfile=pass; wizefs stop
+        sed -i 's/"boot":"/&earlier/' root/mounts.json; wizefs node; never 1 is_mounted m"#);
+}
+
+#[test]
+fn a_mistyped_mountpoint_is_left_alone() {
+    run("wizefs node; wizefs create docs; touch m/mine
+        never 32 ./mount.wizefs docs m; never 32 ./mount.wizefs docs m; wizefs stop; wizefs node
+        [ $(ls m) = mine ]; [ $(stat -c %a m) = 755 ]");
+}
+
+// docs: OPERATIONS#the-bare-mountpoint
+#[test]
+fn a_bare_mountpoint_is_write_protected_until_it_is_no_longer_wanted() {
+    run("chmod 775 m; wizefs create docs; wizefs mount docs m; wizefs mount docs --at-start
+        crash; fusermount3 -u m; [ $(stat -c %a m) = 555 ]
+        wizefs node; touch m/a; wizefs unmount docs; [ $(stat -c %a m) = 555 ]
+        wizefs unmount docs --not-at-start; [ $(stat -c %a m) = 775 ]
+        wizefs mount docs m --at-start; wizefs delete docs --unmount --yes; [ $(stat -c %a m) = 775 ]");
+}
+
+#[test]
+fn stray_files_are_named_and_keep_later_writes() {
+    run("wizefs create docs; wizefs mount docs m --at-start; wizefs stop
+        chmod u+w m; exec 7> m/log 8< m; echo one >&7; says 'not recorded: .log. (in'
+        wizefs node; is_mounted m; echo two >&7; [ $(paste -sd, docs.stray-*/log) = one,two ]; says 'moved to'
+        chmod u+w /proc/self/fd/8/.; touch /proc/self/fd/8/late; says 'late. (hidden below'");
+}
+
+#[test]
+fn a_late_disk_is_awaited_although_an_old_copy_is_below_it() {
+    run_with_disk(
+        "wizefs create docs --from data --at-start; wizefs stop; umount data; cp -a disk/a data
+        wizefs node; never 1 is_mounted data; says 'no disk is mounted'
+        never 11 wizefs repair docs; never 11 wizefs put data/a docs/b; [ $(ls data) = a ]
+        plug; eventually is_mounted data; echo two > data/b; wizefs sync; wizefs log docs/b | grep put",
+    );
+}
+
+#[test]
+fn fstab_waits_for_a_late_disk() {
+    run_with_disk(
+        "wizefs create docs --from data; umount data; never 32 ./mount.wizefs docs data -o in-place
+        [ $(stat -c %a data) = 555 ]; plug; eventually is_mounted data; never 1 says 'not recorded'",
+    );
+}
+
+#[test]
+fn a_new_disk_is_used_only_on_request() {
+    run_with_disk(
+        "wizefs create docs --from data; wizefs sync; umount data; mount -t tmpfs tmpfs data
+        never 11 wizefs mount docs m; wizefs mount docs m --new-backing; wizefs repair docs; grep one m/a",
+    );
+}
+
+#[test]
+fn a_disk_that_covers_a_mount_is_reported_and_never_unmounted() {
+    run_with_disk(
+        "wizefs create docs; wizefs mount docs m --at-start; mount --bind disk m
+        says 'hides the mount'; never 13 wizefs unmount docs --lazy; never 1 wizefs stop; grep one m/a
+        wizefs node; umount m; eventually touch m/b; wizefs sync; wizefs log docs/b | grep put",
+    );
+}
+
+#[test]
+fn a_restored_folder_is_recognised_and_an_empty_one_is_not() {
+    run("echo one > m/a; wizefs create docs --from m --at-start; wizefs stop
+        mv m old; mkdir m; wizefs node; says 'another folder'; never 1 is_mounted m
+        cp -a old restored; mv -T restored m; eventually is_mounted m; grep one m/a");
+}
+
+#[test]
+fn verify_approves_no_root_that_it_would_have_to_create() {
+    run("WIZEFS_ROOT=$PWD/typo never 8 wizefs verify; [ ! -e typo ]");
+}
