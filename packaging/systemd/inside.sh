@@ -1,32 +1,9 @@
 #!/usr/bin/env bash
 # Runs in the container of boot.sh, as root of a machine with the package: tests the units and fstab, from installing to removing.
 set -uo pipefail
-exec >/root/said 2>&1
-export WIZEFS_ROOT=/var/lib/wizefs
+# shellcheck source=packaging/systemd/steps.sh
+source /root/steps.sh
 docs=/var/lib/wizefs/mnt/docs
-
-# Run one step. If its command fails, the whole test ends.
-step() {
-    local what=$1
-    shift
-    local said
-    if said=$("$@" 2>&1); then echo "ok    $what"; else
-        printf 'FAILED  %s: %s\n%s\n' "$what" "$*" "$said"
-        journalctl --no-pager -o cat -u wizefs-node -u 'wizefs@*'
-        exit 1
-    fi
-}
-until_true() {
-    for _ in $(seq 600); do
-        "$@" && return 0
-        sleep 0.2
-    done
-    return 1
-}
-is() { [ "$(systemctl show -p "$2" --value "$1")" = "$3" ]; }
-mounted() { findmnt -n -t fuse.wizefs "$1" >/dev/null; }
-unmounted() { ! mounted "$1"; }
-pid() { systemctl show -p MainPID --value wizefs-node; }
 
 step "the only network is loopback" test "$(ls /sys/class/net)" = lo
 step "the package is installed" dpkg -i /root/wizefs.deb
@@ -85,8 +62,10 @@ step "the node is stopped" systemctl stop wizefs-node
 step "which is no failure" is wizefs-node Result success
 step "nothing is mounted" unmounted /srv/docs
 step "everything it kept is as recorded" wizefs verify docs
-step "the package is removed" dpkg -r wizefs
+step "it refuses to run outside its unit" sh -c 'wizefs node --fg; [ $? = 8 ]'
+step "a mount starts the unit" sh -c "wizefs mount second && systemctl is-active wizefs-node"
+step "root has got no second root folder" test ! -e /root/.local/share/wize
+step "the package is purged" dpkg --purge wizefs
+step "with the links of its units" test -z "$(find /etc/systemd/system -type l -name 'wizefs*')"
 step "the keys are still there" test -d /var/lib/wizefs/wallets
-rm -rf /etc/systemd/system/wizefs@docs.service.d
-sed -i '\|^second |d' /etc/fstab
 echo "all as it should be"
