@@ -127,6 +127,7 @@ async fn check(State((node, guard)): State<(Arc<Node>, Arc<Guard>)>, mut request
     if node.is_stopping() {
         return status(&Error::new(Kind::Stopping, "the node is stopping")).into_http();
     }
+    let request = Access::of(request.extensions()).watch_upload(request);
     crate::acting::scope(crate::who::client(&guard.client(&request, "grpc")), next.run(request)).await
 }
 

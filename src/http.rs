@@ -16,6 +16,7 @@ mod hot_files;
 mod logins;
 pub(crate) mod offers;
 pub(crate) mod openapi;
+mod proxies;
 pub(crate) mod ranges;
 pub(crate) mod v0_failure;
 

@@ -43,15 +43,20 @@ pub(crate) fn client(actor: &api::Actor) -> Actors {
     Actor::Client(serde_json::to_string(actor).unwrap_or_default().into()).into()
 }
 
-/// The account that owns the uploads of a client.
-pub(crate) fn upload_account(client: &Actors) -> Option<String> {
+/// The limits of a client's token.
+pub(crate) fn limits(client: &Actors) -> Option<api::Permissions> {
     let [Actor::Client(json)] = client.as_slice() else { return None };
-    serde_json::from_str::<api::Actor>(json).ok()?.uploads_as
+    serde_json::from_str::<api::Actor>(json).ok()?.limits
+}
+
+/// Whether the client of this thread may give up a content that has no version.
+pub(crate) fn may_destroy() -> bool {
+    limits(&Actors::current()).is_none_or(|limits| limits.role != Some(api::UserRole::Write))
 }
 
 /// Create files or folders for the client of this thread.
 pub(crate) fn uploading<T>(create: impl FnOnce() -> T) -> crate::error::Result<T> {
-    let owner = match upload_account(&Actors::current()) {
+    let owner = match limits(&Actors::current()).and_then(|limits| limits.account) {
         Some(account) => Some(accounts::owner_ids(&account)?),
         None => None,
     };
@@ -73,7 +78,7 @@ pub(crate) fn describe(actors: &Actors) -> Vec<api::Actor> {
             let other = found.login.filter(|login| *login != uid);
             found.login_user = other.map(|login| accounts::name_of(login).unwrap_or_else(|| login.to_string()));
         }
-        api::Actor { uploads_as: None, ..found }
+        api::Actor { limits: None, ..found }
     };
     actors.as_slice().iter().map(describe).collect()
 }

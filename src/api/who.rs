@@ -57,10 +57,10 @@ pub(crate) struct Actor {
     /// The machine that has passed the request on.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) node: Option<String>,
-    /// The account that owns its uploads. It is not recorded.
+    /// The limits of its token. They are not recorded.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(ignore)]
-    pub(crate) uploads_as: Option<String>,
+    pub(crate) limits: Option<Permissions>,
 }
 
 impl Actor {

@@ -1,15 +1,15 @@
 //! What a client may do. Each route, rpc and WebDAV method declares its [`Need`], and [`Access::require`] decides.
 
-use crate::api::{User, UserRole};
+use crate::api::{Actor, User, UserRole};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::Node;
-use axum::body::{Body, HttpBody};
-use axum::extract::FromRequestParts;
+use axum::body::{Body, Bytes, HttpBody};
+use axum::extract::{FromRequestParts, Request};
+use axum::http::Extensions;
 use axum::http::request::Parts;
-use axum::http::{Extensions, header};
 use axum::response::Response;
-use futures_util::StreamExt;
+use futures_util::{StreamExt, TryStreamExt};
 use std::convert::Infallible;
 use std::sync::Arc;
 
@@ -44,13 +44,20 @@ impl Need {
     }
 }
 
-/// The limits of a request. Only a named token has any. A request of another node was checked there, before it was forwarded.
+/// The limits of a request. Only a named token has any. They go with it when it is forwarded.
 #[derive(Clone, Default)]
 pub(crate) struct Access(Option<(Arc<Node>, Arc<User>)>);
 
 impl Access {
     pub(crate) fn new(node: &Arc<Node>, user: User) -> Access {
         Access(Some((Arc::clone(node), Arc::new(user))))
+    }
+
+    /// The limits that another node has sent with a request.
+    pub(crate) fn forwarded(node: &Arc<Node>, client: &Actor) -> Access {
+        let Some(permissions) = client.limits.clone() else { return Access::default() };
+        let name = client.user.clone().unwrap_or_default();
+        Access::new(node, User { name, added: String::new(), removed: false, expired: false, permissions })
     }
 
     pub(crate) fn of(extensions: &Extensions) -> Access {
@@ -74,8 +81,7 @@ impl Access {
         let Some((node, user)) = &self.0 else { return true };
         let own = &user.permissions.buckets;
         let is_in_scope = || match bucket {
-            // Messages and boxes are the owner's mail.
-            Some(name) if own.is_empty() => node.with_confs(|all| all.get(name).is_none_or(|conf| conf.role.is_none())),
+            Some(name) if own.is_empty() => !node.is_mail(name),
             Some(name) => own.contains(name),
             None => own.is_empty(),
         };
@@ -114,18 +120,28 @@ impl Access {
         if paths.iter().any(|path| path.is_some()) { self.require(Need::Path, None) } else { Ok(()) }
     }
 
-    /// Cut off an endless reply, such as that of events, when the token is removed, expires or changes.
+    /// Cut off a download or a stream of events when the token is removed, expires or changes.
     pub(crate) fn watch(self, reply: Response) -> Response {
-        let has_length =
-            reply.body().size_hint().exact().is_some() || reply.headers().contains_key(header::CONTENT_LENGTH);
-        let Some((node, user)) = self.0.filter(|_| !has_length) else { return reply };
+        let is_in_memory = reply.body().size_hint().exact().is_some();
+        if is_in_memory { reply } else { reply.map(|body| self.watched(body)) }
+    }
+
+    /// The same for the body of a request, so that its file is not stored.
+    pub(crate) fn watch_upload(&self, request: Request) -> Request {
+        if request.body().is_end_stream() { request } else { request.map(|body| self.watched(body)) }
+    }
+
+    fn watched(&self, body: Body) -> Body {
+        let Some((node, user)) = self.0.clone() else { return body };
 
         let users = Arc::clone(node.users());
-        let check = move |piece| match users.named(&user.name) {
+        let check = move |piece: Result<Bytes, axum::Error>| match users.named(&user.name) {
             Some(now) if now == *user => piece,
             _ => Err(axum::Error::new("the permissions of the token have changed")),
         };
-        reply.map(|body| Body::from_stream(body.into_data_stream().map(check)))
+        // The empty piece checks the end too.
+        let pieces = body.into_data_stream().chain(futures_util::stream::iter([Ok(Bytes::new())]));
+        Body::from_stream(pieces.map(check).try_filter(|piece| std::future::ready(!piece.is_empty())))
     }
 }
 

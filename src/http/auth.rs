@@ -6,7 +6,7 @@
 
 use crate::api::{Actor, User, UserRole};
 use crate::error::{Error, Kind};
-use crate::http::access::Access;
+use crate::http::access::{Access, Need};
 use crate::http::caller::Caller;
 use crate::http::logins::{FailedLogins, is_proxied};
 use crate::node::Node;
@@ -43,6 +43,10 @@ pub(crate) struct Refusal {
     /// Whether the client is asked for a token, with the status 401.
     pub(crate) asks_for_token: bool,
 }
+
+/// Marks a client that may learn whether the node is ready, but not why.
+#[derive(Clone)]
+pub(crate) struct Stranger;
 
 /// What the token of a request is.
 enum Token {
@@ -105,7 +109,7 @@ impl Guard {
 
         match (Access::of(request.extensions()).user(), opener) {
             (Some(user), _) => {
-                Actor { user: Some(user.name.clone()), uploads_as: user.permissions.account.clone(), ..Actor::via(via) }
+                Actor { user: Some(user.name.clone()), limits: Some(user.permissions.clone()), ..Actor::via(via) }
             }
             (None, Some(opener)) => Actor { via: via.to_owned(), ..opener },
             (None, None) => Actor { uid: local_user(request), ..Actor::via(via) },
@@ -134,9 +138,20 @@ impl Guard {
         }
     }
 
+    /// That takes milliseconds, which the only user of a node without tokens is spared.
+    fn is_from_proxy_program<B>(&self, request: &HttpRequest<B>) -> bool {
+        let Some(caller) = request.extensions().get::<Arc<Caller>>() else { return false };
+        let is_own = caller.user() == Some(rustix::process::geteuid().as_raw());
+        (!is_own || self.has_named_tokens()) && caller.is_proxy()
+    }
+
+    fn has_named_tokens(&self) -> bool {
+        self.named.as_ref().is_some_and(|users| users.has_tokens())
+    }
+
     fn admit_without_token<B>(&self, request: &HttpRequest<B>) -> Result<(), Refusal> {
         // An address that other machines can reach has a token, or is open on purpose.
-        if self.token.is_some() || !self.reachable && is_proxied(request) {
+        if self.token.is_some() || !self.reachable && (is_proxied(request) || self.is_from_proxy_program(request)) {
             let message = if self.token.is_some() {
                 "this node requires a token"
             } else {
@@ -157,7 +172,7 @@ impl Guard {
         let who = user.map_or("an unknown user".to_owned(), |user| format!("user {user}"));
         let error = Error::new(Kind::Unauthorised, format!("{who} may not use this node: it serves its own user"))
             .hint("its owner can make a token with wizefs user add, or open a session with wizefs ui");
-        Err(Refusal { error, asks_for_token: self.named.as_ref().is_some_and(|users| users.has_tokens()) })
+        Err(Refusal { error, asks_for_token: self.has_named_tokens() })
     }
 }
 
@@ -259,6 +274,13 @@ impl Guard {
         if let Some(why) = foreign {
             return Some(Error::new(Kind::Unauthorised, why).into_response());
         }
+        if request.uri().path() == "/readyz" {
+            let is_monitor =
+                self.admit(node, request).is_ok() && Access::of(request.extensions()).allows(Need::Monitor, None);
+            if !is_monitor {
+                request.extensions_mut().insert(Stranger);
+            }
+        }
         if is_visit || is_open(request.uri().path()) { None } else { self.login(node, request) }
     }
 
@@ -272,8 +294,10 @@ impl Guard {
         // For a script of the interface, a browser would ask for a password.
         let mode = request.headers().get("sec-fetch-mode");
         if mode.is_none_or(|mode| mode == "navigate") {
-            let ways = HeaderValue::from_static("Bearer, Basic realm=\"wizefs\"");
-            reply.headers_mut().insert(header::WWW_AUTHENTICATE, ways);
+            // Chromium reads only the first challenge of a field.
+            for challenge in ["Bearer", "Basic realm=\"wizefs\""] {
+                reply.headers_mut().append(header::WWW_AUTHENTICATE, HeaderValue::from_static(challenge));
+            }
         }
         Some(reply)
     }

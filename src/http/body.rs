@@ -192,6 +192,17 @@ impl Read for Upload {
     }
 }
 
+/// Read the body of a stranger's request for a while. A proxy that is still sending would turn the 401 into a 502.
+pub(crate) async fn discard(request: Request) {
+    const PAUSE: Duration = Duration::from_secs(2);
+
+    if request.headers().contains_key(header::EXPECT) {
+        return;
+    }
+    let mut body = paced(request).into_body();
+    while let Ok(Some(Ok(_))) = tokio::time::timeout(PAUSE, body.frame()).await {}
+}
+
 const SLOW: &str = "the body of the request comes too slowly";
 
 /// Whether a body has failed because of [`paced`].

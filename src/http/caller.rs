@@ -4,11 +4,11 @@
 //! would read as 0, which is root. So only a socket that a process still has open counts.
 
 use crate::api::Actor;
-use parking_lot::Mutex;
 use rustix::io::Errno;
 use rustix::net::netlink::SOCK_DIAG;
 use rustix::net::{AddressFamily, RecvFlags, SendFlags, SocketFlags, SocketType, recv, send, socket_with};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::sync::OnceLock;
 
 /// `SOCK_DIAG_BY_FAMILY`.
 const BY_FAMILY: u16 = 20;
@@ -42,13 +42,20 @@ impl Process {
 pub(crate) struct Caller {
     theirs: SocketAddr,
     ours: SocketAddr,
-    user: Mutex<Option<Option<u32>>>,
+    socket: OnceLock<Option<Socket>>,
+    is_proxy: OnceLock<bool>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+struct Socket {
+    user: u32,
+    inode: u32,
 }
 
 impl Caller {
     /// A client at `theirs` that has connected to `ours`.
     pub(crate) fn new(theirs: SocketAddr, ours: SocketAddr) -> Caller {
-        Caller { theirs, ours, user: Mutex::new(None) }
+        Caller { theirs, ours, socket: OnceLock::new(), is_proxy: OnceLock::new() }
     }
 
     pub(crate) fn address(&self) -> std::net::IpAddr {
@@ -57,8 +64,19 @@ impl Caller {
 
     /// The client's user id; `None` if the kernel does not know it, for example because the client is on another machine.
     pub(crate) fn user(&self) -> Option<u32> {
-        *self.user.lock().get_or_insert_with(|| {
-            user_of(self.theirs, self.ours).unwrap_or_else(|e| {
+        Some(self.socket()?.user)
+    }
+
+    /// Whether the client is a known proxy program. This looks at every process.
+    pub(super) fn is_proxy(&self) -> bool {
+        *self
+            .is_proxy
+            .get_or_init(|| self.socket().is_some_and(|socket| super::proxies::has_socket(socket.inode, socket.user)))
+    }
+
+    fn socket(&self) -> Option<Socket> {
+        *self.socket.get_or_init(|| {
+            socket_at(self.theirs, self.ours).unwrap_or_else(|e| {
                 tracing::warn!(error = %e, "the kernel does not say which user has connected");
                 None
             })
@@ -66,8 +84,8 @@ impl Caller {
     }
 }
 
-/// The user who has the socket at `here` open, which is connected to `there`.
-fn user_of(here: SocketAddr, there: SocketAddr) -> std::io::Result<Option<u32>> {
+/// The open socket at `here`, which is connected to `there`.
+fn socket_at(here: SocketAddr, there: SocketAddr) -> std::io::Result<Option<Socket>> {
     let (here, there) = (canonical(here), canonical(there));
     let socket = socket_with(AddressFamily::NETLINK, SocketType::DGRAM, SocketFlags::CLOEXEC, Some(SOCK_DIAG))?;
     send(&socket, &question(here, there), SendFlags::empty())?;
@@ -111,8 +129,8 @@ fn question(here: SocketAddr, there: SocketAddr) -> Vec<u8> {
     bytes
 }
 
-/// The user in the kernel's answer, if it is about exactly this connection. The kernel may answer with a listening socket.
-fn answer(reply: &[u8], here: SocketAddr, there: SocketAddr) -> Option<u32> {
+/// The socket in the kernel's answer, if it is about exactly this connection. The kernel may answer with a listening socket.
+fn answer(reply: &[u8], here: SocketAddr, there: SocketAddr) -> Option<Socket> {
     let kind = u16::from_ne_bytes(reply.get(4..6)?.try_into().ok()?);
     let body = reply.get(HEAD..HEAD + ANSWER).filter(|_| kind == BY_FAMILY)?;
     let port = |at: usize| Some(u16::from_be_bytes(body.get(at..at + 2)?.try_into().ok()?));
@@ -125,7 +143,7 @@ fn answer(reply: &[u8], here: SocketAddr, there: SocketAddr) -> Option<u32> {
     };
     let is_it = SocketAddr::new(address(8)?, port(4)?) == here && SocketAddr::new(address(24)?, port(6)?) == there;
     let (user, inode) = (number(64)?, number(68)?);
-    (is_it && inode != 0).then_some(user)
+    (is_it && inode != 0).then_some(Socket { user, inode })
 }
 
 #[cfg(test)]

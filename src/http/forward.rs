@@ -49,7 +49,7 @@ pub(crate) fn client_of(headers: &HeaderMap, node: String) -> Actor {
 async fn name_client(headers: &mut HeaderMap) -> Result<()> {
     headers.remove(ACTOR_FIELD);
     let client = blocking(|| Ok(who::describe(&acting::client()).pop())).await?;
-    let client = client.map(|client| Actor { uploads_as: who::upload_account(&acting::client()), ..client });
+    let client = client.map(|client| Actor { limits: who::limits(&acting::client()), ..client });
     let field = client.and_then(|client| STANDARD.encode(serde_json::to_vec(&client).ok()?).parse().ok());
     headers.extend(field.map(|field| (header::HeaderName::from_static(ACTOR_FIELD), field)));
     Ok(())

@@ -1,6 +1,7 @@
 //! Downloads that a browser may fetch once and without a token, because it cannot send one with them.
 
 use crate::error::{Error, Kind, Result};
+use crate::node::Sessions;
 use crate::random;
 use parking_lot::Mutex;
 use std::time::{Duration, Instant};
@@ -33,12 +34,15 @@ impl<T> Offers<T> {
     }
 
     /// The offer with this id, which is used up.
-    pub(crate) fn take(&self, id: &[u8]) -> Result<T> {
+    pub(crate) fn take(&self, sessions: &Sessions, id: &[u8]) -> Result<T> {
         let hash = blake3::hash(id);
         let found = self.0.lock().extract_if(.., |(known, ..)| *known == hash).next();
-        found.filter(|(_, since, _)| since.elapsed() < LIFETIME).map(|(.., offer)| offer).ok_or_else(|| {
-            Error::new(Kind::NotFound, "this address works once, and only for a minute")
-                .hint("start the download again")
-        })
+        found
+            .filter(|(_, since, _)| since.elapsed() < LIFETIME && !sessions.is_void(*since))
+            .map(|(.., offer)| offer)
+            .ok_or_else(|| {
+                Error::new(Kind::NotFound, "this address works once, and only for a minute")
+                    .hint("start the download again")
+            })
     }
 }

@@ -4,6 +4,7 @@ pub(super) mod conditions;
 mod folders;
 pub(super) mod foreign;
 pub(super) mod from_copy;
+mod last_copy;
 pub(crate) mod ledger_paths;
 pub(super) mod listing;
 pub(super) mod order;
@@ -126,6 +127,7 @@ impl Node {
             return Err(Error::new(Kind::BadPath, "choose a name for the file in the bucket"));
         }
         Copies::of(self).wait_until_writable(name)?;
+        self.expect_replaceable(name, path)?;
         let bucket = self.bucket(name)?;
         let fs = bucket.fs()?;
         self.require(conditions, &bucket, &fs, path)?;
@@ -329,6 +331,7 @@ impl Node {
 
     /// Like [`Node::remove`], but only if the conditions hold; otherwise [`Kind::Precondition`].
     pub fn remove_if(&self, conditions: &Conditions, name: &BucketName, path: &BucketPath) -> Result<api::Changed> {
+        self.expect_replaceable(name, path)?;
         let bucket = self.bucket(name)?;
         let fs = bucket.fs()?;
         let turn = (*conditions != Conditions::default()).then(|| self.conditional.lock());

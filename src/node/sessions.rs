@@ -16,7 +16,7 @@ const MOMENT: Duration = Duration::from_secs(60);
 const REMEMBERED: Duration = Duration::from_secs(3600);
 /// A session ends when it is not used for this long.
 const UNUSED: Duration = Duration::from_secs(12 * 3600);
-/// The most of each kind. The oldest goes.
+/// The most downloads, and the most tickets and sessions of one token. The oldest goes.
 const MOST: usize = 256;
 
 /// A file that is fetched without a token, once.
@@ -40,6 +40,7 @@ struct Kept {
     tokens: Vec<(blake3::Hash, Instant, Actor)>,
     /// With its WHEN, if it is of the past.
     downloads: Vec<(blake3::Hash, Instant, (Download, Option<String>))>,
+    voided: Option<Instant>,
 }
 
 impl Kept {
@@ -48,10 +49,16 @@ impl Kept {
         self.tickets.retain(|(_, made, ..)| age(*made) < REMEMBERED);
         self.tokens.retain(|(_, used, _)| age(*used) < UNUSED);
         self.downloads.retain(|(_, made, _)| age(*made) < MOMENT);
-        let oldest = |length: usize| length.saturating_sub(MOST - 1);
-        self.tickets.drain(..oldest(self.tickets.len()));
-        self.tokens.drain(..oldest(self.tokens.len()));
-        self.downloads.drain(..oldest(self.downloads.len()));
+        self.downloads.drain(..self.downloads.len().saturating_sub(MOST - 1));
+    }
+}
+
+/// Make room for one more entry of a client, without touching those of others.
+fn make_room<T>(entries: &mut Vec<T>, is_own: impl Fn(&T) -> bool) {
+    if entries.iter().filter(|entry| is_own(entry)).count() >= MOST
+        && let Some(oldest) = entries.iter().position(is_own)
+    {
+        entries.remove(oldest);
     }
 }
 
@@ -76,6 +83,7 @@ impl Sessions {
         let ((text, hash), now) = (secret()?, Instant::now());
         let mut kept = self.0.lock();
         kept.forget_old(now);
+        make_room(&mut kept.tickets, |(.., other)| other.token_name() == opener.token_name());
         kept.tickets.push((hash, now, false, opener));
         Ok(text)
     }
@@ -106,6 +114,7 @@ impl Sessions {
         *used = true;
         let (text, hash) = secret()?;
         let opener = opener.clone();
+        make_room(&mut kept.tokens, |(.., other)| other.token_name() == opener.token_name());
         kept.tokens.push((hash, now, opener));
         Ok(text)
     }
@@ -146,7 +155,7 @@ impl Sessions {
     pub fn end_all(&self) -> usize {
         let mut kept = self.0.lock();
         let many = kept.tokens.len();
-        *kept = Kept::default();
+        *kept = Kept { voided: Some(Instant::now()), ..Kept::default() };
         many
     }
 
@@ -193,6 +202,18 @@ impl Sessions {
         kept.forget_old(Instant::now());
         let place = kept.downloads.iter().position(|(known, ..)| *known == hash)?;
         Some(kept.downloads.remove(place).2)
+    }
+
+    /// Void the addresses of all downloads, because a token has lost permissions. Browsers use theirs at once.
+    pub(crate) fn void_downloads(&self) {
+        let mut kept = self.0.lock();
+        kept.downloads.clear();
+        kept.voided = Some(Instant::now());
+    }
+
+    /// Whether an address that was made at this time is void.
+    pub(crate) fn is_void(&self, made: Instant) -> bool {
+        self.0.lock().voided.is_some_and(|voided| made <= voided)
     }
 
     /// End the downloads from a bucket that is removed.

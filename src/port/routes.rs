@@ -345,6 +345,7 @@ async fn at_home(node: Arc<Node>, caller: Caller, home: Arc<OnceLock<Router>>, m
         Some(uri) => *request.uri_mut() = uri,
         None => return Error::new(Kind::Usage, "the address of the request is malformed").into_response(),
     }
+    request.extensions_mut().insert(crate::http::access::Access::forwarded(&node, &client));
     let served = home.get_or_init(|| home_router(&node)).clone().oneshot(request);
     match crate::acting::scope(crate::who::client(&client), served).await {
         Ok(reply) => reply,

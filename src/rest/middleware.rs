@@ -53,12 +53,16 @@ async fn check(State(public): State<Arc<Public>>, mut request: Request, next: Ne
     }
     let (start, method) = (Instant::now(), request.method().clone());
     let reply = match guard.refusal(node, &mut request) {
-        Some(refusal) => refusal,
+        Some(refusal) => {
+            body::discard(request).await;
+            refusal
+        }
         None => {
             let via = if dav::is_dav(request.uri().path()) { "dav" } else { "rest" };
             let client = needs_client(&request).then(|| guard.client(&request, via));
             let access = Access::of(request.extensions());
-            access.watch(pass(node, client, body::paced(request), next).await)
+            let request = access.watch_upload(body::paced(request));
+            access.watch(pass(node, client, request, next).await)
         }
     };
     node.counters.answered(service, method.as_str(), reply.status().as_u16(), start.elapsed());

@@ -3,11 +3,13 @@
 use crate::api;
 use crate::features::health::Health;
 use crate::http::access::Need;
+use crate::http::auth::Stranger;
 use crate::http::body::Sent;
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{blocking, json};
 use crate::node::{Node, WantedMounts};
 use crate::{metrics, trace};
+use axum::Extension;
 use axum::extract::State;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
@@ -28,10 +30,11 @@ async fn healthz() -> &'static str {
     "ok\n"
 }
 
-/// The node accepts writes, its mounts answer, and those that are wanted at each start are there.
-async fn readyz(State(node): State<Arc<Node>>) -> Response {
+/// The node accepts writes, its mounts answer, and those that are wanted are there.
+async fn readyz(State(node): State<Arc<Node>>, stranger: Option<Extension<Stranger>>) -> Response {
     match blocking(move || Ok(node.problem().or_else(|| WantedMounts::of(&node).problem()))).await {
         Ok(None) => "ready\n".into_response(),
+        Ok(Some(_)) if stranger.is_some() => (StatusCode::SERVICE_UNAVAILABLE, "not ready\n").into_response(),
         Ok(Some(problem)) => (StatusCode::SERVICE_UNAVAILABLE, format!("{problem}\n")).into_response(),
         Err(error) => error.into_response(),
     }

@@ -165,7 +165,7 @@ async fn tile(State(node): State<Arc<Node>>, uri: Uri, Path((level, number)): Pa
     let Some((number, width)) = place(&number) else { return StatusCode::NOT_FOUND.into_response() };
     let found = blocking(move || hashes_or_entries(&node, &level, number, width)).await;
     // More entries of the bundle may be erased later.
-    let lasts = if path.contains("/remaining/") { "no-cache" } else { "public, max-age=31536000, immutable" };
+    let lasts = if path.contains("/remaining/") { "no-cache" } else { "private, max-age=31536000, immutable" };
     let head = [(header::CONTENT_TYPE, "application/octet-stream"), (header::CACHE_CONTROL, lasts)];
     match found {
         Ok(Some(Tile::Bytes(bytes))) => (head, bytes).into_response(),

@@ -78,6 +78,7 @@ async fn add(State(node): State<Arc<Node>>, _: Owner, uri: Uri, sent: Sent) -> R
 async fn set(State(node): State<Arc<Node>>, _: Owner, uri: Uri, sent: Sent) -> Response {
     answer(move || {
         node.users().set(&name_in(&uri), permissions_in(&node, &sent)?)?;
+        node.sessions().void_downloads();
         users(&node)
     })
     .await
@@ -88,6 +89,7 @@ async fn remove(State(node): State<Arc<Node>>, _: Owner, uri: Uri) -> Response {
     answer(move || {
         node.users().remove(&name)?;
         node.sessions().end_of(&name);
+        node.sessions().void_downloads();
         users(&node)
     })
     .await

@@ -4,6 +4,7 @@ use super::accounts;
 use crate::api::{self, Permissions, UserRole};
 use crate::config;
 use crate::error::{Error, Kind, Result};
+use crate::name::BucketName;
 use crate::problem::{Code, Problem};
 use crate::root::Root;
 use crate::text_file;
@@ -195,6 +196,26 @@ impl Users {
             user.blake3 = None;
             if let Some(limited) = &mut user.limited {
                 limited.is_removed = true;
+            }
+            Ok(())
+        })
+    }
+
+    /// Take a deleted bucket from all tokens, because a later one may get its name. A token that has no other bucket expires.
+    pub(crate) fn forget_bucket(&self, bucket: &BucketName) -> Result<()> {
+        // A damaged file lets no token in, and is reported.
+        if !self.list().unwrap_or_default().iter().any(|user| user.permissions.buckets.contains(bucket)) {
+            return Ok(());
+        }
+
+        let yesterday = jiff::Zoned::now().date().yesterday().unwrap_or_default();
+        self.change(|all| {
+            for Limited { permissions, .. } in all.iter_mut().filter_map(|user| user.limited.as_mut()) {
+                if permissions.buckets.iter().any(|other| other != bucket) {
+                    permissions.buckets.retain(|other| other != bucket);
+                } else if !permissions.buckets.is_empty() {
+                    permissions.until = Some(yesterday.to_string());
+                }
             }
             Ok(())
         })

@@ -81,7 +81,10 @@ fn a_request_for_another_home_keeps_its_limits() {
 
     rest.root.wait_for("the home", || rest.ask("PUT", "/dav/docs/a", &ann, "x").0 < 300);
     assert_eq!(roots[0].shell("stat -c %U root/buckets/docs/data/a").stdout.trim(), account.trim());
-    assert!(!roots[0].run("log docs/a --json").stdout.contains("uploads_as"));
+    assert!(!roots[0].run("log docs/a --json").stdout.contains("limits"));
+
+    roots[0].shell("wizefs bucket versions docs off --yes; wizefs bucket hold docs audit");
+    assert!(rest.ask("DELETE", "/v1/buckets/docs/files/a", &ann, "").1.contains("audit"));
 
     assert_eq!(rest.ask("PUT", "/v1/buckets/payroll/files/a", &ann, "x").0, 403);
     assert_eq!(rest.ask("COPY", "/dav/docs/a", &format!("{ann}Destination: /dav/payroll/a\r\n"), "").0, 403);
@@ -122,4 +125,71 @@ fn limits_that_make_no_sense_are_refused_and_a_change_keeps_the_others() {
         wizefs user set ann --role write | grep 'write.*docs.*2999-01-01'
         wizefs user set ann --reset | grep 'write.*all'",
     );
+}
+
+#[test]
+fn the_role_write_cannot_destroy_a_content_without_a_version() {
+    let rest = office();
+    let writer = user(&rest.root, "writer --role write");
+    rest.root.shell("wizefs bucket versions docs --space 1M; noise 4M > large; wizefs put large docs");
+    let block = rest.root.run("log docs/a.txt --json").json()["block"].clone();
+
+    assert_eq!(rest.ask("PUT", "/v1/buckets/docs/files/large", &writer, "x").0, 403);
+    assert_eq!(rest.ask("DELETE", "/dav/docs/large", &writer, "").0, 403);
+    assert_eq!(rest.ask("MOVE", "/dav/docs/a.txt", &format!("{writer}Destination: /dav/docs/large\r\n"), "").0, 403);
+    let restored =
+        rest.ask("POST", &format!("/v1/buckets/docs/restore?at={block}&delete=true&force=true"), &writer, "");
+    assert!(restored.1.contains("only the owner"), "{restored:?}");
+
+    rest.root.shell("wizefs get large docs - | cmp - large");
+    assert_eq!(rest.ask("DELETE", "/dav/docs/a.txt", &writer, "").0, 204);
+}
+
+#[test]
+fn a_copy_gets_no_set_id_bit() {
+    let rest = office();
+    rest.root.shell("mkdir tools; install -m 4755 a.txt tools; wizefs create tools --from tools");
+    assert_eq!(rest.ask("COPY", "/dav/tools/a.txt", "Destination: /dav/tools/b\r\n", "").0, 201);
+    rest.root.shell("[ $(stat -c %a tools/b) = 755 ]");
+}
+
+#[test]
+fn a_token_does_not_cover_a_new_bucket_of_the_same_name() {
+    let rest = office();
+    let only = user(&rest.root, "only --role read --bucket docs");
+    let both = user(&rest.root, "both --role read --bucket docs --bucket payroll");
+    rest.root.shell("wizefs delete docs --yes; wizefs create docs; wizefs put a.txt docs");
+
+    assert_eq!(rest.ask("GET", "/dav/docs/a.txt", &only, "").0, 401);
+    assert_eq!(rest.ask("GET", "/dav/docs/a.txt", &both, "").0, 403);
+    assert_eq!(rest.ask("GET", "/dav/payroll/salary.txt", &both, "").0, 200);
+}
+
+#[test]
+fn removing_a_token_ends_its_uploads_and_download_addresses() {
+    let rest = office();
+    rest.root.shell(&format!(
+        r#"url=http://{}; token=$(wizefs user add temp --role write)
+        address=$(curl -sf -u ":$token" $url/v1/downloads --json '{{"bucket":"docs","path":"a.txt"}}' | grep -o '/v1/[^"]*')
+        {{ noise 30M; wizefs user remove temp >&2; }} | curl -s -u ":$token" -T - $url/dav/docs/a.txt || true
+        wizefs get a.txt docs - | cmp - a.txt; never 22 curl -sf $url$address"#,
+        rest.address
+    ));
+}
+
+#[test]
+fn nginx_needs_a_token_although_it_adds_nothing_to_a_request() {
+    let rest = office();
+    let settings = format!(
+        "server {{ listen @plain; location / {{ proxy_pass http://{}; proxy_http_version 1.1; }} }}",
+        rest.address
+    );
+    let nginx = crate::web_servers::Nginx::start(&rest.root, &settings);
+    rest.root.shell(&format!(
+        "url=http://{}/dav/docs; token=$(wizefs user add scanner --role write); noise 900K > scan
+        never 22 curl -sf $url/a.txt
+        for number in {{1..10}}; do curl -sf --anyauth -u scanner:$token -T scan $url/$number; done",
+        nginx.plain
+    ));
+    assert_eq!(rest.ask("GET", "/dav/docs/a.txt", "", "").0, 200);
 }

@@ -119,7 +119,7 @@ async fn offer(extract::State(node): Shared, access: Access, sent: Sent) -> Resp
 }
 
 async fn download(extract::State(node): Shared, uri: Uri) -> Result<Response> {
-    let (client, request) = node.features().export.offers.take(&segment(&uri, 3))?;
+    let (client, request) = node.features().export.offers.take(node.sessions(), &segment(&uri, 3))?;
     acting::scope(client, request.reply(node)).await
 }
 

@@ -93,7 +93,7 @@ async fn offer(State(node): State<Arc<Node>>, access: Access, sent: Sent) -> Res
 }
 
 async fn archive(State(node): State<Arc<Node>>, uri: Uri) -> Response {
-    let selection = Ui::of(&node).state.archives.take(&segment(&uri, 3));
+    let selection = Ui::of(&node).state.archives.take(node.sessions(), &segment(&uri, 3));
     selection.map(|selection| selection.reply(node)).into_response()
 }
 

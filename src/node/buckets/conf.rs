@@ -126,6 +126,14 @@ impl Node {
         Ok(changed)
     }
 
+    /// Whether a bucket has the messages or boxes of an owner. A copy is known only by its name.
+    pub(crate) fn is_mail(&self, name: &BucketName) -> bool {
+        let has_mail_name =
+            matches!(name.as_str().trim_end_matches(|c: char| c.is_ascii_digit() || c == '-'), "messages" | "boxes");
+        let is_copy = || !matches!(Cluster::of(self).home_elsewhere(name), Ok(None));
+        self.with_confs(|all| all.get(name).is_some_and(|conf| conf.role.is_some())) || has_mail_name && is_copy()
+    }
+
     /// The bucket with this role, if there is one.
     pub(crate) fn bucket_for(&self, role: BucketRole) -> Option<BucketName> {
         self.with_confs(|confs| confs.iter().rfind(|(_, conf)| conf.role == Some(role)).map(|(name, _)| name.clone()))

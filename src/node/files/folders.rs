@@ -60,6 +60,7 @@ impl Node {
     /// # Errors
     /// [`Kind::FileMissing`]; [`Kind::FileExists`], [`Kind::NotAFile`] for a target that cannot be replaced.
     pub fn rename(&self, name: &BucketName, from: &BucketPath, to: &BucketPath) -> Result<()> {
+        self.expect_replaceable(name, to)?;
         let bucket = self.bucket(name)?;
         let moved = bucket.fs()?.rename(from, to);
         moved.map_err(|e| errors::cannot("move", name, from, e))?;
