@@ -304,6 +304,16 @@ pub struct MountRequest {
     pub passphrase: Option<Passphrase>,
 }
 
+impl MountRequest {
+    /// Whether it has failed because its backing or its passfile is not there yet.
+    pub(crate) fn awaits_disk(&self, error: &Error) -> bool {
+        match error.kind {
+            Kind::Passphrase => self.passfile.as_ref().is_some_and(|file| !file.exists()),
+            kind => kind == Kind::FileMissing,
+        }
+    }
+}
+
 /// The reply to [`MountRequest`].
 #[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct Mounted {

@@ -12,7 +12,7 @@ use std::process::ExitCode;
 use wizefs::cli::{Command, CommandLine, fstab};
 use wizefs::client;
 use wizefs::cmd::completions::VARIABLE;
-use wizefs::cmd::{self, Context, mount};
+use wizefs::cmd::{self, Context};
 use wizefs::error::{Error, Kind};
 use wizefs::terminal::{Terminal, interrupt, stdin, talk};
 
@@ -56,19 +56,12 @@ fn mount_helper() -> ExitCode {
         CommandLine::try_parse_from(std::iter::once(program).chain(arguments)).map_err(|e| e.to_string())
     });
     match parsed {
-        Ok(cli) if is_mounted(&cli) => ExitCode::SUCCESS,
         Ok(cli) => ExitCode::from(if run(cli) == 0 { 0 } else { fstab::EXIT_FAILED }),
         Err(text) => {
             talk(&format!("mount.wizefs: {}", text.trim_end()));
             ExitCode::from(fstab::EXIT_USAGE)
         }
     }
-}
-
-/// Whether the command line asks for a mount that is already there.
-fn is_mounted(cli: &CommandLine) -> bool {
-    let context = Context { global: cli.global.clone(), out: Terminal::new(false, true) };
-    matches!(cli.command.first(), Some(Command::Mount(args)) if mount::is_there(&context, args))
 }
 
 /// Run a command line and return its exit code.

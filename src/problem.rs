@@ -66,6 +66,7 @@ impl Code {
     pub(crate) const BUCKET_MISSING: Code = acceptable(error("bucket-missing", "buckets"));
     pub(crate) const BUCKET_HANGS: Code = error("bucket-hangs", "buckets");
     pub(crate) const NOT_RECORDING: Code = acceptable(warning("not-recording", "buckets"));
+    pub(crate) const MOUNT_DIFFERS: Code = acceptable(warning("mount-differs", "buckets"));
     pub(crate) const STRAY_FILES: Code = warning("stray-files", "buckets");
     pub(crate) const FILES_DIFFER: Code = warning("files-differ", "buckets");
     pub(crate) const MASS_CHANGE: Code = acceptable(warning("mass-change", "buckets"));
@@ -90,6 +91,7 @@ impl Code {
     pub(crate) const CHAIN_STALLED: Code = error("chain-stalled", "ledger");
     pub(crate) const NODE_EXCLUDED: Code = error("node-excluded", "ledger");
     pub(crate) const MACHINE_DOWN: Code = acceptable(warning("machine-down", "cluster"));
+    pub(crate) const FILES_SET_ASIDE: Code = acceptable(warning("files-set-aside", "cluster"));
     pub(crate) const COPY_INCOMPLETE: Code = acceptable(warning("copy-incomplete", "cluster"));
 
     pub(crate) const NOTIFY_FAILED: Code = warning("notify-failed", "alerts");

@@ -8,6 +8,8 @@ use std::time::{Duration, Instant};
 
 pub(crate) const PACKAGED_ROOT: &str = "/var/lib/wizefs";
 const UNITS: [(&str, &str); 2] = [(PACKAGED_ROOT, "wizefs-node"), ("/var/lib/wizefs-main", "wizefs-main")];
+const LOCAL_DISKS_TIMEOUT: Duration = Duration::from_secs(3);
+const POLL: Duration = Duration::from_millis(200);
 
 /// Whether a node has been set up in this folder.
 pub(crate) fn is_root(folder: impl AsRef<Path>) -> bool {
@@ -36,7 +38,7 @@ impl Unit {
     pub(crate) fn start(self) -> Result<()> {
         let mut arguments = vec!["start", "--no-ask-password", self.name];
         // The unit comes after local-fs.target, which may be waiting for the line of fstab that has called us.
-        if is_root(self.root) && property("local-fs.target", "ActiveState") != "active" && !is_shutting_down() {
+        if is_root(self.root) && !is_shutting_down() && !has_local_disks_soon() {
             arguments.push("--job-mode=ignore-dependencies");
         }
 
@@ -56,7 +58,7 @@ impl Unit {
             && start.elapsed() < LOCK_PATIENCE
             && property(self.name, "ActiveState") == "activating"
         {
-            std::thread::sleep(Duration::from_millis(200));
+            std::thread::sleep(POLL);
         }
     }
 
@@ -74,6 +76,17 @@ impl Unit {
         let error = Error::new(Kind::RootLocked, format!("the node of {root} runs only as the unit {name}"));
         Err(error.hint(format!("systemctl start {name}; journalctl -f -u {name}")))
     }
+}
+
+fn has_local_disks_soon() -> bool {
+    let start = Instant::now();
+    while property("local-fs.target", "ActiveState") != "active" {
+        if start.elapsed() > LOCAL_DISKS_TIMEOUT {
+            return false;
+        }
+        std::thread::sleep(POLL);
+    }
+    true
 }
 
 fn is_shutting_down() -> bool {

@@ -124,6 +124,7 @@ pub fn run(context: &Context, args: &Args) -> Result<u8> {
     if args.new_backing {
         let uri = format!("/v1/buckets/{}/backing", first.bucket);
         context.with_lasting_node(&args.listen, |client| client.call::<Checked>(Method::POST, &uri, None::<&()>))?;
+        context.out.warn("check the owner and permissions of its top folder: an empty one is closed to other users");
     }
     match (when, args.wanted_by) {
         (Some(when), _) => mount_past(context, args, first, when)?,
@@ -176,6 +177,10 @@ fn passphrase(context: &Context, args: &Args, bucket: &BucketName) -> Result<Opt
     // The key file may be missing, or still on another machine. Then the node decides.
     let is_for_past = args.at.is_some() && args.passfile.is_some();
     if key_file(&config.root, bucket).is_none() && args.extpass.is_none() && !is_for_past {
+        return Ok(None);
+    }
+    // The node waits for the disk of that file.
+    if args.wanted_by.is_some() && args.passfile.as_ref().is_some_and(|file| !file.exists()) {
         return Ok(None);
     }
     if !given.is_given()

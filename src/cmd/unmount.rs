@@ -28,9 +28,9 @@ pub struct Args {
     /// Do not mount it when the node starts
     #[arg(long)]
     not_at_start: bool,
-    /// Set by wizefs@.service: without a node or a mount, do nothing
+    /// Set by wizefs@.service
     #[arg(long, hide = true)]
-    if_mounted: bool,
+    for_unit: bool,
 }
 
 /// Unmount. If that was the last mount of the node, wait until the node has stopped.
@@ -42,8 +42,8 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         return unmount_past(context, args, &BucketName::new(name)?, block);
     }
     let name = BucketName::new(&args.origin)?;
-    if args.if_mounted {
-        return unmount_if_mounted(context, args, &name);
+    if args.for_unit {
+        return unmount_for_unit(context, args, &name);
     }
     let (settings, unmounted, past) = context.with_node(|client| {
         let settings: Settings = client.get("/v1/settings")?;
@@ -87,9 +87,9 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
 }
 
 /// After a crash, the dead mount keeps programs out of the bare folder until the next node replaces it.
-fn unmount_if_mounted(context: &Context, args: &Args, name: &BucketName) -> Result<()> {
+fn unmount_for_unit(context: &Context, args: &Args, name: &BucketName) -> Result<()> {
     let Some(client) = Client::running(&context.config()?)? else { return Ok(()) };
-    match unmount(&client, name, &format!("lazy={}", args.lazy)) {
+    match unmount(&client, name, &format!("lazy={}&for_unit=true", args.lazy)) {
         Err(error) if matches!(error.kind, Kind::NotMounted | Kind::BucketUnknown | Kind::Stopping) => Ok(()),
         unmounted => unmounted.map(drop),
     }

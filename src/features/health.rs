@@ -188,7 +188,10 @@ impl<'a> Health<'a> {
         // These are events, of which nothing remains.
         if problem.is(Code::MASS_CHANGE) {
             mass_changes::acknowledge(self.node, &BucketName::new(&problem.subject)?)?;
-        } else if problem.is(Code::VERSIONS_DAMAGED) || problem.is(Code::REPLICA_DAMAGED) {
+        } else if [Code::VERSIONS_DAMAGED, Code::REPLICA_DAMAGED, Code::FILES_SET_ASIDE]
+            .into_iter()
+            .any(|code| problem.is(code))
+        {
             incidents::acknowledge(self.node, &problem)?;
         } else if problem.is(Code::UNCLEAN_STOP) {
             unclean::acknowledge(self.node.root())?;

@@ -241,7 +241,7 @@ impl Node {
         let is_mounted = || bucket.mount.try_lock().is_none_or(|mounted| mounted.is_some());
         bucket.fs_at_once().is_some_and(|fs| fs.is_outdated())
             && !is_mounted()
-            && self.refuse_while_detached(&bucket.name).is_ok()
+            && !self.has_detached_mount(&bucket.name)
     }
 
     fn open_fs(&self, conf: &BucketConf, promises: Promises, recovered: &Mutex<u64>) -> Result<AnyBucket> {

@@ -47,7 +47,7 @@ pub(super) struct Mounted {
     ours: bool,
     /// The request that created it, without a passphrase.
     request: api::MountRequest,
-    /// The folder below it, unless that is its backing.
+    /// The folder below it. For a mount in place, the one below its late disk.
     bare: Option<Arc<BareFolder>>,
 }
 
@@ -191,7 +191,11 @@ impl Node {
         is_copy: bool,
     ) -> Result<Arc<OpenBucket>> {
         let is_own_place = WantedMounts::of(self).is_own_place(name, &place.path);
-        let bare = if request.in_place { None } else { Some(Arc::new(place.open(is_own_place)?)) };
+        let bare = if request.in_place {
+            Guard::of(self, name).below_disk()
+        } else {
+            Some(Arc::new(place.open(is_own_place)?))
+        };
 
         // A copy is changed by the node. Its sink refuses programs, so that the same mount can accept them later.
         let read_only = request.read_only && !is_copy;
@@ -269,7 +273,7 @@ impl Node {
 
     /// Whether programs can use a bucket through a mount, which may be detached.
     pub(super) fn is_served(&self, name: &BucketName) -> bool {
-        self.mount_request(name).is_some() || self.refuse_while_detached(name).is_err()
+        self.mount_request(name).is_some() || self.has_detached_mount(name)
     }
 
     /// The error of a bucket whose mount another file system hides.
@@ -319,11 +323,18 @@ impl Node {
 
     /// Refuse to close or replace a bucket while programs still use a detached mount of it.
     pub(super) fn refuse_while_detached(&self, name: &BucketName) -> Result<()> {
-        if self.detached.lock().iter().any(|(other, mount)| other == name && !mount.is_gone()) {
-            let text = format!("programs still use {name} through a detached mount");
-            return Err(Error::new(Kind::Busy, text));
-        }
-        Ok(())
+        let detached = self.detached.lock();
+        let Some((_, mount)) = detached.iter().find(|(other, mount)| other == name && !mount.is_gone()) else {
+            return Ok(());
+        };
+
+        let users = busy(name.as_str(), &mount.holders(), &[]);
+        let text = format!("programs still use {name} through a detached mount: {users}");
+        Err(Error::new(Kind::Busy, text).hint("close them, or let them leave the folder"))
+    }
+
+    pub(super) fn has_detached_mount(&self, name: &BucketName) -> bool {
+        self.detached.lock().iter().any(|(other, mount)| other == name && !mount.is_gone())
     }
 
     /// Detach dead mounts of a killed node at the noted and at the wanted mountpoint. Returns whether there was one.

@@ -95,6 +95,8 @@ struct UnmountQuery {
     lazy: bool,
     /// Mount it at the start no more. Then it is no error if it is not mounted now.
     not_at_start: bool,
+    /// The unit that has wanted the mount stops.
+    for_unit: bool,
 }
 
 async fn unmount(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): QueryParams<UnmountQuery>) -> Response {
@@ -102,9 +104,12 @@ async fn unmount(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): Qu
         Ok(name) => name,
         Err(error) => return error.into_response(),
     };
-    let work = move || match query.not_at_start {
-        true => WantedMounts::of(&node).unmount(&name, query.lazy),
-        false => node.unmount(&name, query.lazy),
+    let work = move || {
+        let mounts = WantedMounts::of(&node);
+        if query.for_unit {
+            mounts.forget_system(&name);
+        }
+        if query.not_at_start { mounts.unmount(&name, query.lazy) } else { node.unmount(&name, query.lazy) }
     };
     match blocking(work).await {
         Ok(unmounted) => json(&unmounted),

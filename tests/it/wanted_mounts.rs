@@ -43,7 +43,7 @@ fn a_line_of_fstab_outlasts_the_node_until_umount_or_a_reboot() {
         ./mount.wizefs docs m -o passfile=pass; echo one > m/a
         crash; wizefs node; grep one m/a
         wizefs stop; wizefs node; grep one m/a
-        fusermount3 -u m; eventually never 1 grep fstab root/mounts.json; wizefs stop; wizefs node; never 1 is_mounted m
+        fusermount3 -u m; eventually never 1 grep boot root/mounts.json; wizefs stop; wizefs node; never 1 is_mounted m
 
         ./mount.wizefs docs m -o passfile=pass; wizefs stop
         sed -i 's/"boot":"/&earlier/' root/mounts.json; wizefs node; never 1 is_mounted m"#);
@@ -60,8 +60,8 @@ fn a_mistyped_mountpoint_is_left_alone() {
 #[test]
 fn a_bare_mountpoint_is_write_protected_until_it_is_no_longer_wanted() {
     run("chmod 775 m; wizefs create docs; wizefs mount docs m; wizefs mount docs --at-start
-        crash; fusermount3 -u m; [ $(stat -c %a m) = 555 ]
-        wizefs node; touch m/a; wizefs unmount docs; [ $(stat -c %a m) = 555 ]
+        crash; fusermount3 -u m; [ $(stat -c %a m) = 500 ]
+        wizefs node; touch m/a; wizefs unmount docs; [ $(stat -c %a m) = 500 ]
         wizefs unmount docs --not-at-start; [ $(stat -c %a m) = 775 ]
         wizefs mount docs m --at-start; wizefs delete docs --unmount --yes; [ $(stat -c %a m) = 775 ]");
 }
@@ -74,6 +74,7 @@ fn stray_files_are_named_and_keep_later_writes() {
         chmod u+w /proc/self/fd/8/.; touch /proc/self/fd/8/late; says 'late. (hidden below'");
 }
 
+// docs: OPERATIONS#late-and-replaced-disks
 #[test]
 fn a_late_disk_is_awaited_although_an_old_copy_is_below_it() {
     run_with_disk(
@@ -88,7 +89,23 @@ fn a_late_disk_is_awaited_although_an_old_copy_is_below_it() {
 fn fstab_waits_for_a_late_disk() {
     run_with_disk(
         "wizefs create docs --from data; umount data; never 32 ./mount.wizefs docs data -o in-place
-        [ $(stat -c %a data) = 555 ]; plug; eventually is_mounted data; never 1 says 'not recorded'",
+        [ $(stat -c %a data) = 500 ]; touch data/early
+        plug; eventually is_mounted data; eventually says 'early. (moved to'; grep one data/a",
+    );
+}
+
+#[test]
+fn the_disks_of_an_archive_a_mountpoint_and_a_passfile_are_awaited() {
+    run_with_disk(
+        "zip data/s.zip data/a; wizefs create packed --kind lz --from data/s.zip --at-start
+        mkdir data/place; wizefs create docs; wizefs mount docs data/place --at-start
+        echo 'four words are enough' > data/pass; wizefs create safe --encrypt --passfile data/pass
+        wizefs stop; umount data; cp -a disk/s.zip disk/place data
+
+        never 32 ./mount.wizefs safe m -o passfile=data/pass
+        for place in root/mnt/packed data/place m; do never 1 is_mounted $place; done
+        plug
+        for place in root/mnt/packed data/place m; do eventually is_mounted $place; done",
     );
 }
 

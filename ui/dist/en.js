@@ -56,6 +56,8 @@ var health = {
     "bucket-missing": "The files of the folder are not there",
     "bucket-hangs": "The disk of the folder does not respond",
     "not-recording": "The folder is not recording",
+    "mount-differs": "A folder is not mounted as configured",
+    "files-set-aside": "Files were moved to a separate folder",
     "stray-files": "Files were saved outside the mounted folder",
     "restart-needed": "Restart needed after an upgrade",
     "files-differ": "Files differ from the ledger",

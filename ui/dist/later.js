@@ -690,7 +690,7 @@ var Filter = ({ view: { filter, setFilter } }) => /* @__PURE__ */ a(
 );
 var Unlisted = ({ bucket, failure, again }) => failure?.kind === "passphrase" ? /* @__PURE__ */ a("div", { class: "empty", children: [
   /* @__PURE__ */ a("p", { children: /* @__PURE__ */ a(Mark, { state: "none", children: t.isLocked }) }),
-  /* @__PURE__ */ a(Unlock, { bucket, done: again })
+  may("owner") && /* @__PURE__ */ a(Unlock, { bucket, done: again })
 ] }) : /* @__PURE__ */ a(Trouble, { failure, again });
 var Columns = ({ view: { order, setOrder }, fixedTime, children }) => {
   const head = (sort, label, style) => {
@@ -5641,6 +5641,7 @@ var OneTransaction = ({ id }) => {
   ] });
 };
 var erasedOf = (line2) => {
+  if (!may("owner")) return null;
   if (line2.op === "note") return t.notes.eraseText;
   if (line2.op === "who") return t.notes.eraseNamesText;
   return line2.path ? t.eraseText : null;

@@ -394,6 +394,14 @@ impl<B> Mount<B> {
         (visible.device != self.entry.as_ref()?.device).then(|| visible.mountpoint.clone())
     }
 
+    /// The processes that use it.
+    #[doc(hidden)]
+    pub fn holders(&self) -> Vec<Holder> {
+        // The paths in a detached mount begin at its top.
+        let top = self.present_mountpoint().unwrap_or_else(|| "/".into());
+        self.entry.as_ref().map_or_else(Vec::new, |entry| holders(&top, entry.device))
+    }
+
     /// Call `notify` when the mount has ended. Only the first function is kept.
     #[doc(hidden)]
     pub fn on_end(&self, notify: impl Fn() + Send + Sync + 'static) {
@@ -458,7 +466,7 @@ impl<B> Mount<B> {
             match unmounted {
                 Ok(()) => {}
                 Err(Errno::BUSY) => {
-                    let holders = self.entry.as_ref().map_or_else(Vec::new, |entry| holders(&mountpoint, entry.device));
+                    let holders = self.holders();
                     let mounts = mounts_below(&mountpoint);
                     return Err(Box::new((self, UnmountError::Busy { holders, mounts })));
                 }

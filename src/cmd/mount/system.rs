@@ -15,9 +15,10 @@ pub(super) fn run(context: &Context, args: &Args, by: WantedBy, mut first: First
 
     match request(context, args, by, &first) {
         Ok(reply) => print_result(context, &reply, args.notifypid),
-        Err(error) if error.kind == Kind::AlreadyMounted && by == WantedBy::Fstab && is_there(context, args) => Ok(()),
+        // `mount -a` must accept it, even if its node has other addresses.
+        Err(_) if by == WantedBy::Fstab && is_there(context, args) => Ok(()),
         // Only an active unit can be stopped, which takes the mount off the list.
-        Err(error) if error.kind == Kind::FileMissing && by == WantedBy::Unit => {
+        Err(error) if first.request.awaits_disk(&error) && by == WantedBy::Unit => {
             context.out.alert(&format!("{error}. The node mounts it when it is there"));
             Ok(())
         }
@@ -35,7 +36,7 @@ fn request(context: &Context, args: &Args, by: WantedBy, first: &FirstMount) -> 
     // Such a node ends with its last mount. One that waits for a disk is started below.
     if !is_running
         && let Err(error) = become_node(context, &config, first.clone(), None)
-        && error.kind != Kind::FileMissing
+        && !first.request.awaits_disk(&error)
     {
         return Err(error);
     }

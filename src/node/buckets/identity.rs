@@ -1,4 +1,4 @@
-//! Recognises an adopted folder. While its disk is absent, its path leads to another folder, which must not be used in its place.
+//! Recognises the backing of a bucket. While its disk is absent, its path may lead to something else, which must not be used.
 
 use super::backing;
 use super::conf::bucket_id;
@@ -11,9 +11,10 @@ use crate::registry::BucketConf;
 use crate::state_file;
 use serde::{Deserialize, Serialize};
 use std::ffi::OsStr;
+use std::fs::Permissions;
 use std::ops::ControlFlow;
 use std::os::unix::ffi::OsStrExt;
-use std::os::unix::fs::MetadataExt;
+use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 use wizefs_fs::AnyBucket;
@@ -25,6 +26,7 @@ const SAMPLE: usize = 64;
 /// The content of `buckets/ORIGIN/backing.json`. It has no device number, because that changes at a reboot.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Identity {
+    path: PathBuf,
     inode: u64,
     created: Option<SystemTime>,
     fsid: u64,
@@ -39,6 +41,7 @@ impl Identity {
         let file_system = rustix::fs::statvfs(folder).map_err(|errno| cannot(errno.into()))?;
 
         Ok(Identity {
+            path: folder.to_owned(),
             inode: metadata.ino(),
             // Not every file system has this time.
             created: metadata.created().ok().filter(|time| *time > SystemTime::UNIX_EPOCH),
@@ -103,7 +106,7 @@ impl<'a> Backing<'a> {
     /// Whether the bucket is open, and its path now leads to another folder.
     pub(in crate::node) fn is_replaced(&self) -> bool {
         let Some(bucket) = self.node.open.lock().get(&self.conf.origin).cloned() else { return false };
-        let Some(AnyBucket::Loopback(open)) = bucket.fs_at_once().map(|fs| fs.clone()) else { return false };
+        let Some(AnyBucket::Loopback(open)) = bucket.fs_at_once().map(|fs| fs.stored()) else { return false };
 
         match (open.vfs().getattr(Ino::ROOT), std::fs::metadata(&self.conf.originpath)) {
             (Ok(old), Ok(new)) => (old.stat.dev, old.stat.ino) != (new.dev(), new.ino()),
@@ -121,14 +124,16 @@ impl<'a> Backing<'a> {
 
     fn known(&self) -> Option<Identity> {
         // Without it, the folder is recognised by its files.
-        state_file::load(&self.file()).unwrap_or_default()
+        let known: Option<Identity> = state_file::load(&self.file()).unwrap_or_default();
+        known.filter(|known| known.path == self.conf.originpath)
     }
 
     fn remember(&self) -> Result<()> {
-        if !self.is_adopted_folder()? {
-            return Ok(());
-        }
-        let present = Some(Identity::of(&self.conf.originpath)?);
+        let present = Identity::of(&self.conf.originpath)?;
+        // The disk of the root folder cannot be late.
+        let matters =
+            self.is_adopted_folder()? || present.disk != mountpoint::of_disk(&mountpoint::real(self.node.root.path()))?;
+        let present = matters.then_some(present);
         if present == self.known() { Ok(()) } else { state_file::save(&self.file(), &present) }
     }
 
@@ -138,7 +143,8 @@ impl<'a> Backing<'a> {
             let text = format!("the backing of {origin} is missing: {}", originpath.display());
             return Err(Error::new(Kind::FileMissing, text).hint("mount or restore it and try again"));
         }
-        if !self.is_adopted_folder()? {
+        let known = self.known();
+        if known.is_none() && !self.is_adopted_folder()? {
             return Ok(Found::Backing);
         }
 
@@ -148,7 +154,7 @@ impl<'a> Backing<'a> {
         }
 
         let present = Identity::of(originpath)?;
-        let Some(known) = self.known() else {
+        let Some(known) = known else {
             let (found, recorded) = self.sample()?;
             return Ok(if found > 0 || recorded == 0 { Found::Backing } else { Found::Recreated });
         };
@@ -162,6 +168,11 @@ impl<'a> Backing<'a> {
         // The files prove nothing here, because people leave an old copy below a mountpoint.
         if present.disk != known.disk && mountpoint::mounted_at(&known.disk)? == MountedThere::Nothing {
             return Ok(Found::NoDisk(known.disk));
+        }
+
+        // An archive gets a new inode when it changes.
+        if self.conf.kind()? != BucketKind::Loopback {
+            return Ok(Found::Backing);
         }
 
         let (found, recorded) = self.sample()?;
@@ -203,19 +214,31 @@ impl<'a> Backing<'a> {
 }
 
 impl Node {
-    /// Accept the folder that is now at the path of an adopted one.
+    /// Accept what is now at the path of a backing.
     pub(crate) fn accept_backing(&self, name: &BucketName) -> Result<()> {
         let _one_at_a_time = self.lifecycle.lock();
         let conf = self.conf(name)?;
         let backing = Backing::of(self, &conf);
-        if !backing.is_adopted_folder()? {
-            return Err(Error::new(Kind::Unsupported, format!("{name} has not adopted a folder")));
+        self.refuse_mounted(name)?;
+        let folder = &conf.originpath;
+        if !backing::is_there(&conf)? {
+            let error = Error::new(Kind::FileMissing, format!("{} does not exist", folder.display()));
+            return Err(error.hint("create or restore it, and run this command again"));
         }
 
-        self.refuse_mounted(name)?;
+        Guard::release_at(self, folder);
+        if folder.is_dir() && matches!(backing.sample()?, (0, 1..)) {
+            // The ledger lacks the permissions of the top folder, which may have been all that kept other users out.
+            let closed = folder
+                .metadata()
+                .and_then(|found| std::fs::set_permissions(folder, Permissions::from_mode(found.mode() & 0o7770)));
+            closed.map_err(|e| {
+                Error::io(Kind::Failed, format!("cannot close {} to other users", folder.display()), &e)
+            })?;
+        }
+        backing.remember()?;
         // The caller mounts it next, perhaps with other options.
         self.attempts.end(name);
-        Guard::release_at(self, &conf.originpath);
-        backing.remember()
+        Ok(())
     }
 }

@@ -75,7 +75,7 @@ impl Node {
 
     /// Close a bucket, unless it is mounted, in use, or has changes that are not final. For a caller that holds the lifecycle lock.
     fn close_idle(&self, name: &BucketName) {
-        if self.mount_state(name).0 != MountState::Unmounted || self.refuse_while_detached(name).is_err() {
+        if self.mount_state(name).0 != MountState::Unmounted || self.has_detached_mount(name) {
             return;
         }
         let Some(bucket) = self.open.lock().get(name).cloned() else { return };

@@ -109,6 +109,7 @@ impl Copies<'_> {
             let error = Error::new(Kind::AlreadyMounted, format!("{name} is mounted here"));
             return Err(error.hint(format!("wizefs unmount {name}")));
         }
+        self.node.refuse_while_detached(name)?;
         self.node.sync(Some(name), true)?;
         let Some(lacking) = self.copy_to(bucket, new, TIMEOUT)? else { return Ok(()) };
         let text = format!("{name} is not handed over: {}", self.why_stuck(bucket, new, &lacking)?);

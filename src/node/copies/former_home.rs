@@ -7,7 +7,9 @@ use crate::error::{Error, Kind, Result, listed};
 use crate::name::{BucketKind, BucketName};
 use crate::node::copies::sink::{self, ToDo};
 use crate::node::errors;
+use crate::node::health::incidents;
 use crate::notary::bucket_key;
+use crate::problem::{Code, Problem};
 use crate::registry::BucketConf;
 use std::collections::BTreeSet;
 use std::ffi::OsStr;
@@ -101,6 +103,13 @@ impl Copies<'_> {
             // The originals go next, so a failing disk must stop this.
             self.node.bucket(&aside)?.fs()?.persist().map_err(errors::fs)?;
             self.node.seal_or_keep()?;
+            let message = format!("files of {name} that only this machine had, and moved them to the bucket {aside}");
+            let remedy = format!("wizefs mount {aside}, and copy what you need into {name} at its home");
+            incidents::note(
+                self.node,
+                &Problem::new(Code::FILES_SET_ASIDE, &aside, message, remedy),
+                self.node.runner.now_us(),
+            )?;
             ledger.write_local(&[(row, None)]).map_err(errors::ledger)?;
             tracing::warn!(bucket = %name, files = own.len(), %aside, "changed only here: stored in a separate bucket");
         }

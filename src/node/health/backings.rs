@@ -136,7 +136,7 @@ pub(super) fn inspect(node: &Node, conf: &BucketConf) -> Result<Option<Problem>>
 
 pub(in crate::node) fn inspect_identity(node: &Node, conf: &BucketConf) -> Option<Problem> {
     let name = &conf.origin;
-    if !conf.adopted || node.is_in_place(conf) {
+    if node.is_in_place(conf) {
         return None;
     }
 

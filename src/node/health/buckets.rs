@@ -6,9 +6,9 @@ use crate::api::{BucketReply, NotRecording, NotRecordingReason, StatusReply};
 use crate::clock::MINUTE;
 use crate::error::{Kind, Result};
 use crate::name::BucketName;
-use crate::node::Node;
 use crate::node::mounts::guard::Guard;
 use crate::node::versions::Versions;
+use crate::node::{Node, WantedMounts};
 use crate::problem::{Code, Problem};
 use wizefs_fs::AnyBucket;
 
@@ -16,10 +16,11 @@ use wizefs_fs::AnyBucket;
 type Inspection = fn(&Node, &BucketReply) -> Result<Option<Problem>>;
 
 /// Each with its area. One that fails hides no other.
-const INSPECTIONS: [(&str, Inspection); 7] = [
+const INSPECTIONS: [(&str, Inspection); 8] = [
     ("buckets", structure),
     ("buckets", |node, bucket| backings::inspect(node, &node.conf_or_known(&bucket.status.origin)?.0)),
     ("buckets", |node, bucket| Guard::of(node, &bucket.status.origin).inspect()),
+    ("buckets", |node, bucket| Ok(WantedMounts::of(node).inspect(&bucket.status.origin))),
     ("buckets", files),
     ("buckets", |node, bucket| mass_changes::inspect(node, &bucket.status.origin)),
     ("versions", versions),

@@ -8,7 +8,6 @@ use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt, PermissionsExt};
 use std::path::Path;
 
-pub(super) const WRITE_BITS: u32 = 0o222;
 const OWNER_WRITES: u32 = 0o200;
 
 #[derive(Debug)]

@@ -1,10 +1,10 @@
 //! Guards the mountpoint of a wanted mount, so that no write lands in it unnoticed while the mount is away.
 //!
-//! The folder loses its write permissions. Root ignores those, so its files are moved aside and reported. A lasting immutable flag
+//! The folder loses its permissions. Root ignores those, so its files are moved aside and reported. A lasting immutable flag
 //! would stop root too, but also an administrator who removes the folder.
 
-use super::bare::{BareFolder, WRITE_BITS};
-use super::mountpoint::{MountedThere, mounted_at};
+use super::bare::BareFolder;
+use super::mountpoint::{MountedThere, mounted_at, of_disk, real};
 use super::notes::Guarded;
 use crate::error::{Error, Kind, Result, listed};
 use crate::name::{BucketName, pasted};
@@ -13,6 +13,9 @@ use crate::problem::{Code, Problem};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+
+/// Other users cannot even enter, or a Samba session would stay in the empty folder.
+const GUARDED_BITS: u32 = 0o277;
 
 /// The guard of one bucket's mountpoint.
 pub(in crate::node) struct Guard<'a> {
@@ -45,7 +48,7 @@ impl<'a> Guard<'a> {
         self.guarded().map(|guarded| guarded.path)
     }
 
-    /// The place of the bucket's mount, and the folder below it. A mount over its own backing has none.
+    /// The place of the bucket's mount, and the folder below it.
     pub(super) fn below_mount(&self) -> Option<(PathBuf, Arc<BareFolder>)> {
         self.node.with_mount(self.name, |mounted| Some((mounted.path.clone(), mounted.bare.clone()?)))?
     }
@@ -66,18 +69,43 @@ impl<'a> Guard<'a> {
 
     /// Guard the folder below the bucket's mount.
     pub(super) fn set(&self) {
-        if let Some((path, bare)) = self.below_mount() {
+        let is_in_place = self.node.mount_request(self.name).is_some_and(|request| request.in_place);
+        if !is_in_place && let Some((path, bare)) = self.below_mount() {
             self.set_on(&path, &bare);
         }
     }
 
     /// Guard the empty folder that is at the path of an adopted one while its disk is absent.
     pub(super) fn set_without_disk(&self, path: &Path) {
-        if let Some(bare) = self.folder_at(path)
-            && bare.entries().is_ok_and(|entries| entries.is_empty())
-        {
-            self.set_on(path, &bare);
+        let earlier =
+            self.guarded().filter(|guarded| guarded.path == path).and_then(|guarded| self.same_folder(&guarded));
+        let empty = || self.folder_at(path).filter(|bare| bare.entries().is_ok_and(|entries| entries.is_empty()));
+        let Some(bare) = earlier.or_else(empty) else { return };
+
+        self.set_on(path, &bare);
+        self.node.mount_notes.change(self.name, |note| {
+            if let Some(guarded) = &mut note.guarded {
+                guarded.below_disk = Some(bare);
+            }
+        });
+    }
+
+    /// The folder of [`Guard::set_without_disk`], which the disk hides now.
+    pub(super) fn below_disk(&self) -> Option<Arc<BareFolder>> {
+        self.guarded()?.below_disk
+    }
+
+    /// Fail while the disk of the mountpoint is absent, because it would cover the mount when it comes.
+    pub(super) fn require_disk(&self, place: &Path) -> Result<()> {
+        let name = self.name;
+        let Some(guarded) = self.guarded().filter(|guarded| guarded.path == real(place)) else { return Ok(()) };
+        if of_disk(&guarded.disk)? == guarded.disk {
+            return Ok(());
         }
+
+        let text = format!("the mountpoint of {name} is missing: no disk is mounted at {}", guarded.disk.display());
+        Err(Error::new(Kind::FileMissing, text)
+            .hint(format!("mount that disk. If it is gone for good: wizefs mount {name}")))
     }
 
     fn set_on(&self, path: &Path, bare: &BareFolder) {
@@ -89,11 +117,12 @@ impl<'a> Guard<'a> {
             let inode = bare.inode()?;
             let mode = bare.mode()?;
             let earlier = self.guarded().filter(|guarded| guarded.inode == inode);
-            let removed_bits = mode & WRITE_BITS | earlier.map_or(0, |guarded| guarded.removed_bits);
+            let removed_bits = mode & GUARDED_BITS | earlier.map_or(0, |guarded| guarded.removed_bits);
 
-            let guarded = Guarded { path: path.to_owned(), inode, removed_bits };
+            let disk = of_disk(path.parent().unwrap_or(path)).map_err(io::Error::other)?;
+            let guarded = Guarded { path: path.to_owned(), inode, removed_bits, disk, below_disk: None };
             self.node.mount_notes.change(self.name, |note| note.guarded = Some(guarded));
-            bare.set_mode(mode & !WRITE_BITS)
+            bare.set_mode(mode & !GUARDED_BITS)
         };
         if let Err(error) = set() {
             // It may belong to another user. Files in it are still reported.
@@ -101,13 +130,13 @@ impl<'a> Guard<'a> {
         }
     }
 
-    /// Give the folder its write permissions back.
+    /// Give the folder its permissions back.
     pub(in crate::node) fn release(&self) {
         let Some(guarded) = self.guarded() else { return };
         if let Some(bare) = self.same_folder(&guarded)
             && let Err(error) = bare.mode().and_then(|mode| bare.set_mode(mode | guarded.removed_bits))
         {
-            tracing::warn!(folder = %guarded.path.display(), %error, "cannot restore the write permissions");
+            tracing::warn!(folder = %guarded.path.display(), %error, "cannot restore the permissions");
         }
         self.node.mount_notes.change(self.name, |note| note.guarded = None);
     }

@@ -25,8 +25,9 @@ impl WantedMounts<'_> {
         let name = &bucket.origin;
         let mount = format!("wizefs mount {name}");
         let attempt = self.node.cover_of(name).map(Some).or_else(|| self.node.attempts.error(name));
+        let unlocks_itself = attempt.is_some() && self.passfile(name).is_some();
         let (reason, why, hint) = match attempt {
-            _ if bucket.locked == Some(true) => {
+            _ if bucket.locked == Some(true) && !unlocks_itself => {
                 (NotRecordingReason::Passphrase, "it waits for its passphrase".to_owned(), Some(mount))
             }
             Some(None) => (NotRecordingReason::Mounting, "it is being mounted".to_owned(), None),

@@ -13,6 +13,7 @@ use crate::name::BucketName;
 use crate::node::buckets::identity::Backing;
 use crate::node::copies::Copies;
 use crate::node::{Node, OpenBucket};
+use crate::problem::{Code, Problem};
 use crate::text_file;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -102,7 +103,10 @@ impl<'n> WantedMounts<'n> {
 
         let mount = || -> Result<api::Mounted> {
             waited?;
-            let passfile = node.mount_notes.get(name).system.and_then(|system| system.request.passfile);
+            let passfile = self.passfile(name);
+            if let Some(place) = self.place(name) {
+                Guard::of(node, name).require_disk(&place)?;
+            }
             node.mount_now(
                 name,
                 &self.completed(name, &MountRequest { passfile, passphrase, ..MountRequest::default() })?,
@@ -123,7 +127,8 @@ impl<'n> WantedMounts<'n> {
         }
 
         let needs_person = match error.kind {
-            Kind::Passphrase => true,
+            // The passfile may be on a late disk.
+            Kind::Passphrase => self.passfile(name).is_none_or(|file| file.exists()),
             // A copy of a root must not take the place of the original while that restarts.
             Kind::AlreadyMounted => {
                 place.is_some_and(|place| matches!(mountpoint::mounted_at(&place), Ok(MountedThere::Wizefs)))
@@ -143,12 +148,11 @@ impl<'n> WantedMounts<'n> {
     /// Another program has ended the mount of a bucket.
     pub(super) fn disappeared(&self, bucket: &OpenBucket, was_aborted: bool) {
         let name = &bucket.name;
-        if !was_aborted {
-            // umount(8) is the regular end of a line of fstab.
-            self.node.mount_notes.change(name, |note| drop(note.system.take_if(|system| system.by == WantedBy::Fstab)));
-        }
-        // Whoever ejects an encrypted bucket wants it locked, even if the node knows its passfile.
-        if was_aborted || bucket.keys.is_none() {
+        // umount(8) is the regular end of a line of fstab, and whoever ejects an encrypted bucket wants it locked.
+        let is_of_fstab = self.node.mount_notes.get(name).system.is_some_and(|system| system.by == WantedBy::Fstab);
+        if !was_aborted && (is_of_fstab || bucket.keys.is_some()) {
+            self.cancel(name);
+        } else {
             self.retry(name);
         }
     }
@@ -161,12 +165,40 @@ impl<'n> WantedMounts<'n> {
         }
     }
 
-    /// Somebody has asked the node to unmount a bucket. Returns whether fstab or a unit wanted it. Its mountpoint stays guarded.
+    /// Leave a bucket unmounted until the next start. Returns whether the node was waiting to mount it for fstab or a unit.
     pub(super) fn cancel(&self, name: &BucketName) -> bool {
+        let was_awaited = self.node.mount_notes.get(name).system.is_some() && self.node.attempts.error(name).is_some();
         self.node.attempts.end(name);
-        let was_wanted = self.node.mount_notes.get(name).system.is_some();
+        self.node.mount_notes.change(name, |note| drop(note.system.take_if(|system| !system.is_configured())));
+        was_awaited
+    }
+
+    /// Forget the request of fstab or a unit. The mountpoint stays guarded for the next boot.
+    pub(crate) fn forget_system(&self, name: &BucketName) {
+        self.node.attempts.end(name);
         self.node.mount_notes.change(name, |note| note.system = None);
-        was_wanted
+    }
+
+    /// The file from which the node itself unlocks a bucket.
+    pub(super) fn passfile(&self, name: &BucketName) -> Option<PathBuf> {
+        self.node.mount_notes.get(name).system?.request.passfile
+    }
+
+    /// Report a mount at another place than the wanted one, or with other options than those of fstab or a unit.
+    pub(in crate::node) fn inspect(&self, name: &BucketName) -> Option<Problem> {
+        let (place, used) = self.node.with_mount(name, |mounted| (mounted.path.clone(), mounted.request.clone()))?;
+        let wanted = self.place(name)?;
+
+        let message = if place != wanted {
+            format!("{name} is wanted at {}, but mounted at {}", wanted.display(), place.display())
+        } else if options(&self.node.mount_notes.get(name).system?.request) != options(&used) {
+            format!("{name} is not mounted with the options of its unit or line of fstab")
+        } else {
+            return None;
+        };
+        let remedy =
+            format!("wizefs unmount {name}; wizefs mount {name}. Use only one of --at-start, a unit and fstab");
+        Some(Problem::new(Code::MOUNT_DIFFERS, name, message, remedy))
     }
 
     /// Where a wanted bucket belongs.
@@ -220,7 +252,13 @@ impl<'n> WantedMounts<'n> {
     pub(crate) fn add_for(&self, by: WantedBy, name: &BucketName, request: &MountRequest) -> Result<api::Mounted> {
         let node = self.node;
         let request = self.resolved(name, request)?;
-        let error = match self.mount_or_keep(name, &request, &request) {
+        let place = request.mountpoint.as_deref().map(real);
+        // `mount -a` accepts any mount at its place. `inspect` reports other options.
+        let is_there = place.is_some() && node.with_mount(name, Mounted::place) == place;
+        let asked = if is_there { &MountRequest::default() } else { &request };
+
+        let has_disk = place.as_ref().map_or(Ok(()), |place| Guard::of(node, name).require_disk(place));
+        let error = match has_disk.and_then(|()| self.mount_or_keep(name, &request, asked)) {
             Ok((mounted, _)) => {
                 node.mount_notes.want(name, by, &request);
                 self.guard_if_wanted(name);
@@ -230,8 +268,8 @@ impl<'n> WantedMounts<'n> {
         };
 
         let _one_at_a_time = node.lifecycle.lock();
-        let is_known = request.mountpoint.as_ref().is_some_and(|path| self.is_own_place(name, &real(path)));
-        if (is_known || error.kind == Kind::FileMissing) && node.mount_request(name).is_none() {
+        let is_known = place.is_some_and(|place| self.is_own_place(name, &place));
+        if (is_known || request.awaits_disk(&error)) && node.mount_request(name).is_none() {
             node.mount_notes.want(name, by, &request);
             self.failed(name, error.clone());
         }
@@ -275,7 +313,7 @@ impl<'n> WantedMounts<'n> {
     /// # Errors
     /// [`Kind::ConfigSave`].
     pub(in crate::node) fn remove(&self, name: &BucketName) -> Result<()> {
-        self.cancel(name);
+        self.forget_system(name);
         Guard::of(self.node, name).release();
         self.node.chosen.want_mount(&self.node.root, name, false)?;
         let path = self.file(name);

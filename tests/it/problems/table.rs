@@ -275,6 +275,13 @@ rows! {
         cause: "mkdir m; wizefs mount docs m --at-start; wizefs stop; chmod u+w m; touch m/letter; wizefs node",
         repair: "advises 'remove that folder'; cp docs.stray-*/letter m; rm -r docs.stray-*",
     }
+    mount_at_another_place {
+        code: "mount-differs",
+        subject: "docs",
+        prepare: needs_fuse,
+        cause: "mkdir m; wizefs mount docs --at-start; wizefs unmount docs; wizefs mount docs m",
+        repair: "follow 'wizefs unmount[^.]*'",
+    }
     upgraded_program {
         code: "restart-needed",
         cause: "wizefs stop; cp \"$0\" program; (BASH_ARGV0=./program; wizefs node); rm program",
@@ -450,6 +457,14 @@ rows! {
         subject: "docs",
         cause: "join_other; other stop",
         repair: "follow 'wizefs bucket copies docs' > copies; grep lab copies; other node",
+    }
+    save_during_a_takeover {
+        code: "files-set-aside",
+        subject: "docs.office",
+        prepare: needs_fuse,
+        cause: "join_other; wizefs mount docs; wizefs sync --copies 2; exec 7> root/mnt/docs/late
+            other hand docs lab --force; echo late >&7",
+        repair: "follow 'wizefs mount docs.office'; grep late root/mnt/docs.office/late; acknowledge",
     }
     broken_hook {
         code: "notify-failed",

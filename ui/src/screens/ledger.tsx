@@ -18,6 +18,7 @@ import { useData } from '../live.ts';
 import { Dialog, Mark, Moment, Said, Time, Title, Trouble, useWork } from '../parts.tsx';
 import { link } from '../route.ts';
 import { Rows, arrows } from '../rows.tsx';
+import { may } from '../role.ts';
 import { Sentence, Standing } from '../sentence.tsx';
 import { t } from '../texts.ts';
 
@@ -230,6 +231,7 @@ const OneTransaction = ({ id }: { id: string }): JSX.Element => {
 
 /** What erasing a transaction takes away; null if it has nothing to erase. */
 const erasedOf = (line: LogLine): string | null => {
+  if (!may('owner')) return null;
   if (line.op === 'note') return t.notes.eraseText;
   if (line.op === 'who') return t.notes.eraseNamesText;
   return line.path ? t.eraseText : null;

@@ -7,6 +7,7 @@ import { safe, size } from '../format.ts';
 import { Icon, iconOf } from '../icons.tsx';
 import { Mark, Time, Trouble } from '../parts.tsx';
 import { decode, last, pathOf } from '../path.ts';
+import { may } from '../role.ts';
 import { t } from '../texts.ts';
 import { Unlock } from './passphrase.tsx';
 
@@ -51,7 +52,7 @@ export const Unlisted = ({ bucket, failure, again }: UnlistedProps): JSX.Element
       <p>
         <Mark state="none">{t.isLocked}</Mark>
       </p>
-      <Unlock bucket={bucket} done={again} />
+      {may('owner') && <Unlock bucket={bucket} done={again} />}
     </div>
   ) : (
     <Trouble failure={failure} again={again} />

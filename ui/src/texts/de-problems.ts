@@ -26,6 +26,8 @@ export const health: typeof en.health = {
     'bucket-missing': 'Die Dateien des Ordners sind nicht da',
     'bucket-hangs': 'Die Platte des Ordners antwortet nicht',
     'not-recording': 'Der Ordner wird nicht aufgezeichnet',
+    'mount-differs': 'Ein Ordner ist anders eingehängt als eingestellt',
+    'files-set-aside': 'Dateien wurden in einen eigenen Ordner verschoben',
     'stray-files': 'Dateien wurden außerhalb des eingehängten Ordners gespeichert',
     'restart-needed': 'Neustart nach einem Upgrade nötig',
     'files-differ': 'Dateien weichen vom Protokoll ab',
