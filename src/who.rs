@@ -54,6 +54,11 @@ pub(crate) fn may_destroy() -> bool {
     limits(&Actors::current()).is_none_or(|limits| limits.role != Some(api::UserRole::Write))
 }
 
+/// Whether the client of this thread may see deleted buckets. A token for some buckets does not cover earlier ones of their names.
+pub(crate) fn sees_deleted_buckets() -> bool {
+    limits(&Actors::current()).is_none_or(|limits| limits.buckets.is_empty())
+}
+
 /// Create files or folders for the client of this thread.
 pub(crate) fn uploading<T>(create: impl FnOnce() -> T) -> crate::error::Result<T> {
     let owner = match limits(&Actors::current()).and_then(|limits| limits.account) {

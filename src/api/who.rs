@@ -242,7 +242,12 @@ pub(crate) struct User {
     pub(crate) expired: bool,
     #[serde(default)]
     pub(crate) permissions: Permissions,
+    #[serde(skip)]
+    pub(crate) bucket_ids: BucketIds,
 }
+
+/// Which buckets the names in a token's permissions mean. A later bucket may get the same name.
+pub(crate) type BucketIds = std::collections::BTreeMap<crate::name::BucketName, String>;
 
 /// `wizefs user list`.
 #[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]

@@ -86,10 +86,9 @@ impl Limits {
     fn applied_to(&self, old: Permissions) -> Result<Permissions> {
         let buckets: Vec<BucketName> = self.bucket.iter().map(|name| BucketName::new(name)).collect::<Result<_>>()?;
         let uploads = !matches!(self.role, Some(UserRole::Monitor | UserRole::Read));
-        let has_buckets = self.role != Some(UserRole::Monitor);
         Ok(Permissions {
             role: self.role.or(old.role),
-            buckets: if buckets.is_empty() && has_buckets { old.buckets } else { buckets },
+            buckets: if buckets.is_empty() { old.buckets } else { buckets },
             until: self.until.as_deref().map(|day| day.trim().to_owned()).or(old.until),
             account: self.account.clone().or(old.account.filter(|_| uploads)),
         })

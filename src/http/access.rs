@@ -1,6 +1,6 @@
 //! What a client may do. Each route, rpc and WebDAV method declares its [`Need`], and [`Access::require`] decides.
 
-use crate::api::{Actor, User, UserRole};
+use crate::api::{Actor, BucketIds, User, UserRole};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::Node;
@@ -57,7 +57,17 @@ impl Access {
     pub(crate) fn forwarded(node: &Arc<Node>, client: &Actor) -> Access {
         let Some(permissions) = client.limits.clone() else { return Access::default() };
         let name = client.user.clone().unwrap_or_default();
-        Access::new(node, User { name, added: String::new(), removed: false, expired: false, permissions })
+        Access::new(
+            node,
+            User {
+                name,
+                added: String::new(),
+                removed: false,
+                expired: false,
+                permissions,
+                bucket_ids: BucketIds::new(),
+            },
+        )
     }
 
     pub(crate) fn of(extensions: &Extensions) -> Access {
@@ -82,7 +92,7 @@ impl Access {
         let own = &user.permissions.buckets;
         let is_in_scope = || match bucket {
             Some(name) if own.is_empty() => !node.is_mail(name),
-            Some(name) => own.contains(name),
+            Some(name) => own.contains(name) && user.bucket_ids.get(name).is_none_or(|id| is_named(node, id, name)),
             None => own.is_empty(),
         };
 
@@ -143,6 +153,11 @@ impl Access {
         let pieces = body.into_data_stream().chain(futures_util::stream::iter([Ok(Bytes::new())]));
         Body::from_stream(pieces.map(check).try_filter(|piece| std::future::ready(!piece.is_empty())))
     }
+}
+
+/// Whether the bucket with this id exists under this name. An error denies access.
+fn is_named(node: &Node, id: &str, name: &BucketName) -> bool {
+    matches!(node.ledger().bucket_named(name.as_str()), Ok(Some(bucket)) if bucket.id.to_string() == id)
 }
 
 impl<S: Sync> FromRequestParts<S> for Access {

@@ -127,7 +127,6 @@ impl Node {
             return Err(Error::new(Kind::BadPath, "choose a name for the file in the bucket"));
         }
         Copies::of(self).wait_until_writable(name)?;
-        self.expect_replaceable(name, path)?;
         let bucket = self.bucket(name)?;
         let fs = bucket.fs()?;
         self.require(conditions, &bucket, &fs, path)?;
@@ -140,6 +139,7 @@ impl Node {
         }
         let mut turn = None;
         let mut wanted = || {
+            self.expect_replaceable(name, path)?;
             turn = (*conditions != Conditions::default()).then(|| self.conditional.lock());
             self.require(conditions, &bucket, &fs, path)
         };
@@ -533,6 +533,7 @@ impl Node {
     /// # Errors
     /// [`Kind::FileMissing`]; [`Kind::FileExists`] if a folder is not empty; [`Kind::Precondition`] if the conditions do not hold.
     pub fn remove_pending(&self, conditions: &Conditions, name: &BucketName, path: &BucketPath) -> Result<()> {
+        self.expect_replaceable(name, path)?;
         let bucket = self.bucket(name)?;
         let fs = bucket.fs()?;
         let _turn = (*conditions != Conditions::default()).then(|| self.conditional.lock());

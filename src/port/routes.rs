@@ -2,6 +2,7 @@
 
 use super::guards::{self, Caller, hash_in};
 use crate::error::{Error, Kind, Result};
+use crate::http::forward::{LIMITED_PREFIX, LIMITS_FIELD};
 use crate::http::{blocking, rest_of, segment};
 use crate::node::cluster::Cluster;
 use crate::node::copies::Copies;
@@ -341,14 +342,14 @@ async fn at_home(node: Arc<Node>, caller: Caller, home: Arc<OnceLock<Router>>, m
     let client =
         crate::http::forward::client_of(request.headers(), sender.map(|it| it.name.to_string()).unwrap_or_default());
     let path = request.uri().path_and_query().and_then(|path| path.as_str().strip_prefix("/peer/home"));
-    match path.and_then(|path| path.parse::<Uri>().ok()) {
+    match path.and_then(|path| path.trim_start_matches(LIMITED_PREFIX).parse::<Uri>().ok()) {
         Some(uri) => *request.uri_mut() = uri,
         None => return Error::new(Kind::Usage, "the address of the request is malformed").into_response(),
     }
     request.extensions_mut().insert(crate::http::access::Access::forwarded(&node, &client));
     let served = home.get_or_init(|| home_router(&node)).clone().oneshot(request);
     match crate::acting::scope(crate::who::client(&client), served).await {
-        Ok(reply) => reply,
+        Ok(reply) => ([(LIMITS_FIELD, "1")], reply).into_response(),
         Err(never) => match never {},
     }
 }

@@ -77,10 +77,11 @@ pub(super) async fn site(node: Arc<Node>, name: Option<String>, request: Request
     reply
 }
 
-/// Whether the client of a request is looked up: if it may lead to a transaction, as an export does, or reads secrets of the owner.
+/// Whether the client of a request is looked up: if it has limits, may lead to a transaction, or reads the owner's secrets.
 fn needs_client(request: &Request) -> bool {
     let path = request.uri().path();
-    !request.method().is_safe() || path.split('/').nth(4) == Some("export") || path == "/v1/alerts"
+    let has_limits = Access::of(request.extensions()).is_filtered();
+    has_limits || !request.method().is_safe() || path.split('/').nth(4) == Some("export") || path == "/v1/alerts"
 }
 
 async fn pass_command(State(node): State<Arc<Node>>, request: Request, next: Next) -> Response {

@@ -84,8 +84,14 @@ async fn begin(State(node): State<Arc<Node>>, sent: Sent) -> Response {
 }
 
 async fn offer(State(node): State<Arc<Node>>, access: Access, sent: Sent) -> Response {
-    reply(sent.json().and_then(|api::DatedDownloadRequest { file: asked, at }| {
+    crate::http::answer(move || {
+        let api::DatedDownloadRequest { file: asked, at } = sent.json()?;
         access.require(Need::Read, Some(&asked.bucket))?;
+        // The download has no token, so this refuses the moments of an earlier bucket of that name.
+        if let Some(when) = at.as_ref().filter(|_| access.is_filtered()) {
+            super::past::tree_at(&node, &asked.bucket, when)?;
+        }
+
         let bytes = match &asked.path.path_b64 {
             Some(text) => STANDARD.decode(text).map_err(|_| Error::new(Kind::BadPath, "the path is not base64"))?,
             None => asked.path.text().as_bytes().to_vec(),
@@ -93,7 +99,8 @@ async fn offer(State(node): State<Arc<Node>>, access: Access, sent: Sent) -> Res
         let download = Download { bucket: asked.bucket, path: bucket_path(&bytes)? };
         let id = node.sessions().download_at(download, at)?;
         Ok(api::DownloadAddress { v: api::V, url: format!("/v1/downloads/{id}") })
-    }))
+    })
+    .await
 }
 
 async fn fetch(State(node): State<Arc<Node>>, uri: Uri, headers: HeaderMap) -> Response {

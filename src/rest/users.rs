@@ -58,12 +58,13 @@ async fn me(access: Access) -> Response {
 }
 
 /// A mistyped bucket is refused, because the token would get a later bucket of that name.
-fn permissions_in(node: &Node, sent: &Sent) -> Result<api::Permissions> {
+fn permissions_in(node: &Node, sent: &Sent) -> Result<(api::Permissions, api::BucketIds)> {
     let permissions: api::Permissions = sent.json_or_default()?;
+    let mut ids = api::BucketIds::new();
     for name in &permissions.buckets {
-        Copies::of(node).known(name)?;
+        ids.insert(name.clone(), Copies::of(node).known(name)?.id.to_string());
     }
-    Ok(permissions)
+    Ok((permissions, ids))
 }
 
 async fn add(State(node): State<Arc<Node>>, _: Owner, uri: Uri, sent: Sent) -> Response {

@@ -1,10 +1,9 @@
 //! Tokens with names, for clients that have no account on this machine. `ROOT/user-tokens` keeps their hashes.
 
 use super::accounts;
-use crate::api::{self, Permissions, UserRole};
+use crate::api::{self, BucketIds, Permissions, UserRole};
 use crate::config;
 use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
 use crate::problem::{Code, Problem};
 use crate::root::Root;
 use crate::text_file;
@@ -27,12 +26,14 @@ struct Stored {
     limited: Option<Limited>,
 }
 
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
 struct Limited {
     /// It stays after a removal, so that the token is refused and its client is not taken for a local account.
     blake3: String,
     is_removed: bool,
     permissions: Permissions,
+    #[serde(default)]
+    bucket_ids: BucketIds,
 }
 
 impl Stored {
@@ -43,10 +44,14 @@ impl Stored {
         }
     }
 
-    fn set(&mut self, blake3: String, permissions: Permissions) {
+    fn set(&mut self, blake3: String, permissions: Permissions, mut bucket_ids: BucketIds) {
         if permissions.role.is_some() {
+            // A name that the token had before still means the same bucket.
+            let earlier = self.describe().bucket_ids;
+            bucket_ids.extend(earlier.into_iter().filter(|(name, _)| permissions.buckets.contains(name)));
+
             self.blake3 = None;
-            self.limited = Some(Limited { blake3, is_removed: false, permissions });
+            self.limited = Some(Limited { blake3, is_removed: false, permissions, bucket_ids });
         } else {
             self.blake3 = Some(blake3);
         }
@@ -58,7 +63,8 @@ impl Stored {
             None => (self.blake3.is_none(), Permissions::default()),
         };
         let expired = permissions.until.as_deref().is_some_and(|day| !is_to_come(day));
-        api::User { name: self.name.clone(), added: self.added.clone(), removed, expired, permissions }
+        let bucket_ids = self.limited.as_ref().map(|limited| limited.bucket_ids.clone()).unwrap_or_default();
+        api::User { name: self.name.clone(), added: self.added.clone(), removed, expired, permissions, bucket_ids }
     }
 }
 
@@ -149,7 +155,7 @@ impl Users {
     }
 
     /// Returns the token.
-    pub(crate) fn add(&self, name: &str, permissions: Permissions) -> Result<String> {
+    pub(crate) fn add(&self, name: &str, (permissions, bucket_ids): (Permissions, BucketIds)) -> Result<String> {
         check(&permissions)?;
         if !api::is_plain_name(name) {
             let text = format!("a user cannot be called {name:?}: use up to 64 of a-z, 0-9, '.', '_' and '-'");
@@ -166,7 +172,7 @@ impl Users {
             }
             let mut user =
                 Stored { name: name.to_owned(), added: api::time_of(api::now_us()), blake3: None, limited: None };
-            user.set(blake3::hash(token.as_bytes()).to_string(), permissions);
+            user.set(blake3::hash(token.as_bytes()).to_string(), permissions, bucket_ids);
             all.push(user);
             Ok(())
         })?;
@@ -174,7 +180,7 @@ impl Users {
     }
 
     /// Replace all permissions of a token.
-    pub(crate) fn set(&self, name: &str, permissions: Permissions) -> Result<()> {
+    pub(crate) fn set(&self, name: &str, (permissions, bucket_ids): (Permissions, BucketIds)) -> Result<()> {
         if permissions.role.is_none() {
             return Err(Error::new(Kind::Usage, "the token needs a role").without_hint());
         }
@@ -185,7 +191,7 @@ impl Users {
             let Some(hash) = user.hash().filter(|_| !user.describe().removed) else {
                 return Err(Error::new(Kind::Refused, format!("the token of {name} is removed")).without_hint());
             };
-            user.set(hash.to_owned(), permissions);
+            user.set(hash.to_owned(), permissions, bucket_ids);
             Ok(())
         })
     }
@@ -193,29 +199,11 @@ impl Users {
     pub(crate) fn remove(&self, name: &str) -> Result<()> {
         self.change(|all| {
             let user = entry(all, name)?;
-            user.blake3 = None;
+            if let Some(blake3) = user.blake3.take() {
+                user.limited = Some(Limited { blake3, ..Limited::default() });
+            }
             if let Some(limited) = &mut user.limited {
                 limited.is_removed = true;
-            }
-            Ok(())
-        })
-    }
-
-    /// Take a deleted bucket from all tokens, because a later one may get its name. A token that has no other bucket expires.
-    pub(crate) fn forget_bucket(&self, bucket: &BucketName) -> Result<()> {
-        // A damaged file lets no token in, and is reported.
-        if !self.list().unwrap_or_default().iter().any(|user| user.permissions.buckets.contains(bucket)) {
-            return Ok(());
-        }
-
-        let yesterday = jiff::Zoned::now().date().yesterday().unwrap_or_default();
-        self.change(|all| {
-            for Limited { permissions, .. } in all.iter_mut().filter_map(|user| user.limited.as_mut()) {
-                if permissions.buckets.iter().any(|other| other != bucket) {
-                    permissions.buckets.retain(|other| other != bucket);
-                } else if !permissions.buckets.is_empty() {
-                    permissions.until = Some(yesterday.to_string());
-                }
             }
             Ok(())
         })

@@ -135,6 +135,9 @@ fn the_role_write_cannot_destroy_a_content_without_a_version() {
     let block = rest.root.run("log docs/a.txt --json").json()["block"].clone();
 
     assert_eq!(rest.ask("PUT", "/v1/buckets/docs/files/large", &writer, "x").0, 403);
+    assert_eq!(rest.ask("DELETE", "/v1/buckets/docs/files/large?pending=true", &writer, "").0, 403);
+    rest.root.shell("echo edit > root/buckets/payroll/data/salary.txt");
+    assert_eq!(rest.ask("PUT", "/dav/payroll/salary.txt", &writer, "x").0, 403);
     assert_eq!(rest.ask("DELETE", "/dav/docs/large", &writer, "").0, 403);
     assert_eq!(rest.ask("MOVE", "/dav/docs/a.txt", &format!("{writer}Destination: /dav/docs/large\r\n"), "").0, 403);
     let restored =
@@ -158,9 +161,17 @@ fn a_token_does_not_cover_a_new_bucket_of_the_same_name() {
     let rest = office();
     let only = user(&rest.root, "only --role read --bucket docs");
     let both = user(&rest.root, "both --role read --bucket docs --bucket payroll");
-    rest.root.shell("wizefs delete docs --yes; wizefs create docs; wizefs put a.txt docs");
+    let block = rest.root.run("log docs/a.txt --json").json()["block"].clone();
+    rest.root.shell(
+        "wizefs delete docs --yes; wizefs create docs; wizefs user set only --until 2099-01-01; wizefs put a.txt docs",
+    );
 
-    assert_eq!(rest.ask("GET", "/dav/docs/a.txt", &only, "").0, 401);
+    assert_eq!(rest.ask("GET", "/dav/docs/a.txt", &only, "").0, 403);
+    let later = user(&rest.root, "later --role read --bucket docs");
+    let past = format!("/v1/buckets/docs/entries?at={block}");
+    assert!(rest.ask("GET", &past, "", "").1.contains("a.txt"));
+    assert!(!rest.ask("GET", &past, &later, "").1.contains("a.txt"));
+
     assert_eq!(rest.ask("GET", "/dav/docs/a.txt", &both, "").0, 403);
     assert_eq!(rest.ask("GET", "/dav/payroll/salary.txt", &both, "").0, 200);
 }

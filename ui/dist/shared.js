@@ -1210,7 +1210,10 @@ var signIn = async (token2) => {
   const headers = { authorization: `Bearer ${token2.trim()}` };
   const { ticket } = await ask("/v1/sessions", { method: "POST", headers });
   await useTicket(ticket);
-  if (await isIn()) access.value = "open";
+  const before = me.value;
+  if (!await isIn()) return;
+  if (before && before.name !== me.value?.name) location.reload();
+  else access.value = "open";
 };
 var signOut = async () => {
   await ask("/v1/sessions/own", { method: "DELETE" });

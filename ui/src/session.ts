@@ -82,7 +82,12 @@ export const signIn = async (token: string): Promise<void> => {
   const headers = { authorization: `Bearer ${token.trim()}` };
   const { ticket } = await ask<{ ticket: string }>('/v1/sessions', { method: 'POST', headers });
   await useTicket(ticket);
-  if (await isIn()) access.value = 'open';
+
+  const before = me.value;
+  if (!(await isIn())) return;
+  // The page must forget what another user has seen.
+  if (before && before.name !== me.value?.name) location.reload();
+  else access.value = 'open';
 };
 
 /** End the session of this browser. The reload drops all that the page has seen. */

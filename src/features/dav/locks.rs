@@ -15,7 +15,7 @@ use xmltree::Element;
 
 /// The longest life of a lock, unless its client renews it, because most clients never release theirs.
 const LONGEST: Duration = Duration::from_secs(600);
-/// The most locks at once. Further clients find everything locked.
+/// The most locks in one bucket. Further clients find everything there locked.
 const MOST: usize = 1024;
 /// The longest description of a client that is kept for others to see, in bytes.
 const MOST_OWNER: usize = 4096;
@@ -52,7 +52,7 @@ impl DavLockSystem for Locks {
     ) -> LsFuture<'_, Result<DavLock, DavLock>> {
         self.with(|held| {
             let in_the_way = |each: &&Held| each.touches(path, deep) && !(shared && each.lock.shared);
-            let full = if held.len() < MOST { None } else { held.first() };
+            let full = held.iter().filter(|each| bucket_of(&each.lock.path) == bucket_of(path)).nth(MOST - 1);
             if let Some(other) = held.iter().find(in_the_way).or(full) {
                 return Err(other.lock.clone());
             }
@@ -145,6 +145,12 @@ impl Held {
 /// The path of a folder may end with a slash.
 fn same(path: &DavPath) -> &[u8] {
     path.as_bytes().strip_suffix(b"/").unwrap_or(path.as_bytes())
+}
+
+/// `None` for the buckets themselves.
+fn bucket_of(path: &DavPath) -> Option<&[u8]> {
+    let mut parts = same(path).split(|byte| *byte == b'/').skip(1);
+    parts.next().filter(|_| parts.next().is_some())
 }
 
 /// Whether `path` is `around` or below it.

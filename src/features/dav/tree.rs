@@ -73,6 +73,10 @@ impl<'a> Tree<'a> {
     /// # Errors
     /// [`Kind::NotAFile`] for an entry that WebDAV does not have; [`Kind::Unauthorised`] for a write-protected folder.
     pub(super) fn expect_removable(self) -> Result<()> {
+        if !crate::who::may_destroy() {
+            self.items()?.iter().try_for_each(|item| self.node.expect_replaceable(self.name, &item.path))?;
+        }
+
         let parent = self.parent();
         let protected = if is_writable(&self.node.entry_at(self.name, &parent)?) {
             self.items()?.into_iter().find(|item| item.is_protected).map(|item| item.path)

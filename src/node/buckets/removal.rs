@@ -108,9 +108,6 @@ impl Node {
         self.unlocked.lock().remove(name);
         self.uncovered.lock().remove(name);
         self.sessions.forget_downloads(name);
-        if let Err(error) = self.users.forget_bucket(name) {
-            tracing::warn!(bucket = %name, %error, "its tokens would also cover a new bucket of this name");
-        }
         if let Err(error) = Notary::clear(&self.ledger, id) {
             tracing::warn!(bucket = %name, %error, "the ledger's folder still has notes about its files");
         }

@@ -59,7 +59,8 @@ pub(crate) fn has_pending(node: &Node, id: &BucketId) -> bool {
 
 /// Every bucket that had this name, oldest first. There is at least one.
 pub(super) fn lifetimes(node: &Node, name: &BucketName) -> Result<Vec<Lifetime>> {
-    let all = node.ledger.buckets_ever_named(name.as_str()).map_err(errors::ledger)?;
+    let mut all = node.ledger.buckets_ever_named(name.as_str()).map_err(errors::ledger)?;
+    all.retain(|lifetime| lifetime.deleted.is_none() || crate::who::sees_deleted_buckets());
     if all.is_empty() {
         return Err(Error::new(Kind::BucketUnknown, format!("no bucket is called {name}")));
     }
