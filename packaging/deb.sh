@@ -20,6 +20,7 @@ ln -s ../bin/wizefs "$tree/usr/sbin/mount.wizefs"
 ln -s ../bin/wizefs "$tree/usr/sbin/mount.fuse.wizefs"
 install -D -m 644 -t "$tree/usr/lib/systemd/system" packaging/systemd/*.service
 install -D -m 755 -t "$tree/usr/lib/wizefs" packaging/systemd/reconnect-samba
+install -D -m 755 -t "$tree/usr/lib/systemd/system-generators" packaging/systemd/wizefs-generator
 install -D -m 644 packaging/deb/wizefs.desktop "$tree/usr/share/applications/wizefs.desktop"
 install -D -m 644 ui/src/icon.svg "$tree/usr/share/icons/hicolor/scalable/apps/wizefs.svg"
 install -D -m 644 packaging/deb/copyright "$doc/copyright"

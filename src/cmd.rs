@@ -122,11 +122,7 @@ impl Context {
             // With several nodes, a change becomes final only while this node is connected with the others.
             return self.with_lasting_node(&ListenArgs::default(), work);
         }
-        if matches!(socket::connect(&config.root), Ok(None))
-            && let Some(unit) = Unit::of(&config.root)
-        {
-            unit.wait_if_starting();
-        }
+        Unit::wait_if_starting(&config.root);
         let client = Client::open(&config)?;
         if client.is_own() {
             self.warn_of_owner(&config);

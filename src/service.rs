@@ -26,12 +26,15 @@ pub(crate) struct Unit {
 impl Unit {
     /// `None` for other roots, without systemd, and if the unit is masked or was given another root.
     pub(crate) fn of(folder: &Path) -> Option<Unit> {
+        let unit = Unit::packaged(folder)?;
+        let variable = format!("WIZEFS_ROOT={}", unit.root);
+        property(unit.name, "Environment").split(' ').any(|found| found == variable).then_some(unit)
+    }
+
+    fn packaged(folder: &Path) -> Option<Unit> {
         let real = |path: &Path| std::fs::canonicalize(path).unwrap_or_else(|_| path.to_owned());
         let (root, name) = UNITS.into_iter().find(|(root, _)| real(Path::new(root)) == real(folder))?;
-
-        let variable = format!("WIZEFS_ROOT={root}");
-        let is_its_root = property(name, "Environment").split(' ').any(|found| found == variable);
-        is_its_root.then_some(Unit { root, name })
+        Some(Unit { root, name })
     }
 
     /// Start the node, and wait until it serves.
@@ -52,11 +55,12 @@ impl Unit {
     }
 
     /// Wait briefly for a node that systemd is about to start. A command that opened the root now would keep that node out.
-    pub(crate) fn wait_if_starting(self) {
+    pub(crate) fn wait_if_starting(root: &Path) {
+        let Some(unit) = Unit::packaged(root) else { return };
         let start = Instant::now();
-        while matches!(socket::connect(Path::new(self.root)), Ok(None))
+        while matches!(socket::connect(root), Ok(None))
             && start.elapsed() < LOCK_PATIENCE
-            && property(self.name, "ActiveState") == "activating"
+            && property(unit.name, "ActiveState") == "activating"
         {
             std::thread::sleep(POLL);
         }

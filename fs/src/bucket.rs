@@ -30,6 +30,7 @@ use crate::intent::Intents;
 use crate::lease::{Leases, ignore_lease_signal};
 use crate::loopback::LoopbackFs;
 use crate::noatime;
+use crate::open_handles::Mounts;
 use crate::path::BucketPath;
 use crate::recorder::{Parts, Recorder};
 use crate::recover::{self, Recovery};
@@ -60,7 +61,7 @@ const HOLLOW_WAIT: Duration = Duration::from_millis(300);
 const CLOCK_LAG_NS: i64 = 20_000_000;
 
 /// How long the kernel may cache names and attributes if other programs may change the backing.
-const SHARED_TTL: Duration = Duration::from_secs(1);
+pub(crate) const SHARED_TTL: Duration = Duration::from_secs(1);
 /// The same if only the bucket changes it. Any other change counts as foreign, no matter when it is noticed.
 const OWN_TTL: Duration = Duration::from_secs(3600);
 
@@ -88,6 +89,7 @@ pub struct LoopbackBucket {
     session: recover::Session,
     threads: Mutex<Vec<JoinHandle<()>>>,
     read_only: AtomicBool,
+    pub(crate) mounts: Mounts,
     /// What the kernel may cache.
     trust: CachePolicy,
 }
@@ -178,6 +180,7 @@ impl LoopbackBucket {
             session,
             threads: Mutex::new(Vec::new()),
             read_only: AtomicBool::new(options.read_only),
+            mounts: Mounts::default(),
             trust: CachePolicy {
                 ttl: if exclusive { OWN_TTL } else { SHARED_TTL },
                 exclusive,

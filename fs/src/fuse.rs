@@ -13,7 +13,6 @@ mod inotify;
 mod listings;
 mod mount;
 mod mountinfo;
-mod open_handles;
 mod opening;
 mod passthrough;
 mod replies;

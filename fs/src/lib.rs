@@ -33,6 +33,7 @@ pub mod lz;
 pub mod memory;
 pub mod meter;
 mod noatime;
+mod open_handles;
 mod owner_access;
 pub mod packs;
 mod privilege;

@@ -53,6 +53,7 @@ boot=$(wc -l </root/boots)
 
 step "all shares accept saves" accept_saves
 step "the node is the unit's" test "$(pid)" = "$(cat /var/lib/wizefs/node.lock)"
+step "it stops after the users of fstab's mount" sh -c "systemctl show -p After srv-fstab.mount | grep wizefs-node"
 step "it is ready" until_true curl -sS --fail http://127.0.0.1:13000/readyz
 if [ "$boot" = 2 ]; then
     step "the node is restarted under load" systemctl restart wizefs-node

@@ -24,12 +24,13 @@ use crate::registry::BucketConf;
 use bare::BareFolder;
 use guard::Guard;
 use mountpoint::Place;
+use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 use wanted::WantedMounts;
-use wizefs_fs::{AnyBucket, Mount, MountOptions, clear_stale_mount};
+use wizefs_fs::{AnyBucket, Mount, MountEntry, MountOptions, clear_stale_mount};
 
 /// How many threads answer the kernel for each mount: one more than there are processors, because one may wait for a disk.
 fn threads() -> usize {
@@ -49,6 +50,10 @@ pub(super) struct Mounted {
     request: api::MountRequest,
     /// The folder below it. For a mount in place, the one below its late disk.
     bare: Option<Arc<BareFolder>>,
+    /// The programs that were in its backing before it covered that.
+    bypassing: RefCell<Vec<String>>,
+    /// The mount that has its adopted backing, unless it covers that.
+    disk: Option<MountEntry>,
 }
 
 impl Mounted {
@@ -148,6 +153,7 @@ impl Node {
 
         tracing::info!(bucket = %name, mountpoint = %place.path.display(), "mounted");
         self.attempts.end(name);
+        self.with_mount(name, |mounted| mounted.bypassing.replace(bypassing.clone()));
         Guard::of(self, name).move_strays();
         WantedMounts::of(self).guard_if_wanted(name);
         if is_copy {
@@ -218,9 +224,19 @@ impl Node {
             Error::new(Kind::Fuse, format!("cannot mount {name} at {}: {e}", place.path.display()))
         })?;
 
+        let backing = self.registry.lock().backing(name).filter(|_| bucket.adopted && !request.in_place);
+        let disk = backing.and_then(|backing| mountpoint::entry_of_disk(&backing));
         mount.on_end(self.runner.waker(&ending::MOUNT_WATCHER));
         let request = api::MountRequest { passphrase: None, ..request.clone() };
-        *bucket.mount.lock() = Some(Mounted { mount, path: place.path.clone(), ours: place.ours, request, bare });
+        *bucket.mount.lock() = Some(Mounted {
+            mount,
+            path: place.path.clone(),
+            ours: place.ours,
+            request,
+            bare,
+            bypassing: RefCell::default(),
+            disk,
+        });
         Ok(bucket)
     }
 

@@ -103,8 +103,6 @@ fn a_takeover_and_its_return_switch_the_running_mount() {
             [ $kind = zip ] || eventually test -e m/3
 
             lab hand s lab --force; wait $scanner; eventually lab sync s --copies 2
-            # The first one may report the saves that came too late.
-            wizefs sync || wizefs sync
             is_mounted m; never 1 touch m/refused; cmp old m/old
             kept=$(find m root/buckets -path root/buckets/s -prune -o -type f \( -path 'm/*' -o -path '*/data/*' \) -print | grep -vc -e '/old$' -e wizefs.key || true)
             [ $((kept + $(find . -path './s.stray-*' -type f | wc -l))) -ge $(wc -l < saved) ]
@@ -125,5 +123,17 @@ fn stop_completes_an_archive_inside_another_bucket() {
         "wizefs create a; mkdir outer inner; wizefs mount a outer; echo old > old; zip outer/s.zip old
         wizefs create s --kind lz --from outer/s.zip; wizefs mount s inner; echo last > inner/new; wizefs stop
         [ $(unzip -p root/buckets/a/data/s.zip new) = last ]",
+    );
+}
+
+// docs: SEMANTICS#locks
+#[test]
+fn a_file_has_writers_in_only_one_mount() {
+    end_each_kind(
+        "up; begin; wizefs unmount s --lazy; up
+        [ $kind = zip ] || { grep one m/new; never 1 cp old m/new; cp old m/other; }
+        finish
+        [ $kind = zip ] || { eventually grep two m/new; eventually tee -a m/new; }
+        wizefs unmount s",
     );
 }

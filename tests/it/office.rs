@@ -10,6 +10,8 @@ use std::net::TcpListener;
 use std::os::unix::process::CommandExt;
 use std::process::{Child, Command, Stdio};
 
+const RECONNECT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/packaging/systemd/reconnect-samba");
+
 /// The code blocks of the page in one language. Its person becomes an account that every Debian has.
 fn blocks(root: &TestRoot, language: &str) -> Vec<String> {
     let top = root.outside().display();
@@ -91,8 +93,13 @@ fn the_manual_sets_up_a_server_for_people_a_scanner_and_an_auditor() {
         [ $(https /v1/sync -X POST -H "Authorization: Bearer $auditor" -H 'Origin: https://files.example') = 403 ]
         [ $(https /v1/buckets/docs/sync -X POST -H "Authorization: Bearer $scanner" -H 'Origin: https://files.example') = 200 ]
 
-        wizefs stop; never 1 smb games 'put letter lost'
-        wizefs node; smb games 'put letter later'
+        mkfifo commands; smbclient -s smb.conf -p $(cat port) //127.0.0.1/docs -U games%secret < commands &> session &
+        exec 7> commands; echo 'put letter later' >&7; echo 'mkdir done' >&7; eventually rmdir srv/docs/done
+        has_session() {{ smbstatus -s smb.conf --shares | grep docs; }}
+
+        wizefs stop; never 1 smb games 'put letter lost'; has_session
+        wizefs node; SMB_CONF_PATH=smb.conf {RECONNECT}; eventually never 1 has_session
+        smb games 'put letter later'
         wizefs sync; wizefs verify docs; [ "$(ls srv/docs | paste -sd,)" = later,letter,scan ]"#,
         nginx.plain
     ));

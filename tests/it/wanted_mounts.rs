@@ -110,9 +110,24 @@ fn the_disks_of_an_archive_a_mountpoint_and_a_passfile_are_awaited() {
 }
 
 #[test]
+fn a_mount_leaves_a_disk_that_was_swapped() {
+    run_with_disk(
+        "wizefs create docs --from data; wizefs mount docs m --at-start
+        umount --lazy data; mount -t tmpfs tmpfs data; eventually never 1 is_mounted m
+        umount --lazy data; plug; eventually cp data/a m/b; grep one disk/b",
+    );
+}
+
+#[test]
+fn a_program_below_a_mount_in_place_is_reported_until_it_leaves() {
+    run("wizefs create docs --from m --at-start; wizefs stop; exec 7< m; wizefs node
+        says 'before the mount.*bash'; exec 7< m; never 1 says 'before the mount'");
+}
+
+#[test]
 fn a_new_disk_is_used_only_on_request() {
     run_with_disk(
-        "wizefs create docs --from data; wizefs sync; umount data; mount -t tmpfs tmpfs data
+        "wizefs create docs --from data; wizefs sync; umount data; mount -t tmpfs tmpfs data; echo backup > data/a
         never 11 wizefs mount docs m; wizefs mount docs m --new-backing; wizefs repair docs; grep one m/a",
     );
 }

@@ -4,6 +4,7 @@ use super::LoopbackBucket;
 use super::metadata::if_possible;
 use crate::change::Hashes;
 use crate::error::FsResult;
+use crate::lease::{LeaseAnswer, ReadLease};
 use crate::path::BucketPath;
 use crate::stat::Stat;
 use crate::table::Settled;
@@ -70,6 +71,18 @@ impl LoopbackBucket {
             Settled::Hashed { hashes, .. } => Some(hashes),
             _ => None,
         }))
+    }
+
+    /// Whether any program is known to have a file open for writing, also outside the mount.
+    #[doc(hidden)]
+    pub fn has_writer(&self, path: &BucketPath) -> bool {
+        let ask = || -> FsResult<bool> {
+            let (inode, _) = self.find(path)?;
+            let file = self.open_file(path)?;
+            Ok(self.recorder.leases.are_sound_for(&inode) && matches!(ReadLease::ask(&file)?, LeaseAnswer::Writers))
+        };
+        // Nothing is known about a file that cannot be opened.
+        ask().unwrap_or(false)
     }
 
     /// Make the symbolic link `path`; its parent must exist.

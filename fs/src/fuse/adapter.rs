@@ -270,7 +270,7 @@ impl Filesystem for Adapter {
     ) {
         self.running.released(Ino(ino.0), flags.0);
         self.backings.closed(Fh(fh.0));
-        self.handles.files.lock().remove(&Fh(fh.0));
+        self.handles.closed(Fh(fh.0));
         self.vfs.release(Fh(fh.0));
         if flags.0 & libc::O_ACCMODE != libc::O_RDONLY {
             self.contents.written(Ino(ino.0), || Some(self.vfs.getattr(Ino(ino.0)).ok()?.stat));

@@ -12,15 +12,15 @@ use super::holders::{Holder, holders};
 use super::inotify::{Replay, Replayer, Target};
 use super::listings::Listings;
 use super::mountinfo::{MountEntry, mount_holding, mount_table, top_at};
-use super::open_handles::OpenHandles;
 use super::passthrough::{self, Backings};
 use super::replies::Adapter;
 use super::running_programs::Running;
 use super::watchdog::{Requests, Unanswered, Watch, Watched};
 use crate::any_bucket::AnyBucket;
-use crate::bucket::LoopbackBucket;
+use crate::bucket::{LoopbackBucket, SHARED_TTL};
 use crate::descriptors::fill_reserve;
 use crate::error::{FsError, FsResult};
+use crate::open_handles::{Mounts, OpenHandles};
 use crate::read_only::ReadOnly;
 use crate::vfs::{CachePolicy, Ino, Kernel, ReadFs, Vfs};
 use fuser::{BackgroundSession, Config, INodeNo, Notifier, Session, SessionACL};
@@ -110,9 +110,12 @@ impl AnyBucket {
         options.read_only |= self.is_read_only();
         fill_reserve();
         let (watch, replay) = (Watch::default(), Arc::new(Replay::default()));
-        let adapter = adapter(self.vfs(), self.trust(), replay.clone(), &options);
+        let mounts = self.inner().map_or_else(Mounts::default, |bucket| bucket.mounts.clone());
+        let adapter = adapter(self.vfs(), self.trust(), replay.clone(), &options, mounts);
+        let own_notifier = Arc::clone(&adapter.notifier);
         let contents = Arc::clone(&adapter.contents);
         let session = start(self, adapter, watch.clone(), mountpoint, &options)?;
+        own_notifier.get_or_init(|| session.notifier());
         let entry = top_at(mountpoint);
         let device = entry.as_ref().map(|entry| entry.device);
         if let Some(device) = device {
@@ -147,7 +150,13 @@ pub fn mount_immutable<T: ReadFs + 'static>(
     options.read_only = true;
     fill_reserve();
     let watch = Watch::default();
-    let adapter = adapter(Arc::new(ReadOnly(Arc::clone(&fs))), CachePolicy::IMMUTABLE, Arc::default(), &options);
+    let adapter = adapter(
+        Arc::new(ReadOnly(Arc::clone(&fs))),
+        CachePolicy::IMMUTABLE,
+        Arc::default(),
+        &options,
+        Mounts::default(),
+    );
     let session = mounted(adapter, watch.clone(), mountpoint, &options)?.spawn();
     let session = session.map_err(|error| FsError::os(at(mountpoint), error)).inspect_err(|_| undo(mountpoint))?;
     let entry = top_at(mountpoint).inspect(|entry| raise_readahead(entry.device));
@@ -220,7 +229,19 @@ fn start(
     serve().inspect_err(|_| undo(mountpoint))
 }
 
-fn adapter(vfs: Arc<dyn Vfs>, trust: CachePolicy, replay: Arc<Replay>, options: &MountOptions) -> Adapter {
+fn adapter(
+    vfs: Arc<dyn Vfs>,
+    mut trust: CachePolicy,
+    replay: Arc<Replay>,
+    options: &MountOptions,
+    mounts: Mounts,
+) -> Adapter {
+    let handles = OpenHandles::new(mounts);
+    if handles.has_other_mounts() {
+        // Programs in the detached mount change the files too.
+        trust.ttl = trust.ttl.min(SHARED_TTL);
+    }
+
     Adapter {
         vfs,
         trust,
@@ -228,7 +249,8 @@ fn adapter(vfs: Arc<dyn Vfs>, trust: CachePolicy, replay: Arc<Replay>, options: 
         backings: Backings::new(trust.exclusive),
         contents: Arc::default(),
         listings: Listings::default(),
-        handles: OpenHandles::default(),
+        handles,
+        notifier: Arc::default(),
         running: Running::default(),
         plain: Plain::default(),
         replay,

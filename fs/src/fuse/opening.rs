@@ -13,6 +13,14 @@ use std::time::Instant;
 
 impl Adapter {
     pub(super) fn open_file(&self, ino: Ino, flags: i32, who: Caller, reply: ReplyOpen) {
+        if self.handles.has_other_mounts() {
+            if self.handles.conflicts(ino, flags) {
+                return reply.error(Errno::EBUSY);
+            }
+            // The other mount may have changed the size. An error means that nothing is cached.
+            let _not_cached = self.notifier.get().map(|kernel| kernel.inval_inode(fuser::INodeNo(ino.0), -1, 0));
+        }
+
         let claim = match self.running.claim(ino, flags) {
             Ok(claim) => claim,
             Err(error) => return reply.error(error),
@@ -31,6 +39,7 @@ impl Adapter {
             FopenFlags::empty()
         };
         let (fh, answer) = (FileHandle(opened.fh.0), open_flags(&self.trust, flags) | kept);
+        self.handles.opened(opened.fh, ino, flags);
         let way = self.way(ino, &opened, |fd| reply.open_backing(fd));
         if way.is_ok() {
             claim.opened();
@@ -54,6 +63,7 @@ impl Adapter {
         let (fh, answer) = (FileHandle(opened.fh.0), open_flags(&self.trust, flags));
         // The name and the attributes are cached for the same time. The first write invalidates the attributes anyway.
         let (ttl, file, generation) = (&self.trust.ttl, file_attr(&attr), Generation(attr.generation));
+        self.handles.opened(opened.fh, attr.ino, flags);
         let way = self.way(attr.ino, &opened, |fd| reply.open_backing(fd));
         match way.as_ref().map(Option::as_deref) {
             Ok(Some(IoPath::Through(id))) => {
@@ -76,12 +86,11 @@ impl Adapter {
         opened: &Opened,
         register: impl Fn(&OwnedFd) -> io::Result<BackingId>,
     ) -> Result<Option<Arc<IoPath>>, Errno> {
-        self.handles.files.lock().insert(opened.fh);
         let Some(backing) = &opened.backing else { return Ok(None) };
         match self.backings.opened(ino, opened.fh, backing, register) {
             Ok(way) => Ok(Some(way)),
             Err(error) => {
-                self.handles.files.lock().remove(&opened.fh);
+                self.handles.closed(opened.fh);
                 self.vfs.release(opened.fh);
                 Err(Errno::from(error))
             }

@@ -5,16 +5,16 @@ use super::contents::Contents;
 use super::convert::{NOTHING, code, file_attr, file_type};
 use super::inotify::Replay;
 use super::listings::Listings;
-use super::open_handles::OpenHandles;
 use super::passthrough::Backings;
 use super::running_programs::Running;
 use crate::error::FsResult;
+use crate::open_handles::OpenHandles;
 use crate::vfs::{Attr, AttrCaching, CachePolicy, Dirent, Fh, Ino, Vfs};
 use fuser::{
     Errno, FileAttr, FileType, Generation, INodeNo, ReplyAttr, ReplyDirectoryPlus, ReplyEmpty, ReplyEntry, ReplyXattr,
 };
 use std::ops::ControlFlow;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 /// How long the kernel may cache attributes that are not final.
@@ -30,6 +30,8 @@ pub(super) struct Adapter {
     pub(super) contents: Arc<Contents>,
     pub(super) listings: Listings,
     pub(super) handles: OpenHandles,
+    /// Set when the mount has begun, if it can have another one beside it.
+    pub(super) notifier: Arc<OnceLock<fuser::Notifier>>,
     pub(super) running: Running,
     pub(super) plain: acl::Plain,
     pub(super) replay: Arc<Replay>,

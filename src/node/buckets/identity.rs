@@ -88,6 +88,12 @@ impl<'a> Backing<'a> {
         matches!(self.find(), Ok(Found::NoDisk(_)))
     }
 
+    /// Whether entries were added to the folder at its path since the backing was first seen.
+    pub(in crate::node) fn has_newer_entries(&self) -> bool {
+        let modified = |path: &Path| path.metadata().and_then(|found| found.modified()).ok();
+        modified(&self.conf.originpath) > modified(&self.file())
+    }
+
     /// Check the backing before it is opened. A recreated folder passes, so that `repair` can fill it.
     pub(super) fn before_opening(&self) -> Result<()> {
         match self.find()? {
@@ -175,6 +181,11 @@ impl<'a> Backing<'a> {
             return Ok(Found::Backing);
         }
 
+        // Another disk may have an old backup. Only a disk without creation times is recognised by its files.
+        if known.created.is_some() && !is_same_inode && !present.is_on_disk_of(&known) {
+            return Ok(Found::OtherDisk);
+        }
+
         let (found, recorded) = self.sample()?;
         if 2 * found >= recorded {
             return Ok(Found::Backing);
@@ -202,7 +213,7 @@ impl<'a> Backing<'a> {
         let why = match found {
             Found::Backing => return Ok(()),
             Found::Recreated => format!("{folder} is another folder, which lacks its files"),
-            Found::OtherDisk => format!("{folder} is on another disk, which lacks its files"),
+            Found::OtherDisk => format!("{folder} is on another disk"),
             Found::NoDisk(disk) => format!("no disk is mounted at {}", disk.display()),
         };
 

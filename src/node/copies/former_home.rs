@@ -8,7 +8,7 @@ use crate::name::{BucketKind, BucketName};
 use crate::node::copies::sink::{self, ToDo};
 use crate::node::errors;
 use crate::node::health::incidents;
-use crate::notary::bucket_key;
+use crate::notary::{Notary, bucket_key};
 use crate::problem::{Code, Problem};
 use crate::registry::BucketConf;
 use std::collections::BTreeSet;
@@ -110,6 +110,8 @@ impl Copies<'_> {
                 &Problem::new(Code::FILES_SET_ASIDE, &aside, message, remedy),
                 self.node.runner.now_us(),
             )?;
+            // That problem replaces the error which the next `sync` would give for these changes.
+            Notary::take_refusal(ledger, Some(name.as_str())).map_err(errors::ledger)?;
             ledger.write_local(&[(row, None)]).map_err(errors::ledger)?;
             tracing::warn!(bucket = %name, files = own.len(), %aside, "changed only here: stored in a separate bucket");
         }

@@ -18,8 +18,10 @@ use super::Copies;
 use super::sink::{self, ToDo};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
+use crate::node::health::incidents;
 use crate::node::versions::Versions;
 use crate::node::{Replaced, errors};
+use crate::problem::{Code, Problem};
 use index::Index;
 use moves::NewMoves;
 use std::collections::{BTreeMap, BTreeSet};
@@ -71,7 +73,20 @@ impl<'a> Pass<'a> {
 
     /// Try each marked path once. Returns whether none is left.
     pub(super) fn run(&self) -> Result<bool> {
-        self.run_for(&|_| true)
+        let is_done = self.run_for(&|_| true);
+
+        if let Some(folder) = self.replaced.as_ref().and_then(Replaced::folder) {
+            let node = self.copies.node;
+            let message = format!("files that were changed in this copy of {}, and moved them to {folder}", self.name);
+            let problem = Problem::new(
+                Code::FILES_SET_ASIDE,
+                self.name,
+                message,
+                "copy what you need into the bucket at its home",
+            );
+            incidents::note(node, &problem, node.runner.now_us())?;
+        }
+        is_done
     }
 
     /// As [`Pass::run`], for some of the paths.

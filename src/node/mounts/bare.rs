@@ -1,6 +1,6 @@
 //! The folder below a mount. It stays open, because no path leads to it while it is covered.
 
-use rustix::fs::{Dir, IFlags, ioctl_getflags, ioctl_setflags, renameat};
+use rustix::fs::{AtFlags, Dir, FileType, IFlags, Mode, chmodat, ioctl_getflags, ioctl_setflags, renameat, statat};
 use std::ffi::{OsStr, OsString};
 use std::fs::{DirBuilder, File, Permissions};
 use std::io;
@@ -48,6 +48,14 @@ impl BareFolder {
         DirBuilder::new().mode(0o700).create(to)?;
         let to = BareFolder::open(to)?;
         for name in self.entries()? {
+            let mode = statat(&self.0, &name, AtFlags::SYMLINK_NOFOLLOW)?.st_mode;
+            if FileType::from_raw_mode(mode).is_dir()
+                && mode & OWNER_WRITES == 0
+                && !rustix::process::geteuid().is_root()
+            {
+                // Moving a folder changes its entry `..`.
+                chmodat(&self.0, &name, Mode::from_raw_mode(mode | OWNER_WRITES), AtFlags::empty())?;
+            }
             renameat(&self.0, &name, &to.0, &name)?;
         }
         to.0.sync_all()

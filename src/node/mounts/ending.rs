@@ -17,7 +17,7 @@ use std::cell::LazyCell;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use wizefs_fs::{AnyBucket, UnmountError, clear_stale_mount};
+use wizefs_fs::{AnyBucket, MountEntry, UnmountError, clear_stale_mount};
 
 /// Finishes the mounts that have ended without a request to the node.
 pub(crate) static MOUNT_WATCHER: Worker<Node> = Worker {
@@ -187,10 +187,11 @@ impl Node {
         if self.is_served(&bucket.name) {
             return Ok(());
         }
-        // Closing wipes the keys, and removes the stage beside an archive.
+        // Closing wipes the keys, removes the stage beside an archive, and releases its disk.
         let must_close = match bucket.fs().as_deref() {
             Ok(AnyBucket::Sealed(_)) => !PastMounts::of(self).has(&bucket.id),
-            Ok(other) => matches!(other, AnyBucket::Lz(_)),
+            Ok(AnyBucket::Lz(_) | AnyBucket::Zip(_)) => true,
+            Ok(AnyBucket::Loopback(_)) => false,
             Err(_closed) => return Ok(()),
         };
         if must_close { self.close_bucket(&bucket.name) } else { self.end_promises(bucket) }
@@ -247,6 +248,9 @@ impl Node {
             if self.with_mount(&bucket.name, is_missing) == Some(true) {
                 self.notice_gone(&bucket.name)?;
             }
+            if bucket.adopted {
+                self.follow_disk(&bucket.name, &table)?;
+            }
         }
 
         let mut result = Ok(());
@@ -273,6 +277,23 @@ impl Node {
         let was_aborted = clear_aborted(&mounted);
         self.take_away(&bucket, mounted, false)?;
         WantedMounts::of(self).disappeared(&bucket, was_aborted);
+        Ok(())
+    }
+
+    /// Renew a wanted mount whose disk was unplugged and is mounted again, because it still uses the old device.
+    fn follow_disk(&self, name: &BucketName, table: &[MountEntry]) -> Result<()> {
+        let is_replugged = |mounted: &mut Mounted| match &mounted.disk {
+            Some(old) => !table.contains(old) && table.iter().any(|new| new.mountpoint == old.mountpoint),
+            None => false,
+        };
+
+        let wanted = WantedMounts::of(self);
+        if wanted.has(name)
+            && let Some((bucket, mounted)) = self.take_mount(name, is_replugged)
+        {
+            self.take_away(&bucket, mounted, true)?;
+            wanted.retry(name);
+        }
         Ok(())
     }
 

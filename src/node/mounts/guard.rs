@@ -9,7 +9,9 @@ use super::notes::Guarded;
 use crate::error::{Error, Kind, Result, listed};
 use crate::name::{BucketName, pasted};
 use crate::node::Node;
+use crate::node::buckets::identity::Backing;
 use crate::problem::{Code, Problem};
+use crate::registry::BucketConf;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -75,12 +77,15 @@ impl<'a> Guard<'a> {
         }
     }
 
-    /// Guard the empty folder that is at the path of an adopted one while its disk is absent.
-    pub(super) fn set_without_disk(&self, path: &Path) {
-        let earlier =
-            self.guarded().filter(|guarded| guarded.path == path).and_then(|guarded| self.same_folder(&guarded));
-        let empty = || self.folder_at(path).filter(|bare| bare.entries().is_ok_and(|entries| entries.is_empty()));
-        let Some(bare) = earlier.or_else(empty) else { return };
+    /// Guard the folder that is at the path of an adopted one while its disk is absent. An old copy of the files is left alone.
+    pub(super) fn set_without_disk(&self, conf: &BucketConf) {
+        let path = &conf.originpath;
+        let backing = Backing::of(self.node, conf);
+        // It is opened first, because the disk may come at any moment.
+        let Some(bare) = self.folder_at(path).filter(|_| backing.lacks_disk()) else { return };
+        if !backing.has_newer_entries() && bare.entries().is_ok_and(|entries| !entries.is_empty()) {
+            return;
+        }
 
         self.set_on(path, &bare);
         self.node.mount_notes.change(self.name, |note| {
@@ -183,7 +188,7 @@ impl<'a> Guard<'a> {
         {
             places.push(format!("{files} (hidden below the mount at {})", path.display()));
             remedies.push(format!(
-                "restart the program that writes them. Run wizefs unmount {name}, move the files away, and mount it again"
+                "restart the program that writes them. To reach them, run wizefs unmount {name} --not-at-start, and unmount a disk that covers them"
             ));
         }
         if let Some((path, bare)) = self.uncovered()
@@ -191,7 +196,7 @@ impl<'a> Guard<'a> {
         {
             places.push(format!("{files} (in {})", path.display()));
             remedies.push(format!(
-                "move the files out of {}, and mount the bucket. If it no longer belongs there: wizefs unmount {name} --not-at-start",
+                "chmod u+w {}, move the files out, and mount the bucket. If it no longer belongs there: wizefs unmount {name} --not-at-start",
                 pasted(&path)
             ));
         }

@@ -3,6 +3,7 @@
 //! While the bucket is mounted, the path leads to the mount. The bucket reaches the files beneath through descriptors that it
 //! opened before. Nothing here follows the path during that time, because this process would wait for its own answers.
 
+use super::Mounted;
 use super::mountpoint::{MountedThere, Place, mounted_at, real};
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketKind, BucketName};
@@ -59,7 +60,22 @@ pub(super) fn bypassing(folder: &Path) -> Vec<String> {
     let own = std::env::current_exe().ok();
     let is_own = |holder: &Holder| std::fs::read_link(format!("/proc/{}/exe", holder.pid)).ok() == own;
     let users = users_of(folder).into_iter().filter(|holder| !is_own(holder));
-    users.map(|holder| format!("{} ({})", holder.command, holder.pid)).collect()
+    users.map(describe).collect()
+}
+
+/// Those that have not left the folder or entered the mount since.
+pub(super) fn still_bypassing(mounted: &Mounted) -> Vec<String> {
+    let mut programs = mounted.bypassing.borrow_mut();
+    if !programs.is_empty() {
+        let at_path = bypassing(&mounted.path);
+        let in_mount: Vec<String> = mounted.mount.holders().into_iter().map(describe).collect();
+        programs.retain(|program| at_path.contains(program) && !in_mount.contains(program));
+    }
+    programs.clone()
+}
+
+fn describe(Holder { pid, command }: Holder) -> String {
+    format!("{command} ({pid})")
 }
 
 /// The message about a dead mount that was cleared.

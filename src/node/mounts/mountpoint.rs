@@ -48,6 +48,11 @@ pub(in crate::node) fn of_disk(path: &Path) -> Result<PathBuf> {
     Ok(mount_holding(&table()?, path).map_or_else(|| "/".into(), |entry| entry.mountpoint.clone()))
 }
 
+/// The mount of the file system that has `path`, if the table can be read.
+pub(super) fn entry_of_disk(path: &Path) -> Option<MountEntry> {
+    mount_holding(&table().ok()?, path).cloned()
+}
+
 /// All mountpoints of wizefs that this process sees, whichever node serves them.
 ///
 /// # Errors

@@ -10,7 +10,6 @@ use crate::api::{self, MountRequest, WantedBy};
 use crate::config::{self, unreadable};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
-use crate::node::buckets::identity::Backing;
 use crate::node::copies::Copies;
 use crate::node::{Node, OpenBucket};
 use crate::problem::{Code, Problem};
@@ -121,9 +120,8 @@ impl<'n> WantedMounts<'n> {
         let place = self.place(name);
         if let Ok(conf) = node.conf(name)
             && place.as_ref() == Some(&conf.originpath)
-            && Backing::of(node, &conf).lacks_disk()
         {
-            Guard::of(node, name).set_without_disk(&conf.originpath);
+            Guard::of(node, name).set_without_disk(&conf);
         }
 
         let needs_person = match error.kind {
@@ -184,10 +182,21 @@ impl<'n> WantedMounts<'n> {
         self.node.mount_notes.get(name).system?.request.passfile
     }
 
-    /// Report a mount at another place than the wanted one, or with other options than those of fstab or a unit.
+    /// Report a wanted mount that programs bypass, or that has the wrong place or options.
     pub(in crate::node) fn inspect(&self, name: &BucketName) -> Option<Problem> {
         let (place, used) = self.node.with_mount(name, |mounted| (mounted.path.clone(), mounted.request.clone()))?;
         let wanted = self.place(name)?;
+
+        let bypassing = self.node.with_mount(name, in_place::still_bypassing)?;
+        if !bypassing.is_empty() {
+            let message = format!(
+                "these programs were in {} before the mount, so their changes are not recorded: {}",
+                place.display(),
+                bypassing.join(", ")
+            );
+            let remedy = format!("restart them, or in a shell run cd \"$PWD\". Then: wizefs accept {name} --all");
+            return Some(Problem::new(Code::NOT_RECORDING, name, message, remedy));
+        }
 
         let message = if place != wanted {
             format!("{name} is wanted at {}, but mounted at {}", wanted.display(), place.display())

@@ -77,6 +77,9 @@ impl Mirror<'_> {
     pub(super) fn replacing(&self, path: &BucketPath, act: impl FnOnce() -> Result<()>) -> Result<()> {
         let found = self.copy.inspect(path).map_err(errors::fs)?;
         let Some(found) = found.filter(|found| found.kind == FoundKind::File) else { return act() };
+        if self.replaced.is_some() && self.copy.has_writer(path) {
+            return Err(Error::new(Kind::Busy, "a program writes this file in the adopted folder, and must close it"));
+        }
         let known = self.copy.known_content(path).map_err(errors::fs)?;
         if let (None, Some(replaced)) = (known, self.replaced) {
             replaced.save(self.fs, path)?;
