@@ -127,8 +127,9 @@ async fn check(State((node, guard)): State<(Arc<Node>, Arc<Guard>)>, mut request
     if node.is_stopping() {
         return status(&Error::new(Kind::Stopping, "the node is stopping")).into_http();
     }
-    let request = Access::of(request.extensions()).watch_upload(request);
-    crate::acting::scope(crate::who::client(&guard.client(&request, "grpc")), next.run(request)).await
+    let access = Access::of(request.extensions());
+    let request = access.watch_upload(request);
+    access.watch(crate::acting::scope(crate::who::client(&guard.client(&request, "grpc")), next.run(request)).await)
 }
 
 /// What an rpc requires. Those for files check the bucket of their message themselves.

@@ -49,9 +49,9 @@ pub(crate) fn limits(client: &Actors) -> Option<api::Permissions> {
     serde_json::from_str::<api::Actor>(json).ok()?.limits
 }
 
-/// Whether the client of this thread may give up a content that has no version.
-pub(crate) fn may_destroy() -> bool {
-    limits(&Actors::current()).is_none_or(|limits| limits.role != Some(api::UserRole::Write))
+/// Whether the client of this thread or task has the role `write`.
+pub(crate) fn has_role_write() -> bool {
+    limits(&crate::acting::client()).is_some_and(|limits| limits.role == Some(api::UserRole::Write))
 }
 
 /// Whether the client of this thread may see deleted buckets. A token for some buckets does not cover earlier ones of their names.

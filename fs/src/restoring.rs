@@ -12,7 +12,7 @@ use crate::inode::Inode;
 use crate::owner_access::ignoring_write_protection;
 use crate::path::BucketPath;
 use crate::recorder::{Expected, Observation, changed_meanwhile};
-use crate::vfs::{Caller, NODE, ReadFs, SetAttr, SetTime, Vfs};
+use crate::vfs::{Caller, Ino, NODE, ReadFs, SetAttr, SetTime, Vfs};
 use rustix::fs::RenameFlags;
 use rustix::io::Errno;
 use std::ffi::OsStr;
@@ -58,6 +58,25 @@ pub struct Restoring {
 /// The caller who gets what is created: this owner if the node may give files away.
 fn creator(uid: u32, gid: u32) -> Caller {
     if rustix::process::geteuid().is_root() { Caller { uid, gid, ..NODE } } else { NODE }
+}
+
+/// Set attributes as the kernel would, because an archive has its own inode numbers and dates.
+fn set_below(vfs: &dyn Vfs, path: &BucketPath, set: SetAttr) -> FsResult<()> {
+    let mut looked_up: Vec<Ino> = Vec::new();
+    let mut walk = || -> FsResult<()> {
+        let mut ino = Ino::ROOT;
+        for name in path.components() {
+            ino = vfs.lookup(ino, name)?.ino;
+            looked_up.push(ino);
+        }
+        vfs.setattr(ino, None, set, NODE).map(drop)
+    };
+
+    let result = walk();
+    for ino in looked_up.into_iter().rev() {
+        vfs.forget(ino, 1);
+    }
+    result
 }
 
 impl Restoring {
@@ -208,10 +227,9 @@ impl Restoring {
     #[doc(hidden)]
     pub fn set_modified(&self, path: &BucketPath, time_ns: i64) -> FsResult<()> {
         self.change(path, |_, _| {
-            let (inode, _) = self.inner.find(path)?;
             let set = SetAttr { mtime: Some(SetTime::At(time_ns)), ..SetAttr::default() };
-            self.stored.vfs().setattr(inode.ino, None, set, NODE)?;
-            self.inner.recorder().attributes_changed(&inode);
+            set_below(&*self.stored.vfs(), path, set)?;
+            self.inner.recorder().attributes_changed(&self.inner.find(path)?.0);
             Ok(())
         })
     }

@@ -18,7 +18,7 @@ use crate::http::body::{self, Upload};
 use crate::http::forward::{Home, Sender, at_home};
 use crate::http::{blocking, content, failure};
 use crate::name::{BucketName, bucket_path};
-use crate::node::{Node, errors};
+use crate::node::{Conditions, Node, errors};
 use axum::body::Body;
 use axum::extract::Request;
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode};
@@ -134,7 +134,14 @@ async fn answer(node: Arc<Node>, sender: Sender, mut request: Request) -> Result
         }
         _ => request = request::harmless(request).await?.map(Body::from),
     }
-    let config = DavHandler::builder().filesystem(Box::new(Buckets { node: Arc::clone(&node), access, purpose, tops }));
+    let conditions = crate::http::ranges::conditions(request.headers());
+    let config = DavHandler::builder().filesystem(Box::new(Buckets {
+        node: Arc::clone(&node),
+        access,
+        purpose,
+        tops,
+        conditions,
+    }));
     let mut reply = node.features().dav.handler.handle_with(config, request).await.map(Body::new);
     *reply.status_mut() = status(&method, reply.status());
     // The crate announces that it writes parts of files, which a bucket does not.
@@ -153,6 +160,7 @@ fn status(method: &Method, given: StatusCode) -> StatusCode {
         ("PUT", StatusCode::BAD_GATEWAY) => StatusCode::BAD_REQUEST,
         // RFC 4918, 9.1: a folder is not listed with everything below it.
         ("PROPFIND", StatusCode::NOT_IMPLEMENTED) => StatusCode::FORBIDDEN,
+        ("PUT", StatusCode::PAYLOAD_TOO_LARGE) => StatusCode::PRECONDITION_FAILED,
         (_, StatusCode::LOOP_DETECTED) => StatusCode::LOCKED,
         (_, StatusCode::URI_TOO_LONG) => StatusCode::UNAUTHORIZED,
         (_, given) => given,
@@ -210,6 +218,7 @@ fn dav_error(error: &Error) -> FsError {
         Kind::NoSpace => FsError::InsufficientStorage,
         Kind::Unsupported | Kind::NotAFile | Kind::Refused | Kind::Unauthorised => FsError::Forbidden,
         // The crate has no errors for these; the reply gets the right status.
+        Kind::Precondition => FsError::TooLarge,
         Kind::Busy => FsError::LoopDetected,
         Kind::Passphrase => FsError::PathTooLong,
         _ if errors::is_denied(error) => FsError::Forbidden,
@@ -232,6 +241,8 @@ struct Buckets {
     purpose: Purpose,
     /// The path of the request.
     tops: Vec<BucketPath>,
+    /// The crate checks these only before an upload.
+    conditions: Conditions,
 }
 
 impl Buckets {
@@ -307,7 +318,8 @@ impl DavFileSystem for Buckets {
             if matches!(self.purpose, Purpose::Lock) {
                 // RFC 4918 7.3: a locked name has a file from the beginning. The crate only opens it.
                 options.create_new = true;
-                let mut file = file::Writing::start(Arc::clone(&self.node), name, path, &options).await?;
+                let mut file =
+                    file::Writing::start(Arc::clone(&self.node), name, path, &options, self.conditions.clone()).await?;
                 file.flush().await?;
                 return Ok(file);
             }
@@ -316,7 +328,8 @@ impl DavFileSystem for Buckets {
                 if options.append || !options.truncate {
                     return Err(FsError::NotImplemented);
                 }
-                return file::Writing::start(Arc::clone(&self.node), name, path, &options).await;
+                return file::Writing::start(Arc::clone(&self.node), name, path, &options, self.conditions.clone())
+                    .await;
             }
             file::Reading::open(Arc::clone(&self.node), name, path).await
         }

@@ -1,16 +1,18 @@
 //! What a client may do. Each route, rpc and WebDAV method declares its [`Need`], and [`Access::require`] decides.
 
-use crate::api::{Actor, BucketIds, User, UserRole};
+use crate::api::{Actor, BucketIds, Permissions, User, UserRole};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::Node;
-use axum::body::{Body, Bytes, HttpBody};
+use axum::body::{Body, HttpBody};
 use axum::extract::{FromRequestParts, Request};
 use axum::http::Extensions;
 use axum::http::request::Parts;
 use axum::response::Response;
-use futures_util::{StreamExt, TryStreamExt};
+use futures_util::{StreamExt, stream};
+use http_body_util::{BodyStream, StreamBody};
 use std::convert::Infallible;
+use std::future::ready;
 use std::sync::Arc;
 
 /// What a request requires of a named token.
@@ -110,6 +112,18 @@ impl Access {
         self.allows(Need::Read, Some(bucket))
     }
 
+    /// Whether the client may see the transaction at this index, which may be of an earlier bucket of that name.
+    pub(crate) fn can_read_at(&self, bucket: &BucketName, index: Option<u64>) -> bool {
+        let is_of_present = match (&self.0, index) {
+            (Some((node, user)), Some(index)) if !user.permissions.buckets.is_empty() => {
+                let ever = node.ledger().buckets_ever_named(bucket.as_str());
+                ever.is_ok_and(|ever| ever.last().is_some_and(|present| present.created <= index))
+            }
+            _ => true,
+        };
+        is_of_present && self.can_read(bucket)
+    }
+
     /// The refusal does not say whether the bucket exists.
     pub(crate) fn require(&self, need: Need, bucket: Option<&BucketName>) -> Result<()> {
         let Some(user) = self.user().filter(|_| !self.allows(need, bucket)) else { return Ok(()) };
@@ -145,13 +159,16 @@ impl Access {
         let Some((node, user)) = self.0.clone() else { return body };
 
         let users = Arc::clone(node.users());
-        let check = move |piece: Result<Bytes, axum::Error>| match users.named(&user.name) {
-            Some(now) if now == *user => piece,
-            _ => Err(axum::Error::new("the permissions of the token have changed")),
+        let is_valid = move || {
+            // Another last day ends nothing until it has passed.
+            let limits = |user: &User| Permissions { until: None, ..user.permissions.clone() };
+            users.named(&user.name).is_some_and(|now| !now.removed && !now.expired && limits(&now) == limits(&user))
         };
-        // The empty piece checks the end too.
-        let pieces = body.into_data_stream().chain(futures_util::stream::iter([Ok(Bytes::new())]));
-        Body::from_stream(pieces.map(check).try_filter(|piece| std::future::ready(!piece.is_empty())))
+
+        // `None` stands for the end, which is checked too.
+        let frames = BodyStream::new(body).map(Some).chain(stream::iter([None]));
+        let refusal = || Some(Err(axum::Error::new("the permissions of the token have changed")));
+        Body::new(StreamBody::new(frames.filter_map(move |frame| ready(if is_valid() { frame } else { refusal() }))))
     }
 }
 

@@ -2,7 +2,7 @@
 
 use super::body::Upload;
 use super::{JSON_LIMIT, blocking, bucket_at, v0_failure};
-use crate::api::{Actor, ErrorBody, UserRole};
+use crate::api::{Actor, ErrorBody};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::Node;
@@ -89,7 +89,7 @@ impl Home {
     /// Pass a request on, and return the reply of the home.
     pub(crate) async fn forward(self, mut request: Request) -> Result<Response> {
         let path = request.uri().path_and_query().map_or("/", |path| path.as_str());
-        let is_limited = who::limits(&acting::client()).is_some_and(|limits| limits.role == Some(UserRole::Write));
+        let is_limited = who::has_role_write();
         let prefix = if is_limited { LIMITED_PREFIX } else { "" };
         *request.uri_mut() =
             format!("https://wizefs.invalid/peer/home{prefix}{path}").parse::<Uri>().map_err(malformed)?;

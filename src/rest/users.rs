@@ -2,7 +2,7 @@
 
 use crate::api;
 use crate::config::file::{self, Setting};
-use crate::error::Result;
+use crate::error::{Error, Kind, Result};
 use crate::http::access::{Access, Need};
 use crate::http::auth::Owner;
 use crate::http::body::Sent;
@@ -58,11 +58,23 @@ async fn me(access: Access) -> Response {
 }
 
 /// A mistyped bucket is refused, because the token would get a later bucket of that name.
-fn permissions_in(node: &Node, sent: &Sent) -> Result<(api::Permissions, api::BucketIds)> {
+fn permissions_in(node: &Node, user: &str, sent: &Sent) -> Result<(api::Permissions, api::BucketIds)> {
     let permissions: api::Permissions = sent.json_or_default()?;
+    let earlier = node.users().named(user).map(|user| user.bucket_ids).unwrap_or_default();
+
     let mut ids = api::BucketIds::new();
     for name in &permissions.buckets {
-        ids.insert(name.clone(), Copies::of(node).known(name)?.id.to_string());
+        let present = Copies::of(node).known(name).map(|bucket| bucket.id.to_string());
+        let id = match (earlier.get(name), present) {
+            (Some(id), Ok(present)) if *id != present => {
+                let error =
+                    Error::new(Kind::Refused, format!("the token of {user} is for an earlier bucket called {name}"));
+                return Err(error.hint("add a new token for the present one, or name only other buckets with --bucket"));
+            }
+            (Some(id), _) => id.clone(),
+            (None, present) => present?,
+        };
+        ids.insert(name.clone(), id);
     }
     Ok((permissions, ids))
 }
@@ -70,7 +82,7 @@ fn permissions_in(node: &Node, sent: &Sent) -> Result<(api::Permissions, api::Bu
 async fn add(State(node): State<Arc<Node>>, _: Owner, uri: Uri, sent: Sent) -> Response {
     let name = name_in(&uri);
     answer(move || {
-        let token = node.users().add(&name, permissions_in(&node, &sent)?)?;
+        let token = node.users().add(&name, permissions_in(&node, &name, &sent)?)?;
         Ok(api::UserToken { v: api::V, token, name })
     })
     .await
@@ -78,7 +90,8 @@ async fn add(State(node): State<Arc<Node>>, _: Owner, uri: Uri, sent: Sent) -> R
 
 async fn set(State(node): State<Arc<Node>>, _: Owner, uri: Uri, sent: Sent) -> Response {
     answer(move || {
-        node.users().set(&name_in(&uri), permissions_in(&node, &sent)?)?;
+        let name = name_in(&uri);
+        node.users().set(&name, permissions_in(&node, &name, &sent)?)?;
         node.sessions().void_downloads();
         users(&node)
     })

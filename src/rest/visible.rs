@@ -57,7 +57,7 @@ pub(super) fn is_event_visible(access: &Access, event: &Event) -> bool {
     match event {
         Event::Block(_) => access.allows(Need::Monitor, None),
         Event::Transaction(line) => match &line.bucket {
-            Some(name) => BucketName::new(name).is_ok_and(|name| access.can_read(&name)),
+            Some(name) => BucketName::new(name).is_ok_and(|name| access.can_read_at(&name, line.index)),
             None => access.allows(Need::Read, None),
         },
         Event::Mount(event) => access.can_read(&event.bucket),

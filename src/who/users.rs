@@ -44,12 +44,8 @@ impl Stored {
         }
     }
 
-    fn set(&mut self, blake3: String, permissions: Permissions, mut bucket_ids: BucketIds) {
+    fn set(&mut self, blake3: String, permissions: Permissions, bucket_ids: BucketIds) {
         if permissions.role.is_some() {
-            // A name that the token had before still means the same bucket.
-            let earlier = self.describe().bucket_ids;
-            bucket_ids.extend(earlier.into_iter().filter(|(name, _)| permissions.buckets.contains(name)));
-
             self.blake3 = None;
             self.limited = Some(Limited { blake3, is_removed: false, permissions, bucket_ids });
         } else {

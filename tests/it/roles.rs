@@ -163,7 +163,7 @@ fn a_token_does_not_cover_a_new_bucket_of_the_same_name() {
     let both = user(&rest.root, "both --role read --bucket docs --bucket payroll");
     let block = rest.root.run("log docs/a.txt --json").json()["block"].clone();
     rest.root.shell(
-        "wizefs delete docs --yes; wizefs create docs; wizefs user set only --until 2099-01-01; wizefs put a.txt docs",
+        "wizefs delete docs --yes; wizefs create docs; (wizefs user set only --until 2099-01-01 2>&1 || true) | grep earlier; wizefs put a.txt docs",
     );
 
     assert_eq!(rest.ask("GET", "/dav/docs/a.txt", &only, "").0, 403);
@@ -203,4 +203,17 @@ fn nginx_needs_a_token_although_it_adds_nothing_to_a_request() {
         nginx.plain
     ));
     assert_eq!(rest.ask("GET", "/dav/docs/a.txt", "", "").0, 200);
+}
+
+#[test]
+fn an_upload_is_checked_again_at_its_end() {
+    let rest = office();
+    rest.root.shell(&format!(
+        r#"url=http://{}/dav/docs; wizefs put a.txt docs/folder/
+        upload() {{ {{ noise 30M; eval "$2" >&2; }} | curl -s -o reply -w '%{{http_code}}' -T - $url/$1 "${{@:3}}"; }}
+        [ $(upload new 'wizefs put a.txt docs/new' -H 'If-None-Match: *') = 412 ]
+        [ $(upload folder/a.txt "curl -sf -X MOVE -H 'Destination: $url/moved' $url/folder") -ge 400 ]
+        for path in new moved/a.txt; do wizefs get $path docs - | cmp - a.txt; done"#,
+        rest.address
+    ));
 }

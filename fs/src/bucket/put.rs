@@ -75,6 +75,22 @@ struct MadeDir {
     intent: u64,
 }
 
+/// The empty end of a content. It fails if the folder was moved meanwhile, because the caller has checked and reports the old path.
+struct StillThere<'a> {
+    bucket: &'a LoopbackBucket,
+    folder: &'a BucketPath,
+    dir: &'a Arc<Inode>,
+}
+
+impl Read for StillThere<'_> {
+    fn read(&mut self, _: &mut [u8]) -> std::io::Result<usize> {
+        match self.bucket.find(self.folder) {
+            Ok((found, _)) if found.id == self.dir.id => Ok(0),
+            _ => Err(Errno::BUSY.into()),
+        }
+    }
+}
+
 impl LoopbackBucket {
     /// Store `data` as `path`. This replaces an existing file atomically, and creates missing directories. The new file keeps the
     /// owner, access control list and extended attributes of the old one, and without a `mode` also its permission bits. Returns
@@ -95,8 +111,9 @@ impl LoopbackBucket {
         data: &mut dyn Read,
     ) -> FsResult<Stored> {
         self.admit_change(false)?;
-        let (dir, name) = path.split_last().ok_or(Errno::ISDIR)?;
-        let (dir, made) = self.make_dirs(&dir)?;
+        let (folder, name) = path.split_last().ok_or(Errno::ISDIR)?;
+        let (dir, made) = self.make_dirs(&folder)?;
+        let data = &mut data.chain(StillThere { bucket: self, folder: &folder, dir: &dir });
         let intents = made.iter().map(|made| made.intent).collect();
         let new = NewFile { mode, mtime_ns, recorded: None, kept: None, expected: Expected::Anything };
         let (inode, reported) = self.put_in(&dir, name, &new, data, intents).inspect_err(|_| self.unmake_dirs(made))?;

@@ -7,6 +7,7 @@ use crate::error::{Error, Kind};
 use crate::http::body::Upload;
 use crate::http::{blocking, body};
 use crate::name::BucketName;
+use crate::node::Conditions;
 use crate::node::Node;
 use bytes::{Buf, Bytes};
 use dav_server::fs::{DavFile, DavMetaData, FsError, FsFuture, OpenOptions};
@@ -109,6 +110,7 @@ impl Writing {
         name: BucketName,
         path: BucketPath,
         options: &OpenOptions,
+        conditions: Conditions,
     ) -> Result<Box<dyn DavFile>> {
         let place = body::place().await.map_err(|error| dav_error(&error))?;
         let (create, create_new) = (options.create, options.create_new);
@@ -141,7 +143,7 @@ impl Writing {
         });
         let mut upload = Upload::of_stream(pieces.boxed());
         let storing = tokio::task::spawn_blocking(crate::acting::carry(move || {
-            let stored = node.put(&name, &path, None, &mut upload);
+            let stored = node.put_if(&conditions, &name, &path, None, &mut upload);
             drop(upload);
             stored
         }));

@@ -73,7 +73,7 @@ impl<'a> Tree<'a> {
     /// # Errors
     /// [`Kind::NotAFile`] for an entry that WebDAV does not have; [`Kind::Unauthorised`] for a write-protected folder.
     pub(super) fn expect_removable(self) -> Result<()> {
-        if !crate::who::may_destroy() {
+        if crate::who::has_role_write() {
             self.items()?.iter().try_for_each(|item| self.node.expect_replaceable(self.name, &item.path))?;
         }
 

@@ -4,13 +4,13 @@ use crate::api::VersionsMode;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::versions::{Holds, Versions};
-use crate::node::{Node, errors};
-use wizefs_fs::{BucketPath, FoundKind};
+use crate::node::{Node, OpenBucket, errors};
+use wizefs_fs::{BucketPath, FoundKind, Verified};
 
 impl Node {
     /// Refuse to let such a client replace or remove a file that should have a version, and has none.
     pub(crate) fn expect_replaceable(&self, name: &BucketName, path: &BucketPath) -> Result<()> {
-        if crate::who::may_destroy() {
+        if !crate::who::has_role_write() {
             return Ok(());
         }
         let bucket = self.bucket(name)?;
@@ -25,7 +25,7 @@ impl Node {
             return Holds::of(self).refuse(&bucket.id);
         }
 
-        if self.is_as_recorded(name, path)? && versions.warning(name, path).is_none() {
+        if self.has_version(&bucket, path)? {
             return Ok(());
         }
         let text = format!("{name}/{path} has no kept version, so the role write cannot replace or remove it");
@@ -33,14 +33,19 @@ impl Node {
             .hint(format!("its owner sees why with wizefs bucket versions {name}, or wizefs verify {name}")))
     }
 
-    /// This reads the file, because its times do not show every change.
-    fn is_as_recorded(&self, name: &BucketName, path: &BucketPath) -> Result<bool> {
-        let content = match self.get(name, path) {
+    /// This reads the file and its version, because either may differ from the record unnoticed.
+    fn has_version(&self, bucket: &OpenBucket, path: &BucketPath) -> Result<bool> {
+        let (recorded, present) = match self.get(&bucket.name, path) {
             Err(error) if error.kind == Kind::Damaged => return Ok(false),
             // Another client has just removed it.
             Err(error) if error.kind == Kind::FileMissing => return Ok(true),
-            found => found?.1,
+            found => found?,
         };
-        Ok(std::io::copy(&mut content.reader(), &mut std::io::sink()).is_ok())
+
+        let versions = Versions::of(self);
+        let is_intact = |content: Verified| std::io::copy(&mut content.reader(), &mut std::io::sink()).is_ok();
+        Ok(is_intact(present)
+            && versions.warning(&bucket.name, path).is_none()
+            && versions.open(&bucket.id, recorded.recorded_size, &recorded.blake3).is_ok_and(is_intact))
     }
 }

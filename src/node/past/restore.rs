@@ -267,7 +267,7 @@ impl Job<'_> {
             let error = Error::new(Kind::Busy, "nothing was restored, because other files have changed since the plan");
             return Err(error.hint("try again, to see the new plan"));
         }
-        if let Some((_, lost)) = plan.lost.first().filter(|_| self.query.force && !crate::who::may_destroy()) {
+        if let Some((_, lost)) = plan.lost.first().filter(|_| self.query.force && crate::who::has_role_write()) {
             let text = format!("only the owner can force this restore, because it destroys bytes: {}", lost.message);
             return Err(Error::new(Kind::Unauthorised, text));
         }

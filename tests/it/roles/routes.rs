@@ -110,7 +110,12 @@ fn the_owner_can_use_all_routes_and_a_token_without_a_role_names_no_path() {
     for route in Route::all(&rest) {
         assert!(!is_refusal(&route.ask(&rest, &owner, "absent")), "{}", route.path);
         if route.path != "/v1/stop" {
-            assert_eq!(is_refusal(&route.ask(&rest, &old, "absent")), route.path == "/v1/places", "{}", route.path);
+            assert_eq!(
+                is_refusal(&route.ask(&rest, &old, "absent")),
+                ["/v1/places", "/v1/buckets/{bucket}/backing"].contains(&route.path.as_str()),
+                "{}",
+                route.path
+            );
         }
     }
 }
