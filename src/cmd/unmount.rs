@@ -5,6 +5,8 @@ use crate::api::{PastMount, PastMountList, Settings, Unmounted};
 use crate::client::{Client, segment};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
+use crate::node::MountNotes;
+use crate::root::{Root, RootLock};
 use axum::http::Method;
 use clap_complete::engine::ArgValueCompleter;
 
@@ -88,7 +90,15 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
 
 /// After a crash, the dead mount keeps programs out of the bare folder until the next node replaces it.
 fn unmount_for_unit(context: &Context, args: &Args, name: &BucketName) -> Result<()> {
-    let Some(client) = Client::running(&context.config()?)? else { return Ok(()) };
+    let config = context.config()?;
+    let Some(client) = Client::running(&config)? else {
+        let root = Root::new(&config.root);
+        if let Some(_lock) = RootLock::take(&root)? {
+            MountNotes::open(&root).forget(name);
+        }
+        return Ok(());
+    };
+
     match unmount(&client, name, &format!("lazy={}&for_unit=true", args.lazy)) {
         Err(error) if matches!(error.kind, Kind::NotMounted | Kind::BucketUnknown | Kind::Stopping) => Ok(()),
         unmounted => unmounted.map(drop),

@@ -3,12 +3,14 @@
 pub(super) mod attempts;
 mod bare;
 pub(super) mod ending;
+mod fstab;
 pub(super) mod guard;
 pub(super) mod in_place;
 pub(super) mod mountpoint;
 pub(super) mod notes;
 pub(super) mod past;
 mod recording;
+mod remounting;
 mod switching;
 pub(super) mod wanted;
 
@@ -51,7 +53,7 @@ pub(super) struct Mounted {
     /// The folder below it. For a mount in place, the one below its late disk.
     bare: Option<Arc<BareFolder>>,
     /// The programs that were in its backing before it covered that.
-    bypassing: RefCell<Vec<String>>,
+    bypassing: RefCell<Vec<wizefs_fs::Holder>>,
     /// The mount that has its adopted backing, unless it covers that.
     disk: Option<MountEntry>,
 }
@@ -162,7 +164,12 @@ impl Node {
         let read_only = self.announce(&conf, &bucket, &place.path, is_copy);
 
         let recovered = std::mem::take(&mut *bucket.recovered.lock());
-        Ok(api::Mounted { cleared_stale, recovered, bypassing, ..self.mount_reply(name, place.path, read_only) })
+        Ok(api::Mounted {
+            cleared_stale,
+            recovered,
+            bypassing: describe(&bypassing),
+            ..self.mount_reply(name, place.path, read_only)
+        })
     }
 
     fn mount_reply(&self, name: &BucketName, mountpoint: PathBuf, read_only: bool) -> api::Mounted {
@@ -400,8 +407,12 @@ fn covered(name: &BucketName, cover: &Path) -> Error {
     Error::new(Kind::Busy, text).hint(hint)
 }
 
+fn describe(holders: &[wizefs_fs::Holder]) -> Vec<String> {
+    holders.iter().map(|holder| format!("{} ({})", holder.command, holder.pid)).collect()
+}
+
 fn busy(name: &str, holders: &[wizefs_fs::Holder], mounts: &[String]) -> Error {
-    let programs = holders.iter().map(|holder| format!("{} ({})", holder.command, holder.pid));
+    let programs = describe(holders).into_iter();
     let listed: Vec<String> = programs.chain(mounts.iter().map(|place| format!("the mount at {place}"))).collect();
     let who = if listed.is_empty() { "a program".to_owned() } else { listed.join(", ") };
     Error::new(Kind::Busy, format!("{name} is in use by {who}"))

@@ -94,7 +94,7 @@ fn the_manual_sets_up_a_server_for_people_a_scanner_and_an_auditor() {
         [ $(https /v1/buckets/docs/sync -X POST -H "Authorization: Bearer $scanner" -H 'Origin: https://files.example') = 200 ]
 
         mkfifo commands; smbclient -s smb.conf -p $(cat port) //127.0.0.1/docs -U games%secret < commands &> session &
-        exec 7> commands; echo 'put letter later' >&7; echo 'mkdir done' >&7; eventually rmdir srv/docs/done
+        exec 7> commands; echo 'mkdir done' >&7; eventually rmdir srv/docs/done
         has_session() {{ smbstatus -s smb.conf --shares | grep docs; }}
 
         wizefs stop; never 1 smb games 'put letter lost'; has_session

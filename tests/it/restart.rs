@@ -316,7 +316,7 @@ fn a_detached_mount_returns_and_an_unmounted_one_is_not_recording() {
         assert!(said.contains("not recording") && said.contains("it is not mounted"), "{said}");
     }
     rest.check("GET", "/readyz", "", (503, "work is not recording: it is not mounted"));
-    assert_eq!(rest.ask("GET", "/readyz", "X-Forwarded-For: 192.0.2.1\r\n", ""), (503, "not ready\n".to_owned()));
+    assert_eq!(rest.ask("GET", "/readyz", "X-Forwarded-For: 192.0.2.1\r\n", ""), (503, "not ready".to_owned()));
     assert!(root.run("sync work --quiet").expect(0).stderr.contains("work is not recording: it is not mounted"));
     assert_eq!(root.run("sync --json").expect(0).json()["not_recording"][0]["bucket"], "work");
     root.run("mount work --in-place").expect(0);

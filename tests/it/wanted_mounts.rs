@@ -114,7 +114,7 @@ fn a_mount_leaves_a_disk_that_was_swapped() {
     run_with_disk(
         "wizefs create docs --from data; wizefs mount docs m --at-start
         umount --lazy data; mount -t tmpfs tmpfs data; eventually never 1 is_mounted m
-        umount --lazy data; plug; eventually cp data/a m/b; grep one disk/b",
+        umount --lazy data; plug; eventually is_mounted m; cp data/a m/b; grep one disk/b",
     );
 }
 
@@ -137,15 +137,22 @@ fn a_disk_that_covers_a_mount_is_reported_and_never_unmounted() {
     run_with_disk(
         "wizefs create docs; wizefs mount docs m --at-start; mount --bind disk m
         says 'hides the mount'; never 13 wizefs unmount docs --lazy; never 1 wizefs stop; grep one m/a
-        wizefs node; umount m; eventually touch m/b; wizefs sync; wizefs log docs/b | grep put",
+        wizefs node; umount m; eventually never 1 says 'not recording'; touch m/b; wizefs sync; wizefs log docs/b | grep put",
     );
 }
 
 #[test]
 fn a_restored_folder_is_recognised_and_an_empty_one_is_not() {
     run("echo one > m/a; wizefs create docs --from m --at-start; wizefs stop
-        mv m old; mkdir m; wizefs node; says 'another folder'; never 1 is_mounted m
-        cp -a old restored; mv -T restored m; eventually is_mounted m; grep one m/a");
+        mv m old; mkdir m; wizefs node; says 'another folder'; never 1 is_mounted m; never 11 wizefs put old/a docs
+        cp -a old restored; mv -T restored m; eventually is_mounted m; grep one m/a
+        wizefs stop; mv m gone; mkdir m; wizefs repair docs; grep one m/a");
+}
+
+#[test]
+fn saves_into_a_recreated_mountpoint_are_reported() {
+    run("mkdir m/docs; wizefs create docs; wizefs mount docs m/docs --at-start
+        mv m old; mkdir -p m/docs; touch m/docs/letter; says 'but mounted at'; says 'letter. (in'");
 }
 
 #[test]

@@ -2,10 +2,7 @@
 
 use super::{Args, Context, ask, become_node, is_there, print_result};
 use crate::api::{MountReply, WantedBy};
-use crate::config::Config;
-use crate::error::{Error, Kind, Result};
-use crate::node::MountNotes;
-use crate::root::{Root, RootLock};
+use crate::error::Result;
 use crate::server::FirstMount;
 use crate::service::Unit;
 
@@ -28,10 +25,7 @@ pub(super) fn run(context: &Context, args: &Args, by: WantedBy, mut first: First
 
 fn request(context: &Context, args: &Args, by: WantedBy, first: &FirstMount) -> Result<MountReply> {
     let config = context.serving_config(&args.listen)?;
-    let is_running = match context.running_node(&config) {
-        Err(error) if error.kind == Kind::Background => return Err(leave_for_next_node(&config, by, first, error)),
-        client => client?.is_some(),
-    };
+    let is_running = context.running_node(&config)?.is_some();
 
     // Such a node ends with its last mount. One that waits for a disk is started below.
     if !is_running
@@ -48,14 +42,4 @@ fn request(context: &Context, args: &Args, by: WantedBy, first: &FirstMount) -> 
         }
         ask(client, first, if by == WantedBy::Fstab { "wanted_by=fstab" } else { "wanted_by=unit" })
     })
-}
-
-/// systemd keeps trying to start the node, but does not repeat a mount that has failed.
-fn leave_for_next_node(config: &Config, by: WantedBy, first: &FirstMount, error: Error) -> Error {
-    let root = Root::new(&config.root);
-    // The error of the start is the one to report.
-    let Ok(_lock) = RootLock::wait(&root, || true) else { return error };
-
-    MountNotes::open(&root).want(&first.bucket, by, &first.request);
-    Error { message: format!("{error}. {} is mounted when the node has started", first.bucket), ..error }
 }

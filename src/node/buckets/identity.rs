@@ -62,6 +62,8 @@ enum Found {
     Backing,
     /// A new folder on the same disk, without the files.
     Recreated,
+    /// A folder without the files, where no identity was saved.
+    Unknown,
     OtherDisk,
     /// Nothing is mounted where the disk of the backing was.
     NoDisk(PathBuf),
@@ -94,19 +96,14 @@ impl<'a> Backing<'a> {
         modified(&self.conf.originpath) > modified(&self.file())
     }
 
-    /// Check the backing before it is opened. A recreated folder passes, so that `repair` can fill it.
+    /// Check the backing before it is opened, and remember it.
     pub(super) fn before_opening(&self) -> Result<()> {
-        match self.find()? {
-            Found::Backing => {
-                if let Err(error) = self.remember() {
-                    // A full disk must not keep the bucket closed. The next opening retries.
-                    tracing::warn!(bucket = %self.conf.origin, %error, "the identity of its folder is not saved");
-                }
-                Ok(())
-            }
-            Found::Recreated => Ok(()),
-            other => self.judge(other),
+        self.require()?;
+        if let Err(error) = self.remember() {
+            // A full disk must not keep the bucket closed. The next opening retries.
+            tracing::warn!(bucket = %self.conf.origin, %error, "the identity of its backing is not saved");
         }
+        Ok(())
     }
 
     /// Whether the bucket is open, and its path now leads to another folder.
@@ -162,7 +159,7 @@ impl<'a> Backing<'a> {
         let present = Identity::of(originpath)?;
         let Some(known) = known else {
             let (found, recorded) = self.sample()?;
-            return Ok(if found > 0 || recorded == 0 { Found::Backing } else { Found::Recreated });
+            return Ok(if 2 * found >= recorded { Found::Backing } else { Found::Unknown });
         };
 
         // The top folders of two disks have the same inode, and may have been made in the same second.
@@ -213,6 +210,7 @@ impl<'a> Backing<'a> {
         let why = match found {
             Found::Backing => return Ok(()),
             Found::Recreated => format!("{folder} is another folder, which lacks its files"),
+            Found::Unknown => format!("{folder} lacks most of its files"),
             Found::OtherDisk => format!("{folder} is on another disk"),
             Found::NoDisk(disk) => format!("no disk is mounted at {}", disk.display()),
         };
@@ -225,6 +223,18 @@ impl<'a> Backing<'a> {
 }
 
 impl Node {
+    /// Accept a folder that was deleted and made again on the same disk, so that a repair can fill it.
+    pub(crate) fn accept_recreated_backing(&self, name: &BucketName) -> Result<()> {
+        let conf = self.conf(name)?;
+        let backing = Backing::of(self, &conf);
+        // Opening the bucket reports an error.
+        if self.is_served(name) || !matches!(backing.find(), Ok(Found::Recreated)) {
+            return Ok(());
+        }
+        self.close_bucket(name)?;
+        backing.remember()
+    }
+
     /// Accept what is now at the path of a backing.
     pub(crate) fn accept_backing(&self, name: &BucketName) -> Result<()> {
         let _one_at_a_time = self.lifecycle.lock();

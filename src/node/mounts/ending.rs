@@ -110,7 +110,7 @@ impl Node {
             *bucket.mount.lock() = Some(mounted);
             return Err(covered(name, &cover));
         }
-        if mounted.request.in_place && path != mounted.path {
+        if mounted.request.in_place && path != mounted.path && !mounted.path.exists() {
             in_place::follow(&mut self.registry.lock(), name, &path);
         }
         if mounted.is_removed() {

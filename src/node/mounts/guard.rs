@@ -52,7 +52,7 @@ impl<'a> Guard<'a> {
 
     /// The place of the bucket's mount, and the folder below it.
     pub(super) fn below_mount(&self) -> Option<(PathBuf, Arc<BareFolder>)> {
-        self.node.with_mount(self.name, |mounted| Some((mounted.path.clone(), mounted.bare.clone()?)))?
+        self.node.with_mount(self.name, |mounted| Some((mounted.place(), mounted.bare.clone()?)))?
     }
 
     /// The bare folder at `path`, unless it is missing or another mount covers it.
@@ -74,6 +74,16 @@ impl<'a> Guard<'a> {
         let is_in_place = self.node.mount_request(self.name).is_some_and(|request| request.in_place);
         if !is_in_place && let Some((path, bare)) = self.below_mount() {
             self.set_on(&path, &bare);
+        }
+    }
+
+    /// Guard an empty mountpoint of a bucket that cannot be mounted yet.
+    pub(super) fn set_before_first_mount(&self, path: &Path) {
+        if self.guarded().is_none()
+            && let Some(bare) = self.folder_at(path)
+            && bare.entries().is_ok_and(|entries| entries.is_empty())
+        {
+            self.set_on(path, &bare);
         }
     }
 

@@ -56,26 +56,23 @@ pub(in crate::node) fn covered(folder: &Path) -> Error {
 }
 
 /// Programs that opened the folder before the mount. They bypass it until they enter the folder again.
-pub(super) fn bypassing(folder: &Path) -> Vec<String> {
+pub(super) fn bypassing(folder: &Path) -> Vec<Holder> {
     let own = std::env::current_exe().ok();
     let is_own = |holder: &Holder| std::fs::read_link(format!("/proc/{}/exe", holder.pid)).ok() == own;
-    let users = users_of(folder).into_iter().filter(|holder| !is_own(holder));
-    users.map(describe).collect()
+    users_of(folder).into_iter().filter(|holder| !is_own(holder)).collect()
 }
 
 /// Those that have not left the folder or entered the mount since.
 pub(super) fn still_bypassing(mounted: &Mounted) -> Vec<String> {
     let mut programs = mounted.bypassing.borrow_mut();
     if !programs.is_empty() {
-        let at_path = bypassing(&mounted.path);
-        let in_mount: Vec<String> = mounted.mount.holders().into_iter().map(describe).collect();
-        programs.retain(|program| at_path.contains(program) && !in_mount.contains(program));
+        let is_among = |holders: &[Holder], pid: u32| holders.iter().any(|holder| holder.pid == pid);
+        let at_path = bypassing(&mounted.place());
+        let in_mount = mounted.mount.holders();
+        *programs =
+            at_path.into_iter().filter(|it| is_among(&programs, it.pid) && !is_among(&in_mount, it.pid)).collect();
     }
-    programs.clone()
-}
-
-fn describe(Holder { pid, command }: Holder) -> String {
-    format!("{command} ({pid})")
+    super::describe(&programs)
 }
 
 /// The message about a dead mount that was cleared.

@@ -135,7 +135,11 @@ pub(super) fn prepare_with_default(
         return Err(if is_folder { error.hint(format!("wizefs mount {bucket} --in-place")) } else { error });
     }
     if mounted_at(&real)? != MountedThere::Nothing {
-        return refused(Kind::AlreadyMounted, format!("something is already mounted at {}", path.display()));
+        let error = Error::new(Kind::AlreadyMounted, format!("something is already mounted at {}", path.display()));
+        return Err(error.hint(format!(
+            "findmnt {} shows what. Unmount that, or choose another folder for {bucket}",
+            pasted(path)
+        )));
     }
     Ok(Place { path: real, ours })
 }

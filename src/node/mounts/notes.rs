@@ -1,6 +1,8 @@
 //! `ROOT/mounts.json`: what this machine remembers about mounts and mountpoints. A backup does not contain it.
 
 use super::bare::BareFolder;
+use super::fstab;
+use super::mountpoint::real;
 use crate::api::{MountRequest, WantedBy};
 use crate::name::BucketName;
 use crate::root::Root;
@@ -8,10 +10,10 @@ use crate::state_file;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
 
-/// A mount that fstab or a unit has asked for. It lasts until the next boot, at which they ask again.
+/// A mount that fstab or a unit has asked for. Each node reads fstab again, and each boot forgets the others.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(super) struct SystemMount {
     pub(super) by: WantedBy,
@@ -19,29 +21,6 @@ pub(super) struct SystemMount {
     is_in_fstab: bool,
     pub(super) request: MountRequest,
     boot: String,
-}
-
-impl SystemMount {
-    /// Whether it is still wanted after somebody has unmounted it.
-    pub(super) fn is_configured(&self) -> bool {
-        self.by == WantedBy::Unit || is_in_fstab(&self.request)
-    }
-}
-
-fn is_in_fstab(request: &MountRequest) -> bool {
-    // A container may have none.
-    let fstab = std::fs::read("/etc/fstab").unwrap_or_default();
-    request.mountpoint.as_deref().is_some_and(|place| mounts_at_boot(&String::from_utf8_lossy(&fstab), place))
-}
-
-fn mounts_at_boot(fstab: &str, place: &Path) -> bool {
-    fstab.lines().any(|line| match line.split_whitespace().collect::<Vec<&str>>()[..] {
-        [source, path, "wizefs" | "fuse.wizefs", options, ..] if !source.starts_with('#') => {
-            let is_on_demand = options.split(',').any(|option| matches!(option, "noauto" | "x-systemd.automount"));
-            !is_on_demand && Path::new(&path.replace("\\040", " ")) == place
-        }
-        _ => false,
-    })
 }
 
 /// A folder whose permissions were removed.
@@ -67,6 +46,7 @@ pub(super) struct Note {
 
 /// Only the process with the lock of the root may have one.
 pub(crate) struct MountNotes {
+    root: PathBuf,
     file: PathBuf,
     boot: String,
     all: Mutex<BTreeMap<BucketName, Note>>,
@@ -83,9 +63,13 @@ impl MountNotes {
             BTreeMap::new()
         });
         for note in all.values_mut() {
-            note.system.take_if(|system| system.boot != boot || system.is_in_fstab && !system.is_configured());
+            note.system.take_if(|system| system.boot != boot || system.is_in_fstab);
         }
-        MountNotes { file, boot, all: Mutex::new(all) }
+        for (name, request) in fstab::lines_of(root.path()) {
+            let line = SystemMount { by: WantedBy::Fstab, is_in_fstab: true, request, boot: boot.clone() };
+            all.entry(name).or_default().system.get_or_insert(line);
+        }
+        MountNotes { root: root.path().to_owned(), file, boot, all: Mutex::new(all) }
     }
 
     pub(super) fn get(&self, name: &BucketName) -> Note {
@@ -98,10 +82,27 @@ impl MountNotes {
     }
 
     /// Note a request of fstab or a unit. The path of a passfile is saved, and a passphrase is not.
-    pub(crate) fn want(&self, name: &BucketName, by: WantedBy, request: &MountRequest) {
+    pub(super) fn want(&self, name: &BucketName, by: WantedBy, request: &MountRequest) {
         let request = MountRequest { passphrase: None, ..request.clone() };
-        let is_in_fstab = is_in_fstab(&request);
+        let is_in_fstab = by == WantedBy::Fstab && self.is_in_fstab(name, &request);
         self.change(name, |note| note.system = Some(SystemMount { by, is_in_fstab, request, boot: self.boot.clone() }));
+    }
+
+    fn is_in_fstab(&self, name: &BucketName, request: &MountRequest) -> bool {
+        let place = |request: &MountRequest| request.mountpoint.as_deref().map(real);
+        fstab::lines_of(&self.root).iter().any(|(other, line)| other == name && place(line) == place(request))
+    }
+
+    /// Forget a mount that has ended, unless a unit or a line of fstab still wants it.
+    pub(super) fn forget_unless_configured(&self, name: &BucketName) {
+        if self.get(name).system.is_some_and(|it| it.by == WantedBy::Fstab && !self.is_in_fstab(name, &it.request)) {
+            self.forget(name);
+        }
+    }
+
+    /// Forget the request of fstab or a unit. The mountpoint stays guarded for the next boot.
+    pub(crate) fn forget(&self, name: &BucketName) {
+        self.change(name, |note| note.system = None);
     }
 
     pub(super) fn change(&self, name: &BucketName, change: impl FnOnce(&mut Note)) {
@@ -115,19 +116,6 @@ impl MountNotes {
         {
             // Users need their mounts to free a full disk. This node still has the note.
             tracing::warn!(bucket = %name, %error, "the next node will not know this change of its mount");
-        }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn only_lines_that_are_mounted_at_boot_count() {
-        let fstab = "a\t/srv/my\\040docs/  wizefs nofail 0 0\r\n#b /b wizefs defaults\nc /c wizefs user,noauto\nd /d ext4 defaults";
-        for (place, expected) in [("/srv/my docs", true), ("/b", false), ("/c", false), ("/d", false)] {
-            assert_eq!(mounts_at_boot(fstab, Path::new(place)), expected, "{place}");
         }
     }
 }

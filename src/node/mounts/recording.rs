@@ -1,12 +1,13 @@
 //! Says which buckets are not recording, and why.
 
 use super::in_place;
-use super::wanted::WantedMounts;
+use super::wanted::{WantedMounts, options};
 use crate::api::{self, BucketStatus, MountState, NotRecording, NotRecordingReason};
 use crate::error::{Kind, Result};
 use crate::name::{BucketKind, BucketName};
 use crate::node::Role;
 use crate::node::versions::Versions;
+use crate::problem::{Code, Problem};
 
 impl WantedMounts<'_> {
     /// Of these buckets, those that are not mounted although programs can change their files, or although they should be.
@@ -66,6 +67,40 @@ impl WantedMounts<'_> {
         let mut faults =
             stopped.filter(|one| matches!(one.reason, NotRecordingReason::Failed | NotRecordingReason::Unmounted));
         faults.next().map(|one| one.to_string())
+    }
+
+    /// Report a wanted mount that programs bypass, or that has the wrong place or options.
+    pub(in crate::node) fn inspect(&self, name: &BucketName) -> Option<Problem> {
+        let (place, used) = self.node.with_mount(name, |mounted| (mounted.place(), mounted.request.clone()))?;
+        let wanted = self.place(name)?;
+
+        let before = self.node.with_mount(name, |mounted| mounted.bypassing.borrow().len())?;
+        let bypassing = self.node.with_mount(name, in_place::still_bypassing)?;
+        if bypassing.len() < before {
+            // The attempt finds the mount, and looks for their changes.
+            self.retry(name);
+        }
+        if !bypassing.is_empty() {
+            let message = format!(
+                "these programs were in {} before the mount, so their changes are not recorded: {}",
+                place.display(),
+                bypassing.join(", ")
+            );
+            let remedy = format!("restart them, or in a shell run cd \"$PWD\". Then: wizefs accept {name} --all");
+            return Some(Problem::new(Code::NOT_RECORDING, name, message, remedy));
+        }
+
+        // A folder that is mounted over itself may move, unless another one takes its place.
+        let message = if place != wanted && (!used.in_place || wanted.exists()) {
+            format!("{name} is wanted at {}, but mounted at {}", wanted.display(), place.display())
+        } else if options(&self.node.mount_notes.get(name).system?.request) != options(&used) {
+            format!("{name} is not mounted with the options of its unit or line of fstab")
+        } else {
+            return None;
+        };
+        let remedy =
+            format!("wizefs unmount {name}; wizefs mount {name}. Use only one of --at-start, a unit and fstab");
+        Some(Problem::new(Code::MOUNT_DIFFERS, name, message, remedy))
     }
 
     /// The status of the node, with what it does not record.

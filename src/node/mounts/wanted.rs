@@ -1,24 +1,19 @@
-//! The list of wanted mounts. The node makes them when it starts, retries those that fail, and remounts those that disappear.
+//! The list of wanted mounts.
 //!
 //! `--at-start` puts a name into `node.conf`, and its place and options into `buckets/ORIGIN/mount.json`. The requests of fstab and
 //! units are in [`MountNotes`](super::notes::MountNotes), and take precedence.
 
 use super::guard::Guard;
-use super::mountpoint::{self, MountedThere, real};
+use super::mountpoint::real;
 use super::{Mounted, in_place};
 use crate::api::{self, MountRequest, WantedBy};
 use crate::config::{self, unreadable};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
+use crate::node::Node;
 use crate::node::copies::Copies;
-use crate::node::{Node, OpenBucket};
-use crate::problem::{Code, Problem};
 use crate::text_file;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
-
-/// The pause before a remount. A script that has unmounted a bucket may be about to mount it, or to unmount its disk.
-const REMOUNT_PAUSE: Duration = Duration::from_secs(2);
 
 /// The mounts of a node that outlast it.
 pub(crate) struct WantedMounts<'n> {
@@ -44,137 +39,18 @@ impl<'n> WantedMounts<'n> {
         self.names().contains(name)
     }
 
-    /// Make all of them due, when the node starts.
-    pub(in crate::node) fn plan_all(&self) {
-        for name in self.names() {
-            self.node.attempts.plan(&name, None, Some(Duration::ZERO));
-        }
-    }
-
-    pub(crate) fn due(&self) -> Vec<BucketName> {
-        self.node.attempts.due()
-    }
-
-    /// Return when each wanted mount has been tried once. `mounted` is called after each success.
-    pub(crate) fn mount_all(&self, mounted: &dyn Fn(&BucketName)) {
-        for name in self.names() {
-            self.mount_if_due(&name, mounted);
-        }
-        // A worker takes the others while one is slow.
-        while self.node.attempts.has_untried() && !self.node.is_stopping() {
-            std::thread::sleep(Duration::from_millis(20));
-        }
-    }
-
-    pub(crate) fn mount_if_due(&self, name: &BucketName, mounted: &dyn Fn(&BucketName)) {
-        let node = self.node;
-        if !node.attempts.claim(name) {
-            return;
-        }
-
-        if node.conf(name).is_ok_and(|conf| conf.importing && conf.adopted) {
-            node.attempts.plan(name, None, None);
-            if node.resume_import(name) {
-                return;
-            }
-        }
-        if self.attempt(name, None) {
-            mounted(name);
-        }
-    }
-
-    /// Mount a bucket whose import has just finished.
-    pub(in crate::node) fn mount_imported(&self, name: &BucketName, passphrase: Option<api::Passphrase>) {
-        self.node.attempts.plan(name, None, None);
-        self.attempt(name, passphrase);
-    }
-
-    /// Mount a bucket for nobody who waits for the result. Returns whether that has succeeded.
-    fn attempt(&self, name: &BucketName, passphrase: Option<api::Passphrase>) -> bool {
-        let node = self.node;
-        let waited = node.wait_for_files(name);
-        let _one_at_a_time = node.lifecycle.lock();
-        // Somebody may have mounted it, and even unmounted it again.
-        if node.attempts.error(name).is_none() || node.mount_request(name).is_some() {
-            node.attempts.end(name);
-            return false;
-        }
-
-        let mount = || -> Result<api::Mounted> {
-            waited?;
-            let passfile = self.passfile(name);
-            if let Some(place) = self.place(name) {
-                Guard::of(node, name).require_disk(&place)?;
-            }
-            node.mount_now(
-                name,
-                &self.completed(name, &MountRequest { passfile, passphrase, ..MountRequest::default() })?,
-            )
-        };
-        mount().map_err(|error| self.failed(name, error)).is_ok()
-    }
-
-    /// Keep the reason of a failure, and plan the retry.
-    fn failed(&self, name: &BucketName, error: Error) {
-        let node = self.node;
-        let place = self.place(name);
-        if let Ok(conf) = node.conf(name)
-            && place.as_ref() == Some(&conf.originpath)
-        {
-            Guard::of(node, name).set_without_disk(&conf);
-        }
-
-        let needs_person = match error.kind {
-            // The passfile may be on a late disk.
-            Kind::Passphrase => self.passfile(name).is_none_or(|file| file.exists()),
-            // A copy of a root must not take the place of the original while that restarts.
-            Kind::AlreadyMounted => {
-                place.is_some_and(|place| matches!(mountpoint::mounted_at(&place), Ok(MountedThere::Wizefs)))
-            }
-            _ => false,
-        };
-        let is_news = node.attempts.error(name).flatten().is_none_or(|before| before.message != error.message);
-        node.attempts.plan(name, Some(error.clone()), (!needs_person).then_some(Duration::ZERO));
-
-        if is_news {
-            tracing::info!(bucket = %name, %error, "not mounted");
-            // Open pages load the buckets again after each event.
-            node.events.imported(node.height(), name, true);
-        }
-    }
-
-    /// Another program has ended the mount of a bucket.
-    pub(super) fn disappeared(&self, bucket: &OpenBucket, was_aborted: bool) {
-        let name = &bucket.name;
-        // umount(8) is the regular end of a line of fstab, and whoever ejects an encrypted bucket wants it locked.
-        let is_of_fstab = self.node.mount_notes.get(name).system.is_some_and(|system| system.by == WantedBy::Fstab);
-        if !was_aborted && (is_of_fstab || bucket.keys.is_some()) {
-            self.cancel(name);
-        } else {
-            self.retry(name);
-        }
-    }
-
-    /// Mount a bucket again soon, if it is wanted.
-    pub(super) fn retry(&self, name: &BucketName) {
-        if self.has(name) {
-            let error = Error::new(Kind::NotMounted, "it is not mounted");
-            self.node.attempts.plan(name, Some(error), Some(REMOUNT_PAUSE));
-        }
-    }
-
     /// Leave a bucket unmounted until the next start. Returns whether the node was waiting to mount it for fstab or a unit.
     pub(super) fn cancel(&self, name: &BucketName) -> bool {
         let was_awaited = self.node.mount_notes.get(name).system.is_some() && self.node.attempts.error(name).is_some();
         self.node.attempts.end(name);
-        self.node.mount_notes.change(name, |note| drop(note.system.take_if(|system| !system.is_configured())));
+        self.node.mount_notes.forget_unless_configured(name);
         was_awaited
     }
 
-    /// Forget the request of fstab or a unit. The mountpoint stays guarded for the next boot.
+    /// Take the request of fstab or a unit off the list.
     pub(crate) fn forget_system(&self, name: &BucketName) {
         self.node.attempts.end(name);
-        self.node.mount_notes.change(name, |note| note.system = None);
+        self.node.mount_notes.forget(name);
     }
 
     /// The file from which the node itself unlocks a bucket.
@@ -182,41 +58,13 @@ impl<'n> WantedMounts<'n> {
         self.node.mount_notes.get(name).system?.request.passfile
     }
 
-    /// Report a wanted mount that programs bypass, or that has the wrong place or options.
-    pub(in crate::node) fn inspect(&self, name: &BucketName) -> Option<Problem> {
-        let (place, used) = self.node.with_mount(name, |mounted| (mounted.path.clone(), mounted.request.clone()))?;
-        let wanted = self.place(name)?;
-
-        let bypassing = self.node.with_mount(name, in_place::still_bypassing)?;
-        if !bypassing.is_empty() {
-            let message = format!(
-                "these programs were in {} before the mount, so their changes are not recorded: {}",
-                place.display(),
-                bypassing.join(", ")
-            );
-            let remedy = format!("restart them, or in a shell run cd \"$PWD\". Then: wizefs accept {name} --all");
-            return Some(Problem::new(Code::NOT_RECORDING, name, message, remedy));
-        }
-
-        let message = if place != wanted {
-            format!("{name} is wanted at {}, but mounted at {}", wanted.display(), place.display())
-        } else if options(&self.node.mount_notes.get(name).system?.request) != options(&used) {
-            format!("{name} is not mounted with the options of its unit or line of fstab")
-        } else {
-            return None;
-        };
-        let remedy =
-            format!("wizefs unmount {name}; wizefs mount {name}. Use only one of --at-start, a unit and fstab");
-        Some(Problem::new(Code::MOUNT_DIFFERS, name, message, remedy))
-    }
-
     /// Where a wanted bucket belongs.
-    fn place(&self, name: &BucketName) -> Option<PathBuf> {
+    pub(super) fn place(&self, name: &BucketName) -> Option<PathBuf> {
         // The mount reports a damaged description.
         let request = self.completed(name, &MountRequest::default()).ok().filter(|_| self.has(name))?;
         match request.mountpoint {
             Some(path) => Some(real(&path)),
-            None if request.in_place => self.node.registry.lock().backing(name),
+            None if request.in_place => Some(real(&self.node.conf(name).ok()?.originpath)),
             None => Some(real(&self.node.root.mnt()).join(name.as_str())),
         }
     }
@@ -360,7 +208,7 @@ impl<'n> WantedMounts<'n> {
 
     /// A request without a place gets the saved one, and without options the saved ones. If no place is saved, an adopted folder is
     /// mounted over itself, so that programs keep using its path.
-    fn completed(&self, name: &BucketName, request: &MountRequest) -> Result<MountRequest> {
+    pub(super) fn completed(&self, name: &BucketName, request: &MountRequest) -> Result<MountRequest> {
         let conf = self.node.conf(name)?;
         if request.mountpoint.is_some() || request.in_place {
             return Ok(request.clone());
@@ -403,7 +251,7 @@ impl<'n> WantedMounts<'n> {
 }
 
 /// The place and the options of a request, without its secrets. A folder that is mounted over itself knows its place.
-fn options(request: &MountRequest) -> serde_json::Value {
+pub(super) fn options(request: &MountRequest) -> serde_json::Value {
     let mountpoint = request.mountpoint.as_deref().filter(|_| !request.in_place).map(real);
     let kept = MountRequest { mountpoint, passfile: None, passphrase: None, ..request.clone() };
     serde_json::to_value(kept).unwrap_or_default()
