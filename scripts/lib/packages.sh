@@ -33,7 +33,8 @@ missing_packages() {
     has age || echo age
     has cadaver || echo cadaver
     has nginx || echo nginx-light
-    has smbd && has smbclient || echo samba samba-vfs-modules smbclient
+    has smbd && has smbclient || echo samba smbclient
+    compgen -G '/usr/lib/*/samba/vfs/fruit.so' >/dev/null || echo samba-vfs-modules
     has ssh-keygen || echo openssh-client
     has curl || echo curl
     has openssl || echo openssl

@@ -161,3 +161,18 @@ test('an own folder is copied, and the copy is encrypted', async (t) => {
   isUnreadable(node);
   assert.equal(readFileSync(own, 'utf8'), 'what nobody may know');
 });
+
+test('an open page drops the names and the text of a folder that is locked', async (t) => {
+  const node = new Node();
+  t.after(() => node.end());
+  node.run('create', 'staff', '--encrypt', '--passfile', node.file('pass', 'four odd words together'), '--mount');
+  node.run('put', node.file('bob.txt', 'Salary 84,000'), 'staff');
+  node.run('put', node.file('dismissal.txt', 'x'), 'staff');
+  const page = await open(browser, `${node.link()}/file/staff/bob.txt`);
+  const secrets = [page.getByText('Salary 84,000'), page.getByText('dismissal.txt')];
+  await Promise.all(secrets.map((secret) => secret.waitFor()));
+
+  node.run('unmount', 'staff');
+  await Promise.all(secrets.map((secret) => secret.waitFor({ state: 'detached' })));
+  assert.deepEqual(await look(page, 'locked-elsewhere'), []);
+});
