@@ -86,6 +86,15 @@ fn a_late_disk_is_awaited_although_an_old_copy_is_below_it() {
 }
 
 #[test]
+fn a_copy_that_becomes_the_backing_is_not_moved_aside() {
+    run_with_disk(
+        "wizefs create docs --from data --at-start; wizefs stop; umount data; cp -a disk/a data
+        wizefs node; rm root/buckets/docs/backing.json; eventually is_mounted data
+        wizefs unmount docs; grep one data/a; plug",
+    );
+}
+
+#[test]
 fn fstab_waits_for_a_late_disk() {
     run_with_disk(
         "wizefs create docs --from data; umount data; never 32 ./mount.wizefs docs data -o in-place

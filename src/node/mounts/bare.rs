@@ -22,6 +22,12 @@ impl BareFolder {
         Ok(self.0.metadata()?.ino())
     }
 
+    pub(super) fn is_at(&self, path: &Path) -> io::Result<bool> {
+        let own = self.0.metadata()?;
+        let found = path.metadata()?;
+        Ok(own.dev() == found.dev() && own.ino() == found.ino())
+    }
+
     pub(super) fn mode(&self) -> io::Result<u32> {
         Ok(self.0.metadata()?.mode() & 0o7777)
     }

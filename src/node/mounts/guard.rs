@@ -57,9 +57,11 @@ impl<'a> Guard<'a> {
 
     /// The bare folder at `path`, unless it is missing or another mount covers it.
     fn folder_at(&self, path: &Path) -> Option<Arc<BareFolder>> {
+        let is_bare = || matches!(mounted_at(path), Ok(MountedThere::Nothing));
         match self.below_mount() {
             Some((place, bare)) if place == path => Some(bare),
-            _ if mounted_at(path).ok()? == MountedThere::Nothing => BareFolder::open(path).ok().map(Arc::new),
+            // A mount may come in between.
+            _ if is_bare() => BareFolder::open(path).ok().filter(|_| is_bare()).map(Arc::new),
             _ => None,
         }
     }
@@ -105,9 +107,10 @@ impl<'a> Guard<'a> {
         });
     }
 
-    /// The folder of [`Guard::set_without_disk`], which the disk hides now.
+    /// The folder of [`Guard::set_without_disk`], if a disk hides it now. It may also have become the backing itself.
     pub(super) fn below_disk(&self) -> Option<Arc<BareFolder>> {
-        self.guarded()?.below_disk
+        let guarded = self.guarded()?;
+        guarded.below_disk.filter(|bare| matches!(bare.is_at(&guarded.path), Ok(false)))
     }
 
     /// Fail while the disk of the mountpoint is absent, because it would cover the mount when it comes.
