@@ -131,7 +131,8 @@ impl<'a> Backing<'a> {
         known.filter(|known| known.path == self.conf.originpath)
     }
 
-    fn remember(&self) -> Result<()> {
+    /// Save the identity of what is at its path now.
+    pub(in crate::node) fn remember(&self) -> Result<()> {
         let present = Identity::of(&self.conf.originpath)?;
         // The disk of the root folder cannot be late.
         let matters =

@@ -6,6 +6,7 @@ use super::sink;
 use crate::error::Result;
 use crate::name::BucketKind;
 use crate::node::buckets::conf::bucket_id;
+use crate::node::buckets::identity::Backing;
 use crate::node::errors;
 use crate::registry::BucketConf;
 use std::sync::atomic::Ordering;
@@ -37,6 +38,8 @@ impl Copies<'_> {
         let conf = BucketConf::new(name.clone(), BucketKind::Loopback, backing, adopted);
         let conf =
             BucketConf { id: saved.id.clone(), importing: false, site: saved.site.clone(), role: saved.role, ..conf };
+        // An empty folder would otherwise count as the mountpoint of a missing disk.
+        Backing::of(self.node, &conf).remember()?;
         self.node.registry.lock().put_bucket(&conf).map(|()| conf)
     }
 
