@@ -63,7 +63,8 @@ step "which is no failure" is wizefs-node Result success
 step "nothing is mounted" unmounted /srv/docs
 step "everything it kept is as recorded" wizefs verify docs
 step "it refuses to run outside its unit" sh -c 'wizefs node --fg; [ $? = 8 ]'
-step "a mount starts the unit" sh -c "wizefs mount second && systemctl is-active wizefs-node"
+step "a mount starts the unit" sh -c "wizefs mount my-docs && systemctl is-active wizefs-node"
+step "which mounts the line of fstab too" until_true mounted /srv/second
 step "root has got no second root folder" test ! -e /root/.local/share/wize
 step "the package is purged" dpkg --purge wizefs
 step "with the links of its units" test -z "$(find /etc/systemd/system -type l -name 'wizefs*')"
