@@ -500,6 +500,23 @@ impl AnyBucket {
         }
     }
 
+    /// Take a snapshot now, if the bucket gets them and anything has changed.
+    ///
+    /// # Errors
+    /// The ledger cannot accept it.
+    pub fn snapshot(&self) -> FsResult<()> {
+        self.inner().map_or(Ok(()), |bucket| bucket.recorder().take_snapshot(crate::recorder::Occasion::Request))
+    }
+
+    /// Let the next sync take a snapshot, even if only commands have made changes.
+    pub fn request_snapshot(&self) {
+        if let Some(bucket) = self.inner()
+            && bucket.recorder().refresh_snapshots()
+        {
+            bucket.recorder().snapshots.note_change(true);
+        }
+    }
+
     /// As [`LoopbackBucket::drain`].
     ///
     /// # Errors

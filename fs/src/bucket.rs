@@ -10,11 +10,10 @@ mod metadata;
 mod put;
 mod reuse;
 
+pub(crate) use crate::metadata::Closing;
+pub use crate::metadata::{Applied, Attributes, Metadata};
 pub use crate::vfs::Durability;
-pub use copied::Attributes;
 pub use files::{ContentCheck, Found, FoundKind};
-pub use metadata::Metadata;
-pub(crate) use put::NewFile;
 pub use put::Stored;
 
 // The former name, which programs may still use.
@@ -32,7 +31,7 @@ use crate::loopback::LoopbackFs;
 use crate::noatime;
 use crate::open_handles::Mounts;
 use crate::path::BucketPath;
-use crate::recorder::{Parts, Recorder};
+use crate::recorder::{Occasion, Parts, Recorder};
 use crate::recover::{self, Recovery};
 use crate::stat::change_clock_ns;
 use crate::stream::Stream;
@@ -169,7 +168,9 @@ impl LoopbackBucket {
             leases,
             shared: !exclusive,
         }));
+        recorder.this.get_or_init(|| Arc::downgrade(&recorder));
         prepare(&recorder)?;
+        recorder.resume_snapshots(!left.unclean(), options.adopted)?;
         let recovery = recover::recover(&recorder, &found, &left)?;
         recorder.end_sealed()?;
         session.write(&recorder, false)?;
@@ -199,6 +200,11 @@ impl LoopbackBucket {
             let recorder = self.recorder.clone();
             threads.push(std::thread::Builder::new().name("settle".into()).spawn(move || recorder.work())?);
         }
+        for (name, run) in [("saves", Recorder::save_in_time as fn(&Recorder)), ("snapshots", Recorder::take_snapshots)]
+        {
+            let recorder = self.recorder.clone();
+            threads.push(std::thread::Builder::new().name(name.into()).spawn(move || run(&recorder))?);
+        }
         let (recorder, session) = (self.recorder.clone(), self.session.clone());
         threads.push(std::thread::Builder::new().name("pulse".into()).spawn(move || beat(&recorder, &session))?);
         Ok(())
@@ -215,6 +221,9 @@ impl LoopbackBucket {
 
     /// The bucket has been mounted, or unmounted (`None`).
     pub(crate) fn served_to(&self, kernel: Option<Arc<dyn Kernel>>) {
+        if kernel.is_some() {
+            self.recorder.expect_programs();
+        }
         *self.recorder.kernel.write() = kernel;
     }
 
@@ -230,6 +239,7 @@ impl LoopbackBucket {
             Ok(sink)
         })?;
         self.recorder.intents.renumber(last);
+        self.recorder.refresh_snapshots();
         Ok(())
     }
 
@@ -237,7 +247,7 @@ impl LoopbackBucket {
         self.read_only.load(Ordering::Acquire)
     }
 
-    /// Record everything done so far. A file that is overwritten while it is hashed is reported by size. Returns when the
+    /// Record everything done so far. If programs have changed anything, this takes a snapshot. Returns when the
     /// changes are pending in the ledger.
     ///
     /// # Errors
@@ -263,6 +273,7 @@ impl LoopbackBucket {
                 unhashed.push((inode, progress));
             }
         }
+        let has_open_files = !unhashed.is_empty();
         for (inode, progress) in unhashed {
             self.recorder.report_open_content(&inode)?;
             let links = self.recorder.current_links(&inode, None)?;
@@ -271,6 +282,10 @@ impl LoopbackBucket {
         }
         report.open_writers.sort();
         report.hashing.sort();
+        if has_open_files || self.recorder.snapshots.schedule.has_changes_of_programs() {
+            self.recorder.take_snapshot(Occasion::Request)?;
+        }
+        self.recorder.snapshots.wait_for_present();
         self.recorder.stream.drain()?;
         self.recorder.end_sealed()?;
         report.through = self.recorder.stream.delivered();
@@ -367,7 +382,12 @@ impl LoopbackBucket {
     /// # Errors
     /// Changes cannot reach the ledger. Their intents stay for the next session.
     pub fn close(&self) -> FsResult<()> {
+        self.recorder.snapshots.schedule.stop();
         let synced = self.sync();
+        if let Err(error) = self.recorder.suspend_snapshots() {
+            tracing::debug!(%error, "the next snapshot scans all entries");
+        }
+        self.recorder.saves.stop();
         self.recorder.writers.stop();
         self.recorder.queue.stop();
         self.recorder.stream.stop();
@@ -448,6 +468,9 @@ fn beat(recorder: &Recorder, session: &recover::Session) {
         recorder.inodes.give_back();
         if let Err(error) = recorder.end_sealed() {
             tracing::warn!(%error, "cannot find out which changes are sealed");
+        }
+        if recorder.refresh_snapshots() {
+            recorder.notice_unseen_writes();
         }
         for inode in recorder.dirty_inodes() {
             let overdue = {

@@ -1,5 +1,9 @@
 //! The changes that a bucket reports: one [`Change`] for each put, remove, rename and so on, in one numbered stream.
 
+mod snapshot;
+
+pub use snapshot::{Part, Snapshot, Written};
+
 use crate::actor::Actors;
 use crate::path::BucketPath;
 use std::ops::ControlFlow;
@@ -257,5 +261,28 @@ pub trait ChangeSink: Send + Sync {
     /// A writer for a content that is about to be hashed and reported, if the sink keeps contents.
     fn content_writer(&self) -> Option<Arc<dyn ContentWriter>> {
         None
+    }
+
+    /// Whether a content is kept, after its writer has finished.
+    fn keeps(&self, _size: u64, _blake3: &[u8; 32]) -> bool {
+        false
+    }
+
+    /// Whether the bucket gets snapshots, and a version of each save.
+    fn takes_snapshots(&self) -> bool {
+        false
+    }
+
+    /// Whether [`ChangeSink::submit_snapshot`] drops snapshots for now, so that they must be repeated.
+    fn drops_snapshots(&self) -> bool {
+        false
+    }
+
+    /// Accept a snapshot that follows the accepted changes.
+    ///
+    /// # Errors
+    /// As [`ChangeSink::submit`].
+    fn submit_snapshot(&self, _snapshot: &Snapshot) -> Result<(), SinkError> {
+        Ok(())
     }
 }

@@ -257,13 +257,23 @@ impl Outboards {
         size: u64,
         keep_going: &mut dyn FnMut() -> bool,
     ) -> FsResult<Option<Hashed<Aside>>> {
+        hash_by(self.hashing_of(file, size)?, file, size, keep_going)
+    }
+
+    /// As [`Outboards::hashing`], for `size` bytes of `file`.
+    pub(crate) fn hashing_of(&self, file: &File, size: u64) -> FsResult<Hashing<Aside>> {
         let mut inner = self.aside();
         if has_inner_hashes(size) {
             // For a file that is almost all holes, they would need more space than the file.
             let on_disk = file.metadata()?.blocks().saturating_mul(512);
             inner.is_wanted = size / GROUP_BYTES * PAIR_BYTES <= on_disk || !has_hole(file, size);
         }
-        hash_by(self.recording(inner), file, size, keep_going)
+        Ok(self.recording(inner))
+    }
+
+    /// A private folder outside the backing.
+    pub(crate) fn folder(&self) -> &Path {
+        &self.dir
     }
 
     /// The inner hashes of `file`, whose content has the BLAKE3 hash `expected`. If they are lost, they are computed and stored

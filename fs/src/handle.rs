@@ -5,7 +5,7 @@ use crate::error::{FsError, FsResult};
 use crate::inode::Inode;
 use crate::lease::{reopen, reopen_noatime};
 use crate::listing::Listed;
-use crate::vfs::Fh;
+use crate::vfs::{Caller, Fh};
 use parking_lot::{Mutex, RwLock};
 use rustix::fs::OFlags;
 use rustix::io::Errno;
@@ -13,6 +13,8 @@ use std::collections::HashMap;
 use std::fs::File;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
+
+const NEVER: u64 = u64::MAX;
 
 /// An open regular file.
 #[derive(Debug)]
@@ -27,6 +29,9 @@ pub struct FileHandle {
     pub pid: u32,
     /// Who has opened it for writing. Later requests may come from the kernel.
     pub(crate) by: Actors,
+    pub(crate) caller: Caller,
+    /// The round of the file's edits in which it last wrote.
+    pub(crate) written_in: AtomicU64,
     /// Whether it was flushed after its last write. Writes that the kernel does itself are not counted.
     pub flushed: AtomicBool,
     /// Shared by the writes that are on their way. A flush waits for them, because it lets the content be recorded.
@@ -36,15 +41,17 @@ pub struct FileHandle {
 }
 
 impl FileHandle {
-    /// A handle for the program `pid`, which opens `inode` with `flags`. `file` is the backing file, if it is open already.
-    pub(crate) fn new(inode: &Arc<Inode>, file: Option<File>, flags: i32, pid: u32, by: Actors) -> Self {
+    /// A handle for the program `caller`, which opens `inode` with `flags`. `file` is the backing file, if it is open already.
+    pub(crate) fn new(inode: &Arc<Inode>, file: Option<File>, flags: i32, caller: Caller, by: Actors) -> Self {
         let file = file.map_or_else(OnceLock::new, OnceLock::from);
         let sync_errors_seen = AtomicU64::new(inode.sync_errors.0.load(Ordering::Acquire));
         Self {
             inode: inode.clone(),
             file,
             flags,
-            pid,
+            pid: caller.pid,
+            caller,
+            written_in: AtomicU64::new(NEVER),
             by,
             flushed: AtomicBool::new(false),
             writes: RwLock::new(()),
@@ -65,6 +72,11 @@ impl FileHandle {
     /// Whether it was opened for writing.
     pub fn writable(&self) -> bool {
         self.flags & libc::O_ACCMODE != libc::O_RDONLY
+    }
+
+    /// Whether the file was written or truncated through it.
+    pub(crate) fn has_written(&self) -> bool {
+        self.flags & libc::O_TRUNC != 0 || self.written_in.load(Ordering::Acquire) != NEVER
     }
 
     /// Whether its `close` matters, because the file may have changed.

@@ -53,6 +53,7 @@ impl LoopbackBucket {
     /// [`FsError::Interrupted`] if `watch` breaks, after which recorded files stay recorded; or the backing cannot be read.
     pub fn import(&self, watch: Watch<'_>) -> FsResult<(ImportProgress, Vec<Unread>)> {
         let recorder = self.recorder();
+        let _importing = recorder.snapshots.importing.read();
         let mut import = Import { recorder, progress: ImportProgress::default(), unread: Vec::new(), watch };
         let mut dirs = vec![recorder.inodes.root().clone()];
         while let Some(dir) = dirs.pop() {

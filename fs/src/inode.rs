@@ -2,10 +2,14 @@
 
 mod by_number;
 mod devices;
+mod edits;
 mod resting;
 mod table;
+mod view;
 
+pub(crate) use edits::{EditState, Edits, Frozen, LARGE_BYTES, Occasion, Routes};
 pub use table::InodeTable;
+pub(crate) use view::View;
 
 // The former name, which programs may still use.
 #[doc(hidden)]
@@ -23,8 +27,8 @@ use rustix::io::Errno;
 use std::ffi::{OsStr, OsString};
 use std::fs::File;
 use std::os::fd::OwnedFd;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU8, AtomicUsize, Ordering};
+use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
 /// Number of open descriptors of all inodes of the process.
@@ -62,6 +66,9 @@ pub struct Inode {
     /// When the first of the latest refusals of a lease came, if none was granted since. [`Writing`] is released, and
     /// cannot get this field.
     refused_since: Mutex<Option<Instant>>,
+    /// Set when the file is first written.
+    pub(crate) edits: OnceLock<Box<Edits>>,
+    pub(crate) routes: Mutex<Routes>,
 }
 
 impl Drop for Inode {
@@ -215,7 +222,13 @@ impl Inode {
             is_implied: AtomicBool::new(false),
             capabilities: Capabilities::default(),
             refused_since: Mutex::default(),
+            edits: OnceLock::new(),
+            routes: Mutex::default(),
         }
+    }
+
+    pub(crate) fn edits(&self) -> &Edits {
+        self.edits.get_or_init(Box::default)
     }
 
     /// Note whether the last attempt to settle the file was refused.

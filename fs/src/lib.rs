@@ -30,7 +30,9 @@ pub mod lease;
 pub mod listing;
 pub mod loopback;
 pub mod lz;
+pub mod manifest;
 pub mod memory;
+mod metadata;
 pub mod meter;
 mod noatime;
 mod open_handles;
@@ -39,6 +41,7 @@ pub mod packs;
 mod privilege;
 mod procfs;
 pub mod read_only;
+mod read_twice;
 pub mod recorder;
 pub mod recover;
 mod removed;
@@ -46,7 +49,6 @@ mod replaceable_sink;
 mod restoring;
 pub mod sealed;
 pub mod settle;
-mod snapshot;
 pub mod sparse;
 pub mod stat;
 pub mod stream;
@@ -65,7 +67,8 @@ mod seed;
 pub use actor::{Actor, Actors};
 pub use any_bucket::AnyBucket;
 pub use bucket::{
-    Attributes, BucketOptions, ContentCheck, Durability, Found, FoundKind, LoopbackBucket, Metadata, Stored, SyncReport,
+    Applied, Attributes, BucketOptions, ContentCheck, Durability, Found, FoundKind, LoopbackBucket, Metadata, Stored,
+    SyncReport,
 };
 pub use case_sensitivity::expect_case_sensitive;
 pub use change::{
@@ -82,7 +85,7 @@ pub use lz::{LzBucket, LzFs};
 pub use memory::MemorySink;
 pub use owner_access::{ignoring_write_protection, remove_tree};
 pub use recover::Recovery;
-pub use restoring::{Observed, Restoring};
+pub use restoring::{Observed, Replacing, Restoring, Source};
 pub use upload::uploading;
 pub use verified::{PIECE_BYTES, Piece, Pieces, Verified};
 pub use wizefs_zip::path::{self, BucketPath, PathError};

@@ -8,7 +8,7 @@ mod names;
 mod rename;
 mod twice;
 
-pub(crate) use attributes::{ACCESS_LIST, Access};
+pub(crate) use attributes::Access;
 
 use crate::actor::Actors;
 use crate::change::Cause;
@@ -19,6 +19,7 @@ use crate::handle::{DirHandle, FileHandle, HandleTable, open_backing};
 use crate::inode::Inode;
 use crate::lease::{reopen, through_procfs};
 use crate::listing;
+use crate::metadata::grow;
 use crate::privilege::set_id_lost;
 use crate::recorder::Recorder;
 use crate::stat::{Kind, Stat};
@@ -108,6 +109,14 @@ impl LoopbackFs {
 
     fn open_file(&self, inode: &Arc<Inode>, flags: i32, who: Caller) -> FsResult<Opened> {
         self.leave_some(who)?;
+        if changes(flags) {
+            self.recorder.refresh_snapshots();
+        }
+        let through = self.recorder.begin_route(inode, flags);
+        self.open_routed(inode, flags, through, who).inspect_err(|_| self.recorder.end_route(inode))
+    }
+
+    fn open_routed(&self, inode: &Arc<Inode>, flags: i32, through: bool, who: Caller) -> FsResult<Opened> {
         let writable = flags & libc::O_ACCMODE != libc::O_RDONLY;
         let truncates = flags & libc::O_TRUNC != 0;
         let writes = writable || truncates;
@@ -115,19 +124,28 @@ impl LoopbackFs {
             self.twice.expect_unread(self.recorder.inodes.root(), inode, who.pid)?;
         }
         if writes {
-            let stat = if self.recorder.passes_through(inode) { Some(inode.stat()?) } else { None };
+            let stat = if through { Some(inode.stat()?) } else { None };
             // The kernel does not check this when it opens the backing file itself.
             if stat.is_some_and(|stat| !stat.fixed.allows(flags)) {
                 return Err(Errno::PERM.into());
             }
-            self.recorder.begin_write(inode, truncates, who)?;
+            if !truncates {
+                self.recorder.recognize_copy(inode);
+            }
+            let is_author = truncates || (through && !self.recorder.snapshots.are_on());
+            self.recorder.begin_writer(inode, truncates, is_author.then_some(who))?;
             let loses_bits = stat.is_some_and(|stat| stat.mode & SET_ID != 0);
             self.moves_unseen(inode, loses_bits || flags & libc::O_ACCMODE == libc::O_RDWR);
         }
-        let opened = self.open_or_offer(inode, flags, who);
-        if truncates && opened.is_ok() {
-            self.recorder.emptied(inode);
-        }
+
+        let opened = if truncates {
+            let edit = self.recorder.begin_edit(inode);
+            edit.preserve(0..u64::MAX);
+            self.recorder.add_actors(inode, &self.recorder.acting(Cause::Mount));
+            self.open_or_offer(inode, flags, who).inspect(|_| self.recorder.emptied(inode))
+        } else {
+            self.open_or_offer(inode, flags, who)
+        };
         if writes && (!writable || opened.is_err()) {
             self.recorder.end_write(inode, false);
         }
@@ -148,11 +166,24 @@ impl LoopbackFs {
         self.opened(inode, (!through).then_some(file), flags, who)
     }
 
+    /// As [`LoopbackFs::opened`], for a file that was just created.
+    fn opened_new(&self, inode: &Arc<Inode>, file: Option<std::fs::File>, flags: i32, who: Caller) -> FsResult<Opened> {
+        let through = self.recorder.begin_route(inode, flags);
+        self.opened(inode, file.filter(|_| !through), flags, who).inspect_err(|_| self.recorder.end_route(inode))
+    }
+
     fn opened(&self, inode: &Arc<Inode>, file: Option<std::fs::File>, flags: i32, who: Caller) -> FsResult<Opened> {
         let through = self.recorder.passes_through(inode);
         let backing = if through { Some(Backing { fd: inode.fd()?, generation: inode.generation() }) } else { None };
         let by = if changes(flags) { self.recorder.acting(Cause::Mount) } else { Actors::default() };
-        let fh = self.files.insert(FileHandle::new(inode, file, flags, who.pid, by));
+        let writes_unseen = through && self.recorder.writes_unseen(flags);
+        if writes_unseen {
+            inode.edits().state.lock().expect_unseen(inode, self.recorder.snapshots.are_on());
+        }
+        if writes_unseen || flags & libc::O_ACCMODE == libc::O_RDWR {
+            self.recorder.add_possible_actors(inode, &by);
+        }
+        let fh = self.files.insert(FileHandle::new(inode, file, flags, who, by));
         Ok(Opened { fh, backing, is_unchanged: false })
     }
 
@@ -327,21 +358,6 @@ impl ReadFs for LoopbackFs {
     }
 }
 
-/// Call `read` with larger and larger buffers until the result fits.
-pub(crate) fn grow(mut read: impl FnMut(&mut [u8]) -> Result<usize, Errno>) -> FsResult<Vec<u8>> {
-    let mut buffer = vec![0; 256];
-    loop {
-        match read(&mut buffer) {
-            Ok(length) => {
-                buffer.truncate(length);
-                return Ok(buffer);
-            }
-            Err(Errno::RANGE) if buffer.len() < 1 << 20 => buffer = vec![0; buffer.len() * 4],
-            Err(errno) => return Err(errno.into()),
-        }
-    }
-}
-
 impl LoopbackFs {
     fn dir_fd(&self, fh: Fh) -> FsResult<Arc<OwnedFd>> {
         self.dirs.get(fh)?.inode.fd()
@@ -353,6 +369,9 @@ impl LoopbackFs {
             return;
         };
         let (writable, flushed) = (handle.writable(), handle.flushed.load(Ordering::Acquire));
+        if handle.has_written() {
+            self.recorder.note_close(&handle.inode, &handle.inode.writing.lock());
+        }
         // Close the backing descriptor first, because it would prevent the lease.
         drop(handle.file);
         if writable {
@@ -361,6 +380,7 @@ impl LoopbackFs {
         } else {
             self.recorder.queue.note_reader();
         }
+        self.recorder.end_route(&handle.inode);
     }
 
     /// Without passthrough, attributes are final after the last writer. The kernel drops the old ones now, and keeps the next.
@@ -434,11 +454,14 @@ impl crate::vfs::Vfs for LoopbackFs {
     }
 
     fn write(&self, fh: Fh, offset: u64, data: &[u8], drop_set_id: bool) -> FsResult<usize> {
-        self.write_with(fh, data, drop_set_id, |file| Ok(file.write_all_at(data, offset)?))
+        self.write_with(fh, data, drop_set_id, |file, edit| {
+            edit.preserve(offset..offset.saturating_add(data.len() as u64));
+            Ok(file.write_all_at(data, offset)?)
+        })
     }
 
     fn append(&self, fh: Fh, _expected: u64, data: &[u8], drop_set_id: bool) -> FsResult<usize> {
-        self.write_with(fh, data, drop_set_id, |file| data::append_all(file, data))
+        self.write_with(fh, data, drop_set_id, |file, _| data::append_all(file, data))
     }
 
     fn fsync(&self, fh: Fh, data_only: bool) -> FsResult<()> {

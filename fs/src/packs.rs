@@ -31,6 +31,7 @@ use std::io::{self, ErrorKind};
 use std::os::unix::fs::{DirBuilderExt, FileExt, OpenOptionsExt};
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::SystemTime;
 
 /// A pack is closed when it has this many bytes,
@@ -44,6 +45,8 @@ const FLOOR_BYTES: (u64, u64) = (256 << 20, 8 << 30);
 
 /// The kept contents of one bucket.
 pub struct Packs {
+    /// Whether there is a limit. A writer's `open` asks, and must not wait for `state`.
+    are_on: AtomicBool,
     folder: PathBuf,
     index: Index,
     /// Held while rows are written, before `state`.
@@ -144,6 +147,7 @@ impl Packs {
     /// The same errors.
     pub fn open_stored(folder: PathBuf, rows: Box<dyn PackRows>, stored: &[(String, u64)]) -> FsResult<Arc<Self>> {
         let packs = Self {
+            are_on: AtomicBool::new(false),
             folder,
             index: Index::new(rows),
             indexing: Mutex::default(),
@@ -205,7 +209,13 @@ impl Packs {
 
     /// Keep the contents that are hashed from now on, while the packs have at most `limit` bytes. With `None`, keep no more.
     pub fn set_limit(&self, limit: Option<u64>) {
+        self.are_on.store(limit.is_some(), Ordering::Release);
         self.state.lock().limit = limit;
+    }
+
+    /// Whether contents are kept.
+    pub fn are_on(&self) -> bool {
+        self.are_on.load(Ordering::Acquire)
     }
 
     /// The bytes of all packs, also of those that only a store has.

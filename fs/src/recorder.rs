@@ -1,17 +1,24 @@
 //! Records the operations of a bucket: the namespace lock, the intents, the stream and the table.
 //!
-//! Lock order: namespace, then [`Inode::writing`], then the stream or the intents. No thread waits for a hash while it holds the
-//! namespace lock, because the worker needs that lock to report.
+//! Lock order: the gate, namespace, [`Inode::writing`], the inode's edits, then the stream or the intents. No thread waits for a
+//! worker while it holds the namespace lock, because the worker needs that lock to report.
 
 mod actors;
+mod edits;
 mod ends;
 mod foreign;
 mod former_names;
+mod freezing;
 mod observed;
 mod open_files;
 mod queue;
 mod recorded;
+mod routes;
+mod saves;
+mod snapshots;
 
+pub(crate) use crate::inode::Occasion;
+pub(crate) use edits::Edit;
 pub(crate) use observed::{Expected, Observation, changed_meanwhile};
 pub use queue::Queue;
 
@@ -25,20 +32,23 @@ use crate::lease::Leases;
 use crate::listing::Staged;
 use crate::path::{BucketPath, PathError};
 use crate::stat::{Id, Kind, Stat};
-use crate::stream::Stream;
+use crate::stream::{Pending, Stream};
 use crate::table::{self, InodeRow, NameRow, Settled};
-use crate::vfs::{Caller, Durability, Ino, Kernel};
+use crate::vfs::{Caller, Durability, Ino, Kernel, NODE};
 use crate::writers::Writers;
+use actors::Authors;
 use ends::Ends;
 use open_files::OpenFiles;
 use parking_lot::{Mutex, MutexGuard, RwLock, RwLockReadGuard};
 use rustix::io::Errno;
+use saves::Saves;
+use snapshots::Snapshots;
 use std::collections::HashMap;
 use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, OnceLock};
-use std::time::Instant;
+use std::sync::{Arc, OnceLock, Weak};
+use std::time::{Duration, Instant};
 
 /// `None` if the path is too long to be recorded.
 pub(crate) fn if_short(path: Result<BucketPath, PathError>) -> Result<Option<BucketPath>, PathError> {
@@ -82,11 +92,15 @@ pub struct Recorder {
     /// The ends of recent contents of encrypted files that grow.
     pub(crate) ends: Ends,
     open_files: OpenFiles,
+    pub(crate) snapshots: Snapshots,
+    pub(crate) saves: Saves,
+    /// For the puts in the stream that wait for their hashes.
+    pub(crate) this: OnceLock<Weak<Recorder>>,
     namespace: Mutex<()>,
     /// Locked for reading, by many threads at once, from when a new file is in the backing until it is known to be unreported.
     making: RwLock<()>,
     /// Every inode with unreported content, and who has taken part in that. Keeps them and their parents alive.
-    dirty: Mutex<HashMap<Id, (Arc<Inode>, Actors)>>,
+    dirty: Mutex<HashMap<Id, (Arc<Inode>, Authors)>>,
     /// Held while the sink is replaced, because the numbers of two sinks cannot be compared.
     pub(crate) numbering: Mutex<()>,
 }
@@ -100,6 +114,8 @@ type AnswerOf<Question, Reply> = Box<dyn Fn(&Question) -> Reply + Send + Sync>;
 pub(crate) struct OnDemand {
     /// Whether the names of a directory have not been filled in yet.
     pub(crate) is_unread: Answer<Id, bool>,
+    /// Whether the content of a file has not been filled in yet.
+    pub(crate) is_unfilled: AnswerOf<Inode, bool>,
     /// Fill a file with its content, if that has not been done yet.
     pub(crate) complete: AnswerOf<Arc<Inode>, FsResult<()>>,
     /// These changes were reported. Called under the namespace lock.
@@ -161,6 +177,9 @@ impl Recorder {
             kernel: RwLock::new(None),
             ends: Ends::default(),
             open_files: OpenFiles::default(),
+            snapshots: Snapshots::default(),
+            saves: Saves::default(),
+            this: OnceLock::new(),
             namespace: Mutex::new(()),
             making: RwLock::default(),
             dirty: Mutex::new(HashMap::new()),
@@ -194,6 +213,10 @@ impl Recorder {
     /// Take the namespace lock.
     pub fn lock_names(&self) -> Namespace<'_> {
         Namespace(self.namespace.lock())
+    }
+
+    pub(crate) fn try_lock_names(&self, timeout: Duration) -> Option<Namespace<'_>> {
+        self.namespace.try_lock_for(timeout).map(Namespace)
     }
 
     /// Hold this while creating a file: see [`Recorder::wait_for_files`].
@@ -343,12 +366,6 @@ impl Recorder {
         Ok(vec![table::set(table::inode_key(id), &row)?, table::set(table::name_key(parent.id, name), &name_row)?])
     }
 
-    /// Whether the kernel reads and writes `inode` itself. It must not if leases do not detect mappings, because then a file is
-    /// at rest only if we see all of its writes.
-    pub fn passes_through(&self, inode: &Inode) -> bool {
-        self.through.load(Ordering::Acquire) && self.leases.are_sound_for(inode)
-    }
-
     /// Count a new writer of `inode`. Stops a hash in progress. The first writer notes the intent, and whether the file is
     /// unchanged since the last report. `truncates` says that the old content is removed at once, so that no part of it can be
     /// changed on the disk unnoticed.
@@ -356,6 +373,11 @@ impl Recorder {
     /// # Errors
     /// The intent cannot be noted, or the table cannot be read. No writer is counted.
     pub fn begin_write(&self, inode: &Arc<Inode>, truncates: bool, who: Caller) -> FsResult<()> {
+        self.begin_writer(inode, truncates, Some(who))
+    }
+
+    /// As [`Recorder::begin_write`]. Without `author`, the writer is named only when it writes.
+    pub(crate) fn begin_writer(&self, inode: &Arc<Inode>, truncates: bool, author: Option<Caller>) -> FsResult<()> {
         match inode.kind {
             Kind::File => {}
             Kind::Directory => return Err(Errno::ISDIR.into()),
@@ -363,13 +385,20 @@ impl Recorder {
         }
         self.stream.admit(false)?;
         self.queue.wait_for_room();
-        let by = self.acting(Cause::Mount);
+        if author.is_some() {
+            // The new author has no part in it.
+            self.freeze_finished_save(inode);
+        }
+
+        let who = author.unwrap_or(NODE);
+        let add_author = || author.is_some() && self.add_actors(inode, &self.acting(Cause::Mount));
         let mut writing = inode.lock_unhashed();
         if let Some(dirty) = &mut writing.dirty {
             dirty.received = None;
-            if self.add_actors(inode, &by) {
+            if add_author() {
                 // A recovery knows the writers only from their intents.
-                dirty.intents.push(self.note_write(inode, None, dirty.cause == Cause::Foreign, who)?);
+                let id = self.note_write(inode, None, dirty.cause == Cause::Foreign, who)?;
+                inode.edits().state.lock().intents.push(id);
             }
         } else {
             let stat = inode.stat()?;
@@ -382,7 +411,8 @@ impl Recorder {
             }
             let cause = if foreign { Cause::Foreign } else { Cause::Mount };
             writing.dirty = Some(Box::new(Dirty::new(vec![id], cause, &stat)));
-            self.add_actors(inode, &by);
+            self.add_actors(inode, &Actors::default());
+            add_author();
         }
         writing.writers += 1;
         Ok(())
@@ -405,6 +435,9 @@ impl Recorder {
         writing.writers -= 1;
         writing.flushed -= u32::from(flushed);
         let last = writing.writers == 0;
+        if last {
+            self.note_close(inode, &writing);
+        }
         drop(writing);
         if last {
             self.queue.push(inode, false);
@@ -422,6 +455,7 @@ impl Recorder {
             None => writing.dirty = Some(Box::new(Dirty::new(intents, cause, stat))),
         }
         self.add_actors(inode, &self.acting(cause));
+        self.expect_put(inode, writing);
     }
 
     /// `inode` has no name any more. Unless a program is still writing it, there is nothing left to report, and a hash in
@@ -432,6 +466,8 @@ impl Recorder {
         }
         if let Some(dirty) = writing.dirty.take() {
             self.note(Vec::new(), dirty.intents);
+            // The removal is reported next.
+            self.mark_logged(inode, &mut inode.edits().state.lock(), self.stream.last() + 1);
             self.mark_clean(inode);
         }
         if let Some(flag) = &writing.hashing {
@@ -443,6 +479,7 @@ impl Recorder {
     pub fn mark_clean(&self, inode: &Inode) {
         self.dirty.lock().remove(&inode.id);
         self.open_files.forget(inode.id);
+        self.end_edits(inode);
     }
 
     /// Every inode with unreported content.
@@ -501,19 +538,33 @@ impl Recorder {
     /// As [`Recorder::emit_all`], if others have made the changes than those for whom this thread acts.
     pub(crate) fn emit_by(
         &self,
-        _names: &Namespace<'_>,
+        names: &Namespace<'_>,
         by: Actors,
         cause: Cause,
         ops: Vec<Op>,
         rows: Vec<Row>,
         intents: Vec<u64>,
     ) -> u64 {
+        let number = self.emit_pending(names, by, cause, ops, rows, None);
+        self.intents.end_after(number, intents);
+        number
+    }
+
+    /// As [`Recorder::emit_by`], for puts that may still wait for their hashes.
+    pub(crate) fn emit_pending(
+        &self,
+        _names: &Namespace<'_>,
+        by: Actors,
+        cause: Cause,
+        ops: Vec<Op>,
+        rows: Vec<Row>,
+        pending: Option<Pending>,
+    ) -> u64 {
+        self.note_change(cause);
         if let Some(behind) = self.behind.get() {
             (behind.reported)(&ops);
         }
-        let number = self.stream.emit_by(by, cause, ops, rows);
-        self.intents.end_after(number, intents);
-        number
+        self.stream.emit_by(by, cause, ops, rows, pending)
     }
 }
 

@@ -1,7 +1,7 @@
 //! A sink that can be replaced while its bucket is open.
 
 use crate::actor::Actors;
-use crate::change::{Change, ChangeSink, ContentWriter, Row, RowVisitor, SinkError};
+use crate::change::{Change, ChangeSink, ContentWriter, Row, RowVisitor, SinkError, Snapshot};
 use crate::path::BucketPath;
 use parking_lot::RwLock;
 use std::sync::Arc;
@@ -67,5 +67,21 @@ impl ChangeSink for ReplaceableSink {
 
     fn content_writer(&self) -> Option<Arc<dyn ContentWriter>> {
         self.current().content_writer()
+    }
+
+    fn keeps(&self, size: u64, blake3: &[u8; 32]) -> bool {
+        self.current().keeps(size, blake3)
+    }
+
+    fn takes_snapshots(&self) -> bool {
+        self.current().takes_snapshots()
+    }
+
+    fn drops_snapshots(&self) -> bool {
+        self.current().drops_snapshots()
+    }
+
+    fn submit_snapshot(&self, snapshot: &Snapshot) -> Result<(), SinkError> {
+        self.current().submit_snapshot(snapshot)
     }
 }

@@ -4,19 +4,23 @@
 //! as the caller has observed it. Write protection is ignored. The changes do not wait for the ledger or for an archive, so the
 //! caller syncs the bucket after the last one.
 
+mod former_names;
+mod write;
+
+pub use write::{Replacing, Source};
+
 use crate::any_bucket::AnyBucket;
-use crate::bucket::{Attributes, Found, FoundKind, LoopbackBucket, NewFile};
+use crate::bucket::{Closing, Found, FoundKind, LoopbackBucket, Metadata};
 use crate::change::Cause;
 use crate::error::{FsError, FsResult};
 use crate::inode::Inode;
 use crate::owner_access::ignoring_write_protection;
 use crate::path::BucketPath;
 use crate::recorder::{Expected, Observation, changed_meanwhile};
-use crate::vfs::{Caller, Ino, NODE, ReadFs, SetAttr, SetTime, Vfs};
+use crate::vfs::{Ino, NODE, SetAttr, SetTime, Vfs};
 use rustix::fs::RenameFlags;
 use rustix::io::Errno;
 use std::ffi::OsStr;
-use std::io::Read;
 use std::sync::Arc;
 
 /// What was at a path when the caller looked.
@@ -53,11 +57,7 @@ impl Observed {
 pub struct Restoring {
     stored: AnyBucket,
     inner: Arc<LoopbackBucket>,
-}
-
-/// The caller who gets what is created: this owner if the node may give files away.
-fn creator(uid: u32, gid: u32) -> Caller {
-    if rustix::process::geteuid().is_root() { Caller { uid, gid, ..NODE } } else { NODE }
+    closing: Closing,
 }
 
 /// Set attributes as the kernel would, because an archive has its own inode numbers and dates.
@@ -87,7 +87,21 @@ impl Restoring {
     pub fn of(bucket: &AnyBucket) -> FsResult<Self> {
         let inner = bucket.inner().ok_or_else(|| FsError::os("a zip bucket is read-only", Errno::OPNOTSUPP))?;
         inner.admit_change(true)?;
-        Ok(Self { stored: bucket.stored(), inner: Arc::clone(inner) })
+        Ok(Self { stored: bucket.stored(), inner: Arc::clone(inner), closing: Closing::IfNeeded })
+    }
+
+    /// Begin to change a copy. It keeps the recorded modes in any case, because it is compared with the ledger.
+    pub fn of_copy(copy: &Arc<LoopbackBucket>) -> Self {
+        Self { stored: AnyBucket::Loopback(Arc::clone(copy)), inner: Arc::clone(copy), closing: Closing::Never }
+    }
+
+    /// The metadata of what is at a path, as far as the node may read it.
+    ///
+    /// # Errors
+    /// `ENOENT`.
+    pub fn metadata(&self, path: &BucketPath) -> FsResult<Metadata> {
+        let (inode, stat) = self.inner.find(path)?;
+        Metadata::readable(inode.fd()?, &stat, inode.id)
     }
 
     /// Look at what a listing of the [stored](AnyBucket::stored) files has found.
@@ -136,87 +150,6 @@ impl Restoring {
             let done = act(&dir, name)?;
             self.inner.notify_kernel(&dir, name);
             Ok(done)
-        })
-    }
-
-    /// Store a file with these attributes, in a folder that exists. Zeros become holes.
-    ///
-    /// # Errors
-    /// Busy if the path does not have `replaced` any more; as [`LoopbackBucket::put`]. The path is then unchanged.
-    pub fn put(
-        &self,
-        path: &BucketPath,
-        attributes: Attributes,
-        replaced: Option<&Observed>,
-        data: &mut dyn Read,
-    ) -> FsResult<()> {
-        self.inner.admit_change(false)?;
-        let expected = replaced.map_or(Expected::Nothing, |replaced| Expected::Unchanged(&replaced.inode));
-        // The file is private until it has its owner.
-        let new = NewFile { mode: Some(0o600), mtime_ns: None, recorded: Some(attributes), kept: None, expected };
-        match self.change(path, |dir, name| self.inner.put_in(dir, name, &new, data, Vec::new()))? {
-            (_, Some(_)) => Ok(()),
-            (inode, None) => self.inner.settled(&inode).map(drop),
-        }
-    }
-
-    /// Make a symbolic link where nothing is.
-    ///
-    /// # Errors
-    /// As symlink(2); the ledger accepts nothing.
-    pub fn make_symlink(&self, path: &BucketPath, target: &[u8], attributes: Attributes) -> FsResult<()> {
-        self.inner.admit_change(false)?;
-        let fs = self.inner.vfs();
-        self.change(path, |dir, name| {
-            let made = fs.symlink(dir.ino, name, target, creator(attributes.uid, attributes.gid))?;
-            let time = SetAttr { mtime: Some(SetTime::At(attributes.mtime_ns)), ..SetAttr::default() };
-            let dated = fs.setattr(made.ino, None, time, NODE);
-            // The kernel did not look this link up, so drop its reference.
-            fs.forget(made.ino, 1);
-            dated.map(drop)
-        })
-    }
-
-    /// Make a folder with exactly these permission bits. It gets the owner of its parent, because its own is not recorded.
-    ///
-    /// # Errors
-    /// As mkdir(2); the ledger accepts nothing.
-    pub fn make_dir(&self, path: &BucketPath, mode: u32) -> FsResult<()> {
-        self.inner.admit_change(false)?;
-        let fs = self.inner.vfs();
-        let made = self.change(path, |dir, name| {
-            let parent = dir.stat()?;
-            fs.mkdir(dir.ino, name, mode, creator(parent.uid, parent.gid))
-        })?;
-        fs.forget(made.ino, 1);
-        if made.stat.mode == mode { Ok(()) } else { self.inner.set_mode(path, mode) }
-    }
-
-    /// Give a folder these permission bits.
-    ///
-    /// # Errors
-    /// As chmod(2); the ledger accepts nothing.
-    pub fn set_dir_mode(&self, path: &BucketPath, mode: u32) -> FsResult<()> {
-        self.inner.admit_change(false)?;
-        if let AnyBucket::Lz(archive) = &self.stored {
-            archive.prepare_change(path)?;
-        }
-        self.inner.recognize(path)?;
-        self.inner.set_mode(path, mode)
-    }
-
-    /// Give a file these attributes, and keep its content.
-    ///
-    /// # Errors
-    /// Busy if the file has changed; as chmod(2).
-    pub fn set_attributes(&self, file: &Observed, attributes: Attributes) -> FsResult<()> {
-        self.inner.admit_change(false)?;
-        let path = &file.found.path;
-        self.change(path, |_, _| {
-            let inode = self.unchanged(file)?;
-            // Only new permission bits are reported, so they come last.
-            self.inner.set_attributes(path, Attributes { mode: file.found.mode & 0o777, ..attributes })?;
-            self.inner.set_mode(path, attributes.mode_for(&inode.stat()?))
         })
     }
 

@@ -13,9 +13,10 @@ use crate::inode::{Dirty, Inode, Name, Received, Writing};
 use crate::lease::{LeaseAnswer, ReadLease};
 use crate::meter;
 use crate::path::BucketPath;
+use crate::read_twice::END_BYTES;
 use crate::recorder::{Namespace, Recorder, at_of};
-use crate::snapshot::END_BYTES;
 use crate::stat::{Id, Kind, Stat};
+use crate::stream::Pending;
 use crate::table::{self, InodeRow, NameRow, Settled};
 use crate::vfs::NODE;
 use rustix::fs::OFlags;
@@ -113,6 +114,7 @@ impl Recorder {
     /// # Errors
     /// The backing or the table cannot be read. The content stays unreported, and its intents stay valid.
     pub fn settle(&self, inode: &Arc<Inode>, in_close: bool) -> FsResult<Outcome> {
+        self.hash_views(inode);
         let flag = Arc::new(AtomicBool::new(false));
         {
             let mut writing = inode.writing.lock();
@@ -122,6 +124,9 @@ impl Recorder {
             let busy = if in_close { writing.writers > writing.flushed } else { writing.writers > 0 };
             if busy || writing.hashing.is_some() {
                 return Ok(Outcome::Writers);
+            }
+            if inode.edits().state.lock().has_views() {
+                return Ok(Outcome::Changed);
             }
             writing.hashing = Some(flag.clone());
         }
@@ -252,7 +257,7 @@ impl Recorder {
     }
 
     /// Request a lease, if leases are reliable there.
-    fn ask_for_lease<'a>(&self, inode: &Inode, file: &'a File) -> FsResult<LeaseAnswer<'a>> {
+    pub(crate) fn ask_for_lease<'a>(&self, inode: &Inode, file: &'a File) -> FsResult<LeaseAnswer<'a>> {
         if self.leases.are_sound_for(inode) { ReadLease::ask(file) } else { Ok(LeaseAnswer::Unsupported) }
     }
 
@@ -353,6 +358,8 @@ impl Recorder {
         writing.last_hash = Some((Instant::now(), found.began.elapsed()));
         if writing.dirty.is_none() {
             self.mark_clean(inode);
+        } else {
+            self.mark_logged(inode, &mut inode.edits().state.lock(), self.stream.last());
         }
         Ok(Outcome::Done(number))
     }
@@ -366,6 +373,19 @@ impl Recorder {
         stat: &Stat,
         content: Settled,
         evidence: Evidence,
+    ) -> FsResult<Option<u64>> {
+        self.report_pending(names, inode, dirty, stat, (content, evidence), None)
+    }
+
+    /// As [`Recorder::report_content`], for puts that may still wait for their hashes.
+    pub(crate) fn report_pending(
+        &self,
+        names: &Namespace<'_>,
+        inode: &Arc<Inode>,
+        dirty: &Dirty,
+        stat: &Stat,
+        (content, evidence): (Settled, Evidence),
+        pending: Option<Pending>,
     ) -> FsResult<Option<u64>> {
         let row = self.inode_row(inode.id)?;
         let links = self.current_links(inode, row.as_ref())?;
@@ -388,7 +408,8 @@ impl Recorder {
         }
         let is_foreign = dirty.cause == Cause::Foreign;
         let was_foreign = row.as_ref().is_some_and(InodeRow::is_foreign);
-        let written = !dirty.times_set && stat.mtime_ns != dirty.mtime_before_ns;
+        let needs_put = dirty.mtime_before_ns == i64::MIN;
+        let written = needs_put || (!dirty.times_set && stat.mtime_ns != dirty.mtime_before_ns);
         let same = !written && row.as_ref().is_some_and(|old| old.says_the_same(&new));
         // Only hashes can show that what was touched behind the mount is still the recorded content.
         let keeps_its_mark = is_foreign == was_foreign || (is_foreign && new.content.hashes().is_some());
@@ -406,7 +427,9 @@ impl Recorder {
             let put = table::put(path, content_of(&new), stat, evidence);
             ops.push(if dirty.accepted { Op::Accept(put) } else { Op::Put(put) });
         }
-        Ok(Some(self.emit_by(names, self.actors_of(inode, dirty.cause), dirty.cause, ops, rows, intents)))
+        let number = self.emit_pending(names, self.actors_of(inode, dirty.cause), dirty.cause, ops, rows, pending);
+        self.intents.end_after(number, intents);
+        Ok(Some(number))
     }
 
     /// Whether the table has all these names for `inode`. The inode's row alone is not enough, because one of its names may now
@@ -519,6 +542,7 @@ impl Recorder {
             accepted: false,
             received: None,
         };
+        self.mark_unlogged(inode, &mut inode.edits().state.lock());
         self.report_content(&names, inode, &as_reported, &stat, Settled::Open, Evidence::OpenWriters).map(drop)
     }
 }

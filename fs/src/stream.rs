@@ -1,5 +1,10 @@
 //! The numbered stream of changes. A change gets its number under the namespace lock; a thread delivers it to the sink later.
 
+mod pending;
+mod touched;
+
+pub(crate) use pending::Pending;
+
 use crate::actor::Actors;
 use crate::change::{Cause, Change, ChangeSink, Op, Row, SinkError};
 use crate::error::{FsError, FsResult};
@@ -14,6 +19,7 @@ use std::os::fd::OwnedFd;
 use std::sync::Arc;
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use touched::Touched;
 
 /// Items delivered in one batch.
 const BATCH_MAX: usize = 512;
@@ -25,6 +31,8 @@ const CALM: Duration = Duration::from_millis(10);
 const LATE: Duration = Duration::from_secs(2);
 /// or when this many changes wait, or when a thread waits for them.
 const BACKLOG_MAX: usize = QUEUE_MAX / 2;
+/// Saves are frozen in bursts, with pauses that are longer than [`CALM`].
+const CALM_AFTER_FROZEN: Duration = Duration::from_millis(50);
 /// Number of delivered items that are removed before another thread may have the lock.
 const TURN: usize = 32;
 /// Number of waiting changes from which removed files are freed later.
@@ -43,14 +51,15 @@ pub struct Stream {
     progress: Condvar,
     deliverer: Mutex<Option<JoinHandle<()>>>,
     removed: Removed,
+    pub(crate) touched: Touched,
 }
 
 struct State {
     last: u64,
     delivered: u64,
     queue: VecDeque<Queued>,
-    /// When the last item was added.
-    last_push: Instant,
+    /// Until when programs count as busy.
+    busy_until: Instant,
     /// Rows that are not in the sink yet, each with the position after which the sink has it.
     unwritten: HashMap<Vec<u8>, (u64, Option<Vec<u8>>)>,
     /// Number of items queued and written. Rows without a change count too.
@@ -59,6 +68,8 @@ struct State {
     problem: Option<SinkError>,
     /// Whether a thread waits for delivery.
     awaited: bool,
+    /// Since when a program or a client has waited for the next delivery.
+    blocked_since: Option<Instant>,
     stopping: bool,
 }
 
@@ -68,6 +79,7 @@ struct Item {
     changes: Vec<Change>,
     by: Actors,
     rows: Vec<Row>,
+    pending: Option<Pending>,
 }
 
 /// Called when the sink has an item.
@@ -116,18 +128,20 @@ impl Stream {
                 last,
                 delivered: last,
                 queue: VecDeque::new(),
-                last_push: Instant::now(),
+                busy_until: Instant::now(),
                 unwritten: HashMap::new(),
                 handed: 0,
                 written: 0,
                 problem: None,
                 awaited: false,
+                blocked_since: None,
                 stopping: false,
             }),
             work: Condvar::new(),
             progress: Condvar::new(),
             deliverer: Mutex::new(None),
             removed: Removed::default(),
+            touched: Touched::default(),
         });
         let run = stream.clone();
         let thread = std::thread::Builder::new().name("deliver".into()).spawn(move || run.deliver())?;
@@ -209,7 +223,10 @@ impl Stream {
                 }
                 Some(problem) => return Err(problem.clone().into()),
                 None if state.queue.len() < QUEUE_MAX => return Ok(()),
-                None => self.progress.wait(&mut state),
+                None => {
+                    state.blocked_since.get_or_insert_with(Instant::now);
+                    self.progress.wait(&mut state);
+                }
             }
         }
     }
@@ -233,11 +250,18 @@ impl Stream {
     /// Give each of `ops` the next number. The sink gets them and their `rows` together, or nothing. Returns the last number. The
     /// caller holds the namespace lock.
     pub fn emit(&self, cause: Cause, ops: Vec<Op>, rows: Vec<Row>) -> u64 {
-        self.emit_by(Actors::default(), cause, ops, rows)
+        self.emit_by(Actors::default(), cause, ops, rows, None)
     }
 
     /// As [`Stream::emit`], with those who have made the changes.
-    pub(crate) fn emit_by(&self, by: Actors, cause: Cause, ops: Vec<Op>, rows: Vec<Row>) -> u64 {
+    pub(crate) fn emit_by(
+        &self,
+        by: Actors,
+        cause: Cause,
+        ops: Vec<Op>,
+        rows: Vec<Row>,
+        pending: Option<Pending>,
+    ) -> u64 {
         let mut state = self.state.lock();
         let time_us = now_us();
         let mut changes = Vec::with_capacity(ops.len());
@@ -246,7 +270,7 @@ impl Stream {
             changes.push(Change { number: state.last, time_us, cause, op });
         }
         let number = state.last;
-        self.push(&mut state, Item { changes, by, rows }, None);
+        self.push(&mut state, Item { changes, by, rows, pending }, None);
         number
     }
 
@@ -271,8 +295,10 @@ impl Stream {
         for row in &item.rows {
             state.unwritten.insert(row.key.clone(), (at, row.value.clone()));
         }
+        self.touched.add(item.rows.iter().map(|row| row.key.as_slice()));
+        let calm = if item.pending.is_some() { CALM_AFTER_FROZEN } else { CALM };
+        state.busy_until = state.busy_until.max(Instant::now() + calm);
         state.queue.push_back(Queued { item: Arc::new(item), then });
-        state.last_push = Instant::now();
         if matches!(state.queue.len(), 1 | BACKLOG_MAX) {
             self.work.notify_one();
         }
@@ -346,6 +372,26 @@ impl Stream {
     /// # Errors
     /// The problem that prevents it.
     pub fn wait(&self, number: u64) -> FsResult<()> {
+        self.wait_for(number, true)
+    }
+
+    /// As [`Stream::wait`], for a thread that no program waits for.
+    pub(crate) fn wait_in_background(&self, number: u64) -> FsResult<()> {
+        self.wait_for(number, false)
+    }
+
+    /// How long a program or a client has waited for the next delivery.
+    pub(crate) fn blocked_for(&self) -> Duration {
+        self.state.lock().blocked_since.map_or(Duration::ZERO, |since| since.elapsed())
+    }
+
+    /// Deliver without waiting for programs to pause.
+    pub(crate) fn hurry(&self) {
+        self.state.lock().awaited = true;
+        self.work.notify_one();
+    }
+
+    fn wait_for(&self, number: u64, is_blocking: bool) -> FsResult<()> {
         let mut state = self.state.lock();
         // A new sink may have lower numbers.
         while state.delivered < number.min(state.last) {
@@ -354,6 +400,9 @@ impl Stream {
             }
             if state.stopping && state.queue.is_empty() {
                 return Err(FsError::Interrupted);
+            }
+            if is_blocking {
+                state.blocked_since.get_or_insert_with(Instant::now);
             }
             self.await_delivery(&mut state);
         }
@@ -414,13 +463,14 @@ impl Stream {
                 state.next_items()
             };
             self.removed.free();
-            let taken = self.sink.submit_by(&changes_of(&items), &actors_of(&items), &rows_of(&items));
+            let taken = self.submit_first(&items);
             let mut state = self.state.lock();
             match taken {
-                Ok(()) => {
-                    due = due.saturating_sub(items.len());
+                Ok(count) => {
+                    due = due.saturating_sub(count);
                     state.problem = None;
-                    State::taken(&mut state, items.len());
+                    State::taken(&mut state, count);
+                    state.blocked_since = None;
                 }
                 Err(problem) => {
                     if state.problem.is_none() {
@@ -442,25 +492,13 @@ impl Stream {
     fn gather(&self, state: &mut MutexGuard<'_, State>) {
         let start = Instant::now();
         while !state.is_urgent() && start.elapsed() < LATE {
-            let left = CALM.saturating_sub(state.last_push.elapsed());
+            let left = state.busy_until.saturating_duration_since(Instant::now());
             if left.is_zero() {
                 break;
             }
             self.work.wait_for(state, left);
         }
     }
-}
-
-fn changes_of(items: &[Arc<Item>]) -> Vec<Change> {
-    items.iter().flat_map(|item| &item.changes).cloned().collect()
-}
-
-fn actors_of(items: &[Arc<Item>]) -> Vec<Actors> {
-    items.iter().flat_map(|item| std::iter::repeat_n(item.by.clone(), item.changes.len())).collect()
-}
-
-fn rows_of(items: &[Arc<Item>]) -> Vec<Row> {
-    items.iter().flat_map(|item| &item.rows).cloned().collect()
 }
 
 impl State {

@@ -15,6 +15,29 @@ use std::os::unix::ffi::OsStrExt;
 /// Set in [`InodeRow::intent`] while the reported content is foreign. No intent has so high a number.
 const FOREIGN: u64 = 1 << 63;
 
+/// The keys of all names begin with this.
+pub(crate) const NAMES: &[u8] = b"n";
+const INODES: &[u8] = b"i";
+
+/// What the key of a row stands for.
+pub(crate) enum RowKey<'a> {
+    Name(Id, &'a [u8]),
+    Inode(Id),
+}
+
+impl RowKey<'_> {
+    pub(crate) fn of(key: &[u8]) -> Option<RowKey<'_>> {
+        let (tag, rest) = key.split_at_checked(1)?;
+        let (id, name) = rest.split_first_chunk()?;
+        let id = Id(u64::from_be_bytes(*id));
+        match tag {
+            NAMES => Some(RowKey::Name(id, name)),
+            INODES => Some(RowKey::Inode(id)),
+            _ => None,
+        }
+    }
+}
+
 /// A reported name.
 #[derive(Debug, Clone, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct NameRow {
@@ -131,12 +154,12 @@ pub fn name_key(dir: Id, name: &OsStr) -> Vec<u8> {
 
 /// Key of an inode's row.
 pub fn inode_key(id: Id) -> Vec<u8> {
-    [b"i".as_slice(), &id.0.to_be_bytes()].concat()
+    [INODES, &id.0.to_be_bytes()].concat()
 }
 
 /// Prefix of the keys of all names in a directory.
 pub(crate) fn name_prefix(dir: Id) -> Vec<u8> {
-    [b"n".as_slice(), &dir.0.to_be_bytes()].concat()
+    [NAMES, &dir.0.to_be_bytes()].concat()
 }
 
 /// A row that sets `value`.

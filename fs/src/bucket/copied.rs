@@ -1,31 +1,17 @@
 //! Additional operations for a copy of another machine's bucket: known hashes, symbolic links, owners and times.
 
-use super::LoopbackBucket;
-use super::metadata::if_possible;
+use super::{Closing, LoopbackBucket, Metadata};
 use crate::change::Hashes;
 use crate::error::FsResult;
 use crate::lease::{LeaseAnswer, ReadLease};
+use crate::metadata::Attributes;
 use crate::path::BucketPath;
-use crate::stat::Stat;
+use crate::stat::Id;
 use crate::table::Settled;
-use crate::vfs::{NODE, ReadFs, SetAttr, SetTime, Vfs};
-use rustix::fs::Mode;
-use rustix::io::Errno;
+use crate::vfs::{NODE, ReadFs, SetAttr, Vfs};
 use std::fs::File;
+use std::os::fd::AsFd;
 use std::time::{Duration, UNIX_EPOCH};
-
-/// Attributes of a file as they were recorded.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Attributes {
-    /// Permission bits, `0o7777`.
-    pub mode: u32,
-    /// Owner.
-    pub uid: u32,
-    /// Group.
-    pub gid: u32,
-    /// Modification time, nanoseconds since 1970.
-    pub mtime_ns: i64,
-}
 
 impl Attributes {
     /// Give these attributes to a file whose content is complete. The owner stays if this process may not change it.
@@ -33,23 +19,7 @@ impl Attributes {
     /// # Errors
     /// The error of a system call.
     pub fn give_to(&self, file: &File) -> FsResult<()> {
-        let mut stat = Stat::of_fd(file)?;
-        if (stat.uid, stat.gid) != (self.uid, self.gid) {
-            // An ordinary user may be able to set the group, but not the owner.
-            for (uid, gid) in [(None, Some(self.gid)), (Some(self.uid), None)] {
-                if_possible(std::os::unix::fs::fchown(file, uid, gid).map_err(Into::into))?;
-            }
-            stat = Stat::of_fd(file)?;
-        }
-        set_modified(file, self.mtime_ns)?;
-        Ok(rustix::fs::fchmod(file, Mode::from_raw_mode(self.mode_for(&stat)))?)
-    }
-
-    /// The permission bits for a file with the owner of `stat`. A set-id bit would give the rights of somebody else.
-    pub(crate) fn mode_for(&self, stat: &Stat) -> u32 {
-        let user = if stat.uid == self.uid { 0 } else { libc::S_ISUID };
-        let group = if stat.gid == self.gid { 0 } else { libc::S_ISGID };
-        self.mode & 0o7777 & !(user | group)
+        Metadata::of(file, |_| Id(0))?.with(*self).give(file.as_fd(), Closing::SetId).map(drop)
     }
 }
 
@@ -117,23 +87,7 @@ impl LoopbackBucket {
     /// `ENOENT`; what the kernel answers otherwise.
     pub fn set_attributes(&self, path: &BucketPath, wanted: Attributes) -> FsResult<()> {
         let (inode, stat) = self.find(path)?;
-        if (stat.uid, stat.gid) != (wanted.uid, wanted.gid) {
-            let owner = SetAttr { uid: Some(wanted.uid), gid: Some(wanted.gid), ..SetAttr::default() };
-            match self.fs.setattr(inode.ino, None, owner, NODE) {
-                Err(error) if error.errno() == Errno::PERM => {}
-                set => drop(set?),
-            }
-        }
-        // Set the mode last, because a change of owner clears the set-id bits.
-        let mode = Some(wanted.mode).filter(|_| inode.stat().is_ok_and(|stat| stat.mode != wanted.mode));
-        let mtime = Some(SetTime::At(wanted.mtime_ns)).filter(|_| stat.mtime_ns != wanted.mtime_ns);
-        let rest = SetAttr { mode, mtime, ..SetAttr::default() };
-        if !rest.is_empty() {
-            self.fs.setattr(inode.ino, None, rest, NODE)?;
-            if let Some(kernel) = self.recorder.kernel() {
-                kernel.attributes_changed(inode.ino);
-            }
-        }
+        self.give(&inode, &Metadata::readable(inode.fd()?, &stat, inode.id)?.with(wanted), Closing::Never)?;
         self.recorder.stream.drain()
     }
 }

@@ -406,7 +406,7 @@ impl LoopbackBucket {
 
     /// Whether the content at `path` is not reported yet.
     pub fn is_pending(&self, path: &BucketPath) -> bool {
-        self.find(path).is_ok_and(|(inode, _)| inode.writing.lock().dirty.is_some())
+        self.find(path).is_ok_and(|(inode, _)| self.recorder.is_changing(&inode))
     }
 
     /// Whether the content at `path` is not reported yet, and will be reported as foreign.

@@ -1,7 +1,7 @@
 //! `put`: receives a file beside its destination, hashes it at the same time, and renames it into place.
 
 use super::LoopbackBucket;
-use super::copied::{Attributes, set_modified};
+use super::{Attributes, copied::set_modified};
 use crate::change::Hashes;
 use crate::cipher::RECORD_BYTES;
 use crate::content::Aside;
@@ -9,7 +9,7 @@ use crate::error::{FsError, FsResult};
 use crate::hashing::{Hashed, Hashing};
 use crate::inode::Inode;
 use crate::intent::Intent;
-use crate::loopback::ACCESS_LIST;
+use crate::metadata::ACCESS_LIST;
 use crate::owner_access::{changing, granted};
 use crate::packs::Packs;
 use crate::path::BucketPath;
@@ -47,12 +47,14 @@ pub struct Stored {
     pub hashes: Hashes,
 }
 
+type Finish<'a> = &'a dyn Fn(&File) -> FsResult<()>;
+
 /// What a put does, apart from storing the content.
 pub(crate) struct NewFile<'a> {
     pub(crate) mode: Option<u32>,
     pub(crate) mtime_ns: Option<i64>,
-    /// Of a file that is restored: the attributes that it gets when it is complete. Its zeros become holes.
-    pub(crate) recorded: Option<Attributes>,
+    /// Of a file that is restored: gives it its metadata when it is complete. Its zeros become holes.
+    pub(crate) recorded: Option<Finish<'a>>,
     /// Of a content that comes unchecked from the packs: the BLAKE3 hash that it must have.
     pub(crate) kept: Option<[u8; 32]>,
     /// What it may replace.
@@ -136,10 +138,21 @@ impl LoopbackBucket {
         (size, blake3): (u64, [u8; 32]),
     ) -> FsResult<()> {
         let (dir, name) = self.place_for(path)?;
-        let (recorded, kept) = (Some(attributes), Some(blake3));
-        let new = NewFile { mode: Some(0o600), mtime_ns: None, recorded, kept, expected: Expected::Nothing };
-        let (inode, reported) = self.put_in(&dir, name, &new, &mut packs.read_unchecked(size, blake3)?, Vec::new())?;
-        self.notify_kernel(&dir, name);
+        let data = &mut packs.read_unchecked(size, blake3)?;
+        self.put_recorded((&dir, name), (data, Some(blake3)), Expected::Nothing, &|file| attributes.give_to(file))
+    }
+
+    /// Store a file that is private until `finish` gives it its metadata. `kept` is as in [`NewFile`].
+    pub(crate) fn put_recorded(
+        &self,
+        (dir, name): (&Arc<Inode>, &OsStr),
+        (data, kept): (&mut dyn Read, Option<[u8; 32]>),
+        expected: Expected<'_>,
+        finish: Finish<'_>,
+    ) -> FsResult<()> {
+        let new = NewFile { mode: Some(0o600), mtime_ns: None, recorded: Some(finish), kept, expected };
+        let (inode, reported) = self.put_in(dir, name, &new, data, Vec::new())?;
+        self.notify_kernel(dir, name);
         if reported.is_none() { self.settled(&inode).map(drop) } else { Ok(()) }
     }
 
@@ -160,7 +173,7 @@ impl LoopbackBucket {
         if there.as_ref().is_some_and(|(inode, _)| inode.kind == Kind::Directory) {
             return Err(FsError::os(name.display().to_string(), Errno::ISDIR));
         }
-        let replaced = there.filter(|(inode, _)| inode.kind == Kind::File);
+        let replaced = there.filter(|(inode, _)| inode.kind == Kind::File && new.recorded.is_none());
         let temporary = self.recorder.staged.new_name()?;
         let temporary = &temporary.name;
         let (stage, hashed) = self.stage(dir, temporary, replaced, new, data)?;
@@ -211,7 +224,7 @@ impl LoopbackBucket {
                 set_modified(&file, mtime_ns)?;
             }
             if let Some(recorded) = recorded {
-                recorded.give_to(&file)?;
+                recorded(&file)?;
             }
             Ok(hashed)
         };

@@ -2,7 +2,7 @@
 //! daemon.
 
 use crate::error::FsResult;
-use crate::loopback::ACCESS_LIST;
+use crate::metadata::ACCESS_LIST;
 use crate::privilege::is_in_group;
 use crate::vfs::{Attr, Caller, Ino, SetAttr, Vfs};
 use parking_lot::Mutex;

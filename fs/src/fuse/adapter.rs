@@ -231,7 +231,7 @@ impl Filesystem for Adapter {
     fn write(
         &self,
         _req: &Request,
-        _ino: INodeNo,
+        ino: INodeNo,
         fh: FileHandle,
         offset: u64,
         data: &[u8],
@@ -248,6 +248,9 @@ impl Filesystem for Adapter {
         } else {
             self.vfs.write(Fh(fh.0), offset, data, drop_set_id)
         };
+        if let Some(recorder) = self.recorder.as_ref().filter(|_| write_flags.contains(WriteFlags::FUSE_WRITE_CACHE)) {
+            recorder.note_mapped_write(Ino(ino.0));
+        }
         match written {
             Ok(written) => reply.written(written as u32),
             Err(error) => reply.error(code(&error)),

@@ -114,6 +114,7 @@ impl AnyBucket {
         let adapter = adapter(self.vfs(), self.trust(), replay.clone(), &options, mounts);
         let own_notifier = Arc::clone(&adapter.notifier);
         let contents = Arc::clone(&adapter.contents);
+        let plain = Arc::clone(&adapter.plain);
         let session = start(self, adapter, watch.clone(), mountpoint, &options)?;
         own_notifier.get_or_init(|| session.notifier());
         let entry = top_at(mountpoint);
@@ -131,7 +132,7 @@ impl AnyBucket {
         });
         let replayer = target.map(Replayer::start).transpose()?;
         let notifier = session.notifier();
-        self.served_to(Some(Arc::new(Mounted { notifier, control, contents, replayer: replayer.clone() })));
+        self.served_to(Some(Arc::new(Mounted { notifier, control, contents, plain, replayer: replayer.clone() })));
         let (bucket, mountpoint, session) = (self.clone(), mountpoint.to_owned(), Some(session));
         let notify_unmounted = |bucket: &AnyBucket| bucket.served_to(None);
         Ok(Mount { bucket, notify_unmounted, mountpoint, entry, watch, replayer, session })
@@ -170,6 +171,7 @@ struct Mounted {
     notifier: Notifier,
     control: Option<Control>,
     contents: Arc<Contents>,
+    plain: Arc<Plain>,
     replayer: Option<Arc<Replayer>>,
 }
 
@@ -197,6 +199,8 @@ impl Kernel for Mounted {
     }
 
     fn content_changed(&self, ino: Ino) {
+        // A restore may have given a folder a default ACL.
+        self.plain.forget();
         self.contents.forgotten(ino);
         self.attributes_changed(ino);
     }
@@ -214,6 +218,8 @@ fn start(
     mountpoint: &Path,
     options: &MountOptions,
 ) -> FsResult<BackgroundSession> {
+    let mut adapter = adapter;
+    adapter.recorder = bucket.inner().map(|bucket| Arc::clone(bucket.recorder()));
     let session = mounted(adapter, watch, mountpoint, options)?;
     // The kernel would read what is stored.
     let is_sealed = matches!(bucket, AnyBucket::Sealed(_));
@@ -247,12 +253,13 @@ fn adapter(
         trust,
         checked: is_checked(options),
         backings: Backings::new(trust.exclusive),
+        recorder: None,
         contents: Arc::default(),
         listings: Listings::default(),
         handles,
         notifier: Arc::default(),
         running: Running::default(),
-        plain: Plain::default(),
+        plain: Arc::default(),
         replay,
     }
 }

@@ -45,7 +45,7 @@ impl Adapter {
             claim.opened();
         }
         match way.as_ref().map(Option::as_deref) {
-            Ok(Some(IoPath::Through(id))) => reply.opened_passthrough(fh, through_flags(&self.trust, flags), id),
+            Ok(Some(IoPath::Through(id))) => reply.opened_passthrough(fh, self.through_flags(flags), id),
             Ok(Some(IoPath::Asking) | None) => reply.opened(fh, answer),
             Err(error) => reply.error(*error),
         }
@@ -67,7 +67,7 @@ impl Adapter {
         let way = self.way(attr.ino, &opened, |fd| reply.open_backing(fd));
         match way.as_ref().map(Option::as_deref) {
             Ok(Some(IoPath::Through(id))) => {
-                let answer = through_flags(&self.trust, flags);
+                let answer = self.through_flags(flags);
                 reply.created_passthrough(ttl, &file, generation, fh, answer, id);
             }
             Ok(Some(IoPath::Asking) | None) => reply.created(ttl, &file, generation, fh, answer),
@@ -77,6 +77,13 @@ impl Adapter {
                 reply.error(*error);
             }
         }
+    }
+
+    /// With snapshots, a writer that joins passthrough readers still sends its writes.
+    fn through_flags(&self, flags: i32) -> FopenFlags {
+        let has_snapshots = self.recorder.as_ref().is_some_and(|recorder| recorder.snapshots.are_on());
+        let must_be_seen = has_snapshots && flags & libc::O_ACCMODE != libc::O_RDONLY;
+        through_flags(&self.trust, if must_be_seen { flags | libc::O_DIRECT } else { flags })
     }
 
     /// How the reads and writes of a new handle are served. `None` if the `Vfs` offers no backing file.

@@ -9,6 +9,7 @@ use super::passthrough::Backings;
 use super::running_programs::Running;
 use crate::error::FsResult;
 use crate::open_handles::OpenHandles;
+use crate::recorder::Recorder;
 use crate::vfs::{Attr, AttrCaching, CachePolicy, Dirent, Fh, Ino, Vfs};
 use fuser::{
     Errno, FileAttr, FileType, Generation, INodeNo, ReplyAttr, ReplyDirectoryPlus, ReplyEmpty, ReplyEntry, ReplyXattr,
@@ -27,13 +28,15 @@ pub(super) struct Adapter {
     /// The kernel checks permissions.
     pub(super) checked: bool,
     pub(super) backings: Backings,
+    /// Of a bucket that can be changed.
+    pub(super) recorder: Option<Arc<Recorder>>,
     pub(super) contents: Arc<Contents>,
     pub(super) listings: Listings,
     pub(super) handles: OpenHandles,
     /// Set when the mount has begun, if it can have another one beside it.
     pub(super) notifier: Arc<OnceLock<fuser::Notifier>>,
     pub(super) running: Running,
-    pub(super) plain: acl::Plain,
+    pub(super) plain: Arc<acl::Plain>,
     pub(super) replay: Arc<Replay>,
 }
 
@@ -70,7 +73,7 @@ impl Adapter {
 
     /// Permission bits for a new file or folder in `parent`.
     pub(super) fn masked(&self, parent: INodeNo, mode: u32, umask: u32) -> u32 {
-        acl::masked(&*self.vfs, self.trust.exclusive.then_some(&self.plain), Ino(parent.0), mode, umask)
+        acl::masked(&*self.vfs, self.trust.exclusive.then_some(&*self.plain), Ino(parent.0), mode, umask)
     }
 
     pub(super) fn attr(&self, result: FsResult<Attr>, reply: ReplyAttr) {

@@ -1,17 +1,19 @@
-//! Attributes. New permission bits are recorded. New owners and times are not; the next put includes them.
+//! Attributes. New permission bits are recorded. New times are only in the next put, and the next snapshot.
 //!
-//! If other machines have copies, a new owner or access control list is recorded like new permission bits, so that they learn of it.
+//! With snapshots or copies, a new owner or ACL is recorded like new permission bits. So the log says for which positions the rights
+//! in a manifest hold, and copies learn of the change.
 
 use super::LoopbackFs;
 use crate::change::{Cause, Content, Evidence, Op};
 use crate::error::FsResult;
-use crate::inode::Inode;
+use crate::inode::{Inode, Writing};
 use crate::intent::Intent;
 use crate::lease::through_procfs;
+use crate::metadata::{ACCESS_LIST, Metadata, is_of_access};
 use crate::owner_access::outside_grants;
 use crate::privilege::set_id_lost;
 use crate::recorder::at_of;
-use crate::stat::{Kind, Stat};
+use crate::stat::{Id, Kind, Stat};
 use crate::table::{self, InodeRow};
 use crate::vfs::{Attr, Caller, Fh, Ino, NODE, SetAttr, SetTime};
 use rustix::fs::{AtFlags, CWD, Mode, OFlags, Timespec, Timestamps, UTIME_NOW, UTIME_OMIT, XattrFlags};
@@ -23,9 +25,6 @@ use std::sync::Arc;
 
 /// The extended attribute that holds the capabilities of a program. The kernel asks for it before it writes to a file.
 pub(super) const CAPABILITIES: &str = "security.capability";
-
-/// The extended attribute that holds a POSIX access control list.
-pub(crate) const ACCESS_LIST: &str = "system.posix_acl_access";
 
 /// How a change of attributes may change who has access, apart from the permission bits.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -39,7 +38,7 @@ pub(crate) enum Access {
 
 impl Access {
     fn of_xattr(name: &OsStr) -> Self {
-        if name == ACCESS_LIST || name == "system.posix_acl_default" { Self::List } else { Self::Same }
+        if is_of_access(name.as_encoded_bytes()) { Self::List } else { Self::Same }
     }
 }
 
@@ -73,6 +72,9 @@ impl LoopbackFs {
     ) -> FsResult<()> {
         let handle = fh.and_then(|fh| self.files.get(fh).ok()).filter(|h| h.writable());
         self.recorder.begin_write(inode, size == 0, who)?;
+        let edit = self.recorder.begin_edit(inode);
+        edit.preserve(size..u64::MAX);
+        self.recorder.add_actors(inode, &self.recorder.acting(Cause::Mount));
         let cut = |file: &std::fs::File| -> FsResult<()> {
             if drop_set_id {
                 super::drop_set_id(file, who)?;
@@ -86,6 +88,7 @@ impl LoopbackFs {
         if size == 0 && done.is_ok() {
             self.recorder.emptied(inode);
         }
+        drop(edit);
         self.recorder.end_write(inode, false);
         done
     }
@@ -99,21 +102,31 @@ impl LoopbackFs {
         access: Access,
         act: impl FnOnce() -> FsResult<()>,
     ) -> FsResult<()> {
+        let act = || self.recorder.restamping(inode, act).and_then(|()| self.note_metadata(inode, access));
+        let is_partial = || inode.edits().state.lock().is_partial;
+        let has_next_put = |writing: &Writing| {
+            writing.dirty.is_some() && (is_partial() || !self.recorder.is_as_logged(inode, writing))
+        };
+
+        self.recorder.recognize_copy(inode);
+        self.recorder.freeze_finished_save(inode);
+        let gate = self.recorder.snapshots.enter();
         if !inode.kind.is_recorded() {
             return act();
         }
         // The next put will contain the attributes. The lock prevents a report in between.
         let writing = inode.writing.lock();
-        if writing.dirty.is_some() {
-            return act().and_then(|()| self.join_next_put(inode, access));
+        if has_next_put(&writing) {
+            return self.join_next_put(inode, &writing, access, act);
         }
-        drop(writing);
+        drop((writing, gate));
+
         self.recorder.stream.admit(false)?;
         let names = self.recorder.lock_names();
         // Hold this to the end. Otherwise a new writer would see a change time that is newer than the one in the table.
         let mut writing = inode.writing.lock();
-        if writing.dirty.is_some() {
-            return act().and_then(|()| self.join_next_put(inode, access));
+        if has_next_put(&writing) {
+            return self.join_next_put(inode, &writing, access, act);
         }
         let before = inode.stat()?;
         let row = self.recorder.inode_row(inode.id)?;
@@ -126,6 +139,11 @@ impl LoopbackFs {
         let id = self.recorder.intents.note(intent, who.uid, who.pid)?;
         act().inspect_err(|_| self.recorder.intents.end_now(&[id]))?;
         let after = inode.stat()?;
+        let has_new_access = access == Access::List || (after.uid, after.gid) != (before.uid, before.gid);
+        if inode.id == Id::ROOT && (has_new_access || after.mode != before.mode) {
+            // Only snapshots have the permissions of the top folder.
+            self.recorder.snapshots.schedule.hurry();
+        }
         let known = row.filter(|row| inode.kind == Kind::Directory || row.matches(&before));
         let Some(mut row) = known else {
             // The file had changed since its last report, so the put with the new permission bits is foreign.
@@ -140,10 +158,13 @@ impl LoopbackFs {
         };
         (row.ctime_ns, row.mode) = (after.ctime_ns, after.mode);
         let inode_row = table::set(table::inode_key(inode.id), &row)?;
-        let is_of_access = access == Access::List || (after.uid, after.gid) != (before.uid, before.gid);
-        let is_reported = after.mode != before.mode || (is_of_access && self.recorder.stream.sink().has_copies());
+        let is_reported = after.mode != before.mode || (has_new_access && self.records_access());
         let ops = if is_reported { self.mode_ops(inode, &row, &after)? } else { Vec::new() };
-        if ops.is_empty() {
+        if is_reported && ops.is_empty() && writing.dirty.is_some() {
+            // The last put still waits for its hashes, so it cannot be repeated.
+            self.recorder.mark_dirty(inode, &mut writing, vec![id], Cause::Mount, &before);
+            self.recorder.note_close(inode, &writing);
+        } else if ops.is_empty() {
             self.recorder.note(vec![inode_row], vec![id]);
         } else {
             self.recorder.emit_all(&names, row.cause_again(), ops, vec![inode_row], vec![id]);
@@ -151,14 +172,53 @@ impl LoopbackFs {
         Ok(())
     }
 
-    /// The next report of an unreported file has new attributes, so it names who has set them. If copies must learn of new access,
-    /// it is a put even if the content is the same.
-    fn join_next_put(&self, inode: &Arc<Inode>, access: Access) -> FsResult<()> {
+    fn records_access(&self) -> bool {
+        self.recorder.snapshots.are_on() || self.recorder.stream.sink().has_copies()
+    }
+
+    /// Let the next snapshot read the metadata of `inode`.
+    fn note_metadata(&self, inode: &Inode, access: Access) -> FsResult<()> {
+        if !self.recorder.snapshots.are_on() {
+            return Ok(());
+        }
+        if inode.kind.is_recorded() {
+            self.recorder.touch(&[table::inode_key(inode.id)]);
+        } else {
+            let keys = inode.names().into_iter().map(|name| table::name_key(name.parent.id, &name.name));
+            self.recorder.touch(&Vec::from_iter(keys));
+        }
+
+        // The entry may be gone before that snapshot.
+        if access == Access::List && Metadata::readable(inode.fd()?, &inode.stat()?, inode.id)?.has_acl() {
+            self.recorder.note_acl()?;
+        }
+        Ok(())
+    }
+
+    /// Call `act` for an unreported file. Its next put names who has changed its mode or owner, because it states them. If new
+    /// access is recorded, there is a put even if the content is the same.
+    fn join_next_put(
+        &self,
+        inode: &Arc<Inode>,
+        writing: &Writing,
+        access: Access,
+        act: impl FnOnce() -> FsResult<()>,
+    ) -> FsResult<()> {
         /// No file has these permission bits.
         const UNKNOWN_MODE: u32 = u32::MAX;
-        self.recorder.add_actors(inode, &self.recorder.acting(Cause::Mount));
-        if access != Access::Same
-            && self.recorder.stream.sink().has_copies()
+        let stated = || inode.stat().map(|stat| (stat.mode, stat.uid, stat.gid));
+
+        let before = stated()?;
+        act()?;
+        let is_changed = stated()? != before || (access == Access::List && self.records_access());
+        if is_changed {
+            self.recorder.add_actors(inode, &self.recorder.acting(Cause::Mount));
+            self.recorder.expect_put(inode, writing);
+        }
+
+        if is_changed
+            && access != Access::Same
+            && self.records_access()
             && let Some(row) = self.recorder.inode_row(inode.id)?
         {
             let row = InodeRow { mode: UNKNOWN_MODE, ..row };

@@ -39,6 +39,7 @@ impl LoopbackFs {
     ) -> FsResult<(Attr, Opened)> {
         self.recorder.stream.admit(false)?;
         self.leave_some(who)?;
+        self.recorder.refresh_snapshots();
         self.recorder.queue.wait_for_room();
         let place = self.place(parent, name)?;
         let writable = flags & libc::O_ACCMODE != libc::O_RDONLY;
@@ -53,7 +54,7 @@ impl LoopbackFs {
             }
             made => made?,
         };
-        let opened = self.opened(&inode, file, flags, who);
+        let opened = self.opened_new(&inode, file, flags, who);
         if !writable {
             self.recorder.queue.push(&inode, false);
         } else if opened.is_err() {
@@ -73,6 +74,7 @@ impl LoopbackFs {
         let flags = if through { OFlags::NOATIME } else { passed(flags) };
         let flags = flags | OFlags::CREATE | OFlags::EXCL | OFlags::NOFOLLOW | OFlags::CLOEXEC;
         let mode = Mode::from_raw_mode(mode & 0o7777);
+        let _gate = self.recorder.snapshots.enter();
         let making = self.recorder.making();
         let (id, (file, kept, stat)) = self.with_intent(Intent::Create { at: place.at() }, who, || {
             let inodes = &self.recorder.inodes;
@@ -106,6 +108,7 @@ impl LoopbackFs {
     pub(super) fn make_nameless(&self, parent: Ino, mode: u32, flags: i32, who: Caller) -> FsResult<(Attr, Opened)> {
         self.recorder.stream.admit(false)?;
         self.leave_some(who)?;
+        self.recorder.refresh_snapshots();
         let (dir, inodes) = (self.inode(parent)?.fd()?, &self.recorder.inodes);
         let kept = OFlags::from_bits_retain((flags & libc::O_EXCL) as u32);
         let bits = Mode::from_raw_mode(mode & 0o7777);
@@ -122,8 +125,7 @@ impl LoopbackFs {
         writing.writers += 1;
         writing.moves_unseen = true;
         drop(writing);
-        let file = (!self.recorder.passes_through(&inode)).then_some(file);
-        let opened = self.opened(&inode, file, flags, who);
+        let opened = self.opened_new(&inode, Some(file), flags, who);
         let opened = opened.inspect_err(|_| self.recorder.end_write(&inode, false))?;
         inodes.hold(&inode);
         Ok((self.attr(&inode, stat), opened))
@@ -159,11 +161,15 @@ impl LoopbackFs {
         let fd = dir.fd()?;
         let from = Place { dir: dir.clone(), fd: fd.clone(), name: temporary };
         let to = Place { dir: dir.clone(), fd, name };
+        self.recorder.limit_removed();
         let names = self.recorder.lock_names();
         let (inode, stat) = self.recorder.inodes.open_name(dir, temporary)?;
         let target = open_place(&self.recorder.inodes, &to)?;
-        let locked = target.as_ref().map(|(target, _)| (&**target, target.writing.lock()));
+        let mut locked = target.as_ref().map(|(target, _)| (&**target, target.writing.lock()));
         self.recorder.check_name(expected, locked.as_ref().map(|(target, writing)| (*target, &**writing)))?;
+        if let (Some((target, _)), Some((_, writing))) = (&target, &mut locked) {
+            self.recorder.keep_saves(&names, target, writing);
+        }
         let intent = Intent::Rename { from: from.at(), to: to.at(), inode: inode.id.0 };
         let (id, ()) = self.with_intent(intent, NODE, || changing(&to.fd, || give_name(&from, &to, expected)))?;
         drop(locked);
@@ -227,11 +233,13 @@ impl LoopbackFs {
             return Ok(self.attr(&inode, stat));
         }
         let bits = Mode::from_raw_mode(mode & 0o7777);
+        let _gate = self.recorder.snapshots.enter();
         let (id, attr) = self.with_intent(Intent::Create { at: place.at() }, who, || {
-            rustix::fs::mknodat(&*place.fd, name, kind, bits, rdev)?;
+            changing(&place.fd, || Ok(rustix::fs::mknodat(&*place.fd, name, kind, bits, rdev)?))?;
             self.made(&place, who, bits, AtFlags::empty())
         })?;
-        // Special files work, but are not recorded.
+        // Special files are only in the manifests of snapshots.
+        self.recorder.touch(&[place.key()]);
         self.recorder.intents.end_now(&[id]);
         Ok(attr)
     }

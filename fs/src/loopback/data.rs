@@ -5,6 +5,7 @@ use crate::error::FsResult;
 use crate::handle::FileHandle;
 use crate::inode::Inode;
 use crate::privilege::without_fsetid;
+use crate::recorder::Edit;
 use crate::settle::Outcome;
 use crate::vfs::{CopyRange, Durability, Fh, NODE};
 use parking_lot::RwLockReadGuard;
@@ -17,6 +18,8 @@ use std::sync::atomic::Ordering;
 
 /// How often a `close` hashes a file if another holder of the descriptor keeps writing it.
 const TRIES: usize = 3;
+/// `copy_file_range` works in parts of this size, because a snapshot waits for the present one.
+const COPY_BYTES: u64 = 2 << 20;
 
 /// Append `data` to the file, even if another program appends at the same time.
 pub(super) fn append_all(file: &File, mut data: &[u8]) -> FsResult<()> {
@@ -49,16 +52,16 @@ impl LoopbackFs {
         fh: Fh,
         data: &[u8],
         drop_set_id: bool,
-        write: impl FnOnce(&File) -> FsResult<()>,
+        write: impl FnOnce(&File, &Edit<'_>) -> FsResult<()>,
     ) -> FsResult<usize> {
         let handle = self.files.get(fh)?;
-        let _writing = self.begin_change(&handle)?;
+        let (_writing, edit) = self.begin_change(&handle)?;
         let file = handle.file()?;
         if drop_set_id {
             // A request before this write has already cleared the bit that depends on the groups of the writer.
             super::drop_set_id(file, NODE)?;
         }
-        write(file)?;
+        write(file, &edit)?;
         Ok(data.len())
     }
 
@@ -68,9 +71,13 @@ impl LoopbackFs {
     }
 
     /// The content is about to change through `handle`. It is not recorded until the result is dropped.
-    fn begin_change<'a>(&self, handle: &'a FileHandle) -> FsResult<RwLockReadGuard<'a, ()>> {
+    fn begin_change<'a>(&'a self, handle: &'a FileHandle) -> FsResult<(RwLockReadGuard<'a, ()>, Edit<'a>)> {
         let writing = handle.writes.read();
-        self.written_again(handle).map(|()| writing)
+        self.written_again(handle)?;
+
+        let edit = self.recorder.begin_edit(&handle.inode);
+        edit.attribute_to(handle);
+        Ok((writing, edit))
     }
 
     /// A flushed handle is written again, through a duplicate descriptor or a mapping that outlives the `close`.
@@ -111,6 +118,7 @@ impl LoopbackFs {
         handle.sync(data_only)?;
         // This also applies to a read-only descriptor, because `fsync` concerns the file.
         self.recorder.intents.sync()?;
+        self.recorder.note_fsync(&handle.inode);
         if self.recorder.durability == Durability::Strict {
             self.record_now(&handle)?;
         }
@@ -130,7 +138,8 @@ impl LoopbackFs {
                 outcome = self.recorder.settle(&handle.inode, handle.writable())?;
             }
         }
-        if !matches!(outcome, Outcome::Done(_)) {
+        let is_logged = self.recorder.is_as_logged(&handle.inode, &handle.inode.writing.lock());
+        if !matches!(outcome, Outcome::Done(_)) && (!is_logged || self.recorder.has_unseen_writer(&handle.inode)) {
             self.recorder.report_open(&handle.inode)?;
         }
         let number = self.recorder.stream.last();
@@ -139,18 +148,47 @@ impl LoopbackFs {
 
     pub(super) fn allocate(&self, fh: Fh, mode: FallocateFlags, offset: u64, len: u64) -> FsResult<()> {
         let handle = self.files.get(fh)?;
-        let _writing = self.begin_change(&handle)?;
+        let (_writing, edit) = self.begin_change(&handle)?;
         let file = handle.file()?;
+        if mode.intersects(FallocateFlags::COLLAPSE_RANGE | FallocateFlags::INSERT_RANGE) {
+            edit.preserve(offset..u64::MAX);
+        } else if mode.intersects(FallocateFlags::PUNCH_HOLE | FallocateFlags::ZERO_RANGE) {
+            edit.preserve(offset..offset.saturating_add(len));
+        }
         Ok(without_fsetid(|| rustix::fs::fallocate(file, mode, offset, len))?)
     }
 
     pub(super) fn copy(&self, range: CopyRange) -> FsResult<usize> {
-        let (from, mut from_at) = (self.files.get(range.from.0)?, range.from.1);
-        let (to, mut to_at) = (self.files.get(range.to.0)?, range.to.1);
-        let _writing = self.begin_change(&to)?;
-        let len = usize::try_from(range.len).unwrap_or(usize::MAX).min(i32::MAX as usize);
-        let (from, to) = (from.file()?, to.file()?);
-        let copy = || rustix::fs::copy_file_range(from, Some(&mut from_at), to, Some(&mut to_at), len);
-        Ok(without_fsetid(copy)?)
+        let from = self.files.get(range.from.0)?;
+        let to = self.files.get(range.to.0)?;
+        let total = range.len.min(i32::MAX as u64);
+
+        let mut done = 0;
+        while done < total {
+            let len = COPY_BYTES.min(total - done);
+            match self.copy_part((&from, range.from.1 + done), (&to, range.to.1 + done), len) {
+                Ok(copied) if copied == len => done += copied,
+                Ok(copied) => return Ok((done + copied) as usize),
+                Err(error) if done == 0 => return Err(error),
+                // The next call gets the error, as after a short write.
+                Err(_) => break,
+            }
+        }
+        Ok(done as usize)
+    }
+
+    fn copy_part(
+        &self,
+        (from, mut from_at): (&FileHandle, u64),
+        (to, mut to_at): (&FileHandle, u64),
+        len: u64,
+    ) -> FsResult<u64> {
+        let (_writing, edit) = self.begin_change(to)?;
+        edit.preserve(to_at..to_at.saturating_add(len));
+
+        let source = from.file()?;
+        let target = to.file()?;
+        let copy = || rustix::fs::copy_file_range(source, Some(&mut from_at), target, Some(&mut to_at), len as usize);
+        Ok(without_fsetid(copy)? as u64)
     }
 }

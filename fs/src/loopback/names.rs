@@ -49,6 +49,11 @@ impl Place<'_> {
         at(&self.dir, self.name)
     }
 
+    /// The key of its row in the table.
+    pub(super) fn key(&self) -> Vec<u8> {
+        table::name_key(self.dir.id, self.name)
+    }
+
     pub(super) fn stat(&self) -> FsResult<Stat> {
         Stat::of_name(&*self.fd, self.name)
     }
@@ -152,6 +157,7 @@ impl LoopbackFs {
         } else {
             // Special files are not recorded. A link that was created behind the mount is foreign under its other names too.
             self.recorder.intents.end_now(&[*id]);
+            self.recorder.touch(&[place.key()]);
         }
         Ok(())
     }
@@ -190,6 +196,7 @@ impl LoopbackFs {
     fn remove_at(&self, place: &Place<'_>, cause: Cause, who: Caller, expected: Expected<'_>) -> FsResult<u64> {
         let name = place.name;
         self.recorder.stream.admit(true)?;
+        self.recorder.limit_removed();
         let names = self.recorder.lock_names();
         // If a path is too long to be recorded, the ledger does not have the file, and its removal is not reported.
         let path = self.recorder.recorded_path(&place.dir, name)?;
@@ -200,6 +207,7 @@ impl LoopbackFs {
         let (inode, before) = self.recorder.inodes.leaving(&place.dir, name)?;
         let mut writing = inode.writing.lock();
         self.recorder.check_name(expected, Some((&inode, &writing)))?;
+        self.recorder.keep_saves(&names, &inode, &mut writing);
         let intent = Intent::Remove { at: place.at(), inode: inode.id.0 };
         let (id, ()) = self.with_intent(intent, who, || place.unlink(AtFlags::empty()))?;
         inode.drop_name(place.dir.ino, name);
@@ -214,6 +222,7 @@ impl LoopbackFs {
             return Ok(self.recorder.emit(&names, cause, Op::Remove { path }, rows, vec![id]));
         }
         self.recorder.note(rows, vec![id]);
+        self.recorder.note_change(cause);
         Ok(self.recorder.stream.last())
     }
 

@@ -44,8 +44,16 @@ impl LoopbackFs {
     ) -> FsResult<()> {
         self.recorder.stream.admit(false)?;
         let (from, to) = (self.place(from.0, from.1)?, self.place(to.0, to.1)?);
-        let names = self.recorder.lock_names();
-        let (inode, before) = self.recorder.inodes.leaving(&from.dir, from.name)?;
+        self.recorder.limit_removed();
+        let mut names = self.recorder.lock_names();
+        let (mut inode, mut before) = self.recorder.inodes.leaving(&from.dir, from.name)?;
+        if inode.writing.lock().dirty.is_none() && self.recorder.inode_row(inode.id)?.is_none() {
+            drop(names);
+            self.recorder.recognize_copy(&inode);
+            self.recorder.recognize_copy(&to.dir);
+            names = self.recorder.lock_names();
+            (inode, before) = self.recorder.inodes.leaving(&from.dir, from.name)?;
+        }
         let target = open_place(&self.recorder.inodes, &to)?;
         let paths =
             (self.recorder.recorded_path(&from.dir, from.name)?, self.recorder.recorded_path(&to.dir, to.name)?);
@@ -62,6 +70,9 @@ impl LoopbackFs {
             Some((target, _)) if !same => Some(target.writing.lock()),
             _ => None,
         };
+        if let (Some((target, _)), Some(writing)) = (&target, &mut target_writing) {
+            self.recorder.keep_saves(&names, target, writing);
+        }
         let noted = self.recorder.note_if_changed(&inode, &writing, &before)?;
         let intent = Intent::Rename { from: from.at(), to: to.at(), inode: inode.id.0 };
         let (id, ()) = self.with_intent(intent, who, || {
@@ -79,6 +90,7 @@ impl LoopbackFs {
         if let (Some(from), Some(to)) = &paths {
             self.recorder.inodes.moved(from, to, exchanges);
         }
+        self.recorder.touch(&[from.key(), to.key()]);
         let done = Renamed { names: &names, from, to, paths, id };
         let moved = Side { inode: &inode, before, writing: &mut writing };
         let target = match (&target, &mut target_writing) {

@@ -69,7 +69,11 @@ impl LzBucket {
         let (bucket, recovery) = LoopbackBucket::open_prepared(options, sink, boot_id, &mut |recorder| {
             let (unread, hollow) = (Arc::downgrade(&stage), Arc::downgrade(&stage));
             let (touched, moved) = (Arc::clone(&stage.touched), Arc::clone(&stage.touched));
+            let unfilled = Arc::downgrade(&stage);
             let behind = OnDemand {
+                is_unfilled: Box::new(move |inode| {
+                    unfilled.upgrade().is_some_and(|stage| stage.hollow(inode).is_some())
+                }),
                 is_unread: Box::new(move |dir| unread.upgrade().is_some_and(|stage| stage.is_unread(dir))),
                 reported: Box::new(move |ops| ops.iter().for_each(|op| touched.reported(op))),
                 moved: Box::new(move |path| moved.note(path.clone(), true, 0)),

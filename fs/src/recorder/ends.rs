@@ -2,7 +2,7 @@
 //!
 //! An append encrypts the last record again. Without its old bytes, a recorded content would be gone before a copy could fetch it.
 
-use crate::snapshot::END_BYTES;
+use crate::read_twice::END_BYTES;
 use parking_lot::Mutex;
 use std::collections::VecDeque;
 use std::sync::Arc;

@@ -78,6 +78,25 @@ impl Recorder {
         Ok(is_as_reported()? || is_written() || is_as_reported()? || self.recognize_content(inode)?)
     }
 
+    /// Call this before a change, without a lock. In a backing that was restored from a copy, the table has other inodes, and the
+    /// change would be missing from the log.
+    pub(crate) fn recognize_copy(&self, inode: &Arc<Inode>) {
+        let recognize = || -> FsResult<()> {
+            let is_known = self.behind.get().is_some() || inode.writing.lock().dirty.is_some();
+            if is_known || inode.kind == Kind::Symlink || self.inode_row(inode.id)?.is_some() {
+                return Ok(());
+            }
+            for name in inode.names() {
+                self.recognize(&self.lock_names(), &self.path(&name.parent, &name.name)?, None)?;
+            }
+            self.vouches_for(inode).map(drop)
+        };
+        if let Err(error) = recognize() {
+            // It counts as foreign, and `verify` reports it.
+            tracing::debug!(ino = inode.ino.0, %error, "not recognized");
+        }
+    }
+
     /// Compare a file with the content that is recorded for each of its names.
     fn recognize_content(&self, inode: &Arc<Inode>) -> FsResult<bool> {
         let recorded = self.recorded_contents(inode)?;

@@ -1,17 +1,16 @@
-//! Records the content of files that stay open for writing, or are opened again before a worker can hash them.
+//! Records a file that does not come to rest, where no snapshot does that: without versions, and for writers that the node cannot see.
 //!
 //! Such a file stays unreported, with its intents, until it is at rest. So checks do not compare it with the ledger, and a recovery
 //! reads it again.
 
-use super::Recorder;
-use crate::change::{Cause, Evidence};
+use super::{Occasion, Recorder};
+use crate::change::Evidence;
 use crate::content::Aside;
 use crate::error::FsResult;
 use crate::inode::{Dirty, Inode};
-use crate::snapshot::{self, Snapshot};
+use crate::read_twice::{self, Reading};
 use crate::stat::{Id, Stat};
 use crate::table::Settled;
-use crate::vfs::NODE;
 use parking_lot::Mutex;
 use std::collections::HashMap;
 use std::fs::File;
@@ -35,7 +34,6 @@ pub(super) struct OpenFiles(Mutex<HashMap<Id, Arc<Mutex<OpenFile>>>>);
 struct OpenFile {
     /// Its attributes, if it did not change while it was last hashed.
     rested: Option<Stat>,
-    has_intent: bool,
 }
 
 impl OpenFiles {
@@ -56,21 +54,86 @@ impl Dirty {
 }
 
 impl Recorder {
-    /// Report the present content of a file that is not at rest, with the evidence `stat`. If it is overwritten meanwhile, or cannot
-    /// be read, report its size.
+    pub(crate) fn has_unseen_writer(&self, inode: &Inode) -> bool {
+        let is_refused = inode.writing.lock().refused;
+        is_refused || inode.edits().state.lock().has_unseen_writer
+    }
+
+    /// Return the files with unseen writers. Those whose times have changed count as written.
+    pub(crate) fn notice_unseen_writes(&self) -> Vec<Arc<Inode>> {
+        let mut files = self.dirty_inodes();
+        files.retain(|inode| self.has_unseen_writer(inode));
+        files.iter().for_each(|inode| self.notice_unseen_write(inode));
+        files
+    }
+
+    pub(super) fn notice_unseen_write(&self, inode: &Arc<Inode>) {
+        let writing = inode.writing.lock();
+        // After an error, the workers report the file.
+        if let (Some(_), Ok(Some(stat)), Ok(row)) = (&writing.dirty, inode.stat_named(), self.inode_row(inode.id))
+            && !row.is_some_and(|row| row.matches(&stat))
+        {
+            self.mark_unlogged(inode, &mut inode.edits().state.lock());
+            self.snapshots.note_change(true);
+        }
+    }
+
+    /// Report the present content of a file that is not at rest, unless the next snapshot will.
     ///
     /// # Errors
     /// As [`Recorder::report_open`].
     pub(crate) fn report_open_content(&self, inode: &Arc<Inode>) -> FsResult<()> {
-        let open = match &mut inode.writing.lock().dirty {
-            Some(dirty) => {
-                dirty.since = Instant::now();
-                Arc::clone(self.open_files.0.lock().entry(inode.id).or_default())
-            }
+        let began = Instant::now();
+        self.postpone(inode, Duration::ZERO);
+
+        let is_unseen = self.has_unseen_writer(inode);
+        if is_unseen {
+            self.notice_unseen_write(inode);
+        }
+        let is_logged = self.is_as_logged(inode, &inode.writing.lock());
+        let is_written = inode.edits().state.lock().is_unlogged;
+        if (is_logged && !is_unseen) || ((is_written || is_logged) && self.can_take_snapshot()) {
+            return Ok(());
+        }
+
+        if is_unseen || !is_written || self.is_hollow(inode) {
+            self.read_open_content(inode)?;
+        } else {
+            self.freeze_alone(inode)?;
+        }
+        self.postpone(inode, began.elapsed());
+        Ok(())
+    }
+
+    fn postpone(&self, inode: &Inode, hash_time: Duration) {
+        if let Some(dirty) = &mut inode.writing.lock().dirty {
+            dirty.since = Instant::now() + (hash_time * REHASH_FACTOR).saturating_sub(INTERVAL);
+        }
+    }
+
+    fn freeze_alone(&self, inode: &Arc<Inode>) -> FsResult<()> {
+        self.fill_to_freeze(inode);
+
+        let (gate, names) = self.close_gate();
+        let mut writing = inode.writing.lock();
+        self.freeze(&names, inode, (&mut writing, &mut inode.edits().state.lock()), Occasion::Request)?;
+        drop((writing, names, gate));
+
+        self.hash_views(inode);
+        Ok(())
+    }
+
+    /// Read a file twice, and report that content with the evidence `stat`. If it is overwritten meanwhile, or cannot be read, report
+    /// its size.
+    ///
+    /// # Errors
+    /// As [`Recorder::report_open`].
+    pub(crate) fn read_open_content(&self, inode: &Arc<Inode>) -> FsResult<()> {
+        let open = match &inode.writing.lock().dirty {
+            Some(_) => Arc::clone(self.open_files.0.lock().entry(inode.id).or_default()),
             None => return Ok(()),
         };
         let mut open = open.lock();
-        let began = Instant::now();
         let is_hashed = self.hash_open(inode, &mut open).unwrap_or_else(|error| {
             tracing::debug!(ino = inode.ino.0, %error, "cannot hash an open file");
             false
@@ -78,15 +141,16 @@ impl Recorder {
         if !is_hashed {
             self.report_open(inode)?;
         }
-        if let Some(dirty) = &mut inode.writing.lock().dirty {
-            dirty.since = Instant::now() + (began.elapsed() * REHASH_FACTOR).saturating_sub(INTERVAL);
-        }
         Ok(())
     }
 
     /// If `inode` was hashed while it was open, let the next worker read it again, whatever its times say.
-    pub(crate) fn doubt_open_content(&self, inode: &Inode, dirty: &mut Dirty) {
-        if self.open_files.0.lock().remove(&inode.id).is_some() {
+    pub(crate) fn doubt_open_content(&self, inode: &Arc<Inode>, dirty: &mut Dirty) {
+        self.open_files.forget(inode.id);
+        let mut state = inode.edits().state.lock();
+        if state.has_write_intent || state.has_views() {
+            self.mark_unlogged(inode, &mut state);
+            self.snapshots.note_change(true);
             dirty.make_overdue();
         }
     }
@@ -101,7 +165,8 @@ impl Recorder {
 
     /// Returns false if the content could not be hashed.
     fn hash_open(&self, inode: &Arc<Inode>, open: &mut OpenFile) -> FsResult<bool> {
-        let reports = inode.writing.lock().reports;
+        let round = inode.edits().state.lock().round;
+        self.hash_views(inode);
         let Some(stat) = inode.stat_named()? else { return Ok(true) };
         if open.rested.is_some_and(|rested| rested.same_times(&stat)) && self.is_as_hashed(inode, &stat)? {
             return Ok(true);
@@ -121,31 +186,27 @@ impl Recorder {
         let shows_changes = before.shows_changes();
         protect_mapped_pages(&file);
         let mut keep_going = || !self.queue.is_stopping() && !is_overwritten(&file, &before);
-        let snapshot = snapshot::take(&file, self.outboards.hashing(), &mut keep_going)?;
-        let Some(snapshot) = snapshot.filter(|snapshot| snapshot.hashed.is_opened) else { return Ok(false) };
+        let reading = read_twice::take(&file, self.outboards.hashing(), &mut keep_going)?;
+        let Some(reading) = reading.filter(|reading| reading.hashed.is_opened) else { return Ok(false) };
         open.rested = (shows_changes && Stat::of_fd(&file)?.same_times(&before)).then_some(before);
-        self.report_snapshot(inode, open, (reports, &before), snapshot).map(|()| true)
+        self.report_reading(inode, (round, &before), reading).map(|()| true)
     }
 
-    /// Report a snapshot, unless the file was settled since it had `reports` reports and the attributes `before`.
-    fn report_snapshot(
+    /// Report a reading that began in this round of edits, with the attributes `before`, unless a later content is reported.
+    fn report_reading(
         &self,
         inode: &Arc<Inode>,
-        open: &mut OpenFile,
-        (reports, before): (u64, &Stat),
-        Snapshot { hashed, end }: Snapshot<Aside>,
+        (round, before): (u64, &Stat),
+        Reading { hashed, end }: Reading<Aside>,
     ) -> FsResult<()> {
         let names = self.lock_names();
         let mut writing = inode.writing.lock();
-        let is_newest = writing.reports == reports;
+        let mut state = inode.edits().state.lock();
+        let is_newest = state.round == round;
         let (true, Some(dirty), Some(now)) = (is_newest, &mut writing.dirty, inode.stat_named()?) else {
             return Ok(());
         };
-        if !open.has_intent {
-            // A new file has only an intent for its name. A recovery would then trust the times in the row.
-            dirty.intents.push(self.note_write(inode, None, dirty.cause == Cause::Foreign, NODE)?);
-            open.has_intent = true;
-        }
+        self.note_write_intent(inode, dirty, &mut state)?;
         // With the earlier change time, the row does not match a file that has changed meanwhile.
         let stat = Stat { size: hashed.size, ctime_ns: before.ctime_ns, ..now };
         let content = Settled::Hashed { hashes: hashed.hashes, lease: false };
@@ -155,7 +216,9 @@ impl Recorder {
         let _unreported = hashed.inner.unreported();
         self.outboards.keep(inode.id.0, hashed);
         let without_intents = Dirty::new(Vec::new(), dirty.cause, &stat);
-        self.report_content(&names, inode, &without_intents, &stat, content, Evidence::Stat).map(drop)
+        state.is_partial |=
+            self.report_content(&names, inode, &without_intents, &stat, content, Evidence::Stat)?.is_some();
+        Ok(())
     }
 }
 
@@ -170,7 +233,7 @@ fn is_overwritten(file: &File, before: &Stat) -> bool {
 }
 
 /// Begin to write the changed pages to the disk. A write through a mapping changes the times only if its page was clean.
-fn protect_mapped_pages(file: &File) {
+pub(super) fn protect_mapped_pages(file: &File) {
     // SAFETY: the descriptor is open, and the call uses no memory of ours.
     if unsafe { libc::sync_file_range(file.as_raw_fd(), 0, 0, libc::SYNC_FILE_RANGE_WRITE) } != 0 {
         tracing::debug!(error = %std::io::Error::last_os_error(), "writes through a mapping may stay unnoticed");

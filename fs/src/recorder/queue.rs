@@ -16,7 +16,7 @@ const WAITING_BYTES_MAX: u64 = 1 << 30;
 const FILE_BYTES_MAX: u64 = WAITING_BYTES_MAX / 4;
 /// How long a file rests after its last writer before it is hashed. A program that writes a temporary file and renames it has
 /// finished by then, so that there is only one put, with the final name.
-const REST: Duration = Duration::from_millis(100);
+pub(super) const REST: Duration = Duration::from_millis(100);
 /// While programs are busy, hashing waits until no file was closed for at least this long, because it would take time from them,
 const CALM: Duration = Duration::from_millis(20);
 /// unless a file has waited for this long,
@@ -231,7 +231,7 @@ impl QueueState {
 
 impl Writing {
     /// When the content should be hashed.
-    fn due(&self, now: Instant) -> Instant {
+    pub(super) fn due(&self, now: Instant) -> Instant {
         let rested = now + REST;
         self.last_hash.map_or(rested, |(ended, took)| rested.max(ended + (took * REHASH_FACTOR).min(REHASH_MAX)))
     }

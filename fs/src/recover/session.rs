@@ -137,17 +137,23 @@ impl Session {
             clean,
             next_intent: recorder.intents.next(),
         };
-        let temporary = self.path.with_extension("new");
-        let created = File::create(&temporary);
-        let mut file = created.map_err(|e| FsError::os(temporary.display().to_string(), e))?;
-        file.write_all(MAGIC)?;
-        file.write_all(&borsh::to_vec(&note)?)?;
-        file.sync_all()?;
-        std::fs::rename(&temporary, &self.path)?;
-        match std::fs::remove_file(self.path.with_file_name(ENDED)) {
-            Err(error) if error.kind() != std::io::ErrorKind::NotFound => Err(error.into()),
-            _ => Ok(()),
-        }
+        note.save(&self.path)
+    }
+
+    /// Give up the recovery of the session in the folder `state`, because its backing was replaced. What the new one lacks must
+    /// not be recorded as removed. Returns whether a recovery was due.
+    ///
+    /// # Errors
+    /// Its files cannot be read or written.
+    pub fn abandon(state: &Path) -> FsResult<bool> {
+        /// No session has had more intents.
+        const MAX_INTENTS: u64 = 1 << 40;
+        let (session, left) = Session::begin(state, "")?;
+        let Some(note) = left.note.filter(|note| !note.clean) else { return Ok(false) };
+
+        remove_if_there(&state.join("intents"))?;
+        Note { clean: true, next_intent: note.next_intent + MAX_INTENTS, ..note }.save(&session.path)?;
+        Ok(true)
     }
 
     /// Write the heartbeat.
@@ -157,6 +163,26 @@ impl Session {
 
     pub(crate) fn heartbeat(&self) -> Arc<Heartbeat> {
         Arc::clone(&self.heartbeat)
+    }
+}
+
+impl Note {
+    fn save(&self, path: &Path) -> FsResult<()> {
+        let temporary = path.with_extension("new");
+        let created = File::create(&temporary);
+        let mut file = created.map_err(|e| FsError::os(temporary.display().to_string(), e))?;
+        file.write_all(MAGIC)?;
+        file.write_all(&borsh::to_vec(self)?)?;
+        file.sync_all()?;
+        std::fs::rename(&temporary, path)?;
+        remove_if_there(&path.with_file_name(ENDED))
+    }
+}
+
+fn remove_if_there(path: &Path) -> FsResult<()> {
+    match std::fs::remove_file(path) {
+        Err(error) if error.kind() != std::io::ErrorKind::NotFound => Err(error.into()),
+        _ => Ok(()),
     }
 }
 

@@ -2,7 +2,8 @@
 //! read them: access control lists, capabilities, security labels.
 
 use super::fs::SealedFs;
-use crate::cipher::Label;
+use crate::bucket::Metadata;
+use crate::cipher::{BucketKeys, Label};
 use crate::error::{FsError, FsResult};
 use crate::vfs::{Ino, ReadFs, Vfs};
 use rustix::fs::XattrFlags;
@@ -58,5 +59,19 @@ impl SealedFs {
 
     pub(super) fn remove_attribute(&self, ino: Ino, name: &OsStr) -> FsResult<()> {
         self.inner.removexattr(ino, &self.attribute(name)?.0)
+    }
+}
+
+impl BucketKeys {
+    /// Decrypt the extended attributes in stored metadata. Those that this bucket has not stored are left out, as in its mount.
+    pub fn open_xattrs(&self, metadata: &mut Metadata) {
+        let stored: Vec<_> = metadata.xattrs.extract_if(.., |name, _| name.starts_with(USER)).collect();
+        for (name, value) in stored {
+            if let Ok(own) = self.open_text(&name[USER.len()..], Label::Attribute)
+                && let Ok(value) = self.open_value(&own, &value)
+            {
+                metadata.xattrs.insert([USER, &own].concat(), value);
+            }
+        }
     }
 }

@@ -1,5 +1,6 @@
 //! Access to the stored form of an encrypted file. Tests replace it with a disk that loses power.
 
+use crate::recorder::Edit;
 use rustix::fs::FallocateFlags;
 use rustix::io::Errno;
 use std::fs::File;
@@ -83,5 +84,48 @@ impl Disk for File {
 
     fn next_data(&self, offset: u64) -> io::Result<Option<u64>> {
         crate::content::next_data(self, offset)
+    }
+}
+
+/// A stored file whose frozen views keep their bytes.
+pub(super) struct Preserving<'a> {
+    pub(super) file: &'a File,
+    pub(super) edit: &'a Edit<'a>,
+}
+
+impl Disk for Preserving<'_> {
+    fn len(&self) -> io::Result<u64> {
+        Disk::len(self.file)
+    }
+
+    fn read(&self, buffer: &mut [u8], offset: u64) -> io::Result<()> {
+        Disk::read(self.file, buffer, offset)
+    }
+
+    fn write(&self, pages: &[u8], offset: u64) -> io::Result<()> {
+        self.edit.preserve(offset..offset.saturating_add(pages.len() as u64));
+        Disk::write(self.file, pages, offset)
+    }
+
+    fn set_len(&self, length: u64) -> io::Result<()> {
+        self.edit.preserve(length..u64::MAX);
+        self.file.set_len(length)
+    }
+
+    fn punch(&self, offset: u64, length: u64) -> io::Result<()> {
+        self.edit.preserve(offset..offset.saturating_add(length));
+        self.file.punch(offset, length)
+    }
+
+    fn reserve(&self, offset: u64, length: u64) -> io::Result<()> {
+        self.file.reserve(offset, length)
+    }
+
+    fn sync(&self) -> io::Result<()> {
+        self.file.sync()
+    }
+
+    fn next_data(&self, offset: u64) -> io::Result<Option<u64>> {
+        self.file.next_data(offset)
     }
 }

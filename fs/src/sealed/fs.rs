@@ -1,5 +1,7 @@
 //! `SealedFs`: names and contents for the kernel, stored names and records below.
 
+use super::content::Content;
+use super::disk::Preserving;
 use super::open_files::{OpenFile, OpenFiles};
 use super::places::too_long;
 use super::set_aside::SetAside;
@@ -97,20 +99,28 @@ impl SealedFs {
             self.release(fh);
             return resized;
         };
-        let file = self.files.get(fh)?;
-        let resize = |stored: &std::fs::File| file.change(stored, |content| content.resize(&self.keys, stored, size));
-        self.inner.write_with(fh, &[], drop_set_id, resize).map(drop)
+        self.change(fh, drop_set_id, |content, disk| content.resize(&self.keys, disk, size))
+    }
+
+    /// Change a content. Its lock comes before the gate of snapshots, as in an `open` that truncates.
+    fn change(
+        &self,
+        fh: Fh,
+        drop_set_id: bool,
+        act: impl FnOnce(&mut Content, &Preserving<'_>) -> FsResult<()>,
+    ) -> FsResult<()> {
+        self.files.get(fh)?.change(self.inner.handle(fh)?.file()?, |content| {
+            self.inner.write_with(fh, &[], drop_set_id, |file, edit| act(content, &Preserving { file, edit })).map(drop)
+        })
     }
 
     /// Write at `offset`, or at the end of the file.
     fn write_at(&self, fh: Fh, offset: Option<u64>, data: &[u8], drop_set_id: bool) -> FsResult<usize> {
-        let (file, mut written) = (self.files.get(fh)?, 0);
-        self.inner.write_with(fh, data, drop_set_id, |stored| {
-            file.change(stored, |content| {
-                let at = offset.unwrap_or(content.size());
-                written = content.write(&self.keys, stored, at, data)?;
-                Ok(())
-            })
+        let mut written = 0;
+        self.change(fh, drop_set_id, |content, disk| {
+            let at = offset.unwrap_or(content.size());
+            written = content.write(&self.keys, disk, at, data)?;
+            Ok(())
         })?;
         Ok(written)
     }
@@ -330,11 +340,7 @@ impl Vfs for SealedFs {
     }
 
     fn fallocate(&self, fh: Fh, mode: FallocateFlags, offset: u64, len: u64) -> FsResult<()> {
-        let file = self.files.get(fh)?;
-        let allocate = |stored: &std::fs::File| {
-            file.change(stored, |content| content.allocate(&self.keys, stored, mode, (offset, len)))
-        };
-        self.inner.write_with(fh, &[], true, allocate).map(drop)
+        self.change(fh, true, |content, disk| content.allocate(&self.keys, disk, mode, (offset, len)))
     }
 
     fn copy_file_range(&self, _range: CopyRange) -> FsResult<usize> {

@@ -8,7 +8,7 @@ use super::disk::Disk;
 use super::strays::names_for;
 use crate::cipher::{BucketKeys, Label, RECORD_BYTES, TEXT_BYTES, is_carrier, opened_size};
 use crate::error::{ErrnoLike, FsError, FsResult};
-use crate::loopback::grow;
+use crate::metadata::grow;
 use crate::stat::{OWN_XATTRS, Stat};
 use rustix::io::Errno;
 use std::collections::BTreeMap;

@@ -1,4 +1,4 @@
-//! Hashes a file that programs may write at the same time.
+//! Hashes a file that may be written without a request, so that it can have no view.
 //!
 //! The file is read up to its end, and then once more. If both readings agree, the file had exactly this content at the moment
 //! between them. So a log that only grows can be hashed, while a file that is overwritten meanwhile cannot.
@@ -24,7 +24,7 @@ const TRIES: usize = 100;
 const GROWTH_BYTES: u64 = 16 << 20;
 
 /// The content that a file had at one moment.
-pub(crate) struct Snapshot<W> {
+pub(crate) struct Reading<W> {
     pub(crate) hashed: Hashed<W>,
     /// Its last bytes: at least [`END_BYTES`], or all.
     pub(crate) end: Vec<u8>,
@@ -38,7 +38,7 @@ pub(crate) fn take<W: Write>(
     file: &File,
     mut hashing: Hashing<W>,
     keep_going: &mut dyn FnMut() -> bool,
-) -> FsResult<Option<Snapshot<W>>> {
+) -> FsResult<Option<Reading<W>>> {
     let first_size = file.metadata()?.len();
     let most = first_size.saturating_add(first_size / 8 + GROWTH_BYTES);
     let mut buffer = vec![0; CHUNK_BYTES];
@@ -74,7 +74,7 @@ pub(crate) fn take<W: Write>(
         again.update(chunk);
     }
     let is_same = again.update(&end).finalize() == hashed.hashes.blake3;
-    Ok(is_same.then_some(Snapshot { hashed, end }))
+    Ok(is_same.then_some(Reading { hashed, end }))
 }
 
 /// Read everything from `at` on twice. The file had `size` bytes a moment ago. Returns `None` if the readings differ.
@@ -101,7 +101,7 @@ mod tests {
 
     const SIZE: usize = 3 * CHUNK_BYTES + 5;
 
-    /// Take a snapshot while `change` is called before each chunk, with the number of that call. Returns it with the final content.
+    /// Take a reading while `change` is called before each chunk, with the number of that call. Returns it with the final content.
     fn taken(size: usize, change: impl Fn(&File, u64)) -> (Option<Hashed<io::Sink>>, Vec<u8>) {
         let file = tempfile::tempfile().unwrap();
         file.write_all_at(&(0..size).map(|at| (at % 251) as u8).collect::<Vec<_>>(), 0).unwrap();
@@ -111,10 +111,10 @@ mod tests {
             change(&file, calls);
             true
         };
-        let snapshot = take(&file, plain(), &mut keep_going).unwrap();
+        let reading = take(&file, plain(), &mut keep_going).unwrap();
         let mut content = vec![0; file.metadata().unwrap().len() as usize];
         file.read_exact_at(&mut content, 0).unwrap();
-        (snapshot.map(|snapshot| snapshot.hashed), content)
+        (reading.map(|reading| reading.hashed), content)
     }
 
     fn append(file: &File, count: usize) {

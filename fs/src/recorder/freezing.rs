@@ -1,0 +1,281 @@
+//! Freezes a file: its put gets a place in the log now, and its hashes later from a view.
+//!
+//! Whoever needs those hashes first computes them: a worker, the delivery thread, or a writer that would destroy much of the view.
+
+use super::open_files::protect_mapped_pages;
+use super::{Namespace, Recorder};
+use crate::change::{Cause, Evidence};
+use crate::content::Aside;
+use crate::error::FsResult;
+use crate::hashing::Hashed;
+use crate::inode::{Dirty, EditState, Frozen, Inode, Occasion, View, Writing};
+use crate::lease::LeaseAnswer;
+use crate::meter::HASHED_BYTES;
+use crate::read_twice::END_BYTES;
+use crate::stat::Stat;
+use crate::stream::Pending;
+use crate::table::{self, InodeRow, Settled};
+use crate::vfs::NODE;
+use parking_lot::Mutex;
+use std::sync::atomic::Ordering;
+use std::sync::{Arc, OnceLock};
+use std::time::{Duration, Instant};
+
+/// A file with more holes is not frozen, because zeros are hashed like other bytes. The first limit is for a closed file, which a
+/// worker hashes without delaying the log.
+const MAX_HOLES_CLOSED: u64 = 1 << 30;
+const MAX_HOLES_OPEN: u64 = 64 << 30;
+/// An automatic snapshot gives up a large view when a program has waited for the log this long.
+const PATIENCE: Duration = Duration::from_secs(2);
+const CHUNK_BYTES: u64 = 1 << 20;
+
+impl Recorder {
+    /// Make writes through mappings show in the times of a file. This may be slow, so it comes before a snapshot's gate.
+    pub(crate) fn watch_unseen(&self, inode: &Inode) {
+        inode.edits().state.lock().watch(inode);
+        // A file that cannot be read gets no hashes anyway.
+        if let Ok(file) = inode.reader() {
+            protect_mapped_pages(&file);
+        }
+    }
+
+    /// Fill in the content of an archive's member. After an error, it gets no view, and its put has only a size.
+    pub(crate) fn fill_to_freeze(&self, inode: &Arc<Inode>) {
+        if let Some(behind) = self.behind.get() {
+            drop((behind.complete)(inode));
+        }
+    }
+
+    /// Whether a view of the file could be hashed in time.
+    pub(super) fn can_freeze(&self, inode: &Inode, writing: &Writing, stat: &Stat) -> bool {
+        let max_holes = if writing.writers == 0 { MAX_HOLES_CLOSED } else { MAX_HOLES_OPEN };
+        let is_unfilled = self.behind.get().is_some_and(|behind| (behind.is_unfilled)(inode));
+        !is_unfilled && (stat.holes() <= max_holes || !self.is_hollow(inode))
+    }
+
+    /// Give the present content of a file its place in the log. No change of it is in progress.
+    pub(crate) fn freeze(
+        &self,
+        names: &Namespace<'_>,
+        inode: &Arc<Inode>,
+        (writing, state): (&mut Writing, &mut EditState),
+        occasion: Occasion,
+    ) -> FsResult<()> {
+        let (Some(dirty), Some(stat)) = (&writing.dirty, inode.stat_named()?) else {
+            self.mark_logged(inode, state, self.stream.last());
+            return Ok(());
+        };
+        if dirty.accepted {
+            // `accept` is recording it.
+            return Ok(());
+        }
+
+        let view = View::new(stat.size);
+        state.check_stamp(inode);
+        let is_captured = !state.is_disturbed && self.can_freeze(inode, writing, &stat);
+        if !is_captured {
+            view.abandon();
+        }
+        let frozen = Arc::new(Frozen {
+            view,
+            occasion,
+            file: Mutex::default(),
+            number: OnceLock::new(),
+            result: OnceLock::new(),
+        });
+
+        let always_new = Dirty { mtime_before_ns: i64::MIN, ..Dirty::new(Vec::new(), dirty.cause, &stat) };
+        let content = (Settled::Open, Evidence::OpenWriters);
+        let pending = self.pending(inode, &frozen);
+        let reported = self.report_pending(names, inode, &always_new, &stat, content, Some(pending))?;
+
+        let is_saved = state.is_saved();
+        let save_at = state.save_at.filter(|_| !is_saved);
+        self.mark_logged(inode, state, self.stream.last());
+        let Some(number) = reported else { return Ok(()) };
+
+        frozen.number.get_or_init(|| number);
+        state.frozen.push(frozen);
+        state.stamp = Some((stat.mtime_ns, stat.size));
+        state.is_disturbed = false;
+        state.is_partial = !is_saved && writing.writers > 0;
+        state.save_at = save_at.filter(|_| state.is_partial);
+        self.end_round_of_actors(inode);
+
+        if let Some(dirty) = &mut writing.dirty {
+            // A partial content gets a second put when it turns out to be a save.
+            dirty.mtime_before_ns = if state.is_partial { i64::MIN } else { stat.mtime_ns };
+            dirty.times_set = false;
+            dirty.reported_open |= !is_captured;
+        }
+        if let Some(flag) = writing.hashing.as_ref().filter(|_| is_captured) {
+            flag.store(true, Ordering::Release);
+        }
+        Ok(())
+    }
+
+    fn pending(&self, inode: &Arc<Inode>, frozen: &Arc<Frozen>) -> Pending {
+        let recorder = self.this.get().cloned().unwrap_or_default();
+        let is_slow = frozen.is_large();
+        let inode = Arc::clone(inode);
+        let frozen = Arc::clone(frozen);
+
+        let compute = move || {
+            if frozen.result.get().is_none() {
+                recorder.upgrade()?.hash_views(&inode);
+            }
+            frozen.result.get().map(|(hashes, evidence, _)| (*hashes, *evidence))
+        };
+        Pending::Hashes { is_slow, compute: Box::new(compute) }
+    }
+
+    /// Hash the present views of a file. The caller holds no lock of the inode.
+    pub(crate) fn hash_views(&self, inode: &Arc<Inode>) {
+        let Some(edits) = inode.edits.get() else { return };
+        let _one_at_a_time = edits.hashing.lock();
+        let mut state = edits.state.lock();
+        state.check_stamp(inode);
+        let all = state.frozen.clone();
+        drop(state);
+
+        for frozen in all {
+            let began = Instant::now();
+            let hashed = self.hash_view(inode, &frozen).unwrap_or_else(|error| {
+                tracing::warn!(ino = inode.ino.0, %error, "cannot read a frozen file");
+                None
+            });
+
+            if frozen.is_large() && frozen.occasion != Occasion::Save {
+                self.snapshots.schedule.note_hash(began.elapsed());
+            }
+
+            let mut writing = inode.writing.lock();
+            writing.last_hash = Some((Instant::now(), began.elapsed()));
+            if let Err(error) = self.finish_view(inode, &mut writing, &frozen, hashed) {
+                tracing::debug!(ino = inode.ino.0, %error, "a frozen file is left to be settled");
+            }
+            if writing.dirty.is_some() && writing.writers == 0 {
+                self.queue.push_locked(inode, &writing);
+            }
+            frozen.view.abandon();
+            *frozen.file.lock() = None;
+        }
+    }
+
+    /// Returns `None` if the view is given up.
+    fn hash_view(&self, inode: &Inode, frozen: &Frozen) -> FsResult<Option<Hashed<Aside>>> {
+        if frozen.view.is_abandoned() {
+            return Ok(None);
+        }
+        let file = {
+            let _no_rename = inode.writing.lock();
+            frozen.file(inode)?
+        };
+
+        let may_give_up = frozen.occasion == Occasion::Timer && frozen.is_large();
+        let mut hashing = self.outboards.hashing_of(&file, frozen.view.size)?;
+        let mut buffer = vec![0; frozen.view.size.min(CHUNK_BYTES) as usize];
+        let mut end: Vec<u8> = Vec::new();
+        while let count @ 1.. = frozen.view.read(&file, &mut buffer)? {
+            if self.queue.is_stopping() || (may_give_up && self.stream.blocked_for() > PATIENCE) {
+                // The next snapshot tries again.
+                self.snapshots.note_change(true);
+                return Ok(None);
+            }
+            hashing.update(&buffer[..count])?;
+            HASHED_BYTES.fetch_add(count as u64, Ordering::Relaxed);
+            if self.outboards.are_sealed() {
+                end.extend(&buffer[count.saturating_sub(END_BYTES)..count]);
+                end.drain(..end.len().saturating_sub(END_BYTES));
+            }
+        }
+
+        if frozen.view.is_abandoned() {
+            return Ok(None);
+        }
+        let hashed = hashing.finish()?;
+        if !end.is_empty() && frozen.occasion != Occasion::Save {
+            self.ends.keep(hashed.hashes.blake3, &end);
+        }
+        Ok(Some(hashed))
+    }
+
+    /// Complete the put of the oldest view. If the file has not changed since, complete its row too.
+    fn finish_view(
+        &self,
+        inode: &Arc<Inode>,
+        writing: &mut Writing,
+        frozen: &Frozen,
+        hashed: Option<Hashed<Aside>>,
+    ) -> FsResult<()> {
+        let mut state = inode.edits().state.lock();
+        state.check_stamp(inode);
+        state.frozen.remove(0);
+        let is_newest = !state.has_views();
+        if is_newest && !state.has_unseen_writer {
+            state.stamp = None;
+            state.is_disturbed = false;
+        }
+
+        let Some(hashed) = hashed.filter(|hashed| hashed.is_opened && !frozen.view.is_abandoned()) else {
+            self.snapshots.note_uncaptured(inode, frozen.number.get().copied().unwrap_or_default());
+            if is_newest && writing.dirty.is_some() {
+                self.mark_unlogged(inode, &mut state);
+            }
+            return Ok(());
+        };
+
+        let is_present = is_newest && !state.is_unlogged && writing.dirty.is_some();
+        let may_rest = is_present && writing.writers == 0 && !state.is_partial;
+        let at_rest = if may_rest { self.evidence_of_rest(inode, frozen) } else { None };
+        let hashes = hashed.hashes;
+        frozen.result.get_or_init(|| (hashes, at_rest.unwrap_or(Evidence::Stat), hashed.inner.unreported()));
+
+        let Some(stat) = inode.stat_named()? else { return Ok(()) };
+        self.outboards.keep(inode.id.0, hashed);
+        let row = self.inode_row(inode.id)?.filter(|row| is_present && row.matches(&stat));
+        let (Some(row), Some(dirty)) = (row, &mut writing.dirty) else { return Ok(()) };
+
+        let ended = if at_rest.is_some() {
+            std::mem::take(&mut dirty.intents)
+        } else {
+            self.note_write_intent(inode, dirty, &mut state)?;
+            Vec::new()
+        };
+        let content = Settled::Hashed { hashes, lease: at_rest == Some(Evidence::Lease) };
+        let is_foreign = row.is_foreign();
+        let row = InodeRow { content, intent: ended.iter().copied().max().unwrap_or(0), ..row }.marked(is_foreign);
+        self.note(vec![table::set(table::inode_key(inode.id), &row)?], ended);
+
+        if at_rest.is_some() {
+            drop(state);
+            writing.dirty = None;
+            writing.refused = false;
+            writing.moves_unseen = false;
+            writing.reports += 1;
+            self.mark_clean(inode);
+        }
+        Ok(())
+    }
+
+    /// `None` if a closed file may have a writer that wizefs does not know of.
+    fn evidence_of_rest(&self, inode: &Inode, frozen: &Frozen) -> Option<Evidence> {
+        // After an error, a worker settles the file and reports it.
+        let file = frozen.file(inode).ok()?;
+        match self.ask_for_lease(inode, &file).ok()? {
+            LeaseAnswer::Granted(_) => Some(Evidence::Lease),
+            LeaseAnswer::Unsupported => Some(Evidence::Stat),
+            LeaseAnswer::Writers => None,
+        }
+    }
+
+    /// Call this before an open file gets a row with hashes. A new file has only an intent for its name, so a recovery would trust
+    /// the times in that row.
+    pub(super) fn note_write_intent(&self, inode: &Inode, dirty: &mut Dirty, state: &mut EditState) -> FsResult<()> {
+        if !state.has_write_intent {
+            dirty.intents.push(self.note_write(inode, None, dirty.cause == Cause::Foreign, NODE)?);
+            state.has_write_intent = true;
+        }
+        Ok(())
+    }
+}

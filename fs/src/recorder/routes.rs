@@ -1,0 +1,64 @@
+//! Decides whether the reads and writes of a handle pass through the node.
+//!
+//! The kernel refuses cached and passthrough handles of one file at the same time. So the first handle decides until the last one is
+//! released. With snapshots, a first handle that writes makes the file cached.
+
+use super::Recorder;
+use crate::inode::{Inode, Routes};
+use std::sync::atomic::Ordering;
+use std::time::{Duration, Instant};
+
+/// How long a handle that can be mapped waits for passthrough readers. Their programs have usually closed them already.
+const READER_WAIT: Duration = Duration::from_millis(20);
+
+impl Recorder {
+    /// Leases must detect mappings for that, because otherwise a file is at rest only if we see all of its writes.
+    fn can_pass_through(&self, inode: &Inode) -> bool {
+        self.through.load(Ordering::Acquire) && self.leases.are_sound_for(inode)
+    }
+
+    /// Whether the kernel reads and writes `inode` itself. For a folder: whether it would for a new file.
+    pub fn passes_through(&self, inode: &Inode) -> bool {
+        if !self.can_pass_through(inode) {
+            return false;
+        }
+        // After the last handle, its mappings may remain.
+        let routes = inode.routes.lock();
+        routes.is_through || (routes.handles == 0 && !self.snapshots.are_on())
+    }
+
+    /// Count a new handle until [`Recorder::end_route`]. Returns whether it is passed through.
+    pub(crate) fn begin_route(&self, inode: &Inode, flags: i32) -> bool {
+        let access = flags & libc::O_ACCMODE;
+        let must_be_seen = access != libc::O_RDONLY && self.snapshots.are_on();
+        let is_through = !must_be_seen && self.can_pass_through(inode);
+
+        let mut routes = inode.routes.lock();
+        if must_be_seen && access == libc::O_RDWR && !routes.has_waited {
+            let began = Instant::now();
+            while routes.handles > 0 && routes.is_through && began.elapsed() < READER_WAIT {
+                parking_lot::MutexGuard::unlocked(&mut routes, || std::thread::sleep(READER_WAIT / 200));
+            }
+            routes.has_waited = true;
+        }
+
+        if routes.handles == 0 {
+            *routes = Routes { is_through, ..Routes::default() };
+        }
+        routes.handles += 1;
+        routes.is_through
+    }
+
+    pub(crate) fn end_route(&self, inode: &Inode) {
+        inode.routes.lock().handles -= 1;
+    }
+
+    /// Whether a passthrough handle with these flags can write without a request. With snapshots, only its mappings can.
+    pub(crate) fn writes_unseen(&self, flags: i32) -> bool {
+        match flags & libc::O_ACCMODE {
+            libc::O_RDONLY => false,
+            libc::O_WRONLY => !self.snapshots.are_on(),
+            _ => true,
+        }
+    }
+}

@@ -1,0 +1,189 @@
+//! Makes a version of each finished save, even if the file stays open or the workers are behind.
+//!
+//! A save is a `close` or an `fsync` that no write follows for a moment. The saver thread freezes it when that moment is over.
+//! An operation that would destroy a save does not rely on that thread, and freezes it first.
+
+use super::queue::REST;
+use super::{Namespace, Recorder};
+use crate::error::FsResult;
+use crate::inode::{Inode, LARGE_BYTES, Occasion, Writing};
+use parking_lot::{Condvar, Mutex};
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::{Arc, Weak};
+use std::time::{Duration, Instant};
+
+/// The pause after an `fsync` that makes it a save. A busy database pauses less.
+const REST_AFTER_FSYNC: Duration = Duration::from_secs(1);
+/// The saver comes this much later than a worker, which is cheaper because it needs no view.
+const GRACE: Duration = Duration::from_millis(20);
+/// The number of removed files that may wait for their hashes. Each keeps its descriptors and its space.
+const MAX_REMOVED: usize = 32;
+
+#[derive(Debug, Default)]
+pub(crate) struct Saves {
+    timers: Mutex<Timers>,
+    changed: Condvar,
+    removed: Mutex<VecDeque<Weak<Inode>>>,
+}
+
+#[derive(Debug, Default)]
+struct Timers {
+    files: BTreeMap<(Instant, u64), Weak<Inode>>,
+    is_stopping: bool,
+}
+
+impl Saves {
+    fn schedule(&self, inode: &Arc<Inode>, scheduled: &mut Option<Instant>, at: Instant) {
+        if scheduled.is_some_and(|scheduled| scheduled <= at) {
+            return;
+        }
+        *scheduled = Some(at);
+
+        let mut timers = self.timers.lock();
+        if timers.files.first_key_value().is_none_or(|((first, _), _)| at < *first) {
+            self.changed.notify_one();
+        }
+        timers.files.insert((at, inode.id.0), Arc::downgrade(inode));
+    }
+
+    /// Wait for the next files whose timers have expired. `None` when the bucket closes.
+    fn expired(&self) -> Option<Vec<Weak<Inode>>> {
+        let mut timers = self.timers.lock();
+        while !timers.is_stopping {
+            match timers.files.first_key_value().map(|((first, _), _)| *first) {
+                None => self.changed.wait(&mut timers),
+                Some(first) if first.elapsed() < GRACE => _ = self.changed.wait_until(&mut timers, first + GRACE),
+                Some(first) => {
+                    let later = timers.files.split_off(&(first + GRACE / 2, 0));
+                    return Some(std::mem::replace(&mut timers.files, later).into_values().collect());
+                }
+            }
+        }
+        None
+    }
+
+    pub(crate) fn stop(&self) {
+        self.timers.lock().is_stopping = true;
+        self.changed.notify_all();
+    }
+}
+
+fn is_large(inode: &Inode) -> bool {
+    // Freezing reports the error.
+    inode.stat().is_ok_and(|stat| stat.size > LARGE_BYTES)
+}
+
+fn has_finished_save(inode: &Inode) -> bool {
+    inode.edits.get().is_some_and(|edits| edits.state.lock().is_saved())
+}
+
+impl Recorder {
+    /// A program has closed a file that it has written.
+    pub(crate) fn note_close(&self, inode: &Arc<Inode>, writing: &Writing) {
+        self.expect_save(inode, writing, REST);
+    }
+
+    pub(crate) fn note_fsync(&self, inode: &Arc<Inode>) {
+        if self.snapshots.are_on() && self.has_unseen_writer(inode) {
+            self.notice_unseen_write(inode);
+            // Its writes could not end the last rest.
+            inode.edits().state.lock().save_at = None;
+        }
+        self.expect_save(inode, &inode.writing.lock(), REST_AFTER_FSYNC);
+    }
+
+    fn expect_save(&self, inode: &Arc<Inode>, writing: &Writing, rest: Duration) {
+        if writing.dirty.is_none() || !self.snapshots.are_on() {
+            return;
+        }
+        let mut state = inode.edits().state.lock();
+        if !state.is_unlogged && !state.is_partial {
+            return;
+        }
+
+        let now = Instant::now();
+        let mut at = now + rest;
+        if writing.due(now) > at && is_large(inode) {
+            at = writing.due(now);
+        }
+        at = at.min(state.save_at.unwrap_or(at));
+        state.save_at = Some(at);
+        self.saves.schedule(inode, &mut state.scheduled, at);
+    }
+
+    /// The saver thread. It does not yield to programs, because the time of a put must be that of its save.
+    pub(crate) fn save_in_time(&self) {
+        while let Some(files) = self.saves.expired() {
+            for inode in files.iter().filter_map(Weak::upgrade) {
+                inode.edits().state.lock().scheduled = None;
+                if has_finished_save(&inode) && is_large(&inode) {
+                    continue;
+                }
+                if inode.writing.lock().hashing.is_none() {
+                    self.freeze_finished_save(&inode);
+                }
+
+                let mut state = inode.edits().state.lock();
+                if let Some(at) = state.save_at {
+                    self.saves.schedule(&inode, &mut state.scheduled, at.max(Instant::now() + GRACE));
+                }
+            }
+        }
+    }
+
+    /// Freeze the content of a file if it is a finished save. The caller holds no lock.
+    pub(crate) fn freeze_finished_save(&self, inode: &Arc<Inode>) {
+        if has_finished_save(inode) {
+            let names = self.lock_names();
+            self.freeze_save(&names, inode, &mut inode.writing.lock());
+        }
+    }
+
+    fn freeze_save(&self, names: &Namespace<'_>, inode: &Arc<Inode>, writing: &mut Writing) {
+        if inode.edits().state.lock().has_unseen_writer {
+            self.watch_unseen(inode);
+        }
+
+        let mut state = inode.edits().state.lock();
+        let mut freeze = || -> FsResult<()> {
+            let is_finished = state.active == 0 && state.is_saved();
+            if is_finished && self.can_freeze(inode, writing, &inode.stat()?) {
+                self.freeze(names, inode, (writing, &mut state), Occasion::Save)?;
+            }
+            Ok(())
+        };
+        if let Err(error) = freeze() {
+            // The file stays unreported, so a worker tries again and reports the failure.
+            tracing::warn!(ino = inode.ino.0, %error, "cannot freeze a save");
+            state.save_at = None;
+        }
+    }
+
+    /// A name of the file is about to be removed or replaced. Its saves must stay readable.
+    pub(crate) fn keep_saves(&self, names: &Namespace<'_>, inode: &Arc<Inode>, writing: &mut Writing) {
+        let Some(edits) = inode.edits.get() else { return };
+        if has_finished_save(inode) {
+            self.freeze_save(names, inode, writing);
+        }
+
+        let state = edits.state.lock();
+        for frozen in &state.frozen {
+            // Hashing tries again, and reports the error.
+            drop(frozen.file(inode));
+        }
+        if state.has_views() {
+            self.saves.removed.lock().push_back(Arc::downgrade(inode));
+        }
+    }
+
+    /// Call this before [`Recorder::keep_saves`], without a lock.
+    pub(crate) fn limit_removed(&self) {
+        let mut removed = self.saves.removed.lock();
+        if removed.len() > MAX_REMOVED
+            && let Some(oldest) = removed.pop_front().and_then(|inode| inode.upgrade())
+        {
+            drop(removed);
+            self.hash_views(&oldest);
+        }
+    }
+}

@@ -1,0 +1,70 @@
+//! Items that have their place in the stream before they are complete. Delivery stops at each until it is.
+
+use super::{Item, Stream};
+use crate::actor::Actors;
+use crate::change::{Change, ChangeSink, Content, Evidence, Hashes, Op, Row, SinkError, Snapshot};
+use std::sync::{Arc, OnceLock};
+use std::time::{Duration, Instant};
+
+/// A batch ends when its hashes have taken this long.
+const BATCH_TIME: Duration = Duration::from_millis(200);
+
+pub(crate) enum Pending {
+    /// The hashes of the item's puts. Without them, the puts have only a size.
+    Hashes { is_slow: bool, compute: Box<dyn Fn() -> Option<(Hashes, Evidence)> + Send + Sync> },
+    /// The record of a snapshot, unless that is given up.
+    Snapshot(Arc<OnceLock<Option<Snapshot>>>),
+}
+
+impl Stream {
+    /// Reserve the next place for the record of a snapshot. The caller holds the namespace lock, and must fill the result.
+    pub(crate) fn reserve_snapshot(&self) -> Arc<OnceLock<Option<Snapshot>>> {
+        let slot = Arc::new(OnceLock::new());
+        let item = Item { pending: Some(Pending::Snapshot(Arc::clone(&slot))), ..Item::default() };
+        self.push(&mut self.state.lock(), item, None);
+        slot
+    }
+
+    /// Complete the first of `items`, and send them to the sink. Returns their number.
+    pub(super) fn submit_first(&self, items: &[Arc<Item>]) -> Result<usize, SinkError> {
+        let mut changes: Vec<Change> = Vec::new();
+        let mut actors: Vec<Actors> = Vec::new();
+        let mut rows: Vec<Row> = Vec::new();
+        let mut count = 0;
+        let began = Instant::now();
+
+        for item in items {
+            let hashed = match &item.pending {
+                None => None,
+                Some(Pending::Snapshot(_) | Pending::Hashes { is_slow: true, .. }) if count > 0 => break,
+                Some(Pending::Hashes { .. }) if count > 0 && began.elapsed() > BATCH_TIME => break,
+                Some(Pending::Hashes { compute, .. }) => compute(),
+                Some(Pending::Snapshot(slot)) => {
+                    if let Some(snapshot) = slot.wait() {
+                        self.sink.submit_snapshot(snapshot)?;
+                    }
+                    return Ok(1);
+                }
+            };
+
+            changes.extend(item.changes.iter().map(|change| completed(change, hashed)));
+            actors.extend(std::iter::repeat_n(item.by.clone(), item.changes.len()));
+            rows.extend(item.rows.iter().cloned());
+            count += 1;
+        }
+
+        self.sink.submit_by(&changes, &actors, &rows)?;
+        Ok(count)
+    }
+}
+
+fn completed(change: &Change, hashed: Option<(Hashes, Evidence)>) -> Change {
+    let mut change = change.clone();
+    if let (Some((found, evidence)), Op::Put(put)) = (hashed, &mut change.op)
+        && let Content::File { hashes, .. } = &mut put.content
+    {
+        *hashes = Some(found);
+        put.evidence = evidence;
+    }
+    change
+}
